@@ -77,6 +77,7 @@
 //	version 2  Hello.Build and LinkRow.Loss
 //	version 3  media datagrams in pieces
 //	version 4  Heights of Subscribe, Update and Pull
+//	version 5  media connections with loss repair (cascade/link), padding datagrams
 //
 // Hello comes before there is a common version. It is written in the newest version of its sender and read by the length:
 // fields that are missing at its end are empty. It does not change otherwise, ever.
