@@ -104,6 +104,7 @@ type Mesh struct {
 	mover    atomic.Pointer[Mover]
 	sessions atomic.Pointer[Sessions]
 	tunnels  tunnels
+	shedding shedding
 	in       sinks // by subscription of ours
 	out      sinks // by peer and subscription of theirs
 
@@ -237,6 +238,9 @@ func (m *Mesh) tick(now time.Time) {
 	m.announce(now)
 	m.settle(now)
 	m.mu.Unlock()
+	if links, ok := any(m.links).(rateControl); ok {
+		m.shedding.tick(now, links, m.PeerVersion)
+	}
 }
 
 // announce tells the linked nodes whom this one reaches.
