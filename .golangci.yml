@@ -3,7 +3,7 @@ version: "2"
 
 run:
   timeout: 15m
-  build-tags: [lab, load]
+  build-tags: [lab, load, long]
 
 linters:
   default: none

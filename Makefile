@@ -3,9 +3,9 @@
 GO      ?= go
 PAGE    := node/web/client
 BIN     := bin/atoll
-# The release that nodes of today share a cluster with, by its commit.
-RELEASE  := 522d914
-RELEASED := bin/atoll-$(RELEASE)
+# The releases that nodes of today share a cluster with, by their commits: the last one, and older ones. TestReleases names them too.
+RELEASE := 7d28bdc
+OLDER   := 522d914
 LINTER  := .bin/golangci-lint-v2.15.0
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # ARGS are further flags of `make run`, and of all nodes of `make mesh`: make run ARGS="--http :9000".
@@ -13,10 +13,16 @@ ARGS    ?=
 
 # The program is static: it runs on any Linux, and in an empty container. The race detector needs the C compiler.
 export CGO_ENABLED := 0
+# With the same flags, the program, the tests and the linter share what is compiled.
+export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+# The seed of the property tests. 0 is a random one.
+export RAPID_SEED ?= 1
+export MAKE
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help build page dist dist-test run test check lint vet unit race page-test install lab lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test e2e mesh clean
+.PHONY: help build page dist dist-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install
+.PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test e2e mesh clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -29,18 +35,23 @@ page: ## build the page, if its source has changed; the result is committed
 dist: $(BIN) ## make what a release has, in bin/dist: programs, Debian packages, images, a Helm chart
 	@sh tools/dist.sh "$(VERSION)" $(BIN)
 
-dist-test: dist $(PAGE)/node_modules/.package-lock.json ## install, upgrade and run what a release has, with browsers; needs root
+dist-test: dist page-modules ## install, upgrade and run what a release has, with browsers; needs root
 	sh tools/dist-test.sh
 
 run: $(BIN) ## build and run one node: http://localhost:8080, data in ./data
 	$(BIN) run --data ./data $(ARGS)
 
-test: ## run every test; needs root, installs what is missing
-	$(MAKE) build
-	$(MAKE) -j 4 install code-test vanish-test soak-test
-	$(MAKE) load-test
-	$(MAKE) e2e
-	$(MAKE) lab-test
+# The three tiers: tools/README.md says what each holds.
+test: ## run the tests that need only Go and Node.js
+	+@sh tools/steps.sh build vet page-test unit
+
+ci: ## run make test, linters, race detector, browser tests and a short lab; needs root, installs what is missing
+	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
+
+PARTS ?= install unit-long race fuzz load-test vanish-test soak-test renewal-test lab-test dist-test bench
+
+long: ## run all other tests, or some: make long PARTS="fuzz lab-test"; needs root and a quiet machine
+	+@sh tools/steps.sh --no-skips $(PARTS)
 
 # What needs neither a node nor what install brings: one after the other, they keep the machine busy.
 code-test:
@@ -51,43 +62,53 @@ code-test:
 	$(MAKE) unit
 	$(MAKE) fuzz-mesh
 
-check: ## run everything that needs no root: lint, vet, unit and page tests
-	$(MAKE) lint
-	$(MAKE) page-test
-	$(MAKE) build
-	$(MAKE) vet
-	$(MAKE) unit
+check: ## run the linters and make test; needs no root
+	+@sh tools/steps.sh lint test
 
+# The linter is built and run at the lowest priority: in make ci it takes the CPU that waiting tests leave.
 lint: $(LINTER) ## run the linters and check the format
-	$(LINTER) run ./...
+	nice -n 19 $(LINTER) run ./...
 
-# With these tags no file is left out: nothing says !lab or !load.
+# With these tags no file is left out: nothing says !lab, !load or !long.
 vet:
-	$(GO) vet -tags lab,load ./...
+	$(GO) vet -tags lab,load,long ./...
 
 unit: ## run the Go tests
-	$(GO) test -p 3 ./...
+	$(GO) test -vet=off -count=1 -p 3 ./...
+
+# The Go tests with random seeds, bars on wall-clock speed, long simulations and mutants.
+unit-long:
+	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 60m -v ./...
 
 race: ## run the Go tests with the race detector, the long simulations shortened
 	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 20m ./...
 
-page-test: $(PAGE)/node_modules/.package-lock.json ## run the tests of the page
+# The packages whose goroutines share the state of a meeting.
+SHARED := node node/conference cascade/link node/sfu node/mesh node/edge node/edge/socket node/board node/handover node/mirror node/resume \
+	node/web signaling/bridge signaling/stream turn
+
+race-shared:
+	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3 -timeout 20m $(addprefix ./,$(SHARED))
+
+page-modules: $(PAGE)/node_modules/.package-lock.json
+
+page-test: page-modules ## run the type checker and the tests of the page
 	cd $(PAGE) && npm test
 
 install:
 	sh tools/lab/install.sh
 
-lab: $(BIN) ## run the network lab: real nodes, real browsers, an emulated WAN; needs root
+lab: $(BIN) ## run the whole network lab: real nodes, real browsers, an emulated WAN; needs root
 	$(MAKE) install
 	$(MAKE) lab-test
 
 # The page in a real browser against a real node.
-e2e: $(BIN) $(PAGE)/node_modules/.package-lock.json
+e2e: $(BIN) page-modules
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e
 
 # What a node spends, measured on the real binary.
 load-test: $(BIN)
-	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn)' -v ./tools/load ./tools/load/bench
+	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal)' -v ./tools/load ./tools/load/bench
 
 # What a node gives back, and what rooms cost in which nothing happens. It waits for five minutes, works for some seconds, and counts: it may run
 # beside others.
@@ -98,12 +119,21 @@ vanish-test: $(BIN)
 soak-test: $(BIN)
 	nice -n 5 $(GO) test -tags load -count=1 -timeout 20m -run '^TestChurn' -v ./tools/load
 
+# Certificates are renewed while nodes die: six minutes.
+renewal-test: $(BIN)
+	$(GO) test -tags load -count=1 -timeout 20m -run '^TestRenewal' -v ./tools/load
+
 # The files with tests that need the lab. The other tests of their packages run with the unit tests.
 LABS = $(shell grep -rl --include=*_test.go '^//go:build.*\blab\b' node cascade signaling turn geo tools 2>/dev/null)
+LAB_PACKAGES = $(sort $(dir $(addprefix ./,$(LABS))))
+# RUN selects lab tests: make lab-test RUN=TestPartition.
+RUN = ^($(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(LABS) | sort -u | paste -sd '|'))$$
 
-lab-test: $(BIN) $(RELEASED)
-	ATOLL_LAB_RELEASED=$(CURDIR)/$(RELEASED) $(GO) test -tags lab -count=1 -p 1 -timeout 45m $(sort $(dir $(addprefix ./,$(LABS)))) \
-		-run "^($$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(.*/\1/p' $(LABS) | sort -u | paste -sd '|'))\$$"
+lab-short: $(BIN) bin/atoll-$(RELEASE)
+	@$(GO) test -tags lab -vet=off -count=1 -p 1 -timeout 20m -v -run '$(RUN)' $(LAB_PACKAGES)
+
+lab-test: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
+	@$(GO) test -tags lab,long -vet=off -count=1 -p 1 -timeout 120m -v -run '$(RUN)' $(LAB_PACKAGES)
 
 lab-clean: ## remove what killed labs left behind; needs root
 	$(GO) run ./tools/lab/cmd/lab down
@@ -145,15 +175,15 @@ clean: ## remove what was built
 
 # Go knows best whether the binary is up to date.
 $(BIN): page
-	$(GO) build -trimpath -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$(VERSION)' -o $@ ./node/cmd/atoll
+	$(GO) build -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$(VERSION)' -o $@ ./node/cmd/atoll
 
 # Its page is today's: what is tested is what nodes say to each other.
-$(RELEASED): $(PAGE)/dist.sha256
-	rm -rf bin/released && mkdir -p bin/released
-	git archive $(RELEASE) | tar -x -C bin/released
-	cp -r $(PAGE)/dist/. bin/released/$(PAGE)/dist/
-	$(GO) -C bin/released build -trimpath -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$(RELEASE)' -o $(CURDIR)/$@ ./node/cmd/atoll
-	rm -rf bin/released
+$(addprefix bin/atoll-,$(RELEASE) $(OLDER)): bin/atoll-%: $(PAGE)/dist.sha256
+	rm -rf bin/source-$* && mkdir -p bin/source-$*
+	git archive $* | tar -x -C bin/source-$*
+	cp -r $(PAGE)/dist/. bin/source-$*/$(PAGE)/dist/
+	$(GO) -C bin/source-$* build -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$*' -o $(CURDIR)/$@ ./node/cmd/atoll
+	rm -rf bin/source-$*
 
 # npm leaves a copy of the lock file that says what is installed.
 $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
@@ -162,5 +192,5 @@ $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
 
 $(LINTER):
 	mkdir -p .bin
-	GOBIN=$(CURDIR)/.bin $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(patsubst .bin/golangci-lint-%,%,$(LINTER))
+	GOBIN=$(CURDIR)/.bin nice -n 19 $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(patsubst .bin/golangci-lint-%,%,$(LINTER))
 	mv .bin/golangci-lint $@

@@ -1,9 +1,8 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
-	"os"
 	"testing"
 	"time"
 
@@ -19,8 +18,8 @@ func TestBadLines(t *testing.T) {
 		media:  lab.Media{Format: picture.Format{Width: 640, Height: 360, FPS: 15, Noise: true}},
 		window: lab.Window{Width: 880, Height: 1000},
 	}
-	window := setting(t, "ATOLL_LAB_LOSSY", 6*time.Second)
-	m := meet(t, []guest{camera, {}, {engine: os.Getenv("ATOLL_LAB_ENGINE")}}, preferred())
+	window := *lossyFlag
+	m := meet(t, []guest{camera, {}, {engine: *engineFlag}}, preferred())
 	time.Sleep(3 * time.Second)
 	_, control := m.received3("without loss", window)
 	set := func(from, to string, f func(*wan.Impairment)) {

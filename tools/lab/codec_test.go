@@ -1,11 +1,10 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -15,7 +14,7 @@ import (
 )
 
 // TestCodecs sends 1280x720 between two Chromium in every codec, chosen by the page's link; VP8 and AV1 encrypted from end to end.
-// ATOLL_LAB_ENGINE=firefox looks at the first from Firefox, which need not send as much.
+// -lab.engine=firefox looks at the first from Firefox, which need not send as much.
 func TestCodecs(t *testing.T) {
 	// Two tiles above each other, so large that the page asks for 720 lines. At 30 frames a second two encoders of that take all of two cores.
 	camera := guest{
@@ -26,7 +25,7 @@ func TestCodecs(t *testing.T) {
 		t.Run(codec, func(t *testing.T) {
 			camera.media.Sealed = codec == "VP8" || codec == "AV1"
 			viewer := camera
-			viewer.engine = os.Getenv("ATOLL_LAB_ENGINE")
+			viewer.engine = *engineFlag
 			m := meet(t, []guest{camera, viewer}, fmt.Sprintf("config.videoQuality.codecPreferenceOrder=[%%22%s%%22]", codec))
 			// A sender that begins with a low estimate of the network begins small, and grows a step every ten seconds.
 			for k, p := range m.pages {

@@ -12,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // pulse is what a page knows of its media connection and of the pictures that it gets, by the browser's own count.
@@ -89,6 +90,7 @@ const feel = `(async () => {
 // other node of the cluster: no packet is lost, no picture comes two frames later than in the window before, no estimate falls to less
 // than nine tenths, no new handshake, nobody leaves, and the node ends by itself. While the machine is taken, or the wires
 // themselves are late by as much, the bars say nothing: the node starts again and the other one is drained, up to the third time.
+// The short lab drains once, without the bars on loss, gaps, estimates and time.
 //
 // The cameras are small, for two cores that three browsers share with all nodes and wires, and Firefox has its own: the lab's is painted
 // by the page, whose thread is busy when a new transport is negotiated, as no real camera is.
@@ -111,7 +113,7 @@ func TestDrain(t *testing.T) {
 		var err error
 		v.browser, err = m.lab.Browser(m.lab.Client(lab.Home("eu")), lab.BrowserOptions{
 			Engine: engine, Secure: m.origins, Window: lab.Window{Width: 640, Height: 480},
-			Media: lab.Media{Participant: v.number, Device: v.device, Format: picture.Format{Width: 320, Height: 180, FPS: 30}},
+			Media: forTier(lab.Media{Participant: v.number, Device: v.device, Format: picture.Format{Width: 320, Height: 180, FPS: 30}}),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -144,7 +146,7 @@ func TestDrain(t *testing.T) {
 		if len(wrong) == 0 {
 			break
 		}
-		if k == 2 || !taken(load) && load.Late < 2*frame {
+		if !tier.Long() || k == 2 || !taken(load) && load.Late < 2*frame {
 			for _, w := range wrong {
 				t.Error(w)
 			}
@@ -200,7 +202,7 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 		wrong.add("%d moved, %d were invited anew, %d moved without media, %d were left; want 6 moved", moved, anew, without, left)
 	}
 	if moving := took - 3; moving > 5 {
-		wrong.add("moving everybody took %.1f s, want 5 s at most", moving)
+		wrong.quality("moving everybody took %.1f s, want 5 s at most", moving)
 	}
 	select {
 	case <-from.Process.Exited():
@@ -225,7 +227,7 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 			wrong.add("%v: %d connections, DTLS was %v, ended %v; want the one that it had, connected all the time", v, p.Connections, p.DTLS, p.Ended)
 		}
 		if lost := p.Lost - before.Lost; lost != 0 {
-			wrong.add("%v lost %d packets of %d", v, lost, p.Received-before.Received)
+			wrong.quality("%v lost %d packets of %d", v, lost, p.Received-before.Received)
 		}
 		for _, other := range m.people {
 			gap, was := p.Gaps[other.endpoint], before.Gaps[other.endpoint]
@@ -234,11 +236,11 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 			}
 			m.Logf("%v was without a new picture of %v for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
 			if gap == 0 || was == 0 || gap > was+2*frame.Seconds()*1000 {
-				wrong.add("%v was without a new picture of %v for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
+				wrong.quality("%v was without a new picture of %v for %.0f ms, in the window before for %.0f ms", v, other, gap, was)
 			}
 		}
 		if was := before.lowest(at); p.lowest(over) < 0.9*was || !v.device && was == 0 {
-			wrong.add("%v believes that it can send %.0f kbit/s, before %.0f", v, p.lowest(over)/1000, was/1000)
+			wrong.quality("%v believes that it can send %.0f kbit/s, before %.0f", v, p.lowest(over)/1000, was/1000)
 		}
 	}
 	line := fmt.Sprintf("still here at %d", at.Unix())

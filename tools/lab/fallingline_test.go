@@ -1,10 +1,8 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -12,15 +10,15 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
-// TestFallingLine: the line to one of three falls from 4 to 1 Mbit/s after 5 of 15 seconds, as often as ATOLL_LAB_FALLS says. On average at
+// TestFallingLine: the line to one of three falls from 4 to 1 Mbit/s after 5 of 15 seconds, as often as -lab.falls says. On average at
 // most a twentieth more of the pictures than before is not shown.
 func TestFallingLine(t *testing.T) {
-	n := falls(t)
+	n := *fallsFlag
 	camera := guest{
 		media:  lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 15, Noise: true}},
 		window: small,
 	}
-	m := meet(t, []guest{camera, camera, {engine: os.Getenv("ATOLL_LAB_ENGINE"), window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}}, preferred())
+	m := meet(t, []guest{camera, camera, {engine: *engineFlag, window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}}, preferred())
 	sum := 0.0
 	for range n {
 		m.shape(4_000_000, 100_000)
@@ -34,16 +32,6 @@ func TestFallingLine(t *testing.T) {
 	if more := sum / float64(n); more > 0.05 {
 		t.Errorf("%.1f %% more of the pictures not shown", 100*more)
 	}
-}
-
-// falls returns how often a line is to fall, or skips the test.
-func falls(t *testing.T) int {
-	t.Helper()
-	n, _ := strconv.Atoi(os.Getenv("ATOLL_LAB_FALLS"))
-	if n == 0 {
-		t.Skip("ATOLL_LAB_FALLS=3 measures three falls, in two minutes")
-	}
-	return n
 }
 
 // unshown returns which part of the pictures that the others took for d the third guest did not get to see.

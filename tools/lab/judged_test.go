@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // noise is how many cores others may take before a window says nothing of what is tested.
@@ -42,13 +43,30 @@ func (c *complaints) must(format string, args ...any) {
 	*c = append(*c, complaint{what: fmt.Sprintf(format, args...), sure: true})
 }
 
+// quality adds a missed bar on frame rate, delay, loss or bitrate. Only the long tier has such bars: they need a quiet machine.
+func (c *complaints) quality(format string, args ...any) {
+	if tier.Long() {
+		c.add(format, args...)
+	}
+}
+
+// moving adds a video that stands still.
+func (c *complaints) moving(seen string, v lab.Video, minFrames int) {
+	switch n := len(v.Samples); {
+	case n < 2:
+		c.add("%s stands still: it shows %d frames", seen, n)
+	case n < minFrames:
+		c.quality("%s shows %d frames, want %d or more", seen, n, minFrames)
+	}
+}
+
 // rate adds a picture that comes too seldom, of somebody who sent so many a second.
 func (c *complaints) rate(seen string, v lab.Video, sent, bar, share float64) {
 	if v.FPS() < bar*share {
-		c.add("%s has %.1f frames a second, want %.1f or more", seen, v.FPS(), bar*share)
+		c.quality("%s has %.1f frames a second, want %.1f or more", seen, v.FPS(), bar*share)
 	}
 	if share < 1 && (sent == 0 || v.Received < 0.8*sent) {
-		c.add("%s gets %.1f frames a second of %.1f that are sent", seen, v.Received, sent)
+		c.quality("%s gets %.1f frames a second of %.1f that are sent", seen, v.Received, sent)
 	}
 }
 
@@ -86,7 +104,9 @@ func again(k int, load lab.Load, wrong complaints) bool {
 	return len(wrong) > 0 && k < windows-1 && taken(load) && !slices.ContainsFunc(wrong, func(c complaint) bool { return c.sure })
 }
 
-// judged judges a window. While the machine is taken the window is not counted, but for what no machine is the reason of, and the next one
+// judged judges a window. In the short lab that window counts, whatever the load.
+//
+// In the long tier, while the machine is taken the window is not counted, but for what no machine is the reason of, and the next one
 // is. From the third on, on a machine that is still taken, a third of the wanted frame rates is enough, as long as what is sent arrives,
 // and three times the age of a picture. The fourth always counts.
 func judged(t *testing.T, l *lab.Lab, judge func() []lab.Report, verdict verdict) {
@@ -99,7 +119,7 @@ func judged(t *testing.T, l *lab.Lab, judge func() []lab.Report, verdict verdict
 		}
 		t.Logf("window %d: the lab takes %.2f cores, others %.2f", k+1, load.Lab, load.Others)
 		wrong := verdict(reports, wanted(k, load))
-		if !again(k, load, wrong) {
+		if !tier.Long() || !again(k, load, wrong) {
 			for _, w := range wrong {
 				t.Error(w)
 			}

@@ -1,4 +1,4 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
@@ -50,7 +50,7 @@ func TestLastingMeeting(t *testing.T) {
 	begun := time.Now()
 	m.judged(15*time.Second, m.people, m.as(&first, nil, bar))
 	since, before := time.Now(), l.heard.Load()
-	time.Sleep(time.Until(begun.Add(setting(t, "ATOLL_LAB_LASTS", 2*time.Minute))))
+	time.Sleep(time.Until(begun.Add(*lastsFlag)))
 	m.judged(15*time.Second, m.people, m.as(&last, first, bar))
 	heard, sent := l.heard.Load()-before, time.Since(since).Seconds()*50*float64(len(m.people))
 	t.Logf("the listener heard %d packets in %.0f s", heard, time.Since(since).Seconds())

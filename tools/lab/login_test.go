@@ -1,4 +1,4 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
@@ -32,7 +32,7 @@ func modules(t *testing.T) string {
 	t.Helper()
 	folder := os.Getenv(byHand)
 	if folder == "" {
-		t.Skip("by hand: " + byHand + "=folder, after npm install --prefix folder oidc-provider; with slapd, ldap-utils, samba-ad-dc and samba-ad-provision of Debian")
+		t.Skip("needs " + byHand + "=folder, after npm install --prefix folder oidc-provider; with slapd, ldap-utils, samba-ad-dc and samba-ad-provision of Debian")
 	}
 	return folder
 }

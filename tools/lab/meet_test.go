@@ -3,6 +3,7 @@
 package lab_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -12,8 +13,12 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
+
+const ms = time.Millisecond
 
 // oneWay is the delay between every participant and the node.
 const oneWay = 40 * ms
@@ -54,18 +59,13 @@ func program(t *testing.T) string {
 	return path
 }
 
-// setting returns how long something takes, by the environment or as usual.
-func setting(t *testing.T, name string, usual time.Duration) time.Duration {
-	t.Helper()
-	text := os.Getenv(name)
-	if text == "" {
-		return usual
+// forTier limits a camera to 15 frames a second in the short lab, so that the browsers leave some of two cores idle.
+func forTier(media lab.Media) lab.Media {
+	if !tier.Long() {
+		media.Format = cmp.Or(media.Format, picture.Standard)
+		media.Format.FPS = min(media.Format.FPS, 15)
 	}
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-	return d
+	return media
 }
 
 // meet starts a node and a browser per guest, each in a region of its own, and brings them into one meeting. Parameters are
@@ -121,7 +121,7 @@ func (m *meeting) join(k int, parameters []string) error {
 	}
 	g.media.Participant = uint8(k + 1)
 	b, err := m.lab.Browser(namespace, lab.BrowserOptions{
-		Engine: g.engine, Media: g.media, Secure: []string{m.origin(g)}, Window: g.window,
+		Engine: g.engine, Media: forTier(g.media), Secure: []string{m.origin(g)}, Window: g.window,
 	})
 	if err != nil {
 		return err
@@ -197,9 +197,7 @@ func (m *meeting) meets(fps func(from, to guest) float64) verdict {
 				m.Logf("%s sees %s: identity %d (%.2f of %d), %s %dx%d, %.0f fps of %.0f, %.1f received of %.1f, %d lost", name(self), name(of), id, sure,
 					len(v.Samples), v.Last.Codec, v.Width, v.Height, v.FPS(), v.Decoded, v.Received, sent, v.Last.PacketsLost)
 				wrong.identity(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, of)
-				if len(v.Samples) < 10 {
-					wrong.add("%s: the tile of %s shows %d pictures", name(self), name(of), len(v.Samples))
-				}
+				wrong.moving(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, 10)
 				wrong.rate(name(self)+": "+name(of), v, sent, fps(m.guests[of-1], m.guests[k]), share)
 				seen[of] = true
 			}

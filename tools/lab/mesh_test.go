@@ -79,7 +79,7 @@ func (m *mesh) visitor(number uint8, region string, media lab.Media) *visitor {
 	m.Helper()
 	media.Participant = number
 	b, err := m.lab.Browser(m.lab.Client(lab.Home(region)), lab.BrowserOptions{
-		Media: media, Secure: m.origins, Window: lab.Window{Width: 800, Height: 600},
+		Media: forTier(media), Secure: m.origins, Window: lab.Window{Width: 800, Height: 600},
 	})
 	if err != nil {
 		m.Fatal(err)
@@ -243,7 +243,7 @@ func labelled(label string, people []*visitor) uint8 {
 	return 0
 }
 
-// meet checks that everybody sees and hears everybody else exactly once, in the tile of their name, with as many frames a second.
+// meet checks that everybody sees and hears everybody else exactly once, in the tile of their name, and in the long tier with as many frames a second.
 func (m *mesh) meet(people []*visitor, fps float64) verdict {
 	return func(reports []lab.Report, share float64) (wrong complaints) {
 		for k, self := range people {
@@ -263,9 +263,7 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 				if !of.device {
 					wrong.identity(fmt.Sprintf("%v: the tile of %v", self, of), v, of.number)
 				}
-				if len(v.Samples) < 10 {
-					wrong.add("%v: the tile of %v shows %d pictures", self, of, len(v.Samples))
-				}
+				wrong.moving(fmt.Sprintf("%v: the tile of %v", self, of), v, 10)
 				wrong.rate(fmt.Sprintf("%v: %v", self, of), v, sent, fps, share)
 			}
 			for _, s := range reports[k].Sounds {
@@ -405,4 +403,23 @@ func (m *mesh) frozen(people []*visitor, control, during map[[2]uint8]time.Durat
 		}
 	}
 	return wrong
+}
+
+// homeOf returns the node that serves somebody.
+func (m *mesh) homeOf(v *visitor, room string) *lab.Member {
+	m.Helper()
+	for _, node := range m.cluster.Members {
+		status, err := node.Room(m.Context(), room)
+		if err != nil {
+			continue // it knows no such room
+		}
+		for _, p := range status.Participants {
+			if p.ID == v.endpoint && p.Node == node.Name {
+				m.Logf("%v is at %s", v, node.Region)
+				return node
+			}
+		}
+	}
+	m.Fatalf("%v is nowhere", v)
+	return nil
 }

@@ -1,4 +1,4 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
@@ -18,8 +18,6 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab/emulator"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
-
-const ms = time.Millisecond
 
 // pair is two regions 40 ms apart.
 func pair(i wan.Impairment) lab.Topology {

@@ -1,12 +1,10 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -22,23 +20,9 @@ const (
 	watched = 18 * time.Second
 )
 
-// kills is how often a node is killed: ATOLL_LAB_KILLS, or once.
-func kills(t *testing.T) int {
-	t.Helper()
-	text := os.Getenv("ATOLL_LAB_KILLS")
-	if text == "" {
-		return 1
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		t.Fatalf("ATOLL_LAB_KILLS=%q: want a number of kills", text)
-	}
-	return n
-}
-
 // TestNodeKilled kills one node after the other under a meeting of three.
 func TestNodeKilled(t *testing.T) {
-	n := kills(t)
+	n := *killsFlag
 	regions := []string{"eu", "us", "ap"}
 	m := newMesh(t, lab.Mesh(), regions...)
 	for k, region := range regions {

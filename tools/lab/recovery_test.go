@@ -1,9 +1,8 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -20,12 +19,12 @@ const rembAlone = `(() => {
 	};
 })()`
 
-// TestRecovery follows a line second by second that falls from 5 Mbit/s to 300 kbit/s for 20 s, as often as ATOLL_LAB_FALLS says: ten
-// pictures a second after 2 s, whole sound after the first, the full size within 10 s of its return. ATOLL_LAB_REMB=1 leaves the receiver REMB alone.
+// TestRecovery follows a line second by second that falls from 5 Mbit/s to 300 kbit/s for 20 s, as often as -lab.falls says: ten
+// pictures a second after 2 s, whole sound after the first, the full size within 10 s of its return. -lab.remb leaves the receiver REMB alone.
 func TestRecovery(t *testing.T) {
-	n := falls(t)
-	viewer := guest{engine: os.Getenv("ATOLL_LAB_ENGINE"), window: lab.Window{Width: 1280, Height: 900}, media: noisy(180)}
-	if os.Getenv("ATOLL_LAB_REMB") != "" {
+	n := *fallsFlag
+	viewer := guest{engine: *engineFlag, window: lab.Window{Width: 1280, Height: 900}, media: noisy(180)}
+	if *rembFlag {
 		viewer.script = rembAlone
 	}
 	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, preferred())

@@ -10,14 +10,25 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestReleases has a node of the last release and one of today share a room, as while a cluster is upgraded. Then the old one is drained,
+// TestReleases has a node of a release and one of today share a room, as while a cluster is upgraded. Then the old one is drained,
 // and its participant goes on at the new one.
 func TestReleases(t *testing.T) {
-	released := os.Getenv("ATOLL_LAB_RELEASED")
-	if released == "" {
-		t.Fatal("ATOLL_LAB_RELEASED names no program: make lab-test builds it")
+	releases := []string{"7d28bdc"}
+	if tier.Long() {
+		releases = append(releases, "522d914")
+	}
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
+	}
+}
+
+func upgradeFrom(t *testing.T, release string) {
+	released := "../../bin/atoll-" + release
+	if _, err := os.Stat(released); err != nil {
+		t.Fatalf("%v: make bin/atoll-%s builds it", err, release)
 	}
 	const room = "releases"
 	m := newMesh(t, lab.Mesh())
@@ -38,7 +49,7 @@ func TestReleases(t *testing.T) {
 	m.met(m.people...)
 	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
 	m.chat("old and new", m.people...)
-	time.Sleep(setting(t, "ATOLL_LAB_SHARES", 15*time.Second))
+	time.Sleep(*sharesFlag)
 	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
 
 	begun := time.Now()

@@ -1,11 +1,9 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
 	"fmt"
-	"os"
-	"strconv"
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
@@ -13,13 +11,13 @@ import (
 )
 
 // sizes has the second guest look at the first in a small and in a large window in turn: it gets what it looks at, and no decoder stumbles.
-// ATOLL_LAB_SIZES=25 does it so many times, ATOLL_LAB_LOSS=0.02 while so much of what the second is sent gets lost.
+// -lab.sizes=25 does it so many times, -lab.loss=0.02 while so much of what the second is sent gets lost.
 func (m *meeting) sizes(times int) {
 	m.Helper()
-	if n, err := strconv.Atoi(os.Getenv("ATOLL_LAB_SIZES")); err == nil {
-		times = n
+	if *sizesFlag > 0 {
+		times = *sizesFlag
 	}
-	loss, _ := strconv.ParseFloat(os.Getenv("ATOLL_LAB_LOSS"), 64)
+	loss := *lossFlag
 	m.lose(loss)
 	defer m.lose(0)
 	p := m.pages[1]

@@ -1,4 +1,4 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
@@ -130,7 +130,7 @@ func stock(t *testing.T) string {
 	t.Helper()
 	library := os.Getenv("ATOLL_LAB_STOCK")
 	if library == "" {
-		t.Skip("by hand: ATOLL_LAB_STOCK=lib-jitsi-meet.js")
+		t.Skip("needs ATOLL_LAB_STOCK=path/of/lib-jitsi-meet.js")
 	}
 	return library
 }
@@ -219,9 +219,9 @@ func TestStockClientRestartsICE(t *testing.T) {
 	m.nobodyCameOrWent(began, b)
 }
 
-// TestStockClientVanished takes the node of somebody away who uses lib-jitsi-meet, as often as [kills] says.
+// TestStockClientVanished takes the node of somebody away who uses lib-jitsi-meet, as often as -lab.kills says.
 func TestStockClientVanished(t *testing.T) {
-	library, n := stock(t), kills(t)
+	library, n := stock(t), *killsFlag
 	for _, way := range ways {
 		t.Run(way.name, func(t *testing.T) {
 			bar := soon
@@ -253,23 +253,4 @@ func TestStockClientVanished(t *testing.T) {
 			}
 		})
 	}
-}
-
-// homeOf returns the node that serves somebody.
-func (m *mesh) homeOf(v *visitor, room string) *lab.Member {
-	m.Helper()
-	for _, node := range m.cluster.Members {
-		status, err := node.Room(m.Context(), room)
-		if err != nil {
-			continue // it knows no such room
-		}
-		for _, p := range status.Participants {
-			if p.ID == v.endpoint && p.Node == node.Name {
-				m.Logf("%v is at %s", v, node.Region)
-				return node
-			}
-		}
-	}
-	m.Fatalf("%v is nowhere", v)
-	return nil
 }

@@ -1,4 +1,4 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
@@ -14,7 +14,7 @@ import (
 // promised is how long a participant may be without sound or pictures whose node hangs, or is not where it was.
 const promised = 25 * time.Second
 
-// TestNodeSuspended lets the node of one of three hang, for as long as ATOLL_LAB_SUSPENSION says or until its participant has been back for
+// TestNodeSuspended lets the node of one of three hang, for as long as -lab.suspension says or until its participant has been back for
 // a few seconds. It has sound and pictures at another node as soon as promised, and everybody sees and hears everybody, also when the node goes on.
 func TestNodeSuspended(t *testing.T) {
 	m := newMesh(t, lab.Mesh())
@@ -54,7 +54,7 @@ func TestNodeSuspended(t *testing.T) {
 	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
 	m.chat("while it hangs", m.people...)
 
-	time.Sleep(time.Until(began.Add(setting(t, "ATOLL_LAB_SUSPENSION", 0))))
+	time.Sleep(time.Until(began.Add(*suspensionFlag)))
 	if err := node.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}

@@ -1,11 +1,9 @@
-//go:build lab && linux
+//go:build lab && long && linux
 
 package lab_test
 
 import (
-	"cmp"
 	"fmt"
-	"os"
 	"testing"
 	"time"
 
@@ -23,14 +21,14 @@ func TestThinLine(t *testing.T) {
 		window: lab.Window{Width: 880, Height: 1000},
 	}
 	third := camera
-	third.engine = os.Getenv("ATOLL_LAB_ENGINE")
+	third.engine = *engineFlag
 	m := meet(t, []guest{camera, {}, third}, preferred())
 	m.shape(5_000_000, 60_000)
-	time.Sleep(setting(t, "ATOLL_LAB_BEFORE", 5*time.Second))
+	time.Sleep(*beforeFlag)
 	m.received3("before", window)
 	m.shape(300_000, 30_000)
 	m.received3("at first", window)
-	for end := time.Now().Add(setting(t, "ATOLL_LAB_THIN", 8*time.Second)); time.Now().Before(end); {
+	for end := time.Now().Add(*thinFlag); time.Now().Before(end); {
 		if moving, concealed := m.received3("thin", window); moving == 0 || concealed > 0.05 {
 			t.Errorf("%d pictures move, %.1f %% of the sound is concealed", moving, 100*concealed)
 		}
@@ -56,9 +54,9 @@ func (m *meeting) shape(rate int64, queue int) {
 	}
 }
 
-// preferred is the parameter by which pages send the codec that ATOLL_LAB_CODEC names, VP8 by default.
+// preferred is the parameter by which pages send the codec that -lab.codec names, VP8 by default.
 func preferred() string {
-	return fmt.Sprintf("config.videoQuality.codecPreferenceOrder=[%%22%s%%22]", cmp.Or(os.Getenv("ATOLL_LAB_CODEC"), "VP8"))
+	return fmt.Sprintf("config.videoQuality.codecPreferenceOrder=[%%22%s%%22]", *codecFlag)
 }
 
 // says waits until the page of guest k+1 says so of its own line, with "" nothing.

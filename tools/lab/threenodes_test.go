@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/emulator"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // oneWayBetween are the delays of [fourRegions] in the direction of the alphabet.
@@ -40,9 +41,14 @@ func TestThreeNodes(t *testing.T) {
 	m.roundTrips()
 	m.panel(m.people[1], room)
 	m.ways(room)
-	m.carriedOnce(room)
+	if tier.Long() {
+		m.carriedOnce(room)
+	}
 	m.unwanted(m.people[2], room)
 	m.fourth(room)
+	if !tier.Long() {
+		return
+	}
 
 	for _, v := range m.people {
 		v.browser.Close()
@@ -66,7 +72,7 @@ func (m *mesh) roundTrips() {
 			}
 			want := 2 * float64(between(a.Region, b.Region).Milliseconds())
 			m.Logf("%s to %s: %+v", a.Region, b.Region, l)
-			if !l.Up || !l.Control || !l.Media || l.RTT < want || l.RTT > want+30 || l.Loss > 0.02 {
+			if !l.Up || !l.Control || !l.Media || l.RTT < want || tier.Long() && (l.RTT > want+30 || l.Loss > 0.02) {
 				m.Errorf("%s to %s: %+v, want it up with a round trip of %.0f to %.0f ms", a.Region, b.Region, l, want, want+30)
 			}
 		}

@@ -84,7 +84,7 @@ func TestNetworkWithoutUDP(t *testing.T) {
 func (m *mesh) behindNAT(number uint8, region string) *visitor {
 	m.Helper()
 	b, err := m.lab.Browser(m.lab.NATClient(lab.Home(region)), lab.BrowserOptions{
-		Media: lab.Media{Participant: number}, Secure: m.origins, Window: lab.Window{Width: 800, Height: 600}, Args: []string{"--ignore-certificate-errors"},
+		Media: forTier(lab.Media{Participant: number}), Secure: m.origins, Window: lab.Window{Width: 800, Height: 600}, Args: []string{"--ignore-certificate-errors"},
 	})
 	if err != nil {
 		m.Fatal(err)

@@ -4,12 +4,12 @@ package lab_test
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // cutOff has a machine vanish: it neither answers nor refuses.
@@ -37,15 +37,15 @@ func cut(script string) func(*mesh, *lab.Member) error {
 	}
 }
 
-// TestNodeVanished takes the node of one of two away, by its process or with its machine, as often as [kills] says. The nodes have no names, unless
-// ATOLL_LAB_NAMES is set. The participant goes on at another node within seconds, and nobody is seen to leave.
+// TestNodeVanished takes the node of one of two away, by its process or with its machine, as often as -lab.kills says. The nodes have no names, unless
+// -lab.names is set. The participant goes on at another node within seconds, and nobody is seen to leave.
 func TestNodeVanished(t *testing.T) {
 	for _, way := range ways {
 		t.Run(way.name, func(t *testing.T) {
 			m := newMesh(t, lab.Mesh())
 			for _, region := range []string{"eu", "us", "ap"} {
 				var flags []string
-				if os.Getenv("ATOLL_LAB_NAMES") != "" {
+				if *namesFlag {
 					flags = []string{"--node-url", lab.Origin(m.lab.Node(region)), "--origins", strings.Join(m.origins, ",")}
 				}
 				if _, err := m.cluster.Start(region, flags...); err != nil {
@@ -59,7 +59,7 @@ func TestNodeVanished(t *testing.T) {
 				m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "vanished")
 			}
 			m.met(m.people...)
-			for left := kills(t); left > 0; left-- {
+			for left := *killsFlag; left > 0; left-- {
 				time.Sleep(3 * time.Second) // it is on record at another node
 				home := m.homeOf(m.people[0], "vanished")
 				began, others := m.follow(func() error { return way.vanish(m, home) })
@@ -81,55 +81,6 @@ func TestNodeVanished(t *testing.T) {
 			m.chat("vanished", m.people...)
 		})
 	}
-}
-
-// TestMutedNodeVanished cuts the machine off through which two meet who are muted, so that nothing flows that could be missed. By hand: the page's
-// own tests hold what it goes by.
-func TestMutedNodeVanished(t *testing.T) {
-	if os.Getenv("ATOLL_LAB_MUTED") == "" {
-		t.Skip("by hand: ATOLL_LAB_MUTED=1")
-	}
-	m := newMesh(t, lab.Mesh(), "eu", "us", "ap")
-	for k, region := range []string{"us", "eu"} {
-		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), "muted", "config.startWithAudioMuted=true", "config.startWithVideoMuted=true")
-	}
-	a, b := m.people[0], m.people[1]
-	for _, v := range m.people {
-		if err := v.page.Wait("atollLab.connections.at(-1)?.connectionState === 'connected'", 20*time.Second); err != nil {
-			t.Fatal(err)
-		}
-	}
-	m.openChat(a)
-	time.Sleep(10 * time.Second) // nothing has happened for a while
-	if err := a.page.Eval(followReturn, nil); err != nil {
-		t.Fatal(err)
-	}
-	began := time.Now()
-	if err := ways[1].vanish(m, m.cluster.Member(a.home)); err != nil {
-		t.Fatal(err)
-	}
-	m.say(b, "unread")
-	if err := a.page.Click("[data-testid=camera]"); err != nil {
-		t.Fatal(err)
-	}
-	for _, back := range []struct {
-		what string
-		wait func() error
-	}{
-		{"reads", func() error { return a.page.Wait(reading("unread")+" === 1", 4*soon) }},
-		{"is seen", func() error { return b.page.Arrived(1, 4*soon) }},
-	} {
-		if err := back.wait(); err != nil {
-			t.Fatal(err)
-		}
-		after := time.Since(began)
-		t.Logf("%v %s after %.1f s", a, back.what, after.Seconds())
-		if after > soon {
-			t.Errorf("%v %s after %v, want %v at most", a, back.what, after, soon)
-		}
-	}
-	m.phases(a, began)
-	m.nobodyCameOrWent(began, m.people...)
 }
 
 const (
@@ -162,7 +113,7 @@ func (m *mesh) follow(happens func() error) (began time.Time, others float64) {
 	return began, load.Others
 }
 
-// returned checks when somebody had sound and pictures again. While others take the machine all takes up to twice as long.
+// returned checks that somebody has audio and video again, and in the long tier how soon. While others take the machine all takes up to twice as long.
 func (m *mesh) returned(v *visitor, began time.Time, others float64, sound, pictures time.Duration) {
 	m.Helper()
 	back := m.phases(v, began)
@@ -171,7 +122,7 @@ func (m *mesh) returned(v *visitor, began time.Time, others float64, sound, pict
 		if others >= noise {
 			bar *= 2
 		}
-		if after, stopped := back[kind]; !stopped || after > bar {
+		if after, stopped := back[kind]; !stopped || tier.Long() && after > bar {
 			m.Errorf("%v has %s again after %v (stopped: %v), want %v at most", v, kind, after, stopped, bar)
 		}
 	}

@@ -37,11 +37,8 @@ type site struct {
 }
 
 // TestRenewal has three nodes get a wildcard and renew it while two people talk, and kills the node that orders: between two orders, and amid one. It takes
-// six minutes, and is run by hand: ATOLL_RENEWAL=1.
+// six minutes.
 func TestRenewal(t *testing.T) {
-	if os.Getenv("ATOLL_RENEWAL") == "" {
-		t.Skip("ATOLL_RENEWAL=1 runs it, in six minutes")
-	}
 	for name, c := range map[string]struct {
 		life time.Duration // of a certificate: it is renewed after two thirds
 		amid bool

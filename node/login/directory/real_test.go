@@ -1,8 +1,11 @@
+//go:build lab && long
+
 package directory
 
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,9 +18,10 @@ import (
 // host returns where the servers of a test run.
 func host(t *testing.T, ip string) directory.Host {
 	t.Helper()
-	const byHand = "ATOLL_DIRECTORIES"
-	if os.Getenv(byHand) == "" {
-		t.Skipf("%s=1 runs it as root, with Debian's slapd, ldap-utils, samba-ad-dc and samba-ad-provision", byHand)
+	for _, program := range []string{"slapd", "ldapadd", "samba", "samba-tool"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("needs Debian's slapd, ldap-utils, samba-ad-dc and samba-ad-provision: %v", err)
+		}
 	}
 	return directory.Host{IP: ip}
 }

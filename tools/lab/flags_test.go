@@ -1,0 +1,26 @@
+//go:build lab && linux
+
+package lab_test
+
+import (
+	"flag"
+	"time"
+)
+
+// Flags vary a measurement. None decides whether a test runs: build tags do.
+var (
+	killsFlag      = flag.Int("lab.kills", 1, "how often a node is killed")
+	namesFlag      = flag.Bool("lab.names", false, "give the nodes of TestNodeVanished URLs")
+	suspensionFlag = flag.Duration("lab.suspension", 0, "minimum time for which TestNodeSuspended stops a node")
+	lastsFlag      = flag.Duration("lab.lasts", 2*time.Minute, "duration of TestLastingMeeting")
+	sharesFlag     = flag.Duration("lab.shares", 15*time.Second, "how long two releases share a room")
+	engineFlag     = flag.String("lab.engine", "", "browser behind an impaired downlink: firefox, or Chromium when empty")
+	codecFlag      = flag.String("lab.codec", "VP8", "video codec on an impaired downlink")
+	fallsFlag      = flag.Int("lab.falls", 3, "how often the downlink's bandwidth falls")
+	rembFlag       = flag.Bool("lab.remb", false, "leave the receiver of TestRecovery only REMB")
+	beforeFlag     = flag.Duration("lab.before", 5*time.Second, "time before the congestion in TestThinLine")
+	thinFlag       = flag.Duration("lab.thin", 8*time.Second, "duration of the congestion in TestThinLine")
+	lossyFlag      = flag.Duration("lab.lossy", 6*time.Second, "measuring window of TestBadLines")
+	sizesFlag      = flag.Int("lab.sizes", 0, "how often TestCodecs switches layers up and down, if not 0")
+	lossFlag       = flag.Float64("lab.loss", 0, "downlink loss while TestCodecs switches layers")
+)
