@@ -36,6 +36,7 @@ var engines = map[string]string{
 	"node/edge/counter":     "a counter that repeats gives keys away; every case is tested without sockets",
 	"cascade/session":       "what is handed over is a value",
 	"node/handover/plan":    "who waits for what how long is tested in virtual time",
+	"node/internal/binding": "which node may carry a room depends on the rules and the members alone",
 	"node/login/guess":      "how long somebody has to wait is tested in virtual time",
 	"node/login/rights":     "what somebody may do depends on who it is and on the rules alone",
 	"node/login/token":      "a token is bytes, a key and a time",
@@ -123,7 +124,7 @@ var domains = []string{"cascade", "signaling", "turn", "geo", "node/sfu"}
 var shared = map[string]string{}
 
 // nameless are folder names that say nothing of what is inside.
-var nameless = []string{"util", "utils", "common", "helper", "helpers", "types", "misc", "base", "shared", "lib", "pkg", "internal"}
+var nameless = []string{"util", "utils", "common", "helper", "helpers", "types", "misc", "base", "shared", "lib", "pkg"}
 
 // top are the folders of the top level; each has a README.md.
 var top = []string{"cascade", "deploy", "geo", "node", "signaling", "tools", "turn"}

@@ -41,7 +41,7 @@ func (c *Client) Claim(now time.Time, room string) []Effect {
 // ask asks the servers that were not asked yet, and ends the claim when all have said no.
 func (cl *claim) ask() (out []Effect) {
 	waiting := false
-	for _, n := range Servers(cl.room, cl.client.live) {
+	for _, n := range Servers(cl.room, cl.client.allowed(cl.room, cl.client.live)) {
 		no, asked := cl.asked[n]
 		if !asked {
 			cl.asked[n] = false
@@ -67,7 +67,7 @@ func (cl *claim) answer(from identity.Name, f wire.ClaimAnswer) ([]Effect, error
 		return nil, fmt.Errorf("answer of %s, which was not asked", from)
 	}
 	if f.Known {
-		return cl.finish(Claimed{Room: cl.room, Known: true, Holders: cl.client.others(f.Holders), Header: f.Header}), nil
+		return cl.finish(Claimed{Room: cl.room, Known: true, Holders: cl.client.others(cl.room, f.Holders), Header: f.Header}), nil
 	}
 	cl.asked[from] = true
 	return cl.ask(), nil

@@ -16,6 +16,7 @@ type Client struct {
 	live   []identity.Name // in order, self among them
 	claims map[string]*claim
 	rooms  map[string]*tenure
+	filter Filter // nil: no room is bound
 	lastID uint64
 	agenda agenda
 }
@@ -26,13 +27,18 @@ func NewClient(self identity.Name) *Client {
 }
 
 // SetLive says which members are alive; the node itself always is.
-func (c *Client) SetLive(_ time.Time, names []identity.Name) (out []Effect) {
+func (c *Client) SetLive(_ time.Time, names []identity.Name) []Effect {
 	live := slices.Sorted(slices.Values(append(slices.Clone(names), c.self)))
 	live = slices.Compact(live)
 	if slices.Equal(live, c.live) {
 		return nil
 	}
 	c.live = live
+	return c.reassign()
+}
+
+// reassign chooses the servers of every claim and room again.
+func (c *Client) reassign() (out []Effect) {
 	for _, name := range slices.Sorted(maps.Keys(c.claims)) {
 		out = append(out, c.claims[name].ask()...)
 	}
@@ -104,10 +110,10 @@ func (c *Client) Servers() []identity.Name {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// others returns those of the nodes that are alive, without this one, in order.
-func (c *Client) others(nodes []identity.Name) []identity.Name {
+// others returns those of the nodes that are alive and may carry the room, without this one, in order.
+func (c *Client) others(room string, nodes []identity.Name) []identity.Name {
 	var out []identity.Name
-	for _, n := range nodes {
+	for _, n := range c.allowed(room, nodes) {
 		if n != c.self && c.alive(n) {
 			out = append(out, n)
 		}

@@ -5,7 +5,8 @@
 //
 // Every room has three directory servers: the first three of all live members in the order of [Rank], rendezvous hashing of
 // the room's name. Nobody assigns them; a member that comes or goes moves only the rooms that it serves. Members whose views
-// differ for a moment ask and tell different servers, of which most are the same.
+// differ for a moment ask and tell different servers, of which most are the same. A room that is bound to regions has its
+// servers and holders among the members there ([Client.Restrict]).
 //
 // [Rank] is a part of the protocol and does not change: the score of a node is
 //

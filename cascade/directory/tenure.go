@@ -100,7 +100,7 @@ func (t *tenure) setHeader(header []byte) (changed bool) {
 
 // register takes leases at servers that are new and gives them back at those that no longer are.
 func (t *tenure) register() (out []Effect) {
-	three := slices.Sorted(slices.Values(Servers(t.room, t.client.live)))
+	three := slices.Sorted(slices.Values(Servers(t.room, t.client.allowed(t.room, t.client.live))))
 	for _, n := range three {
 		s := t.servers[n]
 		if s == nil {
@@ -183,7 +183,7 @@ func (t *tenure) merge() []Effect {
 	for _, s := range t.servers {
 		all = append(all, s.list...)
 	}
-	others := t.client.others(all)
+	others := t.client.others(t.room, all)
 	if slices.Equal(others, t.others) {
 		return nil
 	}

@@ -32,6 +32,8 @@ type Meta struct {
 	DNSAt []netip.Addr
 	// Authority says where the node orders certificates for the cluster (node/acme/plan), 0 for nowhere.
 	Authority uint32
+	// Bindings is the digest of the node's rules that bind rooms to regions, 0 for none.
+	Bindings uint32
 	// Drain says that the node takes no new participants.
 	Drain bool
 	// Login says that the node has people log in.
@@ -45,7 +47,7 @@ type Meta struct {
 func (m Meta) equal(o Meta) bool {
 	return slices.Equal(m.Link, o.Link) && slices.Equal(m.Media, o.Media) && m.TURN == o.TURN && m.TURNS == o.TURNS && m.Region == o.Region && m.Build == o.Build && m.Lat == o.Lat && m.Lon == o.Lon && m.Load == o.Load &&
 		m.HTTPS == o.HTTPS && m.HTTP == o.HTTP && m.URL == o.URL && m.Located == o.Located && m.DNS == o.DNS && slices.Equal(m.DNSAt, o.DNSAt) &&
-		m.Authority == o.Authority && m.Drain == o.Drain && m.Login == o.Login && m.Oldest == o.Oldest && m.Newest == o.Newest && m.Started == o.Started
+		m.Authority == o.Authority && m.Bindings == o.Bindings && m.Drain == o.Drain && m.Login == o.Login && m.Oldest == o.Oldest && m.Newest == o.Newest && m.Started == o.Started
 }
 
 // State is how a member is.

@@ -97,6 +97,7 @@ func (r record) encode(key identity.Key) []byte {
 		b = binary.BigEndian.AppendUint16(b, port)
 	}
 	b = binary.BigEndian.AppendUint32(b, r.meta.Authority)
+	b = binary.BigEndian.AppendUint32(b, r.meta.Bindings)
 	return append(b, key.Sign(signed(b))...)
 }
 
@@ -210,6 +211,9 @@ func parseRecord(b []byte) (record, error) {
 	}
 	if len(d.b) > 0 {
 		r.meta.Authority = d.uint32()
+	}
+	if len(d.b) > 0 {
+		r.meta.Bindings = d.uint32()
 	}
 	if d.short {
 		return record{}, errors.New("metadata is cut short")

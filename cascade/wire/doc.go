@@ -38,7 +38,7 @@
 // The types are
 //
 //	 1 Hello    2 LinkState    3 Relayed
-//	10 Claim   11 ClaimAnswer 12 Lease    13 Release 14 Holders
+//	10 Claim   11 ClaimAnswer 12 Lease    13 Release 14 Holders 15 Bindings
 //	20 Replica 21 Command     22 Refused  23 Deliver 24 Directed 25 Note 26 Order 27 Dominant
 //	28 Recall  29 Recalled
 //	30 Subscribe 31 Update    32 Unsubscribe 33 Subscribed
@@ -104,6 +104,9 @@
 // ID, Subscribe with one Subscribed of the same Sub, Seek with the parts of one Sought and ChannelOpen with one ChannelOpened of
 // the same ID, Amend and the last part of Keep with one Kept of the same token, Recall with as many Recalled as there is to say, History with one Remembered. Nothing else is answered. An answer that does not come is not waited
 // for longer than its asker says; asking again is always allowed.
+//
+// Bindings (version 5) comes when a link is up and when the sender's rules change. A frame about a bound room is dropped unless its
+// sender and its receiver may carry the room (node/internal/binding).
 //
 // # One relay
 //

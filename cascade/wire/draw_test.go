@@ -213,6 +213,8 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Recalled:
 		f.Room += "r"
 		return f
+	case Bindings:
+		return f
 	case Lost:
 		f.Room += "r"
 		return f

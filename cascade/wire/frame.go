@@ -21,6 +21,7 @@ const (
 	typeLease       = 12
 	typeRelease     = 13
 	typeHolders     = 14
+	typeBindings    = 15
 
 	typeReplica  = 20
 	typeCommand  = 21
@@ -74,6 +75,7 @@ var blank = func() map[uint64]Frame {
 		Lease{},
 		Release{},
 		Holders{},
+		Bindings{},
 		Replica{},
 		Command{},
 		Refused{},
@@ -198,6 +200,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Release:
+		f.fields(c)
+		return f
+	case Bindings:
 		f.fields(c)
 		return f
 	case Holders:

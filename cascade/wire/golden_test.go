@@ -24,7 +24,19 @@ var update = flag.Bool("update", false, "write the golden files anew: the layout
 var addresses = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
 
 // samples are one frame of every type with every field set, and one of every message and step.
-func samples() []Frame {
+func samples() []Frame { return samplesOf(Version) }
+
+// samplesOf leaves out the types of frames that came after a version.
+func samplesOf(version uint16) []Frame {
+	if version < 5 {
+		return firstSamples()
+	}
+	return append(firstSamples(),
+		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}},
+	)
+}
+
+func firstSamples() []Frame {
 	const (
 		a, b, c = identity.Name("aaaaaaaaaa"), identity.Name("bbbbbbbbbb"), identity.Name("cccccccccc")
 		mine    = room.EndpointID("478dfae7")
@@ -117,7 +129,7 @@ func TestGolden(t *testing.T) {
 	for version := uint16(OldestVersion); version <= Version; version++ {
 		file := fmt.Sprintf("testdata/version%d.golden", version)
 		var now strings.Builder
-		for _, f := range samples() {
+		for _, f := range samplesOf(version) {
 			fmt.Fprintf(&now, "%s %x\n", label(f), Append(nil, f, version))
 		}
 		if *update {

@@ -21,6 +21,7 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	defer m.mu.Unlock()
 	m.linked[peer] = hello
 	m.log.Info("link is up", "peer", string(peer), "region", hello.Region, "build", hello.Build)
+	m.sendBindings(peer)
 	m.directory(m.client.LinkUp(time.Now(), peer))
 	for _, e := range m.rooms {
 		e.room.Linked(peer)
@@ -78,6 +79,9 @@ func (h handler) Datagram(peer identity.Name, datagram []byte, arrived time.Time
 
 // frame takes a frame that a node sent; relayed says that another one passed it on.
 func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
+	if !m.permits(from, f) {
+		return nil // the sender may not know the rule yet
+	}
 	now := time.Now()
 	if name := wire.RoomOf(f); name != "" {
 		switch f.(type) {
@@ -97,6 +101,9 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f := f.(type) {
 	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
 		return m.session(from, f, relayed)
+	case wire.Bindings:
+		m.learnBindings(now, from, f)
+		return nil
 	case wire.LinkState:
 		m.mu.Lock()
 		defer m.mu.Unlock()

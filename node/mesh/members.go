@@ -21,7 +21,7 @@ func (m *Mesh) membership(cfg Config) member.Config {
 	meta := member.Meta{
 		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located, URL: cfg.URL, DNS: cfg.DNS,
 		Oldest: wire.OldestVersion, Newest: wire.Version, Build: cfg.Build, Started: m.started,
-		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, Authority: cfg.Authority, Login: cfg.Login,
+		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, Authority: cfg.Authority, Login: cfg.Login, Bindings: cfg.Bindings.Digest(),
 	}
 	m.place(&meta, Place{cfg.Advertise, cfg.Media, cfg.DNSAt})
 	var advertise netip.AddrPort
@@ -89,6 +89,7 @@ func (m *Mesh) changed(all []member.Member) {
 			m.reachDue = true
 		}
 	}
+	m.bindMembers(now, all)
 	m.live(now)
 	m.settle(now)
 }
@@ -129,8 +130,8 @@ func (m *Mesh) settle(now time.Time) {
 			return // there is one way to each, and it is the one that it was
 		}
 		m.reach = reach
-		for _, e := range m.rooms {
-			e.room.Reachable(m.reach)
+		for name, e := range m.rooms {
+			e.room.Reachable(m.reachable(now, name))
 		}
 	}
 }
@@ -165,7 +166,7 @@ func (m *Mesh) peers() []link.Peer {
 	}
 	all := make([]link.Peer, 0, len(m.members))
 	for name, one := range m.members {
-		all = append(all, link.Peer{Name: name, Addrs: one.Link, Link: everybody || wanted[name], Media: m.moving[name] > 0 || !m.doubts[name].IsZero()})
+		all = append(all, link.Peer{Name: name, Addrs: one.Link, Link: everybody || wanted[name] || m.bindings.registry.Stale(name), Media: m.moving[name] > 0 || !m.doubts[name].IsZero()})
 	}
 	slices.SortFunc(all, func(a, b link.Peer) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	return all

@@ -15,6 +15,8 @@
 // Two nodes are linked only when they share a room, or when one keeps the directory of a room of the other; in a small cluster
 // that is always so.
 //
+// A frame about a room that is bound to regions is sent to, relayed by and accepted from only nodes there ([Mesh.MayCarry]).
+//
 // # Media
 //
 // A datagram is for the subscription that its flow id names. Sinks are looked up without a lock and called from the link's
@@ -44,6 +46,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 )
 
 // beat is how often the engines are asked what is due.
@@ -71,6 +74,7 @@ type Config struct {
 	HTTPS, HTTP uint16 // ports at the first address of Advertise, 0 for none that others reach
 	Authority   uint32 // where the node orders certificates ([member.Meta])
 	Login       bool   // people log in at this node
+	Bindings    binding.Rules
 	Join        []string
 	Resolver    member.Resolver
 	Folder      member.Folder
@@ -105,6 +109,7 @@ type Mesh struct {
 	sessions atomic.Pointer[Sessions]
 	tunnels  tunnels
 	shedding shedding
+	bindings bindings
 	in       sinks // by subscription of ours
 	out      sinks // by peer and subscription of theirs
 
@@ -155,6 +160,8 @@ func Start(cfg Config) (*Mesh, error) {
 	m.table = route.NewTable(m.self)
 	m.service = directory.NewService()
 	m.client = directory.NewClient(m.self)
+	m.bindings.registry = binding.NewRegistry(m.self, cfg.Region, cfg.Bindings)
+	m.rebind(now)
 	hello := wire.Hello{
 		Oldest: wire.OldestVersion, Newest: wire.Version, Name: m.self, Region: cfg.Region, Build: cfg.Build, Started: m.started,
 	}

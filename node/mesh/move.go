@@ -31,7 +31,9 @@ func (m *Mesh) moved(from identity.Name, f wire.Frame, relayed bool) error {
 }
 
 // Tell sends a frame to a node that this one is linked with, never over another.
-func (m *Mesh) Tell(to identity.Name, f wire.Frame) bool { return m.links.Send(to, wire.Lane(f), f) }
+func (m *Mesh) Tell(to identity.Name, f wire.Frame) bool {
+	return m.permits(to, f) && m.links.Send(to, wire.Lane(f), f)
+}
 
 // Linked reports whether there is a link to the node, which is heard.
 func (m *Mesh) Linked(to identity.Name) bool {

@@ -25,12 +25,15 @@ type relayedFrom struct{ started, counter uint64 }
 
 // send sends a frame: directly when the peer is linked and heard, else over a member that reaches it.
 func (m *Mesh) send(to identity.Name, f wire.Frame) bool {
+	if !m.permits(to, f) {
+		return false
+	}
 	lane := wire.Lane(f)
 	_, linked := m.linked[to]
 	if linked && !m.dead[to] {
 		return m.links.Send(to, lane, f)
 	}
-	next, ok := m.table.Via(time.Now(), to, func(n identity.Name) bool { _, yes := m.linked[n]; return yes })
+	next, ok := m.table.Via(time.Now(), to, m.relays(wire.RoomOf(f), to))
 	if !ok || next == to {
 		return linked && m.links.Send(to, lane, f)
 	}

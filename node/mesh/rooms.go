@@ -43,7 +43,7 @@ func (m *Mesh) Enter(name string, r Room) {
 	}
 	m.rooms[name] = &entry{room: r}
 	// Before the answer, which may come at once: who does not know that the others can be reached takes their place.
-	r.Reachable(m.reach)
+	r.Reachable(m.reachable(now, name))
 	for peer := range m.linked {
 		r.Linked(peer)
 	}

@@ -73,7 +73,7 @@ func TestPatterns(t *testing.T) {
 		{strings.Repeat("*a", 500) + "b", strings.Repeat("a", 10_000), false},
 	} {
 		began := time.Now()
-		if got := matches(c.pattern, c.name); got != c.want {
+		if got := Matches(c.pattern, c.name); got != c.want {
 			t.Errorf("%.20q, %.20q: %v", c.pattern, c.name, got)
 		}
 		if took := time.Since(began); took > time.Second {

@@ -104,7 +104,7 @@ func (r Rules) ruleOf(tenant, name string) Rule {
 	}
 	rule := Rule{}
 	if i := slices.IndexFunc(r, func(one Rule) bool {
-		return len(one.Rooms) == 0 || slices.ContainsFunc(one.Rooms, func(pattern string) bool { return matches(pattern, name) })
+		return len(one.Rooms) == 0 || slices.ContainsFunc(one.Rooms, func(pattern string) bool { return Matches(pattern, name) })
 	}); i >= 0 {
 		rule = r[i]
 	}
@@ -132,8 +132,8 @@ func Pattern(typed string) string {
 	return strings.Join(parts, "/")
 }
 
-// matches reports whether a pattern is that of a name. It takes as many steps as both are long together, for each * in the worst case.
-func matches(pattern, name string) bool {
+// Matches reports whether a pattern is that of a name. It takes as many steps as both are long together, for each * in the worst case.
+func Matches(pattern, name string) bool {
 	pieces := strings.Split(pattern, "*")
 	if len(pieces) == 1 {
 		return pattern == name

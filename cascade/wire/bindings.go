@@ -1,0 +1,28 @@
+package wire
+
+// BindingsVersion is the first version whose nodes keep rooms in their regions.
+const BindingsVersion = 5
+
+// Limits of Bindings.
+const (
+	MaxBindings       = 1024 // rules
+	MaxBindingRegions = 64   // regions of one rule
+)
+
+// Bindings are the rules in the sender's settings that bind rooms to regions, in order. The frame replaces the previous one.
+type Bindings struct{ Rules []Binding }
+
+// Binding keeps the rooms that match a pattern in some regions.
+type Binding struct {
+	Pattern string
+	Regions []string
+}
+
+func (Bindings) frame() uint64 { return typeBindings }
+
+func (f *Bindings) fields(c *coder) {
+	list(c, &f.Rules, MaxBindings, func(c *coder, b *Binding) {
+		text(c, &b.Pattern, MaxRoom)
+		plain(c, &b.Regions, MaxBindingRegions, func(c *coder, region *string) { text(c, region, maxLabel) })
+	})
+}

@@ -1,0 +1,130 @@
+package mesh
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
+)
+
+// bindings keep rooms in their regions.
+type bindings struct {
+	registry *binding.Registry // guarded by Mesh.mu
+	policy   atomic.Pointer[binding.Policy]
+}
+
+// Policy returns the bindings that are in force, nil when there are none. It takes no lock.
+func (m *Mesh) Policy() *binding.Policy { return m.bindings.policy.Load() }
+
+// MayCarry reports whether a node may store or relay anything of a room. It takes no lock, and is too slow for the packet path.
+// When the answer changes, the mesh calls [Room.Reachable].
+func (m *Mesh) MayCarry(room string, node identity.Name) bool { return m.Policy().Area(room).Has(node) }
+
+// SetBindings replaces this node's rules and announces them.
+func (m *Mesh) SetBindings(rules binding.Rules) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed || m.meta.Bindings == rules.Digest() {
+		return nil
+	}
+	m.meta.Bindings = rules.Digest()
+	m.bindings.registry.SetRules(m.self, rules)
+	for peer := range m.linked {
+		m.sendBindings(peer)
+	}
+	m.rebind(time.Now())
+	return m.list.Update(m.meta)
+}
+
+func (m *Mesh) sendBindings(peer identity.Name) {
+	if m.linked[peer].Newest >= wire.BindingsVersion {
+		m.Tell(peer, wire.Bindings{Rules: m.bindings.registry.Own()})
+	}
+}
+
+func (m *Mesh) learnBindings(now time.Time, from identity.Name, f wire.Bindings) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.bindings.registry.SetRules(from, f.Rules)
+	m.rebind(now)
+}
+
+func (m *Mesh) bindMembers(now time.Time, all []member.Member) {
+	peers := make(map[identity.Name]binding.Peer, len(all))
+	for _, one := range all {
+		if !one.Self && one.Newest >= wire.BindingsVersion {
+			_, isMember := m.members[one.Name]
+			peers[one.Name] = binding.Peer{Region: one.Region, Digest: one.Bindings, Member: isMember}
+		}
+	}
+	m.bindings.registry.SetPeers(peers)
+	m.rebind(now)
+}
+
+// rebind puts a changed policy in force: for the directory, and for the rooms that are open.
+func (m *Mesh) rebind(now time.Time) {
+	before, policy := m.Policy(), m.bindings.registry.Policy()
+	if policy.Equal(before) {
+		return
+	}
+	m.bindings.policy.Store(policy)
+	m.service.Forget(func(name string) bool { return !policy.Area(name).Has(m.self) })
+	m.directory(m.client.Restrict(func(name string, nodes []identity.Name) []identity.Name { return policy.Area(name).Filter(nodes) }))
+	for name, e := range m.rooms {
+		was, is := before.Area(name), policy.Area(name)
+		if !was.Bound() && !is.Bound() {
+			continue
+		}
+		for peer := range m.linked {
+			if was.Has(peer) && !is.Has(peer) {
+				e.room.Unlinked(peer) // ends the peer's subscriptions
+			}
+		}
+		e.room.Reachable(m.reachable(now, name))
+	}
+}
+
+// permits reports whether a frame may pass between this node and a peer, in either direction.
+func (m *Mesh) permits(peer identity.Name, f wire.Frame) bool {
+	name := wire.RoomOf(f)
+	if name == "" {
+		return true
+	}
+	if replica, ok := f.(wire.Replica); ok {
+		if _, leaves := replica.Message.(room.End); leaves {
+			return true // a node that a new rule excludes withdraws its occupants
+		}
+	}
+	area := m.Policy().Area(name)
+	return area.Has(m.self) && area.Has(peer)
+}
+
+// relays returns the test for the next hop of a frame about a room. The frames of a bridge channel name no room.
+func (m *Mesh) relays(name string, to identity.Name) func(identity.Name) bool {
+	policy := m.Policy()
+	allowed := func(n identity.Name) bool { return policy.MayRelay(n, m.self, to) }
+	if name != "" {
+		allowed = policy.Area(name).Has
+	}
+	return func(n identity.Name) bool {
+		_, linked := m.linked[n]
+		return linked && allowed(n)
+	}
+}
+
+// reachable returns the nodes that a room reaches without leaving its regions.
+func (m *Mesh) reachable(now time.Time, name string) []identity.Name {
+	area := m.Policy().Area(name)
+	if !area.Bound() {
+		return m.reach
+	}
+	return slices.DeleteFunc(area.Filter(m.reach), func(n identity.Name) bool {
+		_, ok := m.table.Via(now, n, area.Has)
+		return !ok && n != m.self
+	})
+}
