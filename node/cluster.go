@@ -27,7 +27,7 @@ func (n *Node) joinMesh(l listeners) error {
 	cfg := mesh.Config{
 		Network: member.Sockets{}, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: n.key, Secret: n.cfg.Secret, Region: n.cfg.Region, Build: Version,
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
-		Domain: n.cfg.Domain, Authority: n.orders(), Login: n.cfg.Login.On,
+		Domain: n.cfg.Domain, Authority: n.orders(), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
 			if answer, mine := n.board.Do(task); mine {
 				return answer

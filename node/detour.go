@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -38,7 +39,8 @@ func (n *Node) detour(r *http.Request) http.Handler {
 		return nil
 	}
 	client, _ := netip.ParseAddrPort(r.RemoteAddr)
-	to := n.entrances(n.homing.Nearest(client.Addr(), candidates), r.URL.Scheme == "https")
+	allowed := func(one place.Node) bool { return regions{n}.mayDetour(r, n.name, identity.Name(one.Name)) }
+	to := n.entrances(n.homing.NearestOf(client.Addr(), candidates, allowed), r.URL.Scheme == "https")
 	if len(to) == 0 {
 		return nil
 	}

@@ -48,6 +48,7 @@ func (n *Node) examine(ctx context.Context) doctor.Report {
 		*one.into = doctor.Sign{At: one.sign.At, From: one.sign.From, URL: one.sign.URL}
 	}
 	f.Proxy.TLS = n.signs.Secured()
+	f.Regions = regions{n}.facts()
 	f.Machine = n.machineFacts()
 	ordering := n.authority.State()
 	f.Ordering = doctor.Ordering{Last: ordering.Last, Next: ordering.Plan}

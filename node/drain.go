@@ -82,16 +82,24 @@ func (d *drain) run(ctx context.Context) web.Drained {
 // begin begins to move those whose turn it is.
 func (d *drain) begin(ctx context.Context, all []conference.Who, to []identity.Name) {
 	here := make(map[conference.Who]conference.Who, len(all))
-	leavers := make([]plan.Leaver[conference.Who], len(all))
-	for i, who := range all {
+	leavers := make([]plan.Leaver[conference.Who], 0, len(all))
+	targets := make(map[string][]identity.Name) // by room
+	for _, who := range all {
+		if _, known := targets[who.Room]; !known {
+			targets[who.Room] = d.node.policy().Area(who.Room).Filter(to)
+		}
+		if len(targets[who.Room]) == 0 {
+			continue // the participant stays until the deadline, or until a node comes up in the room's regions
+		}
 		key := conference.Who{Room: who.Room, Endpoint: who.Endpoint} // whatever it is about it
 		here[key] = who
-		leavers[i] = plan.Leaver[conference.Who]{Who: key, Room: who.Room, Media: who.Media, Lost: who.Lost}
+		leavers = append(leavers, plan.Leaver[conference.Who]{Who: key, Room: who.Room, Media: who.Media, Lost: who.Lost})
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, key := range d.turns.Next(time.Now(), leavers) {
-		target := to[d.tries%len(to)]
+		allowed := targets[key.Room]
+		target := allowed[d.tries%len(allowed)]
 		d.moving.Go(func() { d.move(ctx, key, here[key], target) })
 	}
 }

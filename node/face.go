@@ -41,11 +41,12 @@ func (n *Node) showFace() {
 		Signs:   &n.signs,
 		Log:     n.log,
 	}, web.Services{
-		XMPP:       n.streams,
+		XMPP:       regions{n}.guard(n.streams),
 		Bridge:     n.channels,
 		Conference: http.HandlerFunc(n.conferenceRequest),
 		Health:     n.ready,
 		Homing:     homed{n},
+		Bindings:   regions{n},
 		Login:      n.login,
 		Challenge:  n.authority,
 	})

@@ -95,6 +95,10 @@ func (n *Node) conferenceRequest(w http.ResponseWriter, r *http.Request) {
 	}
 	desk := focus.Desk{Domain: n.cfg.Domain}
 	status, answer := desk.JSON(body, n.login.Active())
+	if why := n.rooms.Refusal(desk.RoomOf(body)); status == http.StatusOK && why != "" {
+		http.Error(w, why, http.StatusMisdirectedRequest)
+		return
+	}
 	if status == http.StatusOK && n.login.Active() {
 		if why := n.closed(r, desk.RoomOf(body)); why != "" {
 			http.Error(w, why, http.StatusForbidden)

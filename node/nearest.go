@@ -76,6 +76,10 @@ type homed struct{ node *Node }
 
 // Nearest implements web.Homing.
 func (h homed) Nearest(client netip.Addr, scheme string) web.Nearest {
+	return h.offer(h.node.homing.Nearest(client, candidates), scheme)
+}
+
+func (h homed) offer(nodes []place.Node, scheme string) web.Nearest {
 	n := h.node
 	answer := web.Nearest{Node: string(n.name), Region: n.cfg.Region}
 	for _, one := range n.homing.Nodes() {
@@ -83,7 +87,7 @@ func (h homed) Nearest(client netip.Addr, scheme string) web.Nearest {
 			answer.Draining = one.Draining
 		}
 	}
-	for _, one := range n.homing.Nearest(client, candidates) {
+	for _, one := range nodes {
 		answer.Candidates = append(answer.Candidates, web.Candidate{Node: one.Name, Region: one.Region, URL: one.URL, Address: n.unnamed(one, scheme)})
 	}
 	return answer

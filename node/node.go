@@ -33,6 +33,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/homing"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/account"
 	"github.com/atoll-mesh/atoll/node/machine"
@@ -74,6 +75,9 @@ type Node struct {
 	opened    listeners
 	face      face
 	allowed   atomic.Pointer[[]config.Origin] // whose pages may open sockets
+
+	soloPolicy atomic.Pointer[binding.Policy] // counts when the mesh is off
+
 	// of clients
 	roundTrips, connects prometheus.Histogram
 	doors                []*web.Limited // of clients' TCP
@@ -244,8 +248,9 @@ func (n *Node) wire() {
 
 		RoundTrips: n.roundTrips, Connects: n.connects, Renew: n.renew(),
 		Busy:  func() bool { return n.streams.Busy() },
-		Login: n.login,
+		Login: n.login, Policy: n.policy,
 	})
+	n.SetRegions(n.cfg.Regions)
 	answers := domain.New(domain.Config{
 		Items: []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.services,
 	})

@@ -238,7 +238,8 @@ func (n *Node) services(client string) []domain.Service {
 			}
 		}
 		for _, m := range n.mesh.Members() {
-			if m.State == member.Alive && !m.Self {
+			// Clients ask before they name a room.
+			if m.State == member.Alive && !m.Self && n.policy().MayRelay(m.Name, n.name) {
 				nodes = append(nodes, offer.Node{
 					Name: string(m.Name), RTT: rtt[m.Name], Drain: m.Drain, Addresses: addresses(m.Media), TURN: m.TURN, TURNS: m.TURNS, Host: n.named(m.Name, m.URL),
 				})

@@ -24,4 +24,7 @@
 // and when the last of these is dead or has nothing, the first two standbys. Nobody is asked twice the same: a standby whose record
 // has a living holder points to it, unless the asker says that it has been there. The token goes along, and whoever has something
 // compares the secret in constant time before it says more: a wrong one ends the search.
+//
+// A token does not name its room. The standby of a room that is bound to regions ranks first in its own region, so the search also asks the
+// first two of each such region ([View].Regions).
 package standby

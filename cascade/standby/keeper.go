@@ -216,6 +216,14 @@ func (k *Keeper) Find(t session.Token) (holder identity.Name, known, proven bool
 	return r.holder, true, r.token.Equal(t)
 }
 
+// Peek returns the record of a session whose token is proven, nil when there is none. The bytes stay the keeper's.
+func (k *Keeper) Peek(t session.Token) []byte {
+	if r := k.records[t.Address]; r != nil && r.token.Equal(t) {
+		return r.value
+	}
+	return nil
+}
+
 // Take ends the record of a session whose token is proven and returns its value, which the caller overwrites; nil when there is none.
 func (k *Keeper) Take(t session.Token) []byte {
 	r := k.records[t.Address]

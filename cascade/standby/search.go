@@ -21,6 +21,8 @@ type View struct {
 	Alive []identity.Name
 	// Standbys are those of them that may keep records: they do not drain.
 	Standbys []identity.Name
+	// Regions are the standbys of each region that the session's room may be bound to, the likeliest region first.
+	Regions [][]identity.Name
 }
 
 // State is how far a search has come.
@@ -73,7 +75,7 @@ func (s *Search) Next(now time.Time, v View) (ask identity.Name, until time.Time
 		s.lacks(s.to)
 		s.to = ""
 	}
-	if ask = s.candidate(v); ask == "" || s.count >= asks {
+	if ask = s.candidate(v); ask == "" || s.count >= asks+standbys*len(v.Regions) {
 		s.state = Unknown
 		return "", time.Time{}
 	}
@@ -96,10 +98,12 @@ func (s *Search) candidate(v View) identity.Name {
 		s.holders = append(s.holders, s.at)
 		s.at = ""
 	}
-	likely := Choose(s.token.Address, v.Standbys, s.holders)
-	for _, n := range likely[:min(len(likely), standbys)] {
-		if s.fresh(n) {
-			return n
+	groups := slices.Insert(slices.Clone(v.Regions), min(1, len(v.Regions)), v.Standbys)
+	for rank := range standbys {
+		for _, group := range groups {
+			if likely := Choose(s.token.Address, group, s.holders); rank < len(likely) && s.fresh(likely[rank]) {
+				return likely[rank]
+			}
 		}
 	}
 	return ""

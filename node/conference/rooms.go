@@ -14,6 +14,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
@@ -68,6 +69,8 @@ type Config struct {
 	Busy func() bool
 	// Login says what people may do. Nil: nobody logs in.
 	Login Login
+	// Policy returns the bindings of rooms to regions that are in force. Nil: there are none.
+	Policy func() *binding.Policy
 	// Key makes the id of a conference from the name of its room: the same at every node that has the key.
 	Key []byte
 	// Rand returns what SSRCs and first sequence numbers are made from. Nil: crypto/rand.
@@ -104,6 +107,9 @@ func NewRooms(cfg Config) *Rooms {
 	if cfg.Mesh == nil {
 		cfg.Mesh = &alone{}
 	}
+	if cfg.Policy == nil {
+		cfg.Policy = func() *binding.Policy { return nil }
+	}
 	return &Rooms{
 		cfg:      cfg,
 		rooms:    make(map[string]*Conference),
@@ -130,6 +136,8 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 	switch {
 	case open && r.closing, c == nil && !open:
 		return nil, errNoRoom
+	case open && r.Refusal(jid) != "":
+		return nil, errOutside
 	case c != nil:
 		return c, nil
 	case len(r.rooms) >= r.cfg.MaxRooms:
@@ -176,6 +184,7 @@ func (r *Rooms) knock(s Session, jid string, l letter) error {
 		}
 		enter := func(c *Conference, now time.Time) {
 			l(c, now)
+			c.enforceBinding(now) // a rule may have come while the join waited
 			r.leave(stream, c)
 		}
 		if !c.queue(now, stream, enter) {

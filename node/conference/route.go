@@ -42,6 +42,9 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 		st.Set("to", found.JID.String())
 		r.room(s, st, found.JID.Bare().String())
 	case to == "focus."+domain || strings.HasPrefix(to, "focus."+domain+"/"):
+		if r.refuseRequest(s, st) {
+			return
+		}
 		if r.rooms.cfg.Login == nil || !r.reception(s, st) {
 			r.answer(s, st, r.desk.IQ)
 		}
@@ -70,6 +73,9 @@ func (r *Router) room(s Session, st *stanza.Element, room string) {
 	apply := func(c *Conference, now time.Time) { c.stanza(now, s, st) }
 	var err error
 	joins := st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
+	if joins && r.rooms.refuseJoin(s, st, room) {
+		return
+	}
 	if joins {
 		err = r.rooms.knock(s, room, apply)
 	} else {

@@ -42,6 +42,7 @@ func (c *Config) check(bad map[string]bool, outside bool) Problems {
 	c.checkAuthority(bad, report)
 	c.checkSecret(outside, report)
 	c.checkLogin(report)
+	c.checkRegions(report)
 	c.readable("geoip", c.GeoIP, report)
 	c.readable("records", c.Records, report)
 	if c.Data == "" {

@@ -67,6 +67,7 @@ type Config struct {
 	Handover  Handover
 	Data      string // data folder
 	Login     Login
+	Regions   Regions
 	Client    Client // title, logo, colours and links of the page
 	Log       slog.Level
 	File      string // the settings file; "": none

@@ -87,6 +87,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--origins", "*", "--proxies", "10.0.0.5,fd00::/8", "--turn", "off", "--turn-peers", "10.0.0.0/8", "--turn-peers", "fd00::/8", "--xmpp", "off", "--mesh", "off",
 		"--dns", "off", "--admin", "localhost:9191", "--advertise", "192.0.2.1,[2001:db8::1]:9", "--region", "eu-west",
 		"--location", "-33.9,151.2", "--secret-file", secretFile, "--handover", "drain", "--data", "d", "--log", "debug", "--acme", "off", "--records", geo, "--client", `{"title": "Reef"}`,
+		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--login", `{"accounts": "` + geo + `"}`,
 	}, nil, false)
 	if err != nil {
@@ -97,7 +98,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"node-url": c.NodeURL.String(), "media": c.Media.String(), "geoip": c.GeoIP, "origins": texts(c.Origins),
 		"proxies": texts(c.Proxies), "turn": c.TURN, "peers": texts(c.TURNPeers), "admin": c.Admin.String(), "advertise": texts(c.Advertise),
 		"region": c.Region, "location": c.Location.String(), "secret": c.Secret == secret, "handover": c.Handover,
-		"data": c.Data, "log": c.Log, "client": c.Client.Title, "login": c.Login.Accounts,
+		"data": c.Data, "log": c.Log, "client": c.Client.Title, "login": c.Login.Accounts, "regions": c.Regions.Rules[0].Pattern,
 	}
 	want := map[string]any{
 		"http": "127.0.0.1:80", "https": "[::1]:443", "cert": cert, "key": key, "domain": "meet.example.org",
@@ -106,7 +107,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"proxies": []string{"10.0.0.5/32", "fd00::/8"},
 		"turn":    Off, "peers": []string{"10.0.0.0/8", "fd00::/8"}, "admin": "localhost:9191",
 		"advertise": []string{"192.0.2.1:0", "[2001:db8::1]:9"}, "region": "eu-west", "location": "-33.9,151.2",
-		"secret": true, "handover": HandoverDrain, "data": "d", "log": slog.LevelDebug, "client": "Reef", "login": geo,
+		"secret": true, "handover": HandoverDrain, "data": "d", "log": slog.LevelDebug, "client": "Reef", "login": geo, "regions": "board",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

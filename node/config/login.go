@@ -2,12 +2,10 @@ package config
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
@@ -45,14 +43,9 @@ var loginSetting = access{
 	get: func(c *Config) []string { return []string{c.Login.text} },
 	set: func(c *Config, values []string) []error {
 		text := values[len(values)-1]
-		var fields map[string]any
-		decoder := json.NewDecoder(strings.NewReader(text))
-		decoder.UseNumber()
-		if err := decoder.Decode(&fields); err != nil || fields == nil {
-			return []error{wrong("no section", `keys such as accounts: /var/lib/atoll/accounts below it`)}
-		}
-		if len(text) > largestSection {
-			return []error{wrong("the section is too large", fmt.Sprintf("at most %d bytes", largestSection))}
+		fields, err := sectionFields(text, "keys such as accounts: /var/lib/atoll/accounts below it")
+		if err != nil {
+			return []error{err}
 		}
 		var errs []error
 		c.Login = readLogin(&section{values: fields, home: c.home, errs: &errs})

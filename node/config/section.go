@@ -19,6 +19,20 @@ type section struct {
 	errs   *[]error
 }
 
+// sectionFields decodes the JSON of a section. Want describes a correct one.
+func sectionFields(text, want string) (map[string]any, error) {
+	var fields map[string]any
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&fields); err != nil || fields == nil {
+		return nil, wrong("no section", want)
+	}
+	if len(text) > largestSection {
+		return nil, wrong("the section is too large", fmt.Sprintf("at most %d bytes", largestSection))
+	}
+	return fields, nil
+}
+
 func (s *section) wrong(key string, err error) {
 	if s.name != "" {
 		key = s.name + ": " + key

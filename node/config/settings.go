@@ -205,6 +205,10 @@ var settings = []setting{
 		help:   "how people log in, and who may open rooms, moderate and enter them",
 		access: loginSetting,
 	}, {
+		name: "regions", form: "JSON", says: "rooms may use every node", section: true,
+		help:   "rooms and tenants that stay on the nodes of some regions",
+		access: regionsSetting,
+	}, {
 		name: "client", form: "JSON", says: "as it is built", section: true,
 		help:   "title, logo, colours and links of the page, more for config.js",
 		access: clientSetting,

@@ -4,6 +4,7 @@
 //	page         whether the program holds it; nothing is said when it does
 //	ports        what another node reaches (node/reach)
 //	links        whether rooms and media can pass between nodes that have some in common, not heartbeats alone
+//	regions      whether bound rooms have nodes, and all nodes the same rules; nothing is said when no room is bound
 //	addresses    whether clients elsewhere can use what they are told
 //	media        whether participants have no sound and pictures; nothing is said when all have
 //	clock        how far it is from those of others: more than a minute and gossip refuses the node
@@ -70,6 +71,7 @@ type Facts struct {
 	DNS         DNS
 	Proxy       Proxy
 	Machine     Machine
+	Regions     Regions
 }
 
 // Link is what this node has with another that is alive and shares a room with it.
@@ -114,7 +116,7 @@ func Examine(now time.Time, f Facts) Report {
 	for _, area := range []struct {
 		name  string
 		check func(time.Time, Facts) []Check
-	}{{"page", page}, {"ports", ports}, {"links", links}, {"media", media}, {"addresses", addresses}, {"clock", clock}, {"certificate", certificate}, {"machine", machine}, {"proxy", proxy}, {"dns", names}} {
+	}{{"page", page}, {"ports", ports}, {"links", links}, {"regions", regions}, {"media", media}, {"addresses", addresses}, {"clock", clock}, {"certificate", certificate}, {"machine", machine}, {"proxy", proxy}, {"dns", names}} {
 		for _, c := range area.check(now, f) {
 			c.Area = area.name
 			r.Checks = append(r.Checks, c)

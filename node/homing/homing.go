@@ -9,6 +9,7 @@ package homing
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -78,6 +79,12 @@ func (d *Desk) Locate(network netip.Prefix) (client place.Client, bits int) {
 func (d *Desk) Nearest(addr netip.Addr, n int) []place.Node {
 	client, _ := d.Locate(netip.PrefixFrom(addr, addr.BitLen()))
 	return place.Rank(d.Nodes(), client, n)
+}
+
+// NearestOf is Nearest among the nodes that are allowed.
+func (d *Desk) NearestOf(addr netip.Addr, n int, allowed func(place.Node) bool) []place.Node {
+	client, _ := d.Locate(netip.PrefixFrom(addr, addr.BitLen()))
+	return place.Rank(slices.DeleteFunc(slices.Clone(d.Nodes()), func(one place.Node) bool { return !allowed(one) }), client, n)
 }
 
 // Learn takes a round trip that a client has measured to a node. It counts for its network only, and only for nodes that there are.

@@ -28,7 +28,10 @@ type far struct {
 }
 
 // accepted is a channel of a participant here, whose client came to another node.
-type accepted struct{ *pipe }
+type accepted struct {
+	*pipe
+	room string
+}
 
 // pipe is one end of a channel between two nodes.
 type pipe struct {
@@ -182,12 +185,17 @@ func (s *Service) channelOpened(from identity.Name, f wire.ChannelOpened) {
 
 // channelOpen opens the channel of a participant here for a client at another node.
 func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
+	jid := s.cfg.Rooms.RoomOf(f.Conference)
+	if !s.mayProxy(from, jid) {
+		s.cfg.Mesh.Send(from, wire.ChannelOpened{ID: f.ID})
+		return
+	}
 	p := &pipe{s: s, peer: from, id: f.ID}
 	s.mu.Lock()
 	_, twice := s.accepted[far{from, f.ID}]
 	full := s.closed || twice || len(s.accepted) >= mostChannels
 	if !full {
-		s.accepted[far{from, f.ID}] = &accepted{p}
+		s.accepted[far{from, f.ID}] = &accepted{p, jid}
 	}
 	s.mu.Unlock()
 	if full {

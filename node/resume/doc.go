@@ -29,6 +29,10 @@
 // said to have moved. Each direction numbers its messages; when one is missing, or the node is no longer heard, the channel is
 // closed, and the client opens it again.
 //
+// # Regions
+//
+// A participant of a room that is bound to regions has its standby there. A node elsewhere is refused the session, the record and the channel.
+//
 // # Limits
 //
 // 256 searches, 64 sessions that are given up, 4096 channels in each direction; records as cascade/standby says.

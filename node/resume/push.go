@@ -55,8 +55,9 @@ func (s *Service) pushAll(now time.Time) {
 		s.mu.Unlock()
 		return
 	}
-	all := !slices.Equal(open, s.open) // the standby may be another
-	s.open = open
+	policy := s.cfg.Mesh.Policy()
+	all := !slices.Equal(open, s.open) || policy != s.policy // the standby may be another
+	s.open, s.policy = open, policy
 	s.mu.Unlock()
 	var also []string
 	for _, p := range look {
@@ -95,7 +96,7 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 		return
 	}
 	var to identity.Name
-	if likely := standby.Choose(t.Address, open, []identity.Name{s.cfg.Self}); len(likely) > 0 {
+	if likely := standby.Choose(t.Address, s.allowed(value.Stream.JID, open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
 		to = likely[0]
 	}
 	linked := to != "" && s.cfg.Mesh.Want(to)

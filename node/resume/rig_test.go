@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/signaling/stream"
@@ -32,6 +34,8 @@ type cluster struct {
 	// sent counts frames by type; lose says which are lost.
 	sent map[string]int
 	lose func(wire.Frame) bool
+
+	policy atomic.Pointer[binding.Policy]
 }
 
 type node struct {
@@ -122,6 +126,12 @@ func (c *cluster) again(dead *node) *node {
 	c.mu.Unlock()
 	return c.start(name)
 }
+
+// Policy implements Mesh.
+func (n *node) Policy() *binding.Policy { return n.c.policy.Load() }
+
+// RoomOf implements Rooms: a conference is named as its room.
+func (*node) RoomOf(conference string) string { return conference }
 
 // Tell implements Mesh.
 func (n *node) Tell(to identity.Name, f wire.Frame) bool {

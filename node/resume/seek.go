@@ -111,6 +111,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		now := time.Now()
 		var view standby.View
 		view.Alive, view.Standbys = s.cfg.Mesh.Alive()
+		view.Regions = s.cfg.Mesh.Policy().Groups(s.cfg.Self, view.Standbys)
 		s.mu.Lock()
 		next, until := f.search.Next(now, view)
 		state, without := f.search.State(), f.search.Without()
@@ -192,6 +193,8 @@ func (s *Service) lookup(asker identity.Name, t session.Token, without []identit
 		return wire.SoughtRefused, "", nil
 	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(without, holder):
 		return wire.SoughtAt, holder, nil
+	case !s.mayRevive(asker, s.keeper.Peek(t)):
+		return wire.SoughtFailed, "", nil
 	}
 	value := s.keeper.Take(t)
 	if asker != s.cfg.Self {
@@ -275,7 +278,7 @@ func (s *Service) seek(from identity.Name, f wire.Seek) {
 	before := s.giving[f.Token] // while it is under way this node has it no more, and knows not yet where it is
 	s.mu.Unlock()
 	switch {
-	case proven != nil && s.cfg.Keeps:
+	case proven != nil && (s.cfg.Keeps || len(s.allowed(proven.JID(), from)) == 0):
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
 		return
 	case proven != nil || before != nil:

@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -26,6 +27,8 @@ type Mesh interface {
 	Doubt(peer identity.Name)
 	// Alive returns the nodes that can be asked, and those of them that take new participants.
 	Alive() (alive, open []identity.Name)
+	// Policy returns the bindings of rooms to regions.
+	Policy() *binding.Policy
 }
 
 // Streams are the clients of this node.
@@ -41,6 +44,8 @@ type Rooms interface {
 	Snapshot(all bool, also []string, each func(*session.Participant))
 	// Where returns the rooms that a client is in.
 	Where(jid string) []string
+	// RoomOf returns the room with a conference id, "" when it is not here.
+	RoomOf(conference string) string
 	// Serving returns the node that the participant of a conference is at, as far as this node knows.
 	Serving(conference, endpoint string) (identity.Name, bool)
 }
@@ -98,6 +103,7 @@ type Service struct {
 	pushed   map[string]*push         // by full JID
 	awaited  map[string]*push         // the same, by token
 	open     []identity.Name          // that standbys were chosen of
+	policy   *binding.Policy          // that standbys were chosen by
 	pushing  int                      // bytes of whole records since the last look
 	openers  map[uint64]*opener
 	accepted map[far]*accepted
@@ -178,6 +184,7 @@ func (s *Service) tick(now time.Time) {
 	s.keeper.Tick(now, func(holder identity.Name) bool { return heard[holder] })
 	s.mu.Unlock()
 	s.closeChannels(func(n identity.Name) bool { return !heard[n] })
+	s.closeForbiddenChannels()
 	if s.cfg.Standby {
 		s.pushAll(now)
 	}

@@ -18,9 +18,10 @@ import (
 // is "branding"; what else it tells clients stands among the rest, and counts more. Where people log in "login" says how. Jitsi Meet
 // knows one provider of OpenID Connect, by "tokenAuthUrl", in which it puts the room and settings of its own: the first.
 type clientConfig struct {
-	cfg    Config
-	homing Homing // may be nil
-	brand  branding
+	cfg      Config
+	homing   Homing   // may be nil
+	bindings Bindings // may be nil
+	brand    branding
 }
 
 type (
@@ -40,6 +41,7 @@ type (
 		DeploymentInfo        deploymentInfo `json:"deploymentInfo"`
 		Tenant                string         `json:"tenant,omitempty"`
 		Nearest               *Nearest       `json:"nearest,omitempty"`
+		Binding               *Placement     `json:"binding,omitempty"`
 		Branding              branding       `json:"branding,omitzero"`
 		Login                 *Login         `json:"login,omitempty"`
 		TokenAuthURL          string         `json:"tokenAuthUrl,omitempty"`
@@ -106,6 +108,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			answer.Nearest = &near
 		}
 	}
+	answer.bind(c.bindings, r)
 	answer.Branding = c.brand
 	if answer.Login = c.cfg.Login.below(base); answer.Login != nil {
 		answer.ConferenceRequestURL = "" // asked by XMPP, the node knows whose stream becomes that of a host

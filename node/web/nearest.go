@@ -75,14 +75,15 @@ func (n *nearest) learn(w http.ResponseWriter, r *http.Request, client netip.Add
 // near returns what a client is told, with candidates' addresses that are none left out.
 func near(homing Homing, r *http.Request) Nearest {
 	client, _ := address(r.RemoteAddr)
-	answer := homing.Nearest(client, r.URL.Scheme)
-	if answer.Candidates == nil {
-		answer.Candidates = []Candidate{}
+	return homing.Nearest(client, r.URL.Scheme).cleaned()
+}
+
+func (n Nearest) cleaned() Nearest {
+	n.Candidates = full(n.Candidates)
+	for i, c := range n.Candidates {
+		n.Candidates[i].URL, n.Candidates[i].Address = originOf(c.URL), originOf(c.Address)
 	}
-	for i, c := range answer.Candidates {
-		answer.Candidates[i].URL, answer.Candidates[i].Address = originOf(c.URL), originOf(c.Address)
-	}
-	return answer
+	return n
 }
 
 // choice reports whether the page has something to measure, or to go on at when this node is lost.

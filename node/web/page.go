@@ -41,8 +41,9 @@ type page struct {
 	logo     config.Picture
 	logoPath string // "": there is none
 
-	homing  Homing // nil: there is nothing to measure
-	sockets string // origins that it may open sockets to, each after a space
+	bindings Bindings // may be nil
+	homing   Homing   // nil: there is nothing to measure
+	sockets  string   // origins that it may open sockets to, each after a space
 }
 
 // among returns the page as one that may open sockets to some origins.
@@ -77,7 +78,9 @@ func tagOf(index []byte) string {
 }
 
 // ServeHTTP answers with the page itself.
-func (p *page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p *page) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.forRoom(r).serve(w, r) }
+
+func (p *page) serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
@@ -191,8 +194,13 @@ func (p *page) measures(r *http.Request) string {
 	if p.homing == nil {
 		return ""
 	}
+	return near(p.homing, r).connectSources()
+}
+
+// connectSources returns the candidates as sources of a Content-Security-Policy, each after a space.
+func (n Nearest) connectSources() string {
 	var all strings.Builder
-	for _, c := range near(p.homing, r).Candidates {
+	for _, c := range n.Candidates {
 		if c.URL != "" {
 			all.WriteString(" " + c.URL + " ws" + strings.TrimPrefix(c.URL, "http"))
 		}

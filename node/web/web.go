@@ -4,7 +4,7 @@
 //
 //	GET  /, /<room>               the page; a slash may follow the name of the room
 //	GET  /<tenant>/<room>         the page with a room of a tenant; all that follows here is below /<tenant> too
-//	GET  /config.js               what the page and Jitsi clients are told
+//	GET  /config.js               what the page and Jitsi clients are told; with ?room=, where a bound room is held: [Placement]
 //	GET  /xmpp-websocket          XMPP over WebSocket (RFC 7395); a plain GET keeps a client's path open
 //	GET  /colibri-ws/...          bridge channel of a participant
 //	POST /conference-request/v1   conference request as JSON, at most 16 KiB
@@ -86,6 +86,7 @@ type Services struct {
 	Conference http.Handler // POST /conference-request/v1: a JSON value of at most 16 KiB in, JSON out
 	Health     func() error // nil while the node serves
 	Homing     Homing       // nil: the node knows of no others
+	Bindings   Bindings     // nil: no room is bound to regions
 	Login      http.Handler // GET /api/v1/login/; nil: there is nothing
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; nil: there is nothing
 }
@@ -104,11 +105,12 @@ func public(cfg Config, services Services, page *page) http.Handler {
 	}
 	d := doorman{domain: cfg.Domain, signs: cfg.Signs, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
 	page = page.among(cfg.Origins).branded(cfg.Client)
+	page.bindings = services.Bindings
 	mux := http.NewServeMux()
 	mux.Handle("/xmpp-websocket", d.guard("GET", services.XMPP))
 	mux.Handle("/colibri-ws/", d.guard("GET", services.Bridge))
 	mux.Handle("/conference-request/v1", d.guard("POST", takeJSON(services.Conference)))
-	mux.Handle("/config.js", read(clientConfig{cfg, services.Homing, brandingOf(cfg.Client, page.logoPath)}))
+	mux.Handle("/config.js", read(clientConfig{cfg, services.Homing, services.Bindings, brandingOf(cfg.Client, page.logoPath)}))
 	mux.Handle("/about/health", read(d.measured(health(services.Health))))
 	if services.Login != nil {
 		mux.Handle("/api/v1/login/", read(common{cfg.Domain, cfg.HTTPS, services.Homing, services.Login}))

@@ -111,6 +111,11 @@ func (d Desk) Closed(iq *stanza.Element, why string) *stanza.Element {
 	return stanza.ErrorReply(iq, "auth", "not-authorized", why)
 }
 
+// Misdirected tells a client that this node may not hold the room. A reservation error is the one refusal whose text Jitsi's clients pass on.
+func (d Desk) Misdirected(iq *stanza.Element, why string) *stanza.Element {
+	return stanza.ErrorReply(iq, "cancel", "not-allowed", why, stanza.New(nsFocus, "reservation-error", "error-code", "421"))
+}
+
 // JSON answers the body of a POST to /conference-request/v1 with an HTTP status and a body.
 // login says that people log in.
 func (d Desk) JSON(body []byte, login bool) (status int, answer []byte) {

@@ -15,7 +15,7 @@ import (
 const followEvery = 4 * time.Second
 
 // live are the settings that take effect at once. Files that others name, such as certificates, are read again by themselves.
-var live = []string{"log", "origins", "login"}
+var live = []string{"log", "origins", "login", "regions"}
 
 // follower takes over what changes in the settings file while the node runs, and says what has to wait for the next start.
 type follower struct {
@@ -70,7 +70,7 @@ func (f *follower) look() {
 	later := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(live, name) })
 	if len(names) > len(later) {
 		f.apply(&next)
-		f.now.Log, f.now.Origins, f.now.Login = next.Log, next.Origins, next.Login
+		f.now.Log, f.now.Origins, f.now.Login, f.now.Regions = next.Log, next.Origins, next.Login, next.Regions
 		at := slices.DeleteFunc(names, func(name string) bool { return slices.Contains(later, name) })
 		f.log.Info("changed settings are in effect", "settings", strings.Join(at, ", "))
 	}

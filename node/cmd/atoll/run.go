@@ -54,6 +54,7 @@ func (c runCommand) Run(s streams) error {
 		level.Set(next.Log)
 		n.SetOrigins(next.Origins)
 		n.SetLogin(next.Login)
+		n.SetRegions(next.Regions)
 	}).run(tidying)
 	for _, url := range urls(cfg) {
 		_, _ = fmt.Fprintln(s.out, "open "+url)

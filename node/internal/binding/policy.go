@@ -22,13 +22,17 @@ type Area struct {
 
 // Area returns where a room may be, by its JID or the local part of it.
 func (p *Policy) Area(room string) Area {
-	var area Area
 	if p == nil {
-		return area
+		return Area{}
 	}
-	name := canonical(room)
+	return p.AreaOfPattern(canonical(room))
+}
+
+// AreaOfPattern is Area for the pattern of one of [Policy.Rules].
+func (p *Policy) AreaOfPattern(pattern string) Area {
+	var area Area
 	for _, rules := range p.lists {
-		rule, ok := rules.Match(name)
+		rule, ok := rules.Match(pattern)
 		switch {
 		case !ok:
 		case area.Bound():

@@ -1,5 +1,6 @@
 /** Before a meeting: finds out whether this node is the one to meet at. */
 import { destination, explain, settle, takeMark } from './arrival';
+import { explainBinding, readBinding } from './binding';
 import { measure, report } from './measure';
 import { choose, readNearest, told } from './nearest';
 import { remember, remembered } from '../settings/memory';
@@ -24,16 +25,21 @@ export function findHome(config: unknown, token: string): Home | Promise<Home> {
   const { hash, arrival } = takeMark(location.hash);
   if (arrival !== null) history.replaceState(history.state, '', `${location.pathname}${location.search}${hash}`);
   if (arrival?.session) remember('session', arrival.session);
-  const nearest = readNearest((config as { nearest?: unknown } | undefined)?.nearest);
+  const binding = readBinding(config);
+  const bound = binding === null ? '' : explainBinding(binding);
+  // A page that was just sent here stays in any case, so that nodes which disagree cause no loop: its socket is an allowed node's.
+  const mustLeave = binding?.here === false && arrival === null;
+  const offered = readNearest((config as { nearest?: unknown } | undefined)?.nearest);
+  const nearest = offered !== null && mustLeave ? { ...offered, draining: true } : offered;
   const before = settle(arrival);
-  if (before !== null) {
+  if (before !== null && !mustLeave) {
     const region = (config as { deploymentInfo?: { region?: unknown } } | undefined)?.deploymentInfo?.region;
     const here = nearest?.label ?? (typeof region === 'string' && region !== '' ? region : 'this node');
-    const text = explain(before, here);
+    const text = bound || explain(before, here);
     return { arrived: text, measured: text, name: arrival?.name ?? '' };
   }
   // A page in somebody's frame would leave what the frame allows.
-  if (nearest === null || window.top !== window) return { arrived: '', measured: '', name: '' };
+  if (nearest === null || window.top !== window) return { arrived: bound, measured: '', name: '' };
   const folder = base();
   const own = folder.href.replace(/\/$/, '');
   const tenant = Boolean((config as { tenant?: unknown }).tenant);
@@ -41,7 +47,7 @@ export function findHome(config: unknown, token: string): Home | Promise<Home> {
     report(nearest, own, trips);
     const to = choose(nearest, trips);
     const there = { pathname: pathElsewhere(folder, location, tenant), search: location.search, hash: withToken(location.hash, token) };
-    if (to === null) return { arrived: '', measured: told(nearest, trips), name: '' };
+    if (to === null) return { arrived: bound, measured: told(nearest, trips), name: '' };
     location.replace(destination(to, nearest, trips, there, { name: remembered('displayName'), session: remembered('session') }));
     return new Promise<Home>(() => undefined);
   });

@@ -190,4 +190,9 @@ export default {
   "{name}'s screen": 'Bildschirm von {name}',
   '{name}, privately': '{name}, privat',
   '{name}: {reaction}': '{name}: {reaction}',
+  'This meeting may not be held on this server. Join again to be taken to one in its region.': 'Diese Besprechung darf nicht auf diesem Server stattfinden. Treten Sie erneut bei, um zu einem Server in ihrer Region zu gelangen.',
+  'The servers disagree about where this meeting may be held. Please tell your administrator.': 'Die Server sind sich nicht einig, wo diese Besprechung stattfinden darf. Bitte wenden Sie sich an Ihre Administration.',
+  'This meeting is held only on servers in: {regions}.': 'Diese Besprechung findet nur auf Servern in diesen Regionen statt: {regions}.',
+  'None of them is available now. Please try again later.': 'Zurzeit ist keiner davon verfügbar. Bitte versuchen Sie es später noch einmal.',
+  'Try again': 'Erneut versuchen',
 } satisfies Table;

@@ -190,4 +190,9 @@ export default {
   "{name}'s screen": 'Pantalla de {name}',
   '{name}, privately': '{name}, en privado',
   '{name}: {reaction}': '{name}: {reaction}',
+  'This meeting may not be held on this server. Join again to be taken to one in its region.': 'Esta reunión no puede celebrarse en este servidor. Vuelva a unirse para ir a uno de su región.',
+  'The servers disagree about where this meeting may be held. Please tell your administrator.': 'Los servidores no coinciden en dónde puede celebrarse esta reunión. Avise a su administrador.',
+  'This meeting is held only on servers in: {regions}.': 'Esta reunión solo se celebra en servidores de estas regiones: {regions}.',
+  'None of them is available now. Please try again later.': 'Ninguno está disponible ahora. Inténtelo de nuevo más tarde.',
+  'Try again': 'Reintentar',
 } satisfies Table;

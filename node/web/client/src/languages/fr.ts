@@ -190,4 +190,9 @@ export default {
   "{name}'s screen": 'Écran de {name}',
   '{name}, privately': '{name}, en privé',
   '{name}: {reaction}': '{name} : {reaction}',
+  'This meeting may not be held on this server. Join again to be taken to one in its region.': 'Cette réunion ne peut pas se tenir sur ce serveur. Rejoignez-la à nouveau pour accéder à un serveur de sa région.',
+  'The servers disagree about where this meeting may be held. Please tell your administrator.': 'Les serveurs ne s’accordent pas sur le lieu où cette réunion peut se tenir. Prévenez votre administrateur.',
+  'This meeting is held only on servers in: {regions}.': 'Cette réunion se tient uniquement sur des serveurs de ces régions : {regions}.',
+  'None of them is available now. Please try again later.': 'Aucun n’est disponible pour le moment. Veuillez réessayer plus tard.',
+  'Try again': 'Réessayer',
 } satisfies Table;

@@ -14,6 +14,7 @@ export const WORDS: Readonly<Record<string, string>> = {
   removed: 'You are no longer in the meeting.',
   'service-unavailable': 'The meeting is full.',
   'wrong-password': 'That was not the right password.',
+  'wrong-region': 'This meeting may not be held on this server. Join again to be taken to one in its region.',
 };
 
 /** what the node says to those who may come in with a host */

@@ -93,6 +93,8 @@ export class Entrance {
       return;
     } else if (condition === 'not-authorized') {
       this.#wait(errorText((error as RequestError).stanza));
+    } else if (condition === 'not-allowed') {
+      this.door.closed(explain('wrong-region'));
     } else if (condition === 'forbidden') {
       this.door.closed(explain(condition));
     } else {

@@ -2,6 +2,7 @@
  * What the node's /config.js says (window.config), with the part of it that a link may override in its hash.
  * Links never override where the page connects to.
  */
+import { readBinding } from '../homing/binding';
 import { refuges } from '../homing/nearest';
 import { below } from './place';
 
@@ -75,10 +76,11 @@ function ways(login: unknown, folder: URL): Ways {
 }
 
 /** The sockets of the cluster's name, when the page came by a node's, and of the nodes that config.js names. */
-function elsewhere(websocket: string, domain: string, location: Location | URL, nearest: unknown): readonly string[] {
+function elsewhere(websocket: string, domain: string, location: Location | URL, config: Json): readonly string[] {
   const { pathname } = new URL(websocket);
-  const origins = [...refuges(nearest)];
-  if (location.hostname.endsWith(`.${domain}`)) origins.unshift(`${location.protocol}//${domain}${location.port === '' ? '' : `:${location.port}`}`);
+  const origins = [...refuges(config['nearest'])];
+  // The cluster's name may lead out of a bound room's regions.
+  if (readBinding(config) === null && location.hostname.endsWith(`.${domain}`)) origins.unshift(`${location.protocol}//${domain}${location.port === '' ? '' : `:${location.port}`}`);
   return origins.map((origin) => absolute(`${origin}${pathname}`, location));
 }
 
@@ -109,7 +111,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
       focus: string(hosts['focus'], `focus.${domain}`),
     },
     websocket,
-    elsewhere: elsewhere(websocket, domain, location, config['nearest']),
+    elsewhere: elsewhere(websocket, domain, location, config),
     codecs: codecs(
       hash.get('config.videoQuality.codecPreferenceOrder') ?? object(config['videoQuality'])['codecPreferenceOrder'],
     ),

@@ -16,7 +16,7 @@ export function baseOf(page: Location | URL, script: string): URL {
 
 /** The same for this page. */
 export function base(): URL {
-  const script = document.querySelector<HTMLScriptElement>('script[src$="config.js"]');
+  const script = document.querySelector<HTMLScriptElement>('script[src*="config.js"]');
   return baseOf(location, script?.src ?? '');
 }
 

@@ -1,5 +1,6 @@
 /** Which screen is shown: the start page without a room, else what the meeting's phase says. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { readBinding } from '../homing/binding';
 import { findHome, type Home } from '../homing/home';
 import { Meeting } from '../meeting/meeting';
 import { displayName, hashParameters, isOneRoom, roomOfPath, roomTitle } from '../settings/address';
@@ -13,6 +14,7 @@ import { Password } from './password';
 import { Prejoin } from './prejoin';
 import { Room } from './room';
 import { Start } from './start';
+import { Unavailable } from './unavailable';
 import { Waiting } from './waiting';
 import { t } from '../settings/language';
 
@@ -21,6 +23,8 @@ export function App({ token }: { token: string }) {
   const path = location.pathname.slice(base().pathname.length);
   if (!isOneRoom(path)) return <Nowhere />;
   const room = roomOfPath(path);
+  const binding = readBinding(window.config);
+  if (binding?.available === false) return <Unavailable title={roomTitle(room)} binding={binding} />;
   return room === '' ? <Start /> : <AtHome room={room} token={token} />;
 }
 

@@ -1,0 +1,57 @@
+package resume
+
+import (
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/signaling/bridge"
+)
+
+// allowed returns those of the nodes that may carry every room that a client is in.
+func (s *Service) allowed(jid string, nodes ...identity.Name) []identity.Name {
+	policy := s.cfg.Mesh.Policy()
+	if policy == nil {
+		return nodes
+	}
+	for _, room := range s.cfg.Rooms.Where(jid) {
+		nodes = policy.Area(room).Filter(nodes)
+	}
+	return nodes
+}
+
+// mayRevive reports whether a node may be given a standby's record.
+func (s *Service) mayRevive(node identity.Name, record []byte) bool {
+	policy := s.cfg.Mesh.Policy()
+	if policy == nil {
+		return true
+	}
+	p, err := session.Decode(record)
+	if err != nil {
+		return false
+	}
+	defer p.Wipe()
+	return policy.Area(p.Room).Has(node)
+}
+
+// mayProxy reports whether a node may proxy a bridge channel of a room. For "", a room that is not here, the peer is only pointed elsewhere.
+func (s *Service) mayProxy(node identity.Name, room string) bool {
+	return room == "" || s.cfg.Mesh.Policy().Area(room).Has(node)
+}
+
+// closeForbiddenChannels ends the channels that a new rule forbids their nodes to proxy.
+func (s *Service) closeForbiddenChannels() {
+	const reason = "the room is bound to other regions"
+	s.mu.Lock()
+	var forbidden []*pipe
+	for _, a := range s.accepted {
+		if !s.mayProxy(a.peer, a.room) {
+			forbidden = append(forbidden, a.pipe)
+		}
+	}
+	s.mu.Unlock()
+	for _, p := range forbidden {
+		p.Close(bridge.StatusTryAgainLater, reason)
+		if p.end != nil {
+			p.end.Ended(bridge.StatusTryAgainLater, reason)
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"github.com/atoll-mesh/atoll/node/internal/binding"
+)
+
+// Bindings knows where rooms that are bound to regions are held.
+type Bindings interface {
+	// Active reports whether any room is bound.
+	Active() bool
+	// Place returns where a client may use a room, by the local part of its JID. It returns nil for an unbound room.
+	Place(room string, client netip.Addr, scheme string) *Placement
+}
+
+// Placement is "binding" in /config.js?room=, for a room that is bound to regions.
+type Placement struct {
+	Regions []string `json:"regions"`
+	Here    bool     `json:"here"` // the node that answers admits clients to the room
+	// Origin is the best node that does when this one does not, "" when there is none.
+	Origin string `json:"origin,omitempty"`
+	// Nearest has only nodes in the regions as candidates.
+	Nearest Nearest `json:"-"`
+}
+
+// placement returns nil unless the room of a link is bound.
+func placement(bindings Bindings, r *http.Request, tenant, name string) *Placement {
+	if bindings == nil || name == "" {
+		return nil
+	}
+	client, _ := address(r.RemoteAddr)
+	p := bindings.Place(binding.Room(tenant, name), client, r.URL.Scheme)
+	if p == nil {
+		return nil
+	}
+	p.Regions, p.Nearest = full(p.Regions), p.Nearest.cleaned()
+	for _, c := range p.Nearest.Candidates {
+		if !p.Here && c.Node != p.Nearest.Node {
+			p.Origin = cmp.Or(p.Origin, c.URL, c.Address)
+		}
+	}
+	return p
+}
+
+// bind points a client at the nodes that may hold the room that it asked about.
+func (c *configJS) bind(bindings Bindings, r *http.Request) {
+	if bindings == nil || !bindings.Active() {
+		return
+	}
+	c.ConferenceRequestURL = "" // Jitsi's clients pass the reason of a refusal on only when it comes by XMPP
+	c.Binding = placement(bindings, r, r.PathValue(tenant), r.URL.Query().Get("room"))
+	if c.Binding == nil {
+		return
+	}
+	c.Nearest = &c.Binding.Nearest
+	if base := c.Binding.Origin; base != "" {
+		if first := r.PathValue(tenant); first != "" {
+			base += "/" + first
+		}
+		c.WebsocketKeepAliveURL = base + "/xmpp-websocket"
+		c.Websocket = strings.Replace(c.WebsocketKeepAliveURL, "http", "ws", 1)
+	}
+}
+
+// forRoom returns the page for a request. The page of a bound room names the room to config.js, and may connect to the room's nodes.
+func (p *page) forRoom(r *http.Request) *page {
+	tenant, name, found := strings.Cut(strings.Trim(r.URL.EscapedPath(), "/"), "/")
+	if !found {
+		tenant, name = "", tenant
+	}
+	name = strings.TrimLeft(name, "/")
+	place := placement(p.bindings, r, tenant, name)
+	if place == nil || p.index == nil {
+		return p
+	}
+	bound := *p
+	bound.index = bytes.Replace(p.index, []byte(`/config.js"`), []byte(`/config.js?room=`+url.QueryEscape(binding.Room("", name))+`"`), 1)
+	bound.tag = tagOf(bound.index)
+	bound.homing = nil
+	bound.sockets += place.Nearest.connectSources()
+	return &bound
+}
