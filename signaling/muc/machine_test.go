@@ -2,6 +2,7 @@ package muc
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -270,11 +271,11 @@ func TestMachine(t *testing.T) {
 				m.iq(t, m.anyone(t), roomJID+"/"+rapid.SampledFrom([]string{FocusNick, nick(t)}).Draw(t, "whom"), "set", `<jingle xmlns="urn:xmpp:jingle:1"/>`)
 			},
 			"answer": func(t *rapid.T) {
-				for id, route := range m.open {
-					asker, responder, _ := strings.Cut(route, " ")
+				if len(m.open) > 0 {
+					id := slices.Min(slices.Collect(maps.Keys(m.open)))
+					asker, responder, _ := strings.Cut(m.open[id], " ")
 					m.send(t, responder, `<iq to="%s/%s" type="result" id="%s"/>`, roomJID, m.nick(asker), id)
 					delete(m.open, id)
-					break
 				}
 			},
 			"kick": func(t *rapid.T) {

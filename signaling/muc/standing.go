@@ -87,7 +87,7 @@ func (r *Room) Elect(now time.Time) []Effect { return r.finish(r.elect(now, nil)
 // another.
 func (r *Room) elect(now time.Time, effects []Effect, told ...*occupant) []Effect {
 	if !r.unsettled.IsZero() {
-		return r.settle(now, effects)
+		return r.settle(now, effects, told...)
 	}
 	r.choose(now)
 	for _, nick := range r.stale {
@@ -100,11 +100,11 @@ func (r *Room) elect(now time.Time, effects []Effect, told ...*occupant) []Effec
 }
 
 // settle does the same after the header changed or somebody moved here, for everybody's role and affiliation.
-func (r *Room) settle(now time.Time, effects []Effect) []Effect {
+func (r *Room) settle(now time.Time, effects []Effect, told ...*occupant) []Effect {
 	r.choose(now)
 	r.stale, r.unsettled = r.stale[:0], time.Time{}
 	for _, o := range r.roster.order {
-		effects = r.show(effects, o)
+		effects = r.show(effects, o, told...)
 	}
 	return effects
 }

@@ -124,3 +124,18 @@ func TestOwnersWhoseConnectionIsLost(t *testing.T) {
 	told("aaaaaaaa", "bbbbbbbb")
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/moderator, cccccccc none/participant")
 }
+
+// TestOwnerReturnsAfterHandOver: the burst already shows the automatic owner demoted, so the joiner is not told again.
+func TestOwnerReturnsAfterHandOver(t *testing.T) {
+	f := newFixture(t)
+	f.join(alice, carol, bob)
+	f.send(alice, `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="aaaaaaaa" affiliation="owner"/></query></iq>`, roomJID)
+	f.take(f.room.Remove(f.now, alice, Gone))
+	occupancy, _ := f.room.Export(bob)
+	f.take(f.room.Remove(f.now, bob, Moved))
+	f.take(f.room.Admit(f.now, bob, occupancy))
+	f.enter(alice, nickOf(alice), "", "")
+	f.want(alice, "presence focus owner/moderator", "presence cccccccc none/participant", "presence bbbbbbbb none/participant",
+		"presence aaaaaaaa owner/moderator 100 110", "message room groupchat subject")
+	f.want(bob, "presence aaaaaaaa owner/moderator", "presence cccccccc none/participant")
+}
