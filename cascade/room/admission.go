@@ -37,9 +37,6 @@ func (r *Replica) shards(writes []Write) Vector {
 
 // readmit asks for own occupants who came in without a restriction that holds, and notes for the others what they passed.
 func (r *Replica) readmit(brought []Register) {
-	if r.config.flaw == skipReadmission {
-		return
-	}
 	restricted := false
 	for _, g := range brought {
 		if !restricts(g.Key, g.Value) {
@@ -96,7 +93,7 @@ func (r *Replica) arrives(o Occupant) (Context, []Effect) {
 	var doubts []Effect
 	for _, key := range []string{FieldMembersOnly, FieldPassword} {
 		for _, g := range r.header.registers[key] {
-			if restricts(g.Key, g.Value) && !in(g) && r.config.flaw != skipReadmission {
+			if restricts(g.Key, g.Value) && !in(g) {
 				doubts = append(doubts, Readmit{o.Endpoint, g.Key})
 			}
 		}

@@ -1,7 +1,6 @@
 package room
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ type header struct {
 	registers map[string][]Register // by key, in the order of their dots
 	count     int
 	bytes     int
-	untied    bool // flaw: what came first stands before what has the same time
 }
 
 // keeps reports whether an empty value has to be remembered beside others that were written without knowing of it.
@@ -96,18 +94,11 @@ func (h *header) set(key string, registers []Register) {
 		delete(h.registers, key)
 		return
 	}
-	slices.SortStableFunc(registers, h.compare)
+	slices.SortStableFunc(registers, func(a, b Register) int { return a.Dot.Compare(b.Dot) })
 	if h.registers == nil {
 		h.registers = make(map[string][]Register)
 	}
 	h.registers[key] = registers
-}
-
-func (h *header) compare(a, b Register) int {
-	if h.untied {
-		return cmp.Compare(a.Dot.Term.Since, b.Dot.Term.Since)
-	}
-	return a.Dot.Compare(b.Dot)
 }
 
 // value returns what a field says, of several values the one that its kind prefers.

@@ -154,11 +154,6 @@ func (r *Replica) forget(p *peer) {
 	}
 	p.shard, p.snapshot, p.state = newShard(ShardVersion{}), snapshotParts{}, stateParts{}
 	r.resolveAll(touched, Removal{})
-	if r.config.flaw == vanishTwice {
-		for _, o := range touched {
-			r.emit(Vanished{p.name, Removal{Endpoint: o.Endpoint, Cause: Gone}})
-		}
-	}
 }
 
 // advance notes how far the copy of a peer's part has come.
@@ -180,10 +175,7 @@ func (r *Replica) advance(p *peer, v ShardVersion) {
 }
 
 // newer reports whether a version is after another.
-func (r *Replica) newer(a, b ShardVersion) bool {
-	if r.config.flaw == dropIncarnation {
-		return a.Seq > b.Seq
-	}
+func newer(a, b ShardVersion) bool {
 	return b.Before(a)
 }
 

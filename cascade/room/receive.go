@@ -63,7 +63,7 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 
 // stale reports whether what a peer says is from before it left the room. If not, it is back, and knows nothing of what it was told before.
 func (r *Replica) stale(p *peer, v ShardVersion) bool {
-	if p.ended && !r.newer(v, p.end) {
+	if p.ended && !newer(v, p.end) {
 		return true
 	}
 	if p.ended {
@@ -92,17 +92,17 @@ func (r *Replica) digest(now time.Time, p *peer, d Digest) {
 		r.raise(now, d.Yours)
 	}
 	told := now.Sub(p.toldAt) < onItsWay
-	if told && r.newer(p.toldShard, p.has) && !r.newer(p.toldShard, r.own.version) {
+	if told && newer(p.toldShard, p.has) && !newer(p.toldShard, r.own.version) {
 		p.has = p.toldShard
 	}
-	p.owesShard = r.newer(r.own.version, p.has)
+	p.owesShard = newer(r.own.version, p.has)
 	p.owesHeader = !alike && !d.short() && !d.Header.Covers(r.header.context) && (!told || !p.toldHeader.Covers(r.header.context))
-	p.owesDigest = p.owesDigest || r.newer(d.Mine, p.shard.version) || !alike && (d.short() || !r.header.context.Covers(d.Header))
+	p.owesDigest = p.owesDigest || newer(d.Mine, p.shard.version) || !alike && (d.short() || !r.header.context.Covers(d.Header))
 }
 
 func (r *Replica) ops(now time.Time, p *peer, m Ops) {
 	last := ShardVersion{m.Incarnation, m.First + uint64(len(m.Ops)) - 1}
-	if r.stale(p, last) || !r.newer(last, p.shard.version) {
+	if r.stale(p, last) || !newer(last, p.shard.version) {
 		return
 	}
 	if m.Incarnation != p.shard.version.Incarnation {
@@ -146,7 +146,7 @@ func (r *Replica) begin(now time.Time, p *peer, v ShardVersion) {
 }
 
 func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
-	if r.stale(p, m.Version) || !r.newer(m.Version, p.shard.version) {
+	if r.stale(p, m.Version) || !newer(m.Version, p.shard.version) {
 		return nil
 	}
 	if m.Part == 0 {
@@ -197,10 +197,10 @@ func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
 // end drops the part of a peer that left the room. Without a version the peer says that it does not know the room, after a
 // new start: whom it had may come back elsewhere.
 func (r *Replica) end(now time.Time, p *peer, m End) {
-	if m.Version != (ShardVersion{}) && r.newer(p.shard.version, m.Version) {
+	if m.Version != (ShardVersion{}) && newer(p.shard.version, m.Version) {
 		return
 	}
-	if p.end = m.Version; r.newer(p.shard.version, p.end) {
+	if p.end = m.Version; newer(p.shard.version, p.end) {
 		p.end = p.shard.version
 		r.begin(now, p, ShardVersion{})
 	}

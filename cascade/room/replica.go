@@ -15,21 +15,7 @@ type Config struct {
 	// Incarnation has to grow with every Replica that the node makes of the room. It is meant to be uint64(At(now)):
 	// what lies further ahead of a peer's clock than twice Drift is refused there.
 	Incarnation uint64
-
-	flaw flaw
 }
-
-// flaw is a mistake that a test asks for, to see that it would be found.
-type flaw uint8
-
-const (
-	sound           flaw = iota
-	dropIncarnation      // versions are compared by their sequence alone
-	dropFencing          // who was sequencer goes on in its old term, and writes of old terms replace those of new ones
-	dropTieBreak         // of two at the same time the one counts that came first
-	vanishTwice          // occupants of a node that is forgotten vanish twice
-	skipReadmission      // nobody is admitted again
-)
 
 // Replica is what a node knows of a room: its own part of it, copies of the parts of others, and the header.
 type Replica struct {
@@ -65,7 +51,6 @@ func NewReplica(c Config) *Replica {
 		peers:  make(map[identity.Name]*peer),
 		knew:   make(Vector),
 		seats:  make(map[EndpointID]*seat),
-		header: header{untied: c.flaw == dropTieBreak},
 	}
 }
 

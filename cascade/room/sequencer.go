@@ -20,16 +20,12 @@ func (r *Replica) Sequencer() identity.Name { return r.elect() }
 
 // leads reports whether this node writes the header, in a term that it began itself.
 func (r *Replica) leads() bool {
-	return r.term.Node == r.config.Self && r.elect() == r.config.Self &&
-		(r.term == r.header.context.last() || r.config.flaw == dropFencing)
+	return r.term.Node == r.config.Self && r.elect() == r.config.Self && r.term == r.header.context.last()
 }
 
 func (r *Replica) elect() identity.Name {
 	if len(r.header.context) == 0 {
 		return ""
-	}
-	if r.config.flaw == dropFencing && r.term.Node == r.config.Self {
-		return r.config.Self
 	}
 	last := r.header.context.last().Node
 	if last == r.config.Self || r.present(last) || r.pauses(last) {
@@ -83,7 +79,7 @@ func mix(h uint64) uint64 {
 // settle begins a term when this node has become the sequencer, and tells who is.
 func (r *Replica) settle(now time.Time) {
 	s := r.elect()
-	if s == r.config.Self && r.term != r.header.context.last() && r.metSome() && (r.config.flaw != dropFencing || r.term.Node == "") {
+	if s == r.config.Self && r.term != r.header.context.last() && r.metSome() {
 		r.begins(now)
 		r.write([]Write{{FieldSequencer, string(s)}})
 	}

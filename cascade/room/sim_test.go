@@ -15,8 +15,8 @@ import (
 const simSteps = 300
 
 // simulate plays one seed and returns what went wrong.
-func simulate(seed uint64, f flaw) *world {
-	w := newWorld(seed, f)
+func simulate(seed uint64) *world {
+	w := newWorld(seed)
 	for range simSteps {
 		if w.step(); len(w.trouble) > 0 {
 			return w
@@ -167,7 +167,7 @@ func (n *node) String() string { return string(n.name) }
 func TestSimulation(t *testing.T) {
 	if s := os.Getenv("ATOLL_SEED"); s != "" {
 		seed, _ := strconv.ParseUint(s, 10, 64)
-		for _, line := range simulate(seed, sound).trouble {
+		for _, line := range simulate(seed).trouble {
 			t.Error(line)
 		}
 		return
@@ -190,7 +190,7 @@ func TestSimulation(t *testing.T) {
 				if seed >= uint64(seeds) {
 					return
 				}
-				w := simulate(seed, sound)
+				w := simulate(seed)
 				mu.Lock()
 				for k, v := range w.stats {
 					stats[k] += v
@@ -208,26 +208,4 @@ func TestSimulation(t *testing.T) {
 	}
 	wait.Wait()
 	t.Log(seeds, "seeds:", fmt.Sprint(stats))
-}
-
-// TestFlaws sees that the simulation finds mistakes.
-func TestFlaws(t *testing.T) {
-	for name, f := range map[string]flaw{
-		"incarnations are dropped":     dropIncarnation,
-		"terms are not fenced":         dropFencing,
-		"ties are not broken":          dropTieBreak,
-		"who vanishes, vanishes twice": vanishTwice,
-		"nobody is admitted again":     skipReadmission,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			for seed := range uint64(300) {
-				if w := simulate(seed, f); len(w.trouble) > 0 {
-					t.Logf("seed %d: %s", seed, w.trouble[0])
-					return
-				}
-			}
-			t.Error("nobody noticed in 300 seeds")
-		})
-	}
 }

@@ -31,7 +31,6 @@ type world struct {
 	polite bool
 	// exact: all clocks agree, and everything happens at full tenths of a second, so that times are often the same.
 	exact   bool
-	flaw    flaw
 	trouble []string
 
 	commits map[Dot]Commit
@@ -110,10 +109,10 @@ func (e *events) Pop() any {
 
 var epoch = time.Date(2026, 8, 1, 12, 0, 0, 0, time.UTC)
 
-func newWorld(seed uint64, f flaw) *world {
+func newWorld(seed uint64) *world {
 	w := &world{
 		rand: rand.New(rand.NewPCG(seed, 4)), cut: map[[2]int]bool{}, since: map[[2]int]time.Duration{}, last: map[[2]int]time.Duration{},
-		flaw: f, commits: map[Dot]Commit{}, locks: map[Dot]*lock{}, people: map[occupancy]*client{}, stats: map[string]int{},
+		commits: map[Dot]Commit{}, locks: map[Dot]*lock{}, people: map[occupancy]*client{}, stats: map[string]int{},
 	}
 	w.polite = w.rand.IntN(3) > 0
 	w.exact = w.rand.IntN(3) == 0
@@ -374,7 +373,7 @@ func (n *node) enter() {
 	if n.incarnation++; !w.exact {
 		n.incarnation = max(uint64(At(n.clock())), n.incarnation)
 	}
-	n.room = NewReplica(Config{Self: n.name, Room: "room", Incarnation: n.incarnation, flaw: w.flaw})
+	n.room = NewReplica(Config{Self: n.name, Room: "room", Incarnation: n.incarnation})
 	n.trace, n.released = newTrace(n), false
 	room := n.room
 	var states []State

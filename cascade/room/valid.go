@@ -90,7 +90,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 		if err := m.check(limit); err != nil {
 			return fmt.Errorf("commit: %w", err)
 		}
-		if m.Seen.last().Compare(m.Dot.Term) > 0 && r.config.flaw != dropFencing {
+		if m.Seen.last().Compare(m.Dot.Term) > 0 {
 			return errors.New("commit: it has seen a later term than its own")
 		}
 		return nil

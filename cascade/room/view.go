@@ -24,9 +24,6 @@ func (r *Replica) before(a, b Member) bool {
 		return a.Epoch > b.Epoch
 	case a.Joined != b.Joined:
 		return a.Joined < b.Joined
-	case r.config.flaw == dropTieBreak:
-		s := r.seats[a.Endpoint]
-		return s.shown && s.Node == a.Node
 	}
 	return a.Node < b.Node
 }

@@ -1,0 +1,85 @@
+//go:build long
+
+package room
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// edit replaces a text that occurs once in a file of this package.
+type edit struct{ file, from, to string }
+
+var mutants = map[string][]edit{
+	"incarnations are ignored": {{"peer.go", "return b.Before(a)", "return a.Seq > b.Seq"}},
+	"terms are not fenced": {
+		{"sequencer.go", " && r.term == r.header.context.last()", ""},
+		{"sequencer.go", "last := r.header.context.last().Node", "if r.term.Node == r.config.Self { return r.config.Self }; last := r.header.context.last().Node"},
+		{"sequencer.go", "&& r.metSome() {", `&& r.metSome() && r.term.Node == "" {`},
+		{"valid.go", "m.Seen.last().Compare(m.Dot.Term) > 0", "false"},
+	},
+	"ties are not broken": {
+		{"header.go", "return a.Dot.Compare(b.Dot)", "return int(a.Dot.Term.Since - b.Dot.Term.Since)"},
+		{"view.go", "return a.Node < b.Node", "s := r.seats[a.Endpoint]; return s.shown && s.Node == a.Node"},
+	},
+	"occupants vanish twice": {{
+		"peer.go", "r.resolveAll(touched, Removal{})",
+		"r.resolveAll(touched, Removal{}); for _, o := range touched { r.emit(Vanished{p.name, Removal{Endpoint: o.Endpoint, Cause: Gone}}) }",
+	}},
+	"nobody is readmitted": {
+		{"admission.go", "readmit(brought []Register) {", "readmit(brought []Register) { return"},
+		{"admission.go", "&& !in(g) {", "&& !in(g) && false {"},
+	},
+}
+
+// TestMutants compiles the package with one deliberate bug at a time and expects TestSimulation to find it.
+func TestMutants(t *testing.T) {
+	for name, edits := range mutants {
+		t.Run(name, func(t *testing.T) {
+			command := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay(t, edits), "-run", "^TestSimulation$", ".")
+			out, err := command.CombinedOutput()
+			_, finding, found := strings.Cut(string(out), "ATOLL_SEED=")
+			if !found {
+				t.Fatalf("the simulation reports no failing seed: %v\n%s", err, out)
+			}
+			t.Logf("found with seed %.150s", finding)
+		})
+	}
+}
+
+// overlay writes edited copies of the sources and returns the file for go test -overlay.
+func overlay(t *testing.T, edits []edit) string {
+	t.Helper()
+	dir := t.TempDir()
+	write := func(name string, content []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	copies := map[string]string{}
+	for _, e := range edits {
+		path, edited := copies[e.file]
+		if !edited {
+			path = e.file
+		}
+		source, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n := strings.Count(string(source), e.from); n != 1 {
+			t.Fatalf("%s has %q %d times, want once", e.file, e.from, n)
+		}
+		copies[e.file] = write(e.file, []byte(strings.Replace(string(source), e.from, e.to, 1)))
+	}
+	config, err := json.Marshal(map[string]any{"Replace": copies})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return write("overlay.json", config)
+}
