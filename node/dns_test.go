@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestNameServersAreAskedWhereTheyListen has what --dns listens at, and which of the told addresses resolvers are sent to.
@@ -121,7 +122,7 @@ func TestADrainingNodeLeavesTheAnswers(t *testing.T) {
 	for _, n := range []*Node{stays, drains} {
 		begun := time.Now()
 		wait("the draining one is in no answer", func() bool { return slices.Equal(answers(n, "meet.example.org"), only) })
-		if took := time.Since(begun); took > 2*time.Second && !testing.Short() { // the bar of a machine that is not full
+		if took := time.Since(begun); took > 2*time.Second && tier.Long() {
 			t.Errorf("it is given for %v", took)
 		}
 		var own []netip.Addr

@@ -15,6 +15,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestDrain drains a node with four participants: two who follow an ICE restart, one who does not know what that is and is
@@ -79,7 +80,7 @@ func TestDrain(t *testing.T) {
 	}
 	gap := old.ear.silence()
 	t.Logf("without a packet, at the longest: %v who was invited anew", gap)
-	if gap > 5*time.Second && !testing.Short() { // the race detector
+	if gap > 5*time.Second && tier.Long() {
 		t.Errorf("who was invited anew heard nothing for %v", gap)
 	}
 	a.Chat("here")

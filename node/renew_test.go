@@ -9,6 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // TestICERestartInPlace restarts ICE for a client that asks for it, as Jitsi's do: its session and its keys go on, over another path to the
@@ -57,7 +58,7 @@ func TestICERestartInPlace(t *testing.T) {
 		flows(ctx, t, "media after", a, b)
 	}
 	for _, g := range all {
-		if gap := g.ear.silence(); gap > time.Second && !testing.Short() { // the race detector
+		if gap := g.ear.silence(); gap > time.Second && tier.Long() {
 			t.Errorf("without a packet for %v", gap)
 		}
 		if s := g.State(); s.Ended != "" {

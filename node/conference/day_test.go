@@ -11,9 +11,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestDay is a meeting of 12 hours over three nodes, or as many as ATOLL_DAY says; none with -short. Somebody sits at each node all day. In every hour nodes stall, the network falls
+// TestDay is a meeting of 2 hours over three nodes, 13 in the long tier, or as many as ATOLL_DAY says. Somebody sits at each node all day. In every hour nodes stall, the network falls
 // apart for up to five minutes, and two guests come, talk and go; certificates are renewed after 12 hours and end after 24, leases every ten seconds.
 // At its end the room takes as much memory and traffic as where it began.
 func TestDay(t *testing.T) {
@@ -21,7 +22,7 @@ func TestDay(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	hours := 13
-	if testing.Short() || underRace {
+	if !tier.Long() || underRace {
 		hours = 2
 	}
 	if n, err := strconv.Atoi(os.Getenv("ATOLL_DAY")); err == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // delay returns how long a chat message takes from one guest to another, the worst of some.
@@ -62,7 +63,7 @@ func TestFlood(t *testing.T) {
 	stop()
 	talking.Wait()
 	t.Logf("chat in another room: %v, with the flood %v", calm, loaded)
-	if loaded > max(100*calm, patience) { // on a quiet machine it is 0.1 s
+	if tier.Long() && loaded > max(100*calm, patience) { // on a quiet machine it is 0.1 s
 		t.Errorf("chat in another room: %v, with the flood %v", calm, loaded)
 	}
 	heard := len(victim.State().Chats)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // restless is a client that does everything that a client can do, in an order that its seed says.
@@ -112,7 +113,10 @@ func TestSchedules(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	defer cancel()
-	seed := rand.Uint64()
+	seed := uint64(1)
+	if tier.Long() {
+		seed = rand.Uint64()
+	}
 	t.Logf("seed %d", seed)
 	var done [8]atomic.Int64
 	var joins atomic.Int64

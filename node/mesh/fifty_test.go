@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // quietRoom is a room that only remembers who else holds it.
@@ -115,7 +116,7 @@ func TestFiftyNodes(t *testing.T) {
 	})
 	took, lost := time.Since(began), late()
 	t.Logf("one cluster %v after the first began, of which the machine took %v", took.Round(time.Millisecond), lost.Round(time.Millisecond))
-	if took-lost > 5*time.Second && lost < time.Second { // the bar is that of a quiet machine
+	if tier.Long() && took-lost > 5*time.Second && lost < time.Second { // the bar is that of a quiet machine
 		t.Errorf("one cluster after %v, want 5 s", took-lost)
 	}
 

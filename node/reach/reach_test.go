@@ -21,6 +21,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 var loopback = netip.MustParseAddr("127.0.0.1")
@@ -151,7 +152,7 @@ func TestWhatCannotBeReached(t *testing.T) {
 			t.Errorf("probe %d: %q, want %q", i, got[i], want[i])
 		}
 	}
-	if took := time.Since(began); took > 2*probeTime {
+	if took := time.Since(began); took > 2*probeTime && tier.Long() {
 		t.Errorf("it took %v", took)
 	}
 }

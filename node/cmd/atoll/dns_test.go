@@ -20,6 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const served = "meet.example"
@@ -27,9 +28,9 @@ const served = "meet.example"
 // lenience is how long something expected may take when others have the machine.
 const lenience = time.Minute
 
-// promised is how long something may take that operators count on, without the race detector.
+// promised is how long something may take that operators count on. Only the long tier holds a node to it.
 func promised(d time.Duration) time.Duration {
-	if testing.Short() {
+	if !tier.Long() {
 		return lenience
 	}
 	return d

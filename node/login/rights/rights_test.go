@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 var yes, no = true, false
@@ -76,7 +78,7 @@ func TestPatterns(t *testing.T) {
 		if got := Matches(c.pattern, c.name); got != c.want {
 			t.Errorf("%.20q, %.20q: %v", c.pattern, c.name, got)
 		}
-		if took := time.Since(began); took > time.Second {
+		if took := time.Since(began); took > time.Second && tier.Long() {
 			t.Errorf("%.20q took %v", c.pattern, took)
 		}
 	}

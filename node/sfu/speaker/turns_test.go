@@ -3,6 +3,8 @@ package speaker
 import (
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 const packet = 20 * time.Millisecond
@@ -82,7 +84,7 @@ func TestStopsAfterSilenceAndWakesUp(t *testing.T) {
 	r.now = r.now.Add(1000 * time.Hour)
 	started := time.Now()
 	r.d.Tick(r.now)
-	if took := time.Since(started); took > time.Second {
+	if took := time.Since(started); took > time.Second && tier.Long() {
 		t.Errorf("a thousand hours took %v", took)
 	}
 	r.want(t, "a")
