@@ -45,7 +45,7 @@
 //	40 Prepare 41 Prepared    42 Answered 43 PathState 44 Take 45 Taken 46 Drop
 //	50 Seek    51 Sought      52 Keep     53 Wipe    54 Amend 55 Kept
 //	60 ChannelOpen 61 ChannelOpened 62 ChannelText 63 ChannelClosed
-//	70 History 71 Remembered 72 Lost
+//	70 History 71 Remembered 72 Lost 73 Speaking
 //
 // Five do not follow the order of their struct plainly: Hello has Build last, a LinkRow has Up before Loss, a Lease has
 // Header only when HasHeader is true, Replica has a type number before the fields of its message (1 Digest, 2 Ops, 3
@@ -78,6 +78,7 @@
 //	version 3  media datagrams in pieces
 //	version 4  Heights of Subscribe, Update and Pull
 //	version 5  media connections with loss repair (cascade/link), padding datagrams
+//	           Speaking, shed notices
 //
 // Hello comes before there is a common version. It is written in the newest version of its sender and read by the length:
 // fields that are missing at its end are empty. It does not change otherwise, ever.
@@ -162,6 +163,10 @@
 //	byte 3       bit 7: a key frame starts here; bit 6: discardable; bits 5 to 3: spatial id; bits 2 to 0: temporal id
 //	byte 4       bit 7: there is an audio level; bits 6 to 0: the level in -dBov
 //	byte 5       index of the encoding
+//
+// From version 5 on, bit 7 of byte 3 marks the first audio packet after silence that a link shed, and the flow of encoding 0 of a
+// video source carries shed notices: RTCP APP packets named "SHED", with the sender's clock in milliseconds (4 bytes), one bit for
+// each layer that is shed (1 byte), and 3 bytes of zeros. Older nodes ignore both.
 //
 // The extended number is given once and never changed between nodes: what comes by two ways is recognised by it.
 package wire

@@ -215,6 +215,9 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case Bindings:
 		return f
+	case Speaking:
+		f.Room += "r"
+		return f
 	case Lost:
 		f.Room += "r"
 		return f

@@ -61,6 +61,7 @@ const (
 	typeHistory    = 70
 	typeRemembered = 71
 	typeLost       = 72
+	typeSpeaking   = 73
 )
 
 // blank has an empty frame of every type.
@@ -110,6 +111,7 @@ var blank = func() map[uint64]Frame {
 		History{},
 		Remembered{},
 		Lost{},
+		Speaking{},
 	} {
 		all[f.frame()] = f
 	}
@@ -242,6 +244,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Remembered:
+		f.fields(c)
+		return f
+	case Speaking:
 		f.fields(c)
 		return f
 	case Lost:

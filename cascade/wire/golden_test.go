@@ -32,6 +32,7 @@ func samplesOf(version uint16) []Frame {
 		return firstSamples()
 	}
 	return append(firstSamples(),
+		Speaking{Room: "demo@conference.example.org", Sources: []room.SourceName{"478dfae7-a0"}},
 		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}},
 	)
 }

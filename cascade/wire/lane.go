@@ -63,6 +63,8 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Remembered:
 		return f.Room
+	case Speaking:
+		return f.Room
 	case Lost:
 		return f.Room
 	case Subscribe:

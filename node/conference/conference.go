@@ -230,6 +230,7 @@ func (c *Conference) due(now time.Time) {
 		r.media.Tick(now)
 	}
 	c.applySFU(now, c.sfu.Tick(now))
+	c.exchange.shed(now)
 	if !c.aloneSince.IsZero() && now.Sub(c.aloneSince) >= aloneGrace {
 		c.desert(now)
 	}

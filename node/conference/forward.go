@@ -30,6 +30,8 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 			c.tell(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
 		case sfu.Wanted:
 			c.exchange.want(now, e.Source, e.Heights)
+		case sfu.Speaking:
+			c.announceSpeaking(e.Sources)
 		case sfu.Dominant:
 			c.dominant(e)
 			c.tellOthers(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})

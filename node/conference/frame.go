@@ -47,6 +47,8 @@ func (c *Conference) frame(now time.Time, from identity.Name, f wire.Frame) {
 		c.mesh.Send(from, wire.Remembered{Room: c.jid, Past: c.muc.History()})
 	case wire.Remembered:
 		err = c.remembered(now, from, f)
+	case wire.Speaking:
+		c.speaking(now, from, f)
 	case wire.Lost:
 		c.contact.hear(from, f.Endpoints)
 	case wire.Dominant:

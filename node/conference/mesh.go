@@ -6,6 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
 
@@ -26,6 +27,13 @@ type Mesh interface {
 	// Direct reports whether the link to a node is up.
 	Direct(node identity.Name) bool
 	RTT(peer identity.Name) time.Duration
+
+	// PeerVersion returns the newest wire version of a node.
+	PeerVersion(peer identity.Name) int
+	// Budget returns the bitrate that the link to a node carries, and whether it has shown a limit.
+	Budget(peer identity.Name) (bitrate int, limited bool)
+	// Allocate grants the steps that fit into a room's share of that.
+	Allocate(now time.Time, peer identity.Name, budget int, room string, steps []shed.Step)
 
 	// View returns what is known of the cluster.
 	View() mesh.View
@@ -59,6 +67,10 @@ func (*alone) SendMedia(identity.Name, uint32, int, link.Class, []byte) {}
 func (*alone) Via(identity.Name, func(identity.Name) bool) (identity.Name, bool) {
 	return "", false
 }
+
+func (*alone) PeerVersion(identity.Name) int                               { return 0 }
+func (*alone) Budget(identity.Name) (int, bool)                            { return 0, false }
+func (*alone) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
 
 // peer is the conference as the mesh calls it: everything becomes a letter.
 type peer struct{ c *Conference }

@@ -61,6 +61,7 @@ func (c *Conference) setSources(now time.Time, r *remote) {
 			c.applySFU(now, c.sfu.SetVideoType(now, s.Name, s.VideoType, s.Muted))
 		}
 	}
+	c.monitor(r)
 	c.exchange.keep(r.occupant.Endpoint, r.occupant.Sources)
 }
 

@@ -98,17 +98,17 @@ func (r *rig) openLegs() int {
 }
 
 type fakeLeg struct {
-	to     LegReceiver
-	mu     sync.Mutex
-	closed bool
-	dark   atomic.Bool               // it does not connect
-	silent bool                      // it was closed without a word
-	cut    atomic.Pointer[time.Time] // since when nothing comes
-	heard  map[string]int            // packets by what stands at the end of them
+	to      LegReceiver
+	mu      sync.Mutex
+	closed  bool
+	dark    atomic.Bool               // it does not connect
+	silent  bool                      // it was closed without a word
+	cut     atomic.Pointer[time.Time] // since when nothing comes
+	heard   map[string]int            // packets by what stands at the end of them
+	browser *browser                  // takes the packets instead
 }
 
 func (l *fakeLeg) Buffer() []byte                         { return make([]byte, 0, 1500) }
-func (l *fakeLeg) SendRTCP([]byte) error                  { return nil }
 func (l *fakeLeg) SetRemote(string, string, string) error { return nil }
 func (l *fakeLeg) Hold()                                  {}
 func (l *fakeLeg) Connected() bool                        { return !l.dark.Load() }
@@ -128,9 +128,20 @@ func (l *fakeLeg) SendRTP(packets ...[]byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, packet := range packets {
-		if len(packet) > 10 {
+		if l.browser != nil {
+			l.browser.receive(packet)
+		} else if len(packet) > 10 {
 			l.heard[string(packet[len(packet)-10:])]++
 		}
+	}
+	return nil
+}
+
+func (l *fakeLeg) SendRTCP(compound []byte) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.browser != nil {
+		l.browser.feedback(compound)
 	}
 	return nil
 }
@@ -168,8 +179,9 @@ type client struct {
 	jid     string
 	deaf    atomic.Bool // does not accept sessions
 	// stays: its stream does not notice that it was cut.
-	stays bool
-	seq   uint16 // of the last packet that it sent
+	stays     bool
+	otherRoom string // that it is in instead of testRoom
+	seq       uint16 // of the last packet that it sent
 
 	mu     sync.Mutex
 	got    []*stanza.Element
@@ -235,6 +247,9 @@ func (c *client) Send(raw []byte) {
 	if err := stanzatest.CheckNamespaces(raw); err != nil {
 		c.rig.t.Error(err)
 	}
+	if c.otherRoom != "" {
+		raw = []byte(strings.ReplaceAll(string(raw), c.otherRoom, testRoom))
+	}
 	st, err := stanza.Parse(raw, testLimits)
 	if err != nil {
 		c.rig.t.Errorf("parse %s: %v", raw, err)
@@ -282,6 +297,9 @@ func (c *client) accept(sid string) {
 
 // say sends a stanza as the stream would hand it over.
 func (c *client) say(xml string) {
+	if c.otherRoom != "" {
+		xml = strings.ReplaceAll(xml, testRoom, c.otherRoom)
+	}
 	st, err := stanza.Parse([]byte(xml), testLimits)
 	if err != nil {
 		c.rig.t.Errorf("parse %s: %v", xml, err)

@@ -19,6 +19,8 @@ type relay struct {
 	media *sfu.Relay
 	subs  sync.Map // source to the number of the node's subscription
 	mine  map[uint32]room.SourceName
+
+	allocated time.Time // when the room last asked for its share of the link
 }
 
 // Send implements sfu.RelayEgress.
@@ -48,6 +50,7 @@ func (x *exchange) subscribe(now time.Time, from identity.Name, f wire.Subscribe
 			r = &relay{mesh: x.mesh, node: from, mine: make(map[uint32]room.SourceName)}
 			x.relays[from] = r
 			r.media = x.sfu.JoinRelay(now, string(from), r)
+			r.media.SetRepairs(x.mesh.PeerVersion(from) >= repairVersion)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
 		r.mine[f.Sub] = f.Source

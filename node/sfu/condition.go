@@ -71,7 +71,7 @@ func (p *Participant) condition() Condition {
 		case !w.forward || s == nil || s.source != w.source:
 		case s.suspended():
 			c.Suspended = append(c.Suspended, w.source.name)
-		case s.aim() < s.goalOf(mostEncodings):
+		case s.reduced():
 			c.Reduced = append(c.Reduced, w.source.name)
 		}
 	}
@@ -80,8 +80,16 @@ func (p *Participant) condition() Condition {
 	return c
 }
 
-// suspended reports whether the line has no room for any encoding of what s holds.
-func (s *slot) suspended() bool { return s.cap.Load() == none && s.lowest() != none }
+// suspended reports whether the downlink, or a link on the way, has no room for any layer of what s holds.
+func (s *slot) suspended() bool {
+	return s.cap.Load() == none && s.lowest() != none || s.source.ladder.Load().shed.has(0)
+}
+
+// reduced reports whether one of them has no room for the layer that is wanted.
+func (s *slot) reduced() bool {
+	l := s.source.ladder.Load()
+	return s.aim() < s.goalOf(mostEncodings) || l.shed.has(l.ceiling(int(s.height.Load())))
+}
 
 // tellForwarded tells p the video sources that it gets, when they are others than before.
 func (r *Room) tellForwarded(fx []Effect, p *Participant) []Effect {

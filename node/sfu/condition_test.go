@@ -10,11 +10,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
 )
 
-// TestAReceiverIsToldOfItsLine: the line to one of three carries less and less. It is told that pictures are smaller, then that the less
+// testAReceiverIsToldOfItsLine: the line to one of three carries less and less. It is told that pictures are smaller, then that the less
 // important one is left out, then that all is well; the others hear of no limit.
-func TestAReceiverIsToldOfItsLine(t *testing.T) {
-	r := newRig(t)
-	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 	r.do(r.room.SetDominant(r.now, b.id, nil))
 	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, OnStage: []room.SourceName{a.camera()}}))
 	thin := &thinLine{person: c, rate: 20e6, queue: 200_000, recorder: bandwidth.New(9)}

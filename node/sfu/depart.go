@@ -73,7 +73,7 @@ func (r *Room) arrive(now time.Time, id room.EndpointID, out Egress, plain bool)
 	p.down.line, p.down.sounds = line.Line{}, nil // of an earlier stay here
 	p.down.mu.Unlock()
 	for _, s := range p.sources {
-		s.single, s.told = false, none
+		s.single, s.told, s.notice = false, none, receivedNotice{}
 		for _, l := range s.layers {
 			if l.stats.Started() {
 				l.extended = l.stats.Extended()

@@ -115,7 +115,7 @@ func (d *downlink) pass(s *slot, in *inbound) []byte {
 	case rewrite.Forward:
 		if in.rtp.Start {
 			running, _ := s.stream.Running()
-			if s.at.Store(running.rung); d.thin && s.kind == room.Video {
+			if s.at.Store(running.rung); d.thin && s.kind == room.Video && !in.late {
 				d.outdate(s, m.Seq)
 			}
 		}

@@ -55,6 +55,9 @@ type Wanted struct {
 // Guess says who is the dominant speaker by what this node hears.
 type Guess struct{ Endpoint room.EndpointID }
 
+// Speaking names local microphones that are active. Other nodes may not be subscribed to them: see [Room.SetSpeaking].
+type Speaking struct{ Sources []room.SourceName }
+
 // Dominant says who is the dominant speaker now, and who was before, latest first.
 type Dominant struct {
 	Endpoint room.EndpointID
@@ -81,6 +84,7 @@ func (Forwarded) effect()         {}
 func (Condition) effect()         {}
 func (SenderConstraints) effect() {}
 func (Wanted) effect()            {}
+func (Speaking) effect()          {}
 func (Guess) effect()             {}
 func (Dominant) effect()          {}
 func (Announce) effect()          {}

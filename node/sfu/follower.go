@@ -48,7 +48,9 @@ func (p *pull) takes() encodingSet { return encodingSet(p.taken.Load()) }
 const changeTime = time.Second
 
 // offer says which encodings the other node gets. It reports whether that is all and only what it should.
-func (p *pull) offer(l *ladder, now time.Time) (steady bool) {
+func (p *pull) offer(full *ladder, now time.Time) (steady bool) {
+	allowed := full.without(p.blocked)
+	l := &allowed
 	var set encodingSet
 	at, goal := none, none
 	if f := p.follows; f != nil {
@@ -62,7 +64,7 @@ func (p *pull) offer(l *ladder, now time.Time) (steady bool) {
 		switch goal := l.rung(h); {
 		case !l.scalable:
 			set |= l.offer(h, goal, at)
-		case goal == none && p.takes() != 0: // nothing comes just now
+		case goal == none && p.takes()&^p.blocked != 0: // nothing comes just now
 			set |= p.takes()
 		case goal == none:
 			set = ^encodingSet(0)
@@ -70,7 +72,9 @@ func (p *pull) offer(l *ladder, now time.Time) (steady bool) {
 			set = set.with(goal)
 		}
 	}
-	old := p.takes()
+	set &= allLayers &^ p.blocked
+	old := p.takes() &^ p.blocked // a congested link has no room for an overlap
+	p.taken.Store(uint32(old))
 	if steady = set == old && at == goal; steady {
 		p.changed = time.Time{}
 		return true
@@ -94,7 +98,7 @@ func (p *pull) offer(l *ladder, now time.Time) (steady bool) {
 func (p *pull) refill(l *ladder, needed encodingSet, now time.Time) {
 	for i := range l.count {
 		if needed.has(i) && l.encodings[i].Active && p.relay.out != nil {
-			p.source.layer(i).requestKeyframe(p.changed, now, false)
+			p.source.layer(i).requestKeyframe(p.changed, now, p.blocked != 0)
 		}
 	}
 }

@@ -8,10 +8,13 @@ import (
 // merge finds the heights that are wanted of each source, tells the senders, and says which encodings go to whom.
 func (r *Room) merge(fx []Effect, now time.Time) []Effect {
 	for _, s := range r.order {
-		s.heights = s.heights[:0]
+		s.heights, s.fallback.needed = s.heights[:0], false
 		for _, p := range s.pulls {
 			for _, h := range p.heights {
 				s.need(h)
+				if p.shed != 0 {
+					s.needLower(h)
+				}
 			}
 		}
 	}
@@ -21,11 +24,13 @@ func (r *Room) merge(fx []Effect, now time.Time) []Effect {
 			if sl != nil && sl.source == w.source {
 				sl.rate.Store(int32(w.rate))
 				sl.rank.Store(int32(i))
-				if w.source.owner.away() {
-					height = sl.limited(height)
-				}
+				sl.subscribe(height)
+			} else {
+				w.source.need(height)
 			}
-			w.source.need(height)
+			if w.source.toldShed != 0 {
+				p.outlook.due = 0
+			}
 			if w.forward && sl != nil && sl.height.Load() != int32(w.height) {
 				sl.height.Store(int32(w.height))
 				w.source.steady = false
@@ -50,7 +55,7 @@ func (r *Room) merge(fx []Effect, now time.Time) []Effect {
 		if !s.owner.away() {
 			continue
 		}
-		if s.listeners+len(s.pulls) > 0 {
+		if s.listeners+len(s.pulls) > 0 || s.monitored && len(r.talkers) > mostSlots {
 			fx = s.ask(fx, audible)
 		} else {
 			fx = s.ask(fx, nil)

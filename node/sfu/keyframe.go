@@ -23,7 +23,7 @@ func (u *uplink) ask(now time.Time) {
 		s.climb(now)
 		received := !s.table.Load().empty()
 		for _, l := range s.layers {
-			if !received || !s.caches(l) {
+			if !received || !s.caches(l) || l.isShed() {
 				l.missing.Forget()
 				l.pending = false
 				continue
@@ -59,7 +59,7 @@ func (u *uplink) nack(l *layer, rtt time.Duration, now time.Time) {
 func (u *uplink) request(l *layer, since, now time.Time) {
 	age := now.Sub(l.asked)
 	apart, again := u.from.spacing()
-	if !l.active(now) || !l.asked.IsZero() && (age < apart || age < again && !l.asked.Before(since)) {
+	if !l.active(now) || l.isShed() || !l.asked.IsZero() && (age < apart || age < again && !l.asked.Before(since)) {
 		return
 	}
 	l.asked, l.pending = now, false

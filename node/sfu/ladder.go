@@ -21,6 +21,7 @@ const (
 // rung is what a receiver of a video source can get: an encoding, or the spatial layers of a scalable one up to one of them.
 type rung struct {
 	last   time.Time // when something of it came
+	began  stamp     // when it became active
 	height int       // 0 not known
 }
 
@@ -28,10 +29,11 @@ type rung struct {
 type ladder struct {
 	encodings [mostEncodings]allocate.Encoding // the lowest first
 	count     int
-	temporal  uint8 // highest temporal layer
-	scalable  bool  // rungs are spatial layers of the only encoding
-	desktop   bool  // senders of a screen choose one encoding themselves
-	single    bool  // another node chooses one, and sends no other
+	shed      encodingSet // by a link upstream; not active
+	temporal  uint8       // highest temporal layer
+	scalable  bool        // rungs are spatial layers of the only encoding
+	desktop   bool        // senders of a screen choose one encoding themselves
+	single    bool        // another node chooses one, and sends no other
 }
 
 // rung returns the encoding for a receiver that wants a height, none when nothing comes.
@@ -68,7 +70,16 @@ func (l *ladder) offer(height, goal, at int) encodingSet {
 	ceiling := l.ceiling(height)
 	set := encodingSet(0).with(at).with(goal)
 	for i := range l.count {
-		if !l.encodings[i].Active && i > goal && (i <= ceiling || goal == none) {
+		if !l.encodings[i].Active && (goal == none || i <= ceiling && (i > goal || goal > ceiling)) {
+			set = set.with(i)
+		}
+	}
+	return set
+}
+
+func (l *ladder) inactiveBelow(layer int) (set encodingSet) {
+	for i := range layer {
+		if !l.encodings[i].Active {
 			set = set.with(i)
 		}
 	}
@@ -115,6 +126,9 @@ func (s *source) step(l *layer, p *picture, key bool, now time.Time) {
 	case s.spatial > 0:
 		at = min(int(p.SID), s.spatial-1)
 	}
+	if now.Sub(s.rungs[at].last) >= active {
+		s.rungs[at].began = stampOf(now)
+	}
 	s.rungs[at].last = now
 	if key && s.spatial == 0 {
 		s.rungs[at].height = l.height
@@ -152,12 +166,12 @@ func (s *source) scale(sizes *packet.Sizes, now time.Time) {
 
 // climb makes the ladder of s what it is at now.
 func (s *source) climb(now time.Time) {
-	next := ladder{count: len(s.layers), temporal: s.temporal, desktop: s.desktop, single: s.single}
+	next := ladder{count: len(s.layers), temporal: s.temporal, desktop: s.desktop, single: s.single, shed: s.notice.shed(now)}
 	if s.spatial > 0 {
 		next.count, next.scalable = s.spatial, true
 	}
 	for i := range next.count {
-		next.encodings[i] = allocate.Encoding{Height: s.rungs[i].height, Active: s.comes(i, now)}
+		next.encodings[i] = allocate.Encoding{Height: s.rungs[i].height, Active: !next.shed.has(i) && s.comes(i, now)}
 	}
 	if *s.ladder.Load() != next {
 		kept := next
@@ -208,6 +222,9 @@ func (s *source) offer(now time.Time) {
 		height, at := int(to.height.Load()), int(to.at.Load())
 		goal := to.aim()
 		to.takes = l.offer(height, goal, at)
+		if s.owner.away() { // the upstream may switch down first, and starts with the keyframe
+			to.takes |= l.inactiveBelow(goal)
+		}
 		if at != goal {
 			s.steady = false
 			to.down.p.gets.stir()

@@ -58,9 +58,9 @@ func TestEverybodyGetsTheirSize(t *testing.T) {
 	}
 }
 
-func TestDownWhenTheEncodingFallsSilent(t *testing.T) {
-	r := newRig(t)
-	a, b := r.join(1, 3), r.join(2, 3)
+func testDownWhenTheEncodingFallsSilent(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b := r.sender(1, 3), r.join(2, 3)
 	a.stream(time.Second, b.wire, 0, 1, 2)
 	got := a.stream(time.Second, b.wire, 0, 1)
 	if len(got) == 0 || got[0].layer != 1 || got[len(got)-1].layer != 1 {
@@ -90,9 +90,9 @@ func TestStartsOnTheFirstKeyFrameAndGoesUp(t *testing.T) {
 	}
 }
 
-func TestOnlyTheTopIsSent(t *testing.T) {
-	r := newRig(t)
-	a, b := r.join(1, 3), r.join(2, 3)
+func testOnlyTheTopIsSent(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b := r.sender(1, 3), r.join(2, 3)
 	b.want(-1, 180)
 	got := a.stream(time.Second, b.wire, 2)
 	if len(got) == 0 || got[len(got)-1].layer != 2 {
@@ -100,9 +100,9 @@ func TestOnlyTheTopIsSent(t *testing.T) {
 	}
 }
 
-func TestHeightsAreThoseOfKeyFrames(t *testing.T) {
-	r := newRig(t)
-	a, b := r.join(1, 2), r.join(2, 1) // two encodings: 180 and 360 by their key frames, 360 and 720 by convention
+func testHeightsAreThoseOfKeyFrames(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b := r.sender(1, 2), r.join(2, 1) // two encodings: 180 and 360 by their key frames, 360 and 720 by convention
 	a.film(true, 0, 1)
 	b.wire.take(t)
 	b.want(-1, 360)

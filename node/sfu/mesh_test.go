@@ -47,10 +47,12 @@ type cable struct {
 
 	delay, jitter time.Duration
 	loss, twice   float64
+	late          float64 // share of packets that the carrier repairs, a round trip later
 	cut           bool
 	single        bool // one of both nodes knows only one encoding at a time
 
 	sent, dropped int
+	octets        int
 	keeps         bool // packets, for the test to look at
 	packets       [][]byte
 	classes       map[Class]int
@@ -115,11 +117,12 @@ func (c *cable) back(source room.SourceName, encoding int, b []byte) {
 // Send implements RelayEgress.
 func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte) {
 	b = slices.Clone(b)
-	report := b[1] == packet.TypeSR
+	report := packet.TypeSR <= b[1] && b[1] <= packet.TypePayload
 	if m := packet.ReadMark(b); c.single && m.Each() {
 		packet.SetMark(b, m&^packet.Mark(0).ForEach())
 	}
 	c.sent++
+	c.octets += len(b)
 	c.classes[class]++
 	if c.keeps && !report {
 		c.packets = append(c.packets, b)
@@ -140,6 +143,9 @@ func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte
 			continue
 		}
 		d := c.delay
+		if c.late > 0 && c.m.rnd.Float64() < c.late {
+			d += 2*c.delay + 10*time.Millisecond
+		}
 		if c.jitter > 0 {
 			d += time.Duration(c.m.rnd.Int64N(int64(c.jitter)))
 		}
@@ -226,6 +232,9 @@ func (m *mesh) tick() {
 // pulls turns what the sites want of remote sources into pulls.
 func (m *mesh) pulls() {
 	for _, s := range m.sites {
+		if s.observe != nil {
+			continue
+		}
 		fx := s.effects()
 		for _, e := range fx {
 			if e, ok := e.(Wanted); ok {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
 const (
@@ -97,6 +96,18 @@ func (d *downlink) plan(now time.Time) {
 	}
 	d.grant(pictures, caps[:len(pictures)], now)
 	d.thin = known
+	if !known {
+		d.uncap()
+	}
+}
+
+// uncap lifts the caps of all slots, closed ones included: plan does not run again until there is another limit.
+func (d *downlink) uncap() {
+	for _, s := range d.slots {
+		s.cap.Store(mostEncodings)
+		s.slower = 0
+	}
+	d.p.replan.Store(true)
 }
 
 // sound returns how many bits a second all sound takes when it goes once.
@@ -158,8 +169,11 @@ func (s *slot) goalOf(highest int) int {
 	return min(s.source.ladder.Load().rung(int(s.height.Load())), highest)
 }
 
-// lowest returns the lowest rung that comes, none when nothing does.
-func (s *slot) lowest() int { return s.source.ladder.Load().rung(1) }
+// lowest returns the lowest layer that can be had, none when nothing arrives.
+func (s *slot) lowest() int {
+	l := s.source.available()
+	return l.rung(1)
+}
 
 // least returns the lowest rung of s, with as few temporal layers less as fit into so much room, and what they cost; none when not even the
 // lowest fits.
@@ -188,25 +202,5 @@ func (s *slot) cost(rung int) int {
 	if rung == none {
 		return 0
 	}
-	if bits := int(s.source.rates[rung].Load()); bits > 0 {
-		return bits
-	}
-	l := s.source.ladder.Load()
-	h := l.encodings[rung].Height
-	if h == 0 {
-		h = allocate.Nominal(rung, l.count)
-	}
-	return h * h * 7 / 2
-}
-
-// limited returns the height that is of use to s, which wants height: no more than its line has room for.
-func (s *slot) limited(height int) int {
-	l, highest := s.source.ladder.Load(), int(s.cap.Load())
-	if highest >= l.rung(height) || highest == none {
-		return height
-	}
-	if h := l.encodings[highest].Height; h > 0 {
-		return min(h, height)
-	}
-	return min(allocate.Nominal(highest, l.count), height)
+	return s.source.bitrate(rung)
 }

@@ -55,10 +55,10 @@ func TestHeightsAreFew(t *testing.T) {
 	}
 }
 
-// TestAssumedBandwidth: a receiver gets no more than it says that it takes, nor more than its line carries, and always sound.
-func TestAssumedBandwidth(t *testing.T) {
-	r := newRig(t)
-	a, c := r.join(1, 3), r.join(3, 1)
+// testAssumedBandwidth: a receiver gets no more than it says that it takes, nor more than its line carries, and always sound.
+func testAssumedBandwidth(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, c := r.sender(1, 3), r.join(3, 1)
 	v := newViewer(newThinLine(c, 20e6, 60_000))
 	for _, step := range []struct{ line, assumed, least, most int }{
 		{20e6, 0, 1500e3, 2e6},
@@ -84,10 +84,10 @@ func (r *rig) forwarded(v *viewer, cameras ...*person) int {
 	return int(8 * (v.Counters().ForwardedOctets - before) / seconds)
 }
 
-// TestACameraThatStalls for a moment is given no rung that does not fit.
-func TestACameraThatStalls(t *testing.T) {
-	r := newRig(t)
-	a, c := r.join(1, 3), r.join(3, 1)
+// testACameraThatStalls for a moment is given no rung that does not fit.
+func testACameraThatStalls(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, c := r.sender(1, 3), r.join(3, 1)
 	v := newViewer(newThinLine(c, 20e6, 60_000))
 	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, Bandwidth: 1_300_000}))
 	r.film(v, 4200*time.Millisecond, a)

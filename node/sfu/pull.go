@@ -106,6 +106,9 @@ func (y *Relay) remove(name room.SourceName) {
 func (r *Room) attach(p *pull, s *source) {
 	p.mu.Lock()
 	p.source, p.hops = s, make([]hop, len(s.layers))
+	if p.relay.congested && p.follows == nil && s.kind == room.Video {
+		p.blocked = allLayers // until the next Grant
+	}
 	p.mu.Unlock()
 	if s.kind == room.Audio {
 		p.taken.Store(1)

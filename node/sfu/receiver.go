@@ -67,7 +67,7 @@ func (r *Room) Describe(id room.EndpointID) []Effect {
 // replan follows receivers whose lines have room for other pictures than before.
 func (r *Room) replan(now time.Time) []Effect {
 	var fx []Effect
-	changed := false
+	changed := r.followUpstreams(now)
 	for _, p := range r.list {
 		if p.replan.Load() && p.replan.Swap(false) {
 			changed = true

@@ -39,15 +39,18 @@ const (
 
 // Relay is the packet side of another node that pulls sources from here.
 type Relay struct {
-	node string
-	set  *settings
-	out  RelayEgress
-	rtt  atomic.Int64
+	node    string
+	set     *settings
+	out     RelayEgress
+	rtt     atomic.Int64
+	repairs atomic.Bool
 
-	mu       sync.Mutex
-	pulls    map[room.SourceName]*pull // written by the control side
-	budget   budget
-	counters RelayCounters
+	mu        sync.Mutex
+	pulls     map[room.SourceName]*pull // written by the control side
+	budget    budget
+	counters  RelayCounters
+	congested bool // the link sheds something of this room; written by the control side
+	granted   int  // bits a second that the room has of it then
 }
 
 // RelayCounters count what another node was sent again or not.
@@ -70,6 +73,12 @@ type pull struct {
 	// follows is set of a node that takes one encoding at a time.
 	follows *follower
 
+	shed    encodingSet // layers that the link has no room for; the control side writes it under mu, as the next
+	blocked encodingSet // those, and the ones that would have to be granted first
+	notice  sentNotice  // guarded by mu
+	primary atomic.Bool // the link sheds this video last
+	gate    gate
+
 	mu        sync.Mutex
 	source    *source // nil: not there, or not any more. Written by the control side
 	buffer    []byte
@@ -90,13 +99,17 @@ func (p *pull) forward(in *inbound) {
 	m, b, ok := in.mark, in.bytes, true
 	switch {
 	case l.source.kind == room.Audio:
+		m, ok = p.gate.pass(m, in.at)
 	case p.follows != nil:
 		m, ok = p.follows.pass(l, m)
+	case p.takes() == 0:
+		ok = false
 	case in.rungs&numbered != 0:
 		m, ok = p.hops[l.index].thin(in, p.takes())
 	default:
 		ok = in.rungs&p.takes() != 0
 	}
+	p.hops[l.index].track(in, ok)
 	if !ok {
 		return
 	}
@@ -112,14 +125,16 @@ func (p *pull) forward(in *inbound) {
 		b = p.buffer
 		packet.SetMark(b, m)
 	}
-	p.relay.out.Send(p.name, l.index, l.source.class(m), b)
+	p.relay.out.Send(p.name, l.index, p.class(m), b)
 }
 
-// class returns the class of a packet of s.
-func (s *source) class(m packet.Mark) Class {
-	switch {
+// class returns the class of a packet.
+func (p *pull) class(m packet.Mark) Class {
+	switch s := p.source; {
 	case s.kind == room.Audio:
 		return ClassAudio
+	case p.primary.Load():
+		return ClassSpeaker
 	case m.Discardable():
 		return ClassDiscardable
 	case s.owner.dominant.Load():
@@ -164,6 +179,9 @@ func (y *Relay) Feedback(source room.SourceName, encoding int, compound []byte, 
 
 // SetRTT says how long a packet takes to the other node and back.
 func (y *Relay) SetRTT(d time.Duration) { y.rtt.Store(int64(d)) }
+
+// SetRepairs says whether the carrier to the other node retransmits lost packets itself.
+func (y *Relay) SetRepairs(on bool) { y.repairs.Store(on) }
 
 // Counters returns what was counted so far.
 func (y *Relay) Counters() RelayCounters {
@@ -247,14 +265,19 @@ func (p *pull) retransmit(encoding int, seq uint16, now time.Time) {
 	}
 	e := &h.recent[seq%recentSize]
 	spent := !e.at.IsZero() && e.seq == seq && now.Sub(e.at) < max(p.relay.roundTrip(), 20*time.Millisecond)
+	if first := e.at.IsZero() || e.seq != seq; first && p.relay.repairs.Load() && h.forwarded(seq) {
+		*e = sentAgain{now.Add(-p.relay.roundTrip() / 2), seq} // the carrier's copy is on its way; the next NACK counts
+		return
+	}
 	m, ok := packet.Mark(0), false
-	if !spent {
+	if !spent && !p.blocked.has(encoding) {
 		m, ok = p.load(l, seq)
 	}
 	ok = ok && p.budget.take(len(p.buffer), pullRate, pullBurst, now)
 	y := p.relay
 	y.mu.Lock()
-	ok = ok && y.budget.take(len(p.buffer), relayRate, relayBurst, now)
+	rate, burst := y.retransmitLimit()
+	ok = ok && y.budget.take(len(p.buffer), rate, burst, now)
 	if ok {
 		y.counters.Retransmitted++
 	} else {
@@ -263,7 +286,7 @@ func (p *pull) retransmit(encoding int, seq uint16, now time.Time) {
 	y.mu.Unlock()
 	if ok {
 		*e = sentAgain{now, seq}
-		y.out.Send(p.name, encoding, s.class(m), p.buffer)
+		y.out.Send(p.name, encoding, p.class(m), p.buffer)
 	}
 }
 
@@ -295,7 +318,7 @@ func (p *pull) load(l *layer, seq uint16) (packet.Mark, bool) {
 func (p *pull) refresh(encoding int, now time.Time) *layer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.source == nil || encoding < 0 || encoding >= len(p.hops) {
+	if p.source == nil || encoding < 0 || encoding >= len(p.hops) || p.blocked.has(encoding) {
 		return nil
 	}
 	if h := &p.hops[encoding]; !h.began.IsZero() && now.Sub(h.began) < p.relay.roundTrip() {

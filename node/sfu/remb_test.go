@@ -7,11 +7,11 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestREMB counts from the first one that falls, and only of a receiver without transport-wide feedback.
-func TestREMB(t *testing.T) {
+// testREMB counts from the first one that falls, and only of a receiver without transport-wide feedback.
+func testREMB(t *testing.T, where placement) {
 	for _, alone := range []bool{true, false} {
-		r := newRig(t)
-		a, c := r.join(1, 3), r.join(3, 1)
+		r := where.rig(t)
+		a, c := r.sender(1, 3), r.join(3, 1)
 		v := newViewer(newThinLine(c, 20e6, 200_000))
 		v.silent = alone
 		r.film(v, time.Second, a)

@@ -63,7 +63,7 @@ func (m *Remote) RTP(source room.SourceName, encoding int, b []byte, arrived tim
 	}
 }
 
-// RTCP takes a compound with sender reports of an encoding of a source. It is valid only during the call.
+// RTCP takes a compound with sender reports or a shed notice of an encoding of a source. It is valid only during the call.
 func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arrived time.Time) {
 	for len(compound) > 0 {
 		r, rest, err := packet.NextRTCP(compound)
@@ -73,6 +73,12 @@ func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arr
 		}
 		if ssrc, ntp, rtp, ok := r.SenderInfo(); ok && m.p.up.sends(source, encoding, ssrc) {
 			m.p.passReport(&r, ssrc, ntp, rtp, arrived)
+		}
+		if n, ok := r.ShedNotice(); ok {
+			for _, p := range m.p.up.shedNotice(source, n, arrived) {
+				p.notify(arrived)
+				p.fallBack(encodingSet(n.Layers))
+			}
 		}
 		compound = rest
 	}

@@ -155,6 +155,9 @@ type rig struct {
 	room   *Room
 	people map[byte]*person
 	fx     []Effect
+
+	upstream *chain       // nil unless the senders are at another node
+	observe  func(Effect) // set in a chain
 }
 
 // person is a participant with a camera of three encodings and a microphone.
@@ -213,6 +216,11 @@ func newRig(t testing.TB) *rig {
 // do keeps the effects and lets media through.
 func (r *rig) do(fx []Effect) {
 	r.fx = append(r.fx, fx...)
+	if r.observe != nil {
+		for _, e := range fx {
+			r.observe(e)
+		}
+	}
 	r.room.Open(r.now)
 }
 
@@ -262,6 +270,7 @@ func (r *rig) wait(d time.Duration) {
 	for end := r.now.Add(d); r.now.Before(end); {
 		step := min(20*time.Millisecond, end.Sub(r.now))
 		r.now = r.now.Add(step)
+		r.upstream.advance(r.now)
 		for _, n := range r.order() {
 			r.people[n].Participant.Tick(r.now)
 		}

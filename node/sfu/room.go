@@ -240,7 +240,7 @@ func (r *Room) Open(now time.Time) {
 // Tick does what is due at now, first of all [Room.Open]. It is called about every 100 ms.
 func (r *Room) Tick(now time.Time) []Effect {
 	r.Open(now)
-	fx := r.listen(now)
+	fx := r.announceVoices(r.listen(now), now)
 	if r.unsettled {
 		fx = append(fx, r.settle(now, nil)...)
 	}

@@ -124,10 +124,10 @@ func (p *person) screen(d time.Duration, layers ...int) {
 	}
 }
 
-// TestLayersOfAScalableStream: each receiver gets the spatial layer of the size that it looks at, and of others only what that is made of.
-func TestLayersOfAScalableStream(t *testing.T) {
-	r := newRig(t)
-	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
+// testLayersOfAScalableStream: each receiver gets the spatial layer of the size that it looks at, and of others only what that is made of.
+func testLayersOfAScalableStream(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b, c := r.sender(1, 1), r.join(2, 1), r.join(3, 1)
 	for _, step := range []struct{ b, c, wantB, wantC int }{{720, 720, 2, 2}, {180, 720, 0, 2}, {360, 180, 1, 0}, {90, -1, 0, 2}} {
 		b.want(-1, step.b)
 		c.want(-1, step.c)
@@ -206,10 +206,10 @@ func TestALinkCarriesTheLayersThatAreNeeded(t *testing.T) {
 	}
 }
 
-// TestALayerThatEnds: the sender has no room for the highest layer any more, and then it has.
-func TestALayerThatEnds(t *testing.T) {
-	r := newRig(t)
-	a, b := r.join(1, 1), r.join(2, 1)
+// testALayerThatEnds: the sender has no room for the highest layer any more, and then it has.
+func testALayerThatEnds(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b := r.sender(1, 1), r.join(2, 1)
 	for _, layers := range [][]int{{0, 1, 2}, {0, 1}, {0}, {0, 1, 2}} {
 		a.screen(2*time.Second, layers...)
 		b.wire.take(t)

@@ -47,6 +47,8 @@ type source struct {
 	ladder atomic.Pointer[ladder]      // of video
 	taken  atomic.Uint32               // the encodingSet that goes anywhere
 	rates  [mostEncodings]atomic.Int32 // bits a second that each rung takes, of late
+	// lowerOnRequest says that layers below those that arrive can be had by subscribing to them.
+	lowerOnRequest atomic.Bool
 
 	// Guarded by owner.up.mu.
 	desktop  bool
@@ -58,6 +60,7 @@ type source struct {
 	// single says that another node sends one encoding at a time: chosen.
 	single bool
 	chosen int
+	notice receivedNotice
 
 	// The rest belongs to the control side.
 	desc      room.Source
@@ -68,6 +71,10 @@ type source struct {
 	told      int   // height that the owner was told
 	asked     []int // heights that other nodes were told, of a source of a Remote
 	voice     time.Time
+	announced stamp // in a Speaking
+	monitored bool
+	fallback  fallback
+	toldShed  encodingSet // what receivers were told is shed upstream
 	targets   []*slot
 	pulls     []*pull
 	listeners int // slots that are turned on
@@ -141,9 +148,13 @@ func newSource(owner *Participant, desc room.Source, now time.Time) *source {
 
 // measure takes the rates of the rungs from what came in so much time. That of a picture falls slowly: after a second in which a camera
 // stalled, a rung would be given room that it overflows in the next.
-func (s *source) measure(since time.Duration) {
+func (s *source) measure(now time.Time, since time.Duration) {
 	for i, n := range s.octets {
 		rate := int32(min(8*float64(n)/since.Seconds(), 1e9))
+		if flowed := s.rungs[i].began.age(now); n > 0 && flowed < since { // too short to tell, and mostly a keyframe
+			extrapolated := 8 * float64(n) / max(flowed, time.Millisecond).Seconds()
+			rate = max(rate, int32(min(extrapolated, float64(s.ladder.Load().usualBitrate(i)), 1e9)))
+		}
 		if before := s.rates[i].Load(); s.kind == room.Video && n > 0 && rate < before {
 			rate = before - (before-rate)/4
 		}

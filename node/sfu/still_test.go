@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// TestALineThatStandsStill for up to 0.3 s every second, as radio links do, carries as much as before when it goes on: pictures do too.
-func TestALineThatStandsStill(t *testing.T) {
+// testALineThatStandsStill for up to 0.3 s every second, as radio links do, carries as much as before when it goes on: pictures do too.
+func testALineThatStandsStill(t *testing.T, where placement) {
 	taken, shown, stood := 0, 0, 0
 	for seed := range uint64(6) {
 		rnd := rand.New(rand.NewPCG(seed+10, 7))
-		r := newRig(t)
-		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+		r := where.rig(t)
+		a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 		v := newViewer(newThinLine(c, 4e6, 100_000))
 		v.delay, v.jitter = 5*time.Millisecond, 10*time.Millisecond
 		c.rtt.Store(int64(oneWay + 2*v.delay + v.jitter/2))

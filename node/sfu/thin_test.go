@@ -119,11 +119,11 @@ func (p *person) shoot(k int) {
 	}
 }
 
-// TestAThinLine: the line to one of three falls to 340 kbit/s. Sound goes on, pictures come in a lower encoding, nobody else notices; when the
+// testAThinLine: the line to one of three falls to 340 kbit/s. Sound goes on, pictures come in a lower encoding, nobody else notices; when the
 // line is back, so are the pictures.
-func TestAThinLine(t *testing.T) {
-	r := newRig(t)
-	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+func testAThinLine(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 	d := r.join(4, 1)
 	thin := newThinLine(c, 8e6, 60_000)
 	wide := newThinLine(d, 20e6, 200_000)
@@ -244,11 +244,11 @@ func TestWhatWaitsForTooLong(t *testing.T) {
 	}
 }
 
-// TestAfterAnOutage: a receiver's line is dead for a while, as when a phone changes networks. Pictures begin anew as soon as it is back, what got
+// testAfterAnOutage: a receiver's line is dead for a while, as when a phone changes networks. Pictures begin anew as soon as it is back, what got
 // lost is not sent any more, and the line is not taken for a thin one.
-func TestAfterAnOutage(t *testing.T) {
-	r := newRig(t)
-	a, c := r.join(1, 3), r.join(3, 1)
+func testAfterAnOutage(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, c := r.sender(1, 3), r.join(3, 1)
 	l := newThinLine(c, 20e6, 200_000)
 	s := c.slot(a.camera())
 	for k := range 180 {

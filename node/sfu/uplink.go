@@ -116,6 +116,9 @@ func (u *uplink) accept(l *layer, c Codec, b []byte, now time.Time, in *inbound,
 		default:
 			key = l.begins(h, &in.picture)
 		}
+		if l.broken && verdict == reception.Late { // the packets that overtook a late keyframe are gone
+			return false
+		}
 		if !l.speaks(c, h.Seq, key) {
 			return false
 		}
@@ -181,6 +184,9 @@ func (u *uplink) take(l *layer, h *packet.Header, m packet.Mark, now time.Time, 
 	switch verdict {
 	case reception.Fresh:
 		l.extend(started, h.Seq-before, now)
+		if l.source.kind == room.Audio && m.Resumes() {
+			l.restart() // receivers would take the gap for loss
+		}
 		if started && l.source.kind == room.Video && l.source.caches(l) && !l.follows(before, h.Seq-uint16(left), recovered, now) {
 			l.pending = true
 		}
@@ -253,7 +259,7 @@ func (u *uplink) tick(now time.Time) bool {
 	}
 	for _, s := range u.sources {
 		if tidy {
-			s.measure(since)
+			s.measure(now, since)
 		}
 		for _, l := range s.layers {
 			if tidy && !l.last.IsZero() && now.Sub(l.last) > idle {

@@ -157,9 +157,9 @@ func (p *person) record(first bool) {
 	}
 }
 
-// TestALineThatFalls from 4 to 1 Mbit/s after 5 of 15 seconds: of the pictures that two cameras take meanwhile at most a twentieth is not
+// testALineThatFalls from 4 to 1 Mbit/s after 5 of 15 seconds: of the pictures that two cameras take meanwhile at most a twentieth is not
 // shown.
-func TestALineThatFalls(t *testing.T) {
+func testALineThatFalls(t *testing.T, where placement) {
 	falls := 4
 	if testing.Short() {
 		falls = 1
@@ -171,8 +171,8 @@ func TestALineThatFalls(t *testing.T) {
 		t.Run(way.name, func(t *testing.T) {
 			taken, shown, longest := 0, 0, time.Duration(0)
 			for k := range falls {
-				r := newRig(t)
-				a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+				r := where.rig(t)
+				a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 				v := newViewer(newThinLine(c, 4e6, 100_000))
 				v.delay, v.jitter = way.delay, way.jitter
 				c.rtt.Store(int64(oneWay + 2*way.delay + way.jitter/2))
@@ -193,12 +193,12 @@ func TestALineThatFalls(t *testing.T) {
 	}
 }
 
-// TestALineForOnePicture at most: two sounds and the lowest encoding of a camera take 305 of 350 kbit/s, which is more than is dared at first. So
+// testALineForOnePicture at most: two sounds and the lowest encoding of a camera take 305 of 350 kbit/s, which is more than is dared at first. So
 // it has fewer pictures a second when it can, but always some.
-func TestALineForOnePicture(t *testing.T) {
+func testALineForOnePicture(t *testing.T, where placement) {
 	for _, flat := range []bool{false, true} {
-		r := newRig(t)
-		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+		r := where.rig(t)
+		a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 		a.flat, b.flat = flat, flat
 		v := newViewer(newThinLine(c, 5e6, 60_000))
 		v.delay = 20 * time.Millisecond
@@ -219,11 +219,11 @@ func TestALineForOnePicture(t *testing.T) {
 	}
 }
 
-// TestPicturesOverALossyLine come nearly all, and hardly any has to be asked for twice: 160 ms away that takes 0.3 s.
-func TestPicturesOverALossyLine(t *testing.T) {
+// testPicturesOverALossyLine come nearly all, and hardly any has to be asked for twice: 160 ms away that takes 0.3 s.
+func testPicturesOverALossyLine(t *testing.T, where placement) {
 	for _, loss := range []float64{0.1, 0.2} {
-		r := newRig(t)
-		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+		r := where.rig(t)
+		a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 		v := newViewer(newThinLine(c, 20e6, 100_000))
 		v.delay = 70 * time.Millisecond
 		c.rtt.Store(int64(oneWay + 2*v.delay))
@@ -260,6 +260,7 @@ func (r *rig) film(v *viewer, d time.Duration, cameras ...*person) (taken int) {
 			}
 		}
 		r.now = r.now.Add(step)
+		r.upstream.advance(r.now)
 		if k%4 == 0 {
 			for _, n := range r.order() {
 				r.people[n].Tick(r.now)
@@ -283,10 +284,10 @@ func (v *viewer) look() (shown int, frozen time.Duration) {
 	return shown, frozen
 }
 
-// TestAPictureWhileAQueueDrains: the most important one has ten a second within 2 s of a fall, although the queue of before still stands.
-func TestAPictureWhileAQueueDrains(t *testing.T) {
-	r := newRig(t)
-	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+// testAPictureWhileAQueueDrains: the most important one has ten a second within 2 s of a fall, although the queue of before still stands.
+func testAPictureWhileAQueueDrains(t *testing.T, where placement) {
+	r := where.rig(t)
+	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 	v := newViewer(newThinLine(c, 5e6, 60_000))
 	v.delay = 30 * time.Millisecond
 	r.film(v, 8*time.Second, a, b)

@@ -9,7 +9,7 @@ const MarkID = 14
 // extension, first byte highest, and a bit that tells a mark from none. The zero value is no mark.
 //
 //	byte 0-2  the sequence number's cycle: the upper 24 bits of an extended sequence number of 40
-//	byte 3    bit 7 the first packet of a key frame, bit 6 discardable, bits 5-3 spatial layer, bits 2-0 temporal layer
+//	byte 3    bit 7 the first packet of a key frame or of resumed audio, bit 6 discardable, bits 5-3 spatial layer, bits 2-0 temporal layer
 //	byte 4    of sound: bit 7 there is a level, bits 6-0 the level as in RFC 6464: 0 loud, 127 silent
 //	          of video: bit 0 every encoding is numbered for itself, and any may come; bits 7-1 how many packets directly before this
 //	          one are left out, since nobody behind the link needs them
@@ -57,6 +57,12 @@ func (m Mark) WithLeft(n int) Mark { return m&^(MostLeft<<9) | Mark(n)<<9 }
 
 // Keyframe reports whether the packet is the first of a key frame.
 func (m Mark) Keyframe() bool { return m&keyframe != 0 }
+
+// Resumes reports whether an audio packet is the first after silence that a link shed.
+func (m Mark) Resumes() bool { return m&keyframe != 0 }
+
+// WithResume returns m with that said.
+func (m Mark) WithResume() Mark { return m | keyframe }
 
 // Discardable reports whether nothing refers to the packet's frame.
 func (m Mark) Discardable() bool { return m&discardable != 0 }

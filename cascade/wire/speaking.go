@@ -1,0 +1,16 @@
+package wire
+
+import "github.com/atoll-mesh/atoll/cascade/room"
+
+// Speaking names active microphones of the sender's participants. In a large room the receiver is not subscribed to all of them.
+type Speaking struct {
+	Room    string
+	Sources []room.SourceName
+}
+
+func (Speaking) frame() uint64 { return typeSpeaking }
+
+func (f *Speaking) fields(c *coder) {
+	c.room(&f.Room)
+	plain(c, &f.Sources, maxOps, source)
+}

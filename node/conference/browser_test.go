@@ -1,0 +1,259 @@
+package conference
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/signaling/bridge"
+)
+
+const (
+	audioLayer     = 3 // stands for the microphone where layers are counted
+	firstVideoSSRC = 10
+	trailerSize    = 4
+)
+
+var simulcastBitrates = [3]int{150_000, 500_000, 1_500_000}
+
+// browser sends Opus and three encodings of VP8 at 30 fps, and decodes what it gets. Every packet ends with its sender, its layer,
+// and whether it starts a frame and a keyframe.
+type browser struct {
+	*client
+	leg    *fakeLeg
+	index  byte
+	level  uint8
+	rnd    *rand.Rand
+	seq    [4]uint16
+	frames int
+
+	// Guarded by leg.mu.
+	keyframeDue [3]bool
+	decoders    map[byte]*decoder
+	received    [8]tally // by sender
+}
+
+// tally counts what came of one sender, by layer.
+type tally struct {
+	packets  [4]int
+	frames   [3]int // decodable
+	bytes    int
+	switches int
+}
+
+// decoder decodes a frame when all packets since a keyframe are there.
+type decoder struct {
+	ssrc           uint32
+	next, highest  uint16
+	layer          byte
+	buffered       map[uint16]videoPacket
+	decoded, asked time.Time
+}
+
+type videoPacket struct {
+	layer           byte
+	start, key, end bool
+}
+
+// browsers brings cameras into a room at node 0 and a viewer, who wants all at 720p, at node 1. The first camera speaks.
+func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *browser) {
+	var all []*browser
+	for i := range n + 1 {
+		b := &browser{client: c.nodes[i/n].client(), index: byte(i), level: 40, rnd: rand.New(rand.NewPCG(1, uint64(i))), decoders: map[byte]*decoder{}}
+		b.otherRoom = name
+		b.join()
+		wait(time.Second)
+		all = append(all, b)
+	}
+	all[0].level = 100
+	for i, b := range all {
+		b.leg = b.rig.leg(b.client)
+		b.leg.mu.Lock()
+		b.leg.browser = b
+		b.leg.mu.Unlock()
+		b.leg.to.Connected()
+		_ = b.rig.rooms.post(name, false, func(conf *Conference, now time.Time) {
+			p := conf.byEndpoint[b.id]
+			if i == n {
+				conf.bridgeMessage(now, p, bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
+				return
+			}
+			sources := slices.Clone(p.sources)
+			sources[1].Encodings = []room.Encoding{{SSRC: firstVideoSSRC}, {SSRC: firstVideoSSRC + 1}, {SSRC: firstVideoSSRC + 2}}
+			conf.setSourcesOf(now, p, sources)
+		})
+	}
+	wait(time.Second)
+	return all[:n], all[n]
+}
+
+// stream runs cameras and viewers for a multiple of 100 ms.
+func stream(d time.Duration, cameras []*browser, viewers ...*browser) {
+	const step = 10 * time.Millisecond
+	for k := range int(d / step) {
+		for i, b := range cameras {
+			if phase := (k + i) % 10; phase == 0 || phase == 3 || phase == 7 {
+				b.sendFrame()
+			}
+			if (k+i)%2 == 0 {
+				b.sendAudio()
+				b.leg.to.Tick(time.Now())
+			}
+		}
+		for _, b := range viewers {
+			b.leg.to.Tick(time.Now())
+			b.requestRepair()
+		}
+		wait(step)
+	}
+}
+
+func (b *browser) header(first, second byte, layer int, ts, ssrc uint32) []byte {
+	b.seq[layer]++
+	p := binary.BigEndian.AppendUint16(append(make([]byte, 0, 1200), first, second), b.seq[layer])
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(p, ts), ssrc)
+}
+
+func (b *browser) sendAudio() {
+	p := b.header(0x90, 111, audioLayer, 960*uint32(b.seq[audioLayer]), 1)
+	p = append(p, 0xbe, 0xde, 0, 1, 0x10, 127-b.level, 0, 0)
+	b.leg.to.RTP(append(p[:len(p)+80], b.index, audioLayer, 0, 0), time.Now())
+}
+
+// sendFrame sends frames that vary by a quarter. Keyframes are five times as large, and come on request and every 10 s.
+func (b *browser) sendFrame() {
+	b.leg.mu.Lock()
+	due := b.keyframeDue
+	b.keyframeDue = [3]bool{}
+	b.leg.mu.Unlock()
+	for layer, bitrate := range simulcastBitrates {
+		size, key := bitrate/8/30*(75+b.rnd.IntN(51))/100, byte(0)
+		if due[layer] || b.frames == 0 || b.frames%300 == 50*int(b.index) {
+			size, key = 5*size, 1
+		}
+		parts := size/1100 + 1
+		for i, start := 1, byte(1); i <= parts; i, start = i+1, 0 {
+			p := b.header(0x80, byte(i/parts)<<7|100, layer, 3000*uint32(b.frames), uint32(firstVideoSSRC+layer))
+			p = append(p, 0x80|start<<4, 0x80, 0x80|byte(b.frames>>8), byte(b.frames), 0x11-key, 0, 0, 0x9d, 0x01, 0x2a)
+			p = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(p, 320<<layer), 180<<layer)
+			b.leg.to.RTP(append(p[:12+size/parts], b.index, byte(layer), start, key), time.Now())
+		}
+	}
+	b.frames++
+}
+
+func (b *browser) feedback(compound []byte) {
+	for len(compound) > 0 {
+		r, rest, err := packet.NextRTCP(compound)
+		if err != nil {
+			b.rig.t.Error(err)
+			return
+		}
+		if ssrc, _ := r.Media(); r.Type == packet.TypePayload && r.Count == packet.FormatPLI {
+			b.keyframeDue[ssrc-firstVideoSSRC] = true
+		}
+		compound = rest
+	}
+}
+
+func (b *browser) receive(p []byte) {
+	var h packet.Header
+	if err := packet.Parse(p, packet.Extensions{}, &h); err != nil {
+		b.rig.t.Error(err)
+		return
+	}
+	trailer := p[len(p)-trailerSize:]
+	sender, layer := trailer[0], trailer[1]
+	count := &b.received[sender]
+	if h.PayloadType == 96 { // RTX
+		h.Seq = binary.BigEndian.Uint16(p[h.Payload:])
+	} else {
+		count.packets[layer]++
+		count.bytes += len(p)
+	}
+	if layer == audioLayer {
+		return
+	}
+	if b.decoders[sender] == nil {
+		b.decoders[sender] = &decoder{ssrc: h.SSRC, next: h.Seq, highest: h.Seq, buffered: map[uint16]videoPacket{}, decoded: time.Now()}
+	}
+	b.decoders[sender].take(h.Seq, videoPacket{layer, trailer[2] == 1, trailer[3] == 1, h.Marker}, count)
+}
+
+func (d *decoder) take(seq uint16, p videoPacket, count *tally) {
+	if int16(seq-d.next) < 0 {
+		return
+	}
+	d.buffered[seq] = p
+	if int16(seq-d.highest) > 0 {
+		d.highest = seq
+	}
+	for at := d.next; at != d.highest+1; at++ {
+		first := d.buffered[at]
+		if !first.start || !first.key && (at != d.next || first.layer != d.layer) {
+			continue
+		}
+		end, complete := d.frameEnd(at)
+		if !complete {
+			continue
+		}
+		for ; d.next != end+1; d.next++ {
+			delete(d.buffered, d.next)
+		}
+		count.frames[first.layer]++
+		if first.layer != d.layer {
+			count.switches++
+		}
+		d.layer, d.decoded = first.layer, time.Now()
+	}
+}
+
+func (d *decoder) frameEnd(first uint16) (last uint16, complete bool) {
+	for last = first; ; last++ {
+		p, ok := d.buffered[last]
+		if !ok || p.start && last != first {
+			return 0, false
+		}
+		if p.end {
+			return last, true
+		}
+	}
+}
+
+// requestRepair sends a NACK for gaps every 100 ms, and a PLI after a second without a frame.
+func (b *browser) requestRepair() {
+	var compound []byte
+	b.leg.mu.Lock()
+	for _, d := range b.decoders {
+		if len(d.buffered) == 0 || time.Since(d.asked) < 100*time.Millisecond {
+			continue
+		}
+		d.asked = time.Now()
+		var lost []uint16
+		for seq := d.next; seq != d.highest; seq++ {
+			if _, ok := d.buffered[seq]; !ok {
+				lost = append(lost, seq)
+			}
+		}
+		if time.Since(d.decoded) > time.Second {
+			compound = packet.AppendPLI(compound, 1, d.ssrc)
+		} else if len(lost) > 0 {
+			compound = packet.AppendNACK(compound, 1, d.ssrc, lost)
+		}
+	}
+	b.leg.mu.Unlock()
+	b.leg.to.RTCP(compound, time.Now())
+}
+
+// tallies returns what came since the last call.
+func (b *browser) tallies() (all [8]tally) {
+	b.leg.mu.Lock()
+	defer b.leg.mu.Unlock()
+	all, b.received = b.received, all
+	return all
+}
+
+func (t tally) decoded() int { return t.frames[0] + t.frames[1] + t.frames[2] }

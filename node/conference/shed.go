@@ -1,0 +1,30 @@
+package conference
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/shed"
+)
+
+const (
+	// shedInterval is below tick, so that no tick skips it.
+	shedInterval = tick - flowTick/2
+	// repairVersion is the first wire version whose carrier retransmits.
+	repairVersion = 5
+)
+
+// shed fits what the room sends to each node into its share of the link.
+func (x *exchange) shed(now time.Time) {
+	for node, r := range x.relays {
+		if now.Sub(r.allocated) < shedInterval {
+			continue
+		}
+		r.allocated = now
+		var steps []shed.Step
+		if budget, limited := x.mesh.Budget(node); limited {
+			steps = x.sfu.Demand(now, r.media)
+			x.mesh.Allocate(now, node, budget, x.room, steps)
+		}
+		x.cast.applySFU(now, x.sfu.Grant(now, r.media, steps))
+	}
+}

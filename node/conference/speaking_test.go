@@ -1,0 +1,54 @@
+package conference
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+)
+
+// oldPeers is a mesh that takes all other nodes for those of version 4.
+type oldPeers struct{ Mesh }
+
+func (oldPeers) PeerVersion(identity.Name) int { return 4 }
+
+// TestLateSpeaker: behind 60 muted microphones a speaker at another node is heard, and the muted ones do not all cross the link.
+func TestLateSpeaker(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+			for _, n := range c.nodes {
+				if old {
+					_ = n.rooms.Close(context.Background())
+					n.rig = newRig(t, string(n.mesh.Name()), oldPeers{n.mesh})
+				}
+			}
+			listener := c.at(0)
+			for range 60 {
+				muted := c.nodes[1].client()
+				muted.join()
+				wait(100 * time.Millisecond)
+				muted.say(`<presence to="` + testRoom + `/` + string(muted.id) + `" xmlns="jabber:client"><SourceInfo>{&quot;` +
+					string(muted.id) + `-a0&quot;:{&quot;muted&quot;:true}}</SourceInfo></presence>`)
+			}
+			late := &browser{client: c.at(1), level: 100}
+			wait(6 * time.Second)
+			late.leg = late.rig.leg(late.client)
+			ear := &browser{client: listener, leg: listener.rig.leg(listener)}
+			ear.leg.mu.Lock()
+			ear.leg.browser = ear
+			ear.leg.mu.Unlock()
+			ear.leg.to.Connected()
+			for range 100 {
+				late.sendAudio()
+				wait(20 * time.Millisecond)
+			}
+			heard := ear.tallies()[0].packets[audioLayer]
+			subscribed, _ := c.nodes[0].mesh.Subscriptions()
+			t.Logf("old nodes %v: %d of 100 packets heard, %d subscriptions", old, heard, subscribed)
+			if heard < 80 || subscribed > 51 {
+				t.Error("want 80 packets at least and 51 subscriptions at most")
+			}
+		})
+	}
+}

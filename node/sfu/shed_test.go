@@ -1,0 +1,255 @@
+package sfu
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
+)
+
+// bottleneck sheds on a cable as a conference and its mesh do.
+type bottleneck struct {
+	*cable
+	budget    int // 0: no limit
+	allocator shed.Allocator
+	ticked    time.Time
+}
+
+func (c *chain) limit(link int) *bottleneck {
+	for _, cable := range c.cables {
+		c.limits = append(c.limits, &bottleneck{cable: cable})
+	}
+	return c.limits[link]
+}
+
+func (b *bottleneck) tick(now time.Time) {
+	if now.Sub(b.ticked) < 100*time.Millisecond {
+		return
+	}
+	b.ticked = now
+	var steps []shed.Step
+	if b.budget > 0 {
+		steps = b.from.room.Demand(now, b.relay)
+		b.allocator.Allocate(now, b.budget)
+		b.allocator.Update(now, b.budget, "room", steps)
+	}
+	b.from.do(b.from.room.Grant(now, b.relay, steps))
+}
+
+func (c *chain) setDominant(p *person) {
+	for _, s := range c.sites {
+		s.do(s.room.SetDominant(c.now, p.id, nil))
+	}
+}
+
+// told returns the last Condition that p was sent.
+func (p *person) told() (last Condition) {
+	for _, c := range of[Condition](p.r.fx) {
+		if c.To == p.id {
+			last = c
+		}
+	}
+	return last
+}
+
+// TestShedSimulcast: a viewer who subscribed to 720p only follows the budget of any link on the path, down and up.
+func TestShedSimulcast(t *testing.T) {
+	for link := range threeLinks.links {
+		t.Run(fmt.Sprint("link", link), func(t *testing.T) {
+			r := threeLinks.rig(t)
+			other, speaker, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
+			r.upstream.setDominant(speaker)
+			b := r.upstream.limit(link)
+			v := newViewer(newThinLine(c, 20e6, 200_000))
+			for _, step := range []struct{ budget, speaker, other, reduced, suspended int }{
+				{0, 2, 2, 0, 0}, {2400e3, 2, 0, 1, 0}, {1100e3, 1, 0, 2, 0}, {400e3, 0, none, 1, 1}, {200e3, none, none, 0, 2},
+				{750e3, 0, 0, 2, 0}, {6e6, 2, 2, 0, 0},
+			} {
+				b.budget = step.budget
+				r.film(v, 4*time.Second, other, speaker)
+				_, frozen := v.look()
+				if falls := step.budget == 2400e3 || step.budget == 1100e3; falls && frozen > 250*time.Millisecond {
+					t.Errorf("%+v: frozen for %v", step, frozen)
+				}
+				b.octets, b.plis = 0, 0
+				r.film(v, 2*time.Second, other, speaker)
+				got := step
+				got.speaker, got.other = c.layer(speaker), c.layer(other)
+				got.reduced, got.suspended = len(c.told().Reduced), len(c.told().Suspended)
+				if got != step || len(c.forwarded) != 2-step.suspended {
+					t.Errorf("got %+v with %v forwarded, want %+v", got, c.forwarded, step)
+				}
+				if shown, _ := v.look(); shown < 59*(2-step.suspended) || b.nacks+b.plis > 0 || step.budget > 0 && 8*b.octets/2 > step.budget {
+					t.Errorf("%+v: %d frames, %d NACKs, %d PLIs, %d bit/s", step, shown, b.nacks, b.plis, 8*b.octets/2)
+				}
+			}
+		})
+	}
+}
+
+// layer returns the layer of a camera that p is sent.
+func (p *person) layer(of *person) int {
+	s := p.slot(of.camera())
+	if s.suspended() {
+		return none
+	}
+	return int(s.at.Load())
+}
+
+func TestShedSVC(t *testing.T) {
+	for _, codec := range []Codec{VP9, AV1} {
+		for _, link := range []int{0, 2} {
+			r := threeLinks.rig(t)
+			a, c := r.sender(1, 1), r.join(3, 1)
+			a.codec = codec
+			b := r.upstream.limit(link)
+			play := func(frames int) []media { // 100, 300 and 900 kbit/s for the three layers
+				for range frames {
+					var packets [][]byte
+					if key := len(a.wire.plis(t)) > 0; codec == AV1 {
+						packets = a.scene(key, 0, 1, 2)
+					} else {
+						packets = a.frame(0, key)
+					}
+					for i, p := range packets {
+						parts := len(packets) / 3
+						a.send(append(p, make([]byte, []int{500, 1500, 4500}[i/parts]/parts)...))
+					}
+					r.wait(40 * time.Millisecond)
+				}
+				return c.wire.take(t)
+			}
+			for _, step := range []struct{ budget, layer int }{{0, 2}, {700e3, 1}, {200e3, 0}, {50e3, none}, {250e3, 0}, {4e6, 2}} {
+				b.budget = step.budget
+				play(125)
+				b.octets, b.plis = 0, 0
+				got := play(25)
+				if len(got) > 0 {
+					seen(t, got, got[0].SSRC, 0)
+				}
+				frames := len(slices.DeleteFunc(got, func(m media) bool { return !m.Marker }))
+				if c.layer(a) != step.layer || (frames == 25) != (step.layer != none) || b.nacks+b.plis > 0 || step.budget > 0 && 8*b.octets > step.budget {
+					t.Errorf("codec %d, link %d, %+v: layer %d, %d frames, %d NACKs, %d PLIs, %d bit/s", codec, link, step, c.layer(a), frames, b.nacks, b.plis, 8*b.octets)
+				}
+			}
+		}
+	}
+}
+
+// TestShedFollowsTheSpeaker: a link with room for two videos carries the screen and the current speaker.
+func TestShedFollowsTheSpeaker(t *testing.T) {
+	r := oneLink.rig(t)
+	first, second, screen, c := r.sender(1, 3), r.sender(2, 3), r.sender(3, 3), r.join(4, 1)
+	for _, s := range r.upstream.sites {
+		s.do(s.room.SetVideoType(r.now, screen.camera(), room.Desktop, false))
+	}
+	r.upstream.limit(0).budget = 700e3
+	v := newViewer(newThinLine(c, 20e6, 200_000))
+	r.film(v, 4*time.Second, first, second, screen)
+	for _, turn := range [][2]*person{{second, first}, {first, second}} {
+		r.upstream.setDominant(turn[0])
+		r.film(v, 500*time.Millisecond, first, second, screen)
+		v.look()
+		r.film(v, time.Second, first, second, screen)
+		if shown, _ := v.look(); shown < 59 || !slices.Equal(c.told().Suspended, names(turn[1].camera())) {
+			t.Errorf("%s speaks: %d frames, %+v", turn[0].id, shown, c.told())
+		}
+	}
+}
+
+// TestShedSilence: 40 silent microphones leave the speaker's video alone, and each is heard from its first word, without a gap in the numbers.
+func TestShedSilence(t *testing.T) {
+	r := oneLink.rig(t)
+	speaker, c := r.sender(1, 3), r.join(2, 1)
+	var silent []*person
+	for n := range byte(40) {
+		silent = append(silent, r.sender(3+n, 1))
+	}
+	r.upstream.setDominant(speaker)
+	b, last := r.upstream.limit(0), silent[39]
+	b.budget = 500e3
+	play := func(packets int, level uint8) []media {
+		for k := range packets {
+			if k%2 == 0 {
+				speaker.record(false)
+			}
+			for _, p := range silent[:39] {
+				p.speak(0)
+			}
+			last.speak(level)
+			r.wait(20 * time.Millisecond)
+		}
+		r.wait(40 * time.Millisecond)
+		ssrc, _ := c.ssrc(last.mic())
+		return on(c.wire.take(t), ssrc)
+	}
+	before := play(150, 0)
+	b.octets = 0
+	if got := play(50, 0); len(got) > 0 || 8*b.octets > b.budget || c.layer(speaker) != 0 {
+		t.Errorf("%d silent packets, %d bit/s, the speaker at layer %d", len(got), 8*b.octets, c.layer(speaker))
+	}
+	speech := play(50, 100)
+	if len(speech) != 50 {
+		t.Fatalf("%d of 50 packets of speech", len(speech))
+	}
+	seen(t, append(before, speech...), speech[0].SSRC, 0)
+}
+
+func TestShedNoticesAreSoftState(t *testing.T) {
+	r := oneLink.rig(t)
+	a, c := r.sender(1, 3), r.join(2, 1)
+	notice := func(sender, at uint32, layers uint8) []byte {
+		return packet.ShedNotice{Sender: sender, Time: at, Layers: layers}.Append(nil)
+	}
+	for _, step := range []struct {
+		name      string
+		notice    []byte
+		wait      time.Duration
+		suspended int
+	}{
+		{"shed", notice(1, 100, 0xff), 0, 1},
+		{"overtaken", notice(1, 99, 0), 0, 1},
+		{"short", []byte{0x80, 204, 0, 2, 0, 0, 0, 9, 'S', 'H', 'E', 'D'}, 0, 1},
+		{"another upstream", notice(2, 5, 0), 0, 0},
+		{"not repeated", notice(2, 6, 0xff), noticeTimeout, 0},
+	} {
+		r.upstream.sites[1].remotes[a.n].RTCP(a.camera(), 0, step.notice, r.now)
+		r.wait(step.wait + 40*time.Millisecond)
+		if len(c.told().Suspended) != step.suspended {
+			t.Errorf("%s: %+v", step.name, c.told())
+		}
+	}
+}
+
+// TestCarrierRepair: at 250 ms RTT, what the carrier repairs is not sent again by the hop, and what it gives up still is.
+func TestCarrierRepair(t *testing.T) {
+	for _, way := range []struct {
+		repairs     bool
+		late, loss  float64
+		frames      int // of three packets, every 20 ms
+		retransmits bool
+	}{{false, 0.02, 0, 5, true}, {true, 0.02, 0, 5, false}, {true, 0, 0.01, 2, true}} {
+		r := oneLink.rig(t)
+		link := r.upstream.cables[0]
+		link.delay = 125 * time.Millisecond
+		link.relay.SetRTT(2 * link.delay)
+		link.relay.SetRepairs(way.repairs)
+		a, c := r.sender(1, 3), r.join(2, 1)
+		a.stream(2*time.Second, c.wire, 2)
+		link.late, link.loss, link.plis = way.late, way.loss, 0
+		for range 500 {
+			a.film(false, slices.Repeat([]int{2}, way.frames)...)
+			r.wait(20 * time.Millisecond)
+		}
+		link.late, link.loss = 0, 0
+		got := a.stream(time.Second, c.wire, 2)
+		seen(t, got, got[0].SSRC, 0)
+		if n := link.relay.Counters().Retransmitted; (n > 0) != way.retransmits || link.plis > 0 {
+			t.Errorf("%+v: %d retransmissions, %d PLIs", way, n, link.plis)
+		}
+	}
+}
