@@ -14,11 +14,24 @@ type Link struct {
 	Reorder bool
 	// Loss is the chance of a packet to be lost, 0 to 1.
 	Loss float64
+	// Burst is the mean number of packets that are lost in a row (Gilbert's model). Up to 1, losses are independent.
+	Burst float64
 	// Rate is in bits per second, 0 for no limit. Queue is how many bytes may wait for their turn; 0 means 64 KiB.
 	Rate  int64
 	Queue int
 	// MTU is the size of the largest datagram that passes, 0 for no limit.
 	MTU int
+}
+
+// lossAfter returns the chance that a packet is lost, given the fate of the one before it.
+func (l Link) lossAfter(lost bool) float64 {
+	switch {
+	case l.Burst <= 1:
+		return l.Loss
+	case lost:
+		return 1 - 1/l.Burst
+	}
+	return l.Loss / (1 - l.Loss) / l.Burst
 }
 
 const defaultQueue = 64 << 10
@@ -37,6 +50,7 @@ type Stats struct {
 
 // way is one direction.
 type way struct {
+	lost     bool // the previous packet
 	net      *Network
 	from, to Site
 	chance   *rand.Rand
@@ -118,7 +132,8 @@ func (w *way) link() Link {
 // send decides what becomes of a packet.
 func (w *way) send(p *packet) {
 	l, now, size := w.link(), time.Now(), p.size()
-	lost, jitter := w.chance.Float64() < l.Loss, time.Duration(w.chance.Float64()*float64(l.Jitter))
+	lost, jitter := w.chance.Float64() < l.lossAfter(w.lost), time.Duration(w.chance.Float64()*float64(l.Jitter))
+	w.lost = lost
 	w.stats.Sent++
 	switch {
 	case w.cut:
