@@ -52,6 +52,9 @@ var engines = map[string]string{
 	"turn/offer":            "which servers a client is told of is a table of tests",
 	"turn/peer":             "what is relayed to is tested against every spelling of every range",
 	"turn/quota":            "bounds are tested in virtual time",
+
+	"cascade/link/internal/congestion": "the estimate follows from feedback alone",
+	"cascade/link/internal/repair":     "what is retransmitted when is tested packet by packet",
 }
 
 // engineImports are the packages that an engine may import besides the standard library's pure ones and other engines.

@@ -102,6 +102,9 @@ func (b *beats) receive(from netip.AddrPort, datagram []byte) {
 		return
 	}
 	w.watch.Receive(now, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), &b.opened)
+	if rtt, _ := w.watch.RTT(now); rtt > 0 {
+		w.p.rtt.Store(int64(rtt))
+	}
 	if w.watch.Changed() || w.news() != w.told || w.watch.Next().Before(b.due) {
 		b.poke()
 	}

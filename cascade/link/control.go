@@ -32,7 +32,8 @@ type control struct {
 	cancel  context.CancelFunc
 	lanes   [wire.Lanes]lane
 	queued  atomic.Int64
-	media   *outgoing
+	shim    *shim
+	media   carrier
 	look    chan struct{} // whether it is wanted may have changed
 	nudge   chan struct{} // the peer came alive
 	ready   chan struct{} // closed when LinkUp was said
@@ -43,7 +44,9 @@ type control struct {
 	ended   bool
 	reason  error
 	running sync.WaitGroup
-	arrives carrier // media from the peer
+	inbound []*quic.Conn // media connections of the peer, oldest first
+
+	delivering sync.Mutex // the handler gets one datagram at a time
 }
 
 // lane is the sending end of one.
@@ -63,13 +66,13 @@ func newer(a, b wire.Hello) bool {
 }
 
 // meet makes a link of a connection when both fit.
-func (p *peer) meet(conn *quic.Conn, stream *quic.Stream, hello wire.Hello) (*control, error) {
+func (p *peer) meet(conn *quic.Conn, shim *shim, stream *quic.Stream, hello wire.Hello) (*control, error) {
 	version, err := p.e.agree(p.name, hello, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	l := &control{
-		p: p, conn: conn, stream: stream, hello: hello, version: version,
+		p: p, conn: conn, shim: shim, stream: stream, hello: hello, version: version,
 		look: make(chan struct{}, 1), nudge: make(chan struct{}, 1),
 		ready: make(chan struct{}), done: make(chan struct{}),
 	}
@@ -77,7 +80,7 @@ func (p *peer) meet(conn *quic.Conn, stream *quic.Stream, hello wire.Hello) (*co
 	for i := range l.lanes {
 		l.lanes[i].wake = make(chan struct{}, 1)
 	}
-	l.media = newOutgoing(l)
+	l.media = newCarrier(l)
 	return l, nil
 }
 
@@ -87,6 +90,7 @@ func (l *control) serve() {
 	if p.before != nil {
 		<-p.before.done
 	}
+	p.out.empty()
 	p.up.Store(l)
 	p.e.mu.Lock()
 	p.e.announce()
@@ -95,7 +99,7 @@ func (l *control) serve() {
 	close(l.ready)
 	l.start(l.acceptLanes)
 	l.start(l.listen)
-	l.start(l.media.run)
+	l.start(func() { l.media.run(l.ctx) })
 	l.wait()
 
 	p.up.Store(nil)
@@ -104,13 +108,11 @@ func (l *control) serve() {
 	if l.reason == nil {
 		l.reason = explain(context.Cause(l.conn.Context()))
 	}
-	reason, arrives := l.reason, l.arrives
+	reason := l.reason
 	l.mu.Unlock()
 	l.cancel()
-	if arrives != nil {
-		arrives.close(codeReplaced, "the link ended")
-	}
 	l.running.Wait()
+	p.out.empty()
 	p.e.cfg.Handler.LinkDown(p.name, reason)
 	p.leave(l)
 }
@@ -145,7 +147,7 @@ func (l *control) wait() {
 				l.fail(codeReplaced, errMoved)
 				return
 			}
-			if to := l.media.to.Load(); to != nil && p.left(*to) {
+			if l.media.peerMoved() {
 				l.media.renew()
 			}
 			if wanted := l.wanted(); wanted == waiting {

@@ -77,8 +77,9 @@ type Endpoint struct {
 	authority identity.Authority
 	leaf      leaf
 	socket    socket
-	transport *quic.Transport
-	listener  *quic.Listener
+	mux       *shimMux
+	direct    server // on the socket
+	repaired  server // on the mux
 	gate      gate
 	dials     [2]chan struct{} // turns to dial those that are not heard, and those that are
 	beats     *beats
@@ -94,6 +95,12 @@ type Endpoint struct {
 	changed chan struct{} // closed when a peer or a link is new
 	waiting int
 	leaving map[identity.Name]*control // links of nodes that are no members any more
+}
+
+// server is QUIC on one packet connection.
+type server struct {
+	transport *quic.Transport
+	listener  *quic.Listener
 }
 
 // Listen starts an endpoint on a socket.
@@ -115,21 +122,27 @@ func Listen(cfg Config) (*Endpoint, error) {
 	e.peers.Store(&map[identity.Name]*peer{})
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.beats = newBeats(e)
-	e.socket = newSocket(cfg.Conn, e.beats.receive)
+	e.mux = newShimMux()
+	e.socket = newSocket(cfg.Conn, e.receive)
 	reset := quic.StatelessResetKey(sha256.Sum256(append([]byte("atoll stateless reset\x00"), cfg.Key.Private().Seed()...)))
-	e.transport = &quic.Transport{
+	e.direct.transport = &quic.Transport{
 		Conn:                             e.socket,
 		StatelessResetKey:                &reset, // lasts: peers notice at once that the node started again
 		DisableVersionNegotiationPackets: true,
 		VerifySourceAddress:              func(net.Addr) bool { return true },
 		ConnContext:                      e.gate.enter,
 	}
-	var err error
-	if e.listener, err = e.transport.Listen(e.serverTLS(), serverConfig()); err != nil {
+	// Only linked members get through a shim, so this transport needs no Retry.
+	e.repaired.transport = &quic.Transport{Conn: e.mux, DisableVersionNegotiationPackets: true, ConnContext: e.gate.enter}
+	var errDirect, errRepaired error
+	e.direct.listener, errDirect = e.direct.transport.Listen(e.serverTLS(protocolControl, protocolMedia), serverConfig())
+	e.repaired.listener, errRepaired = e.repaired.transport.Listen(e.serverTLS(protocolMedia), serverConfig())
+	if err := errors.Join(errDirect, errRepaired); err != nil {
 		e.cancel()
-		return nil, fmt.Errorf("listen for QUIC on %v: %w", cfg.Conn.LocalAddr(), err)
+		return nil, errors.Join(fmt.Errorf("listen for QUIC on %v: %w", cfg.Conn.LocalAddr(), err), e.mux.Close())
 	}
-	e.running.Go(e.accept)
+	e.running.Go(func() { e.accept(e.direct.listener) })
+	e.running.Go(func() { e.accept(e.repaired.listener) })
 	e.running.Go(e.beats.run)
 	return e, nil
 }
@@ -144,9 +157,9 @@ func (e *Endpoint) Close() error {
 	e.closed = true
 	e.mu.Unlock()
 	e.cancel()
-	err := e.listener.Close()
+	err := errors.Join(e.direct.listener.Close(), e.repaired.listener.Close())
 	e.running.Wait()
-	return errors.Join(err, e.transport.Close(), e.cfg.Conn.Close())
+	return errors.Join(err, e.mux.Close(), e.repaired.transport.Close(), e.direct.transport.Close(), e.cfg.Conn.Close())
 }
 
 // SetPeers says who the other members are: all of them, each time. Links with others end.
@@ -212,10 +225,17 @@ func (e *Endpoint) SendMedia(peer identity.Name, class Class, datagram []byte) b
 	return p != nil && class < Classes && p.up.Load() != nil && p.out.put(time.Now(), class, datagram)
 }
 
+// receive takes a datagram that is not QUIC.
+func (e *Endpoint) receive(from netip.AddrPort, datagram []byte) {
+	if !e.mux.receive(datagram) {
+		e.beats.receive(from, datagram)
+	}
+}
+
 // accept takes connections that passed TLS.
-func (e *Endpoint) accept() {
+func (e *Endpoint) accept(listener *quic.Listener) {
 	for {
-		conn, err := e.listener.Accept(e.ctx)
+		conn, err := listener.Accept(e.ctx)
 		if err != nil {
 			return
 		}

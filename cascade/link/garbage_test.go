@@ -75,6 +75,7 @@ func TestGarbageLeavesNothing(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		before.RTT, after.RTT, before.Loss, after.Loss = 0, 0, 0, 0
+		after.Carrier.Packets = before.Carrier.Packets // keep-alives
 		if before != after || !a.linked(b) {
 			t.Errorf("%+v became %+v", before, after)
 		}

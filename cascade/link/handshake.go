@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
 	"sync"
 	"time"
 
@@ -79,10 +78,10 @@ func (l *leaf) at(now time.Time) (*tls.Certificate, error) {
 	return &made, nil
 }
 
-func (e *Endpoint) serverTLS() *tls.Config {
+func (e *Endpoint) serverTLS(protocols ...string) *tls.Config {
 	base := &tls.Config{
 		MinVersion:             tls.VersionTLS13,
-		NextProtos:             []string{protocolControl, protocolMedia},
+		NextProtos:             protocols,
 		ClientAuth:             tls.RequireAnyClientCert, // verified below, for our own words
 		SessionTicketsDisabled: true,
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return e.leaf.at(time.Now()) },
@@ -168,16 +167,18 @@ func clientConfig() *quic.Config {
 	}
 }
 
-func mediaConfig(packet uint16, held *backlog) *quic.Config {
+func mediaConfig(packet uint16, t *tracer) *quic.Config {
 	c := clientConfig()
 	c.InitialPacketSize = packet
-	c.Tracer = func(context.Context, bool, quic.ConnectionID) qlogwriter.Trace { return held }
+	c.Tracer = func(context.Context, bool, quic.ConnectionID) qlogwriter.Trace { return t }
 	return c
 }
 
 // dial connects to a peer at an address. What answers is the peer. Few are dialled at once, so that a slow node gets
 // somewhere; those whose heartbeats are not heard do not hold up the others.
-func (e *Endpoint) dial(ctx context.Context, peer identity.Name, addr netip.AddrPort, protocol string, config *quic.Config, heard bool) (*quic.Conn, error) {
+func (e *Endpoint) dial(
+	ctx context.Context, transport *quic.Transport, peer identity.Name, addr net.Addr, protocol string, config *quic.Config, heard bool,
+) (*quic.Conn, error) {
 	turns := e.dials[1]
 	if !heard {
 		turns, config.HandshakeIdleTimeout = e.dials[0], unheardSilence
@@ -190,7 +191,7 @@ func (e *Endpoint) dial(ctx context.Context, peer identity.Name, addr netip.Addr
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*config.HandshakeIdleTimeout)
 	defer cancel()
-	conn, err := e.transport.Dial(ctx, net.UDPAddrFromAddrPort(addr), e.clientTLS(protocol), config)
+	conn, err := transport.Dial(ctx, addr, e.clientTLS(protocol), config)
 	var idle *quic.IdleTimeoutError
 	if errors.As(err, &idle) {
 		err = context.DeadlineExceeded

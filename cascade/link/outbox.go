@@ -19,19 +19,30 @@ const (
 	Classes // how many there are
 )
 
-const (
-	maxOutbox = 256 << 10 // bytes
-	maxWait   = 40 * time.Millisecond
-	maxAudio  = 150 * time.Millisecond // that audio waits
-	refusal   = 200 * time.Millisecond // of a class that was dropped
+// refusal is how long the outbox refuses a class that it has dropped.
+const refusal = 200 * time.Millisecond
+
+// outboxLimits bound what waits in an outbox.
+type outboxLimits struct {
+	bytes      int
+	delay      time.Duration
+	audioDelay time.Duration
+}
+
+var (
+	// On the plain carrier, dropping from the outbox is the only answer to congestion.
+	plainLimits = outboxLimits{bytes: 256 << 10, delay: 40 * time.Millisecond, audioDelay: 150 * time.Millisecond}
+	// On the repaired carrier, senders keep to the budget, and the outbox holds keyframes and bridges slow start.
+	repairedLimits = outboxLimits{bytes: 4 << 20, delay: 400 * time.Millisecond, audioDelay: 500 * time.Millisecond}
 )
 
 // outbox holds the media datagrams that wait to be sent to one peer.
 type outbox struct {
 	tally *tally
-	wake  chan struct{} // something waits
+	wake  chan struct{} // the carrier may have something to send
 
 	mu      sync.Mutex
+	limits  outboxLimits
 	order   uint64
 	bytes   int
 	queues  [Classes]queue
@@ -68,7 +79,15 @@ func (q *queue) pop() item {
 	return i
 }
 
-func newOutbox(t *tally) *outbox { return &outbox{tally: t, wake: make(chan struct{}, 1)} }
+func newOutbox(t *tally) *outbox {
+	return &outbox{tally: t, wake: make(chan struct{}, 1), limits: plainLimits}
+}
+
+func (o *outbox) setLimits(limits outboxLimits) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.limits = limits
+}
 
 var payloads = sync.Pool{New: func() any { b := make([]byte, 0, wire.MaxDatagram); return &b }}
 
@@ -81,25 +100,20 @@ func (o *outbox) put(now time.Time, class Class, datagram []byte) bool {
 		o.tally.dropped(class, len(datagram))
 		return false
 	}
-	data, _ := payloads.Get().(*[]byte)
-	*data = append((*data)[:0], datagram...)
 	o.order++
 	o.bytes += len(datagram)
-	o.queues[class].push(item{data, now, o.order})
-	select {
-	case o.wake <- struct{}{}:
-	default:
-	}
+	o.queues[class].push(item{pooledCopy(datagram), now, o.order})
+	signal(o.wake)
 	return true
 }
 
-// get takes the datagram that is next; release gives it back. It is nil when nothing waits.
-func (o *outbox) get(now time.Time) (data *[]byte, class Class) {
+// get takes the next datagram of the classes below limit; release gives it back. It is nil when nothing waits.
+func (o *outbox) get(now time.Time, limit Class) (data *[]byte, class Class) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.shed(now, 0)
 	best := Classes
-	for c := range Classes {
+	for c := range limit {
 		if o.queues[c].len() > 0 && (best == Classes || best != Audio && o.queues[c].first().order < o.queues[best].first().order) {
 			best = c
 		}
@@ -110,6 +124,12 @@ func (o *outbox) get(now time.Time) (data *[]byte, class Class) {
 	i := o.queues[best].pop()
 	o.bytes -= len(*i.data)
 	return i.data, best
+}
+
+func pooledCopy(b []byte) *[]byte {
+	data, _ := payloads.Get().(*[]byte)
+	*data = append((*data)[:0], b...)
+	return data
 }
 
 func release(data *[]byte) { payloads.Put(data) }
@@ -127,18 +147,18 @@ func (o *outbox) shed(now time.Time, more int) {
 			o.drop(c)
 		}
 	}
-	for q := &o.queues[Audio]; q.len() > 0 && (o.bytes+more > maxOutbox || now.Sub(q.first().at) > maxAudio); {
+	for q := &o.queues[Audio]; q.len() > 0 && (o.bytes+more > o.limits.bytes || now.Sub(q.first().at) > o.limits.audioDelay); {
 		o.drop(Audio)
 	}
 }
 
 // pressed reports whether too much waits, or for too long.
 func (o *outbox) pressed(now time.Time, more int) bool {
-	if o.bytes+more > maxOutbox {
+	if o.bytes+more > o.limits.bytes {
 		return o.bytes > 0
 	}
 	for c := range Classes {
-		if q := &o.queues[c]; q.len() > 0 && now.Sub(q.first().at) > maxWait {
+		if q := &o.queues[c]; q.len() > 0 && now.Sub(q.first().at) > o.limits.delay {
 			return true
 		}
 	}

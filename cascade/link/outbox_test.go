@@ -14,7 +14,7 @@ import (
 func drained(o *outbox, now time.Time) string {
 	var all []byte
 	for {
-		data, class := o.get(now)
+		data, class := o.get(now, Classes)
 		if data == nil {
 			return string(all)
 		}
@@ -59,7 +59,7 @@ func TestOutboxCopies(t *testing.T) {
 
 func TestOutboxShedsByAge(t *testing.T) {
 	now := time.Unix(1000, 0)
-	late := now.Add(maxWait + time.Millisecond)
+	late := now.Add(plainLimits.delay + time.Millisecond)
 	for name, c := range map[string]struct{ old, fresh, want string }{
 		"nothing old":               {"", "v1d2s3a4", "a4v1d2s3"},
 		"discardable goes":          {"d1", "v2s3a4", "a4v2s3"},
@@ -71,7 +71,7 @@ func TestOutboxShedsByAge(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o, tally := filled(t, now, c.old)
 			for i := 0; i < len(c.fresh); i += 2 { // before the old ones are too old
-				o.put(now.Add(maxWait), Class(bytes.IndexByte([]byte("asvd"), c.fresh[i])), []byte(c.fresh[i+1:i+2]))
+				o.put(now.Add(plainLimits.delay), Class(bytes.IndexByte([]byte("asvd"), c.fresh[i])), []byte(c.fresh[i+1:i+2]))
 			}
 			if got := drained(o, late); got != c.want {
 				t.Errorf("left %s, want %s", got, c.want)
@@ -90,7 +90,7 @@ func TestOutboxShedsByAge(t *testing.T) {
 func TestOutboxRefusesWhatItDropped(t *testing.T) {
 	now := time.Unix(1000, 0)
 	o, tally := filled(t, now, "v1a2")
-	now = now.Add(maxWait + 1)
+	now = now.Add(plainLimits.delay + 1)
 	drained(o, now)
 	if o.put(now, Video, []byte("3")) || !o.put(now, Speaker, []byte("4")) || !o.put(now, Audio, []byte("5")) {
 		t.Error("the wrong class is refused")
@@ -108,8 +108,8 @@ func TestOutboxRefusesWhatItDropped(t *testing.T) {
 func TestAudioIsDroppedLast(t *testing.T) {
 	now := time.Unix(1000, 0)
 	o, _ := filled(t, now, "a1a2")
-	o.put(now.Add(maxWait), Audio, []byte("3"))
-	if got := drained(o, now.Add(maxAudio+1)); got != "a3" {
+	o.put(now.Add(plainLimits.delay), Audio, []byte("3"))
+	if got := drained(o, now.Add(plainLimits.audioDelay+1)); got != "a3" {
 		t.Errorf("left %s", got)
 	}
 }
@@ -118,17 +118,17 @@ func TestOutboxIsBounded(t *testing.T) {
 	now := time.Unix(1000, 0)
 	o := newOutbox(new(tally))
 	packet := make([]byte, 1200)
-	fits := maxOutbox / len(packet)
+	fits := plainLimits.bytes / len(packet)
 	for range fits {
 		o.put(now, Audio, packet)
 	}
-	if !o.put(now, Audio, packet) || o.bytes > maxOutbox || o.queues[Audio].len() != fits {
+	if !o.put(now, Audio, packet) || o.bytes > plainLimits.bytes || o.queues[Audio].len() != fits {
 		t.Errorf("%d bytes, %d packets: the oldest audio goes", o.bytes, o.queues[Audio].len())
 	}
 	for range 10 {
 		o.put(now, Video, packet)
 	}
-	if n := o.queues[Video].len(); n > 1 || o.bytes > maxOutbox {
+	if n := o.queues[Video].len(); n > 1 || o.bytes > plainLimits.bytes {
 		t.Errorf("%d packets of video, %d bytes", n, o.bytes)
 	}
 	if o.put(now, Audio, make([]byte, wire.MaxDatagram+1)) || o.put(now, Audio, nil) {
@@ -138,7 +138,7 @@ func TestOutboxIsBounded(t *testing.T) {
 		o.put(now, Discardable, packet)
 		now = now.Add(time.Millisecond)
 	}
-	if o.bytes > maxOutbox || cap(o.queues[Discardable].items) > 4*fits {
+	if o.bytes > plainLimits.bytes || cap(o.queues[Discardable].items) > 4*fits {
 		t.Errorf("%d bytes, room for %d", o.bytes, cap(o.queues[Discardable].items))
 	}
 }
@@ -152,7 +152,7 @@ func TestOutboxAllocatesNothing(t *testing.T) {
 		o.put(now, Video, packet)
 		o.put(now, Audio, packet)
 		for range 2 {
-			data, _ := o.get(now)
+			data, _ := o.get(now, Classes)
 			release(data)
 		}
 	}

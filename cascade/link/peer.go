@@ -34,6 +34,8 @@ type peer struct {
 	out    *outbox
 	tally  tally
 	heard  atomic.Int64            // when media came last, since the endpoint began
+	rtt    atomic.Int64            // smoothed, by heartbeats
+	demand atomic.Int64            // bits per second
 	up     atomic.Pointer[control] // between LinkUp and LinkDown
 	before *control                // of an earlier membership, may not be down yet
 
@@ -80,8 +82,17 @@ func (p *peer) remove() *control {
 func (p *peer) set(want Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if want.Media && !p.want.Media {
+		signal(p.out.wake) // for the carrier's warm-up
+	}
 	p.want = want
 	p.consider()
+}
+
+func (p *peer) carriesMedia() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.want.Media
 }
 
 // hears takes what heartbeats say.
@@ -255,14 +266,14 @@ func (p *peer) first() netip.AddrPort {
 	return p.want.Addrs[0]
 }
 
-// mediaAddr returns where to dial a media connection for a link.
-func (p *peer) mediaAddr(l *control) netip.AddrPort {
+// mediaAddr returns where the media of a link goes.
+func (p *peer) mediaAddr(control *quic.Conn) netip.AddrPort {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.path.IsValid() {
 		return p.path
 	}
-	return addrPort(l.conn.RemoteAddr())
+	return addrPort(control.RemoteAddr())
 }
 
 // left reports whether the peer is no longer at an address that was dialled.
@@ -278,7 +289,7 @@ func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, erro
 	p.mu.Lock()
 	heard := p.path.IsValid()
 	p.mu.Unlock()
-	conn, err := p.e.dial(ctx, p.name, addr, protocolControl, clientConfig(), heard)
+	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(addr), protocolControl, clientConfig(), heard)
 	if err != nil {
 		return nil, err
 	}
@@ -297,6 +308,10 @@ func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, erro
 
 // greet says hello first.
 func (p *peer) greet(ctx context.Context, conn *quic.Conn) (*control, error) {
+	shim, err := p.e.mux.open(p, conn)
+	if err != nil {
+		return nil, err
+	}
 	stream, err := conn.OpenStreamSync(ctx)
 	if err != nil {
 		return nil, explain(err)
@@ -310,7 +325,7 @@ func (p *peer) greet(ctx context.Context, conn *quic.Conn) (*control, error) {
 		return nil, explain(err)
 	}
 	_ = stream.SetDeadline(time.Time{})
-	return p.meet(conn, stream, hello)
+	return p.meet(conn, shim, stream, hello)
 }
 
 // acceptControl takes a control connection from the peer.
@@ -345,7 +360,11 @@ func (p *peer) greeted(conn *quic.Conn) (*control, quic.ApplicationErrorCode, er
 	if err != nil {
 		return nil, codeGarbage, explain(err)
 	}
-	l, err := p.meet(conn, stream, hello)
+	shim, err := p.e.mux.open(p, conn)
+	if err != nil {
+		return nil, codeMisfit, err
+	}
+	l, err := p.meet(conn, shim, stream, hello)
 	if err != nil {
 		return nil, codeMisfit, err
 	}
@@ -422,7 +441,7 @@ func (p *peer) acceptMedia(conn *quic.Conn) {
 		_ = conn.CloseWithError(codeStranger, err.Error())
 		return
 	}
-	l.receive(&datagrams{conn: conn})
+	l.receive(conn)
 }
 
 // link waits for the link that a media connection belongs to.

@@ -5,171 +5,106 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// outgoing is the sending media connection of a link.
-type outgoing struct {
-	l    *control
-	anew chan struct{} // replace the connection
-	up   atomic.Bool
-	to   atomic.Pointer[netip.AddrPort] // where the connection was dialled
+// plainCarrier sends a link's media over one QUIC connection on the socket itself, without repair.
+type plainCarrier struct {
+	l           *control
+	packetSizes []uint16 // to try, the best first
+	renewal     chan struct{}
+	up          atomic.Bool
+	to          atomic.Pointer[netip.AddrPort] // where the connection was dialled
 }
 
-func newOutgoing(l *control) *outgoing { return &outgoing{l: l, anew: make(chan struct{}, 1)} }
-
-// renew replaces the connection by a new one as soon as there is one.
-func (m *outgoing) renew() {
-	select {
-	case m.anew <- struct{}{}:
-	default:
-	}
+func newPlainCarrier(l *control, packetSizes []uint16) *plainCarrier {
+	return &plainCarrier{l: l, packetSizes: packetSizes, renewal: make(chan struct{}, 1)}
 }
 
-// run keeps a media connection for the life of the link.
-func (m *outgoing) run() {
-	p, ctx := m.l.p, m.l.ctx
-	p.out.empty()
-	defer p.out.empty()
-	var pumping sync.WaitGroup
-	defer pumping.Wait()
-	var now carrier
-	ended := make(chan struct{})
-	stop := context.CancelFunc(func() {})
-	defer func() { stop() }()
-	pause, packets := leastPause, mediaPackets(m.l.version)
+func (c *plainCarrier) ready() bool           { return c.up.Load() }
+func (c *plainCarrier) renew()                { signal(c.renewal) }
+func (c *plainCarrier) report() CarrierReport { return CarrierReport{} }
+func (c *plainCarrier) peerMoved() bool       { return c.ready() && c.l.p.left(*c.to.Load()) }
+
+func (c *plainCarrier) run(ctx context.Context) {
+	p := c.l.p
+	p.out.setLimits(plainLimits)
+	stop := func() {}
+	defer func() {
+		c.up.Store(false)
+		stop()
+	}()
+	pause := leastPause
 	wait := func() {
 		p.rest(pause/2+rand.N(pause/2), ctx.Done())
 		pause = min(2*pause, mostPause)
 	}
 	for ctx.Err() == nil {
-		held := newBacklog()
-		to := p.mediaAddr(m.l)
-		conn, err := p.e.dial(ctx, p.name, to, protocolMedia, mediaConfig(packets[0], held), true)
-		if ctx.Err() == nil {
-			p.lack(err)
-		}
-		if err != nil {
-			if ctx.Err() == nil {
-				p.e.trouble.note("no media connection", p.name, m.l.conn.RemoteAddr(), err)
-			}
-			packets = append(packets[1:], packets[0]) // the path may be too narrow for the larger ones
+		sender := c.dial(ctx)
+		if sender == nil {
 			wait()
 			continue
 		}
-		if now != nil {
-			stop()
-			now.close(codeReplaced, "a new media connection")
-			pumping.Wait()
+		stop()
+		stopPump := background(ctx, func(ctx context.Context) { c.pump(ctx, sender) })
+		stop = func() {
+			sender.close()
+			stopPump()
 		}
-		now = &datagrams{conn: conn, held: held, cuts: m.l.version >= piecesSince}
-		ended = make(chan struct{})
-		pump, cancel := context.WithCancel(ctx)
-		stop = cancel
-		m.to.Store(&to)
-		m.up.Store(true)
+		c.up.Store(true)
 		begun := time.Now()
-		pumping.Go(func() {
-			defer close(ended)
-			m.pump(pump, now)
-		})
 		select {
-		case <-ended:
-			m.up.Store(false)
+		case <-sender.conn.Context().Done():
+			c.up.Store(false)
 			if time.Since(begun) > settled {
 				pause = leastPause
 			}
 			wait()
-		case <-m.anew:
+		case <-c.renewal:
 		case <-ctx.Done():
 		}
 	}
-	m.up.Store(false)
-	stop()
-	if now != nil {
-		now.close(codeStops, "the link ended")
-	}
 }
 
-// piecesSince is the first version whose nodes put pieces of datagrams together.
-const piecesSince = 3
-
-// mediaPackets returns the sizes of packets to try, the best first.
-func mediaPackets(version uint16) []uint16 {
-	if version < piecesSince {
-		return []uint16{widePacket, mediaPacket, leastPacket}
+// dial returns nil when it has failed and has noted why.
+func (c *plainCarrier) dial(ctx context.Context) *datagramSender {
+	p := c.l.p
+	tracer, to := newTracer(p.out.wake), p.mediaAddr(c.l.conn)
+	conn, err := p.e.dial(ctx, p.e.direct.transport, p.name, udpAddr(to), protocolMedia, mediaConfig(c.packetSizes[0], tracer), true)
+	if err == nil {
+		p.lack(nil)
+		c.to.Store(&to)
+		return &datagramSender{conn: conn, tracer: tracer, fragments: c.l.version >= piecesSince}
 	}
-	return []uint16{mediaPacket, leastPacket}
+	if ctx.Err() == nil {
+		p.lack(err)
+		p.e.trouble.note("no media connection", p.name, c.l.conn.RemoteAddr(), err)
+	}
+	c.packetSizes = append(c.packetSizes[1:], c.packetSizes[0]) // the path may be too narrow for the larger ones
+	return nil
 }
 
-// pump sends what waits over one connection.
-func (m *outgoing) pump(ctx context.Context, over carrier) {
-	p := m.l.p
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(over.context(), cancel)()
+// pump moves datagrams from the outbox to one connection.
+func (c *plainCarrier) pump(ctx context.Context, sender *datagramSender) {
+	p := c.l.p
 	for {
-		data, class := p.out.get(time.Now())
-		if data == nil {
-			select {
-			case <-p.out.wake:
-				continue
-			case <-ctx.Done():
+		for !sender.tracer.backlogFull() {
+			data, class := p.out.get(time.Now(), Classes)
+			if data == nil {
+				break
+			}
+			err := sender.send(*data)
+			p.tally.outcome(class, len(*data), err)
+			release(data)
+			if err != nil && !errors.Is(err, errTooLarge) {
 				return
 			}
 		}
-		err := over.send(ctx, *data)
-		size := len(*data)
-		release(data)
-		switch {
-		case err == nil:
-			p.tally.sent(class, size)
-		case errors.Is(err, errTooLarge):
-			p.tally.dropped(class, size)
-		default:
-			p.tally.dropped(class, size)
+		select {
+		case <-p.out.wake:
+		case <-ctx.Done():
 			return
 		}
-	}
-}
-
-// receive takes what comes over a media connection of the peer, until it or the link ends.
-func (l *control) receive(from carrier) {
-	l.mu.Lock()
-	before := l.arrives
-	if l.ended {
-		before = from
-	} else {
-		l.arrives = from
-		l.running.Add(1)
-		defer l.running.Done()
-	}
-	l.mu.Unlock()
-	if before != nil {
-		before.close(codeReplaced, "a newer media connection")
-	}
-	if before == from {
-		return
-	}
-	p := l.p
-	var pieces wire.Pieces
-	<-l.ready
-	for {
-		datagram, err := from.receive(l.ctx)
-		if err != nil {
-			from.close(codeStops, "the link ended")
-			return
-		}
-		now := time.Now()
-		p.heard.Store(int64(now.Sub(p.e.began)))
-		if datagram = pieces.Take(datagram); datagram == nil {
-			continue
-		}
-		p.tally.received(len(datagram))
-		p.e.cfg.Handler.Datagram(p.name, datagram, now)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 )
 
 // Report is what is known of one peer and the link with it. Counts are since the peer is a member.
@@ -21,12 +22,21 @@ type Report struct {
 	Lacks   string         // why the last attempt at either failed, as far as this node makes them
 	Version uint16         // spoken on the link, 0: there is none
 	Region  string         // by the peer's Hello
+	Carrier CarrierReport
 
 	Sent, Dropped       [Classes]Count // media datagrams
+	Repair              Count          // retransmissions and parity
 	Received            Count
 	FramesOut, FramesIn Count
 	Unknown             uint64 // frames of newer versions, skipped
 	Misbehaved          uint64
+}
+
+// CarrierReport describes the path of media toward a peer, since the link came up. It is empty for a link without loss repair.
+type CarrierReport struct {
+	Repairing bool
+	Estimate  int // bits per second; 0 while the path has shown no limit
+	repair.Loss
 }
 
 // Peers returns a report on every peer, by name.
@@ -40,7 +50,7 @@ func (e *Endpoint) Peers() []Report {
 		r := Report{
 			Name: p.name, Addr: w.watch.Path(), Loss: w.watch.Loss(),
 			Received: p.tally.mediaIn.count(), FramesOut: p.tally.framesOut.count(), FramesIn: p.tally.framesIn.count(),
-			Unknown: p.tally.unknown.Load(), Misbehaved: p.tally.refused.Load(),
+			Unknown: p.tally.unknown.Load(), Misbehaved: p.tally.refused.Load(), Repair: p.tally.repair.count(),
 		}
 		r.Alive = w.watch.Last() == Alive
 		r.RTT, r.MinRTT = w.watch.RTT(now)
@@ -48,7 +58,8 @@ func (e *Endpoint) Peers() []Report {
 			r.Sent[c], r.Dropped[c] = p.tally.mediaOut[c].count(), p.tally.mediaDrop[c].count()
 		}
 		if l := p.up.Load(); l != nil {
-			r.Control, r.Media, r.Version, r.Region = true, l.media.up.Load(), l.version, l.hello.Region
+			r.Control, r.Media, r.Version, r.Region = true, l.media.ready(), l.version, l.hello.Region
+			r.Carrier = l.media.report()
 		}
 		r.Wanted, r.Lacks = p.needs()
 		if !r.Addr.IsValid() {

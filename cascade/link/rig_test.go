@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
@@ -80,8 +81,9 @@ type node struct {
 	frames []wire.Frame
 	media  []string
 	up     map[identity.Name]int
-	pause  time.Duration // in LinkUp
-	mute   atomic.Bool   // sends no heartbeats
+	pause  time.Duration         // in LinkUp
+	mute   atomic.Bool           // sends no heartbeats
+	sink   func(datagram []byte) // takes media instead of the list
 	on     func(peer identity.Name, f wire.Frame)
 }
 
@@ -110,7 +112,7 @@ type filtered struct {
 
 // WriteTo sends all but what is left out.
 func (f *filtered) WriteTo(b []byte, to net.Addr) (int, error) {
-	if f.mute.Load() && b[0] < firstQUIC {
+	if f.mute.Load() && b[0] < byte(repair.KindData) {
 		return len(b), nil
 	}
 	return f.PacketConn.WriteTo(b, to)
@@ -259,6 +261,10 @@ func (n *node) Datagram(peer identity.Name, datagram []byte, _ time.Time) {
 	defer n.mu.Unlock()
 	if n.up[peer] != 1 {
 		n.rig.t.Errorf("%s: media of %s without a link", n.name(), peer)
+	}
+	if n.sink != nil {
+		n.sink(datagram)
+		return
 	}
 	n.media = append(n.media, string(datagram))
 }

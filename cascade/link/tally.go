@@ -20,12 +20,21 @@ type tally struct {
 	mediaOut  [Classes]counter
 	mediaDrop [Classes]counter
 	mediaIn   counter
+	repair    counter
 	framesOut counter
 	framesIn  counter
 	unknown   atomic.Uint64
 	refused   atomic.Uint64
 }
 
-func (t *tally) sent(c Class, size int)    { t.mediaOut[c].add(size) }
+// outcome counts a datagram that left the outbox.
+func (t *tally) outcome(c Class, size int, err error) {
+	if err != nil {
+		t.dropped(c, size)
+		return
+	}
+	t.mediaOut[c].add(size)
+}
+
 func (t *tally) dropped(c Class, size int) { t.mediaDrop[c].add(size) }
 func (t *tally) received(size int)         { t.mediaIn.add(size) }

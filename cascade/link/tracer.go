@@ -1,67 +1,109 @@
 package link
 
 import (
-	"context"
 	"sync/atomic"
 
 	"github.com/quic-go/quic-go/qlog"
 	"github.com/quic-go/quic-go/qlogwriter"
 )
 
-// backlog counts the bytes of datagrams that quic-go holds and has not sent. quic-go has no such figure, and several datagrams
-// share a packet, so that none can be worked out from its others. Its qlog names every DATAGRAM frame that leaves: it is read
-// here, and nothing is written.
-type backlog struct {
-	bytes atomic.Int64
-	less  chan struct{} // some were sent
+const (
+	// maxBacklog is how many bytes quic-go may hold unsent. They cannot be taken back, so audio waits behind them.
+	maxBacklog = 10 << 10
+	// maxBacklogFrames stays below the 32 at which SendDatagram blocks.
+	maxBacklogFrames = 26
+	// maxTimeThreshold is the most round trips that quic-go learns to wait before it declares a packet lost.
+	maxTimeThreshold = 2
+)
+
+// tracer reads from the qlog events of a sending connection what quic-go's API does not tell. It writes no log.
+type tracer struct {
+	progress chan struct{} // signalled when the connection gets room for more
+	changed  chan struct{} // signalled when degraded or trained change
+	onGap    func()        // called for an acknowledgement with a gap, before quic-go answers it; may be nil
+
+	backlog  atomic.Int64 // bytes of datagrams that quic-go has not sent; several share a packet, so packet counts do not tell
+	frames   atomic.Int64 // how many datagrams those are
+	window   atomic.Int64 // free bytes of the congestion window, less a reserve for audio
+	degraded atomic.Bool  // congestion control has left slow start
+	trained  atomic.Bool  // loss detection is as tolerant as it gets
 }
 
-func newBacklog() *backlog { return &backlog{less: make(chan struct{}, 1)} }
+func newTracer(progress chan struct{}) *tracer {
+	return &tracer{progress: progress, changed: make(chan struct{}, 1)}
+}
 
-func (b *backlog) add(bytes int) { b.bytes.Add(int64(bytes)) }
+func (t *tracer) backlogFull() bool {
+	return t.backlog.Load() > maxBacklog || t.frames.Load() > maxBacklogFrames
+}
 
-func (b *backlog) remove(bytes int) {
-	b.bytes.Add(-int64(bytes))
-	select {
-	case b.less <- struct{}{}:
-	default:
+// hasRoom reports whether another datagram would leave without waiting for an acknowledgement.
+func (t *tracer) hasRoom() bool { return !t.backlogFull() && t.backlog.Load() < t.window.Load() }
+
+func (t *tracer) queued(bytes int) {
+	t.backlog.Add(int64(bytes))
+	t.frames.Add(1)
+}
+
+func (t *tracer) dequeued(bytes int) {
+	backlog, frames := t.backlog.Add(-int64(bytes))+int64(bytes), t.frames.Add(-1)+1
+	if backlog > maxBacklog || frames > maxBacklogFrames {
+		signal(t.progress)
 	}
 }
-
-// wait returns when there is room for another datagram.
-func (b *backlog) wait(ctx context.Context) error {
-	for b.bytes.Load() > ahead {
-		select {
-		case <-b.less:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-	return nil
-}
-
-// AddProducer makes a backlog the [qlogwriter.Trace] of its connection.
-func (b *backlog) AddProducer() qlogwriter.Recorder { return b }
 
 // RecordEvent takes what quic-go did.
-func (b *backlog) RecordEvent(event qlogwriter.Event) {
+func (t *tracer) RecordEvent(event qlogwriter.Event) {
 	switch e := event.(type) {
 	case qlog.PacketSent:
-		sent := 0
 		for _, f := range e.Frames {
 			if d, ok := f.Frame.(*qlog.DatagramFrame); ok {
-				sent += int(d.Length)
+				t.dequeued(int(d.Length))
 			}
 		}
-		if sent > 0 {
-			b.remove(sent)
+	case qlog.PacketReceived:
+		for _, f := range e.Frames {
+			if ack, ok := f.Frame.(*qlog.AckFrame); ok && ack.HasMissingRanges() && t.onGap != nil {
+				t.onGap()
+			}
 		}
 	case qlog.DatagramDropped:
 		if e.Direction == qlog.DirectionSending {
-			b.remove(e.Raw.Length)
+			t.dequeued(e.Raw.Length)
+		}
+	case qlog.MetricsUpdated:
+		t.setWindow(e.CongestionWindow*7/8 - e.BytesInFlight)
+	case qlog.PacketLost:
+		t.setWindow(1) // the loss timer frees the window without reporting metrics; the next packet brings them
+	case qlog.RecoveryParametersSet:
+		t.trained.Store(e.TimeThreshold >= maxTimeThreshold)
+		signal(t.changed)
+	case qlog.CongestionStateUpdated:
+		degraded := e.State != qlog.CongestionStateSlowStart
+		if e.State != qlog.CongestionStateApplicationLimited && t.degraded.Load() != degraded {
+			t.degraded.Store(degraded)
+			signal(t.changed)
 		}
 	}
 }
 
+func (t *tracer) setWindow(bytes int) {
+	before := t.window.Swap(int64(bytes))
+	if int64(bytes) > before && before <= 2*maxBacklog {
+		signal(t.progress)
+	}
+}
+
+// AddProducer makes a tracer the [qlogwriter.Trace] of its connection.
+func (t *tracer) AddProducer() qlogwriter.Recorder { return t }
+
 // Close has nothing to do.
-func (b *backlog) Close() error { return nil }
+func (t *tracer) Close() error { return nil }
+
+// signal wakes the reader of a channel of capacity one, without waiting.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

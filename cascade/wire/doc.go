@@ -156,6 +156,8 @@
 //
 //	piece = 0xfe for the first or 0xff for the second, a number of two bytes that both have, bytes of the datagram
 //
+// A datagram that begins with 0xfd is padding, which nodes of version 5 discard.
+//
 // The origin of a source, the node that its participant sends to, stamps one header extension on its RTP packets (RFC
 // 8285, one-byte form, id 14, 6 bytes), and nobody behind the origin reads payloads:
 //

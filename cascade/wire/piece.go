@@ -25,9 +25,15 @@ func AppendPieces(dst []byte, number uint16, datagram []byte, most int) (pieces 
 	return append(binary.BigEndian.AppendUint16(append(dst, secondPiece), number), datagram[cut:]...), first
 }
 
+const (
+	maxWaitingPieces = 256
+	// maxPieceAge is after how many fragmented datagrams a piece is forgotten: long after its repair, and before its number comes again.
+	maxPieceAge = 1 << 13
+)
+
 // Pieces puts datagrams together again. The zero value is ready.
 type Pieces struct {
-	waiting [16]piece
+	waiting []piece
 	whole   []byte
 }
 
@@ -48,7 +54,7 @@ func (p *Pieces) Take(datagram []byte) []byte {
 		return nil
 	}
 	kind, number, bytes := datagram[0], binary.BigEndian.Uint16(datagram[1:]), datagram[pieceHeader:]
-	other := &p.waiting[number%uint16(len(p.waiting))]
+	other := p.slot(number)
 	if other.number != number || other.kind == 0 || other.kind == kind {
 		*other = piece{kind, number, append(other.bytes[:0], bytes...)}
 		return nil
@@ -63,4 +69,29 @@ func (p *Pieces) Take(datagram []byte) []byte {
 	}
 	p.whole = append(append(p.whole[:0], first...), second...)
 	return p.whole
+}
+
+// slot returns the waiting piece with a number, or else a free slot, or else the oldest.
+func (p *Pieces) slot(number uint16) *piece {
+	var free, oldest *piece
+	for i := range p.waiting {
+		w := &p.waiting[i]
+		age := int16(number - w.number)
+		switch {
+		case w.kind == 0 || age > maxPieceAge:
+			w.kind, free = 0, w
+		case age == 0:
+			return w
+		case oldest == nil || age > int16(number-oldest.number):
+			oldest = w
+		}
+	}
+	switch {
+	case free != nil:
+		return free
+	case len(p.waiting) == maxWaitingPieces:
+		return oldest
+	}
+	p.waiting = append(p.waiting, piece{})
+	return &p.waiting[len(p.waiting)-1]
 }

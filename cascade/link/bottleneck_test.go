@@ -1,0 +1,84 @@
+package link
+
+import (
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+)
+
+var cleanPath = simnet.Link{Delay: 50 * ms}
+
+func bottleneck(bitrate int64, queue time.Duration) simnet.Link {
+	return simnet.Link{Delay: 50 * ms, Rate: bitrate, Queue: int(float64(bitrate) / 8 * queue.Seconds())}
+}
+
+// TestBottleneck narrows the path in the middle of a meeting, and widens it again.
+func TestBottleneck(t *testing.T) {
+	lossy := bottleneck(2e6, 100*ms)
+	lossy.Loss = 0.01
+	for name, path := range map[string]simnet.Link{
+		"1 Mbit":        bottleneck(1e6, 100*ms),
+		"deep queue":    bottleneck(2e6, 2*time.Second),
+		"shallow queue": bottleneck(2e6, 20*ms),
+		"random loss":   lossy,
+	} {
+		t.Run(name, func(t *testing.T) {
+			meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
+				const demand = 5e6
+				m.adaptive = true
+				m.run(time.Second, demand)
+				m.setPath(path)
+				m.run(5*time.Second, demand)
+				narrow := m.run(20*time.Second, demand)
+				m.setPath(cleanPath)
+				m.run(12*time.Second, demand)
+				wide := m.run(time.Second, demand)
+				m.settle()
+				if narrow.audio.delivered() < 1 || narrow.audio.percentile(90) > 130*ms {
+					t.Error("audio is lost or late")
+				}
+				if narrow.video.delivered() < 0.99 || narrow.videoBitrate() < 0.55*float64(path.Rate) {
+					t.Error("the budget is not what the path carries")
+				}
+				if wide.videoBitrate() < 0.99*demand {
+					t.Error("the budget does not recover")
+				}
+			})
+		})
+	}
+}
+
+// TestNoCongestion changes the path in ways that look like congestion and are none.
+func TestNoCongestion(t *testing.T) {
+	outage := func(d time.Duration) func(*meeting) {
+		return func(m *meeting) {
+			m.cutPair(m.from, m.to, true)
+			time.AfterFunc(d, func() { m.cutPair(m.from, m.to, false) })
+		}
+	}
+	for name, change := range map[string]func(*meeting){
+		"longer route": func(m *meeting) { m.setPath(simnet.Link{Delay: 120 * ms, Loss: 0.01}) },
+		"jitter":       func(m *meeting) { m.setPath(simnet.Link{Delay: 50 * ms, Jitter: 60 * ms}) },
+		"sudden loss":  func(m *meeting) { m.setPath(simnet.Link{Delay: 50 * ms, Loss: 0.05}) },
+		"short outage": outage(300 * ms),
+		"long outage":  outage(3 * time.Second),
+	} {
+		t.Run(name, func(t *testing.T) {
+			meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
+				const demand = 3e6
+				m.adaptive = true
+				m.run(time.Second, demand)
+				change(m)
+				m.run(5*time.Second, demand)
+				m.run(10*time.Second, demand)
+				after := m.run(3*time.Second, demand)
+				m.settle()
+				if after.videoBitrate() < 0.99*demand {
+					t.Error("the link stays below what the path carries")
+				}
+			})
+		})
+	}
+}

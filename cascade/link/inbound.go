@@ -1,0 +1,62 @@
+package link
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quic-go/quic-go"
+
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// maxRepairedConns is the connection in use, its successor, and room for some whose end was lost on the way.
+const maxRepairedConns = 4
+
+// receive delivers the datagrams of a media connection of the peer, until it or the link ends.
+func (l *control) receive(conn *quic.Conn) {
+	defer func() { _ = conn.CloseWithError(codeStops, "the link ended") }()
+	replaced, ok := l.admit(conn)
+	if !ok {
+		return
+	}
+	defer l.running.Done()
+	if replaced != nil {
+		_ = replaced.CloseWithError(codeReplaced, "a newer media connection")
+	}
+	p := l.p
+	var pieces wire.Pieces
+	<-l.ready
+	for {
+		datagram, err := conn.ReceiveDatagram(l.ctx)
+		if err != nil {
+			return
+		}
+		now := time.Now()
+		p.heard.Store(int64(now.Sub(p.e.began)))
+		datagram = pieces.Take(datagram)
+		if datagram == nil || wire.IsPadding(datagram) {
+			continue
+		}
+		p.tally.received(len(datagram))
+		l.delivering.Lock()
+		p.e.cfg.Handler.Datagram(p.name, datagram, now)
+		l.delivering.Unlock()
+	}
+}
+
+// admit counts a media connection as running unless the link has ended, and returns the one that must make way for it.
+func (l *control) admit(conn *quic.Conn) (replaced *quic.Conn, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ended {
+		return nil, false
+	}
+	l.running.Add(1)
+	l.inbound = slices.DeleteFunc(l.inbound, func(c *quic.Conn) bool { return c.Context().Err() != nil })
+	if len(l.inbound) == maxRepairedConns || len(l.inbound) == 1 && l.version < repairSince {
+		replaced = l.inbound[0]
+		l.inbound = slices.Delete(l.inbound, 0, 1)
+	}
+	l.inbound = append(l.inbound, conn)
+	return replaced, true
+}

@@ -1,0 +1,98 @@
+package congestion
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	maxQueueDelay   = 35 * time.Millisecond
+	minQueueTrend   = 8 * time.Millisecond // per interval
+	baseDelayPeriod = 5 * time.Second
+
+	maxRandomLoss  = 0.12
+	maxProbingLoss = 0.03
+	minLossPackets = 80
+	minLossSamples = 3
+)
+
+// delayDetector measures queuing delay against a base delay, which is kept as in LEDBAT (RFC 6817).
+type delayDetector struct {
+	minima    []time.Duration // one for each of the last periods
+	periodEnd time.Time
+	previous  time.Duration
+	jitter    time.Duration // by how much the trend usually changes
+
+	queue    time.Duration
+	trend    time.Duration
+	overused int // intervals in a row
+}
+
+func (d *delayDetector) add(now time.Time, delay time.Duration) {
+	if d.minima == nil {
+		d.previous = delay
+	}
+	if now.After(d.periodEnd) {
+		const periods = 6
+		d.minima = append(slices.Delete(d.minima, 0, len(d.minima)/periods), delay)
+		d.periodEnd = now.Add(baseDelayPeriod)
+	}
+	newest := &d.minima[len(d.minima)-1]
+	*newest = min(*newest, delay)
+	trend := delay - d.previous
+	d.jitter += (min((trend-d.trend).Abs(), maxQueueDelay) - d.jitter) / 16
+	d.queue, d.trend, d.previous = delay-slices.Min(d.minima), trend, delay
+	d.overused++
+	if d.queue <= d.threshold() {
+		d.overused = 0
+	}
+}
+
+func (d *delayDetector) threshold() time.Duration {
+	return max(maxQueueDelay, maxQueueDelay/2+3*d.jitter)
+}
+
+func (d *delayDetector) empty() bool    { return d.queue < d.threshold()/2 }
+func (d *delayDetector) growing() bool  { return d.trend > minQueueTrend }
+func (d *delayDetector) draining() bool { return d.trend < -minQueueTrend }
+
+// lossDetector finds loss that is too heavy to be random.
+type lossDetector struct {
+	sample    Report
+	heavy     Report // the samples in a row with heavy loss
+	samples   int
+	usual     float64 // smoothed loss below the capacity
+	tolerated float64 // loss that sending less did not lower
+	suspect   bool    // the last sample had heavy loss
+}
+
+// add takes a report. Probing says that the link sends more than it did at the last congestion, where less loss tells.
+func (d *lossDetector) add(r Report, probing bool) {
+	d.sample.add(r)
+	if d.sample.Packets < minLossPackets {
+		return
+	}
+	loss := d.sample.loss()
+	limit := maxRandomLoss
+	if probing {
+		limit = min(limit, maxProbingLoss+2*d.usual)
+	} else if loss <= limit {
+		d.usual += (loss - d.usual) / 16
+	}
+	d.suspect = loss > limit+d.tolerated
+	if !d.suspect {
+		d.heavy, d.samples = Report{}, 0
+	} else {
+		d.heavy.add(d.sample)
+		d.samples++
+	}
+	if loss < d.tolerated/2 {
+		d.tolerated *= 0.9
+	}
+	d.sample = Report{}
+}
+
+func (d *lossDetector) overusing() bool { return d.samples >= minLossSamples }
+
+// restart forgets the packets that were sent before a back-off.
+func (d *lossDetector) restart() { d.sample, d.heavy, d.samples = Report{}, Report{}, 0 }

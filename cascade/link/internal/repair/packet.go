@@ -1,0 +1,105 @@
+package repair
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"hash"
+	"time"
+)
+
+// Kind is the first byte of a packet.
+type Kind uint8
+
+// The kinds of packets.
+const (
+	KindData Kind = 0x20 + iota
+	KindRetransmission
+	KindParity
+	KindFeedback
+	KindAcks
+	KindSkip
+)
+
+const (
+	headerSize    = 13
+	tagSize       = 10
+	udpHeaderSize = 28 // with IPv4
+
+	// MaxBody is the size of the largest QUIC packet. With header and tag it has 1232 bytes, which pass wherever IPv6 does.
+	MaxBody = 1232 - headerSize - tagSize
+	// KeySize is how much keying material a [Codec] needs.
+	KeySize = 4 + sha256.Size
+)
+
+// Packet is a packet without link id and tag. Its body is valid only during the call that it is passed to.
+type Packet struct {
+	Kind      Kind
+	Seq       uint32
+	Timestamp uint32
+	Body      []byte
+}
+
+// WireSize returns how many bytes the packet occupies on the path.
+func (p Packet) WireSize() int { return udpHeaderSize + headerSize + len(p.Body) + tagSize }
+
+// LinkID returns the link id of a datagram, and false when the datagram is no packet of this protocol.
+func LinkID(datagram []byte) (uint32, bool) {
+	body := len(datagram) - headerSize - tagSize
+	if body < 0 || body > MaxBody || Kind(datagram[0]) < KindData || Kind(datagram[0]) > KindSkip {
+		return 0, false
+	}
+	return binary.BigEndian.Uint32(datagram[1:]), true
+}
+
+// Codec encodes and authenticates the packets that one node of a link sends to the other.
+type Codec struct {
+	id  uint32
+	mac hash.Hash
+	sum [sha256.Size]byte
+}
+
+// NewCodec returns a codec whose link id is the first four bytes of the keying material, and whose key is the rest.
+func NewCodec(material [KeySize]byte) *Codec {
+	return &Codec{id: binary.BigEndian.Uint32(material[:]), mac: hmac.New(sha256.New, material[4:])}
+}
+
+// LinkID returns the id in the codec's packets.
+func (c *Codec) LinkID() uint32 { return c.id }
+
+// Append appends the datagram for p.
+func (c *Codec) Append(dst []byte, p Packet) []byte {
+	start := len(dst)
+	dst = append(dst, byte(p.Kind))
+	dst = binary.BigEndian.AppendUint32(dst, c.id)
+	dst = binary.BigEndian.AppendUint32(dst, p.Seq)
+	dst = binary.BigEndian.AppendUint32(dst, p.Timestamp)
+	dst = append(dst, p.Body...)
+	return append(dst, c.tag(dst[start:])...)
+}
+
+// Parse returns the packet in a datagram, and false unless the datagram is authentic.
+func (c *Codec) Parse(datagram []byte) (Packet, bool) {
+	end := len(datagram) - tagSize
+	if _, ok := LinkID(datagram); !ok || !hmac.Equal(datagram[end:], c.tag(datagram[:end])) {
+		return Packet{}, false
+	}
+	return Packet{
+		Kind:      Kind(datagram[0]),
+		Seq:       binary.BigEndian.Uint32(datagram[5:]),
+		Timestamp: binary.BigEndian.Uint32(datagram[9:]),
+		Body:      datagram[headerSize:end],
+	}, true
+}
+
+func (c *Codec) tag(b []byte) []byte {
+	c.mac.Reset()
+	c.mac.Write(b)
+	return c.mac.Sum(c.sum[:0])[:tagSize]
+}
+
+// distance returns a - b for numbers that wrap (RFC 1982).
+func distance(a, b uint32) int { return int(int32(a - b)) }
+
+// timestamp counts from a start time, so that setting the wall clock does not look like queuing delay.
+func timestamp(start, now time.Time) uint32 { return uint32(now.Sub(start).Microseconds()) }

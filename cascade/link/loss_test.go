@@ -1,0 +1,72 @@
+package link
+
+import (
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+)
+
+const (
+	ms           = time.Millisecond
+	plainVersion = repairSince - 1
+)
+
+// lossCase is a minute of video over a path that loses packets in both directions, counted from the first packet on.
+type lossCase struct {
+	path         simnet.Link
+	bitrate      int
+	minDelivered float64
+	maxP95       time.Duration
+}
+
+func (c lossCase) run(t *testing.T) {
+	var repaired, control *phase
+	meet(t, c.path, wire.Version, func(t *testing.T, m *meeting) {
+		repaired = m.run(time.Minute, c.bitrate)
+		m.settle()
+		report := m.carrier()
+		if loss := float64(report.Lost) / float64(report.Packets); loss < c.path.Loss/2 || loss > 1.5*c.path.Loss {
+			t.Errorf("the link reports %.4f loss, the path has %.4f", loss, c.path.Loss)
+		}
+	})
+	meet(t, c.path, plainVersion, func(_ *testing.T, m *meeting) {
+		control = m.run(time.Minute, c.bitrate)
+		m.settle()
+	})
+	if repaired.video.delivered() < c.minDelivered || repaired.audio.delivered() < c.minDelivered || repaired.video.percentile(95) > c.maxP95 {
+		t.Errorf("%v; want %.0f %% and p95 %v", repaired, 100*c.minDelivered, c.maxP95)
+	}
+	if repaired.video.delivered() > 1 {
+		t.Error("packets arrive twice")
+	}
+	if control.video.delivered() >= c.minDelivered {
+		t.Errorf("the case proves nothing, because the plain carrier passes it too: %v", control)
+	}
+}
+
+// TestRandomLoss also guards what the carrier assumes of quic-go's loss detection and slow start.
+func TestRandomLoss(t *testing.T) {
+	lossCase{simnet.Link{Delay: 50 * ms, Loss: 0.02}, 9e6, 0.99, 85 * ms}.run(t)
+}
+
+func TestOverheadOnACleanLink(t *testing.T) {
+	perByte := map[uint16]float64{}
+	for _, version := range []uint16{plainVersion, wire.Version} {
+		meet(t, simnet.Link{Delay: 50 * ms}, version, func(t *testing.T, m *meeting) {
+			m.run(2*time.Second, 9e6)
+			before := m.wireBytes()
+			p := m.run(5*time.Second, 9e6)
+			perByte[version] = float64(m.wireBytes()-before) / float64(p.video.sent*videoPacket+p.audio.sent*audioPacket)
+			m.settle()
+			if p.video.delivered() != 1 || m.carrier().Repairing != (version >= repairSince) {
+				t.Errorf("version %d: %v, %+v", version, p, m.carrier())
+			}
+		})
+	}
+	t.Logf("bytes on the wire per byte of media, by version: %.4v", perByte)
+	if perByte[wire.Version] >= 1.05*perByte[plainVersion] {
+		t.Error("loss repair costs 5 % or more on a clean link")
+	}
+}

@@ -1,0 +1,53 @@
+package link
+
+import (
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+)
+
+// shimReceiver is the receiving half of a shim. To quic-go it is the address of the media connections that the peer dialled.
+type shimReceiver struct {
+	shimAddr
+	shim *shim
+
+	mu       sync.Mutex
+	receiver *repair.Receiver
+	acks     *repair.AckQueue
+	alarm    alarm
+}
+
+func (r *shimReceiver) init(now time.Time, s *shim, write func(repair.Packet)) {
+	r.shimAddr, r.shim = shimAddr(s.peer.name), s
+	r.receiver, r.acks = repair.NewReceiver(now, write), repair.NewAckQueue(write)
+	r.alarm.ring = r.tick
+}
+
+func (r *shimReceiver) receive(p repair.Packet) []byte {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	packet := r.receiver.Receive(now, p)
+	r.alarm.set(now, r.receiver.Deadline())
+	return packet
+}
+
+func (r *shimReceiver) writeQUIC(packet []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	r.acks.Push(now, packet)
+	r.alarm.set(now, r.acks.Deadline(r.receiver.OldestGap()))
+}
+
+func (r *shimReceiver) tick() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now, rtt := time.Now(), r.shim.roundTrip()
+	r.receiver.Tick(now, rtt)
+	r.acks.Tick(now, rtt, r.receiver.OldestGap())
+	r.alarm.clear()
+	r.alarm.set(now, r.receiver.Deadline())
+	r.alarm.set(now, r.acks.Deadline(r.receiver.OldestGap()))
+}

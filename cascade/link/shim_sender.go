@@ -1,0 +1,120 @@
+package link
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link/internal/congestion"
+	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
+)
+
+// shimSender is the sending half of a shim.
+type shimSender struct {
+	shim   *shim
+	write  func(repair.Packet)
+	budget atomic.Int64 // of the controller, for readers that take no lock
+
+	mu         sync.Mutex
+	sender     *repair.Sender
+	controller congestion.Controller
+	alarm      alarm
+}
+
+func (s *shimSender) init(now time.Time, owner *shim, write func(repair.Packet)) {
+	s.shim, s.write = owner, write
+	s.sender = repair.NewSender(now, &s.controller, s.transmit)
+	s.alarm.ring = s.tick
+}
+
+// transmit is called with the lock held.
+func (s *shimSender) transmit(p repair.Packet) {
+	s.controller.OnSent(time.Now(), p.WireSize())
+	if p.Kind != repair.KindData {
+		s.shim.peer.tally.repair.add(len(p.Body))
+	}
+	s.write(p)
+}
+
+func (s *shimSender) send(packet []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	s.sender.Send(now, packet)
+	s.alarm.set(now, s.sender.Deadline(s.shim.roundTrip()))
+}
+
+func (s *shimSender) tick() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now, rtt := time.Now(), s.shim.roundTrip()
+	s.sender.Tick(now, rtt)
+	s.alarm.clear()
+	s.alarm.set(now, s.sender.Deadline(rtt))
+}
+
+func (s *shimSender) handleFeedback(feedback repair.Packet) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now, rtt, p := time.Now(), s.shim.roundTrip(), s.shim.peer
+	report, ok := s.sender.HandleFeedback(now, rtt, feedback)
+	if !ok {
+		return
+	}
+	p.heard.Store(int64(now.Sub(p.e.began)))
+	s.controller.SetDemand(int(p.demand.Load()))
+	s.controller.OnReport(now, rtt, report)
+	s.budget.Store(int64(s.controller.Budget()))
+	if s.controller.Probing() {
+		signal(p.out.wake)
+	}
+}
+
+// pace returns how long audio and other payload must wait, and whether the link should send padding when it has no media.
+func (s *shimSender) pace(pending int) (audio, other time.Duration, probing bool) {
+	if s.budget.Load() == 0 {
+		return 0, 0, false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.controller.SetDemand(int(s.shim.peer.demand.Load()))
+	audio, other = s.controller.PacingDelay(time.Now(), pending)
+	return audio, other, s.controller.Probing()
+}
+
+func (s *shimSender) countPayload(bytes int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.controller.OnPayload(bytes)
+}
+
+func (s *shimSender) report() CarrierReport {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return CarrierReport{Repairing: true, Estimate: s.controller.Estimate(), Loss: s.sender.Loss()}
+}
+
+// Budget returns the bits per second of media datagrams that the link to a peer carries now. Limited is false while the link has shown no
+// limit, and for a peer of a version before 5.
+func (e *Endpoint) Budget(peer identity.Name) (bitrate int, limited bool) {
+	if p := e.peer(peer); p != nil {
+		if l := p.up.Load(); l != nil {
+			bitrate = int(l.shim.out.budget.Load())
+		}
+	}
+	return bitrate, bitrate > 0
+}
+
+// SetDemand takes the bits per second that the caller would send to a peer if it shed nothing. While the demand is above the budget, the link
+// probes for more with padding.
+func (e *Endpoint) SetDemand(peer identity.Name, bitrate int) {
+	p := e.peer(peer)
+	if p == nil {
+		return
+	}
+	p.demand.Store(int64(bitrate))
+	if budget, limited := e.Budget(peer); limited && bitrate > budget {
+		signal(p.out.wake)
+	}
+}
