@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/reach"
 	"github.com/atoll-mesh/atoll/node/web"
@@ -107,6 +108,7 @@ func (n *Node) cluster() web.Cluster {
 		c.Links = append(c.Links, web.Link{
 			To: string(l.Name), Up: l.Alive, Control: l.Control, Media: l.Media, RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: l.Loss,
 			SentPackets: sent.Packets, SentBytes: sent.Bytes, ReceivedPackets: l.Received.Packets, ReceivedBytes: l.Received.Bytes,
+			Carrier: carrierStatus(l.Carrier, n.mesh.Shed(l.Name)),
 			Dropped: web.Dropped{
 				Audio: l.Dropped[link.Audio].Packets, Speaker: l.Dropped[link.Speaker].Packets,
 				Video: l.Dropped[link.Video].Packets, Discardable: l.Dropped[link.Discardable].Packets,
@@ -114,6 +116,16 @@ func (n *Node) cluster() web.Cluster {
 		})
 	}
 	return c
+}
+
+func carrierStatus(c link.CarrierReport, s shed.Report) *web.Carrier {
+	if !c.Repairing {
+		return nil
+	}
+	return &web.Carrier{
+		Estimate: c.Estimate, LossBeforeRepair: c.BeforeRepair, LossAfterRepair: c.AfterRepair,
+		ShedLayers: s.Layers, ShedSources: s.Sources, ShedBitrate: s.Bitrate,
+	}
 }
 
 // draining reports whether the node tells others that it takes nobody new.

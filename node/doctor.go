@@ -92,7 +92,10 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 	}
 	for _, l := range n.mesh.Links() {
 		if l.Alive && l.Wanted {
-			f.Links = append(f.Links, doctor.Link{Node: string(l.Name), Up: l.Control && l.Media, Lacks: l.Lacks})
+			f.Links = append(f.Links, doctor.Link{
+				Node: string(l.Name), Up: l.Control && l.Media, Lacks: l.Lacks, Loss: l.Loss,
+				Carrier: (*doctor.Carrier)(carrierStatus(l.Carrier, n.mesh.Shed(l.Name))),
+			})
 		}
 	}
 	f.Ports.Own = own()

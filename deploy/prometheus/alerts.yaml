@@ -62,6 +62,13 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} is too thin
+      - alert: AtollLinkCongested
+        expr: atoll_link_shed_layers{job="atoll"} > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} sheds video
+          description: Viewers there get lower layers or no video. Give the path more bandwidth; atoll status shows how much is missing.
       - alert: AtollLinkRejects
         expr: increase(atoll_link_rejected_frames_total{job="atoll"}[10m]) > 0
         labels: {severity: ticket}

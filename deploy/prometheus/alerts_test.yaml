@@ -66,7 +66,16 @@ tests:
       - {series: 'atoll_link_dropped_packets_total{job="atoll",instance="eu",peer="b",region="us",class="video"}', values: 0x5 0+600x35}
       - {series: 'atoll_link_dropped_packets_total{job="atoll",instance="eu",peer="b",region="us",class="audio"}', values: 0x25 0+60x15}
       - {series: 'atoll_link_rejected_frames_total{job="atoll",instance="eu",peer="b",region="us"}', values: 0x30 1x10}
+      - {series: 'atoll_link_shed_layers{job="atoll",instance="eu",peer="b",region="us"}', values: 0x5 3x35}
     alert_rule_test:
+      - {eval_time: 12m, alertname: AtollLinkCongested}
+      - eval_time: 25m
+        alertname: AtollLinkCongested
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: atoll, instance: eu, peer: b, region: us}
+            exp_annotations:
+              summary: The link from eu to us b sheds video
+              description: Viewers there get lower layers or no video. Give the path more bandwidth; atoll status shows how much is missing.
       - eval_time: 12m
         alertname: AtollLinkLossy
         exp_alerts:

@@ -3,7 +3,7 @@
 //
 //	page         whether the program holds it; nothing is said when it does
 //	ports        what another node reaches (node/reach)
-//	links        whether rooms and media can pass between nodes that have some in common, not heartbeats alone
+//	links        whether rooms and media can pass between nodes that have some in common, not heartbeats alone; loss and congestion
 //	regions      whether bound rooms have nodes, and all nodes the same rules; nothing is said when no room is bound
 //	addresses    whether clients elsewhere can use what they are told
 //	media        whether participants have no sound and pictures; nothing is said when all have
@@ -74,13 +74,6 @@ type Facts struct {
 	Regions     Regions
 }
 
-// Link is what this node has with another that is alive and shares a room with it.
-type Link struct {
-	Node  string
-	Up    bool   // frames and media can be sent
-	Lacks string // why not, as far as this node tries
-}
-
 // Clock is how far the clock of another node is ahead of the own one, give or take.
 type Clock struct {
 	Node      string
@@ -133,27 +126,6 @@ func page(_ time.Time, f Facts) []Check {
 		return nil
 	}
 	return []Check{{Status: Fail, Text: "this program holds no page: browsers get an error", Do: "build it with `make build`, which puts the page inside"}}
-}
-
-func links(_ time.Time, f Facts) []Check {
-	if f.Machine.Copy.IsValid() { // the others have them with the copy
-		return nil
-	}
-	var all []Check
-	for _, l := range f.Links {
-		switch {
-		case l.Up:
-			all = append(all, Check{Status: OK, Text: l.Node + " shares rooms with this node, the link is up"})
-		case l.Lacks != "":
-			all = append(all, Check{
-				Status: Fail, Text: "nobody here hears anybody at " + l.Node + ": " + l.Lacks,
-				Do: "let the path between the nodes pass packets of 1280 bytes, and UDP on the port after --mesh whole",
-			})
-		default:
-			all = append(all, Check{Status: Warn, Text: "there is no link with " + l.Node + " yet, which dials it", Do: "see what atoll doctor says there"})
-		}
-	}
-	return all
 }
 
 func addresses(_ time.Time, f Facts) []Check {

@@ -39,6 +39,18 @@ type Link struct {
 	ReceivedPackets uint64  `json:"received_packets"`
 	ReceivedBytes   uint64  `json:"received_bytes"`
 	Dropped         Dropped `json:"dropped"`
+
+	Carrier *Carrier `json:"carrier,omitempty"` // absent without a media connection that repairs loss
+}
+
+// Carrier is the state of the media that the answering node sends over a link.
+type Carrier struct {
+	Estimate         int     `json:"estimate_bps"`       // 0 while the path has shown no limit
+	LossBeforeRepair float64 `json:"loss_before_repair"` // 0 to 1, of about the last 10 s
+	LossAfterRepair  float64 `json:"loss_after_repair"`
+	ShedLayers       int     `json:"shed_layers"`
+	ShedSources      int     `json:"shed_sources"`
+	ShedBitrate      int     `json:"shed_bps"`
 }
 
 // Dropped counts what a link was too thin for, before it was sent.

@@ -178,7 +178,7 @@ func operator(t *testing.T, answers map[string]string) string {
 
 func TestStatus(t *testing.T) {
 	answers := map[string]string{
-		"/api/v1/cluster": `{"self":"ubiig7mfa4","members":[{"name":"ubiig7mfa4","region":"","state":"alive","address":"192.0.2.7:7946","version":"v1"}],"links":[{"to":"abcdefghij","up":true,"rtt_ms":12.34,"loss":0.015}]}`,
+		"/api/v1/cluster": `{"self":"ubiig7mfa4","members":[{"name":"ubiig7mfa4","region":"","state":"alive","address":"192.0.2.7:7946","version":"v1"}],"links":[{"to":"abcdefghij","up":true,"rtt_ms":12.34,"loss":0.015},{"to":"klmnopqrst","up":true,"rtt_ms":99,"carrier":{"estimate_bps":1000000,"loss_before_repair":0.02,"loss_after_repair":0.001,"shed_layers":9,"shed_sources":1,"shed_bps":8500000}}]}`,
 		"/api/v1/rooms":   `{"rooms":[{"name":"demo\u001b[2J@conference.localhost","nodes":["ubiig7mfa4"],"participants":[{"id":"478dfae7","node":"ubiig7mfa4"}],"sources":[]}]}`,
 	}
 	address := operator(t, answers)
@@ -189,8 +189,9 @@ func TestStatus(t *testing.T) {
 NODE                   REGION  STATE  VERSION  ADDRESS
 ubiig7mfa4 (this one)  -       alive  v1       192.0.2.7
 
-LINK TO     RTT      LOSS
-abcdefghij  12.3 ms  1.5 %
+LINK TO     RTT      LOSS   AFTER REPAIR  ESTIMATE    SHED
+abcdefghij  12.3 ms  1.5 %  -             -           -
+klmnopqrst  99.0 ms  2.0 %  0.1 %         1.0 Mbit/s  8.5 Mbit/s: 9 layers, 1 source
 
 ROOM                           PARTICIPANTS  SOURCES  NODES
 demo?[2J@conference.localhost  1             0        ubiig7mfa4

@@ -45,13 +45,9 @@ func show(w io.Writer, s status) error {
 	}
 	if len(s.Cluster.Links) > 0 {
 		row()
-		row("LINK TO", "RTT", "LOSS")
+		row("LINK TO", "RTT", "LOSS", "AFTER REPAIR", "ESTIMATE", "SHED")
 		for _, l := range s.Cluster.Links {
-			if !l.Up {
-				row(l.To, "down", "")
-				continue
-			}
-			row(l.To, fmt.Sprintf("%.1f ms", l.RTTms), fmt.Sprintf("%.1f %%", 100*l.Loss))
+			row(linkCells(l)...)
 		}
 	}
 	if len(s.Rooms) > 0 {
@@ -62,6 +58,27 @@ func show(w io.Writer, s status) error {
 		row(short(r.Name), len(r.Participants), len(r.Sources), strings.Join(r.Nodes, " "))
 	}
 	return t.Flush()
+}
+
+func linkCells(l web.Link) []any {
+	percent := func(ratio float64) string { return fmt.Sprintf("%.1f %%", 100*ratio) }
+	mbits := func(bitrate int) string { return fmt.Sprintf("%.1f Mbit/s", float64(bitrate)/1e6) }
+	rtt, c := fmt.Sprintf("%.1f ms", l.RTTms), l.Carrier
+	switch {
+	case !l.Up:
+		return []any{l.To, "down", "-", "-", "-", "-"}
+	case c == nil:
+		return []any{l.To, rtt, percent(l.Loss), "-", "-", "-"}
+	}
+	estimate, shed := "no limit", "nothing"
+	if c.Estimate > 0 {
+		estimate = mbits(c.Estimate)
+	}
+	if c.ShedBitrate > 0 {
+		shed = fmt.Sprintf("%s: %s, %s", mbits(c.ShedBitrate), count(c.ShedLayers, "layer"), count(c.ShedSources, "source"))
+	}
+	// Heartbeats show the loss of an idle link, and media that of a full queue, which small packets slip through.
+	return []any{l.To, rtt, percent(max(l.Loss, c.LossBeforeRepair)), percent(c.LossAfterRepair), estimate, shed}
 }
 
 // troubles are what an operator should know before anything else.

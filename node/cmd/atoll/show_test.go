@@ -36,9 +36,9 @@ y3mcw2welx             ap      dead   v1       203.0.113.7
 nc3q5w2xya             us      alive  v1       2001:db8::7
 u7m2kd4zbe             us      left   v1       198.51.100.7
 
-LINK TO     RTT   LOSS
-y3mcw2welx  down  
-nc3q5w2xya  down  
+LINK TO     RTT   LOSS  AFTER REPAIR  ESTIMATE  SHED
+y3mcw2welx  down  -     -             -         -
+nc3q5w2xya  down  -     -             -         -
 
 ROOM                                                          PARTICIPANTS  SOURCES  NODES
 ` + strings.Repeat("ж", 59) + `…  0             0        ubiig7mfa4

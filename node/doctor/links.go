@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	maxLossBeforeRepair  = 0.05
+	maxLossAfterRepair   = 0.01
+	maxLossWithoutRepair = 0.001
+)
+
+// Link is what this node has with another that is alive and shares a room with it.
+type Link struct {
+	Node    string
+	Up      bool     // frames and media can be sent
+	Lacks   string   // why not, as far as this node tries
+	Loss    float64  // of heartbeats
+	Carrier *Carrier // nil when the link repairs no loss
+}
+
+// Carrier is the state of the media that this node sends over a link.
+type Carrier struct {
+	Estimate                             int // bits per second; 0: no limit
+	LossBeforeRepair, LossAfterRepair    float64
+	ShedLayers, ShedSources, ShedBitrate int
+}
+
+func links(_ time.Time, f Facts) []Check {
+	if f.Machine.Copy.IsValid() { // the others have them with the copy
+		return nil
+	}
+	var all []Check
+	for _, l := range f.Links {
+		switch {
+		case l.Up:
+			all = append(all, linkQuality(l))
+		case l.Lacks != "":
+			all = append(all, Check{
+				Status: Fail, Text: "nobody here hears anybody at " + l.Node + ": " + l.Lacks,
+				Do: "let the path between the nodes pass packets of 1280 bytes, and UDP on the port after --mesh whole",
+			})
+		default:
+			all = append(all, Check{Status: Warn, Text: "there is no link with " + l.Node + " yet, which dials it", Do: "see what atoll doctor says there"})
+		}
+	}
+	return all
+}
+
+func linkQuality(l Link) Check {
+	up, c := l.Node+" shares rooms with this node, the link is up", l.Carrier
+	switch {
+	case c == nil && l.Loss > maxLossWithoutRepair:
+		return Check{
+			Status: Warn, Text: fmt.Sprintf("the link to %s loses %.1f %% of its packets and does not repair them", l.Node, 100*l.Loss),
+			Do: "upgrade that node, and let the path between the nodes pass packets of 1280 bytes",
+		}
+	case c == nil:
+		return Check{Status: OK, Text: up + ", without loss repair"}
+	case c.ShedBitrate > 0:
+		return Check{
+			Status: Warn, Text: fmt.Sprintf("the link to %s is congested: %v", l.Node, c),
+			Do: "give the path between the nodes more bandwidth, or move other traffic off it",
+		}
+	case c.LossBeforeRepair > maxLossBeforeRepair || c.LossAfterRepair > maxLossAfterRepair:
+		return Check{
+			Status: Warn, Text: fmt.Sprintf("the link to %s is lossy: %v", l.Node, c),
+			Do: "find the hop that loses packets, for example with mtr --udp, and tell its operator",
+		}
+	}
+	return Check{Status: OK, Text: fmt.Sprintf("%s: %v", up, c)}
+}
+
+func (c *Carrier) String() string {
+	estimate, shed := "no bandwidth limit seen", "nothing shed"
+	if c.Estimate > 0 {
+		estimate = fmt.Sprintf("estimate %.1f Mbit/s", float64(c.Estimate)/1e6)
+	}
+	if c.ShedBitrate > 0 {
+		shed = fmt.Sprintf("%.1f Mbit/s shed (layers: %d, whole sources: %d)", float64(c.ShedBitrate)/1e6, c.ShedLayers, c.ShedSources)
+	}
+	return fmt.Sprintf("%s, loss %.1f %% before repair and %.1f %% after, %s", estimate, 100*c.LossBeforeRepair, 100*c.LossAfterRepair, shed)
+}
