@@ -33,15 +33,17 @@ type browser struct {
 	// Guarded by leg.mu.
 	keyframeDue [3]bool
 	decoders    map[byte]*decoder
+	audioSeq    map[byte]uint16
 	received    [8]tally // by sender
 }
 
 // tally counts what came of one sender, by layer.
 type tally struct {
-	packets  [4]int
-	frames   [3]int // decodable
-	bytes    int
-	switches int
+	packets   [4]int
+	frames    [3]int // decodable
+	bytes     int
+	switches  int
+	audioLost int // gaps in the numbers
 }
 
 // decoder decodes a frame when all packets since a keyframe are there.
@@ -62,7 +64,7 @@ type videoPacket struct {
 func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *browser) {
 	var all []*browser
 	for i := range n + 1 {
-		b := &browser{client: c.nodes[i/n].client(), index: byte(i), level: 40, rnd: rand.New(rand.NewPCG(1, uint64(i))), decoders: map[byte]*decoder{}}
+		b := &browser{client: c.nodes[i/n].client(), index: byte(i), level: 40, rnd: rand.New(rand.NewPCG(1, uint64(i)))}
 		b.otherRoom = name
 		b.join()
 		wait(time.Second)
@@ -70,11 +72,7 @@ func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *brow
 	}
 	all[0].level = 100
 	for i, b := range all {
-		b.leg = b.rig.leg(b.client)
-		b.leg.mu.Lock()
-		b.leg.browser = b
-		b.leg.mu.Unlock()
-		b.leg.to.Connected()
+		b.connect()
 		_ = b.rig.rooms.post(name, false, func(conf *Conference, now time.Time) {
 			p := conf.byEndpoint[b.id]
 			if i == n {
@@ -88,6 +86,14 @@ func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *brow
 	}
 	wait(time.Second)
 	return all[:n], all[n]
+}
+
+func (b *browser) connect() {
+	b.leg, b.decoders, b.audioSeq = b.rig.leg(b.client), map[byte]*decoder{}, map[byte]uint16{}
+	b.leg.mu.Lock()
+	b.leg.browser = b
+	b.leg.mu.Unlock()
+	b.leg.to.Connected()
 }
 
 // stream runs cameras and viewers for a multiple of 100 ms.
@@ -175,12 +181,24 @@ func (b *browser) receive(p []byte) {
 		count.bytes += len(p)
 	}
 	if layer == audioLayer {
+		b.receiveAudio(sender, h.Seq)
 		return
 	}
 	if b.decoders[sender] == nil {
 		b.decoders[sender] = &decoder{ssrc: h.SSRC, next: h.Seq, highest: h.Seq, buffered: map[uint16]videoPacket{}, decoded: time.Now()}
 	}
 	b.decoders[sender].take(h.Seq, videoPacket{layer, trailer[2] == 1, trailer[3] == 1, h.Marker}, count)
+}
+
+func (b *browser) receiveAudio(sender byte, seq uint16) {
+	highest, started := b.audioSeq[sender]
+	step := int(int16(seq - highest))
+	if started {
+		b.received[sender].audioLost += max(step, 0) - 1
+	}
+	if !started || step > 0 {
+		b.audioSeq[sender] = seq
+	}
 }
 
 func (d *decoder) take(seq uint16, p videoPacket, count *tally) {

@@ -33,12 +33,9 @@ func TestLateSpeaker(t *testing.T) {
 			}
 			late := &browser{client: c.at(1), level: 100}
 			wait(6 * time.Second)
-			late.leg = late.rig.leg(late.client)
-			ear := &browser{client: listener, leg: listener.rig.leg(listener)}
-			ear.leg.mu.Lock()
-			ear.leg.browser = ear
-			ear.leg.mu.Unlock()
-			ear.leg.to.Connected()
+			ear := &browser{client: listener}
+			late.connect()
+			ear.connect()
 			for range 100 {
 				late.sendAudio()
 				wait(20 * time.Millisecond)

@@ -245,9 +245,7 @@ func (m *Mesh) tick(now time.Time) {
 	m.announce(now)
 	m.settle(now)
 	m.mu.Unlock()
-	if links, ok := any(m.links).(rateControl); ok {
-		m.shedding.tick(now, links, m.PeerVersion)
-	}
+	m.shedding.tick(now, m.links, m.PeerVersion)
 }
 
 // announce tells the linked nodes whom this one reaches.

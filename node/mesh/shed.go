@@ -5,14 +5,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 )
-
-// rateControl is what shedding needs of the links.
-type rateControl interface {
-	Budget(peer identity.Name) (bitrate int, limited bool)
-	SetDemand(peer identity.Name, bitrate int)
-}
 
 // shedding drives one allocator for each member whose link has been congested.
 type shedding struct {
@@ -22,10 +17,7 @@ type shedding struct {
 
 // Budget returns how many bits a second of media the link to a peer carries, and whether it has shown a limit.
 func (m *Mesh) Budget(peer identity.Name) (bitrate int, limited bool) {
-	if links, ok := any(m.links).(rateControl); ok {
-		return links.Budget(peer)
-	}
-	return 0, false
+	return m.links.Budget(peer)
 }
 
 // Allocate sets Granted in the steps that a room would send to a peer. Each room calls it every 100 ms while the link is limited.
@@ -53,7 +45,7 @@ func (m *Mesh) Shed(peer identity.Name) shed.Report {
 	return shed.Report{}
 }
 
-func (s *shedding) tick(now time.Time, links rateControl, version func(identity.Name) int) {
+func (s *shedding) tick(now time.Time, links *link.Endpoint, version func(identity.Name) int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for peer, a := range s.peers {

@@ -17,9 +17,9 @@ const (
 	tierEarlySilent
 	tierBase
 	tierSilent
-	tierPrimaryHigh
-	tierHigh // and one more for each further layer
-	tiers    = tierHigh + mostEncodings
+	tierScreenHigh
+	tierHigh // two for each layer: the speaker's, then the others'
+	tiers    = tierHigh + 2*mostEncodings
 )
 
 type demand [tiers][]shed.Step
@@ -49,8 +49,14 @@ func (r *Room) Demand(now time.Time, y *Relay) []shed.Step {
 		d.addVideo(p, &l, primary)
 		speaker = speaker && (l.desktop || s.muted || l.rung(1) == none)
 	}
+	for tier := tierBase; tier < tiers; tier++ { // among equals, what is sent keeps its place
+		slices.SortStableFunc(d[tier], func(a, b shed.Step) int { return y.shedBit(a) - y.shedBit(b) })
+	}
 	return slices.Concat(d[:]...)
 }
+
+// shedBit returns 1 for a layer that is shed now, else 0.
+func (y *Relay) shedBit(step shed.Step) int { return int(y.pulls[step.Source].shed >> step.Layer & 1) }
 
 // sending returns the node's subscription to s, if it has one that can be shed.
 func (y *Relay) sending(s *source) *pull {
@@ -66,7 +72,7 @@ func (d *demand) addAudio(s *source, speaks bool) {
 	case speaks || s.owner.dominant.Load():
 		tier, priority = tierSpeech, shed.Speech
 	case len(d[tierEarlySilent]) < maxEarlySilent:
-		tier = tierEarlySilent
+		tier, priority = tierEarlySilent, shed.Silence
 	}
 	d[tier] = append(d[tier], shed.Step{Source: s.name, Bitrate: int(s.rates[0].Load()), Priority: priority})
 }
@@ -77,12 +83,14 @@ func (d *demand) addVideo(p *pull, l *ladder, primary bool) {
 		if !l.encodings[layer].Active {
 			continue
 		}
-		tier, priority := tierHigh+steps-1, shed.Optional
+		tier, priority := tierHigh+2*steps-1, shed.Optional
 		switch {
 		case primary && steps == 0:
 			tier, priority = tierPrimaryBase, shed.Primary
+		case l.desktop:
+			tier = tierScreenHigh
 		case primary:
-			tier = tierPrimaryHigh
+			tier--
 		case steps == 0:
 			tier = tierBase
 		}

@@ -108,8 +108,8 @@
 // # Other nodes
 //
 // A link is one more receiver, and at the far node one more source. [Relay] is another node that pulls sources from here
-// ([Room.Pull]); [Remote] is a participant that another node serves. A node may be both for one source: one relay stands at
-// most between origin and leaf, and which one is nobody's business here.
+// ([Room.Pull]); [Remote] is a participant that another node serves. A node may be both for one source: the path from
+// origin to leaf is chosen elsewhere (cascade/route).
 //
 // To a relay go the packets of the forwarding table as they are: SSRC, sequence number and timestamp are the sender's all
 // the way, and only the leg of a receiver writes others. The origin adds the mark (node/sfu/packet, [packet.Mark]): what
@@ -138,7 +138,33 @@
 // for a source, but not those that crossed a key frame on the link. Sound is not cached and not repaired: the carrier does
 // that, or nobody. Sender reports go on as they are, without blocks, once a second and encoding.
 //
-// A link that is too thin drops by [Class], the highest first. Nothing here knows of it: the far node asks again.
+// Where the carrier retransmits ([Relay.SetRepairs]), the first NACK for a packet that the link was given is ignored.
+//
+// A remote source offers what a local one does. Once a receiver's downlink has capped it, and until that limit ends, the node subscribes to
+// all layers below the wanted height too. For 1.5 s it counts on them before they arrive.
+//
+// A receiver gets the 50 microphones that were active last, and a node subscribes to no others. In a larger room each node therefore names
+// its active microphones, at once and then every second ([Speaking]). Those of an older node are subscribed to instead ([Room.Monitor]).
+//
+// # Congested links
+//
+// [Room.Demand] lists what a link would carry, node/internal/shed divides the link's budget among the rooms, and [Room.Grant] applies
+// the result. A link sheds in this order:
+//
+//  1. higher layers of cameras, the highest first; of each layer the speaker's last
+//  2. higher layers of screens
+//  3. silent microphones beyond the first eight
+//  4. the lowest layers of other cameras
+//  5. the other silent microphones
+//  6. the lowest layers of screens and of the speaker, who is the latest dominant speaker with a camera on this link
+//
+// Speech and the dominant speaker's microphone are never shed. A microphone is silent after 2 s below -50 dBov; its first louder packet
+// passes, and receivers see no gap in the numbers. Layers are simulcast encodings or spatial layers: temporal layers are not shed.
+//
+// The highest layer that is left replaces a shed one, whatever heights were subscribed to; a relay subscribes to it upstream. A
+// [packet.ShedNotice] tells the nodes behind the link, which then send no NACK or PLI for shed encodings and report the source to their
+// receivers as reduced or suspended ([Condition]). The notice is repeated every second and expires after 3.5 s. While a room sheds, its
+// retransmissions are limited to a quarter of its share. What still does not fit the link drops by [Class], the highest first.
 //
 // # Dominant speaker
 //

@@ -31,7 +31,7 @@ type Forwarded struct {
 	Sources []room.SourceName
 }
 
-// Condition tells a receiver how its line does, in order of names: which pictures it gets smaller than it wants for the line's sake, and
+// Condition tells a receiver how its line does, in order of names: which pictures it gets smaller than it wants for the sake of its downlink or of a link, and
 // which not at all.
 type Condition struct {
 	To                 room.EndpointID

@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"math/bits"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -13,6 +14,9 @@ const (
 	noticeInterval = time.Second
 	noticeTimeout  = 3500 * time.Millisecond
 )
+
+// minPause is the silence after which an encoding that replaces a shed one resyncs on a keyframe: its gap is no loss.
+const minPause = 100 * time.Millisecond
 
 // sentNotice is what a node was last told of a subscription.
 type sentNotice struct {
@@ -70,6 +74,10 @@ func (u *uplink) shedNotice(name room.SourceName, n packet.ShedNotice, now time.
 	s.climb(now)
 	if n.Layers == last.Layers {
 		return nil
+	}
+	if i := bits.TrailingZeros8(n.Layers) - 1; len(s.layers) > 1 && 0 <= i && i < len(s.layers) {
+		l := s.layers[i]
+		l.broken = l.broken || l.codec != 0 && now.Sub(l.last) > minPause
 	}
 	// The keyframe of the new layer may arrive before the control side has looked.
 	targets := s.table.Load().targets

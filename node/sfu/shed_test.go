@@ -66,13 +66,13 @@ func TestShedSimulcast(t *testing.T) {
 			b := r.upstream.limit(link)
 			v := newViewer(newThinLine(c, 20e6, 200_000))
 			for _, step := range []struct{ budget, speaker, other, reduced, suspended int }{
-				{0, 2, 2, 0, 0}, {2400e3, 2, 0, 1, 0}, {1100e3, 1, 0, 2, 0}, {400e3, 0, none, 1, 1}, {200e3, none, none, 0, 2},
+				{0, 2, 2, 0, 0}, {2700e3, 2, 1, 1, 0}, {1100e3, 1, 0, 2, 0}, {400e3, 0, none, 1, 1}, {200e3, none, none, 0, 2},
 				{750e3, 0, 0, 2, 0}, {6e6, 2, 2, 0, 0},
 			} {
 				b.budget = step.budget
-				r.film(v, 4*time.Second, other, speaker)
+				r.film(v, 5*time.Second, other, speaker)
 				_, frozen := v.look()
-				if falls := step.budget == 2400e3 || step.budget == 1100e3; falls && frozen > 250*time.Millisecond {
+				if falls := step.budget == 2700e3 || step.budget == 1100e3; falls && frozen > 250*time.Millisecond {
 					t.Errorf("%+v: frozen for %v", step, frozen)
 				}
 				b.octets, b.plis = 0, 0
@@ -88,6 +88,26 @@ func TestShedSimulcast(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestShedTwiceInARow: the packets that a layer skipped while it was off for a moment are not asked for.
+func TestShedTwiceInARow(t *testing.T) {
+	r := oneLink.rig(t)
+	a, c := r.sender(1, 3), r.join(2, 1)
+	b, v := r.upstream.limit(0), newViewer(newThinLine(c, 20e6, 200_000))
+	b.budget = 300e3
+	r.film(v, 4*time.Second, a)
+	b.budget = 1e6
+	for k := 0; k < 100 && b.relay.pulls[a.camera()].takes().has(0); k++ {
+		r.film(v, 100*time.Millisecond, a)
+	}
+	r.film(v, 200*time.Millisecond, a)
+	restored := c.layer(a)
+	b.budget = 300e3
+	r.film(v, 2*time.Second, a)
+	if restored != 1 || c.layer(a) != 0 || b.nacks > 0 {
+		t.Errorf("layer %d, then %d, with %d NACKs", restored, c.layer(a), b.nacks)
 	}
 }
 
@@ -125,7 +145,7 @@ func TestShedSVC(t *testing.T) {
 			}
 			for _, step := range []struct{ budget, layer int }{{0, 2}, {700e3, 1}, {200e3, 0}, {50e3, none}, {250e3, 0}, {4e6, 2}} {
 				b.budget = step.budget
-				play(125)
+				play(150)
 				b.octets, b.plis = 0, 0
 				got := play(25)
 				if len(got) > 0 {
@@ -147,7 +167,7 @@ func TestShedFollowsTheSpeaker(t *testing.T) {
 	for _, s := range r.upstream.sites {
 		s.do(s.room.SetVideoType(r.now, screen.camera(), room.Desktop, false))
 	}
-	r.upstream.limit(0).budget = 700e3
+	r.upstream.limit(0).budget = 650e3
 	v := newViewer(newThinLine(c, 20e6, 200_000))
 	r.film(v, 4*time.Second, first, second, screen)
 	for _, turn := range [][2]*person{{second, first}, {first, second}} {

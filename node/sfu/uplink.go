@@ -187,7 +187,7 @@ func (u *uplink) take(l *layer, h *packet.Header, m packet.Mark, now time.Time, 
 		if l.source.kind == room.Audio && m.Resumes() {
 			l.restart() // receivers would take the gap for loss
 		}
-		if started && l.source.kind == room.Video && l.source.caches(l) && !l.follows(before, h.Seq-uint16(left), recovered, now) {
+		if started && l.source.kind == room.Video && l.source.caches(l) && !l.broken && !l.follows(before, h.Seq-uint16(left), recovered, now) {
 			l.pending = true
 		}
 	case reception.Late:

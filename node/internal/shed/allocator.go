@@ -5,13 +5,14 @@
 // to the room that would then have the lowest bitrate (max-min fairness). A step that does not fit blocks no other source.
 //
 // These rules prevent oscillation:
-//   - A granted step stays up to 90 % of the budget; the rest is headroom for keyframes. A shed step returns below 72 %, which leaves
-//     room for the rate controller's sawtooth.
+//   - A granted step stays up to 95 % of the budget; the rest is headroom for keyframes. A shed step returns below 78 % of the
+//     lowest budget of the last 3 s, which leaves room for the rate controller's sawtooth.
 //   - A shed step stays off for 2 s. That time doubles, up to 16 s, whenever the step is shed within 10 s of its return.
 //   - A room takes bitrate from another only when the other has 30 % more.
 //   - Every 200 ms one step returns, or several that add up to a tenth of the budget: each of them starts with a keyframe.
 //
-// A [Primary] step may use the whole budget, outlasts a shortage of 2 s, and returns below 85 % after 2 s.
+// A [Primary] or [Silence] step stays up to 110 % of the budget, since bitrates are measured with more overhead than the budget counts,
+// and for 2 s up to twice the budget. It returns below 85 %, and its time off does not double.
 package shed
 
 import (
@@ -23,9 +24,11 @@ import (
 )
 
 const (
-	keepShare           = 0.9
-	restoreShare        = 0.72
+	keepShare           = 0.95
+	restoreShare        = 0.78
 	primaryRestoreShare = 0.85
+	primaryKeepShare    = 1.1
+	maxOverload         = 2
 	restoreBatchShare   = 0.1
 	incumbentBias       = 1.3
 
@@ -44,6 +47,7 @@ type Priority uint8
 const (
 	Speech   Priority = iota // never shed
 	Primary                  // the lowest layer of a room's speaker or of a screen
+	Silence                  // the first few silent microphones of a room
 	Optional                 // everything else
 )
 
@@ -68,6 +72,7 @@ type Report struct {
 type Allocator struct {
 	rooms    []*share
 	restored time.Time
+	floor    floor
 	demand   int
 	report   Report
 }
@@ -123,7 +128,7 @@ func (s *share) update(now time.Time, steps []Step) (undecided bool) {
 		k := key{step.Source, step.Layer}
 		e := known[k]
 		if e == nil {
-			e, undecided = &entry{Step: Step{Granted: true}}, true
+			e, undecided = &entry{Step: Step{Granted: true}, fitted: now}, true
 		}
 		if step.Priority < e.Priority { // a new speaker does not wait
 			e.backoff, undecided = 0, true
@@ -144,7 +149,7 @@ func (a *Allocator) Allocate(now time.Time, budget int) {
 		s.next, s.bitrate = 0, 0
 		queue = enqueue(queue, s)
 	}
-	r := round{now: now, budget: float64(budget), paused: now.Sub(a.restored) < restoreInterval}
+	r := round{now: now, budget: float64(budget), floor: float64(a.floor.update(now, budget)), paused: now.Sub(a.restored) < restoreInterval}
 	for len(queue) > 0 {
 		s := queue[len(queue)-1]
 		e := s.steps[s.next]
@@ -181,7 +186,7 @@ func (s *share) claim() float64 {
 // round is the state of one Allocate.
 type round struct {
 	now            time.Time
-	budget         float64
+	budget, floor  float64
 	used, restored int
 	paused         bool // no further optional step returns
 }
@@ -193,18 +198,18 @@ func (r *round) admit(e *entry) bool {
 		return true
 	case e.below != nil && !e.below.Granted:
 		return false
-	case e.Granted && e.Priority == Primary:
-		if load <= r.budget {
+	case e.Granted && e.Priority < Optional:
+		if load <= primaryKeepShare*r.budget {
 			e.fitted = r.now
 		}
-		return r.now.Sub(e.fitted) < primaryGrace
+		return r.now.Sub(e.fitted) < primaryGrace && load <= maxOverload*r.budget
 	case e.Granted:
 		return load <= keepShare*r.budget
 	case r.now.Sub(e.changed) < e.backoff:
 		return false
-	case e.Priority == Primary:
-		return load <= primaryRestoreShare*r.budget
-	case load > restoreShare*r.budget:
+	case e.Priority < Optional:
+		return load <= min(primaryRestoreShare*r.budget, r.floor)
+	case load > restoreShare*r.floor:
 		return false
 	}
 	r.paused = r.paused || r.restored > 0 && float64(r.restored+e.Bitrate) > restoreBatchShare*r.budget
@@ -218,7 +223,7 @@ func (a *Allocator) record(now time.Time, e *entry, granted bool) {
 	case granted && !e.Granted:
 		e.changed, a.restored = now, now
 	case !granted && e.Granted:
-		if e.Priority == Primary || now.Sub(e.changed) > probation {
+		if e.Priority < Optional || now.Sub(e.changed) > probation {
 			e.backoff = 0
 		}
 		e.changed, e.backoff = now, min(max(2*e.backoff, minBackoff), maxBackoff)

@@ -60,8 +60,8 @@ func TestShares(t *testing.T) {
 	}{
 		"speech is never shed":            {10e3, []int{3}, []int{50e3}},
 		"every room's speaker first":      {420e3, []int{20, 1}, []int{200e3, 200e3}},
-		"a large room gets no more":       {3500e3, []int{20, 3}, []int{1550e3, 1550e3}},
-		"what one leaves the other takes": {9100e3, []int{6, 1}, []int{6050e3, 1550e3}},
+		"a large room gets no more":       {3300e3, []int{20, 3}, []int{1550e3, 1550e3}},
+		"what one leaves the other takes": {8600e3, []int{6, 1}, []int{6050e3, 1550e3}},
 	} {
 		if got := newLink().run(5*time.Second, c.budget, c.cameras...); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
@@ -74,7 +74,7 @@ func TestSawtoothChangesNothing(t *testing.T) {
 		l := newLink()
 		var settled uint64
 		for second := range 40 {
-			l.run(time.Second, budget*(85+5*(second%4))/100, 3, 3)
+			l.run(time.Second, budget*(75+5*(second%6))/100, 3, 3)
 			if second == 20 {
 				settled = l.Report().Total
 			}
@@ -88,10 +88,10 @@ func TestSawtoothChangesNothing(t *testing.T) {
 func TestBackoff(t *testing.T) {
 	l := newLink()
 	for range 30 {
-		l.run(3*time.Second, 3e6, 1)
+		l.run(4*time.Second, 3e6, 1)
 		l.run(time.Second, 1e6, 1)
 	}
-	if n := l.Report().Total; n > 10 {
+	if n := l.Report().Total; n > 12 {
 		t.Errorf("shed %d times in 30 dips", n)
 	}
 	if got := l.run(time.Second, 100e3, 1); got[0] != 200e3 {
@@ -105,8 +105,8 @@ func TestRestoresGraduallyAtDemand(t *testing.T) {
 	if r := l.Report(); r.Layers != 17 || r.Sources != 5 || r.Total != 17 || r.Bitrate < 8.6e6 {
 		t.Errorf("%+v", r)
 	}
-	if got := l.run(200*time.Millisecond, l.Demand(), 6); got[0] > 2e6 {
-		t.Errorf("%v at once", got)
+	if got := l.run(2200*time.Millisecond, l.Demand(), 6); got[0] <= 200e3 || got[0] > 2e6 {
+		t.Errorf("%v after the first batch", got)
 	}
 	l.run(3*time.Second, l.Demand(), 6)
 	if r := l.Report(); r != (Report{Total: 17}) {
