@@ -40,6 +40,7 @@ var engines = map[string]string{
 	"node/login/guess":      "how long somebody has to wait is tested in virtual time",
 	"node/login/rights":     "what somebody may do depends on who it is and on the rules alone",
 	"node/login/token":      "a token is bytes, a key and a time",
+	"node/internal/replay":  "what a backup path replays follows from the send times alone",
 	"node/internal/shed":    "what a congested link sheds follows from budget and demand alone",
 	"node/sfu/...":          "who gets what is decided by arguments alone, so that every decision can be replayed",
 	"signaling/domain":      "answers depend on the question alone",

@@ -48,6 +48,7 @@ type packet struct {
 // site is one node of a mesh.
 type site struct {
 	table   *Table
+	planner *Planner
 	pulls   *Pulls
 	serving *Serving
 	local   map[room.SourceName]int // what its own clients want
@@ -55,6 +56,7 @@ type site struct {
 	seen    map[int]view // by node
 	heard   map[room.SourceName]map[int]time.Time
 	numbers uint32
+	stale   bool // it has subscribed since its last Recheck
 }
 
 // view is what a node knows of its link to another, and since when it would know better.
@@ -73,6 +75,7 @@ type mesh struct {
 	origin  map[room.SourceName]int
 	muted   map[room.SourceName]bool
 	late    func() time.Duration // how long a node takes to see a change of a cable
+	regions map[identity.Name]string
 	faults  []string
 	used    map[[2]uint32]bool
 }
@@ -84,11 +87,12 @@ func newMesh(nodes, sources int, late func() time.Duration) *mesh {
 	}
 	for i := range nodes {
 		s := &site{
-			table: NewTable(node(i)), serving: NewServing(node(i), "r"), local: make(map[room.SourceName]int),
+			table: NewTable(node(i)), planner: NewPlanner(node(i), "r"),
+			serving: NewServing(node(i), "r"), local: make(map[room.SourceName]int),
 			relay: make(map[identity.Name]map[room.SourceName]Pull), seen: make(map[int]view),
 			heard: make(map[room.SourceName]map[int]time.Time),
 		}
-		s.pulls = NewPulls(node(i), "r", func() uint32 { s.numbers++; return s.numbers })
+		s.pulls = NewPulls(s.serving, func() uint32 { s.numbers++; return s.numbers })
 		m.sites = append(m.sites, s)
 		for j := range i {
 			m.cables[pair{j, i}] = &cable{delay: time.Duration(20+10*i+15*j) * time.Millisecond, connection: 1}
@@ -156,8 +160,44 @@ func (m *mesh) run(d time.Duration) {
 				m.reroute(i)
 			}
 			m.want(i)
+			if s.stale {
+				m.recheck(i)
+			}
+		}
+		m.checkLoops()
+	}
+}
+
+// checkLoops follows every subscription that both of its ends know of.
+func (m *mesh) checkLoops() {
+	var follow func(source room.SourceName, trail []int)
+	follow = func(source room.SourceName, trail []int) {
+		at := trail[len(trail)-1]
+		for to, pulls := range m.sites[at].relay {
+			switch _, taken := m.sites[index(to)].pulls.Source(node(at), pulls[source].Sub); {
+			case !taken:
+			case slices.Contains(trail, index(to)):
+				m.fault("%s loops: %v, then %d", source, trail, index(to))
+			default:
+				follow(source, append(trail, index(to)))
+			}
 		}
 	}
+	for source := range m.origin {
+		for i := range m.sites {
+			follow(source, []int{i})
+		}
+	}
+}
+
+// justified reports whether a path is direct, or has a reason not to be.
+func (m *mesh) justified(path []identity.Name) bool {
+	origin, via, self := path[0], path[len(path)-2], path[len(path)-1]
+	if via == origin || !m.whole(index(origin), index(self)) || m.regions[self] != "" && m.regions[self] == m.regions[via] {
+		return true
+	}
+	table := m.sites[index(self)].table
+	return table.through(via, origin).cost() < table.quality(self, origin).cost()
 }
 
 // watch lets nodes see what became of their links, some time later.
@@ -196,19 +236,34 @@ func (m *mesh) see(i, j int) {
 
 func (m *mesh) reroute(i int) {
 	s := m.sites[i]
-	m.send(i, s.pulls.Reroute(m.now, func(origin identity.Name) (identity.Name, bool) {
-		return s.table.Via(m.now, origin, func(identity.Name) bool { return true })
-	}))
-	sends, pulls := s.serving.Recheck(s.pulls.Relayed)
+	n := Network{Table: s.table, Node: func(name identity.Name) Node {
+		return Node{Region: m.regions[name], Version: wire.Version, Linked: true}
+	}}
+	for j := range m.sites {
+		n.Holders = append(n.Holders, node(j))
+	}
+	plans := make(map[identity.Name][]Route)
+	for _, origin := range n.Holders {
+		if origin != node(i) {
+			plans[origin] = s.planner.Routes(m.now, n, origin)
+		}
+	}
+	m.send(i, s.pulls.Reroute(m.now, func(origin identity.Name) []Route { return plans[origin] }))
+	m.recheck(i)
+}
+
+func (m *mesh) recheck(i int) {
+	m.sites[i].stale = false
+	sends, pulls := m.sites[i].pulls.Recheck()
 	m.send(i, sends)
 	m.pulled(i, pulls)
-	m.want(i)
 }
 
 func (m *mesh) send(i int, sends []Send) {
 	for _, e := range sends {
 		j := index(e.To)
 		if f, ok := e.Frame.(wire.Subscribe); ok {
+			m.sites[i].stale = true
 			if m.used[[2]uint32{uint32(i), f.Sub}] {
 				m.fault("node %d uses number %d again", i, f.Sub)
 			}
@@ -255,12 +310,14 @@ func (m *mesh) take(i, from int, f wire.Frame) {
 	case wire.Subscribe:
 		var answer wire.Subscribed
 		var pulls []Pull
-		answer, pulls, err = s.serving.Subscribe(n, f, func(source room.SourceName) (identity.Name, bool) {
+		answer, pulls, err = s.serving.Subscribe(m.now, n, f, func(source room.SourceName) (identity.Name, bool) {
 			at, ok := m.origin[source]
 			return node(at), ok
-		}, s.table.Up)
+		}, s.pulls.Admit)
 		m.send(i, []Send{{n, answer}})
 		m.pulled(i, pulls)
+	case wire.Routed:
+		err = s.pulls.Routed(n, f)
 	case wire.Update:
 		m.pulled(i, s.serving.Update(n, f))
 	case wire.Unsubscribe:
@@ -364,7 +421,7 @@ func (m *mesh) media() {
 				s.heard[source] = make(map[int]time.Time)
 			}
 			s.heard[source][h.from] = m.now
-			m.send(h.to, s.pulls.Arrived(h.Sub))
+			s.pulls.Arrived(m.now, h.Sub)
 		}
 	}
 }
@@ -401,7 +458,7 @@ func (m *mesh) settled() []string {
 			if !slices.Equal(u.Heights, heights) {
 				m.fault("node %d pulls %s with heights %d, wants %d", i, source, u.Heights, heights)
 			}
-			if u.Path[0] != node(at) || u.Path[len(u.Path)-1] != node(i) || m.whole(at, i) != (len(u.Path) == 2) {
+			if u.Path[0] != node(at) || u.Path[len(u.Path)-1] != node(i) || !m.justified(u.Path) {
 				m.fault("node %d pulls %s by %q", i, source, u.Path)
 			}
 			for k := range u.Path[1:] {

@@ -18,6 +18,8 @@ const (
 	patience   = 2 * time.Second // for an answer, and for the first packet of a new upstream
 	retryFirst = 500 * time.Millisecond
 	retryLast  = 5 * time.Second
+	overlap    = 500 * time.Millisecond // of two upstreams: packets are still under way on the old path if it is the slower one
+	renewEvery = 2 * time.Second        // of a transit subscription
 )
 
 // Send is a frame for another node.
@@ -35,10 +37,11 @@ type Upstream struct {
 
 // Pulls is what this node pulls of one room from other nodes.
 type Pulls struct {
-	self identity.Name
-	room string
-	next func() uint32
-	via  func(origin identity.Name) (identity.Name, bool)
+	self    identity.Name
+	room    string
+	next    func() uint32
+	routes  func(origin identity.Name) []Route
+	serving *Serving
 
 	pulls map[room.SourceName]*pull
 	subs  map[uint32]*sub
@@ -57,32 +60,53 @@ type pull struct {
 	current *sub // the upstream, or the one that is to be
 	old     *sub // sends until current does
 
-	refused []identity.Name // the path of the last attempt, when it failed
-	again   time.Time       // when to try again; zero: not by itself
-	wait    time.Duration   // before the next attempt but one
+	refused  map[Route]backoff
+	again    time.Time // when to try again; zero: not by itself
+	promoted time.Time // until when the direct route is preferred, see Admit
+}
+
+// backoff delays the next attempt at a route.
+type backoff struct {
+	until time.Time
+	wait  time.Duration
 }
 
 // sub is one subscription at another node.
 type sub struct {
 	number   uint32
 	source   room.SourceName
-	path     []identity.Name
+	origin   identity.Name
+	route    Route
+	path     []identity.Name // with the detour of an ingress
+	backup   identity.Name
 	heights  []int
 	asked    time.Time
+	renew    time.Time // when Subscribe is repeated; zero: never
+	arrived  time.Time // when the first packet came
 	accepted bool
 }
 
-func (s *sub) upstream() identity.Name { return s.path[len(s.path)-2] }
+func (s *sub) upstream() identity.Name { return s.route.upstream(s.origin) }
 
-// NewPulls returns the pulling side of a room that pulls nothing. Next gives numbers that no subscription of this node,
+// takes reports whether s exists and uses one of the routes from an origin.
+func (s *sub) takes(origin identity.Name, routes ...Route) bool {
+	return s != nil && s.origin == origin && slices.Contains(routes, s.route)
+}
+
+// needs reports whether s exists and ends with the control connection to a node.
+func (s *sub) needs(node identity.Name) bool {
+	return s != nil && s.upstream() == node && s.route.Transit() == ""
+}
+
+// NewPulls returns the subscribing side that belongs to a room's serving side. Next gives numbers that no subscription of this node,
 // of whatever room, has or had lately. Before the first Reroute nothing is asked.
-func NewPulls(self identity.Name, name string, next func() uint32) *Pulls {
+func NewPulls(serving *Serving, next func() uint32) *Pulls {
 	return &Pulls{
-		self: self, room: name, next: next,
-		via:   func(identity.Name) (identity.Name, bool) { return "", false },
-		pulls: make(map[room.SourceName]*pull),
-		subs:  make(map[uint32]*sub),
-		gone:  make(map[identity.Name]bool),
+		self: serving.self, room: serving.room, next: next, serving: serving,
+		routes: func(identity.Name) []Route { return nil },
+		pulls:  make(map[room.SourceName]*pull),
+		subs:   make(map[uint32]*sub),
+		gone:   make(map[identity.Name]bool),
 	}
 }
 
@@ -97,12 +121,12 @@ func (p *Pulls) Want(now time.Time, source room.SourceName, origin identity.Name
 		if len(heights) == 0 {
 			return nil
 		}
-		u = &pull{source: source, heights: heights}
+		u = &pull{source: source, heights: heights, refused: make(map[Route]backoff)}
 		p.pulls[source] = u
 	}
 	if u.origin != origin {
 		u.origin = origin
-		u.forgive()
+		clear(u.refused)
 	}
 	u.wanted = heights
 	if len(heights) > 0 {
@@ -129,6 +153,13 @@ func (p *Pulls) Forget(source room.SourceName) []Send {
 	return append(p.drop(u.current), p.drop(u.old)...)
 }
 
+// Adopt says that a source has moved to this node. Its subscriptions stay as they are until Forget, for the packets under way.
+func (p *Pulls) Adopt(source room.SourceName) {
+	if u := p.pulls[source]; u != nil {
+		u.origin = p.self
+	}
+}
+
 // Close ends all pulling.
 func (p *Pulls) Close() []Send {
 	var sends []Send
@@ -139,10 +170,10 @@ func (p *Pulls) Close() []Send {
 }
 
 // Reroute looks at the way of every source again. It is to be called when links changed, and when one came back whose end
-// PeerGone told. Via returns the node to pull what begins at another from, see [Table.Via]; it is kept and called again
+// PeerGone told. Routes returns the routes from an origin, see [Planner.Routes]; it is kept and called again
 // whenever a new source is wanted or an attempt is repeated.
-func (p *Pulls) Reroute(now time.Time, via func(origin identity.Name) (upstream identity.Name, ok bool)) []Send {
-	p.via = via
+func (p *Pulls) Reroute(now time.Time, routes func(origin identity.Name) []Route) []Send {
+	p.routes = routes
 	clear(p.gone)
 	return p.askAll(now)
 }
@@ -152,11 +183,11 @@ func (p *Pulls) Reroute(now time.Time, via func(origin identity.Name) (upstream 
 func (p *Pulls) PeerGone(now time.Time, node identity.Name) []Send {
 	p.gone[node] = true
 	for _, u := range p.pulls {
-		if u.old != nil && u.old.upstream() == node {
+		if u.old.needs(node) {
 			delete(p.subs, u.old.number)
 			u.old = nil
 		}
-		if u.current != nil && u.current.upstream() == node {
+		if u.current.needs(node) {
 			delete(p.subs, u.current.number)
 			u.current, u.old = u.old, nil
 		}
@@ -177,9 +208,7 @@ func (p *Pulls) Answer(now time.Time, from identity.Name, f wire.Subscribed) ([]
 	switch {
 	case f.Code == wire.CodeOK:
 		s.accepted = true
-		if u.current == s {
-			u.forgive()
-		}
+		delete(u.refused, s.route)
 	case u.old == s:
 		delete(p.subs, s.number)
 		u.old = nil
@@ -192,20 +221,11 @@ func (p *Pulls) Answer(now time.Time, from identity.Name, f wire.Subscribed) ([]
 }
 
 // Arrived says that the first packet of a subscription has come.
-func (p *Pulls) Arrived(number uint32) []Send {
-	s := p.subs[number]
-	if s == nil {
-		return nil
+func (p *Pulls) Arrived(now time.Time, number uint32) {
+	if s := p.subs[number]; s != nil && s.arrived.IsZero() {
+		s.accepted, s.arrived = true, now
+		delete(p.pulls[s.source].refused, s.route)
 	}
-	s.accepted = true
-	u := p.pulls[s.source]
-	if u.current != s {
-		return nil
-	}
-	u.forgive()
-	sends := p.drop(u.old)
-	u.old = nil
-	return sends
 }
 
 // Source returns which source media from a node belongs to. It is false for what was not subscribed to there.
@@ -216,18 +236,12 @@ func (p *Pulls) Source(from identity.Name, number uint32) (room.SourceName, bool
 	return "", false
 }
 
-// Relayed reports whether a source comes by a relay, or will in a moment.
-func (p *Pulls) Relayed(source room.SourceName) bool {
-	u := p.pulls[source]
-	return u != nil && u.upstream() != nil && len(u.upstream().path) > 2
-}
-
-// Upstreams returns where every source is pulled from, sorted by source. While one is replaced by another, it is the old one.
+// Upstreams returns where every source is pulled from, sorted by source. A new upstream counts from its first packet.
 // A source that no upstream is asked for is not among them.
 func (p *Pulls) Upstreams() []Upstream {
 	var all []Upstream
 	for _, u := range p.sorted() {
-		if s := cmp.Or(u.old, u.current); s != nil {
+		if s := u.active(); s != nil {
 			all = append(all, Upstream{u.source, slices.Clone(s.path), s.heights})
 		}
 	}
@@ -254,9 +268,13 @@ func (p *Pulls) Tick(now time.Time) []Send {
 				sends = append(sends, p.drop(u.current)...)
 				u.fail(now)
 			}
+			u.again = now
 		}
 		if due(now, u.again) {
 			sends = append(sends, p.ask(now, u)...)
+		}
+		if s := u.upstream(); s != nil && due(now, s.renew) {
+			sends = append(sends, p.subscribe(now, s))
 		}
 	}
 	return sends
@@ -268,6 +286,9 @@ func (p *Pulls) Next() time.Time {
 	for _, u := range p.pulls {
 		end, lower := u.dwell()
 		next = sooner(sooner(sooner(sooner(next, end), lower), u.overdue()), u.again)
+		if s := u.upstream(); s != nil {
+			next = sooner(next, s.renew)
+		}
 	}
 	return next
 }
@@ -297,20 +318,29 @@ func (u *pull) overdue() time.Time {
 	if u.current == nil || u.current.accepted && u.old == nil {
 		return time.Time{}
 	}
+	if !u.current.arrived.IsZero() {
+		return u.current.arrived.Add(overlap)
+	}
 	return u.current.asked.Add(patience)
 }
 
 // upstream returns the subscription that is to stay: the one that is to be, else the one that is.
 func (u *pull) upstream() *sub { return cmp.Or(u.current, u.old) }
 
-// fail gives the current upstream up until it is time to try again.
-func (u *pull) fail(now time.Time) {
-	u.wait = min(max(2*u.wait, retryFirst), retryLast)
-	u.refused, u.again, u.current = u.current.path, now.Add(u.wait), nil
+// active returns the subscription that packets come by.
+func (u *pull) active() *sub {
+	if u.current != nil && !u.current.arrived.IsZero() {
+		return u.current
+	}
+	return cmp.Or(u.old, u.current)
 }
 
-// forgive forgets failed attempts.
-func (u *pull) forgive() { u.refused, u.again, u.wait = nil, time.Time{}, 0 }
+// fail gives the current upstream up until it is time to try again.
+func (u *pull) fail(now time.Time) {
+	wait := min(max(2*u.refused[u.current.route].wait, retryFirst), retryLast)
+	u.refused[u.current.route] = backoff{now.Add(wait), wait}
+	u.current = nil
+}
 
 // mostHeights bounds the heights in effect: of those that nobody wants any more as many as leave room.
 const mostHeights = 16
@@ -359,41 +389,50 @@ func (p *Pulls) askAll(now time.Time) []Send {
 	return sends
 }
 
-// ask makes sure that u has the upstream that it is to have, or waits for it.
+// ask moves u to the first permitted route that has not refused lately.
 func (p *Pulls) ask(now time.Time, u *pull) []Send {
-	upstream, ok := p.via(u.origin)
-	if !ok || p.gone[upstream] || !u.idle.IsZero() {
-		u.again = time.Time{} // a Reroute or a Want follows
-		return nil
-	}
-	path := []identity.Name{u.origin, upstream, p.self}
-	if upstream == u.origin {
-		path = []identity.Name{u.origin, p.self}
-	}
-	switch {
-	case u.current != nil && slices.Equal(u.current.path, path):
-		return nil
-	case u.old != nil && slices.Equal(u.old.path, path):
-		sends := p.drop(u.current)
-		u.current, u.old = u.old, nil
-		u.forgive()
-		return append(sends, p.tell(u)...)
-	case u.current == nil && slices.Equal(u.refused, path) && now.Before(u.again):
-		return nil
-	case !slices.Equal(u.refused, path):
-		u.forgive()
-	}
 	u.again = time.Time{}
-	s := &sub{number: p.next(), source: u.source, path: path, heights: u.heights, asked: now}
-	p.subs[s.number] = s
-	sends := []Send{{upstream, wire.Subscribe{
-		Room: p.room, Sub: s.number, Source: s.source, Height: s.heights[0], Heights: s.heights, Path: slices.Clone(path),
-	}}}
-	if u.old == nil {
-		u.old = u.current
-	} else {
-		sends = append(sends, p.drop(u.current)...)
+	if !u.idle.IsZero() || u.origin == p.self {
+		return nil // a Want or a Forget follows
 	}
-	u.current = s
-	return sends
+	routes := p.permitted(now, u)
+	maps.DeleteFunc(u.refused, func(r Route, _ backoff) bool { return !slices.Contains(routes, r) })
+	switching := u.old != nil && u.current.takes(u.origin, routes...)
+	for _, r := range routes {
+		switch until := u.refused[r].until; {
+		case u.current.takes(u.origin, r):
+			return nil
+		case u.old.takes(u.origin, r):
+			sends := p.drop(u.current)
+			u.current, u.old = u.old, nil
+			return append(sends, p.tell(u)...)
+		case now.Before(until):
+			u.again = sooner(u.again, until)
+		case !switching:
+			return p.replace(now, u, r)
+		}
+	}
+	return nil
+}
+
+// replace subscribes by a route. Of the earlier subscriptions the active one stays for now.
+func (p *Pulls) replace(now time.Time, u *pull, r Route) []Send {
+	s := &sub{number: p.next(), source: u.source, origin: u.origin, route: r, path: r.path(u.origin, p.self), heights: u.heights, asked: now}
+	p.subs[s.number] = s
+	kept, spare := u.old, u.current
+	if u.active() == u.current {
+		kept, spare = u.current, u.old
+	}
+	u.old, u.current = kept, s
+	return append([]Send{p.subscribe(now, s)}, p.drop(spare)...)
+}
+
+func (p *Pulls) subscribe(now time.Time, s *sub) Send {
+	if s.route.Transit() != "" {
+		s.renew = now.Add(renewEvery)
+	}
+	return Send{s.upstream(), wire.Subscribe{
+		Room: p.room, Sub: s.number, Source: s.source, Height: s.heights[0], Heights: s.heights,
+		Path: s.route.path(s.origin, p.self), Role: s.route.Role,
+	}}
 }

@@ -21,13 +21,19 @@ type asking struct {
 
 func newAsking(t *testing.T) *asking {
 	a := &asking{T: t, now: start, ways: make(map[identity.Name]identity.Name)}
-	a.Pulls = NewPulls(node(0), "r", func() uint32 { a.numbers++; return a.numbers })
+	a.Pulls = NewPulls(NewServing(node(0), "r"), func() uint32 { a.numbers++; return a.numbers })
 	return a
 }
 
-func (a *asking) via(origin identity.Name) (identity.Name, bool) {
-	w, ok := a.ways[origin]
-	return w, ok
+func (a *asking) via(origin identity.Name) []Route {
+	switch via := a.ways[origin]; via {
+	case "":
+		return nil
+	case origin:
+		return []Route{{}}
+	default:
+		return []Route{{Via: via}}
+	}
 }
 
 // way changes the way to an origin; 0 means that there is none.
@@ -171,7 +177,7 @@ func TestMakeBeforeBreak(t *testing.T) {
 	a := newAsking(t)
 	a.check(a.way(1, 1))
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
-	a.check(a.Arrived(1)) // before the answer
+	a.Arrived(a.now, 1) // before the answer
 	a.quiet()
 	a.check(a.answer(1, 1, wire.CodeOK))
 	a.check(a.way(1, 1))
@@ -180,18 +186,19 @@ func TestMakeBeforeBreak(t *testing.T) {
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 0), h(180)}}) {
 		t.Error(got)
 	}
-	if !a.Relayed(source(1)) {
+	if a.below(source(1), rankDetour) {
 		t.Error("it will come by a relay")
 	}
-	a.check(a.Arrived(1)) // the old one goes on
+	a.Arrived(a.now, 1) // the old one goes on
 	a.check(a.answer(2, 2, wire.CodeOK))
 	a.check(a.want(1, 360, 180), update(2, 2, 360, 180))
-	a.check(a.Arrived(2), unsubscribe(1, 1))
+	a.Arrived(a.now, 2)
+	a.check(a.until(overlap), unsubscribe(1, 1))
 	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(360, 180)}}) {
 		t.Error(got)
 	}
-	a.check(a.Arrived(2))
-	a.check(a.Arrived(1))
+	a.Arrived(a.now, 2)
+	a.Arrived(a.now, 1)
 	a.quiet()
 
 	a.check(a.way(1, 1), subscribe(3, 1, h(360, 180), 1, 0)) // nothing comes of it: muted
@@ -208,10 +215,12 @@ func TestMakeBeforeBreak(t *testing.T) {
 
 	// The source moves to another origin; the relay stays.
 	a.check(a.way(1, 2), subscribe(6, 1, h(720, 360, 180), 1, 2, 0))
-	a.check(a.Arrived(6), unsubscribe(1, 3))
+	a.Arrived(a.now, 6)
+	a.check(a.until(overlap), unsubscribe(1, 3))
 	a.ways[node(4)] = node(2)
 	a.check(a.Want(a.now, source(1), node(4), h(720, 360, 180)), subscribe(7, 1, h(720, 360, 180), 4, 2, 0))
-	a.check(a.Arrived(7), unsubscribe(2, 6))
+	a.Arrived(a.now, 7)
+	a.check(a.until(overlap), unsubscribe(2, 6))
 	a.check(a.Want(a.now, source(1), node(0), h(720, 360, 180)), unsubscribe(2, 7)) // to us
 	a.quiet()
 }
@@ -237,10 +246,10 @@ func TestRefused(t *testing.T) {
 	a.check(a.until(500*ms), subscribe(10, 1, h(180), 1, 2, 0))
 	a.check(a.until(2*time.Second), unsubscribe(2, 10)) // no answer
 	a.check(a.until(time.Second), subscribe(11, 1, h(180), 1, 2, 0))
-	a.check(a.Arrived(11))
+	a.Arrived(a.now, 11)
 	a.check(a.way(1, 1), subscribe(12, 1, h(180), 1, 0))
 	a.check(a.answer(1, 12, wire.CodeUnknownSource))
-	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(180)}}) || !a.Relayed(source(1)) {
+	if got := a.Upstreams(); !cmp.Equal(got, []Upstream{{source(1), path(1, 2, 0), h(180)}}) || a.below(source(1), rankDetour) {
 		t.Error(got)
 	}
 	a.check(a.want(1, 360, 180), update(2, 11, 360, 180))
@@ -272,7 +281,7 @@ func TestPeerGone(t *testing.T) {
 	a.check(a.want(1, 180), subscribe(1, 1, h(180), 1, 0))
 	a.check(a.want(2, 180), subscribe(2, 2, h(180), 2, 0))
 	for sub := range uint32(2) {
-		a.check(a.Arrived(sub + 1))
+		a.Arrived(a.now, sub+1)
 	}
 	gone := func(i int) []Send { return a.PeerGone(a.now, node(i)) }
 	a.check(gone(3))
@@ -283,10 +292,10 @@ func TestPeerGone(t *testing.T) {
 		t.Error("its media is taken")
 	}
 	a.check(a.way(1, 1), subscribe(3, 1, h(360, 180), 1, 0))
-	a.check(a.Arrived(3))
+	a.Arrived(a.now, 3)
 	a.ways[node(1)] = node(2)
 	a.check(gone(1), subscribe(4, 1, h(360, 180), 1, 2, 0))
-	a.check(a.Arrived(4))
+	a.Arrived(a.now, 4)
 	a.check(a.way(1, 1), subscribe(5, 1, h(360, 180), 1, 0))
 	a.check(gone(1)) // the new one: back to the old
 	a.quiet()

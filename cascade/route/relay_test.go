@@ -16,7 +16,7 @@ func all(identity.Name) bool { return true }
 // TestVia: direct while the link is up, however slow; else over the best relay that is allowed.
 func TestVia(t *testing.T) {
 	type leg struct{ first, second Link }
-	alive := func(rtt time.Duration, loss uint16) Link { return Link{rtt, loss, true} }
+	alive := func(rtt time.Duration, loss uint16) Link { return Link{RTT: rtt, Loss: loss, Up: true} }
 	for name, c := range map[string]struct {
 		direct Link
 		relays []leg // nodes 1, 2, 3

@@ -4,13 +4,17 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-const maxSubs = 4096 // of one peer in one room
+const (
+	maxSubs = 4096           // of one peer in one room
+	lease   = 5 * renewEvery // of a transit subscription
+)
 
 // Pull says what a peer gets of a source from now on, and under which number.
 type Pull struct {
@@ -38,7 +42,9 @@ type served struct {
 	source  room.SourceName
 	heights []int // none: on standby
 	single  bool
-	relayed bool
+	route   Route
+	detour  identity.Name // of this node, as last told to a leaf
+	expires time.Time     // of a transit subscription
 }
 
 // wish returns the heights that a peer asks for, and whether it takes one encoding at a time.
@@ -55,27 +61,38 @@ func NewServing(self identity.Name, name string) *Serving {
 }
 
 // Subscribe takes a peer's wish and returns the answer to it. Origin returns at which node a source of the room begins,
-// direct whether the own link to a node is up. An error means that the frame is nonsense; it is answered all the same.
-func (s *Serving) Subscribe(from identity.Name, f wire.Subscribe, origin func(room.SourceName) (identity.Name, bool),
-	direct func(identity.Name) bool,
+// admit is [Pulls.Admit]. An error means that the frame is nonsense; it is answered all the same.
+func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe, origin func(room.SourceName) (identity.Name, bool),
+	admit func(time.Time, wire.Subscribe) bool,
 ) (wire.Subscribed, []Pull, error) {
 	answer := wire.Subscribed{Room: s.room, Sub: f.Sub, Code: wire.CodeNoRoute}
 	if err := s.fits(from, f); err != nil {
 		return answer, nil, err
 	}
-	relayed := len(f.Path) == 3
+	route := Of(f)
+	if d := s.find(from, f.Sub); d != nil {
+		if d.source != f.Source || d.route != route { // the peer has restarted within the lease
+			answer.Code = wire.CodeBusy
+			return answer, nil, nil
+		}
+		answer.Code, d.expires = wire.CodeOK, now.Add(lease)
+		return answer, s.Update(from, wire.Update{Sub: f.Sub, Height: f.Height, Heights: f.Heights}), nil
+	}
 	begins, known := origin(f.Source)
 	switch peer := s.peers[from]; {
 	case !known || begins != f.Path[0]: // it has moved and one of us does not know yet
 		answer.Code = wire.CodeUnknownSource
 		return answer, nil, nil
-	case relayed && !direct(begins):
+	case route.relayed() && !admit(now, f):
 		return answer, nil, nil
 	case peer != nil && len(peer.subs) >= maxSubs:
 		answer.Code = wire.CodeBusy
 		return answer, nil, nil
 	}
-	d := &served{sub: f.Sub, source: f.Source, relayed: relayed}
+	d := &served{sub: f.Sub, source: f.Source, route: route}
+	if route.Transit() != "" {
+		d.expires = now.Add(lease)
+	}
 	if !f.Standby {
 		d.heights, d.single = wish(f.Height, f.Heights)
 	}
@@ -93,14 +110,14 @@ func (s *Serving) Subscribe(from identity.Name, f wire.Subscribe, origin func(ro
 
 // fits returns what is wrong with a wish whatever the state of the room.
 func (s *Serving) fits(from identity.Name, f wire.Subscribe) error {
-	n := len(f.Path)
+	n, taken := len(f.Path), s.find(from, f.Sub)
 	switch {
-	case n != 2 && n != 3 || f.Path[n-1] != from || f.Path[n-2] != s.self || from == s.self ||
-		n == 3 && (f.Path[0] == from || f.Path[0] == s.self):
+	case n != 2 && n != 3 || f.Path[n-1] != from || Of(f).upstream(f.Path[0]) != s.self || from == s.self ||
+		n == 3 && (f.Path[0] == from || f.Path[0] == f.Path[1] || f.Path[1] == from):
 		return fmt.Errorf("subscribe to %s for %s: path %q", f.Source, from, f.Path)
 	case f.Height < 0:
 		return fmt.Errorf("subscribe to %s for %s: height %d", f.Source, from, f.Height)
-	case s.find(from, f.Sub) != nil:
+	case taken != nil && taken.expires.IsZero():
 		return fmt.Errorf("subscribe to %s for %s: number %d is taken", f.Source, from, f.Sub)
 	}
 	return nil
@@ -124,7 +141,7 @@ func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Pull {
 	return s.change(from, d.source, func() { s.remove(from, d) })
 }
 
-// PeerGone ends all subscriptions of a peer: the control connection is gone.
+// PeerGone ends the subscriptions of a peer whose control connection is gone. Those in transit do not depend on it.
 func (s *Serving) PeerGone(node identity.Name) []Pull {
 	peer := s.peers[node]
 	if peer == nil {
@@ -134,28 +151,66 @@ func (s *Serving) PeerGone(node identity.Name) []Pull {
 	for _, source := range slices.Sorted(maps.Keys(peer.sources)) {
 		all = append(all, s.change(node, source, func() {
 			for _, d := range slices.Clone(peer.sources[source]) {
-				s.remove(node, d)
+				if d.expires.IsZero() {
+					s.remove(node, d)
+				}
 			}
 		})...)
 	}
 	return all
 }
 
-// Recheck ends what this node serves as a relay and has come to pull by a relay itself. It is to be called after
-// [Pulls.Reroute], with [Pulls.Relayed].
-func (s *Serving) Recheck(relayed func(room.SourceName) bool) ([]Send, []Pull) {
-	var ends []Send
-	var all []Pull
-	for _, node := range slices.Sorted(maps.Keys(s.peers)) {
-		peer := s.peers[node]
-		for _, sub := range slices.Sorted(maps.Keys(peer.subs)) {
-			if d := peer.subs[sub]; d.relayed && relayed(d.source) {
-				ends = append(ends, Send{node, wire.Subscribed{Room: s.room, Sub: sub, Code: wire.CodeNoRoute}})
-				all = append(all, s.change(node, d.source, func() { s.remove(node, d) })...)
+// Expire ends the transit subscriptions that were not renewed.
+func (s *Serving) Expire(now time.Time) (ends []Send, changes []Pull) {
+	for node, peer := range s.peers {
+		for _, d := range peer.subs {
+			if due(now, d.expires) {
+				end, change := s.revoke(node, d)
+				ends, changes = append(ends, end), append(changes, change...)
 			}
 		}
 	}
-	return ends, all
+	return ends, changes
+}
+
+// Revoke ends a peer's subscriptions of a source.
+func (s *Serving) Revoke(node identity.Name, source room.SourceName) (ends []Send, changes []Pull) {
+	if peer := s.peers[node]; peer != nil {
+		for _, d := range slices.Clone(peer.sources[source]) {
+			end, change := s.revoke(node, d)
+			ends, changes = append(ends, end), append(changes, change...)
+		}
+	}
+	return ends, changes
+}
+
+func (s *Serving) revoke(node identity.Name, d *served) (Send, []Pull) {
+	end := Send{node, wire.Subscribed{Room: s.room, Sub: d.sub, Code: wire.CodeNoRoute}}
+	return end, s.change(node, d.source, func() { s.remove(node, d) })
+}
+
+// Subscribers returns the peers that subscribe to a source, sorted.
+func (s *Serving) Subscribers(source room.SourceName) []identity.Name {
+	var nodes []identity.Name
+	for node, peer := range s.peers {
+		if len(peer.sources[source]) > 0 {
+			nodes = append(nodes, node)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
+}
+
+// Relaying reports whether this node is the relay or ingress of any peer.
+func (s *Serving) Relaying() bool {
+	for _, peer := range s.peers {
+		for _, d := range peer.subs {
+			if d.route.relayed() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Sub returns the number under which a peer gets the packets of a source.

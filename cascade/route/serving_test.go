@@ -2,6 +2,7 @@ package route
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -22,7 +23,7 @@ func origins(s room.SourceName) (identity.Name, bool) {
 }
 
 // direct is the state of the links of node 0: up to 1 and 2.
-func direct(n identity.Name) bool { return n == node(1) || n == node(2) }
+func direct(_ time.Time, f wire.Subscribe) bool { return f.Path[0] == node(1) || f.Path[0] == node(2) }
 
 // ask is how a node asks that takes one encoding at a time.
 func ask(sub uint32, of, height int, nodes ...int) wire.Subscribe {
@@ -69,8 +70,8 @@ func TestServingRefuses(t *testing.T) {
 		"nothing, which is allowed": {1, ask(2, 0, 0, 0, 1), wire.CodeOK, false},
 	} {
 		s := NewServing(node(0), "r")
-		s.Subscribe(node(1), ask(1, 9, 180, 0, 1), origins, direct)
-		answer, pulls, err := s.Subscribe(node(c.from), c.f, origins, direct)
+		s.Subscribe(start, node(1), ask(1, 9, 180, 0, 1), origins, direct)
+		answer, pulls, err := s.Subscribe(start, node(c.from), c.f, origins, direct)
 		if answer != (wire.Subscribed{Room: "r", Sub: c.f.Sub, Code: c.code}) || (err != nil) != c.nonsense {
 			t.Errorf("%s: %+v, %v", name, answer, err)
 		}
@@ -95,7 +96,7 @@ func TestServing(t *testing.T) {
 	}
 	take := func(f wire.Subscribe) []Pull {
 		t.Helper()
-		_, pulls, err := s.Subscribe(f.Path[len(f.Path)-1], f, origins, direct)
+		_, pulls, err := s.Subscribe(start, f.Path[len(f.Path)-1], f, origins, direct)
 		if err != nil {
 			t.Error(err)
 		}
@@ -142,13 +143,18 @@ func TestServing(t *testing.T) {
 
 // TestRecheck: a relay that has come to need a relay ends what it serves as one.
 func TestRecheck(t *testing.T) {
-	s := NewServing(node(0), "r")
+	a := newAsking(t)
+	s := a.serving
 	for _, f := range []wire.Subscribe{ask(1, 1, 180, 1, 0, 3), ask(2, 2, 180, 2, 0, 3), ask(3, 0, 180, 0, 3), ask(9, 1, 180, 1, 0, 2)} {
-		if answer, _, err := s.Subscribe(f.Path[len(f.Path)-1], f, origins, direct); err != nil || answer.Code != wire.CodeOK {
+		if answer, _, err := s.Subscribe(start, f.Path[len(f.Path)-1], f, origins, direct); err != nil || answer.Code != wire.CodeOK {
 			t.Fatal(answer, err)
 		}
 	}
-	sends, pulls := s.Recheck(func(n room.SourceName) bool { return n == source(1) || n == source(0) })
+	a.way(1, 4)
+	a.way(2, 2)
+	a.want(1, 180)
+	a.want(2, 180)
+	sends, pulls := a.Recheck()
 	no := func(sub uint32) wire.Subscribed { return wire.Subscribed{Room: "r", Sub: sub, Code: wire.CodeNoRoute} }
 	if diff := cmp.Diff([]Send{{node(2), no(9)}, {node(3), no(1)}}, sends); diff != "" {
 		t.Error(diff)
@@ -162,14 +168,14 @@ func TestRecheck(t *testing.T) {
 func TestServingIsBounded(t *testing.T) {
 	s := NewServing(node(0), "r")
 	for i := range uint32(maxSubs) {
-		if answer, _, err := s.Subscribe(node(1), ask(i, 0, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeOK {
+		if answer, _, err := s.Subscribe(start, node(1), ask(i, 0, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeOK {
 			t.Fatal(i, answer, err)
 		}
 	}
-	if answer, pulls, err := s.Subscribe(node(1), ask(maxSubs, 5, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeBusy || pulls != nil {
+	if answer, pulls, err := s.Subscribe(start, node(1), ask(maxSubs, 5, 180, 0, 1), origins, direct); err != nil || answer.Code != wire.CodeBusy || pulls != nil {
 		t.Error(answer, pulls, err)
 	}
-	if answer, _, _ := s.Subscribe(node(2), ask(1, 0, 180, 0, 2), origins, direct); answer.Code != wire.CodeOK {
+	if answer, _, _ := s.Subscribe(start, node(2), ask(1, 0, 180, 0, 2), origins, direct); answer.Code != wire.CodeOK {
 		t.Error(answer)
 	}
 	s.PeerGone(node(1))

@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // TestMeshSettles: whatever happened to links, sources and wishes, in the end every wanted source that can be reached
-// comes over one live path, and nothing else is sent.
+// comes over one live path, and nothing else is sent. At no moment do subscriptions form a loop.
 func TestMeshSettles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.IntRange(2, 5).Draw(t, "nodes")
@@ -18,6 +20,15 @@ func TestMeshSettles(t *testing.T) {
 			turn++
 			return time.Duration(delays[turn%len(delays)]) * time.Millisecond
 		})
+		m.regions = make(map[identity.Name]string)
+		for i := range nodes {
+			m.regions[node(i)] = rapid.SampledFrom([]string{"", "eu", "us", "us"}).Draw(t, "region")
+			for j := range i {
+				if m.regions[node(i)] != "" && m.regions[node(i)] == m.regions[node(j)] {
+					m.cable(i, j).delay = time.Millisecond
+				}
+			}
+		}
 		m.run(500 * time.Millisecond)
 		site := rapid.IntRange(0, nodes-1)
 		ends := rapid.Custom(func(t *rapid.T) pair {
@@ -55,7 +66,7 @@ func TestMeshSettles(t *testing.T) {
 			}
 			m.run(time.Duration(rapid.SampledFrom([]int{0, 20, 60, 120, 400, 1000, 3000, 7000}).Draw(t, "pause")) * time.Millisecond)
 		}
-		m.run(20 * time.Second)
+		m.run(maxCutHold + 20*time.Second)
 		for _, fault := range m.settled() {
 			t.Error(fault)
 		}

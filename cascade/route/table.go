@@ -28,9 +28,11 @@ const (
 
 // Link is what one node measures of its link to another.
 type Link struct {
-	RTT  time.Duration
-	Loss uint16 // permille
-	Up   bool
+	RTT    time.Duration
+	Loss   uint16 // permille
+	Up     bool
+	MinRTT time.Duration // of the last 10 s; 0: unknown
+	Media  bool          // a media connection is open
 }
 
 // Edge is a link of From, as From measures it.
@@ -45,6 +47,7 @@ type Table struct {
 	own   map[identity.Name]*ownLink
 	told  map[identity.Name]*telling
 	order map[identity.Name][]identity.Name // relays by target, see settle
+	reach []identity.Name                   // the result of Reachable; nil: stale
 
 	seq     uint64
 	said    time.Time // when the last announcement was made
@@ -85,7 +88,7 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 		t.own[peer] = o
 	}
 	if l.Up != o.Up {
-		o.since = now
+		o.since, t.reach = now, nil
 		if told := t.told[peer]; l.Up && told != nil {
 			told.seq = 0 // it may have started anew, by a clock that was set back
 		}
@@ -101,11 +104,11 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 
 // worthTelling reports whether the others should hear of l at once when they were told said.
 func worthTelling(said, l Link) bool {
-	if l.Up != said.Up {
+	if l.Up != said.Up || l.Media != said.Media {
 		return true
 	}
-	by := (l.RTT - said.RTT).Abs()
-	return l.Up && by > said.RTT/changeRatio && by > changeLeast
+	by := (l.baseRTT() - said.baseRTT()).Abs()
+	return l.Up && by > said.baseRTT()/changeRatio && by > changeLeast
 }
 
 // Learn takes what another node says of its links. An error means that the frame is nonsense; a stale one is passed over.
@@ -130,7 +133,7 @@ func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error
 		if _, err := identity.ParseName(string(r.Node)); err != nil {
 			return fmt.Errorf("learn links of %s: %w", from, err)
 		}
-		rows[r.Node] = Link{r.RTT, r.Loss, r.Up}
+		rows[r.Node] = Link{r.RTT, r.Loss, r.Up, r.MinRTT, r.Media}
 	}
 	told := t.told[from]
 	if told == nil {
@@ -141,6 +144,9 @@ func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error
 		t.told[from] = told
 	} else if f.Seq <= told.seq {
 		return nil
+	}
+	if !maps.EqualFunc(told.rows, rows, func(a, b Link) bool { return a.Up == b.Up }) {
+		t.reach = nil
 	}
 	*told = telling{f.Seq, now, rows}
 	return nil
@@ -160,7 +166,10 @@ func (t *Table) Announce(now time.Time) (wire.LinkState, []identity.Name, bool) 
 		o := t.own[name]
 		o.said = o.Link
 		if o.Up || len(t.own) <= maxRows {
-			state.Rows = append(state.Rows, wire.LinkRow{Node: name, RTT: min(max(o.RTT, 0), maxRTT), Loss: min(o.Loss, maxLoss), Up: o.Up})
+			state.Rows = append(state.Rows, wire.LinkRow{
+				Node: name, RTT: min(max(o.RTT, 0), maxRTT), Loss: min(o.Loss, maxLoss), Up: o.Up,
+				MinRTT: min(max(o.MinRTT, 0), maxRTT), Media: o.Media,
+			})
 		}
 	}
 	state.Rows = state.Rows[:min(len(state.Rows), maxRows)]
@@ -204,6 +213,7 @@ func (t *Table) expire(now time.Time) {
 	for name, told := range t.told {
 		if !now.Before(t.end(name, told)) {
 			delete(t.told, name)
+			t.reach = nil
 		}
 	}
 	for name, o := range t.own {
@@ -231,21 +241,25 @@ func (t *Table) Up(peer identity.Name) bool {
 	return o != nil && o.Up
 }
 
-// Reachable returns the nodes that can be reached directly or over one relay, sorted.
+// Reachable returns the nodes that can be reached directly or over one relay, sorted. The caller must not change the result.
 func (t *Table) Reachable(now time.Time) []identity.Name {
 	t.expire(now)
-	names := t.up()
-	for _, relay := range names {
+	if t.reach != nil {
+		return t.reach
+	}
+	reached := make(map[identity.Name]bool, len(t.own))
+	for _, relay := range t.up() {
+		reached[relay] = true
 		if told := t.told[relay]; told != nil {
 			for name, l := range told.rows {
 				if l.Up && name != t.self {
-					names = append(names, name)
+					reached[name] = true
 				}
 			}
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	t.reach = slices.Clip(slices.Sorted(maps.Keys(reached)))
+	return t.reach
 }
 
 // Links returns what is known of all links, sorted: the own ones first.

@@ -41,7 +41,7 @@
 //	10 Claim   11 ClaimAnswer 12 Lease    13 Release 14 Holders 15 Bindings
 //	20 Replica 21 Command     22 Refused  23 Deliver 24 Directed 25 Note 26 Order 27 Dominant
 //	28 Recall  29 Recalled
-//	30 Subscribe 31 Update    32 Unsubscribe 33 Subscribed
+//	30 Subscribe 31 Update    32 Unsubscribe 33 Subscribed 34 Backup 35 Routed
 //	40 Prepare 41 Prepared    42 Answered 43 PathState 44 Take 45 Taken 46 Drop
 //	50 Seek    51 Sought      52 Keep     53 Wipe    54 Amend 55 Kept
 //	60 ChannelOpen 61 ChannelOpened 62 ChannelText 63 ChannelClosed
@@ -79,6 +79,7 @@
 //	version 4  Heights of Subscribe, Update and Pull
 //	version 5  media connections with loss repair (cascade/link), padding datagrams
 //	           Speaking, shed notices
+//	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
 //
 // Hello comes before there is a common version. It is written in the newest version of its sender and read by the length:
 // fields that are missing at its end are empty. It does not change otherwise, ever.
@@ -157,6 +158,14 @@
 //	piece = 0xfe for the first or 0xff for the second, a number of two bytes that both have, bytes of the datagram
 //
 // A datagram that begins with 0xfd is padding, which nodes of version 5 discard.
+//
+// A datagram may travel through one third node, when all three speak version 5 ([Transit]; cascade/route says when):
+//
+//	to the third node    0xe0 + class, the receiver's name (10 bytes), the datagram
+//	from the third node  0xe8 + class, the sender's name, the datagram
+//
+// The third node keeps no state and never forwards what was forwarded. The receiver takes the datagram only from the node that
+// the subscription names, in its path or as its Backup. Class 7 is not forwarded ([ClassPrime]).
 //
 // The origin of a source, the node that its participant sends to, stamps one header extension on its RTP packets (RFC
 // 8285, one-byte form, id 14, 6 bytes), and nobody behind the origin reads payloads:

@@ -228,6 +228,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		f.Room += "r"
 		return f
 	case Subscribe:
+		f.Role %= RoleTransit + 1
 		f.Room += "r"
 		f.Path = rapid.SliceOfNDistinct(rapid.Custom(drawName), 2, 3, rapid.ID).Draw(t, "path")
 		f.Heights = drawHeights(t, f.Height)
@@ -235,6 +236,13 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Update:
 		f.Room += "r"
 		f.Heights = drawHeights(t, f.Height)
+		return f
+	case Backup:
+		f.Room += "r"
+		return f
+	case Routed:
+		f.Room += "r"
+		f.Path = rapid.SliceOfNDistinct(rapid.Custom(drawName), 2, MaxPath, rapid.ID).Draw(t, "path")
 		return f
 	case Unsubscribe:
 		f.Room += "r"

@@ -38,6 +38,8 @@ const (
 	typeUpdate      = 31
 	typeUnsubscribe = 32
 	typeSubscribed  = 33
+	typeBackup      = 34
+	typeRouted      = 35
 
 	typeSeek   = 50
 	typeSought = 51
@@ -89,6 +91,8 @@ var blank = func() map[uint64]Frame {
 		Recalled{},
 		Subscribe{},
 		Update{},
+		Backup{},
+		Routed{},
 		Unsubscribe{},
 		Subscribed{},
 		Seek{},
@@ -256,6 +260,12 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Update:
+		f.fields(c)
+		return f
+	case Backup:
+		f.fields(c)
+		return f
+	case Routed:
 		f.fields(c)
 		return f
 	case Unsubscribe:

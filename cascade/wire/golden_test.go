@@ -33,6 +33,8 @@ func samplesOf(version uint16) []Frame {
 	}
 	return append(firstSamples(),
 		Speaking{Room: "demo@conference.example.org", Sources: []room.SourceName{"478dfae7-a0"}},
+		Backup{Room: "r", Sub: 5, Via: "cccccccccc"},
+		Routed{Room: "r", Sub: 5, Path: []identity.Name{"aaaaaaaaaa", "bbbbbbbbbb", "cccccccccc", "dddddddddd"}},
 		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}},
 	)
 }
@@ -57,7 +59,7 @@ func firstSamples() []Frame {
 	}
 	return []Frame{
 		Hello{Oldest: 1, Newest: 2, Name: a, Region: "eu", Build: "v0.4.0", Started: 1_785_000_000_000, Clock: 1_785_000_000_500},
-		LinkState{Seq: 300, Rows: []LinkRow{{Node: b, RTT: 80 * time.Millisecond, Loss: 25, Up: true}, {Node: c, Loss: 1000}}},
+		LinkState{Seq: 300, Rows: []LinkRow{{Node: b, RTT: 80 * time.Millisecond, Loss: 25, Up: true, MinRTT: 70 * time.Millisecond, Media: true}, {Node: c, Loss: 1000}}},
 		Relayed{
 			Origin: a, Target: c, Key: []byte(strings.Repeat("k", 32)), Started: 1_785_000_000_000, Counter: 9, Version: 2,
 			Frame: Append(nil, Release{Room: where, Incarnation: 8}, 1), Signature: []byte(strings.Repeat("s", 64)),
@@ -92,7 +94,7 @@ func firstSamples() []Frame {
 		Dominant{Room: where},
 		Recall{Room: where, To: mine, Since: room.ShardVersion{Incarnation: 1, Seq: 2}, Until: room.ShardVersion{Incarnation: 1, Seq: 300}},
 		Recalled{Room: where, To: mine, Say: room.Utterance{From: yours, ID: "id", Lang: "en", Inner: []byte("<body>hi</body>")}},
-		Subscribe{Room: where, Sub: 5, Source: "478dfae7-v0", Height: 720, Heights: []int{720, 180}, Path: []identity.Name{a, b, c}, Standby: true},
+		Subscribe{Room: where, Sub: 5, Source: "478dfae7-v0", Height: 720, Heights: []int{720, 180}, Path: []identity.Name{a, b, c}, Standby: true, Role: RoleIngress},
 		Update{Room: where, Sub: 5, Height: 180, Heights: []int{180}},
 		Unsubscribe{Room: where, Sub: 5},
 		Subscribed{Room: where, Sub: 5, Code: CodeNoRoute},

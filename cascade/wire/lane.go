@@ -71,6 +71,10 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Update:
 		return f.Room
+	case Backup:
+		return f.Room
+	case Routed:
+		return f.Room
 	case Unsubscribe:
 		return f.Room
 	case Subscribed:

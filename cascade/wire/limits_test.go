@@ -183,10 +183,10 @@ func TestReaderKeepsTheLimits(t *testing.T) {
 		"build":                body(typeHello, 1, 2, a, "", 0, 0, strings.Repeat("b", maxLabel+1)),
 		"rows without rows":    body(typeLinkState, 1, 3),
 		"rows":                 body(typeLinkState, 1, maxNodes+1, make([]byte, 99999)),
-		"flag":                 body(typeLinkState, 1, 1, string(body(a, 5, 2, 0))),
-		"loss":                 body(typeLinkState, 1, 1, string(body(a, 5, 1, 1001))),
+		"flag":                 body(typeLinkState, 1, 1, string(body(a, 5, 2, 0, 0, 0))),
+		"loss":                 body(typeLinkState, 1, 1, string(body(a, 5, 1, 1001, 0, 0))),
 		"row without loss":     body(typeLinkState, 1, 1, string(body(a, 5, 1))),
-		"round trip":           body(typeLinkState, 1, 1, string(body(a, 60_000_001, 1, 0))),
+		"round trip":           body(typeLinkState, 1, 1, string(body(a, 60_000_001, 1, 0, 0, 0))),
 		"record beyond":        body(typeLinkState, 1, 1, 50, body(a, 5, 1, 0)),
 		"record cut":           body(typeLinkState, 1, 2, string(body(a)), string(body(5, 1, 0))),
 		"relayed hello":        body(typeRelayed, a, b, make([]byte, 32), 1, 1, 1, string(body(typeHello)), make([]byte, 64)),
@@ -216,9 +216,9 @@ func TestReaderKeepsTheLimits(t *testing.T) {
 		"height":               body(typeUpdate, "r", 1, maxHeight+1),
 		"subscription":         body(typeUpdate, "r", 1<<32, 1),
 		"code":                 body(typeSubscribed, "r", 1, 256),
-		"path of one":          body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 1, a, 0),
-		"path in a circle":     body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 3, a, b, a, 0),
-		"source":               body(typeSubscribe, "r", 1, "0123abcd-x0", 0, 2, a, b, 0),
+		"path of one":          body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 1, a, 0, 0),
+		"path in a circle":     body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 3, a, b, a, 0, 0),
+		"source":               body(typeSubscribe, "r", 1, "0123abcd-x0", 0, 2, a, b, 0, 0),
 		"large":                append(body(typeClaim, "r", 1), make([]byte, MaxInner)...),
 		"large relayed":        append(body(typeRelayed, a, b, make([]byte, 32), 1, 1, 1, string(release), make([]byte, 64)), make([]byte, MaxFrame)...),
 	} {
@@ -231,7 +231,7 @@ func TestReaderKeepsTheLimits(t *testing.T) {
 	// The same bytes without what is wrong with them are read: each of these is one step from one above.
 	for what, in := range map[string][]byte{
 		"claim":     body(typeClaim, "r", 1),
-		"rows":      body(typeLinkState, 1, 1, string(body(a, 60_000_000, 1, 1000))),
+		"rows":      body(typeLinkState, 1, 1, string(body(a, 60_000_000, 1, 1000, 0, 0))),
 		"relayed":   body(typeRelayed, a, b, make([]byte, 32), 1, 1, 1, string(release), make([]byte, 64)),
 		"holders":   body(typeHolders, "r", 2, a, b),
 		"answer":    body(typeClaimAnswer, "r", 1, 1, 1, a, ""),
@@ -243,7 +243,7 @@ func TestReaderKeepsTheLimits(t *testing.T) {
 		"directed":  body(typeDirected, "r", end, end, "message", "", "", "", ""),
 		"order":     body(typeOrder, "r", end, end, 2, 0),
 		"update":    body(typeUpdate, "r", 1, maxHeight, 0),
-		"subscribe": body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 3, a, b, "cccccccccc", 0, 0),
+		"subscribe": body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 3, a, b, "cccccccccc", 0, 0, 0),
 	} {
 		if _, err := Parse(in, Version); err != nil {
 			t.Errorf("%s: %v", what, err)

@@ -14,10 +14,12 @@ type LinkState struct {
 
 // LinkRow is one link of the sender.
 type LinkRow struct {
-	Node identity.Name
-	RTT  time.Duration // whole microseconds, at most a minute
-	Loss uint16        // version 2: permille
-	Up   bool
+	Node   identity.Name
+	RTT    time.Duration // whole microseconds, at most a minute
+	Loss   uint16        // version 2: permille
+	Up     bool
+	MinRTT time.Duration // version 5: of the last 10 s
+	Media  bool          // version 5: the sender has a media connection to the node
 }
 
 func (LinkState) frame() uint64 { return typeLinkState }
@@ -30,6 +32,10 @@ func (f *LinkState) fields(c *coder) {
 		c.flag(&r.Up)
 		if c.version >= 2 {
 			number(c, &r.Loss, 0, 1000)
+		}
+		if c.version >= RolesSince {
+			duration(c, &r.MinRTT, time.Microsecond, 0, time.Minute)
+			c.flag(&r.Media)
 		}
 	})
 }

@@ -14,9 +14,10 @@ type Subscribe struct {
 	// Heights are all that are wanted of video, the greatest, Height, first: every encoding that one of them needs is sent. Without them
 	// one encoding is sent at a time.
 	Heights []int
-	// Path is the way that the source takes: its origin first, the subscriber last, one relay between them at most.
+	// Path is the way that the source takes: its origin first, the subscriber last, one node between them at most.
 	Path    []identity.Name
 	Standby bool // nothing is sent until an Update
+	Role    Role // version 5: of the middle node
 }
 
 // Update changes what is sent for a subscription, and begins sending for one on standby.
@@ -48,7 +49,7 @@ const (
 	CodeOK            Code = iota
 	CodeUnknownSource      // the receiver does not have it
 	CodeBusy               // the receiver has no room for more
-	CodeNoRoute            // the receiver is no part of the path, or cannot reach the origin directly
+	CodeNoRoute            // the receiver is no part of the path, or has no route that fits its role
 )
 
 func (Subscribe) frame() uint64   { return typeSubscribe }
@@ -61,11 +62,11 @@ func (f *Subscribe) fields(c *coder) {
 	number(c, &f.Sub, 0, 1<<32-1)
 	source(c, &f.Source)
 	c.height(&f.Height)
-	plain(c, &f.Path, 3, name)
+	c.path(&f.Path, 3)
 	c.flag(&f.Standby)
 	c.heights(f.Height, &f.Heights)
-	if n := len(f.Path); c.err == nil && (n < 2 || f.Path[0] == f.Path[1] || n == 3 && (f.Path[2] == f.Path[0] || f.Path[2] == f.Path[1])) {
-		c.fail("no path: %q", f.Path)
+	if c.version >= RolesSince {
+		number(c, &f.Role, 0, uint64(RoleTransit))
 	}
 }
 

@@ -69,9 +69,15 @@ func as(version uint16, f Frame) Frame {
 			if version < 2 {
 				f.Rows[i].Loss = 0
 			}
+			if version < RolesSince {
+				f.Rows[i].MinRTT, f.Rows[i].Media = 0, false
+			}
 		}
 		return f
 	case Subscribe:
+		if version < RolesSince {
+			f.Role = RoleRelay
+		}
 		if version < 4 {
 			f.Heights = nil
 		}

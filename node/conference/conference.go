@@ -43,7 +43,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"runtime"
-	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -176,7 +175,9 @@ func (c *Conference) run() {
 			c.shutdown(now)
 		}
 		c.due(now)
-		if c.empty && c.open && len(c.expected)+len(c.newcomers) == 0 && c.rooms.close(c) {
+		empty := c.empty && c.open && len(c.expected)+len(c.newcomers) == 0
+		relaying := c.exchange.handingOff(now, empty) && !c.stopping
+		if empty && !relaying && c.rooms.close(c) {
 			c.withdraw(now)
 			return
 		}
@@ -195,8 +196,6 @@ func (c *Conference) served(id room.EndpointID) (identity.Name, *sfu.Remote, boo
 	}
 	return "", nil, false
 }
-
-func (c *Conference) holds(node identity.Name) bool { return slices.Contains(c.others, node) }
 
 func (c *Conference) later(f func()) { c.mail.add(func(*Conference, time.Time) { f() }) }
 
@@ -240,7 +239,7 @@ func (c *Conference) wait(now time.Time) time.Duration {
 	if !c.open && !c.opening.until.IsZero() {
 		return max(c.opening.until.Sub(now), time.Millisecond)
 	}
-	if len(c.byEndpoint)+len(c.expected)+len(c.newcomers) == 0 {
+	if len(c.byEndpoint)+len(c.expected)+len(c.newcomers)+len(c.exchange.flows) == 0 {
 		return time.Hour
 	}
 	next := now.Add(rest)

@@ -23,9 +23,10 @@ type exchange struct {
 	cast    cast
 	pulls   *route.Pulls
 	serving *route.Serving
+	routing routing
 	wanted  map[room.SourceName][]int // heights of sources of other nodes
-	flows   map[uint32]pull           // subscriptions of this node
-	// upstream is read from the goroutines of links and legs: by source, the newest subscription.
+	flows   map[uint32]*hop           // subscriptions of this node
+	// upstream is read from the goroutines of links and legs: by source, the hops that feedback goes to.
 	upstream sync.Map
 	relays   map[identity.Name]*relay
 	carried  *[]wire.Pull // collects the subscriptions at the node where somebody goes
@@ -35,29 +36,30 @@ type exchange struct {
 type cast interface {
 	// served returns at which node a participant is, and its packet side when that is another one. Ok is false for nobody.
 	served(room.EndpointID) (node identity.Name, media *sfu.Remote, ok bool)
-	// holds reports whether another node holds the room.
-	holds(identity.Name) bool
+	// occupied returns the nodes at which the room has participants.
+	occupied() []identity.Name
 	applySFU(time.Time, []sfu.Effect)
 	// later has the loop do something.
 	later(func())
 }
 
-// pull is a subscription of this node.
-type pull struct {
-	at     identity.Name
-	source room.SourceName
-}
-
 func newExchange(self identity.Name, name string, mesh Mesh, r *sfu.Room, c cast) *exchange {
+	serving := route.NewServing(self, name)
 	return &exchange{
 		self: self, room: name, mesh: mesh, sfu: r, cast: c,
-		pulls: route.NewPulls(self, name, mesh.NextSub), serving: route.NewServing(self, name),
-		wanted: make(map[room.SourceName][]int), flows: make(map[uint32]pull), relays: make(map[identity.Name]*relay),
+		pulls: route.NewPulls(serving, mesh.NextSub), serving: serving,
+		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
+		wanted:  make(map[room.SourceName][]int), flows: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
 }
 
 // tick does what is due.
-func (x *exchange) tick(now time.Time) { x.applyPulls(x.pulls.Tick(now)) }
+func (x *exchange) tick(now time.Time) {
+	x.applyPulls(x.pulls.Tick(now))
+	if !now.Before(x.routing.due) {
+		x.reroute(now)
+	}
+}
 
 // close ends everything.
 func (x *exchange) close(now time.Time) {
@@ -70,16 +72,27 @@ func (x *exchange) close(now time.Time) {
 	}
 }
 
-// unlinked says that the link to a node is gone, and the subscriptions of both sides with it.
+// unlinked says that the link to a node is gone, and the subscriptions of both sides with it, except those in transit.
 func (x *exchange) unlinked(now time.Time, node identity.Name) {
 	for sub, p := range x.flows {
-		if p.at == node {
+		if p.peer == node && p.transit == "" {
 			x.endFlow(sub)
 		}
 	}
 	x.applyPulls(x.pulls.PeerGone(now, node))
 	x.applyServing(now, x.serving.PeerGone(node))
-	x.dropRelay(now, node)
+	r := x.relays[node]
+	if r == nil {
+		return
+	}
+	for sub, h := range r.mine {
+		if h.transit == "" {
+			x.unserve(node, sub)
+		}
+	}
+	if len(r.mine) == 0 {
+		x.dropRelay(now, node)
+	}
 }
 
 // want says in which heights a source of another node is wanted here; none: not at all.
@@ -132,6 +145,7 @@ func (x *exchange) release(endpoint room.EndpointID) (flowing []room.SourceName)
 	}
 	for _, p := range x.flows {
 		if p.source.Endpoint() == endpoint {
+			x.pulls.Adopt(p.source)
 			flowing = append(flowing, p.source)
 		}
 	}
@@ -141,34 +155,24 @@ func (x *exchange) release(endpoint room.EndpointID) (flowing []room.SourceName)
 // forget ends the pulling of a source.
 func (x *exchange) forget(source room.SourceName) { x.applyPulls(x.pulls.Forget(source)) }
 
-// reroute asks for what is wanted where it can be had now.
-func (x *exchange) reroute(now time.Time) {
-	x.applyPulls(x.pulls.Reroute(now, func(origin identity.Name) (identity.Name, bool) {
-		return x.mesh.Via(origin, func(n identity.Name) bool { return x.cast.holds(n) })
-	}))
-	ends, changes := x.serving.Recheck(x.pulls.Relayed)
-	for _, e := range ends {
-		if f, ok := e.Frame.(wire.Subscribed); ok {
-			x.unserve(e.To, f.Sub)
-		}
-		x.mesh.Send(e.To, e.Frame)
-	}
-	x.applyServing(now, changes)
-}
-
 // applyPulls sends what the pulls want to be sent, and opens and closes the ways in.
 func (x *exchange) applyPulls(sends []route.Send) {
 	for _, s := range sends {
 		switch f := s.Frame.(type) {
 		case wire.Subscribe:
-			if node, media, _ := x.cast.served(f.Source.Endpoint()); media != nil {
-				x.flows[f.Sub] = pull{s.To, f.Source}
-				x.upstream.LoadOrStore(f.Source, upstream{s.To, f.Sub})
-				x.mesh.Receive(s.To, f.Sub, &inlet{x: x, media: media, sub: f.Sub, source: f.Source})
+			if via := route.Of(f).Transit(); via != "" {
+				x.mesh.Prime(via, s.To)
+			}
+			if node, media, _ := x.cast.served(f.Source.Endpoint()); media != nil && x.flows[f.Sub] == nil {
+				x.openFlow(s.To, f, media)
 				if x.carried != nil && node == s.To { // it goes there with its participant
 					*x.carried = append(*x.carried, wire.Pull{Sub: f.Sub, Source: f.Source, Height: f.Height, Heights: f.Heights})
 					continue
 				}
+			}
+		case wire.Backup:
+			if h := x.flows[f.Sub]; h != nil {
+				h.arm(f.Via)
 			}
 		case wire.Unsubscribe:
 			x.endFlow(f.Sub)
@@ -177,45 +181,53 @@ func (x *exchange) applyPulls(sends []route.Send) {
 	}
 }
 
+func (x *exchange) openFlow(peer identity.Name, f wire.Subscribe, media *sfu.Remote) {
+	r := route.Of(f)
+	if r.Via == peer {
+		x.reverse(peer, f.Source)
+	}
+	if r.Via != "" {
+		x.routing.invalidate() // this node may have to stop relaying
+	}
+	h := &hop{mesh: x.mesh, peer: peer, sub: f.Sub, source: f.Source, transit: r.Transit()}
+	x.flows[f.Sub] = h
+	x.setUpstreams(f.Source, append(slices.Clone(x.upstreams(f.Source)), h))
+	x.mesh.Receive(peer, f.Sub, &inlet{hop: h, x: x, media: media})
+}
+
 func (x *exchange) endFlow(sub uint32) {
 	p, ok := x.flows[sub]
 	if !ok {
 		return
 	}
 	delete(x.flows, sub)
-	x.mesh.Ignore(p.at, sub)
-	if !x.upstream.CompareAndDelete(p.source, upstream{p.at, sub}) {
-		return
-	}
-	for other, q := range x.flows { // the one that was to be replaced stays
-		if q.source == p.source {
-			x.upstream.Store(p.source, upstream{q.at, other})
-		}
+	x.mesh.Ignore(p.peer, sub)
+	x.setUpstreams(p.source, slices.DeleteFunc(slices.Clone(x.upstreams(p.source)), func(h *hop) bool { return h == p }))
+}
+
+// upstreams returns the subscriptions of a source: two while its route changes. Only the old one has the older packets.
+func (x *exchange) upstreams(source room.SourceName) []*hop {
+	v, _ := x.upstream.Load(source)
+	hops, _ := v.([]*hop)
+	return hops
+}
+
+func (x *exchange) setUpstreams(source room.SourceName, hops []*hop) {
+	if len(hops) == 0 {
+		x.upstream.Delete(source)
+	} else {
+		x.upstream.Store(source, hops)
 	}
 }
 
 // answered takes the answer to a subscription of this node.
 func (x *exchange) answered(now time.Time, from identity.Name, f wire.Subscribed) error {
-	if p, ok := x.flows[f.Sub]; ok && p.at == from && f.Code != wire.CodeOK {
+	if p, ok := x.flows[f.Sub]; ok && p.peer == from && f.Code != wire.CodeOK {
 		x.endFlow(f.Sub)
 	}
 	sends, err := x.pulls.Answer(now, from, f)
 	x.applyPulls(sends)
 	return err
-}
-
-// arrived notes that a subscription brings packets: from now on feedback goes there.
-func (x *exchange) arrived(sub uint32) {
-	if p, ok := x.flows[sub]; ok {
-		x.upstream.Store(p.source, upstream{p.at, sub})
-	}
-	x.applyPulls(x.pulls.Arrived(sub))
-}
-
-// upstream is where feedback about a source goes.
-type upstream struct {
-	node identity.Name
-	sub  uint32
 }
 
 // feedback returns where the sfu's questions about sources of other nodes go.
@@ -225,18 +237,16 @@ func (x *exchange) feedback() sfu.Upstream { return feedback{x} }
 type feedback struct{ *exchange }
 
 func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte) {
-	if v, ok := f.upstream.Load(source); ok {
-		u, _ := v.(upstream)
-		f.mesh.SendFeedback(u.node, u.sub, encoding, compound)
+	for _, h := range f.upstreams(source) {
+		h.sendFeedback(encoding, compound)
 	}
 }
 
 // inlet is where the packets of one subscription come in. It is called from a link's goroutine.
 type inlet struct {
+	*hop
 	x       *exchange
 	media   *sfu.Remote
-	sub     uint32
-	source  room.SourceName
 	arrived atomic.Bool
 }
 
@@ -249,7 +259,7 @@ func (i *inlet) Packet(encoding int, packet []byte, arrived time.Time) {
 		return
 	}
 	if !i.arrived.Load() && i.arrived.CompareAndSwap(false, true) {
-		i.x.cast.later(func() { i.x.arrived(i.sub) })
+		i.x.cast.later(func() { i.x.pulls.Arrived(arrived, i.sub) })
 	}
 	i.media.RTP(i.source, encoding, packet, arrived)
 }

@@ -34,6 +34,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 			c.announceSpeaking(e.Sources)
 		case sfu.Dominant:
 			c.dominant(e)
+			c.exchange.setSpeaker(e.Endpoint)
 			c.tellOthers(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
 		case sfu.Announce:
 			s := collect(signals, e.To)

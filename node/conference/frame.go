@@ -60,6 +60,10 @@ func (c *Conference) frame(now time.Time, from identity.Name, f wire.Frame) {
 		err = c.exchange.subscribe(now, from, f)
 	case wire.Update:
 		c.exchange.updated(now, from, f)
+	case wire.Backup:
+		err = c.exchange.armed(from, f)
+	case wire.Routed:
+		err = c.exchange.routed(from, f)
 	case wire.Unsubscribe:
 		c.exchange.unsubscribe(now, from, f)
 	case wire.Subscribed:

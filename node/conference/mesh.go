@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
+	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
@@ -22,8 +23,8 @@ type Mesh interface {
 	Hold(name string, incarnation uint64, header []byte)
 	// Send sends a frame that is about the room, and reports whether it is on its way.
 	Send(to identity.Name, f wire.Frame) bool
-	// Via returns which node to ask for what the target has.
-	Via(target identity.Name, allowed func(identity.Name) bool) (identity.Name, bool)
+	// Plan calls plan with the cluster as the room sees it. Plan must not call the mesh.
+	Plan(room string, plan func(route.Network))
 	// Direct reports whether the link to a node is up.
 	Direct(node identity.Name) bool
 	RTT(peer identity.Name) time.Duration
@@ -45,6 +46,9 @@ type Mesh interface {
 	Refuse(peer identity.Name, sub uint32)
 	SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte)
 	SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte)
+	// Prime gets the links to a peer through a third node ready for media.
+	Prime(via, peer identity.Name)
+	SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte)
 }
 
 // alone is the mesh of a node without one.
@@ -64,9 +68,11 @@ func (*alone) Serve(identity.Name, uint32, mesh.Sink)                   {}
 func (*alone) Refuse(identity.Name, uint32)                             {}
 func (*alone) SendFeedback(identity.Name, uint32, int, []byte)          {}
 func (*alone) SendMedia(identity.Name, uint32, int, link.Class, []byte) {}
-func (*alone) Via(identity.Name, func(identity.Name) bool) (identity.Name, bool) {
-	return "", false
-}
+func (*alone) Plan(string, func(route.Network))                         {}
+
+func (*alone) Prime(_, _ identity.Name) {}
+
+func (*alone) SendVia(_, _ identity.Name, _ wire.Flow, _ link.Class, _ []byte) {}
 
 func (*alone) PeerVersion(identity.Name) int                               { return 0 }
 func (*alone) Budget(identity.Name) (int, bool)                            { return 0, false }

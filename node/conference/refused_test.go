@@ -34,8 +34,10 @@ func TestRefusedSubscriptionsAreOver(t *testing.T) {
 				t.Errorf("%d subscriptions, %d before they were refused", len(c.exchange.flows), before)
 			}
 			c.exchange.upstream.Range(func(_, v any) bool {
-				if _, ok := c.exchange.flows[v.(upstream).sub]; !ok {
-					t.Errorf("feedback goes to the subscription %d, which is over", v.(upstream).sub)
+				for _, h := range v.([]*hop) {
+					if _, ok := c.exchange.flows[h.sub]; !ok {
+						t.Errorf("feedback goes to the subscription %d, which is over", h.sub)
+					}
 				}
 				return true
 			})

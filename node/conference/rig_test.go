@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -106,6 +107,8 @@ type fakeLeg struct {
 	cut     atomic.Pointer[time.Time] // since when nothing comes
 	heard   map[string]int            // packets by what stands at the end of them
 	browser *browser                  // takes the packets instead
+	tap     func(packet []byte)       // sees the packets
+	pli     atomic.Bool               // a keyframe was requested
 }
 
 func (l *fakeLeg) Buffer() []byte                         { return make([]byte, 0, 1500) }
@@ -128,9 +131,12 @@ func (l *fakeLeg) SendRTP(packets ...[]byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, packet := range packets {
-		if l.browser != nil {
+		switch {
+		case l.browser != nil:
 			l.browser.receive(packet)
-		} else if len(packet) > 10 {
+		case l.tap != nil:
+			l.tap(packet)
+		case len(packet) > 10:
 			l.heard[string(packet[len(packet)-10:])]++
 		}
 	}
@@ -138,6 +144,9 @@ func (l *fakeLeg) SendRTP(packets ...[]byte) error {
 }
 
 func (l *fakeLeg) SendRTCP(compound []byte) error {
+	if pli := []byte{0x81, 206, 0, 2}; bytes.Contains(compound, pli) {
+		l.pli.Store(true)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.browser != nil {
@@ -182,6 +191,8 @@ type client struct {
 	stays     bool
 	otherRoom string // that it is in instead of testRoom
 	seq       uint16 // of the last packet that it sent
+
+	threeLayers bool // its camera has the SSRCs 2 to 4
 
 	mu     sync.Mutex
 	got    []*stanza.Element
@@ -290,9 +301,14 @@ func (c *client) accept(sid string) {
 	source := func(name string, ssrc int) string {
 		return fmt.Sprintf(`<source name="%s" ssrc="%d" xmlns="urn:xmpp:jingle:apps:rtp:ssma:0"><parameter name="msid" value="s t"/></source>`, name, ssrc)
 	}
+	camera := source(string(c.id)+"-v0", 2)
+	if c.threeLayers {
+		camera += source(string(c.id)+"-v0", 3) + source(string(c.id)+"-v0", 4) +
+			`<ssrc-group semantics="SIM" xmlns="urn:xmpp:jingle:apps:rtp:ssma:0"><source ssrc="2"/><source ssrc="3"/><source ssrc="4"/></ssrc-group>`
+	}
 	c.say(`<iq type="set" id="accept" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-accept" sid="` + sid + `" xmlns="urn:xmpp:jingle:1">` +
 		`<content creator="responder" name="audio"><description media="audio" xmlns="urn:xmpp:jingle:apps:rtp:1">` + source(string(c.id)+"-a0", 1) + `</description>` + transport + `</content>` +
-		`<content creator="responder" name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">` + source(string(c.id)+"-v0", 2) + `</description>` + transport + `</content></jingle></iq>`)
+		`<content creator="responder" name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">` + camera + `</description>` + transport + `</content></jingle></iq>`)
 }
 
 // say sends a stanza as the stream would hand it over.

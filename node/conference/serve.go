@@ -14,11 +14,10 @@ import (
 
 // relay is another node that sources are sent to.
 type relay struct {
-	mesh  Mesh
 	node  identity.Name
 	media *sfu.Relay
-	subs  sync.Map // source to the number of the node's subscription
-	mine  map[uint32]room.SourceName
+	subs  sync.Map // source to the hop of the node's subscription
+	mine  map[uint32]*hop
 
 	allocated time.Time // when the room last asked for its share of the link
 }
@@ -26,35 +25,50 @@ type relay struct {
 // Send implements sfu.RelayEgress.
 func (r *relay) Send(source room.SourceName, encoding int, class sfu.Class, packet []byte) {
 	if v, ok := r.subs.Load(source); ok {
-		sub, _ := v.(uint32)
-		r.mesh.SendMedia(r.node, sub, encoding, link.Class(class), packet)
+		h, _ := v.(*hop)
+		h.sendMedia(encoding, link.Class(class), packet)
 	}
 }
 
 // outlet takes the feedback about one subscription of another node.
 type outlet struct {
-	relay  *relay
-	source room.SourceName
+	*hop
+	relay *relay
 }
 
-func (o outlet) Packet(encoding int, packet []byte, arrived time.Time) {
+func (o *outlet) Packet(encoding int, packet []byte, arrived time.Time) {
 	o.relay.media.Feedback(o.source, encoding, packet, arrived)
 }
 
 // subscribe answers a node that wants a source.
 func (x *exchange) subscribe(now time.Time, from identity.Name, f wire.Subscribe) error {
-	answer, changes, err := x.serving.Subscribe(from, f, x.begins, x.mesh.Direct)
+	transit := route.Of(f).Transit()
+	if transit != "" {
+		if !x.mayForward(transit) {
+			x.unsubscribe(now, from, wire.Unsubscribe{Sub: f.Sub})
+			x.mesh.Send(from, wire.Subscribed{Room: x.room, Sub: f.Sub, Code: wire.CodeNoRoute})
+			return nil
+		}
+		x.mesh.Prime(transit, from)
+	}
+	answer, changes, err := x.serving.Subscribe(now, from, f, x.begins, x.pulls.Admit)
+	if route.Of(f).Via == x.self {
+		x.routing.invalidate() // the node's own route and backup depend on whom it serves
+	}
 	if err == nil && answer.Code == wire.CodeOK {
 		r := x.relays[from]
 		if r == nil {
-			r = &relay{mesh: x.mesh, node: from, mine: make(map[uint32]room.SourceName)}
+			r = &relay{node: from, mine: make(map[uint32]*hop)}
 			x.relays[from] = r
 			r.media = x.sfu.JoinRelay(now, string(from), r)
 			r.media.SetRepairs(x.mesh.PeerVersion(from) >= repairVersion)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
-		r.mine[f.Sub] = f.Source
-		x.mesh.Serve(from, f.Sub, outlet{r, f.Source})
+		if r.mine[f.Sub] == nil { // else the peer renews it
+			h := &hop{mesh: x.mesh, peer: from, sub: f.Sub, source: f.Source, transit: transit, redundant: x.routing.redundant(f.Source)}
+			r.mine[f.Sub] = h
+			x.mesh.Serve(from, f.Sub, &outlet{h, r})
+		}
 	}
 	x.mesh.Send(from, answer)
 	x.applyServing(now, changes)
@@ -95,8 +109,8 @@ func (x *exchange) applyServing(now time.Time, changes []route.Pull) {
 		if r == nil {
 			continue
 		}
-		if len(p.Heights) > 0 {
-			r.subs.Store(p.Source, p.Sub)
+		if h := r.mine[p.Sub]; h != nil && len(p.Heights) > 0 {
+			r.subs.Store(p.Source, h)
 		} else {
 			r.subs.Delete(p.Source)
 		}

@@ -21,9 +21,13 @@ func (x *exchange) shed(now time.Time) {
 		}
 		r.allocated = now
 		var steps []shed.Step
-		if budget, limited := x.mesh.Budget(node); limited {
+		next, share := r.nextHop(), x.room
+		if next != node {
+			share += " " + string(node) // the room may send to the transit node too
+		}
+		if budget, limited := x.mesh.Budget(next); limited {
 			steps = x.sfu.Demand(now, r.media)
-			x.mesh.Allocate(now, node, budget, x.room, steps)
+			x.mesh.Allocate(now, next, budget, share, steps)
 		}
 		x.cast.applySFU(now, x.sfu.Grant(now, r.media, steps))
 	}

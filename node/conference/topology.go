@@ -34,6 +34,15 @@ func (c *Conference) showTopology(now time.Time) {
 // topology is where the people of the room are and which way their media takes to this node. It speaks of nobody else.
 func (c *Conference) topology() bridge.Topology {
 	nodes := append([]identity.Name{c.self}, c.others...)
+	paths := make(map[string][]string)
+	for _, u := range c.exchange.pulls.Upstreams() {
+		for _, n := range u.Path {
+			paths[string(u.Source)] = append(paths[string(u.Source)], string(n))
+			if !slices.Contains(nodes, n) { // a transit node does not hold the room
+				nodes = append(nodes, n)
+			}
+		}
+	}
 	t := bridge.Topology{
 		Self: string(c.self), Nodes: []bridge.TopologyNode{}, Links: []bridge.TopologyLink{},
 		Participants: []bridge.TopologyParticipant{}, Sources: []bridge.TopologySource{},
@@ -61,12 +70,6 @@ func (c *Conference) topology() bridge.Topology {
 		t.Participants = append(t.Participants, bridge.TopologyParticipant{Endpoint: p.endpoint, Node: string(c.self)})
 		for _, s := range p.sources {
 			t.Sources = append(t.Sources, bridge.TopologySource{Name: s.Name, Path: []string{string(c.self)}})
-		}
-	}
-	paths := make(map[string][]string)
-	for _, u := range c.exchange.pulls.Upstreams() {
-		for _, n := range u.Path {
-			paths[string(u.Source)] = append(paths[string(u.Source)], string(n))
 		}
 	}
 	for _, r := range c.remotes {

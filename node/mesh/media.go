@@ -115,6 +115,10 @@ func (m *Mesh) datagram(peer identity.Name, sub uint32, encoding int, feedback b
 
 // packet takes a datagram from a peer.
 func (m *Mesh) packet(peer identity.Name, datagram []byte, arrived time.Time) {
+	if wire.IsTransit(datagram) {
+		m.transit(peer, datagram, arrived)
+		return
+	}
 	f, packet, err := wire.ParseFlow(datagram)
 	if err != nil {
 		m.links.Misbehaved(peer, err)
@@ -124,11 +128,14 @@ func (m *Mesh) packet(peer identity.Name, datagram []byte, arrived time.Time) {
 		m.tunnelled(peer, t, packet)
 		return
 	}
-	from := &m.in
-	if f.Feedback {
-		from = &m.out
-	}
-	if to := from.get(flow{peer, f.Sub}); to != nil { // what comes late is for nobody
+	if to := m.sink(peer, f); to != nil { // what comes late is for nobody
 		to.Packet(f.Encoding, packet, arrived)
 	}
+}
+
+func (m *Mesh) sink(peer identity.Name, f wire.Flow) Sink {
+	if f.Feedback {
+		return m.out.get(flow{peer, f.Sub})
+	}
+	return m.in.get(flow{peer, f.Sub})
 }

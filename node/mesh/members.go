@@ -80,6 +80,7 @@ func (m *Mesh) changed(all []member.Member) {
 			m.seen[one.Name] = now
 		}
 	}
+	m.transitPeers.set(m.members)
 	for name := range before {
 		if _, still := m.members[name]; !still {
 			delete(m.seen, name)

@@ -20,7 +20,7 @@
 // # Media
 //
 // A datagram is for the subscription that its flow id names. Sinks are looked up without a lock and called from the link's
-// goroutine.
+// goroutine. A datagram with a transit header is forwarded to the member that it names, whether or not this node holds the room.
 //
 // # Who owns what
 //
@@ -112,6 +112,8 @@ type Mesh struct {
 	bindings bindings
 	in       sinks // by subscription of ours
 	out      sinks // by peer and subscription of theirs
+
+	transitPeers transitPeers
 
 	mu       sync.Mutex
 	closed   bool
@@ -253,7 +255,7 @@ func (m *Mesh) announce(now time.Time) {
 	clear(m.rtt)
 	for _, r := range m.links.Peers() {
 		m.rtt[r.Name] = r.RTT
-		m.table.Set(now, r.Name, route.Link{RTT: r.RTT, Loss: uint16(r.Loss * 1000), Up: r.Alive})
+		m.table.Set(now, r.Name, route.Link{RTT: r.RTT, Loss: uint16(r.Loss * 1000), Up: r.Alive, MinRTT: r.MinRTT, Media: r.Media})
 	}
 	state, _, due := m.table.Announce(now)
 	if !due {

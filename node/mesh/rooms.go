@@ -83,17 +83,6 @@ func (m *Mesh) Send(to identity.Name, f wire.Frame) bool {
 	return m.send(to, f)
 }
 
-// Via returns the node to ask for what the target has: itself, or the best one of those that are allowed.
-func (m *Mesh) Via(target identity.Name, allowed func(identity.Name) bool) (identity.Name, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	next, ok := m.table.Via(time.Now(), target, allowed)
-	if _, linked := m.linked[next]; !linked {
-		return "", false
-	}
-	return next, ok
-}
-
 // RTT returns the round trip to a node, 0 when it is not known.
 func (m *Mesh) RTT(peer identity.Name) time.Duration {
 	m.mu.Lock()

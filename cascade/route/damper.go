@@ -1,0 +1,67 @@
+package route
+
+import "time"
+
+const (
+	degradeDwell = 3 * time.Second // that a link is bad before it is avoided
+
+	minCutHold     = 2 * time.Second // that a link is good before it is used again
+	maxCutHold     = 30 * time.Second
+	minQualityHold = 10 * time.Second
+	maxQualityHold = 5 * time.Minute
+	relapseWindow  = 30 * time.Second // in which another failure doubles the hold
+)
+
+// dwell measures how long a condition has held without a break.
+type dwell struct{ since time.Time }
+
+func (d *dwell) lasted(now time.Time, condition bool, limit time.Duration) bool {
+	if !condition {
+		d.since = time.Time{}
+		return false
+	}
+	if d.since.IsZero() {
+		d.since = now
+	}
+	return now.Sub(d.since) >= limit
+}
+
+// damper is route flap damping for one link.
+type damper struct {
+	avoided  bool
+	pending  dwell // toward the other state
+	hold     time.Duration
+	restored time.Time
+}
+
+// fail says that the link is down.
+func (d *damper) fail(now time.Time) {
+	d.pending = dwell{}
+	if !d.avoided {
+		d.avoid(now, minCutHold, maxCutHold)
+	}
+}
+
+// judge takes the state of a link that is up. Between bad and good lies the dead band.
+func (d *damper) judge(now time.Time, bad, good bool) {
+	switch {
+	case d.avoided && d.pending.lasted(now, good, d.hold):
+		d.restore(now)
+	case !d.avoided && d.pending.lasted(now, bad, degradeDwell):
+		d.avoid(now, minQualityHold, maxQualityHold)
+	}
+}
+
+func (d *damper) avoid(now time.Time, minHold, maxHold time.Duration) {
+	if now.Sub(d.restored) > relapseWindow {
+		d.hold = 0
+	}
+	d.avoided, d.pending, d.hold = true, dwell{}, min(max(2*d.hold, minHold), maxHold)
+}
+
+func (d *damper) restore(now time.Time) {
+	if d.avoided {
+		d.restored = now
+	}
+	d.avoided, d.pending = false, dwell{}
+}

@@ -1,0 +1,84 @@
+package route
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// Node is what a planner knows of a member.
+type Node struct {
+	Region   string
+	Version  uint16 // the newest wire version that it speaks; 0: no member
+	Draining bool
+	Linked   bool // this node has a control connection to it
+	Barred   bool // it may not carry the room
+}
+
+// Network is the cluster as one room at one node sees it.
+type Network struct {
+	Table *Table
+	Node  func(identity.Name) Node
+	// Holders are the nodes at which the room has participants; this node may be one of them.
+	Holders []identity.Name
+}
+
+// usable reports whether this node can subscribe at a peer.
+func (n Network) usable(peer identity.Name) bool {
+	node := n.Node(peer)
+	return n.Table.Up(peer) && node.Linked && !node.Barred
+}
+
+func (n Network) legacy(node identity.Name) bool {
+	version := n.Node(node).Version
+	return version != 0 && version < wire.RolesSince
+}
+
+func (n Network) sameRegion(a, b identity.Name) bool {
+	region := n.Node(a).Region
+	return region != "" && region == n.Node(b).Region
+}
+
+// forwards reports whether via can carry datagrams between this node and a peer.
+func (n Network) forwards(via, peer identity.Name) bool {
+	far := n.Table.link(via, peer)
+	return far.Up && far.Media && n.usable(via) && !n.legacy(via) && !n.legacy(peer)
+}
+
+// Planner chooses the routes of one room at one node.
+type Planner struct {
+	self     identity.Name
+	room     string
+	detours  map[identity.Name]*detour  // by origin
+	siblings map[identity.Name]*sibling // the other holders of this node's region
+}
+
+// NewPlanner returns a planner without history.
+func NewPlanner(self identity.Name, room string) *Planner {
+	return &Planner{self, room, make(map[identity.Name]*detour), make(map[identity.Name]*sibling)}
+}
+
+// Routes returns the routes from an origin, the preferred one first. While they are in use, the caller asks again at
+// least once a second.
+func (p *Planner) Routes(now time.Time, n Network, origin identity.Name) []Route {
+	var routes []Route
+	if ingress := p.ingress(now, n, origin); ingress != "" && ingress != p.self {
+		routes = append(routes, Route{ingress, wire.RoleIngress})
+	}
+	if r := p.detour(now, n, origin); r.Via != "" {
+		routes = append(routes, r)
+	}
+	if n.usable(origin) {
+		routes = append(routes, Route{})
+	}
+	return routes
+}
+
+// Retain forgets the history of all nodes but the holders.
+func (p *Planner) Retain(holders []identity.Name) {
+	maps.DeleteFunc(p.detours, func(n identity.Name, _ *detour) bool { return !slices.Contains(holders, n) })
+	maps.DeleteFunc(p.siblings, func(n identity.Name, _ *sibling) bool { return !slices.Contains(holders, n) })
+}

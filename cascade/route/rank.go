@@ -1,0 +1,118 @@
+package route
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// promotion is how long a node subscribes directly for a peer that it had to refuse as a relay. It covers the peer's next attempt.
+const promotion = retryLast + time.Second
+
+// permitted returns the routes of a source that let this node go on serving it, or all routes if none does.
+func (p *Pulls) permitted(now time.Time, u *pull) []Route {
+	limit := p.serving.maxRank(u.source)
+	if now.Before(u.promoted) {
+		limit = rankDirect
+	}
+	all := slices.DeleteFunc(slices.Clone(p.routes(u.origin)), func(r Route) bool { return p.gone[r.upstream(u.origin)] })
+	for ; limit < rankLeaf; limit++ {
+		if low := slices.DeleteFunc(slices.Clone(all), func(r Route) bool { return r.rank() > limit }); len(low) > 0 {
+			return low
+		}
+	}
+	return all
+}
+
+// maxRank returns the highest rank that this node's own subscription of a source may have.
+func (s *Serving) maxRank(source room.SourceName) routeRank {
+	limit := rankLeaf
+	for _, peer := range s.peers {
+		for _, d := range peer.sources[source] {
+			limit = min(limit, max(d.route.rank()-1, rankDirect))
+		}
+	}
+	return limit
+}
+
+// below reports whether all subscriptions of a source have a lower rank.
+func (p *Pulls) below(source room.SourceName, rank routeRank) bool {
+	u := p.pulls[source]
+	return u == nil || (u.current == nil || u.current.route.rank() < rank) && (u.old == nil || u.old.route.rank() < rank)
+}
+
+func (p *Pulls) hasRouteBelow(origin identity.Name, rank routeRank) bool {
+	return slices.ContainsFunc(p.routes(origin), func(r Route) bool { return r.rank() < rank })
+}
+
+// Admit reports whether this node can be the relay or ingress that a Subscribe asks for. If only its present route keeps it
+// from relaying, the next Reroute changes that.
+func (p *Pulls) Admit(now time.Time, f wire.Subscribe) bool {
+	rank := Of(f).rank()
+	throughSubscriber := slices.Contains(p.routes(f.Path[0]), Route{Via: f.Path[len(f.Path)-1]})
+	if !p.hasRouteBelow(f.Path[0], rank) || rank == rankLeaf && throughSubscriber {
+		return false
+	}
+	if p.below(f.Source, rank) {
+		return true
+	}
+	switch u := p.pulls[f.Source]; {
+	case !u.idle.IsZero():
+		u.idle = now.Add(-idleDwell)
+	case rank == rankDetour:
+		u.promoted = now.Add(promotion)
+	}
+	return false
+}
+
+// Recheck ends what this node can serve no longer, and tells leaves of a changed path. The caller runs it after the
+// node's own subscriptions have changed.
+func (p *Pulls) Recheck() ([]Send, []Pull) {
+	var sends []Send
+	var changes []Pull
+	for _, node := range slices.Sorted(maps.Keys(p.serving.peers)) {
+		subs := p.serving.peers[node].subs
+		for _, number := range slices.Sorted(maps.Keys(subs)) {
+			d := subs[number]
+			// A direct subscription is left from before the source moved away: it makes this node a relay.
+			u, rank := p.pulls[d.source], max(d.route.rank(), rankDetour)
+			if u == nil || u.origin == p.self {
+				continue
+			}
+			if !p.below(d.source, rank) || rank == rankLeaf && !p.hasRouteBelow(u.origin, rank) {
+				end, change := p.serving.revoke(node, d)
+				sends, changes = append(sends, end), append(changes, change...)
+				continue
+			}
+			s := u.upstream()
+			if u.old != nil && s.route.Via == "" {
+				s = u.old // a detour counts for as long as packets may come by it
+			}
+			if rank != rankLeaf || s == nil || s.route.Via == d.detour || slices.Contains(s.path, node) {
+				continue
+			}
+			d.detour = s.route.Via
+			sends = append(sends, Send{node, wire.Routed{Room: p.room, Sub: number, Path: append(slices.Clone(s.path), node)}})
+		}
+	}
+	return sends, changes
+}
+
+// Routed takes the whole path of a subscription from its ingress. An error means that the sender may not say so.
+func (p *Pulls) Routed(from identity.Name, f wire.Routed) error {
+	s := p.subs[f.Sub]
+	if s == nil {
+		return nil // ended meanwhile
+	}
+	n := len(f.Path)
+	if s.route != (Route{from, wire.RoleIngress}) || n < 3 || f.Path[n-1] != p.self || f.Path[n-2] != from {
+		return fmt.Errorf("take path %q of subscription %d: %s is not its ingress", f.Path, f.Sub, from)
+	}
+	s.path = f.Path
+	return nil
+}

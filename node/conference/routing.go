@@ -1,0 +1,195 @@
+package conference
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/route"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+const (
+	// replanEvery is how often routes follow link quality and the holders. A link that fails is acted on at once.
+	replanEvery = 500 * time.Millisecond
+	// maxHandOff is how long a room without participants goes on relaying while its subscribers move elsewhere.
+	maxHandOff = 5 * time.Second
+)
+
+// routing is the current plan of an exchange.
+type routing struct {
+	planner *route.Planner
+	plans   map[identity.Name][]route.Route // by origin, since the last reroute
+	due     time.Time                       // of the next reroute
+	speaker room.EndpointID
+	emptied time.Time // since when this node has no participants
+}
+
+func (r *routing) invalidate() { r.due = time.Time{} }
+
+// occupied implements cast.
+func (c *Conference) occupied() []identity.Name {
+	var nodes []identity.Name
+	if len(c.byEndpoint) > 0 {
+		nodes = append(nodes, c.self)
+	}
+	for _, r := range c.remotes {
+		if !slices.Contains(nodes, r.node) {
+			nodes = append(nodes, r.node)
+		}
+	}
+	return nodes
+}
+
+// routes returns the routes from an origin, the preferred one first.
+func (x *exchange) routes(origin identity.Name) []route.Route {
+	if x.carried != nil { // these subscriptions travel with their participant, over the direct link
+		return []route.Route{{}}
+	}
+	routes, planned := x.routing.plans[origin]
+	if !planned {
+		holders := x.cast.occupied()
+		x.mesh.Plan(x.room, func(n route.Network) {
+			n.Holders = holders
+			routes = x.routing.planner.Routes(time.Now(), n, origin)
+		})
+		x.routing.plans[origin] = routes
+	}
+	return routes
+}
+
+// reroute brings subscriptions and their backups in line with the links.
+func (x *exchange) reroute(now time.Time) {
+	holders := x.cast.occupied()
+	clear(x.routing.plans)
+	x.routing.planner.Retain(holders)
+	x.watchLinks(now)
+	x.applyPulls(x.pulls.Reroute(now, x.routes))
+	sends, changes := x.pulls.Recheck()
+	expired, more := x.serving.Expire(now)
+	x.tellSubscribers(now, append(sends, expired...), append(changes, more...))
+	x.armBackups(holders)
+	x.routing.due = now.Add(replanEvery)
+}
+
+// watchLinks moves the subscriptions of failed links to their backups, and back.
+func (x *exchange) watchLinks(now time.Time) {
+	for node, r := range x.relays {
+		up, rtt := x.mesh.Direct(node), x.mesh.RTT(node)
+		for _, h := range r.mine {
+			h.setLink(now, up, rtt)
+		}
+	}
+	for _, h := range x.flows {
+		h.setLink(now, x.mesh.Direct(h.peer), 0)
+	}
+}
+
+func (x *exchange) armBackups(holders []identity.Name) {
+	if len(x.flows) == 0 {
+		return
+	}
+	type choice struct {
+		path, downstream []identity.Name
+		current, via     identity.Name
+	}
+	var made []choice // most sources of an origin get the same answer
+	x.applyPulls(x.pulls.Arm(func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name {
+		c := choice{path: path, downstream: x.serving.Subscribers(source), current: current}
+		for _, o := range made {
+			if o.current == current && slices.Equal(o.path, path) && slices.Equal(o.downstream, c.downstream) {
+				return o.via
+			}
+		}
+		x.mesh.Plan(x.room, func(n route.Network) {
+			n.Holders = holders
+			c.via = n.Backup(path, c.downstream, current)
+		})
+		made = append(made, c)
+		return c.via
+	}))
+}
+
+// armed takes the backup that a peer names for its subscription.
+func (x *exchange) armed(from identity.Name, f wire.Backup) error {
+	if f.Via == from || f.Via == x.self {
+		return fmt.Errorf("arm subscription %d of %s: the backup is one of its ends", f.Sub, from)
+	}
+	r := x.relays[from]
+	if r == nil || r.mine[f.Sub] == nil {
+		return nil // ended meanwhile
+	}
+	if !x.mayForward(f.Via) {
+		f.Via = ""
+	}
+	r.mine[f.Sub].arm(f.Via)
+	if f.Via != "" {
+		x.mesh.Prime(f.Via, from)
+	}
+	return nil
+}
+
+// mayForward reports whether the room may pass through a node that a subscriber names, which may know other rules.
+func (x *exchange) mayForward(via identity.Name) (allowed bool) {
+	x.mesh.Plan(x.room, func(n route.Network) { allowed = !n.Node(via).Barred })
+	return allowed
+}
+
+// routed takes the path of a subscription at an ingress. The backup must stay off that path.
+func (x *exchange) routed(from identity.Name, f wire.Routed) error {
+	x.routing.invalidate()
+	return x.pulls.Routed(from, f)
+}
+
+// setSpeaker has the dominant speaker's audio sent through the backups too.
+func (x *exchange) setSpeaker(speaker room.EndpointID) {
+	x.routing.speaker = speaker
+	for _, r := range x.relays {
+		for _, h := range r.mine {
+			h.setRedundant(x.routing.redundant(h.source))
+		}
+	}
+}
+
+func (r *routing) redundant(source room.SourceName) bool {
+	return source.Kind() == room.Audio && source.Endpoint() == r.speaker
+}
+
+// reverse prepares a subscription at a peer that gets the source from here. If this node receives nothing any more,
+// the peer loses nothing by being dropped, and can then accept at once.
+func (x *exchange) reverse(peer identity.Name, source room.SourceName) {
+	if _, serves := x.serving.Sub(peer, source); !serves {
+		return
+	}
+	for _, h := range x.upstreams(source) {
+		if !h.broken() {
+			return
+		}
+	}
+	ends, changes := x.serving.Revoke(peer, source)
+	x.tellSubscribers(time.Now(), ends, changes)
+}
+
+func (x *exchange) tellSubscribers(now time.Time, sends []route.Send, changes []route.Pull) {
+	for _, s := range sends {
+		if f, ended := s.Frame.(wire.Subscribed); ended {
+			x.unserve(s.To, f.Sub)
+		}
+		x.mesh.Send(s.To, s.Frame)
+	}
+	x.applyServing(now, changes)
+}
+
+// handingOff reports whether an empty room must stay open for the peers that it relays to.
+func (x *exchange) handingOff(now time.Time, empty bool) bool {
+	if !empty {
+		x.routing.emptied = time.Time{}
+		return false
+	}
+	if x.routing.emptied.IsZero() {
+		x.routing.emptied = now
+	}
+	return len(x.flows) > 0 && x.serving.Relaying() && now.Sub(x.routing.emptied) < maxHandOff
+}

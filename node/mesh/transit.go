@@ -1,0 +1,116 @@
+package mesh
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/link"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/cascade/route"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// TransitSink is a Sink whose packets may come through a third node.
+type TransitSink interface {
+	Sink
+	// Through returns the sink for packets that came through a node, nil unless both ends have agreed on that node.
+	Through(via identity.Name) Sink
+}
+
+// Plan calls plan with the cluster as a room sees it. Plan must not call the mesh, nor keep the network.
+func (m *Mesh) Plan(room string, plan func(route.Network)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	area := m.Policy().Area(room)
+	plan(route.Network{Table: m.table, Node: func(name identity.Name) route.Node {
+		meta := m.members[name].Meta
+		if name == m.self {
+			meta = m.meta
+		}
+		_, linked := m.linked[name]
+		return route.Node{Region: meta.Region, Version: meta.Newest, Draining: meta.Drain, Linked: linked, Barred: !area.Has(name)}
+	}})
+}
+
+// SendVia sends a packet of a flow to a peer through a third node.
+func (m *Mesh) SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte) {
+	b := buffers.Get().(*[]byte) //nolint:forcetypeassert // the pool holds nothing else
+	*b = wire.AppendTransit((*b)[:0], wire.Transit{Class: uint8(class)}, peer)
+	*b = append(wire.AppendFlow(*b, f), packet...)
+	m.links.SendMedia(via, class, *b)
+	buffers.Put(b)
+}
+
+// primeTime is long enough for a carrier to open its congestion window.
+const primeTime = 5 * time.Second
+
+// Prime treats both links to a peer through a third node as links that carry media for a while: their windows open, and
+// their heartbeats are fast.
+func (m *Mesh) Prime(via, peer identity.Name) {
+	m.prime(via)
+	datagram := wire.AppendFlow(wire.AppendTransit(nil, wire.Transit{Class: wire.ClassPrime}, peer), wire.Flow{})
+	m.links.SendMedia(via, link.Audio, append(datagram, 0))
+}
+
+func (m *Mesh) prime(peer identity.Name) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, known := m.members[peer]
+	if until := time.Now().Add(primeTime); known && until.After(m.doubts[peer]) {
+		m.doubts[peer] = until
+	}
+}
+
+// transit forwards a datagram once, or delivers one that was forwarded.
+func (m *Mesh) transit(from identity.Name, datagram []byte, arrived time.Time) {
+	t, node, inner, err := wire.ParseTransit(datagram)
+	if err != nil {
+		m.links.Misbehaved(from, err)
+		return
+	}
+	peer := m.transitPeers.find(node)
+	if peer == "" || peer == from {
+		return
+	}
+	if t.Class == wire.ClassPrime {
+		m.prime(peer)
+		return
+	}
+	if !t.Forwarded {
+		t.Forwarded = true
+		wire.AppendTransit(datagram[:0], t, from) // in place: all names have one length
+		m.links.SendMedia(peer, link.Class(t.Class), datagram)
+		return
+	}
+	f, packet, _ := wire.ParseFlow(inner) // ParseTransit has checked it
+	sink, ok := m.sink(peer, f).(TransitSink)
+	if !ok {
+		return
+	}
+	if to := sink.Through(from); to != nil {
+		to.Packet(f.Encoding, packet, arrived)
+	}
+}
+
+// transitPeers are the members that understand transit headers. Lookups neither lock nor allocate.
+type transitPeers struct {
+	names atomic.Pointer[map[string]identity.Name]
+}
+
+func (p *transitPeers) set(members map[identity.Name]member.Member) {
+	names := make(map[string]identity.Name, len(members))
+	for name, one := range members {
+		if one.Newest >= wire.RolesSince {
+			names[string(name)] = name
+		}
+	}
+	p.names.Store(&names)
+}
+
+func (p *transitPeers) find(name []byte) identity.Name {
+	if names := p.names.Load(); names != nil {
+		return (*names)[string(name)]
+	}
+	return ""
+}
