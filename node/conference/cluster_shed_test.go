@@ -38,7 +38,10 @@ func TestBottleneck(t *testing.T) {
 		c.connect(1e6, 0)
 		stream(3*time.Second, cameras, viewer)
 		t.Logf("the speaker in the first 3 s: %+v", viewer.tallies()[0])
-		const seconds = 30
+		seconds := 30
+		if testing.Short() {
+			seconds = 5
+		}
 		audio, lost, frames, slowest, switches := 0, 0, 0, 30, 0
 		for range seconds {
 			stream(time.Second, cameras, viewer)
@@ -49,7 +52,7 @@ func TestBottleneck(t *testing.T) {
 			frames, slowest, switches = frames+all[0].decoded(), min(slowest, all[0].decoded()), switches+all[0].switches
 		}
 		shed := c.nodes[0].mesh.Shed(c.nodes[1].mesh.Name())
-		t.Logf("audio %d of %d, %d lost, speaker %.1f fps (worst second %d), %d switches, shed %+v", audio, 300*seconds, lost, float64(frames)/seconds, slowest, switches, shed)
+		t.Logf("audio %d of %d, %d lost, speaker %.1f fps (worst second %d), %d switches, shed %+v", audio, 300*seconds, lost, float64(frames)/float64(seconds), slowest, switches, shed)
 		const queued = 30 // audio packets in the bottleneck's queue
 		if lost > 0 || audio < 300*seconds-queued || slowest < 10 || switches > 2 || shed.Layers < 11 {
 			t.Error("want all audio, and the speaker at 10 fps in one layer")
@@ -67,6 +70,9 @@ func TestBottleneck(t *testing.T) {
 
 // TestRoomsShareABottleneck: a room with three times the demand of another gets about as much.
 func TestRoomsShareABottleneck(t *testing.T) {
+	if testing.Short() {
+		t.Skip("streams eight cameras for 25 s")
+	}
 	inCluster(t, 2, 2, func(t *testing.T, c *cluster) {
 		c.connect(4e6, 0)
 		large, largeViewer := c.browsers(testRoom, 6)
@@ -95,6 +101,10 @@ func TestRoomsShareABottleneck(t *testing.T) {
 
 // TestSixCamerasOverALossyLink: at 2 % loss both ways a viewer gets 99 % of the 720p packets.
 func TestSixCamerasOverALossyLink(t *testing.T) {
+	lossy := 20 * time.Second
+	if testing.Short() {
+		lossy = 5 * time.Second
+	}
 	inCluster(t, 3, 2, func(t *testing.T, c *cluster) {
 		c.connect(0, 0)
 		cameras, viewer := c.browsers(testRoom, 6)
@@ -102,7 +112,7 @@ func TestSixCamerasOverALossyLink(t *testing.T) {
 		for _, run := range []struct {
 			loss float64
 			time time.Duration
-		}{{0, 3 * time.Second}, {0.02, 20 * time.Second}} {
+		}{{0, 3 * time.Second}, {0.02, lossy}} {
 			wait(400 * time.Millisecond)
 			viewer.tallies()
 			c.connect(0, run.loss)

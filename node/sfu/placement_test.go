@@ -47,6 +47,9 @@ func TestScenarios(t *testing.T) {
 		{"LayersOfAScalableStream", testLayersOfAScalableStream, both},
 	} {
 		for _, where := range scenario.placements {
+			if testing.Short() && where != sameNode && len(scenario.placements) < len(all) {
+				continue
+			}
 			t.Run(scenario.name+"/"+where.name, func(t *testing.T) { scenario.run(t, where) })
 		}
 	}

@@ -66,8 +66,13 @@ func TestShedSimulcast(t *testing.T) {
 			b := r.upstream.limit(link)
 			v := newViewer(newThinLine(c, 20e6, 200_000))
 			for _, step := range []struct{ budget, speaker, other, reduced, suspended int }{
-				{0, 2, 2, 0, 0}, {2700e3, 2, 1, 1, 0}, {1100e3, 1, 0, 2, 0}, {400e3, 0, none, 1, 1}, {200e3, none, none, 0, 2},
-				{750e3, 0, 0, 2, 0}, {6e6, 2, 2, 0, 0},
+				{0, 2, 2, 0, 0},
+				{2700e3, 2, 1, 1, 0},
+				{1100e3, 1, 0, 2, 0},
+				{400e3, 0, none, 1, 1},
+				{200e3, none, none, 0, 2},
+				{750e3, 0, 0, 2, 0},
+				{6e6, 2, 2, 0, 0},
 			} {
 				b.budget = step.budget
 				r.film(v, 5*time.Second, other, speaker)
@@ -272,4 +277,41 @@ func TestCarrierRepair(t *testing.T) {
 			t.Errorf("%+v: %d retransmissions, %d PLIs", way, n, link.plis)
 		}
 	}
+}
+
+// TestShedEndsRepair: what a link lost of a layer before it shed the layer is neither asked for nor sent any more.
+func TestShedEndsRepair(t *testing.T) {
+	r := oneLink.rig(t)
+	a, c := r.sender(1, 3), r.join(2, 1)
+	b, v := r.upstream.limit(0), newViewer(newThinLine(c, 20e6, 200_000))
+	r.film(v, 3*time.Second, a)
+	b.cut = true
+	r.film(v, 100*time.Millisecond, a)
+	b.cut, b.budget, b.ticked = false, 50e3, time.Time{}
+	a.record(false)
+	r.film(v, 100*time.Millisecond, a)
+	early := b.nacks
+	b.nacks, b.plis = 0, 0
+	b.relay.Feedback(a.camera(), 2, packet.AppendNACK(nil, 1, cameraSSRC(2), []uint16{a.seq[2] - 25}), r.now)
+	r.film(v, 2*time.Second, a)
+	if n := b.relay.Counters().Retransmitted; b.nacks+b.plis > 0 || n > 0 {
+		t.Errorf("%d NACKs after the first %d, %d PLIs, %d retransmissions", b.nacks, early, b.plis, n)
+	}
+}
+
+// TestLateKeyframeAfterAPause: the packets that overtook the start of a keyframe were discarded, so video resumes with the next one.
+func TestLateKeyframeAfterAPause(t *testing.T) {
+	r := oneLink.rig(t)
+	a, c := r.sender(1, 1), r.join(2, 1)
+	link := r.upstream.cables[0]
+	a.stream(time.Second, c.wire, 0)
+	link.cut = true
+	a.stream(time.Second, c.wire, 0)
+	keyframe := a.frame(0, true)
+	link.cut, link.late = false, 1
+	a.send(keyframe[0])
+	link.late = 0
+	a.send(keyframe[1:]...)
+	ssrc, _ := c.ssrc(a.camera())
+	seen(t, a.stream(time.Second, c.wire, 0), ssrc, 0)
 }
