@@ -58,22 +58,25 @@ func TestNoCongestion(t *testing.T) {
 			time.AfterFunc(d, func() { m.cutPair(m.from, m.to, false) })
 		}
 	}
-	for name, change := range map[string]func(*meeting){
-		"longer route": func(m *meeting) { m.setPath(simnet.Link{Delay: 120 * ms, Loss: 0.01}) },
-		"jitter":       func(m *meeting) { m.setPath(simnet.Link{Delay: 50 * ms, Jitter: 60 * ms}) },
-		"sudden loss":  func(m *meeting) { m.setPath(simnet.Link{Delay: 50 * ms, Loss: 0.05}) },
-		"short outage": outage(300 * ms),
-		"long outage":  outage(3 * time.Second),
+	to := func(path simnet.Link) func(*meeting) { return func(m *meeting) { m.setPath(path) } }
+	for name, c := range map[string]struct {
+		change   func(*meeting)
+		recovery time.Duration
+	}{
+		"longer route": {to(simnet.Link{Delay: 120 * ms, Loss: 0.01}), 0},
+		"sudden loss":  {to(simnet.Link{Delay: 50 * ms, Loss: 0.05}), 0},
+		"jitter":       {to(simnet.Link{Delay: 50 * ms, Jitter: 60 * ms}), 10 * time.Second},
+		"short outage": {outage(300 * ms), time.Second},
+		"long outage":  {outage(3 * time.Second), 5 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
 				const demand = 3e6
 				m.adaptive = true
 				m.run(time.Second, demand)
-				change(m)
-				m.run(5*time.Second, demand)
-				m.run(10*time.Second, demand)
-				after := m.run(3*time.Second, demand)
+				c.change(m)
+				m.run(c.recovery, demand)
+				after := m.run(5*time.Second, demand)
 				m.settle()
 				if after.videoBitrate() < 0.99*demand {
 					t.Error("the link stays below what the path carries")

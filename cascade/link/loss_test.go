@@ -22,9 +22,13 @@ type lossCase struct {
 }
 
 func (c lossCase) run(t *testing.T) {
+	duration := time.Minute
+	if testing.Short() {
+		duration = 10 * time.Second
+	}
 	var repaired, control *phase
 	meet(t, c.path, wire.Version, func(t *testing.T, m *meeting) {
-		repaired = m.run(time.Minute, c.bitrate)
+		repaired = m.run(duration, c.bitrate)
 		m.settle()
 		report := m.carrier()
 		if loss := float64(report.Lost) / float64(report.Packets); loss < c.path.Loss/2 || loss > 1.5*c.path.Loss {
@@ -32,7 +36,7 @@ func (c lossCase) run(t *testing.T) {
 		}
 	})
 	meet(t, c.path, plainVersion, func(_ *testing.T, m *meeting) {
-		control = m.run(time.Minute, c.bitrate)
+		control = m.run(duration, c.bitrate)
 		m.settle()
 	})
 	if repaired.video.delivered() < c.minDelivered || repaired.audio.delivered() < c.minDelivered || repaired.video.percentile(95) > c.maxP95 {

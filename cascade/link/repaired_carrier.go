@@ -14,6 +14,7 @@ const (
 	repairSince = 5
 
 	slowStartRoundTrips = 8 // in which slow start opens a new connection's window to any bitrate
+	idleCheckInterval   = 500 * time.Millisecond
 	fallbackDuration    = time.Minute
 	startBitrate        = 10e6 // with acknowledgements that take two round trips
 	paddingSize         = 1000
@@ -111,6 +112,10 @@ func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 		conn.awaitBackoff(ctx)
 	}
 	for pause := time.Duration(0); conn.conn.Context().Err() == nil && sleep(ctx, pause); {
+		if !c.l.p.carriesMedia() { // an idle link is not worth a handshake
+			pause = idleCheckInterval
+			continue
+		}
 		pause = min(2*pause+leastPause, mostPause)
 		next := c.dial(ctx)
 		if next == nil {

@@ -79,3 +79,20 @@ func TestPiecesAreNoFlow(t *testing.T) {
 		}
 	}
 }
+
+// TestRepairedPiece delivers a piece long after its partner, but never joins it with one whose number has come around again.
+func TestRepairedPiece(t *testing.T) {
+	for between, joined := range map[int]bool{2000: true, 1<<16 - 1: false} {
+		var p Pieces
+		late, cut := AppendPieces(nil, 0, []byte("repaired"), 8)
+		p.Take(late[:cut])
+		for i := range between {
+			pieces, first := AppendPieces(nil, uint16(1+i), []byte("punctual"), 8)
+			p.Take(pieces[:first])
+			p.Take(pieces[first:])
+		}
+		if got := p.Take(late[cut:]); (string(got) == "repaired") != joined {
+			t.Errorf("after %d others: %q", between, got)
+		}
+	}
+}

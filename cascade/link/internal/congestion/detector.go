@@ -25,7 +25,8 @@ type delayDetector struct {
 
 	queue    time.Duration
 	trend    time.Duration
-	overused int // intervals in a row
+	overused int           // intervals in a row
+	lowest   time.Duration // queue of those intervals
 }
 
 func (d *delayDetector) add(now time.Time, delay time.Duration) {
@@ -42,6 +43,9 @@ func (d *delayDetector) add(now time.Time, delay time.Duration) {
 	trend := delay - d.previous
 	d.jitter += (min((trend-d.trend).Abs(), maxQueueDelay) - d.jitter) / 16
 	d.queue, d.trend, d.previous = delay-slices.Min(d.minima), trend, delay
+	if d.overused == 0 || d.queue < d.lowest {
+		d.lowest = d.queue
+	}
 	d.overused++
 	if d.queue <= d.threshold() {
 		d.overused = 0
@@ -51,6 +55,9 @@ func (d *delayDetector) add(now time.Time, delay time.Duration) {
 func (d *delayDetector) threshold() time.Duration {
 	return max(maxQueueDelay, maxQueueDelay/2+3*d.jitter)
 }
+
+// step reports whether the delay has stayed where it jumped to, as after a route change.
+func (d *delayDetector) step() bool { return d.queue < d.lowest+maxQueueDelay/2 }
 
 func (d *delayDetector) empty() bool    { return d.queue < d.threshold()/2 }
 func (d *delayDetector) growing() bool  { return d.trend > minQueueTrend }
@@ -66,7 +73,7 @@ type lossDetector struct {
 	suspect   bool    // the last sample had heavy loss
 }
 
-// add takes a report. Probing says that the link sends more than it did at the last congestion, where less loss tells.
+// add takes a report. Probing says that the link sends a little more than it did at the last congestion, where less loss tells.
 func (d *lossDetector) add(r Report, probing bool) {
 	d.sample.add(r)
 	if d.sample.Packets < minLossPackets {
@@ -92,7 +99,13 @@ func (d *lossDetector) add(r Report, probing bool) {
 	d.sample = Report{}
 }
 
-func (d *lossDetector) overusing() bool { return d.samples >= minLossSamples }
+func (d *lossDetector) overusing(probing bool) bool {
+	if probing {
+		return d.heavy.Duration >= minLossSamples*interval
+	}
+	// Random loss just below the limit exceeds it now and then, but neither by much nor for long.
+	return d.samples >= 2*minLossSamples || d.samples >= minLossSamples && d.heavy.loss() > 1.5*maxRandomLoss+d.tolerated
+}
 
 // restart forgets the packets that were sent before a back-off.
 func (d *lossDetector) restart() { d.sample, d.heavy, d.samples = Report{}, Report{}, 0 }

@@ -1,6 +1,9 @@
 package congestion
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 const (
 	interval     = 100 * time.Millisecond
@@ -9,11 +12,16 @@ const (
 	limitTimeout = 10 * time.Second
 
 	backoffFactor     = 0.85
+	minOverflowLoss   = 3 // packets in an interval
 	maxFutileBackoffs = 3
 	slowGrowth        = 0.08 // per second
 	fastGrowth        = 0.6
 
-	competingTimeout = 20 * time.Second
+	minCompetingTime = 20 * time.Second
+	maxCompetingTime = time.Minute
+	peakTimeConstant = time.Minute
+	minShare         = 0.5 // of the peak
+	soleShare        = 0.8
 	deepQueueDelay   = 250 * time.Millisecond
 	deepQueueTimeout = 3 * time.Second
 )
@@ -22,6 +30,7 @@ const (
 type estimator struct {
 	estimate   float64 // 0: no limit
 	delivered  float64 // smoothed
+	peak       float64 // what the path has carried for this link alone
 	packetRate float64 // of first transmissions, smoothed
 
 	current Report
@@ -32,6 +41,7 @@ type estimator struct {
 	capacity       float64 // before the last back-off
 	backoffs       int     // in a row
 	firstBackoff   float64 // the estimate after the first of them
+	competing      bool    // the queue counts as another flow's
 	competingSince time.Time
 	minDelay       time.Duration // since then
 }
@@ -46,14 +56,20 @@ func (e *estimator) update(now time.Time, rtt time.Duration, report Report) {
 	e.delivered += (r.bitrate() - e.delivered) / 4
 	e.packetRate += (float64(r.Packets)/r.Duration.Seconds() - e.packetRate) / 4
 	e.delay.add(now, r.MinDelay)
+	e.competing = e.competing && now.Sub(e.competingSince) < e.competingTimeout()
+	if !e.competing {
+		e.peak *= math.Exp(-r.Duration.Seconds() / peakTimeConstant.Seconds())
+	}
+	e.peak = max(e.peak, e.delivered)
 	if now.Sub(e.lastBackoff) < rtt+interval {
 		return // the report is about packets from before the back-off
 	}
-	e.loss.add(r, e.estimate > e.capacity)
+	probing := !e.competing && e.estimate > e.capacity && backoffFactor*e.delivered < e.capacity
+	e.loss.add(r, probing)
 	switch {
-	case e.loss.overusing():
-		e.onHeavyLoss(now)
-	case e.competing(now):
+	case e.loss.overusing(probing):
+		e.onHeavyLoss(now, r)
+	case e.competing:
 		e.compete(now, rtt, r)
 	case e.delay.overused > 0:
 		e.onQueue(now, r)
@@ -65,9 +81,10 @@ func (e *estimator) update(now time.Time, rtt time.Duration, report Report) {
 	}
 }
 
-func (e *estimator) onHeavyLoss(now time.Time) {
+func (e *estimator) onHeavyLoss(now time.Time, r Report) {
 	if e.backoffs < maxFutileBackoffs {
-		e.backOff(now, e.loss.heavy.bitrate())
+		e.backOff(now, max(e.loss.heavy.bitrate(), r.bitrate()))
+		e.peak = max(backoffFactor*e.peak, e.capacity)
 		return
 	}
 	e.loss.tolerated = e.loss.heavy.loss()
@@ -75,12 +92,14 @@ func (e *estimator) onHeavyLoss(now time.Time) {
 }
 
 func (e *estimator) onQueue(now time.Time, r Report) {
+	overflow := r.Lost >= minOverflowLoss && r.loss() > maxRandomLoss
 	switch {
-	case e.delay.draining(), e.estimate == 0 && e.delay.overused < 2:
+	case e.delay.draining():
+	case e.estimate == 0 && (e.delay.overused < 2 || e.delay.step() && !overflow):
 	case e.backoffs >= maxFutileBackoffs:
-		e.competingSince, e.minDelay = now, r.MinDelay
+		e.competing, e.competingSince, e.minDelay = true, now, r.MinDelay
 		e.undoBackoffs()
-	case e.delay.growing() || r.loss() > maxRandomLoss:
+	case e.delay.growing() || overflow:
 		e.backOff(now, r.bitrate())
 	case e.estimate == 0:
 		e.backOff(now, max(r.bitrate(), e.delivered))
@@ -89,11 +108,14 @@ func (e *estimator) onQueue(now time.Time, r Report) {
 	}
 }
 
-func (e *estimator) competing(now time.Time) bool {
-	if e.delay.queue > deepQueueDelay {
-		return now.Sub(e.competingSince) < deepQueueTimeout
+func (e *estimator) competingTimeout() time.Duration {
+	switch {
+	case e.delay.queue > deepQueueDelay:
+		return deepQueueTimeout
+	case e.capacity > soleShare*e.peak: // the other flow may have ended
+		return minCompetingTime
 	}
-	return now.Sub(e.competingSince) < competingTimeout
+	return maxCompetingTime
 }
 
 // compete is the AIMD of TCP Reno. Delay that does not vary is a longer route and no queue, so loss at the lowest delay is random.
@@ -104,11 +126,11 @@ func (e *estimator) compete(now time.Time, rtt time.Duration, r Report) {
 	switch {
 	case r.MinDelay < e.minDelay+e.delay.threshold()/2:
 		e.grow(r, max(additive, e.growth()))
-	case r.Lost > 0:
-		e.backOff(now, max(e.estimate, e.delivered))
-		e.backoffs = 0
-	default:
+	case r.Lost <= 0 || e.estimate < minShare*e.peak:
 		e.grow(r, additive)
+	case backoffFactor*e.estimate > minShare*e.peak:
+		e.backOff(now, e.estimate)
+		e.backoffs = 0
 	}
 }
 
@@ -147,9 +169,9 @@ func (e *estimator) grow(r Report, perSecond float64) {
 	}
 }
 
-// expire lifts a limit that has not been met for a while.
+// expire lifts a limit that has not been met for a while. Beside a competing flow the limit stays, so that back-offs start from above the demand.
 func (e *estimator) expire(now time.Time) {
-	if now.Sub(e.lastBackoff) > limitTimeout && e.delivered < backoffFactor*e.estimate {
+	if now.Sub(e.lastBackoff) > limitTimeout && now.Sub(e.competingSince) > maxCompetingTime+limitTimeout && e.delivered < backoffFactor*e.estimate {
 		e.estimate, e.backoffs = 0, 0
 	}
 }
