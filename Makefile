@@ -158,8 +158,8 @@ fuzz-mesh:
 	xargs -P 6 -L 1 sh -c 'exec sh tools/fuzz.sh "$$0" "$$1" 12s'
 
 # What is measured: go doc ./tools/load/bench. ARGS are further flags: make bench ARGS="-v --only 1-to-50".
-bench: $(BIN) ## print the benchmark: CPU per forwarded packet beside other servers in one run; needs Debian's janus
-	$(GO) run ./tools/load/cmd/load bench --json bench.json --svg bench.svg $(ARGS)
+bench: $(BIN) bin/atoll-$(RELEASE) ## print the benchmark: CPU per forwarded packet beside other servers in one run; needs Debian's janus
+	$(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE) --json bench.json --svg bench.svg $(ARGS)
 
 bench-quick: $(BIN) ## the same beside plain pion alone, in two minutes
 	$(GO) run ./tools/load/cmd/load bench --quick --window 2s $(ARGS)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ type Bench struct {
 	Programs
 	Scenarios []Scenario
 	Servers   []Kind
+	Release   Kind          // path of an earlier node, the control in scenarios with a RelayBar; may be empty
 	Windows   int           // that are to count, at each server
 	Window    time.Duration // length of one
 	Out       io.Writer     // gets one line for each server in each scenario
@@ -105,6 +107,9 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 		}
 	}()
 	kinds := s.of(b.Servers)
+	if s.RelayBar > 0 && b.Release != "" && !slices.Contains(kinds, b.Release) {
+		kinds = append(kinds, b.Release)
+	}
 	o.Results = make([]Result, len(kinds))
 	rooms = make([]*room, len(kinds))
 	for i, kind := range kinds {
@@ -129,6 +134,7 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 		}
 	}
 	o.judge()
+	o.judgeRelay(b.Release)
 	o.print(b.Out)
 	return o, nil
 }

@@ -22,6 +22,8 @@ type Scenario struct {
 	Bar float64 `json:"bar,omitempty"`
 	// LatencyBar is the same for the 99th percentile of latency.
 	LatencyBar float64 `json:"latency_bar,omitempty"`
+	// RelayBar is what a relayed packet may cost, as a multiple of its cost in [Bench.Release].
+	RelayBar float64 `json:"relay_bar,omitempty"`
 }
 
 // Where sizes and times of the video's packets are from.
@@ -70,6 +72,8 @@ const (
 	halfOfPion  = 1.0 / 2
 	thirdOfPion = 1.0 / 3
 	audioOfPion = 1 / 1.5
+
+	maxRelayCost = 1.5
 )
 
 func toMany(n int, trace string) Scenario {
@@ -106,7 +110,9 @@ func long() []Scenario {
 		toMany(50, AV1).barred(thirdOfPion, 0),
 		{Name: "10-gallery-vp8", Senders: 10, Encodings: 3, Trace: VP8, Nodes: 1, Gallery: true},
 		{Name: "audio-50-all-to-all", Senders: 50, Mute: true, Nodes: 1, Without: Janus, Bar: audioOfPion},
-		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2},
+		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2, RelayBar: maxRelayCost},
+		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},
+		{Name: "6-to-1-relayed-vp8", Senders: 6, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},
 	}
 }
 

@@ -37,6 +37,7 @@ type benchCommand struct {
 	Quick   bool          `help:"Two scenarios beside plain pion, in less than two minutes."`
 	Only    []string      `help:"Scenarios to play, by name; all of them unless given." placeholder:"NAME"`
 	Servers []string      `help:"Servers to measure beside each other: atoll, pion, pion-interceptors, janus, or the path of another binary of the node." placeholder:"NAME"`
+	Release string        `help:"Path of an earlier binary of the node, against which the cost of relayed packets is judged." placeholder:"PATH"`
 	Windows int           `help:"Windows that are to count, at each server; thrown away ones are measured again, at most as many." default:"5"`
 	Window  time.Duration `help:"Length of a window." default:"4s"`
 	Verbose bool          `help:"Print every window." short:"v"`
@@ -64,6 +65,7 @@ func (c *benchCommand) Run(ctx context.Context) error {
 	b := bench.Bench{
 		Programs: bench.Programs{Node: c.Node, Control: []string{self, "plain"}},
 		Windows:  c.Windows, Window: c.Window, Out: os.Stdout, Verbose: c.Verbose, Prompt: c.Prompt, Offload: c.Offload,
+		Release: bench.Kind(c.Release),
 	}
 	if b.Scenarios, err = bench.Choose(c.Quick, c.Only); err != nil {
 		return err
