@@ -12,7 +12,7 @@ var (
 	killsFlag      = flag.Int("lab.kills", 1, "how often a node is killed")
 	namesFlag      = flag.Bool("lab.names", false, "give the nodes of TestNodeVanished URLs")
 	suspensionFlag = flag.Duration("lab.suspension", 0, "minimum time for which TestNodeSuspended stops a node")
-	lastsFlag      = flag.Duration("lab.lasts", 2*time.Minute, "duration of TestLastingMeeting")
+	lastsFlag      = flag.Duration("lab.lasts", 2*time.Minute, "duration of TestLastingMeeting and TestLossyRegions")
 	sharesFlag     = flag.Duration("lab.shares", 15*time.Second, "how long two releases share a room")
 	engineFlag     = flag.String("lab.engine", "", "browser behind an impaired downlink: firefox, or Chromium when empty")
 	codecFlag      = flag.String("lab.codec", "VP8", "video codec on an impaired downlink")
