@@ -2,6 +2,7 @@ package conference
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -52,6 +53,8 @@ type clusterNode struct {
 	mesh *mesh.Mesh
 	key  identity.Key
 	dead bool
+
+	region string // "" for "r"
 }
 
 // inCluster runs a test with n nodes in virtual time. Nodes 0 and 1 are 40 ms apart, 0 and 2 110 ms, all else 75 ms.
@@ -97,12 +100,13 @@ func (c *cluster) start(n *clusterNode) *clusterNode {
 	}
 	m, err := mesh.Start(mesh.Config{
 		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Secret: c.secret,
-		Region: "r", Advertise: addresses(n.host), Join: join, Log: log,
+		Region: cmp.Or(n.region, "r"), Advertise: addresses(n.host), Join: join, Log: log,
 	})
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	n.mesh, n.rig = m, newRig(c.t, string(m.Name()), m)
+	n.rooms.cfg.Policy = m.Policy
 	c.nodes = append(c.nodes, n)
 	return n
 }

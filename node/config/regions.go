@@ -80,7 +80,7 @@ func readPatterns(s *section) []string {
 		add("name", name, name, "room or tenant/room, with * for any letters")
 	}
 	for _, tenant := range tenants {
-		add("tenant", tenant, strings.Trim(tenant, "/")+"/*", "the first part of the path, with * for any letters")
+		add("tenant", tenant, "/"+strings.Trim(tenant, "/")+"/*", "the first part of the path, with * for any letters")
 	}
 	return patterns
 }

@@ -5,18 +5,19 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Starts a node of the binary that ATOLL_BIN names, on free ports and with a data folder of its own. */
+/** Starts a node of the binary that ATOLL_BIN names, on free ports and with a data folder of its own. In flags, {origin} stands for its own. */
 export async function startNode(...flags: string[]): Promise<{ origin: string; stop: () => Promise<void> }> {
   const binary = process.env['ATOLL_BIN'];
   if (!binary) throw new Error('ATOLL_BIN must name the binary of a node');
   const data = await mkdtemp(join(tmpdir(), 'atoll-e2e-'));
   const [http, media] = await Promise.all([freePort(), freePort()]);
+  const origin = `http://localhost:${http}`;
+  const own = flags.map((flag) => flag.replace('{origin}', origin));
   const node = spawn(
     binary,
-    ['run', '--http', `127.0.0.1:${http}`, '--media', `:${media}`, '--admin', 'off', '--turn', 'off', '--mesh', 'off', '--data', data, ...flags],
+    ['run', '--http', `127.0.0.1:${http}`, '--media', `:${media}`, '--admin', 'off', '--turn', 'off', '--mesh', 'off', '--data', data, ...own],
     { stdio: ['ignore', 'ignore', 'inherit'], env: plain(process.env) },
   );
-  const origin = `http://localhost:${http}`;
   await healthy(`${origin}/about/health`);
   return {
     origin,
@@ -33,7 +34,7 @@ function plain(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith('ATOLL_')));
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();

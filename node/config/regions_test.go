@@ -1,0 +1,52 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func loadRegions(t *testing.T, rooms string, flags ...string) (Config, error) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "atoll.yaml")
+	if err := os.WriteFile(file, []byte("regions:\n  rooms: "+rooms+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return Load(append(flags, "--config", file, "--data", "d"), nil)
+}
+
+func TestRegions(t *testing.T) {
+	c, err := loadRegions(t, "\n    - name: [Board-*, /Acme.com/Büro]\n      region: EU, ch, eu\n    - tenant: /Clinic/\n      region: no", "--region", "us")
+	want := "[{board-* [ch eu]} {acme_com/b%c3%bcro [ch eu]} {clinic/* [no]}]"
+	if got := fmt.Sprint(c.Regions.Rules); err != nil || got != want {
+		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
+
+func TestRegionsMistakes(t *testing.T) {
+	for _, c := range [][2]string{
+		{"", "no room is bound"},
+		{"[{region: eu}]", "name or tenant"},
+		{"[{name: a}]", "0 regions"},
+		{"[{name: a, regoin: eu}]", "no such key"},
+		{"[{name: a, region: e u}]", "is no region"},
+		{"[{name: a, tenant: b, region: eu}]", "there is a name too"},
+		{"[{name: clinic/, region: eu}]", "matches no link"},
+		{"[{name: a@conference.example.org, region: eu}]", "matches no link"},
+		{`[{name: "https://example.org/a", region: eu}]`, "matches no link"},
+		{"[{tenant: a/b, region: eu}]", "matches no link"},
+		{"[{tenant: /, region: eu}]", "matches no link"},
+		{"[{tenant: a, region: eu}, {name: a/b, region: ch}]", "matches first"},
+		{"[{name: " + strings.Repeat("a", 2049) + ", region: eu}]", "too long"},
+		{"[{name: [" + strings.Repeat("a, ", 1024) + "a], region: eu}]", "too many"},
+	} {
+		if _, err := loadRegions(t, c[0], "--region", "eu"); err == nil || !strings.Contains(err.Error(), c[1]) {
+			t.Errorf("%.60s: got %v, want %q", c[0], err, c[1])
+		}
+	}
+	if _, err := loadRegions(t, "[{name: a, region: eu}]"); err == nil || !strings.Contains(err.Error(), "--region NAME") {
+		t.Errorf("without --region: %v", err)
+	}
+}
