@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -67,6 +68,25 @@ func (c *Conference) enforceBinding(time.Time) {
 	}
 	for _, p := range c.byJID {
 		p.session.Close("policy-violation")
+	}
+}
+
+// confine silences the subscriptions that leave a room's area. Routing keeps a subscription until it has a better one, and the frame
+// that would end it may have no allowed way.
+func (x *exchange) confine(area binding.Area) {
+	confine := func(hops map[uint32]*hop) {
+		for _, h := range hops {
+			h.mu.Lock()
+			h.barred = !area.Has(x.self) || !area.Has(h.peer) || h.transit != "" && !area.Has(h.transit)
+			if h.barred || !area.Has(h.backup) {
+				h.backup = ""
+			}
+			h.mu.Unlock()
+		}
+	}
+	confine(x.flows)
+	for _, r := range x.relays {
+		confine(r.mine)
 	}
 }
 

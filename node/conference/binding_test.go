@@ -41,7 +41,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			wait(10 * time.Second)
+			wait(time.Second)
 		}
 		packetsOutside := func() (sum uint64) {
 			for _, n := range outside {
@@ -52,12 +52,16 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 			return sum
 		}
 		bind("test")
+		wait(5 * time.Second)
 		for slices.ContainsFunc(c.nodes, func(n *clusterNode) bool { return len(n.mesh.Members()) < 12 }) {
 			wait(5 * time.Second)
 		}
 		a, b, _ := c.at(0), c.at(1), c.at(2)
 		check := func(when string, connected, bound bool) {
 			t.Helper()
+			for _, n := range inside[:2] { // as other rooms would, which makes that node a possible transit
+				n.mesh.Want(outside[8].mesh.Name())
+			}
 			before := packetsOutside()
 			talk(5*time.Second, a, b)
 			a.chat(when)
@@ -86,6 +90,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 
 		c.net.Heal()
 		bind("another")
+		wait(10 * time.Second)
 		guest := c.at(3)
 		wait(12 * time.Second)
 		c.net.Partition([]simnet.Site{inside[0].host}, []simnet.Site{inside[1].host})

@@ -160,7 +160,7 @@ func (x *exchange) applyPulls(sends []route.Send) {
 	for _, s := range sends {
 		switch f := s.Frame.(type) {
 		case wire.Subscribe:
-			if via := route.Of(f).Transit(); via != "" {
+			if via := route.Of(f).Transit(); via != "" && x.mayForward(via) {
 				x.mesh.Prime(via, s.To)
 			}
 			if node, media, _ := x.cast.served(f.Source.Endpoint()); media != nil && x.flows[f.Sub] == nil {

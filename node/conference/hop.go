@@ -28,6 +28,7 @@ type hop struct {
 	mu        sync.Mutex
 	backup    identity.Name
 	down      bool // the direct link
+	barred    bool // a node on the hop may not carry the room any more
 	redundant bool // media takes the link and the backup
 	sent      replay.Buffer
 }
@@ -102,6 +103,9 @@ func (r *relay) nextHop() identity.Name {
 func (h *hop) sendMedia(encoding int, class link.Class, packet []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.barred {
+		return
+	}
 	flow := wire.Flow{Sub: h.sub, Encoding: encoding}
 	if via := h.via(); via != "" {
 		h.mesh.SendVia(via, h.peer, flow, class, packet)
@@ -120,6 +124,9 @@ func (h *hop) sendMedia(encoding int, class link.Class, packet []byte) {
 func (h *hop) sendFeedback(encoding int, compound []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.barred {
+		return
+	}
 	if via := h.via(); via != "" {
 		h.mesh.SendVia(via, h.peer, wire.Flow{Sub: h.sub, Encoding: encoding, Feedback: true}, link.Audio, compound)
 		return

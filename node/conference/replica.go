@@ -50,6 +50,7 @@ func (c *Conference) holders(now time.Time, nodes []identity.Name) {
 
 func (c *Conference) reachable(now time.Time, nodes []identity.Name) {
 	c.enforceBinding(now)
+	c.exchange.confine(c.rooms.cfg.Policy().Area(c.jid))
 	c.reach = nodes
 	c.contact.reached(now, nodes, c.remotes)
 	c.applyReplica(now, c.replica.SetReachable(now, nodes))

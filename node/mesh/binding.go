@@ -21,9 +21,12 @@ type bindings struct {
 // Policy returns the bindings that are in force, nil when there are none. It takes no lock.
 func (m *Mesh) Policy() *binding.Policy { return m.bindings.policy.Load() }
 
-// MayCarry reports whether a node may store or relay anything of a room. It takes no lock, and is too slow for the packet path.
+// MayCarry reports whether all the nodes may store or relay anything of a room. It takes no lock, and is too slow for the packet path.
 // When the answer changes, the mesh calls [Room.Reachable].
-func (m *Mesh) MayCarry(room string, node identity.Name) bool { return m.Policy().Area(room).Has(node) }
+func (m *Mesh) MayCarry(room string, nodes ...identity.Name) bool {
+	area := m.Policy().Area(room)
+	return !slices.ContainsFunc(nodes, func(n identity.Name) bool { return !area.Has(n) })
+}
 
 // SetBindings replaces this node's rules and announces them.
 func (m *Mesh) SetBindings(rules binding.Rules) error {
@@ -100,8 +103,7 @@ func (m *Mesh) permits(peer identity.Name, f wire.Frame) bool {
 			return true // a node that a new rule excludes withdraws its occupants
 		}
 	}
-	area := m.Policy().Area(name)
-	return area.Has(m.self) && area.Has(peer)
+	return m.MayCarry(name, m.self, peer)
 }
 
 // relays returns the test for the next hop of a frame about a room. The frames of a bridge channel name no room.
