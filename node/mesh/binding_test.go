@@ -89,9 +89,11 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 			t.Helper()
 			for _, m := range nodes[2:] {
 				a.Want(m.self)
-				b.Want(m.self)
 			}
-			time.Sleep(10 * time.Second)
+			for range 10 { // as digests do: a relay that has no link to b dials it
+				a.Send(b.self, wire.History{Room: "idle"})
+				time.Sleep(time.Second)
+			}
 			for name, want := range map[string]int32{"board": wantBound, "open": 1} {
 				a.Send(b.self, wire.History{Room: name})
 				time.Sleep(time.Second)
@@ -110,6 +112,7 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 		if a.Send(outside[0].self, wire.History{Room: "board"}) || a.Tell(outside[0].self, wire.History{Room: "board"}) {
 			t.Error("a frame left the region")
 		}
+		within(t, time.Minute, "a link from outside", func() bool { return outside[0].Want(b.self) })
 		outside[0].links.Send(b.self, 1, wire.History{Room: "board"}) // as an older release does: the next check would count it
 		network.Partition([]simnet.Site{hosts[0]}, []simnet.Site{hosts[1]})
 		check("link cut", 1)

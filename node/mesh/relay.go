@@ -55,7 +55,10 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 		if r.Origin != from {
 			return fmt.Errorf("a frame of %s for %s was relayed twice", r.Origin, r.Target)
 		}
-		if _, linked := m.linked[r.Target]; linked { // else its sender will find another way
+		if _, member := m.members[r.Target]; member { // the sender chose this node by heartbeats, which need no link
+			m.errands[r.Target] = time.Now().Add(errand)
+		}
+		if _, linked := m.linked[r.Target]; linked { // else replicas repair the loss
 			m.links.Send(r.Target, wire.Lane(r), r)
 		}
 		return nil
