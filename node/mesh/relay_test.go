@@ -3,6 +3,7 @@ package mesh
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -42,5 +43,15 @@ func TestRelaysAreNotToBlame(t *testing.T) {
 	forged.Counter = 6
 	if err := m.pass(relay, forged); err == nil || errors.As(err, &wrong) {
 		t.Errorf("a broken seal: %v", err)
+	}
+}
+
+func TestRelayDialsTheTarget(t *testing.T) {
+	m := &Mesh{self: "relay", members: map[identity.Name]member.Member{"target": {}}, errands: make(map[identity.Name]time.Time)}
+	for target, want := range map[identity.Name]bool{"target": true, "stranger": false} {
+		err := m.pass("origin", wire.Relayed{Origin: "origin", Target: target})
+		if _, dials := m.errands[target]; err != nil || dials != want {
+			t.Errorf("%s: dials = %t, error %v", target, dials, err)
+		}
 	}
 }
