@@ -76,6 +76,7 @@ func (d *drain) run(ctx context.Context) web.Drained {
 	}
 	d.moving.Wait()
 	n.mover.Settle(ctx)
+	n.rooms.AwaitHandOff(ctx)
 	return d.result
 }
 

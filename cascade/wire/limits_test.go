@@ -216,9 +216,9 @@ func TestReaderKeepsTheLimits(t *testing.T) {
 		"height":               body(typeUpdate, "r", 1, maxHeight+1),
 		"subscription":         body(typeUpdate, "r", 1<<32, 1),
 		"code":                 body(typeSubscribed, "r", 1, 256),
-		"path of one":          body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 1, a, 0, 0),
-		"path in a circle":     body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 3, a, b, a, 0, 0),
-		"source":               body(typeSubscribe, "r", 1, "0123abcd-x0", 0, 2, a, b, 0, 0),
+		"path of one":          body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 1, a, 0, 0, 0),
+		"path in a circle":     body(typeSubscribe, "r", 1, "0123abcd-v0", 0, 3, a, b, a, 0, 0, 0),
+		"source":               body(typeSubscribe, "r", 1, "0123abcd-x0", 0, 2, a, b, 0, 0, 0),
 		"large":                append(body(typeClaim, "r", 1), make([]byte, MaxInner)...),
 		"large relayed":        append(body(typeRelayed, a, b, make([]byte, 32), 1, 1, 1, string(release), make([]byte, 64)), make([]byte, MaxFrame)...),
 	} {

@@ -37,6 +37,10 @@ func TestIngressIsReplaced(t *testing.T) {
 	for name, remove := range map[string]func(w *wan, n *clusterNode, v *viewer){
 		"drains": func(w *wan, n *clusterNode, _ *viewer) {
 			w.must(n.mesh.SetDraining(true))
+			go func() {
+				n.rooms.AwaitHandOff(w.t.Context())
+				n.host.Close()
+			}()
 			w.lossless("drain", 4*time.Second)
 		},
 		"leaves the room": func(w *wan, n *clusterNode, v *viewer) {
@@ -100,10 +104,18 @@ func TestIngressTakesADetour(t *testing.T) {
 	}
 }
 
-// TestHandOverBetweenRegions: the sender moves while an ingress is in use.
+// TestHandOverBetweenRegions: a viewer and then the sender move while an ingress is in use.
 func TestHandOverBetweenRegions(t *testing.T) {
-	inWAN(t, []string{"eu", "us", "us", "eu"}, func(t *testing.T, w *wan) {
+	inWAN(t, []string{"eu", "us", "us", "eu", "us"}, func(_ *testing.T, w *wan) {
 		w.meet(1, 2, 3)
+		ingress := w.path(1)[1]
+		v := w.viewers[ingress-1]
+		_, wants, err := v.rig.rooms.Media(w.t.Context(), testRoom, v.id)
+		w.must(err)
+		w.must(w.nodes[4].rooms.Expect(testRoom, v.id, wants, time.Now().Add(time.Minute), func() {}))
+		w.play(time.Second)
+		w.handOver(v.client, 4)
+		w.lossless("the last viewer leaves the ingress", 3*time.Second)
 		move := func(to int) {
 			w.handOver(w.sender, to)
 			w.lossless("hand-over", late)
@@ -113,19 +125,21 @@ func TestHandOverBetweenRegions(t *testing.T) {
 		}
 		move(3)
 		w.wantEntries(2, "us", 1)
-		move(2)
-		w.wantPath(2, 1)
-		w.wantPath(2, 3)
+		move(4)
+		w.wantPath(4, 3-ingress)
+		w.wantPath(4, 3)
 	})
 }
 
 func (w *wan) handOver(c *client, to int) {
 	from := identity.Name(c.rig.rooms.cfg.Node)
+	tap := c.rig.leg(c).tap
 	released, err := c.rig.rooms.Hand(w.t.Context(), testRoom, c.id, w.nodes[to].key.Name())
 	w.must(err)
 	c.rig = w.nodes[to].rig
 	open := func(to LegReceiver) (Leg, error) {
 		leg, _, err := c.rig.Open(to)
+		leg.(*fakeLeg).tap = tap
 		return leg, err
 	}
 	w.must(c.rig.rooms.Adopt(w.t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: c, From: from, Pulls: released.Pulls, Open: open}}))

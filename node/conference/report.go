@@ -16,6 +16,7 @@ type Report struct {
 	Room         string
 	Nodes        []string // that hold it, this one first
 	Sequencer    string
+	Relaying     bool // this node is another's relay or ingress
 	Participants []ParticipantReport
 	Sources      []SourceReport
 }
@@ -69,7 +70,7 @@ func (r *Rooms) Reports(ctx context.Context) []Report {
 func (c *Conference) report(now time.Time) Report {
 	rep := Report{
 		Room: c.jid, Nodes: []string{string(c.self)}, Sequencer: string(c.replica.Sequencer()),
-		Participants: []ParticipantReport{}, Sources: []SourceReport{},
+		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.serving.Relaying(),
 	}
 	for _, n := range c.others {
 		rep.Nodes = append(rep.Nodes, string(n))

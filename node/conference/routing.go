@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -180,6 +181,19 @@ func (x *exchange) tellSubscribers(now time.Time, sends []route.Send, changes []
 		x.mesh.Send(s.To, s.Frame)
 	}
 	x.applyServing(now, changes)
+}
+
+// AwaitHandOff returns when no other node uses this one as its relay or ingress, after five seconds at the latest.
+func (r *Rooms) AwaitHandOff(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, maxHandOff)
+	defer cancel()
+	for slices.ContainsFunc(r.Reports(ctx), func(room Report) bool { return room.Relaying }) {
+		select {
+		case <-time.After(tick):
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // handingOff reports whether an empty room must stay open for the peers that it relays to.
