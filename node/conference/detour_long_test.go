@@ -50,3 +50,18 @@ func TestLossyLinkIsAvoided(t *testing.T) {
 		w.returns(simnet.Link{})
 	})
 }
+
+// TestBackupCarriesNineMegabits: the links of a backup are ready for full load, although they have carried little.
+func TestBackupCarriesNineMegabits(t *testing.T) {
+	inWAN(t, []string{"eu", "west", "us"}, func(t *testing.T, w *wan) {
+		w.packets = [3]int{1, 1, 25}
+		w.meet(1)
+		w.play(10 * time.Second)
+		w.cut(0, 1)
+		p := w.lossless("cut", 3*time.Second)
+		t.Log(p)
+		if p.freeze > 300*time.Millisecond {
+			t.Error("want a freeze of at most 300 ms")
+		}
+	})
+}

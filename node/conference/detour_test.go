@@ -96,7 +96,9 @@ func testSlowLink(t *testing.T, viewers ...int) {
 		w.wantPath(0, 1)
 		faster := simnet.Link{Delay: -80 * time.Millisecond}
 		w.impair(2, 1, faster)
-		w.lossless("leave", 6*time.Second)
+		if p := w.lossless("leave", 6*time.Second); p.freeze > 2*frameTime {
+			w.t.Errorf("the change of route stalls the video: %v", p)
+		}
 		w.returns(faster)
 	})
 }
