@@ -85,3 +85,26 @@ func TestNoCongestion(t *testing.T) {
 		})
 	}
 }
+
+// TestFallback brings a congested link back from an outage on a path that is too narrow for the shim, and then on a clean one.
+func TestFallback(t *testing.T) {
+	meet(t, bottleneck(1e6, 100*ms), wire.Version, func(t *testing.T, m *meeting) {
+		m.adaptive = true
+		m.run(3*time.Second, 2e6)
+		m.cutPair(m.from, m.to, true)
+		time.Sleep(2 * time.Second)
+		m.setPath(simnet.Link{Delay: 50 * ms, MTU: leastPacket})
+		m.cutPair(m.from, m.to, false)
+		time.Sleep(15 * time.Second)
+		plain := m.run(2*time.Second, 2e6)
+		m.settle()
+		if m.carrier().Repairing || plain.videoBitrate() < 1.9e6 {
+			t.Errorf("on the narrow path: %v, %+v", plain, m.carrier())
+		}
+		m.setPath(cleanPath)
+		time.Sleep(2 * fallbackDuration)
+		if !m.carrier().Repairing {
+			t.Error("the link stays without repair")
+		}
+	})
+}

@@ -22,6 +22,8 @@ type carrier interface {
 	renew()
 	// peerMoved reports whether the connection leads to an address that the peer has left.
 	peerMoved() bool
+	// budget returns the bits per second of datagrams that the link carries, or 0 when no limit is known.
+	budget() int
 	report() CarrierReport
 }
 

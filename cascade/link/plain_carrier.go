@@ -24,6 +24,7 @@ func newPlainCarrier(l *control, packetSizes []uint16) *plainCarrier {
 
 func (c *plainCarrier) ready() bool           { return c.up.Load() }
 func (c *plainCarrier) renew()                { signal(c.renewal) }
+func (c *plainCarrier) budget() int           { return 0 }
 func (c *plainCarrier) report() CarrierReport { return CarrierReport{} }
 func (c *plainCarrier) peerMoved() bool       { return c.ready() && c.l.p.left(*c.to.Load()) }
 

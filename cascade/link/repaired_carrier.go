@@ -44,6 +44,13 @@ func (c *repairedCarrier) renew() { signal(c.renewal) }
 // peerMoved concerns the fallback alone: the shim follows the peer by itself.
 func (c *repairedCarrier) peerMoved() bool { return c.fallback.peerMoved() }
 
+func (c *repairedCarrier) budget() int {
+	if c.fallback.ready() {
+		return 0
+	}
+	return int(c.l.shim.out.budget.Load())
+}
+
 func (c *repairedCarrier) report() CarrierReport {
 	if c.current.Load() == nil {
 		return CarrierReport{}

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link/internal/congestion"
 	"github.com/atoll-mesh/atoll/cascade/link/internal/repair"
 )
@@ -93,28 +92,4 @@ func (s *shimSender) report() CarrierReport {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return CarrierReport{Repairing: true, Estimate: s.controller.Estimate(), Loss: s.sender.Loss()}
-}
-
-// Budget returns the bits per second of media datagrams that the link to a peer carries now. Limited is false while the link has shown no
-// limit, and for a peer of a version before 5.
-func (e *Endpoint) Budget(peer identity.Name) (bitrate int, limited bool) {
-	if p := e.peer(peer); p != nil {
-		if l := p.up.Load(); l != nil {
-			bitrate = int(l.shim.out.budget.Load())
-		}
-	}
-	return bitrate, bitrate > 0
-}
-
-// SetDemand takes the bits per second that the caller would send to a peer if it shed nothing. While the demand is above the budget, the link
-// probes for more with padding.
-func (e *Endpoint) SetDemand(peer identity.Name, bitrate int) {
-	p := e.peer(peer)
-	if p == nil {
-		return
-	}
-	p.demand.Store(int64(bitrate))
-	if budget, limited := e.Budget(peer); limited && bitrate > budget {
-		signal(p.out.wake)
-	}
 }

@@ -94,3 +94,15 @@ func TestAudioBorrowsFromThePacer(t *testing.T) {
 		t.Errorf("audio waits %v", audio)
 	}
 }
+
+func TestSlowKeepAlivesSetNoLimit(t *testing.T) {
+	var c Controller
+	now := time.Unix(1_800_000_000, 0)
+	for _, delay := range []time.Duration{50 * ms, 95 * ms, 120 * ms, 150 * ms} {
+		now = now.Add(5 * time.Second)
+		c.OnReport(now, 100*ms, Report{Duration: 5 * time.Second, Packets: 1, Bytes: 80, MinDelay: delay})
+	}
+	if c.Estimate() != 0 {
+		t.Errorf("an idle link is limited to %d bit/s", c.Estimate())
+	}
+}

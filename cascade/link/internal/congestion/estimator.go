@@ -95,6 +95,7 @@ func (e *estimator) onQueue(now time.Time, r Report) {
 	overflow := r.Lost >= minOverflowLoss && r.loss() > maxRandomLoss
 	switch {
 	case e.delay.draining():
+	case e.estimate == 0 && max(r.bitrate(), e.delivered) < minBitrate/2: // an idle link causes no queue
 	case e.estimate == 0 && (e.delay.overused < 2 || e.delay.step() && !overflow):
 	case e.backoffs >= maxFutileBackoffs:
 		e.competing, e.competingSince, e.minDelay = true, now, r.MinDelay
