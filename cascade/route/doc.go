@@ -7,7 +7,7 @@
 // ([Table.Learn], frames wire.LinkState). A link is up when frames can be sent over it and its heartbeats come: whoever
 // calls Set waits for both.
 //
-// A node tells its links to all that it has an up link to: every 2 s, and at once when one went up or down or its minimum
+// A node tells its links to all that it has an up link to: every 2 s, and at once when one or its media connection went up or down or its minimum
 // RTT changed by more than 10 % (and 1 ms), though never sooner than 100 ms after the time before. Sequence numbers are at
 // least the clock in milliseconds, so that a node goes on above where it was before a restart. What a node said is forgotten when
 // it has not said it again for 10 s, and when the own link to it is down for 5 s; a link that comes up begins anew.
@@ -68,7 +68,7 @@
 //
 // For every direct and ingress subscription the subscriber names a third node (wire.Backup). When the upstream sees the link
 // fail, it replays the last RTT and 120 ms through that node and goes on sending there, without waiting for the subscriber. The
-// dominant speaker's audio always takes both. The third node holds no state, and its links keep slow heartbeats but for 5 s of
+// dominant speaker's audio always takes both. The third node holds no subscription, and its links keep slow heartbeats but for 5 s of
 // warm-up. [Network.Backup] picks no node that the packets pass before or after this hop, and prefers a third region. A detour has
 // no backup.
 //
@@ -96,6 +96,10 @@
 // there is no way at all, the subscription stays where it is: the link may have missed a few heartbeats only, and
 // whoever takes it away says PeerGone.
 //
-// Both sides of a make-before-break can be the same node, when a source has moved to another origin behind a relay. A peer that has two
-// subscriptions for one source gets its packets once, under the newer.
+// Both sides of a make-before-break are the same node in every switch among direct and transit routes, and when a source has moved to
+// another origin behind a relay. Such a switch has no overlap: a peer that has two subscriptions for one source gets its packets once,
+// under the newer. The old subscription only takes the packets that are still under way.
+//
+// Relayed frames overtake those that wait on a cut link. The upstream therefore refuses a Subscribe for 10 s after its Unsubscribe, and
+// the subscriber answers the acceptance of an unknown Sub with Unsubscribe.
 package route

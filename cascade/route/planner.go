@@ -45,7 +45,14 @@ func (n Network) sameRegion(a, b identity.Name) bool {
 // forwards reports whether via can carry datagrams between this node and a peer.
 func (n Network) forwards(via, peer identity.Name) bool {
 	far := n.Table.link(via, peer)
-	return far.Up && far.Media && n.usable(via) && !n.legacy(via) && !n.legacy(peer)
+	return far.Up && far.Media && n.usable(via) && !n.legacy(via) && !n.legacy(peer) &&
+		!n.lacksMedia(peer, via) && !n.lacksMedia(via, n.Table.self)
+}
+
+// lacksMedia reports whether a node is known to have no media connection to another. Rows from behind a cut link are stale.
+func (n Network) lacksMedia(from, to identity.Name) bool {
+	l := n.Table.link(from, to)
+	return n.Table.Up(from) && l.Up && !l.Media
 }
 
 // Planner chooses the routes of one room at one node.

@@ -190,3 +190,34 @@ func TestReachableIsNotRecomputedForJitter(t *testing.T) {
 		t.Errorf("after a cut: %v", got)
 	}
 }
+
+// TestTransitNeedsMediaConnections: node 2 is to forward from node 0 to node 1.
+func TestTransitNeedsMediaConnections(t *testing.T) {
+	noMedia := func(t *Table, from, to int) { t.told[node(from)].rows[node(to)] = Link{Up: true} }
+	for name, c := range map[string]struct {
+		change func(*Table)
+		want   bool
+	}{
+		"first leg":    {func(t *Table) { noMedia(t, 0, 2) }, false},
+		"second leg":   {func(t *Table) { noMedia(t, 2, 1) }, false},
+		"unknown rows": {func(t *Table) { delete(t.told, node(0)); delete(t.told[node(2)].rows, node(1)) }, true},
+		"stale row":    {func(t *Table) { noMedia(t, 0, 2); t.Set(start, node(0), Link{}) }, true},
+	} {
+		n := newWorld("eu", "us", "ap").network(1)
+		c.change(n.Table)
+		if got := n.forwards(node(2), node(0)); got != c.want {
+			t.Errorf("%s: forwards = %t", name, got)
+		}
+	}
+}
+
+func TestMediaConnectionIsAnnouncedAtOnce(t *testing.T) {
+	table := NewTable(node(0))
+	for i, media := range []bool{false, true, false} {
+		now := start.Add(time.Duration(i) * 100 * ms)
+		table.Set(now, node(1), Link{Up: true, Media: media})
+		if _, _, due := table.Announce(now); !due {
+			t.Errorf("change %d is not announced", i)
+		}
+	}
+}

@@ -198,6 +198,9 @@ func (p *Pulls) PeerGone(now time.Time, node identity.Name) []Send {
 // Answer takes the answer to a subscription. An error means that it is not the answerer's to give.
 func (p *Pulls) Answer(now time.Time, from identity.Name, f wire.Subscribed) ([]Send, error) {
 	s := p.subs[f.Sub]
+	if s == nil && f.Code == wire.CodeOK { // the first Unsubscribe may have overtaken the Subscribe
+		return []Send{{from, wire.Unsubscribe{Room: p.room, Sub: f.Sub}}}, nil
+	}
 	if s == nil {
 		return nil, nil // ended meanwhile
 	}

@@ -152,7 +152,7 @@ func TestPullHeights(t *testing.T) {
 	a.check(a.want(1, 90), subscribe(2, 1, h(90), 1, 0))
 	a.check(a.Forget(source(1)), unsubscribe(1, 2))
 	a.check(a.Forget(source(1)))
-	a.check(a.answer(1, 2, wire.CodeOK))
+	a.check(a.answer(1, 2, wire.CodeOK), unsubscribe(1, 2))
 	a.quiet()
 	a.check(a.Want(a.now, source(3), node(0), h(90))) // our own
 	a.quiet()

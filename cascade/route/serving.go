@@ -30,6 +30,7 @@ type Serving struct {
 	self  identity.Name
 	room  string
 	peers map[identity.Name]*puller
+	ended tombstones
 }
 
 type puller struct {
@@ -57,7 +58,7 @@ func wish(height int, heights []int) (all []int, single bool) {
 
 // NewServing returns the serving side of a room that nobody pulls from.
 func NewServing(self identity.Name, name string) *Serving {
-	return &Serving{self: self, room: name, peers: make(map[identity.Name]*puller)}
+	return &Serving{self: self, room: name, peers: make(map[identity.Name]*puller), ended: make(tombstones)}
 }
 
 // Subscribe takes a peer's wish and returns the answer to it. Origin returns at which node a source of the room begins,
@@ -83,7 +84,7 @@ func (s *Serving) Subscribe(now time.Time, from identity.Name, f wire.Subscribe,
 	case !known || begins != f.Path[0]: // it has moved and one of us does not know yet
 		answer.Code = wire.CodeUnknownSource
 		return answer, nil, nil
-	case route.relayed() && !admit(now, f):
+	case s.ended.has(from, f.Sub), route.relayed() && !admit(now, f):
 		return answer, nil, nil
 	case peer != nil && len(peer.subs) >= maxSubs:
 		answer.Code = wire.CodeBusy
@@ -136,6 +137,7 @@ func (s *Serving) Update(from identity.Name, f wire.Update) []Pull {
 func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Pull {
 	d := s.find(from, f.Sub)
 	if d == nil {
+		s.ended.add(from, f.Sub)
 		return nil
 	}
 	return s.change(from, d.source, func() { s.remove(from, d) })
@@ -143,6 +145,7 @@ func (s *Serving) Unsubscribe(from identity.Name, f wire.Unsubscribe) []Pull {
 
 // PeerGone ends the subscriptions of a peer whose control connection is gone. Those in transit do not depend on it.
 func (s *Serving) PeerGone(node identity.Name) []Pull {
+	s.ended.forget(node)
 	peer := s.peers[node]
 	if peer == nil {
 		return nil
@@ -162,6 +165,7 @@ func (s *Serving) PeerGone(node identity.Name) []Pull {
 
 // Expire ends the transit subscriptions that were not renewed.
 func (s *Serving) Expire(now time.Time) (ends []Send, changes []Pull) {
+	s.ended.expire(now)
 	for node, peer := range s.peers {
 		for _, d := range peer.subs {
 			if due(now, d.expires) {

@@ -104,7 +104,7 @@ func (t *Table) Set(now time.Time, peer identity.Name, l Link) {
 
 // worthTelling reports whether the others should hear of l at once when they were told said.
 func worthTelling(said, l Link) bool {
-	if l.Up != said.Up {
+	if l.Up != said.Up || l.Up && l.Media != said.Media {
 		return true
 	}
 	by := (l.baseRTT() - said.baseRTT()).Abs()
