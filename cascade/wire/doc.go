@@ -164,8 +164,10 @@
 //	to the third node    0xe0 + class, the receiver's name (10 bytes), the datagram
 //	from the third node  0xe8 + class, the sender's name, the datagram
 //
-// The third node keeps no state and never forwards what was forwarded. The receiver takes the datagram only from the node that
-// the subscription names, in its path or as its Backup. Class 7 is not forwarded ([ClassPrime]).
+// The third node knows no subscription and never forwards what was forwarded. The receiver takes the datagram only from the node that
+// the subscription names, in its path or as its Backup. Class 7 is not forwarded ([ClassPrime]). Nor is class 6 ([ClassBitrate]), which
+// names the receiver both ways and carries flow 0 and 32 bits of bits per second: the sender tells its demand every 100 ms, and while the
+// link to the receiver is limited the third node answers with the sender's share, which holds for 1 s.
 //
 // The origin of a source, the node that its participant sends to, stamps one header extension on its RTP packets (RFC
 // 8285, one-byte form, id 14, 6 bytes), and nobody behind the origin reads payloads:

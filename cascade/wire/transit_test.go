@@ -23,3 +23,18 @@ func TestTransit(t *testing.T) {
 		}
 	}
 }
+
+func TestTransitBitrate(t *testing.T) {
+	header, node, inner, err := ParseTransit(AppendBitrate(nil, true, nodeA, 1e6))
+	if err != nil || header != (Transit{true, ClassBitrate}) || string(node) != string(nodeA) {
+		t.Fatal(header, node, err)
+	}
+	if got, err := ParseBitrate(inner); got != 1e6 || err != nil {
+		t.Error(got, err)
+	}
+	for n := range inner {
+		if _, err := ParseBitrate(inner[:n]); err == nil {
+			t.Errorf("%d bytes are accepted", n)
+		}
+	}
+}

@@ -35,6 +35,9 @@ type Mesh interface {
 	Budget(peer identity.Name) (bitrate int, limited bool)
 	// Allocate grants the steps that fit into a room's share of that.
 	Allocate(now time.Time, peer identity.Name, budget int, room string, steps []shed.Step)
+	// LimitedVia and AllocateVia do the same for the link from a third node to a peer.
+	LimitedVia(now time.Time, via, peer identity.Name) bool
+	AllocateVia(now time.Time, via, peer identity.Name, room string, steps []shed.Step)
 
 	// View returns what is known of the cluster.
 	View() mesh.View
@@ -77,6 +80,9 @@ func (*alone) SendVia(_, _ identity.Name, _ wire.Flow, _ link.Class, _ []byte) {
 func (*alone) PeerVersion(identity.Name) int                               { return 0 }
 func (*alone) Budget(identity.Name) (int, bool)                            { return 0, false }
 func (*alone) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
+
+func (*alone) LimitedVia(_ time.Time, _, _ identity.Name) bool                      { return false }
+func (*alone) AllocateVia(_ time.Time, _, _ identity.Name, _ string, _ []shed.Step) {}
 
 // peer is the conference as the mesh calls it: everything becomes a letter.
 type peer struct{ c *Conference }

@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/internal/shed"
@@ -15,20 +16,36 @@ const (
 
 // shed fits what the room sends to each node into its share of the link.
 func (x *exchange) shed(now time.Time) {
-	for node, r := range x.relays {
+	for _, r := range x.relays {
 		if now.Sub(r.allocated) < shedInterval {
 			continue
 		}
 		r.allocated = now
-		var steps []shed.Step
-		next, share := r.nextHop(), x.room
-		if next != node {
-			share += " " + string(node) // the room may send to the transit node too
-		}
-		if budget, limited := x.mesh.Budget(next); limited {
-			steps = x.sfu.Demand(now, r.media)
-			x.mesh.Allocate(now, next, budget, share, steps)
-		}
-		x.cast.applySFU(now, x.sfu.Grant(now, r.media, steps))
+		x.cast.applySFU(now, x.sfu.Grant(now, r.media, x.allocate(now, r)))
 	}
+}
+
+// allocate returns the room's steps for a node, none while no link to it is limited.
+func (x *exchange) allocate(now time.Time, r *relay) []shed.Step {
+	next, share := r.nextHop(), x.room
+	budget, first := x.mesh.Budget(next)
+	second := false
+	if next != r.node {
+		share += " " + string(r.node) // the room may send to the transit node too
+		second = x.mesh.LimitedVia(now, next, r.node)
+	}
+	if !first && !second {
+		return nil
+	}
+	steps := x.sfu.Demand(now, r.media)
+	var denied []shed.Step
+	if second { // what the second link sheds takes no share of the first
+		x.mesh.AllocateVia(now, next, r.node, x.room, steps)
+		denied = slices.DeleteFunc(slices.Clone(steps), func(s shed.Step) bool { return s.Granted })
+		steps = slices.DeleteFunc(steps, func(s shed.Step) bool { return !s.Granted })
+	}
+	if first {
+		x.mesh.Allocate(now, next, budget, share, steps)
+	}
+	return append(steps, denied...)
 }

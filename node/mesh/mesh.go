@@ -21,6 +21,7 @@
 //
 // A datagram is for the subscription that its flow id names. Sinks are looked up without a lock and called from the link's
 // goroutine. A datagram with a transit header is forwarded to the member that it names, whether or not this node holds the room.
+// Its sender learns its share of the onward link from this node, and sheds layers to fit ([Mesh.AllocateVia]).
 //
 // # Who owns what
 //
@@ -247,7 +248,8 @@ func (m *Mesh) tick(now time.Time) {
 	m.announce(now)
 	m.settle(now)
 	m.mu.Unlock()
-	m.shedding.tick(now, m.links, m.PeerVersion)
+	m.shedding.tick(now, m.self, m.links, m.PeerVersion)
+	m.shedding.tickLegs(now, m.links)
 }
 
 // announce tells the linked nodes whom this one reaches.

@@ -9,10 +9,29 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 )
 
-// shedding drives one allocator for each member whose link has been congested.
+// shedding drives one allocator for each member whose link has been congested, and one for each transit path in use.
 type shedding struct {
 	mu    sync.Mutex
-	peers map[identity.Name]*shed.Allocator
+	peers map[identity.Name]*sharedLink
+	legs  map[transitPath]*secondLeg
+}
+
+// sharedLink is the link to a peer, which this node's rooms share with the nodes that it forwards for.
+type sharedLink struct {
+	allocator     shed.Allocator
+	split         shed.Split
+	shedInTransit uint64 // Report.Total of the transit paths to the peer that have ended
+}
+
+// link is called under the lock.
+func (s *shedding) link(peer identity.Name) *sharedLink {
+	if s.peers == nil {
+		s.peers = make(map[identity.Name]*sharedLink)
+	}
+	if s.peers[peer] == nil {
+		s.peers[peer] = new(sharedLink)
+	}
+	return s.peers[peer]
 }
 
 // Budget returns how many bits a second of media the link to a peer carries, and whether it has shown a limit.
@@ -25,37 +44,44 @@ func (m *Mesh) Allocate(now time.Time, peer identity.Name, budget int, room stri
 	s := &m.shedding
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.peers == nil {
-		s.peers = make(map[identity.Name]*shed.Allocator)
-	}
-	if s.peers[peer] == nil {
-		s.peers[peer] = new(shed.Allocator)
-	}
-	s.peers[peer].Update(now, budget, room, steps)
+	l := s.link(peer)
+	l.allocator.Update(now, l.split.Share(m.self, budget), room, steps)
 }
 
-// Shed returns what the link to a peer sheds.
+// Shed returns what this node sheds for the links to a peer, its own and those of third nodes.
 func (m *Mesh) Shed(peer identity.Name) shed.Report {
 	s := &m.shedding
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if a := s.peers[peer]; a != nil {
-		return a.Report()
+	var sum shed.Report
+	if l := s.peers[peer]; l != nil {
+		sum = l.allocator.Report()
+		sum.Total += l.shedInTransit
 	}
-	return shed.Report{}
+	for path, l := range s.legs {
+		if path.peer == peer {
+			r := l.allocator.Report()
+			sum.Layers += r.Layers
+			sum.Sources += r.Sources
+			sum.Bitrate += r.Bitrate
+			sum.Total += r.Total
+		}
+	}
+	return sum
 }
 
-func (s *shedding) tick(now time.Time, links *link.Endpoint, version func(identity.Name) int) {
+func (s *shedding) tick(now time.Time, self identity.Name, links *link.Endpoint, version func(identity.Name) int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for peer, a := range s.peers {
+	for peer, l := range s.peers {
 		budget, limited := links.Budget(peer)
 		if limited {
-			a.Allocate(now, budget)
+			l.allocator.Allocate(now, l.split.Share(self, budget))
 		} else {
-			a.Reset()
+			l.allocator.Reset()
 		}
-		links.SetDemand(peer, a.Demand())
+		l.split.Update(now, self, l.allocator.Demand())
+		links.SetDemand(peer, l.split.Demand())
 		if !limited && version(peer) == 0 {
 			delete(s.peers, peer)
 		}

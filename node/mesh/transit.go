@@ -56,8 +56,12 @@ func (m *Mesh) Prime(via, peer identity.Name) {
 func (m *Mesh) prime(peer identity.Name) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	_, known := m.members[peer]
-	if until := time.Now().Add(primeTime); known && until.After(m.doubts[peer]) {
+	if _, known := m.members[peer]; !known {
+		return
+	}
+	now := time.Now()
+	m.errands[peer] = now.Add(errand) // a third node may share no room with either end
+	if until := now.Add(primeTime); until.After(m.doubts[peer]) {
 		m.doubts[peer] = until
 	}
 }
@@ -75,6 +79,10 @@ func (m *Mesh) transit(from identity.Name, datagram []byte, arrived time.Time) {
 	}
 	if t.Class == wire.ClassPrime {
 		m.prime(peer)
+		return
+	}
+	if t.Class == wire.ClassBitrate {
+		m.transitBitrate(arrived, from, peer, t.Forwarded, inner)
 		return
 	}
 	if !t.Forwarded {
