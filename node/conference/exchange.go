@@ -250,16 +250,25 @@ type inlet struct {
 	arrived atomic.Bool
 }
 
+// superseded reports whether a newer subscription delivers the source. What the older route sheds is then of no concern.
+func (i *inlet) superseded() bool {
+	hops := i.x.upstreams(i.source)
+	return slices.ContainsFunc(hops[slices.Index(hops, i.hop)+1:], func(h *hop) bool { return h.heard.Load() })
+}
+
 func (i *inlet) Packet(encoding int, packet []byte, arrived time.Time) {
 	if len(packet) < 2 {
 		return
 	}
+	i.heard.Store(true)
 	if 192 <= packet[1] && packet[1] <= 223 { // RFC 5761 4
-		i.media.RTCP(i.source, encoding, packet, arrived)
+		if !i.superseded() {
+			i.media.RTCP(i.source, encoding, packet, arrived)
+		}
 		return
 	}
 	if !i.arrived.Load() && i.arrived.CompareAndSwap(false, true) {
 		i.x.cast.later(func() { i.x.pulls.Arrived(arrived, i.sub) })
 	}
-	i.media.RTP(i.source, encoding, packet, arrived)
+	i.media.RTP(string(i.peer), i.source, encoding, packet, arrived)
 }

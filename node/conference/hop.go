@@ -3,6 +3,7 @@ package conference
 import (
 	"cmp"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -24,6 +25,7 @@ type hop struct {
 	sub     uint32
 	source  room.SourceName
 	transit identity.Name // carries everything, if set
+	heard   atomic.Bool   // the upstream has sent something
 
 	mu        sync.Mutex
 	backup    identity.Name
@@ -52,6 +54,15 @@ func (h *hop) arm(backup identity.Name) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.backup = backup
+}
+
+// disarm ends a backup through one node, unless it is the only way left.
+func (h *hop) disarm(backup identity.Name) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.backup == backup && !h.down {
+		h.backup = ""
+	}
 }
 
 // broken reports whether packets have no way to the peer.

@@ -116,16 +116,21 @@ func TestHandOverBetweenRegions(t *testing.T) {
 		w.play(time.Second)
 		w.handOver(v.client, 4)
 		w.lossless("the last viewer leaves the ingress", 3*time.Second)
-		move := func(to int) {
+		move := func(to, maxRevisits int) {
 			w.handOver(w.sender, to)
 			w.lossless("hand-over", late)
-			// For that second the new origin keeps its old subscription, and gets its own packets back.
-			w.locked(func() { w.revisits = 0 })
+			w.locked(func() {
+				t.Logf("to node %d: %d packets revisit a node", to, w.revisits)
+				if w.revisits <= maxRevisits {
+					w.revisits = 0
+				}
+			})
 			w.lossless("after the hand-over", 2*time.Second)
 		}
-		move(3)
+		move(3, 0)
 		w.wantEntries(2, "us", 1)
-		move(4)
+		// The new origin was a leaf. Until its ingress has switched, the three nodes form a ring: one RTT of packets, in four streams.
+		move(4, 16)
 		w.wantPath(4, 3-ingress)
 		w.wantPath(4, 3)
 	})

@@ -38,6 +38,7 @@ func (c *Conference) depart(now time.Time, p *participant, to identity.Name, out
 	}}
 	r.media.SetRTT(c.mesh.RTT(to))
 	c.remotes[p.endpoint] = r
+	c.exchange.disarm(p.endpoint, to)
 	c.exchange.carried = &out.Pulls
 	c.applySFU(now, effects)
 	c.setSources(now, r)

@@ -132,6 +132,17 @@ func (x *exchange) armed(from identity.Name, f wire.Backup) error {
 	return nil
 }
 
+// disarm ends the backups of a participant's sources through the node that has become their origin.
+func (x *exchange) disarm(endpoint room.EndpointID, origin identity.Name) {
+	for _, r := range x.relays {
+		for _, h := range r.mine {
+			if h.source.Endpoint() == endpoint {
+				h.disarm(origin)
+			}
+		}
+	}
+}
+
 // mayForward reports whether the room may pass through a node that a subscriber names, which may know other rules.
 func (x *exchange) mayForward(via identity.Name) (allowed bool) {
 	x.mesh.Plan(x.room, func(n route.Network) { allowed = !n.Node(via).Barred })

@@ -197,7 +197,7 @@ func TestUnreadablePayloads(t *testing.T) {
 			p.Payload[7], p.Payload[8] = a.n, byte(layer)
 			b, _ = p.Marshal()
 			mark := packet.NewMark(uint8(layer)).WithCycle(uint32(100+layer)).WithPicture(i%30 == 0 && j == 0, &packet.Descriptor{})
-			leaf.RTP(a.camera(), layer, packet.AppendMarked(nil, b, mark), m.now)
+			leaf.RTP("upstream", a.camera(), layer, packet.AppendMarked(nil, b, mark), m.now)
 		}
 		m.wait(20 * time.Millisecond)
 	}

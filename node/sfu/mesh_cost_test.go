@@ -46,7 +46,7 @@ func passOn(t testing.TB, n int, codec Codec, remote bool) (send func(), out *dr
 	}
 	deliver := func(b []byte) {
 		if remote {
-			m.RTP(a.camera(), 0, b, r.now)
+			m.RTP("upstream", a.camera(), 0, b, r.now)
 		} else {
 			a.RTP(b, r.now)
 		}

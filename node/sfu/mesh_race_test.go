@@ -102,7 +102,7 @@ func TestConcurrentCrossing(t *testing.T) {
 		run(func(i int, now time.Time) {
 			n := (2*i + worker) % len(fromThere)
 			b := slices.Clone(fromThere[n])
-			m.RTP(there.camera(), int(packet.ReadMark(b).Encoding()), b, now)
+			m.RTP("upstream", there.camera(), int(packet.ReadMark(b).Encoding()), b, now)
 			if i%20 == 0 {
 				m.Tick(now)
 				m.RTCP(there.camera(), 0, report, now)

@@ -157,7 +157,7 @@ func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte
 				if report {
 					r.RTCP(source, encoding, slices.Clone(b), c.m.now)
 				} else {
-					r.RTP(source, encoding, slices.Clone(b), c.m.now)
+					r.RTP("upstream", source, encoding, slices.Clone(b), c.m.now)
 				}
 			}
 		})

@@ -96,8 +96,10 @@ func (p *pull) forward(in *inbound) {
 	if p.source != l.source || p.relay.out == nil {
 		return
 	}
-	m, b, ok := in.mark, in.bytes, true
+	m, b := in.mark, in.bytes
+	var ok bool
 	switch {
+	case in.from == p.relay.node: // after a hand-over two nodes subscribe at each other for a moment
 	case l.source.kind == room.Audio:
 		m, ok = p.gate.pass(m, in.at)
 	case p.follows != nil:

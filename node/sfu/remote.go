@@ -55,10 +55,11 @@ func (r *Room) JoinRemote(now time.Time, id room.EndpointID, up Upstream) *Remot
 func (m *Remote) ID() room.EndpointID { return m.p.id }
 
 // RTP takes a packet of an encoding of a source. It is valid only during the call, and may be written to. The same packet
-// may come several times by several ways.
-func (m *Remote) RTP(source room.SourceName, encoding int, b []byte, arrived time.Time) {
+// may come several times by several ways. It is never forwarded to the node that it comes from.
+func (m *Remote) RTP(from string, source room.SourceName, encoding int, b []byte, arrived time.Time) {
 	var in inbound
 	if m.p.up.relayed(source, encoding, b, arrived, &in) {
+		in.from = from
 		m.p.burst.pass(&in)
 	}
 }

@@ -59,7 +59,7 @@ func newFar(t testing.TB, encodings int) *far {
 func (f *far) bring(layer int, cycle uint32, key bool, packets ...[]byte) {
 	for i, b := range packets {
 		m := packet.NewMark(uint8(layer)).WithCycle(cycle).WithPicture(key && i == 0, &packet.Descriptor{})
-		f.m.RTP(f.a.camera(), layer, packet.AppendMarked(nil, b, m), f.now)
+		f.m.RTP("upstream", f.a.camera(), layer, packet.AppendMarked(nil, b, m), f.now)
 	}
 }
 
@@ -153,7 +153,7 @@ func TestABeginningOutOfOrder(t *testing.T) {
 		return packet.AppendMarked(nil, p[i], packet.NewMark(0).WithCycle(3).WithPicture(i == 0, &packet.Descriptor{}))
 	}
 	for _, i := range []int{1, 0, 2} {
-		f.m.RTP(f.a.camera(), 0, mark(i), f.now)
+		f.m.RTP("upstream", f.a.camera(), 0, mark(i), f.now)
 	}
 	got := f.got(t)
 	if len(got) != 2 {
@@ -196,24 +196,24 @@ func TestOnlyWhatIsAnnounced(t *testing.T) {
 	}
 	rtx := slices.Clone(key)
 	rtx[1] = rtx[1]&0x80 | 96
-	f.m.RTP("00000009-v0", 0, marked(0), f.now)
-	f.m.RTP("", 0, marked(0), f.now)
-	f.m.RTP(f.a.mic(), 0, marked(0), f.now)
-	f.m.RTP(f.a.camera(), 2, marked(2), f.now)
-	f.m.RTP(f.a.camera(), -1, key, f.now)
-	f.m.RTP(f.a.camera(), 1, marked(1), f.now) // another's SSRC
-	f.m.RTP(f.a.camera(), 0, rtx, f.now)
-	f.m.RTP(f.a.camera(), 0, marked(1), f.now)
-	f.m.RTP(f.a.camera(), 0, marked(0)[:20], f.now)
+	f.m.RTP("upstream", "00000009-v0", 0, marked(0), f.now)
+	f.m.RTP("upstream", "", 0, marked(0), f.now)
+	f.m.RTP("upstream", f.a.mic(), 0, marked(0), f.now)
+	f.m.RTP("upstream", f.a.camera(), 2, marked(2), f.now)
+	f.m.RTP("upstream", f.a.camera(), -1, key, f.now)
+	f.m.RTP("upstream", f.a.camera(), 1, marked(1), f.now) // another's SSRC
+	f.m.RTP("upstream", f.a.camera(), 0, rtx, f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, marked(1), f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, marked(0)[:20], f.now)
 	if n := f.m.Counters(); len(f.got(t)) != 0 || n.Unknown != 7 || n.Malformed != 2 {
 		t.Errorf("counted %+v", n)
 	}
-	f.m.RTP(f.a.camera(), 0, marked(0), f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, marked(0), f.now)
 	if n := len(f.got(t)); n != 1 {
 		t.Errorf("%d packets", n)
 	}
 	f.do(f.room.Leave(f.now, f.a.id))
-	f.m.RTP(f.a.camera(), 0, marked(0), f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, marked(0), f.now)
 	f.m.Tick(f.now)
 }
 
@@ -222,7 +222,7 @@ func TestWithoutMarks(t *testing.T) {
 	f := newFar(t, 2)
 	plain := func(layer int, packets ...[]byte) {
 		for _, b := range packets {
-			f.m.RTP(f.a.camera(), layer, slices.Clone(b), f.now)
+			f.m.RTP("upstream", f.a.camera(), layer, slices.Clone(b), f.now)
 		}
 	}
 	first, second := f.a.frame(0, true), f.a.frame(1, true)
@@ -307,7 +307,7 @@ func TestSomebodyComesHere(t *testing.T) {
 	if n := len(f.got(t)); n != 3 {
 		t.Errorf("%d packets from here", n)
 	}
-	old.RTP(f.a.camera(), 0, f.a.frame(0, true)[0], f.now)
+	old.RTP("upstream", f.a.camera(), 0, f.a.frame(0, true)[0], f.now)
 	if n := len(f.got(t)); n != 0 {
 		t.Error("the one of before is still heard")
 	}

@@ -195,10 +195,10 @@ func FuzzBetweenNodes(f *testing.F) {
 		r.do(r.room.Pull(r.now, "far", a.camera(), []int{720}))
 		mark := packet.NewMark(0).WithCycle(5).WithPicture(true, &packet.Descriptor{})
 		for i := range 3 {
-			m.RTP(a.camera(), 0, packet.AppendMarked(nil, a.frame(0, true)[i], mark), r.now)
+			m.RTP("upstream", a.camera(), 0, packet.AppendMarked(nil, a.frame(0, true)[i], mark), r.now)
 		}
-		m.RTP(a.camera(), encoding, append([]byte(nil), b...), r.now)
-		m.RTP(a.mic(), encoding, append([]byte(nil), b...), r.now)
+		m.RTP("upstream", a.camera(), encoding, append([]byte(nil), b...), r.now)
+		m.RTP("upstream", a.mic(), encoding, append([]byte(nil), b...), r.now)
 		m.RTCP(a.camera(), encoding, b, r.now)
 		y.Feedback(a.camera(), encoding, b, r.now)
 		m.Tick(r.now)

@@ -65,6 +65,7 @@ type supply interface {
 type inbound struct {
 	bytes   []byte
 	copy    *[2048]byte // where bytes are, when they are a copy
+	from    string      // the node that sent it; "" for a participant
 	to      *table
 	header  packet.Header
 	picture picture

@@ -90,7 +90,7 @@ func TestVoicesFromOtherNodes(t *testing.T) {
 				if !marked {
 					packet.DropMark(b)
 				}
-				m.RTP(a.mic(), 0, b, r.now)
+				m.RTP("upstream", a.mic(), 0, b, r.now)
 				r.talk(20*time.Millisecond, 0)
 			}
 			if diff := cmp.Diff([]Guess{{a.id}}, of[Guess](r.effects())); diff != "" {
