@@ -29,7 +29,7 @@ func TestCongestionDoesNotFlap(t *testing.T) {
 
 func TestSlowLinkIsAvoidedInTransit(t *testing.T) { testSlowLink(t, 1) }
 
-// TestLossyLinkIsAvoided: no packet is lost, unless the link sheds video before the route leaves it.
+// TestLossyLinkIsAvoided: no packet is lost.
 func TestLossyLinkIsAvoided(t *testing.T) {
 	inWAN(t, []string{"eu", "west", "us"}, func(t *testing.T, w *wan) {
 		w.meet(1, 2)
@@ -44,7 +44,7 @@ func TestLossyLinkIsAvoided(t *testing.T) {
 		})
 		shed := w.nodes[0].mesh.Shed(w.nodes[1].key.Name()).Total
 		t.Logf("%v; %d layers shed", p, shed)
-		if p.lostAudio+p.duplicates > 0 || p.lostVideo > 0 && shed == 0 {
+		if p.lostVideo+p.lostAudio+p.duplicates > 0 {
 			t.Error("want every packet once")
 		}
 		w.returns(simnet.Link{})
@@ -65,3 +65,7 @@ func TestBackupCarriesNineMegabits(t *testing.T) {
 		}
 	})
 }
+
+func TestTransitBottleneckIsShared(t *testing.T) { testTransitBottleneck(t, 0, 2e6, true) }
+
+func TestTransitBottleneckOnBothLegs(t *testing.T) { testTransitBottleneck(t, 3e6, 1e6, false) }

@@ -103,7 +103,18 @@ func testSlowLink(t *testing.T, viewers ...int) {
 	})
 }
 
-func TestSlowLinkIsAvoided(t *testing.T) { testSlowLink(t, 1, 2) }
+func TestFasterDetourIsTaken(t *testing.T) { testSlowLink(t, 1, 2) }
+
+// TestSlowLinkIsAvoided: the RTT of the direct link steps from 150 to 350 ms in mid-call.
+func TestSlowLinkIsAvoided(t *testing.T) {
+	inWAN(t, []string{"eu", "west", "us"}, func(_ *testing.T, w *wan) {
+		w.meet(1, 2)
+		w.wantPath(0, 1)
+		w.impair(0, 1, simnet.Link{Delay: 100 * time.Millisecond})
+		w.lossless("leave", 16*time.Second)
+		w.returns(simnet.Link{})
+	})
+}
 
 // returns repairs the link that a detour avoids.
 func (w *wan) returns(repaired simnet.Link) {
