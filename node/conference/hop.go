@@ -105,7 +105,9 @@ func (r *relay) nextHop() identity.Name {
 	var next identity.Name
 	for _, h := range r.mine {
 		h.mu.Lock()
-		next = max(next, h.via())
+		if !h.barred {
+			next = max(next, h.via())
+		}
 		h.mu.Unlock()
 	}
 	return cmp.Or(next, r.node)

@@ -66,7 +66,7 @@ func (s *shedding) tickLegs(now time.Time, links *link.Endpoint) {
 		} else {
 			l.allocator.Reset()
 		}
-		if now.Sub(l.asked) >= demandInterval {
+		if l.used.After(l.asked) && now.Sub(l.asked) >= demandInterval {
 			l.asked = now
 			links.SendMedia(path.via, link.Audio, wire.AppendBitrate(nil, false, path.peer, l.allocator.Demand()))
 		}
