@@ -43,7 +43,8 @@
 //	      URL; older nodes end before it
 //	      DNS (1): it answers at the addresses of media (1 to 8) and of links (16 to 128), 255: at all; older nodes end before it
 //	      port of HTTPS (2), port of HTTP (2); older nodes end before this line
-//	      authority (4), digest of bindings (4); older nodes end before either
+//	      authority (4); older nodes end before it
+//	      digest of bindings (4); left out when it is 0 and nothing follows
 //	address: length of the IP (1, 4 or 16), IP, port (2)
 //	text: length (1), at most 48 bytes of printable UTF-8, 90 for the URL
 //

@@ -97,7 +97,9 @@ func (r record) encode(key identity.Key) []byte {
 		b = binary.BigEndian.AppendUint16(b, port)
 	}
 	b = binary.BigEndian.AppendUint32(b, r.meta.Authority)
-	b = binary.BigEndian.AppendUint32(b, r.meta.Bindings)
+	if r.meta.Bindings != 0 {
+		b = binary.BigEndian.AppendUint32(b, r.meta.Bindings)
+	}
 	return append(b, key.Sign(signed(b))...)
 }
 

@@ -33,9 +33,8 @@ func drawRecord(t *rapid.T, name identity.Name) record {
 			Media: rapid.SliceOfN(rapid.Custom(drawAddr), 0, maxMedia).Draw(t, "media"),
 			TURN:  rapid.Uint16().Draw(t, "turn"), TURNS: rapid.Uint16().Draw(t, "turns"),
 			HTTPS: rapid.Uint16().Draw(t, "https"), HTTP: rapid.Uint16().Draw(t, "http"), Authority: rapid.Uint32().Draw(t, "authority"),
-			Bindings: rapid.Uint32().Draw(t, "bindings"),
-			URL:      rapid.StringOfN(rapid.RuneFrom([]rune("htps:/.[]0")), 0, maxURL, maxURL).Draw(t, "url"),
-			Region:   text.Draw(t, "region"), Build: text.Draw(t, "build"),
+			URL:    rapid.StringOfN(rapid.RuneFrom([]rune("htps:/.[]0")), 0, maxURL, maxURL).Draw(t, "url"),
+			Region: text.Draw(t, "region"), Build: text.Draw(t, "build"), Bindings: rapid.Uint32().Draw(t, "bindings"),
 			Lat: rapid.Int16Range(-9000, 9000).Draw(t, "lat"), Lon: rapid.Int16Range(-18000, 18000).Draw(t, "lon"),
 			Load: rapid.Byte().Draw(t, "load"), Drain: rapid.Bool().Draw(t, "drain"),
 			Located: rapid.Bool().Draw(t, "located"), DNS: rapid.Bool().Draw(t, "dns"),
@@ -112,11 +111,12 @@ func TestEveryByteIsSigned(t *testing.T) {
 
 func TestLaterVersionsMayAppend(t *testing.T) {
 	key := identity.NewKey()
-	sealed := must(sample().seal(key))
+	want := sample()
+	want.meta.Bindings = 7 // today's last field
+	sealed := must(want.seal(key))
 	b := append(sealed[:len(sealed)-64:len(sealed)-64], "what is not known yet"...)
 	b = append(b, key.Sign(signed(b))...)
 	got, err := open(key.Name(), b)
-	want := sample()
 	want.name = key.Name()
 	if d := cmp.Diff(want, got, recordDiff); err != nil || d != "" {
 		t.Error(err, d)
@@ -131,14 +131,13 @@ func TestLaterVersionsMayAppend(t *testing.T) {
 func TestShortRecordIsRefused(t *testing.T) {
 	key := identity.NewKey()
 	sealed := must(sample().seal(key))
-	bindings := len(sealed) - 64 - 4 // what older nodes say ends before the digest of bindings
-	authority := bindings - 4        // or before where they order certificates
-	ports := authority - 4           // or before the ports of HTTPS and HTTP
-	newest := ports - 1              // or before the addresses of DNS
-	old := newest - 12               // or before the URL
-	older := old - 12                // or before one address of media and two ports
+	authority := len(sealed) - 64 - 4 // what older nodes say ends before where they order certificates
+	ports := authority - 4            // or before the ports of HTTPS and HTTP
+	newest := ports - 1               // or before the addresses of DNS
+	old := newest - 12                // or before the URL
+	older := old - 12                 // or before one address of media and two ports
 	for end := 33; end < len(sealed)-64; end++ {
-		if end == bindings || end == authority || end == ports || end == newest || end == old || end == older {
+		if end == authority || end == ports || end == newest || end == old || end == older {
 			continue
 		}
 		b := append(sealed[:end:end], key.Sign(signed(sealed[:end]))...)
@@ -198,7 +197,7 @@ func TestOlderNodesAreUnderstood(t *testing.T) {
 	r.meta.URL = ""
 	r.name = key.Name()
 	r.meta.HTTPS, r.meta.HTTP, r.meta.Authority = 0, 0, 0
-	for _, missing := range []int{4, 8, 12, 13, 14, 19} { // the bindings; the authority; the ports; the addresses of DNS; the URL; the count and the two ports of TURN too
+	for _, missing := range []int{4, 8, 9, 10, 15} { // the authority; the ports; the addresses of DNS; the URL; the count and the two ports of TURN too
 		b := must(r.seal(key))
 		b = b[:len(b)-64-missing]
 		b = append(b, key.Sign(signed(b))...)
@@ -206,7 +205,7 @@ func TestOlderNodesAreUnderstood(t *testing.T) {
 		if d := cmp.Diff(r, got, recordDiff); err != nil || d != "" {
 			t.Error(missing, err, d)
 		}
-		if r.meta.DNSAt = nil; missing > 9 {
+		if r.meta.DNSAt = nil; missing > 5 {
 			r.meta.Media, r.meta.TURN, r.meta.TURNS = nil, 0, 0
 		}
 	}
