@@ -15,6 +15,7 @@ const (
 	audioLayer     = 3 // stands for the microphone where layers are counted
 	firstVideoSSRC = 10
 	trailerSize    = 4
+	noiseLevel     = 40
 )
 
 var simulcastBitrates = [3]int{150_000, 500_000, 1_500_000}
@@ -64,7 +65,7 @@ type videoPacket struct {
 func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *browser) {
 	var all []*browser
 	for i := range n + 1 {
-		b := &browser{client: c.nodes[i/n].client(), index: byte(i), level: 40, rnd: rand.New(rand.NewPCG(1, uint64(i)))}
+		b := &browser{client: c.nodes[i/n].client(), index: byte(i), level: noiseLevel, rnd: rand.New(rand.NewPCG(1, uint64(i)))}
 		b.otherRoom = name
 		b.join()
 		wait(time.Second)
@@ -125,7 +126,11 @@ func (b *browser) header(first, second byte, layer int, ts, ssrc uint32) []byte 
 
 func (b *browser) sendAudio() {
 	p := b.header(0x90, 111, audioLayer, 960*uint32(b.seq[audioLayer]), 1)
-	p = append(p, 0xbe, 0xde, 0, 1, 0x10, 127-b.level, 0, 0)
+	level := b.level
+	if b.seq[audioLayer]%100 == 1 { // without pauses, speaker detection takes speech for the noise floor
+		level = min(level, noiseLevel)
+	}
+	p = append(p, 0xbe, 0xde, 0, 1, 0x10, 127-level, 0, 0)
 	b.leg.to.RTP(append(p[:len(p)+80], b.index, audioLayer, 0, 0), time.Now())
 }
 
