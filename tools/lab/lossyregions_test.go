@@ -3,6 +3,7 @@
 package lab_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -17,13 +18,14 @@ import (
 func TestLossyRegions(t *testing.T) {
 	regions := []string{"eu", "us", "ap"}
 	m := newMesh(t, lab.Mesh(), regions...)
-	camera := lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 15, Noise: true}}
+	// Two cores encode and decode no more than this frame rate; the bitrate is that of any 720p camera.
+	camera := lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 8, Noise: true, NoiseRows: 48}}
 	for k, region := range regions {
 		m.enter(m.visitor(uint8(k+1), region, camera), m.cluster.Member(region), "lossy", preferred())
 	}
 	m.met(m.people...)
 	for _, v := range m.people {
-		if err := v.page.Eval(largePictures, nil); err != nil {
+		if err := errors.Join(v.page.Eval(largePictures, nil), v.page.Eval(keepResolution, nil)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -53,8 +55,21 @@ func TestLossyRegions(t *testing.T) {
 		if got.frames == 0 && got.samples == 0 || got.fps() < 0.9*want.fps() || got.concealed > 0.01*got.samples {
 			t.Errorf("%s: want 90 %% of the control's frames, and under 1 %% of the audio concealed", stream)
 		}
+		if got.heights < 0.95*720*got.frames {
+			t.Errorf("%s: want 720p", stream)
+		}
 	}
 }
+
+// keepResolution stops Chromium from lowering resolution or frame rate when three encoders share two cores.
+const keepResolution = `(() => {
+	const setParameters = RTCRtpSender.prototype.setParameters;
+	RTCRtpSender.prototype.setParameters = function (parameters) {
+		return setParameters.call(this, { ...parameters, degradationPreference: 'maintain-framerate-and-resolution' });
+	};
+	const cameras = atollLab.connections.flatMap((c) => c.getSenders()).filter((s) => s.track?.kind === 'video');
+	return Promise.all(cameras.map((s) => s.setParameters(s.getParameters())));
+})()`
 
 // reception sums up what a browser reports about one stream.
 type reception struct {

@@ -97,7 +97,7 @@ func canvas(participant uint8, f picture.Format, clock bool) map[string]any {
 // pictureFile writes a participant's file, once.
 func (l *Lab) pictureFile(m Media) (string, error) {
 	f := m.Format
-	path := filepath.Join(l.Folder("media"), fmt.Sprintf("%d-%dx%d-%d-%v.y4m", m.Participant, f.Width, f.Height, f.FPS, f.Noise))
+	path := filepath.Join(l.Folder("media"), fmt.Sprintf("%d-%dx%d-%d-%v-%d.y4m", m.Participant, f.Width, f.Height, f.FPS, f.Noise, f.NoiseRows))
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if _, err := os.Stat(path); err == nil {

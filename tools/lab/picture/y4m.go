@@ -2,6 +2,7 @@ package picture
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -12,6 +13,9 @@ type Format struct {
 	Width, Height int // even
 	FPS           int
 	Noise         bool // fills an encoder as a camera's picture does, where flat colours take a tenth of the rate
+	// NoiseRows confines the noise to so many rows, 0 for all. An encoder cannot fit a whole frame of noise into its bitrate, and lowers
+	// its resolution or frame rate.
+	NoiseRows int
 }
 
 // Standard is what a camera gives when nobody asks for more.
@@ -31,7 +35,8 @@ func WriteY4M(w io.Writer, f Format, participant uint8, frames int) error {
 	for n := range frames {
 		paint(luma, f, y, Strip(participant, n), n)
 		if f.Noise {
-			grain(luma[stripRows(f)*f.Width:], random)
+			first := max(stripRows(f), f.Height-cmp.Or(f.NoiseRows, f.Height))
+			grain(luma[first*f.Width:], random)
 		}
 		fmt.Fprint(out, "FRAME\n")
 		_, _ = out.Write(luma) // the writer keeps the first error for Flush
