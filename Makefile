@@ -81,14 +81,20 @@ unit-long:
 	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 60m -v ./...
 
 race: ## run the Go tests with the race detector, the long simulations shortened
-	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 20m ./...
+	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
 
 # The packages whose goroutines share the state of a meeting.
-SHARED := node node/conference cascade/link node/sfu node/mesh node/edge node/edge/socket node/board node/handover node/mirror node/resume \
-	node/web signaling/bridge signaling/stream turn
+SHARED := node node/edge node/edge/socket node/board node/handover node/mirror node/resume node/web signaling/bridge signaling/stream turn
+# The simulations of these packages take a quarter of an hour with the race detector. CI runs one test for each way in which their goroutines
+# meet, and make race runs all.
+SIMULATED := node/conference cascade/link node/sfu node/mesh
+SIMULATED_RUN := ^Test(Concurrent.*|TablesAreReadWhileTheyGrow|WhatComesWhileAnArrivalCatchesUp|Sockets|CutWhileBusy|Fallback|ThinLink|Replaced|$\
+	ThreeNodesOneRoom|MoveBetweenNodes|LostNode|TransitNode|TransitBottleneck|FiftyNodes)$$
+RACE := CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3 -timeout 20m
 
 race-shared:
-	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -vet=off -p 3 -timeout 20m $(addprefix ./,$(SHARED))
+	$(RACE) $(addprefix ./,$(SHARED))
+	$(RACE) -run '$(SIMULATED_RUN)' $(addprefix ./,$(SIMULATED))
 
 page-modules: $(PAGE)/node_modules/.package-lock.json
 
