@@ -46,12 +46,18 @@ func download(t *testing.T, m *meeting) (received func() uint64, stop func()) {
 // TestBesideReno shares a bottleneck with a loss-based flow. The lab does the same with the kernel's TCP.
 func TestBesideReno(t *testing.T) {
 	const capacity, demand = 5e6, 9.5e6
-	for _, queue := range []time.Duration{50 * ms, 100 * ms, 200 * ms, 500 * ms} {
-		t.Run(queue.String(), func(t *testing.T) {
-			meet(t, bottleneck(capacity, queue), wire.Version, func(t *testing.T, m *meeting) {
+	for name, c := range map[string]struct{ queue, meetingAlone, downloadAlone time.Duration }{
+		"50ms queue":     {50 * ms, 3 * time.Second, 0},
+		"100ms queue":    {100 * ms, 3 * time.Second, 0},
+		"500ms queue":    {500 * ms, 3 * time.Second, 0},
+		"download first": {100 * ms, 0, 3 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			meet(t, bottleneck(capacity, c.queue), wire.Version, func(t *testing.T, m *meeting) {
 				m.adaptive = true
-				m.run(3*time.Second, demand)
+				m.run(c.meetingAlone, demand)
 				received, stop := download(t, m)
+				time.Sleep(c.downloadAlone)
 				m.run(5*time.Second, demand)
 				before := received()
 				shared := m.run(time.Minute, demand)
