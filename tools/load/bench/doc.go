@@ -25,7 +25,8 @@
 //
 // Of a cluster it is told besides what the first node, where who sends is, spends per packet that is sent to it, without what it spent on
 // nothing before anybody came. The packets are few: each wakes the reader, the link's pump and two goroutines of QUIC, and these
-// wake-ups are most of the figure, which falls as the packets become more.
+// wake-ups are most of the figure, which falls as the packets become more. With [Bench.Release], that figure and the CPU of both nodes
+// together may be at most 1.5 times those of the earlier release.
 //
 // Round trips of a join are those that the client waits for until its first packet of media: at last one more joins to whom everything
 // comes 150 ms later, and what it takes longer than the others is divided by that. They begin with TCP, and there is no TLS.

@@ -11,7 +11,7 @@
 //
 //   - Queuing delay above 35 ms, or more on a path with jitter, that is not draining: the estimate backs off by 15 %, once per round trip and
 //     interval. While the queue grows or overflows, it backs off from the bitrate that arrived. A link without a limit needs two such intervals
-//     in a row, and a delay that rises further or heavy loss: a mere step is a route change.
+//     in a row, and a delay that rises further or heavy loss: a mere step is a route change. Below 150 kbit/s it gets no limit for delay.
 //   - Heavy loss, as behind a policer or a shallow queue: the same. Loss is heavy above 12 % in six samples of 80 packets in a row, or in three
 //     that average 18 %. Just above the bitrate of the last congestion, 300 ms with 3 % plus twice the usual loss are enough. Less loss without
 //     queuing delay is taken to be random.
