@@ -19,7 +19,7 @@
 //
 // When three back-offs in a row bring no relief, this link is not the cause, and the estimate returns to where the first one left it. Loss at
 // that level is tolerated from then on, until it falls. Delay belongs to a competing flow or a longer route: the estimate then grows by one
-// packet per round trip, as TCP Reno does, and backs off only for loss. Short of heavy loss it keeps half of what the link carried alone, because
+// packet per round trip, as TCP Reno does, and backs off only for loss. Short of heavy loss it keeps 60 % of what the link carried alone, because
 // BBR does not yield to loss. Back-offs test again whose queue it is after a minute; after 20 s when the link has most of the path again, and
 // after 3 s when the queue is above 250 ms.
 //

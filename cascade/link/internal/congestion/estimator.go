@@ -20,7 +20,7 @@ const (
 	minCompetingTime = 20 * time.Second
 	maxCompetingTime = time.Minute
 	peakTimeConstant = time.Minute
-	minShare         = 0.5 // of the peak
+	minShare         = 0.6 // of the peak
 	soleShare        = 0.8
 	deepQueueDelay   = 250 * time.Millisecond
 	deepQueueTimeout = 3 * time.Second
