@@ -125,6 +125,10 @@ func TestUnrecoverableLossIsReported(t *testing.T) {
 	for range 200 {
 		p.sender.Send(p.now, []byte("x"))
 	}
+	p.run(2 * rtt)
+	if got, want := p.receiver.OldestGap(), start.Add(rtt/2); !got.Equal(want) {
+		t.Errorf("acknowledgements wait for a gap since %v, want %v", got, want)
+	}
 	p.run(2 * time.Second)
 	if loss := p.sender.Loss(); loss.Unrecovered != 1 || math.Abs(loss.AfterRepair-0.005) > 0.001 || !p.receiver.OldestGap().IsZero() {
 		t.Errorf("%+v", loss)
