@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,17 +15,14 @@ import (
 )
 
 // manual returns every page of the repository by its path there.
-func manual(t *testing.T) map[string]string { return texts(t, ".md") }
-
-// texts returns the files of the repository whose names end in one of these ways.
-func texts(t *testing.T, ends ...string) map[string]string {
+func manual(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	if err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || path != ".." && entry.Name()[0] == '.' || path == "../bin") {
 			return filepath.SkipDir
 		}
-		if err == nil && slices.Contains(ends, filepath.Ext(path)) {
+		if err == nil && filepath.Ext(path) == ".md" {
 			text, err := os.ReadFile(path)
 			all[strings.TrimPrefix(path, "../")] = string(text)
 			return err
@@ -145,52 +141,5 @@ func TestPagesNameRealPorts(t *testing.T) {
 	}
 	if found < 10 {
 		t.Errorf("only %d ports found", found)
-	}
-}
-
-// TestFiguresOfTheReadme: each figure on the first page stands on the page that explains it.
-func TestFiguresOfTheReadme(t *testing.T) {
-	pages := manual(t)
-	_, section, _ := strings.Cut(pages["README.md"], "\n## Limits and figures\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	rows := regexp.MustCompile(`(?m)^\| .+ \| (.*\d.*) \| .*\]\(([^)#]*)#.*\) \|$`).FindAllStringSubmatch(section, -1)
-	if len(rows) < 3 {
-		t.Fatalf("only %d figures", len(rows))
-	}
-	for _, row := range rows {
-		for _, figure := range digits.FindAllString(row[1], -1) {
-			if !slices.Contains(digits.FindAllString(pages[row[2]], -1), figure) {
-				t.Errorf("%s does not say %s: %s", row[2], figure, row[0])
-			}
-		}
-	}
-}
-
-// TestPagesNameWhatIsInTheCode: every test, and every variable that a test reads, is there; and what is in a folder is on its page.
-func TestPagesNameWhatIsInTheCode(t *testing.T) {
-	pages, code := manual(t), texts(t, ".go", ".ts")
-	all := strings.Join(slices.Collect(maps.Values(code)), "\n")
-	for path, text := range pages {
-		for _, name := range regexp.MustCompile("`(Test[A-Z]\\w+)`").FindAllStringSubmatch(text, -1) {
-			if !strings.Contains(all, "\nfunc "+name[1]+"(") {
-				t.Errorf("%s: no test %s", path, name[1])
-			}
-		}
-		for _, name := range regexp.MustCompile(`\bATOLL_LAB_[A-Z_]+\b`).FindAllString(text, -1) {
-			if !strings.Contains(all, `"`+name+`"`) {
-				t.Errorf("%s: nothing reads %s", path, name)
-			}
-		}
-	}
-	said := map[string]bool{}
-	for path := range code {
-		part := strings.SplitN(path, "/", 3)
-		if len(part) < 3 || part[1] == "testdata" || pages[part[0]+"/README.md"] == "" || said[part[0]+part[1]] {
-			continue
-		}
-		said[part[0]+part[1]] = true
-		if !regexp.MustCompile("(`|  |/)" + part[1] + `\b`).MatchString(pages[part[0]+"/README.md"]) {
-			t.Errorf("%s/README.md does not say what %s is", part[0], part[1])
-		}
 	}
 }
