@@ -21,7 +21,7 @@ export MAKE
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help build page dist dist-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install
+.PHONY: help build page dist dist-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install install-long
 .PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test e2e mesh clean
 
 help: ## list the targets
@@ -48,7 +48,7 @@ test: ## run the tests that need only Go and Node.js
 ci: ## run make test, linters, race detector, browser tests and a short lab; needs root, installs what is missing
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
 
-PARTS ?= install unit-long race fuzz load-test vanish-test soak-test renewal-test lab-test dist-test bench
+PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test lab-test dist-test bench
 
 long: ## run all other tests, or some: make long PARTS="fuzz lab-test"; needs root and a quiet machine
 	+@sh tools/steps.sh --no-skips $(PARTS)
@@ -104,8 +104,11 @@ page-test: page-modules ## run the type checker and the tests of the page
 install:
 	sh tools/lab/install.sh
 
+install-long:
+	sh tools/lab/install.sh long
+
 lab: $(BIN) ## run the whole network lab: real nodes, real browsers, an emulated WAN; needs root
-	$(MAKE) install
+	$(MAKE) install-long
 	$(MAKE) lab-test
 
 # The page in a real browser against a real node.
@@ -164,10 +167,10 @@ fuzz-mesh:
 	xargs -P 6 -L 1 sh -c 'exec sh tools/fuzz.sh "$$0" "$$1" 12s'
 
 # What is measured: go doc ./tools/load/bench. ARGS are further flags: make bench ARGS="-v --only 1-to-50".
-bench: $(BIN) bin/atoll-$(RELEASE) ## print the benchmark: CPU per forwarded packet beside other servers in one run; needs Debian's janus
+bench: $(BIN) bin/atoll-$(RELEASE) ## print and judge the benchmark: CPU per packet beside other servers and the last release, memory per participant; needs Debian's janus
 	$(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE) --json bench.json --svg bench.svg $(ARGS)
 
-bench-quick: $(BIN) ## the same beside plain pion alone, in two minutes
+bench-quick: $(BIN) ## CPU per packet beside plain pion alone, in two minutes
 	$(GO) run ./tools/load/cmd/load bench --quick --window 2s $(ARGS)
 
 soak: $(BIN) ## let 100 people come to a node and go for an hour, and see whether it grows

@@ -21,7 +21,8 @@ run() {
 	[ -e "$log.ok" ] && [ -z "$skipped" ] && result=ok
 	{
 		printf '%-4s %5d s  make %s\n' "$result" $(($(date +%s) - start)) "$1"
-		sed -n 's/^--- FAIL: \([^ ]*\).*/      failed: \1/p' "$log"
+		sed -n -e 's/^--- FAIL: \([^ ]*\).*/      failed: \1/p' -e 's/^MISSED /      missed: /p' "$log"
+		sed -n 's/.*INCONCLUSIVE \([^ :]*\):.*/      inconclusive: \1/p' "$log" | sort -u
 		[ -z "$skipped" ] || echo "$skipped"
 	} | tee -a "$work/summary"
 }

@@ -59,8 +59,12 @@ func TestFiftyRealListsFormOneCluster(t *testing.T) {
 	took, busy := time.Since(start), lost()
 	t.Logf("%d lists are one cluster after %v (the machine was busy for %v of it), %v of CPU", size, took.Round(time.Millisecond),
 		busy.Round(time.Millisecond), (cpu(t) - used).Round(time.Millisecond))
-	if tier.Long() && took-busy > 5*time.Second && busy < time.Second {
-		t.Errorf("it took %v", took)
+	switch {
+	case !tier.Long():
+	case busy >= time.Second:
+		tier.Inconclusive(t, "timers were late by %v in total", busy)
+	case took > 5*time.Second:
+		t.Errorf("it took %v, want 5 s at most", took)
 	}
 	time.Sleep(2 * time.Second) // the young ones look again
 	used, start = cpu(t), time.Now()

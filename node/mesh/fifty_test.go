@@ -116,8 +116,12 @@ func TestFiftyNodes(t *testing.T) {
 	})
 	took, lost := time.Since(began), late()
 	t.Logf("one cluster %v after the first began, of which the machine took %v", took.Round(time.Millisecond), lost.Round(time.Millisecond))
-	if tier.Long() && took-lost > 5*time.Second && lost < time.Second { // the bar is that of a quiet machine
-		t.Errorf("one cluster after %v, want 5 s", took-lost)
+	switch {
+	case !tier.Long():
+	case lost >= time.Second:
+		tier.Inconclusive(t, "timers were late by %v in total", lost)
+	case took > 5*time.Second:
+		t.Errorf("one cluster after %v, want 5 s", took)
 	}
 
 	random := rand.New(rand.NewPCG(1, 2))

@@ -37,8 +37,8 @@ func TestCodecs(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			m.judged(6*time.Second, func(reports []lab.Report, share float64) complaints {
-				wrong := m.meets(func(guest, guest) float64 { return 15 })(reports, share)
+			m.judged(6*time.Second, func(reports []lab.Report) complaints {
+				wrong := m.meets(func(guest, guest) float64 { return 15 })(reports)
 				for k, report := range reports {
 					self := name(uint8(k + 1))
 					if k == 0 && viewer.engine != "" {

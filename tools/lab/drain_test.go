@@ -12,7 +12,6 @@ import (
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // pulse is what a page knows of its media connection and of the pictures that it gets, by the browser's own count.
@@ -88,9 +87,7 @@ const feel = `(async () => {
 
 // TestDrain drains a node with six participants who talk: two in Chromium, one in Firefox, three without a browser. They go on at the
 // other node of the cluster: no packet is lost, no picture comes two frames later than in the window before, no estimate falls to less
-// than nine tenths, no new handshake, nobody leaves, and the node ends by itself. While the machine is taken, or the wires
-// themselves are late by as much, the bars say nothing: the node starts again and the other one is drained, up to the third time.
-// The short lab drains once, without the bars on loss, gaps, estimates and time.
+// than nine tenths, no new handshake, nobody leaves, and the node ends by itself. The short lab has no bars on loss, gaps, estimates and time.
 //
 // The cameras are small, for two cores that three browsers share with all nodes and wires, and Firefox has its own: the lab's is painted
 // by the page, whose thread is busy when a new transport is negotiated, as no real camera is.
@@ -140,27 +137,9 @@ func TestDrain(t *testing.T) {
 	if err := m.cluster.Await(t.Context(), 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	for k := range 3 {
-		time.Sleep(5 * time.Second) // estimates and buffers settle
-		wrong, load := m.drains(from, to, listeners)
-		if len(wrong) == 0 {
-			break
-		}
-		if !tier.Long() || k == 2 || !taken(load) && load.Late < 2*frame {
-			for _, w := range wrong {
-				t.Error(w)
-			}
-			break
-		}
-		t.Logf("the machine is taken, once more: %q", wrong)
-		if err := from.Restart(); err != nil {
-			t.Fatal(err)
-		}
-		if err := m.cluster.Await(t.Context(), 20*time.Second); err != nil {
-			t.Fatal(err)
-		}
-		from, to = to, from
-	}
+	time.Sleep(5 * time.Second) // estimates and buffers settle
+	wrong, load := m.drains(from, to, listeners)
+	report(t, load, wrong)
 	m.judged(5*time.Second, m.people, m.meet(m.people, 10))
 }
 
@@ -192,7 +171,7 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 	if err != nil {
 		m.Fatal(err)
 	}
-	m.Logf("the lab takes %.2f cores, others %.2f, wires are late by %v; atoll drain: %s", load.Lab, load.Others, load.Late, out)
+	m.Logf("atoll drain: %s", out)
 	var took float64
 	var moved, anew, without, left int
 	if _, err := fmt.Sscanf(string(out), "drained in %f s: %d moved, %d invited anew, %d without media, %d left", &took, &moved, &anew, &without, &left); err != nil {
@@ -225,6 +204,9 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 			p.Lost-before.Lost, p.Received-before.Received, before.Lost, p.lowest(over)/1000, before.lowest(at)/1000)
 		if p.Connections != 1 || p.Ended || len(p.DTLS) != 1 || p.DTLS[0] != "connected" {
 			wrong.add("%v: %d connections, DTLS was %v, ended %v; want the one that it had, connected all the time", v, p.Connections, p.DTLS, p.Ended)
+		}
+		if p.Received <= before.Received {
+			wrong.must("%v received nothing during the drain", v)
 		}
 		if lost := p.Lost - before.Lost; lost != 0 {
 			wrong.quality("%v lost %d packets of %d", v, lost, p.Received-before.Received)

@@ -19,19 +19,25 @@ func TestFallingLine(t *testing.T) {
 		window: small,
 	}
 	m := meet(t, []guest{camera, camera, {engine: *engineFlag, window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}}, preferred())
-	sum := 0.0
-	for range n {
-		m.shape(4_000_000, 100_000)
-		time.Sleep(9 * time.Second)
-		control := m.unshown(8 * time.Second)
-		time.AfterFunc(5*time.Second, func() { m.shape(1_000_000, 25_000) })
-		missing := m.unshown(15 * time.Second)
-		t.Logf("%.1f %% of the pictures not shown, %.1f %% before", 100*missing, 100*control)
-		sum += missing - control
-	}
-	if more := sum / float64(n); more > 0.05 {
-		t.Errorf("%.1f %% more of the pictures not shown", 100*more)
-	}
+	measure(t, m.lab, func() (wrong complaints) {
+		sum := 0.0
+		for range n {
+			m.shape(4_000_000, 100_000)
+			time.Sleep(9 * time.Second)
+			control := m.unshown(8 * time.Second)
+			if control > 0.1 {
+				wrong.add("%.1f %% of the frames are not shown before the fall", 100*control)
+			}
+			time.AfterFunc(5*time.Second, func() { m.shape(1_000_000, 25_000) })
+			missing := m.unshown(15 * time.Second)
+			t.Logf("%.1f %% of the frames not shown, %.1f %% before", 100*missing, 100*control)
+			sum += missing - control
+		}
+		if more := sum / float64(n); more > 0.05 {
+			wrong.add("%.1f %% more of the frames are not shown", 100*more)
+		}
+		return wrong
+	})
 }
 
 // unshown returns which part of the pictures that the others took for d the third guest did not get to see.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what the network lab and the benchmark need on Debian: run as root, as often as you like. Node.js 20.19 or newer has to be there.
+# install.sh [long]: installs what the network lab and the benchmark need on Debian: run as root, as often as you like. Node.js 20.19 or newer has to be there.
 set -eu
 cd "$(dirname "$0")"
 
@@ -14,6 +14,10 @@ needed='
 	janus:janus
 	systemd-analyze:systemd
 '
+# make long logs in at real directories.
+if [ "${1-}" = long ]; then
+	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision"
+fi
 
 missing=
 for pair in $needed; do

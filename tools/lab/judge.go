@@ -22,6 +22,24 @@ type Streams struct {
 	Outbound []Outbound `json:"outbound"`
 }
 
+// Concealed returns the share of the worst audio stream that the browser concealed since an earlier moment. With fewer than want
+// streams that played anything, it is 1.
+func (s Streams) Concealed(since Streams, want int) (worst float64) {
+	for _, now := range s.Inbound {
+		at := slices.IndexFunc(since.Inbound, func(i Inbound) bool { return i.SSRC == now.SSRC })
+		if now.Kind != "audio" || at < 0 || now.Samples <= since.Inbound[at].Samples {
+			continue
+		}
+		was := since.Inbound[at]
+		worst = max(worst, float64(now.Concealed-was.Concealed)/float64(now.Samples-was.Samples))
+		want--
+	}
+	if want > 0 {
+		return 1
+	}
+	return worst
+}
+
 // Video is what one <video> element showed.
 type Video struct {
 	Endpoint string     `json:"endpoint"` // data-endpoint, or data-screen, of the nearest element around it

@@ -144,3 +144,24 @@ func TestHearsTheToneAndNoOther(t *testing.T) {
 		}
 	}
 }
+
+func TestAudioWithoutSamplesCountsAsConcealed(t *testing.T) {
+	audio := func(ssrc uint32, samples, concealed int) Inbound {
+		return Inbound{Kind: "audio", SSRC: ssrc, Samples: samples, Concealed: concealed}
+	}
+	before := Streams{Inbound: []Inbound{audio(1, 100, 50), audio(2, 100, 0)}}
+	for name, c := range map[string]struct {
+		after []Inbound
+		want  float64
+	}{
+		"whole":      {[]Inbound{audio(2, 200, 0), audio(1, 200, 50)}, 0},
+		"one lossy":  {[]Inbound{audio(1, 200, 75), audio(2, 200, 10)}, 0.25},
+		"one silent": {[]Inbound{audio(1, 200, 50), audio(2, 100, 0)}, 1},
+		"one gone":   {[]Inbound{audio(1, 200, 50)}, 1},
+		"no streams": {nil, 1},
+	} {
+		if got := (Streams{Inbound: c.after}).Concealed(before, 2); got != c.want {
+			t.Errorf("%s: %v concealed, want %v", name, got, c.want)
+		}
+	}
+}

@@ -89,8 +89,8 @@ type qualities map[[2]uint8]quality
 // as checks that people meet, and no worse than before.
 func (m *mesh) as(now *qualities, before qualities, fps float64) verdict {
 	meet := m.meet(m.people, fps)
-	return func(reports []lab.Report, share float64) complaints {
-		wrong := meet(reports, share)
+	return func(reports []lab.Report) complaints {
+		wrong := meet(reports)
 		*now = qualities{}
 		for k, self := range m.people {
 			first, last := reports[k].Stats[0].Inbound, reports[k].Stats[len(reports[k].Stats)-1].Inbound
@@ -99,7 +99,7 @@ func (m *mesh) as(now *qualities, before qualities, fps float64) verdict {
 				if of == 0 {
 					continue
 				}
-				q := quality{fps: v.FPS(), lines: v.Last.Height}
+				q := quality{fps: v.FPS(), lines: v.Last.Height, concealed: 1}
 				voice := slices.IndexFunc(reports[k].Sounds, func(s lab.Sound) bool { return s.Remote && labelled(s.Label, m.people) == of })
 				for i := range min(len(first), len(last)) {
 					a, b := first[i], last[i]
@@ -114,7 +114,10 @@ func (m *mesh) as(now *qualities, before qualities, fps float64) verdict {
 				pair := [2]uint8{self.number, of}
 				(*now)[pair] = q
 				m.Logf("%v gets %s: %.0f fps, %d lines, %.0f kbit/s, %.1f %% of the sound concealed", self, name(of), q.fps, q.lines, q.bits/1000, 100*q.concealed)
-				if then, ok := before[pair]; ok && (q.fps < 0.8*then.fps*share || q.concealed > then.concealed+0.02/share) {
+				if q.concealed > maxControlConcealed {
+					wrong.add("%v gets %s with %.1f %% of the audio concealed", self, name(of), 100*q.concealed)
+				}
+				if then, ok := before[pair]; ok && (q.fps < 0.8*then.fps || q.concealed > then.concealed+0.02) {
 					wrong.add("%v gets %s with %+v, in the beginning it was %+v", self, name(of), q, then)
 				}
 			}

@@ -85,21 +85,16 @@ func TestLinkCut(t *testing.T) {
 // returns when that was.
 func (m *mesh) shaken(what string, control map[[2]uint8]time.Duration, do func() error) (at time.Time) {
 	m.Helper()
-	var during map[[2]uint8]time.Duration
-	load, err := m.lab.Load(func() {
+	m.Log(what)
+	measure(m.T, m.lab, func() complaints {
+		var during map[[2]uint8]time.Duration
 		at, during = m.around(m.people, func() {
 			if err := do(); err != nil {
 				m.Error(err)
 			}
 		})
+		return m.frozen(m.people, control, during, time.Second)
 	})
-	if err != nil {
-		m.Fatal(err)
-	}
-	m.Logf("%s: others take %.2f cores", what, load.Others)
-	for _, wrong := range m.frozen(m.people, control, during, time.Second) {
-		m.Errorf("%s: %s", what, wrong)
-	}
 	return at
 }
 

@@ -21,21 +21,8 @@ var teachers = map[string]any{
 	"open": []string{"teachers", "Math Teachers", "Math-Teachers"}, "moderate": []string{"teachers", "Math Teachers", "Math-Teachers"}, "enter": "everybody",
 }
 
-// byHand names a folder with npm's oidc-provider.
-const byHand = "ATOLL_LAB_LOGINS"
-
 // inEffect is how long changed settings take at most.
 const inEffect = 10 * time.Second
-
-// modules returns that folder, or skips the test.
-func modules(t *testing.T) string {
-	t.Helper()
-	folder := os.Getenv(byHand)
-	if folder == "" {
-		t.Skip("needs " + byHand + "=folder, after npm install --prefix folder oidc-provider; with slapd, ldap-utils, samba-ad-dc and samba-ad-provision of Debian")
-	}
-	return folder
-}
 
 // TestLogInAtProvider has somebody who waits log in at a provider of OpenID Connect, by the page, and moderate.
 func TestLogInAtProvider(t *testing.T) {
@@ -84,9 +71,8 @@ func TestLogInAtProvider(t *testing.T) {
 // TestLogInByEveryWay has a teacher log in on the page by each method while a guest waits: first each alone, at one node; then all at once, with the two
 // at two nodes.
 func TestLogInByEveryWay(t *testing.T) {
-	folder := modules(t)
 	s := newSchool(t)
-	ways := []*way{s.accounts(), s.secret(), s.keys(), s.slapd(), s.samba(), s.openID(folder)}
+	ways := []*way{s.accounts(), s.secret(), s.keys(), s.slapd(), s.samba(), s.openID()}
 	host, guest := s.visitor(1, "eu", lab.Media{}), s.visitor(2, "us", lab.Media{})
 	for k, w := range ways {
 		s.allow(teachers, w)
@@ -123,9 +109,8 @@ func TestLogInByEveryWay(t *testing.T) {
 
 // TestRulesChangeWhileTheyMeet changes the settings file of two nodes while people are in: what it says is so within ten seconds, without a restart.
 func TestRulesChangeWhileTheyMeet(t *testing.T) {
-	folder := modules(t)
 	s := newSchool(t)
-	accounts, openID := s.accounts(), s.openID(folder)
+	accounts, openID := s.accounts(), s.openID()
 	s.allow(teachers, accounts, openID)
 	s.open("eu")
 	s.open("us")

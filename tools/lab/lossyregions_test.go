@@ -39,26 +39,29 @@ func TestLossyRegions(t *testing.T) {
 	}
 
 	control, lossy, begun := receptions{}, receptions{}, time.Now()
-	control.measure(m, min(time.Minute, *lastsFlag/2))
-	setLoss(0.01)
-	lossy.measure(m, *lastsFlag)
-	setLoss(0)
-	control.measure(m, min(time.Minute, *lastsFlag/2))
+	measure(t, m.lab, func() (wrong complaints) {
+		control.measure(m, min(time.Minute, *lastsFlag/2))
+		setLoss(0.01)
+		lossy.measure(m, *lastsFlag)
+		setLoss(0)
+		control.measure(m, min(time.Minute, *lastsFlag/2))
 
+		if want := 2 * len(regions) * (len(regions) - 1); len(lossy) != want || len(control) != want {
+			wrong.must("%d streams with loss and %d without, want %d", len(lossy), len(control), want)
+		}
+		for stream, got := range lossy {
+			want := control[stream]
+			t.Logf("%s: %v; control %v", stream, got, want)
+			if got.empty() || want.empty() || got.fps() < 0.9*want.fps() || got.concealed > 0.01*got.samples {
+				wrong.add("%s: want 90 %% of the control's frames, and under 1 %% of the audio concealed", stream)
+			}
+			if got.heights < 0.95*720*got.frames {
+				wrong.add("%s: want 720p", stream)
+			}
+		}
+		return wrong
+	})
 	m.nobodyCameOrWent(begun, m.people...)
-	if want := 2 * len(regions) * (len(regions) - 1); len(lossy) != want || len(control) != want {
-		t.Fatalf("%d streams with loss and %d without, want %d", len(lossy), len(control), want)
-	}
-	for stream, got := range lossy {
-		want := control[stream]
-		t.Logf("%s: %v; control %v", stream, got, want)
-		if got.frames == 0 && got.samples == 0 || got.fps() < 0.9*want.fps() || got.concealed > 0.01*got.samples {
-			t.Errorf("%s: want 90 %% of the control's frames, and under 1 %% of the audio concealed", stream)
-		}
-		if got.heights < 0.95*720*got.frames {
-			t.Errorf("%s: want 720p", stream)
-		}
-	}
 }
 
 // keepResolution stops Chromium from lowering resolution or frame rate when three encoders share two cores.
@@ -77,6 +80,8 @@ type reception struct {
 }
 
 func (r reception) fps() float64 { return r.frames / r.seconds }
+
+func (r reception) empty() bool { return r.frames == 0 && r.samples == 0 }
 
 func (r reception) String() string {
 	if r.samples > 0 {

@@ -160,7 +160,7 @@ func (m *meeting) labelled(label string) uint8 {
 // judged judges all pages.
 func (m *meeting) judged(window time.Duration, verdict verdict) {
 	m.Helper()
-	judged(m.T, m.lab, func() []lab.Report { return m.judge(window) }, verdict)
+	measure(m.T, m.lab, func() complaints { return verdict(m.judge(window)) })
 }
 
 // judge judges all pages in the same window.
@@ -183,7 +183,7 @@ func (m *meeting) judge(window time.Duration) []lab.Report {
 
 // meets checks that everybody sees and hears each other, in the tiles with their names, with at least as many frames a second.
 func (m *meeting) meets(fps func(from, to guest) float64) verdict {
-	return func(reports []lab.Report, share float64) (wrong complaints) {
+	return func(reports []lab.Report) (wrong complaints) {
 		for k, report := range reports {
 			self := uint8(k + 1)
 			seen, heard := map[uint8]bool{}, map[uint8]bool{}
@@ -198,7 +198,7 @@ func (m *meeting) meets(fps func(from, to guest) float64) verdict {
 					len(v.Samples), v.Last.Codec, v.Width, v.Height, v.FPS(), v.Decoded, v.Received, sent, v.Last.PacketsLost)
 				wrong.identity(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, of)
 				wrong.moving(fmt.Sprintf("%s: the tile of %s", name(self), name(of)), v, 10)
-				wrong.rate(name(self)+": "+name(of), v, sent, fps(m.guests[of-1], m.guests[k]), share)
+				wrong.rate(name(self)+": "+name(of), v, fps(m.guests[of-1], m.guests[k]))
 				seen[of] = true
 			}
 			for _, s := range report.Sounds {

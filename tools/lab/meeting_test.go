@@ -80,7 +80,7 @@ func (m *meeting) share() {
 			m.Error(err)
 		}
 	}
-	m.judged(6*time.Second, func(reports []lab.Report, _ float64) (wrong complaints) {
+	m.judged(6*time.Second, func(reports []lab.Report) (wrong complaints) {
 		for k, report := range reports[1:] {
 			self := name(uint8(k + 2))
 			screens, cameras := 0, 0

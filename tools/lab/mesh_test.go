@@ -191,7 +191,7 @@ func (m *mesh) nobodyCameOrWent(since time.Time, people ...*visitor) {
 // judged judges some pages.
 func (m *mesh) judged(window time.Duration, people []*visitor, verdict verdict) {
 	m.Helper()
-	judged(m.T, m.lab, func() []lab.Report { return m.judge(window, people) }, verdict)
+	measure(m.T, m.lab, func() complaints { return verdict(m.judge(window, people)) })
 }
 
 // together reports whether some have sound and moving pictures of all others.
@@ -245,7 +245,7 @@ func labelled(label string, people []*visitor) uint8 {
 
 // meet checks that everybody sees and hears everybody else exactly once, in the tile of their name, and in the long tier with as many frames a second.
 func (m *mesh) meet(people []*visitor, fps float64) verdict {
-	return func(reports []lab.Report, share float64) (wrong complaints) {
+	return func(reports []lab.Report) (wrong complaints) {
 		for k, self := range people {
 			seen, heard := map[uint8]int{}, map[uint8]int{}
 			for _, v := range reports[k].Remote() {
@@ -264,7 +264,7 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 					wrong.identity(fmt.Sprintf("%v: the tile of %v", self, of), v, of.number)
 				}
 				wrong.moving(fmt.Sprintf("%v: the tile of %v", self, of), v, 10)
-				wrong.rate(fmt.Sprintf("%v: %v", self, of), v, sent, fps, share)
+				wrong.rate(fmt.Sprintf("%v: %v", self, of), v, fps)
 			}
 			for _, s := range reports[k].Sounds {
 				of := labelled(s.Label, people)
@@ -397,7 +397,7 @@ func (m *mesh) frozen(people []*visitor, control, during map[[2]uint8]time.Durat
 			}
 			m.Logf("%v was without a new picture of %v for %v, in the window before %v", self, of, during[pair], control[pair])
 			// What is not there at all has no entry.
-			if stood, ok := during[pair]; !ok || stood > control[pair]+bar {
+			if stood, ok := during[pair]; !ok || control[pair] > bar || stood > control[pair]+bar {
 				wrong.add("%v was without a new picture of %v for %v (seen: %v), in the window before for %v", self, of, stood, ok, control[pair])
 			}
 		}

@@ -22,7 +22,6 @@ const (
 
 // TestNodeKilled kills one node after the other under a meeting of three.
 func TestNodeKilled(t *testing.T) {
-	n := *killsFlag
 	regions := []string{"eu", "us", "ap"}
 	m := newMesh(t, lab.Mesh(), regions...)
 	for k, region := range regions {
@@ -30,23 +29,16 @@ func TestNodeKilled(t *testing.T) {
 	}
 	m.met(m.people...)
 	time.Sleep(3 * time.Second) // receivers begin with longer buffers than they need
-	const spare = 3
-	for round, good := 0, 0; good < n; round++ {
-		if round == n+spare {
-			t.Fatalf("pictures stood still while others took the machine, in %d of %d rounds", round-good, round)
-		}
-		if m.killed(round, regions[round%3]) {
-			good++
-		}
+	for round := range *killsFlag {
+		m.killed(round, regions[round%3])
 		if t.Failed() {
 			t.FailNow()
 		}
 	}
 }
 
-// killed kills the node of a region and brings it back. It returns false when a picture stood still for too long while others took
-// the machine, which says nothing of the survivors.
-func (m *mesh) killed(round int, region string) (counts bool) {
+// killed kills the node of a region and brings it back.
+func (m *mesh) killed(round int, region string) {
 	m.Helper()
 	node, k := m.cluster.Member(region), slices.IndexFunc(m.people, func(v *visitor) bool { return v.home == region })
 	victim := m.people[k]
@@ -64,28 +56,17 @@ func (m *mesh) killed(round int, region string) (counts bool) {
 
 	_, control := m.around(survivors, func() {})
 	var at time.Time
-	var during map[[2]uint8]time.Duration
-	load, err := m.lab.Load(func() {
+	m.Logf("round %d: %s is killed", round+1, region)
+	measure(m.T, m.lab, func() complaints {
+		var during map[[2]uint8]time.Duration
 		at, during = m.around(survivors, func() {
 			node.Kill()
 			if err := victim.page.Close(); err != nil { // else it goes on at another node
 				m.Error(err)
 			}
 		})
+		return m.frozen(survivors, control, during, time.Second)
 	})
-	if err != nil {
-		m.Fatal(err)
-	}
-	m.Logf("round %d: %s is killed; others take %.2f cores", round+1, region, load.Others)
-	counts = true
-	for _, wrong := range m.frozen(survivors, control, during, time.Second) {
-		if load.Others >= noise {
-			m.Logf("others take the machine: %s", wrong)
-			counts = false
-			continue
-		}
-		m.Errorf("round %d, %s is killed: %s", round+1, region, wrong)
-	}
 	m.chat(fmt.Sprintf("round %d", round+1), survivors...)
 	listeners[0].says(m.T, fmt.Sprintf("round %d", round+1), listeners...)
 	m.goneOnce(victim, at, survivors, listeners)
@@ -104,7 +85,6 @@ func (m *mesh) killed(round int, region string) (counts bool) {
 	m.enter(victim, node, "killed")
 	m.met(m.people...)
 	m.judged(5*time.Second, m.people, m.meet(m.people, 10))
-	return counts
 }
 
 // goneOnce waits until the one whose node was killed leaves, once for everybody and nobody else with it.

@@ -32,28 +32,21 @@ func TestRecovery(t *testing.T) {
 	m.stage(m.pages[2], m.pages[0])
 	for range n {
 		time.Sleep(4 * time.Second)
-		_, control := m.follow3("before", 4*time.Second)
-		m.shape(300_000, 30_000)
-		thin, others := m.follow3("thin", 20*time.Second)
-		m.shape(5_000_000, 60_000)
-		back, _ := m.follow3("back", 11*time.Second)
-		if least := slices.Min(thin.pictures[2:]); least < 10 {
-			t.Errorf("%d pictures in a second", least)
-		}
-		if most, usual := slices.Max(thin.concealed[1:]), mean(thin.concealed[1:]); most > 200 || usual > 50 {
-			t.Errorf("%.0f ms of a sound concealed each second, %d in one", usual, most)
-		}
-		if mean(others.pictures) < 0.9*mean(control.pictures) {
-			t.Errorf("another guest has %.0f pictures a second, %.0f before", mean(others.pictures), mean(control.pictures))
-		}
-		full := func(lines int) bool { return lines > 360 } // a sender short of processor time makes 540 of 720
-		for k := 0; k < 6 && !slices.ContainsFunc(back.lines, full); k++ {
-			more, _ := m.follow3("back", 20*time.Second)
-			back.lines = append(back.lines, more.lines...)
-		}
-		if after := slices.IndexFunc(back.lines, full); after < 0 || after >= 10 {
-			t.Errorf("the highest encoding is back in second %d of %d (0: in none)", after+1, len(back.lines))
-		}
+		measure(t, m.lab, func() complaints {
+			_, control := m.follow3("before", 4*time.Second)
+			m.shape(300_000, 30_000)
+			congested, others := m.follow3("congested", 20*time.Second)
+			m.shape(5_000_000, 60_000)
+			back, _ := m.follow3("back", 10*time.Second)
+			wrong := congested.at300kbps()
+			if before := mean(control.fps); before == 0 || mean(others.fps) < 0.9*before {
+				wrong.add("another guest has %.0f fps, %.0f before", mean(others.fps), before)
+			}
+			if !slices.ContainsFunc(back.heights, func(h int) bool { return h > 360 }) { // a sender short of CPU scales 720p to 540p
+				wrong.add("the highest layer is not back within 10 s: %d", back.heights)
+			}
+			return wrong
+		})
 	}
 }
 
@@ -80,11 +73,26 @@ func (m *meeting) stage(viewer, speaker *lab.Page) {
 	}
 }
 
-// course is what a page received, by the second.
+// course is what a page received in each second.
 type course struct {
-	pictures  []int // of the camera with the most
-	lines     []int // of the largest that moves
-	concealed []int // ms, of the sound with the most
+	fps       []int // of the camera with the most
+	heights   []int // of the largest video that moves
+	concealed []int // ms, of the worst audio stream
+}
+
+// at300kbps checks the seconds after a downlink fell to 300 kbit/s: 10 fps after 2 s, and whole audio after the first second.
+func (c course) at300kbps() (wrong complaints) {
+	if len(c.fps) < 3 {
+		wrong.add("statistics cover only %d s", len(c.fps))
+		return wrong
+	}
+	if lowest := slices.Min(c.fps[2:]); lowest < 10 {
+		wrong.add("%d fps in one second, want 10 or more", lowest)
+	}
+	if worst, usual := slices.Max(c.concealed[1:]), mean(c.concealed[1:]); worst > 200 || usual > 50 {
+		wrong.add("%.0f ms of audio are concealed each second, %d ms in one", usual, worst)
+	}
+	return wrong
 }
 
 // follow3 returns what the third guest receives for d, and the second.
@@ -96,9 +104,10 @@ func (m *meeting) follow3(when string, d time.Duration) (third, second course) {
 	return third, second
 }
 
+// courseOf reads the report of one of three participants.
 func courseOf(r lab.Report) (c course) {
 	for k, now := range r.Stats[1:] {
-		pictures, lines, concealed, whole := 0, 0, 0, false
+		fps, height, whole := 0, 0, false
 		for _, s := range now.Inbound {
 			for _, was := range r.Stats[k].Inbound {
 				span := s.Timestamp - was.Timestamp
@@ -106,13 +115,13 @@ func courseOf(r lab.Report) (c course) {
 					continue
 				}
 				if n := s.FramesDecoded - was.FramesDecoded; n > 0 {
-					pictures, lines = max(pictures, int(float64(n)*1000/span+0.5)), max(lines, s.Height)
+					fps, height = max(fps, int(float64(n)*1000/span+0.5)), max(height, s.Height)
 				}
-				concealed, whole = max(concealed, (s.Concealed-was.Concealed)/48), true
+				whole = true
 			}
 		}
 		if whole {
-			c = course{append(c.pictures, pictures), append(c.lines, lines), append(c.concealed, concealed)}
+			c = course{append(c.fps, fps), append(c.heights, height), append(c.concealed, int(1000*now.Concealed(r.Stats[k], 2)))}
 		}
 	}
 	return c

@@ -34,12 +34,12 @@ func TestParticipantRoams(t *testing.T) {
 	m.met(m.people...)
 	time.Sleep(3 * time.Second) // media flows steadily
 	roaming := m.lab.Client(lab.Home(m.people[0].home))
-	began, others := m.follow(func() error {
+	began, load := m.follow(func() error {
 		_, err := roaming.Run(t.Context(), "sh", "-c", roam(roaming))
 		return err
 	})
 	for _, v := range m.people {
-		m.returned(v, began, others, 3*time.Second, 4*time.Second) // pictures wait for a key frame
+		m.returned(v, began, load, 3*time.Second, 4*time.Second) // pictures wait for a key frame
 	}
 	m.nobodyCameOrWent(began, m.people...)
 	m.judged(4*time.Second, m.people, m.meet(m.people, 10))
@@ -55,12 +55,12 @@ func TestShortOutage(t *testing.T) {
 	m.met(m.people...)
 	time.Sleep(3 * time.Second) // media flows steadily
 	victim := m.people[0]
-	began, others := m.follow(func() error {
+	began, load := m.follow(func() error {
 		_, err := m.lab.Client(lab.Home(victim.home)).Run(t.Context(), "sh", "-c", cutOff+"\nsleep 3\nnft delete table inet vanished")
 		return err
 	})
 	for _, v := range m.people {
-		m.returned(v, began, others, 3*time.Second+soon, 3*time.Second+soon)
+		m.returned(v, began, load, 3*time.Second+soon, 3*time.Second+soon)
 	}
 	var left []string
 	elsewhere := m.cluster.Member("eu").Origin()[len("http://"):]

@@ -192,16 +192,16 @@ func (s *school) samba() *way {
 }
 
 // openID is a provider with a form, by npm's oidc-provider in a folder.
-func (s *school) openID(modules string) *way {
+func (s *school) openID() *way {
 	s.Helper()
 	const secret = "s3cret/with=letters"
 	s.write("openid", secret)
 	address := s.office.Addr().String() + ":9443"
-	script, err := filepath.Abs("testdata/provider.mjs")
+	script, err := filepath.Abs("interop/provider.mjs")
 	if err != nil {
 		s.Fatal(err)
 	}
-	p, err := s.office.Start("provider", "node", script, modules, address, s.file("cert.pem"), s.file("key.pem"), secret, "https://"+zoneName+"/api/v1/login/example/callback")
+	p, err := s.office.Start("provider", "node", script, address, s.file("cert.pem"), s.file("key.pem"), secret, "https://"+zoneName+"/api/v1/login/example/callback")
 	if err != nil {
 		s.Fatal(err)
 	}

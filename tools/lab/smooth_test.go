@@ -47,7 +47,7 @@ func (m *meeting) in(t *testing.T) *meeting {
 
 func (m *meeting) clocks() {
 	m.Helper()
-	m.judged(10*time.Second, func(reports []lab.Report, share float64) (wrong complaints) {
+	m.judged(10*time.Second, func(reports []lab.Report) (wrong complaints) {
 		for k, report := range reports {
 			self := name(uint8(k + 1))
 			if got := len(report.Remote()); got != 1 {
@@ -56,7 +56,7 @@ func (m *meeting) clocks() {
 			for _, v := range report.Remote() {
 				age, ok := v.Latency()
 				m.Logf("%s sees %s: median %v of %d, %.0f fps", self, v.Label, age, len(v.Samples), v.FPS())
-				if limit := 2*oneWay + late(share); !ok || age < 2*oneWay || age > limit {
+				if limit := 2*oneWay + maxPipelineDelay; !ok || age < 2*oneWay || age > limit {
 					wrong.add("%s: pictures of %q are %v old (%v), want %v to %v", self, v.Label, age, ok, 2*oneWay, limit)
 				}
 				if who, ok := v.Colour(1, 2); !ok || who != m.labelled(v.Label) {

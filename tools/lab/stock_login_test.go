@@ -4,7 +4,6 @@ package lab_test
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -18,9 +17,7 @@ func TestStockClientLogsIn(t *testing.T) {
 	s := newSchool(t)
 	ways := []*way{s.accounts(), s.secret(), s.keys()}
 	alone := len(ways)
-	if folder := os.Getenv(byHand); folder != "" {
-		ways = append(ways, s.slapd(), s.openID(folder))
-	}
+	ways = append(ways, s.slapd(), s.openID())
 	s.allow(teachers, ways[:alone]...) // clients prefer other mechanisms (SASL) when there is no directory
 	s.open("eu")
 	s.open("us")

@@ -207,13 +207,13 @@ func TestStockClientRestartsICE(t *testing.T) {
 	}
 	m.tell(a, began)
 	machine := m.lab.Client(lab.Home(a.home))
-	began, others := m.follow(func() error {
+	began, load := m.follow(func() error {
 		_, err := machine.Run(t.Context(), "sh", "-c", roam(machine))
 		return err
 	})
 	time.Sleep(unnoticed - absence/2)
 	for _, v := range m.people {
-		m.returned(v, began, others, unnoticed, unnoticed)
+		m.returned(v, began, load, unnoticed, unnoticed)
 	}
 	m.tell(a, began)
 	m.nobodyCameOrWent(began, b)
@@ -232,14 +232,14 @@ func TestStockClientVanished(t *testing.T) {
 			a, b := m.meetStock(library)
 			for range n {
 				home := m.homeOf(a, "stock")
-				began, others := m.follow(func() error {
+				began, load := m.follow(func() error {
 					err := way.vanish(m, home)
 					m.say(b, "meanwhile")
 					return err
 				})
 				time.Sleep(bar - soon)
 				for _, v := range m.people {
-					m.returned(v, began, others, bar, bar)
+					m.returned(v, began, load, bar, bar)
 				}
 				m.nobodyCameOrWent(began, b)
 				m.tell(a, began)

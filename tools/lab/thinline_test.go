@@ -8,41 +8,31 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/lab/picture"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
 )
 
-// TestThinLine: the line to one of three falls from 5 Mbit/s to 300 kbit/s. After a moment its sound is whole, and at least one picture moves;
-// when the line is back, both do.
+// TestThinLine lets the downlink of one of three fall from 5 Mbit/s to 300 kbit/s in the tile view. One video keeps 10 fps, audio stays
+// whole, and only that page warns. Both videos move again when the bandwidth returns.
 func TestThinLine(t *testing.T) {
-	const window = 4 * time.Second
-	camera := guest{
-		media:  lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 15, Noise: true}},
-		window: lab.Window{Width: 880, Height: 1000},
-	}
-	third := camera
-	third.engine = *engineFlag
-	m := meet(t, []guest{camera, {}, third}, preferred())
+	viewer := guest{engine: *engineFlag, window: lab.Window{Width: 880, Height: 1000}, media: noisy(180)}
+	m := meet(t, []guest{{media: noisy(720), window: small}, {media: noisy(180), window: small}, viewer}, preferred())
 	m.shape(5_000_000, 60_000)
 	time.Sleep(*beforeFlag)
-	m.received3("before", window)
-	m.shape(300_000, 30_000)
-	m.received3("at first", window)
-	for end := time.Now().Add(*thinFlag); time.Now().Before(end); {
-		if moving, concealed := m.received3("thin", window); moving == 0 || concealed > 0.05 {
-			t.Errorf("%d pictures move, %.1f %% of the sound is concealed", moving, 100*concealed)
-		}
-	}
+	measure(t, m.lab, func() complaints {
+		m.shape(300_000, 30_000)
+		congested, _ := m.follow3("congested", *thinFlag)
+		return congested.at300kbps()
+	})
 	m.says(0, "", time.Second)
 	m.says(2, "Your connection is weak", time.Second)
 	m.shape(5_000_000, 60_000)
-	moving := 0
-	for end := time.Now().Add(20 * time.Second); moving < 2 && time.Now().Before(end); {
-		moving, _ = m.received3("back", window)
-	}
-	if moving < 2 {
-		t.Errorf("%d pictures move when the line is back", moving)
-	}
+	time.Sleep(10 * time.Second) // the bar for a recovery
+	measure(t, m.lab, func() (wrong complaints) {
+		if moving, _ := m.received3("back", 4*time.Second); moving < 2 {
+			wrong.add("%d videos move after the bandwidth has returned, want 2", moving)
+		}
+		return wrong
+	})
 	m.says(2, "", 30*time.Second)
 }
 
@@ -73,12 +63,13 @@ func (m *meeting) says(k int, words string, patience time.Duration) {
 	}
 }
 
-// received3 returns how many pictures move that the third guest gets, and the greatest share of a sound that it had to make up.
+// received3 returns how many videos the third guest decodes at 10 fps or more, and the concealed share of its worst audio stream.
 func (m *meeting) received3(when string, d time.Duration) (moving int, concealed float64) {
 	m.Helper()
 	for k, r := range m.judge(d) {
 		if k == 2 {
 			m.Logf("%s: %+v", when, courseOf(r))
+			concealed = r.Stats[len(r.Stats)-1].Concealed(r.Stats[0], len(m.guests)-1)
 		}
 		first, last := r.Stats[0].Inbound, r.Stats[len(r.Stats)-1].Inbound
 		for i, s := range last {
@@ -90,16 +81,13 @@ func (m *meeting) received3(when string, d time.Duration) (moving int, concealed
 			switch {
 			case s.Kind == "video" && s.FramesReceived > 0:
 				fps := float64(s.FramesDecoded-was.FramesDecoded) / seconds
-				if k == 2 && fps >= 5 {
+				if k == 2 && fps >= 10 {
 					moving++
 				}
 				what = fmt.Sprintf("%.0f fps of %d lines, %.0f kbit/s, %.1f s frozen", fps, s.Height,
 					float64(8*(s.BytesReceived-was.BytesReceived))/seconds/1000, s.FreezeSeconds-was.FreezeSeconds)
 			case s.Kind == "audio" && s.Samples > was.Samples:
 				share := float64(s.Concealed-was.Concealed) / float64(s.Samples-was.Samples)
-				if k == 2 {
-					concealed = max(concealed, share)
-				}
 				what = fmt.Sprintf("%.1f %% of a sound concealed, %.0f ms late, %d NACKs", 100*share,
 					1000*(s.BufferSeconds-was.BufferSeconds)/float64(s.BufferCount-was.BufferCount), s.NACKs-was.NACKs)
 			default:

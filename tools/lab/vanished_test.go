@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // cutOff has a machine vanish: it neither answers nor refuses.
@@ -62,9 +61,9 @@ func TestNodeVanished(t *testing.T) {
 			for left := *killsFlag; left > 0; left-- {
 				time.Sleep(3 * time.Second) // it is on record at another node
 				home := m.homeOf(m.people[0], "vanished")
-				began, others := m.follow(func() error { return way.vanish(m, home) })
+				began, load := m.follow(func() error { return way.vanish(m, home) })
 				for _, v := range m.people {
-					m.returned(v, began, others, soon, soon)
+					m.returned(v, began, load, soon, soon)
 				}
 				m.nobodyCameOrWent(began, m.people...)
 				if left == 1 {
@@ -90,9 +89,8 @@ const (
 	absence = 12 * time.Second
 )
 
-// follow has the pages write down how sound and pictures come back after something happens, and says when it did and what others took of the
-// machine meanwhile.
-func (m *mesh) follow(happens func() error) (began time.Time, others float64) {
+// follow has the pages record when audio and video return after something happens. It returns when that was, and the load meanwhile.
+func (m *mesh) follow(happens func() error) (began time.Time, load lab.Load) {
 	m.Helper()
 	for _, v := range m.people {
 		if err := v.page.Eval(followReturn, nil); err != nil {
@@ -110,22 +108,23 @@ func (m *mesh) follow(happens func() error) (began time.Time, others float64) {
 	if err != nil {
 		m.Fatal(err)
 	}
-	return began, load.Others
+	return began, load
 }
 
-// returned checks that somebody has audio and video again, and in the long tier how soon. While others take the machine all takes up to twice as long.
-func (m *mesh) returned(v *visitor, began time.Time, others float64, sound, pictures time.Duration) {
+// returned checks that somebody has audio and video again, and in the long tier how soon.
+func (m *mesh) returned(v *visitor, began time.Time, load lab.Load, audio, video time.Duration) {
 	m.Helper()
 	back := m.phases(v, began)
-	m.Logf("others take %.2f cores", others)
-	for kind, bar := range map[string]time.Duration{"sound": sound, "pictures": pictures} {
-		if others >= noise {
-			bar *= 2
-		}
-		if after, stopped := back[kind]; !stopped || tier.Long() && after > bar {
-			m.Errorf("%v has %s again after %v (stopped: %v), want %v at most", v, kind, after, stopped, bar)
+	var wrong complaints
+	for kind, bar := range map[string]time.Duration{"sound": audio, "pictures": video} {
+		switch after, ok := back[kind]; {
+		case !ok:
+			wrong.add("%v: %s did not stop and return", v, kind)
+		case after > bar:
+			wrong.quality("%v has %s again after %v, want %v at most", v, kind, after, bar)
 		}
 	}
+	report(m.T, load, wrong)
 }
 
 // phases logs what a page wrote down, and returns when sound and pictures came again.

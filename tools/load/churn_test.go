@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // A hundred are in a room for three minutes, every second one leaves and another comes, and the node holds as much at the end as at
@@ -48,7 +49,7 @@ func TestChurnLeavesNothing(t *testing.T) {
 	}
 	t.Logf("the node spent %.1f s of CPU, its participants %.1f", spent.Seconds(), time.Duration(own.Utime.Nano()+own.Stime.Nano()).Seconds())
 	if soaked.Joined < people+leastChanged {
-		t.Errorf("only %d joined: the machine is too busy to tell anything", soaked.Joined)
+		tier.Inconclusive(t, "only %d joined", soaked.Joined)
 	}
 	if goroutines > goroutinesLimit || rss > memoryLimit {
 		t.Errorf("resident memory grew to %.3f, goroutines to %.3f of what they were", rss, goroutines)

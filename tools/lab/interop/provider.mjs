@@ -1,12 +1,10 @@
-// A provider of OpenID Connect with a form, by npm's oidc-provider: node provider.mjs FOLDER IP:PORT CERTIFICATE KEY SECRET CALLBACK...
-// FOLDER has the node_modules. People come with any name and the password "geheim"; ann is one of the teachers.
+// A provider of OpenID Connect with a form, by npm's oidc-provider: node provider.mjs IP:PORT CERTIFICATE KEY SECRET CALLBACK...
+// People come with any name and the password "geheim"; ann is one of the teachers.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
-import { createRequire } from 'node:module';
-import { pathToFileURL } from 'node:url';
+import { Provider } from 'oidc-provider';
 
-const [folder, address, cert, key, secret, ...callbacks] = process.argv.slice(2);
-const { Provider } = await import(pathToFileURL(createRequire(`${folder}/`).resolve('oidc-provider')));
+const [address, cert, key, secret, ...callbacks] = process.argv.slice(2);
 
 const provider = new Provider(`https://${address}`, {
   clients: [{ client_id: 'atoll', client_secret: secret, redirect_uris: callbacks }],
