@@ -17,8 +17,9 @@ import (
 type Bench struct {
 	Programs
 	Scenarios []Scenario
+	Loads     []Load // kinds of participants whose memory is measured
 	Servers   []Kind
-	Release   Kind          // path of an earlier node, the control in scenarios with a RelayBar; may be empty
+	Release   Kind          // path of an earlier node, a second control in every scenario; may be empty
 	Windows   int           // that are to count, at each server
 	Window    time.Duration // length of one
 	Out       io.Writer     // gets one line for each server in each scenario
@@ -36,6 +37,7 @@ type Report struct {
 	Prompt   bool      `json:"prompt,omitempty"`
 	Offload  bool      `json:"offload,omitempty"`
 	Outcomes []Outcome `json:"scenarios"`
+	Weights  []Weight  `json:"memory,omitempty"`
 }
 
 // Outcome is what came out of one scenario.
@@ -43,6 +45,8 @@ type Outcome struct {
 	Scenario
 	Results []Result `json:"servers"`
 	Missed  []string `json:"missed,omitempty"` // bars
+	// Inconclusive says why a bar could not be judged.
+	Inconclusive []string `json:"inconclusive,omitempty"`
 }
 
 // Result is what one server did in one scenario.
@@ -87,6 +91,13 @@ func (b Bench) Run(ctx context.Context) (Report, error) {
 			return report, err
 		}
 	}
+	for _, l := range b.Loads {
+		w, err := Weigh{Programs: b.Programs, People: 50, Settle: 22 * time.Second, Out: b.Out}.Run(ctx, l)
+		if err != nil {
+			return report, fmt.Errorf("%s: %w", l.scenario(), err)
+		}
+		report.Weights = append(report.Weights, w)
+	}
 	return report, nil
 }
 
@@ -107,20 +118,22 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 		}
 	}()
 	kinds := s.of(b.Servers)
-	if s.RelayBar > 0 && b.Release != "" && !slices.Contains(kinds, b.Release) {
+	if b.Release != "" && !slices.Contains(kinds, b.Release) {
 		kinds = append(kinds, b.Release)
 	}
 	o.Results = make([]Result, len(kinds))
 	rooms = make([]*room, len(kinds))
 	for i, kind := range kinds {
 		o.Results[i].Server = kind
-		if rooms[i], err = b.fill(ctx, kind, s, pool); err != nil {
+		if rooms[i], err = fill(ctx, kind, s, b.Programs, pool); err != nil {
 			if kind == Node || ctx.Err() != nil {
 				return o, err
 			}
 			o.Results[i].Unfinished = firstLine(err) // a peer that fails is a result
-			err = nil
+			rooms[i], err = nil, nil
+			continue
 		}
+		rooms[i].prompt = b.Prompt
 	}
 	if err := b.rounds(ctx, rooms, o.Results); err != nil {
 		return o, err
@@ -134,22 +147,9 @@ func (b Bench) play(ctx context.Context, s Scenario) (o Outcome, err error) {
 		}
 	}
 	o.judge()
-	o.judgeRelay(b.Release)
+	o.judgeRelease(b.Release)
 	o.print(b.Out)
 	return o, nil
-}
-
-// fill fills a room, and tries again once: on a busy machine a handshake may fail.
-func (b Bench) fill(ctx context.Context, kind Kind, s Scenario, pool *socket.Pool) (*room, error) {
-	r, err := fill(ctx, kind, s, b.Programs, pool)
-	if err != nil && ctx.Err() == nil {
-		_, _ = fmt.Fprintf(b.Out, "%-22s %-17s is tried again: %s\n", s.Name, kind, firstLine(err))
-		r, err = fill(ctx, kind, s, b.Programs, pool)
-	}
-	if err == nil {
-		r.prompt = b.Prompt
-	}
-	return r, err
 }
 
 func firstLine(err error) string {
@@ -243,6 +243,10 @@ func (o *Outcome) judge() {
 		if r.Server != Node {
 			continue
 		}
+		if r.Unfinished != "" {
+			o.Inconclusive = append(o.Inconclusive, fmt.Sprintf("%s: %s", Node, r.Unfinished))
+			continue
+		}
 		if r.Trips > mostTrips {
 			o.Missed = append(o.Missed, fmt.Sprintf("a join takes %d round trips, the limit is %d", r.Trips, mostTrips))
 		}
@@ -252,8 +256,8 @@ func (o *Outcome) judge() {
 		}{{"cpu per packet", r.Ratio, o.Bar}, {"p99 latency", r.RatioP99, o.LatencyBar}} {
 			switch {
 			case bar.limit == 0:
-			case r.Unfinished != "" || control == nil:
-				o.Missed = append(o.Missed, bar.what+": there are too few windows to tell")
+			case control == nil:
+				o.Inconclusive = append(o.Inconclusive, bar.what+": plain pion has too few windows")
 			case bar.got > bar.limit:
 				o.Missed = append(o.Missed, fmt.Sprintf("%s is %.2f times plain pion's, the limit is %.2f", bar.what, bar.got, bar.limit))
 			}
@@ -261,12 +265,20 @@ func (o *Outcome) judge() {
 	}
 }
 
-// Missed returns the bars that were missed, with the scenario's name before each.
-func (r Report) Missed() (all []string) {
-	for _, o := range r.Outcomes {
-		for _, m := range o.Missed {
-			all = append(all, o.Name+": "+m)
+// Err returns a line for each bar that was missed or could not be judged, and nil when all hold.
+func (r Report) Err() error {
+	var all []error
+	add := func(verdict, scenario string, lines []string) {
+		for _, line := range lines {
+			all = append(all, fmt.Errorf("%s %s: %s", verdict, scenario, line))
 		}
 	}
-	return all
+	for _, o := range r.Outcomes {
+		add("MISSED", o.Name, o.Missed)
+		add("INCONCLUSIVE", o.Name, o.Inconclusive)
+	}
+	for _, w := range r.Weights {
+		add("MISSED", w.Load.scenario(), w.Missed())
+	}
+	return errors.Join(all...)
 }

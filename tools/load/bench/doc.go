@@ -25,12 +25,19 @@
 //
 // Of a cluster it is told besides what the first node, where who sends is, spends per packet that is sent to it, without what it spent on
 // nothing before anybody came. The packets are few: each wakes the reader, the link's pump and two goroutines of QUIC, and these
-// wake-ups are most of the figure, which falls as the packets become more. With [Bench.Release], that figure and the CPU of both nodes
-// together may be at most 1.5 times those of the earlier release.
+// wake-ups are most of the figure, which falls as the packets become more.
 //
 // Round trips of a join are those that the client waits for until its first packet of media: at last one more joins to whom everything
 // comes 150 ms later, and what it takes longer than the others is divided by that. They begin with TCP, and there is no TLS.
 //
 // A window does not count in which the generator starved: it came late with more than a fiftieth of its plan, or
 // less than 99 % arrived, or half took more than 20 ms. It is measured again, at most as often as windows were asked for.
+//
+// # Bars
+//
+//   - CPU per packet against plain pion: a third, in the scenarios with a [Scenario.Bar].
+//   - CPU per packet against [Bench.Release]: 1.3 times at one node; over a link 1.5 times, at the sending node and at both together.
+//   - Memory: see [Weigh].
+//
+// With fewer than three windows that count, a scenario is inconclusive. That fails the run as a missed bar does ([Report.Err]).
 package bench

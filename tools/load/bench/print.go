@@ -51,7 +51,10 @@ func (o Outcome) print(out io.Writer) {
 		_, _ = fmt.Fprintln(out, line)
 	}
 	for _, m := range o.Missed {
-		_, _ = fmt.Fprintf(out, "%-22s MISSED: %s\n", o.Name, m)
+		_, _ = fmt.Fprintf(out, "%-22s missed: %s\n", o.Name, m)
+	}
+	for _, m := range o.Inconclusive {
+		_, _ = fmt.Fprintf(out, "%-22s inconclusive: %s\n", o.Name, m)
 	}
 }
 

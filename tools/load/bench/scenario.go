@@ -98,7 +98,7 @@ func (s Scenario) barred(cpu, latency float64) Scenario {
 
 // quick are the scenarios of the short run.
 func quick() []Scenario {
-	return []Scenario{toMany(50, Equal).barred(halfOfPion, 0), amongAll(10, Equal).barred(halfOfPion, 0)}
+	return []Scenario{toMany(50, Equal).barred(thirdOfPion, 0), amongAll(10, Equal).barred(thirdOfPion, 0)}
 }
 
 // long are those of the long run. Bars are on what browsers send, where browsers' packets are to be had.
@@ -116,24 +116,25 @@ func long() []Scenario {
 	}
 }
 
-// Choose returns the scenarios of those names, of the short run or of the long one.
-func Choose(short bool, names []string) ([]Scenario, error) {
-	all := long()
+// Choose returns the scenarios and loads of those names, of the short run or of the long one. Without names it returns all.
+func Choose(short bool, names []string) (scenarios []Scenario, loads []Load, err error) {
+	all, weighed := long(), Loads
 	if short {
-		all = quick()
+		all, weighed = quick(), nil
 	}
 	if len(names) == 0 {
-		return all, nil
+		return all, weighed, nil
 	}
-	var some []Scenario
 	for _, name := range names {
-		i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name })
-		if i < 0 {
-			return nil, fmt.Errorf("there is no scenario %q", name)
+		if i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name }); i >= 0 {
+			scenarios = append(scenarios, all[i])
+		} else if i := slices.IndexFunc(Loads, func(l Load) bool { return l.scenario() == name }); i >= 0 {
+			loads = append(loads, Loads[i])
+		} else {
+			return nil, nil, fmt.Errorf("there is no scenario %q", name)
 		}
-		some = append(some, all[i])
 	}
-	return some, nil
+	return scenarios, loads, nil
 }
 
 // Kinds returns the servers of those names, by default those of the short run or of the long one.

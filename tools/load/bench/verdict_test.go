@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -51,30 +52,39 @@ func result(kind Kind, counted int, us int64) Result {
 }
 
 func TestVerdict(t *testing.T) {
+	starved := result(Node, 2, 3)
+	starved.Unfinished = "2 of 6"
 	for _, c := range []struct {
-		name    string
-		results []Result
-		missed  int
+		name                 string
+		results              []Result
+		missed, inconclusive int
 	}{
-		{"cheap", []Result{result(Node, 5, 3), result(Plain, 5, 10), result(Janus, 5, 30)}, 0},
-		{"dear", []Result{result(Node, 5, 6), result(Plain, 5, 10)}, 2},
-		{"no control", []Result{result(Node, 5, 3), result(Janus, 5, 10)}, 2},
-		{"control starved", []Result{result(Node, 5, 3), result(Plain, 2, 10)}, 2},
+		{"cheap", []Result{result(Node, 5, 3), result(Plain, 5, 10), result(Janus, 5, 30)}, 0, 0},
+		{"dear", []Result{result(Node, 5, 6), result(Plain, 5, 10)}, 2, 0},
+		{"no control", []Result{result(Node, 5, 3), result(Janus, 5, 10)}, 0, 2},
+		{"control starved", []Result{result(Node, 5, 3), result(Plain, 2, 10)}, 0, 2},
+		{"node starved", []Result{starved, result(Plain, 5, 10)}, 0, 1},
 	} {
 		o := Outcome{Scenario: Scenario{Name: c.name, Bar: 0.5, LatencyBar: 0.5}, Results: c.results}
 		o.judge()
-		if len(o.Missed) != c.missed {
-			t.Errorf("%s: %q", c.name, o.Missed)
-		}
-		if got := (Report{Outcomes: []Outcome{o}}).Missed(); len(got) != c.missed || c.missed > 0 && !strings.HasPrefix(got[0], c.name+": ") {
-			t.Errorf("%s: the report says %q", c.name, got)
+		said := fmt.Sprint(Report{Outcomes: []Outcome{o}}.Err())
+		if strings.Count(said, "MISSED "+c.name) != c.missed || strings.Count(said, "INCONCLUSIVE "+c.name) != c.inconclusive {
+			t.Errorf("%s: the report says %q", c.name, said)
 		}
 	}
-	starved := result(Node, 2, 3)
-	starved.Unfinished = "2 of 6"
-	o := Outcome{Scenario: Scenario{Bar: 0.5}, Results: []Result{starved, result(Plain, 5, 10)}}
-	if o.judge(); len(o.Missed) != 1 {
-		t.Errorf("a node that starved: %q", o.Missed)
+}
+
+// TestDoubledMemoryFailsTheReport starts from the figures in deploy/tuning.md.
+func TestDoubledMemoryFailsTheReport(t *testing.T) {
+	for load, each := range map[Load]int64{Receiver: 123 << 10, Muted: 122 << 10, Silent: 132 << 10, Signalling: 46 << 10} {
+		if err := (Report{Weights: []Weight{{Load: load, Each: each}}}).Err(); err != nil {
+			t.Error(err)
+		}
+		for _, w := range []Weight{{Load: load, Each: 2 * each}, {Load: load, Own: 2 * each}, {Load: load, Start: 64 << 20}} {
+			if (Report{Weights: []Weight{w}}).Err() == nil {
+				t.Errorf("%+v passes", w)
+			}
+		}
 	}
 }
 
@@ -129,7 +139,7 @@ func TestScenariosCanBePlayed(t *testing.T) {
 			t.Errorf("%s is missing", name)
 		}
 	}
-	if _, err := Choose(false, []string{"1-to-51"}); err == nil {
+	if _, _, err := Choose(false, []string{"1-to-51"}); err == nil {
 		t.Error("a scenario that is not there was found")
 	}
 }

@@ -28,6 +28,9 @@ const (
 // Loads are all of them.
 var Loads = []Load{Receiver, Muted, Silent, Signalling}
 
+// scenario is the name by which the benchmark selects and reports the load.
+func (l Load) scenario() string { return "memory-" + string(l) }
+
 // Weigh measures what one more participant takes of a node's memory.
 //
 // Two figures are held against the bars. Own is what everybody takes since the start, the first two included, of memory that is the

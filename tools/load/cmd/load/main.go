@@ -35,9 +35,9 @@ type commands struct {
 type benchCommand struct {
 	Node    string        `help:"Binary of the node." default:"bin/atoll" type:"existingfile"`
 	Quick   bool          `help:"Two scenarios beside plain pion, in less than two minutes."`
-	Only    []string      `help:"Scenarios to play, by name; all of them unless given." placeholder:"NAME"`
+	Only    []string      `help:"Scenarios to play, by name, such as 1-to-50 or memory-muted; all of them unless given." placeholder:"NAME"`
 	Servers []string      `help:"Servers to measure beside each other: atoll, pion, pion-interceptors, janus, or the path of another binary of the node." placeholder:"NAME"`
-	Release string        `help:"Path of an earlier binary of the node, against which the cost of relayed packets is judged." placeholder:"PATH"`
+	Release string        `help:"Path of an earlier binary of the node, against which the CPU per packet is judged." placeholder:"PATH"`
 	Windows int           `help:"Windows that are to count, at each server; thrown away ones are measured again, at most as many." default:"5"`
 	Window  time.Duration `help:"Length of a window." default:"4s"`
 	Verbose bool          `help:"Print every window." short:"v"`
@@ -67,18 +67,18 @@ func (c *benchCommand) Run(ctx context.Context) error {
 		Windows:  c.Windows, Window: c.Window, Out: os.Stdout, Verbose: c.Verbose, Prompt: c.Prompt, Offload: c.Offload,
 		Release: bench.Kind(c.Release),
 	}
-	if b.Scenarios, err = bench.Choose(c.Quick, c.Only); err != nil {
+	if b.Scenarios, b.Loads, err = bench.Choose(c.Quick, c.Only); err != nil {
 		return err
 	}
 	if b.Servers, err = bench.Kinds(c.Quick, c.Servers); err != nil {
 		return err
 	}
 	report, err := b.Run(ctx)
-	if len(report.Outcomes) > 0 {
+	if len(report.Outcomes)+len(report.Weights) > 0 {
 		err = errors.Join(err, c.keep(report))
 	}
-	if missed := report.Missed(); err == nil && len(missed) > 0 {
-		err = fmt.Errorf("missed:\n  %s", strings.Join(missed, "\n  "))
+	if bars := report.Err(); bars != nil {
+		err = errors.Join(err, fmt.Errorf("not all bars hold:\n%w", bars))
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/atoll-mesh/atoll/tools/load/bench"
 	"github.com/atoll-mesh/atoll/tools/load/plain"
@@ -36,24 +35,4 @@ func program() string {
 		return path
 	}
 	return "../../../bin/atoll"
-}
-
-// A node may not cost more than plain pion, within what one run can tell.
-func TestForwardingCostsNoMoreThanPlainPion(t *testing.T) {
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := bench.Scenario{Name: "1-to-20", Senders: 1, Receivers: 20, Encodings: 1, Trace: bench.Equal, Nodes: 1, Bar: 1.05}
-	report, err := bench.Bench{
-		Programs:  bench.Programs{Node: program(), Control: []string{self, "plain"}},
-		Scenarios: []bench.Scenario{s}, Servers: []bench.Kind{bench.Node, bench.Plain},
-		Windows: 5, Window: 2 * time.Second, Out: t.Output(), Verbose: true,
-	}.Run(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range report.Missed() {
-		t.Error(m)
-	}
 }

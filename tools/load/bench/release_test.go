@@ -1,0 +1,30 @@
+package bench
+
+import (
+	"testing"
+	"time"
+)
+
+func TestBarsAgainstTheRelease(t *testing.T) {
+	result := func(server Kind, first, all time.Duration) Result {
+		return Result{Server: server, Relayed: first, CPU: Range[time.Duration]{Median: all}}
+	}
+	old, single, relayed := result("bin/old", 10, 20), Scenario{Nodes: 1}, Scenario{Nodes: 2, RelayBar: maxRelayCost}
+	for name, c := range map[string]struct {
+		scenario             Scenario
+		node, release        Result
+		missed, inconclusive int
+	}{
+		"unchanged":              {single, result(Node, 0, 20), old, 0, 0},
+		"doubled":                {single, result(Node, 0, 40), old, 1, 0},
+		"relayed at the bar":     {relayed, result(Node, 15, 30), old, 0, 0},
+		"dearer sending node":    {relayed, result(Node, 16, 26), old, 1, 0},
+		"dearer receiving node":  {relayed, result(Node, 10, 31), old, 1, 0},
+		"the release is starved": {single, result(Node, 0, 20), Result{Server: "bin/old", Unfinished: "starved"}, 0, 1},
+	} {
+		o := Outcome{Scenario: c.scenario, Results: []Result{c.node, c.release}}
+		if o.judgeRelease("bin/old"); len(o.Missed) != c.missed || len(o.Inconclusive) != c.inconclusive {
+			t.Errorf("%s: missed %q, inconclusive %q", name, o.Missed, o.Inconclusive)
+		}
+	}
+}
