@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/link"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/reach"
@@ -26,7 +25,7 @@ func (n *Node) joinMesh(l listeners) error {
 		return err
 	}
 	cfg := mesh.Config{
-		Network: member.Sockets{}, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: n.key, Secret: n.cfg.Secret, Region: n.cfg.Region, Build: Version,
+		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: n.key, Secret: n.cfg.Secret, Region: n.cfg.Region, Build: Version,
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
 		Domain: n.cfg.Domain, Authority: n.orders(), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {

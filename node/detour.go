@@ -86,20 +86,26 @@ func (n *Node) entrancesOf(m member.Member, page string, secured bool) (all []en
 	return all
 }
 
-func (e entrance) dial(ctx context.Context) (net.Conn, error) {
+func (e entrance) dial(ctx context.Context, network member.Network) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, entranceTime)
 	defer cancel()
-	if e.tls == nil {
-		return new(net.Dialer).DialContext(ctx, "tcp", e.at)
+	conn, err := network.DialContext(ctx, "tcp", e.at)
+	if err != nil || e.tls == nil {
+		return conn, err
 	}
-	return (&tls.Dialer{Config: e.tls}).DialContext(ctx, "tcp", e.at)
+	secured := tls.Client(conn, e.tls)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		_ = conn.Close() // the handshake's error says more
+		return nil, err
+	}
+	return secured, nil
 }
 
 // enter connects to the first that answers.
-func enter(ctx context.Context, all []entrance) (net.Conn, error) {
+func enter(ctx context.Context, network member.Network, all []entrance) (net.Conn, error) {
 	var errs []error
 	for _, one := range all {
-		c, err := one.dial(ctx)
+		c, err := one.dial(ctx, network)
 		if err == nil {
 			return c, nil
 		}
@@ -125,7 +131,7 @@ func (n *Node) passOn(to []entrance, w http.ResponseWriter, r *http.Request) {
 	proxy := httputil.ReverseProxy{
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
-			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return enter(ctx, to) },
+			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return enter(ctx, n.network, to) },
 		},
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host = "http", "node" // the connection is made already, with TLS

@@ -155,7 +155,7 @@ func (n *Node) seedClock(ctx context.Context) doctor.Clock {
 func (n *Node) askSeed(ctx context.Context) (member.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, clockTime)
 	defer cancel()
-	return member.Stranger{Network: member.Sockets{}, Name: n.name, Secret: n.cfg.Secret, Join: n.cfg.Join, Resolver: net.DefaultResolver, Log: n.log}.Meet(ctx)
+	return member.Stranger{Network: n.network, Name: n.name, Secret: n.cfg.Secret, Join: n.cfg.Join, Resolver: net.DefaultResolver, Log: n.log}.Meet(ctx)
 }
 
 // clockOf compares clocks: the answer was written at some time between the question and its arrival.

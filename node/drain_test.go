@@ -195,7 +195,7 @@ func TestEntrances(t *testing.T) {
 	n := startPlain(t, flags...)
 	other := startPlain(t, append(flags, "--join", n.mesh.Addr().String())...)
 	for _, name := range []identity.Name{other.name, n.name, "aaaaaaaaaa"} {
-		c, err := entrance{other.opened.https.Addr().String(), n.mesh.ClientTLS(name)}.dial(ctx)
+		c, err := entrance{other.opened.https.Addr().String(), n.mesh.ClientTLS(name)}.dial(ctx, member.Sockets{})
 		if (err == nil) != (name == other.name) {
 			t.Errorf("%s at the port of %s: %v", name, other.name, err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pion/rtp"
 
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -40,7 +41,7 @@ func startPlain(t *testing.T, flags ...string) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := start(cfg, slog.New(slog.DiscardHandler), nearWrap())
+	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWrap())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +85,10 @@ func newEar() *ear {
 	return &ear{seen: make(map[uint32]map[uint64]int), ts: make(map[uint32]map[uint64]uint32), last: make(map[uint32]uint64)}
 }
 
-func (e *ear) hear(h *rtp.Header, _ []byte, at time.Time) {
+func (e *ear) hear(h *rtp.Header, packet []byte, at time.Time) {
+	if h.Padding && len(packet) == h.MarshalSize()+int(packet[len(packet)-1]) {
+		return // no media
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !e.heard.IsZero() {

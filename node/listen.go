@@ -66,7 +66,7 @@ func (n *Node) listen() (listeners, error) {
 		if port.addr.Off {
 			continue
 		}
-		opened, err := net.Listen("tcp", port.addr.String())
+		opened, err := n.network.Listen("tcp", port.addr.String())
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", port.flag, err))
 			continue

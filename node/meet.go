@@ -27,7 +27,7 @@ func (n *Node) meet(ctx context.Context) error {
 		return nil
 	}
 	stranger := member.Stranger{
-		Network: member.Sockets{}, Name: n.name, Secret: n.cfg.Secret, Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
+		Network: n.network, Name: n.name, Secret: n.cfg.Secret, Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
 	}
 	ctx, cancel := context.WithTimeout(ctx, meetTime)
 	defer cancel()

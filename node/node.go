@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/node/acme"
@@ -62,6 +63,7 @@ type Node struct {
 	log  *slog.Logger
 	rand func() uint32
 
+	network   member.Network
 	started   time.Time
 	key       identity.Key
 	folder    *data.Folder
@@ -115,14 +117,22 @@ type Node struct {
 
 // Start brings a node up: data folder, identity, listeners, servers. The error names every problem that was found. The
 // node runs until Stop, or until Wait says that a listener failed.
-func Start(cfg config.Config, log *slog.Logger) (*Node, error) { return start(cfg, log, nil) }
+func Start(cfg config.Config, log *slog.Logger) (*Node, error) {
+	return StartOn(member.Sockets{}, cfg, log)
+}
 
-// start is Start with the source of the random numbers that media streams begin with.
-func start(cfg config.Config, log *slog.Logger, rand func() uint32) (*Node, error) {
+// StartOn is Start with the network that carries HTTP, media and the mesh, such as a simulated one. TURN, DNS, ACME, log-in
+// services and the doctor's probes always use the machine's.
+func StartOn(network member.Network, cfg config.Config, log *slog.Logger) (*Node, error) {
+	return start(network, cfg, log, nil)
+}
+
+// start is StartOn with the source of the random numbers that media streams begin with.
+func start(network member.Network, cfg config.Config, log *slog.Logger, rand func() uint32) (*Node, error) {
 	for _, w := range cfg.Warnings {
 		log.Warn("configuration", "warning", w)
 	}
-	n := &Node{cfg: cfg, log: log, rand: rand, started: time.Now(), ended: make(chan struct{}), empty: make(chan struct{}), stopping: make(chan struct{})}
+	n := &Node{cfg: cfg, log: log, rand: rand, network: network, started: time.Now(), ended: make(chan struct{}), empty: make(chan struct{}), stopping: make(chan struct{})}
 	l, err := n.open()
 	if err != nil {
 		l.close()
@@ -199,9 +209,10 @@ func (n *Node) open() (listeners, error) {
 		note(n.login.Set(n.cfg.Login))
 	}
 	n.edge, err = edge.Listen(edge.Config{
-		Listen:    n.cfg.Media.String(),
-		Advertise: n.advertised(),
-		Log:       n.log,
+		Listen:       n.cfg.Media.String(),
+		ListenPacket: n.network.ListenPacket,
+		Advertise:    n.advertised(),
+		Log:          n.log,
 	})
 	if err != nil {
 		note(fmt.Errorf("--media: %w", err))
@@ -300,7 +311,7 @@ func (n *Node) serve(l listeners) {
 	if n.dns != nil {
 		n.serving.Go(n.keepZone)
 	}
-	if n.mesh != nil {
+	if _, probed := n.network.(member.Sockets); probed && n.mesh != nil {
 		n.serving.Go(n.sayReach)
 	}
 	n.serving.Go(n.keepBoard)

@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/freeport"
+	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
 // asNode makes the test's program a node that can be killed.
@@ -35,7 +37,7 @@ func runNode(args []string) error {
 	if err != nil {
 		return err
 	}
-	n, err := start(cfg, slog.New(slog.DiscardHandler), nearWrap())
+	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWrap())
 	if err != nil {
 		return err
 	}
@@ -150,7 +152,7 @@ func TestResumeElsewhere(t *testing.T) {
 		g.done.Wait()
 		for ssrc, s := range g.ear.streams() {
 			t.Logf("%s, ssrc %d: %+v", g.Endpoint(), ssrc, s)
-			if s.twice != 0 || s.jumps != 0 {
+			if s.twice != 0 || s.jumps != 0 || tier.Long() && s.anew != 0 {
 				t.Errorf("%s, ssrc %d: %+v; want nothing twice and no jump", g.Endpoint(), ssrc, s)
 			}
 		}

@@ -113,6 +113,8 @@ type Receiver interface {
 type Config struct {
 	// Listen is the UDP address, "host:port" or ":port"; port 0 takes a free one.
 	Listen string
+	// ListenPacket opens the socket. Nil: net.ListenPacket.
+	ListenPacket func(network, address string) (net.PacketConn, error)
 	// Advertise are the addresses told to clients, "ip" or "ip:port". Empty: every unicast address of the machine.
 	Advertise []string
 	// Loopback adds the loopback addresses, which otherwise count only when there are no others.
@@ -127,7 +129,7 @@ type Config struct {
 type Edge struct {
 	began       time.Time // see instant
 	log         *slog.Logger
-	sock        *socket.Socket
+	sock        socket.Socket
 	out         egress
 	frames      frames
 	crowd       crowd
@@ -193,11 +195,10 @@ func Listen(c Config) (*Edge, error) {
 	}
 	e.common = associationOptions(*cert)
 
-	addr, err := net.ResolveUDPAddr("udp", c.Listen)
-	if err != nil {
-		return nil, fmt.Errorf("media address %q: %w", c.Listen, err)
+	if c.ListenPacket == nil {
+		c.ListenPacket = net.ListenPacket
 	}
-	conn, err := net.ListenUDP("udp", addr)
+	conn, err := c.ListenPacket("udp", c.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("listen for media on %q: %w", c.Listen, err)
 	}
@@ -326,7 +327,7 @@ func (e *Edge) read() {
 func (e *Edge) batch(n int, now time.Time) {
 	e.out.hold()
 	e.frames.begin()
-	e.take(e.sock.Media, n, now)
+	e.take(e.sock.Media(), n, now)
 	for until := now.Add(frameTime); e.frames.open() && !e.out.urgent(); {
 		left := time.Until(until)
 		if left <= 0 {
@@ -336,7 +337,7 @@ func (e *Edge) batch(n int, now time.Time) {
 		if err != nil {
 			break
 		}
-		e.take(e.sock.Media, n, time.Now())
+		e.take(e.sock.Media(), n, time.Now())
 	}
 	e.frames.end()
 	e.out.release()
@@ -357,7 +358,7 @@ func (e *Edge) attend(now time.Time) {
 	e.out.hold()
 	defer e.out.release()
 	for range mostAttends {
-		e.take(e.sock.RTCP, n, now)
+		e.take(e.sock.RTCP(), n, now)
 		if n < socket.Batch {
 			return
 		}
@@ -366,7 +367,7 @@ func (e *Edge) attend(now time.Time) {
 }
 
 // take takes in the n datagrams that were read at now.
-func (e *Edge) take(in *socket.Inlet, n int, now time.Time) {
+func (e *Edge) take(in socket.Inlet, n int, now time.Time) {
 	for i := range n {
 		if data, from, to, at, ok := in.Datagram(i); ok {
 			e.input(data, path.Pair{Remote: from, Local: to}, arrived(now, at))

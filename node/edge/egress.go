@@ -39,7 +39,7 @@ type shard struct {
 	wake   chan struct{}
 
 	sending sync.Mutex // guards what follows
-	tx      *socket.Sender
+	tx      socket.Sender
 	runs    []run
 	lone    []stray
 	nonce   nonce
@@ -65,7 +65,7 @@ type stray struct {
 }
 
 // start makes a shard for every processor.
-func (g *egress) start(sock *socket.Socket) {
+func (g *egress) start(sock socket.Socket) {
 	for i := range runtime.GOMAXPROCS(0) {
 		s := &shard{egress: g, tx: sock.Sender(), wake: make(chan struct{}, 1)}
 		g.shards = append(g.shards, s)

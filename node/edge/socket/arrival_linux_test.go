@@ -14,7 +14,7 @@ func TestTheSystemStampsArrivals(t *testing.T) {
 			t.Logf("no %s here: %v", network, err)
 			continue
 		}
-		s, err := Open(conn)
+		s, err := openBatch(conn)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestTheSystemStampsArrivals(t *testing.T) {
 }
 
 // stampedOnArrival sends two datagrams, then reads them, and reports whether each bears a time from before the next step.
-func stampedOnArrival(t *testing.T, s *Socket, client *net.UDPConn) bool {
+func stampedOnArrival(t *testing.T, s *batchSocket, client *net.UDPConn) bool {
 	t.Helper()
 	var after [2]time.Time
 	begin := time.Now()
@@ -55,7 +55,7 @@ func stampedOnArrival(t *testing.T, s *Socket, client *net.UDPConn) bool {
 			t.Fatal(err)
 		}
 		for i := range n {
-			_, _, _, at, ok := s.Media.Datagram(i)
+			_, _, _, at, ok := s.media.Datagram(i)
 			if !ok || at.IsZero() {
 				t.Fatalf("no stamp, read %v", ok)
 			}

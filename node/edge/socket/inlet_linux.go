@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Inlet is where the datagrams of a socket are read to. It belongs to who reads.
-type Inlet struct {
+// batchInlet is where the datagrams of a socket are read to. It belongs to who reads.
+type batchInlet struct {
 	fd       int
 	n        int // datagrams that came
 	messages [Batch]message
@@ -27,8 +27,8 @@ type message struct {
 	len    uint32
 }
 
-func newInlet(fd int) *Inlet {
-	in := &Inlet{fd: fd}
+func newInlet(fd int) *batchInlet {
+	in := &batchInlet{fd: fd}
 	for i := range in.messages {
 		v := &in.vectors[i]
 		v.Base = &in.buffers[i][0]
@@ -43,7 +43,7 @@ func newInlet(fd int) *Inlet {
 }
 
 // receive takes what waits in the socket, EAGAIN when that is nothing.
-func (in *Inlet) receive() syscall.Errno {
+func (in *batchInlet) receive() syscall.Errno {
 	in.n = 0
 	for i := range in.messages {
 		h := &in.messages[i].header
@@ -66,7 +66,7 @@ func (in *Inlet) receive() syscall.Errno {
 
 // Datagram is the i-th datagram that came, valid until the next receive, and when the system took it in. It is not ok when
 // it was cut off.
-func (in *Inlet) Datagram(i int) (data []byte, from netip.AddrPort, to netip.Addr, at time.Time, ok bool) {
+func (in *batchInlet) Datagram(i int) (data []byte, from netip.AddrPort, to netip.Addr, at time.Time, ok bool) {
 	m := &in.messages[i]
 	name := in.names[i][:m.header.Namelen]
 	if len(name) < unix.SizeofSockaddrInet4 || m.header.Flags&unix.MSG_TRUNC != 0 {

@@ -20,11 +20,11 @@ func TestFullSocketHoldsNobodyUpForLong(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				asked := 0
-				tx := &Sender{room: room, kernel: func(int, []message) (int, syscall.Errno) {
+				tx := &batchSender{room: room, kernel: func(int, []message) (int, syscall.Errno) {
 					asked++
 					return 0, unix.EAGAIN
 				}}
-				to := (&Socket{}).Route(netip.MustParseAddrPort("127.0.0.1:9"), netip.MustParseAddr("127.0.0.1"))
+				to := (&batchSocket{}).Route(netip.MustParseAddrPort("127.0.0.1:9"), netip.MustParseAddr("127.0.0.1"))
 				begun := time.Now()
 				flood := func(batches int) {
 					t.Helper()

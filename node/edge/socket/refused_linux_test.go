@@ -48,11 +48,11 @@ func TestRefusedSegmentation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sock, err := Open(listening.(*net.UDPConn))
+			sock, err := openBatch(listening.(*net.UDPConn))
 			if err != nil {
 				t.Fatal(err)
 			}
-			tx := sock.Sender()
+			tx := sock.Sender().(*batchSender)
 			kernel := &refusing{err: refused.err}
 			if refused.err != 0 {
 				tx.kernel = kernel.send

@@ -22,7 +22,7 @@ var toRTCP = []unix.SockFilter{
 // system does not do that.
 //
 // The port was taken without sharing it, so that it is nobody else's; two that share it now are this process's.
-func (s *Socket) besides() *Inlet {
+func (s *batchSocket) besides() *batchInlet {
 	name, err := unix.Getsockname(s.fd)
 	if err != nil || unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) != nil {
 		return nil

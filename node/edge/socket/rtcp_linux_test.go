@@ -19,11 +19,11 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 			t.Logf("no %s here: %v", network, err)
 			continue
 		}
-		s, err := Open(conn)
+		s, err := openBatch(conn)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.RTCP == nil {
+		if s.rtcp == nil {
 			t.Fatalf("%s: there is no second socket", network)
 		}
 		for _, from := range []string{"127.0.0.1", "::1"} {
@@ -64,7 +64,7 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 			}
 			client.Close()
 			var got [2][]byte
-			take := func(i int, in *Inlet) {
+			take := func(i int, in *batchInlet) {
 				for j := range in.n {
 					data, _, to, at, ok := in.Datagram(j)
 					if !ok || at.IsZero() || to.String() != from {
@@ -77,10 +77,10 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 				if n, err := s.Receive(time.Millisecond); err != nil {
 					t.Fatal(err)
 				} else if n > 0 {
-					take(0, s.Media)
+					take(0, s.media)
 				}
 				if s.ReceiveRTCP() > 0 {
-					take(1, s.RTCP)
+					take(1, s.rtcp)
 				}
 			}
 			for i := range want {
@@ -100,7 +100,7 @@ func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := Open(conn)
+	s, err := openBatch(conn)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestRTCPIsFoundBehindIPOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := Open(conn)
+		s, err := openBatch(conn)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,8 +17,8 @@ const (
 // sendPatience is how long a sender waits for room in the socket within twice that time, in all: others wait for it.
 const sendPatience = 50 * time.Millisecond
 
-// Sender writes batches (sendmmsg) to the socket without allocating. It belongs to whoever sends for its shard.
-type Sender struct {
+// batchSender writes batches (sendmmsg) to the socket without allocating. It belongs to whoever sends for its shard.
+type batchSender struct {
 	fd int
 
 	messages [Batch]message
@@ -46,24 +46,24 @@ type segments struct {
 	ended bool // nothing may follow
 }
 
-func (s *Socket) Sender() *Sender {
+func (s *batchSocket) Sender() Sender {
 	_, err := unix.GetsockoptInt(s.fd, unix.SOL_UDP, unix.UDP_SEGMENT)
-	return &Sender{fd: s.fd, kernel: sendMessages, room: pollRoom, segmentation: err == nil}
+	return &batchSender{fd: s.fd, kernel: sendMessages, room: pollRoom, segmentation: err == nil}
 }
 
 // Close makes every further send fail.
-func (t *Sender) Close() { t.fd = -1 }
+func (t *batchSender) Close() { t.fd = -1 }
 
 // Segments reports whether packets of equal size leave as one.
-func (t *Sender) Segments() bool { return t.segmentation }
+func (t *batchSender) Segments() bool { return t.segmentation }
 
 // Apart has every packet leave by itself from now on.
-func (t *Sender) Apart() { t.segmentation = false }
+func (t *batchSender) Apart() { t.segmentation = false }
 
-func (t *Sender) Full() bool { return t.n == Batch || t.used == len(t.vectors) }
+func (t *batchSender) Full() bool { return t.n == Batch || t.used == len(t.vectors) }
 
 // Push adds a datagram to the next send. The data must stay as it is until then.
-func (t *Sender) Push(to *Route, data []byte) {
+func (t *batchSender) Push(to *Route, data []byte) {
 	if len(data) == 0 {
 		return
 	}
@@ -90,7 +90,7 @@ func (t *Sender) Push(to *Route, data []byte) {
 }
 
 // Send sends what was pushed and returns how many datagrams could not be.
-func (t *Sender) Send() int {
+func (t *batchSender) Send() int {
 	if t.n == 0 {
 		return 0
 	}
@@ -118,7 +118,7 @@ func (t *Sender) Send() int {
 }
 
 // work sends the messages.
-func (t *Sender) work() {
+func (t *batchSender) work() {
 	for t.done < t.n {
 		n, err := t.kernel(t.fd, t.messages[t.done:t.n])
 		switch {
@@ -150,7 +150,7 @@ func (t *Sender) work() {
 }
 
 // wait waits for room in the socket and reports whether there is some.
-func (t *Sender) wait() bool {
+func (t *batchSender) wait() bool {
 	now := time.Now()
 	if now.Sub(t.begun) > 2*sendPatience {
 		t.begun, t.waited = now, 0
@@ -171,7 +171,7 @@ func pollRoom(fd int, most time.Duration) bool {
 }
 
 // sendApart sends the segments of a message one by one.
-func (t *Sender) sendApart(i int) {
+func (t *batchSender) sendApart(i int) {
 	one := t.messages[i : i+1]
 	vectors := unsafe.Slice(one[0].header.Iov, t.segments[i].count)
 	one[0].header.SetControllen(t.segments[i].to.controlLen)

@@ -16,19 +16,17 @@ import (
 )
 
 const (
-	Batch        = 64   // messages in one system call
-	Largest      = 2048 // the largest datagram taken
-	controlSize  = 96
-	socketBuffer = 4 << 20
+	Batch       = 64 // messages in one system call
+	controlSize = 96
 )
 
-// Socket is a UDP socket that reads batches (recvmmsg) without allocating. Reading belongs to one goroutine.
+// batchSocket is a UDP socket that reads batches (recvmmsg) without allocating. Reading belongs to one goroutine.
 //
 // It is not among what the runtime polls. There, every datagram that comes and every one that leaves would wake a thread
 // that waits for something to do, whether or not anybody waits for the socket. So it stands alone in a poll set of its own,
 // which the runtime polls, and is armed for one event when the reader goes to sleep. A timer is in the same set: one of the
 // runtime's would wake a second thread with every tick.
-type Socket struct {
+type batchSocket struct {
 	fd    int
 	addr  netip.AddrPort
 	v6    bool     // the socket speaks IPv6, and IPv4 as mapped addresses
@@ -42,15 +40,15 @@ type Socket struct {
 	// stopped says why waiting failed.
 	stopped atomic.Bool
 
-	// Media is what came last. RTCP is the same of the socket that RTCP comes to, nil where it comes with the rest.
-	Media, RTCP *Inlet
+	// rtcp is nil where RTCP comes with the media.
+	media, rtcp *batchInlet
 
 	call func(fd uintptr) bool
 	err  syscall.Errno
 }
 
-// Route is a destination and the address to leave from, as the kernel takes them.
-type Route struct {
+// kernelRoute is a destination and the source address, as sendmmsg takes them.
+type kernelRoute struct {
 	name       [unix.SizeofSockaddrInet6]byte
 	nameLen    uint32
 	control    [controlSize]byte
@@ -58,13 +56,20 @@ type Route struct {
 	whole      atomic.Bool // datagrams for it are not to be cut up on the way
 }
 
-// Open takes conn over.
-func Open(conn *net.UDPConn) (*Socket, error) {
+func openUDP(conn *net.UDPConn) (Socket, error) {
+	s, err := openBatch(conn)
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func openBatch(conn *net.UDPConn) (*batchSocket, error) {
 	fd, err := detach(conn)
 	if err != nil {
 		return nil, err
 	}
-	s := &Socket{fd: fd, polls: -1, timer: -1, addr: conn.LocalAddr().(*net.UDPAddr).AddrPort(), Media: newInlet(fd)}
+	s := &batchSocket{fd: fd, polls: -1, timer: -1, addr: conn.LocalAddr().(*net.UDPAddr).AddrPort(), media: newInlet(fd)}
 	if err := s.open(); err != nil {
 		s.Stop()
 		_ = s.Close()
@@ -89,7 +94,7 @@ func detach(conn *net.UDPConn) (fd int, err error) {
 	return fd, nil
 }
 
-func (s *Socket) open() error {
+func (s *batchSocket) open() error {
 	domain, err := unix.GetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_DOMAIN)
 	if err != nil {
 		return fmt.Errorf("get socket options: %w", err)
@@ -121,16 +126,16 @@ func (s *Socket) open() error {
 		return fmt.Errorf("make a poll set: %w", err)
 	}
 	s.call = s.receiveCall
-	s.RTCP = s.besides()
+	s.rtcp = s.besides()
 	return nil
 }
 
 // prepare has the system say of each datagram of a socket where it was sent to, and when it came.
-func (s *Socket) prepare(fd int) error {
+func (s *batchSocket) prepare(fd int) error {
 	if err := reveal(fd, s.v6); err != nil {
 		return fmt.Errorf("set socket options: %w", err)
 	}
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) // emulated systems can't; see Inlet.Datagram
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) // emulated systems can't; see batchInlet.Datagram
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, socketBuffer)
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, socketBuffer)
 	return nil
@@ -145,7 +150,7 @@ func reveal(fd int, v6 bool) error {
 }
 
 // Stop ends reading. Senders go on until close.
-func (s *Socket) Stop() {
+func (s *batchSocket) Stop() {
 	s.stopped.Store(true)
 	if s.file != nil {
 		_ = s.file.Close()
@@ -155,10 +160,10 @@ func (s *Socket) Stop() {
 }
 
 // Close frees the port. Nobody may read or send any more.
-func (s *Socket) Close() error {
+func (s *batchSocket) Close() error {
 	var errs []error
-	if s.RTCP != nil {
-		errs = append(errs, unix.Close(s.RTCP.fd))
+	if s.rtcp != nil {
+		errs = append(errs, unix.Close(s.rtcp.fd))
 	}
 	if s.timer >= 0 {
 		errs = append(errs, unix.Close(s.timer))
@@ -167,7 +172,7 @@ func (s *Socket) Close() error {
 }
 
 // Receive waits for datagrams, for about as long as is given, and returns how many came.
-func (s *Socket) Receive(within time.Duration) (int, error) {
+func (s *batchSocket) Receive(within time.Duration) (int, error) {
 	s.until = time.Now().Add(within)
 	if err := s.raw.Read(s.call); err != nil {
 		if s.stopped.Load() {
@@ -177,17 +182,17 @@ func (s *Socket) Receive(within time.Duration) (int, error) {
 	}
 	switch s.err {
 	case 0:
-		return s.Media.n, nil
+		return s.media.n, nil
 	case unix.EAGAIN:
 		return 0, nil
 	}
 	return 0, fmt.Errorf("receive media: %w", s.err)
 }
 
-func (s *Socket) receiveCall(uintptr) bool {
+func (s *batchSocket) receiveCall(uintptr) bool {
 	s.err = unix.EAGAIN
-	if s.armed || s.Media.n == Batch {
-		s.err = s.Media.receive()
+	if s.armed || s.media.n == Batch {
+		s.err = s.media.receive()
 	}
 	if s.err == unix.EAGAIN {
 		left := time.Until(s.until)
@@ -200,13 +205,13 @@ func (s *Socket) receiveCall(uintptr) bool {
 				s.err = s.arm(unix.EPOLLIN)
 			}
 			if s.err == 0 {
-				s.err = s.Media.receive()
+				s.err = s.media.receive()
 			}
 			if s.err == unix.EAGAIN {
 				return false
 			}
 		case !s.armed:
-			s.err = s.Media.receive()
+			s.err = s.media.receive()
 		}
 	}
 	if s.armed {
@@ -216,26 +221,33 @@ func (s *Socket) receiveCall(uintptr) bool {
 }
 
 // set sets the timer.
-func (s *Socket) set(d time.Duration) syscall.Errno {
+func (s *batchSocket) set(d time.Duration) syscall.Errno {
 	s.alarm.Value = unix.NsecToTimespec(int64(d))
 	_, _, err := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(s.timer), 0, uintptr(unsafe.Pointer(&s.alarm)), 0, 0, 0)
 	return err
 }
 
 // arm has the poll set wait for events, or for nothing.
-func (s *Socket) arm(events uint32) syscall.Errno {
+func (s *batchSocket) arm(events uint32) syscall.Errno {
 	ev := unix.EpollEvent{Events: events}
 	_, _, err := unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(s.polls), unix.EPOLL_CTL_MOD, uintptr(s.fd), uintptr(unsafe.Pointer(&ev)), 0, 0)
 	s.armed = err == 0 && events != 0
 	return err
 }
 
-// ReceiveRTCP returns how many datagrams are in s.RTCP, which nobody is woken by.
-func (s *Socket) ReceiveRTCP() int {
-	if s.RTCP == nil || s.RTCP.receive() != 0 {
+func (s *batchSocket) Addr() netip.AddrPort { return s.addr }
+
+func (s *batchSocket) IPv6() bool { return s.v6 }
+
+func (s *batchSocket) Media() Inlet { return s.media }
+
+func (s *batchSocket) RTCP() Inlet { return s.rtcp }
+
+func (s *batchSocket) ReceiveRTCP() int {
+	if s.rtcp == nil || s.rtcp.receive() != 0 {
 		return 0
 	}
-	return s.RTCP.n
+	return s.rtcp.n
 }
 
 // control appends one control message header and returns where its data goes.
@@ -247,7 +259,7 @@ func control(b []byte, at int, level, kind int32, size int) []byte {
 }
 
 // Route returns the route to a client, from the address that it asked; the zero value: from the one that the system prefers.
-func (s *Socket) Route(client netip.AddrPort, asked netip.Addr) *Route {
+func (s *batchSocket) Route(client netip.AddrPort, asked netip.Addr) *Route {
 	r := &Route{}
 	if asked.IsValid() && !asked.IsUnspecified() {
 		r.controlLen = leave(r.control[:], asked, s.v6)
