@@ -39,4 +39,5 @@
 //
 // There are no goroutines: one timer carries the network. [Network.Close] closes every socket and drops what is under
 // way, so that a bubble can end. [Host.Close] is a machine that loses its power: its sockets are closed and nobody is told.
+// [Host.Kill] ends its process only, and [Host.Stall] holds its packets back for a while.
 package simnet

@@ -16,7 +16,9 @@ type Host struct {
 	realm     *realm
 	has       atomic.Pointer[[]netip.Addr]
 	closed    bool
-	next      uint16 // ephemeral port
+	stalled   bool
+	held      []func() // what a stalled host sends and receives when it wakes
+	next      uint16   // ephemeral port
 	packets   map[netip.AddrPort]*PacketConn
 	listeners map[netip.AddrPort]*Listener
 	streams   map[pair]*StreamConn
@@ -68,6 +70,38 @@ func (h *Host) Close() {
 	h.close()
 }
 
+// Kill ends the process that has the host's sockets. The machine stays: it resets the streams, and refuses new ones.
+func (h *Host) Kill() {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.stalled, h.held = false, nil
+	for _, c := range h.streams {
+		h.refuse(c.local, c.remote)
+	}
+	closed := h.closed
+	h.close()
+	h.closed = closed
+}
+
+// Stall holds back all that the host sends and receives, until [Host.Wake]. Others see a process that stands still. Unlike such a
+// process, the host's own timers go on.
+func (h *Host) Stall() {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.stalled = true
+}
+
+// Wake ends a stall. What was held back goes on in its order.
+func (h *Host) Wake() {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	held := h.held
+	h.stalled, h.held = false, nil
+	for _, f := range held {
+		f()
+	}
+}
+
 // Open puts a closed host back on the network, without any socket: the machine starts again.
 func (h *Host) Open() {
 	h.net.mu.Lock()
@@ -90,7 +124,11 @@ func (h *Host) close() {
 
 // send sends a packet, unless the host is off.
 func (h *Host) send(p *packet) {
-	if !h.closed && !h.net.closed {
+	switch {
+	case h.closed || h.net.closed:
+	case h.stalled:
+		h.held = append(h.held, func() { h.send(p) })
+	default:
 		h.net.send(h, p)
 	}
 }
@@ -98,6 +136,9 @@ func (h *Host) send(p *packet) {
 func (h *Host) arrive(p *packet, over *way) {
 	switch {
 	case h.closed:
+	case h.stalled:
+		h.held = append(h.held, func() { h.arrive(p, over) })
+		return
 	case p.segment != nil:
 		over.delivered(p)
 		h.arriveSegment(p)
