@@ -17,6 +17,7 @@ const (
 	nsFeedback  = "urn:xmpp:jingle:apps:rtp:rtcp-fb:0"
 	nsExtension = "urn:xmpp:jingle:apps:rtp:rtp-hdrext:0"
 	nsColibri   = "http://jitsi.org/protocol/colibri"
+	nsFocus     = "http://jitsi.org/protocol/focus"
 	nsDisco     = "http://jabber.org/protocol/disco#info"
 	nsCaps      = "http://jabber.org/protocol/caps"
 	capsNode    = "https://jitsi.org/jitsi-meet"
@@ -31,17 +32,21 @@ const (
 
 // offer is what a session-initiate says.
 type offer struct {
-	sid       string
-	initiator string
-	remote    Remote
-	webSocket string
-	socket    string                    // of the node that a restart goes to
-	restart   string                    // ice-generation, "": it is no restart
-	payloads  map[string]map[int]string // content name -> payload type -> codec name
+	sid           string
+	initiator     string
+	bridgeSession string
+	remote        Remote
+	webSocket     string
+	socket        string                    // of the node that a restart goes to
+	restart       string                    // ice-generation, "": it is no restart
+	payloads      map[string]map[int]string // content name -> payload type -> codec name
 }
 
 func parseOffer(jingle *stanza.Element) (offer, error) {
 	o := offer{sid: jingle.Attr("sid"), initiator: jingle.Attr("initiator"), payloads: make(map[string]map[int]string)}
+	if s := jingle.Child(nsFocus, "bridge-session"); s != nil {
+		o.bridgeSession = s.Attr("id")
+	}
 	for _, content := range jingle.Children {
 		if content.Local != "content" {
 			continue
@@ -144,15 +149,30 @@ func (p *Participant) videoSources(name string) string {
 	return b.String()
 }
 
-// Share adds the participant's screen to the conference, to be sent with these numbers, once the node has said yes.
-func (p *Participant) Share(ctx context.Context, ssrc, rtx uint32) error {
+// screenJingle returns the source-add or source-remove of the participant's screen.
+func (p *Participant) screenJingle(action string, ssrc, rtx uint32) string {
 	p.mu.Lock()
 	o := p.moved
 	p.mu.Unlock()
 	name, msid := p.Endpoint()+"-v1", p.Endpoint()+"-video-1-1 "+p.Endpoint()+"-screen"
-	answer, err := p.stream.Request(ctx, p.room+"/focus", "set", fmt.Sprintf(
-		`<jingle action="source-add" initiator="%s" sid="%s" xmlns="%s"><content creator="responder" name="video"><description media="video" xmlns="%s">%s%s<ssrc-group semantics="FID" xmlns="%s"><source ssrc="%d"/><source ssrc="%d"/></ssrc-group></description></content></jingle>`,
-		o.initiator, o.sid, nsJingle, nsRTP, source(ssrc, name, "desktop", msid), source(rtx, name, "desktop", msid), nsSource, ssrc, rtx))
+	return fmt.Sprintf(
+		`<jingle action="%s" initiator="%s" sid="%s" xmlns="%s"><content creator="responder" name="video"><description media="video" xmlns="%s">%s%s<ssrc-group semantics="FID" xmlns="%s"><source ssrc="%d"/><source ssrc="%d"/></ssrc-group></description></content></jingle>`,
+		action, o.initiator, o.sid, nsJingle, nsRTP, source(ssrc, name, "desktop", msid), source(rtx, name, "desktop", msid), nsSource, ssrc, rtx)
+}
+
+// SignalScreen adds or removes the source of the participant's screen, without waiting for the answer.
+func (p *Participant) SignalScreen(shared bool, ssrc, rtx uint32) {
+	action := "source-remove"
+	if shared {
+		action = "source-add"
+	}
+	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.room, p.screenJingle(action, ssrc, rtx)))
+}
+
+// Share adds the participant's screen to the conference, to be sent with these numbers, once the node has said yes.
+func (p *Participant) Share(ctx context.Context, ssrc, rtx uint32) error {
+	name := p.Endpoint() + "-v1"
+	answer, err := p.stream.Request(ctx, p.room+"/focus", "set", p.screenJingle("source-add", ssrc, rtx))
 	if err != nil {
 		return err
 	}

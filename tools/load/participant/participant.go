@@ -7,6 +7,7 @@
 package participant
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,9 @@ type Config struct {
 	// Old does not know of ICE restarts that the server asks for, as all clients before August 2026.
 	Old     bool
 	Network Network // nil for this machine's own
+	// OnChannel is called whenever the bridge channel has opened. With it, the participant sends nothing there by itself, and reopens
+	// the channel as the page does: when it ends, and when an offer names another URL.
+	OnChannel func()
 
 	OnRTP    func(header *rtp.Header, packet []byte, arrived time.Time)
 	OnRTCP   func(compound []byte)
@@ -398,6 +402,7 @@ func (p *Participant) drop() {
 	p.transport, p.channel = nil, nil
 	if t != nil {
 		p.connected = make(chan struct{})
+		clear(p.maps)
 	}
 	p.mu.Unlock()
 	if ws != nil {
@@ -431,7 +436,9 @@ func (p *Participant) accept(o offer) error {
 		defer cancel()
 		var channel sync.WaitGroup
 		defer channel.Wait()
-		if o.webSocket != "" {
+		if p.cfg.OnChannel != nil {
+			p.done.Go(func() { p.keepChannel(transport) })
+		} else if o.webSocket != "" {
 			channel.Go(func() { p.fail(p.openChannel(ctx, o.webSocket, transport)) })
 		}
 		if p.cfg.SignallingOnly {
@@ -460,6 +467,7 @@ func (p *Participant) restart(o offer) error {
 		return err
 	}
 	p.mu.Lock()
+	o.bridgeSession, o.webSocket = p.moved.bridgeSession, cmp.Or(o.webSocket, p.moved.webSocket)
 	p.moved = o
 	p.mu.Unlock()
 	var contents string
@@ -478,6 +486,24 @@ func (p *Participant) Renew() {
 	p.mu.Unlock()
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="session-info" initiator="%s" sid="%s" xmlns="%s"><bridge-session ice-restart="true" xmlns="http://jitsi.org/protocol/focus"/></jingle></iq>`,
 		p.stream.NewID(), p.room, o.initiator, o.sid, nsJingle))
+}
+
+// RestartSession ends the media session, forgets its errors, and asks for a new one.
+func (p *Participant) RestartSession() {
+	p.mu.Lock()
+	o := p.moved
+	p.failure = nil
+	p.mu.Unlock()
+	p.drop()
+	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="session-terminate" initiator="%s" sid="%s" xmlns="%s"><reason><connectivity-error/></reason><bridge-session id="%s" restart="true" xmlns="%s"/></jingle></iq>`,
+		p.stream.NewID(), p.room, o.initiator, o.sid, nsJingle, o.bridgeSession, nsFocus))
+}
+
+// Destination returns scheme and host of the node that the last offer moves the session to, "" when it names none.
+func (p *Participant) Destination() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.moved.socket
 }
 
 // Follow resumes the stream, whose socket the old node has cut, at another node, at url or else where the last restart said,

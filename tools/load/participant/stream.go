@@ -2,6 +2,7 @@ package participant
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -20,6 +21,9 @@ const (
 	nsMUC     = "http://jabber.org/protocol/muc"
 	nsMUCUser = "http://jabber.org/protocol/muc#user"
 )
+
+// ErrDenied says that a node answered <failed/>, as it does when it cannot find the session to resume.
+var ErrDenied = errors.New("denied")
 
 var limits = stanza.Limits{Bytes: 1 << 20, Depth: 64, Attributes: 128, Elements: 8192, Namespaces: 2048}
 
@@ -178,7 +182,10 @@ func (s *Stream) expect(ctx context.Context, local string) (*stanza.Element, err
 		if st.Local == local {
 			return st, nil
 		}
-		if st.Local == "failed" || st.Local == "failure" || st.Local == "error" {
+		if st.Local == "failed" {
+			return nil, fmt.Errorf("%w: %s", ErrDenied, raw)
+		}
+		if st.Local == "failure" || st.Local == "error" {
 			return nil, fmt.Errorf("got %s", raw)
 		}
 	}

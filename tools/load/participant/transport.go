@@ -35,7 +35,8 @@ type Remote struct {
 // way. Its only goroutine of its own reads; it ends with Close.
 type Transport struct {
 	agent       *ice.Agent
-	away        *ice.UDPMuxDefault // the only socket, on another network; else nil
+	network     Network              // nil for this machine's own
+	sockets     []*ice.UDPMuxDefault // on that network, one per ICE generation
 	certificate tls.Certificate
 	fingerprint string
 
@@ -89,17 +90,7 @@ func NewTransportOn(network Network, onRTP func(*rtp.Header, []byte, time.Time),
 		return nil, fmt.Errorf("make certificate: %w", err)
 	}
 	sum := sha256.Sum256(certificate.Certificate[0])
-	t := &Transport{certificate: certificate, fingerprint: colons(sum[:]), onRTP: onRTP, onRTCP: onRTCP}
-	if network != nil {
-		socket, err := network.ListenPacket(netip.AddrPortFrom(network.Addr(), 0).String())
-		if err != nil {
-			return nil, fmt.Errorf("open media socket: %w", err)
-		}
-		if d, ok := socket.(diverter); ok {
-			d.Divert(t.media)
-		}
-		t.away = ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: socket})
-	}
+	t := &Transport{certificate: certificate, fingerprint: colons(sum[:]), network: network, onRTP: onRTP, onRTCP: onRTCP}
 	t.life, t.end = context.WithCancel(context.Background())
 	if t.agent, err = t.gather(); err != nil {
 		t.Close(false)
@@ -119,8 +110,17 @@ func (t *Transport) gather() (*ice.Agent, error) {
 		ice.WithHostAcceptanceMinWait(0),
 		ice.WithPrflxAcceptanceMinWait(0),
 	}
-	if t.away != nil {
-		options = append(options, ice.WithUDPMux(t.away))
+	if t.network != nil {
+		// As in a browser, generations share no socket: the older one's keepalives would claim the packets of a node that both reach.
+		socket, err := t.network.ListenPacket(netip.AddrPortFrom(t.network.Addr(), 0).String())
+		if err != nil {
+			return nil, fmt.Errorf("open media socket: %w", err)
+		}
+		if d, ok := socket.(diverter); ok {
+			d.Divert(t.media)
+		}
+		mux := ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: socket})
+		t.sockets, options = append(t.sockets, mux), append(options, ice.WithUDPMux(mux))
 	}
 	agent, err := ice.NewAgentWithOptions(options...)
 	if err != nil {
@@ -339,10 +339,12 @@ func (t *Transport) Close(polite bool) {
 	if t.dtls != nil {
 		_ = t.dtls.Close()
 	}
-	_ = t.agent.GracefulClose()
+	if t.agent != nil {
+		_ = t.agent.GracefulClose()
+	}
 	t.restarted.Wait()
-	if t.away != nil {
-		_ = t.away.Close()
+	for _, socket := range t.sockets {
+		_ = socket.Close()
 	}
 	t.done.Wait()
 }
