@@ -56,6 +56,10 @@ func (m *Mover) Give(ctx context.Context, jid string, endpoint room.EndpointID, 
 		d.over()
 		return fmt.Errorf("give %s: %w", endpoint, err)
 	}
+	if d.path.Load() == nil { // the other node expects no pipe, and will not drop it
+		d.over()
+		return nil
+	}
 	m.running.Go(d.pipe)
 	return nil
 }
