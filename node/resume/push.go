@@ -119,18 +119,22 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 	}
 	p.at = ""
 	var frames []wire.Frame
+	whole := false
 	if linked {
 		p.at = to
 		encoded := session.Encode(value)
 		size := len(encoded)
 		if frames = p.copy.Push(now, encoded); len(frames) > 0 {
 			p.received = value.Stream.Received
-			if _, whole := frames[0].(wire.Keep); whole {
+			if _, whole = frames[0].(wire.Keep); whole {
 				s.pushing += size
 			}
 		}
 	}
 	s.mu.Unlock()
+	if whole && before == "" { // the record counts from its arrival, before the standby's answer is here
+		sess.Guard(value.Stream.Received)
+	}
 	if before != "" && before != to {
 		s.cfg.Mesh.Tell(before, wire.Wipe{Token: token})
 	}

@@ -40,7 +40,7 @@
 // A server that goes on after the death of another knows the counters of some moment before ([Session.Snapshot], [Server.Revive]).
 // What the client has had since is more than what this server has to send, and is taken. What the client sent since it sends
 // again: as long as somebody keeps snapshots, the client's stanzas are acknowledged only as far as the last one goes
-// ([Session.Guard]), because clients break when a counter goes down.
+// ([Session.Guard]), because clients break when a counter goes down. A resumption waits for the next snapshot, 1.5 s at most.
 //
 // # Order
 //

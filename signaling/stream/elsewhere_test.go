@@ -196,3 +196,32 @@ func TestGuardEnds(t *testing.T) {
 		c.cut()
 	})
 }
+
+// TestResumptionWaitsForTheSnapshot: <resumed/> acknowledges all that was received, so a snapshot has to have it first.
+func TestResumptionWaitsForTheSnapshot(t *testing.T) {
+	for name, c := range map[string]struct{ snapshot, want time.Duration }{
+		"it comes":      {300 * time.Millisecond, 300 * time.Millisecond},
+		"it comes late": {time.Minute, maxGuardWait},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, nil, func(t *testing.T, n *network) {
+				first := n.dial("").bind()
+				token := first.enable()
+				s := n.recorder.last()
+				s.Guard(0)
+				first.send(message("1"))
+				synctest.Wait()
+				first.cut()
+				second := n.dial("?previd=" + token).login()
+				began := time.Now()
+				defer time.AfterFunc(c.snapshot, func() { s.Guard(1) }).Stop()
+				second.send(resumeXML(token, 0))
+				second.expect(`<resumed xmlns="urn:xmpp:sm:3" previd="` + token + `" h="1"/>`)
+				if took := time.Since(began); took != c.want {
+					t.Errorf("resumed after %v, want %v", took, c.want)
+				}
+				second.cut()
+			})
+		})
+	}
+}

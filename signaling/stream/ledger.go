@@ -104,11 +104,14 @@ func (l *ledger) drop() {
 // ackFrame answers a request for our counter.
 func (l *ledger) ackFrame() []byte {
 	h := l.received
-	if l.owed = l.guarded && int32(h-l.kept) > 0; l.owed {
+	if l.owed = l.behind(); l.owed {
 		h = l.kept
 	}
 	return stanza.New(nsManaging, "a", "h", strconv.FormatUint(uint64(h), 10)).Bytes()
 }
+
+// behind reports whether a server that would go on lacks stanzas of the client.
+func (l *ledger) behind() bool { return l.guarded && int32(l.received-l.kept) > 0 }
 
 // guard says how much is known elsewhere. It returns true when the client waits to be told.
 func (l *ledger) guard(received uint32) (tell bool) {

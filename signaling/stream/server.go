@@ -290,6 +290,7 @@ func (s *Server) resume(k *socket, st step) step {
 	}
 	t, me := s.await(st.token), s.find(k.previd)
 	if t != nil && me != nil && t.owner == me.owner {
+		t.awaitGuard(k.dead)
 		ok, detail := t.resume(k, st.h)
 		if ok {
 			s.log.Debug("session resumed", "endpoint", t.endpoint)

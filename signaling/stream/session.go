@@ -30,13 +30,14 @@ type Session struct {
 
 	mu      sync.Mutex
 	ledger  ledger
-	socket  *socket      // nil while suspended
-	base    string       // beginning of the URLs by which the client came last
-	network netip.Prefix // that the client came from
-	expiry  *time.Timer  // not nil while suspended
-	waits   int          // how often it was suspended
-	ending  Cause        // the end was asked for; the reader completes it
-	over    bool         // closed or exported
+	socket  *socket       // nil while suspended
+	base    string        // beginning of the URLs by which the client came last
+	network netip.Prefix  // that the client came from
+	expiry  *time.Timer   // not nil while suspended
+	guarded chan struct{} // not nil while a resumption waits for Guard or Unguard, which close it
+	waits   int           // how often it was suspended
+	ending  Cause         // the end was asked for; the reader completes it
+	over    bool          // closed or exported
 	names   mapper.Names
 	person  string // who the client is, as the log-in has it
 }
@@ -205,8 +206,46 @@ func (s *Session) Snapshot() (value session.Stream, ok bool) {
 func (s *Session) Guard(received uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if tell := s.ledger.guard(received); tell && s.socket != nil && s.ending == 0 {
+	if s.wakeResume(); s.ledger.guard(received) && s.socket != nil && s.ending == 0 {
 		s.put(s.socket, s.ledger.ackFrame())
+	}
+}
+
+// maxGuardWait covers the second between two snapshots, and the way to whoever keeps them.
+const maxGuardWait = 1500 * time.Millisecond
+
+// awaitGuard waits until a snapshot has all that the client sent. <resumed/> cannot acknowledge less than was received, or the client
+// would repeat the rest, and what it acknowledges the client forgets.
+func (s *Session) awaitGuard(cancel <-chan struct{}) {
+	timeout := time.NewTimer(maxGuardWait)
+	defer timeout.Stop()
+	for {
+		s.mu.Lock()
+		if s.over || !s.ledger.behind() {
+			s.mu.Unlock()
+			return
+		}
+		if s.guarded == nil {
+			s.guarded = make(chan struct{})
+		}
+		guarded := s.guarded
+		s.ledger.owed = true
+		s.mu.Unlock()
+		select {
+		case <-guarded:
+		case <-timeout.C:
+			return
+		case <-cancel:
+			return
+		}
+	}
+}
+
+// wakeResume has awaitGuard look again, with mu held.
+func (s *Session) wakeResume() {
+	if s.guarded != nil {
+		close(s.guarded)
+		s.guarded = nil
 	}
 }
 
@@ -222,6 +261,7 @@ func (s *Session) Unguard() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ledger.guarded = false
+	s.wakeResume()
 	if s.ledger.owed && s.socket != nil && s.ending == 0 {
 		s.put(s.socket, s.ledger.ackFrame())
 	}
@@ -328,7 +368,7 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 		s.mu.Unlock()
 		return false, detail
 	}
-	s.ledger.revived = false
+	s.ledger.revived, s.ledger.owed = false, false
 	old := s.socket
 	s.socket, k.session, s.base, s.network = k, s, k.base, k.network
 	k.owner.Store(s)
