@@ -10,6 +10,9 @@ const (
 	// JumpRTCP may be more: the index is in the packet.
 	JumpRTCP = 1 << 16
 
+	// JumpEpoch outranks a holder that only stalled: when it wakes, each hand-over that it tries and takes back adds 2 to its epoch.
+	JumpEpoch = 1 << 8
+
 	jumpPicture = 1 << 10
 	jumpTL0     = 1 << 6
 	jumpFrame   = 1 << 12
@@ -18,7 +21,7 @@ const (
 
 // Jump makes a value one that may be gone on with although its holder went on after it was taken and died: no packet index that the
 // holder may have used is used again with the same keys. Streams begin anew behind the gap with a packet that may start one. Feedback
-// to the client begins with what comes next. The epoch is the next one.
+// to the client begins with what comes next.
 func (p *Participant) Jump() {
 	m, f := &p.Media, &p.Forwarding
 	sent := make(map[uint32]bool, len(m.Sent))
@@ -32,13 +35,13 @@ func (p *Participant) Jump() {
 	}
 	// Of a stream that had sent nothing nobody knows whether the client has had a packet since: behind a wrap of the sequence the two
 	// would not agree about the roll-over counter.
-	f.Slots = slices.DeleteFunc(f.Slots, func(s Slot) bool { return !sent[s.SSRC] && s.Rewrite.LastSeq >= 1<<16-1-JumpRTP })
+	f.Slots = slices.DeleteFunc(f.Slots, func(s Slot) bool { return !sent[s.SSRC] && s.Rewrite.LastSeq >= 1<<16-2-JumpRTP })
 	for i := range f.Slots {
 		s := &f.Slots[i]
 		s.RTXSeq += JumpRTP
 		r := &s.Rewrite
 		r.InSSRC = 0
-		r.LastSeq += JumpRTP
+		r.LastSeq += JumpRTP + 1 // this number is free for the packet that tells the client of the jump
 		r.LastPicture = (r.LastPicture + jumpPicture) & 0x7fff
 		r.LastTL0 += jumpTL0
 		r.LastFrame += jumpFrame
@@ -50,7 +53,7 @@ func (p *Participant) Jump() {
 	f.NextTransportSeq = 0
 	f.SentTransportSeq += JumpRTP
 	f.FeedbackCount += jumpReports
-	p.Epoch++
+	p.Epoch += JumpEpoch
 }
 
 // Thin takes out of a value what [Participant.Jump] would: of a record that is kept for a jump it need not be sent.

@@ -2,6 +2,7 @@ package conference
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,10 +19,15 @@ const recallTime = 5 * time.Second
 // occupancy returns what another node needs to go on with p's place in the room, and how much of the room p has been told.
 func (c *Conference) occupancy(p *participant) (session.Occupancy, bool) {
 	o, in := c.muc.Export(p.jid)
-	for _, nick := range c.muc.Seen(o.Nick) {
+	others, seen := c.muc.Seen(o.Nick), c.replica.Seen()
+	if p.lag != nil { // what it missed on its way here, it misses at the next node too
+		others = slices.Compact(slices.Sorted(slices.Values(append(others, p.lag.others...))))
+		maps.Copy(seen, p.lag.saw)
+	}
+	for _, nick := range others {
 		o.Others = append(o.Others, room.EndpointID(nick))
 	}
-	for node, v := range c.replica.Seen() {
+	for node, v := range seen {
 		o.Seen = append(o.Seen, session.Part{Node: string(node), Version: v})
 	}
 	slices.SortFunc(o.Seen, func(a, b session.Part) int {

@@ -60,3 +60,32 @@ func TestNothingIsMissedOnTheWay(t *testing.T) {
 		}
 	})
 }
+
+// TestMissedLeaveSurvivesASecondMove: a participant of a dead node goes on where the room was not, and moves again while that node
+// still waits for the dead one's part of the room.
+func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		c.at(0)
+		leaver, b := c.at(0), c.at(1)
+		wait(3 * time.Second)
+		records := c.nodes[1].records()
+		c.kill(c.nodes[1])
+		leaver.leave()
+		wait(3 * time.Second)
+		c.nodes[2].revive(b, records)
+		wait(time.Second)
+		released, err := c.nodes[2].rooms.Release(t.Context(), testRoom, []room.EndpointID{b.id})
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.rig = c.nodes[0].rig
+		if err := b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b}}); err != nil {
+			t.Fatal(err)
+		}
+		b.rig.router.Resumed(b)
+		wait(graceOver)
+		if n := b.unavailable(leaver); n != 1 {
+			t.Errorf("it is told %d times of who left", n)
+		}
+	})
+}

@@ -23,6 +23,8 @@ type lingering struct {
 
 // depart makes p, who was exported, a participant of the node to.
 func (c *Conference) depart(now time.Time, p *participant, to identity.Name, out *Released) {
+	// Subscriptions that linger from its arrival may have ended at the other node: new ones go along.
+	c.endLingering(func(l lingering) bool { return l.source.Endpoint() == p.endpoint })
 	media, layers, effects := c.sfu.Depart(now, p.endpoint, c.exchange.feedback())
 	if media == nil { // it had no media
 		media = c.sfu.JoinRemote(now, p.endpoint, c.exchange.feedback())
@@ -43,6 +45,7 @@ func (c *Conference) depart(now time.Time, p *participant, to identity.Name, out
 	c.applySFU(now, effects)
 	c.setSources(now, r)
 	c.exchange.carried = nil
+	c.headcount(now) // for a moment it was neither local nor remote
 }
 
 // linger goes on to take what is on its way of the sources of a remote that comes here.
@@ -141,8 +144,12 @@ func (c *Conference) moveDue(now time.Time) {
 			c.unexpect(now, endpoint)
 		}
 	}
+	c.endLingering(func(l lingering) bool { return !now.Before(l.until) })
+}
+
+func (c *Conference) endLingering(over func(lingering) bool) {
 	c.lingering = slices.DeleteFunc(c.lingering, func(l lingering) bool {
-		if now.Before(l.until) {
+		if !over(l) {
 			return false
 		}
 		if c.remotes[l.source.Endpoint()] == nil {

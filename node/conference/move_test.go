@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
@@ -49,6 +50,54 @@ func TestMoveBetweenNodes(t *testing.T) {
 			if n := a.unavailable(b) + b.unavailable(a) + b.unavailable(b); n != 0 || !a.sees(b) {
 				t.Fatalf("node %d: %d departures", at, n)
 			}
+		}
+	})
+}
+
+// TestWhoStaysBehindKeepsMedia: one of two participants of a node is handed to another node. The other one is not alone.
+func TestWhoStaysBehindKeepsMedia(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+		stays, goes := c.at(0), c.at(0)
+		wait(3 * time.Second)
+		from, to := c.nodes[0], c.nodes[1]
+		released, err := from.rooms.Hand(t.Context(), testRoom, goes.id, identity.Name(to.rooms.cfg.Node))
+		if err != nil {
+			t.Fatal(err)
+		}
+		goes.rig = to.rig
+		if err := to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: goes}}); err != nil {
+			t.Fatal(err)
+		}
+		to.router.Resumed(goes)
+		wait(2 * aloneGrace)
+		if n := stays.jingles("session-terminate"); n != 0 {
+			t.Errorf("its media session was ended %d times", n)
+		}
+	})
+}
+
+// TestStaleCopyIsRefused: a node stalls, and its participant is revived elsewhere. When the node wakes, it tries to hand the participant
+// over, fails, and takes it back.
+func TestStaleCopyIsRefused(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		c.at(0)
+		b := c.at(1)
+		wait(3 * time.Second)
+		records := c.nodes[1].records()
+		stale, err := c.nodes[1].rooms.Hand(t.Context(), testRoom, b.id, identity.Name(c.nodes[2].rooms.cfg.Node))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.at(1) // the room stays at that node
+		c.nodes[0].revive(b, records)
+		wait(time.Second)
+		stale.Participant.Epoch++
+		if err := c.nodes[1].rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: stale.Participant, Session: b}}); err == nil {
+			t.Error("the stale copy is adopted")
+		}
+		wait(time.Second)
+		if len(c.nodes[0].rooms.Where(b.jid)) != 1 {
+			t.Error("the live session is evicted")
 		}
 	})
 }

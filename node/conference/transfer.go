@@ -285,6 +285,9 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 	if r := c.remotes[v.Endpoint]; r != nil && a.From != "" && (r.node != a.From || v.Epoch != r.occupant.Epoch+1) {
 		return fmt.Errorf("%s gives away epoch %d, but %s serves it in epoch %d", a.From, v.Epoch, r.node, r.occupant.Epoch)
 	}
+	if r := c.remotes[v.Endpoint]; r != nil && v.Epoch <= r.occupant.Epoch {
+		return fmt.Errorf("epoch %d is stale: %s serves it in epoch %d", v.Epoch, r.node, r.occupant.Epoch)
+	}
 	var presence *stanza.Element
 	for _, e := range c.muc.Admit(now, a.Session.JID(), v.Occupancy) {
 		switch e := e.(type) {
@@ -326,6 +329,9 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 	var way exit
 	r := &receiver{c: c, p: p, Participant: c.sfu.Import(now, p.endpoint, &way, !p.focus.Rewriting(), &v.Forwarding)}
 	r.flowed.Store(true)
+	if a.Astray {
+		r.Jumped()
+	}
 	leg, err := a.Open(r)
 	if err != nil {
 		c.applySFU(now, c.sfu.Leave(now, p.endpoint))

@@ -66,7 +66,7 @@ func TestJumpRepeatsNothing(t *testing.T) {
 				t.Fatal("a segment goes on behind a gap")
 			}
 			for i := range uint16(100) {
-				seq := slot.Rewrite.LastSeq + 1 + i
+				seq := slot.Rewrite.LastSeq + i // the first is the padding that announces the jump
 				mine, err := sender.Check(ssrc, seq)
 				if err != nil {
 					t.Fatalf("packet %d: %v", seq, err)
@@ -91,7 +91,7 @@ func TestJumpRepeatsNothing(t *testing.T) {
 				t.Fatalf("reports of %d go on with %d", c.SSRC, c.Next)
 			}
 		}
-		if f := p.Forwarding; f.NextTransportSeq != 0 || f.FeedbackMoves != 2 || p.Epoch != 4 {
+		if f := p.Forwarding; f.NextTransportSeq != 0 || f.FeedbackMoves != 2 || p.Epoch != 3+session.JumpEpoch {
 			t.Fatalf("%+v, epoch %d", f, p.Epoch)
 		}
 	})

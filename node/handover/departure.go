@@ -210,7 +210,11 @@ func (d *departure) takeBack(ctx context.Context) error {
 	defer s.Settle()
 	// Its client is at a path that nobody serves: it is invited anew when it is back.
 	v.Media = session.Media{}
-	return d.m.cfg.Rooms.Adopt(ctx, d.jid, []conference.Arrival{{Participant: v, Session: s}})
+	if err := d.m.cfg.Rooms.Adopt(ctx, d.jid, []conference.Arrival{{Participant: v, Session: s}}); err != nil {
+		s.Close("")
+		return err
+	}
+	return nil
 }
 
 // duplicate has the leg send over both paths, or ends that.

@@ -47,7 +47,7 @@ func TestDeadHolder(t *testing.T) {
 				t.Fatal(err)
 			}
 			n := c.nodes[at]
-			if len(n.revived) != 1 || n.revived[0].Epoch != 2 || len(n.revived[0].Stream.Unacked) != 1 {
+			if len(n.revived) != 1 || n.revived[0].Epoch != 1+session.JumpEpoch || len(n.revived[0].Stream.Unacked) != 1 {
 				t.Errorf("revived %+v", n.revived)
 			}
 			// It is pushed on, and everybody finds it again.

@@ -67,6 +67,7 @@ type settings struct {
 type payloads struct {
 	formats [128]format
 	padding uint8 // payload type that padding goes with, of retransmissions; 0: there is none
+	audio   uint8 // payload type of Opus
 }
 
 // stock is the offer of stock clients. All their rooms share it.
@@ -76,6 +77,9 @@ func byPayloadType(offered []Format) *payloads {
 	all := new(payloads)
 	for _, f := range offered {
 		all.formats[f.PayloadType&0x7f] = format{codec: f.Codec, rtx: f.RTX}
+		if f.Codec == Opus {
+			all.audio = f.PayloadType
+		}
 		if f.RTX == 0 {
 			continue
 		}

@@ -175,6 +175,7 @@
 //
 // [Participant.Export] stops all sending to the participant and returns where its streams stand; [Room.Import] goes on
 // at another node without a gap in the numbers. A stream whose encoding is unknown there waits for a key frame.
+// After a crash the numbers jump, and every stream sends padding once so that its receiver follows ([Participant.Jumped]).
 //
 // Nobody else notices. At the old node [Room.Depart] makes a Remote of the participant, in place, at the new one Import makes
 // a participant of the Remote: the sources stay what they are, with their caches and all who get them, and their numbers of

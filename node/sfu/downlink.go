@@ -19,6 +19,7 @@ type downlink struct {
 	connected bool
 	frozen    bool   // moved to another node: nothing is sent any more
 	thin      bool   // the line has a limit, by which pictures are chosen and wait
+	jumped    bool   // see Participant.Jumped
 	transport uint16 // next transport-wide sequence number
 	packets   uint64 // that were forwarded
 	octets    uint64 // of them
@@ -57,6 +58,9 @@ func (d *downlink) connect(now time.Time) {
 	d.connected = true
 	for _, s := range d.slots {
 		s.since = stampOf(now)
+	}
+	if d.jumped {
+		d.announceJump()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
 
@@ -99,6 +100,33 @@ func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool,
 	}
 	r.pending = append(r.pending, r.settle(now, p)...)
 	return p
+}
+
+// Jumped says that the participant was imported after [session.Participant.Jump]. When its transport is up, every stream sends one
+// packet of padding. A stream that stayed idle over two jumps would be half the sequence space ahead of its receiver, which would then
+// guess the wrong rollover counter for good (RFC 3711 3.3.1).
+func (p *Participant) Jumped() {
+	p.down.mu.Lock()
+	defer p.down.mu.Unlock()
+	p.down.jumped = true
+}
+
+// announceJump sends that padding.
+func (d *downlink) announceJump() {
+	set := d.p.set
+	for _, s := range d.slots {
+		st := s.stream.State()
+		if !st.Started {
+			continue
+		}
+		if s.kind == room.Audio {
+			d.sendOne(packet.AppendEmpty(d.p.out.Buffer(), set.audio, st.LastSeq, st.LastTS, s.ssrc))
+		} else if set.padding != 0 {
+			d.sendOne(packet.AppendEmpty(d.p.out.Buffer(), set.formats[set.padding].original, st.LastSeq, st.LastTS, s.ssrc))
+			d.sendOne(packet.AppendEmpty(d.p.out.Buffer(), set.padding, s.rtxSeq, st.LastTS, s.rtx))
+			s.rtxSeq++
+		}
+	}
 }
 
 // restore makes a slot that the participant knows from another node.

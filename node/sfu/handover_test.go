@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/pion/rtcp"
+	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
@@ -262,5 +263,44 @@ func TestMovingKeepsNumbersAndLayers(t *testing.T) {
 	}
 	if step := binary.BigEndian.Uint16(got[0].GetExtension(5)) - binary.BigEndian.Uint16(last.GetExtension(5)); step != 1 {
 		t.Errorf("the transport-wide sequence number steps by %d", step)
+	}
+}
+
+// TestIdleStreamsFollowJumps: however often its node dies, a receiver's last packet on every SSRC is within one jump of the next.
+func TestIdleStreamsFollowJumps(t *testing.T) {
+	r := newRig(t)
+	a, b := r.join(1, 3), r.join(2, 3)
+	a.film(true, 2)
+	a.speak(1)
+	first := b.wire.take(t)[0]
+	b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: first.SSRC, Nacks: []rtcp.NackPair{{PacketID: first.SequenceNumber}}})
+	last := map[uint32]uint16{}
+	value := session.Participant{Forwarding: b.Export()}
+	for _, s := range value.Forwarding.Slots {
+		if last[s.SSRC] = s.Rewrite.LastSeq; s.RTX != 0 {
+			last[s.RTX] = s.RTXSeq - 1
+		}
+		value.Media.Sent = append(value.Media.Sent, session.SentRTP{SSRC: s.SSRC})
+	}
+	for crash := range 4 {
+		value.Jump()
+		out := new(wire)
+		p := NewRoom(Config{}).Import(r.now, b.id, out, false, &value.Forwarding)
+		p.Jumped()
+		p.Connected(r.now)
+		for _, raw := range out.rtp {
+			var got rtp.Packet
+			if err := got.Unmarshal(raw); err != nil || len(got.Payload) != 0 {
+				t.Fatalf("%x is no padding: %v", raw, err)
+			}
+			if step := got.SequenceNumber - last[got.SSRC]; step != session.JumpRTP+1 {
+				t.Errorf("crash %d: ssrc %d steps by %d", crash, got.SSRC, step)
+			}
+			last[got.SSRC] = got.SequenceNumber
+		}
+		if len(out.rtp) != 3 {
+			t.Fatalf("crash %d: %d packets, want one each for audio, video and RTX", crash, len(out.rtp))
+		}
+		value.Forwarding = p.Export()
 	}
 }

@@ -59,3 +59,12 @@ func AppendPadding(dst []byte, e Extensions, pt uint8, seq uint16, ts, ssrc uint
 	b[len(b)-1] = 255
 	return b, transportSeq, sendTime
 }
+
+// AppendEmpty appends the smallest packet that has nothing but padding.
+func AppendEmpty(dst []byte, pt uint8, seq uint16, ts, ssrc uint32) []byte {
+	b := append(dst, 0xa0, pt&0x7f)
+	b = binary.BigEndian.AppendUint16(b, seq)
+	b = binary.BigEndian.AppendUint32(b, ts)
+	b = binary.BigEndian.AppendUint32(b, ssrc)
+	return append(b, 0, 0, 0, 4)
+}
