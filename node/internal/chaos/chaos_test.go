@@ -1,0 +1,73 @@
+package chaos
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"runtime/debug"
+	"testing"
+	"testing/cryptotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/atoll-mesh/atoll/tools/tier"
+)
+
+var (
+	seedFlag  = flag.Uint64("chaos.seed", 0, "the first seed; the only one without -chaos.seeds")
+	seedsFlag = flag.Uint64("chaos.seeds", 0, "how many seeds to play")
+	traceFlag = flag.Bool("chaos.trace", false, "log XMPP and bridge messages too")
+)
+
+const (
+	stormTime = 40 * time.Second
+	calmTime  = 15 * time.Second
+	// ghostTime is how long others may list a participant who vanished: its session's 60 s, and the time to notice.
+	ghostTime = 90 * time.Second
+)
+
+func TestChaos(t *testing.T) {
+	// Virtual time runs one instant after the other: a second processor only adds wake-ups.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	first, n := uint64(1), uint64(8)
+	switch {
+	case *seedFlag != 0 || *seedsFlag != 0:
+		first, n = max(*seedFlag, 1), max(*seedsFlag, 1)
+	case tier.Long():
+		first, n = uint64(rand.Uint32()), 100
+	}
+	for seed := first; seed < first+n; seed++ {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			cryptotest.SetGlobalRandom(t, seed) // node names decide who is standby and sequencer
+			synctest.Test(t, func(t *testing.T) { play(t, seed) })
+		})
+	}
+}
+
+func play(t *testing.T, seed uint64) {
+	w := newWorld(t, seed)
+	defer w.close()
+	for range 4 {
+		w.join()
+	}
+	time.Sleep(3 * time.Second)
+
+	end := time.Now().Add(stormTime)
+	faults := planFaults(rand.New(rand.NewPCG(seed, 1)))
+	w.running.Go(func() { w.inflict(faults) })
+	for time.Now().Before(end) {
+		w.act()
+		time.Sleep(time.Duration(w.random.ExpFloat64() * float64(meanActionGap)))
+	}
+	<-w.faultsOver
+
+	time.Sleep(calmTime)
+	w.check()
+	if until := w.ghostsUntil(); time.Now().Before(until) && !t.Failed() {
+		time.Sleep(time.Until(until))
+		w.check()
+	}
+	w.checkEmpty()
+}

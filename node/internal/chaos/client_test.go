@@ -1,0 +1,135 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/tools/load/participant"
+	"github.com/atoll-mesh/atoll/tools/simnet"
+)
+
+// intent is what a person has chosen. The client brings the node in line with it whenever it can.
+type intent struct {
+	microphone, camera, screen bool
+	view                       view
+	nackUntil                  time.Time
+	resumeAt                   string // drop the socket and resume at this node
+	gone                       bool
+}
+
+// client is one person's browser. It joins again when its session is lost.
+type client struct {
+	w          *world
+	name, room string
+	host       *simnet.Host
+	plain      bool   // without SSRC rewriting
+	home       string // the node to try first; belongs to run
+
+	mu      sync.Mutex
+	intent  intent
+	outbox  []string
+	session *session // nil between two sessions
+}
+
+func (c *client) logf(format string, args ...any) {
+	c.w.logf("%s %s "+format, append([]any{c.name, c.endpoint()}, args...)...)
+}
+
+func (c *client) change(f func(*intent)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f(&c.intent)
+}
+
+func (c *client) wants() (i intent) {
+	c.change(func(now *intent) { i = *now })
+	return i
+}
+
+func (c *client) hangUp() { c.change(func(i *intent) { i.gone = true }) }
+
+func (c *client) say(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.outbox = append(c.outbox, text)
+}
+
+func (c *client) current() *session {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.session
+}
+
+func (c *client) endpoint() string {
+	if s := c.current(); s != nil {
+		return s.Endpoint()
+	}
+	return ""
+}
+
+func (c *client) setSession(s *session) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.session = s
+}
+
+// nodes returns all nodes, the client's home first.
+func (c *client) nodes() []string {
+	all := []string{c.home}
+	for _, m := range c.w.machines {
+		if !slices.Contains(all, m.socket()) {
+			all = append(all, m.socket())
+		}
+	}
+	return all
+}
+
+func (c *client) run() {
+	for attempt := 0; !c.wants().gone; attempt++ {
+		at := c.nodes()[attempt%nodeCount]
+		s, err := c.enter(at)
+		if err != nil {
+			c.logf("cannot join at %s: %s", at, cause(err))
+			time.Sleep(500 * time.Millisecond)
+			continue
+		}
+		c.home, attempt = at, -1
+		c.setSession(s)
+		c.logf("is in %s at %s (plain: %v)", c.room, at, c.plain)
+		s.attend()
+		c.setSession(nil)
+	}
+}
+
+// cause is the end of an error's text, without the URLs before it.
+func cause(err error) string {
+	text := err.Error()
+	return text[strings.LastIndex(text, ": ")+1:]
+}
+
+// clientNetwork gives up on a node that does not answer as soon as the page prefers another one.
+type clientNetwork struct{ host *simnet.Host }
+
+var _ participant.Network = clientNetwork{}
+
+func (n clientNetwork) Addr() netip.Addr { return n.host.Addr() }
+
+func (n clientNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, 750*time.Millisecond)
+	defer cancel()
+	conn, err := n.host.DialContext(ctx, network, address)
+	if err != nil {
+		return nil, fmt.Errorf("connect: %w", err)
+	}
+	return conn, nil
+}
+
+func (n clientNetwork) ListenPacket(address string) (net.PacketConn, error) {
+	return simnet.Sockets{Host: n.host}.ListenPacket("udp", address)
+}

@@ -1,0 +1,306 @@
+package chaos
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/load/participant"
+)
+
+// The page's timeouts: xmpp/stream.ts, meeting/media.ts, media/flow.ts.
+const (
+	silenceTimeout  = 1500 * time.Millisecond
+	pingInterval    = 10 * time.Second
+	resumeTimeout   = 4 * time.Second
+	restartTimeout  = 3 * time.Second
+	iceFailedAfter  = 15 * time.Second
+	maxResumeDenied = 3
+
+	pollInterval = 50 * time.Millisecond
+	// standbyDelay is how long a session can be without a standby after it began or moved. It is lost if its node fails in that time.
+	standbyDelay = 2 * time.Second
+)
+
+// session is one XMPP session of a client, with one endpoint id.
+type session struct {
+	*participant.Participant
+	c *client
+	*receiver
+	sender *sender
+
+	channelOpened, thrownOut atomic.Bool
+
+	mu       sync.Mutex
+	presence map[string]string // SourceInfo by endpoint
+	jid      string
+
+	// The rest belongs to attend.
+	transport                 *participant.Transport
+	told                      intent
+	destination               string
+	arrived, pinged, reinvite time.Time
+}
+
+var boundJID = regexp.MustCompile(`<jid[^>]*>([0-9a-f]{8})`)
+
+func (c *client) enter(at string) (*session, error) {
+	s := &session{c: c, receiver: newReceiver(), sender: newSender(), presence: map[string]string{}}
+	cfg := participant.Config{
+		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: clientNetwork{c.host}, SSRCs: ownSSRCs,
+		OnRTP: s.onRTP, OnStanza: s.onStanza, OnRaw: s.onRaw,
+		OnBridge:  func(raw []byte) { s.trace("reads", raw); s.sender.onBridge(raw) },
+		OnRTCP:    func(compound []byte) { s.touch(); s.sender.onRTCP(compound) },
+		OnChannel: func() { s.c.w.logf("%s has a bridge channel", c.name); s.channelOpened.Store(true) },
+	}
+	if c.plain {
+		cfg.Features = slices.DeleteFunc(slices.Clone(participant.Features), func(f string) bool { return strings.Contains(f, "ssrc-rewriting") })
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
+	defer cancel()
+	var err error
+	if s.Participant, err = participant.Join(ctx, cfg); err != nil && s.jid != "" {
+		c.w.vanished(s.jid) // the node may have let it in
+	}
+	s.arrived, s.pinged = time.Now(), time.Now()
+	return s, err
+}
+
+func (s *session) trace(what string, message []byte) {
+	if *traceFlag {
+		s.c.w.logf("%s %s %.400s", s.c.name, what, message)
+	}
+}
+
+func (s *session) onRaw(sent bool, message []byte) {
+	s.trace(map[bool]string{true: "sends", false: "receives"}[sent], message)
+	if m := boundJID.FindSubmatch(message); m != nil && !sent {
+		s.jid = string(m[1])
+	}
+	if text := string(message); !sent && strings.HasPrefix(text, "<stream:error") {
+		s.c.w.logf("%s gets %s", s.c.name, text)
+		if strings.Contains(text, "<conflict") {
+			s.thrownOut.Store(true)
+		}
+	}
+}
+
+func (s *session) onStanza(_ []byte, st *stanza.Element) {
+	if jingle := st.Child("urn:xmpp:jingle:1", "jingle"); jingle != nil {
+		s.c.w.logf("%s gets %s", s.c.name, jingle.Attr("action"))
+		if s.onJingle(jingle); jingle.Attr("action") == "session-initiate" {
+			s.sender.newSession()
+		}
+	}
+	if st.Local != "presence" {
+		return
+	}
+	_, nick, _ := strings.Cut(st.Attr("from"), "/")
+	if st.Attr("type") == "unavailable" && nick == s.jid {
+		s.thrownOut.Store(true)
+	}
+	if info := st.Child("jabber:client", "SourceInfo"); info != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.presence[nick] = info.Text
+	}
+}
+
+func (s *session) presences() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.presence)
+}
+
+// attend runs the session until the person hangs up or the session is lost.
+func (s *session) attend() {
+	ctx, cancel := context.WithCancel(context.Background())
+	var media sync.WaitGroup
+	media.Go(func() { s.runMedia(ctx) })
+	defer media.Wait()
+	defer cancel()
+	s.told = s.c.wants()
+	s.SendPresence(s.told.sourceInfo(s.Endpoint()))
+	for ; !s.c.wants().gone; time.Sleep(pollInterval) {
+		if s.thrownOut.Load() {
+			s.lose("is thrown out")
+			return
+		}
+		if !s.online() && !s.resume() {
+			s.lose("has lost its session")
+			return
+		}
+		s.watchMedia()
+		s.signal()
+	}
+	s.Leave()
+	left, confirmed := time.Now(), s.thrownOut.Load()
+	time.Sleep(standbyDelay)
+	if !confirmed || s.c.w.failedAround(left, standbyDelay) {
+		s.c.w.vanished(s.Endpoint())
+	}
+}
+
+// lose ends a session that cannot go on. That is a fault, unless its person has left or it had no standby yet.
+func (s *session) lose(how string) {
+	if s.c.wants().gone || s.c.w.failedAround(s.arrived, standbyDelay) {
+		s.c.logf("%s", how)
+	} else {
+		s.errorf("%s", how)
+	}
+	s.c.w.vanished(s.Endpoint())
+	s.Vanish()
+}
+
+func (s *session) silent() bool { return s.transport != nil && s.silence() > silenceTimeout }
+
+// online reports whether the socket is of use. It pings a node that has become quiet.
+func (s *session) online() bool {
+	if to := s.Destination(); to != s.destination {
+		if s.destination = to; to != "" {
+			s.c.home = to
+		}
+	}
+	var resumeAt string
+	s.c.change(func(i *intent) { resumeAt, i.resumeAt = i.resumeAt, "" })
+	if resumeAt != "" {
+		s.c.home = resumeAt
+		return false
+	}
+	select {
+	case <-s.Stream().Failed():
+		return false
+	default:
+	}
+	if since := time.Since(s.pinged); since < pingInterval && (!s.silent() || since < silenceTimeout) {
+		return true
+	}
+	s.pinged = time.Now()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, err := s.Stream().Request(ctx, "localhost", "get", `<ping xmlns="urn:xmpp:ping"/>`)
+	return err == nil
+}
+
+// resume tries the nodes in turn and reports whether the session goes on.
+func (s *session) resume() bool {
+	began, denied := time.Now(), 0
+	for attempt := 0; denied < maxResumeDenied && time.Since(began) < time.Minute; attempt++ {
+		s.Stream().Cut()
+		if s.c.wants().gone {
+			return false
+		}
+		time.Sleep(100 * time.Millisecond)
+		at := s.c.nodes()[attempt%nodeCount]
+		ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
+		err := s.Stream().Resume(ctx, at+"/xmpp-websocket")
+		cancel()
+		if err == nil {
+			s.c.logf("has resumed at %s", at)
+			if s.silent() {
+				if s.reinvite = time.Now().Add(restartTimeout); at == s.c.home {
+					s.Renew()
+				}
+			}
+			s.c.home, s.arrived, s.pinged = at, time.Now(), time.Now()
+			return true
+		}
+		s.c.logf("cannot resume at %s: %s", at, cause(err))
+		if errors.Is(err, participant.ErrDenied) {
+			denied++
+		}
+	}
+	return false
+}
+
+// watchMedia asks for a new media session when the present one has failed.
+func (s *session) watchMedia() {
+	if !s.silent() {
+		s.reinvite = time.Time{}
+	}
+	overdue := !s.reinvite.IsZero() && time.Now().After(s.reinvite)
+	if err := s.Err(); s.transport != nil && s.transport == s.Transport() && (err != nil || overdue || s.silence() > iceFailedAfter) {
+		s.c.logf("asks for a new media session (%v)", err)
+		s.RestartSession()
+	}
+}
+
+// signal tells the node what has changed, and everything after a new session or channel.
+func (s *session) signal() {
+	want, endpoint := s.c.wants(), s.Endpoint()
+	transport := s.Transport()
+	fresh := transport != s.transport
+	if fresh {
+		s.transport, s.told.screen = transport, false
+		s.touch()
+	}
+	if transport != nil && want.screen != s.told.screen {
+		s.SignalScreen(want.screen, screenSSRC, screenSSRC+1)
+	}
+	if fresh || want.microphone != s.told.microphone || want.camera != s.told.camera || want.screen != s.told.screen {
+		s.SendPresence(want.sourceInfo(endpoint))
+	}
+	// A message for a closed channel is sent when the next one opens.
+	opened := s.channelOpened.Swap(false)
+	if opened || want.view != s.told.view {
+		_ = s.Bridge(want.view.message())
+	}
+	if opened || want.camera != s.told.camera {
+		_ = s.Bridge(videoType(endpoint+"-v0", map[bool]string{true: "camera", false: "none"}[want.camera]))
+	}
+	if want.screen && (opened || !s.told.screen) {
+		_ = s.Bridge(videoType(endpoint+"-v1", "desktop"))
+	}
+	s.told = want
+
+	s.c.mu.Lock()
+	outbox := s.c.outbox
+	s.c.outbox = nil
+	s.c.mu.Unlock()
+	for _, text := range outbox {
+		s.Chat(text)
+	}
+}
+
+func videoType(source, kind string) map[string]any {
+	return map[string]any{"colibriClass": "SourceVideoTypeMessage", "sourceName": source, "videoType": kind}
+}
+
+func (i intent) sourceInfo(endpoint string) string {
+	info := map[string]any{endpoint + "-a0": map[string]any{"muted": !i.microphone}, endpoint + "-v0": map[string]any{"muted": !i.camera}}
+	if i.screen {
+		info[endpoint+"-v1"] = map[string]any{"muted": false, "videoType": "desktop"}
+	}
+	raw, err := json.Marshal(info)
+	if err != nil {
+		panic(fmt.Errorf("encode source info: %w", err))
+	}
+	return string(raw)
+}
+
+// runMedia sends RTP and feedback over whichever media session there is.
+func (s *session) runMedia(ctx context.Context) {
+	ticker := time.NewTicker(mediaInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		if transport := s.Transport(); transport != nil {
+			want := s.c.wants()
+			s.sender.send(transport, s.Endpoint(), want)
+			s.sendFeedback(transport, time.Now().Before(want.nackUntil))
+		}
+	}
+}
