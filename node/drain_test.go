@@ -300,3 +300,19 @@ func leaves(seen chan<- string) func(bool, []byte) {
 		}
 	}
 }
+
+// TestEmptyNodeDrainsAtOnce: somebody without a media session has resumed elsewhere, and left nothing to wait for.
+func TestEmptyNodeDrainsAtOnce(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	nodes := startThree(ctx, t)
+	alone := join(ctx, t, nodes[0].url(), "alone", 1000)
+	defer alone.Leave()
+	resumeAt(ctx, t, alone, nodes[1])
+	deadline, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	if result := nodes[0].Drain(deadline); deadline.Err() != nil {
+		t.Errorf("the drain ran into its deadline: %+v", result)
+	}
+}

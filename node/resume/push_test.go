@@ -214,3 +214,20 @@ func TestAloneNothingIsCopied(t *testing.T) {
 		})
 	}
 }
+
+// TestFirstRecordGuardsAtOnce: the standby may have a record whose answer is still under way. The client hears of nothing beyond it.
+func TestFirstRecordGuardsAtOnce(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, c *cluster) {
+		holder := c.nodes[0]
+		client := holder.client()
+		c.mu.Lock()
+		holder.rooms[client.jid] = meeting
+		c.lose = func(f wire.Frame) bool { _, answer := f.(wire.Kept); return answer }
+		c.mu.Unlock()
+		wait(1100 * time.Millisecond)
+		client.say(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		if got := client.hear(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+			t.Errorf("answered with %s, which the record lacks", got)
+		}
+	})
+}

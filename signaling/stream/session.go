@@ -34,7 +34,7 @@ type Session struct {
 	base    string        // beginning of the URLs by which the client came last
 	network netip.Prefix  // that the client came from
 	expiry  *time.Timer   // not nil while suspended
-	guarded chan struct{} // not nil while a resumption waits for Guard or Unguard, which close it
+	onGuard chan struct{} // not nil while a resumption waits for Guard or Unguard, which close it
 	waits   int           // how often it was suspended
 	ending  Cause         // the end was asked for; the reader completes it
 	over    bool          // closed or exported
@@ -206,7 +206,8 @@ func (s *Session) Snapshot() (value session.Stream, ok bool) {
 func (s *Session) Guard(received uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.wakeResume(); s.ledger.guard(received) && s.socket != nil && s.ending == 0 {
+	s.wakeResume()
+	if tell := s.ledger.guard(received); tell && s.socket != nil && s.ending == 0 {
 		s.put(s.socket, s.ledger.ackFrame())
 	}
 }
@@ -225,14 +226,14 @@ func (s *Session) awaitGuard(cancel <-chan struct{}) {
 			s.mu.Unlock()
 			return
 		}
-		if s.guarded == nil {
-			s.guarded = make(chan struct{})
+		if s.onGuard == nil {
+			s.onGuard = make(chan struct{})
 		}
-		guarded := s.guarded
+		changed := s.onGuard
 		s.ledger.owed = true
 		s.mu.Unlock()
 		select {
-		case <-guarded:
+		case <-changed:
 		case <-timeout.C:
 			return
 		case <-cancel:
@@ -243,9 +244,9 @@ func (s *Session) awaitGuard(cancel <-chan struct{}) {
 
 // wakeResume has awaitGuard look again, with mu held.
 func (s *Session) wakeResume() {
-	if s.guarded != nil {
-		close(s.guarded)
-		s.guarded = nil
+	if s.onGuard != nil {
+		close(s.onGuard)
+		s.onGuard = nil
 	}
 }
 

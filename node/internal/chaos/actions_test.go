@@ -49,7 +49,8 @@ func (w *world) act() {
 	}
 	draw := w.random.IntN(total)
 	for _, a := range choice {
-		if draw -= a.weight; draw < 0 {
+		draw -= a.weight
+		if draw < 0 {
 			a.do(w, c)
 			i := c.wants()
 			c.logf("%s: microphone %v, camera %v, screen %v, %+v", a.name, i.microphone, i.camera, i.screen, i.view)

@@ -31,19 +31,26 @@ func TestChaos(t *testing.T) {
 	// Virtual time runs one instant after the other: a second processor only adds wake-ups.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
-	first, n := uint64(1), uint64(8)
-	switch {
-	case *seedFlag != 0 || *seedsFlag != 0:
-		first, n = max(*seedFlag, 1), max(*seedsFlag, 1)
-	case tier.Long():
-		first, n = uint64(rand.Uint32()), 100
-	}
-	for seed := first; seed < first+n; seed++ {
+	for _, seed := range seeds() {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cryptotest.SetGlobalRandom(t, seed) // node names decide who is standby and sequencer
 			synctest.Test(t, func(t *testing.T) { play(t, seed) })
 		})
 	}
+}
+
+func seeds() (all []uint64) {
+	first, n := max(*seedFlag, 1), max(*seedsFlag, 1)
+	if *seedFlag == 0 && *seedsFlag == 0 {
+		if !tier.Long() {
+			return []uint64{1, 2, 3, 4, 5, 6, 7, 73} // in the last, a sender visits its viewer's node for half a second
+		}
+		first, n = uint64(rand.Uint32()), 100
+	}
+	for k := range n {
+		all = append(all, first+k)
+	}
+	return all
 }
 
 func play(t *testing.T, seed uint64) {

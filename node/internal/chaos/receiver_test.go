@@ -74,8 +74,10 @@ func (r *receiver) onJingle(jingle *stanza.Element) {
 			}
 			_ = json.Unmarshal(parts[i], &sources)
 			for _, s := range sources {
-				if r.announced[s.SSRC] = s.Name; action == "source-remove" {
+				if action == "source-remove" {
 					delete(r.announced, s.SSRC)
+				} else {
+					r.announced[s.SSRC] = s.Name
 				}
 			}
 		}

@@ -42,7 +42,7 @@ type session struct {
 
 	mu       sync.Mutex
 	presence map[string]string // SourceInfo by endpoint
-	jid      string
+	endpoint string            // known from the bind on, also when the join fails
 
 	// The rest belongs to attend.
 	transport                 *participant.Transport
@@ -68,8 +68,8 @@ func (c *client) enter(at string) (*session, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), resumeTimeout)
 	defer cancel()
 	var err error
-	if s.Participant, err = participant.Join(ctx, cfg); err != nil && s.jid != "" {
-		c.w.vanished(s.jid) // the node may have let it in
+	if s.Participant, err = participant.Join(ctx, cfg); err != nil && s.endpoint != "" {
+		c.w.vanished(s.endpoint) // the node may have let it in
 	}
 	s.arrived, s.pinged = time.Now(), time.Now()
 	return s, err
@@ -84,7 +84,7 @@ func (s *session) trace(what string, message []byte) {
 func (s *session) onRaw(sent bool, message []byte) {
 	s.trace(map[bool]string{true: "sends", false: "receives"}[sent], message)
 	if m := boundJID.FindSubmatch(message); m != nil && !sent {
-		s.jid = string(m[1])
+		s.endpoint = string(m[1])
 	}
 	if text := string(message); !sent && strings.HasPrefix(text, "<stream:error") {
 		s.c.w.logf("%s gets %s", s.c.name, text)
@@ -97,7 +97,8 @@ func (s *session) onRaw(sent bool, message []byte) {
 func (s *session) onStanza(_ []byte, st *stanza.Element) {
 	if jingle := st.Child("urn:xmpp:jingle:1", "jingle"); jingle != nil {
 		s.c.w.logf("%s gets %s", s.c.name, jingle.Attr("action"))
-		if s.onJingle(jingle); jingle.Attr("action") == "session-initiate" {
+		s.onJingle(jingle)
+		if jingle.Attr("action") == "session-initiate" {
 			s.sender.newSession()
 		}
 	}
@@ -105,7 +106,7 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 		return
 	}
 	_, nick, _ := strings.Cut(st.Attr("from"), "/")
-	if st.Attr("type") == "unavailable" && nick == s.jid {
+	if st.Attr("type") == "unavailable" && nick == s.endpoint {
 		s.thrownOut.Store(true)
 	}
 	if info := st.Child("jabber:client", "SourceInfo"); info != nil {
@@ -166,7 +167,8 @@ func (s *session) silent() bool { return s.transport != nil && s.silence() > sil
 // online reports whether the socket is of use. It pings a node that has become quiet.
 func (s *session) online() bool {
 	if to := s.Destination(); to != s.destination {
-		if s.destination = to; to != "" {
+		s.destination = to
+		if to != "" {
 			s.c.home = to
 		}
 	}
@@ -207,7 +209,8 @@ func (s *session) resume() bool {
 		if err == nil {
 			s.c.logf("has resumed at %s", at)
 			if s.silent() {
-				if s.reinvite = time.Now().Add(restartTimeout); at == s.c.home {
+				s.reinvite = time.Now().Add(restartTimeout)
+				if at == s.c.home {
 					s.Renew()
 				}
 			}

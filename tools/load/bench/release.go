@@ -7,7 +7,7 @@ import (
 )
 
 // maxRegression is what a node may spend per packet as a multiple of the earlier release, unless the scenario has a RelayBar.
-// Medians of the same binary differ by up to 15 % within one run.
+// It is well above the noise of one run, and well below a doubling.
 const maxRegression = 1.3
 
 // judgeRelease compares the CPU per packet with that of an earlier release: of all nodes together, and of a cluster's sending node.
