@@ -81,7 +81,7 @@ func pair(t *testing.T) (admin string) {
 	if err := json.Unmarshal(get(t, "http://"+admin+"/api/v1/cluster"), &cluster); err != nil || len(cluster.Members) != 1 {
 		t.Fatalf("%+v, %v", cluster, err)
 	}
-	start(t, "--secret-file", secret, "--region", "us", "--join", cluster.Members[0].Address)
+	start(t, "--secret-file", secret, "--https", "127.0.0.1:0", "--region", "us", "--join", cluster.Members[0].Address)
 	for end := time.Now().Add(20 * time.Second); !strings.Contains(string(get(t, "http://"+admin+"/metrics")), "\natoll_link_up{"); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the nodes do not find each other")
