@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/atoll-mesh/atoll/node/mirror"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 )
 
 // openAccounts reads what the node knew of the cluster's accounts when it stopped. If it knew any, a broken accounts file does not stop the start.

@@ -13,10 +13,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
-	"github.com/atoll-mesh/atoll/node/acme"
-	"github.com/atoll-mesh/atoll/node/acme/plan"
-	"github.com/atoll-mesh/atoll/node/board"
 	"github.com/atoll-mesh/atoll/node/cert"
+	"github.com/atoll-mesh/atoll/node/cert/acme"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/internal/store"
 )
 
 // challengeTTL is how long resolvers may keep an answer to an authority, in seconds: the next order has another one.
@@ -24,7 +24,7 @@ const challengeTTL = 10
 
 // openBoard reads what all nodes of the cluster know, the certificate among it.
 func (n *Node) openBoard() error {
-	notes, err := board.Open(board.Config{Self: n.name, Folder: n.folder, Cluster: neighbours{n}, Changed: n.refreshZone, Log: n.log})
+	notes, err := store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: neighbours{n}, Changed: n.refreshZone, Log: n.log})
 	if err != nil {
 		return err
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
-	"github.com/atoll-mesh/atoll/node/reach"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 

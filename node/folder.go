@@ -3,7 +3,7 @@ package node
 import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/mirror"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 )
 
 // CheckData returns why a node would refuse to start with the files in its data folder.

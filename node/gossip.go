@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/reach"
 )
 
 const (

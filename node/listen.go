@@ -7,7 +7,7 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/atoll-mesh/atoll/node/acme"
+	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/web"
 )

@@ -25,22 +25,22 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/dns"
-	"github.com/atoll-mesh/atoll/node/acme"
-	"github.com/atoll-mesh/atoll/node/board"
 	"github.com/atoll-mesh/atoll/node/cert"
+	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/doctor/machine"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover"
+	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/homing"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/store"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 	"github.com/atoll-mesh/atoll/node/internal/watch"
 	"github.com/atoll-mesh/atoll/node/login"
-	"github.com/atoll-mesh/atoll/node/machine"
 	"github.com/atoll-mesh/atoll/node/mesh"
-	"github.com/atoll-mesh/atoll/node/mirror"
-	"github.com/atoll-mesh/atoll/node/resume"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/domain"
@@ -68,7 +68,7 @@ type Node struct {
 	key       identity.Key
 	folder    *data.Folder
 	files     *watch.Watcher
-	board     *board.Keeper
+	board     *store.Keeper
 	authority *acme.Service
 	login     *login.Service
 	accounts  *mirror.Mirror

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/reach"
 )
 
 // mostRecorded is how many addresses that the domain has are asked for who is there, until the machine has others.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/board"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/internal/store"
 )
 
 // TestRecordsChangedLastCount has two nodes whose files all have one modification time, and restarts a node for every step.
@@ -26,7 +26,7 @@ func TestRecordsChangedLastCount(t *testing.T) {
 		folders[name] = folder
 	}
 	log := slog.New(slog.DiscardHandler)
-	notes, err := board.Open(board.Config{Self: "a", Folder: folders["notes"], Changed: func() {}, Log: log})
+	notes, err := store.Open(store.Config{Self: "a", Folder: folders["notes"], Changed: func() {}, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}

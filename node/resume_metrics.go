@@ -3,7 +3,7 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/atoll-mesh/atoll/node/resume"
+	"github.com/atoll-mesh/atoll/node/handover/resume"
 )
 
 // resumeCounters registers the gauges of sessions that go on at other nodes and returns their counters. Without a mesh there are none.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/doctor/httpprobe"
 	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/visit"
 )
 
 const (
@@ -33,7 +33,7 @@ func (n *Node) visits(ctx context.Context) []doctor.Visit {
 			if !n.proxied(ctx, site) {
 				return
 			}
-			found, err := visit.Site(ctx, site, proxySilence)
+			found, err := httpprobe.Site(ctx, site, proxySilence)
 			if err != nil {
 				n.log.Debug("visit the own site", "error", err)
 			}

@@ -30,7 +30,7 @@ type Meta struct {
 	// DNS says that the node answers for the domain: at those addresses of Media and Link that are in DNSAt, at all when it is empty.
 	DNS   bool
 	DNSAt []netip.Addr
-	// Authority says where the node orders certificates for the cluster (node/acme/plan), 0 for nowhere.
+	// Authority says where the node orders certificates for the cluster (node/cert/acme/plan), 0 for nowhere.
 	Authority uint32
 	// Bindings is the digest of the node's rules that bind rooms to regions, 0 for none.
 	Bindings uint32

@@ -1,7 +1,7 @@
 // Package cert holds the certificate that the node shows to clients over TLS.
 //
 // There are three kinds. An operator's own certificate comes from two PEM files and is read again by [Store.Reload].
-// Without one the node shows what an authority gave to the cluster (node/acme). As long as there is neither, the node makes its own, self-signed: ECDSA P-256, for the domain, localhost and the addresses it was told
+// Without one the node shows what an authority gave to the cluster (node/cert/acme). As long as there is neither, the node makes its own, self-signed: ECDSA P-256, for the domain, localhost and the addresses it was told
 // of, valid for 397 days, kept with its key in the data folder and made anew 30 days before its end, or when it does
 // not name everything any more.
 //

@@ -55,7 +55,8 @@ var (
 	modulePath     = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
 	roomPackages   = []string{"node/conference.", "node/sfu.", "node/sfu/"}
 	enginePackages = []string{
-		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.", "node/internal/",
+		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
+		"node/internal/binding.", "node/internal/replay.", "node/internal/shed.", "node/internal/ticket.",
 		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/mapper.", "signaling/muc.", "signaling/stanza.",
 	}
 )

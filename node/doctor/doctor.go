@@ -2,7 +2,7 @@
 // follow from them alone.
 //
 //	page         whether the program holds it; nothing is said when it does
-//	ports        what another node reaches (node/reach)
+//	ports        what another node reaches (node/doctor/reach)
 //	links        whether rooms and media can pass between nodes that have some in common, not heartbeats alone; loss and congestion
 //	regions      whether bound rooms have nodes, and all nodes the same rules; nothing is said when no room is bound
 //	addresses    whether clients elsewhere can use what they are told
@@ -10,7 +10,7 @@
 //	clock        how far it is from those of others: more than a minute and gossip refuses the node
 //	certificate  whether browsers take it, and for how long
 //	machine      whether it has file descriptors, a disk to write to, a steady clock and a key of its own; nothing is said when it has
-//	proxy        whether one in front lets pages and sockets through and says how clients come (node/visit); nothing is said when none is there
+//	proxy        whether one in front lets pages and sockets through and says how clients come (node/doctor/httpprobe); nothing is said when none is there
 //	login        whether directory, providers and key servers work, and what is doubtful in the settings and accounts
 //	dns          whether the domain leads to the cluster: by its own servers, or by records that somebody else serves
 package doctor

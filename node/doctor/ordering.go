@@ -3,7 +3,7 @@ package doctor
 import (
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
 // Ordering is how the cluster gets its certificate from an authority. Without one Next has no node.

@@ -22,7 +22,7 @@
 //
 // # Who follows its client
 //
-// A client whose socket is lost may come to another node, which asks for its session (node/resume). Then the participant goes first and
+// A client whose socket is lost may come to another node, which asks for its session (node/handover/resume). Then the participant goes first and
 // its media follows: Give sends Take without a path, the old path is a pipe from then on, and the new node restarts ICE itself as soon
 // as the client has resumed ([Mover.Resumed]). The same is done for a participant whose node died ([Mover.Revive]), without a
 // pipe. Who does not answer in 2 s, or not over the new path in 3 s more, is invited anew.

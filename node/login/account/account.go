@@ -7,7 +7,7 @@
 //	name groups SCRAM-SHA-1$10000:salt$stored:server SCRAM-SHA-256$10000:salt$stored:server Name for others
 //
 // Groups are separated by commas, "-" stands for none; the verifiers are those of RFC 5803, which nobody can log in with. Empty lines and those that
-// begin with # are left alone. node/mirror follows the file. Names are compared without regard to case.
+// begin with # are left alone. node/internal/store/mirror follows the file. Names are compared without regard to case.
 //
 // A password that belongs to nobody takes as long as a wrong one, and the same answer.
 package account

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/ledger"
+	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 )
 
 // Lines returns the accounts and comments of a file's text in their order. The error is that of [Parse].

@@ -1,4 +1,4 @@
-// Package visit finds out what a browser meets at the site of a meeting: a node does not see what a proxy in front of it changes, refuses or
+// Package httpprobe finds out what a browser meets at the site of a meeting: a node does not see what a proxy in front of it changes, refuses or
 // cuts off. It asks for what a browser needs first, in its order:
 //
 //	GET /               the page, which may lead to itself
@@ -7,7 +7,7 @@
 //	GET /colibri-ws/... with an upgrade, for nobody's bridge channel: a node's refusal shows that the upgrade came through
 //
 // Nobody is asked but the site itself: it follows no way to another host.
-package visit
+package httpprobe
 
 import (
 	"context"

@@ -1,11 +1,11 @@
 // Package acme gets the certificate that all nodes of a cluster show, from a public authority or one of the organisation's own, by ACME (RFC 8555). It
-// is the driver of github.com/mholt/acmez; who orders when is decided by node/acme/plan.
+// is the driver of github.com/mholt/acmez; who orders when is decided by node/cert/acme/plan.
 //
 // Nothing is asked of an authority unless [Config.Authority] names one. By ordering, the operator agrees to its terms of service.
 //
 // # What all nodes know
 //
-// These are notes (node/board):
+// These are notes (node/internal/store):
 //
 //	acme account      the key of the account, so that all nodes order by one
 //	acme order        the last order (plan.Order)
@@ -44,7 +44,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
 // Names of notes.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config/plain"
-	"github.com/atoll-mesh/atoll/node/internal/ledger"
+	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
 

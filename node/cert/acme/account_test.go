@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/notes"
-	"github.com/atoll-mesh/atoll/node/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/tools/authority"
 )
 

@@ -1,4 +1,4 @@
-// Package board keeps the notes that all nodes of a cluster have (cascade/notes): in the data folder, so that they outlive a start of all
+// Package store keeps the notes that all nodes of a cluster have (cascade/notes): in the data folder, so that they outlive a start of all
 // nodes at once, and between the nodes.
 //
 // # The wire
@@ -12,7 +12,7 @@
 //
 // A node that wrote a note tells all others at once ([Keeper.Tell]). Besides, every node asks one other every ten seconds, and more often until it
 // has heard of a few: so a newcomer has everything within seconds, and so have both sides of a partition that heals.
-package board
+package store
 
 import (
 	"context"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/data"
-	"github.com/atoll-mesh/atoll/node/internal/ledger"
+	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/mholt/acmez/v3"
 	"github.com/mholt/acmez/v3/acme"
 
-	"github.com/atoll-mesh/atoll/node/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
 const (

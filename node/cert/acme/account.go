@@ -12,7 +12,7 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 
-	"github.com/atoll-mesh/atoll/node/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
 // Binding ties the ACME account to one that was made on the authority's site (External Account Binding, RFC 8555 7.3.4).

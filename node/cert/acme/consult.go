@@ -12,7 +12,7 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 
-	"github.com/atoll-mesh/atoll/node/acme/plan"
+	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
 // consultEvery is how often the authority is asked when it wants a certificate renewed: Let's Encrypt wants six hours between questions.

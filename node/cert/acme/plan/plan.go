@@ -95,7 +95,7 @@ type Order struct {
 	Began     time.Time     `json:"began"`
 	Ended     time.Time     `json:"ended,omitzero"`    // zero: it goes on, or its node died
 	Failures  int           `json:"failures"`          // in a row, with this one
-	Problem   string        `json:"problem,omitempty"` // kind of the failure: see node/acme
+	Problem   string        `json:"problem,omitempty"` // kind of the failure: see node/cert/acme
 	Error     string        `json:"error,omitempty"`
 	Until     time.Time     `json:"until,omitzero"` // the authority wants none before
 	CAA       []string      `json:"caa,omitempty"`  // what CAA records call the authority, by its directory

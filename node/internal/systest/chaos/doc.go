@@ -22,9 +22,9 @@
 //
 // A feature adds its actions to the table in actions_test.go and what must hold for them to check_test.go.
 //
-//	go test ./node/internal/chaos                        the fixed seeds; with -tags long, 100 random ones
-//	go test ./node/internal/chaos -chaos.seeds=500       seeds 1 to 500
-//	go test ./node/internal/chaos -chaos.seed=7 -v       one seed, with the log of nodes and clients
+//	go test ./node/internal/systest/chaos                        the fixed seeds; with -tags long, 100 random ones
+//	go test ./node/internal/systest/chaos -chaos.seeds=500       seeds 1 to 500
+//	go test ./node/internal/systest/chaos -chaos.seed=7 -v       one seed, with the log of nodes and clients
 //
 // A seed fixes the actions and their times. It does not fix the order of goroutines that wake at the same instant, so a failure may
 // need -count to show again.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/internal/ledger"
+	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 )
 
 const (

@@ -174,7 +174,7 @@ var promises = []struct {
 func TestLimits(t *testing.T) {
 	for _, p := range promises {
 		name := p.where + " " + p.name
-		code, err := constants(filepath.Join("../..", p.where))
+		code, err := constants(filepath.Join("../../../..", p.where))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,6 @@
 // Package mirror keeps the accounts the same at all nodes of a cluster.
 //
-// Every node has its own accounts file and a ledger (node/internal/ledger) in its data folder. An edit of the file goes into the ledger, ledgers
+// Every node has its own accounts file and a ledger (node/internal/store/ledger) in its data folder. An edit of the file goes into the ledger, ledgers
 // are merged between nodes, and the file is rewritten when it differs from the ledger. The accounts of the ledger are in effect, also while the
 // file is broken or cannot be written. Before a line is lost from the file, the file is copied to FILE.replaced-N.
 //
@@ -16,7 +16,7 @@
 //
 // # Nodes without a ledger
 //
-// Nodes of the first release copy whole files. A note (node/board) has the time, size and hash of the newest one; a node whose file is newer
+// Nodes of the first release copy whole files. A note (node/internal/store) has the time, size and hash of the newest one; a node whose file is newer
 // writes the note, and the others fetch the file. While such a node is in the cluster, the others remember which file it holds, merge the difference
 // when it writes the note, and offer it the merged accounts by a note of their own. That note is dated only microseconds after the previous one,
 // so any edit that they have not seen yet is newer and comes out.
@@ -35,7 +35,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/internal/ledger"
+	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
 
@@ -57,7 +57,7 @@ type Folder interface {
 	Write(name string, contents []byte) error
 }
 
-// Notes are those that all nodes have (node/board).
+// Notes are those that all nodes have (node/internal/store).
 type Notes interface {
 	Read(name string, into any) bool
 	Author(name string) identity.Name
