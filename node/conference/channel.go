@@ -126,7 +126,7 @@ func (c *Conference) bridgeMessage(now time.Time, p *participant, m bridge.Messa
 // subscribeAudio tells the sfu which audio p wants, if p has said so.
 func (c *Conference) subscribeAudio(now time.Time, p *participant) {
 	if m := p.wants.audio; m != nil {
-		c.applySFU(now, c.sfu.SetSounds(now, p.endpoint, sfu.Sounds{Few: !m.All, Include: m.Include, Exclude: m.Exclude}))
+		c.applySFU(now, c.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
 	}
 }
 

@@ -26,11 +26,11 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 			c.tell(e.To, audioMap(e))
 		case sfu.Forwarded:
 			c.tell(e.To, bridge.ForwardedSources{Sources: e.Sources})
-		case sfu.Condition:
+		case sfu.DownlinkStatus:
 			c.tell(e.To, connectionStats(e))
 		case sfu.SenderConstraints:
 			c.tell(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
-		case sfu.Wanted:
+		case sfu.UpstreamSubscription:
 			c.exchange.want(now, e.Source, e.Heights)
 		case sfu.Speaking:
 			c.announceSpeaking(e.Sources)
@@ -114,9 +114,9 @@ func audioMap(e sfu.AudioMap) bridge.AudioSourcesMap {
 // weak line.
 const noLimit = 20_000_000
 
-func connectionStats(e sfu.Condition) bridge.ConnectionStats {
-	m := bridge.ConnectionStats{EstimatedDownlinkBandwidth: int64(e.Carries), Reduced: e.Reduced, Suspended: e.Suspended}
-	if e.Carries == 0 {
+func connectionStats(e sfu.DownlinkStatus) bridge.ConnectionStats {
+	m := bridge.ConnectionStats{EstimatedDownlinkBandwidth: int64(e.Estimate), Reduced: e.Reduced, Suspended: e.Suspended}
+	if e.Estimate == 0 {
 		m.EstimatedDownlinkBandwidth = noLimit
 	}
 	return m

@@ -11,12 +11,12 @@ import (
 // TestWhatAClientIsToldOfItsLine: stock clients read the bandwidth, and take a small one for a weak line.
 func TestWhatAClientIsToldOfItsLine(t *testing.T) {
 	for _, c := range []struct {
-		is   sfu.Condition
+		is   sfu.DownlinkStatus
 		told string
 	}{
-		{sfu.Condition{}, `{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":20000000}`},
+		{sfu.DownlinkStatus{}, `{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":20000000}`},
 		{
-			sfu.Condition{Carries: 300_000, Reduced: []room.SourceName{"00000001-v0"}, Suspended: []room.SourceName{"00000002-v0"}},
+			sfu.DownlinkStatus{Estimate: 300_000, Reduced: []room.SourceName{"00000001-v0"}, Suspended: []room.SourceName{"00000002-v0"}},
 			`{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":300000,"reducedSources":["00000001-v0"],"suspendedSources":["00000002-v0"]}`,
 		},
 	} {

@@ -93,7 +93,7 @@ func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID)
 		if p.leg != nil && p.focus.Active() && p.leg.Connected() {
 			m.leg = p.leg
 		}
-		for _, w := range c.sfu.Gets(endpoint) {
+		for _, w := range c.sfu.Subscriptions(endpoint) {
 			m.wants = append(m.wants, wire.Want{Source: w.Source, Height: w.Height})
 		}
 		found <- m
@@ -129,18 +129,18 @@ func (c *Conference) expect(now time.Time, endpoint room.EndpointID, wants []wir
 		return
 	}
 	c.register()
-	list := make([]sfu.Want, len(wants))
+	list := make([]sfu.Subscription, len(wants))
 	for i, w := range wants {
-		list[i] = sfu.Want{Source: w.Source, Height: w.Height}
+		list[i] = sfu.Subscription{Source: w.Source, Height: w.Height}
 	}
-	c.applySFU(now, c.sfu.Expect(now, endpoint, list))
+	c.applySFU(now, c.sfu.Prefetch(now, endpoint, list))
 	ready()
 }
 
 func (c *Conference) unexpect(now time.Time, endpoint room.EndpointID) {
 	if _, ok := c.expected[endpoint]; ok {
 		delete(c.expected, endpoint)
-		c.applySFU(now, c.sfu.Expect(now, endpoint, nil))
+		c.applySFU(now, c.sfu.Prefetch(now, endpoint, nil))
 	}
 }
 

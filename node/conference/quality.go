@@ -25,7 +25,7 @@ func (c *Conference) gauge() {
 		if p.leg == nil || !p.leg.Connected() {
 			continue
 		}
-		if trip := p.media.RoundTrip(); trip > 0 && c.rooms.cfg.RoundTrips != nil {
+		if trip := p.media.RTT(); trip > 0 && c.rooms.cfg.RoundTrips != nil {
 			c.rooms.cfg.RoundTrips.Observe(trip.Seconds())
 		}
 		c.rooms.media.packets.add(p.media)

@@ -63,7 +63,7 @@ func (x *exchange) subscribe(now time.Time, from identity.Name, f wire.Subscribe
 			r = &relay{node: from, mine: make(map[uint32]*hop)}
 			x.relays[from] = r
 			r.media = x.sfu.JoinRelay(now, string(from), r)
-			r.media.SetRepairs(x.mesh.PeerVersion(from) >= repairVersion)
+			r.media.SetCarrierRetransmits(x.mesh.PeerVersion(from) >= repairVersion)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
 		if r.mine[f.Sub] == nil { // else the peer renews it
@@ -117,9 +117,9 @@ func (x *exchange) applyServing(now time.Time, changes []route.Pull) {
 			r.subs.Delete(p.Source)
 		}
 		if p.Single {
-			x.cast.applySFU(now, x.sfu.PullOne(now, string(p.Node), p.Source, p.Heights[0]))
+			x.cast.applySFU(now, x.sfu.SubscribeSingleEncoding(now, string(p.Node), p.Source, p.Heights[0]))
 		} else {
-			x.cast.applySFU(now, x.sfu.Pull(now, string(p.Node), p.Source, p.Heights))
+			x.cast.applySFU(now, x.sfu.Subscribe(now, string(p.Node), p.Source, p.Heights))
 		}
 	}
 }

@@ -61,7 +61,7 @@ func (c *client) forwarded() (names []room.SourceName) {
 // microphones returns the audio sources that the client is sent.
 func (c *client) microphones() (names []room.SourceName) {
 	c.onLoop(func(conf *Conference, _ time.Time, _ *participant) {
-		for _, w := range conf.sfu.Gets(c.id) {
+		for _, w := range conf.sfu.Subscriptions(c.id) {
 			if w.Source.Kind() == room.Audio {
 				names = append(names, w.Source)
 			}

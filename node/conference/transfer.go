@@ -343,7 +343,7 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 	r := &receiver{c: c, p: p, Participant: c.sfu.Import(now, p.endpoint, &way, !p.focus.Rewriting(), &v.Forwarding)}
 	r.flowed.Store(true)
 	if a.Astray {
-		r.Jumped()
+		r.MarkJumped()
 	}
 	leg, err := a.Open(r)
 	if err != nil {

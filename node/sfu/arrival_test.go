@@ -41,7 +41,7 @@ func TestWhatComesWhileAnArrivalCatchesUp(t *testing.T) {
 	n := uint32(5_000_000)
 	to.room = NewRoom(Config{Rand: func() uint32 { n += 7919; return n }})
 	a2, c2 := to.join(1, 1), to.join(3, 1)
-	to.do(to.room.Expect(to.now, b.id, r.room.Gets(b.id)))
+	to.do(to.room.Prefetch(to.now, b.id, r.room.Subscriptions(b.id)))
 	send := func(key bool, people ...*person) {
 		for _, p := range people {
 			p.film(key, 0)

@@ -36,8 +36,8 @@ func pulled(t testing.TB, encodings int) (*rig, *person, *Relay, *lane) {
 	a := r.join(1, encodings)
 	out := &lane{}
 	y := r.room.JoinRelay(r.now, "far", out)
-	r.do(r.room.Pull(r.now, "far", a.camera(), []int{720}))
-	r.do(r.room.Pull(r.now, "far", a.mic(), []int{1}))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
+	r.do(r.room.Subscribe(r.now, "far", a.mic(), []int{1}))
 	return r, a, y, out
 }
 
@@ -168,12 +168,12 @@ func TestExtendedNumbersGrow(t *testing.T) {
 		a.film(false, 1)
 		a.film(true, 1)
 	}), 1<<20)
-	r.do(r.room.Pull(r.now, "far", a.camera(), []int{180}))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{180}))
 	a.film(false, 0)
 	r.wait(20 * time.Millisecond)
 	a.film(true, 0)
 	a.film(false, 0)
-	r.do(r.room.Pull(r.now, "far", a.camera(), []int{720}))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
 	r.wait(20 * time.Millisecond)
 	grows("switched away and back", step(func() { a.film(true, 1) }), 1<<20)
 	r.now = r.now.Add(30 * time.Second)

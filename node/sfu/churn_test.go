@@ -42,7 +42,7 @@ func TestFeedbackCrossesEveryChange(t *testing.T) {
 				before := l.Counters()
 				l.rtcp(&rtcp.TransportLayerNack{MediaSSRC: m.SSRC, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}},
 					&rtcp.PictureLossIndication{MediaSSRC: m.SSRC})
-				if n := l.Counters(); m.codec == VP8 && !m.again && n.Retransmitted+n.Refused == before.Retransmitted+before.Refused {
+				if n := l.Counters(); m.codec == VP8 && !m.again && n.Retransmitted+n.RetransmitsRefused == before.Retransmitted+before.RetransmitsRefused {
 					t.Fatalf("seed %d, step %d: packet %d is neither sent again nor refused", seed, k, m.SequenceNumber)
 				}
 			}

@@ -13,9 +13,9 @@ const (
 
 // outlook is what a receiver was told of its line.
 type outlook struct {
-	told *Condition // nil while the line has room for all that is wanted
-	at   stamp      // when it was told last, 0 never
-	due  stamp      // when to look again
+	told *DownlinkStatus // nil while the line has room for all that is wanted
+	at   stamp           // when it was told last, 0 never
+	due  stamp           // when to look again
 }
 
 // conditions tells receivers how their lines do: when other pictures suffer from it than before, and every now and then.
@@ -49,10 +49,10 @@ func (r *Room) conditions(fx []Effect, now time.Time) []Effect {
 }
 
 // easy reports whether the line has room for all that is wanted.
-func (c *Condition) easy() bool { return len(c.Reduced)+len(c.Suspended) == 0 }
+func (c *DownlinkStatus) easy() bool { return len(c.Reduced)+len(c.Suspended) == 0 }
 
 // same reports whether the same pictures suffer as in told, none when that is nil.
-func (c *Condition) same(told *Condition) bool {
+func (c *DownlinkStatus) same(told *DownlinkStatus) bool {
 	if told == nil {
 		return c.easy()
 	}
@@ -60,9 +60,9 @@ func (c *Condition) same(told *Condition) bool {
 }
 
 // condition returns how the line to p does.
-func (p *Participant) condition() Condition {
-	c := Condition{To: p.id}
-	withLock(&p.down.mu, func() { c.Carries = p.down.line.Carries() })
+func (p *Participant) condition() DownlinkStatus {
+	c := DownlinkStatus{To: p.id}
+	withLock(&p.down.mu, func() { c.Estimate = p.down.line.Carries() })
 	for _, w := range p.wanted {
 		s := p.slot(w.source.name)
 		switch {

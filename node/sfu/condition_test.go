@@ -18,7 +18,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	r.do(r.room.SetDominant(r.now, b.id, nil))
 	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, OnStage: []room.SourceName{a.camera()}}))
 	thin := &thinLine{person: c, rate: 20e6, queue: 200_000, recorder: bandwidth.New(9)}
-	var last Condition
+	var last DownlinkStatus
 	var gets []room.SourceName
 	told := 0
 	play := func(d time.Duration) {
@@ -31,9 +31,9 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 				thin.carry(t, r.now)
 			}
 			fx := r.effects()
-			for _, e := range of[Condition](fx) {
+			for _, e := range of[DownlinkStatus](fx) {
 				if e.To != c.id {
-					if e.Carries != 0 || !e.easy() {
+					if e.Estimate != 0 || !e.easy() {
 						t.Errorf("%+v", e)
 					}
 					continue
@@ -51,13 +51,13 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	r.effects()
 	gets = c.forwarded
 	play(31 * time.Second)
-	if diff := cmp.Diff(Condition{To: c.id}, last); diff != "" || told != 2 {
+	if diff := cmp.Diff(DownlinkStatus{To: c.id}, last); diff != "" || told != 2 {
 		t.Errorf("told %d times in 31 s of a line with room: %s", told, diff)
 	}
 	thin.rate, thin.queue = 700_000, 50_000
 	play(15 * time.Second)
 	t.Logf("700 kbit/s: %+v, gets %v", last, gets)
-	if len(last.Reduced) == 0 || len(last.Suspended) > 0 || last.Carries == 0 || last.Carries > 900_000 {
+	if len(last.Reduced) == 0 || len(last.Suspended) > 0 || last.Estimate == 0 || last.Estimate > 900_000 {
 		t.Errorf("over 700 kbit/s: %+v", last)
 	}
 	if diff := cmp.Diff(names(a.camera(), b.camera()), gets); diff != "" {

@@ -29,7 +29,7 @@ func TestPicturesCrossALink(t *testing.T) {
 	if c.nacks != 0 {
 		t.Errorf("%d NACKs without loss", c.nacks)
 	}
-	if n := c.relay.Counters(); n != (RelayCounters{Refreshes: n.Refreshes}) || n.Refreshes > 2 {
+	if n := c.relay.Counters(); n != (RelayCounters{KeyframeRequests: n.KeyframeRequests}) || n.KeyframeRequests > 2 {
 		t.Errorf("counted %+v", n)
 	}
 }
@@ -56,7 +56,7 @@ func TestLossIsRepairedAtTheHop(t *testing.T) {
 		seen(t, got, mic, c.dropped)
 	}
 	n := a.Counters()
-	if n.NACKsSent != before.NACKsSent || n.KeyframesAsked != before.KeyframesAsked || c.plis != asked {
+	if n.NACKsSent != before.NACKsSent || n.PLIsSent != before.PLIsSent || c.plis != asked {
 		t.Errorf("the sender was asked: %+v, before %+v", n, before)
 	}
 	if r := c.relay.Counters(); c.dropped < 50 || r.Retransmitted < 30 || c.nacks == 0 {
@@ -68,7 +68,7 @@ func TestLossIsRepairedAtTheHop(t *testing.T) {
 func TestACut(t *testing.T) {
 	m, a, c, bs := two(t, 1, 1)
 	m.play(a, 2*time.Second, 0)
-	asked := a.Counters().KeyframesAsked
+	asked := a.Counters().PLIsSent
 	c.cut = true
 	m.play(a, 300*time.Millisecond, 0)
 	c.cut = false
@@ -78,8 +78,8 @@ func TestACut(t *testing.T) {
 	if got := seen(t, bs[0].wire.take(t), ssrc, 0); len(got) < 3*25*4 {
 		t.Errorf("%d packets", len(got))
 	}
-	if c.dropped < 20 || a.Counters().KeyframesAsked != asked {
-		t.Errorf("%d dropped, %d key frames asked for", c.dropped, a.Counters().KeyframesAsked-asked)
+	if c.dropped < 20 || a.Counters().PLIsSent != asked {
+		t.Errorf("%d dropped, %d key frames asked for", c.dropped, a.Counters().PLIsSent-asked)
 	}
 }
 

@@ -123,34 +123,34 @@ func (s *source) expect(n int) {
 	s.expected += n
 }
 
-// Want is a source and how high it is wanted, 1 for audio.
-type Want struct {
+// Subscription is a source and how high it is wanted, 1 for audio.
+type Subscription struct {
 	Source room.SourceName
 	Height int
 }
 
-// Gets returns what a participant is sent, or will be in a moment.
-func (r *Room) Gets(id room.EndpointID) []Want {
+// Subscriptions returns what a participant is sent, or will be in a moment.
+func (r *Room) Subscriptions(id room.EndpointID) []Subscription {
 	p := r.participants[id]
 	if p == nil || p.away() {
 		return nil
 	}
-	var all []Want
+	var all []Subscription
 	for _, w := range p.wanted {
 		if w.height > 0 {
-			all = append(all, Want{w.source.name, int(w.height)})
+			all = append(all, Subscription{w.source.name, int(w.height)})
 		}
 	}
 	for _, s := range r.talkers {
 		if sl := p.slot(s.name); sl != nil && sl.on {
-			all = append(all, Want{s.name, 1})
+			all = append(all, Subscription{s.name, 1})
 		}
 	}
 	return all
 }
 
-// Expect pulls and keeps what a participant gets who is about to arrive, until it is called with nothing.
-func (r *Room) Expect(now time.Time, id room.EndpointID, wants []Want) []Effect {
+// Prefetch pulls and keeps what a participant gets who is about to arrive, until it is called with nothing.
+func (r *Room) Prefetch(now time.Time, id room.EndpointID, wants []Subscription) []Effect {
 	name := "expected: " + string(id)
 	if len(wants) == 0 {
 		if r.relays[name] == nil {
@@ -161,7 +161,7 @@ func (r *Room) Expect(now time.Time, id room.EndpointID, wants []Want) []Effect 
 	r.JoinRelay(now, name, nil)
 	var fx []Effect
 	for _, w := range wants {
-		fx = append(fx, r.Pull(now, name, w.Source, []int{w.Height})...)
+		fx = append(fx, r.Subscribe(now, name, w.Source, []int{w.Height})...)
 	}
 	return fx
 }

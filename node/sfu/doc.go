@@ -112,7 +112,7 @@
 // # Other nodes
 //
 // A link is one more receiver, and at the far node one more source. [Relay] is another node that pulls sources from here
-// ([Room.Pull]); [Remote] is a participant that another node serves. A node may be both for one source: the path from
+// ([Room.Subscribe]); [Remote] is a participant that another node serves. A node may be both for one source: the path from
 // origin to leaf is chosen elsewhere (cascade/route).
 //
 // To a relay go the packets of the forwarding table as they are: SSRC, sequence number and timestamp are the sender's all
@@ -121,7 +121,7 @@
 // it begins with the clock's seconds, goes on over wraps, and jumps by two when the sender's stream begins anew. A Remote's packets go on
 // to relays with the mark that they came with. Before a packet goes to a participant the mark is blanked.
 //
-// A link carries every encoding that somebody behind it needs, once. [Wanted] says in which heights a Remote's sources are wanted here,
+// A link carries every encoding that somebody behind it needs, once. [UpstreamSubscription] says in which heights a Remote's sources are wanted here,
 // pulls included, since the caller makes pulls of it. When a node is to get other encodings it gets those of before for a second more:
 // receivers behind it change over at a key frame. Packets that come twice, by two ways during a change of route, are taken once, by their
 // 40 bits over the last 1024; a jump of more than 3000 is a stream that begins anew, at once. What comes up to 64 packets too late to be
@@ -131,7 +131,7 @@
 // directly before one are left out.
 //
 // Nodes that speak a version before 4 (cascade/wire) know one encoding at a time, chosen by the origin for all. They are sent the one for the
-// greatest height that they ask for, and one that they go over to has numbers above those of all others ([Room.PullOne]). What they send
+// greatest height that they ask for, and one that they go over to has numbers above those of all others ([Room.SubscribeSingleEncoding]). What they send
 // goes to everybody here: its marks do not say that others may come beside it.
 //
 // Repair ends at each hop. A Remote asks the node that it pulls from ([Upstream]): NACKs for gaps as toward senders, and
@@ -142,7 +142,7 @@
 // for a source, but not those that crossed a key frame on the link. Sound is not cached and not repaired: the carrier does
 // that, or nobody. Sender reports go on as they are, without blocks, once a second and encoding.
 //
-// Where the carrier retransmits ([Relay.SetRepairs]), the first NACK for a packet that the link was given is ignored.
+// Where the carrier retransmits ([Relay.SetCarrierRetransmits]), the first NACK for a packet that the link was given is ignored.
 //
 // A remote source offers what a local one does. Once a receiver's downlink has capped it, and until that limit ends, the node subscribes to
 // all layers below the wanted height too. For 1.5 s it counts on them before they arrive.
@@ -167,25 +167,25 @@
 //
 // The highest layer that is left replaces a shed one, whatever heights were subscribed to; a relay subscribes to it upstream. A
 // [packet.ShedNotice] tells the nodes behind the link, which then send no NACK or PLI for shed encodings and report the source to their
-// receivers as reduced or suspended ([Condition]). The notice is repeated every second and expires after 3.5 s. While a room sheds, its
+// receivers as reduced or suspended ([DownlinkStatus]). The notice is repeated every second and expires after 3.5 s. While a room sheds, its
 // retransmissions are limited to a quarter of its share. What still does not fit the link drops by [Class], the highest first.
 //
 // # Dominant speaker
 //
-// Every node guesses from the levels that it hears, those of Remotes included ([Guess]). The guess counts until somebody
+// Every node guesses from the levels that it hears, those of Remotes included ([DetectedSpeaker]). The guess counts until somebody
 // who knows better speaks ([Room.SetDominant]), and again when that is taken back.
 //
 // # Moving
 //
 // [Participant.Export] stops all sending to the participant and returns where its streams stand; [Room.Import] goes on
 // at another node without a gap in the numbers. A stream whose encoding is unknown there waits for a key frame.
-// After a crash the numbers jump, and every stream sends padding once so that its receiver follows ([Participant.Jumped]).
+// After a crash the numbers jump, and every stream sends padding once so that its receiver follows ([Participant.MarkJumped]).
 // A receiver in plain mode then gets new SSRCs for all sources ([Room.Reannounce]). Those that it was told of after the last record
 // stay with it, unused: nobody knows them.
 //
 // Nobody else notices. At the old node [Room.Depart] makes a Remote of the participant, in place, at the new one Import makes
 // a participant of the Remote: the sources stay what they are, with their caches and all who get them, and their numbers of
-// 40 bits go on, so that packets are taken once, by whichever way, and what is missing is asked for. [Room.Expect] has the
+// 40 bits go on, so that packets are taken once, by whichever way, and what is missing is asked for. [Room.Prefetch] has the
 // new node pull and keep, for some moments sound too, what the participant gets, before it comes: what arrives between its
 // last packet there and its first one here goes out when it is here.
 //

@@ -13,7 +13,7 @@ const (
 )
 
 // SetDominant says who the dominant speaker is, and who was before, latest first: from now on that counts, and what this
-// node hears is only a [Guess]. With an empty id the node's own guess counts again.
+// node hears is only a [DetectedSpeaker]. With an empty id the node's own guess counts again.
 func (r *Room) SetDominant(now time.Time, id room.EndpointID, previous []room.EndpointID) []Effect {
 	r.word = id
 	if id == "" {
@@ -101,7 +101,7 @@ func (r *Room) listen(now time.Time) []Effect {
 	id, ok := r.detector.Dominant()
 	if ok && id != r.guess {
 		r.guess = id
-		fx = append(fx, Guess{id})
+		fx = append(fx, DetectedSpeaker{id})
 	}
 	if ok && r.word == "" && id != r.dominant {
 		return append(fx, r.enthrone(now, id, r.before(id))...)

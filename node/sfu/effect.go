@@ -31,11 +31,11 @@ type Forwarded struct {
 	Sources []room.SourceName
 }
 
-// Condition tells a receiver how its line does, in order of names: which pictures it gets smaller than it wants for the sake of its downlink or of a link, and
+// DownlinkStatus tells a receiver how its line does, in order of names: which pictures it gets smaller than it wants for the sake of its downlink or of a link, and
 // which not at all.
-type Condition struct {
+type DownlinkStatus struct {
 	To                 room.EndpointID
-	Carries            int // bits a second, 0 when the line has shown no limit
+	Estimate           int // bits a second, 0 when the line has shown no limit
 	Reduced, Suspended []room.SourceName
 }
 
@@ -45,15 +45,15 @@ type SenderConstraints struct {
 	MaxHeight int
 }
 
-// Wanted says how high a source of a Remote is wanted here, or by a node that pulls it from here: all heights, the greatest first, none
+// UpstreamSubscription says how high a source of a Remote is wanted here, or by a node that pulls it from here: all heights, the greatest first, none
 // when nobody wants it. Audio has one.
-type Wanted struct {
+type UpstreamSubscription struct {
 	Source  room.SourceName
 	Heights []int
 }
 
-// Guess says who is the dominant speaker by what this node hears.
-type Guess struct{ Endpoint room.EndpointID }
+// DetectedSpeaker says who is the dominant speaker by what this node hears.
+type DetectedSpeaker struct{ Endpoint room.EndpointID }
 
 // Speaking names local microphones that are active. Other nodes may not be subscribed to them: see [Room.SetSpeaking].
 type Speaking struct{ Sources []room.SourceName }
@@ -85,15 +85,15 @@ type Reorder struct {
 	Encodings []room.Encoding
 }
 
-func (Reorder) effect()           {}
-func (VideoMap) effect()          {}
-func (AudioMap) effect()          {}
-func (Forwarded) effect()         {}
-func (Condition) effect()         {}
-func (SenderConstraints) effect() {}
-func (Wanted) effect()            {}
-func (Speaking) effect()          {}
-func (Guess) effect()             {}
-func (Dominant) effect()          {}
-func (Announce) effect()          {}
-func (Withdraw) effect()          {}
+func (Reorder) effect()              {}
+func (VideoMap) effect()             {}
+func (AudioMap) effect()             {}
+func (Forwarded) effect()            {}
+func (DownlinkStatus) effect()       {}
+func (SenderConstraints) effect()    {}
+func (UpstreamSubscription) effect() {}
+func (Speaking) effect()             {}
+func (DetectedSpeaker) effect()      {}
+func (Dominant) effect()             {}
+func (Announce) effect()             {}
+func (Withdraw) effect()             {}

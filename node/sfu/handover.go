@@ -73,7 +73,7 @@ func (p *Participant) freeze() {
 }
 
 // Import adds a participant who comes from another node, with what [Participant.Export] returned there. Its streams go on
-// where they stood, with what the caches have that came since ([Room.Expect]); its sources and constraints are set as for
+// where they stood, with what the caches have that came since ([Room.Prefetch]); its sources and constraints are set as for
 // anybody. Who was a Remote stays in place: its sources go on, for those who get them too. The reference time of its
 // feedback jumps.
 func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool, f *session.Forwarding) *Participant {
@@ -104,10 +104,10 @@ func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool,
 	return p
 }
 
-// Jumped says that the participant was imported after [session.Participant.Jump]. When its transport is up, every stream sends one
+// MarkJumped says that the participant was imported after [session.Participant.Jump]. When its transport is up, every stream sends one
 // packet of padding. A stream that stayed idle over two jumps would be half the sequence space ahead of its receiver, which would then
 // guess the wrong rollover counter for good (RFC 3711 3.3.1).
-func (p *Participant) Jumped() {
+func (p *Participant) MarkJumped() {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	p.down.jumped = true
@@ -146,7 +146,7 @@ func (r *Room) withdrawOrphans(fx []Effect, now time.Time) []Effect {
 	return fx
 }
 
-// announceJump sends the padding that [Participant.Jumped] promises.
+// announceJump sends the padding that [Participant.MarkJumped] promises.
 func (d *downlink) announceJump() {
 	set := d.p.set
 	for _, s := range d.slots {

@@ -286,7 +286,7 @@ func TestIdleStreamsFollowJumps(t *testing.T) {
 		value.Jump()
 		out := new(wire)
 		p := NewRoom(Config{}).Import(r.now, b.id, out, false, &value.Forwarding)
-		p.Jumped()
+		p.MarkJumped()
 		p.Connected(r.now)
 		for _, raw := range out.rtp {
 			var got rtp.Packet

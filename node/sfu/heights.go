@@ -73,7 +73,7 @@ func (s *source) ask(fx []Effect, heights []int) []Effect {
 		return fx
 	}
 	s.asked = slices.Clone(heights)
-	return append(fx, Wanted{s.name, s.asked})
+	return append(fx, UpstreamSubscription{s.name, s.asked})
 }
 
 // mostHeights bounds the heights that another node is told. Between two that are near to each other there is hardly an encoding.

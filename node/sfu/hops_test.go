@@ -261,14 +261,14 @@ func TestKeyframeRequestsAreMerged(t *testing.T) {
 		people = append(people, m.sites[2].join(n, 1))
 	}
 	m.play(a, 3*time.Second, 0)
-	p1, p2, asked := first.plis, second.plis, a.Counters().KeyframesAsked
+	p1, p2, asked := first.plis, second.plis, a.Counters().PLIsSent
 	for _, p := range people {
 		ssrc, _ := p.ssrc(a.camera())
 		p.rtcp(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 		m.wait(4 * time.Millisecond)
 	}
 	m.play(a, 2*time.Second, 0)
-	if first.plis-p1 != 1 || second.plis-p2 != 1 || a.Counters().KeyframesAsked-asked != 1 {
-		t.Errorf("asked %d, %d, %d times", second.plis-p2, first.plis-p1, a.Counters().KeyframesAsked-asked)
+	if first.plis-p1 != 1 || second.plis-p2 != 1 || a.Counters().PLIsSent-asked != 1 {
+		t.Errorf("asked %d, %d, %d times", second.plis-p2, first.plis-p1, a.Counters().PLIsSent-asked)
 	}
 }

@@ -79,7 +79,7 @@ func (u *uplink) sendPLI(l *layer, since, now time.Time) bool {
 		return false
 	}
 	l.asked, l.pending = now, false
-	u.counters.KeyframesAsked++
+	u.counters.PLIsSent++
 	u.rtcp = packet.AppendRR(u.rtcp[:0], u.p.ssrc, nil)
 	u.rtcp = packet.AppendPLI(u.rtcp, u.p.ssrc, l.ssrc)
 	u.send(l)

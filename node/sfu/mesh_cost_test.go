@@ -33,7 +33,7 @@ func passOn(t testing.TB, n int, codec Codec, remote bool) (send func(), out *dr
 	for i := range n {
 		node := fmt.Sprint(i)
 		r.room.JoinRelay(r.now, node, out)
-		r.do(r.room.Pull(r.now, node, a.camera(), []int{720}))
+		r.do(r.room.Subscribe(r.now, node, a.camera(), []int{720}))
 		id := endpoint(byte(10 + i))
 		r.room.Join(r.now, id, &sink{}).Connected(r.now)
 		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, Default: 720}))

@@ -123,7 +123,7 @@ func TestConcurrentCrossing(t *testing.T) {
 		p := []*person{local, there}[rnd.IntN(2)]
 		switch rnd.IntN(8) {
 		case 0, 1, 2:
-			r.do(r.room.Pull(r.now, strconv.Itoa(rnd.IntN(3)), []room.SourceName{p.camera(), p.mic()}[rnd.IntN(2)], []int{rnd.IntN(3) * 360, 180}[:rnd.IntN(3)]))
+			r.do(r.room.Subscribe(r.now, strconv.Itoa(rnd.IntN(3)), []room.SourceName{p.camera(), p.mic()}[rnd.IntN(2)], []int{rnd.IntN(3) * 360, 180}[:rnd.IntN(3)]))
 		case 3:
 			if rnd.IntN(30) == 0 {
 				r.do(r.room.SetSources(r.now, p.id, p.source(1+rnd.IntN(3))))

@@ -237,7 +237,7 @@ func (m *mesh) pulls() {
 		}
 		fx := s.effects()
 		for _, e := range fx {
-			if e, ok := e.(Wanted); ok {
+			if e, ok := e.(UpstreamSubscription); ok {
 				s.want(e.Source, e.Heights)
 			}
 		}
@@ -259,11 +259,11 @@ func (c *cable) pull(name room.SourceName, heights []int) {
 	c.pulled[name] = len(heights) > 0
 	c.m.after(c.delay, func() {
 		if !c.single {
-			c.from.do(c.from.room.Pull(c.m.now, c.to.name, name, heights))
+			c.from.do(c.from.room.Subscribe(c.m.now, c.to.name, name, heights))
 		} else if len(heights) == 0 {
-			c.from.do(c.from.room.PullOne(c.m.now, c.to.name, name, 0))
+			c.from.do(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, 0))
 		} else {
-			c.from.do(c.from.room.PullOne(c.m.now, c.to.name, name, heights[0]))
+			c.from.do(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, heights[0]))
 		}
 	})
 }

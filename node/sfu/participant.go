@@ -53,7 +53,7 @@ type Participant struct {
 	plain        bool
 	constrained  bool
 	constraints  allocate.Constraints
-	sounds       Sounds
+	sounds       AudioSubscription
 	sources      []*source
 	used         map[uint32]bool // SSRCs that the participant ever saw or sends
 	video, audio board
@@ -142,8 +142,8 @@ func (p *Participant) Tick(now time.Time) {
 	}
 }
 
-// RoundTrip returns the round trip time to the participant, 0 as long as it is not known.
-func (p *Participant) RoundTrip() time.Duration { return time.Duration(p.rtt.Load()) }
+// RTT returns the round trip time to the participant, 0 as long as it is not known.
+func (p *Participant) RTT() time.Duration { return time.Duration(p.rtt.Load()) }
 
 // roundTrip returns the round trip time to the participant, or what it usually is.
 func (p *Participant) roundTrip() time.Duration {
@@ -155,20 +155,20 @@ func (p *Participant) roundTrip() time.Duration {
 
 // Counters count what a participant sent and was sent.
 type Counters struct {
-	Packets, Octets  uint64 // RTP received
-	Malformed        uint64 // RTP that could not be read
-	Unknown          uint64 // RTP of SSRCs that were not announced, or of another payload type
-	Duplicates       uint64 // RTP received before, or too old
-	Recovered        uint64 // RTP that came by retransmission
-	NACKsSent        uint64 // sequence numbers asked for
-	KeyframesAsked   uint64 // picture loss indications sent to the participant
-	MalformedRTCP    uint64
-	Feedback         uint64 // feedback packets received: transport-cc, REMB
-	ForwardedPackets uint64 // RTP sent to the participant
-	ForwardedOctets  uint64
-	Retransmitted    uint64 // packets sent again
-	Refused          uint64 // NACKed packets that were not sent again: too often, too much, too old
-	SendErrors       uint64
+	Packets, Octets    uint64 // RTP received
+	Malformed          uint64 // RTP that could not be read
+	Unknown            uint64 // RTP of SSRCs that were not announced, or of another payload type
+	Duplicates         uint64 // RTP received before, or too old
+	Recovered          uint64 // RTP that came by retransmission
+	NACKsSent          uint64 // sequence numbers asked for
+	PLIsSent           uint64 // picture loss indications sent to the participant
+	MalformedRTCP      uint64
+	Feedback           uint64 // feedback packets received: transport-cc, REMB
+	ForwardedPackets   uint64 // RTP sent to the participant
+	ForwardedOctets    uint64
+	Retransmitted      uint64 // packets sent again
+	RetransmitsRefused uint64 // NACKed packets that were not sent again: too often, too much, too old
+	SendErrors         uint64
 }
 
 // Counters returns what was counted so far.
@@ -179,7 +179,7 @@ func (p *Participant) Counters() Counters {
 	defer p.down.mu.Unlock()
 	d := &p.down.counters
 	c.MalformedRTCP, c.Feedback = d.MalformedRTCP, d.Feedback
-	c.ForwardedPackets, c.ForwardedOctets, c.Retransmitted, c.Refused = p.down.packets, p.down.octets, d.Retransmitted, d.Refused
+	c.ForwardedPackets, c.ForwardedOctets, c.Retransmitted, c.RetransmitsRefused = p.down.packets, p.down.octets, d.Retransmitted, d.RetransmitsRefused
 	c.SendErrors += d.SendErrors
 	return c
 }

@@ -91,7 +91,7 @@ func (p placement) rig(t testing.TB) *rig {
 // route does with an effect what a conference does.
 func (c *chain) route(at *site, e Effect) {
 	switch e := e.(type) {
-	case Wanted:
+	case UpstreamSubscription:
 		at.want(e.Source, e.Heights)
 	case Speaking:
 		for _, s := range c.sites {

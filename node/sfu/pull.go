@@ -37,14 +37,14 @@ func (r *Room) LeaveRelay(now time.Time, node string) []Effect {
 	return r.take(now, fx)
 }
 
-// Pull says that a node wants a source in the heights given, or no more when there are none; of audio any height will do. It gets every
+// Subscribe says that a node wants a source in the heights given, or no more when there are none; of audio any height will do. It gets every
 // encoding that one of them needs. A source that is not there yet is sent when it appears.
-func (r *Room) Pull(now time.Time, node string, name room.SourceName, heights []int) []Effect {
+func (r *Room) Subscribe(now time.Time, node string, name room.SourceName, heights []int) []Effect {
 	return r.pull(now, node, name, heights, nil)
 }
 
-// PullOne is Pull for a node that takes one encoding at a time.
-func (r *Room) PullOne(now time.Time, node string, name room.SourceName, height int) []Effect {
+// SubscribeSingleEncoding is Pull for a node that takes one encoding at a time.
+func (r *Room) SubscribeSingleEncoding(now time.Time, node string, name room.SourceName, height int) []Effect {
 	if height <= 0 {
 		return r.pull(now, node, name, nil, nil)
 	}
@@ -89,7 +89,7 @@ func (y *Relay) add(name room.SourceName, follows *follower) bool {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	if len(y.pulls) == mostPulls {
-		y.counters.Full++
+		y.counters.SubscriptionsRefused++
 		return false
 	}
 	y.pulls[name] = &pull{relay: y, name: name, refreshes: mostRefresh, follows: follows}

@@ -37,7 +37,7 @@ func TestThePullCountsAsAWant(t *testing.T) {
 	r.effects()
 	var got []SenderConstraints
 	pull := func(node string, h int) {
-		r.do(r.room.Pull(r.now, node, a.camera(), heights(h)))
+		r.do(r.room.Subscribe(r.now, node, a.camera(), heights(h)))
 		got = append(got, told[SenderConstraints](r)...)
 	}
 	pull("one", 360)
@@ -70,7 +70,7 @@ func TestPullsWaitForTheirSource(t *testing.T) {
 	r.room.JoinRelay(r.now, "far", out)
 	a := r.known(1)
 	for _, name := range []room.SourceName{a.camera(), a.mic(), "nonsense", "", "0000000x-v0"} {
-		r.do(r.room.Pull(r.now, "far", name, []int{720}))
+		r.do(r.room.Subscribe(r.now, "far", name, []int{720}))
 	}
 	if n := len(r.room.relays["far"].pulls); n != 2 {
 		t.Errorf("%d pulls are kept", n)
@@ -102,7 +102,7 @@ func TestPullsWaitForTheirSource(t *testing.T) {
 			t.Errorf("%d packets of sources that are gone", n)
 		}
 	}
-	r.do(r.room.Pull(r.now, "far", a.camera(), nil))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
 	r.do(r.room.SetSources(r.now, a.id, a.source(1)))
 	if n := sent(); n != 1 {
 		t.Errorf("%d packets, want sound alone", n)
@@ -117,9 +117,9 @@ func TestPullsAreBounded(t *testing.T) {
 	r := newRig(t)
 	y := r.room.JoinRelay(r.now, "far", &lane{})
 	for i := range mostPulls + 10 {
-		r.room.Pull(r.now, "far", room.SourceName(fmt.Sprintf("%08x-v0", i)), []int{720})
+		r.room.Subscribe(r.now, "far", room.SourceName(fmt.Sprintf("%08x-v0", i)), []int{720})
 	}
-	if n := len(y.pulls); n != mostPulls || y.Counters().Full != 10 {
+	if n := len(y.pulls); n != mostPulls || y.Counters().SubscriptionsRefused != 10 {
 		t.Errorf("%d pulls, %+v", n, y.Counters())
 	}
 }
@@ -134,11 +134,11 @@ func TestAPullAsksForAKeyFrame(t *testing.T) {
 	a.film(false, 0)
 	a.wire.plis(t)
 	r.room.JoinRelay(r.now, "far", &lane{})
-	r.do(r.room.Pull(r.now, "far", a.camera(), []int{720}))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
 	if diff := cmp.Diff([]uint32{cameraSSRC(0)}, a.wire.plis(t)); diff != "" {
 		t.Error(diff)
 	}
-	r.do(r.room.Pull(r.now, "far", a.camera(), []int{180}))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{180}))
 	if n := len(a.wire.plis(t)); n != 0 {
 		t.Error("another height asks again")
 	}
@@ -156,12 +156,12 @@ func TestWhatIsWantedOfRemotes(t *testing.T) {
 		t.Errorf("before it is old enough: %v", fx)
 	}
 	r.wait(20 * time.Millisecond)
-	camera := func(all ...int) Effect { return Wanted{a.camera(), all} }
-	mic := func(all ...int) Effect { return Wanted{a.mic(), all} }
+	camera := func(all ...int) Effect { return UpstreamSubscription{a.camera(), all} }
+	mic := func(all ...int) Effect { return UpstreamSubscription{a.mic(), all} }
 	expect := func(what string, want ...Effect) {
 		t.Helper()
 		got := slices.DeleteFunc(r.effects(), func(e Effect) bool {
-			w, ok := e.(Wanted)
+			w, ok := e.(UpstreamSubscription)
 			return !ok || w.Source.Endpoint() != a.id
 		})
 		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
@@ -174,15 +174,15 @@ func TestWhatIsWantedOfRemotes(t *testing.T) {
 	c := r.join(3, 1)
 	c.want(-1, 720)
 	r.room.JoinRelay(r.now, "far", &lane{})
-	r.do(r.room.Pull(r.now, "far", a.mic(), []int{1}))
-	r.do(r.room.Pull(r.now, "far", a.camera(), []int{360}))
+	r.do(r.room.Subscribe(r.now, "far", a.mic(), []int{1}))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{360}))
 	expect("more come", camera(720, 360))
 	for _, p := range []*person{b, c} {
 		r.do(r.room.Leave(r.now, p.id))
 		delete(r.people, p.n)
 	}
 	expect("only a relay is left", camera(360))
-	r.do(r.room.Pull(r.now, "far", a.mic(), nil))
+	r.do(r.room.Subscribe(r.now, "far", a.mic(), nil))
 	expect("sound is not pulled", mic())
 	r.do(r.room.LeaveRelay(r.now, "far"))
 	expect("nobody again", camera())
@@ -191,7 +191,7 @@ func TestWhatIsWantedOfRemotes(t *testing.T) {
 	r.do(r.room.Leave(r.now, a.id))
 	expect("it leaves")
 	r.join(1, 1)
-	if n := len(of[Wanted](r.effects())); n != 0 {
+	if n := len(of[UpstreamSubscription](r.effects())); n != 0 {
 		t.Error("sound of somebody local is told to be wanted")
 	}
 }
@@ -201,7 +201,7 @@ func TestReportNamesRelays(t *testing.T) {
 	a, _ := r.join(1, 3), r.join(2, 1)
 	for _, node := range []string{"two", "one"} {
 		r.room.JoinRelay(r.now, node, &lane{})
-		r.do(r.room.Pull(r.now, node, a.camera(), []int{720}))
+		r.do(r.room.Subscribe(r.now, node, a.camera(), []int{720}))
 	}
 	a.film(true, 1)
 	got := r.room.Report(r.now)[1]
@@ -219,7 +219,7 @@ func TestNothingAfterTheEnd(t *testing.T) {
 	a.film(true, 0)
 	s := r.room.sources[a.camera()]
 	old := s.table.Load()
-	r.do(r.room.Pull(r.now, "far", a.camera(), nil))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
 	out.clear()
 	in := inbound{to: old, bytes: a.frame(0, false)[0], origin: origin{layer: s.layers[0]}, at: r.now}
 	a.burst.deliver([]inbound{in})

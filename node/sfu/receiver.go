@@ -18,18 +18,18 @@ func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) 
 	return r.take(now, r.settle(now, p))
 }
 
-// Sounds are the audio sources that a receiver does not want, or the only ones that it does. The zero value is all.
-type Sounds struct {
-	Few              bool // only those of Include
+// AudioSubscription are the audio sources that a receiver does not want, or the only ones that it does. The zero value is all.
+type AudioSubscription struct {
+	IncludeOnly      bool // only those of Include
 	Include, Exclude []room.SourceName
 }
 
-func (s *Sounds) wants(name room.SourceName) bool {
-	return !slices.Contains(s.Exclude, name) && (!s.Few || slices.Contains(s.Include, name))
+func (s *AudioSubscription) wants(name room.SourceName) bool {
+	return !slices.Contains(s.Exclude, name) && (!s.IncludeOnly || slices.Contains(s.Include, name))
 }
 
-// SetSounds says which audio a receiver wants.
-func (r *Room) SetSounds(now time.Time, id room.EndpointID, s Sounds) []Effect {
+// SetAudioSubscription says which audio a receiver wants.
+func (r *Room) SetAudioSubscription(now time.Time, id room.EndpointID, s AudioSubscription) []Effect {
 	p := r.participants[id]
 	if p == nil {
 		return r.take(now, nil)

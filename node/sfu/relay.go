@@ -55,11 +55,11 @@ type Relay struct {
 
 // RelayCounters count what another node was sent again or not.
 type RelayCounters struct {
-	Retransmitted uint64 // packets sent again
-	Refused       uint64 // NACKed packets that were not sent again: too often, too much, not there
-	Refreshes     uint64 // requests for key frames that were passed on
-	Malformed     uint64 // feedback that could not be read
-	Full          uint64 // pulls that were one too many
+	Retransmitted        uint64 // packets sent again
+	RetransmitsRefused   uint64 // NACKed packets that were not sent again: too often, too much, not there
+	KeyframeRequests     uint64 // requests for key frames that were passed on
+	Malformed            uint64 // feedback that could not be read
+	SubscriptionsRefused uint64 // pulls that were one too many
 }
 
 // pull is one source that a relay pulls.
@@ -179,8 +179,8 @@ func (y *Relay) Feedback(source room.SourceName, encoding int, compound []byte, 
 // SetRTT says how long a packet takes to the other node and back.
 func (y *Relay) SetRTT(d time.Duration) { y.rtt.Store(int64(d)) }
 
-// SetRepairs says whether the carrier to the other node retransmits lost packets itself.
-func (y *Relay) SetRepairs(on bool) { y.repairs.Store(on) }
+// SetCarrierRetransmits says whether the carrier to the other node retransmits lost packets itself.
+func (y *Relay) SetCarrierRetransmits(on bool) { y.repairs.Store(on) }
 
 // Counters returns what was counted so far.
 func (y *Relay) Counters() RelayCounters {
@@ -280,7 +280,7 @@ func (p *pull) retransmit(encoding int, seq uint16, now time.Time) {
 		if ok {
 			y.counters.Retransmitted++
 		} else {
-			y.counters.Refused++
+			y.counters.RetransmitsRefused++
 		}
 	})
 	if ok {
@@ -330,6 +330,6 @@ func (p *pull) refresh(encoding int, now time.Time) *layer {
 		return nil
 	}
 	p.refreshes--
-	withLock(&p.relay.mu, func() { p.relay.counters.Refreshes++ })
+	withLock(&p.relay.mu, func() { p.relay.counters.KeyframeRequests++ })
 	return p.source.layers[encoding]
 }

@@ -363,7 +363,7 @@ func TestARelayPassesOnBeforeItHasAPicture(t *testing.T) {
 	f := newFar(t, 2)
 	out := &lane{}
 	f.room.JoinRelay(f.now, "far", out)
-	f.do(f.room.Pull(f.now, "far", f.a.camera(), []int{720}))
+	f.do(f.room.Subscribe(f.now, "far", f.a.camera(), []int{720}))
 	p := f.a.frame(1, false)
 	f.bring(1, 5, false, p[0], p[0], p[1])
 	if len(out.rtp) != 2 || len(f.got(t)) != 0 {

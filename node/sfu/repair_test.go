@@ -50,7 +50,7 @@ func TestTheSamePacketAgain(t *testing.T) {
 	if diff := cmp.Diff(want, ask()); diff != "" {
 		t.Error(diff)
 	}
-	if n := y.Counters(); n.Retransmitted != 4 || n.Refused != 5 {
+	if n := y.Counters(); n.Retransmitted != 4 || n.RetransmitsRefused != 5 {
 		t.Errorf("counted %+v", n)
 	}
 }
@@ -59,8 +59,8 @@ func TestTheSamePacketAgain(t *testing.T) {
 // frame that it was switched with by the numbers of after the switch, and gets them with these.
 func TestTheOvertakenStartOfASwitch(t *testing.T) {
 	r, a, y, out := pulled(t, 2)
-	r.do(r.room.Pull(r.now, "far", a.camera(), nil))
-	r.do(r.room.PullOne(r.now, "far", a.camera(), 720))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
+	r.do(r.room.SubscribeSingleEncoding(r.now, "far", a.camera(), 720))
 	a.film(true, 0)
 	a.film(false, 1)
 	r.wait(20 * time.Millisecond)
@@ -123,7 +123,7 @@ func TestRefreshesAreLimited(t *testing.T) {
 		r.wait(100 * time.Millisecond)
 		asked += len(a.wire.plis(t))
 	}
-	if asked < 8 || asked > 50 || y.Counters().Refreshes > 21 {
+	if asked < 8 || asked > 50 || y.Counters().KeyframeRequests > 21 {
 		t.Errorf("%d requests in 10 s, %+v", asked, y.Counters())
 	}
 }
@@ -164,7 +164,7 @@ func TestFeedbackAboutNothing(t *testing.T) {
 	y.Feedback(a.camera(), -1, both, r.now)
 	y.Feedback(a.mic(), 0, both, r.now)
 	y.Feedback(a.camera(), 0, []byte{0x80, 205, 0, 9}, r.now)
-	r.do(r.room.Pull(r.now, "far", a.camera(), nil))
+	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
 	y.Feedback(a.camera(), 0, both, r.now)
 	r.do(r.room.LeaveRelay(r.now, "far"))
 	y.Feedback(a.camera(), 0, both, r.now)
@@ -192,7 +192,7 @@ func FuzzBetweenNodes(f *testing.F) {
 		r.do(r.room.SetSources(r.now, a.id, a.source(2)))
 		c := r.join(2, 1)
 		y := r.room.JoinRelay(r.now, "far", &lane{})
-		r.do(r.room.Pull(r.now, "far", a.camera(), []int{720}))
+		r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
 		mark := packet.NewMark(0).WithCycle(5).WithPicture(true, &packet.Descriptor{})
 		for i := range 3 {
 			m.RTP("upstream", a.camera(), 0, packet.AppendMarked(nil, a.frame(0, true)[i], mark), r.now)

@@ -64,7 +64,7 @@ func (d *downlink) resend(s *slot, seq uint16, now time.Time) {
 	d.sounds.asked = stampOf(now)
 	e := d.sounds.find(s.ssrc, seq)
 	if e == nil || e.times == mostResent || e.sent.age(now) > soundAge || e.again.age(now) < d.repeatsApart() || d.line.Stands() {
-		d.counters.Refused++
+		d.counters.RetransmitsRefused++
 		return
 	}
 	if e.transport != 0 {

@@ -78,12 +78,12 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	place, ok := s.stream.Locate(seq)
 	rate, burst := d.repeatRate()
 	if !ok || d.anew(s) || !s.mayRepeat(seq, d.repeatsApart(), now) {
-		d.counters.Refused++
+		d.counters.RetransmitsRefused++
 		return
 	}
 	from := place.Origin
 	if from.layer == nil {
-		d.counters.Refused++
+		d.counters.RetransmitsRefused++
 		return
 	}
 	var h packet.Header
@@ -101,7 +101,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 		}
 	})
 	if !ok {
-		d.counters.Refused++
+		d.counters.RetransmitsRefused++
 		return
 	}
 	in := inbound{header: h}

@@ -113,7 +113,7 @@ func TestRetransmissionsAreBounded(t *testing.T) {
 	if octets < budgetRate/2 || octets > budgetRate {
 		t.Errorf("%d bytes in a second", octets)
 	}
-	if b.Counters().Refused == 0 {
+	if b.Counters().RetransmitsRefused == 0 {
 		t.Error("nothing was refused")
 	}
 }

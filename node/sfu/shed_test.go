@@ -47,8 +47,8 @@ func (c *chain) setDominant(p *person) {
 }
 
 // told returns the last Condition that p was sent.
-func (p *person) told() (last Condition) {
-	for _, c := range of[Condition](p.r.fx) {
+func (p *person) told() (last DownlinkStatus) {
+	for _, c := range of[DownlinkStatus](p.r.fx) {
 		if c.To == p.id {
 			last = c
 		}
@@ -262,7 +262,7 @@ func TestCarrierRepair(t *testing.T) {
 		link := r.upstream.cables[0]
 		link.delay = 125 * time.Millisecond
 		link.relay.SetRTT(2 * link.delay)
-		link.relay.SetRepairs(way.repairs)
+		link.relay.SetCarrierRetransmits(way.repairs)
 		a, c := r.sender(1, 3), r.join(2, 1)
 		a.stream(2*time.Second, c.wire, 2)
 		link.late, link.loss, link.plis = way.late, way.loss, 0

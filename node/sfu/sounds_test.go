@@ -11,17 +11,17 @@ func TestSounds(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
 	for i, step := range []struct {
-		sounds Sounds
+		sounds AudioSubscription
 		want   []byte
 	}{
-		{Sounds{}, []byte{1, 2}},
-		{Sounds{Exclude: names(a.mic())}, []byte{2}},
-		{Sounds{Few: true}, nil},
-		{Sounds{Few: true, Include: names(a.mic(), "00000009-a0")}, []byte{1}},
-		{Sounds{Few: true, Include: names(a.mic()), Exclude: names(a.mic())}, nil},
-		{Sounds{}, []byte{1, 2}},
+		{AudioSubscription{}, []byte{1, 2}},
+		{AudioSubscription{Exclude: names(a.mic())}, []byte{2}},
+		{AudioSubscription{IncludeOnly: true}, nil},
+		{AudioSubscription{IncludeOnly: true, Include: names(a.mic(), "00000009-a0")}, []byte{1}},
+		{AudioSubscription{IncludeOnly: true, Include: names(a.mic()), Exclude: names(a.mic())}, nil},
+		{AudioSubscription{}, []byte{1, 2}},
 	} {
-		r.do(r.room.SetSounds(r.now, c.id, step.sounds))
+		r.do(r.room.SetAudioSubscription(r.now, c.id, step.sounds))
 		a.speak(1)
 		b.speak(1)
 		var got []byte

@@ -275,8 +275,8 @@ func testAfterAnOutage(t *testing.T, where placement) {
 	if keys != 1 {
 		t.Errorf("%d key frames in the first 0.6 s after an outage, want 1", keys)
 	}
-	if n := c.Counters(); n.Retransmitted != 0 || n.Refused == 0 {
-		t.Errorf("%d packets sent again, %d refused", n.Retransmitted, n.Refused)
+	if n := c.Counters(); n.Retransmitted != 0 || n.RetransmitsRefused == 0 {
+		t.Errorf("%d packets sent again, %d refused", n.Retransmitted, n.RetransmitsRefused)
 	}
 	if limit, known := c.down.line.Limit(); known {
 		t.Errorf("the line has a limit of %d afterwards", limit)
@@ -308,9 +308,9 @@ func TestAThinLineForLong(t *testing.T) {
 			}
 		}
 		thin.got = nil
-		before := c.Counters().Refused
+		before := c.Counters().RetransmitsRefused
 		c.rtcp(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{last})})
-		if c.Counters().Refused != before {
+		if c.Counters().RetransmitsRefused != before {
 			t.Fatalf("packet %d is not sent again, %d packets after a key frame", last, since)
 		}
 	}

@@ -120,7 +120,7 @@ func (s *screen) show(now time.Time) {
 func (v *viewer) ask(s *screen, now time.Time) {
 	var lost []uint16
 	for seq, m := range s.missing {
-		if m.times < mostAsked && now.Sub(m.asked) >= max(v.RoundTrip(), 20*time.Millisecond) {
+		if m.times < mostAsked && now.Sub(m.asked) >= max(v.RTT(), 20*time.Millisecond) {
 			m.asked = now
 			m.times++
 			lost = append(lost, seq)

@@ -18,7 +18,7 @@ func TestTheWordOfTheSequencer(t *testing.T) {
 	d.want(1, 180)
 	r.talk(time.Second, 1)
 	r.talk(2*time.Second, 2)
-	if diff := cmp.Diff([]Guess{{a.id}, {b.id}}, of[Guess](r.effects())); diff != "" {
+	if diff := cmp.Diff([]DetectedSpeaker{{a.id}, {b.id}}, of[DetectedSpeaker](r.effects())); diff != "" {
 		t.Error(diff)
 	}
 	say := func(id room.EndpointID, previous ...room.EndpointID) []Dominant {
@@ -37,7 +37,7 @@ func TestTheWordOfTheSequencer(t *testing.T) {
 	}
 	r.talk(2*time.Second, 1)
 	fx := r.effects()
-	if diff := cmp.Diff([]Guess{{a.id}}, of[Guess](fx)); diff != "" || len(of[Dominant](fx)) != 0 {
+	if diff := cmp.Diff([]DetectedSpeaker{{a.id}}, of[DetectedSpeaker](fx)); diff != "" || len(of[Dominant](fx)) != 0 {
 		t.Errorf("%s, %v", diff, of[Dominant](fx))
 	}
 	if diff := cmp.Diff([]Dominant{{a.id, list(c.id, d.id)}}, say("")); diff != "" {
@@ -45,7 +45,7 @@ func TestTheWordOfTheSequencer(t *testing.T) {
 	}
 	r.talk(2*time.Second, 2)
 	fx = r.effects()
-	if diff := cmp.Diff([]Dominant{{b.id, list(a.id, c.id, d.id)}}, of[Dominant](fx)); diff != "" || len(of[Guess](fx)) != 1 {
+	if diff := cmp.Diff([]Dominant{{b.id, list(a.id, c.id, d.id)}}, of[Dominant](fx)); diff != "" || len(of[DetectedSpeaker](fx)) != 1 {
 		t.Error(diff)
 	}
 	// Somebody who is not here yet.
@@ -79,7 +79,7 @@ func TestVoicesFromOtherNodes(t *testing.T) {
 			o := newRig(t)
 			there := o.join(1, 1)
 			o.room.JoinRelay(o.now, "far", out)
-			o.do(o.room.Pull(o.now, "far", a.mic(), []int{1}))
+			o.do(o.room.Subscribe(o.now, "far", a.mic(), []int{1}))
 			for i := range 150 {
 				level := uint8(20)
 				if i >= 50 {
@@ -93,7 +93,7 @@ func TestVoicesFromOtherNodes(t *testing.T) {
 				m.RTP("upstream", a.mic(), 0, b, r.now)
 				r.talk(20*time.Millisecond, 0)
 			}
-			if diff := cmp.Diff([]Guess{{a.id}}, of[Guess](r.effects())); diff != "" {
+			if diff := cmp.Diff([]DetectedSpeaker{{a.id}}, of[DetectedSpeaker](r.effects())); diff != "" {
 				t.Error(diff)
 			}
 		})
