@@ -32,7 +32,7 @@ func (n *Node) applyAccounts(text string) {
 		n.log.Warn("the accounts stay as they were", "error", err)
 	}
 	if changed {
-		n.rooms.Revise()
+		n.rooms.RefreshRights()
 		n.log.Info("changed accounts are in effect")
 	}
 }

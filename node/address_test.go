@@ -205,7 +205,7 @@ func TestAMeetingGoesOnAtANewAddress(t *testing.T) {
 	soon, stop := context.WithTimeout(ctx, 15*time.Second) // a minute without the node's doing
 	defer stop()
 	eventually(soon, t, "sockets at the old address are given up", func() bool {
-		return !slices.ContainsFunc(n.rooms.Everybody(ctx), func(who conference.Who) bool { return !who.Lost })
+		return !slices.ContainsFunc(n.rooms.Participants(ctx), func(who conference.ParticipantStatus) bool { return !who.Suspended })
 	})
 	for _, g := range []*guest{a, b} {
 		g.Stream().Cut()

@@ -21,7 +21,7 @@ func (c clients) Suspended(s *stream.Session) { c.router.Suspended(s) }
 func (c clients) Resumed(s *stream.Session) {
 	c.router.Resumed(s)
 	if c.n.mover != nil && !c.n.mover.Resumed(s.JID()) {
-		for _, jid := range c.n.rooms.Where(s.JID()) {
+		for _, jid := range c.n.rooms.RoomsOf(s.JID()) {
 			c.n.mover.Astray(jid, s.Endpoint())
 		}
 	}

@@ -56,7 +56,7 @@ func (n *Node) examine(ctx context.Context) doctor.Report {
 	f.Told = n.toldFacts()
 	ordering := n.authority.State()
 	f.Ordering = doctor.Ordering{Last: ordering.Last, Next: ordering.Plan}
-	f.Participants, f.Without, f.Vain = n.rooms.Counts().Participants, n.rooms.Without(), n.rooms.Vain()
+	f.Participants, f.Without, f.Vain = n.rooms.Counts().Participants, n.rooms.WithoutMedia(), n.rooms.UnreachableStreak()
 	wait.Wait()
 	return doctor.Examine(time.Now(), f)
 }

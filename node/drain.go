@@ -31,7 +31,7 @@ func (n *Node) Drain(ctx context.Context) web.Drained {
 			if err := n.mesh.SetDraining(true); err != nil {
 				n.log.Warn("tell the cluster of the drain", "error", err)
 			}
-			d := drain{node: n, turns: plan.NewTurns[conference.Who](), moved: make(chan struct{}, 1)}
+			d := drain{node: n, turns: plan.NewTurns[conference.ParticipantStatus](), moved: make(chan struct{}, 1)}
 			n.drained = d.run(ctx)
 		}
 		n.drained.Left = n.rooms.Counts().Participants
@@ -51,7 +51,7 @@ type drain struct {
 
 	mu     sync.Mutex // guards what follows
 	result web.Drained
-	turns  *plan.Turns[conference.Who]
+	turns  *plan.Turns[conference.ParticipantStatus]
 	tries  int
 }
 
@@ -63,7 +63,7 @@ func (d *drain) run(ctx context.Context) web.Drained {
 		n.mover.Settle(ctx)
 		n.rooms.AwaitHandOff(ctx)
 		// A client whose socket was open already may have joined meanwhile.
-		if ctx.Err() != nil || len(n.others()) == 0 || len(n.rooms.Everybody(ctx)) == 0 {
+		if ctx.Err() != nil || len(n.others()) == 0 || len(n.rooms.Participants(ctx)) == 0 {
 			return d.result
 		}
 	}
@@ -74,7 +74,7 @@ func (d *drain) moveAll(ctx context.Context) {
 	ticker := time.NewTicker(drainLook)
 	defer ticker.Stop()
 	for ctx.Err() == nil && len(n.others()) > 0 {
-		all := n.rooms.Everybody(ctx)
+		all := n.rooms.Participants(ctx)
 		if len(all) == 0 {
 			break
 		}
@@ -91,9 +91,9 @@ func (d *drain) moveAll(ctx context.Context) {
 }
 
 // begin begins to move those whose turn it is.
-func (d *drain) begin(ctx context.Context, all []conference.Who, to []identity.Name) {
-	here := make(map[conference.Who]conference.Who, len(all))
-	leavers := make([]plan.Leaver[conference.Who], 0, len(all))
+func (d *drain) begin(ctx context.Context, all []conference.ParticipantStatus, to []identity.Name) {
+	here := make(map[conference.ParticipantStatus]conference.ParticipantStatus, len(all))
+	leavers := make([]plan.Leaver[conference.ParticipantStatus], 0, len(all))
 	targets := make(map[string][]identity.Name) // by room
 	for _, who := range all {
 		if _, known := targets[who.Room]; !known {
@@ -102,9 +102,9 @@ func (d *drain) begin(ctx context.Context, all []conference.Who, to []identity.N
 		if len(targets[who.Room]) == 0 {
 			continue // the participant stays until the deadline, or until a node comes up in the room's regions
 		}
-		key := conference.Who{Room: who.Room, Endpoint: who.Endpoint} // whatever it is about it
+		key := conference.ParticipantStatus{Room: who.Room, Endpoint: who.Endpoint} // whatever it is about it
 		here[key] = who
-		leavers = append(leavers, plan.Leaver[conference.Who]{Who: key, Room: who.Room, Media: who.Media, Lost: who.Lost})
+		leavers = append(leavers, plan.Leaver[conference.ParticipantStatus]{Who: key, Room: who.Room, Media: who.Media, Lost: who.Suspended})
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -115,7 +115,7 @@ func (d *drain) begin(ctx context.Context, all []conference.Who, to []identity.N
 	}
 }
 
-func (d *drain) move(ctx context.Context, key, who conference.Who, target identity.Name) {
+func (d *drain) move(ctx context.Context, key, who conference.ParticipantStatus, target identity.Name) {
 	outcome, err := d.node.moveAway(ctx, who, target)
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -64,7 +64,7 @@ func TestHandoverOff(t *testing.T) {
 
 	b.Stream().Cut()
 	eventually(ctx, t, "a lost socket", func() bool {
-		return slices.ContainsFunc(first.rooms.Everybody(ctx), func(w conference.Who) bool { return w.Lost })
+		return slices.ContainsFunc(first.rooms.Participants(ctx), func(w conference.ParticipantStatus) bool { return w.Suspended })
 	})
 	followed := make(chan error, 1)
 	go func() { followed <- a.Follow(ctx, second.url()) }()

@@ -330,8 +330,8 @@ func TestResumeBeforeAdoption(t *testing.T) {
 	if err := b.Await(ctx, "the first word", said("first word")); err != nil {
 		t.Error(err)
 	}
-	for _, who := range second.rooms.Everybody(ctx) {
-		if who.Lost {
+	for _, who := range second.rooms.Participants(ctx) {
+		if who.Suspended {
 			t.Errorf("%s counts as lost", who.Endpoint)
 		}
 	}
@@ -382,7 +382,7 @@ func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*s
 		}
 		defer s.Settle()
 		between(s)
-		arrivals = append(arrivals, conference.Arrival{Participant: value, Session: s, Open: func(r conference.LegReceiver) (conference.Leg, error) {
+		arrivals = append(arrivals, conference.Arrival{Participant: value, Session: s, Open: func(r conference.TransportReceiver) (conference.Transport, error) {
 			leg, err := to.edge.Import(value.Media, r)
 			if err != nil {
 				return nil, fmt.Errorf("import leg: %w", err)
@@ -396,7 +396,7 @@ func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*s
 	}
 	var paths []*edge.Path
 	for i, r := range released {
-		path := r.Leg.(*edge.Leg).Path()
+		path := r.Transport.(*edge.Leg).Path()
 		legs[i].Attach(path)
 		paths = append(paths, path)
 	}

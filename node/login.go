@@ -33,7 +33,7 @@ func (n *Node) SetLogin(settings config.Login) error {
 			n.log.Warn("tell the other nodes whether people log in", "error", err)
 		}
 	}
-	n.rooms.Revise()
+	n.rooms.RefreshRights()
 	n.showFace()
 	return nil
 }
@@ -96,7 +96,7 @@ func (n *Node) closed(r *http.Request, room string) string {
 	ctx, cancel := context.WithTimeout(r.Context(), requestGrace)
 	defer cancel()
 	here := make(chan bool, 1)
-	n.rooms.Inhabited(room, func(yes bool) { here <- yes })
+	n.rooms.Occupied(room, func(yes bool) { here <- yes })
 	select {
 	case yes := <-here:
 		if yes {

@@ -15,7 +15,7 @@ import (
 type media struct{ n *Node }
 
 // Open implements conference.Media.
-func (m media) Open(r conference.LegReceiver) (conference.Leg, focus.Transport, error) {
+func (m media) Open(r conference.TransportReceiver) (conference.Transport, focus.Transport, error) {
 	leg, err := m.n.edge.NewLeg(r)
 	if err != nil {
 		return nil, focus.Transport{}, err

@@ -24,7 +24,7 @@ func (n *Node) metrics(listeners []listener) prometheus.Gatherer {
 	}{
 		{"atoll_rooms", "Rooms with somebody at this node.", func() float64 { return float64(n.rooms.Counts().Rooms) }},
 		{"atoll_participants", "Occupants served by this node.", func() float64 { return float64(n.rooms.Counts().Participants) }},
-		{"atoll_participants_without_media", "Participants of this node who should have sound and pictures and have had none for 10 s.", func() float64 { return float64(n.rooms.Without()) }},
+		{"atoll_participants_without_media", "Participants of this node who should have sound and pictures and have had none for 10 s.", func() float64 { return float64(n.rooms.WithoutMedia()) }},
 		{"atoll_draining", "1 while the node takes nobody new.", func() float64 { return truth(n.draining()) }},
 		{"atoll_sockets", "WebSockets of XMPP clients.", func() float64 { return float64(n.streams.Stats().Sockets) }},
 		{"atoll_streams", "XMPP streams, suspended ones included.", func() float64 { return float64(n.streams.Stats().Sessions) }},
@@ -57,7 +57,7 @@ func (n *Node) metrics(listeners []listener) prometheus.Gatherer {
 		{"atoll_media_sent_bytes_total", "Bytes sent to clients.", nil, func() uint64 { return n.edge.Stats().SentBytes }},
 		{"atoll_client_packets_total", clientPackets, direction("sent"), func() uint64 { return n.rooms.Packets().Sent }},
 		{"atoll_client_packets_total", clientPackets, direction("received"), func() uint64 { return n.rooms.Packets().Received }},
-		{"atoll_client_lost_packets_total", clientLost, direction("sent"), func() uint64 { return n.rooms.Packets().SentAgain }},
+		{"atoll_client_lost_packets_total", clientLost, direction("sent"), func() uint64 { return n.rooms.Packets().Retransmitted }},
 		{"atoll_client_lost_packets_total", clientLost, direction("received"), func() uint64 { return n.rooms.Packets().Missing }},
 		{"atoll_media_send_failed_total", "Datagrams that the system did not take or that had no way to the client.", nil, func() uint64 { return n.edge.Stats().SendFailed }},
 		{"atoll_media_dropped_total", dropped, reason("garbage"), func() uint64 { return n.edge.Stats().Garbage + n.edge.Stats().Oversized }},

@@ -67,10 +67,10 @@ func (n *Node) successors() []identity.Name {
 }
 
 // moveAway moves a participant to another node.
-func (n *Node) moveAway(ctx context.Context, who conference.Who, to identity.Name) (plan.Outcome, error) {
+func (n *Node) moveAway(ctx context.Context, who conference.ParticipantStatus, to identity.Name) (plan.Outcome, error) {
 	way := plan.Restart
 	switch {
-	case who.Lost: // nobody can be told anything
+	case who.Suspended: // nobody can be told anything
 		way = plan.Bare
 	case n.cfg.Handover == config.HandoverOff:
 		way = plan.Invite

@@ -70,7 +70,7 @@ func TestMove(t *testing.T) {
 		who      *guest
 		from, to *Node
 	}{{a, first, second}, {a, second, first}, {a, first, second}, {b, first, second}} {
-		who := conference.Who{Room: "moving@conference.localhost", Endpoint: room.EndpointID(m.who.Endpoint())}
+		who := conference.ParticipantStatus{Room: "moving@conference.localhost", Endpoint: room.EndpointID(m.who.Endpoint())}
 		began := time.Now()
 		outcome, err := m.from.moveAway(ctx, who, m.to.name)
 		if err != nil || outcome != plan.Moved {

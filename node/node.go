@@ -259,7 +259,7 @@ func (n *Node) wire() {
 		Key:    n.cfg.Secret.Derive("conference id"),
 		Rand:   n.rand,
 
-		RoundTrips: n.roundTrips, Connects: n.connects, Renew: n.renew(),
+		RoundTrips: n.roundTrips, ConnectTimes: n.connects, Renew: n.renew(),
 		Busy:  func() bool { return n.streams.Busy() },
 		Login: n.login, Policy: n.policy, Standby: elsewhere{n}.pusher,
 

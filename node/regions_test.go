@@ -123,7 +123,7 @@ func TestDrainKeepsToTheRegion(t *testing.T) {
 	defer expire()
 	left := make(chan int, 1)
 	go func() { left <- last.Drain(deadline).Left }()
-	eventually(ctx, t, "the unbound room to move", func() bool { return len(us.rooms.Where(control.JID())) == 1 })
+	eventually(ctx, t, "the unbound room to move", func() bool { return len(us.rooms.RoomsOf(control.JID())) == 1 })
 	time.Sleep(1500 * time.Millisecond) // standbys are chosen once a second
 	bound.Chat("still here")
 	if err := bound.Await(ctx, "chat at the last allowed node", said("still here")); err != nil {

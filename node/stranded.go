@@ -24,10 +24,10 @@ func (n *Node) fetchStranded(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, strandedFor)
 	defer cancel()
 	began := time.Now()
-	legs := make(map[conference.Who]*edge.Leg) // of before, which may be stranded
-	for _, who := range n.rooms.Everybody(ctx) {
+	legs := make(map[conference.ParticipantStatus]*edge.Leg) // of before, which may be stranded
+	for _, who := range n.rooms.Participants(ctx) {
 		if l := n.legOf(ctx, who); l != nil {
-			who.Lost = false
+			who.Suspended = false
 			legs[who] = l
 		}
 	}
@@ -39,7 +39,7 @@ func (n *Node) fetchStranded(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		here := n.rooms.Everybody(ctx)
+		here := n.rooms.Participants(ctx)
 		for who, leg := range legs {
 			switch p := leg.Path(); {
 			case n.legOf(ctx, who) != leg, p == nil:
@@ -51,7 +51,7 @@ func (n *Node) fetchStranded(ctx context.Context) {
 			case slices.Contains(here, who): // its socket is there
 				delete(legs, who)
 				n.log.Info("a participant is invited anew: its media went to an earlier address", "participant", who.Endpoint)
-				if err := n.rooms.Again(ctx, who.Room, who.Endpoint, leg); err != nil {
+				if err := n.rooms.RestartMedia(ctx, who.Room, who.Endpoint, leg); err != nil {
 					n.log.Warn("invite anew", "participant", who.Endpoint, "error", err)
 				}
 			}
@@ -60,7 +60,7 @@ func (n *Node) fetchStranded(ctx context.Context) {
 }
 
 // legOf returns the leg of a participant whose media flows or did, nil without one.
-func (n *Node) legOf(ctx context.Context, who conference.Who) *edge.Leg {
+func (n *Node) legOf(ctx context.Context, who conference.ParticipantStatus) *edge.Leg {
 	if !who.Media {
 		return nil
 	}

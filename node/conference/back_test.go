@@ -28,7 +28,7 @@ func (n *clusterNode) records() map[string]*session.Participant {
 // revive lets a client of a dead node go on at this one, with what is on record.
 func (n *clusterNode) revive(c *client, records map[string]*session.Participant) {
 	c.rig = n.rig
-	if err := n.rooms.Adopt(n.t.Context(), testRoom, []Arrival{{Participant: records[c.jid], Session: c, Astray: true}}); err != nil {
+	if err := n.rooms.Adopt(n.t.Context(), testRoom, []Arrival{{Participant: records[c.jid], Session: c, AfterCrash: true}}); err != nil {
 		n.t.Fatal(err)
 	}
 	n.router.Resumed(c)
@@ -153,7 +153,7 @@ func TestChannelThatFellSilent(t *testing.T) {
 			if cl == b {
 				v.Forwarding.Constraints = []byte(`{"colibriClass":"ReceiverVideoConstraints","lastN":-1}`)
 			}
-			err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: v, Session: cl, Astray: true, Open: func(to LegReceiver) (Leg, error) {
+			err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: v, Session: cl, AfterCrash: true, Open: func(to TransportReceiver) (Transport, error) {
 				l := &fakeLeg{to: to, heard: make(map[string]int)}
 				r.mu.Lock()
 				r.legs = append(r.legs, l)

@@ -28,7 +28,7 @@ func (r *Rooms) refuseJoin(s Session, st *stanza.Element, jid string) bool {
 		return false
 	}
 	why := r.Refusal(jid)
-	for _, other := range r.Where(s.JID()) {
+	for _, other := range r.RoomsOf(s.JID()) {
 		if why == "" && !policy.Area(other).Equal(policy.Area(jid)) {
 			why = "rooms in different regions need separate connections"
 		}

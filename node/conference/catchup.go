@@ -76,7 +76,7 @@ func (c *Conference) catchUp(now time.Time, a Arrival) {
 	if p == nil || len(o.Seen) == 0 {
 		return
 	}
-	p.lag = &lag{saw: make(map[identity.Name]room.ShardVersion, len(o.Seen)), astray: a.Astray, begun: now, until: now.Add(lagTime)}
+	p.lag = &lag{saw: make(map[identity.Name]room.ShardVersion, len(o.Seen)), astray: a.AfterCrash, begun: now, until: now.Add(lagTime)}
 	for _, part := range o.Seen {
 		p.lag.saw[identity.Name(part.Node)] = part.Version
 	}
@@ -93,7 +93,7 @@ func (c *Conference) catchUp(now time.Time, a Arrival) {
 	for _, x := range o.Absent {
 		absent[x.Endpoint] = x.Deadline
 	}
-	if a.Astray && o.Node != "" {
+	if a.AfterCrash && o.Node != "" {
 		p.lag.dead = identity.Name(o.Node)
 		for _, id := range o.Others[min(int(o.RemoteOthers), len(o.Others)):] {
 			absent[id] = now.Add(graceTime)

@@ -32,7 +32,7 @@ func (c *Conference) firstEpoch(a Arrival) (room.Epoch, claim) {
 	switch {
 	case a.TakenBack:
 		return v.Epoch - 1, claimContested
-	case a.Astray && v.Epoch > session.JumpEpoch:
+	case a.AfterCrash && v.Epoch > session.JumpEpoch:
 		recorded := v.Epoch - session.JumpEpoch
 		if r := c.remotes[v.Endpoint]; r != nil {
 			recorded = max(recorded, r.occupant.Epoch)
@@ -89,6 +89,6 @@ func (c *Conference) checkEpoch(a Arrival) error {
 // epoch would let that record evict the live session.
 func (c *Conference) movedSince(a Arrival, r *remote) bool {
 	v := a.Participant
-	return a.Astray && v.Occupancy.Node != "" && v.Occupancy.Node != string(r.node) &&
+	return a.AfterCrash && v.Occupancy.Node != "" && v.Occupancy.Node != string(r.node) &&
 		v.Epoch < r.occupant.Epoch+session.JumpEpoch && c.contact.unserved(v.Endpoint, r.node).IsZero()
 }

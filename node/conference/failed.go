@@ -36,8 +36,8 @@ type mediaCounts struct {
 	packets packetCounts
 }
 
-// Without returns how many participants here should have sound and pictures and have had none for a while.
-func (r *Rooms) Without() int { return int(r.media.without.Load()) }
+// WithoutMedia returns how many participants here should have sound and pictures and have had none for a while.
+func (r *Rooms) WithoutMedia() int { return int(r.media.without.Load()) }
 
 // Failures returns how often media sessions failed since the start.
 func (r *Rooms) Failures() (all Failures) {
@@ -47,8 +47,8 @@ func (r *Rooms) Failures() (all Failures) {
 	return all
 }
 
-// Vain returns how many media sessions one after the other nothing ever came to: one client may have no way here, not all.
-func (r *Rooms) Vain() int { return int(r.media.vain.Load()) }
+// UnreachableStreak returns how many media sessions one after the other nothing ever came to: one client may have no way here, not all.
+func (r *Rooms) UnreachableStreak() int { return int(r.media.vain.Load()) }
 
 // fail counts a session that should have gone on. The participant waits for media until it has some or leaves.
 func (c *Conference) fail(p *participant, f Failure) {

@@ -23,29 +23,29 @@ func TestWithoutMedia(t *testing.T) {
 		a, b := r.client(), r.client()
 		a.join()
 		wait(time.Minute)
-		if got := r.rooms.Without(); got != 0 {
+		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d who are alone count", got)
 		}
 		b.join()
 		r.leg(b).dark.Store(true)
 		wait(connectTime - time.Second)
-		if got := r.rooms.Without(); got != 0 {
+		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d count before their time", got)
 		}
 		wait(2 * time.Second)
-		if got := r.rooms.Without(); got != 1 {
+		if got := r.rooms.WithoutMedia(); got != 1 {
 			t.Errorf("%d count, want the one without media", got)
 		}
 		b.terminate("connectivity-error")
-		if got := r.rooms.Without(); got != 1 {
+		if got := r.rooms.WithoutMedia(); got != 1 {
 			t.Errorf("%d count after the client has given up", got)
 		}
-		if got := r.rooms.Failures(); got != (Failures{Unreachable: 1}) || r.rooms.Vain() != 1 {
-			t.Errorf("failures %v, %d in vain", got, r.rooms.Vain())
+		if got := r.rooms.Failures(); got != (Failures{Unreachable: 1}) || r.rooms.UnreachableStreak() != 1 {
+			t.Errorf("failures %v, %d in vain", got, r.rooms.UnreachableStreak())
 		}
 		a.say(`<presence type="unavailable" to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"/>`)
 		wait(time.Second)
-		if got := r.rooms.Without(); got != 0 {
+		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d count and have nobody to hear", got)
 		}
 	})
@@ -78,7 +78,7 @@ func TestFailures(t *testing.T) {
 				wait(time.Second)
 				c.end(r, b)
 				wait(2 * afterLeg)
-				if got := r.rooms.Vain(); got != int(c.want[Unreachable]) {
+				if got := r.rooms.UnreachableStreak(); got != int(c.want[Unreachable]) {
 					t.Errorf("%d in vain", got)
 				}
 				if got := r.rooms.Failures(); got != c.want {

@@ -73,7 +73,7 @@ func (c *Conference) restoreSignalled(now time.Time, p *participant, a Arrival) 
 		}
 	}
 	p.focus.ImportSignalled(told)
-	if a.Astray {
+	if a.AfterCrash {
 		c.applySFU(now, c.sfu.Reannounce(now, p.endpoint))
 	}
 }

@@ -139,15 +139,15 @@ func TestHandOverBetweenRegions(t *testing.T) {
 func (w *wan) handOver(c *client, to int) {
 	from := identity.Name(c.rig.rooms.cfg.Node)
 	tap := c.rig.leg(c).tap
-	released, err := c.rig.rooms.Hand(w.t.Context(), testRoom, c.id, w.nodes[to].key.Name())
+	released, err := c.rig.rooms.HandOver(w.t.Context(), testRoom, c.id, w.nodes[to].key.Name())
 	w.must(err)
 	c.rig = w.nodes[to].rig
-	open := func(to LegReceiver) (Leg, error) {
+	open := func(to TransportReceiver) (Transport, error) {
 		leg, _, err := c.rig.Open(to)
 		leg.(*fakeLeg).tap = tap
 		return leg, err
 	}
-	w.must(c.rig.rooms.Adopt(w.t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: c, From: from, Pulls: released.Pulls, Open: open}}))
+	w.must(c.rig.rooms.Adopt(w.t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: c, From: from, Subscriptions: released.Subscriptions, Open: open}}))
 	c.rig.router.Resumed(c)
 }
 

@@ -73,8 +73,8 @@ func (c *Conference) reviseAll(now time.Time) {
 	}
 }
 
-// Revise asks anew what everybody may do, because the rules have changed.
-func (r *Rooms) Revise() {
+// RefreshRights asks anew what everybody may do, because the rules have changed.
+func (r *Rooms) RefreshRights() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.rooms {
@@ -82,8 +82,8 @@ func (r *Rooms) Revise() {
 	}
 }
 
-// Inhabited finds out whether somebody is in a room, at whichever node, and calls answer once, from any goroutine.
-func (r *Rooms) Inhabited(room string, answer func(bool)) {
+// Occupied finds out whether somebody is in a room, at whichever node, and calls answer once, from any goroutine.
+func (r *Rooms) Occupied(room string, answer func(bool)) {
 	var ask letter
 	ask = func(c *Conference, _ time.Time) {
 		if !c.hold(ask) {
@@ -147,7 +147,7 @@ func (r *Router) reception(s Session, st *stanza.Element) bool {
 	if rights.Open || !rights.Enter {
 		answer(true)
 	} else {
-		r.rooms.Inhabited(request.Room, answer)
+		r.rooms.Occupied(request.Room, answer)
 	}
 	return true
 }

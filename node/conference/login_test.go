@@ -187,13 +187,13 @@ func TestRulesChangeForThoseWhoAreIn(t *testing.T) {
 			t.Errorf("without a log-in: %s, %s", b.role(a), a.role(b))
 		}
 		rules.off.Store(false)
-		r.rooms.Revise()
+		r.rooms.RefreshRights()
 		wait(10 * time.Second)
 		if b.role(a) != "participant" || a.role(b) != "moderator" {
 			t.Errorf("with a log-in: %s, %s", b.role(a), a.role(b))
 		}
 		rules.private.Store(true)
-		r.rooms.Revise()
+		r.rooms.RefreshRights()
 		wait(time.Second)
 		if b.unavailable(a) != 1 || a.unavailable(a) != 1 || b.unavailable(b) != 0 {
 			t.Errorf("who may no longer be here: seen to leave %d times", b.unavailable(a))

@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// Leg is the media transport of one participant.
-type Leg interface {
+// Transport is the media transport of one participant.
+type Transport interface {
 	sfu.Egress
 	SetRemote(ufrag, pwd, fingerprint string) error
 	// Hold keeps what the client sends from now on for whoever goes on with the leg.
@@ -30,8 +30,8 @@ type Leg interface {
 	Abandon()
 }
 
-// LegReceiver is who a leg delivers to. Its calls come from the edge's goroutines.
-type LegReceiver interface {
+// TransportReceiver is who a leg delivers to. Its calls come from the edge's goroutines.
+type TransportReceiver interface {
 	Connected()
 	RTP(packet []byte, arrived time.Time) (more bool)
 	Flush()

@@ -42,7 +42,7 @@ func (c *Conference) depart(now time.Time, p *participant, to identity.Name, out
 	r.media.SetRTT(c.mesh.RTT(to))
 	c.remotes[p.endpoint] = r
 	c.exchange.disarm(p.endpoint, to)
-	c.exchange.carried = &out.Pulls
+	c.exchange.carried = &out.Subscriptions
 	c.applySFU(now, effects)
 	c.setSources(now, r)
 	c.exchange.carried = nil
@@ -68,7 +68,7 @@ func (c *Conference) settled(now time.Time, a Arrival) {
 	if c.byEndpoint[id] == nil {
 		return
 	}
-	for _, p := range a.Pulls {
+	for _, p := range a.Subscriptions {
 		f := wire.Subscribe{Room: c.jid, Sub: p.Sub, Source: p.Source, Height: p.Height, Heights: p.Heights, Path: []identity.Name{c.self, a.From}}
 		if err := c.exchange.subscribe(now, a.From, f); err != nil {
 			c.mesh.Misbehaved(a.From, err)
@@ -78,9 +78,9 @@ func (c *Conference) settled(now time.Time, a Arrival) {
 }
 
 // Media returns the leg of a participant, nil when it has no media, and what it is sent.
-func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID) (Leg, []wire.Want, error) {
+func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID) (Transport, []wire.Want, error) {
 	type media struct {
-		leg   Leg
+		leg   Transport
 		wants []wire.Want
 	}
 	found := make(chan media, 1)

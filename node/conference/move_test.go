@@ -26,7 +26,7 @@ func TestMoveBetweenNodes(t *testing.T) {
 					t.Error("taken from a node that does not serve it")
 				}
 			}
-			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to LegReceiver) (Leg, error) {
+			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
 				l := &fakeLeg{to: to, heard: make(map[string]int)}
 				b.rig.mu.Lock()
 				b.rig.legs = append(b.rig.legs, l)
@@ -61,7 +61,7 @@ func TestWhoStaysBehindKeepsMedia(t *testing.T) {
 		stays, goes := c.at(0), c.at(0)
 		wait(3 * time.Second)
 		from, to := c.nodes[0], c.nodes[1]
-		released, err := from.rooms.Hand(t.Context(), testRoom, goes.id, identity.Name(to.rooms.cfg.Node))
+		released, err := from.rooms.HandOver(t.Context(), testRoom, goes.id, identity.Name(to.rooms.cfg.Node))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestStaleCopyIsRefused(t *testing.T) {
 		b := c.at(1)
 		wait(3 * time.Second)
 		records := c.nodes[1].records()
-		stale, err := c.nodes[1].rooms.Hand(t.Context(), testRoom, b.id, identity.Name(c.nodes[2].rooms.cfg.Node))
+		stale, err := c.nodes[1].rooms.HandOver(t.Context(), testRoom, b.id, identity.Name(c.nodes[2].rooms.cfg.Node))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,7 +96,7 @@ func TestStaleCopyIsRefused(t *testing.T) {
 			t.Error("the stale copy is adopted")
 		}
 		wait(time.Second)
-		if len(c.nodes[0].rooms.Where(b.jid)) != 1 {
+		if len(c.nodes[0].rooms.RoomsOf(b.jid)) != 1 {
 			t.Error("the live session is evicted")
 		}
 	})
@@ -111,7 +111,7 @@ func TestRecordFromBeforeAMoveIsRefused(t *testing.T) {
 		wait(3 * time.Second)
 		records := c.nodes[1].records()
 		from, to := identity.Name(c.nodes[1].rooms.cfg.Node), identity.Name(c.nodes[2].rooms.cfg.Node)
-		moved, err := c.nodes[1].rooms.Hand(t.Context(), testRoom, b.id, to)
+		moved, err := c.nodes[1].rooms.HandOver(t.Context(), testRoom, b.id, to)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -120,11 +120,11 @@ func TestRecordFromBeforeAMoveIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		wait(time.Second)
-		if err := c.nodes[0].rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: records[b.jid], Session: b, Astray: true}}); err == nil {
+		if err := c.nodes[0].rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: records[b.jid], Session: b, AfterCrash: true}}); err == nil {
 			t.Error("the old record is adopted")
 		}
 		wait(time.Second)
-		if len(c.nodes[2].rooms.Where(b.jid)) != 1 {
+		if len(c.nodes[2].rooms.RoomsOf(b.jid)) != 1 {
 			t.Error("the live session is evicted")
 		}
 	})
@@ -141,7 +141,7 @@ func TestTakingBack(t *testing.T) {
 				c.at(1)
 				wait(3 * time.Second)
 				from, to := c.nodes[0], c.nodes[1]
-				out, err := from.rooms.Hand(t.Context(), testRoom, b.id, identity.Name(to.rooms.cfg.Node))
+				out, err := from.rooms.HandOver(t.Context(), testRoom, b.id, identity.Name(to.rooms.cfg.Node))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -154,7 +154,7 @@ func TestTakingBack(t *testing.T) {
 				c.nodes[resumedAt].router.Resumed(b)
 				wait(time.Second)
 				for i, n := range c.nodes {
-					if serves := len(n.rooms.Where(b.jid)) == 1; serves != (i == resumedAt) {
+					if serves := len(n.rooms.RoomsOf(b.jid)) == 1; serves != (i == resumedAt) {
 						t.Errorf("node %d serves it: %v", i, serves)
 					}
 				}
@@ -173,13 +173,13 @@ func TestRevivalWithoutTheClient(t *testing.T) {
 		holder, standby := c.nodes[0], c.nodes[1]
 		record := holder.records()[b.jid]
 		holder.router.Suspended(b)
-		if err := standby.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: record, Session: b, Astray: true}}); err != nil {
+		if err := standby.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: record, Session: b, AfterCrash: true}}); err != nil {
 			t.Fatal(err)
 		}
 		standby.router.Resumed(b) // into a socket that leads nowhere
 		holder.router.Resumed(b)
 		wait(time.Second)
-		if len(holder.rooms.Where(b.jid)) != 1 || len(standby.rooms.Where(b.jid)) != 0 {
+		if len(holder.rooms.RoomsOf(b.jid)) != 1 || len(standby.rooms.RoomsOf(b.jid)) != 0 {
 			t.Error("the revived record has replaced the live session")
 		}
 	})

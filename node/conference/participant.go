@@ -35,7 +35,7 @@ type participant struct {
 	without  bool      // for too long
 	pace     time.Time // when the invitations so far are made up for
 	inviteAt time.Time // when to invite who was invited too often, zero: nothing is due
-	leg      Leg
+	leg      Transport
 	media    *receiver
 	channel  *bridge.Channel
 	// channelAt is until when its bridge channel has to be back, zero: it is, or nobody waits for it.

@@ -9,14 +9,14 @@ import (
 type Histogram interface{ Observe(seconds float64) }
 
 // Packets are what went between this node and its clients, to and from them, and what got lost on the way.
-type Packets struct{ Sent, SentAgain, Received, Missing uint64 }
+type Packets struct{ Sent, Retransmitted, Received, Missing uint64 }
 
 type packetCounts struct{ sent, sentAgain, received, missing atomic.Uint64 }
 
 // Packets returns what has been counted since the start.
 func (r *Rooms) Packets() Packets {
 	p := &r.media.packets
-	return Packets{Sent: p.sent.Load(), SentAgain: p.sentAgain.Load(), Received: p.received.Load(), Missing: p.missing.Load()}
+	return Packets{Sent: p.sent.Load(), Retransmitted: p.sentAgain.Load(), Received: p.received.Load(), Missing: p.missing.Load()}
 }
 
 // gauge takes how it goes for the clients: the round trip, and what they and the node had to ask for again.
@@ -45,7 +45,7 @@ func (p *packetCounts) add(r *receiver) {
 // stands takes that the media of a participant is connected.
 func (r *receiver) stands(now time.Time) {
 	r.c.rooms.media.vain.Store(0)
-	if h := r.c.rooms.cfg.Connects; h != nil && !r.offered.IsZero() {
+	if h := r.c.rooms.cfg.ConnectTimes; h != nil && !r.offered.IsZero() {
 		h.Observe(now.Sub(r.offered).Seconds())
 	}
 }

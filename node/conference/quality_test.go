@@ -29,7 +29,7 @@ func (n *noted) taken() []float64 {
 func TestMetricsOfClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		var connects noted
-		r.rooms.cfg.Connects = &connects
+		r.rooms.cfg.ConnectTimes = &connects
 		a, b := r.client(), r.client()
 		a.join()
 		b.join()

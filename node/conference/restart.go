@@ -92,29 +92,29 @@ func (r *Rooms) ask(ctx context.Context, jid string, f func(*Conference, time.Ti
 	}
 }
 
-// Who is a participant that this node serves.
-type Who struct {
-	Room     string
-	Endpoint room.EndpointID
-	Media    bool // it has a media session
-	Lost     bool // its socket is lost
+// ParticipantStatus is a participant that this node serves.
+type ParticipantStatus struct {
+	Room      string
+	Endpoint  room.EndpointID
+	Media     bool // it has a media session
+	Suspended bool // its socket is lost
 }
 
-// Everybody returns whom this node serves, of the rooms that answer before ctx ends.
-func (r *Rooms) Everybody(ctx context.Context) []Who {
+// Participants returns whom this node serves, of the rooms that answer before ctx ends.
+func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 	r.mu.Lock()
 	var jids []string
 	for jid := range r.rooms {
 		jids = append(jids, jid)
 	}
 	r.mu.Unlock()
-	var all []Who
+	var all []ParticipantStatus
 	for _, jid := range jids {
-		found := make(chan []Who, 1)
+		found := make(chan []ParticipantStatus, 1)
 		err := r.ask(ctx, jid, func(c *Conference, _ time.Time) error {
-			var here []Who
+			var here []ParticipantStatus
 			for _, p := range c.byEndpoint {
-				here = append(here, Who{Room: jid, Endpoint: p.endpoint, Media: p.leg != nil && p.focus.Active() && p.leg.Connected(), Lost: !p.suspendedAt.IsZero()})
+				here = append(here, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Media: p.leg != nil && p.focus.Active() && p.leg.Connected(), Suspended: !p.suspendedAt.IsZero()})
 			}
 			found <- here
 			return nil

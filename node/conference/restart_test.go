@@ -38,7 +38,7 @@ func TestNoAnswerToRestart(t *testing.T) {
 					b.end()
 				}
 				wait(2 * time.Second)
-				if err := r.rooms.Again(t.Context(), testRoom, b.id, leg); err != nil { // as handover does
+				if err := r.rooms.RestartMedia(t.Context(), testRoom, b.id, leg); err != nil { // as handover does
 					t.Fatal(err)
 				}
 				wait(time.Hour)

@@ -61,7 +61,7 @@ func newRig(t *testing.T, node string, way Mesh) *rig {
 }
 
 // Open implements Media.
-func (r *rig) Open(to LegReceiver) (Leg, focus.Transport, error) {
+func (r *rig) Open(to TransportReceiver) (Transport, focus.Transport, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.fail != nil {
@@ -99,7 +99,7 @@ func (r *rig) openLegs() int {
 }
 
 type fakeLeg struct {
-	to      LegReceiver
+	to      TransportReceiver
 	mu      sync.Mutex
 	closed  bool
 	dark    atomic.Bool               // it does not connect

@@ -49,7 +49,7 @@ type Session interface {
 // Media opens legs at this node's edge.
 type Media interface {
 	// Open returns a new leg that delivers to r and how a client reaches it, without the bridge channel's URL.
-	Open(r LegReceiver) (Leg, focus.Transport, error)
+	Open(r TransportReceiver) (Transport, focus.Transport, error)
 }
 
 // Config is what every conference of a node has in common.
@@ -63,7 +63,7 @@ type Config struct {
 	Log      *slog.Logger
 	MaxRooms int // default 10,000
 	// RoundTrips takes those to the clients every other second, Connects how long media took from the offer until it stood. Either may be nil.
-	RoundTrips, Connects Histogram
+	RoundTrips, ConnectTimes Histogram
 	// Renew restarts ICE for a participant that asks for it. Nil: it is told to begin a new session instead.
 	Renew func(jid string, endpoint room.EndpointID)
 	// Busy says that so much waits for clients that nobody more should come into a large room just now. Nil: never.

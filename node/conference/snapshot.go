@@ -129,8 +129,8 @@ func (c *Conference) snapshotOf(handed map[*participant]uint32, each func(*sessi
 	}
 }
 
-// Where returns the rooms that the client with a full JID is in, or asks to be.
-func (r *Rooms) Where(jid string) []string {
+// RoomsOf returns the rooms that the client with a full JID is in, or asks to be.
+func (r *Rooms) RoomsOf(jid string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []string

@@ -28,7 +28,7 @@ func TestSnapshot(t *testing.T) {
 		if take(); len(got) != 2 || got[a.jid].Media.Profile == 0 || got[b.jid].Room != testRoom || got[b.jid].Epoch != 1 || !got[b.jid].Jingle.Active {
 			t.Errorf("three: %+v", got)
 		}
-		if len(r.rooms.Where(a.jid)) != 1 || len(r.rooms.Where("nobody")) != 0 {
+		if len(r.rooms.RoomsOf(a.jid)) != 1 || len(r.rooms.RoomsOf("nobody")) != 0 {
 			t.Error("who is inside")
 		}
 		if n := a.unavailable(b) + b.unavailable(a); n != 0 {
@@ -86,8 +86,8 @@ func TestMoveWithoutMedia(t *testing.T) {
 		defer func() { _ = other.rooms.Close(t.Context()) }()
 		a, b := r.client(), other.client()
 		a.join()
-		released, err := r.rooms.Hand(t.Context(), testRoom, a.id, "other")
-		if err != nil || released.Leg != nil {
+		released, err := r.rooms.HandOver(t.Context(), testRoom, a.id, "other")
+		if err != nil || released.Transport != nil {
 			t.Fatalf("release: %v", err)
 		}
 		b.join()

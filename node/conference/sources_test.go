@@ -106,11 +106,11 @@ func (c *client) adopt(value *session.Participant, crashed bool) {
 	if crashed {
 		value.Jump()
 	}
-	open := func(to LegReceiver) (Leg, error) {
+	open := func(to TransportReceiver) (Transport, error) {
 		leg, _, err := c.rig.Open(to)
 		return leg, err
 	}
-	if err := c.rig.rooms.Adopt(context.Background(), testRoom, []Arrival{{Participant: value, Session: c, Astray: crashed, Open: open}}); err != nil {
+	if err := c.rig.rooms.Adopt(context.Background(), testRoom, []Arrival{{Participant: value, Session: c, AfterCrash: crashed, Open: open}}); err != nil {
 		c.rig.t.Fatal(err)
 	}
 	c.rig.router.Resumed(c)

@@ -23,10 +23,10 @@ import (
 // with it, and the frozen leg, whose path holds what the client sends meanwhile. Without media there is no leg.
 type Released struct {
 	Participant *session.Participant
-	Leg         Leg // nil: it had none
-	// Pulls are the sources of the participant that this node goes on to need, of one that goes to a node that is known. The
+	Transport   Transport // nil: it had none
+	// Subscriptions are the sources of the participant that this node goes on to need, of one that goes to a node that is known. The
 	// other node is to be asked for them with the participant.
-	Pulls []wire.Pull
+	Subscriptions []wire.Pull
 }
 
 // release is a request of [Rooms.Release] under way.
@@ -50,9 +50,9 @@ func (r *Rooms) Release(ctx context.Context, jid string, endpoints []room.Endpoi
 	return r.release(ctx, jid, endpoints, "")
 }
 
-// Hand takes a participant out of a room as Release does, also one without media, for a node that is linked with this one:
+// HandOver takes a participant out of a room as Release does, also one without media, for a node that is linked with this one:
 // for those who stay its sources go on, as sources of that node.
-func (r *Rooms) Hand(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) (Released, error) {
+func (r *Rooms) HandOver(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) (Released, error) {
 	released, err := r.release(ctx, jid, []room.EndpointID{endpoint}, to)
 	if len(released) == 0 {
 		return Released{}, err
@@ -97,7 +97,7 @@ func (c *Conference) callOff(done chan<- releaseResult, why error) {
 }
 
 // exit is the way out of a participant whose leg is being opened: nothing leaves before there is one.
-type exit struct{ leg atomic.Pointer[Leg] }
+type exit struct{ leg atomic.Pointer[Transport] }
 
 var errNoLeg = errors.New("the leg is being opened")
 
@@ -198,7 +198,7 @@ func (c *Conference) export(now time.Time, going []*participant, to identity.Nam
 		}
 		value.Jingle.Sources, value.Forwarding.AudioSubscription = p.complete(value.Jingle.Sources), p.wants.audioSubscription()
 		value.Stream = p.session.Export()
-		out = append(out, Released{Participant: value, Leg: p.leg})
+		out = append(out, Released{Participant: value, Transport: p.leg})
 	}
 	for i, p := range going {
 		c.doors.close(p.endpoint)
@@ -222,16 +222,16 @@ func (c *Conference) export(now time.Time, going []*participant, to identity.Nam
 
 // Arrival is a participant that another node released, with what serves it here.
 type Arrival struct {
-	Participant *session.Participant
-	Session     Session
-	From        identity.Name // where it comes from, "": not known
-	Pulls       []wire.Pull   // what that node wants of its sources
-	// Astray says that there is no way to the client yet: its node is dead. Media begins when the leg ticks; a key frame before would be lost.
-	Astray bool
+	Participant   *session.Participant
+	Session       Session
+	From          identity.Name // where it comes from, "": not known
+	Subscriptions []wire.Pull   // what that node wants of its sources
+	// AfterCrash says that there is no way to the client yet: its node is dead. Media begins when the leg ticks; a key frame before would be lost.
+	AfterCrash bool
 	// TakenBack says that this node released it, and the other node has not confirmed that it took it.
 	TakenBack bool
 	// Open returns the leg that goes on with the participant's media. Nil: it has none, and is invited when its socket is there.
-	Open func(LegReceiver) (Leg, error)
+	Open func(TransportReceiver) (Transport, error)
 }
 
 // Adopt takes participants into a room as if they had always been here. Nobody is told. When it has returned their legs
@@ -342,7 +342,7 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 	var way exit
 	r := &receiver{c: c, p: p, Participant: c.sfu.Import(now, p.endpoint, &way, !p.focus.Rewriting(), &v.Forwarding)}
 	r.flowed.Store(true)
-	if a.Astray {
+	if a.AfterCrash {
 		r.MarkJumped()
 	}
 	leg, err := a.Open(r)
@@ -356,10 +356,10 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 	}
 	way.leg.Store(&leg)
 	p.leg, p.media = leg, r
-	if a.Astray && len(v.Forwarding.Constraints) > 0 { // it had a channel
+	if a.AfterCrash && len(v.Forwarding.Constraints) > 0 { // it had a channel
 		p.channelAt = now.Add(channelTime)
 	}
-	if len(v.Media.LocalKey) > 0 && !a.Astray {
+	if len(v.Media.LocalKey) > 0 && !a.AfterCrash {
 		r.Participant.Connected(now)
 		// Chromium sends over the path that it heard last: from now on over this one.
 		_, ssrc := r.ReportSSRCs()

@@ -20,7 +20,7 @@ func TestLegIsAliveWhileItOpens(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		arrival := Arrival{Participant: released[0].Participant, Session: a, Open: func(to LegReceiver) (Leg, error) {
+		arrival := Arrival{Participant: released[0].Participant, Session: a, Open: func(to TransportReceiver) (Transport, error) {
 			now := time.Now()
 			to.RTP([]byte{0x80, 111, 0, 1, 0, 0, 0, 1, 0, 0, 0, 1, 0}, now)
 			for range 100 {
@@ -33,7 +33,7 @@ func TestLegIsAliveWhileItOpens(t *testing.T) {
 			t.Errorf("a leg that cannot be opened: %v", err)
 		}
 		fails := arrival.Open
-		arrival.Open = func(to LegReceiver) (Leg, error) {
+		arrival.Open = func(to TransportReceiver) (Transport, error) {
 			_, _ = fails(to)
 			l := &fakeLeg{to: to}
 			r.mu.Lock()

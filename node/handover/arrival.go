@@ -190,9 +190,9 @@ func (a *arrival) settle(f wire.Take) error {
 		return err
 	}
 	defer stream.Settle()
-	arrival := conference.Arrival{Participant: v, Session: stream, From: a.from, Pulls: f.Pulls}
+	arrival := conference.Arrival{Participant: v, Session: stream, From: a.from, Subscriptions: f.Pulls}
 	if v.Media.LocalUfrag != "" {
-		arrival.Open = func(r conference.LegReceiver) (conference.Leg, error) { return a.open(v.Media, r) }
+		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return a.open(v.Media, r) }
 	}
 	ctx, cancel := context.WithTimeout(a.m.life, takeTime)
 	defer cancel()
@@ -205,7 +205,7 @@ func (a *arrival) settle(f wire.Take) error {
 }
 
 // open makes the leg: of what the client had at the other node, or for a session that begins.
-func (a *arrival) open(media session.Media, r conference.LegReceiver) (conference.Leg, error) {
+func (a *arrival) open(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
 	var leg *edge.Leg
 	var err error
 	if len(media.LocalKey) > 0 {

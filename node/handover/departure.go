@@ -148,7 +148,7 @@ func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.E
 func (d *departure) hand(ctx context.Context) (plan.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, plan.HandTime)
 	defer cancel()
-	released, err := d.m.cfg.Rooms.Hand(ctx, d.jid, d.endpoint, d.to)
+	released, err := d.m.cfg.Rooms.HandOver(ctx, d.jid, d.endpoint, d.to)
 	if released.Participant == nil {
 		return plan.Kept, err
 	}
@@ -156,7 +156,7 @@ func (d *departure) hand(ctx context.Context) (plan.Event, error) {
 	if d.m.cfg.Left != nil {
 		d.m.cfg.Left(released.Participant.Stream, d.endpoint, d.to)
 	}
-	if l, ok := released.Leg.(*edge.Leg); ok && l != nil && l.Path() != nil {
+	if l, ok := released.Transport.(*edge.Leg); ok && l != nil && l.Path() != nil {
 		d.path.Store(l.Path())
 		if len(released.Participant.Media.LocalKey) == 0 { // it was waiting for a client that never came
 			l.Close()
@@ -191,7 +191,7 @@ func (d *departure) send() {
 	}
 	encoded := session.Encode(v)
 	d.m.cfg.Mesh.Tell(d.to, wire.Take{
-		Room: d.jid, Endpoint: d.endpoint, Move: d.move, Epoch: v.Epoch, Value: encoded, Pulls: d.released.Pulls,
+		Room: d.jid, Endpoint: d.endpoint, Move: d.move, Epoch: v.Epoch, Value: encoded, Pulls: d.released.Subscriptions,
 	})
 	clear(encoded)
 	if p := d.path.Load(); p != nil {

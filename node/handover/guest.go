@@ -78,9 +78,9 @@ func (g *guest) settle(ctx context.Context, v *session.Participant, dead bool, p
 	}
 	defer stream.Settle()
 	g.full = stream.JID()
-	arrival := conference.Arrival{Participant: v, Session: stream, From: g.from, Pulls: pulls, Astray: dead}
+	arrival := conference.Arrival{Participant: v, Session: stream, From: g.from, Subscriptions: pulls, AfterCrash: dead}
 	if len(v.Media.LocalKey) > 0 {
-		arrival.Open = func(r conference.LegReceiver) (conference.Leg, error) { return g.open(v.Media, r) }
+		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return g.open(v.Media, r) }
 		if !g.m.host(g) {
 			g.end(false)
 			stream.Close("")
@@ -107,7 +107,7 @@ func (m *Mover) host(g *guest) bool {
 	return true
 }
 
-func (g *guest) open(media session.Media, r conference.LegReceiver) (conference.Leg, error) {
+func (g *guest) open(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
 	leg, err := g.m.cfg.Edge.Import(media, r)
 	if err != nil {
 		return nil, fmt.Errorf("open the leg of a guest: %w", err)
@@ -238,7 +238,7 @@ func (g *guest) bringHome() {
 	g.m.cfg.Log.Info("a participant is invited anew where its client came", "participant", g.endpoint, "reason", err)
 	ctx, cancel := context.WithTimeout(g.m.life, takeTime)
 	defer cancel()
-	if err := g.m.cfg.Rooms.Again(ctx, g.jid, g.endpoint, leg); err != nil {
+	if err := g.m.cfg.Rooms.RestartMedia(ctx, g.jid, g.endpoint, leg); err != nil {
 		g.m.cfg.Log.Warn("invite anew", "participant", g.endpoint, "error", err)
 	}
 	g.end(true)

@@ -73,14 +73,14 @@ type Mesh interface {
 
 // Rooms are the rooms of this node.
 type Rooms interface {
-	Media(ctx context.Context, jid string, endpoint room.EndpointID) (conference.Leg, []wire.Want, error)
+	Media(ctx context.Context, jid string, endpoint room.EndpointID) (conference.Transport, []wire.Want, error)
 	Restart(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, answered func(conference.Answer)) error
 	Reinvite(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, answered func(conference.Answer)) error
-	Hand(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) (conference.Released, error)
+	HandOver(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) (conference.Released, error)
 	Adopt(ctx context.Context, jid string, arrivals []conference.Arrival) error
 	Expect(jid string, endpoint room.EndpointID, wants []wire.Want, until time.Time, ready func()) error
 	Unexpect(jid string, endpoint room.EndpointID)
-	Again(ctx context.Context, jid string, endpoint room.EndpointID, leg conference.Leg) error
+	RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, leg conference.Transport) error
 }
 
 // Stream is a client's stream that was taken in. Its client is not let in before Settle.

@@ -55,7 +55,7 @@ func (m *Mover) renew(jid string, endpoint room.EndpointID) {
 		m.cfg.Log.Debug("ice was not restarted", "participant", endpoint, "reason", err)
 	default:
 		m.cfg.Log.Info("a participant is invited anew", "participant", endpoint, "reason", err)
-		if err := m.cfg.Rooms.Again(ctx, jid, endpoint, leg); err != nil {
+		if err := m.cfg.Rooms.RestartMedia(ctx, jid, endpoint, leg); err != nil {
 			m.cfg.Log.Warn("invite anew", "participant", endpoint, "error", err)
 		}
 	}

@@ -12,7 +12,7 @@ func (s *Service) allowed(jid string, nodes ...identity.Name) []identity.Name {
 	if policy == nil {
 		return nodes
 	}
-	for _, room := range s.cfg.Rooms.Where(jid) {
+	for _, room := range s.cfg.Rooms.RoomsOf(jid) {
 		nodes = policy.Area(room).Filter(nodes)
 	}
 	return nodes

@@ -96,7 +96,7 @@ func (s *Service) alone(open []identity.Name) bool {
 
 // outside ends the record of a client that is in no room any more, and reports whether it did.
 func (s *Service) outside(p *push) bool {
-	if len(s.cfg.Rooms.Where(p.jid)) > 0 {
+	if len(s.cfg.Rooms.RoomsOf(p.jid)) > 0 {
 		return false
 	}
 	s.Ended(p.jid)

@@ -230,7 +230,7 @@ func (n *node) Snapshot(every bool, also []string, each func(*session.Participan
 	}
 }
 
-func (n *node) Where(jid string) []string {
+func (n *node) RoomsOf(jid string) []string {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	if r := n.rooms[jid]; r != "" {

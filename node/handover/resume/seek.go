@@ -394,7 +394,7 @@ func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 	ctx, cancel := context.WithTimeout(s.life, giveUp)
 	defer cancel()
 	t, _ := session.ParseToken(f.Token)
-	rooms := s.cfg.Rooms.Where(sess.JID())
+	rooms := s.cfg.Rooms.RoomsOf(sess.JID())
 	var err error
 	switch len(rooms) {
 	case 0:

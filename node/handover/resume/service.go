@@ -42,8 +42,8 @@ type Streams interface {
 type Rooms interface {
 	// Snapshot gives the participants of all rooms, or of those where something has happened since the last call or a client of also is.
 	Snapshot(all bool, also []string, each func(*session.Participant))
-	// Where returns the rooms that a client is in.
-	Where(jid string) []string
+	// RoomsOf returns the rooms that a client is in.
+	RoomsOf(jid string) []string
 	// RoomOf returns the room with a conference id, "" when it is not here.
 	RoomOf(conference string) string
 	// Serving returns the node that the participant of a conference is at, as far as this node knows.
