@@ -33,7 +33,7 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 	linked(ctx, t, first, second)
 
 	now := time.Now()
-	pass, err := token.Passes{Key: secret.Derive("login pass"), Domain: "localhost"}.Write(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann"}, now, now.Add(time.Hour))
+	pass, err := token.Sessions{Key: secret.Derive("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann"}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,13 +80,13 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 	token := strings.TrimSpace(read(t, "session-token"))
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC)))
-		person, ok := n.login.Redeem(token)
+		person, ok := n.login.VerifySessionToken(token)
 		ann, _ := rights.Parse(person)
 		if !ok || ann.Name != "Ann Lee" || !slices.Equal(ann.Groups, []string{"teachers", "staff"}) || !n.login.Rights(person, "lecture-1").Host {
 			t.Errorf("the session token is for %q, %v", person, ok)
 		}
 		time.Sleep(24 * time.Hour)
-		if _, ok := n.login.Redeem(token); ok {
+		if _, ok := n.login.VerifySessionToken(token); ok {
 			t.Error("the session token never ends")
 		}
 	})

@@ -15,10 +15,10 @@ type Login interface {
 	Active() bool
 	// Rights returns what somebody may do in a room, by the local part of its JID.
 	Rights(person, room string) muc.Rights
-	// Pass returns the name of somebody who has logged in, and what proves that from now on; "" where the client has a proof of its own.
-	Pass(person string) (name, pass string)
-	// Redeem returns who a pass is for. ok is false when it does not count.
-	Redeem(pass string) (person string, ok bool)
+	// SessionToken returns the name of somebody who has logged in, and what proves that from now on; "" where the client has a proof of its own.
+	SessionToken(person string) (name, pass string)
+	// VerifySessionToken returns who a pass is for. ok is false when it does not count.
+	VerifySessionToken(pass string) (person string, ok bool)
 	// Denied hears that somebody's rights were not enough to get into a room.
 	Denied(person, room string)
 }
@@ -113,8 +113,8 @@ func (r *Router) reception(s Session, st *stanza.Element) bool {
 		return false
 	}
 	person := s.Person()
-	if name, pass := login.Pass(person); request.Session != "" && (name == "" || pass != "") { // else it came with a token
-		if person, ok = login.Redeem(request.Session); !ok {
+	if name, pass := login.SessionToken(person); request.Session != "" && (name == "" || pass != "") { // else it came with a token
+		if person, ok = login.VerifySessionToken(request.Session); !ok {
 			s.Send(r.desk.Stranger(st).Bytes())
 			return true
 		}
@@ -136,7 +136,7 @@ func (r *Router) reception(s Session, st *stanza.Element) bool {
 		if why != "" {
 			login.Denied(person, room)
 		}
-		name, pass := login.Pass(person)
+		name, pass := login.SessionToken(person)
 		// Who has just given a password gets a pass in any case: an error has no place for one.
 		if why != "" && (pass == "" || request.Session != "") {
 			s.Send(r.desk.Closed(st, why).Bytes())

@@ -30,14 +30,16 @@ func (r *rules) Rights(person, _ string) muc.Rights {
 	return rights
 }
 
-func (r *rules) Pass(person string) (name, pass string) {
+func (r *rules) SessionToken(person string) (name, pass string) {
 	if person == "" {
 		return "", ""
 	}
 	return person, "pass of " + person
 }
 
-func (r *rules) Redeem(pass string) (string, bool) { return strings.CutPrefix(pass, "pass of ") }
+func (r *rules) VerifySessionToken(pass string) (string, bool) {
+	return strings.CutPrefix(pass, "pass of ")
+}
 
 // request sends a conference request and returns the answer.
 func (c *client) request(id, session string) *stanza.Element {

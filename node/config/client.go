@@ -17,17 +17,17 @@ import (
 
 // Client is how an organisation wants the page, and what else clients are told. In the file it is a section, elsewhere JSON.
 type Client struct {
-	Title            string
-	Logo             Picture
-	Accent, Ground   string         // colours as #rrggbb; "": the page's own
-	Imprint, Privacy string         // URLs
-	More             map[string]any // keys of config.js
+	Title              string
+	Logo               Image
+	Accent, Background string         // colours as #rrggbb; "": the page's own
+	Imprint, Privacy   string         // URLs
+	Extra              map[string]any // keys of config.js
 
 	text string // as JSON
 }
 
-// Picture is a file that browsers show.
-type Picture struct {
+// Image is a file that browsers show.
+type Image struct {
 	File, Type string
 	Contents   []byte
 	flaw       error // why browsers will not show it
@@ -70,7 +70,7 @@ var clientSetting = access{
 }
 
 func readClient(section map[string]any, home string) (c Client, errs []error) {
-	c.More = map[string]any{}
+	c.Extra = map[string]any{}
 	take := func(into *string, key string, value any, parse func(string) (string, error)) {
 		text, err := "", wrong("no text", "text")
 		switch v := value.(type) {
@@ -108,7 +108,7 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 				errs = append(errs, within(key, wrong("no colours", "accent and background below it")))
 			}
 			for _, of := range slices.Sorted(maps.Keys(colours)) {
-				into := map[string]*string{"accent": &c.Accent, "background": &c.Ground}[of]
+				into := map[string]*string{"accent": &c.Accent, "background": &c.Background}[of]
 				if into == nil {
 					errs = append(errs, within(key, wrong("there is no colour "+quote(of), "accent or background")))
 					continue
@@ -121,7 +121,7 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 			} else if near := misspelt(key); near != "" {
 				errs = append(errs, within(key, wrong("there is no such key", near)))
 			}
-			c.More[key] = typedOption(key, value)
+			c.Extra[key] = typedOption(key, value)
 		}
 	}
 	return c, errs

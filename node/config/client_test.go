@@ -33,7 +33,7 @@ func TestClientSection(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := c.Client
-	if got.Title != "Meetings of <b>Reef & Co</b>" || got.Accent != "#00aa77" || got.Ground != "#eef2f2" || got.Imprint != "https://example.org/imprint" ||
+	if got.Title != "Meetings of <b>Reef & Co</b>" || got.Accent != "#00aa77" || got.Background != "#eef2f2" || got.Imprint != "https://example.org/imprint" ||
 		got.Privacy != "http://example.org/a?b=c&d=%3Ce%3E" && got.Privacy != "http://example.org/a?b=c&d=<e>" || got.Logo.Type != "image/svg+xml" || string(got.Logo.Contents) != svg {
 		t.Errorf("%+v", got)
 	}
@@ -41,7 +41,7 @@ func TestClientSection(t *testing.T) {
 		"startWithAudioMuted": true, "resolution": "360", "toolbarButtons": []any{"camera", "chat"},
 		"videoQuality": map[string]any{"codecPreferenceOrder": []any{"AV1"}, "scale": "1.50"},
 	}
-	if d := cmp.Diff(want, plainNumbers(got.More)); d != "" {
+	if d := cmp.Diff(want, plainNumbers(got.Extra)); d != "" {
 		t.Error(d)
 	}
 

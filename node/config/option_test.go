@@ -28,7 +28,7 @@ func TestClientOptionsGetTheirTypes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := json.Marshal(c.Client.More); err != nil || string(got) != want {
+		if got, err := json.Marshal(c.Client.Extra); err != nil || string(got) != want {
 			t.Errorf("%s: %s, %v; want %s", line, got, err, want)
 		}
 	}

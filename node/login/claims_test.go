@@ -148,8 +148,8 @@ func TestNamesOfProviders(t *testing.T) {
 	} {
 		p.Claims = claims
 		token, _ := d.logIn(nil)
-		person, _ := d.Redeem(token)
-		if name, _ := d.Pass(person); name != want {
+		person, _ := d.VerifySessionToken(token)
+		if name, _ := d.SessionToken(person); name != want {
 			t.Errorf("%v: %q, want %q", claims, name, want)
 		}
 	}

@@ -237,8 +237,8 @@ func TestOthersSeeNoMailAddress(t *testing.T) {
 		people[person] = want
 	}
 	for person, want := range people {
-		r := d.Rights(person, "board") // the room hears Why when somebody is removed
-		name, _ := d.Pass(person)      // clients offer it as the display name
+		r := d.Rights(person, "board")    // the room hears Why when somebody is removed
+		name, _ := d.SessionToken(person) // clients offer it as the display name
 		shown := strings.ReplaceAll(string(r.Identity.Bytes()), ` xmlns="jabber:client"`, "")
 		if shown != "<identity>"+want+"</identity>" || strings.Contains(r.Why+name, "example.org") {
 			t.Errorf("%s: %s, %q, %q", person, shown, r.Why, name)

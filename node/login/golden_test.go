@@ -26,8 +26,8 @@ func TestSessionTokensOfTheFirstRelease(t *testing.T) {
 `)
 		time.Sleep(23 * time.Hour)
 		for want, token := range tokens {
-			person, ok := d.Redeem(token)
-			if name, _ := d.Pass(person); !ok || name != want || d.may(token, "x") != everything {
+			person, ok := d.VerifySessionToken(token)
+			if name, _ := d.SessionToken(person); !ok || name != want || d.may(token, "x") != everything {
 				t.Errorf("%s: redeemed %v as %q, may %q", want, ok, name, d.may(token, "x"))
 			}
 		}

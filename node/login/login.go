@@ -6,11 +6,11 @@
 //
 //	tokens     Jitsi's (RFC 7519), in the address of a client's socket or as bearer: node/login/token, node/login/keys
 //	accounts   names and passwords in a file: node/login/account
-//	directory  names and passwords of OpenLDAP or Active Directory: node/login/directory
+//	directory  names and passwords of OpenLDAP or Active Directory: node/login/ldapauth
 //	openid     providers of OpenID Connect, such as Keycloak: node/login/openid
 //	guests     everybody else
 //
-// Somebody who has given a password gets a pass ([token.Passes]), by which every node of the cluster knows the person for a day. Jitsi's clients keep it
+// Somebody who has given a password gets a pass ([token.Sessions]), by which every node of the cluster knows the person for a day. Jitsi's clients keep it
 // as their session-id, and show it on the stream that they are in the meeting with: so a guest becomes a host without leaving.
 //
 // # What that means
@@ -35,11 +35,11 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/login/directory"
-	"github.com/atoll-mesh/atoll/node/login/guess"
 	"github.com/atoll-mesh/atoll/node/login/keys"
+	"github.com/atoll-mesh/atoll/node/login/ldapauth"
 	"github.com/atoll-mesh/atoll/node/login/openid"
 	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/node/login/throttle"
 	"github.com/atoll-mesh/atoll/node/login/token"
 )
 
@@ -48,7 +48,7 @@ const passTime = 24 * time.Hour
 
 // Service is the log-in of a node. Its methods may be called from several goroutines.
 type Service struct {
-	passes token.Passes
+	passes token.Sessions
 	key    []byte
 	log    *slog.Logger
 	now    atomic.Pointer[methods] // nil: nobody logs in
@@ -56,7 +56,7 @@ type Service struct {
 	refusals *refusals
 
 	mu    sync.Mutex // guards
-	guard guess.Guard
+	guard throttle.Throttle
 
 	merged atomic.Bool // SetAccounts supplies the accounts
 }
@@ -68,7 +68,7 @@ type methods struct {
 	accounts *account.File // nil: there are none
 	rules    rights.Rules
 
-	directory *directory.Directory // nil: there is none
+	directory *ldapauth.Client // nil: there is none
 	providers []*openid.Provider
 }
 
@@ -79,7 +79,7 @@ type issuer struct {
 
 // New returns the log-in of a domain. The key is the cluster's.
 func New(domain string, key []byte, log *slog.Logger) *Service {
-	return &Service{passes: token.Passes{Key: key, Domain: domain}, key: key, log: log, refusals: newRefusals(log)}
+	return &Service{passes: token.Sessions{Key: key, Domain: domain}, key: key, log: log, refusals: newRefusals(log)}
 }
 
 // Set takes settings, from now on and for those who are in. When they do not work everything stays as it was.
@@ -93,7 +93,7 @@ func (s *Service) Set(settings config.Login) error {
 	for _, one := range settings.Tokens {
 		source, err := s.source(one)
 		problems = append(problems, err)
-		i := token.Issuer{Names: one.Issuers, Audiences: one.Audiences, Roomless: one.Roomless, Tenant: one.Tenant, Required: one.Required}
+		i := token.Issuer{Names: one.Issuers, Audiences: one.Audiences, RoomOptional: one.Roomless, Tenant: one.Tenant, Required: one.Required}
 		if one.CheckSub || one.Tenant != "" {
 			i.Domain = s.passes.Domain
 		}
@@ -106,7 +106,7 @@ func (s *Service) Set(settings config.Login) error {
 	}
 	if settings.Directory != nil {
 		var err error
-		m.directory, err = directory.Open(*settings.Directory, s.log)
+		m.directory, err = ldapauth.Open(*settings.Directory, s.log)
 		problems = append(problems, err)
 	}
 	for _, one := range settings.OpenID {
@@ -124,9 +124,9 @@ func (s *Service) Set(settings config.Login) error {
 func (s *Service) source(t config.Tokens) (keys.Source, error) {
 	switch {
 	case t.SecretFile != "":
-		return keys.Secret(t.SecretFile)
+		return keys.OpenSecret(t.SecretFile)
 	case t.KeyFile != "":
-		return keys.Public(t.KeyFile)
+		return keys.OpenPublic(t.KeyFile)
 	}
 	if m := s.now.Load(); m != nil {
 		for i, before := range m.settings.Tokens {
@@ -135,11 +135,11 @@ func (s *Service) source(t config.Tokens) (keys.Source, error) {
 			}
 		}
 	}
-	server := keys.Set(t.Keys, s.log)
+	server := keys.NewJWKSServer(t.Keys, s.log)
 	if t.KeyFiles != "" {
-		server = keys.Files(t.KeyFiles, s.log)
+		server = keys.NewPEMServer(t.KeyFiles, s.log)
 	}
-	return server, server.Trust(t.CAFile)
+	return server, server.SetCAFile(t.CAFile)
 }
 
 // Active reports whether people log in.
@@ -157,13 +157,13 @@ func (s *Service) refuseToken(err error) {
 }
 
 // identify returns who a token is for.
-func (m *methods) identify(ctx context.Context, passes token.Passes, text string) (*rights.Person, error) {
-	t, err := token.Read(text)
+func (m *methods) identify(ctx context.Context, passes token.Sessions, text string) (*rights.Person, error) {
+	t, err := token.Parse(text)
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	if person, ok, err := passes.Read(t, now); ok {
+	if person, ok, err := passes.Verify(t, now); ok {
 		if err == nil && !m.honours(person) {
 			err = errWithdrawn
 		}
@@ -174,7 +174,7 @@ func (m *methods) identify(ctx context.Context, passes token.Passes, text string
 	}
 	err = t.UnknownIssuer()
 	for _, i := range m.issuers {
-		if !t.By(&i.Issuer) {
+		if !t.IssuedBy(&i.Issuer) {
 			continue
 		}
 		found, failed := i.keys.Keys(ctx, t.KeyID)
@@ -183,7 +183,7 @@ func (m *methods) identify(ctx context.Context, passes token.Passes, text string
 			continue
 		}
 		var person *rights.Person
-		if person, err = t.Check(now, &i.Issuer, found); err == nil || errors.Is(err, token.Expired) {
+		if person, err = t.Verify(now, &i.Issuer, found); err == nil || errors.Is(err, token.Expired) {
 			return person, err
 		}
 	}
@@ -209,7 +209,7 @@ func (m *methods) current(p *rights.Person) *rights.Person {
 			now.Salt, now.Since = p.Salt, p.Since
 		}
 		return now
-	case p.Method == "token" && !slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.Called(p.Issuer) }):
+	case p.Method == "token" && !slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.HasName(p.Issuer) }):
 		return nil
 	case p.Method == "account", p.Method == "directory" && m.directory == nil, p.Method == "openid" && !m.provides(p):
 		return nil

@@ -25,10 +25,10 @@ func TestAPassEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		person := plain(t, s, "boss", "of the file").Person
 		for _, want := range []bool{true, true, false} {
-			_, pass := s.Pass(person)
+			_, pass := s.SessionToken(person)
 			time.Sleep(10 * time.Hour)
 			var ok bool
-			if person, ok = s.Redeem(pass); ok != want {
+			if person, ok = s.VerifySessionToken(pass); ok != want {
 				t.Fatalf("at %v the pass counts: %v", time.Now(), ok)
 			}
 		}
@@ -38,7 +38,7 @@ func TestAPassEnds(t *testing.T) {
 func TestANewPasswordEndsPasses(t *testing.T) {
 	s, settings := withDirectory(t)
 	person := plain(t, s, "boss", "of the file").Person
-	_, before := s.Pass(person)
+	_, before := s.SessionToken(person)
 	boss, err := account.New("boss", "another", nil, "")
 	if err != nil {
 		t.Fatal(err)
@@ -47,10 +47,10 @@ func TestANewPasswordEndsPasses(t *testing.T) {
 		t.Fatal(err)
 	}
 	set(t, s, settings)
-	_, after := s.Pass(person)
+	_, after := s.SessionToken(person)
 	for _, pass := range []string{before, after} {
 		_, err := s.Identify(t.Context(), pass)
-		if _, ok := s.Redeem(pass); ok || err == nil {
+		if _, ok := s.VerifySessionToken(pass); ok || err == nil {
 			t.Errorf("a pass of the old password counts: as a session %v, as a token %v", ok, err == nil)
 		}
 	}

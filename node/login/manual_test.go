@@ -84,7 +84,7 @@ func TestManualRules(t *testing.T) {
 	may := func(name, room string) string {
 		token := ""
 		if name != "guest" {
-			_, token = d.Pass(plain(t, d.Service, name, "secret").Person)
+			_, token = d.SessionToken(plain(t, d.Service, name, "secret").Person)
 		}
 		return d.may(token, room)
 	}

@@ -57,7 +57,7 @@ func (s *Service) Probe(ctx context.Context) []Probe {
 		for _, server := range m.settings.Directory.Servers {
 			start("directory", server, func(p *Probe) error {
 				h := m.directory.Probe(ctx, server)
-				p.Passed, p.Expires, p.Doubt, p.Remedy = strings.Join(h.Passed, ", "), h.Expires, h.Doubt, cmp.Or(h.Remedy, "see the server's log")
+				p.Passed, p.Expires, p.Doubt, p.Remedy = strings.Join(h.Passed, ", "), h.Expires, h.Inconclusive, cmp.Or(h.Remedy, "see the server's log")
 				return h.Err
 			})
 		}

@@ -60,7 +60,7 @@ func TestRefusedTokensAreReported(t *testing.T) {
 		bySASL.expectRefusal(c.reason, c.detail)
 	}
 	d := deploy(t, "login:\n"+appTokens)
-	d.Redeem("forged")
+	d.VerifySessionToken("forged")
 	d.expectRefusal(rights.SessionInvalid, "no token")
 }
 
@@ -84,7 +84,7 @@ func TestRefusedPasswordsAreReported(t *testing.T) {
 
 	reset()
 	for range 20 {
-		d.guard.Failed(time.Now(), "anna", atHome.Network)
+		d.guard.Charge(time.Now(), "anna", atHome.Network)
 	}
 	plain(t, d.Service, "anna", "a")
 	d.expectRefusal(rights.Throttled, "too many attempts")

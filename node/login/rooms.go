@@ -53,8 +53,8 @@ func identity(p *rights.Person) *stanza.Element {
 	return all
 }
 
-// Pass implements node/conference's Login. Who has a token needs none.
-func (s *Service) Pass(person string) (name, pass string) {
+// SessionToken implements node/conference's Login. Who has a token needs none.
+func (s *Service) SessionToken(person string) (name, pass string) {
 	m := s.now.Load()
 	if m == nil {
 		return "", ""
@@ -69,15 +69,15 @@ func (s *Service) Pass(person string) (name, pass string) {
 	if p.Method == "token" {
 		return name, ""
 	}
-	pass, err := s.passes.Write(p, time.Now(), time.Unix(p.Since, 0).Add(passTime))
+	pass, err := s.passes.Issue(p, time.Now(), time.Unix(p.Since, 0).Add(passTime))
 	if err != nil {
 		s.log.Error("no pass for somebody who has logged in", "error", err)
 	}
 	return name, pass
 }
 
-// Redeem implements node/conference's Login.
-func (s *Service) Redeem(pass string) (person string, ok bool) {
+// VerifySessionToken implements node/conference's Login.
+func (s *Service) VerifySessionToken(pass string) (person string, ok bool) {
 	m := s.now.Load()
 	if m == nil {
 		return "", false
@@ -90,12 +90,12 @@ func (s *Service) Redeem(pass string) (person string, ok bool) {
 	return p.String(), true
 }
 
-func (m *methods) redeem(passes token.Passes, pass string) (*rights.Person, error) {
-	t, err := token.Read(pass)
+func (m *methods) redeem(passes token.Sessions, pass string) (*rights.Person, error) {
+	t, err := token.Parse(pass)
 	if err != nil {
 		return nil, err
 	}
-	p, ok, err := passes.Read(t, time.Now())
+	p, ok, err := passes.Verify(t, time.Now())
 	switch {
 	case !ok:
 		return nil, token.Refusal("this is no session token")

@@ -134,7 +134,7 @@ func (t *Trial) access(room string) Access {
 	}
 	p := *t.Person
 	if p.Method == "directory" {
-		t.rules.Fit(&p)
+		t.rules.Truncate(&p)
 	}
 	return Access{room, t.rules.Of(&p, local)}
 }

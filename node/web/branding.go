@@ -23,11 +23,11 @@ type branding struct {
 }
 
 func brandingOf(c config.Client, logo string) branding {
-	return branding{Title: c.Title, Logo: logo, Accent: c.Accent, Background: c.Ground, Imprint: c.Imprint, Privacy: c.Privacy}
+	return branding{Title: c.Title, Logo: logo, Accent: c.Accent, Background: c.Background, Imprint: c.Imprint, Privacy: c.Privacy}
 }
 
 // logoPath changes with the contents, as those of all assets do: browsers keep them.
-func logoPath(logo config.Picture) string {
+func logoPath(logo config.Image) string {
 	if logo.Contents == nil {
 		return ""
 	}
@@ -47,7 +47,7 @@ func (p *page) branded(c config.Client) *page {
 }
 
 // picture serves the logo. Opened by itself an SVG file is a page, which may run nothing and load only what it embeds.
-func picture(w http.ResponseWriter, r *http.Request, logo config.Picture) {
+func picture(w http.ResponseWriter, r *http.Request, logo config.Image) {
 	header := w.Header()
 	header.Set("Content-Type", logo.Type)
 	header.Set("Content-Security-Policy", "default-src 'none'; img-src data:; font-src data:; style-src 'unsafe-inline'; sandbox")

@@ -16,8 +16,8 @@ import (
 const hostile = `</title></script><script>alert("1")</script>` + "\u2028'"
 
 var branded = config.Client{
-	Title: hostile, Logo: config.Picture{Type: "image/svg+xml", Contents: []byte("<svg/>")}, Accent: "#00aa77", Imprint: "https://example.org/i?a=</script>",
-	More: map[string]any{"subject": hostile, "resolution": json.Number("360"), "videoQuality": map[string]any{"codecPreferenceOrder": []any{"AV1"}, "more": true}},
+	Title: hostile, Logo: config.Image{Type: "image/svg+xml", Contents: []byte("<svg/>")}, Accent: "#00aa77", Imprint: "https://example.org/i?a=</script>",
+	Extra: map[string]any{"subject": hostile, "resolution": json.Number("360"), "videoQuality": map[string]any{"codecPreferenceOrder": []any{"AV1"}, "more": true}},
 }
 
 // told returns the value of config.js as a browser has it.

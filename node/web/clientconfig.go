@@ -116,7 +116,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if answer.Login != nil && len(answer.Login.OpenID) > 0 {
 		answer.TokenAuthURL = answer.Login.OpenID[0].URL + "?room={room}&state={state}"
 	}
-	text, err := withMore(answer, c.cfg.Client.More)
+	text, err := withMore(answer, c.cfg.Client.Extra)
 	if err != nil {
 		http.Error(w, "config.js cannot be written", http.StatusInternalServerError)
 		c.cfg.Log.Error("config.js cannot be written", "error", err)

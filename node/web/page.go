@@ -38,7 +38,7 @@ type page struct {
 	index []byte // nil: not built
 	tag   string // entity tag of index
 
-	logo     config.Picture
+	logo     config.Image
 	logoPath string // "": there is none
 
 	bindings Bindings // may be nil

@@ -77,7 +77,7 @@ func (f *follower) take() (pending string) {
 		}
 		return ""
 	}
-	held := f.now.Loosened(&next, f.whole)
+	held := f.now.DeferredChanges(&next, f.whole)
 	if len(held) == 0 {
 		f.whole = next.FileText()
 	}

@@ -84,7 +84,7 @@ login:
 	}
 	standup := issue(loginTokenSecret, map[string]any{"room": "standup", "context": map[string]any{"user": map[string]any{"id": "7", "moderator": false}}})
 	now := time.Now()
-	session, err := token.Passes{Key: node.LoginKey(secret), Domain: "meet.example.org"}.Write(&rights.Person{Method: "account", ID: "ann", Salt: saltOf(t, folder)}, now, now.Add(time.Hour))
+	session, err := token.Sessions{Key: node.LoginKey(secret), Domain: "meet.example.org"}.Issue(&rights.Person{Method: "account", ID: "ann", Salt: saltOf(t, folder)}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

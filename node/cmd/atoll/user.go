@@ -90,7 +90,7 @@ func (c userAdd) Run(s streams) error {
 		if c.Groups == nil {
 			c.Groups = before.Groups
 		}
-		a, err := account.New(c.Name, password, c.Groups, cmp.Or(c.Shown, before.Shown))
+		a, err := account.New(c.Name, password, c.Groups, cmp.Or(c.Shown, before.DisplayName))
 		if err != nil {
 			return "", err
 		}
@@ -124,7 +124,7 @@ func (c userList) Run(s streams) error {
 	}
 	table := tabwriter.NewWriter(s.out, 0, 0, 2, ' ', 0)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", name, strings.Join(all[name].Groups, ","), all[name].Shown)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", name, strings.Join(all[name].Groups, ","), all[name].DisplayName)
 	}
 	return table.Flush()
 }

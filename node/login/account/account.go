@@ -31,8 +31,8 @@ const (
 	saltSize   = 16
 	longest    = 256 // bytes of a name, and of a password
 
-	// Most is how many accounts a file may have.
-	Most = 100_000
+	// MaxAccounts is how many accounts a file may have.
+	MaxAccounts = 100_000
 )
 
 // hashes are those of the verifiers, in the order in which they stand in a line.
@@ -43,16 +43,16 @@ var hashes = []struct {
 
 // Account is one person's.
 type Account struct {
-	Name   string // to log in with
-	Groups []string
-	Shown  string // to others, "" for Name
+	Name        string // to log in with
+	Groups      []string
+	DisplayName string // to others, "" for Name
 
 	verifiers []scram.StoredCredentials // by the index of hashes
 }
 
 // New returns an account with a password.
 func New(name, password string, groups []string, shown string) (Account, error) {
-	a := Account{Groups: groups, Shown: strings.Join(strings.Fields(shown), " ")}
+	a := Account{Groups: groups, DisplayName: strings.Join(strings.Fields(shown), " ")}
 	var err error
 	if a.Name, err = canonical(name); err != nil {
 		return a, err
@@ -105,7 +105,7 @@ func (a Account) String() string {
 		b64 := base64.StdEncoding.EncodeToString
 		parts = append(parts, fmt.Sprintf("%s$%d:%s$%s:%s", hashes[i].name, v.Iters, b64([]byte(v.Salt)), b64(v.StoredKey), b64(v.ServerKey)))
 	}
-	return strings.TrimSpace(strings.Join(append(parts, a.Shown), " "))
+	return strings.TrimSpace(strings.Join(append(parts, a.DisplayName), " "))
 }
 
 func parseLine(line string) (Account, error) {
@@ -113,7 +113,7 @@ func parseLine(line string) (Account, error) {
 	if len(parts) < 2+len(hashes) {
 		return Account{}, fmt.Errorf("want a name, groups and %d verifiers: `atoll user add` writes them", len(hashes))
 	}
-	a := Account{Shown: strings.Join(parts[2+len(hashes):], " ")}
+	a := Account{DisplayName: strings.Join(parts[2+len(hashes):], " ")}
 	var err error
 	if a.Name, err = canonical(parts[0]); err != nil {
 		return a, err
@@ -167,8 +167,8 @@ func Parse(text string) (map[string]Account, error) {
 			continue
 		}
 		a, err := parseLine(line)
-		if err == nil && len(all) >= Most {
-			err = fmt.Errorf("more than %d accounts", Most)
+		if err == nil && len(all) >= MaxAccounts {
+			err = fmt.Errorf("more than %d accounts", MaxAccounts)
 		}
 		if _, twice := all[a.Name]; err == nil && twice {
 			err = fmt.Errorf("%s is there twice", a.Name)

@@ -40,7 +40,7 @@ func scramming(t *testing.T, f *File, mechanism, name, password string) *rights.
 	if err != nil {
 		t.Fatal(err)
 	}
-	talk, server := client.NewConversation(), f.Converse(mechanism, func(string) error { return nil })
+	talk, server := client.NewConversation(), f.BeginSCRAM(mechanism, func(string) error { return nil })
 	said := ""
 	for {
 		next, err := talk.Step(said)
@@ -98,10 +98,10 @@ func TestLogin(t *testing.T) {
 	if f.Check("ann", "") != nil || f.Check("", "") != nil {
 		t.Error("nothing is a password")
 	}
-	if f.Converse("SCRAM-SHA-512", nil) != nil {
+	if f.BeginSCRAM("SCRAM-SHA-512", nil) != nil {
 		t.Error("a mechanism that is none")
 	}
-	if got := f.Converse("SCRAM-SHA-1", func(string) error { return errors.New("wait") }); got != nil {
+	if got := f.BeginSCRAM("SCRAM-SHA-1", func(string) error { return errors.New("wait") }); got != nil {
 		if _, person, done := got.Next([]byte("n,,n=ann,r=abc")); person != nil || !done {
 			t.Error("who has to wait goes on")
 		}
@@ -117,7 +117,7 @@ func TestNobodyLooksLikeSomebody(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := func(name string) string {
-		answer, _, _ := f.Converse("SCRAM-SHA-256", func(string) error { return nil }).Next([]byte("n,,n=" + name + ",r=abc"))
+		answer, _, _ := f.BeginSCRAM("SCRAM-SHA-256", func(string) error { return nil }).Next([]byte("n,,n=" + name + ",r=abc"))
 		_, salt, _ := strings.Cut(string(answer), ",s=")
 		return salt
 	}

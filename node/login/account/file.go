@@ -102,7 +102,7 @@ func (f *File) Find(name string) *rights.Person {
 	if !ok {
 		return nil
 	}
-	p := &rights.Person{Method: "account", ID: a.Name, Name: a.Shown, Groups: a.Groups, Salt: hex.EncodeToString([]byte(a.verifiers[0].Salt))}
+	p := &rights.Person{Method: "account", ID: a.Name, Name: a.DisplayName, Groups: a.Groups, Salt: hex.EncodeToString([]byte(a.verifiers[0].Salt))}
 	if p.Name == "" {
 		p.Name = a.Name
 	}
@@ -143,14 +143,14 @@ func (f *File) Check(name, password string) *rights.Person {
 // Mechanisms are the names of those by which a password is proven without being said, the best first.
 func Mechanisms() []string { return []string{hashes[1].name, hashes[0].name} }
 
-// Conversation is one log-in by such a mechanism.
-type Conversation struct {
+// SCRAMExchange is one log-in by such a mechanism.
+type SCRAMExchange struct {
 	file *File
 	talk *scram.ServerConversation
 }
 
-// Converse begins one; nil when there is no such mechanism. heard is told the name that the client gives, and may refuse it.
-func (f *File) Converse(mechanism string, heard func(name string) error) *Conversation {
+// BeginSCRAM begins one; nil when there is no such mechanism. heard is told the name that the client gives, and may refuse it.
+func (f *File) BeginSCRAM(mechanism string, heard func(name string) error) *SCRAMExchange {
 	for i, h := range hashes {
 		if h.name != mechanism {
 			continue
@@ -164,13 +164,13 @@ func (f *File) Converse(mechanism string, heard func(name string) error) *Conver
 		if err != nil {
 			return nil
 		}
-		return &Conversation{f, server.NewConversation()}
+		return &SCRAMExchange{f, server.NewConversation()}
 	}
 	return nil
 }
 
 // Next takes what the client says. person is not nil when it has proven who it is; done says that the conversation is over.
-func (c *Conversation) Next(message []byte) (answer []byte, person *rights.Person, done bool) {
+func (c *SCRAMExchange) Next(message []byte) (answer []byte, person *rights.Person, done bool) {
 	text, err := c.talk.Step(string(message))
 	if err == nil && c.talk.Done() && c.talk.Valid() {
 		person = c.file.Find(c.talk.Username())

@@ -31,11 +31,11 @@ type File struct {
 	keys []token.Key
 }
 
-// Secret returns the source of a secret that issuer and nodes share.
-func Secret(path string) (*File, error) { return open(path, true) }
+// OpenSecret returns the source of a secret that issuer and nodes share.
+func OpenSecret(path string) (*File, error) { return open(path, true) }
 
-// Public returns the source of public keys.
-func Public(path string) (*File, error) { return open(path, false) }
+// OpenPublic returns the source of public keys.
+func OpenPublic(path string) (*File, error) { return open(path, false) }
 
 func open(path string, secret bool) (*File, error) {
 	f := &File{path: path, secret: secret}

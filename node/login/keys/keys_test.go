@@ -81,7 +81,7 @@ func TestFiles(t *testing.T) {
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		f, err := Public(path)
+		f, err := OpenPublic(path)
 		if c.err != "" {
 			if err == nil || !strings.Contains(err.Error(), c.err) || !strings.Contains(err.Error(), path) {
 				t.Errorf("%s: %v, want %q", c.name, err, c.err)
@@ -96,7 +96,7 @@ func TestFiles(t *testing.T) {
 	if err := os.WriteFile(path, []byte("\"s3cret\" \r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Secret(path)
+	f, err := OpenSecret(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestKeysRotate(t *testing.T) {
 		p := &provider{}
 		put := func(keys ...jose.JSONWebKey) { b := setOf(t, keys...); p.answer.Store(&b) }
 		put(jose.JSONWebKey{KeyID: "old", Key: &old.PublicKey})
-		s := Set("https://id.example.org/jwks", slog.New(slog.DiscardHandler))
+		s := NewJWKSServer("https://id.example.org/jwks", slog.New(slog.DiscardHandler))
 		s.client.Transport = p
 		has := func(id string) bool {
 			keys, err := s.Keys(t.Context(), id)
@@ -186,7 +186,7 @@ func TestKeyServerOfJitsi(t *testing.T) {
 		_, _ = w.Write(publicPEM(t, &key.PublicKey))
 	}))
 	defer server.Close()
-	s := Files(server.URL+"/asap/", slog.New(slog.DiscardHandler))
+	s := NewPEMServer(server.URL+"/asap/", slog.New(slog.DiscardHandler))
 	for range 3 {
 		if keys, err := s.Keys(t.Context(), "app/2026"); err != nil || len(keys) != 1 {
 			t.Errorf("%v, %v", keys, err)

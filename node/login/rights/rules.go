@@ -110,9 +110,9 @@ const (
 	longestText = 256     // bytes of a name, and of an address
 )
 
-// Fit shortens what a method has found out until it has place in a pass, which goes through the headers of proxies. Of many groups those come first that
+// Truncate shortens what a method has found out until it has place in a pass, which goes through the headers of proxies. Of many groups those come first that
 // a rule names.
-func (r Rules) Fit(p *Person) {
+func (r Rules) Truncate(p *Person) {
 	named := func(group string) bool {
 		return slices.ContainsFunc(r, func(one Rule) bool {
 			return slices.ContainsFunc(slices.Concat(one.Open, one.Moderate, one.Enter), func(g string) bool { return p.groupMatches(group, g) })

@@ -58,7 +58,7 @@ func (c *claims) check(now time.Time, i *Issuer) (*rights.Person, error) {
 		return nil, refuse(rights.TokenNotYet, "the token does not count yet (nbf)")
 	case len(i.Audiences) > 0 && !slices.Contains(i.Audiences, "*") && !slices.ContainsFunc(i.Audiences, c.Audience.Contains):
 		return nil, refuse(rights.TokenAudience, "the token is for another service (aud is %.64q)", strings.Join(c.Audience, ", "))
-	case c.Room == "" && (c.has("room") || !i.Roomless):
+	case c.Room == "" && (c.has("room") || !i.RoomOptional):
 		return nil, refuse(rights.TokenMalformed, "the token does not say for which room it is (room)")
 	}
 	if _, unmet, ok := i.Required.Match(rights.Claims(c.all)); !ok {

@@ -35,11 +35,11 @@ const (
 	maxQuoted   = 300 // characters of what others say
 )
 
-// Passes writes the pass of somebody who has logged in.
-type Passes func(*rights.Person) (string, error)
+// IssueFunc writes the pass of somebody who has logged in.
+type IssueFunc func(*rights.Person) (string, error)
 
 // Serve answers a request for one of the provider's addresses, as node/web hands them on.
-func (p *Provider) Serve(w http.ResponseWriter, r *http.Request, passes Passes) {
+func (p *Provider) Serve(w http.ResponseWriter, r *http.Request, passes IssueFunc) {
 	header := w.Header()
 	header.Set("Cache-Control", "no-store")
 	header.Set("Referrer-Policy", "no-referrer")
@@ -112,7 +112,7 @@ func crumb(r *http.Request, callback, state string) (*http.Cookie, error) {
 }
 
 // arrive takes what the provider says, and leads on to the room.
-func (p *Provider) arrive(w http.ResponseWriter, r *http.Request, passes Passes) {
+func (p *Provider) arrive(w http.ResponseWriter, r *http.Request, passes IssueFunc) {
 	query := r.URL.Query()
 	state := query.Get("state")
 	sealed, err := r.Cookie(cookie + first(state))
@@ -143,7 +143,7 @@ func (p *Provider) arrive(w http.ResponseWriter, r *http.Request, passes Passes)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-func (p *Provider) pass(ctx context.Context, t *trip, code string, passes Passes) (string, error) {
+func (p *Provider) pass(ctx context.Context, t *trip, code string, passes IssueFunc) (string, error) {
 	found, err := p.discover(time.Now())
 	if err != nil {
 		return "", rights.ReasonOf(err, rights.ProviderUnavailable).Wrap(err)

@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"context"
@@ -22,7 +22,7 @@ type attempt struct {
 }
 
 // ask asks one server, which has its share of the time that is left for some.
-func (d *Directory) ask(ctx context.Context, server string, servers int, a *attempt) (*rights.Person, error) {
+func (d *Client) ask(ctx context.Context, server string, servers int, a *attempt) (*rights.Person, error) {
 	if until, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(until)/time.Duration(servers))
@@ -46,10 +46,10 @@ func (d *Directory) ask(ctx context.Context, server string, servers int, a *atte
 }
 
 // direct reports whether users bind and search themselves.
-func (d *Directory) direct() bool { return strings.Contains(d.settings.Bind, "{name}") }
+func (d *Client) direct() bool { return strings.Contains(d.settings.Bind, "{name}") }
 
 // bindsByDN reports whether bind is a template for a DN, and not for a name such as {name}@example.org.
-func (d *Directory) bindsByDN() bool {
+func (d *Client) bindsByDN() bool {
 	_, err := ldap.ParseDN(d.settings.Bind)
 	return d.direct() && err == nil
 }

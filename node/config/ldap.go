@@ -13,7 +13,7 @@ import (
 type Directory struct {
 	Servers      []string // ldap:// or ldaps://, asked in this order
 	StartTLS     bool     // at those of ldap://
-	Authority    string   // file with the authority of their certificates; "": those of the machine
+	CAFile       string   // file with the authority of their certificates; "": those of the machine
 	Base         string   // below which people are
 	Filter       string   // that finds one by name
 	Bind         string   // who searches, "" for nobody in particular; with {name} people search for themselves
@@ -32,7 +32,7 @@ const (
 
 func readDirectory(s *section) *Directory {
 	d := &Directory{
-		Servers: s.texts("servers"), StartTLS: s.values["start-tls"] == nil, Authority: s.file("ca-file"), Base: s.text("base", ""),
+		Servers: s.texts("servers"), StartTLS: s.values["start-tls"] == nil, CAFile: s.file("ca-file"), Base: s.text("base", ""),
 		Filter: s.text("filter", PersonFilter), Bind: s.text("bind", ""), PasswordFile: s.file("password-file"),
 		GroupFilter: s.text("group-filter", groupFilter), Name: s.text("name", "displayName"), Mail: s.text("mail", "mail"),
 	}
@@ -102,7 +102,7 @@ func (c *Config) checkDirectory(d *Directory, report report) {
 	if d == nil {
 		return
 	}
-	c.readable("login", d.Authority, report)
+	c.readable("login", d.CAFile, report)
 	c.readable("login", d.PasswordFile, report)
 	c.warnIfOpen(c.where("login"), d.PasswordFile)
 }

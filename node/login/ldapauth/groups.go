@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"encoding/binary"

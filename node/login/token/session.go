@@ -13,18 +13,18 @@ import (
 // passIssuer is the issuer of passes. An application may have the same name; its tokens lack the claim person.
 const passIssuer = "atoll"
 
-// Passes are written and read by every node of a cluster: they prove that somebody has logged in at one of them.
-type Passes struct {
+// Sessions are written and read by every node of a cluster: they prove that somebody has logged in at one of them.
+type Sessions struct {
 	Key    []byte // of the cluster
 	Domain string
 }
 
-func (p Passes) issuer() *Issuer {
-	return &Issuer{Names: []string{passIssuer}, Audiences: []string{p.Domain}, Roomless: true}
+func (p Sessions) issuer() *Issuer {
+	return &Issuer{Names: []string{passIssuer}, Audiences: []string{p.Domain}, RoomOptional: true}
 }
 
-// Write returns a pass that counts until some time. It is a token, so that Jitsi's clients can read the name in it.
-func (p Passes) Write(person *rights.Person, now, until time.Time) (string, error) {
+// Issue returns a pass that counts until some time. It is a token, so that Jitsi's clients can read the name in it.
+func (p Sessions) Issue(person *rights.Person, now, until time.Time) (string, error) {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: p.Key}, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", fmt.Errorf("write pass: %w", err)
@@ -42,8 +42,8 @@ func (p Passes) Write(person *rights.Person, now, until time.Time) (string, erro
 	}).Serialize()
 }
 
-// Read returns who a pass is for. ok is false for a token that is none.
-func (p Passes) Read(t *Token, now time.Time) (person *rights.Person, ok bool, err error) {
+// Verify returns who a pass is for. ok is false for a token that is none.
+func (p Sessions) Verify(t *Token, now time.Time) (person *rights.Person, ok bool, err error) {
 	if !t.isPass {
 		return nil, false, nil
 	}

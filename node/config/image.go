@@ -19,7 +19,7 @@ var otherFormats = map[string]string{
 }
 
 // read reads the file. Its contents decide the type, because names may lie.
-func (p *Picture) read() error {
+func (p *Image) read() error {
 	info, err := os.Stat(p.File)
 	switch {
 	case err != nil:

@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"context"
@@ -12,17 +12,17 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// Health is the result of [Directory.Probe].
+// Health is the result of [Client.Probe].
 type Health struct {
-	Passed  []string  // the steps that worked
-	Expires time.Time // of the server's certificate; zero without TLS
-	Err     error     // of the step that did not
-	Remedy  string    // for Err; "": the directory has none of its own
-	Doubt   bool      // users may be able to log in despite Err
+	Passed       []string  // the steps that worked
+	Expires      time.Time // of the server's certificate; zero without TLS
+	Err          error     // of the step that did not
+	Remedy       string    // for Err; "": the directory has none of its own
+	Inconclusive bool      // users may be able to log in despite Err
 }
 
 // Probe does at one server what a log-in does, as far as that is possible without a user.
-func (d *Directory) Probe(ctx context.Context, server string) Health {
+func (d *Client) Probe(ctx context.Context, server string) Health {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	var h Health
@@ -36,7 +36,7 @@ func (d *Directory) Probe(ctx context.Context, server string) Health {
 	return h
 }
 
-func (d *Directory) probe(ctx context.Context, server string, h *Health) error {
+func (d *Client) probe(ctx context.Context, server string, h *Health) error {
 	conn, err := d.connect(ctx, server)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (d *Directory) probe(ctx context.Context, server string, h *Health) error {
 	// Not every attribute can be searched with a wildcard, so finding nobody proves nothing.
 	users, _, err := s.search(d.settings.Base, ldap.ScopeWholeSubtree, strings.ReplaceAll(d.settings.Filter, "{name}", "*"), 1, "objectClass")
 	if len(users) == 0 {
-		h.Doubt = true
+		h.Inconclusive = true
 		return misled("filter", errors.Join(errors.New("it finds no user below base with * as the name"), err),
 			"check filter, base and the right to search them; `atoll login test NAME` tries a real user")
 	}

@@ -50,11 +50,11 @@ func (m *methods) provides(person *rights.Person) bool {
 }
 
 // passTo writes passes for people whom a provider has named.
-func (m *methods) passTo(s *Service) openid.Passes {
+func (m *methods) passTo(s *Service) openid.IssueFunc {
 	return func(p *rights.Person) (string, error) {
-		m.rules.Fit(p)
+		m.rules.Truncate(p)
 		now := time.Now()
 		p.Since = now.Unix()
-		return s.passes.Write(p, now, now.Add(passTime))
+		return s.passes.Issue(p, now, now.Add(passTime))
 	}
 }

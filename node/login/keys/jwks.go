@@ -45,11 +45,11 @@ type set struct {
 	busy  chan struct{} // closed when the answer is there, nil: nobody asks
 }
 
-// Set returns a key server with a JWK set at its URL.
-func Set(url string, log *slog.Logger) *Server { return server(url, false, log) }
+// NewJWKSServer returns a key server with a JWK set at its URL.
+func NewJWKSServer(url string, log *slog.Logger) *Server { return server(url, false, log) }
 
-// Files returns a key server of Jitsi's kind.
-func Files(url string, log *slog.Logger) *Server {
+// NewPEMServer returns a key server of Jitsi's kind.
+func NewPEMServer(url string, log *slog.Logger) *Server {
 	return server(strings.TrimSuffix(url, "/"), true, log)
 }
 
@@ -58,8 +58,8 @@ func server(url string, single bool, log *slog.Logger) *Server {
 	return &Server{url: url, single: single, log: log, sets: make(map[string]*set), client: client}
 }
 
-// Trust names the file with the server's CA certificates, "" for the system's. It must be called before the first use.
-func (s *Server) Trust(caFile string) error {
+// SetCAFile names the file with the server's CA certificates, "" for the system's. It must be called before the first use.
+func (s *Server) SetCAFile(caFile string) error {
 	transport := trust.New(caFile)
 	s.client.Transport = transport
 	return transport.Check()

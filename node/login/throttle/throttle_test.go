@@ -1,4 +1,4 @@
-package guess
+package throttle
 
 import (
 	"fmt"
@@ -8,13 +8,13 @@ import (
 )
 
 func TestGuessingIsSlow(t *testing.T) {
-	var g Guard
+	var g Throttle
 	now := time.Unix(1_800_000_000, 0)
 	here, there := netip.MustParsePrefix("192.0.2.1/32"), netip.MustParsePrefix("192.0.2.2/32")
 	tries := func(account string, from netip.Prefix, d time.Duration) (n int) {
 		for end := now.Add(d); now.Before(end); now = now.Add(100 * time.Millisecond) {
 			if g.Wait(now, account, from) == 0 {
-				g.Failed(now, account, from)
+				g.Charge(now, account, from)
 				n++
 			}
 		}
@@ -30,7 +30,7 @@ func TestGuessingIsSlow(t *testing.T) {
 	n := 0
 	for i := range 1000 {
 		if g.Wait(now, fmt.Sprint(i), here) == 0 {
-			g.Failed(now, fmt.Sprint(i), here)
+			g.Charge(now, fmt.Sprint(i), here)
 			n++
 		}
 	}
@@ -43,10 +43,10 @@ func TestGuessingIsSlow(t *testing.T) {
 }
 
 func TestMemoryIsBounded(t *testing.T) {
-	var g Guard
+	var g Throttle
 	now := time.Unix(1_800_000_000, 0)
 	for i := range most + 1000 {
-		g.Failed(now, fmt.Sprint(i), netip.Prefix{})
+		g.Charge(now, fmt.Sprint(i), netip.Prefix{})
 	}
 	if n := len(g.accounts.until); n > most+1 {
 		t.Errorf("%d accounts", n)
@@ -55,7 +55,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		t.Error("beyond the bound nobody waits")
 	}
 	now = now.Add(time.Hour * 24 * 365)
-	g.Failed(now, "one", netip.Prefix{})
+	g.Charge(now, "one", netip.Prefix{})
 	if n := len(g.accounts.until); n != 1 {
 		t.Errorf("%d accounts after a year", n)
 	}

@@ -55,7 +55,7 @@ func withDirectory(t *testing.T) (*Service, config.Login) {
 		}
 	}
 	settings := config.Login{On: true, Accounts: accounts, Rules: rights.Rules{{Moderate: []string{"teachers"}}}, Directory: &config.Directory{
-		Servers: []string{server.URL}, StartTLS: true, Authority: ca, Base: base, Filter: "(uid={name})", GroupBase: base, GroupFilter: "(member={dn})",
+		Servers: []string{server.URL}, StartTLS: true, CAFile: ca, Base: base, Filter: "(uid={name})", GroupBase: base, GroupFilter: "(member={dn})",
 	}}
 	s := New("example.org", make([]byte, 32), slog.New(slog.DiscardHandler))
 	if err := s.Set(settings); err != nil {
@@ -86,15 +86,15 @@ func TestFileThenDirectory(t *testing.T) {
 	if !s.Rights(anna, "room").Host {
 		t.Error("the group that a rule names is lost among others")
 	}
-	_, pass := s.Pass(anna)
-	if back, ok := s.Redeem(pass); !ok || back != anna || len(pass) > 4<<10 {
+	_, pass := s.SessionToken(anna)
+	if back, ok := s.VerifySessionToken(pass); !ok || back != anna || len(pass) > 4<<10 {
 		t.Errorf("a pass of %d bytes is for %s", len(pass), back)
 	}
 	settings.Directory = nil
 	if err := s.Set(settings); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := s.Redeem(pass); ok {
+	if _, ok := s.VerifySessionToken(pass); ok {
 		t.Error("the directory is gone, and its people are not")
 	}
 }

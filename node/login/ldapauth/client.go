@@ -1,4 +1,4 @@
-// Package directory checks names and passwords with a directory by LDAP (RFC 4511, 4513): OpenLDAP, 389, Active Directory, Samba.
+// Package ldapauth checks names and passwords with a directory by LDAP (RFC 4511, 4513): OpenLDAP, 389, Active Directory, Samba.
 //
 // # Search and bind
 //
@@ -28,7 +28,7 @@
 // A group's name is its cn, with spaces, without commas: see [rights.Group]. They are those in the entry's memberOf, those that a search finds, and the
 // primary group (primaryGroupID, or gidNumber of a posixGroup), all below the setting group-base: it keeps groups out that others may make by the name of
 // one that a rule has. Groups that change count at the next log-in, which is due after a day: a person's pass ends then.
-package directory
+package ldapauth
 
 import (
 	"context"
@@ -58,8 +58,8 @@ type Refusal struct{ Condition, Text string }
 
 func (r *Refusal) Error() string { return r.Text }
 
-// Away is for those who come while no server answers.
-var Away = &Refusal{"temporary-auth-failure", "the directory that knows the passwords does not answer; try again in a few minutes"}
+// Unavailable is for those who come while no server answers.
+var Unavailable = &Refusal{"temporary-auth-failure", "the directory that knows the passwords does not answer; try again in a few minutes"}
 
 // denial is the operator's reason for a refusal. The user is only told that name or password is wrong.
 type denial string
@@ -77,8 +77,8 @@ const (
 	errOtherDomain         denial = "the password is right, but the account is of another domain or UPN suffix than the setting bind names"
 )
 
-// Directory is one directory with all its servers. Its methods may be called from several goroutines.
-type Directory struct {
+// Client is one directory with all its servers. Its methods may be called from several goroutines.
+type Client struct {
 	settings config.Directory
 	log      *slog.Logger
 	free     chan struct{} // holds one for each connection
@@ -89,8 +89,8 @@ type Directory struct {
 }
 
 // Open returns the directory of the settings. Nothing is asked yet.
-func Open(settings config.Directory, log *slog.Logger) (*Directory, error) {
-	d := &Directory{settings: settings, log: log, free: make(chan struct{}, atOnce)}
+func Open(settings config.Directory, log *slog.Logger) (*Client, error) {
+	d := &Client{settings: settings, log: log, free: make(chan struct{}, atOnce)}
 	_, err := d.roots()
 	_, failed := d.password()
 	return d, errors.Join(err, failed)
@@ -98,14 +98,14 @@ func Open(settings config.Directory, log *slog.Logger) (*Directory, error) {
 
 // Check returns who has a name and a password, nil when they do not belong together or the settings exclude the user. The error is a [Refusal], or what
 // heard has returned: before the password is tried, heard gets a key that is the same for all spellings of the name.
-func (d *Directory) Check(ctx context.Context, name, password string, heard func(key string) error) (*rights.Person, error) {
+func (d *Client) Check(ctx context.Context, name, password string, heard func(key string) error) (*rights.Person, error) {
 	person, err := d.try(ctx, &attempt{name: name, password: password, heard: heard})
 	var reason denial
 	switch {
 	case errors.As(err, new(*failure)):
 		d.tell(err)
-		return nil, Away
-	case errors.Is(err, errMalformed), errors.Is(err, Away): // no server was asked
+		return nil, Unavailable
+	case errors.Is(err, errMalformed), errors.Is(err, Unavailable): // no server was asked
 	default:
 		d.tell(nil)
 	}
@@ -121,13 +121,13 @@ func (d *Directory) Check(ctx context.Context, name, password string, heard func
 	return nil, nil
 }
 
-// Explain is [Directory.Check] for the operator: every refusal is an error with the exact reason.
-func (d *Directory) Explain(ctx context.Context, name, password string) (*rights.Person, error) {
+// Explain is [Client.Check] for the operator: every refusal is an error with the exact reason.
+func (d *Client) Explain(ctx context.Context, name, password string) (*rights.Person, error) {
 	return d.try(ctx, &attempt{name: name, password: password, explain: true, heard: func(string) error { return nil }})
 }
 
 // Lookup returns who a user would be after giving the right password. It does not notice accounts that are disabled.
-func (d *Directory) Lookup(ctx context.Context, name string) (*rights.Person, error) {
+func (d *Client) Lookup(ctx context.Context, name string) (*rights.Person, error) {
 	if d.direct() {
 		return nil, errors.New("with {name} in bind there is no service account to look users up with: give the user's password")
 	}
@@ -135,7 +135,7 @@ func (d *Directory) Lookup(ctx context.Context, name string) (*rights.Person, er
 }
 
 // try asks the servers in turn until one answers. If none does, the error joins their failures.
-func (d *Directory) try(ctx context.Context, a *attempt) (*rights.Person, error) {
+func (d *Client) try(ctx context.Context, a *attempt) (*rights.Person, error) {
 	a.name = strings.TrimSpace(a.name)
 	if a.name == "" || a.password == "" && !a.lookup || len(a.name) > longest || len(a.password) > longest || strings.ContainsFunc(a.name, unicode.IsControl) {
 		return nil, errMalformed
@@ -146,7 +146,7 @@ func (d *Directory) try(ctx context.Context, a *attempt) (*rights.Person, error)
 	case d.free <- struct{}{}:
 		defer func() { <-d.free }()
 	case <-ctx.Done():
-		return nil, Away
+		return nil, Unavailable
 	}
 	var problems []error
 	first, all := int(d.last.Load()), d.settings.Servers
@@ -167,7 +167,7 @@ func (d *Directory) try(ctx context.Context, a *attempt) (*rights.Person, error)
 }
 
 // tell logs that the directory fails, and that it answers again, once each.
-func (d *Directory) tell(err error) {
+func (d *Client) tell(err error) {
 	now := ""
 	if err != nil {
 		now = strings.ReplaceAll(err.Error(), "\n", "; ")

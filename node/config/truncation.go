@@ -23,10 +23,10 @@ func (c *Config) FileText() string {
 	return text
 }
 
-// Loosened returns the settings that a running node must not take from next, each with the reason. YAML that is cut off is mostly still valid,
+// DeferredChanges returns the settings that a running node must not take from next, each with the reason. YAML that is cut off is mostly still valid,
 // and what it lacks falls back to a default that admits more. So next may not turn log-in off, and it may widen access by leaving something out
 // only if its file is known to be whole: it is closed, or still ends as the earlier text did.
-func (c *Config) Loosened(next *Config, earlier string) map[string]string {
+func (c *Config) DeferredChanges(next *Config, earlier string) map[string]string {
 	held := map[string]string{}
 	switch text := next.FileText(); {
 	case closed(text):

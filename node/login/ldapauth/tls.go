@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"crypto/sha256"
@@ -18,17 +18,17 @@ var (
 )
 
 // roots returns the certificates of ca-file, nil for the system's.
-func (d *Directory) roots() (*x509.CertPool, error) {
-	if d.settings.Authority == "" {
+func (d *Client) roots() (*x509.CertPool, error) {
+	if d.settings.CAFile == "" {
 		return nil, nil
 	}
-	contents, err := readFile(d.settings.Authority)
+	contents, err := readFile(d.settings.CAFile)
 	if err != nil {
 		return nil, err
 	}
 	pool, err := cafile.Parse(contents)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", d.settings.Authority, err)
+		return nil, fmt.Errorf("%s: %w", d.settings.CAFile, err)
 	}
 	return pool, nil
 }

@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"bytes"
@@ -39,14 +39,14 @@ var people = []directory.Entry{
 }
 
 // opened returns the directory of a section, in which SERVER, CA and PASSWORD stand for those of a server.
-func opened(t *testing.T, server *directory.Server, section string) (*Directory, *bytes.Buffer) {
+func opened(t *testing.T, server *directory.Server, section string) (*Client, *bytes.Buffer) {
 	t.Helper()
 	section = strings.NewReplacer("SERVER", server.URL, "CA", "/etc/atoll/directory-ca.pem", "PASSWORD", "/etc/atoll/directory-password").Replace(section)
 	return openedFile(t, "login:\n  directory: "+section+"\n", server.Certificate)
 }
 
 // openedFile returns the directory of a settings file, with a temporary folder for /etc/atoll.
-func openedFile(t *testing.T, settings string, ca []byte) (*Directory, *bytes.Buffer) {
+func openedFile(t *testing.T, settings string, ca []byte) (*Client, *bytes.Buffer) {
 	t.Helper()
 	folder := t.TempDir()
 	file := filepath.Join(folder, "atoll.yaml")
@@ -179,7 +179,7 @@ func TestServersThatFail(t *testing.T) {
 
 	d, log = opened(t, server, strings.Replace(usual, "SERVER", "ldap://"+gone.Addr().String(), 1))
 	for range 2 {
-		if _, err := d.Check(t.Context(), "anna", "sésame", anybody); !errors.Is(err, Away) {
+		if _, err := d.Check(t.Context(), "anna", "sésame", anybody); !errors.Is(err, Unavailable) {
 			t.Error(err)
 		}
 	}

@@ -40,8 +40,8 @@ import (
 )
 
 const (
-	// Largest is how long a token may be, in bytes: more does not fit into an address that all proxies pass.
-	Largest = 8 << 10
+	// MaxSize is how long a token may be, in bytes: more does not fit into an address that all proxies pass.
+	MaxSize = 8 << 10
 	// leeway is how far the clocks of issuer and node may differ.
 	leeway = time.Minute
 )
@@ -60,7 +60,7 @@ type Issuer struct {
 	// Domain is the one whose name in sub stands for rooms of no tenant, where sub is to count for every room.
 	Domain string
 	// Roomless: a token without a claim room counts for all rooms.
-	Roomless bool
+	RoomOptional bool
 	// Tenant replaces the claim sub of its tokens, if it is set.
 	Tenant   string
 	Required rights.Required
@@ -101,10 +101,10 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// Read takes a token apart.
-func Read(text string) (*Token, error) {
-	if len(text) > Largest {
-		return nil, Refusal(fmt.Sprintf("the token has more than %d bytes", Largest))
+// Parse takes a token apart.
+func Parse(text string) (*Token, error) {
+	if len(text) > MaxSize {
+		return nil, Refusal(fmt.Sprintf("the token has more than %d bytes", MaxSize))
 	}
 	signed, err := jwt.ParseSigned(strings.TrimSpace(text), algorithms)
 	if unsigned := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &unsigned) {
@@ -126,11 +126,11 @@ func Read(text string) (*Token, error) {
 	}, nil
 }
 
-// By reports whether a token says that the issuer made it.
-func (t *Token) By(i *Issuer) bool { return i.Called(t.issuer) }
+// IssuedBy reports whether a token says that the issuer made it.
+func (t *Token) IssuedBy(i *Issuer) bool { return i.HasName(t.issuer) }
 
-// Called reports whether a claim iss means the issuer.
-func (i *Issuer) Called(name string) bool {
+// HasName reports whether a claim iss means the issuer.
+func (i *Issuer) HasName(name string) bool {
 	return slices.Contains(i.Names, "*") || slices.Contains(i.Names, name)
 }
 
@@ -139,8 +139,8 @@ func (t *Token) UnknownIssuer() error {
 	return refuse(rights.TokenIssuer, "nobody here knows the token's issuer %.64q (iss)", t.issuer)
 }
 
-// Check returns who the token is for, when the issuer signed it with one of the keys and it counts now. With [Expired] comes who it was for.
-func (t *Token) Check(now time.Time, i *Issuer, keys []Key) (*rights.Person, error) {
+// Verify returns who the token is for, when the issuer signed it with one of the keys and it counts now. With [Expired] comes who it was for.
+func (t *Token) Verify(now time.Time, i *Issuer, keys []Key) (*rights.Person, error) {
 	refusal := refuse(rights.TokenKey, "the token's key is not known, or not for this kind of signature")
 	for _, key := range keys {
 		if key.ID != "" && t.KeyID != "" && key.ID != t.KeyID || !slices.Contains(key.Algorithms, jose.SignatureAlgorithm(t.Algorithm)) {

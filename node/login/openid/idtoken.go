@@ -91,7 +91,7 @@ func (p *Provider) verify(ctx context.Context, found *oidc.Provider, tokens *oau
 }
 
 func signedWithSecret(idToken string) bool {
-	parsed, err := token.Read(idToken)
+	parsed, err := token.Parse(idToken)
 	return err == nil && strings.HasPrefix(parsed.Algorithm, "HS")
 }
 

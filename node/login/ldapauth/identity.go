@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"cmp"
@@ -92,7 +92,7 @@ func namesOf(entry *ldap.Entry) []string {
 }
 
 // idOf returns an ID that depends on the entry alone, not on how its name was typed.
-func (d *Directory) idOf(entry *ldap.Entry) string {
+func (d *Client) idOf(entry *ldap.Entry) string {
 	name := accountName(entry)
 	_, home := domainOf(d.settings.Base)
 	_, domain := domainOf(entry.DN)

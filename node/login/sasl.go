@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
-	"github.com/atoll-mesh/atoll/node/login/directory"
+	"github.com/atoll-mesh/atoll/node/login/ldapauth"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
@@ -64,7 +64,7 @@ func (s *Service) Begin(mechanism string, from stream.Visitor) stream.Exchange {
 	}
 	a := &attempt{service: s, methods: m, from: from, charged: map[string]netip.Prefix{}}
 	if mechanism != "PLAIN" {
-		a.talk = m.accounts.Converse(mechanism, a.hear)
+		a.talk = m.accounts.BeginSCRAM(mechanism, a.hear)
 	}
 	return a
 }
@@ -97,7 +97,7 @@ type attempt struct {
 	service *Service
 	methods *methods
 	from    stream.Visitor
-	talk    *account.Conversation // nil: PLAIN
+	talk    *account.SCRAMExchange // nil: PLAIN
 	name    string
 	charged map[string]netip.Prefix // what the guard takes for wrong so far
 	late    time.Duration           // to wait for
@@ -122,7 +122,7 @@ func (a *attempt) hear(name string) error {
 	if a.late = a.service.guard.Wait(time.Now(), name, from); a.late > 0 {
 		return errWait
 	}
-	a.service.guard.Failed(time.Now(), name, from)
+	a.service.guard.Charge(time.Now(), name, from)
 	a.charged[name] = from
 	return nil
 }
@@ -132,7 +132,7 @@ func (a *attempt) forgive() {
 	a.service.mu.Lock()
 	defer a.service.mu.Unlock()
 	for name, from := range a.charged {
-		a.service.guard.Forgive(time.Now(), name, from)
+		a.service.guard.Refund(time.Now(), name, from)
 	}
 	clear(a.charged)
 }
@@ -152,7 +152,7 @@ func (a *attempt) prove(ctx context.Context, name, password string) (*rights.Per
 	}
 	p, err := a.methods.directory.Check(ctx, name, password, a.hear)
 	if p != nil {
-		a.methods.rules.Fit(p)
+		a.methods.rules.Truncate(p)
 	}
 	return p, err
 }
@@ -167,7 +167,7 @@ func (a *attempt) Next(ctx context.Context, message []byte) stream.Verdict {
 		refusals.add("password", rights.Throttled, v.Text)
 	case v.Refused == "malformed-request":
 		refusals.add("password", rights.WrongPassword, "the client's SASL message is malformed")
-	case v.Refused == directory.Away.Condition:
+	case v.Refused == ldapauth.Unavailable.Condition:
 		refusals.add("directory", rights.DirectoryUnavailable, v.Text)
 	case v.Text != "":
 		refusals.add("directory", rights.DirectoryDenied, v.Text)
@@ -180,7 +180,7 @@ func (a *attempt) Next(ctx context.Context, message []byte) stream.Verdict {
 func (a *attempt) judge(ctx context.Context, message []byte) stream.Verdict {
 	var answer []byte
 	var person *rights.Person
-	var refusal *directory.Refusal
+	var refusal *ldapauth.Refusal
 	done := true
 	switch {
 	case a.talk == nil:

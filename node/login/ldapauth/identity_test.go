@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"errors"
@@ -31,7 +31,7 @@ func check(t *testing.T, server *directory.Server, section string, want logins) 
 	}
 }
 
-func outcome(t *testing.T, d *Directory, who [2]string) string {
+func outcome(t *testing.T, d *Client, who [2]string) string {
 	t.Helper()
 	p, err := d.Check(t.Context(), who[0], who[1], anybody)
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {

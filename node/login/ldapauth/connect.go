@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ const (
 )
 
 // connect opens a connection that nobody on the way can read. It ends with ctx.
-func (d *Directory) connect(ctx context.Context, server string) (*ldap.Conn, error) {
+func (d *Client) connect(ctx context.Context, server string) (*ldap.Conn, error) {
 	u, err := url.Parse(server)
 	if err != nil {
 		return nil, away("connect", err)
@@ -100,7 +100,7 @@ func (b *bounded) Read(into []byte) (int, error) {
 }
 
 // password returns the one of the account that searches.
-func (d *Directory) password() (string, error) {
+func (d *Client) password() (string, error) {
 	if d.settings.PasswordFile == "" {
 		return "", nil
 	}

@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"errors"
@@ -19,7 +19,7 @@ var missingBase = []uint16{ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral}
 
 // session is one connection to one server.
 type session struct {
-	*Directory
+	*Client
 	conn *ldap.Conn
 }
 

@@ -1,4 +1,4 @@
-package directory
+package ldapauth
 
 import (
 	"bytes"
@@ -24,7 +24,7 @@ import (
 
 var (
 	bobAdmitted = logins{{"b,o*b", "bob"}: "b,o*b, Bob, : "}
-	bobAway     = logins{{"b,o*b", "bob"}: Away.Condition}
+	bobAway     = logins{{"b,o*b", "bob"}: Unavailable.Condition}
 )
 
 func must[T any](value T, err error) T {
@@ -134,7 +134,7 @@ func TestCAFileFormats(t *testing.T) {
 		if err := os.WriteFile(path, c.file, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Open(config.Directory{Authority: path}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := Open(config.Directory{CAFile: path}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}

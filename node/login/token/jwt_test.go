@@ -240,14 +240,14 @@ func TestTokensAsIssuersWriteThem(t *testing.T) {
 }
 
 func check(text string, i *Issuer, keys ...Key) (*rights.Person, error) {
-	read, err := Read(text)
+	read, err := Parse(text)
 	if err != nil {
 		return nil, err
 	}
-	if !read.By(i) {
+	if !read.IssuedBy(i) {
 		return nil, read.UnknownIssuer()
 	}
-	return read.Check(at, i, keys)
+	return read.Verify(at, i, keys)
 }
 
 func TestKeysCountForTheirOwnSignatures(t *testing.T) {
@@ -301,7 +301,7 @@ func TestNoTokens(t *testing.T) {
 	none := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none","typ":"JWT"}`))
 	for _, text := range []string{
 		"", ".", "..", "a.b.c", good + "x", parts[0] + "." + parts[1], parts[0] + "." + parts[1] + ".", none + "." + parts[1] + ".", none + "." + parts[1] + "." + parts[2],
-		"Bearer " + good, strings.Repeat("a", Largest+1), good + "." + good, sign(t, jose.HS256, secret, nil, `[]`), sign(t, jose.HS256, secret, nil, `{}`),
+		"Bearer " + good, strings.Repeat("a", MaxSize+1), good + "." + good, sign(t, jose.HS256, secret, nil, `[]`), sign(t, jose.HS256, secret, nil, `{}`),
 	} {
 		if person, err := check(text, &Issuer{Names: []string{"*"}}, Key{Algorithms: algorithms, Key: Secret(secret)}); err == nil || person != nil {
 			t.Errorf("%.60q is a token of %+v", text, person)
@@ -340,33 +340,33 @@ func TestExpiredTokenSaysWhoseItWas(t *testing.T) {
 }
 
 func TestPasses(t *testing.T) {
-	passes := Passes{Key: make([]byte, 32), Domain: "meet.test"}
+	passes := Sessions{Key: make([]byte, 32), Domain: "meet.test"}
 	want := &rights.Person{Method: "account", ID: "ann", Name: "Ann", Groups: []string{"staff"}}
-	pass, err := passes.Write(want, at, at.Add(time.Hour))
+	pass, err := passes.Issue(want, at, at.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := Read(pass)
+	read, err := Parse(pass)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, ok, err := passes.Read(read, at)
+	got, ok, err := passes.Verify(read, at)
 	if d := cmp.Diff(want, got); d != "" || !ok || err != nil {
 		t.Error(ok, err, d)
 	}
-	if _, ok, err := passes.Read(read, at.Add(2*time.Hour)); !ok || !errors.Is(err, Expired) {
+	if _, ok, err := passes.Verify(read, at.Add(2*time.Hour)); !ok || !errors.Is(err, Expired) {
 		t.Errorf("an old pass: %v, %v", ok, err)
 	}
-	for _, other := range []Passes{{Key: secret, Domain: "meet.test"}, {Key: passes.Key, Domain: "other.test"}} {
-		if _, ok, err := other.Read(read, at); !ok || err == nil {
+	for _, other := range []Sessions{{Key: secret, Domain: "meet.test"}, {Key: passes.Key, Domain: "other.test"}} {
+		if _, ok, err := other.Verify(read, at); !ok || err == nil {
 			t.Errorf("a pass of another cluster: %v, %v", ok, err)
 		}
 	}
-	foreign, err := Read(sign(t, jose.HS256, secret, nil, with(nil)))
+	foreign, err := Parse(sign(t, jose.HS256, secret, nil, with(nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok, _ := passes.Read(foreign, at); ok {
+	if _, ok, _ := passes.Verify(foreign, at); ok {
 		t.Error("a token of an app is a pass")
 	}
 }
@@ -375,7 +375,7 @@ func FuzzToken(f *testing.F) {
 	f.Add("a.b.c")
 	f.Add("eyJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJteV9hcHAifQ.AAAA")
 	f.Fuzz(func(t *testing.T, text string) {
-		if person, err := check(text, &Issuer{Names: []string{"*"}, Roomless: true}, Key{Algorithms: algorithms, Key: Secret(secret)}); err == nil {
+		if person, err := check(text, &Issuer{Names: []string{"*"}, RoomOptional: true}, Key{Algorithms: algorithms, Key: Secret(secret)}); err == nil {
 			t.Errorf("%q is a token of %+v", text, person)
 		}
 	})

@@ -1,9 +1,9 @@
-// Package guess slows down those who guess passwords, by account and by address. It is an engine package.
+// Package throttle slows down those who guess passwords, by account and by address. It is an engine package.
 //
 // Somebody who fails now and then is not hindered: an account has ten attempts and then one every ten seconds, an address thirty and then one every
 // two seconds, behind which there may be a school. An attempt that was right costs nothing. While an account is guessed from elsewhere its owner may
 // have to wait for those ten seconds, and no longer. An address that is not known, as behind a proxy on the same machine, does not count.
-package guess
+package throttle
 
 import (
 	"net/netip"
@@ -18,13 +18,13 @@ const (
 	most = 1 << 16
 )
 
-// Guard remembers who failed. The zero value is ready.
-type Guard struct {
+// Throttle remembers who failed. The zero value is ready.
+type Throttle struct {
 	accounts, addresses failures
 }
 
 // Wait returns how long somebody has to wait before the next attempt, 0 for not at all.
-func (g *Guard) Wait(now time.Time, account string, from netip.Prefix) time.Duration {
+func (g *Throttle) Wait(now time.Time, account string, from netip.Prefix) time.Duration {
 	wait := g.accounts.wait(now, account, accountBurst, accountEvery)
 	if from.IsValid() {
 		wait = max(wait, g.addresses.wait(now, from.String(), addressBurst, addressEvery))
@@ -32,16 +32,16 @@ func (g *Guard) Wait(now time.Time, account string, from netip.Prefix) time.Dura
 	return wait
 }
 
-// Failed notes an attempt as wrong. The caller does so before it knows, so that attempts side by side count as those in a row do.
-func (g *Guard) Failed(now time.Time, account string, from netip.Prefix) {
+// Charge notes an attempt as wrong. The caller does so before it knows, so that attempts side by side count as those in a row do.
+func (g *Throttle) Charge(now time.Time, account string, from netip.Prefix) {
 	g.accounts.add(now, account, accountEvery)
 	if from.IsValid() {
 		g.addresses.add(now, from.String(), addressEvery)
 	}
 }
 
-// Forgive takes [Guard.Failed] back.
-func (g *Guard) Forgive(now time.Time, account string, from netip.Prefix) {
+// Refund takes [Throttle.Charge] back.
+func (g *Throttle) Refund(now time.Time, account string, from netip.Prefix) {
 	g.accounts.add(now, account, -accountEvery)
 	if from.IsValid() {
 		g.addresses.add(now, from.String(), -addressEvery)

@@ -1,6 +1,6 @@
 //go:build lab && long
 
-package directory
+package ldapauth
 
 import (
 	"context"
@@ -202,7 +202,7 @@ func TestSambaCertificate(t *testing.T) {
 	s := h.ActiveDirectory(t)
 	resolveTo(t, h.IP)
 	who := [2]string{"noupn", directory.Password}
-	admitted, away := logins{who: "noupn, noupn, : Domain Users"}, logins{who: Away.Condition}
+	admitted, away := logins{who: "noupn, noupn, : Domain Users"}, logins{who: Unavailable.Condition}
 	byAddress := section("bind: '{name}@example.org'")
 	byName := strings.Replace(byAddress, "SERVER", "'ldaps://dc1.example.org'", 1)
 
