@@ -216,7 +216,7 @@ func missing(before, now []netip.Addr) []netip.Addr {
 
 // tellAddresses tells clients, relays and other nodes where the node is now, and reports whether new clients are told something else.
 func (n *Node) tellAddresses() (changed bool) {
-	changed, err := n.edge.Readdress(n.advertised())
+	changed, err := n.edge.SetAdvertised(n.advertised())
 	if err != nil {
 		n.log.Warn("clients cannot be told this node's addresses", "error", err)
 		return false

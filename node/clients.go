@@ -20,9 +20,9 @@ func (c clients) Suspended(s *stream.Session) { c.router.Suspended(s) }
 
 func (c clients) Resumed(s *stream.Session) {
 	c.router.Resumed(s)
-	if c.n.mover != nil && !c.n.mover.Resumed(s.JID()) {
+	if c.n.mover != nil && !c.n.mover.ClientResumed(s.JID()) {
 		for _, jid := range c.n.rooms.RoomsOf(s.JID()) {
-			c.n.mover.Astray(jid, s.Endpoint())
+			c.n.mover.RestartICEIfSilent(jid, s.Endpoint())
 		}
 	}
 }
@@ -30,9 +30,9 @@ func (c clients) Resumed(s *stream.Session) {
 func (c clients) Closed(s *stream.Session, cause stream.Cause) {
 	c.router.Closed(s, cause == stream.ClientClosed)
 	if c.n.mover != nil {
-		c.n.mover.Closed(s.JID())
+		c.n.mover.ClientClosed(s.JID())
 	}
 	if c.n.resume != nil {
-		c.n.resume.Ended(s.JID())
+		c.n.resume.SessionEnded(s.JID())
 	}
 }

@@ -27,11 +27,11 @@ func (n *Node) Drain(ctx context.Context) web.Drained {
 		n.log.Info("node is drained", "participants", n.rooms.Counts().Participants)
 		n.streams.Refuse()
 		if n.mesh != nil {
-			n.mover.Refuse(true)
+			n.mover.RefuseArrivals(true)
 			if err := n.mesh.SetDraining(true); err != nil {
 				n.log.Warn("tell the cluster of the drain", "error", err)
 			}
-			d := drain{node: n, turns: plan.NewTurns[conference.ParticipantStatus](), moved: make(chan struct{}, 1)}
+			d := drain{node: n, turns: plan.NewDrainScheduler[conference.ParticipantStatus](), moved: make(chan struct{}, 1)}
 			n.drained = d.run(ctx)
 		}
 		n.drained.Left = n.rooms.Counts().Participants
@@ -51,7 +51,7 @@ type drain struct {
 
 	mu     sync.Mutex // guards what follows
 	result web.Drained
-	turns  *plan.Turns[conference.ParticipantStatus]
+	turns  *plan.DrainScheduler[conference.ParticipantStatus]
 	tries  int
 }
 
@@ -60,7 +60,7 @@ func (d *drain) run(ctx context.Context) web.Drained {
 	n := d.node
 	for {
 		d.moveAll(ctx)
-		n.mover.Settle(ctx)
+		n.mover.WaitForDepartures(ctx)
 		n.rooms.AwaitHandOff(ctx)
 		// A client whose socket was open already may have joined meanwhile.
 		if ctx.Err() != nil || len(n.others()) == 0 || len(n.rooms.Participants(ctx)) == 0 {
@@ -93,7 +93,7 @@ func (d *drain) moveAll(ctx context.Context) {
 // begin begins to move those whose turn it is.
 func (d *drain) begin(ctx context.Context, all []conference.ParticipantStatus, to []identity.Name) {
 	here := make(map[conference.ParticipantStatus]conference.ParticipantStatus, len(all))
-	leavers := make([]plan.Leaver[conference.ParticipantStatus], 0, len(all))
+	leavers := make([]plan.Participant[conference.ParticipantStatus], 0, len(all))
 	targets := make(map[string][]identity.Name) // by room
 	for _, who := range all {
 		if _, known := targets[who.Room]; !known {
@@ -104,7 +104,7 @@ func (d *drain) begin(ctx context.Context, all []conference.ParticipantStatus, t
 		}
 		key := conference.ParticipantStatus{Room: who.Room, Endpoint: who.Endpoint} // whatever it is about it
 		here[key] = who
-		leavers = append(leavers, plan.Leaver[conference.ParticipantStatus]{Who: key, Room: who.Room, Media: who.Media, Lost: who.Suspended})
+		leavers = append(leavers, plan.Participant[conference.ParticipantStatus]{ID: key, Room: who.Room, HasMedia: who.Media, Disconnected: who.Suspended})
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -119,13 +119,13 @@ func (d *drain) move(ctx context.Context, key, who conference.ParticipantStatus,
 	outcome, err := d.node.moveAway(ctx, who, target)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.turns.Over(time.Now(), key, outcome)
+	d.turns.Finish(time.Now(), key, outcome)
 	switch outcome {
 	case plan.Moved:
 		d.result.Moved++
-	case plan.Anew:
+	case plan.Reinvited:
 		d.result.Invited++
-	case plan.Without:
+	case plan.MovedWithoutMedia:
 		d.result.Without++
 	default:
 		d.tries++ // perhaps another node

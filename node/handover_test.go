@@ -369,7 +369,7 @@ func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*s
 		t.Fatal(err)
 	}
 	var arrivals []conference.Arrival
-	legs := make([]*edge.Leg, len(released))
+	legs := make([]*edge.Transport, len(released))
 	for i, r := range released {
 		value, err := session.Decode(session.Encode(r.Participant))
 		if err != nil {
@@ -394,10 +394,10 @@ func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*s
 	if err := to.rooms.Adopt(ctx, jid, arrivals); err != nil {
 		t.Fatal(err)
 	}
-	var paths []*edge.Path
+	var paths []*edge.ICESession
 	for i, r := range released {
-		path := r.Transport.(*edge.Leg).Path()
-		legs[i].Attach(path)
+		path := r.Transport.(*edge.Transport).ICESession()
+		legs[i].SetPipe(path)
 		paths = append(paths, path)
 	}
 	for i, path := range paths {

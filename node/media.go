@@ -16,11 +16,11 @@ type media struct{ n *Node }
 
 // Open implements conference.Media.
 func (m media) Open(r conference.TransportReceiver) (conference.Transport, focus.Transport, error) {
-	leg, err := m.n.edge.NewLeg(r)
+	leg, err := m.n.edge.NewTransport(r)
 	if err != nil {
 		return nil, focus.Transport{}, err
 	}
-	local := leg.Local()
+	local := leg.LocalCredentials()
 	t := focus.Transport{Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: m.n.edge.Fingerprint()}
 	all := m.n.edge.Candidates()
 	if len(m.n.cfg.Advertise) == 0 {

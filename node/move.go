@@ -21,8 +21,8 @@ func (n *Node) wireMover() {
 		return
 	}
 	n.mover = handover.New(handover.Config{
-		Mesh: n.mesh, Edge: n.edge, Rooms: n.rooms, Self: n.name, Socket: n.socketURL, Log: n.log,
-		Keeps: n.cfg.Handover == config.HandoverOff,
+		Mesh: n.mesh, Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.socketURL, Log: n.log,
+		PinSessions: n.cfg.Handover == config.HandoverOff,
 		Import: func(value session.Stream, dead bool) (handover.Stream, error) {
 			s, err := n.streams.Arrive(value, dead)
 			if err != nil {
@@ -30,10 +30,10 @@ func (n *Node) wireMover() {
 			}
 			return s, nil
 		},
-		Left: func(stream session.Stream, endpoint room.EndpointID, to identity.Name) {
-			n.resume.Left(stream, endpoint, to)
+		OnDeparture: func(stream session.Stream, endpoint room.EndpointID, to identity.Name) {
+			n.resume.NoteDeparture(stream, endpoint, to)
 		},
-		Expected: func(token string) bool { return n.resume != nil && n.resume.Expected(token) },
+		IsExpected: func(token string) bool { return n.resume != nil && n.resume.IsExpected(token) },
 	})
 }
 
@@ -42,7 +42,7 @@ func (n *Node) renew() func(jid string, endpoint room.EndpointID) {
 	if n.mesh == nil {
 		return nil
 	}
-	return func(jid string, endpoint room.EndpointID) { n.mover.Renew(jid, endpoint) }
+	return func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 }
 
 // others are the nodes of the cluster besides this one that live and stay.
@@ -68,12 +68,12 @@ func (n *Node) successors() []identity.Name {
 
 // moveAway moves a participant to another node.
 func (n *Node) moveAway(ctx context.Context, who conference.ParticipantStatus, to identity.Name) (plan.Outcome, error) {
-	way := plan.Restart
+	way := plan.ICERestart
 	switch {
 	case who.Suspended: // nobody can be told anything
-		way = plan.Bare
+		way = plan.NoMedia
 	case n.cfg.Handover == config.HandoverOff:
-		way = plan.Invite
+		way = plan.Reinvite
 	}
 	return n.mover.Move(ctx, who.Room, who.Endpoint, to, way)
 }

@@ -236,7 +236,7 @@ func (n *Node) open() (listeners, error) {
 }
 
 // Crowded says that many join at once.
-func (n *Node) Crowded() bool { return n.edge.Crowded() }
+func (n *Node) Crowded() bool { return n.edge.InJoinBurst() }
 
 // codecs are the video codecs that are offered and forwarded, the preferred one first. Operators' clients may prefer others.
 var codecs = []focus.Codec{focus.VP8, focus.VP9, focus.H264, focus.AV1}
@@ -277,7 +277,7 @@ func (n *Node) wire() {
 		Log:       n.log,
 		Elsewhere: elsewhere{n},
 		Origins:   []string{"*"}, // node/web has asked for the origin already
-		Coming:    func() bool { return n.mover != nil && n.mover.Coming() },
+		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
 		Instead:   n.detour,
 		Login:     n.login,
 	})

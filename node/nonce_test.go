@@ -152,7 +152,7 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		leg.Attach(n)
+		leg.SetPipe(n)
 		const watcher = room.EndpointID("0000000c")
 		p := at.room.Join(now, watcher, leg)
 		p.Connected(now)
@@ -232,7 +232,7 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 				if leg, err = at.edge.Import(carried.Media, nowhere{}); err != nil {
 					t.Fatal(err)
 				}
-				leg.Attach(n)
+				leg.SetPipe(n)
 				p = at.room.Import(now, watcher, leg, false, &carried.Forwarding)
 				p.Connected(now)
 				at.room.Open(now)

@@ -150,7 +150,7 @@ func (n *Node) reachedBy(ctx context.Context, other member.Member, at netip.Addr
 func (n *Node) answersAt(ctx context.Context, told []netip.Addr) (here []netip.Addr) {
 	ctx, cancel := context.WithTimeout(ctx, meetTime)
 	defer cancel()
-	way, err := n.edge.Prepare(edge.Credentials{}, true)
+	way, err := n.edge.NewICESession(edge.Credentials{}, true)
 	if err != nil {
 		n.log.Debug("ask for the own media port", "error", err)
 		return nil
@@ -166,7 +166,7 @@ func (n *Node) answersAt(ctx context.Context, told []netip.Addr) (here []netip.A
 		})
 		asking.Go(func() {
 			at := netip.AddrPortFrom(ip.Unmap(), n.edge.Addr().Port())
-			media[i] = reach.Path(ctx, at, way.Local().Ufrag, way.Local().Pwd) == nil
+			media[i] = reach.Path(ctx, at, way.LocalCredentials().Ufrag, way.LocalCredentials().Pwd) == nil
 		})
 	}
 	asking.Wait()

@@ -158,12 +158,12 @@ func (n *Node) askReachOf(ctx context.Context, one member.Member, ports []port) 
 	for i := range ports {
 		p := &ports[i].probe
 		if p.Kind == reach.ICE {
-			way, err := n.edge.Prepare(edge.Credentials{}, true)
+			way, err := n.edge.NewICESession(edge.Credentials{}, true)
 			if err != nil {
 				return opinion{}, err
 			}
 			defer way.Close()
-			p.Ufrag, p.Pwd = way.Local().Ufrag, way.Local().Pwd
+			p.Ufrag, p.Pwd = way.LocalCredentials().Ufrag, way.LocalCredentials().Pwd
 		}
 		task.Probes = append(task.Probes, *p)
 	}

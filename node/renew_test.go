@@ -34,7 +34,7 @@ func TestICERestartInPlace(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return leg.(*edge.Leg).Local().Ufrag
+		return leg.(*edge.Transport).LocalCredentials().Ufrag
 	}
 	for _, g := range all {
 		g.talk(ctx, t)

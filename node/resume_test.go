@@ -144,7 +144,7 @@ func TestResumeElsewhere(t *testing.T) {
 		if err := b.Await(ctx, "chat from the new node", said("read "+text)); err != nil {
 			t.Fatal(err)
 		}
-		eventually(ctx, t, "a path at the new node", func() bool { return at.mover.Guests() == 0 })
+		eventually(ctx, t, "a path at the new node", func() bool { return at.mover.AwaitingICERestart() == 0 })
 		flows(ctx, t, "media over the new path", a, b)
 	}
 	for _, g := range []*guest{a, b} {

@@ -24,7 +24,7 @@ func (n *Node) fetchStranded(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, strandedFor)
 	defer cancel()
 	began := time.Now()
-	legs := make(map[conference.ParticipantStatus]*edge.Leg) // of before, which may be stranded
+	legs := make(map[conference.ParticipantStatus]*edge.Transport) // of before, which may be stranded
 	for _, who := range n.rooms.Participants(ctx) {
 		if l := n.legOf(ctx, who); l != nil {
 			who.Suspended = false
@@ -41,7 +41,7 @@ func (n *Node) fetchStranded(ctx context.Context) {
 		}
 		here := n.rooms.Participants(ctx)
 		for who, leg := range legs {
-			switch p := leg.Path(); {
+			switch p := leg.ICESession(); {
 			case n.legOf(ctx, who) != leg, p == nil:
 				delete(legs, who) // it left, or has another session
 			case p.Ready():
@@ -60,7 +60,7 @@ func (n *Node) fetchStranded(ctx context.Context) {
 }
 
 // legOf returns the leg of a participant whose media flows or did, nil without one.
-func (n *Node) legOf(ctx context.Context, who conference.ParticipantStatus) *edge.Leg {
+func (n *Node) legOf(ctx context.Context, who conference.ParticipantStatus) *edge.Transport {
 	if !who.Media {
 		return nil
 	}
@@ -68,6 +68,6 @@ func (n *Node) legOf(ctx context.Context, who conference.ParticipantStatus) *edg
 	if err != nil {
 		return nil
 	}
-	l, _ := leg.(*edge.Leg)
+	l, _ := leg.(*edge.Transport)
 	return l
 }

@@ -204,7 +204,7 @@ func TestPanicInTheRouterEndsOneStream(t *testing.T) {
 func TestPanicInSharedCodeIsNotContained(t *testing.T) {
 	for name, call := range map[string]func(){
 		"mesh": func() { (*mesh.Mesh)(nil).RTT("") },
-		"edge": func() { _ = (*edge.Leg)(nil).SendRTP() },
+		"edge": func() { _ = (*edge.Transport)(nil).SendRTP() },
 	} {
 		c := &Conference{rooms: NewRooms(Config{})}
 		func() {

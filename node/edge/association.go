@@ -48,7 +48,7 @@ func associationOptions(cert tls.Certificate) []dtls.Option {
 // again as it was: no pion is needed for that. Once media comes, the client has it, and it is forgotten. An association that was resumed,
 // because a record came or because it was begun at another node, has no flight; it sleeps after a while without records.
 type association struct {
-	leg *Leg
+	leg *Transport
 
 	mu     sync.Mutex // guards what follows
 	wire   *records
@@ -84,7 +84,7 @@ var (
 	errPeerClosed = errors.New("the client closed the DTLS association")
 )
 
-func newAssociation(l *Leg) *association {
+func newAssociation(l *Transport) *association {
 	return &association{leg: l, wire: newRecords(l.sendRecord)}
 }
 
@@ -291,7 +291,7 @@ func (a *association) run(conn *dtls.Conn, then func(*dtls.Conn) error) {
 		a.sleep()
 	}
 	// Nothing of use comes as application data; reading finds the end.
-	b := make([]byte, socket.Largest)
+	b := make([]byte, socket.MaxDatagramSize)
 	for {
 		_, err := conn.Read(b)
 		if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {

@@ -28,9 +28,9 @@ type bare struct {
 	mute      bool // checks are not answered
 }
 
-func newBare(t testing.TB, e *Edge, l *Leg) *bare {
+func newBare(t testing.TB, e *Edge, l *Transport) *bare {
 	b := &bare{
-		t: t, to: net.UDPAddrFromAddrPort(e.Addr()), local: l.Local(), ufrag: "bareufrag", pwd: "barepasswordbarepassword",
+		t: t, to: net.UDPAddrFromAddrPort(e.Addr()), local: l.LocalCredentials(), ufrag: "bareufrag", pwd: "barepasswordbarepassword",
 		packets: make(chan []byte, 1000), done: make(chan struct{}), news: make(chan struct{}, 1),
 	}
 	b.rebind()

@@ -19,20 +19,20 @@ func TestABatchArrivesApart(t *testing.T) {
 		e := listen(t)
 		for _, s := range e.out.shards {
 			s.sending.Lock()
-			if !s.tx.Segments() {
+			if !s.tx.GSOEnabled() {
 				t.Error("the kernel does not cut datagrams up")
 			}
 			if !segmentation {
-				s.tx.Apart()
+				s.tx.DisableGSO()
 			}
 			s.sending.Unlock()
 		}
 		const clients, packets = 3, 60
-		var paths []*Path
+		var paths []*ICESession
 		var conns []*net.UDPConn
 		for range clients {
 			l, conn, _ := rigged(t, e, forwarder{})
-			paths, conns = append(paths, l.Path()), append(conns, conn)
+			paths, conns = append(paths, l.ICESession()), append(conns, conn)
 		}
 		body := func(client, i int) []byte {
 			b := bytes.Repeat([]byte{byte(client)}, []int{1100, 1100, 1099, 1100, 1, 1200}[i%6])
@@ -79,7 +79,7 @@ func TestPacketsWaitOnlyForABatch(t *testing.T) {
 	g := &egress{stats: &counters{}}
 	g.start(sock)
 	defer g.close()
-	p := &Path{shard: g.shards[0]}
+	p := &ICESession{shard: g.shards[0]}
 	p.route.Store(sock.Route(conn.LocalAddr().(*net.UDPAddr).AddrPort(), netip.Addr{}))
 	step := func(what string, sent uint64, do func()) {
 		t.Helper()
@@ -115,7 +115,7 @@ func BenchmarkForward(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			e := listen(b)
 			const receivers = 50
-			var out []*Leg
+			var out []*Transport
 			for range receivers {
 				l, conn, _ := rigged(b, e, forwarder{})
 				conn.SetReadBuffer(4096)
@@ -167,7 +167,7 @@ func BenchmarkForward(b *testing.B) {
 func BenchmarkSeal(b *testing.B) {
 	e := listen(b)
 	l, _, _ := rigged(b, e, forwarder{})
-	l.Attach(discard{})
+	l.SetPipe(discard{})
 	plain := make([]byte, 1100)
 	plain[0], plain[1] = 0x80, 100
 	for i := range b.N {

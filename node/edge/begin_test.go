@@ -13,11 +13,11 @@ func TestWhoIsRefusedLeavesNothing(t *testing.T) {
 		"no fingerprint": {Credentials{"ufrag", "pwd"}, "sha-256 AA:B"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, err := e.Prepare(Credentials{}, false)
+			p, err := e.NewICESession(Credentials{}, false)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := e.Begin(p, c.remote, c.print, newRecorder(t)); err == nil {
+			if _, err := e.NewTransportWithICE(p, c.remote, c.print, newRecorder(t)); err == nil {
 				t.Fatal("it is taken")
 			}
 			e.mu.Lock()

@@ -89,14 +89,14 @@ func (c *client) close() {
 }
 
 // dial connects to a leg: ICE as controlled agent, then DTLS as client.
-func (c *client) dial(l *Leg, candidates []Candidate) error {
+func (c *client) dial(l *Transport, candidates []Candidate) error {
 	if err := c.check(l, candidates); err != nil {
 		return err
 	}
 	return c.handshake(l.edge.Fingerprint())
 }
 
-func (c *client) check(l *Leg, candidates []Candidate) error {
+func (c *client) check(l *Transport, candidates []Candidate) error {
 	for _, k := range candidates {
 		host, err := ice.NewCandidateHost(&ice.CandidateHostConfig{
 			Network: "udp", Address: k.Addr.Addr().String(), Port: int(k.Addr.Port()), Component: 1,
@@ -116,7 +116,7 @@ func (c *client) check(l *Leg, candidates []Candidate) error {
 	})
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	local := l.Local()
+	local := l.LocalCredentials()
 	conn, err := c.agent.Accept(ctx, local.Ufrag, local.Pwd)
 	if err != nil {
 		return fmt.Errorf("ICE: %w", err)
@@ -376,10 +376,10 @@ func listen(t testing.TB) *Edge {
 }
 
 // join connects a new client to a new leg.
-func join(t testing.TB, e *Edge) (*Leg, *recorder, *client) {
+func join(t testing.TB, e *Edge) (*Transport, *recorder, *client) {
 	t.Helper()
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -391,7 +391,7 @@ func join(t testing.TB, e *Edge) (*Leg, *recorder, *client) {
 	return l, r, c
 }
 
-func invite(t testing.TB, l *Leg, c *client) {
+func invite(t testing.TB, l *Transport, c *client) {
 	t.Helper()
 	ufrag, pwd, err := c.agent.GetLocalUserCredentials()
 	if err != nil {

@@ -24,7 +24,7 @@ func TestMediaFlowsBothWays(t *testing.T) {
 			e := listen(t)
 			r, k := newRecorder(t), newClient(t)
 			k.profiles = c.offered
-			l, err := e.NewLeg(r)
+			l, err := e.NewTransport(r)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,7 +55,7 @@ func TestMediaFlowsBothWays(t *testing.T) {
 func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 func TestEarlyMediaIsBounded(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestEarlyMediaIsBounded(t *testing.T) {
 func TestAnotherCertificateIsRefused(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestNothingIsSealedTwice(t *testing.T) {
 	if err := l.SendRTP(packet(l.Buffer(), 2, 7)); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.SendRTP(packet(l.Buffer(), 2, 7)); !errors.Is(err, counter.ErrUsed) {
+	if err := l.SendRTP(packet(l.Buffer(), 2, 7)); !errors.Is(err, counter.ErrIndexUsed) {
 		t.Errorf("same packet again: %v", err)
 	}
 	if err := l.SendRTP(append(l.Buffer(), 0x80)); !errors.Is(err, errShort) {
@@ -174,7 +174,7 @@ func TestNothingIsSealedTwice(t *testing.T) {
 
 func TestBadSignallingIsRefused(t *testing.T) {
 	e := listen(t)
-	l, err := e.NewLeg(newRecorder(t))
+	l, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}

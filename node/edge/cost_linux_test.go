@@ -134,7 +134,7 @@ func BenchmarkSendRun(b *testing.B) {
 // A frame to many clients in one batch: numbered, levelled, sealed and sent without allocating.
 func TestSendingFramesDoesNotAllocate(t *testing.T) {
 	e := listen(t)
-	var legs []*Leg
+	var legs []*Transport
 	for range 10 {
 		l, conn, _ := rigged(t, e, forwarder{})
 		conn.SetReadBuffer(4096)

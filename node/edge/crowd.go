@@ -22,7 +22,7 @@ type crowd struct {
 }
 
 // count looks at a leg, at most once a round.
-func (c *crowd) count(l *Leg, now time.Time) {
+func (c *crowd) count(l *Transport, now time.Time) {
 	if !l.open.Load() && now.Sub(l.born) < comingTime {
 		c.coming++
 	}
@@ -39,5 +39,5 @@ func (c *crowd) judge(now time.Time) {
 	}
 }
 
-// Crowded says that many join at once.
-func (e *Edge) Crowded() bool { return e.crowd.here.Load() }
+// InJoinBurst says that many join at once.
+func (e *Edge) InJoinBurst() bool { return e.crowd.here.Load() }

@@ -19,7 +19,7 @@ func TestBothWaysCarryTheSamePackets(t *testing.T) {
 	e := listen(t)
 	l, conn, _ := rigged(t, e, forwarder{})
 	other := &kept{}
-	l.Duplicate(other)
+	l.DuplicateTo(other)
 	send := func(seq uint16) {
 		if err := l.SendRTP(packet(l.Buffer(), 1, seq)); err != nil {
 			t.Fatal(err)
@@ -27,7 +27,7 @@ func TestBothWaysCarryTheSamePackets(t *testing.T) {
 	}
 	send(1)
 	send(2)
-	l.Duplicate(nil)
+	l.DuplicateTo(nil)
 	send(3)
 	conn.SetReadDeadline(time.Now().Add(patience))
 	b := make([]byte, 2000)

@@ -1,17 +1,17 @@
 // Package edge is the transport towards clients: one UDP port on which every client of the node is reached by ICE, DTLS
 // and SRTP.
 //
-// It is a driver: it owns the socket, its goroutines and the clock. What decides is in the engines below it: node/edge/path
+// It is a driver: it owns the socket, its goroutines and the clock. What decides is in the engines below it: node/edge/ice
 // (which pair of addresses) and node/edge/counter (which packet index). DTLS handshakes are pion/dtls, the cipher is
 // pion/srtp, the socket is node/edge/socket.
 //
 // # Paths and legs
 //
-// A [Path] is one ICE session: a pipe for sealed packets to and from one client. A [Leg] is one client's media: keys,
-// counters, replay windows, the DTLS association. A leg made by [Edge.NewLeg] has a path of its own. When the leg moves
-// to another node ([Leg.Export], [Edge.Import]) the path may stay where it is: it is redirected ([Path.Redirect]) to
-// whatever carries sealed packets to the leg's new node and sends what comes back ([Path.Send], [Leg.Attach],
-// [Leg.Deliver]). A standby has a path without a leg ([Edge.Prepare]) with the credentials of the owner's path.
+// A [ICESession] is one ICE session: a pipe for sealed packets to and from one client. A [Transport] is one client's media: keys,
+// counters, replay windows, the DTLS association. A leg made by [Edge.NewTransport] has a path of its own. When the leg moves
+// to another node ([Transport.Export], [Edge.Import]) the path may stay where it is: it is redirected ([ICESession.Redirect]) to
+// whatever carries sealed packets to the leg's new node and sends what comes back ([ICESession.Send], [Transport.SetPipe],
+// [Transport.Deliver]). A standby has a path without a leg ([Edge.NewICESession]) with the credentials of the owner's path.
 //
 // # Packets
 //
@@ -25,12 +25,12 @@
 // ready is kept, at most 128 packets a path: before the handshake is through and verified, and between export and
 // redirection.
 //
-// Out: [Leg.SendRTP] numbers a packet under the leg's own lock and takes the buffer over. Packets gather per path, in the
+// Out: [Transport.SendRTP] numbers a packet under the leg's own lock and takes the buffer over. Packets gather per path, in the
 // shard that sends for the path, and leave at the end of the batch that the reader is working on, at once
 // when neither is. Then they are sealed in place (AES-GCM; other profiles in SendRTP) and sent with one system call per 64
 // clients. Packets of equal size for the same client leave as one datagram that the kernel or the network card cuts up
 // (UDP segmentation offload), where that works. Packets leave from the address that the client reached. The machine may get other
-// addresses: the socket hears at all of them, and new clients are told those of [Edge.Readdress].
+// addresses: the socket hears at all of them, and new clients are told those of [Edge.SetAdvertised].
 //
 // There is a shard for every processor. Who ends a batch seals and sends it; of a large batch, all but the first shard's
 // part is sealed and sent by those shards' own goroutines, at the same time.
@@ -43,8 +43,8 @@
 // first ones wait for the others, at most 2 ms. Who receives can do nothing with a part of it, and it leaves as one datagram
 // per client. A batch with STUN in it does not wait.
 //
-// The same SSRC and index are never sealed twice: [Leg.SendRTP] refuses. An index counts as used from the number on, also
-// when the packet is then not sent. [Leg.Repeat] sends what was sealed once several times.
+// The same SSRC and index are never sealed twice: [Transport.SendRTP] refuses. An index counts as used from the number on, also
+// when the packet is then not sent. [Transport.Repeat] sends what was sealed once several times.
 //
 // # Order of a leg
 //
@@ -82,7 +82,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
@@ -146,14 +146,14 @@ type Edge struct {
 	}
 
 	mu     sync.RWMutex // guards what follows
-	paths  map[string]*Path
-	table  map[path.Pair]*source
-	legs   map[*Leg]struct{}
+	paths  map[string]*ICESession
+	table  map[ice.CandidatePair]*source
+	legs   map[*Transport]struct{}
 	closed bool
 
 	ticking struct { // the reader's
-		paths []*Path
-		legs  []*Leg
+		paths []*ICESession
+		legs  []*Transport
 		next  int       // of legs
 		since time.Time // when the first had its tick
 	}
@@ -170,9 +170,9 @@ func Listen(c Config) (*Edge, error) {
 	e := &Edge{
 		began: time.Now().Add(-2 * oldest), // no packet came before
 		log:   c.Log,
-		paths: make(map[string]*Path),
-		table: make(map[path.Pair]*source),
-		legs:  make(map[*Leg]struct{}),
+		paths: make(map[string]*ICESession),
+		table: make(map[ice.CandidatePair]*source),
+		legs:  make(map[*Transport]struct{}),
 		stop:  make(chan struct{}),
 	}
 	if e.log == nil {
@@ -206,7 +206,7 @@ func Listen(c Config) (*Edge, error) {
 	if e.sock, err = socket.Open(conn); err != nil {
 		return nil, fmt.Errorf("listen for media on %q: %w", c.Listen, err)
 	}
-	if _, err := e.Readdress(c.Advertise); err != nil {
+	if _, err := e.SetAdvertised(c.Advertise); err != nil {
 		e.sock.Stop()
 		return nil, errors.Join(err, e.sock.Close())
 	}
@@ -224,11 +224,11 @@ func (e *Edge) Close() error {
 		return nil
 	}
 	e.closed = true
-	var legs []*Leg
+	var legs []*Transport
 	for l := range e.legs {
 		legs = append(legs, l)
 	}
-	var paths []*Path
+	var paths []*ICESession
 	for _, p := range e.paths {
 		paths = append(paths, p)
 	}
@@ -246,9 +246,9 @@ func (e *Edge) Close() error {
 	return e.sock.Close()
 }
 
-// Readdress has new clients told other addresses ([Config].Advertise), and reports whether they are others.
+// SetAdvertised has new clients told other addresses ([Config].Advertise), and reports whether they are others.
 // The socket stays as it is: it hears at every address of the machine, unless it is bound to one.
-func (e *Edge) Readdress(advertise []string) (changed bool, err error) {
+func (e *Edge) SetAdvertised(advertise []string) (changed bool, err error) {
 	all, err := candidates(e.sock.Addr(), advertise)
 	if err != nil {
 		return false, err
@@ -359,7 +359,7 @@ func (e *Edge) attend(now time.Time) {
 	defer e.out.release()
 	for range mostAttends {
 		e.take(e.sock.RTCP(), n, now)
-		if n < socket.Batch {
+		if n < socket.BatchSize {
 			return
 		}
 		n = e.sock.ReceiveRTCP()
@@ -367,10 +367,10 @@ func (e *Edge) attend(now time.Time) {
 }
 
 // take takes in the n datagrams that were read at now.
-func (e *Edge) take(in socket.Inlet, n int, now time.Time) {
+func (e *Edge) take(in socket.RecvBatch, n int, now time.Time) {
 	for i := range n {
 		if data, from, to, at, ok := in.Datagram(i); ok {
-			e.input(data, path.Pair{Remote: from, Local: to}, arrived(now, at))
+			e.input(data, ice.CandidatePair{Remote: from, Local: to}, arrived(now, at))
 		} else {
 			e.stats.oversized.Add(1)
 		}
@@ -378,7 +378,7 @@ func (e *Edge) take(in socket.Inlet, n int, now time.Time) {
 }
 
 // input takes one datagram.
-func (e *Edge) input(data []byte, at path.Pair, now time.Time) {
+func (e *Edge) input(data []byte, at ice.CandidatePair, now time.Time) {
 	if len(data) == 0 {
 		e.stats.garbage.Add(1)
 		return
@@ -409,10 +409,10 @@ func (e *Edge) input(data []byte, at path.Pair, now time.Time) {
 	}
 }
 
-func (e *Edge) inputSTUN(data []byte, at path.Pair, now time.Time) {
-	var p *Path
+func (e *Edge) inputSTUN(data []byte, at ice.CandidatePair, now time.Time) {
+	var p *ICESession
 	if len(data) >= 20 && binary.BigEndian.Uint16(data) == 1 {
-		ufrag := path.Username(data)
+		ufrag := ice.LocalUfrag(data)
 		e.mu.RLock()
 		p = e.paths[string(ufrag)]
 		e.mu.RUnlock()
@@ -426,7 +426,7 @@ func (e *Edge) inputSTUN(data []byte, at path.Pair, now time.Time) {
 	p.input(now, at, data)
 }
 
-func (e *Edge) source(at path.Pair) *source {
+func (e *Edge) source(at ice.CandidatePair) *source {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	return e.table[at]

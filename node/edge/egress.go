@@ -33,9 +33,9 @@ type shard struct {
 	waiting atomic.Int32
 
 	mu     sync.Mutex
-	dirty  []*Path      // with packets waiting
-	strays []stray      // likewise
-	free   [][]outgoing // lists that paths gave back
+	dirty  []*ICESession // with packets waiting
+	strays []stray       // likewise
+	free   [][]outgoing  // lists that paths gave back
 	wake   chan struct{}
 
 	sending sync.Mutex // guards what follows
@@ -54,7 +54,7 @@ type outgoing struct {
 
 // run is what a path has to send.
 type run struct {
-	path    *Path
+	path    *ICESession
 	packets []outgoing
 }
 
@@ -129,7 +129,7 @@ func (g *egress) flush() {
 func (g *egress) urgent() bool { return g.hasty.Load() }
 
 // queue sends packets over the route of their path and takes the buffers over.
-func (g *egress) queue(p *Path, packets ...outgoing) {
+func (g *egress) queue(p *ICESession, packets ...outgoing) {
 	s := p.shard
 	s.mu.Lock()
 	if len(p.pending) == 0 {
@@ -231,7 +231,7 @@ func (s *shard) send() {
 			lost += uint64(len(r.packets))
 			continue
 		}
-		if s.tx.Segments() {
+		if s.tx.GSOEnabled() {
 			level(r.packets)
 		}
 		for i := range r.packets {

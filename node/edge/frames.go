@@ -13,7 +13,7 @@ const frameTime = 2 * time.Millisecond
 type frames struct {
 	mu    sync.Mutex
 	batch bool // the reader is at one
-	legs  []*Leg
+	legs  []*Transport
 	left  int // how many of them are not finished yet
 }
 
@@ -33,7 +33,7 @@ func (f *frames) open() bool {
 
 // note takes in what a leg's receiver said of a packet: whether more are to come. It reports whether the frame will be ended
 // if they do not: not outside a batch.
-func (f *frames) note(l *Leg, more bool) bool {
+func (f *frames) note(l *Transport, more bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.batch {

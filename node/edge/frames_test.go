@@ -9,7 +9,7 @@ import (
 func TestFramesAreOpenUntilTheirLastPacket(t *testing.T) {
 	var f frames
 	a, b := &flushed{}, &flushed{}
-	la, lb := &Leg{receiver: a}, &Leg{receiver: b}
+	la, lb := &Transport{receiver: a}, &Transport{receiver: b}
 	step := func(what string, do func(), open bool, times ...int) {
 		t.Helper()
 		do()
@@ -20,7 +20,7 @@ func TestFramesAreOpenUntilTheirLastPacket(t *testing.T) {
 			t.Errorf("%s: flushed %d and %d times, want %v", what, a.times, b.times, times)
 		}
 	}
-	note := func(l *Leg, more, ends bool) func() {
+	note := func(l *Transport, more, ends bool) func() {
 		return func() {
 			t.Helper()
 			if f.note(l, more) != ends {
@@ -58,7 +58,7 @@ func (f *flushed) Flush() { f.times++ }
 // half is a Receiver that always expects more, and sends all when no more comes.
 type half struct {
 	forwarder
-	to   *Leg
+	to   *Transport
 	kept [][]byte
 }
 

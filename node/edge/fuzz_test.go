@@ -7,15 +7,15 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
 // Whatever comes in, from strangers and from a client, the edge goes on.
 func FuzzInput(f *testing.F) {
 	e := listen(f)
 	l, _, up := rigged(f, e, forwarder{})
-	known := l.Path().sources[0].pair
-	stranger := path.Pair{Remote: netip.MustParseAddrPort("192.0.2.9:9"), Local: known.Local}
+	known := l.ICESession().sources[0].pair
+	stranger := ice.CandidatePair{Remote: netip.MustParseAddrPort("192.0.2.9:9"), Local: known.Local}
 	sealed, err := up.EncryptRTP(nil, packet(nil, 1, 1), nil)
 	if err != nil {
 		f.Fatal(err)
@@ -24,8 +24,8 @@ func FuzzInput(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	check, err := stun.Build(stun.TransactionID, stun.BindingRequest, stun.NewUsername(l.Local().Ufrag+":x"),
-		stun.NewShortTermIntegrity(l.Local().Pwd), stun.Fingerprint)
+	check, err := stun.Build(stun.TransactionID, stun.BindingRequest, stun.NewUsername(l.LocalCredentials().Ufrag+":x"),
+		stun.NewShortTermIntegrity(l.LocalCredentials().Pwd), stun.Fingerprint)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func FuzzInput(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, at := range []path.Pair{stranger, known} {
+		for _, at := range []ice.CandidatePair{stranger, known} {
 			e.input(append([]byte(nil), b...), at, time.Unix(1, 0))
 		}
 		if e.source(stranger) != nil {

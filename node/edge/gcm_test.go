@@ -73,7 +73,7 @@ func TestControlIsSealedLikePion(t *testing.T) {
 			if got, err := open.openRTCP(foreign); err != nil || !bytes.Equal(got, plain) {
 				t.Fatalf("we open pion's as %x, %v", got, err)
 			}
-			if _, err := open.openRTCP(again); !errors.Is(err, counter.ErrUsed) {
+			if _, err := open.openRTCP(again); !errors.Is(err, counter.ErrIndexUsed) {
 				t.Fatalf("opened twice: %v", err)
 			}
 		}

@@ -10,13 +10,13 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/edge/counter"
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
 // Hold leaves what the client sends from now on with the leg's path, at most 128 packets, for whoever goes on with the leg:
-// nothing is delivered to the receiver any more, while the leg still sends. Export and [Path.Redirect] follow. Not from
+// nothing is delivered to the receiver any more, while the leg still sends. Export and [ICESession.Redirect] follow. Not from
 // within a Receiver.
-func (l *Leg) Hold() {
+func (l *Transport) Hold() {
 	if p := l.path.Load(); p != nil {
 		p.Redirect(nil)
 	}
@@ -25,7 +25,7 @@ func (l *Leg) Hold() {
 // Export freezes a connected leg and returns its state: it seals, opens and says nothing from then on, and its receiver
 // hears nothing more. Its path stays and keeps what the client sends until it is redirected; it belongs to the caller,
 // who closes it. Not from within a Receiver.
-func (l *Leg) Export() (session.Media, error) {
+func (l *Transport) Export() (session.Media, error) {
 	l.mu.Lock()
 	if l.phase != connected {
 		defer l.mu.Unlock()
@@ -49,7 +49,7 @@ func (l *Leg) Export() (session.Media, error) {
 	}
 	m.DTLS = state
 	l.open.Store(false)
-	seal, open := l.disarm(ErrFrozen)
+	seal, open := l.disarm(ErrExported)
 	l.edge.forget(l)
 	l.wipe()
 
@@ -59,9 +59,9 @@ func (l *Leg) Export() (session.Media, error) {
 }
 
 // Import makes a leg that goes on where an exported one stopped. The receiver hears no Connected. When the edge has a path
-// with the same credentials that no leg owns, a standby, the leg takes it over: it nominates and sends. What came in waits for [Leg.Resume]. Otherwise the
-// leg has no way to the client until [Leg.Attach]. Without a usable DTLS state the leg has no farewell. The leg copies what it needs of m.
-func (e *Edge) Import(m session.Media, r Receiver) (*Leg, error) {
+// with the same credentials that no leg owns, a standby, the leg takes it over: it nominates and sends. What came in waits for [Transport.Resume]. Otherwise the
+// leg has no way to the client until [Transport.SetPipe]. Without a usable DTLS state the leg has no farewell. The leg copies what it needs of m.
+func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	l, err := e.restore(m, r)
 	if err != nil {
 		return nil, fmt.Errorf("import leg: %w", err)
@@ -69,7 +69,7 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Leg, error) {
 	e.mu.RLock()
 	p := e.paths[m.LocalUfrag]
 	e.mu.RUnlock()
-	if p != nil && p.engine.Local() == l.local && p.owner.CompareAndSwap(nil, l) {
+	if p != nil && p.engine.LocalCredentials() == l.local && p.owner.CompareAndSwap(nil, l) {
 		l.path.Store(p)
 	} else {
 		p = nil
@@ -89,21 +89,21 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Leg, error) {
 	if p != nil {
 		p.deliverTo(nil)
 		p.SetRemote(l.remote)
-		p.Switch(path.Switches{Answer: true, Check: true, Nominate: true, Send: true})
+		p.SetMode(ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	}
 	return l, nil
 }
 
-// Resume has the leg take what the client sends over its own path: first what was kept since Import or [Leg.Hold].
-func (l *Leg) Resume() {
+// Resume has the leg take what the client sends over its own path: first what was kept since Import or [Transport.Hold].
+func (l *Transport) Resume() {
 	if p := l.path.Load(); p != nil {
 		p.deliverTo(l.deliver)
 	}
 }
 
-// Take gives a leg a path over which the client has answered with the credentials: from now on the leg sends over it and nowhere else. What still
+// ReplaceICESession gives a leg a path over which the client has answered with the credentials: from now on the leg sends over it and nowhere else. What still
 // comes by the path that it had, if any, reaches it too, until the caller closes that one.
-func (l *Leg) Take(p *Path, remote Credentials) (before *Path, err error) {
+func (l *Transport) ReplaceICESession(p *ICESession, remote Credentials) (before *ICESession, err error) {
 	p.in.Lock() // a packet of the path may be on its way to Deliver, which must not find that it is the leg's
 	defer p.in.Unlock()
 	if before = l.path.Load(); before == p {
@@ -116,7 +116,7 @@ func (l *Leg) Take(p *Path, remote Credentials) (before *Path, err error) {
 	if err := l.adopt(p, before, remote); err != nil {
 		return nil, fmt.Errorf("take a path: %w", err)
 	}
-	l.Attach(nil)
+	l.SetPipe(nil)
 	if before != nil {
 		before.shard.drain() // nothing of the leg is sealed there any more
 	}
@@ -125,7 +125,7 @@ func (l *Leg) Take(p *Path, remote Credentials) (before *Path, err error) {
 	return before, nil
 }
 
-func (l *Leg) adopt(p, before *Path, remote Credentials) error {
+func (l *Transport) adopt(p, before *ICESession, remote Credentials) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase != connected || l.path.Load() != before {
@@ -134,7 +134,7 @@ func (l *Leg) adopt(p, before *Path, remote Credentials) error {
 	if !p.owner.CompareAndSwap(nil, l) {
 		return errors.New("it has an owner")
 	}
-	l.local, l.remote = p.engine.Local(), path.Credentials(remote)
+	l.local, l.remote = p.engine.LocalCredentials(), ice.Credentials(remote)
 	l.path.Store(p)
 	if before != nil {
 		before.owner.Store(nil)
@@ -143,11 +143,11 @@ func (l *Leg) adopt(p, before *Path, remote Credentials) error {
 	return nil
 }
 
-// Begin makes a leg for a client that begins anew on a path that was prepared for it: a handshake, and keys of its own. The client is
-// told as in [Leg.SetRemote]. The path must have no owner, and is closed when the client is refused. Resume follows.
-func (e *Edge) Begin(p *Path, remote Credentials, fingerprint string, r Receiver) (*Leg, error) {
+// NewTransportWithICE makes a leg for a client that begins anew on a path that was prepared for it: a handshake, and keys of its own. The client is
+// told as in [Transport.SetRemote]. The path must have no owner, and is closed when the client is refused. Resume follows.
+func (e *Edge) NewTransportWithICE(p *ICESession, remote Credentials, fingerprint string, r Receiver) (*Transport, error) {
 	l := e.newLeg(r)
-	l.local = p.engine.Local()
+	l.local = p.engine.LocalCredentials()
 	if !p.owner.CompareAndSwap(nil, l) {
 		return nil, errors.New("begin leg: the path has an owner")
 	}
@@ -161,16 +161,16 @@ func (e *Edge) Begin(p *Path, remote Credentials, fingerprint string, r Receiver
 		l.Close()
 		return nil, fmt.Errorf("begin leg: %w", err)
 	}
-	p.Switch(path.Switches{Answer: true, Check: true, Nominate: true, Send: true})
+	p.SetMode(ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	return l, nil
 }
 
 // restore makes a leg of its state.
-func (e *Edge) restore(m session.Media, r Receiver) (*Leg, error) {
+func (e *Edge) restore(m session.Media, r Receiver) (*Transport, error) {
 	l := e.newLeg(r)
 	l.heard.Store(e.instant(time.Now()))
-	l.local = path.Credentials{Ufrag: m.LocalUfrag, Pwd: m.LocalPwd}
-	l.remote = path.Credentials{Ufrag: m.RemoteUfrag, Pwd: m.RemotePwd}
+	l.local = ice.Credentials{Ufrag: m.LocalUfrag, Pwd: m.LocalPwd}
+	l.remote = ice.Credentials{Ufrag: m.RemoteUfrag, Pwd: m.RemotePwd}
 	var err error
 	if l.want, err = parseFingerprint(m.RemoteFingerprint); err != nil {
 		return nil, err
@@ -188,10 +188,10 @@ func (e *Edge) restore(m session.Media, r Receiver) (*Leg, error) {
 		return nil, err
 	}
 	for _, c := range m.Sent {
-		err = errors.Join(err, seal.rtp.Restore(c.SSRC, counter.Resume(c.Index, c.Window)))
+		err = errors.Join(err, seal.rtp.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)))
 	}
 	for _, c := range m.Received {
-		err = errors.Join(err, open.rtp.Restore(c.SSRC, counter.Resume(c.Index, c.Window)))
+		err = errors.Join(err, open.rtp.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)))
 	}
 	for _, c := range m.SentRTCP {
 		err = errors.Join(err, seal.rtcp.Restore(c.SSRC, c.Next))

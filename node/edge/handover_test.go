@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pion/ice/v4"
+	pionice "github.com/pion/ice/v4"
 
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
 // carried is a leg's state after its way between two nodes.
-func carried(t testing.TB, l *Leg) session.Media {
+func carried(t testing.TB, l *Transport) session.Media {
 	t.Helper()
 	m, err := l.Export()
 	if err != nil {
@@ -52,12 +52,12 @@ func stream(c *client, ssrc uint32, from uint16) (stop func() int) {
 func TestALegMovesWithoutLoss(t *testing.T) {
 	a, b := listen(t), listen(t)
 	leg, ra, c := join(t, a)
-	way := leg.Path()
+	way := leg.ICESession()
 	const up, down, sender = 1, 2, 3
 	const first = 65536 - 150
 	stop := stream(c, up, first)
 	sent := 0
-	send := func(l *Leg, n int) {
+	send := func(l *Transport, n int) {
 		for range n {
 			if err := l.SendRTP(packet(l.Buffer(), down, first+uint16(sent))); err != nil {
 				t.Fatal(err)
@@ -73,7 +73,7 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	send(leg, 100)
 
 	m := carried(t, leg)
-	if err := leg.SendRTP(packet(leg.Buffer(), down, 1)); !errors.Is(err, ErrFrozen) {
+	if err := leg.SendRTP(packet(leg.Buffer(), down, 1)); !errors.Is(err, ErrExported) {
 		t.Errorf("a leg that moved sends: %v", err)
 	}
 	rb := newRecorder(t)
@@ -81,7 +81,7 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.Attach(way)
+	moved.SetPipe(way)
 	way.Redirect(func(sealed []byte) { moved.Deliver(sealed) })
 	send(moved, 100)
 	rb.wait("media at the new edge", func() bool { return len(rb.rtp[up]) > 20 && rb.rtcp[up] > 0 })
@@ -92,7 +92,7 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if back.Path() != way {
+	if back.ICESession() != way {
 		t.Fatal("the leg did not find its path")
 	}
 	back.Resume()
@@ -147,22 +147,22 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 func TestAStandbyTakesOver(t *testing.T) {
 	a, b := listen(t), listen(t)
 	r, c := newRecorder(t), newClient(t)
-	leg, err := a.NewLeg(r)
+	leg, err := a.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	invite(t, leg, c)
-	standby, err := b.Prepare(leg.Local(), true)
+	standby, err := b.NewICESession(leg.LocalCredentials(), true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	standby.Redirect(func(sealed []byte) { leg.Deliver(sealed) })
 	ufrag, pwd, _ := c.agent.GetLocalUserCredentials()
-	standby.SetRemote(path.Credentials{Ufrag: ufrag, Pwd: pwd})
+	standby.SetRemote(ice.Credentials{Ufrag: ufrag, Pwd: pwd})
 	active, other := a.Candidates()[0], b.Candidates()[0]
 	active.Priority -= 256
 	selected := make(chan int, 10)
-	c.agent.OnSelectedCandidatePairChange(func(_, remote ice.Candidate) { selected <- remote.Port() })
+	c.agent.OnSelectedCandidatePairChange(func(_, remote pionice.Candidate) { selected <- remote.Port() })
 	if err := c.dial(leg, []Candidate{active, other}); err != nil {
 		t.Fatal(err)
 	}
@@ -179,12 +179,12 @@ func TestAStandbyTakesOver(t *testing.T) {
 	}
 	c.wait("down", func() bool { return len(c.rtp[2]) == 1 })
 
-	old := leg.Path()
+	old := leg.ICESession()
 	moved, err := b.Import(carried(t, leg), newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if moved.Path() != standby {
+	if moved.ICESession() != standby {
 		t.Fatal("the leg did not take the standby")
 	}
 	moved.Resume()
@@ -214,7 +214,7 @@ func TestWhatComesDuringAMoveIsKept(t *testing.T) {
 	m := carried(t, leg)
 	c.sendRTP(1, 1)
 	c.dtls.Close()
-	way := leg.Path()
+	way := leg.ICESession()
 	eventually(t, "both are kept", func() bool {
 		way.in.Lock()
 		defer way.in.Unlock()
@@ -225,14 +225,14 @@ func TestWhatComesDuringAMoveIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.Attach(way)
+	moved.SetPipe(way)
 	way.Redirect(func(sealed []byte) { moved.Deliver(sealed) })
 	r.wait("both", func() bool { return len(r.rtp[1]) == 1 && errors.Is(r.reason, errPeerClosed) })
 }
 
 func TestOnlyAConnectedLegMoves(t *testing.T) {
 	e := listen(t)
-	l, err := e.NewLeg(newRecorder(t))
+	l, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +249,7 @@ func TestABadStateIsRefused(t *testing.T) {
 	e := listen(t)
 	leg, _, _ := join(t, e)
 	good := carried(t, leg)
-	leg.Path().Close()
+	leg.ICESession().Close()
 	for name, spoil := range map[string]func(*session.Media){
 		"profile":     func(m *session.Media) { m.Profile = 99 },
 		"key":         func(m *session.Media) { m.LocalKey = m.LocalKey[1:] },
@@ -277,7 +277,7 @@ func TestABadStateIsRefused(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		l.Attach(discard{})
+		l.SetPipe(discard{})
 		if err := l.SendRTP(packet(l.Buffer(), 1, 1)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -33,7 +33,7 @@ func TestJumpRepeatsNothing(t *testing.T) {
 		used := make(map[uint64]bool)
 		receiver := counter.NewRTP(10)
 		seen := func(i uint64) {
-			if err := receiver.Restore(ssrc, counter.Resume(i, [8]uint64{1})); err != nil {
+			if err := receiver.Restore(ssrc, counter.RestoreWindow(i, [8]uint64{1})); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -57,7 +57,7 @@ func TestJumpRepeatsNothing(t *testing.T) {
 
 		sender := counter.NewRTP(10)
 		for _, c := range p.Media.Sent {
-			if err := sender.Restore(c.SSRC, counter.Resume(c.Index, c.Window)); err != nil {
+			if err := sender.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)); err != nil {
 				t.Fatal(err)
 			}
 		}

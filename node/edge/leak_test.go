@@ -19,7 +19,7 @@ func TestClosingLeavesNothing(t *testing.T) {
 			}
 			c.close()
 		}
-		l, err := e.NewLeg(newRecorder(t)) // that nobody comes to
+		l, err := e.NewTransport(newRecorder(t)) // that nobody comes to
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestClosingLeavesNothing(t *testing.T) {
 	e.mu.RUnlock()
 	join(t, e)
 	e.Close()
-	if _, err := e.NewLeg(newRecorder(t)); err == nil {
+	if _, err := e.NewTransport(newRecorder(t)); err == nil {
 		t.Error("a closed edge makes legs")
 	}
 	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() <= before+20 })

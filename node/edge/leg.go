@@ -10,7 +10,7 @@ import (
 	"github.com/pion/srtp/v3"
 
 	"github.com/atoll-mesh/atoll/node/edge/counter"
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
 // Credentials are the ICE credentials that the client must be told.
@@ -20,8 +20,8 @@ type Credentials struct{ Ufrag, Pwd string }
 var (
 	// ErrNotConnected says that the handshake is not through yet.
 	ErrNotConnected = errors.New("the client is not connected")
-	// ErrFrozen says that the leg was exported: it lives elsewhere.
-	ErrFrozen = errors.New("the leg has moved")
+	// ErrExported says that the leg was exported: it lives elsewhere.
+	ErrExported = errors.New("the leg has moved")
 	// ErrFingerprint says that the client's certificate is not the one that was signalled.
 	ErrFingerprint = errors.New("the client's certificate does not have the signalled fingerprint")
 
@@ -38,16 +38,16 @@ const (
 	ended
 )
 
-// Leg is one client's media: keys, counters and the DTLS association. Safe for concurrent use.
-type Leg struct {
+// Transport is one client's media: keys, counters and the DTLS association. Safe for concurrent use.
+type Transport struct {
 	// What a tick looks at stands together: fifty times a second nothing of it is in a cache.
 	edge     *Edge
 	receiver Receiver
-	path     atomic.Pointer[Path] // nil when the path is elsewhere
-	heard    atomic.Int64         // instant of the last valid packet; zero: not yet due
-	looked   atomic.Int64         // instant at which the association was looked at last
-	open     atomic.Bool          // packets may be delivered
-	begun    atomic.Bool          // the client's media came
+	path     atomic.Pointer[ICESession] // nil when the path is elsewhere
+	heard    atomic.Int64               // instant of the last valid packet; zero: not yet due
+	looked   atomic.Int64               // instant at which the association was looked at last
+	open     atomic.Bool                // packets may be delivered
+	begun    atomic.Bool                // the client's media came
 
 	unfinished bool       // guarded by the edge's frames
 	taking     sync.Mutex // held while the receiver takes a packet: two paths may bring one at a time
@@ -68,20 +68,20 @@ type Leg struct {
 
 	dtls  *association
 	born  time.Time
-	local path.Credentials
+	local ice.Credentials
 
 	mu     sync.Mutex // guards what follows
 	phase  phase
-	remote path.Credentials
+	remote ice.Credentials
 	want   fingerprint
 	peer   []byte // the client's certificate, once the handshake is through
 	config srtp.Config
 }
 
-// NewLeg makes a leg with a path of its own that waits for a client.
-func (e *Edge) NewLeg(r Receiver) (*Leg, error) {
-	local := path.Credentials{Ufrag: e.name(12), Pwd: e.name(32)}
-	p, err := e.newPath(local, path.Switches{Answer: true, Check: true, Nominate: true, Send: true})
+// NewTransport makes a leg with a path of its own that waits for a client.
+func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
+	local := ice.Credentials{Ufrag: e.name(12), Pwd: e.name(32)}
+	p, err := e.newPath(local, ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	if err != nil {
 		return nil, fmt.Errorf("new leg: %w", err)
 	}
@@ -97,14 +97,14 @@ func (e *Edge) NewLeg(r Receiver) (*Leg, error) {
 	return l, nil
 }
 
-func (e *Edge) newLeg(r Receiver) *Leg {
-	l := &Leg{edge: e, born: time.Now(), receiver: r}
+func (e *Edge) newLeg(r Receiver) *Transport {
+	l := &Transport{edge: e, born: time.Now(), receiver: r}
 	l.out.err = ErrNotConnected
 	l.dtls = newAssociation(l)
 	return l
 }
 
-func (e *Edge) register(l *Leg) error {
+func (e *Edge) register(l *Transport) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -114,34 +114,34 @@ func (e *Edge) register(l *Leg) error {
 	return nil
 }
 
-// Local returns the credentials that the client must be told.
-func (l *Leg) Local() Credentials {
+// LocalCredentials returns the credentials that the client must be told.
+func (l *Transport) LocalCredentials() Credentials {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return Credentials(l.local)
 }
 
 // Connected reports whether media flows: the handshake is through, and the leg has not moved or ended.
-func (l *Leg) Connected() bool {
+func (l *Transport) Connected() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.phase == connected
 }
 
 // Heard returns when the last packet of the client came, STUN included, the zero time while none is expected.
-func (l *Leg) Heard() time.Time {
+func (l *Transport) Heard() time.Time {
 	if at := l.heard.Load(); at != 0 {
 		return l.edge.timeOf(at)
 	}
 	return time.Time{}
 }
 
-// Path returns the leg's own path, nil when it has none at this edge.
-func (l *Leg) Path() *Path { return l.path.Load() }
+// ICESession returns the leg's own path, nil when it has none at this edge.
+func (l *Transport) ICESession() *ICESession { return l.path.Load() }
 
 // SetRemote sets what the client signalled: its credentials and its certificate's fingerprint, "sha-256 AB:CD:...". A
 // second call may change the credentials only.
-func (l *Leg) SetRemote(ufrag, pwd, print string) error {
+func (l *Transport) SetRemote(ufrag, pwd, print string) error {
 	f, err := parseFingerprint(print)
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (l *Leg) SetRemote(ufrag, pwd, print string) error {
 		return errors.New("the client's certificate fingerprint cannot change")
 	}
 	l.want = f
-	l.remote = path.Credentials{Ufrag: ufrag, Pwd: pwd}
+	l.remote = ice.Credentials{Ufrag: ufrag, Pwd: pwd}
 	remote := l.remote
 	l.mu.Unlock()
 	l.heard.CompareAndSwap(0, l.edge.instant(time.Now()))
@@ -170,7 +170,7 @@ func (l *Leg) SetRemote(ufrag, pwd, print string) error {
 }
 
 // keyed takes the keys of a finished handshake.
-func (l *Leg) keyed(c srtp.Config, certificate []byte) error {
+func (l *Transport) keyed(c srtp.Config, certificate []byte) error {
 	seal, err := newSealer(c.Keys.LocalMasterKey, c.Keys.LocalMasterSalt, c.Profile)
 	if err != nil {
 		return err
@@ -187,7 +187,7 @@ func (l *Leg) keyed(c srtp.Config, certificate []byte) error {
 	return nil
 }
 
-func (l *Leg) arm(seal *sealer, open *opener) {
+func (l *Transport) arm(seal *sealer, open *opener) {
 	l.in.Lock()
 	l.in.open = open
 	l.in.Unlock()
@@ -199,7 +199,7 @@ func (l *Leg) arm(seal *sealer, open *opener) {
 }
 
 // proceed lets media flow when everything is there: keys, the right certificate, a way to the client.
-func (l *Leg) proceed(now time.Time) {
+func (l *Transport) proceed(now time.Time) {
 	l.mu.Lock()
 	if l.phase != waiting || l.peer == nil || l.want.hash == 0 {
 		l.mu.Unlock()
@@ -234,7 +234,7 @@ func (l *Leg) proceed(now time.Time) {
 }
 
 // deliver takes a sealed packet, which it opens in place, and reports whether it did.
-func (l *Leg) deliver(b []byte, now time.Time) (taken bool) {
+func (l *Transport) deliver(b []byte, now time.Time) (taken bool) {
 	if isDTLS(b) {
 		l.dtls.feed(b)
 		return true
@@ -258,7 +258,7 @@ func (l *Leg) deliver(b []byte, now time.Time) (taken bool) {
 	l.in.Unlock()
 	c := &l.edge.stats
 	switch {
-	case errors.Is(err, counter.ErrUsed):
+	case errors.Is(err, counter.ErrIndexUsed):
 		c.mediaReplayed.Add(1)
 		return true
 	case err != nil:
@@ -294,7 +294,7 @@ func (l *Leg) deliver(b []byte, now time.Time) (taken bool) {
 }
 
 // flush ends a frame of which nothing more is waited for.
-func (l *Leg) flush() {
+func (l *Transport) flush() {
 	l.taking.Lock()
 	defer l.taking.Unlock()
 	l.call(l.receiver.Flush)
@@ -302,7 +302,7 @@ func (l *Leg) flush() {
 
 // Deliver takes a sealed packet that came for the leg over a path at another node. It is opened in place and valid
 // during the call only. It reports whether the leg took it: not when it is not connected, or has moved.
-func (l *Leg) Deliver(sealed []byte) bool {
+func (l *Transport) Deliver(sealed []byte) bool {
 	if p := l.path.Load(); p != nil { // one packet at a time, by whichever path
 		p.in.Lock()
 		defer p.in.Unlock()
@@ -310,7 +310,7 @@ func (l *Leg) Deliver(sealed []byte) bool {
 	return l.deliver(sealed, time.Now())
 }
 
-func (l *Leg) tick(now time.Time) {
+func (l *Transport) tick(now time.Time) {
 	open := l.open.Load()
 	if !open {
 		l.mu.Lock()
@@ -341,7 +341,7 @@ func (l *Leg) tick(now time.Time) {
 }
 
 // fail ends the leg from this side and tells the receiver.
-func (l *Leg) fail(reason error) {
+func (l *Transport) fail(reason error) {
 	if l.end(ended) {
 		l.shut()
 		l.receiver.Closed(reason)
@@ -349,27 +349,27 @@ func (l *Leg) fail(reason error) {
 }
 
 // Close ends the leg and tells the client. The receiver hears nothing more. A leg that was exported is only forgotten.
-func (l *Leg) Close() {
+func (l *Transport) Close() {
 	if l.end(ended) {
 		l.shut()
 	}
 }
 
 // Abandon ends the leg without a word to the client, whose media another node has gone on with: a farewell would end it there too.
-func (l *Leg) Abandon() {
+func (l *Transport) Abandon() {
 	if l.end(ended) {
 		l.leave()
 	}
 }
 
 // leave closes what an ended leg holds, without a farewell.
-func (l *Leg) leave() {
+func (l *Transport) leave() {
 	_, _ = l.dtls.freeze() // its state is of no use any more
 	l.shut()
 }
 
 // end moves a living leg to its last phase and reports whether it was living.
-func (l *Leg) end(to phase) bool {
+func (l *Transport) end(to phase) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == frozen || l.phase == ended {
@@ -380,7 +380,7 @@ func (l *Leg) end(to phase) bool {
 }
 
 // shut closes what an ended leg holds.
-func (l *Leg) shut() {
+func (l *Transport) shut() {
 	l.open.Store(false)
 	l.dtls.close()
 	l.disarm(ErrClosed)
@@ -393,7 +393,7 @@ func (l *Leg) shut() {
 }
 
 // disarm takes the keys away from sending and receiving. When it returns nothing is sealed or opened any more.
-func (l *Leg) disarm(err error) (*sealer, *opener) {
+func (l *Transport) disarm(err error) (*sealer, *opener) {
 	l.out.Lock()
 	seal := l.out.seal
 	l.out.seal, l.out.err = nil, err
@@ -408,14 +408,14 @@ func (l *Leg) disarm(err error) (*sealer, *opener) {
 	return seal, open
 }
 
-func (e *Edge) forget(l *Leg) {
+func (e *Edge) forget(l *Transport) {
 	e.mu.Lock()
 	delete(e.legs, l)
 	e.mu.Unlock()
 }
 
 // wipe overwrites the keys that the leg keeps for its export. The ciphers hold others that cannot be reached.
-func (l *Leg) wipe() {
+func (l *Transport) wipe() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	k := &l.config.Keys

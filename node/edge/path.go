@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
@@ -18,8 +18,8 @@ const maxHeld = 128
 // ErrNoRoute says that there is no valid way to the client yet.
 var ErrNoRoute = errors.New("no route to the client")
 
-// Path is one ICE session: a pipe for sealed packets to and from one client. Safe for concurrent use.
-type Path struct {
+// ICESession is one ICE session: a pipe for sealed packets to and from one client. Safe for concurrent use.
+type ICESession struct {
 	// What sending and ticks need stands together: it is in no cache when they come.
 	edge    *Edge
 	due     atomic.Int64                 // instant from which tick has something to do
@@ -27,12 +27,12 @@ type Path struct {
 	shard   *shard                       // sends for the path
 	pending []outgoing                   // guarded by the shard's lock
 
-	fallback atomic.Pointer[socket.Route]    // where the last DTLS record came from
-	owner    atomic.Pointer[Leg]             // the leg whose own path this is
-	notify   atomic.Pointer[func(PathEvent)] // of a path without a leg
+	fallback atomic.Pointer[socket.Route]   // where the last DTLS record came from
+	owner    atomic.Pointer[Transport]      // the leg whose own path this is
+	notify   atomic.Pointer[func(ICEEvent)] // of a path without a leg
 
 	mu      sync.Mutex // guards what follows
-	engine  *path.Path
+	engine  *ice.Agent
 	next    time.Time
 	sources []*source
 	closed  bool
@@ -52,15 +52,15 @@ type held struct {
 
 // source is a pair from which the client's authenticated check came.
 type source struct {
-	path  *Path
-	pair  path.Pair
+	path  *ICESession
+	pair  ice.CandidatePair
 	route *socket.Route
 	heard atomic.Int64 // instant of the last DTLS or SRTP
 	told  int64        // of it to the engine; guarded by path.mu
 }
 
-func (e *Edge) newPath(local path.Credentials, s path.Switches) (*Path, error) {
-	p := &Path{edge: e, shard: e.out.shard(), engine: path.New(path.Config{Local: local, Switches: s, Random: e.uint64})}
+func (e *Edge) newPath(local ice.Credentials, s ice.Mode) (*ICESession, error) {
+	p := &ICESession{edge: e, shard: e.out.shard(), engine: ice.NewAgent(ice.Config{Local: local, Mode: s, Random: e.uint64})}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -73,68 +73,68 @@ func (e *Edge) newPath(local path.Credentials, s path.Switches) (*Path, error) {
 	return p, nil
 }
 
-// Prepare makes a path for a client that another node serves, and tells it what becomes of it: see [Path.Notify]. Without
+// NewICESession makes a path for a client that another node serves, and tells it what becomes of it: see [ICESession.OnEvent]. Without
 // credentials it has new ones. A standby, whose client was told of both paths under the same credentials, answers and checks;
-// any other path nominates and sends as soon as it can. See [Path.Switch]. What comes in goes to the sink of
-// [Path.Redirect], or to the leg that is imported with the same credentials.
-func (e *Edge) Prepare(local Credentials, standby bool) (*Path, error) {
+// any other path nominates and sends as soon as it can. See [ICESession.SetMode]. What comes in goes to the sink of
+// [ICESession.Redirect], or to the leg that is imported with the same credentials.
+func (e *Edge) NewICESession(local Credentials, standby bool) (*ICESession, error) {
 	if local.Ufrag == "" {
 		local = Credentials{Ufrag: e.name(12), Pwd: e.name(32)}
 	}
-	s := path.Switches{Answer: true, Check: true, Nominate: !standby, Send: !standby, Early: !standby}
-	return e.newPath(path.Credentials(local), s)
+	s := ice.Mode{Answer: true, Check: true, Nominate: !standby, Send: !standby, SendEarly: !standby}
+	return e.newPath(ice.Credentials(local), s)
 }
 
-// PathEvent is what becomes of a path.
-type PathEvent uint8
+// ICEEvent is what becomes of a path.
+type ICEEvent uint8
 
 // What can become of a path.
 const (
-	PathHeard PathEvent = iota + 1 // the client's authenticated check came over a new pair
-	PathValid                      // the client answered over a new pair
-	PathLost                       // it has not answered for 30 s
+	ICECheckReceived  ICEEvent = iota + 1 // the client's authenticated check came over a new pair
+	ICEPairValid                          // the client answered over a new pair
+	ICEConsentExpired                     // it has not answered for 30 s
 )
 
-// Notify has f called with what becomes of the path from now on. It is called from the edge's goroutines and must not block.
-func (p *Path) Notify(f func(PathEvent)) { p.notify.Store(&f) }
+// OnEvent has f called with what becomes of the path from now on. It is called from the edge's goroutines and must not block.
+func (p *ICESession) OnEvent(f func(ICEEvent)) { p.notify.Store(&f) }
 
-// Local returns the credentials that the client must be told.
-func (p *Path) Local() Credentials { return Credentials(p.engine.Local()) }
+// LocalCredentials returns the credentials that the client must be told.
+func (p *ICESession) LocalCredentials() Credentials { return Credentials(p.engine.LocalCredentials()) }
 
 // SetRemote sets the client's credentials, as they were signalled.
-func (p *Path) SetRemote(remote path.Credentials) {
+func (p *ICESession) SetRemote(remote ice.Credentials) {
 	p.use(time.Now(), func(now time.Time) error {
 		p.engine.SetRemote(now, remote)
 		return nil
 	})
 }
 
-// Switch changes what the path does. Switched to nominate, it takes the client over.
-func (p *Path) Switch(s path.Switches) {
+// SetMode changes what the path does. Switched to nominate, it takes the client over.
+func (p *ICESession) SetMode(s ice.Mode) {
 	p.use(time.Now(), func(now time.Time) error {
-		p.engine.Switch(now, s)
+		p.engine.SetMode(now, s)
 		return nil
 	})
 }
 
 // Ready reports whether there is a valid way to the client, whether or not the path sends.
-func (p *Path) Ready() bool {
+func (p *ICESession) Ready() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.engine.Usable(time.Now())
+	return p.engine.HasLivePair(time.Now())
 }
 
-// Lost reports whether the client has not answered for 30 s.
-func (p *Path) Lost() bool {
+// ConsentExpired reports whether the client has not answered for 30 s.
+func (p *ICESession) ConsentExpired() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.engine.Lost()
+	return p.engine.ConsentExpired()
 }
 
 // Redirect hands every sealed packet from the client to sink from now on, first those that were kept. The packet is valid
 // during the call only; the calls come one at a time from the edge's goroutines and must not block. With nil packets are
 // kept until the next call, at most 128. Not from within a Receiver.
-func (p *Path) Redirect(sink func(sealed []byte)) {
+func (p *ICESession) Redirect(sink func(sealed []byte)) {
 	if sink == nil {
 		p.deliverTo(nil)
 		return
@@ -145,7 +145,7 @@ func (p *Path) Redirect(sink func(sealed []byte)) {
 	})
 }
 
-func (p *Path) deliverTo(s sink) {
+func (p *ICESession) deliverTo(s sink) {
 	p.in.Lock()
 	defer p.in.Unlock()
 	p.sink = s
@@ -153,7 +153,7 @@ func (p *Path) deliverTo(s sink) {
 }
 
 // Send sends a sealed packet to the client. It is copied. ErrNoRoute is for the caller to count: a path may be sent to in advance.
-func (p *Path) Send(sealed []byte) error {
+func (p *ICESession) Send(sealed []byte) error {
 	if p.route.Load() == nil {
 		return ErrNoRoute
 	}
@@ -162,7 +162,7 @@ func (p *Path) Send(sealed []byte) error {
 }
 
 // Close forgets the path. The path of a leg is closed with the leg, unless the leg was exported.
-func (p *Path) Close() {
+func (p *ICESession) Close() {
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
@@ -171,7 +171,7 @@ func (p *Path) Close() {
 	p.closed = true
 	sources := p.sources
 	p.sources = nil
-	ufrag := p.engine.Local().Ufrag
+	ufrag := p.engine.LocalCredentials().Ufrag
 	p.mu.Unlock()
 	e := p.edge
 	e.mu.Lock()
@@ -185,7 +185,7 @@ func (p *Path) Close() {
 }
 
 // dispatch delivers a sealed packet from the client.
-func (p *Path) dispatch(b []byte, now time.Time) {
+func (p *ICESession) dispatch(b []byte, now time.Time) {
 	p.in.Lock()
 	defer p.in.Unlock()
 	if len(p.held) == 0 && p.sink != nil && p.sink(b, now) {
@@ -197,7 +197,7 @@ func (p *Path) dispatch(b []byte, now time.Time) {
 	p.keep(b, now)
 }
 
-func (p *Path) keep(b []byte, now time.Time) {
+func (p *ICESession) keep(b []byte, now time.Time) {
 	if len(p.held) >= maxHeld {
 		p.edge.stats.mediaEarly.Add(1)
 		return
@@ -206,7 +206,7 @@ func (p *Path) keep(b []byte, now time.Time) {
 }
 
 // release delivers what was kept. The caller holds p.in.
-func (p *Path) release() {
+func (p *ICESession) release() {
 	for len(p.held) > 0 && p.sink != nil && p.sink(p.held[0].packet, p.held[0].arrived) {
 		recycle(p.held[0].packet)
 		p.held[0] = held{}
@@ -218,18 +218,18 @@ func (p *Path) release() {
 }
 
 // input takes a STUN message.
-func (p *Path) input(now time.Time, at path.Pair, raw []byte) {
+func (p *ICESession) input(now time.Time, at ice.CandidatePair, raw []byte) {
 	c := &p.edge.stats
-	switch err := p.use(now, func(now time.Time) error { return p.engine.Input(now, at, raw) }); {
+	switch err := p.use(now, func(now time.Time) error { return p.engine.HandleSTUN(now, at, raw) }); {
 	case err == nil:
 		if l := p.owner.Load(); l != nil {
 			l.heard.Store(p.edge.instant(now))
 		}
-	case errors.Is(err, path.ErrMalformed):
+	case errors.Is(err, ice.ErrMalformed):
 		c.stunMalformed.Add(1)
-	case errors.Is(err, path.ErrForged), errors.Is(err, path.ErrUsername):
+	case errors.Is(err, ice.ErrIntegrity), errors.Is(err, ice.ErrUsername):
 		c.stunForged.Add(1)
-	case errors.Is(err, path.ErrLimited):
+	case errors.Is(err, ice.ErrRateLimited):
 		c.stunLimited.Add(1)
 	default:
 		c.stunIgnored.Add(1)
@@ -240,7 +240,7 @@ func (p *Path) input(now time.Time, at path.Pair, raw []byte) {
 const tellTime = 250 * time.Millisecond
 
 // tick does what is due.
-func (p *Path) tick(now time.Time) {
+func (p *ICESession) tick(now time.Time) {
 	if p.edge.instant(now) < p.due.Load() || p.idle(now) {
 		return
 	}
@@ -248,7 +248,7 @@ func (p *Path) tick(now time.Time) {
 		for _, s := range p.sources {
 			if at := s.heard.Load(); at != s.told {
 				s.told = at
-				p.engine.Heard(p.edge.timeOf(at), s.pair)
+				p.engine.MediaReceived(p.edge.timeOf(at), s.pair)
 			}
 		}
 		p.engine.Tick(now)
@@ -257,7 +257,7 @@ func (p *Path) tick(now time.Time) {
 }
 
 // idle reports whether the engine has nothing to do and nothing to be told, and looks again later.
-func (p *Path) idle(now time.Time) bool {
+func (p *ICESession) idle(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.next.IsZero() && !now.Before(p.next) {
@@ -273,7 +273,7 @@ func (p *Path) idle(now time.Time) bool {
 }
 
 // rest lets the ticker leave the path alone while nothing is due.
-func (p *Path) rest(now time.Time) {
+func (p *ICESession) rest(now time.Time) {
 	due := now.Add(tellTime)
 	if !p.next.IsZero() && p.next.Before(due) {
 		due = p.next
@@ -282,25 +282,25 @@ func (p *Path) rest(now time.Time) {
 }
 
 // use calls f with the engine and does what it then wants.
-func (p *Path) use(now time.Time, f func(now time.Time) error) error {
+func (p *ICESession) use(now time.Time, f func(now time.Time) error) error {
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
-		return path.ErrSilent
+		return ice.ErrInactive
 	}
 	err := f(now)
-	datagrams, events := p.engine.Take()
+	datagrams, events := p.engine.Drain()
 	var heard, valid, lost bool
 	for _, ev := range events {
 		switch ev.Kind {
-		case path.Opened:
+		case ice.PairAdded:
 			p.open(ev.Pair)
 			heard = true
-		case path.Dropped:
+		case ice.PairRemoved:
 			p.drop(ev.Pair)
-		case path.Valid:
+		case ice.PairValid:
 			valid = true
-		case path.Lost:
+		case ice.ConsentExpired:
 			lost = true
 		}
 	}
@@ -308,7 +308,7 @@ func (p *Path) use(now time.Time, f func(now time.Time) error) error {
 		p.edge.out.queueTo(p.routeTo(d.Pair), append(newBuffer(), d.Data...))
 	}
 	var to *socket.Route
-	if at, ok := p.engine.Route(now); ok {
+	if at, ok := p.engine.SendPair(now); ok {
 		to = p.routeTo(at)
 	}
 	if to != p.route.Load() {
@@ -328,8 +328,8 @@ func (p *Path) use(now time.Time, f func(now time.Time) error) error {
 	} else if f := p.notify.Load(); f != nil {
 		for _, e := range []struct {
 			so   bool
-			what PathEvent
-		}{{heard, PathHeard}, {valid, PathValid}, {lost, PathLost}} {
+			what ICEEvent
+		}{{heard, ICECheckReceived}, {valid, ICEPairValid}, {lost, ICEConsentExpired}} {
 			if e.so {
 				(*f)(e.what)
 			}
@@ -338,7 +338,7 @@ func (p *Path) use(now time.Time, f func(now time.Time) error) error {
 	return err
 }
 
-func (p *Path) open(at path.Pair) {
+func (p *ICESession) open(at ice.CandidatePair) {
 	s := &source{path: p, pair: at, route: p.edge.sock.Route(at.Remote, at.Local)}
 	p.sources = append(p.sources, s)
 	p.edge.mu.Lock()
@@ -346,7 +346,7 @@ func (p *Path) open(at path.Pair) {
 	p.edge.mu.Unlock()
 }
 
-func (p *Path) drop(at path.Pair) {
+func (p *ICESession) drop(at ice.CandidatePair) {
 	p.sources = slices.DeleteFunc(p.sources, func(s *source) bool { return s.pair == at })
 	p.edge.mu.Lock()
 	if s := p.edge.table[at]; s != nil && s.path == p {
@@ -355,7 +355,7 @@ func (p *Path) drop(at path.Pair) {
 	p.edge.mu.Unlock()
 }
 
-func (p *Path) routeTo(at path.Pair) *socket.Route {
+func (p *ICESession) routeTo(at ice.CandidatePair) *socket.Route {
 	for _, s := range p.sources {
 		if s.pair == at {
 			return s.route
@@ -365,7 +365,7 @@ func (p *Path) routeTo(at path.Pair) *socket.Route {
 }
 
 // sendRecord sends a DTLS record: over the route, or to where the client's came from while there is none.
-func (p *Path) sendRecord(b []byte) {
+func (p *ICESession) sendRecord(b []byte) {
 	to := p.route.Load()
 	if to == nil {
 		to = p.fallback.Load()

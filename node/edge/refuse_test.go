@@ -21,7 +21,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 
 func TestGarbageIsCountedAndDropped(t *testing.T) {
 	e := listen(t)
-	l, err := e.NewLeg(newRecorder(t))
+	l, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func TestGarbageIsCountedAndDropped(t *testing.T) {
 	forged := b.request("another password")
 	b.local.Ufrag = "nobody"
 	unknown := b.request(b.local.Pwd)
-	b.local = l.Local()
+	b.local = l.LocalCredentials()
 	broken := b.request(b.local.Pwd)
 	broken[3]++ // the length
 	unsigned := b.request(b.local.Pwd)
@@ -43,7 +43,7 @@ func TestGarbageIsCountedAndDropped(t *testing.T) {
 		{"nothing", []byte{}, func(s Stats) uint64 { return s.Garbage }},
 		{"TURN channel", []byte{0x40, 0, 0, 0}, func(s Stats) uint64 { return s.Garbage }},
 		{"text", []byte("~hello"), func(s Stats) uint64 { return s.Garbage }},
-		{"too large", make([]byte, socket.Largest+1), func(s Stats) uint64 { return s.Oversized }},
+		{"too large", make([]byte, socket.MaxDatagramSize+1), func(s Stats) uint64 { return s.Oversized }},
 		{"STUN for nobody", unknown, func(s Stats) uint64 { return s.STUNUnknown }},
 		{"STUN without a user", []byte{0, 1, 0, 0}, func(s Stats) uint64 { return s.STUNUnknown }},
 		{"STUN response", []byte{1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}, func(s Stats) uint64 { return s.STUNUnknown }},
@@ -133,7 +133,7 @@ func TestForgedAndReplayedMediaIsDropped(t *testing.T) {
 func TestTheClientIsFollowedToANewPort(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}

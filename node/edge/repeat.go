@@ -15,8 +15,8 @@ type repeat struct {
 
 // Repeat is SendRTP of one packet that is sent again after each of the times given: at once, or with the next packet that comes here from then
 // on. It is sealed once: what goes again is the same, byte for byte, and a client that has it drops it. Unless keep is nil, the sealed packet
-// is appended to it, for [Leg.Resend].
-func (l *Leg) Repeat(now time.Time, b []byte, after []time.Duration, keep *[]byte) error {
+// is appended to it, for [Transport.Resend].
+func (l *Transport) Repeat(now time.Time, b []byte, after []time.Duration, keep *[]byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
 	way, err := l.way()
@@ -59,8 +59,8 @@ func (l *Leg) Repeat(now time.Time, b []byte, after []time.Duration, keep *[]byt
 	return l.push(way, sealed)
 }
 
-// Resend sends a packet once more that [Leg.Repeat] has sealed. The caller keeps it.
-func (l *Leg) Resend(sealed []byte) error {
+// Resend sends a packet once more that [Transport.Repeat] has sealed. The caller keeps it.
+func (l *Transport) Resend(sealed []byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
 	way, err := l.way()

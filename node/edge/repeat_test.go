@@ -11,7 +11,7 @@ func TestRepeat(t *testing.T) {
 	e := listen(t)
 	l, _, _ := rigged(t, e, forwarder{})
 	got := &kept{}
-	l.Attach(got)
+	l.SetPipe(got)
 	now := time.Now()
 	var last []byte
 	send := func(wait time.Duration, seq uint16, after ...time.Duration) {

@@ -9,7 +9,7 @@ import (
 )
 
 // asleep is a leg whose client sent something, and whose association sleeps.
-func asleep(t *testing.T, e *Edge) (*Leg, *recorder, *client) {
+func asleep(t *testing.T, e *Edge) (*Transport, *recorder, *client) {
 	t.Helper()
 	l, r, c := join(t, e)
 	c.sendRTP(1, 1)
@@ -31,7 +31,7 @@ func (a *association) sleeps() bool {
 }
 
 // awake wakes the association of a leg once it rests, and returns when pion is through with its state.
-func awake(t *testing.T, l *Leg) {
+func awake(t *testing.T, l *Transport) {
 	t.Helper()
 	eventually(t, "it rests", l.dtls.sleeps)
 	l.dtls.wake()
@@ -61,7 +61,7 @@ func TestAnAssociationRestsAfterTheHandshake(t *testing.T) {
 func TestAClientGetsALostFlightWhileTheAssociationRests(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,13 +145,13 @@ func TestASleepingAssociationSaysFarewell(t *testing.T) {
 func TestASleepingAssociationMoves(t *testing.T) {
 	a, b := listen(t), listen(t)
 	l, _, c := asleep(t, a)
-	way := l.Path()
+	way := l.ICESession()
 	rb := newRecorder(t)
 	moved, err := b.Import(carried(t, l), rb)
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.Attach(way)
+	moved.SetPipe(way)
 	way.Redirect(func(sealed []byte) { moved.Deliver(sealed) })
 	c.sendRTP(1, 2)
 	rb.wait("media", func() bool { return len(rb.rtp[1]) > 0 })
@@ -190,7 +190,7 @@ func TestAWakingAssociationMoves(t *testing.T) {
 	a, b := listen(t), listen(t)
 	l, _, c := asleep(t, a)
 	state := waking(t, l.dtls)
-	way := l.Path()
+	way := l.ICESession()
 	m := carried(t, l)
 	if !bytes.Equal(m.DTLS, state) {
 		t.Errorf("its state became %d other bytes", len(m.DTLS))
@@ -199,7 +199,7 @@ func TestAWakingAssociationMoves(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.Attach(way)
+	moved.SetPipe(way)
 	moved.Close()
 	select {
 	case <-c.closed:

@@ -8,7 +8,7 @@ import (
 
 	"github.com/pion/srtp/v3"
 
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
 // forwarder is a Receiver that does one thing.
@@ -27,14 +27,14 @@ func (f forwarder) RTP(b []byte, _ time.Time) bool {
 }
 
 // rigged is a leg that is connected by hand to a socket, without ICE and DTLS, and the client's side of its keys.
-func rigged(t testing.TB, e *Edge, r Receiver) (l *Leg, conn *net.UDPConn, up *srtp.Context) {
+func rigged(t testing.TB, e *Edge, r Receiver) (l *Transport, conn *net.UDPConn, up *srtp.Context) {
 	t.Helper()
 	conn, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(e.Addr()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	if l, err = e.NewLeg(r); err != nil {
+	if l, err = e.NewTransport(r); err != nil {
 		t.Fatal(err)
 	}
 	const profile = srtp.ProtectionProfileAeadAes128Gcm
@@ -50,11 +50,11 @@ func rigged(t testing.TB, e *Edge, r Receiver) (l *Leg, conn *net.UDPConn, up *s
 	if up, err = srtp.CreateContext(key, salt, profile); err != nil {
 		t.Fatal(err)
 	}
-	at := path.Pair{Remote: conn.LocalAddr().(*net.UDPAddr).AddrPort(), Local: netip.MustParseAddr("127.0.0.1")}
-	l.Path().mu.Lock()
-	l.Path().engine.Switch(time.Now(), path.Switches{})
-	l.Path().open(at)
-	l.Path().mu.Unlock()
+	at := ice.CandidatePair{Remote: conn.LocalAddr().(*net.UDPAddr).AddrPort(), Local: netip.MustParseAddr("127.0.0.1")}
+	l.ICESession().mu.Lock()
+	l.ICESession().engine.SetMode(time.Now(), ice.Mode{})
+	l.ICESession().open(at)
+	l.ICESession().mu.Unlock()
 	l.mu.Lock()
 	l.phase = connected
 	l.mu.Unlock()
@@ -65,6 +65,6 @@ func rigged(t testing.TB, e *Edge, r Receiver) (l *Leg, conn *net.UDPConn, up *s
 	l.in.open = open
 	l.in.Unlock()
 	l.open.Store(true)
-	l.Path().route.Store(e.sock.Route(at.Remote, at.Local))
+	l.ICESession().route.Store(e.sock.Route(at.Remote, at.Local))
 	return l, conn, up
 }

@@ -1,30 +1,30 @@
 package edge
 
-// Pipe is a way to the client for sealed packets. A [Path] is one; what carries packets to a path at another node is
+// Pipe is a way to the client for sealed packets. A [ICESession] is one; what carries packets to a path at another node is
 // another. The packet is valid during the call only; Send must not block.
 type Pipe interface{ Send(sealed []byte) error }
 
-// Attach makes p the way to the client; nil is the leg's own path.
-func (l *Leg) Attach(p Pipe) {
+// SetPipe makes p the way to the client; nil is the leg's own path.
+func (l *Transport) SetPipe(p Pipe) {
 	l.out.Lock()
 	l.out.pipe = p
 	l.out.Unlock()
 }
 
-// Duplicate has every packet of media sent over p too: a client that changes its path hears it on either. Nil ends that.
-func (l *Leg) Duplicate(p Pipe) {
+// DuplicateTo has every packet of media sent over p too: a client that changes its path hears it on either. Nil ends that.
+func (l *Transport) DuplicateTo(p Pipe) {
 	l.out.Lock()
 	l.out.also = p
 	l.out.Unlock()
 }
 
 // Buffer returns an empty buffer with room for a packet of 1500 bytes and its tag, to be filled for SendRTP.
-func (l *Leg) Buffer() []byte { return newBuffer() }
+func (l *Transport) Buffer() []byte { return newBuffer() }
 
 // SendRTP seals RTP packets in place and sends them, in order. The buffers belong to the edge from the call on, whatever the
 // result; the list does not. The same SSRC and index are not sealed twice: counter.ErrUsed. An error is that of the first
 // packet that is not sent; the others are.
-func (l *Leg) SendRTP(packets ...[]byte) error {
+func (l *Transport) SendRTP(packets ...[]byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
 	way, err := l.way()
@@ -70,7 +70,7 @@ func (l *Leg) SendRTP(packets ...[]byte) error {
 const numberedAtOnce = 16
 
 // SendRTCP seals a compound RTCP packet and sends it. The caller keeps compound.
-func (l *Leg) SendRTCP(compound []byte) error {
+func (l *Transport) SendRTCP(compound []byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
 	way, err := l.way()
@@ -81,7 +81,7 @@ func (l *Leg) SendRTCP(compound []byte) error {
 }
 
 // reaches reports whether there is a way to the client: a leg whose node died has none until the client has answered here.
-func (l *Leg) reaches() bool {
+func (l *Transport) reaches() bool {
 	if p := l.path.Load(); p != nil && p.route.Load() != nil {
 		return true
 	}
@@ -91,7 +91,7 @@ func (l *Leg) reaches() bool {
 }
 
 // way returns the path to send over, nil when there is a pipe. The caller holds l.out.
-func (l *Leg) way() (*Path, error) {
+func (l *Transport) way() (*ICESession, error) {
 	switch p := l.path.Load(); {
 	case l.out.err != nil:
 		return nil, l.out.err
@@ -106,7 +106,7 @@ func (l *Leg) way() (*Path, error) {
 }
 
 // send seals b at once and sends it over the path, or the pipe when that is nil. The caller holds l.out.
-func (l *Leg) send(way *Path, b []byte, seal func(*sealer, []byte) ([]byte, error)) error {
+func (l *Transport) send(way *ICESession, b []byte, seal func(*sealer, []byte) ([]byte, error)) error {
 	sealed, err := seal(l.out.seal, b)
 	if err != nil {
 		recycle(b)
@@ -116,7 +116,7 @@ func (l *Leg) send(way *Path, b []byte, seal func(*sealer, []byte) ([]byte, erro
 }
 
 // push sends a sealed packet over the path, or the pipe when that is nil, and takes it over. The caller holds l.out.
-func (l *Leg) push(way *Path, sealed []byte) error {
+func (l *Transport) push(way *ICESession, sealed []byte) error {
 	if l.out.also != nil {
 		_ = l.out.also.Send(sealed) // the other way has it
 	}
@@ -130,7 +130,7 @@ func (l *Leg) push(way *Path, sealed []byte) error {
 }
 
 // sendRecord sends a DTLS record.
-func (l *Leg) sendRecord(b []byte) {
+func (l *Transport) sendRecord(b []byte) {
 	l.out.Lock()
 	defer l.out.Unlock()
 	switch {

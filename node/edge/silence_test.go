@@ -33,7 +33,7 @@ func TestASetClockSilencesNobody(t *testing.T) {
 func TestASetClockStopsNoPath(t *testing.T) {
 	e := listen(t)
 	l, _, _ := join(t, e)
-	p := l.Path()
+	p := l.ICESession()
 	due := e.instant(time.Now()) // as of now
 	p.due.Store(due)
 	p.tick(afterClockSet(t, -3600))
@@ -60,7 +60,7 @@ func TestASilentClientIsGivenUp(t *testing.T) {
 func TestAClientThatNeverComesIsGivenUp(t *testing.T) {
 	e := listen(t)
 	r := newRecorder(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,14 +78,14 @@ func TestAClientThatNeverComesIsGivenUp(t *testing.T) {
 func TestAClientThatDoesNotAnswerChecksIsGivenUp(t *testing.T) {
 	e := listen(t)
 	r := newRecorder(t)
-	l, err := e.NewLeg(r)
+	l, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := l.SetRemote("ufrag", "pwd", e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
-	l.Path().tick(time.Now().Add(silence))
+	l.ICESession().tick(time.Now().Add(silence))
 	r.wait("closed", func() bool { return r.reason != nil })
 	if !errors.Is(r.reason, errConsent) {
 		t.Errorf("closed with %v", r.reason)

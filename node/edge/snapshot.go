@@ -9,7 +9,7 @@ import (
 
 // Snapshot returns the state of a connected leg that goes on meanwhile: for another node that goes on with it when this one dies,
 // after [session.Participant.Jump]. The DTLS state is not in it: whoever goes on has no farewell.
-func (l *Leg) Snapshot() (session.Media, error) {
+func (l *Transport) Snapshot() (session.Media, error) {
 	l.mu.Lock()
 	if l.phase != connected {
 		l.mu.Unlock()
@@ -32,7 +32,7 @@ func (l *Leg) Snapshot() (session.Media, error) {
 }
 
 // media returns what of the state does not change with packets, with l.mu held.
-func (l *Leg) media() session.Media {
+func (l *Transport) media() session.Media {
 	return session.Media{
 		Profile:    uint16(l.config.Profile),
 		LocalKey:   slices.Clone(l.config.Keys.LocalMasterKey),

@@ -21,7 +21,7 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	l, err := e.NewLeg(newRecorder(t))
+	l, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		b := &bare{t: t, local: l.Local(), ufrag: "u", pwd: "p"}
+		b := &bare{t: t, local: l.LocalCredentials(), ufrag: "u", pwd: "p"}
 		addr := netip.AddrPortFrom(netip.MustParseAddr(to), e.Addr().Port())
 		if _, err := conn.WriteToUDPAddrPort(b.request(b.local.Pwd), addr); err != nil {
 			if addr.Addr().Is6() {
@@ -74,17 +74,17 @@ func TestAdvertisedAddressesAreTheCandidates(t *testing.T) {
 func TestNewAddressesAreCandidates(t *testing.T) {
 	e := listen(t)
 	before := e.Candidates()
-	if changed, err := e.Readdress(nil); changed || err != nil {
+	if changed, err := e.SetAdvertised(nil); changed || err != nil {
 		t.Errorf("nothing is new: %v, %v", changed, err)
 	}
-	changed, err := e.Readdress([]string{"192.0.2.7"})
+	changed, err := e.SetAdvertised([]string{"192.0.2.7"})
 	if got := e.Candidates(); !changed || err != nil || len(got) != 1 || got[0].Addr != netip.AddrPortFrom(netip.MustParseAddr("192.0.2.7"), e.Addr().Port()) {
 		t.Errorf("%v, %v, %v", got, changed, err)
 	}
-	if _, err := e.Readdress([]string{"nowhere"}); err == nil || len(e.Candidates()) != 1 {
+	if _, err := e.SetAdvertised([]string{"nowhere"}); err == nil || len(e.Candidates()) != 1 {
 		t.Errorf("a name: %v, %v", err, e.Candidates())
 	}
-	if changed, err := e.Readdress(nil); !changed || err != nil || !slices.Equal(e.Candidates(), before) {
+	if changed, err := e.SetAdvertised(nil); !changed || err != nil || !slices.Equal(e.Candidates(), before) {
 		t.Errorf("back: %v, %v, %v", e.Candidates(), changed, err)
 	}
 }

@@ -9,13 +9,13 @@ type Supervisor interface {
 }
 
 // supervise is deferred before a call of the receiver.
-func (l *Leg) supervise() {
+func (l *Transport) supervise() {
 	if v := recover(); v != nil {
 		l.panicked(v)
 	}
 }
 
-func (l *Leg) panicked(v any) {
+func (l *Transport) panicked(v any) {
 	s, ok := l.receiver.(Supervisor)
 	if !ok {
 		panic(v)
@@ -24,7 +24,7 @@ func (l *Leg) panicked(v any) {
 }
 
 // call makes a supervised call of the receiver.
-func (l *Leg) call(f func()) {
+func (l *Transport) call(f func()) {
 	defer l.supervise()
 	f()
 }

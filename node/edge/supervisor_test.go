@@ -32,7 +32,7 @@ func TestAPanicInASupervisorCostsOneCall(t *testing.T) {
 	e := listen(t)
 	_, r, healthy := join(t, e)
 	f, c := faulty{make(chan any, 1024)}, newClient(t)
-	l, err := e.NewLeg(f)
+	l, err := e.NewTransport(f)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,20 +13,20 @@ func TestALegTakesAPathThatIsInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	leg, _, c := join(t, a)
-	way, rb := leg.Path(), newRecorder(t)
+	way, rb := leg.ICESession(), newRecorder(t)
 	moved, err := b.Import(carried(t, leg), rb)
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.Attach(way)
-	p, err := b.Prepare(Credentials{}, false)
+	moved.SetPipe(way)
+	p, err := b.NewICESession(Credentials{}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	under := make(chan struct{})
 	p.Redirect(func(sealed []byte) {
 		close(under)
-		for end := time.Now().Add(20 * time.Millisecond); moved.Path() != p && time.Now().Before(end); {
+		for end := time.Now().Add(20 * time.Millisecond); moved.ICESession() != p && time.Now().Before(end); {
 			time.Sleep(time.Millisecond)
 		}
 		moved.Deliver(sealed)
@@ -46,7 +46,7 @@ func TestALegTakesAPathThatIsInUse(t *testing.T) {
 	<-under
 	taken := make(chan error, 1)
 	go func() {
-		_, err := moved.Take(p, Credentials{})
+		_, err := moved.ReplaceICESession(p, Credentials{})
 		taken <- err
 	}()
 	for _, done := range []chan error{through, taken} {
@@ -61,7 +61,7 @@ func TestALegTakesAPathThatIsInUse(t *testing.T) {
 	}
 	arrive(2)
 	rb.wait("both packets", func() bool { return len(rb.rtp[1]) == 2 })
-	if _, err := moved.Take(p, Credentials{}); err == nil {
+	if _, err := moved.ReplaceICESession(p, Credentials{}); err == nil {
 		t.Error("it is taken twice")
 	}
 	if err := b.Close(); err != nil {
@@ -73,7 +73,7 @@ func TestALegTakesAPathThatIsInUse(t *testing.T) {
 func TestNothingBeginsWithoutAWay(t *testing.T) {
 	a, b := listen(t), listen(t)
 	leg, _, _ := join(t, a)
-	way := leg.Path()
+	way := leg.ICESession()
 	rb := newRecorder(t)
 	moved, err := b.Import(carried(t, leg), rb)
 	if err != nil {
@@ -82,7 +82,7 @@ func TestNothingBeginsWithoutAWay(t *testing.T) {
 	if moved.reaches() {
 		t.Error("a leg without a path says that it reaches its client")
 	}
-	moved.Attach(way)
+	moved.SetPipe(way)
 	if !moved.reaches() {
 		t.Error("a leg with a pipe says that it does not reach its client")
 	}

@@ -9,9 +9,9 @@ import (
 // However many legs there are and however long the packets between take, every leg has its tick within an interval, a few at a time
 // while that is enough.
 func TestEveryLegHasItsTickWithinAnInterval(t *testing.T) {
-	e := &Edge{legs: make(map[*Leg]struct{})}
+	e := &Edge{legs: make(map[*Transport]struct{})}
 	for range 100 * ticksAtOnce {
-		e.legs[&Leg{edge: e, phase: ended}] = struct{}{}
+		e.legs[&Transport{edge: e, phase: ended}] = struct{}{}
 	}
 	begin := time.Now()
 	e.tick(begin)

@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/edge"
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
 // arrival is a path that this node has for a participant of another, who may come here.
@@ -24,13 +24,13 @@ type arrival struct {
 	endpoint room.EndpointID
 	move     uint32
 	standby  bool
-	path     *edge.Path
+	path     *edge.ICESession
 	timer    *time.Timer
 
 	mu     sync.Mutex
-	opened *edge.Leg
-	leg    *edge.Leg // opened, once the participant is in its room
-	taken  bool      // Take has come: the path is the leg's, or closed
+	opened *edge.Transport
+	leg    *edge.Transport // opened, once the participant is in its room
+	taken  bool            // Take has come: the path is the leg's, or closed
 	over   bool
 	here   bool     // it is in its room
 	held   [][]byte // sealed packets that came before the leg
@@ -53,7 +53,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 		m.cfg.Mesh.Tell(from, refuse)
 		return
 	}
-	p, err := m.cfg.Edge.Prepare(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, f.Standby)
+	p, err := m.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, f.Standby)
 	if err != nil {
 		m.cfg.Log.Warn("no path for a participant of another node", "peer", string(from), "error", err)
 		m.cfg.Mesh.Tell(from, refuse)
@@ -67,7 +67,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	}
 	m.mu.Unlock()
 	p.Redirect(a.up)
-	p.Notify(a.notify)
+	p.OnEvent(a.notify)
 	m.cfg.Mesh.OpenTunnel(from, f.Move, true, a.sealed)
 	if f.Standby {
 		a.offer()
@@ -81,11 +81,11 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 
 // offer tells the other node of the path.
 func (a *arrival) offer() {
-	e, local := a.m.cfg.Edge, a.path.Local()
+	e, local := a.m.cfg.Edge, a.path.LocalCredentials()
 	answer := wire.Prepared{
 		Room: a.jid, Move: a.move, Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: e.Fingerprint(),
 	}
-	if socket := a.m.cfg.Socket; socket != nil {
+	if socket := a.m.cfg.SocketURL; socket != nil {
 		answer.Socket = socket()
 	}
 	for _, c := range e.Candidates() {
@@ -109,13 +109,13 @@ func (a *arrival) up(sealed []byte) {
 	a.m.cfg.Mesh.Tunnel(a.from, a.move, true, true, class(sealed), sealed)
 }
 
-func (a *arrival) notify(e edge.PathEvent) {
-	state := map[edge.PathEvent]wire.State{edge.PathHeard: wire.PathHeard, edge.PathValid: wire.PathValid, edge.PathLost: wire.PathLost}[e]
+func (a *arrival) notify(e edge.ICEEvent) {
+	state := map[edge.ICEEvent]wire.State{edge.ICECheckReceived: wire.PathHeard, edge.ICEPairValid: wire.PathValid, edge.ICEConsentExpired: wire.PathLost}[e]
 	a.m.cfg.Mesh.Tell(a.from, wire.PathState{Room: a.jid, Move: a.move, State: state})
 }
 
 func (a *arrival) answered(f wire.Answered) {
-	a.path.SetRemote(path.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd})
+	a.path.SetRemote(ice.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd})
 }
 
 // sealed takes a packet out of the tunnel.
@@ -206,12 +206,12 @@ func (a *arrival) settle(f wire.Take) error {
 
 // open makes the leg: of what the client had at the other node, or for a session that begins.
 func (a *arrival) open(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
-	var leg *edge.Leg
+	var leg *edge.Transport
 	var err error
 	if len(media.LocalKey) > 0 {
 		leg, err = a.m.cfg.Edge.Import(media, r)
 	} else {
-		leg, err = a.m.cfg.Edge.Begin(a.path, edge.Credentials{Ufrag: media.RemoteUfrag, Pwd: media.RemotePwd}, media.RemoteFingerprint, r)
+		leg, err = a.m.cfg.Edge.NewTransportWithICE(a.path, edge.Credentials{Ufrag: media.RemoteUfrag, Pwd: media.RemotePwd}, media.RemoteFingerprint, r)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open the leg of an arrival: %w", err)

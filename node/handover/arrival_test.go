@@ -61,7 +61,7 @@ func take(t *testing.T, adopt func(m *Mover, r adopting, a conference.Arrival) e
 	t.Cleanup(m.Close)
 	const from, jid, endpoint = identity.Name("peer"), "room@conference.meet.test", room.EndpointID("0123abcd")
 	m.Moved(from, wire.Prepare{Room: jid, Endpoint: endpoint, Move: 1})
-	local := m.arrival(from, 1, jid).path.Local()
+	local := m.arrival(from, 1, jid).path.LocalCredentials()
 	key, salt := bytes.Repeat([]byte{1}, 16), bytes.Repeat([]byte{2}, 12)
 	value := session.Encode(&session.Participant{Room: jid, Endpoint: endpoint, Epoch: 2, Media: session.Media{
 		Profile: 7, LocalKey: key, LocalSalt: salt, RemoteKey: key, RemoteSalt: salt, LocalUfrag: local.Ufrag, LocalPwd: local.Pwd,
@@ -80,7 +80,7 @@ func TestAnArrivalKeepsItsPathWhenTheLinkIsLost(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if leg.(*edge.Leg).Path() == nil {
+		if leg.(*edge.Transport).ICESession() == nil {
 			return errors.New("it has no way to its client")
 		}
 		return nil
@@ -95,7 +95,7 @@ func TestAnArrivalThatIsNotTakenLeavesNoPath(t *testing.T) {
 	m, rooms, local := take(t, func(*Mover, adopting, conference.Arrival) error { return errors.New("no room") })
 	<-rooms.adopted
 	m.Close()
-	if p, err := m.cfg.Edge.Prepare(local, false); err != nil {
+	if p, err := m.cfg.Edge.NewICESession(local, false); err != nil {
 		t.Error(err)
 	} else {
 		p.Close()

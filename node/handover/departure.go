@@ -24,8 +24,8 @@ type departure struct {
 	endpoint room.EndpointID
 	move     uint32
 	events   chan any // plan.Event, wire.Prepared, conference.Answer
-	leg      atomic.Pointer[edge.Leg]
-	path     atomic.Pointer[edge.Path] // the leg's, once it is only a pipe
+	leg      atomic.Pointer[edge.Transport]
+	path     atomic.Pointer[edge.ICESession] // the leg's, once it is only a pipe
 
 	// The rest belongs to the goroutine of Move.
 	offered  wire.Prepared
@@ -34,16 +34,16 @@ type departure struct {
 }
 
 // Move moves a participant to another node and returns how that ended, and why, unless all went well. It may take about 12 s.
-func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, way plan.Way) (plan.Outcome, error) {
+func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, way plan.Method) (plan.Outcome, error) {
 	leg, wants, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
 		return plan.Stayed, fmt.Errorf("move %s: %w", endpoint, err)
 	}
 	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
-	if l, ok := leg.(*edge.Leg); ok && l != nil {
+	if l, ok := leg.(*edge.Transport); ok && l != nil {
 		d.leg.Store(l)
 	} else {
-		way = plan.Bare
+		way = plan.NoMedia
 	}
 	m.mu.Lock()
 	if m.closed {
@@ -60,7 +60,7 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.sealed)
 	p := plan.New(time.Now(), way)
 	if !m.cfg.Mesh.Tell(to, wire.Prepare{Room: jid, Endpoint: endpoint, Move: d.move, Wants: wants}) {
-		d.post(plan.Unlinked)
+		d.post(plan.LinkLost)
 	}
 	err = d.run(ctx, p)
 	d.finish(p)
@@ -73,7 +73,7 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 	defer timer.Stop()
 	var why error
 	todo := []plan.Effect(nil)
-	for p.Outcome() == plan.Under || len(todo) > 0 {
+	for p.Outcome() == plan.InProgress || len(todo) > 0 {
 		if len(todo) > 0 {
 			next, err := d.do(ctx, p, todo[0])
 			if todo = todo[1:]; err != nil {
@@ -106,7 +106,7 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 			return errors.New("the node stops")
 		}
 	}
-	if why == nil && (p.Outcome() == plan.Stayed || p.Outcome() == plan.Gone) {
+	if why == nil && (p.Outcome() == plan.Stayed || p.Outcome() == plan.Unconfirmed) {
 		why = errors.New("the other node did not answer, or its path did not work")
 	}
 	return why
@@ -117,27 +117,27 @@ func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.E
 	rooms := d.m.cfg.Rooms
 	answered := func(a conference.Answer) { d.post(a) }
 	switch e {
-	case plan.TellRestart:
+	case plan.SendICERestart:
 		if err := rooms.Restart(ctx, d.jid, d.endpoint, d.to, transport(d.offered), answered); err != nil {
-			return plan.Untold, err
+			return plan.SignalingFailed, err
 		}
-	case plan.TellInvite:
+	case plan.SendInvite:
 		d.duplicate(false)
 		d.leg.Store(nil)
 		if err := rooms.Reinvite(ctx, d.jid, d.endpoint, d.to, transport(d.offered), answered); err != nil {
-			return plan.Untold, err
+			return plan.SignalingFailed, err
 		}
-	case plan.PassAnswer:
+	case plan.ForwardAnswer:
 		d.m.cfg.Mesh.Tell(d.to, wire.Answered{Room: d.jid, Move: d.move, Ufrag: d.answer.Ufrag, Pwd: d.answer.Pwd})
-	case plan.Duplicate:
+	case plan.DuplicateMedia:
 		d.duplicate(true)
-	case plan.Hand:
+	case plan.Release:
 		return d.hand(ctx)
-	case plan.GiveAway:
-		d.giveAway(p.Way())
-	case plan.TakeBack:
+	case plan.Transfer:
+		d.giveAway(p.Method())
+	case plan.Rollback:
 		return 0, d.takeBack(ctx)
-	case plan.Drop:
+	case plan.SendDrop:
 		d.duplicate(false)
 		d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
 	case plan.Done:
@@ -146,32 +146,32 @@ func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.E
 }
 
 func (d *departure) hand(ctx context.Context) (plan.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, plan.HandTime)
+	ctx, cancel := context.WithTimeout(ctx, plan.ReleaseTimeout)
 	defer cancel()
 	released, err := d.m.cfg.Rooms.HandOver(ctx, d.jid, d.endpoint, d.to)
 	if released.Participant == nil {
-		return plan.Kept, err
+		return plan.ReleaseFailed, err
 	}
 	d.released = released
-	if d.m.cfg.Left != nil {
-		d.m.cfg.Left(released.Participant.Stream, d.endpoint, d.to)
+	if d.m.cfg.OnDeparture != nil {
+		d.m.cfg.OnDeparture(released.Participant.Stream, d.endpoint, d.to)
 	}
-	if l, ok := released.Transport.(*edge.Leg); ok && l != nil && l.Path() != nil {
-		d.path.Store(l.Path())
+	if l, ok := released.Transport.(*edge.Transport); ok && l != nil && l.ICESession() != nil {
+		d.path.Store(l.ICESession())
 		if len(released.Participant.Media.LocalKey) == 0 { // it was waiting for a client that never came
 			l.Close()
 			d.path.Store(nil)
 		}
 	}
-	return plan.Handed, err
+	return plan.Released, err
 }
 
 // giveAway sends the participant, with the credentials of the new path, and makes a pipe of the old one.
-func (d *departure) giveAway(way plan.Way) {
+func (d *departure) giveAway(way plan.Method) {
 	v := d.released.Participant
 	media := &v.Media
 	switch way {
-	case plan.Bare:
+	case plan.NoMedia:
 		media.Wipe()
 	default:
 		media.LocalUfrag, media.LocalPwd = d.offered.Ufrag, d.offered.Pwd
@@ -186,7 +186,7 @@ func (d *departure) giveAway(way plan.Way) {
 // send sends the participant and makes a pipe of the old path.
 func (d *departure) send() {
 	v := d.released.Participant
-	if d.m.cfg.Keeps && len(v.Media.LocalKey) > 0 {
+	if d.m.cfg.PinSessions && len(v.Media.LocalKey) > 0 {
 		v.Media.Wipe()
 	}
 	encoded := session.Encode(v)
@@ -222,9 +222,9 @@ func (d *departure) duplicate(on bool) {
 	switch {
 	case l == nil:
 	case on:
-		l.Duplicate(downlink{d})
+		l.DuplicateTo(downlink{d})
 	default:
-		l.Duplicate(nil)
+		l.DuplicateTo(nil)
 	}
 }
 
@@ -298,9 +298,9 @@ func (d *departure) prepared(f wire.Prepared) { d.post(f) }
 func (d *departure) pathState(s wire.State) {
 	switch s {
 	case wire.PathValid:
-		d.post(plan.Valid)
+		d.post(plan.PairValid)
 	case wire.PathLost:
-		d.post(plan.Lost)
+		d.post(plan.ICEFailed)
 	}
 }
 
@@ -308,9 +308,9 @@ func (d *departure) taken(code wire.Code) {
 	if code == wire.CodeOK {
 		d.post(plan.Taken)
 	} else {
-		d.post(plan.Returned)
+		d.post(plan.Rejected)
 	}
 }
 
-func (d *departure) lost()     { d.post(plan.Lost) }
-func (d *departure) unlinked() { d.post(plan.Unlinked) }
+func (d *departure) lost()     { d.post(plan.ICEFailed) }
+func (d *departure) unlinked() { d.post(plan.LinkLost) }

@@ -17,10 +17,10 @@ import (
 // other node, which makes one at once.
 const givenPipe = 90 * time.Second
 
-// Give hands a participant to a node that its client has come to with its socket, and that waits for it. Its path stays here, a
+// Transfer hands a participant to a node that its client has come to with its socket, and that waits for it. Its path stays here, a
 // pipe, until the other node has one of its own. When the error is nil the other node has it; otherwise it is here, or gone.
-func (m *Mover) Give(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) error {
-	if m.cfg.Keeps {
+func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) error {
+	if m.cfg.PinSessions {
 		return errors.New("give: sessions stay here")
 	}
 	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
@@ -37,7 +37,7 @@ func (m *Mover) Give(ctx context.Context, jid string, endpoint room.EndpointID, 
 	defer m.running.Done()
 	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.sealed)
 	event, err := d.hand(ctx)
-	if event != plan.Handed {
+	if event != plan.Released {
 		d.over()
 		return fmt.Errorf("give %s: %w", endpoint, errors.Join(err, errors.New("it was not let go")))
 	}
@@ -45,7 +45,7 @@ func (m *Mover) Give(ctx context.Context, jid string, endpoint room.EndpointID, 
 	if len(v.Media.LocalKey) == 0 {
 		v.Media = session.Media{}
 	}
-	m.Closed(v.Stream.JID) // one whose path is not here goes on without
+	m.ClientClosed(v.Stream.JID) // one whose path is not here goes on without
 	d.send()
 	defer v.Wipe()
 	if err := d.awaitTaken(ctx); err != nil {
@@ -72,7 +72,7 @@ func (d *departure) awaitTaken(ctx context.Context) error {
 			switch e {
 			case plan.Taken:
 				return nil
-			case plan.Returned, plan.Unlinked:
+			case plan.Rejected, plan.LinkLost:
 				return errors.New("the other node did not take it")
 			}
 		case <-ctx.Done():
@@ -89,7 +89,7 @@ func (d *departure) pipe() {
 	for {
 		select {
 		case e := <-d.events:
-			if e == plan.Lost || e == plan.Unlinked {
+			if e == plan.ICEFailed || e == plan.LinkLost {
 				return
 			}
 		case <-timer.C:

@@ -25,7 +25,7 @@ type guest struct {
 	endpoint room.EndpointID
 
 	mu   sync.Mutex
-	leg  *edge.Leg
+	leg  *edge.Transport
 	held [][]byte // sealed packets that came before the leg
 	home bool     // a path of this node is being made
 	back bool     // the client's socket came meanwhile
@@ -52,7 +52,7 @@ func (m *Mover) welcome(from identity.Name, f wire.Take) error {
 		return err
 	}
 	defer v.Wipe()
-	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.Expected == nil || !m.cfg.Expected(v.Stream.ResumeToken) {
+	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.IsExpected == nil || !m.cfg.IsExpected(v.Stream.ResumeToken) {
 		return errForeign
 	}
 	g := &guest{m: m, from: from, move: f.Move, jid: f.Room, endpoint: f.Endpoint}
@@ -62,9 +62,9 @@ func (m *Mover) welcome(from identity.Name, f wire.Take) error {
 	return g.settle(ctx, v, false, f.Pulls)
 }
 
-// Revive goes on with a participant that came as a value: from the record of a dead node, whose counters have jumped, or without
+// Restore goes on with a participant that came as a value: from the record of a dead node, whose counters have jumped, or without
 // media.
-func (m *Mover) Revive(ctx context.Context, v *session.Participant, dead bool) error {
+func (m *Mover) Restore(ctx context.Context, v *session.Participant, dead bool) error {
 	g := &guest{m: m, jid: v.Room, endpoint: v.Endpoint}
 	return g.settle(ctx, v, dead, nil)
 }
@@ -113,7 +113,7 @@ func (g *guest) open(media session.Media, r conference.TransportReceiver) (confe
 		return nil, fmt.Errorf("open the leg of a guest: %w", err)
 	}
 	if g.from != "" {
-		leg.Attach(g)
+		leg.SetPipe(g)
 	}
 	g.mu.Lock()
 	g.leg = leg
@@ -187,8 +187,8 @@ func (g *guest) end(tell bool) {
 	g.m.cfg.Mesh.CloseTunnel(g.from, g.move, true)
 }
 
-// Resumed says that the socket of a client is here, and reports whether its path was not.
-func (m *Mover) Resumed(full string) bool {
+// ClientResumed says that the socket of a client is here, and reports whether its path was not.
+func (m *Mover) ClientResumed(full string) bool {
 	m.mu.Lock()
 	g := m.guests[full]
 	m.mu.Unlock()
@@ -205,8 +205,8 @@ func (m *Mover) Resumed(full string) bool {
 	return true
 }
 
-// Closed says that a client is gone.
-func (m *Mover) Closed(full string) {
+// ClientClosed says that a client is gone.
+func (m *Mover) ClientClosed(full string) {
 	m.mu.Lock()
 	g := m.guests[full]
 	m.mu.Unlock()
@@ -244,8 +244,8 @@ func (g *guest) bringHome() {
 	g.end(true)
 }
 
-// Guests returns how many participants are here whose path is not yet.
-func (m *Mover) Guests() int {
+// AwaitingICERestart returns how many participants are here whose path is not yet.
+func (m *Mover) AwaitingICERestart() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.guests)

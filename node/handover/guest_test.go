@@ -56,7 +56,7 @@ func TestAGuestComesBackWhileItCannotBeTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = e.Close() }()
-	leg, err := e.NewLeg(deaf{})
+	leg, err := e.NewTransport(deaf{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,13 +66,13 @@ func TestAGuestComesBackWhileItCannotBeTold(t *testing.T) {
 		tries <- struct{}{}
 		if once {
 			once = false
-			m.Resumed("a@meet.test/1")
+			m.ClientResumed("a@meet.test/1")
 		}
 	}}})
 	if !m.host(&guest{m: m, full: "a@meet.test/1", leg: leg}) {
 		t.Fatal("there is no room")
 	}
-	m.Resumed("a@meet.test/1")
+	m.ClientResumed("a@meet.test/1")
 	for i := range 2 {
 		select {
 		case <-tries:
@@ -100,7 +100,7 @@ func TestAGuestLeavesBeforeItHasAPath(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = e.Close() }()
-	leg, err := e.NewLeg(deaf{})
+	leg, err := e.NewTransport(deaf{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func TestAGuestLeavesBeforeItHasAPath(t *testing.T) {
 	g := &guest{m: m, full: "a@meet.test/1", leg: leg}
 	m.host(g)
 	g.bringHome()
-	if n := m.Guests(); n != 0 {
+	if n := m.AwaitingICERestart(); n != 0 {
 		t.Errorf("%d guests wait for a path", n)
 	}
 }

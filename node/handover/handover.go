@@ -24,13 +24,13 @@
 //
 // A client whose socket is lost may come to another node, which asks for its session (node/handover/resume). Then the participant goes first and
 // its media follows: Give sends Take without a path, the old path is a pipe from then on, and the new node restarts ICE itself as soon
-// as the client has resumed ([Mover.Resumed]). The same is done for a participant whose node died ([Mover.Revive]), without a
+// as the client has resumed ([Mover.ClientResumed]). The same is done for a participant whose node died ([Mover.Restore]), without a
 // pipe. Who does not answer in 2 s, or not over the new path in 3 s more, is invited anew.
 //
 // # Who stays and comes into another network
 //
-// ICE is restarted in place ([Mover.Renew]) when the client asks for it, as Jitsi's do, and when its socket comes back without its media
-// ([Mover.Astray]): it may know nothing of restarts, or wait half a minute until it asks.
+// ICE is restarted in place ([Mover.RestartICE]) when the client asks for it, as Jitsi's do, and when its socket comes back without its media
+// ([Mover.RestartICEIfSilent]): it may know nothing of restarts, or wait half a minute until it asks.
 //
 // # Trust
 //
@@ -97,14 +97,14 @@ type Config struct {
 	Self  identity.Name
 	// Import takes a stream in that another node exported, or with dead one whose node died after it was recorded.
 	Import func(value session.Stream, dead bool) (Stream, error)
-	// Left is told of a participant that is on its way to another node, before that has it. Nil: nobody wants to know.
-	Left func(stream session.Stream, endpoint room.EndpointID, to identity.Name)
-	// Expected reports whether a client came here with a resume token and waits for its session. Nil: nobody does.
-	Expected func(token string) bool
-	Socket   func() string // scheme and host of this node's WebSockets, for clients that come here; may be nil
-	Log      *slog.Logger
-	// Keeps says that no keys leave this node: who is moved has no media, or begins it anew where it goes.
-	Keeps bool
+	// OnDeparture is told of a participant that is on its way to another node, before that has it. Nil: nobody wants to know.
+	OnDeparture func(stream session.Stream, endpoint room.EndpointID, to identity.Name)
+	// IsExpected reports whether a client came here with a resume token and waits for its session. Nil: nobody does.
+	IsExpected func(token string) bool
+	SocketURL  func() string // scheme and host of this node's WebSockets, for clients that come here; may be nil
+	Log        *slog.Logger
+	// PinSessions says that no keys leave this node: who is moved has no media, or begins it anew where it goes.
+	PinSessions bool
 }
 
 // Bounds and times.
@@ -154,8 +154,8 @@ func New(cfg Config) *Mover {
 	return m
 }
 
-// Refuse has the mover prepare no more paths for other nodes, or do so again.
-func (m *Mover) Refuse(refuse bool) { m.refuses.Store(refuse) }
+// RefuseArrivals has the mover prepare no more paths for other nodes, or do so again.
+func (m *Mover) RefuseArrivals(refuse bool) { m.refuses.Store(refuse) }
 
 // Close ends everything. Participants under way stay where they are, or are gone.
 func (m *Mover) Close() {
@@ -171,8 +171,8 @@ func (m *Mover) Close() {
 	m.running.Wait()
 }
 
-// Coming reports whether somebody may arrive in a moment.
-func (m *Mover) Coming() bool {
+// ExpectsArrival reports whether somebody may arrive in a moment.
+func (m *Mover) ExpectsArrival() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, a := range m.arrivals {
@@ -183,8 +183,8 @@ func (m *Mover) Coming() bool {
 	return false
 }
 
-// Settle returns when nobody is under way from here any more and the old paths are closed, or when ctx ends.
-func (m *Mover) Settle(ctx context.Context) {
+// WaitForDepartures returns when nobody is under way from here any more and the old paths are closed, or when ctx ends.
+func (m *Mover) WaitForDepartures(ctx context.Context) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 	for {

@@ -16,10 +16,10 @@ const (
 	mostRenewals = 1024
 )
 
-// Renew restarts ICE for a participant of this node, whose client asks for it or has come into another network: it gathers its addresses anew,
+// RestartICE restarts ICE for a participant of this node, whose client asks for it or has come into another network: it gathers its addresses anew,
 // and its media goes on over the old path until there is a new one. When it does not follow, and nothing comes by the old path either, it
 // is invited anew. One restart is made at a time.
-func (m *Mover) Renew(jid string, endpoint room.EndpointID) {
+func (m *Mover) RestartICE(jid string, endpoint room.EndpointID) {
 	m.mu.Lock()
 	begins := !m.renewing[endpoint] && len(m.renewing) < mostRenewals
 	if begins {
@@ -62,17 +62,17 @@ func (m *Mover) renew(jid string, endpoint room.EndpointID) {
 }
 
 // leg returns where a participant's media is connected, nil when it is not.
-func (m *Mover) leg(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Leg {
+func (m *Mover) leg(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Transport {
 	found, _, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
 		return nil
 	}
-	leg, _ := found.(*edge.Leg)
+	leg, _ := found.(*edge.Transport)
 	return leg
 }
 
-// Astray restarts ICE for a participant whose client's socket has just come back, unless its media comes too: then its address is another.
-func (m *Mover) Astray(jid string, endpoint room.EndpointID) {
+// RestartICEIfSilent restarts ICE for a participant whose client's socket has just come back, unless its media comes too: then its address is another.
+func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
 	m.spawn(func() {
 		back := time.Now()
 		ctx, cancel := context.WithTimeout(m.life, takeTime)
@@ -83,7 +83,7 @@ func (m *Mover) Astray(jid string, endpoint room.EndpointID) {
 		}
 		m.rest(time.Until(leg.Heard().Add(quiet)))
 		if leg.Heard().Before(back) && m.leg(ctx, jid, endpoint) == leg {
-			m.Renew(jid, endpoint)
+			m.RestartICE(jid, endpoint)
 		}
 	})
 }

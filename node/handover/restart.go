@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/edge"
-	"github.com/atoll-mesh/atoll/node/edge/path"
+	"github.com/atoll-mesh/atoll/node/edge/ice"
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
@@ -17,20 +17,20 @@ import (
 var errGone = errors.New("the client could not be told")
 
 // restart offers the client a path here under the session that it has, and returns the path that its leg had before, which is to be closed.
-func (m *Mover) restart(jid string, endpoint room.EndpointID, leg *edge.Leg) (before *edge.Path, err error) {
-	p, err := m.cfg.Edge.Prepare(edge.Credentials{}, false)
+func (m *Mover) restart(jid string, endpoint room.EndpointID, leg *edge.Transport) (before *edge.ICESession, err error) {
+	p, err := m.cfg.Edge.NewICESession(edge.Credentials{}, false)
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
-		leg.Duplicate(nil)
+		leg.DuplicateTo(nil)
 		if err != nil {
 			p.Close()
 		}
 	}()
 	valid, answers := make(chan struct{}, 1), make(chan conference.Answer, 1)
-	p.Notify(func(e edge.PathEvent) {
-		if e == edge.PathValid {
+	p.OnEvent(func(e edge.ICEEvent) {
+		if e == edge.ICEPairValid {
 			select {
 			case valid <- struct{}{}:
 			default:
@@ -38,7 +38,7 @@ func (m *Mover) restart(jid string, endpoint room.EndpointID, leg *edge.Leg) (be
 		}
 	})
 	p.Redirect(func(sealed []byte) { leg.Deliver(sealed) })
-	local := p.Local()
+	local := p.LocalCredentials()
 	t := focus.Transport{Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: m.cfg.Edge.Fingerprint()}
 	for _, c := range m.cfg.Edge.Candidates() {
 		t.Candidates = append(t.Candidates, focus.Candidate{Foundation: c.Foundation, Protocol: "udp", Priority: c.Priority, Addr: c.Addr, Type: "host"})
@@ -51,20 +51,20 @@ func (m *Mover) restart(jid string, endpoint room.EndpointID, leg *edge.Leg) (be
 		default:
 		}
 	}
-	leg.Duplicate(p)
+	leg.DuplicateTo(p)
 	if err := m.cfg.Rooms.Restart(ctx, jid, endpoint, m.cfg.Self, t, answered); err != nil {
 		return nil, fmt.Errorf("%w: %w", errGone, err)
 	}
 	var answer conference.Answer
-	timer := time.NewTimer(plan.AnswerTime)
+	timer := time.NewTimer(plan.AnswerTimeout)
 	defer timer.Stop()
 	for {
 		select {
 		case answer = <-answers:
-			p.SetRemote(path.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
-			timer.Reset(plan.CheckTime)
+			p.SetRemote(ice.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
+			timer.Reset(plan.CheckTimeout)
 		case <-valid:
-			return leg.Take(p, edge.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
+			return leg.ReplaceICESession(p, edge.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
 		case <-timer.C:
 			return nil, errors.New("it did not answer, or not over the path here")
 		case <-m.life.Done():

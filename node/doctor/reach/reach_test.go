@@ -82,11 +82,11 @@ func TestMediaIsReachedByAPathOfItsOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = e.Close() }()
-	way, err := e.Prepare(edge.Credentials{}, true)
+	way, err := e.NewICESession(edge.Credentials{}, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	probe := Probe{Kind: ICE, Addr: e.Addr(), Ufrag: way.Local().Ufrag, Pwd: way.Local().Pwd}
+	probe := Probe{Kind: ICE, Addr: e.Addr(), Ufrag: way.LocalCredentials().Ufrag, Pwd: way.LocalCredentials().Pwd}
 	forged := probe
 	forged.Pwd = "another password of 22 letters"
 	if got := do(t, around{}, loopback, probe, forged); got[0] != "" || got[1] != "no answer" {

@@ -84,7 +84,7 @@ func (t *ReceivedRTCP) Check(ssrc, index uint32) error {
 		}
 	case index <= w.Highest:
 		if back := w.Highest - index; back >= 64 || w.Seen>>back&1 != 0 {
-			return ErrUsed
+			return ErrIndexUsed
 		}
 	}
 	return nil

@@ -10,8 +10,8 @@ import (
 
 // Why a packet is refused.
 var (
-	// ErrUsed says that the index was used before, or is too old to know.
-	ErrUsed = errors.New("packet index was used before")
+	// ErrIndexUsed says that the index was used before, or is too old to know.
+	ErrIndexUsed = errors.New("packet index was used before")
 	// ErrFull says that there are as many SSRCs as the limit allows.
 	ErrFull = errors.New("too many synchronization sources")
 	// ErrExhausted says that the index space of an SSRC is used up: the keys must not be used any longer for it.
@@ -25,26 +25,26 @@ const near = 16
 // it must not be copied.
 type RTP struct {
 	latest  uint32 // was looked for last: packets of a stream come together
-	found   *Window
+	found   *ReplayWindow
 	count   int // in use of ssrcs and windows
 	limit   int
-	more    map[uint32]*Window
+	more    map[uint32]*ReplayWindow
 	ssrcs   [near]uint32
-	windows [near]Window
+	windows [near]ReplayWindow
 }
 
 // NewRTP returns counters for at most limit SSRCs.
 func NewRTP(limit int) *RTP { return &RTP{limit: limit} }
 
 // find returns where a stream stands, nil when it is not known.
-func (t *RTP) find(ssrc uint32) *Window {
+func (t *RTP) find(ssrc uint32) *ReplayWindow {
 	if t.found == nil || t.latest != ssrc {
 		t.latest, t.found = ssrc, t.look(ssrc)
 	}
 	return t.found
 }
 
-func (t *RTP) look(ssrc uint32) *Window {
+func (t *RTP) look(ssrc uint32) *ReplayWindow {
 	for i := range t.count {
 		if t.ssrcs[i] == ssrc {
 			return &t.windows[i]
@@ -56,16 +56,16 @@ func (t *RTP) look(ssrc uint32) *Window {
 func (t *RTP) size() int { return t.count + len(t.more) }
 
 // add makes room for a stream that is not known.
-func (t *RTP) add(ssrc uint32) *Window {
+func (t *RTP) add(ssrc uint32) *ReplayWindow {
 	if t.count < near {
 		t.count++
 		t.ssrcs[t.count-1] = ssrc
 		return &t.windows[t.count-1]
 	}
 	if t.more == nil {
-		t.more = make(map[uint32]*Window)
+		t.more = make(map[uint32]*ReplayWindow)
 	}
-	w := &Window{}
+	w := &ReplayWindow{}
 	t.more[ssrc] = w
 	return w
 }
@@ -75,7 +75,7 @@ type Packet struct {
 	SSRC  uint32
 	Index uint64
 
-	window *Window
+	window *ReplayWindow
 }
 
 // ROC is the roll-over counter of the packet.
@@ -98,8 +98,8 @@ func (t *RTP) Check(ssrc uint32, seq uint16) (Packet, error) {
 	if index > maxIndex {
 		return Packet{}, ErrExhausted
 	}
-	if !w.Fresh(index) {
-		return Packet{}, ErrUsed
+	if !w.Unused(index) {
+		return Packet{}, ErrIndexUsed
 	}
 	return Packet{SSRC: ssrc, Index: index, window: w}, nil
 }
@@ -111,11 +111,11 @@ func (t *RTP) Accept(p Packet) {
 			p.window = t.add(p.SSRC)
 		}
 	}
-	p.window.Mark(p.Index)
+	p.window.MarkUsed(p.Index)
 }
 
 // Restore sets where a stream stands, as it was exported elsewhere.
-func (t *RTP) Restore(ssrc uint32, w Window) error {
+func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 	to := t.find(ssrc)
 	if to == nil {
 		if t.size() >= t.limit {
@@ -128,8 +128,8 @@ func (t *RTP) Restore(ssrc uint32, w Window) error {
 }
 
 // All yields where every stream stands, by rising SSRC.
-func (t *RTP) All() iter.Seq2[uint32, Window] {
-	return func(yield func(uint32, Window) bool) {
+func (t *RTP) All() iter.Seq2[uint32, ReplayWindow] {
+	return func(yield func(uint32, ReplayWindow) bool) {
 		all := append(slices.Collect(maps.Keys(t.more)), t.ssrcs[:t.count]...)
 		slices.Sort(all)
 		for _, ssrc := range all {

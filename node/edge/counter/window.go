@@ -14,26 +14,26 @@
 // RTCP: the index is 31 bits and explicit in the packet.
 package counter
 
-// Size is how many RTP indices a [Window] remembers, the highest one included.
-const Size = 512
+// WindowSize is how many RTP indices a [ReplayWindow] remembers, the highest one included.
+const WindowSize = 512
 
 const (
 	half     = 1 << 15
 	maxIndex = 1<<48 - 1
 )
 
-// Window is where one RTP stream stands: the highest index and, as bits, which of the [Size] indices from it downward are
+// ReplayWindow is where one RTP stream stands: the highest index and, as bits, which of the [WindowSize] indices from it downward are
 // used: bit i%64 of Seen[i/64] is index Highest-i. The zero Window is a stream that has not begun.
-type Window struct {
+type ReplayWindow struct {
 	Highest uint64
-	Seen    [Size / 64]uint64
+	Seen    [WindowSize / 64]uint64
 }
 
-// Resume is a Window that goes on after highest. Without a record of what was seen every index up to highest counts as
+// RestoreWindow is a Window that goes on after highest. Without a record of what was seen every index up to highest counts as
 // used.
-func Resume(highest uint64, seen [Size / 64]uint64) Window {
-	w := Window{Highest: highest & maxIndex, Seen: seen}
-	if seen == [Size / 64]uint64{} {
+func RestoreWindow(highest uint64, seen [WindowSize / 64]uint64) ReplayWindow {
+	w := ReplayWindow{Highest: highest & maxIndex, Seen: seen}
+	if seen == [WindowSize / 64]uint64{} {
 		for i := range w.Seen {
 			w.Seen[i] = ^uint64(0)
 		}
@@ -42,13 +42,13 @@ func Resume(highest uint64, seen [Size / 64]uint64) Window {
 	return w
 }
 
-// Begun reports whether the stream has had a packet.
-func (w *Window) Begun() bool { return w.Seen[0]&1 != 0 }
+// Started reports whether the stream has had a packet.
+func (w *ReplayWindow) Started() bool { return w.Seen[0]&1 != 0 }
 
 // Index is the index that a sequence number stands for now. It is above the 48 bits that SRTP has when the stream is
 // used up.
-func (w *Window) Index(seq uint16) uint64 {
-	if !w.Begun() {
+func (w *ReplayWindow) Index(seq uint16) uint64 {
+	if !w.Started() {
 		return uint64(seq)
 	}
 	roc := w.Highest >> 16
@@ -63,26 +63,26 @@ func (w *Window) Index(seq uint16) uint64 {
 	return roc<<16 | uint64(seq)
 }
 
-// Fresh reports whether index was not used yet and is near enough to be sure of it.
-func (w *Window) Fresh(index uint64) bool {
+// Unused reports whether index was not used yet and is near enough to be sure of it.
+func (w *ReplayWindow) Unused(index uint64) bool {
 	if index > maxIndex {
 		return false
 	}
-	if !w.Begun() || index > w.Highest {
+	if !w.Started() || index > w.Highest {
 		return true
 	}
 	back := w.Highest - index
-	return back < Size && w.Seen[back/64]>>(back%64)&1 == 0
+	return back < WindowSize && w.Seen[back/64]>>(back%64)&1 == 0
 }
 
-// Mark makes index used. Marking what is not [Window.Fresh] changes nothing.
-func (w *Window) Mark(index uint64) {
-	if !w.Fresh(index) {
+// MarkUsed makes index used. Marking what is not [ReplayWindow.Unused] changes nothing.
+func (w *ReplayWindow) MarkUsed(index uint64) {
+	if !w.Unused(index) {
 		return
 	}
 	switch {
-	case !w.Begun():
-		*w = Window{Highest: index}
+	case !w.Started():
+		*w = ReplayWindow{Highest: index}
 	case index > w.Highest:
 		w.shift(index - w.Highest)
 		w.Highest = index
@@ -92,9 +92,9 @@ func (w *Window) Mark(index uint64) {
 }
 
 // shift moves every bit n places up, toward older packets.
-func (w *Window) shift(n uint64) {
-	if n >= Size {
-		w.Seen = [Size / 64]uint64{}
+func (w *ReplayWindow) shift(n uint64) {
+	if n >= WindowSize {
+		w.Seen = [WindowSize / 64]uint64{}
 		return
 	}
 	words, bits := int(n/64), n%64

@@ -10,26 +10,26 @@ import (
 // A window must agree with a plain set of indices, whatever the order, across wraps.
 func TestWindowAgreesWithASet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var w Window
+		var w ReplayWindow
 		seen := map[uint64]bool{}
 		at := rapid.Uint64Range(0, 3*65536).Draw(t, "start")
 		if at > 0 {
-			w = Resume(at, [8]uint64{1})
+			w = RestoreWindow(at, [8]uint64{1})
 			seen[at] = true
 		}
 		highest := at
 		for range rapid.IntRange(1, 200).Draw(t, "steps") {
 			index := highest + rapid.Uint64Range(0, 700).Draw(t, "ahead")
 			index -= min(index, rapid.Uint64Range(0, 600).Draw(t, "back"))
-			want := !seen[index] && (index > highest || highest-index < Size)
+			want := !seen[index] && (index > highest || highest-index < WindowSize)
 			if len(seen) == 0 {
 				want = true
 			}
-			if got := w.Fresh(index); got != want {
+			if got := w.Unused(index); got != want {
 				t.Fatalf("index %d, highest %d: fresh %v, want %v", index, highest, got, want)
 			}
 			if want {
-				w.Mark(index)
+				w.MarkUsed(index)
 				seen[index] = true
 				if index > highest || len(seen) == 1 {
 					highest = index
@@ -51,7 +51,7 @@ func TestIndexSurvivesWrapReorderingAndMove(t *testing.T) {
 		next := rapid.Uint64Range(0, 2*65536).Draw(t, "start")
 		if next > 32768 { // a stream that is not new
 			for _, table := range []*RTP{sent, received} {
-				if err := table.Restore(ssrc, Resume(next-1, [8]uint64{})); err != nil {
+				if err := table.Restore(ssrc, RestoreWindow(next-1, [8]uint64{})); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -97,7 +97,7 @@ func TestIndexSurvivesWrapReorderingAndMove(t *testing.T) {
 func moved(t *rapid.T, from *RTP) *RTP {
 	to := NewRTP(4)
 	for ssrc, w := range from.All() {
-		if err := to.Restore(ssrc, Resume(w.Highest, w.Seen)); err != nil {
+		if err := to.Restore(ssrc, RestoreWindow(w.Highest, w.Seen)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -105,7 +105,7 @@ func moved(t *rapid.T, from *RTP) *RTP {
 }
 
 func TestIndexAtTheFirstWrap(t *testing.T) {
-	w := Resume(65534, [8]uint64{1})
+	w := RestoreWindow(65534, [8]uint64{1})
 	for _, c := range []struct {
 		seq  uint16
 		want uint64
@@ -114,7 +114,7 @@ func TestIndexAtTheFirstWrap(t *testing.T) {
 			t.Errorf("seq %d: index %d, want %d", c.seq, got, c.want)
 		}
 	}
-	w.Mark(65537)
+	w.MarkUsed(65537)
 	if got := w.Index(65535); got != 65535 {
 		t.Errorf("a packet from before the wrap: index %d, want 65535", got)
 	}
@@ -127,13 +127,13 @@ func TestNothingIsUsedTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	table.Accept(p)
-	if _, err := table.Check(1, 10); !errors.Is(err, ErrUsed) {
+	if _, err := table.Check(1, 10); !errors.Is(err, ErrIndexUsed) {
 		t.Errorf("same packet again: %v", err)
 	}
 	if _, err := table.Check(2, 10); !errors.Is(err, ErrFull) {
 		t.Errorf("one SSRC too many: %v", err)
 	}
-	table.Restore(1, Resume(maxIndex, [8]uint64{}))
+	table.Restore(1, RestoreWindow(maxIndex, [8]uint64{}))
 	if _, err := table.Check(1, 0); !errors.Is(err, ErrExhausted) {
 		t.Errorf("after the last index: %v", err)
 	}

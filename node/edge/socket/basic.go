@@ -22,7 +22,7 @@ type basicSocket struct {
 	addr    netip.AddrPort
 	stopped atomic.Bool
 
-	buffer [Largest]byte
+	buffer [MaxDatagramSize]byte
 	n      int
 	from   netip.AddrPort
 }
@@ -60,15 +60,15 @@ func (s *basicSocket) Receive(within time.Duration) (n int, err error) {
 	return 0, fmt.Errorf("receive media: %w", err)
 }
 
-func (s *basicSocket) Media() Inlet { return s }
+func (s *basicSocket) Media() RecvBatch { return s }
 
 func (s *basicSocket) ReceiveRTCP() int { return 0 }
 
-func (s *basicSocket) RTCP() Inlet { return nil }
+func (s *basicSocket) RTCP() RecvBatch { return nil }
 
 func (s *basicSocket) Datagram(int) ([]byte, netip.AddrPort, netip.Addr, time.Time, bool) {
 	from := netip.AddrPortFrom(s.from.Addr().Unmap(), s.from.Port())
-	return s.buffer[:s.n:s.n], from, netip.Addr{}, time.Now(), s.n < Largest
+	return s.buffer[:s.n:s.n], from, netip.Addr{}, time.Now(), s.n < MaxDatagramSize
 }
 
 func (s *basicSocket) Route(client netip.AddrPort, _ netip.Addr) *Route {
@@ -94,7 +94,7 @@ func (t *basicSender) Send() int {
 	return failed
 }
 
-func (t *basicSender) Full() bool     { return false }
-func (t *basicSender) Segments() bool { return false }
-func (t *basicSender) Apart()         {}
-func (t *basicSender) Close()         {}
+func (t *basicSender) Full() bool       { return false }
+func (t *basicSender) GSOEnabled() bool { return false }
+func (t *basicSender) DisableGSO()      {}
+func (t *basicSender) Close()           {}

@@ -14,11 +14,11 @@ import (
 type batchInlet struct {
 	fd       int
 	n        int // datagrams that came
-	messages [Batch]message
-	names    [Batch][unix.SizeofSockaddrInet6]byte
-	controls [Batch][controlSize]byte
-	vectors  [Batch]unix.Iovec
-	buffers  [Batch][Largest]byte
+	messages [BatchSize]message
+	names    [BatchSize][unix.SizeofSockaddrInet6]byte
+	controls [BatchSize][controlSize]byte
+	vectors  [BatchSize]unix.Iovec
+	buffers  [BatchSize][MaxDatagramSize]byte
 }
 
 // message is struct mmsghdr of recvmmsg(2).
@@ -32,7 +32,7 @@ func newInlet(fd int) *batchInlet {
 	for i := range in.messages {
 		v := &in.vectors[i]
 		v.Base = &in.buffers[i][0]
-		v.SetLen(Largest)
+		v.SetLen(MaxDatagramSize)
 		h := &in.messages[i].header
 		h.Name = &in.names[i][0]
 		h.Iov = v
@@ -52,7 +52,7 @@ func (in *batchInlet) receive() syscall.Errno {
 	}
 	for {
 		// It does not wait: the runtime need not know (it would wake its monitor every time).
-		n, _, err := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(in.fd), uintptr(unsafe.Pointer(&in.messages[0])), Batch,
+		n, _, err := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(in.fd), uintptr(unsafe.Pointer(&in.messages[0])), BatchSize,
 			unix.MSG_DONTWAIT, 0, 0)
 		if err == unix.EINTR {
 			continue

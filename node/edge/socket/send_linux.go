@@ -21,10 +21,10 @@ const sendPatience = 50 * time.Millisecond
 type batchSender struct {
 	fd int
 
-	messages [Batch]message
-	controls [Batch][controlSize]byte
-	vectors  [8 * Batch]unix.Iovec
-	segments [Batch]segments
+	messages [BatchSize]message
+	controls [BatchSize][controlSize]byte
+	vectors  [8 * BatchSize]unix.Iovec
+	segments [BatchSize]segments
 	n        int // messages
 	used     int // vectors
 	done     int // messages sent
@@ -54,13 +54,13 @@ func (s *batchSocket) Sender() Sender {
 // Close makes every further send fail.
 func (t *batchSender) Close() { t.fd = -1 }
 
-// Segments reports whether packets of equal size leave as one.
-func (t *batchSender) Segments() bool { return t.segmentation }
+// GSOEnabled reports whether packets of equal size leave as one.
+func (t *batchSender) GSOEnabled() bool { return t.segmentation }
 
-// Apart has every packet leave by itself from now on.
-func (t *batchSender) Apart() { t.segmentation = false }
+// DisableGSO has every packet leave by itself from now on.
+func (t *batchSender) DisableGSO() { t.segmentation = false }
 
-func (t *batchSender) Full() bool { return t.n == Batch || t.used == len(t.vectors) }
+func (t *batchSender) Full() bool { return t.n == BatchSize || t.used == len(t.vectors) }
 
 // Push adds a datagram to the next send. The data must stay as it is until then.
 func (t *batchSender) Push(to *Route, data []byte) {
@@ -136,7 +136,7 @@ func (t *batchSender) work() {
 			// EIO comes from a driver that cannot do checksums, for every datagram; others from one route, as when its
 			// packets are larger than what fits.
 			if err == unix.EIO {
-				t.Apart()
+				t.DisableGSO()
 			} else {
 				t.segments[t.done].to.whole.Store(true)
 			}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// Largest is the size of the receive buffer for one datagram.
-	Largest      = 2048
-	socketBuffer = 4 << 20
+	// MaxDatagramSize is the size of the receive buffer for one datagram.
+	MaxDatagramSize = 2048
+	socketBuffer    = 4 << 20
 )
 
 // Socket is a UDP socket for media. One goroutine receives.
@@ -25,10 +25,10 @@ type Socket interface {
 	Addr() netip.AddrPort
 	// Receive waits for datagrams, for about as long as is given, and returns how many Media holds.
 	Receive(within time.Duration) (int, error)
-	Media() Inlet
+	Media() RecvBatch
 	// ReceiveRTCP returns how many datagrams RTCP holds, without waiting. It is always 0 where RTCP comes with the media.
 	ReceiveRTCP() int
-	RTCP() Inlet
+	RTCP() RecvBatch
 	// Route returns the route to a client, from the address that it asked; the zero value: from the one that the system prefers.
 	Route(client netip.AddrPort, asked netip.Addr) *Route
 	Sender() Sender
@@ -37,8 +37,8 @@ type Socket interface {
 	Close() error
 }
 
-// Inlet holds the datagrams of the last receive.
-type Inlet interface {
+// RecvBatch holds the datagrams of the last receive.
+type RecvBatch interface {
 	// Datagram returns the i-th datagram and its time of arrival. It is not ok when it was truncated.
 	Datagram(i int) (data []byte, from netip.AddrPort, to netip.Addr, at time.Time, ok bool)
 }
@@ -51,9 +51,9 @@ type Sender interface {
 	Full() bool
 	// Send returns how many datagrams could not be sent.
 	Send() (failed int)
-	// Segments reports whether packets of equal size leave as one datagram (GSO). Apart turns that off.
-	Segments() bool
-	Apart()
+	// GSOEnabled reports whether packets of equal size leave as one datagram (GSO). Apart turns that off.
+	GSOEnabled() bool
+	DisableGSO()
 	Close()
 }
 

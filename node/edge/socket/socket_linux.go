@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	Batch       = 64 // messages in one system call
+	BatchSize   = 64 // messages in one system call
 	controlSize = 96
 )
 
@@ -191,7 +191,7 @@ func (s *batchSocket) Receive(within time.Duration) (int, error) {
 
 func (s *batchSocket) receiveCall(uintptr) bool {
 	s.err = unix.EAGAIN
-	if s.armed || s.media.n == Batch {
+	if s.armed || s.media.n == BatchSize {
 		s.err = s.media.receive()
 	}
 	if s.err == unix.EAGAIN {
@@ -237,9 +237,9 @@ func (s *batchSocket) arm(events uint32) syscall.Errno {
 
 func (s *batchSocket) Addr() netip.AddrPort { return s.addr }
 
-func (s *batchSocket) Media() Inlet { return s.media }
+func (s *batchSocket) Media() RecvBatch { return s.media }
 
-func (s *batchSocket) RTCP() Inlet { return s.rtcp }
+func (s *batchSocket) RTCP() RecvBatch { return s.rtcp }
 
 func (s *batchSocket) ReceiveRTCP() int {
 	if s.rtcp == nil || s.rtcp.receive() != 0 {

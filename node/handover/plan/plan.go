@@ -1,5 +1,5 @@
 // Package plan decides how one participant goes from the node that serves it to another, what follows what, and how long each
-// is waited for; and whose turn it is when all are to go ([Turns]). It is an engine package: no sockets, no clock, no goroutines; events and time come in, effects go out.
+// is waited for; and whose turn it is when all are to go ([DrainScheduler]). It is an engine package: no sockets, no clock, no goroutines; events and time come in, effects go out.
 //
 //	preparing ─Prepared─▶ restarting ─Answered─▶ checking ─Valid─▶ handing ─Handed─▶ taking ─Taken─▶ moved
 //	    │                     │ 2 s                 │ 3 s             ▲
@@ -21,22 +21,22 @@ import "time"
 
 // How long each step may take.
 const (
-	PrepareTime = time.Second     // for the new node to make a path
-	AnswerTime  = 2 * time.Second // for the client to answer an ICE restart
-	CheckTime   = 3 * time.Second // for its path to become valid
-	AcceptTime  = 5 * time.Second // for it to accept a new session
-	HandTime    = 5 * time.Second // for its streams to come to rest here
-	TakeTime    = 5 * time.Second // for the new node to take it
+	PrepareTimeout = time.Second     // for the new node to make a path
+	AnswerTimeout  = 2 * time.Second // for the client to answer an ICE restart
+	CheckTimeout   = 3 * time.Second // for its path to become valid
+	AcceptTimeout  = 5 * time.Second // for it to accept a new session
+	ReleaseTimeout = 5 * time.Second // for its streams to come to rest here
+	TakeTimeout    = 5 * time.Second // for the new node to take it
 )
 
-// Way is how a client comes to use the new node.
-type Way uint8
+// Method is how a client comes to use the new node.
+type Method uint8
 
 // The ways.
 const (
-	Restart Way = iota // its ICE is restarted
-	Invite             // it is invited anew
-	Bare               // it has no media
+	ICERestart Method = iota // its ICE is restarted
+	Reinvite                 // it is invited anew
+	NoMedia                  // it has no media
 )
 
 // Event is something that happened to a move.
@@ -44,17 +44,17 @@ type Event uint8
 
 // What can happen.
 const (
-	Prepared Event = iota + 1 // the new node has a path
-	Refused                   // it does not want
-	Untold                    // the client could not be told
-	Answered                  // the client's credentials are there
-	Valid                     // the client answers over the new path
-	Lost                      // the new path is dead
-	Handed                    // the participant is out of its room here
-	Kept                      // it is not, and stays
-	Taken                     // the new node has it
-	Returned                  // the new node did not take it
-	Unlinked                  // the new node cannot be reached
+	Prepared        Event = iota + 1 // the new node has a path
+	Refused                          // it does not want
+	SignalingFailed                  // the client could not be told
+	Answered                         // the client's credentials are there
+	PairValid                        // the client answers over the new path
+	ICEFailed                        // the new path is dead
+	Released                         // the participant is out of its room here
+	ReleaseFailed                    // it is not, and stays
+	Taken                            // the new node has it
+	Rejected                         // the new node did not take it
+	LinkLost                         // the new node cannot be reached
 )
 
 // Effect is something to be done.
@@ -62,15 +62,15 @@ type Effect uint8
 
 // What is to be done.
 const (
-	TellRestart Effect = iota + 1 // tell the client of the new transport
-	TellInvite                    // end its session and invite it to the new node
-	PassAnswer                    // tell the new node the client's credentials
-	Duplicate                     // send over both paths
-	Hand                          // take it out of its room
-	GiveAway                      // send it to the new node
-	TakeBack                      // take it into its room again
-	Drop                          // tell the new node that nothing comes of it
-	Done                          // the move is over: see Outcome
+	SendICERestart Effect = iota + 1 // tell the client of the new transport
+	SendInvite                       // end its session and invite it to the new node
+	ForwardAnswer                    // tell the new node the client's credentials
+	DuplicateMedia                   // send over both paths
+	Release                          // take it out of its room
+	Transfer                         // send it to the new node
+	Rollback                         // take it into its room again
+	SendDrop                         // tell the new node that nothing comes of it
+	Done                             // the move is over: see Outcome
 )
 
 // Outcome is how a move ended.
@@ -78,12 +78,12 @@ type Outcome uint8
 
 // How a move can end.
 const (
-	Under   Outcome = iota // it is under way
-	Moved                  // the client went over with what it had
-	Anew                   // it was invited anew
-	Without                // it moved without media
-	Stayed                 // it is still here
-	Gone                   // it was given away and nobody says that it arrived
+	InProgress        Outcome = iota // it is under way
+	Moved                            // the client went over with what it had
+	Reinvited                        // it was invited anew
+	MovedWithoutMedia                // it moved without media
+	Stayed                           // it is still here
+	Unconfirmed                      // it was given away and nobody says that it arrived
 )
 
 type phase uint8
@@ -100,22 +100,22 @@ const (
 
 // Move is one move. Not safe for concurrent use.
 type Move struct {
-	way     Way
+	way     Method
 	phase   phase
 	until   time.Time
 	outcome Outcome
 }
 
 // New returns a move whose new node has just been asked for a path.
-func New(now time.Time, way Way) *Move {
-	return &Move{way: way, until: now.Add(PrepareTime)}
+func New(now time.Time, way Method) *Move {
+	return &Move{way: way, until: now.Add(PrepareTimeout)}
 }
 
 // Outcome returns how the move ended, Under before that.
 func (m *Move) Outcome() Outcome { return m.outcome }
 
-// Way returns how the client comes to use the new node, as it stands now.
-func (m *Move) Way() Way { return m.way }
+// Method returns how the client comes to use the new node, as it stands now.
+func (m *Move) Method() Method { return m.way }
 
 // Next returns when Tick is due, the zero time for never.
 func (m *Move) Next() time.Time { return m.until }
@@ -127,52 +127,52 @@ func (m *Move) Handle(now time.Time, e Event) []Effect {
 		switch e {
 		case Prepared:
 			return m.begin(now)
-		case Refused, Unlinked, Lost:
+		case Refused, LinkLost, ICEFailed:
 			return m.stay()
 		}
 	case restarting:
 		switch e {
 		case Answered:
-			m.to(now, checking, CheckTime)
-			return []Effect{PassAnswer}
-		case Untold, Unlinked, Lost: // it does not know of the path, or could go back
+			m.to(now, checking, CheckTimeout)
+			return []Effect{ForwardAnswer}
+		case SignalingFailed, LinkLost, ICEFailed: // it does not know of the path, or could go back
 			return m.stay()
 		}
 	case checking:
 		switch e {
-		case Valid:
+		case PairValid:
 			return m.hand(now)
-		case Lost:
+		case ICEFailed:
 			return m.invite(now)
-		case Unlinked:
+		case LinkLost:
 			return m.stay()
 		}
 	case inviting:
 		switch e {
 		case Answered:
-			return append([]Effect{PassAnswer}, m.hand(now)...)
-		case Untold:
-			m.way = Bare
+			return append([]Effect{ForwardAnswer}, m.hand(now)...)
+		case SignalingFailed:
+			m.way = NoMedia
 			return m.hand(now)
-		case Unlinked:
+		case LinkLost:
 			return m.stay()
 		}
 	case handing:
 		switch e {
-		case Handed:
-			m.to(now, taking, TakeTime)
-			return []Effect{GiveAway}
-		case Kept:
+		case Released:
+			m.to(now, taking, TakeTimeout)
+			return []Effect{Transfer}
+		case ReleaseFailed:
 			return m.stay()
 		}
 	case taking:
 		switch e {
 		case Taken:
-			m.end([...]Outcome{Restart: Moved, Invite: Anew, Bare: Without}[m.way])
+			m.end([...]Outcome{ICERestart: Moved, Reinvite: Reinvited, NoMedia: MovedWithoutMedia}[m.way])
 			return []Effect{Done}
-		case Returned:
+		case Rejected:
 			m.end(Stayed)
-			return []Effect{TakeBack, Drop, Done}
+			return []Effect{Rollback, SendDrop, Done}
 		}
 	}
 	return nil
@@ -187,40 +187,40 @@ func (m *Move) Tick(now time.Time) []Effect {
 	case restarting, checking:
 		return m.invite(now)
 	case inviting:
-		m.way = Bare
+		m.way = NoMedia
 		return m.hand(now)
 	case taking:
-		m.end(Gone)
-		return []Effect{Drop, Done}
+		m.end(Unconfirmed)
+		return []Effect{SendDrop, Done}
 	}
 	return m.stay()
 }
 
 func (m *Move) begin(now time.Time) []Effect {
 	switch m.way {
-	case Restart:
-		m.to(now, restarting, AnswerTime)
-		return []Effect{Duplicate, TellRestart}
-	case Invite:
+	case ICERestart:
+		m.to(now, restarting, AnswerTimeout)
+		return []Effect{DuplicateMedia, SendICERestart}
+	case Reinvite:
 		return m.invite(now)
 	}
 	return m.hand(now)
 }
 
 func (m *Move) invite(now time.Time) []Effect {
-	m.way = Invite
-	m.to(now, inviting, AcceptTime)
-	return []Effect{TellInvite}
+	m.way = Reinvite
+	m.to(now, inviting, AcceptTimeout)
+	return []Effect{SendInvite}
 }
 
 func (m *Move) hand(now time.Time) []Effect {
-	m.to(now, handing, HandTime)
-	return []Effect{Hand}
+	m.to(now, handing, ReleaseTimeout)
+	return []Effect{Release}
 }
 
 func (m *Move) stay() []Effect {
 	m.end(Stayed)
-	return []Effect{Drop, Done}
+	return []Effect{SendDrop, Done}
 }
 
 func (m *Move) to(now time.Time, p phase, within time.Duration) {

@@ -19,47 +19,47 @@ type step struct {
 
 func TestMoves(t *testing.T) {
 	for name, c := range map[string]struct {
-		way     Way
+		way     Method
 		steps   []step
 		outcome Outcome
 	}{
-		"restarted": {Restart, []step{
-			{Prepared, 0, []Effect{Duplicate, TellRestart}},
-			{0, AnswerTime - 1, nil},
-			{Answered, 0, []Effect{PassAnswer}},
-			{0, CheckTime - 1, nil},
-			{Valid, 0, []Effect{Hand}},
-			{Handed, 0, []Effect{GiveAway}},
+		"restarted": {ICERestart, []step{
+			{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}},
+			{0, AnswerTimeout - 1, nil},
+			{Answered, 0, []Effect{ForwardAnswer}},
+			{0, CheckTimeout - 1, nil},
+			{PairValid, 0, []Effect{Release}},
+			{Released, 0, []Effect{Transfer}},
 			{Taken, 0, []Effect{Done}},
 		}, Moved},
-		"a client that does not know": {Restart, []step{
-			{Prepared, 0, []Effect{Duplicate, TellRestart}},
-			{0, AnswerTime, []Effect{TellInvite}},
-			{Answered, 0, []Effect{PassAnswer, Hand}},
-			{Handed, 0, []Effect{GiveAway}},
+		"a client that does not know": {ICERestart, []step{
+			{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}},
+			{0, AnswerTimeout, []Effect{SendInvite}},
+			{Answered, 0, []Effect{ForwardAnswer, Release}},
+			{Released, 0, []Effect{Transfer}},
 			{Taken, 0, []Effect{Done}},
-		}, Anew},
-		"a client that does not get through": {Restart, []step{
-			{Prepared, 0, []Effect{Duplicate, TellRestart}},
-			{Answered, 0, []Effect{PassAnswer}},
-			{0, CheckTime, []Effect{TellInvite}},
-			{0, AcceptTime, []Effect{Hand}},
-			{Handed, 0, []Effect{GiveAway}},
+		}, Reinvited},
+		"a client that does not get through": {ICERestart, []step{
+			{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}},
+			{Answered, 0, []Effect{ForwardAnswer}},
+			{0, CheckTimeout, []Effect{SendInvite}},
+			{0, AcceptTimeout, []Effect{Release}},
+			{Released, 0, []Effect{Transfer}},
 			{Taken, 0, []Effect{Done}},
-		}, Without},
-		"no media":           {Bare, []step{{Prepared, 0, []Effect{Hand}}, {Handed, 0, []Effect{GiveAway}}, {Taken, 0, []Effect{Done}}}, Without},
-		"only by invitation": {Invite, []step{{Prepared, 0, []Effect{TellInvite}}, {Untold, 0, []Effect{Hand}}}, Under},
-		"no answer":          {Restart, []step{{0, PrepareTime - 1, nil}, {0, 1, []Effect{Drop, Done}}}, Stayed},
-		"refused":            {Restart, []step{{Refused, 0, []Effect{Drop, Done}}}, Stayed},
-		"socket lost":        {Restart, []step{{Prepared, 0, []Effect{Duplicate, TellRestart}}, {Untold, 0, []Effect{Drop, Done}}}, Stayed},
-		"left meanwhile":     {Bare, []step{{Prepared, 0, []Effect{Hand}}, {Kept, 0, []Effect{Drop, Done}}}, Stayed},
-		"returned":           {Bare, []step{{Prepared, 0, []Effect{Hand}}, {Handed, 0, []Effect{GiveAway}}, {Returned, 0, []Effect{TakeBack, Drop, Done}}}, Stayed},
-		"never answered": {Bare, []step{
-			{Prepared, 0, []Effect{Hand}},
-			{Handed, 0, []Effect{GiveAway}},
-			{Unlinked, 0, nil}, // it may have it
-			{0, TakeTime, []Effect{Drop, Done}},
-		}, Gone},
+		}, MovedWithoutMedia},
+		"no media":           {NoMedia, []step{{Prepared, 0, []Effect{Release}}, {Released, 0, []Effect{Transfer}}, {Taken, 0, []Effect{Done}}}, MovedWithoutMedia},
+		"only by invitation": {Reinvite, []step{{Prepared, 0, []Effect{SendInvite}}, {SignalingFailed, 0, []Effect{Release}}}, InProgress},
+		"no answer":          {ICERestart, []step{{0, PrepareTimeout - 1, nil}, {0, 1, []Effect{SendDrop, Done}}}, Stayed},
+		"refused":            {ICERestart, []step{{Refused, 0, []Effect{SendDrop, Done}}}, Stayed},
+		"socket lost":        {ICERestart, []step{{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}}, {SignalingFailed, 0, []Effect{SendDrop, Done}}}, Stayed},
+		"left meanwhile":     {NoMedia, []step{{Prepared, 0, []Effect{Release}}, {ReleaseFailed, 0, []Effect{SendDrop, Done}}}, Stayed},
+		"returned":           {NoMedia, []step{{Prepared, 0, []Effect{Release}}, {Released, 0, []Effect{Transfer}}, {Rejected, 0, []Effect{Rollback, SendDrop, Done}}}, Stayed},
+		"never answered": {NoMedia, []step{
+			{Prepared, 0, []Effect{Release}},
+			{Released, 0, []Effect{Transfer}},
+			{LinkLost, 0, nil}, // it may have it
+			{0, TakeTimeout, []Effect{SendDrop, Done}},
+		}, Unconfirmed},
 	} {
 		now := start
 		m := New(now, c.way)
@@ -86,13 +86,13 @@ func TestMoves(t *testing.T) {
 func TestAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := start
-		m := New(now, Way(rapid.IntRange(0, 2).Draw(t, "way")))
+		m := New(now, Method(rapid.IntRange(0, 2).Draw(t, "way")))
 		hands, given, back, done := 0, 0, 0, 0
 		for i := range 60 {
 			var effects []Effect
-			if e := Event(rapid.IntRange(0, int(Unlinked)).Draw(t, "event")); e > 0 && i < 40 {
+			if e := Event(rapid.IntRange(0, int(LinkLost)).Draw(t, "event")); e > 0 && i < 40 {
 				effects = m.Handle(now, e)
-				if slices.Contains(effects, TakeBack) && e != Returned {
+				if slices.Contains(effects, Rollback) && e != Rejected {
 					t.Fatalf("taken back on %v", e)
 				}
 			} else {
@@ -104,11 +104,11 @@ func TestAnyOrder(t *testing.T) {
 					t.Fatalf("%v after the end", f)
 				}
 				switch f {
-				case Hand:
+				case Release:
 					hands++
-				case GiveAway:
+				case Transfer:
 					given++
-				case TakeBack:
+				case Rollback:
 					back++
 				case Done:
 					done++
@@ -121,9 +121,9 @@ func TestAnyOrder(t *testing.T) {
 		for range 10 {
 			now = now.Add(10 * time.Second)
 			m.Tick(now)
-			m.Handle(now, Handed)
+			m.Handle(now, Released)
 		}
-		if m.Outcome() == Under {
+		if m.Outcome() == InProgress {
 			t.Fatal("no end")
 		}
 	})

@@ -11,11 +11,11 @@ import (
 )
 
 func TestTurns(t *testing.T) {
-	leavers := func(l ...Leaver[string]) []Leaver[string] { return l }
-	a, b := Leaver[string]{Who: "a", Room: "one", Media: true}, Leaver[string]{Who: "b", Room: "one", Media: true}
-	other, quiet := Leaver[string]{Who: "other", Room: "two", Media: true}, Leaver[string]{Who: "quiet", Room: "one"}
-	lost := Leaver[string]{Who: "lost", Room: "three", Media: true, Lost: true}
-	turns := NewTurns[string]()
+	leavers := func(l ...Participant[string]) []Participant[string] { return l }
+	a, b := Participant[string]{ID: "a", Room: "one", HasMedia: true}, Participant[string]{ID: "b", Room: "one", HasMedia: true}
+	other, quiet := Participant[string]{ID: "other", Room: "two", HasMedia: true}, Participant[string]{ID: "quiet", Room: "one"}
+	lost := Participant[string]{ID: "lost", Room: "three", HasMedia: true, Disconnected: true}
+	turns := NewDrainScheduler[string]()
 	now := start
 	next := func(want ...string) {
 		t.Helper()
@@ -26,14 +26,14 @@ func TestTurns(t *testing.T) {
 	next("a", "other", "quiet")
 	next()
 	now = now.Add(100 * time.Millisecond)
-	turns.Over(now, "a", Stayed)
-	turns.Over(now, "other", Moved)
+	turns.Finish(now, "a", Stayed)
+	turns.Finish(now, "other", Moved)
 	next("b", "other") // other has come back
 	now = now.Add(turnTime)
 	next() // a has just failed
-	now = now.Add(AgainTime - turnTime)
+	now = now.Add(RetryDelay - turnTime)
 	next("a") // though b is not over
-	now = start.Add(LostTime)
+	now = start.Add(ReconnectGrace)
 	next("lost")
 }
 
@@ -41,16 +41,16 @@ func TestTurns(t *testing.T) {
 // never ends does not keep the others.
 func TestTurnsOfMany(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var here []Leaver[string]
+		var here []Participant[string]
 		sizes := map[string]int{}
 		for r := range rapid.IntRange(1, 5).Draw(t, "rooms") {
 			name := strconv.Itoa(r)
 			sizes[name] = rapid.IntRange(1, 40).Draw(t, "size")
 			for k := range sizes[name] {
-				here = append(here, Leaver[string]{Who: name + "/" + strconv.Itoa(k), Room: name, Media: true})
+				here = append(here, Participant[string]{ID: name + "/" + strconv.Itoa(k), Room: name, HasMedia: true})
 			}
 		}
-		turns, now, under := NewTurns[string](), start, map[string]time.Time{}
+		turns, now, under := NewDrainScheduler[string](), start, map[string]time.Time{}
 		for range 1000 {
 			for _, who := range turns.Next(now, here) {
 				under[who] = now.Add(rapid.SampledFrom([]time.Duration{50, 200, 350}).Draw(t, "takes") * time.Millisecond)
@@ -66,8 +66,8 @@ func TestTurnsOfMany(t *testing.T) {
 				}
 				if !now.Before(until) {
 					delete(under, who)
-					turns.Over(now, who, Moved)
-					here = slices.DeleteFunc(here, func(l Leaver[string]) bool { return l.Who == who })
+					turns.Finish(now, who, Moved)
+					here = slices.DeleteFunc(here, func(l Participant[string]) bool { return l.ID == who })
 				}
 			}
 			if len(here) == 0 {

@@ -7,9 +7,9 @@
 //
 // # A client comes with the token of a session that is not here
 //
-// The search asks its holder, which proves the token and gives the session up: a participant moves with its media ([Mover.Give]), and
+// The search asks its holder, which proves the token and gives the session up: a participant moves with its media ([Mover.Transfer]), and
 // its path stays where it was until a new one is made; a client that is in no room comes as a value. When the holder is dead, its standby answers with the record that the
-// holder pushed last; its counters and its epoch jump, and [Mover.Revive] goes on with it. One search is made for all sockets that come with the
+// holder pushed last; its counters and its epoch jump, and [Mover.Restore] goes on with it. One search is made for all sockets that come with the
 // same token at once, and of two nodes that ask at once the second is pointed to the first.
 //
 // A node that keeps its sessions ([Config].Keeps, --handover off) gives none up: the client is told that there is no such session, and

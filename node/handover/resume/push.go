@@ -99,7 +99,7 @@ func (s *Service) outside(p *push) bool {
 	if len(s.cfg.Rooms.RoomsOf(p.jid)) > 0 {
 		return false
 	}
-	s.Ended(p.jid)
+	s.SessionEnded(p.jid)
 	p.session.Unguard()
 	return true
 }
@@ -227,8 +227,8 @@ func (s *Service) kept(from identity.Name, f wire.Kept) {
 	}
 }
 
-// Ended has the record wiped of a session that is over or elsewhere.
-func (s *Service) Ended(jid string) {
+// SessionEnded has the record wiped of a session that is over or elsewhere.
+func (s *Service) SessionEnded(jid string) {
 	s.mu.Lock()
 	p := s.pushed[jid]
 	var at identity.Name

@@ -189,7 +189,7 @@ func TestNothingIsLeftOfASessionThatEnded(t *testing.T) {
 		if p == nil || !p.copy.Overdue(later) {
 			t.Fatal("no copy that waits for an answer")
 		}
-		holder.service.Ended(jid)
+		holder.service.SessionEnded(jid)
 		if p.copy.Overdue(later) {
 			t.Error("the copy is as it was")
 		}

@@ -246,8 +246,8 @@ func (n *node) Serving(_, endpoint string) (identity.Name, bool) {
 	return at, ok
 }
 
-// Give implements Mover: the participant is there after a round trip.
-func (n *node) Give(ctx context.Context, in string, id room.EndpointID, to identity.Name) error {
+// Transfer implements Mover: the participant is there after a round trip.
+func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to identity.Name) error {
 	n.c.mu.Lock()
 	peer := n.c.node(to)
 	var jid string
@@ -265,10 +265,10 @@ func (n *node) Give(ctx context.Context, in string, id room.EndpointID, to ident
 	}
 	value := s.Export()
 	time.Sleep(2 * delay)
-	return peer.Revive(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false)
+	return peer.Restore(ctx, &session.Participant{Room: in, Endpoint: id, Stream: value}, false)
 }
 
-func (n *node) Revive(_ context.Context, p *session.Participant, dead bool) error {
+func (n *node) Restore(_ context.Context, p *session.Participant, dead bool) error {
 	enter := n.streams.Import
 	if dead {
 		enter = n.streams.Revive

@@ -262,8 +262,8 @@ func (s *Service) sought(from identity.Name, f wire.Sought) {
 	}
 }
 
-// Expected reports whether a client came here with a token and waits for its session.
-func (s *Service) Expected(token string) bool {
+// IsExpected reports whether a client came here with a token and waits for its session.
+func (s *Service) IsExpected(token string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.flights[token] != nil
@@ -295,7 +295,7 @@ func (s *Service) take(ctx context.Context, f *flight) error {
 		s.stats.Revived++
 		s.mu.Unlock()
 	}
-	if err := s.cfg.Mover.Revive(ctx, p, dead); err != nil {
+	if err := s.cfg.Mover.Restore(ctx, p, dead); err != nil {
 		return fmt.Errorf("take over a session: %w", err)
 	}
 	return nil
@@ -308,7 +308,7 @@ func (s *Service) seek(from identity.Name, f wire.Seek) {
 	before := s.giving[f.Token] // while it is under way this node has it no more, and knows not yet where it is
 	s.mu.Unlock()
 	switch {
-	case proven != nil && (s.cfg.Keeps || len(s.allowed(proven.JID(), from)) == 0):
+	case proven != nil && (s.cfg.PinSessions || len(s.allowed(proven.JID(), from)) == 0):
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
 		return
 	case proven != nil || before != nil:
@@ -414,7 +414,7 @@ func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 		return
 	case 1:
 		s.spawn(func() { s.cancelIfDead(ctx, cancel, to) })
-		err = s.cfg.Mover.Give(ctx, rooms[0], sess.Endpoint(), to)
+		err = s.cfg.Mover.Transfer(ctx, rooms[0], sess.Endpoint(), to)
 	default:
 		err = errors.New("it is in several rooms")
 	}
@@ -454,16 +454,16 @@ func (s *Service) left(address string, sess *stream.Session, to identity.Name) {
 	s.trail.Left(address, to)
 	s.moved.Left(string(sess.Endpoint()), to)
 	s.mu.Unlock()
-	s.Ended(sess.JID())
+	s.SessionEnded(sess.JID())
 }
 
-// Left notes that a session went to a node for another reason than that its client came there: a drain.
-func (s *Service) Left(stream session.Stream, endpoint room.EndpointID, to identity.Name) {
+// NoteDeparture notes that a session went to a node for another reason than that its client came there: a drain.
+func (s *Service) NoteDeparture(stream session.Stream, endpoint room.EndpointID, to identity.Name) {
 	s.mu.Lock()
 	if t, ok := session.ParseToken(stream.ResumeToken); ok {
 		s.trail.Left(t.Address, to)
 	}
 	s.moved.Left(string(endpoint), to)
 	s.mu.Unlock()
-	s.Ended(stream.JID)
+	s.SessionEnded(stream.JID)
 }

@@ -154,7 +154,7 @@ func TestKeptSession(t *testing.T) {
 	for _, in := range []string{"room@conference.meet.test", ""} {
 		inCluster(t, 3, func(t *testing.T, c *cluster) {
 			holder := c.nodes[0]
-			holder.service.cfg.Keeps = true
+			holder.service.cfg.PinSessions = true
 			jid, token := holder.session(1, in)
 			for _, n := range c.nodes[1:] {
 				began := time.Now()
@@ -307,7 +307,7 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 		c.mu.Lock()
 		delete(c.nodes[0].rooms, jid)
 		c.mu.Unlock()
-		c.nodes[0].service.Ended(jid)
+		c.nodes[0].service.SessionEnded(jid)
 		wait(time.Second)
 		for _, n := range c.nodes {
 			if s := n.service.Stats(); s.Records != 0 || s.RecordBytes != 0 {

@@ -57,24 +57,24 @@ type Channels interface {
 
 // Mover moves participants.
 type Mover interface {
-	// Give moves a participant to a node that its client has come to. When it has returned without an error, it is there.
-	Give(ctx context.Context, room string, endpoint room.EndpointID, to identity.Name) error
-	// Revive goes on here with a participant whose node is dead, or who has no media. It waits for its client's socket.
-	Revive(ctx context.Context, p *session.Participant, dead bool) error
+	// Transfer moves a participant to a node that its client has come to. When it has returned without an error, it is there.
+	Transfer(ctx context.Context, room string, endpoint room.EndpointID, to identity.Name) error
+	// Restore goes on here with a participant whose node is dead, or who has no media. It waits for its client's socket.
+	Restore(ctx context.Context, p *session.Participant, dead bool) error
 }
 
 // Config is what a Service is made of.
 type Config struct {
-	Self     identity.Name
-	Standby  bool // push records
-	Keeps    bool // give no session to another node
-	Limits   standby.Limits
-	Mesh     Mesh
-	Streams  Streams
-	Rooms    Rooms
-	Channels Channels
-	Mover    Mover
-	Log      *slog.Logger
+	Self        identity.Name
+	Standby     bool // push records
+	PinSessions bool // give no session to another node
+	Limits      standby.Limits
+	Mesh        Mesh
+	Streams     Streams
+	Rooms       Rooms
+	Channels    Channels
+	Mover       Mover
+	Log         *slog.Logger
 }
 
 const (

@@ -148,7 +148,7 @@ var promises = []struct {
 
 	// Media and TURN.
 	{
-		"node/edge/path", "Consent", "30 * time.Second", "=", "30 * time.Second", "RFC 7675, which browsers keep",
+		"node/edge/ice", "ConsentTimeout", "30 * time.Second", "=", "30 * time.Second", "RFC 7675, which browsers keep",
 		"nobody sends to an address that stopped answering",
 	},
 	{

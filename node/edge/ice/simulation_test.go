@@ -1,4 +1,4 @@
-package path
+package ice
 
 import (
 	"math/rand/v2"
@@ -13,8 +13,8 @@ type world struct {
 	t       testing.TB
 	now     time.Time
 	random  *rand.Rand
-	server  *Path
-	client  *Path
+	server  *Agent
+	client  *Agent
 	delay   time.Duration
 	loss    float64
 	nat     func(client netip.AddrPort) netip.AddrPort // how the server sees an address, the zero value: blocked
@@ -27,7 +27,7 @@ type world struct {
 type flight struct {
 	at       time.Time
 	toServer bool
-	pair     Pair // as the receiver sees it
+	pair     CandidatePair // as the receiver sees it
 	data     []byte
 }
 
@@ -42,8 +42,8 @@ var (
 func newWorld(t testing.TB, seed uint64) *world {
 	w := &world{t: t, now: time.Unix(1_700_000_000, 0), random: rand.New(rand.NewPCG(seed, 1)), delay: 20 * time.Millisecond}
 	w.nat = func(a netip.AddrPort) netip.AddrPort { return a }
-	w.server = New(Config{Local: serverCreds, Switches: Switches{true, true, true, true, false}, Random: w.random.Uint64})
-	w.client = New(Config{Local: clientCreds, Switches: Switches{true, true, false, true, false}, Random: w.random.Uint64})
+	w.server = NewAgent(Config{Local: serverCreds, Mode: Mode{true, true, true, true, false}, Random: w.random.Uint64})
+	w.client = NewAgent(Config{Local: clientCreds, Mode: Mode{true, true, false, true, false}, Random: w.random.Uint64})
 	w.client.controlled = true
 	w.client.SetRemote(w.now, serverCreds)
 	return w
@@ -51,8 +51,8 @@ func newWorld(t testing.TB, seed uint64) *world {
 
 // gather makes the client check the server from one of its addresses.
 func (w *world) gather(from netip.AddrPort) {
-	w.client.open(w.now, Pair{serverAddr, from.Addr()}, serverCreds.Ufrag)
-	w.client.Take()
+	w.client.open(w.now, CandidatePair{serverAddr, from.Addr()}, serverCreds.Ufrag)
+	w.client.Drain()
 }
 
 func (w *world) clientAddr(local netip.Addr) netip.AddrPort {
@@ -64,7 +64,7 @@ func (w *world) clientAddr(local netip.Addr) netip.AddrPort {
 
 // pump moves what the paths want to send into the network.
 func (w *world) pump() {
-	datagrams, events := w.server.Take()
+	datagrams, events := w.server.Drain()
 	w.events = append(w.events, events...)
 	for _, d := range datagrams {
 		w.sent++
@@ -73,19 +73,19 @@ func (w *world) pump() {
 		}
 		for _, a := range []netip.AddrPort{clientAddr, clientAddr2} {
 			if w.nat(a) == d.Pair.Remote {
-				w.fly(false, Pair{serverAddr, a.Addr()}, d.Data)
+				w.fly(false, CandidatePair{serverAddr, a.Addr()}, d.Data)
 			}
 		}
 	}
-	datagrams, _ = w.client.Take()
+	datagrams, _ = w.client.Drain()
 	for _, d := range datagrams {
 		if seen := w.nat(w.clientAddr(d.Pair.Local)); seen.IsValid() {
-			w.fly(true, Pair{seen, serverAddr.Addr()}, d.Data)
+			w.fly(true, CandidatePair{seen, serverAddr.Addr()}, d.Data)
 		}
 	}
 }
 
-func (w *world) fly(toServer bool, at Pair, data []byte) {
+func (w *world) fly(toServer bool, at CandidatePair, data []byte) {
 	if w.random.Float64() < w.loss {
 		return
 	}
@@ -125,9 +125,9 @@ func (w *world) run(d time.Duration, done func() bool) bool {
 		})
 		for _, f := range due {
 			if f.toServer {
-				w.server.Input(w.now, f.pair, f.data)
+				w.server.HandleSTUN(w.now, f.pair, f.data)
 			} else {
-				w.client.Input(w.now, f.pair, f.data)
+				w.client.HandleSTUN(w.now, f.pair, f.data)
 			}
 		}
 		w.server.Tick(w.now)

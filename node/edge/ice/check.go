@@ -1,4 +1,4 @@
-package path
+package ice
 
 import (
 	"encoding/binary"
@@ -6,21 +6,21 @@ import (
 )
 
 // run does everything that is due.
-func (p *Path) run(now time.Time) {
+func (p *Agent) run(now time.Time) {
 	if p.lost {
 		return
 	}
 	for i := len(p.pairs) - 1; i >= 0; i-- {
-		if q := p.pairs[i]; q != p.selected && q != p.nominating && now.Sub(q.heard) > Consent {
+		if q := p.pairs[i]; q != p.selected && q != p.nominating && now.Sub(q.heard) > ConsentTimeout {
 			p.drop(i)
 		}
 	}
 	if !p.switches.Check || p.base.IsZero() {
 		return
 	}
-	if now.Sub(p.base) >= Consent {
+	if now.Sub(p.base) >= ConsentTimeout {
 		p.lost = true
-		p.event(Lost, Pair{})
+		p.event(ConsentExpired, CandidatePair{})
 		return
 	}
 	p.choose(now)
@@ -32,7 +32,7 @@ func (p *Path) run(now time.Time) {
 }
 
 // choose decides whether another pair is to be nominated.
-func (p *Path) choose(now time.Time) {
+func (p *Agent) choose(now time.Time) {
 	if !p.doubted.IsZero() && now.Sub(p.doubted) >= doubtTime {
 		if p.selected != nil && p.selected.answered.Before(p.doubted) {
 			p.selected.doubtful = true
@@ -55,13 +55,13 @@ func (p *Path) choose(now time.Time) {
 	}
 }
 
-func (p *Path) nominate(now time.Time, q *pair) {
+func (p *Agent) nominate(now time.Time, q *pair) {
 	p.nominating = q
 	q.attempts, q.next = 0, now
 }
 
 // doubt puts the selected pair in question.
-func (p *Path) doubt(now time.Time) {
+func (p *Agent) doubt(now time.Time) {
 	if !p.doubted.IsZero() || p.selected.doubtful {
 		return
 	}
@@ -70,7 +70,7 @@ func (p *Path) doubt(now time.Time) {
 }
 
 // check sends one check and plans the next.
-func (p *Path) check(now time.Time, q *pair) {
+func (p *Agent) check(now time.Time, q *pair) {
 	if q.attempts >= maxChecks && !q.valid {
 		q.next = time.Time{}
 		return
@@ -107,14 +107,14 @@ func (q *pair) pause(nominating bool) time.Duration {
 
 // settle plans the check after an answered one: 0.8, 1 or 1.2 intervals later (RFC 7675 5.1), in step with those of other paths. They leave
 // together, and their answers wake the node once.
-func (p *Path) settle(now time.Time, q *pair) {
+func (p *Agent) settle(now time.Time, q *pair) {
 	const step = steadyInterval / 5
 	q.attempts = 0
 	q.next = now.Add(step*time.Duration(4+p.random()%3) - time.Duration(now.UnixNano())%step)
 }
 
 // Next is when Tick has something to do at the latest. The zero time: never, unless something comes in.
-func (p *Path) Next() time.Time {
+func (p *Agent) Next() time.Time {
 	var next time.Time
 	sooner := func(t time.Time) {
 		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
@@ -130,11 +130,11 @@ func (p *Path) Next() time.Time {
 			sooner(q.next)
 		}
 		if q != p.selected && q != p.nominating {
-			sooner(q.heard.Add(Consent + 1))
+			sooner(q.heard.Add(ConsentTimeout + 1))
 		}
 	}
 	if checking {
-		sooner(p.base.Add(Consent))
+		sooner(p.base.Add(ConsentTimeout))
 		if !p.doubted.IsZero() {
 			sooner(p.doubted.Add(doubtTime))
 		}

@@ -1,14 +1,14 @@
 // Package path is the ICE end of one participant: it decides over which pair of addresses sealed packets travel. It knows
 // nothing of what is in them.
 //
-// It is an engine package: no sockets, no clock, no goroutines, no locks. Datagrams and time come in through [Path.Input]
-// and [Path.Tick]; datagrams to send and events go out through [Path.Take].
+// It is an engine package: no sockets, no clock, no goroutines, no locks. Datagrams and time come in through [Agent.HandleSTUN]
+// and [Agent.Tick]; datagrams to send and events go out through [Agent.Drain].
 //
 // A Path is one full, controlling ICE agent (RFC 8445, never ICE-lite) with one component and one remote peer. The
-// peer's candidates are learned from its checks alone (peer-reflexive): clients do not trickle to a server. A [Pair] is
+// peer's candidates are learned from its checks alone (peer-reflexive): clients do not trickle to a server. A [CandidatePair] is
 // one such remote address together with the local address that it reached.
 //
-// What it does is set by five [Switches], so that the same engine serves an owner and a standby:
+// What it does is set by five [Mode], so that the same engine serves an owner and a standby:
 //
 //	Answer    binding requests are answered
 //	Check     the pairs are checked, and their consent kept fresh (RFC 7675)
@@ -22,7 +22,7 @@
 //     FINGERPRINT and a PRIORITY; it is answered and its source remembered also before the remote credentials are known.
 //     All else is dropped without an answer. Only attributes before MESSAGE-INTEGRITY count.
 //   - At most [MaxPairs] pairs. A new one pushes out the one heard from longest ago, those that never answered first.
-//     Requests from unknown addresses are limited to [NewPerSecond] before their integrity is computed.
+//     Requests from unknown addresses are limited to [MaxUnknownPerSecond] before their integrity is computed.
 //   - A pair is checked at once when the peer checks it, then every 50 ms until it answers, slower after the first ten,
 //     and is given up after about 40 s unless the peer checks again. A response counts only from the address that was
 //     asked.
@@ -34,9 +34,9 @@
 //     has not answered for 5 s and another pair has. Otherwise it stays.
 //   - The nominated pair is checked every 2 s, the others every second, both times 0.8 to 1.2 (a standby keeps NAT
 //     bindings open so). A check without answer is followed by another 500 ms later. Each has a transaction of its own.
-//   - Lost: no pair answered for 30 s, counted from the last answer or from [Path.SetRemote]. Nothing is sent then.
+//   - Lost: no pair answered for 30 s, counted from the last answer or from [Agent.SetRemote]. Nothing is sent then.
 //   - Role conflict as in RFC 8445 7.3.1.1 and 7.2.5.1. When the peer wins, it nominates.
-package path
+package ice
 
 import (
 	"net/netip"
@@ -49,10 +49,10 @@ import (
 const (
 	// MaxPairs is how many pairs a path remembers.
 	MaxPairs = 16
-	// NewPerSecond is how many requests from unknown addresses a second are looked at.
-	NewPerSecond = 64
-	// Consent is how long a path lives without an answer (RFC 7675 5.1).
-	Consent = 30 * time.Second
+	// MaxUnknownPerSecond is how many requests from unknown addresses a second are looked at.
+	MaxUnknownPerSecond = 64
+	// ConsentTimeout is how long a path lives without an answer (RFC 7675 5.1).
+	ConsentTimeout = 30 * time.Second
 )
 
 const (
@@ -72,19 +72,19 @@ const (
 // Credentials are the ICE user fragment and password of one side.
 type Credentials struct{ Ufrag, Pwd string }
 
-// Pair is the two ends of a way to the peer.
-type Pair struct {
+// CandidatePair is the two ends of a way to the peer.
+type CandidatePair struct {
 	Remote netip.AddrPort
 	Local  netip.Addr // our address that the peer reached; replies must leave from it
 }
 
-// Switches say what a path does. The zero value is a path that is silent.
-type Switches struct{ Answer, Check, Nominate, Send, Early bool }
+// Mode say what a path does. The zero value is a path that is silent.
+type Mode struct{ Answer, Check, Nominate, Send, SendEarly bool }
 
 // Config is what a Path is made of.
 type Config struct {
 	Local Credentials
-	Switches
+	Mode
 	// Random is the source of transaction ids, the tie-breaker and jitter. Transaction ids must not be guessable.
 	Random func() uint64
 }
@@ -95,35 +95,35 @@ type EventKind uint8
 // What can happen.
 const (
 	// Opened: the peer's first authenticated check came over the pair.
-	Opened EventKind = iota + 1
+	PairAdded EventKind = iota + 1
 	// Valid: the peer answered a check for the first time.
-	Valid
+	PairValid
 	// Selected: the pair is nominated and the peer knows.
-	Selected
+	PairSelected
 	// Dropped: the pair is forgotten.
-	Dropped
+	PairRemoved
 	// Lost: the path is dead. The pair is empty.
-	Lost
+	ConsentExpired
 )
 
 // Event is something that happened to a pair.
 type Event struct {
 	Kind EventKind
-	Pair Pair
+	Pair CandidatePair
 }
 
 // Datagram is a STUN message to send.
 type Datagram struct {
-	Pair Pair
+	Pair CandidatePair
 	Data []byte
 }
 
-// Path is the engine. Not safe for concurrent use.
-type Path struct {
+// Agent is the engine. Not safe for concurrent use.
+type Agent struct {
 	local, remote Credentials
 	ours, theirs  stun.MessageIntegrity // by their passwords
 	user          []byte                // USERNAME of our requests
-	switches      Switches
+	switches      Mode
 	random        func() uint64
 
 	controlled bool
@@ -146,20 +146,20 @@ type Path struct {
 	arena     []byte
 }
 
-// New returns a path that waits for the peer's checks.
-func New(c Config) *Path {
-	return &Path{
-		local: c.Local, ours: stun.NewShortTermIntegrity(c.Local.Pwd), switches: c.Switches, random: c.Random, tieBreaker: c.Random(),
+// NewAgent returns a path that waits for the peer's checks.
+func NewAgent(c Config) *Agent {
+	return &Agent{
+		local: c.Local, ours: stun.NewShortTermIntegrity(c.Local.Pwd), switches: c.Mode, random: c.Random, tieBreaker: c.Random(),
 		in: stun.New(), out: stun.New(),
 	}
 }
 
-// Local returns the credentials that the peer must know.
-func (p *Path) Local() Credentials { return p.local }
+// LocalCredentials returns the credentials that the peer must know.
+func (p *Agent) LocalCredentials() Credentials { return p.local }
 
 // SetRemote sets the peer's credentials, as they were signalled. Pairs that were opened in the name of another user
 // fragment are dropped; with other credentials than before every pair must be checked again.
-func (p *Path) SetRemote(now time.Time, remote Credentials) {
+func (p *Agent) SetRemote(now time.Time, remote Credentials) {
 	if p.remote == remote {
 		return
 	}
@@ -177,9 +177,9 @@ func (p *Path) SetRemote(now time.Time, remote Credentials) {
 	p.run(now)
 }
 
-// Switch changes what the path does. One that begins to nominate takes the client over: it nominates the best pair, also
+// SetMode changes what the path does. One that begins to nominate takes the client over: it nominates the best pair, also
 // when that was nominated in the past.
-func (p *Path) Switch(now time.Time, s Switches) {
+func (p *Agent) SetMode(now time.Time, s Mode) {
 	if s.Check && !p.switches.Check {
 		if !p.base.IsZero() {
 			p.base = now
@@ -199,8 +199,8 @@ func (p *Path) Switch(now time.Time, s Switches) {
 	p.run(now)
 }
 
-// Heard tells of media that came in over a pair. Media does not keep consent alive.
-func (p *Path) Heard(now time.Time, at Pair) {
+// MediaReceived tells of media that came in over a pair. Media does not keep consent alive.
+func (p *Agent) MediaReceived(now time.Time, at CandidatePair) {
 	q := p.find(at)
 	if q == nil {
 		return
@@ -212,21 +212,21 @@ func (p *Path) Heard(now time.Time, at Pair) {
 	}
 }
 
-// Route names the pair that packets are to be sent over: the nominated one while it answers, else the one about to be,
+// SendPair names the pair that packets are to be sent over: the nominated one while it answers, else the one about to be,
 // else the best valid one.
-func (p *Path) Route(now time.Time) (Pair, bool) {
+func (p *Agent) SendPair(now time.Time) (CandidatePair, bool) {
 	if !p.switches.Send || p.lost {
-		return Pair{}, false
+		return CandidatePair{}, false
 	}
 	if p.selected != nil && p.selected.alive(now) {
-		return p.selected.Pair, true
+		return p.selected.CandidatePair, true
 	}
 	for _, q := range []*pair{p.nominating, p.best(now), p.selected} {
 		if q != nil && q.valid {
-			return q.Pair, true
+			return q.CandidatePair, true
 		}
 	}
-	if p.switches.Early {
+	if p.switches.SendEarly {
 		var last *pair
 		for _, q := range p.pairs {
 			if last == nil || q.heard.After(last.heard) {
@@ -234,27 +234,27 @@ func (p *Path) Route(now time.Time) (Pair, bool) {
 			}
 		}
 		if last != nil {
-			return last.Pair, true
+			return last.CandidatePair, true
 		}
 	}
-	return Pair{}, false
+	return CandidatePair{}, false
 }
 
-// Usable reports whether a pair answered lately.
-func (p *Path) Usable(now time.Time) bool { return !p.lost && p.best(now) != nil }
+// HasLivePair reports whether a pair answered lately.
+func (p *Agent) HasLivePair(now time.Time) bool { return !p.lost && p.best(now) != nil }
 
-// Lost reports whether the path is dead.
-func (p *Path) Lost() bool { return p.lost }
+// ConsentExpired reports whether the path is dead.
+func (p *Agent) ConsentExpired() bool { return p.lost }
 
 // Tick does what is due. Calling it early is harmless.
-func (p *Path) Tick(now time.Time) { p.run(now) }
+func (p *Agent) Tick(now time.Time) { p.run(now) }
 
-// Take returns what is to be sent and what happened since the last call. Both are valid until the next call of any
+// Drain returns what is to be sent and what happened since the last call. Both are valid until the next call of any
 // method.
-func (p *Path) Take() ([]Datagram, []Event) {
+func (p *Agent) Drain() ([]Datagram, []Event) {
 	d, e := p.datagrams, p.events
 	p.datagrams, p.events, p.arena = p.datagrams[:0], p.events[:0], p.arena[:0]
 	return d, e
 }
 
-func (p *Path) event(k EventKind, at Pair) { p.events = append(p.events, Event{k, at}) }
+func (p *Agent) event(k EventKind, at CandidatePair) { p.events = append(p.events, Event{k, at}) }

@@ -1,4 +1,4 @@
-package path
+package ice
 
 import (
 	"math/rand/v2"
@@ -10,7 +10,7 @@ import (
 func TestChecksLeaveTogether(t *testing.T) {
 	begun := time.Unix(1e9, 0)
 	random := rand.New(rand.NewPCG(1, 2))
-	p := New(Config{Random: random.Uint64})
+	p := NewAgent(Config{Random: random.Uint64})
 	times, after := map[time.Time]bool{}, map[time.Duration]bool{}
 	for range 50 {
 		now := begun.Add(time.Duration(random.Int64N(int64(time.Second))))

@@ -1,4 +1,4 @@
-package path
+package ice
 
 import (
 	"errors"
@@ -32,11 +32,11 @@ func TestConnectsDespiteLossAndDelay(t *testing.T) {
 		if w.client.selected == nil {
 			t.Fatal("the client was not told")
 		}
-		if at, ok := w.server.Route(w.now); !ok || at != (Pair{clientAddr, serverAddr.Addr()}) {
+		if at, ok := w.server.SendPair(w.now); !ok || at != (CandidatePair{clientAddr, serverAddr.Addr()}) {
 			t.Fatalf("route %v %v", at, ok)
 		}
 		w.run(5*time.Minute, nil)
-		if w.server.Lost() && w.loss < 0.3 {
+		if w.server.ConsentExpired() && w.loss < 0.3 {
 			t.Fatal("lost")
 		}
 	})
@@ -60,7 +60,7 @@ func TestConnectsInOneRoundTrip(t *testing.T) {
 // A pair that is checked first, and nominated so, does not stand in the way of one that answers.
 func TestAPairThatNeverAnswersIsNotWaitedFor(t *testing.T) {
 	w := newWorld(t, 1)
-	dead := Pair{netip.MustParseAddrPort("192.0.2.99:9"), serverAddr.Addr()}
+	dead := CandidatePair{netip.MustParseAddrPort("192.0.2.99:9"), serverAddr.Addr()}
 	w.server.open(w.now, dead, clientCreds.Ufrag)
 	w.gather(clientAddr)
 	w.run(time.Second, nil)
@@ -71,7 +71,7 @@ func TestAPairThatNeverAnswersIsNotWaitedFor(t *testing.T) {
 		t.Errorf("selected after %v, want at most two round trips", d)
 	}
 	w.run(2*time.Second, nil)
-	if at, ok := w.server.Route(w.now); !ok || at.Remote != clientAddr {
+	if at, ok := w.server.SendPair(w.now); !ok || at.Remote != clientAddr {
 		t.Errorf("route %v, %v", at, ok)
 	}
 }
@@ -80,16 +80,16 @@ func TestAnswersBeforeTheRemotePasswordIsKnown(t *testing.T) {
 	w := newWorld(t, 1)
 	w.gather(clientAddr)
 	w.run(time.Second, nil)
-	if w.server.find(Pair{clientAddr, serverAddr.Addr()}) == nil || len(w.client.pairs) != 1 || !w.client.pairs[0].valid {
+	if w.server.find(CandidatePair{clientAddr, serverAddr.Addr()}) == nil || len(w.client.pairs) != 1 || !w.client.pairs[0].valid {
 		t.Error("the client's checks were not answered")
 	}
-	if _, ok := w.server.Route(w.now); ok {
+	if _, ok := w.server.SendPair(w.now); ok {
 		t.Error("there is a route without a check of ours")
 	}
 }
 
 func TestForgedRequestsAreDropped(t *testing.T) {
-	at := Pair{clientAddr, serverAddr.Addr()}
+	at := CandidatePair{clientAddr, serverAddr.Addr()}
 	priority := stun.RawAttribute{Type: stun.AttrPriority, Value: []byte{1, 2, 3, 4}}
 	good := stun.NewShortTermIntegrity(serverCreds.Pwd)
 	user := stun.NewUsername("serverufrag:clientufrag")
@@ -101,9 +101,9 @@ func TestForgedRequestsAreDropped(t *testing.T) {
 		"no username":       {ErrMalformed, []stun.Setter{priority, good, stun.Fingerprint}},
 		"other user":        {ErrUsername, []stun.Setter{stun.NewUsername("x:clientufrag"), priority, good, stun.Fingerprint}},
 		"other peer":        {ErrUsername, []stun.Setter{stun.NewUsername("serverufrag:x"), priority, good, stun.Fingerprint}},
-		"no integrity":      {ErrForged, []stun.Setter{user, priority, stun.Fingerprint}},
-		"wrong password":    {ErrForged, []stun.Setter{user, priority, stun.NewShortTermIntegrity("x"), stun.Fingerprint}},
-		"no fingerprint":    {ErrForged, []stun.Setter{user, priority, good}},
+		"no integrity":      {ErrIntegrity, []stun.Setter{user, priority, stun.Fingerprint}},
+		"wrong password":    {ErrIntegrity, []stun.Setter{user, priority, stun.NewShortTermIntegrity("x"), stun.Fingerprint}},
+		"no fingerprint":    {ErrIntegrity, []stun.Setter{user, priority, good}},
 		"no priority":       {ErrMalformed, []stun.Setter{user, good, stun.Fingerprint}},
 		"unsigned priority": {ErrMalformed, []stun.Setter{user, good, priority, stun.Fingerprint}},
 	} {
@@ -113,10 +113,10 @@ func TestForgedRequestsAreDropped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.server.Input(w.now, at, m.Raw); !errors.Is(err, c.want) {
+		if err := w.server.HandleSTUN(w.now, at, m.Raw); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
-		datagrams, _ := w.server.Take()
+		datagrams, _ := w.server.Drain()
 		if (len(datagrams) > 0) != (c.want == nil) || (w.server.find(at) != nil) != (c.want == nil) {
 			t.Errorf("%s: %d datagrams, known %v", name, len(datagrams), w.server.find(at) != nil)
 		}
@@ -139,19 +139,19 @@ func TestForgedResponsesAreDropped(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		raw  []byte
-		at   Pair
+		at   CandidatePair
 		want error
 	}{
-		"wrong password":    {answer("x", id), q.Pair, ErrForged},
-		"wrong transaction": {answer(clientCreds.Pwd, [12]byte{1}), q.Pair, ErrUnmatched},
-		"zero transaction":  {answer(clientCreds.Pwd, [12]byte{}), q.Pair, ErrUnmatched},
-		"wrong address":     {answer(clientCreds.Pwd, id), Pair{clientAddr2, q.Local}, ErrUnmatched},
+		"wrong password":    {answer("x", id), q.CandidatePair, ErrIntegrity},
+		"wrong transaction": {answer(clientCreds.Pwd, [12]byte{1}), q.CandidatePair, ErrUnmatched},
+		"zero transaction":  {answer(clientCreds.Pwd, [12]byte{}), q.CandidatePair, ErrUnmatched},
+		"wrong address":     {answer(clientCreds.Pwd, id), CandidatePair{clientAddr2, q.Local}, ErrUnmatched},
 	} {
-		if err := w.server.Input(w.now, c.at, c.raw); !errors.Is(err, c.want) || q.valid {
+		if err := w.server.HandleSTUN(w.now, c.at, c.raw); !errors.Is(err, c.want) || q.valid {
 			t.Errorf("%s: %v, valid %v", name, err, q.valid)
 		}
 	}
-	if err := w.server.Input(w.now, q.Pair, answer(clientCreds.Pwd, id)); err != nil || !q.valid {
+	if err := w.server.HandleSTUN(w.now, q.CandidatePair, answer(clientCreds.Pwd, id)); err != nil || !q.valid {
 		t.Errorf("the true answer: %v, valid %v", err, q.valid)
 	}
 }
@@ -190,8 +190,8 @@ func TestANewAddressAloneChangesNothing(t *testing.T) {
 	if w.selected() != clientAddr {
 		t.Errorf("selected %v, want to stay at %v", w.selected(), clientAddr)
 	}
-	if w.count(Valid) != 2 {
-		t.Errorf("%d valid pairs, want 2", w.count(Valid))
+	if w.count(PairValid) != 2 {
+		t.Errorf("%d valid pairs, want 2", w.count(PairValid))
 	}
 }
 
@@ -208,7 +208,7 @@ func TestMediaOnAnotherPairIsFollowedWhenTheSelectedOneIsDead(t *testing.T) {
 	}
 	w.run(600*time.Millisecond, nil)
 	for range 100 {
-		w.server.Heard(w.now, Pair{clientAddr2, serverAddr.Addr()})
+		w.server.MediaReceived(w.now, CandidatePair{clientAddr2, serverAddr.Addr()})
 		w.run(20*time.Millisecond, nil)
 	}
 	if w.selected() != clientAddr2 {
@@ -238,14 +238,14 @@ func TestConsentIsLostAfter30Seconds(t *testing.T) {
 	w.run(time.Minute, nil)
 	last := w.server.base
 	w.loss = 1
-	if !w.run(time.Minute, w.server.Lost) {
+	if !w.run(time.Minute, w.server.ConsentExpired) {
 		t.Fatal("not lost")
 	}
-	if d := w.now.Sub(last); d < Consent || d > Consent+time.Second {
+	if d := w.now.Sub(last); d < ConsentTimeout || d > ConsentTimeout+time.Second {
 		t.Errorf("lost %v after the last answer", d)
 	}
-	if w.count(Lost) != 1 {
-		t.Errorf("%d Lost events", w.count(Lost))
+	if w.count(ConsentExpired) != 1 {
+		t.Errorf("%d Lost events", w.count(ConsentExpired))
 	}
 	sent := w.sent
 	w.run(time.Minute, nil)
@@ -256,21 +256,21 @@ func TestConsentIsLostAfter30Seconds(t *testing.T) {
 
 func TestAStandbyChecksButNeverNominates(t *testing.T) {
 	w := newWorld(t, 1)
-	w.server.Switch(w.now, Switches{Answer: true, Check: true})
+	w.server.SetMode(w.now, Mode{Answer: true, Check: true})
 	w.gather(clientAddr)
 	w.server.SetRemote(w.now, clientCreds)
 	w.run(2*time.Minute, nil)
-	if w.nominal != 0 || w.server.Lost() || w.count(Valid) != 1 {
-		t.Fatalf("%d nominations, lost %v, %d valid", w.nominal, w.server.Lost(), w.count(Valid))
+	if w.nominal != 0 || w.server.ConsentExpired() || w.count(PairValid) != 1 {
+		t.Fatalf("%d nominations, lost %v, %d valid", w.nominal, w.server.ConsentExpired(), w.count(PairValid))
 	}
 	if w.sent < 90 {
 		t.Errorf("%d checks in 2 minutes do not keep a NAT binding", w.sent)
 	}
-	if _, ok := w.server.Route(w.now); ok {
+	if _, ok := w.server.SendPair(w.now); ok {
 		t.Error("a standby has a route")
 	}
-	w.server.Switch(w.now, Switches{true, true, true, true, false})
-	if _, ok := w.server.Route(w.now); !ok {
+	w.server.SetMode(w.now, Mode{true, true, true, true, false})
+	if _, ok := w.server.SendPair(w.now); !ok {
 		t.Error("no route at takeover")
 	}
 	start := w.now
@@ -283,10 +283,10 @@ func TestAStandbyChecksButNeverNominates(t *testing.T) {
 func TestAnOwnerThatTakesBackNominatesAgain(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
-	w.server.Switch(w.now, Switches{Answer: true, Check: true})
+	w.server.SetMode(w.now, Mode{Answer: true, Check: true})
 	w.run(10*time.Second, nil)
 	before := w.nominal
-	w.server.Switch(w.now, Switches{true, true, true, true, false})
+	w.server.SetMode(w.now, Mode{true, true, true, true, false})
 	w.run(time.Second, nil)
 	if w.nominal == before {
 		t.Error("the client was not told")
@@ -300,7 +300,7 @@ func TestAnOwnerThatTakesBackNominatesAgain(t *testing.T) {
 
 func TestASilentPathIsSilent(t *testing.T) {
 	w := newWorld(t, 1)
-	w.server.Switch(w.now, Switches{})
+	w.server.SetMode(w.now, Mode{})
 	w.gather(clientAddr)
 	w.server.SetRemote(w.now, clientCreds)
 	w.run(time.Minute, nil)
@@ -343,19 +343,19 @@ func TestPairsAreBounded(t *testing.T) {
 	w.connect()
 	limited := 0
 	for i := range 1000 {
-		at := Pair{netip.AddrPortFrom(clientAddr2.Addr(), uint16(1000+i)), serverAddr.Addr()}
-		if errors.Is(w.server.Input(w.now, at, request(t, w.random)), ErrLimited) {
+		at := CandidatePair{netip.AddrPortFrom(clientAddr2.Addr(), uint16(1000+i)), serverAddr.Addr()}
+		if errors.Is(w.server.HandleSTUN(w.now, at, request(t, w.random)), ErrRateLimited) {
 			limited++
 		}
 		if len(w.server.pairs) > MaxPairs {
 			t.Fatalf("%d pairs", len(w.server.pairs))
 		}
 	}
-	if want := 1000 - NewPerSecond; limited < want {
+	if want := 1000 - MaxUnknownPerSecond; limited < want {
 		t.Errorf("%d requests were turned away unseen, want %d", limited, want)
 	}
 	w.pump()
-	if opened, dropped := w.count(Opened), w.count(Dropped); opened-dropped != len(w.server.pairs) {
+	if opened, dropped := w.count(PairAdded), w.count(PairRemoved); opened-dropped != len(w.server.pairs) {
 		t.Errorf("%d opened, %d dropped, %d there", opened, dropped, len(w.server.pairs))
 	}
 	w.run(3*time.Second, nil)
@@ -372,13 +372,13 @@ func TestTheSelectedPairIsNeverPushedOut(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
 	for i := range MaxPairs - 1 {
-		w.server.open(w.now, Pair{netip.AddrPortFrom(clientAddr2.Addr(), uint16(i)), serverAddr.Addr()}, clientCreds.Ufrag)
+		w.server.open(w.now, CandidatePair{netip.AddrPortFrom(clientAddr2.Addr(), uint16(i)), serverAddr.Addr()}, clientCreds.Ufrag)
 	}
 	for _, q := range w.server.pairs {
 		q.valid = true
 	}
-	w.server.selected.heard = w.now.Add(-Consent) // of all the longest ago
-	w.server.open(w.now, Pair{clientAddr2, serverAddr.Addr()}, clientCreds.Ufrag)
+	w.server.selected.heard = w.now.Add(-ConsentTimeout) // of all the longest ago
+	w.server.open(w.now, CandidatePair{clientAddr2, serverAddr.Addr()}, clientCreds.Ufrag)
 	if len(w.server.pairs) != MaxPairs || w.selected() != clientAddr {
 		t.Errorf("%d pairs, selected %v", len(w.server.pairs), w.selected())
 	}
@@ -388,7 +388,7 @@ func TestNewCredentialsMustBeProven(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
 	w.server.SetRemote(w.now, Credentials{clientCreds.Ufrag, "anotherpasswordanotherpassword"})
-	if _, ok := w.server.Route(w.now); ok {
+	if _, ok := w.server.SendPair(w.now); ok {
 		t.Error("a pair is valid for a password it never answered")
 	}
 	w.server.SetRemote(w.now, Credentials{"another", clientCreds.Pwd})
@@ -405,27 +405,27 @@ func FuzzInput(f *testing.F) {
 	w.gather(clientAddr)
 	w.server.SetRemote(w.now, clientCreds)
 	w.run(30*time.Millisecond, nil)
-	known := w.server.pairs[0].Pair
+	known := w.server.pairs[0].CandidatePair
 	w.server.Tick(w.now.Add(time.Second))
-	datagrams, _ := w.server.Take()
+	datagrams, _ := w.server.Drain()
 	for _, d := range datagrams {
 		f.Add(d.Data)
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		Username(raw)
+		LocalUfrag(raw)
 		w := newWorld(t, 1)
 		w.gather(clientAddr)
 		w.server.SetRemote(w.now, clientCreds)
 		w.run(30*time.Millisecond, nil)
 		before := append([]byte{}, raw...)
-		err := w.server.Input(w.now, known, raw)
+		err := w.server.HandleSTUN(w.now, known, raw)
 		if string(before) != string(raw) {
 			t.Error("the input was changed")
 		}
-		if datagrams, _ := w.server.Take(); err != nil && len(datagrams) > 0 {
+		if datagrams, _ := w.server.Drain(); err != nil && len(datagrams) > 0 {
 			t.Errorf("dropped with %v and answered", err)
 		}
-		w.server.Input(w.now, Pair{clientAddr2, serverAddr.Addr()}, raw)
+		w.server.HandleSTUN(w.now, CandidatePair{clientAddr2, serverAddr.Addr()}, raw)
 		w.server.Tick(w.now.Add(time.Second))
 	})
 }

@@ -1,4 +1,4 @@
-package path
+package ice
 
 import (
 	"slices"
@@ -17,7 +17,7 @@ type transaction struct {
 }
 
 type pair struct {
-	Pair
+	CandidatePair
 	priority uint32 // the peer's
 	ufrag    string // in whose name it was opened
 
@@ -47,9 +47,9 @@ func (q *pair) alive(now time.Time) bool {
 	return q.valid && !q.doubtful && now.Sub(q.answered) <= aliveTime
 }
 
-func (p *Path) find(at Pair) *pair {
+func (p *Agent) find(at CandidatePair) *pair {
 	for _, q := range p.pairs {
-		if q.Pair == at {
+		if q.CandidatePair == at {
 			return q
 		}
 	}
@@ -57,7 +57,7 @@ func (p *Path) find(at Pair) *pair {
 }
 
 // open remembers a new pair and makes room for it.
-func (p *Path) open(now time.Time, at Pair, ufrag string) *pair {
+func (p *Agent) open(now time.Time, at CandidatePair, ufrag string) *pair {
 	if len(p.pairs) >= MaxPairs {
 		victim := -1
 		for i, q := range p.pairs {
@@ -70,9 +70,9 @@ func (p *Path) open(now time.Time, at Pair, ufrag string) *pair {
 		}
 		p.drop(victim)
 	}
-	q := &pair{Pair: at, ufrag: ufrag, opened: now, heard: now, next: now}
+	q := &pair{CandidatePair: at, ufrag: ufrag, opened: now, heard: now, next: now}
 	p.pairs = append(p.pairs, q)
-	p.event(Opened, at)
+	p.event(PairAdded, at)
 	if p.selected != nil {
 		p.doubt(now)
 	}
@@ -87,7 +87,7 @@ func older(a, b *pair) bool {
 	return a.heard.Before(b.heard)
 }
 
-func (p *Path) drop(i int) {
+func (p *Agent) drop(i int) {
 	q := p.pairs[i]
 	p.pairs = slices.Delete(p.pairs, i, i+1)
 	if q == p.selected {
@@ -96,11 +96,11 @@ func (p *Path) drop(i int) {
 	if q == p.nominating {
 		p.nominating = nil
 	}
-	p.event(Dropped, q.Pair)
+	p.event(PairRemoved, q.CandidatePair)
 }
 
 // best is the pair of highest priority among those that answered lately, the oldest among equals.
-func (p *Path) best(now time.Time) *pair {
+func (p *Agent) best(now time.Time) *pair {
 	var best *pair
 	for _, q := range p.pairs {
 		if q.alive(now) && (best == nil || q.priority > best.priority) {

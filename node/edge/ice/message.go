@@ -1,4 +1,4 @@
-package path
+package ice
 
 import (
 	"encoding/binary"
@@ -12,13 +12,13 @@ import (
 
 // Why a message was dropped without an answer.
 var (
-	ErrMalformed = errors.New("malformed STUN message")
-	ErrIgnored   = errors.New("STUN message of no concern")
-	ErrSilent    = errors.New("the path does not answer")
-	ErrUsername  = errors.New("STUN request for another user")
-	ErrForged    = errors.New("STUN integrity or fingerprint is wrong")
-	ErrLimited   = errors.New("too many requests from unknown addresses")
-	ErrUnmatched = errors.New("STUN response to nothing that was asked")
+	ErrMalformed   = errors.New("malformed STUN message")
+	ErrIgnored     = errors.New("STUN message of no concern")
+	ErrInactive    = errors.New("the path does not answer")
+	ErrUsername    = errors.New("STUN request for another user")
+	ErrIntegrity   = errors.New("STUN integrity or fingerprint is wrong")
+	ErrRateLimited = errors.New("too many requests from unknown addresses")
+	ErrUnmatched   = errors.New("STUN response to nothing that was asked")
 )
 
 // maxMessage bounds what is parsed; nothing that ICE sends comes near it.
@@ -28,9 +28,9 @@ const maxMessage = 1280
 // component 1 (RFC 8445 5.1.2.1).
 const peerReflexive = 110<<24 | 65535<<8 | 255
 
-// Username returns the user fragment that a binding request is for, without any other look at it. The result is part of
+// LocalUfrag returns the user fragment that a binding request is for, without any other look at it. The result is part of
 // raw and nil when raw is no such request.
-func Username(raw []byte) []byte {
+func LocalUfrag(raw []byte) []byte {
 	if len(raw) < 20 || raw[0] != 0 || raw[1] != 1 {
 		return nil
 	}
@@ -53,11 +53,11 @@ func Username(raw []byte) []byte {
 	return nil
 }
 
-// Input takes a STUN message that came in over a pair. A message that is not the peer's is dropped, and the error says
+// HandleSTUN takes a STUN message that came in over a pair. A message that is not the peer's is dropped, and the error says
 // why; it has no other meaning.
-func (p *Path) Input(now time.Time, at Pair, raw []byte) error {
+func (p *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 	if p.lost {
-		return ErrSilent
+		return ErrInactive
 	}
 	if len(raw) < 20 || len(raw) > maxMessage || len(raw) != 20+int(binary.BigEndian.Uint16(raw[2:])) {
 		return ErrMalformed
@@ -86,15 +86,15 @@ func (p *Path) Input(now time.Time, at Pair, raw []byte) error {
 }
 
 // authentic checks MESSAGE-INTEGRITY and FINGERPRINT, which must be the last attribute.
-func (p *Path) authentic(by stun.MessageIntegrity) bool {
+func (p *Agent) authentic(by stun.MessageIntegrity) bool {
 	attrs := p.in.Attributes
 	return len(by) > 0 && len(attrs) > 0 && attrs[len(attrs)-1].Type == stun.AttrFingerprint &&
 		stun.Fingerprint.Check(p.in) == nil && by.Check(p.in) == nil
 }
 
-func (p *Path) request(now time.Time, at Pair) error {
+func (p *Agent) request(now time.Time, at CandidatePair) error {
 	if !p.switches.Answer {
-		return ErrSilent
+		return ErrInactive
 	}
 	user, err := p.in.Get(stun.AttrUsername)
 	if err != nil {
@@ -106,10 +106,10 @@ func (p *Path) request(now time.Time, at Pair) error {
 	}
 	q := p.find(at)
 	if q == nil && !p.spend(now) {
-		return ErrLimited
+		return ErrRateLimited
 	}
 	if !p.authentic(p.ours) {
-		return ErrForged
+		return ErrIntegrity
 	}
 	priority, err := p.in.Get(stun.AttrPriority)
 	if err != nil || len(priority) != 4 {
@@ -143,9 +143,9 @@ func (p *Path) request(now time.Time, at Pair) error {
 }
 
 // spend takes one from the budget of requests from unknown addresses.
-func (p *Path) spend(now time.Time) bool {
+func (p *Agent) spend(now time.Time) bool {
 	if d := now.Sub(p.budgetAt); p.budgetAt.IsZero() || d >= time.Second {
-		p.budget, p.budgetAt = NewPerSecond, now
+		p.budget, p.budgetAt = MaxUnknownPerSecond, now
 	}
 	if p.budget == 0 {
 		return false
@@ -156,7 +156,7 @@ func (p *Path) spend(now time.Time) bool {
 
 // conflict looks at the role that the peer claims (RFC 8445 7.3.1.1). It reports whether the peer must change its role;
 // otherwise ours fits, or has been changed.
-func (p *Path) conflict() (bool, error) {
+func (p *Agent) conflict() (bool, error) {
 	claim := stun.AttrICEControlling
 	if p.controlled {
 		claim = stun.AttrICEControlled
@@ -177,12 +177,12 @@ func (p *Path) conflict() (bool, error) {
 }
 
 // reverse changes the role.
-func (p *Path) reverse() {
+func (p *Agent) reverse() {
 	p.controlled = !p.controlled
 	p.nominating = nil
 }
 
-func (p *Path) response(now time.Time, at Pair) error {
+func (p *Agent) response(now time.Time, at CandidatePair) error {
 	q := p.find(at)
 	if q == nil {
 		return ErrUnmatched
@@ -197,7 +197,7 @@ func (p *Path) response(now time.Time, at Pair) error {
 		return ErrUnmatched
 	}
 	if !p.authentic(p.theirs) {
-		return ErrForged
+		return ErrIntegrity
 	}
 	done := *t
 	*t = transaction{}
@@ -213,7 +213,7 @@ func (p *Path) response(now time.Time, at Pair) error {
 	q.answered, q.doubtful, p.base = now, false, now
 	if !q.valid {
 		q.valid = true
-		p.event(Valid, q.Pair)
+		p.event(PairValid, q.CandidatePair)
 	}
 	switch {
 	case done.nominates && q == p.nominating:
@@ -229,7 +229,7 @@ func (p *Path) response(now time.Time, at Pair) error {
 }
 
 // elect makes a nominated pair the selected one.
-func (p *Path) elect(q *pair) {
+func (p *Agent) elect(q *pair) {
 	if p.selected == q {
 		return
 	}
@@ -237,10 +237,10 @@ func (p *Path) elect(q *pair) {
 		other.chosen = other.chosen && other == q
 	}
 	p.selected, p.doubted = q, time.Time{}
-	p.event(Selected, q.Pair)
+	p.event(PairSelected, q.CandidatePair)
 }
 
-func (p *Path) sendRequest(q *pair, t *transaction) {
+func (p *Agent) sendRequest(q *pair, t *transaction) {
 	m := p.begin(stun.ClassRequest, t.id)
 	m.Add(stun.AttrUsername, p.user)
 	role := stun.AttrICEControlling
@@ -252,10 +252,10 @@ func (p *Path) sendRequest(q *pair, t *transaction) {
 	if t.nominates {
 		m.Add(stun.AttrUseCandidate, nil)
 	}
-	p.finish(q.Pair, p.theirs)
+	p.finish(q.CandidatePair, p.theirs)
 }
 
-func (p *Path) sendResponse(at Pair) {
+func (p *Agent) sendResponse(at CandidatePair) {
 	m := p.begin(stun.ClassSuccessResponse, p.in.TransactionID)
 	mapped := stun.XORMappedAddress{IP: ip(at.Remote), Port: int(at.Remote.Port())}
 	if mapped.AddTo(m) != nil {
@@ -264,7 +264,7 @@ func (p *Path) sendResponse(at Pair) {
 	p.finish(at, p.ours)
 }
 
-func (p *Path) sendConflict(at Pair) {
+func (p *Agent) sendConflict(at CandidatePair) {
 	m := p.begin(stun.ClassErrorResponse, p.in.TransactionID)
 	if stun.CodeRoleConflict.AddTo(m) != nil {
 		return
@@ -272,7 +272,7 @@ func (p *Path) sendConflict(at Pair) {
 	p.finish(at, p.ours)
 }
 
-func (p *Path) begin(class stun.MessageClass, id [stun.TransactionIDSize]byte) *stun.Message {
+func (p *Agent) begin(class stun.MessageClass, id [stun.TransactionIDSize]byte) *stun.Message {
 	m := p.out
 	m.Reset()
 	m.SetType(stun.NewType(stun.MethodBinding, class))
@@ -281,7 +281,7 @@ func (p *Path) begin(class stun.MessageClass, id [stun.TransactionIDSize]byte) *
 	return m
 }
 
-func (p *Path) finish(at Pair, by stun.MessageIntegrity) {
+func (p *Agent) finish(at CandidatePair, by stun.MessageIntegrity) {
 	if by.AddTo(p.out) != nil || stun.Fingerprint.AddTo(p.out) != nil {
 		return
 	}
