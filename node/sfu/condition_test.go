@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // testAReceiverIsToldOfItsLine: the line to one of three carries less and less. It is told that pictures are smaller, then that the less
@@ -17,7 +17,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 	r.do(r.room.SetDominant(r.now, b.id, nil))
 	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, OnStage: []room.SourceName{a.camera()}}))
-	thin := &thinLine{person: c, rate: 20e6, queue: 200_000, recorder: bandwidth.New(9)}
+	thin := &thinLine{person: c, rate: 20e6, queue: 200_000, recorder: twcc.New(9)}
 	var last DownlinkStatus
 	var gets []room.SourceName
 	told := 0

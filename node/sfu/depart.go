@@ -6,7 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/sfu/line"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -71,7 +71,7 @@ func (r *Room) arrive(now time.Time, id room.EndpointID, out Egress, plain bool)
 	withLock(&p.down.mu, func() {
 		p.out = out
 		p.down.connected, p.down.frozen, p.down.bySSRC = false, false, map[uint32]*slot{}
-		p.down.line, p.down.sounds = line.Line{}, nil // of an earlier stay here
+		p.down.line, p.down.sounds = bwe.Line{}, nil // of an earlier stay here
 	})
 	for _, s := range p.sources {
 		s.single, s.told, s.notice = false, none, receivedNotice{}

@@ -32,7 +32,7 @@
 //
 // # Thin lines
 //
-// What the line to a receiver carries is estimated from its feedback (node/sfu/line). Nothing changes until it shows a limit. From then on
+// What the line to a receiver carries is estimated from its feedback (node/sfu/bwe). Nothing changes until it shows a limit. From then on
 // each picture gets its lowest rung as long as there is room, the most important first, if need be with fewer temporal layers, and what is
 // left goes to the most important ones; one that does not fit stands in nobody's way and stops. While much stands before the line, pictures
 // that get a lower rung stop until its key frame comes: nothing else would get through whole. Sound goes at once, pictures wait until there
@@ -97,7 +97,7 @@
 // # Repair
 //
 // Toward senders of video: generic NACKs for gaps (node/sfu/reception), receiver reports every second, transport-wide
-// feedback (node/sfu/bandwidth), picture loss indications at least 200 ms apart per encoding, sent again after 500 ms
+// feedback (node/sfu/twcc), picture loss indications at least 200 ms apart per encoding, sent again after 500 ms
 // while somebody waits. A camera that sends nothing is not asked; a screen is, since many send nothing while they do not change.
 // Toward receivers: NACKs are answered with retransmissions (RFC 4588) from the encoding's cache,
 // each packet at most once in three quarters of a round trip (20 to 200 ms), since both ends measure it, at most 256 KB a second and half of

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/line"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
@@ -23,7 +23,7 @@ type downlink struct {
 	transport uint16 // next transport-wide sequence number
 	packets   uint64 // that were forwarded
 	octets    uint64 // of them
-	line      line.Line
+	line      bwe.Line
 
 	slots    []*slot
 	bySSRC   map[uint32]*slot

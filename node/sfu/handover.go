@@ -7,9 +7,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // Export stops all sending to the participant and returns where everything stands, for [Room.Import] at another node. It
@@ -22,7 +22,7 @@ func (p *Participant) Export() session.Forwarding {
 // Snapshot returns where everything stands while it goes on. It belongs to the control side.
 func (p *Participant) Snapshot() session.Forwarding {
 	f := session.Forwarding{Constraints: slices.Clone(p.constraints.Raw)}
-	var st bandwidth.State
+	var st twcc.State
 	withLock(&p.up.mu, func() {
 		if from, ok := p.up.from.(*local); ok {
 			st, _ = from.recorder.State()
@@ -89,7 +89,7 @@ func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool,
 	if f.NextTransportSeq != 0 || f.FeedbackCount != 0 || f.FeedbackMoves != 0 {
 		withLock(&p.up.mu, func() {
 			from := newLocal(&p.up)
-			from.recorder = bandwidth.Resume(p.ssrc, bandwidth.State{Next: f.NextTransportSeq, Count: f.FeedbackCount, Moves: f.FeedbackMoves})
+			from.recorder = twcc.Resume(p.ssrc, twcc.State{Next: f.NextTransportSeq, Count: f.FeedbackCount, Moves: f.FeedbackMoves})
 			p.up.from = from
 		})
 	}

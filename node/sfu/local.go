@@ -3,22 +3,22 @@ package sfu
 import (
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // local is the supply of a participant that this node serves: its client is told how packets came, so that it finds out what its line
 // carries.
 type local struct {
 	up       *uplink
-	recorder *bandwidth.Recorder
+	recorder *twcc.Recorder
 	media    uint32 // an SSRC of the client, for feedback
 	reported time.Time
 	rtcp     []byte
 	blocks   []packet.ReportBlock
 }
 
-func newLocal(u *uplink) *local { return &local{up: u, recorder: bandwidth.New(u.p.ssrc)} }
+func newLocal(u *uplink) *local { return &local{up: u, recorder: twcc.New(u.p.ssrc)} }
 
 func (o *local) notice(*layer, packet.Mark, time.Time) {}
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/pion/rtp"
 
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // TestSoundOverALossyLine: who loses a tenth gets each sound again, but for silence, and nobody else does. It ends with the loss.
@@ -16,7 +16,7 @@ func TestSoundOverALossyLine(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
 	rnd := rand.New(rand.NewPCG(1, 2))
-	recorder := bandwidth.New(9)
+	recorder := twcc.New(9)
 	loss := 0.1
 	// play returns which part of the sounds b never had, and how often the others went to b and to c.
 	play := func(d time.Duration, level uint8) (lost, toB, toC float64) {

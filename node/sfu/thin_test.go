@@ -8,7 +8,7 @@ import (
 
 	"github.com/pion/rtcp"
 
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // thinLine is the line to one receiver: what is sent to it waits, is lost when too much does, and is reported when it comes.
@@ -20,7 +20,7 @@ type thinLine struct {
 	loss        float64       // at random
 	busy        time.Time
 	still       time.Time // until when nothing passes
-	recorder    *bandwidth.Recorder
+	recorder    *twcc.Recorder
 	silent      bool // the receiver sends no transport-wide feedback
 	coming      []comes
 	answers     []comes // on the way back
@@ -38,7 +38,7 @@ type comes struct {
 const oneWay = 20 * time.Millisecond
 
 func newThinLine(p *person, rate, queue int) *thinLine {
-	return &thinLine{person: p, rate: rate, queue: queue, recorder: bandwidth.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
+	return &thinLine{person: p, rate: rate, queue: queue, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
 }
 
 // answer sends RTCP from the receiver to the node.

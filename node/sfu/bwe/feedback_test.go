@@ -1,4 +1,4 @@
-package line
+package bwe
 
 import (
 	"encoding/binary"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // control returns feedback control information: count packets from base on, each with the symbol given, by the receiver's clock at the
@@ -103,7 +103,7 @@ func TestAPacketThatComesTheSecondTime(t *testing.T) {
 	}
 	l.Lost(1)
 	for _, came := range [][]uint16{{0, 1, 2}, {1, 2, 3}} {
-		recorder := bandwidth.New(1)
+		recorder := twcc.New(1)
 		for _, seq := range came {
 			recorder.Record(seq, now)
 		}
@@ -121,7 +121,7 @@ func TestABusyMoment(t *testing.T) {
 		limited bool
 	}{{[]time.Duration{0, 0, 0, 60, 0, 0, 90, 0}, false}, {[]time.Duration{0, 0, 0, 60, 120}, true}} {
 		var l Line
-		now, seq, recorder := time.UnixMilli(1e12), uint16(0), bandwidth.New(1)
+		now, seq, recorder := time.UnixMilli(1e12), uint16(0), twcc.New(1)
 		for _, late := range c.late {
 			for range 20 {
 				now, seq = now.Add(10*time.Millisecond), seq+1

@@ -1,11 +1,11 @@
-package line
+package bwe
 
 import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // BenchmarkPacket is what a packet costs from its sending to its report, with a hundred lines in turn.
@@ -13,7 +13,7 @@ func BenchmarkPacket(b *testing.B) {
 	const lines, reported = 100, 20
 	var all [lines]Line
 	now := time.UnixMilli(1e12)
-	recorder := bandwidth.New(1)
+	recorder := twcc.New(1)
 	reports := make([][]byte, 0, 1000)
 	for seq := uint16(0); len(reports) < cap(reports); {
 		for range reported {

@@ -1,4 +1,4 @@
-// Package bandwidth measures for congestion control. Today that is one thing: [Recorder] notes when packets of one
+// Package twcc measures for congestion control. Today that is one thing: [Recorder] notes when packets of one
 // sender arrived and writes the transport-wide feedback (draft-holmer-rmcat-transport-wide-cc-extensions-01 3.1) from
 // which the sender estimates what its uplink carries.
 //
@@ -17,7 +17,7 @@
 // their rate by seven; after a large one they start their filter anew. Every [Resume] adds 10 s.
 //
 // A Recorder is an engine: no clocks, no locks, and no allocation once its memory is there.
-package bandwidth
+package twcc
 
 import (
 	"encoding/binary"

@@ -1,4 +1,4 @@
-// Package line estimates what the line to one receiver carries, from the transport-wide feedback that the receiver sends
+// Package bwe estimates what the line to one receiver carries, from the transport-wide feedback that the receiver sends
 // (draft-holmer-rmcat-transport-wide-cc-extensions-01 3.1).
 //
 // A line has no limit until it shows one. It does when packets queue up before it, or when much is lost that other lines do not lose:
@@ -20,4 +20,4 @@
 // A receiver that sends no transport-wide feedback is taken at its word, from the first [Line.REMB] that falls.
 //
 // A Line is an engine: no clocks, no locks, and no allocation after the first packet.
-package line
+package bwe

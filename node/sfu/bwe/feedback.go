@@ -1,4 +1,4 @@
-package line
+package bwe
 
 import "encoding/binary"
 

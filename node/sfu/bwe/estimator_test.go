@@ -1,4 +1,4 @@
-package line
+package bwe
 
 import (
 	"fmt"
@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/sfu/bandwidth"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // estimator is a Line, or another one to compare it with.
@@ -33,7 +33,7 @@ type wire struct {
 	other    int           // bits a second that somebody else sends over it
 	busy     time.Time
 	seq      uint16
-	recorder *bandwidth.Recorder
+	recorder *twcc.Recorder
 	arrivals []arriving
 	feedback []arriving
 	offered  int // bits a second that would be sent
@@ -58,7 +58,7 @@ func newWire() *wire {
 	return &wire{
 		estimator: new(Line), clock: func(time.Duration) {},
 		now: time.UnixMilli(1e12), rnd: rand.New(rand.NewPCG(1, 2)), rate: 5e6, queue: 30_000, delay: 20 * time.Millisecond,
-		recorder: bandwidth.New(1), offered: 2e6,
+		recorder: twcc.New(1), offered: 2e6,
 	}
 }
 
