@@ -184,7 +184,7 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 			if random.IntN(20) == 0 { // who is seen, and how large
 				who := []room.SourceName{a.name(), b.name()}[random.IntN(2)]
 				at.room.SetConstraints(now, watcher, sfu.Constraints{
-					LastN: 1 + random.IntN(2), Selected: []room.SourceName{who}, OnStage: []room.SourceName{who}, Default: []int{180, 720}[random.IntN(2)],
+					LastN: 1 + random.IntN(2), Selected: []room.SourceName{who}, OnStage: []room.SourceName{who}, DefaultHeight: []int{180, 720}[random.IntN(2)],
 				})
 				at.room.Open(now)
 			}

@@ -163,7 +163,7 @@ func (b *browser) feedback(compound []byte) {
 			b.rig.t.Error(err)
 			return
 		}
-		if ssrc, _ := r.Media(); r.Type == packet.TypePayload && r.Count == packet.FormatPLI {
+		if ssrc, _ := r.MediaSSRC(); r.Type == packet.TypePayload && r.Count == packet.FormatPLI {
 			b.keyframeDue[ssrc-firstVideoSSRC] = true
 		}
 		compound = rest

@@ -83,14 +83,14 @@ func (w *wants) constraints() sfu.Constraints {
 		all.Constraints = map[room.SourceName]bridge.Constraint{}
 	}
 	c := sfu.Constraints{
-		LastN: *all.LastN, OnStage: w.onStage, Selected: w.selected, Default: all.DefaultConstraints.MaxHeight, Rate: frameRate(*all.DefaultConstraints),
-		Heights: make(map[room.SourceName]int, len(w.sources)), Rates: make(map[room.SourceName]int, len(w.sources)), Raw: bridge.Encode(all),
+		LastN: *all.LastN, OnStage: w.onStage, Selected: w.selected, DefaultHeight: all.DefaultConstraints.MaxHeight, DefaultFrameRate: frameRate(*all.DefaultConstraints),
+		Heights: make(map[room.SourceName]int, len(w.sources)), FrameRates: make(map[room.SourceName]int, len(w.sources)), Raw: bridge.Encode(all),
 	}
 	if w.assumed != nil && *w.assumed >= 0 {
-		c.Bandwidth = int(min(max(*w.assumed, 1), math.MaxInt32))
+		c.MaxBitrate = int(min(max(*w.assumed, 1), math.MaxInt32))
 	}
 	for name, one := range w.sources {
-		c.Heights[name], c.Rates[name] = one.MaxHeight, frameRate(one)
+		c.Heights[name], c.FrameRates[name] = one.MaxHeight, frameRate(one)
 	}
 	return c
 }

@@ -15,7 +15,7 @@ func TestAssumedBandwidth(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.merge(m.(bridge.ReceiverVideoConstraints))
-		return w.constraints().Bandwidth
+		return w.constraints().MaxBitrate
 	}
 	var w wants
 	for _, step := range []struct {

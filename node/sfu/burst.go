@@ -26,7 +26,7 @@ var copies = sync.Pool{New: func() any { return new([2048]byte) }}
 
 // whole reports whether nothing of the frame of in is to come.
 func (in *inbound) whole() bool {
-	return in.header.Marker || in.header.Empty() || in.origin.layer.source.kind != room.Video
+	return in.header.Marker || in.header.PaddingOnly() || in.origin.layer.source.kind != room.Video
 }
 
 // add sends what was kept and in when the frames that were begun are whole, or keeps in, of which the bytes are copied. Senders mix the

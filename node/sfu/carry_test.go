@@ -42,9 +42,9 @@ func pulled(t testing.TB, encodings int) (*rig, *person, *Relay, *lane) {
 }
 
 // marks returns the extended sequence numbers, and the marks, of what was sent.
-func (l *lane) marks() (numbers []uint64, ms []packet.Mark) {
+func (l *lane) marks() (numbers []uint64, ms []packet.RelayExtension) {
 	for _, b := range l.rtp {
-		m := packet.ReadMark(b)
+		m := packet.ReadRelayExtension(b)
 		numbers, ms = append(numbers, m.Extended(binary.BigEndian.Uint16(b[2:]))), append(ms, m)
 	}
 	return numbers, ms

@@ -27,7 +27,7 @@ func TestFeedbackCrossesEveryChange(t *testing.T) {
 			case what == 2:
 				r.do(r.room.SetSources(r.now, p.id, p.source(1 + rnd.IntN(3))[:rnd.IntN(3)]))
 			case what < 8:
-				r.do(r.room.SetConstraints(r.now, l.id, Constraints{LastN: rnd.IntN(2), Default: 180 << rnd.IntN(3), OnStage: names(p.camera())}))
+				r.do(r.room.SetConstraints(r.now, l.id, Constraints{LastN: rnd.IntN(2), DefaultHeight: 180 << rnd.IntN(3), OnStage: names(p.camera())}))
 			}
 			for _, n := range r.order() {
 				if n != l.n {

@@ -25,7 +25,7 @@ func TestOneSlotFollowsSourcesOfAnyCodec(t *testing.T) {
 		var got []media
 		for i := range 20 {
 			p := []*person{a, b}[i%2]
-			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, Default: 720, Selected: names(p.camera())}))
+			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 720, Selected: names(p.camera())}))
 			r.wait(time.Duration(i*10) * time.Millisecond)
 			a.film(false, 0)
 			b.film(false, 0)
@@ -149,7 +149,7 @@ func TestContinuousOverSources(t *testing.T) {
 			case event < 2 || i == 0:
 				p := people[rapid.IntRange(0, 2).Draw(rt, "who")]
 				height := rapid.SampledFrom([]int{180, 360, 720}).Draw(rt, "height")
-				r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, Default: height, Selected: names(p.camera())}))
+				r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: height, Selected: names(p.camera())}))
 			case event == 2:
 				sending = rapid.SampledFrom([][]int{{0, 1, 2}, {0, 1}, {0}}).Draw(rt, "sending")
 			case event == 3:

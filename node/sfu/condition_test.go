@@ -16,7 +16,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
 	r.do(r.room.SetDominant(r.now, b.id, nil))
-	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, OnStage: []room.SourceName{a.camera()}}))
+	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, OnStage: []room.SourceName{a.camera()}}))
 	thin := &thinLine{person: c, rate: 20e6, queue: 200_000, recorder: twcc.New(9)}
 	var last DownlinkStatus
 	var gets []room.SourceName

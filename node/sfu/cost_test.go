@@ -29,7 +29,7 @@ func fanOut(t testing.TB, n int, codec Codec) (send func(), receivers []*Partici
 		id := endpoint(byte(10 + i))
 		p := r.room.Join(r.now, id, &sink{})
 		p.Connected(r.now)
-		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, Default: 720}))
+		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 		receivers = append(receivers, p)
 	}
 	a.film(true, 0)
@@ -93,7 +93,7 @@ func TestWhoWaitsForSilentCamerasRests(t *testing.T) {
 	}
 	p := r.room.Join(r.now, endpoint(99), &sink{})
 	p.Connected(r.now)
-	r.do(r.room.SetConstraints(r.now, p.id, Constraints{LastN: -1, Default: 720}))
+	r.do(r.room.SetConstraints(r.now, p.id, Constraints{LastN: -1, DefaultHeight: 720}))
 	open := 0
 	for _, s := range p.down.slots {
 		if s.open {

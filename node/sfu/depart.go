@@ -71,7 +71,7 @@ func (r *Room) arrive(now time.Time, id room.EndpointID, out Egress, plain bool)
 	withLock(&p.down.mu, func() {
 		p.out = out
 		p.down.connected, p.down.frozen, p.down.bySSRC = false, false, map[uint32]*slot{}
-		p.down.line, p.down.sounds = bwe.Line{}, nil // of an earlier stay here
+		p.down.line, p.down.sounds = bwe.Estimator{}, nil // of an earlier stay here
 	})
 	for _, s := range p.sources {
 		s.single, s.told, s.notice = false, none, receivedNotice{}
@@ -101,7 +101,7 @@ func (p *Participant) goOn(s *source, now time.Time) {
 		a := p.arriving[i]
 		if !l.stats.Started() || (a.Extended-l.stats.Extended()+follows)&(1<<40-1) > 2*follows {
 			l.stats.Resume(a.Extended, now)
-			l.missing.Forget()
+			l.missing.Reset()
 			l.extended, l.last = l.stats.Extended(), now
 		}
 		if l.height == 0 {
@@ -169,7 +169,7 @@ func (r *Room) Prefetch(now time.Time, id room.EndpointID, wants []Subscription)
 // catchUp sends what the cache has of the source in s behind the last packet that was sent at another node.
 func (d *downlink) catchUp(s *slot, now time.Time) {
 	from, _ := s.stream.Running()
-	last, running := s.stream.Last()
+	last, running := s.stream.LastSourceSeq()
 	if !running || from.layer == nil {
 		return
 	}
@@ -189,8 +189,8 @@ func (d *downlink) catchUp(s *slot, now time.Time) {
 		if !found || packet.Parse(b, d.p.set.extensions, &in.header) != nil {
 			continue
 		}
-		in.mark, in.marked = packet.Mark(note&^inside), note&inside != 0
-		if f := d.p.set.formats[in.header.PayloadType]; f.codec != Opus && !in.header.Empty() &&
+		in.mark, in.marked = packet.RelayExtension(note&^inside), note&inside != 0
+		if f := d.p.set.formats[in.header.PayloadType]; f.codec != Opus && !in.header.PaddingOnly() &&
 			in.picture.read(f.codec, b, &in.header, in.header.Payload, l.structure.Load()) != nil {
 			in.picture = picture{}
 		}

@@ -116,7 +116,7 @@
 // origin to leaf is chosen elsewhere (cascade/route).
 //
 // To a relay go the packets of the forwarding table as they are: SSRC, sequence number and timestamp are the sender's all
-// the way, and only the leg of a receiver writes others. The origin adds the mark (node/sfu/packet, [packet.Mark]): what
+// the way, and only the leg of a receiver writes others. The origin adds the mark (node/sfu/packet, [packet.RelayExtension]): what
 // nobody behind it needs to read payloads for. Its cycle makes the sequence number one of 40 bits that never goes back for an encoding:
 // it begins with the clock's seconds, goes on over wraps, and jumps by two when the sender's stream begins anew. A Remote's packets go on
 // to relays with the mark that they came with. Before a packet goes to a participant the mark is blanked.

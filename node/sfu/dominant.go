@@ -94,7 +94,7 @@ func (r *Room) listen(now time.Time) []Effect {
 	}
 	slices.SortStableFunc(r.levels, func(a, b heard) int { return a.at.Compare(b.at) })
 	for _, l := range r.levels {
-		r.detector.Level(l.p.id, l.level.level, l.at)
+		r.detector.OnLevel(l.p.id, l.level.level, l.at)
 	}
 	r.detector.Tick(now)
 	var fx []Effect

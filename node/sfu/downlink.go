@@ -23,7 +23,7 @@ type downlink struct {
 	transport uint16 // next transport-wide sequence number
 	packets   uint64 // that were forwarded
 	octets    uint64 // of them
-	line      bwe.Line
+	line      bwe.Estimator
 
 	slots    []*slot
 	bySSRC   map[uint32]*slot
@@ -95,11 +95,11 @@ func (d *downlink) pass(s *slot, in *inbound) []byte {
 	}
 	from, begins, needed := s.meet(in)
 	if needed && s.thin(in) {
-		s.stream.Drop(from, &in.rtp)
+		s.stream.SkipFrame(from, &in.rtp)
 		return nil
 	}
 	if in.rungs&numbered != 0 && !in.late {
-		left := in.mark.Left() // those that a node before this one left out
+		left := in.mark.Skipped() // those that a node before this one left out
 		if !needed {
 			left++
 		}
@@ -132,7 +132,7 @@ func (d *downlink) pass(s *slot, in *inbound) []byte {
 	d.packets++
 	d.octets += uint64(len(b))
 	if in.marked {
-		packet.DropMark(b)
+		packet.DropRelayExtension(b)
 	}
 	return b
 }
@@ -156,7 +156,7 @@ func (d *downlink) wait(s *slot, in *inbound) {
 func (d *downlink) stamp(b []byte, transport, sendTime int, sent uint32) {
 	if transport != 0 {
 		packet.PatchTransportSeq(b, transport, d.transport)
-		d.line.Sent(d.transport, len(b)+around, sent)
+		d.line.OnPacketSent(d.transport, len(b)+around, sent)
 		d.transport++
 	}
 	d.spend(len(b))
@@ -239,7 +239,7 @@ func (d *downlink) renew(now time.Time) {
 // report sends a sender report of s: our time now, and the timestamp that a packet taken now would have.
 func (d *downlink) report(s *slot, now time.Time) {
 	from, _ := s.stream.Running()
-	offset, last := s.stream.Offset()
+	offset, last := s.stream.TimestampOffset()
 	l := from.layer
 	var r senderReport
 	withLock(&l.mu, func() { r = l.report })

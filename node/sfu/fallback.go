@@ -61,7 +61,7 @@ func (l *ladder) height(layer int) int {
 	if h := l.encodings[layer].Height; h > 0 {
 		return h
 	}
-	return allocate.Nominal(layer, l.count)
+	return allocate.NominalHeight(layer, l.count)
 }
 
 // usualBitrate returns what a layer of that height usually takes.

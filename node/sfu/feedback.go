@@ -14,11 +14,11 @@ func (d *downlink) arrived(body []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before := d.line.Carries()
-	if len(body) < 8 || !d.line.Feedback(body[8:], rtt, now) {
+	before := d.line.Estimate()
+	if len(body) < 8 || !d.line.OnFeedback(body[8:], rtt, now) {
 		d.counters.MalformedRTCP++
 	}
-	if d.line.Back() {
+	if d.line.OutageEnded() {
 		d.renew(now)
 	}
 	d.follow(before, now)
@@ -30,19 +30,19 @@ func (d *downlink) estimated(bits int, ssrcs []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before, beside := d.line.Carries(), d.sound()
+	before, beside := d.line.Estimate(), d.sound()
 	for ssrc := range slices.Chunk(ssrcs, 4) {
 		if s := d.bySSRC[binary.BigEndian.Uint32(ssrc)]; s != nil && s.kind == room.Audio {
 			beside = 0
 		}
 	}
-	d.line.REMB(bits, beside, now)
+	d.line.OnREMB(bits, beside, now)
 	d.follow(before, now)
 }
 
 // follow plans at once when the line carries less than before.
 func (d *downlink) follow(before int, now time.Time) {
-	if carries := d.line.Carries(); carries > 0 && (before == 0 || carries < before) {
+	if carries := d.line.Estimate(); carries > 0 && (before == 0 || carries < before) {
 		d.planned = time.Time{}
 		d.plan(now)
 		d.p.gets.stir()

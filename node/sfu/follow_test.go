@@ -167,7 +167,7 @@ func TestContinuousAcrossALink(t *testing.T) {
 		if tail[0].layer != 2 {
 			rt.Fatalf("encoding %d at the end", tail[0].layer)
 		}
-		if m.sites[1].room.sources[a.camera()].layers[2].missing.Any() {
+		if m.sites[1].room.sources[a.camera()].layers[2].missing.HasMissing() {
 			rt.Fatal("something is missing still")
 		}
 	})

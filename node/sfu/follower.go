@@ -16,7 +16,7 @@ type follower struct {
 }
 
 // pass returns the mark that a packet of l goes on with, if it does.
-func (f *follower) pass(l *layer, m packet.Mark) (packet.Mark, bool) {
+func (f *follower) pass(l *layer, m packet.RelayExtension) (packet.RelayExtension, bool) {
 	if l.index != f.at {
 		if !m.Keyframe() || l.index != f.goal {
 			return m, false
@@ -34,7 +34,7 @@ func (f *follower) pass(l *layer, m packet.Mark) (packet.Mark, bool) {
 }
 
 // lift returns the mark that a packet of l has for the other node, which may be one that needs nothing of this.
-func (f *follower) lift(l *layer, m packet.Mark) packet.Mark {
+func (f *follower) lift(l *layer, m packet.RelayExtension) packet.RelayExtension {
 	if f == nil || f.lifts[l.index] == 0 {
 		return m
 	}

@@ -92,12 +92,12 @@ func TestEffectsComeBeforeMedia(t *testing.T) {
 	b := r.known(2)
 	b.Participant = r.room.Join(r.now, b.id, b.wire)
 	b.Connected(r.now)
-	fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, Default: 720})
+	fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720})
 	if len(of[VideoMap](fx)) != 1 || len(of[AudioMap](fx)) != 1 {
 		t.Fatalf("effects %+v, want a map of each kind", fx)
 	}
 	// A call that has nothing to tell does not open what the one before told of.
-	if fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, Default: 720}); len(fx) != 0 {
+	if fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720}); len(fx) != 0 {
 		t.Fatalf("the same again: %+v", fx)
 	}
 	a.film(true, 0)
@@ -117,7 +117,7 @@ func TestWithdrawnBeforeOpen(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	b.want(-1, 0)
-	r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, Default: 720})
+	r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720})
 	r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1})
 	r.room.Open(r.now)
 	a.film(true, 0)
@@ -134,7 +134,7 @@ func TestAnOldTableDoesNoHarm(t *testing.T) {
 	c.Participant = r.room.Join(r.now, c.id, c.wire)
 	c.Connected(r.now)
 	see := func(p *person) {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, Default: 180, Selected: names(p.camera())}))
+		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 180, Selected: names(p.camera())}))
 	}
 	see(a)
 	var in inbound

@@ -155,10 +155,10 @@ func (d *downlink) announceJump() {
 			continue
 		}
 		if s.kind == room.Audio {
-			d.sendOne(packet.AppendEmpty(d.p.out.Buffer(), set.audio, st.LastSeq, st.LastTS, s.ssrc))
+			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.audio, st.LastSeq, st.LastTS, s.ssrc))
 		} else if set.padding != 0 {
-			d.sendOne(packet.AppendEmpty(d.p.out.Buffer(), set.formats[set.padding].original, st.LastSeq, st.LastTS, s.ssrc))
-			d.sendOne(packet.AppendEmpty(d.p.out.Buffer(), set.padding, s.rtxSeq, st.LastTS, s.rtx))
+			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.formats[set.padding].original, st.LastSeq, st.LastTS, s.ssrc))
+			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.padding, s.rtxSeq, st.LastTS, s.rtx))
 			s.rtxSeq++
 		}
 	}

@@ -41,19 +41,19 @@ func (h *hop) forwarded(seq uint16) bool { return int(h.newest-seq) < h.span }
 
 // thin decides whether the packet in of a scalable stream goes to a node that takes some rungs, and returns its mark: numbers stay what they
 // are, and the mark says how many packets directly before it are left out.
-func (h *hop) thin(in *inbound, takes encodingSet) (packet.Mark, bool) {
+func (h *hop) thin(in *inbound, takes encodingSet) (packet.RelayExtension, bool) {
 	needed := in.rungs&takes&^numbered != 0
 	if in.late {
-		return in.mark.WithLeft(0), needed
+		return in.mark.WithSkipped(0), needed
 	}
-	left := in.mark.Left() // by the node before this one
+	left := in.mark.Skipped() // by the node before this one
 	if in.header.Seq-uint16(left) == h.next {
 		left += h.left
 	}
 	h.next, h.left = in.header.Seq+1, 0
-	if !needed && left < packet.MostLeft {
+	if !needed && left < packet.MaxSkipped {
 		h.left = left + 1
 		return 0, false
 	}
-	return in.mark.WithLeft(min(left, packet.MostLeft)), true
+	return in.mark.WithSkipped(min(left, packet.MaxSkipped)), true
 }

@@ -113,7 +113,7 @@ var shapes = map[string]shape{
 		return append(b, 0, 0, 3)
 	},
 	"a mark of its own making": func(t testing.TB, b []byte) []byte {
-		return packet.AppendMarked(nil, b, packet.NewMark(7).WithCycle(99).WithPicture(true, &packet.Descriptor{}))
+		return packet.AppendWithRelayExtension(nil, b, packet.NewRelayExtension(7).WithCycle(99).WithVideo(true, &packet.Descriptor{}))
 	},
 }
 
@@ -196,8 +196,8 @@ func TestUnreadablePayloads(t *testing.T) {
 			}
 			p.Payload[7], p.Payload[8] = a.n, byte(layer)
 			b, _ = p.Marshal()
-			mark := packet.NewMark(uint8(layer)).WithCycle(uint32(100+layer)).WithPicture(i%30 == 0 && j == 0, &packet.Descriptor{})
-			leaf.RTP("upstream", a.camera(), layer, packet.AppendMarked(nil, b, mark), m.now)
+			mark := packet.NewRelayExtension(uint8(layer)).WithCycle(uint32(100+layer)).WithVideo(i%30 == 0 && j == 0, &packet.Descriptor{})
+			leaf.RTP("upstream", a.camera(), layer, packet.AppendWithRelayExtension(nil, b, mark), m.now)
 		}
 		m.wait(20 * time.Millisecond)
 	}

@@ -24,11 +24,11 @@ func (u *uplink) ask(now time.Time) {
 		received := !s.table.Load().empty()
 		for _, l := range s.layers {
 			if !received || !s.caches(l) || l.isShed() {
-				l.missing.Forget()
+				l.missing.Reset()
 				l.pending = false
 				continue
 			}
-			if l.missing.Any() {
+			if l.missing.HasMissing() {
 				u.nack(l, rtt, now)
 			}
 			if l.pending {

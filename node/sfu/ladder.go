@@ -39,14 +39,14 @@ type ladder struct {
 // rung returns the encoding for a receiver that wants a height, none when nothing comes.
 func (l *ladder) rung(height int) int {
 	all := l.encodings[:l.count]
-	return allocate.Layer(all, l.ceiling(height))
+	return allocate.SelectLayer(all, l.ceiling(height))
 }
 
 func (l *ladder) ceiling(height int) int {
 	if l.desktop {
 		height = allocate.Unlimited
 	}
-	return allocate.Ceiling(l.encodings[:l.count], height)
+	return allocate.MaxLayer(l.encodings[:l.count], height)
 }
 
 // encodingSet is a set of encodings or other rungs: bit i stands for rung i.
@@ -96,10 +96,10 @@ func (l *ladder) needs(from *layer, h *packet.Header, p *picture) encodingSet {
 	}
 	all := encodingSet(1)<<l.count - 1
 	switch {
-	case h.Empty():
+	case h.PaddingOnly():
 		return numbered | all
-	case p.dependency.At != 0:
-		return numbered | all&encodingSet(p.dependency.Needed)
+	case p.dependency.Offset != 0:
+		return numbered | all&encodingSet(p.dependency.NeededLayers)
 	}
 	return numbered | all&^(1<<p.SID-1)
 }
@@ -134,7 +134,7 @@ func (s *source) step(l *layer, p *picture, key bool, now time.Time) {
 		s.rungs[at].height = l.height
 	}
 	changes := false
-	if active := p.dependency.Active; active != 0 {
+	if active := p.dependency.ActiveLayers; active != 0 {
 		for i := range s.spatial {
 			if active>>i&1 == 0 && !s.rungs[i].last.IsZero() {
 				s.rungs[i].last, changes = time.Time{}, true
@@ -186,7 +186,7 @@ func (s *source) comes(i int, now time.Time) bool {
 		known := s.layers[0].structure.Load()
 		if known == nil { // VP9: who gets a layer gets all below too, and needs no other when it ends
 			return s.layers[0].active(now)
-		} else if !known.Has(i) {
+		} else if !known.HasSpatialLayer(i) {
 			return false
 		}
 	}

@@ -20,7 +20,7 @@ type local struct {
 
 func newLocal(u *uplink) *local { return &local{up: u, recorder: twcc.New(u.p.ssrc)} }
 
-func (o *local) notice(*layer, packet.Mark, time.Time) {}
+func (o *local) notice(*layer, packet.RelayExtension, time.Time) {}
 
 func (o *local) whole() bool { return true }
 
@@ -34,7 +34,7 @@ func (o *local) tick(now time.Time) (waiting bool) {
 		o.reported = now
 		o.report(now)
 	}
-	return o.recorder.Waiting()
+	return o.recorder.HasPending()
 }
 
 // send sends the compound in o.rtcp.
@@ -51,7 +51,7 @@ func (o *local) feedback(now time.Time) {
 			return
 		}
 		o.rtcp = packet.AppendRR(o.rtcp[:0], o.up.p.ssrc, nil)
-		o.rtcp = o.recorder.Append(o.rtcp, o.media, now)
+		o.rtcp = o.recorder.AppendFeedback(o.rtcp, o.media, now)
 		o.send()
 	}
 }
@@ -69,8 +69,8 @@ func (o *local) report(now time.Time) {
 				continue
 			}
 			o.blocks = append(o.blocks, packet.ReportBlock{
-				SSRC: l.ssrc, FractionLost: r.FractionLost, TotalLost: r.TotalLost, Highest: r.Highest,
-				Jitter: r.Jitter, LastReport: r.LastReport, SinceLast: r.SinceLastInNTP,
+				SSRC: l.ssrc, FractionLost: r.FractionLost, TotalLost: r.TotalLost, HighestSeq: r.HighestSeq,
+				Jitter: r.Jitter, LSR: r.LSR, DLSR: r.DLSR,
 			})
 		}
 	}
@@ -110,7 +110,7 @@ func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
 	l := s.layer
 	from.media = l.ssrc
 	if s.rtx {
-		if b, ok = packet.Unwrap(b, h, f.original, l.ssrc); !ok {
+		if b, ok = packet.UnwrapRTX(b, h, f.original, l.ssrc); !ok {
 			return false // a probe
 		}
 		if packet.Parse(b, set.extensions, h) != nil {

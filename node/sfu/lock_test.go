@@ -53,7 +53,7 @@ func TestNoBufferIsSentTwiceAfterAPanic(t *testing.T) {
 	r := newRig(t)
 	a, viewer, egress := r.join(1, 1), r.known(2), &faultyEgress{taken: map[*byte]int{}}
 	viewer.Participant = r.room.Join(r.now, viewer.id, egress)
-	r.do(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: -1, Default: 720, Bandwidth: 5_000_000}))
+	r.do(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 5_000_000}))
 	r.wait(time.Second)
 	a.film(true, 0) // waits in the pacer
 	func() {

@@ -19,7 +19,7 @@ func TestAParticipantOfALargeRoomIsSmall(t *testing.T) {
 			{Name: room.SourceName(id + "-v0"), VideoType: room.Camera, Encodings: []room.Encoding{{SSRC: cameraSSRC(0), RTX: cameraRTX(0)}}},
 		}))
 		r.room.participants[id].Connected(r.now)
-		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, Default: 720}))
+		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 		r.fx = nil
 	}
 	if slots := len(r.room.list[0].down.slots); slots != 2*(people-1) {

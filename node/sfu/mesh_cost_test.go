@@ -36,13 +36,13 @@ func passOn(t testing.TB, n int, codec Codec, remote bool) (send func(), out *dr
 		r.do(r.room.Subscribe(r.now, node, a.camera(), []int{720}))
 		id := endpoint(byte(10 + i))
 		r.room.Join(r.now, id, &sink{}).Connected(r.now)
-		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, Default: 720}))
+		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 	}
-	mark := packet.NewMark(0).WithCycle(4)
+	mark := packet.NewRelayExtension(0).WithCycle(4)
 	key, other := a.frame(0, true)[0], append(a.frame(0, false)[0], make([]byte, 1060)...)
 	if remote {
-		key = packet.AppendMarked(nil, key, mark.WithPicture(true, &packet.Descriptor{}))
-		other = packet.AppendMarked(nil, other, mark)
+		key = packet.AppendWithRelayExtension(nil, key, mark.WithVideo(true, &packet.Descriptor{}))
+		other = packet.AppendWithRelayExtension(nil, other, mark)
 	}
 	deliver := func(b []byte) {
 		if remote {

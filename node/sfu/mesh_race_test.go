@@ -57,8 +57,8 @@ func TestConcurrentCrossing(t *testing.T) {
 		for l := range 3 {
 			fromHere = append(fromHere, local.frame(l, i%10 == 0)...)
 			for j, b := range there.frame(l, i%10 == 0) {
-				mark := packet.NewMark(uint8(l)).WithCycle(uint32(i/10*3+l)).WithPicture(i%10 == 0 && j == 0, &packet.Descriptor{})
-				fromThere = append(fromThere, packet.AppendMarked(nil, b, mark))
+				mark := packet.NewRelayExtension(uint8(l)).WithCycle(uint32(i/10*3+l)).WithVideo(i%10 == 0 && j == 0, &packet.Descriptor{})
+				fromThere = append(fromThere, packet.AppendWithRelayExtension(nil, b, mark))
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func TestConcurrentCrossing(t *testing.T) {
 		run(func(i int, now time.Time) {
 			n := (2*i + worker) % len(fromThere)
 			b := slices.Clone(fromThere[n])
-			m.RTP("upstream", there.camera(), int(packet.ReadMark(b).Encoding()), b, now)
+			m.RTP("upstream", there.camera(), int(packet.ReadRelayExtension(b).Encoding()), b, now)
 			if i%20 == 0 {
 				m.Tick(now)
 				m.RTCP(there.camera(), 0, report, now)

@@ -118,8 +118,8 @@ func (c *cable) back(source room.SourceName, encoding int, b []byte) {
 func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte) {
 	b = slices.Clone(b)
 	report := packet.TypeSR <= b[1] && b[1] <= packet.TypePayload
-	if m := packet.ReadMark(b); c.single && m.Each() {
-		packet.SetMark(b, m&^packet.Mark(0).ForEach())
+	if m := packet.ReadRelayExtension(b); c.single && m.PerEncoding() {
+		packet.SetRelayExtension(b, m&^packet.RelayExtension(0).WithPerEncoding())
 	}
 	c.sent++
 	c.octets += len(b)
@@ -362,8 +362,8 @@ func seen(t judge, got []media, ssrc uint32, holes int) []media {
 func clean(t judge, got []media) {
 	t.Helper()
 	for _, m := range got {
-		if m.GetExtension(packet.MarkID) != nil {
-			t.Fatalf("a client got the mark %x", m.GetExtension(packet.MarkID))
+		if m.GetExtension(packet.RelayExtensionID) != nil {
+			t.Fatalf("a client got the mark %x", m.GetExtension(packet.RelayExtensionID))
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (d *downlink) spend(size int) {
 
 // outdate drops what still waits of s, whose pictures begin anew with the number first: nobody needs it any more, nor asks for it in vain.
 func (d *downlink) outdate(s *slot, first uint16) {
-	s.stream.Outdate(first)
+	s.stream.ExpireBefore(first)
 	d.drop(s)
 }
 
@@ -62,7 +62,7 @@ func (d *downlink) drop(s *slot) {
 
 // repeatRate returns how many bytes a second, and at once, may be sent again.
 func (d *downlink) repeatRate() (rate, burst int) {
-	limit, known := d.line.Limit()
+	limit, known := d.line.TargetBitrate()
 	if !known {
 		return budgetRate, budgetBurst
 	}
@@ -71,7 +71,7 @@ func (d *downlink) repeatRate() (rate, burst int) {
 
 // release sends what the line has room for at now.
 func (d *downlink) release(now time.Time) {
-	limit, known := d.line.Limit()
+	limit, known := d.line.TargetBitrate()
 	if !known && len(d.queue) == 0 {
 		d.released = now
 		return

@@ -27,7 +27,7 @@ func (p *picture) read(c Codec, b []byte, h *packet.Header, at int, known *packe
 			return err
 		}
 		h.Dependency(b, &p.dependency, known)
-		if d := &p.dependency; d.At != 0 {
+		if d := &p.dependency; d.Offset != 0 {
 			p.Start, p.End, p.Keyframe = d.Start, d.End, d.Start && d.Structure != nil
 			p.SID, p.TID = d.SID, d.TID
 			if d.Structure != nil {
@@ -40,11 +40,11 @@ func (p *picture) read(c Codec, b []byte, h *packet.Header, at int, known *packe
 
 // numbers returns what the rewriting reads of a packet.
 func (p *picture) numbers(h *packet.Header) rewrite.Packet {
-	return rewrite.Packet{Seq: h.Seq, TS: h.TS, Picture: p.Picture, TL0: p.TL0, Frame: p.dependency.Frame, Empty: h.Empty()}
+	return rewrite.Packet{Seq: h.Seq, TS: h.TS, PictureID: p.PictureID, TL0: p.TL0, FrameNumber: p.dependency.FrameNumber, PaddingOnly: h.PaddingOnly()}
 }
 
 // patch writes the outgoing numbers into b.
 func (p *picture) patch(b []byte, m *rewrite.Mapped) {
-	p.Patch(b, m.Picture, m.TL0)
-	p.dependency.PatchFrame(b, m.Frame)
+	p.Patch(b, m.PictureID, m.TL0)
+	p.dependency.PatchFrameNumber(b, m.FrameNumber)
 }

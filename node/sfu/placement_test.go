@@ -165,7 +165,7 @@ func recoveryWhileMuted(t *testing.T, where placement) {
 			muted bool
 		}{{0, false}, {limit, false}, {0, true}, {0, false}} {
 			r.do(r.room.SetVideoType(r.now, a.camera(), a.source(3)[1].VideoType, step.muted))
-			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, Bandwidth: step.limit}))
+			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.limit}))
 			r.film(v, 2*time.Second, a)
 		}
 		if layer, told := c.slot(a.camera()).at.Load(), c.condition(); layer != 2 || !told.easy() {

@@ -40,7 +40,7 @@ func TestPlainMode(t *testing.T) {
 			t.Errorf("sender %d on %d", m.sender, m.SSRC)
 		}
 	}
-	r.do(r.room.SetConstraints(r.now, b.id, Constraints{LastN: 1, Default: 180, Selected: names(c.camera())}))
+	r.do(r.room.SetConstraints(r.now, b.id, Constraints{LastN: 1, DefaultHeight: 180, Selected: names(c.camera())}))
 	a.film(true, 0)
 	c.film(true, 0)
 	for _, m := range b.wire.take(t) {

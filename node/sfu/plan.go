@@ -26,7 +26,7 @@ func (d *downlink) assume(bits int) {
 // limit returns how many bits a second there are to share, 0 when there is no limit. An assumed bandwidth only ever lowers it: more
 // than the line carries would break the sound.
 func (d *downlink) limit() int {
-	if carries := d.line.Carries(); d.assumed == 0 || carries > 0 && carries < d.assumed {
+	if carries := d.line.Estimate(); d.assumed == 0 || carries > 0 && carries < d.assumed {
 		return carries
 	}
 	return d.assumed
@@ -59,7 +59,7 @@ func (d *downlink) plan(now time.Time) {
 	for _, s := range pictures {
 		all += s.cost(s.goalOf(mostEncodings))
 	}
-	d.line.Wants(all, now)
+	d.line.SetDemand(all, now)
 	var caps [mostSlots]int
 	for i, s := range pictures {
 		caps[i], s.slower = mostEncodings, 0
@@ -159,7 +159,7 @@ func (d *downlink) lower(s *slot, highest int, now time.Time) {
 		return
 	}
 	s.source.let(s, s.aim())
-	if d.line.Stands() {
+	if d.line.Overusing() {
 		d.drop(s)
 		s.stop()
 		s.since = stampOf(now)

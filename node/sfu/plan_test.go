@@ -68,7 +68,7 @@ func testAssumedBandwidth(t *testing.T, where placement) {
 		{1e6, 10e6, 500e3, 1e6},
 	} {
 		v.rate = step.line
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, Bandwidth: step.assumed}))
+		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.assumed}))
 		r.film(v, 4*time.Second, a)
 		if bits := r.forwarded(v, a); bits < step.least || bits > step.most {
 			t.Errorf("%+v: %d bits a second", step, bits)
@@ -89,7 +89,7 @@ func testACameraThatStalls(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, c := r.sender(1, 3), r.join(3, 1)
 	v := newViewer(newThinLine(c, 20e6, 60_000))
-	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, Default: 720, Bandwidth: 1_300_000}))
+	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 1_300_000}))
 	r.film(v, 4200*time.Millisecond, a)
 	r.film(v, 400*time.Millisecond)
 	for k := range 20 {

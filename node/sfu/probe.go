@@ -24,7 +24,7 @@ func (d *downlink) probe(now time.Time, since time.Duration) {
 			continue
 		}
 		less = less || s.slower > 0 || s.goalOf(int(s.cap.Load())) != s.goalOf(mostEncodings)
-		if _, running := s.stream.Now(); running || through == nil {
+		if _, running := s.stream.LastTimestamp(); running || through == nil {
 			through = s
 		}
 	}
@@ -32,7 +32,7 @@ func (d *downlink) probe(now time.Time, since time.Duration) {
 		return
 	}
 	for range d.paddingDue(now, since) {
-		ts, _ := through.stream.Now()
+		ts, _ := through.stream.LastTimestamp()
 		b, transport, sendTime := packet.AppendPadding(d.p.out.Buffer(), d.p.set.extensions, d.p.set.padding, through.rtxSeq, ts, through.rtx)
 		through.rtxSeq++
 		d.stamp(b, transport, sendTime, packet.SendTime(now))
@@ -43,10 +43,10 @@ func (d *downlink) probe(now time.Time, since time.Duration) {
 // paddingDue returns how many packets of padding are to go now, so long after the last time.
 func (d *downlink) paddingDue(now time.Time, since time.Duration) int {
 	bytes := func(bits int, in time.Duration) int { return int(float64(min(bits, mostPadding)) * in.Seconds() / 8) }
-	if limit := d.line.Carries(); d.line.ByREMB() {
+	if limit := d.line.Estimate(); d.line.UsesREMB() {
 		d.padding = max(d.padding+bytes(limit, since)-d.spent, -bytes(limit, mostLag/2))
 	} else {
-		d.padding += bytes(d.line.Probe(now), since)
+		d.padding += bytes(d.line.ProbeBitrate(now), since)
 	}
 	n := max(d.padding+packet.PaddingSize-1, 0) / packet.PaddingSize
 	d.padding -= n * packet.PaddingSize

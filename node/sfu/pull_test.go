@@ -223,7 +223,7 @@ func TestNothingAfterTheEnd(t *testing.T) {
 	out.clear()
 	in := inbound{to: old, bytes: a.frame(0, false)[0], origin: origin{layer: s.layers[0]}, at: r.now}
 	a.burst.deliver([]inbound{in})
-	old.pulls[0].report(s.layers[0], make([]byte, packet.SenderInfo), 1, r.now)
+	old.pulls[0].report(s.layers[0], make([]byte, packet.SenderInfoSize), 1, r.now)
 	if len(out.rtp)+len(out.reports) != 0 {
 		t.Errorf("%d packets, %d reports", len(out.rtp), len(out.reports))
 	}

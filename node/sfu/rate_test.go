@@ -22,7 +22,7 @@ func TestFrameRate(t *testing.T) {
 		}
 	}
 	want := func(rate int) {
-		r.do(r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, Default: 720, Rate: rate}))
+		r.do(r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720, DefaultFrameRate: rate}))
 	}
 	film(20)
 	var all []media

@@ -14,7 +14,7 @@ func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) 
 		return r.take(now, nil)
 	}
 	p.constraints, p.constrained = c, true
-	p.down.assume(c.Bandwidth)
+	p.down.assume(c.MaxBitrate)
 	return r.take(now, r.settle(now, p))
 }
 

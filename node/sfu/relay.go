@@ -120,18 +120,18 @@ func (p *pull) forward(in *inbound) {
 	}
 	switch {
 	case !in.marked:
-		p.buffer = packet.AppendMarked(p.buffer[:0], b, m)
+		p.buffer = packet.AppendWithRelayExtension(p.buffer[:0], b, m)
 		b = p.buffer
 	case m != in.mark:
 		p.buffer = append(p.buffer[:0], b...)
 		b = p.buffer
-		packet.SetMark(b, m)
+		packet.SetRelayExtension(b, m)
 	}
 	p.relay.out.Send(p.name, l.index, p.class(m), b)
 }
 
 // class returns the class of a packet.
-func (p *pull) class(m packet.Mark) Class {
+func (p *pull) class(m packet.RelayExtension) Class {
 	switch s := p.source; {
 	case s.kind == room.Audio:
 		return ClassAudio
@@ -154,7 +154,7 @@ func (p *pull) report(l *layer, info []byte, ntp uint64, now time.Time) {
 	}
 	h := &p.hops[l.index]
 	h.ntp, h.reported = packet.ShortNTP(ntp), now
-	p.buffer = packet.AppendInfo(p.buffer[:0], info)
+	p.buffer = packet.AppendSenderInfo(p.buffer[:0], info)
 	p.relay.out.Send(p.name, l.index, ClassAudio, p.buffer)
 }
 
@@ -209,7 +209,7 @@ func (p *pull) control(encoding int, r *packet.RTCP, now time.Time) {
 		}
 	case r.Type == packet.TypeTransport && r.Count == packet.FormatNACK:
 		for i := 0; ; i++ {
-			first, more, ok := r.Lost(i)
+			first, more, ok := r.NACKPair(i)
 			if !ok {
 				return
 			}
@@ -230,9 +230,9 @@ func (p *pull) block(encoding int, b *packet.Block, now time.Time) {
 		return
 	}
 	h := &p.hops[encoding]
-	held := time.Duration(b.SinceLast) * time.Second >> 16
+	held := time.Duration(b.DLSR) * time.Second >> 16
 	seen := now.Sub(h.reported) - held
-	if h.reported.IsZero() || b.LastReport != h.ntp || seen < 0 || seen > 10*time.Second {
+	if h.reported.IsZero() || b.LSR != h.ntp || seen < 0 || seen > 10*time.Second {
 		return
 	}
 	p.relay.SetRTT(max(seen, time.Millisecond))
@@ -268,7 +268,7 @@ func (p *pull) retransmit(encoding int, seq uint16, now time.Time) {
 		*e = sentAgain{now.Add(-p.relay.roundTrip() / 2), seq} // the carrier's copy is on its way; the next NACK counts
 		return
 	}
-	m, ok := packet.Mark(0), false
+	m, ok := packet.RelayExtension(0), false
 	if !spent && !p.blocked.has(encoding) {
 		m, ok = p.load(l, seq)
 	}
@@ -290,25 +290,25 @@ func (p *pull) retransmit(encoding int, seq uint16, now time.Time) {
 }
 
 // load puts the packet seq of l as it goes to other nodes into the buffer.
-func (p *pull) load(l *layer, seq uint16) (packet.Mark, bool) {
+func (p *pull) load(l *layer, seq uint16) (packet.RelayExtension, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	stored, note, ok := l.ring.Get(seq)
-	m := packet.Mark(note &^ inside)
+	m := packet.RelayExtension(note &^ inside)
 	if !ok {
 		return 0, false
 	}
 	if note&inside != 0 {
 		p.buffer = append(p.buffer[:0], stored...)
-		m = p.follows.lift(l, m).WithLeft(0)
-		packet.SetMark(p.buffer, m)
+		m = p.follows.lift(l, m).WithSkipped(0)
+		packet.SetRelayExtension(p.buffer, m)
 		return m, true
 	}
 	if !m.Present() {
 		return 0, false // from before the first pull
 	}
 	m = p.follows.lift(l, m.WithCycle(cycleOf(l.placed, seq)))
-	p.buffer = packet.AppendMarked(p.buffer[:0], stored, m)
+	p.buffer = packet.AppendWithRelayExtension(p.buffer[:0], stored, m)
 	return m, true
 }
 

@@ -20,7 +20,7 @@ type remote struct {
 	to Upstream
 }
 
-func (o *remote) notice(l *layer, m packet.Mark, now time.Time) { l.source.follow(l, m, now) }
+func (o *remote) notice(l *layer, m packet.RelayExtension, now time.Time) { l.source.follow(l, m, now) }
 
 // A node may leave out what nobody here wanted.
 func (o *remote) whole() bool { return false }
@@ -116,7 +116,7 @@ func (u *uplink) relayed(name room.SourceName, encoding int, b []byte, now time.
 	set := u.p.set
 	h := &in.header
 	err := packet.Parse(b, set.extensions, h)
-	in.mark, in.marked = packet.ReadMark(b), true
+	in.mark, in.marked = packet.ReadRelayExtension(b), true
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err != nil || in.mark.Present() && int(in.mark.Encoding()) != encoding {

@@ -58,8 +58,8 @@ func newFar(t testing.TB, encodings int) *far {
 // bring delivers packets with the cycle given.
 func (f *far) bring(layer int, cycle uint32, key bool, packets ...[]byte) {
 	for i, b := range packets {
-		m := packet.NewMark(uint8(layer)).WithCycle(cycle).WithPicture(key && i == 0, &packet.Descriptor{})
-		f.m.RTP("upstream", f.a.camera(), layer, packet.AppendMarked(nil, b, m), f.now)
+		m := packet.NewRelayExtension(uint8(layer)).WithCycle(cycle).WithVideo(key && i == 0, &packet.Descriptor{})
+		f.m.RTP("upstream", f.a.camera(), layer, packet.AppendWithRelayExtension(nil, b, m), f.now)
 	}
 }
 
@@ -150,7 +150,7 @@ func TestABeginningOutOfOrder(t *testing.T) {
 	f := newFar(t, 1)
 	p := f.a.frame(0, true)
 	mark := func(i int) []byte {
-		return packet.AppendMarked(nil, p[i], packet.NewMark(0).WithCycle(3).WithPicture(i == 0, &packet.Descriptor{}))
+		return packet.AppendWithRelayExtension(nil, p[i], packet.NewRelayExtension(0).WithCycle(3).WithVideo(i == 0, &packet.Descriptor{}))
 	}
 	for _, i := range []int{1, 0, 2} {
 		f.m.RTP("upstream", f.a.camera(), 0, mark(i), f.now)
@@ -192,7 +192,7 @@ func TestOnlyWhatIsAnnounced(t *testing.T) {
 	f := newFar(t, 2)
 	key := f.a.frame(0, true)[0]
 	marked := func(encoding uint8) []byte {
-		return packet.AppendMarked(nil, key, packet.NewMark(encoding).WithCycle(1).WithPicture(true, &packet.Descriptor{}))
+		return packet.AppendWithRelayExtension(nil, key, packet.NewRelayExtension(encoding).WithCycle(1).WithVideo(true, &packet.Descriptor{}))
 	}
 	rtx := slices.Clone(key)
 	rtx[1] = rtx[1]&0x80 | 96
@@ -372,7 +372,7 @@ func TestARelayPassesOnBeforeItHasAPicture(t *testing.T) {
 	y := f.room.relays["far"]
 	out.clear()
 	y.Feedback(f.a.camera(), 1, compound(t, nackOf(f.a.seq[1]-3)), f.now)
-	if len(out.rtp) != 1 || packet.ReadMark(out.rtp[0]).Cycle() != 5 {
+	if len(out.rtp) != 1 || packet.ReadRelayExtension(out.rtp[0]).Cycle() != 5 {
 		t.Errorf("%d packets again", len(out.rtp))
 	}
 }

@@ -180,8 +180,8 @@ func FuzzBetweenNodes(f *testing.F) {
 	sender := r.known(1)
 	plain := sender.frame(0, true)[0]
 	f.Add(plain, 0)
-	f.Add(packet.AppendMarked(nil, plain, packet.NewMark(0).WithCycle(5).WithPicture(true, &packet.Descriptor{})), 0)
-	f.Add(packet.AppendMarked(nil, reshape(f, plain, 0x1000), packet.NewMark(1).WithCycle(5)), 1)
+	f.Add(packet.AppendWithRelayExtension(nil, plain, packet.NewRelayExtension(0).WithCycle(5).WithVideo(true, &packet.Descriptor{})), 0)
+	f.Add(packet.AppendWithRelayExtension(nil, reshape(f, plain, 0x1000), packet.NewRelayExtension(1).WithCycle(5)), 1)
 	f.Add(compound(f, nackOf(3, 4), &rtcp.PictureLossIndication{}, &rtcp.FullIntraRequest{FIR: []rtcp.FIREntry{{}}}), 0)
 	f.Add(compound(f, &rtcp.SenderReport{SSRC: cameraSSRC(0), NTPTime: 1 << 63, Reports: []rtcp.ReceptionReport{{}}}), 0)
 	f.Fuzz(func(t *testing.T, b []byte, encoding int) {
@@ -193,9 +193,9 @@ func FuzzBetweenNodes(f *testing.F) {
 		c := r.join(2, 1)
 		y := r.room.JoinRelay(r.now, "far", &lane{})
 		r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
-		mark := packet.NewMark(0).WithCycle(5).WithPicture(true, &packet.Descriptor{})
+		mark := packet.NewRelayExtension(0).WithCycle(5).WithVideo(true, &packet.Descriptor{})
 		for i := range 3 {
-			m.RTP("upstream", a.camera(), 0, packet.AppendMarked(nil, a.frame(0, true)[i], mark), r.now)
+			m.RTP("upstream", a.camera(), 0, packet.AppendWithRelayExtension(nil, a.frame(0, true)[i], mark), r.now)
 		}
 		m.RTP("upstream", a.camera(), encoding, append([]byte(nil), b...), r.now)
 		m.RTP("upstream", a.mic(), encoding, append([]byte(nil), b...), r.now)
@@ -208,7 +208,7 @@ func FuzzBetweenNodes(f *testing.F) {
 			if p.Unmarshal(b) != nil {
 				continue // came so
 			}
-			if packet.ReadMark(b).Present() {
+			if packet.ReadRelayExtension(b).Present() {
 				t.Fatalf("a client got the mark of %x", b)
 			}
 		}

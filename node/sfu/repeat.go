@@ -70,7 +70,7 @@ func (d *downlink) repeat(b []byte, h *packet.Header, now time.Time) bool {
 // sendAgain sends b, a packet that is stamped, and the same so many times more.
 func (d *downlink) sendAgain(b []byte, h *packet.Header, times int, keep *[]byte, now time.Time) {
 	if times > 0 && h.TransportSeq != 0 {
-		d.line.Again(d.transport-1, times)
+		d.line.OnDuplicatesSent(d.transport-1, times)
 	}
 	for range times {
 		d.spend(len(b))

@@ -35,7 +35,7 @@ func TestSoundOverALossyLine(t *testing.T) {
 				}
 			}
 			for recorder.Due(r.now) {
-				b.RTCP(recorder.Append(nil, 1, r.now), r.now)
+				b.RTCP(recorder.AppendFeedback(nil, 1, r.now), r.now)
 			}
 			others += len(c.wire.take(t))
 		}

@@ -63,12 +63,12 @@ func (d *downlink) resend(s *slot, seq uint16, now time.Time) {
 	}
 	d.sounds.asked = stampOf(now)
 	e := d.sounds.find(s.ssrc, seq)
-	if e == nil || e.times == mostResent || e.sent.age(now) > soundAge || e.again.age(now) < d.repeatsApart() || d.line.Stands() {
+	if e == nil || e.times == mostResent || e.sent.age(now) > soundAge || e.again.age(now) < d.repeatsApart() || d.line.Overusing() {
 		d.counters.RetransmitsRefused++
 		return
 	}
 	if e.transport != 0 {
-		d.line.Lost(binary.BigEndian.Uint16(e.sealed[e.transport:]))
+		d.line.OnRetransmit(binary.BigEndian.Uint16(e.sealed[e.transport:]))
 	}
 	e.again, e.times = stampOf(now), e.times+1
 	d.counters.Retransmitted++

@@ -94,7 +94,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 			if packet.Parse(stored, d.p.set.extensions, &h) == nil {
 				f = &d.p.set.formats[h.PayloadType]
 				if f.rtx != 0 && d.budget.take(len(stored), rate, burst, now) {
-					b, ok = packet.Wrap(d.p.out.Buffer(), stored, h.Payload, f.rtx, seq), true
+					b, ok = packet.AppendRTX(d.p.out.Buffer(), stored, h.Payload, f.rtx, seq), true
 					marked = note&inside != 0
 				}
 			}
@@ -105,14 +105,14 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 		return
 	}
 	in := inbound{header: h}
-	if !h.Empty() && in.picture.read(f.codec, b, &h, h.Payload+packet.OSN, from.layer.structure.Load()) != nil {
+	if !h.PaddingOnly() && in.picture.read(f.codec, b, &h, h.Payload+packet.OSNSize, from.layer.structure.Load()) != nil {
 		in.picture = picture{}
 	}
 	in.rtp = in.picture.numbers(&h)
 	m := place.Map(&in.rtp)
 	in.picture.patch(b, &m)
 	if in.rungs = from.layer.source.ladder.Load().needs(from.layer, &h, &in.picture); in.rungs&numbered != 0 && !in.rungs.has(int(from.rung)) || in.picture.TID > s.most {
-		b = b[:h.Payload+packet.OSN] // its number was kept, and it turned out to be left out
+		b = b[:h.Payload+packet.OSNSize] // its number was kept, and it turned out to be left out
 	}
 	in.mend(b, from)
 	packet.Patch(b, s.rtxSeq, m.TS, s.rtx)
@@ -120,7 +120,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	s.repeated(seq, now)
 	d.counters.Retransmitted++
 	if marked {
-		packet.DropMark(b)
+		packet.DropRelayExtension(b)
 	}
 	d.stamp(b, h.TransportSeq, h.SendTime, packet.SendTime(now))
 	if d.repeats.times > 0 && d.budget.bytes > burst/2 && d.budget.take(len(b), rate, burst, now) {

@@ -19,7 +19,7 @@ func TestRetransmissionsAreOfTheirCodec(t *testing.T) {
 	c.Participant = r.room.Join(r.now, c.id, c.wire)
 	c.Connected(r.now)
 	for _, p := range people {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, Default: 720, Selected: names(p.camera())}))
+		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 720, Selected: names(p.camera())}))
 		p.film(true, 0)
 	}
 	sent := c.wire.take(t)

@@ -263,7 +263,7 @@ func TestANACKForAnEmptySlot(t *testing.T) {
 	r := newRig(t)
 	c := r.join(3, 1)
 	look := func(lastN int, at byte) {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: lastN, Default: 720, OnStage: names(r.people[at].camera())}))
+		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: lastN, DefaultHeight: 720, OnStage: names(r.people[at].camera())}))
 	}
 	c.want(1, 720)
 	a, b := r.join(1, 1), r.join(2, 1)

@@ -262,7 +262,7 @@ func (r *rig) join(n byte, encodings int) *person {
 }
 
 func (p *person) want(lastN, height int) {
-	p.r.do(p.r.room.SetConstraints(p.r.now, p.id, Constraints{LastN: lastN, Default: height}))
+	p.r.do(p.r.room.SetConstraints(p.r.now, p.id, Constraints{LastN: lastN, DefaultHeight: height}))
 }
 
 // wait moves time and ticks everything every 20 ms.

@@ -34,13 +34,13 @@ type Room struct {
 	dominant     room.EndpointID
 	recent       []room.EndpointID // who was dominant, latest first, dominant left out
 	levels       []heard
-	names        []room.SourceName // while sources are placed
-	wants        []allocate.Want   // the same
-	round        uint64            // of placing the sources of one participant
-	pending      []Effect          // made by a call that returns none
-	settled      time.Time         // when everybody was, last
-	unsettled    bool              // it was put off since
-	untold       bool              // effects were returned since the last Open
+	names        []room.SourceName       // while sources are placed
+	wants        []allocate.Subscription // the same
+	round        uint64                  // of placing the sources of one participant
+	pending      []Effect                // made by a call that returns none
+	settled      time.Time               // when everybody was, last
+	unsettled    bool                    // it was put off since
+	untold       bool                    // effects were returned since the last Open
 }
 
 // opening is a slot that waits for Open.

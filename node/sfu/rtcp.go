@@ -33,7 +33,7 @@ func (p *Participant) control(r *packet.RTCP, now time.Time) {
 	case packet.TypeRR:
 		p.blocks(r, now)
 	case packet.TypeTransport, packet.TypePayload:
-		media, ok := r.Media()
+		media, ok := r.MediaSSRC()
 		if !ok {
 			p.down.malformed()
 			return
@@ -49,7 +49,7 @@ func (p *Participant) passReport(r *packet.RTCP, ssrc uint32, ntp uint64, rtp ui
 		return
 	}
 	for _, far := range t.pulls {
-		far.report(l, r.Body[:packet.SenderInfo], ntp, now)
+		far.report(l, r.Body[:packet.SenderInfoSize], ntp, now)
 	}
 }
 
@@ -59,7 +59,7 @@ func (p *Participant) about(r *packet.RTCP, media uint32, now time.Time) {
 		switch r.Count {
 		case packet.FormatNACK:
 			for i := 0; ; i++ {
-				first, more, ok := r.Lost(i)
+				first, more, ok := r.NACKPair(i)
 				if !ok {
 					return
 				}
@@ -75,7 +75,7 @@ func (p *Participant) about(r *packet.RTCP, media uint32, now time.Time) {
 		p.refresh(media, now)
 	case packet.FormatFIR:
 		for i := 0; ; i++ {
-			ssrc, ok := r.Refresh(i)
+			ssrc, ok := r.FIREntry(i)
 			if !ok {
 				return
 			}
@@ -112,10 +112,10 @@ func (p *Participant) blocks(r *packet.RTCP, now time.Time) {
 			return
 		}
 		sent, ours := p.down.sends(b.SSRC, now)
-		if b.LastReport == 0 || !ours {
+		if b.LSR == 0 || !ours {
 			continue
 		}
-		units := packet.ShortNTP(sent) - b.LastReport - b.SinceLast
+		units := packet.ShortNTP(sent) - b.LSR - b.DLSR
 		if units > 10<<16 {
 			continue // before its cause, or absurd
 		}

@@ -84,7 +84,7 @@ func stillScreenOnAThinDownlink(t *testing.T, where placement) {
 	a, b, viewer := r.sender(1, 1), r.sender(2, 1), r.join(3, 1)
 	r.share(a)
 	limit := func(lastN, bitrate int) {
-		r.do(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: lastN, Default: 720, Bandwidth: bitrate}))
+		r.do(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: lastN, DefaultHeight: 720, MaxBitrate: bitrate}))
 	}
 	limit(0, 0)
 	a.film(true, 0)

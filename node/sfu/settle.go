@@ -64,12 +64,12 @@ func (r *Room) settleVideo(fx []Effect, p *Participant) []Effect {
 	}
 	r.wants = r.wants[:0]
 	if p.constrained {
-		r.wants = allocate.Effective(r.wants, r.video, p.id, &p.constraints, limit)
+		r.wants = allocate.Subscriptions(r.wants, r.video, p.id, &p.constraints, limit)
 	}
 	p.wanted = p.wanted[:0]
 	names := r.names[:0]
 	for _, w := range r.wants {
-		p.wanted = append(p.wanted, wanted{r.order[w.Index], int16(w.Height), int16(min(w.Rate, 1000)), w.Forward})
+		p.wanted = append(p.wanted, wanted{r.order[w.Index], int16(w.Height), int16(min(w.FrameRate, 1000)), w.Forward})
 		if w.Forward {
 			names = append(names, r.video[w.Index].Name)
 		}

@@ -121,7 +121,7 @@ type gate struct {
 }
 
 // pass returns the mark that an audio packet goes on with, if it does.
-func (g *gate) pass(m packet.Mark, now time.Time) (packet.Mark, bool) {
+func (g *gate) pass(m packet.RelayExtension, now time.Time) (packet.RelayExtension, bool) {
 	if level, known := m.Level(); !known || level >= speechLevel {
 		g.speech = now
 	}

@@ -92,7 +92,7 @@ const fullRate = 30
 // thin reports whether in is of a temporal layer above the frame rate that s wants, or its line has room for. More layers begin with a picture of the lowest: those
 // above refer to what came since.
 func (s *slot) thin(in *inbound) bool {
-	if s.kind != room.Video || in.header.Empty() {
+	if s.kind != room.Video || in.header.PaddingOnly() {
 		return false
 	}
 	tid := in.picture.TID

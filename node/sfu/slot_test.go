@@ -21,7 +21,7 @@ func TestSlotsAreReusedWhenLastNIsSmall(t *testing.T) {
 	e.Connected(r.now)
 	ask := func(on ...room.SourceName) []Effect {
 		r.effects()
-		r.do(r.room.SetConstraints(r.now, e.id, Constraints{LastN: 2, Default: 180, Selected: on}))
+		r.do(r.room.SetConstraints(r.now, e.id, Constraints{LastN: 2, DefaultHeight: 180, Selected: on}))
 		return r.effects()
 	}
 	ask(a.camera(), c.camera())
@@ -50,7 +50,7 @@ func TestOneSlotFollowsItsSources(t *testing.T) {
 	c.Participant = r.room.Join(r.now, c.id, c.wire)
 	c.Connected(r.now)
 	see := func(p *person) {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, Default: 180, Selected: names(p.camera())}))
+		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 180, Selected: names(p.camera())}))
 	}
 	var got []media
 	var ssrc uint32

@@ -99,7 +99,7 @@ type layer struct {
 	ended   bool   // the last packet of a frame came, and its sequence number
 	end     uint16
 	stats   *reception.Stream
-	missing reception.Missing
+	missing reception.NACKTracker
 	last    time.Time // of the last packet
 	sent    time.Time // of the last that was none sent again
 	height  int
@@ -175,7 +175,7 @@ func (s *source) caches(l *layer) bool {
 
 // begins reports whether the packet with the header h is the first of a key frame.
 func (l *layer) begins(h *packet.Header, p *picture) bool {
-	first := !p.Slice || l.ended && h.Seq == l.end+1
+	first := !p.BareIDR || l.ended && h.Seq == l.end+1
 	if h.Marker {
 		l.end, l.ended = h.Seq, true
 	}
@@ -205,14 +205,14 @@ func (l *layer) speaks(c Codec, seq uint16, key bool) bool {
 // restart makes room for a stream that begins anew.
 func (l *layer) restart() {
 	l.run++
-	l.missing.Forget()
+	l.missing.Reset()
 }
 
 // inside is set in the note of a packet in a cache that has the mark in its bytes.
 const inside = 1 << 63
 
 // put keeps a packet for retransmission.
-func (l *layer) put(seq uint16, b []byte, m packet.Mark, marked bool, now time.Time) {
+func (l *layer) put(seq uint16, b []byte, m packet.RelayExtension, marked bool, now time.Time) {
 	note := uint64(m)
 	if marked {
 		note |= inside

@@ -91,7 +91,7 @@ func (l *thinLine) carry(t testing.TB, now time.Time) {
 		l.coming = l.coming[1:]
 	}
 	for l.recorder.Due(now) {
-		l.answer(l.recorder.Append(nil, 1, now), now)
+		l.answer(l.recorder.AppendFeedback(nil, 1, now), now)
 	}
 	for len(l.answers) > 0 && !l.answers[0].at.After(now) {
 		l.RTCP(l.answers[0].b, now)
@@ -172,7 +172,7 @@ func testAThinLine(t *testing.T, where placement) {
 	thin.rate, thin.queue = 8e6, 60_000
 	for i := range 10 {
 		play(time.Second)
-		limit, known := c.down.line.Limit()
+		limit, known := c.down.line.TargetBitrate()
 		_, _, layers := count(thin.got)
 		t.Logf("back for %d s: %v, limit %d %v, delay %v", i+1, layers, limit, known, thin.waited)
 	}
@@ -278,7 +278,7 @@ func testAfterAnOutage(t *testing.T, where placement) {
 	if n := c.Counters(); n.Retransmitted != 0 || n.RetransmitsRefused == 0 {
 		t.Errorf("%d packets sent again, %d refused", n.Retransmitted, n.RetransmitsRefused)
 	}
-	if limit, known := c.down.line.Limit(); known {
+	if limit, known := c.down.line.TargetBitrate(); known {
 		t.Errorf("the line has a limit of %d afterwards", limit)
 	}
 }

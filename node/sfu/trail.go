@@ -27,15 +27,15 @@ func (l *layer) extend(goesOn bool, step uint16, now time.Time) {
 func after(a, b uint32) bool { return int32((a-b)<<8) > 0 }
 
 // mark returns what the nodes behind are told of the packet seq of l.
-func (l *layer) mark(seq uint16, key bool, d *packet.Descriptor) packet.Mark {
+func (l *layer) mark(seq uint16, key bool, d *packet.Descriptor) packet.RelayExtension {
 	if key {
 		l.top = 0
 	}
 	l.top = max(l.top, d.TID)
 	d.Discardable = d.Discardable && (l.codec != VP9 || d.TID == l.top)
-	m := packet.NewMark(uint8(l.index)).WithCycle(cycleOf(l.extended, seq)).WithPicture(key, d)
+	m := packet.NewRelayExtension(uint8(l.index)).WithCycle(cycleOf(l.extended, seq)).WithVideo(key, d)
 	if l.source.kind == room.Video {
-		m = m.ForEach()
+		m = m.WithPerEncoding()
 	}
 	return m
 }
@@ -48,11 +48,11 @@ func cycleOf(e uint64, seq uint16) uint32 {
 // follow takes note of a packet of l with the mark m, of a Remote's source. A node of before encodings were forwarded each by itself
 // sends one at a time, and has the numbers of each that it goes over to begin above those of all others: so it is known which it chose
 // last, in whatever order packets come.
-func (s *source) follow(l *layer, m packet.Mark, now time.Time) {
+func (s *source) follow(l *layer, m packet.RelayExtension, now time.Time) {
 	switch {
 	case !m.Present():
 		return
-	case m.Each():
+	case m.PerEncoding():
 		s.single = false
 		return
 	case s.single && s.chosen != none && l.index != s.chosen:

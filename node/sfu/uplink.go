@@ -50,7 +50,7 @@ type uplink struct {
 // supply is where the packets of a participant come from: local or remote. Its methods are called under the lock of the uplink.
 type supply interface {
 	// notice takes note of the mark of a packet of a video encoding.
-	notice(l *layer, m packet.Mark, now time.Time)
+	notice(l *layer, m packet.RelayExtension, now time.Time)
 	// whole reports whether every layer of a scalable stream comes that the sender makes.
 	whole() bool
 	// spacing returns the least time between two requests for key frames, and after which one is sent again while somebody waits.
@@ -69,7 +69,7 @@ type inbound struct {
 	to      *table
 	header  packet.Header
 	picture picture
-	mark    packet.Mark
+	mark    packet.RelayExtension
 	marked  bool        // bytes may have the mark in them, which is not for participants
 	key     bool        // a key frame begins
 	late    bool        // others that were sent after it came before
@@ -90,12 +90,12 @@ func (u *uplink) await() {
 func (u *uplink) accept(l *layer, c Codec, b []byte, now time.Time, in *inbound, recovered bool) bool {
 	h := &in.header
 	verdict := u.take(l, h, in.mark, now, recovered)
-	if verdict == reception.Duplicate || verdict == reception.Doubtful {
+	if verdict == reception.Duplicate || verdict == reception.Probation {
 		return false
 	}
 	src := l.source
 	key := false
-	if src.kind == room.Video && !h.Empty() {
+	if src.kind == room.Video && !h.PaddingOnly() {
 		var layers packet.Dependency
 		if c != AV1 {
 			if c == VP8 { // browsers that send one leave the layers out of VP8's own descriptor
@@ -171,19 +171,19 @@ func (u *uplink) accept(l *layer, c Codec, b []byte, now time.Time, in *inbound,
 }
 
 // take counts the packet and says whether it was seen before.
-func (u *uplink) take(l *layer, h *packet.Header, m packet.Mark, now time.Time, recovered bool) reception.Verdict {
+func (u *uplink) take(l *layer, h *packet.Header, m packet.RelayExtension, now time.Time, recovered bool) reception.Verdict {
 	started, before, left := l.stats.Started(), l.stats.Highest(), 0
 	if l.source.kind == room.Video {
-		left = m.Left()
+		left = m.Skipped()
 	}
 	var verdict reception.Verdict
 	if m.Present() {
-		verdict = l.stats.Place(m.Extended(h.Seq), h.TS, now)
+		verdict = l.stats.ReceiveExtended(m.Extended(h.Seq), h.TS, now)
 	} else {
 		verdict = l.stats.Receive(h.Seq, h.TS, now, recovered)
 	}
 	switch verdict {
-	case reception.Fresh:
+	case reception.Newest:
 		l.extend(started, h.Seq-before, now)
 		if l.source.kind == room.Audio && m.Resumes() {
 			l.restart() // receivers would take the gap for loss
@@ -192,11 +192,11 @@ func (u *uplink) take(l *layer, h *packet.Header, m packet.Mark, now time.Time, 
 			l.pending = true
 		}
 	case reception.Late:
-		l.missing.Late(h.Seq)
+		l.missing.OnLate(h.Seq)
 	case reception.Restarted:
 		l.extend(false, 0, now)
 		l.restart()
-	case reception.Duplicate, reception.Doubtful:
+	case reception.Duplicate, reception.Probation:
 		u.counters.Duplicates++
 		return verdict
 	}
@@ -223,7 +223,7 @@ func (l *layer) follows(before, seq uint16, recovered bool, now time.Time) bool 
 		l.broken = true
 		return false
 	}
-	return l.missing.Fresh(before, seq, now)
+	return l.missing.OnNewest(before, seq, now)
 }
 
 // keyframe takes note of the first packet of a key frame of l.
@@ -266,7 +266,7 @@ func (u *uplink) tick(now time.Time) bool {
 			if tidy && !l.last.IsZero() && now.Sub(l.last) > idle {
 				l.release()
 			}
-			waiting = waiting || l.pending || l.missing.Any()
+			waiting = waiting || l.pending || l.missing.HasMissing()
 		}
 	}
 	return waiting
@@ -288,7 +288,7 @@ func (u *uplink) senderReport(ssrc uint32, ntp uint64, rtp uint32, now time.Time
 	if !ok || s.rtx {
 		return nil, nil
 	}
-	s.layer.stats.SenderReport(packet.ShortNTP(ntp), now)
+	s.layer.stats.OnSenderReport(packet.ShortNTP(ntp), now)
 	at := u.offset.ours(packet.FromNTP(ntp), now)
 	withLock(&s.layer.mu, func() { s.layer.report = senderReport{at: at, rtp: rtp, valid: true} })
 	t := s.layer.source.table.Load()

@@ -88,7 +88,7 @@ func TestVoicesFromOtherNodes(t *testing.T) {
 				there.speak(level)
 				b := out.rtp[len(out.rtp)-1]
 				if !marked {
-					packet.DropMark(b)
+					packet.DropRelayExtension(b)
 				}
 				m.RTP("upstream", a.mic(), 0, b, r.now)
 				r.talk(20*time.Millisecond, 0)

@@ -12,15 +12,15 @@ const Unlimited = 2160
 // Constraints are what a receiver asks for: the last state of its ReceiverVideoConstraints, not one message (a message
 // leaves out what did not change).
 type Constraints struct {
-	LastN    int // how many sources at most; negative for all
-	OnStage  []room.SourceName
-	Selected []room.SourceName
-	Default  int                     // height of sources without an entry; 0 off, negative no limit
-	Heights  map[room.SourceName]int // height by source
-	Rate     int                     // most frames a second of sources without an entry; 0 no limit
-	Rates    map[room.SourceName]int // the same by source
-	// Bandwidth is how many bits a second the receiver takes at most, whatever its line carries; 0 no limit.
-	Bandwidth int
+	LastN            int // how many sources at most; negative for all
+	OnStage          []room.SourceName
+	Selected         []room.SourceName
+	DefaultHeight    int                     // height of sources without an entry; 0 off, negative no limit
+	Heights          map[room.SourceName]int // height by source
+	DefaultFrameRate int                     // most frames a second of sources without an entry; 0 no limit
+	FrameRates       map[room.SourceName]int // the same by source
+	// MaxBitrate is how many bits a second the receiver takes at most, whatever its line carries; 0 no limit.
+	MaxBitrate int
 	// Raw is the same as the client could have sent it in one message. It is carried along with a hand-over.
 	Raw []byte
 }
@@ -29,7 +29,7 @@ type Constraints struct {
 func (c *Constraints) height(name room.SourceName) int {
 	h, ok := c.Heights[name]
 	if !ok {
-		h = c.Default
+		h = c.DefaultHeight
 	}
 	if h < 0 || h > Unlimited {
 		return Unlimited
@@ -43,18 +43,18 @@ type Source struct {
 	Muted bool
 }
 
-// Want is what a receiver wants of a source.
-type Want struct {
-	Index   int // of the source in what was given
-	Height  int // above 0
-	Rate    int // most frames a second, 0 no limit
-	Forward bool
+// Subscription is what a receiver wants of a source.
+type Subscription struct {
+	Index     int // of the source in what was given
+	Height    int // above 0
+	FrameRate int // most frames a second, 0 no limit
+	Forward   bool
 }
 
-// Effective appends to dst what a receiver with the constraints c wants, most important first, without what it turned
+// Subscriptions appends to dst what a receiver with the constraints c wants, most important first, without what it turned
 // off. sources are those of everybody in the order of their last dominance; those of self are left out. limit is the
 // number of slots.
-func Effective(dst []Want, sources []Source, self room.EndpointID, c *Constraints, limit int) []Want {
+func Subscriptions(dst []Subscription, sources []Source, self room.EndpointID, c *Constraints, limit int) []Subscription {
 	n := limit
 	if c.LastN >= 0 {
 		n = min(n, c.LastN)
@@ -63,17 +63,17 @@ func Effective(dst []Want, sources []Source, self room.EndpointID, c *Constraint
 	for i := range sources {
 		if name := sources[i].Name; name.Endpoint() != self {
 			if h := c.height(name); h > 0 {
-				rate, own := c.Rates[name]
+				rate, own := c.FrameRates[name]
 				if !own {
-					rate = c.Rate
+					rate = c.DefaultFrameRate
 				}
-				dst = append(dst, Want{Index: i, Height: h, Rate: rate})
+				dst = append(dst, Subscription{Index: i, Height: h, FrameRate: rate})
 			}
 		}
 	}
 	all := dst[from:]
 	if len(c.OnStage) > 0 || len(c.Selected) > 0 {
-		rank := func(w Want) int {
+		rank := func(w Subscription) int {
 			name := sources[w.Index].Name
 			if i := slices.Index(c.OnStage, name); i >= 0 {
 				return i
@@ -83,7 +83,7 @@ func Effective(dst []Want, sources []Source, self room.EndpointID, c *Constraint
 			}
 			return len(c.OnStage) + 1
 		}
-		slices.SortStableFunc(all, func(a, b Want) int { return rank(a) - rank(b) })
+		slices.SortStableFunc(all, func(a, b Subscription) int { return rank(a) - rank(b) })
 	}
 	kept, count := all[:0], 0
 	for _, w := range all {

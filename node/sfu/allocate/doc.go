@@ -1,5 +1,5 @@
-// Package allocate decides who gets which sources: [Effective] turns a receiver's constraints into what it wants of each
-// source, [Slots] gives the wanted sources places, and [Layer] picks the encoding of a source that serves the most
+// Package allocate decides who gets which sources: [Subscriptions] turns a receiver's constraints into what it wants of each
+// source, [Slots] gives the wanted sources places, and [SelectLayer] picks the encoding of a source that serves the most
 // demanding receiver.
 //
 // # Constraints

@@ -1,8 +1,8 @@
 package allocate
 
-// Nominal returns the height that encoding i of n has by the convention of stock clients, who scale a 720p camera down
+// NominalHeight returns the height that encoding i of n has by the convention of stock clients, who scale a 720p camera down
 // by 4, 2 and 1.
-func Nominal(i, n int) int {
+func NominalHeight(i, n int) int {
 	h := 720 >> max(n-1-i, 0)
 	return max(h, 1)
 }
@@ -13,13 +13,13 @@ type Encoding struct {
 	Active bool
 }
 
-// Ceiling returns the highest encoding that is not above height: 0 when all are.
-func Ceiling(encodings []Encoding, height int) int {
+// MaxLayer returns the highest encoding that is not above height: 0 when all are.
+func MaxLayer(encodings []Encoding, height int) int {
 	best := 0
 	for i, e := range encodings {
 		h := e.Height
 		if h == 0 {
-			h = Nominal(i, len(encodings))
+			h = NominalHeight(i, len(encodings))
 		}
 		if h <= height || height >= Unlimited {
 			best = i
@@ -28,9 +28,9 @@ func Ceiling(encodings []Encoding, height int) int {
 	return best
 }
 
-// Layer returns the highest active encoding up to ceiling; when none is active there, the lowest active one above; when
+// SelectLayer returns the highest active encoding up to ceiling; when none is active there, the lowest active one above; when
 // none is active at all, -1.
-func Layer(encodings []Encoding, ceiling int) int {
+func SelectLayer(encodings []Encoding, ceiling int) int {
 	for i := min(ceiling, len(encodings)-1); i >= 0; i-- {
 		if encodings[i].Active {
 			return i

@@ -26,7 +26,7 @@ func TestCeiling(t *testing.T) {
 		{"part seen", small, 360, 1},
 		{"taller than unlimited", []Encoding{{Height: 1080}, {Height: 4320}}, Unlimited, 1},
 	} {
-		if got := Ceiling(c.encodings, c.height); got != c.want {
+		if got := MaxLayer(c.encodings, c.height); got != c.want {
 			t.Errorf("%s, height %d: encoding %d, want %d", c.name, c.height, got, c.want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestLayer(t *testing.T) {
 		for _, a := range c.active {
 			e = append(e, Encoding{Active: a})
 		}
-		if got := Layer(e, c.ceiling); got != c.want {
+		if got := SelectLayer(e, c.ceiling); got != c.want {
 			t.Errorf("active %v, ceiling %d: encoding %d, want %d", c.active, c.ceiling, got, c.want)
 		}
 	}

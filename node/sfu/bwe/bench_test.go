@@ -11,7 +11,7 @@ import (
 // BenchmarkPacket is what a packet costs from its sending to its report, with a hundred lines in turn.
 func BenchmarkPacket(b *testing.B) {
 	const lines, reported = 100, 20
-	var all [lines]Line
+	var all [lines]Estimator
 	now := time.UnixMilli(1e12)
 	recorder := twcc.New(1)
 	reports := make([][]byte, 0, 1000)
@@ -22,20 +22,20 @@ func BenchmarkPacket(b *testing.B) {
 			seq++
 		}
 		for recorder.Due(now) {
-			reports = append(reports, recorder.Append(nil, 2, now)[12:])
+			reports = append(reports, recorder.AppendFeedback(nil, 2, now)[12:])
 		}
 	}
 	b.ReportAllocs()
 	seq, sent := uint16(0), packet.SendTime(now)
 	for i := 0; b.Loop(); i++ {
 		l := &all[i%lines]
-		l.Sent(seq, 1100, sent)
+		l.OnPacketSent(seq, 1100, sent)
 		if i%lines == lines-1 {
 			if seq++; seq%reported == 0 {
 				now = now.Add(50 * time.Millisecond)
 				sent = packet.SendTime(now)
 				for k := range all {
-					all[k].Feedback(reports[int(seq)/reported%len(reports)], 50*time.Millisecond, now)
+					all[k].OnFeedback(reports[int(seq)/reported%len(reports)], 50*time.Millisecond, now)
 				}
 			}
 		}

@@ -12,12 +12,12 @@
 // Then the limit is 85 % of what arrived in the last 0.3 s, or 0.15 s when packets queue up, since the line may have been a better one
 // before; or of what arrived while packets stood before it, when that is more. Time in which the line stood still, as radio links do for a
 // moment, does not count, nor does an outage, in which everything gets lost for half a second. That happens at most once in the time that a
-// cut takes to show. It grows by 8 % a second while the line is at ease, and to what was seen to arrive when more is sent: a [Line.Probe]
+// cut takes to show. It grows by 8 % a second while the line is at ease, and to what was seen to arrive when more is sent: a [Estimator.ProbeBitrate]
 // is for that. When a probe fills the line, 85 % of what arrives then is known to fit, and nearly all that was the limit before. A limit
-// far above what is sent is forgotten. [Line.Loss] tells what gets lost at any rate, for whoever repairs it: nothing that is lost while
+// far above what is sent is forgotten. [Estimator.Loss] tells what gets lost at any rate, for whoever repairs it: nothing that is lost while
 // packets stand before the line.
 //
-// A receiver that sends no transport-wide feedback is taken at its word, from the first [Line.REMB] that falls.
+// A receiver that sends no transport-wide feedback is taken at its word, from the first [Estimator.OnREMB] that falls.
 //
 // A Line is an engine: no clocks, no locks, and no allocation after the first packet.
 package bwe

@@ -50,8 +50,8 @@ const (
 	missed = 1 << 14 // marks one that the receiver asked for
 )
 
-// Line is the line to one receiver. The zero value is one without a limit.
-type Line struct {
+// Estimator is the line to one receiver. The zero value is one without a limit.
+type Estimator struct {
 	*past
 	last uint16 // packet that was sent
 
@@ -80,8 +80,8 @@ type Line struct {
 	interval time.Duration // until the next
 }
 
-// Sent takes note of a packet with the transport-wide sequence number seq and so many bytes. sent is its abs-send-time.
-func (l *Line) Sent(seq uint16, size int, sent uint32) {
+// OnPacketSent takes note of a packet with the transport-wide sequence number seq and so many bytes. sent is its abs-send-time.
+func (l *Estimator) OnPacketSent(seq uint16, size int, sent uint32) {
 	if l.past == nil {
 		l.past = new(past)
 	}
@@ -89,15 +89,15 @@ func (l *Line) Sent(seq uint16, size int, sent uint32) {
 	l.ring[seq%kept] = sending{uint16(sent >> 6), uint16(size)}
 }
 
-// Again takes note that the packet seq is sent so many times more. Then nobody can say whether it was lost; its copies are taken to arrive
+// OnDuplicatesSent takes note that the packet seq is sent so many times more. Then nobody can say whether it was lost; its copies are taken to arrive
 // as other packets do.
-func (l *Line) Again(seq uint16, times int) {
+func (l *Estimator) OnDuplicatesSent(seq uint16, times int) {
 	s := &l.ring[seq%kept]
 	s.size = uint16(min(float64(int(s.size)*(1+times))*(1-l.own), missed-1)) | again
 }
 
-// Lost takes note that the packet seq got lost and is sent again as it was. When it comes then says nothing about the line.
-func (l *Line) Lost(seq uint16) {
+// OnRetransmit takes note that the packet seq got lost and is sent again as it was. When it comes then says nothing about the line.
+func (l *Estimator) OnRetransmit(seq uint16) {
 	if s := &l.ring[seq%kept]; l.last-seq < kept && s.size != 0 {
 		s.size |= missed
 	}
@@ -105,7 +105,7 @@ func (l *Line) Lost(seq uint16) {
 
 // Loss returns which part of the packets gets lost, but for what too much does, and how long that lasts when it
 // happens, 0 when it hits single ones.
-func (l *Line) Loss() (part float64, burst time.Duration) {
+func (l *Estimator) Loss() (part float64, burst time.Duration) {
 	switch {
 	case l.past == nil:
 		return 0, 0
@@ -115,26 +115,26 @@ func (l *Line) Loss() (part float64, burst time.Duration) {
 	return l.lately, l.lasts()
 }
 
-// Carries returns what the line carries in bits a second, 0 when it has shown no limit.
-func (l *Line) Carries() (bits int) { return int(l.limit) }
+// Estimate returns what the line carries in bits a second, 0 when it has shown no limit.
+func (l *Estimator) Estimate() (bits int) { return int(l.limit) }
 
-// Limit returns what may be sent just now in bits a second, and whether the line is known to have a limit. While much stands before it, that is less
+// TargetBitrate returns what may be sent just now in bits a second, and whether the line is known to have a limit. While much stands before it, that is less
 // than it carries.
-func (l *Line) Limit() (bits int, known bool) {
+func (l *Estimator) TargetBitrate() (bits int, known bool) {
 	if l.delay > full {
 		return int(l.limit * drain), l.limit > 0
 	}
 	return int(l.limit), l.limit > 0
 }
 
-// Stands reports whether much stands before the line just now.
-func (l *Line) Stands() bool { return l.delay > full }
+// Overusing reports whether much stands before the line just now.
+func (l *Estimator) Overusing() bool { return l.delay > full }
 
-// Back reports whether the last feedback is the first after an outage. What was sent before it has not arrived, and the way may be another one.
-func (l *Line) Back() bool { return l.back }
+// OutageEnded reports whether the last feedback is the first after an outage. What was sent before it has not arrived, and the way may be another one.
+func (l *Estimator) OutageEnded() bool { return l.back }
 
-// Wants says how much would be sent over a line without a limit, in bits a second. A limit far above that is forgotten after a while.
-func (l *Line) Wants(bits int, now time.Time) {
+// SetDemand says how much would be sent over a line without a limit, in bits a second. A limit far above that is forgotten after a while.
+func (l *Estimator) SetDemand(bits int, now time.Time) {
 	switch {
 	case l.limit < spare*float64(bits) || l.delay > rising/2:
 		l.easy = time.Time{}
@@ -145,9 +145,9 @@ func (l *Line) Wants(bits int, now time.Time) {
 	}
 }
 
-// Probe returns how much is to be sent beside everything else just now, in bits a second, to find out whether the line carries more. It is
+// ProbeBitrate returns how much is to be sent beside everything else just now, in bits a second, to find out whether the line carries more. It is
 // for somebody who would send more.
-func (l *Line) Probe(now time.Time) (bits int) {
+func (l *Estimator) ProbeBitrate(now time.Time) (bits int) {
 	if l.probing {
 		if now.Sub(l.probe) < probeTime && l.delay < l.calm+rising/2 {
 			return int(l.extra)
@@ -166,9 +166,9 @@ func (l *Line) Probe(now time.Time) (bits int) {
 	return int(l.extra)
 }
 
-// Feedback takes the feedback control information of a transport-wide feedback packet, and reports whether it could be read. rtt is the
+// OnFeedback takes the feedback control information of a transport-wide feedback packet, and reports whether it could be read. rtt is the
 // round trip time to the receiver.
-func (l *Line) Feedback(b []byte, rtt time.Duration, now time.Time) bool {
+func (l *Estimator) OnFeedback(b []byte, rtt time.Duration, now time.Time) bool {
 	if l.past == nil {
 		return true // about packets of another node
 	}
@@ -231,7 +231,7 @@ func (l *Line) Feedback(b []byte, rtt time.Duration, now time.Time) bool {
 
 // learn takes note of packets that were sent after a cut, while few stand before the line. What still gets lost of them after two cuts gets lost
 // at any rate.
-func (l *Line) learn(gone, all int) {
+func (l *Estimator) learn(gone, all int) {
 	if l.limit == 0 || l.first[1] >= telling || l.delay > rising {
 		return
 	}
@@ -248,7 +248,7 @@ func (l *Line) learn(gone, all int) {
 }
 
 // judge sets the limit.
-func (l *Line) judge(rtt time.Duration, now time.Time) {
+func (l *Estimator) judge(rtt time.Duration, now time.Time) {
 	before := l.grown
 	passed := min(now.Sub(before), time.Second).Seconds()
 	l.grown, l.remb = now, 0
@@ -300,7 +300,7 @@ func (l *Line) judge(rtt time.Duration, now time.Time) {
 
 // fall lowers the limit to what arrives. When packets queue up the line may have been a better one not long ago, and after a probe nearly as
 // much as before it is known to fit.
-func (l *Line) fall(queued, probed bool) {
+func (l *Estimator) fall(queued, probed bool) {
 	arrives := l.received
 	if recent := l.recentRate() / (1 - l.own); queued && recent < arrives {
 		arrives = recent

@@ -12,11 +12,11 @@ import (
 
 // estimator is a Line, or another one to compare it with.
 type estimator interface {
-	Sent(seq uint16, size int, sent uint32)
-	Feedback(b []byte, rtt time.Duration, now time.Time) bool
-	Limit() (bits int, known bool)
-	Probe(now time.Time) (bits int)
-	Wants(bits int, now time.Time)
+	OnPacketSent(seq uint16, size int, sent uint32)
+	OnFeedback(b []byte, rtt time.Duration, now time.Time) bool
+	TargetBitrate() (bits int, known bool)
+	ProbeBitrate(now time.Time) (bits int)
+	SetDemand(bits int, now time.Time)
 }
 
 // wire is a line with a queue in front, and a sender that follows what an estimator says of it.
@@ -56,7 +56,7 @@ type arriving struct {
 
 func newWire() *wire {
 	return &wire{
-		estimator: new(Line), clock: func(time.Duration) {},
+		estimator: new(Estimator), clock: func(time.Duration) {},
 		now: time.UnixMilli(1e12), rnd: rand.New(rand.NewPCG(1, 2)), rate: 5e6, queue: 30_000, delay: 20 * time.Millisecond,
 		recorder: twcc.New(1), offered: 2e6,
 	}
@@ -66,7 +66,7 @@ func newWire() *wire {
 func (w *wire) send(size int) {
 	w.seq++
 	w.sent++
-	w.Sent(w.seq, size, packet.SendTime(w.now))
+	w.OnPacketSent(w.seq, size, packet.SendTime(w.now))
 	if w.busy.Before(w.now) {
 		w.busy = w.now
 	}
@@ -95,7 +95,7 @@ func (w *wire) run(d time.Duration) {
 	for end := w.now.Add(d); w.now.Before(end); w.now = w.now.Add(step) {
 		w.clock(step)
 		rate := w.offered
-		limit, known := w.Limit()
+		limit, known := w.TargetBitrate()
 		if known {
 			rate = min(rate, limit)
 		}
@@ -116,7 +116,7 @@ func (w *wire) run(d time.Duration) {
 			w.tokens = 0
 		}
 		if known && limit < w.offered {
-			w.owed += float64(w.Probe(w.now)) * step.Seconds() / 8
+			w.owed += float64(w.ProbeBitrate(w.now)) * step.Seconds() / 8
 		}
 		if w.owed >= 200 {
 			w.send(int(w.owed))
@@ -127,13 +127,13 @@ func (w *wire) run(d time.Duration) {
 			w.arrivals = w.arrivals[1:]
 		}
 		for w.recorder.Due(w.now) {
-			w.feedback = append(w.feedback, arriving{at: w.now.Add(w.delay), b: w.recorder.Append(nil, 2, w.now)})
+			w.feedback = append(w.feedback, arriving{at: w.now.Add(w.delay), b: w.recorder.AppendFeedback(nil, 2, w.now)})
 		}
 		for len(w.feedback) > 0 && !w.feedback[0].at.After(w.now) {
-			w.Feedback(w.feedback[0].b[12:], 2*w.delay, w.now)
+			w.OnFeedback(w.feedback[0].b[12:], 2*w.delay, w.now)
 			w.feedback = w.feedback[1:]
 		}
-		w.Wants(w.offered, w.now)
+		w.SetDemand(w.offered, w.now)
 	}
 }
 
@@ -158,7 +158,7 @@ func (w *wire) look() look {
 func TestALineThatFallsAndComesBack(t *testing.T) {
 	w := newWire()
 	w.run(10 * time.Second)
-	if _, known := w.Limit(); known || w.look().dropped > 0 {
+	if _, known := w.TargetBitrate(); known || w.look().dropped > 0 {
 		t.Fatal("a limit on a line with room")
 	}
 	w.rate = 300_000
@@ -176,7 +176,7 @@ func TestALineThatFallsAndComesBack(t *testing.T) {
 	back := w.now
 	for {
 		w.run(100 * time.Millisecond)
-		if limit, known := w.Limit(); !known || limit >= w.offered {
+		if limit, known := w.TargetBitrate(); !known || limit >= w.offered {
 			break
 		}
 		if w.now.Sub(back) > 15*time.Second {
@@ -195,7 +195,7 @@ func TestLossThatIsNoLimit(t *testing.T) {
 		w := newWire()
 		w.loss, w.delay = loss, 50*time.Millisecond
 		w.run(30 * time.Second)
-		if limit, known := w.Limit(); known && limit < w.offered*8/10 {
+		if limit, known := w.TargetBitrate(); known && limit < w.offered*8/10 {
 			t.Errorf("loss %v: limit %d of %d", loss, limit, w.offered)
 		}
 	}
@@ -253,7 +253,7 @@ func TestLoss(t *testing.T) {
 			w.run(c.burst)
 			w.loss = c.loss
 		}
-		loss, burst := w.estimator.(*Line).Loss()
+		loss, burst := w.estimator.(*Estimator).Loss()
 		if loss < c.least || loss > c.most || burst < c.short || burst > c.long {
 			t.Errorf("%s: %.1f %%, for %v", c.name, 100*loss, burst)
 		}
@@ -285,7 +285,7 @@ func TestALongerWay(t *testing.T) {
 // TestLossForWantOfRoom: what gets lost when a line falls is none of its own, which would have to be repaired for long.
 func TestLossForWantOfRoom(t *testing.T) {
 	w := newWire()
-	l := w.estimator.(*Line)
+	l := w.estimator.(*Estimator)
 	w.rate, w.offered = 4e6, 3.5e6
 	w.run(5 * time.Second)
 	w.rate, w.queue = 1e6, 25_000
@@ -304,7 +304,7 @@ func TestLossForWantOfRoom(t *testing.T) {
 func TestALossyLineThatGetsLonger(t *testing.T) {
 	for _, more := range []time.Duration{30 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond} {
 		w := newWire()
-		l := w.estimator.(*Line)
+		l := w.estimator.(*Estimator)
 		w.offered, w.loss = 600_000, 0.1
 		w.run(5 * time.Second)
 		w.loss, w.delay = 0.2, w.delay+more

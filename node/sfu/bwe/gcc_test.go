@@ -33,7 +33,7 @@ func newCongestion(t testing.TB) *congestion {
 	return &congestion{t, bwe, out}
 }
 
-func (c *congestion) Sent(seq uint16, size int, _ uint32) {
+func (c *congestion) OnPacketSent(seq uint16, size int, _ uint32) {
 	h := &rtp.Header{Version: 2, SSRC: 2, SequenceNumber: seq}
 	if err := h.SetExtension(transportID, binary.BigEndian.AppendUint16(nil, seq)); err != nil {
 		c.t.Fatal(err)
@@ -43,7 +43,7 @@ func (c *congestion) Sent(seq uint16, size int, _ uint32) {
 	}
 }
 
-func (c *congestion) Feedback(b []byte, _ time.Duration, _ time.Time) bool {
+func (c *congestion) OnFeedback(b []byte, _ time.Duration, _ time.Time) bool {
 	head := []byte{0x80 | 15, 205, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2}
 	packet := append(head, b...)
 	binary.BigEndian.PutUint16(packet[2:], uint16(len(packet)/4-1))
@@ -54,9 +54,9 @@ func (c *congestion) Feedback(b []byte, _ time.Duration, _ time.Time) bool {
 	return c.bwe.WriteRTCP(all, nil) == nil
 }
 
-func (c *congestion) Limit() (int, bool)   { return c.bwe.GetTargetBitrate(), true }
-func (c *congestion) Probe(time.Time) int  { return 0 }
-func (c *congestion) Wants(int, time.Time) {}
+func (c *congestion) TargetBitrate() (int, bool) { return c.bwe.GetTargetBitrate(), true }
+func (c *congestion) ProbeBitrate(time.Time) int { return 0 }
+func (c *congestion) SetDemand(int, time.Time)   {}
 
 // TestBesideGCC: on no line is ours much worse than pion's: by a tenth of the rate, 3 points of what is dropped, or 30 ms.
 func TestBesideGCC(t *testing.T) {

@@ -7,9 +7,9 @@ const (
 	fallen  = 0.97            // of the REMB before: the receiver saw a queue
 )
 
-// REMB takes the receiver's own estimate in bits a second (draft-alvestrand-rmcat-remb-03), and the rate of the streams that it is not about.
+// OnREMB takes the receiver's own estimate in bits a second (draft-alvestrand-rmcat-remb-03), and the rate of the streams that it is not about.
 // An estimate begins at what happens to arrive, so only one that falls shows a limit.
-func (l *Line) REMB(bits, beside int, now time.Time) {
+func (l *Estimator) OnREMB(bits, beside int, now time.Time) {
 	if now.Sub(l.grown) < unheard {
 		return
 	}
@@ -19,6 +19,6 @@ func (l *Line) REMB(bits, beside int, now time.Time) {
 	l.remb = max(bits, 1)
 }
 
-// ByREMB reports whether the limit is the receiver's own estimate. That stays near what arrives, and a [Line.Probe] is too short to move it:
+// UsesREMB reports whether the limit is the receiver's own estimate. That stays near what arrives, and a [Estimator.ProbeBitrate] is too short to move it:
 // it grows only while it is used up.
-func (l *Line) ByREMB() bool { return l.remb > 0 }
+func (l *Estimator) UsesREMB() bool { return l.remb > 0 }

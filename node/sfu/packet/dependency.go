@@ -7,17 +7,17 @@ const shortest = 3
 
 // Dependency is what a forwarder reads of a dependency descriptor (RTP Payload Format For AV1, appendix A).
 type Dependency struct {
-	At    int    // offset, 0: the packet has none
-	Frame uint16 // frame number: counts the frames of all layers of an SSRC
-	Start bool   // the first packet of a frame
-	End   bool   // the last one
+	Offset      int    // offset, 0: the packet has none
+	FrameNumber uint16 // frame number: counts the frames of all layers of an SSRC
+	Start       bool   // the first packet of a frame
+	End         bool   // the last one
 	// Structure is what the packet brings: a key frame begins, and the packets from here on are read by it.
 	Structure *Structure
 	SID, TID  uint8 // spatial and temporal layer, when the structure is known
-	// Needed has bit i set when a receiver of spatial layer i needs the packet, as far as is known.
-	Needed uint8
-	// Active has bit i set when the sender goes on with spatial layer i; 0: it does not say.
-	Active uint8
+	// NeededLayers has bit i set when a receiver of spatial layer i needs the packet, as far as is known.
+	NeededLayers uint8
+	// ActiveLayers has bit i set when the sender goes on with spatial layer i; 0: it does not say.
+	ActiveLayers uint8
 }
 
 // Dependency reads the dependency descriptor of the packet b, whose header is h, into d. known is the structure of before; nil: none.
@@ -26,11 +26,11 @@ func (h *Header) Dependency(b []byte, d *Dependency, known *Structure) {
 	if h.dependency == 0 {
 		return
 	}
-	d.At, d.Needed = h.dependency, 0xff
-	d.Start, d.End = b[d.At]&0x80 != 0, b[d.At]&0x40 != 0
-	id := b[d.At] & 0x3f
-	d.Frame = binary.BigEndian.Uint16(b[d.At+1:])
-	r := bits{b: b[d.At+shortest : h.dependencyEnd]}
+	d.Offset, d.NeededLayers = h.dependency, 0xff
+	d.Start, d.End = b[d.Offset]&0x80 != 0, b[d.Offset]&0x40 != 0
+	id := b[d.Offset] & 0x3f
+	d.FrameNumber = binary.BigEndian.Uint16(b[d.Offset+1:])
+	r := bits{b: b[d.Offset+shortest : h.dependencyEnd]}
 	var flags uint32
 	if len(r.b) > 0 {
 		flags = r.read(5)
@@ -49,9 +49,9 @@ func (h *Header) Dependency(b []byte, d *Dependency, known *Structure) {
 	if (id-known.offset)%mostTemplates >= known.count {
 		return
 	}
-	d.SID, d.TID, d.Needed = t.sid, t.tid, t.needed
+	d.SID, d.TID, d.NeededLayers = t.sid, t.tid, t.needed
 	if flags&active != 0 {
-		d.Active = known.needed(r.read(int(known.targets)))
+		d.ActiveLayers = known.needed(r.read(int(known.targets)))
 	}
 	if flags&indications != 0 {
 		var present uint32
@@ -60,16 +60,16 @@ func (h *Header) Dependency(b []byte, d *Dependency, known *Structure) {
 				present |= 1 << i
 			}
 		}
-		if d.Needed = known.needed(present); r.failed {
-			d.Needed = 0xff
+		if d.NeededLayers = known.needed(present); r.failed {
+			d.NeededLayers = 0xff
 		}
 	}
 }
 
-// PatchFrame writes n into the frame number of the packet b.
-func (d *Dependency) PatchFrame(b []byte, n uint16) {
-	if d.At != 0 {
-		binary.BigEndian.PutUint16(b[d.At+1:], n)
+// PatchFrameNumber writes n into the frame number of the packet b.
+func (d *Dependency) PatchFrameNumber(b []byte, n uint16) {
+	if d.Offset != 0 {
+		binary.BigEndian.PutUint16(b[d.Offset+1:], n)
 	}
 }
 

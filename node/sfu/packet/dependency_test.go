@@ -115,27 +115,27 @@ func TestDependency(t *testing.T) {
 		want    Dependency
 		heights []uint16 // of the structure that it brings
 	}{
-		"mandatory fields":         {[]byte{0x85, 0x12, 0x34}, Dependency{Frame: 0x1234, Start: true, Needed: all}, nil},
-		"second packet of a frame": {[]byte{0x45, 0x12, 0x34}, Dependency{Frame: 0x1234, End: true, Needed: all}, nil},
-		"without a structure":      {[]byte{0x85, 0x12, 0x34, 0x40, 0}, Dependency{Frame: 0x1234, Start: true, Needed: all}, nil},
-		"one layer":                {descriptor(0x1234, 1, true), Dependency{Frame: 0x1234, Start: true, Needed: 1, Active: 1}, []uint16{720}},
-		"two layers":               {descriptor(0x1234, 2, true), Dependency{Frame: 0x1234, Start: true, Needed: 2, Active: 2}, []uint16{360, 720}},
-		"three layers":             {descriptor(0x1234, 3, true), Dependency{Frame: 0x1234, Start: true, Needed: 4, Active: 4}, []uint16{180, 360, 720}},
-		"without sizes":            {descriptor(0x1234, 3, false), Dependency{Frame: 0x1234, Start: true, Needed: 4, Active: 4}, []uint16{0, 0, 0}},
-		"structure cut":            {descriptor(0x1234, 3, true)[:20], Dependency{Frame: 0x1234, Start: true, Needed: all}, []uint16{}},
+		"mandatory fields":         {[]byte{0x85, 0x12, 0x34}, Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: all}, nil},
+		"second packet of a frame": {[]byte{0x45, 0x12, 0x34}, Dependency{FrameNumber: 0x1234, End: true, NeededLayers: all}, nil},
+		"without a structure":      {[]byte{0x85, 0x12, 0x34, 0x40, 0}, Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: all}, nil},
+		"one layer":                {descriptor(0x1234, 1, true), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 1, ActiveLayers: 1}, []uint16{720}},
+		"two layers":               {descriptor(0x1234, 2, true), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 2, ActiveLayers: 2}, []uint16{360, 720}},
+		"three layers":             {descriptor(0x1234, 3, true), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 4, ActiveLayers: 4}, []uint16{180, 360, 720}},
+		"without sizes":            {descriptor(0x1234, 3, false), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 4, ActiveLayers: 4}, []uint16{0, 0, 0}},
+		"structure cut":            {descriptor(0x1234, 3, true)[:20], Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: all}, []uint16{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, h := carry(t, c.in)
 			var d Dependency
 			h.Dependency(b, &d, nil)
-			if d.At == 0 || !slices.Equal(b[d.At:d.At+len(c.in)], c.in) {
-				t.Fatalf("at %d of %x", d.At, b)
+			if d.Offset == 0 || !slices.Equal(b[d.Offset:d.Offset+len(c.in)], c.in) {
+				t.Fatalf("at %d of %x", d.Offset, b)
 			}
 			s := d.Structure
 			if (s != nil) != (c.heights != nil) || s != nil && !slices.Equal(s.Heights[:s.Layers], c.heights) {
 				t.Errorf("structure %+v", s)
 			}
-			if d.At, d.Structure = 0, nil; d != c.want {
+			if d.Offset, d.Structure = 0, nil; d != c.want {
 				t.Errorf("got  %+v\nwant %+v", d, c.want)
 			}
 		})
@@ -145,13 +145,13 @@ func TestDependency(t *testing.T) {
 func TestNoDependency(t *testing.T) {
 	for _, in := range [][]byte{{1, 2}, {1}} {
 		b, h := carry(t, in)
-		d := Dependency{At: 5}
+		d := Dependency{Offset: 5}
 		if h.Dependency(b, &d, nil); d != (Dependency{}) {
 			t.Errorf("%x: %+v", in, d)
 		}
 		was := slices.Clone(b)
 		h.DropDependency(b)
-		if d.PatchFrame(b, 1); !slices.Equal(b, was) {
+		if d.PatchFrameNumber(b, 1); !slices.Equal(b, was) {
 			t.Error("written to")
 		}
 	}
@@ -162,7 +162,7 @@ func TestPatchFrame(t *testing.T) {
 	want, _ := carry(t, descriptor(0xabcd, 3, true))
 	var d Dependency
 	h.Dependency(b, &d, nil)
-	if d.PatchFrame(b, 0xabcd); !slices.Equal(b, want) {
+	if d.PatchFrameNumber(b, 0xabcd); !slices.Equal(b, want) {
 		t.Errorf("got  %x\nwant %x", b, want)
 	}
 }
@@ -199,13 +199,13 @@ func FuzzDependency(f *testing.F) {
 		b, h := carry(t, in)
 		var d, again Dependency
 		h.Dependency(b, &d, nil)
-		if (d.At != 0) != (len(in) >= shortest) {
+		if (d.Offset != 0) != (len(in) >= shortest) {
 			t.Fatalf("%+v", d)
 		}
-		d.PatchFrame(b, d.Frame+1)
+		d.PatchFrameNumber(b, d.FrameNumber+1)
 		h.Dependency(b, &again, nil)
-		if d.At != 0 {
-			d.Frame++
+		if d.Offset != 0 {
+			d.FrameNumber++
 		}
 		if (d.Structure == nil) != (again.Structure == nil) || d.Structure != nil && *d.Structure != *again.Structure {
 			t.Fatal("another structure")

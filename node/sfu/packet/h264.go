@@ -53,10 +53,10 @@ func ParseH264(b []byte, at, end int, d *Descriptor) error {
 func (d *Descriptor) unit(kind uint8, content []byte) {
 	switch {
 	case kind == nalSPS:
-		d.Keyframe, d.Slice = true, false
+		d.Keyframe, d.BareIDR = true, false
 		d.Sizes = sized(sequenceSize(content))
 	case kind == nalIDR && !d.Keyframe:
-		d.Keyframe, d.Slice = true, true
+		d.Keyframe, d.BareIDR = true, true
 	}
 }
 

@@ -29,9 +29,9 @@ func TestParseH264(t *testing.T) {
 		"parameter set of high profile": {high, Descriptor{Keyframe: true, Sizes: sized(1280, 720)}},
 		"parameter sets together":       {aggregate(baseline, pps), Descriptor{Keyframe: true, Sizes: sized(640, 360)}},
 		"after something else":          {aggregate(sei, baseline, pps, idr), Descriptor{Keyframe: true, Sizes: sized(640, 360)}},
-		"slice alone":                   {idr, Descriptor{Keyframe: true, Slice: true}},
-		"slice in an aggregation":       {aggregate(sei, idr), Descriptor{Keyframe: true, Slice: true}},
-		"first fragment":                {[]byte{0x7c, 0x85, 1}, Descriptor{Keyframe: true, Slice: true}},
+		"slice alone":                   {idr, Descriptor{Keyframe: true, BareIDR: true}},
+		"slice in an aggregation":       {aggregate(sei, idr), Descriptor{Keyframe: true, BareIDR: true}},
+		"first fragment":                {[]byte{0x7c, 0x85, 1}, Descriptor{Keyframe: true, BareIDR: true}},
 		"fragment of a parameter set":   {[]byte{0x7c, 0x87, 1}, Descriptor{Keyframe: true}},
 		"later fragment":                {[]byte{0x7c, 0x05, 1}, Descriptor{}},
 		"last fragment":                 {[]byte{0x7c, 0x45, 1}, Descriptor{}},
@@ -69,7 +69,7 @@ func FuzzH264(f *testing.F) {
 		if ParseH264(b, 0, len(b), &d) != nil {
 			return
 		}
-		if d.Slice && !d.Keyframe || d.Height() == 0 && d.Layers > 0 {
+		if d.BareIDR && !d.Keyframe || d.Height() == 0 && d.Layers > 0 {
 			t.Fatalf("%+v", d)
 		}
 		if d.Patch(b, 0x7fff, 0xff); !slices.Equal(b, was) {

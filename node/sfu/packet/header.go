@@ -46,8 +46,8 @@ type Header struct {
 	dependencyHead            int // and of the id before it
 }
 
-// Empty reports whether the packet has no payload: padding only, as congestion control sends it to probe.
-func (h *Header) Empty() bool { return h.Payload == h.End }
+// PaddingOnly reports whether the packet has no payload: padding only, as congestion control sends it to probe.
+func (h *Header) PaddingOnly() bool { return h.Payload == h.End }
 
 // Parse reads the header of the RTP packet b into h.
 func Parse(b []byte, x Extensions, h *Header) error {

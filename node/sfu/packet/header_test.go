@@ -140,7 +140,7 @@ func FuzzParse(f *testing.F) {
 		if ParseVP8(b, h.Payload, h.End, &v) == nil {
 			v.Patch(b, 6, 7)
 		}
-		if p, ok := Unwrap(b, &h, 100, 9); ok {
+		if p, ok := UnwrapRTX(b, &h, 100, 9); ok {
 			var again Header
 			if err := Parse(p, all, &again); err != nil {
 				t.Fatalf("unwrapped packet: %v", err)

@@ -53,13 +53,13 @@ func NextRTCP(b []byte) (RTCP, []byte, error) {
 	return RTCP{Type: b[1], Count: b[0] & 0x1f, Body: body}, b[length:], nil
 }
 
-// SenderInfo is the length of what stands before the blocks of a sender report, SSRC included.
-const SenderInfo = 24
+// SenderInfoSize is the length of what stands before the blocks of a sender report, SSRC included.
+const SenderInfoSize = 24
 
-// AppendInfo appends a sender report with the sender info given, of [SenderInfo] bytes, as it is, and without blocks.
-func AppendInfo(dst, info []byte) []byte {
-	dst = append(dst, 0x80, TypeSR, 0, SenderInfo/4)
-	return append(dst, info[:SenderInfo]...)
+// AppendSenderInfo appends a sender report with the sender info given, of [SenderInfoSize] bytes, as it is, and without blocks.
+func AppendSenderInfo(dst, info []byte) []byte {
+	dst = append(dst, 0x80, TypeSR, 0, SenderInfoSize/4)
+	return append(dst, info[:SenderInfoSize]...)
 }
 
 // SenderInfo returns the sender's SSRC, NTP time and RTP timestamp of a sender report.
@@ -71,7 +71,7 @@ func (p *RTCP) SenderInfo() (ssrc uint32, ntp uint64, rtp uint32, ok bool) {
 }
 
 // Block is what a forwarder reads of a report block.
-type Block struct{ SSRC, LastReport, SinceLast uint32 }
+type Block struct{ SSRC, LSR, DLSR uint32 }
 
 // Block returns report block i of a sender or receiver report.
 func (p *RTCP) Block(i int) (Block, bool) {
@@ -91,16 +91,16 @@ func (p *RTCP) Block(i int) (Block, bool) {
 	return Block{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[16:]), binary.BigEndian.Uint32(b[20:])}, true
 }
 
-// Media returns the SSRC that feedback is about.
-func (p *RTCP) Media() (uint32, bool) {
+// MediaSSRC returns the SSRC that feedback is about.
+func (p *RTCP) MediaSSRC() (uint32, bool) {
 	if len(p.Body) < 8 {
 		return 0, false
 	}
 	return binary.BigEndian.Uint32(p.Body[4:]), true
 }
 
-// Lost returns pair i of a NACK: a sequence number and a bit for each of the 16 after it.
-func (p *RTCP) Lost(i int) (seq, more uint16, ok bool) {
+// NACKPair returns pair i of a NACK: a sequence number and a bit for each of the 16 after it.
+func (p *RTCP) NACKPair(i int) (seq, more uint16, ok bool) {
 	at := 8 + 4*i
 	if len(p.Body) < at+4 {
 		return 0, 0, false
@@ -108,8 +108,8 @@ func (p *RTCP) Lost(i int) (seq, more uint16, ok bool) {
 	return binary.BigEndian.Uint16(p.Body[at:]), binary.BigEndian.Uint16(p.Body[at+2:]), true
 }
 
-// Refresh returns the SSRC of entry i of a full intra request.
-func (p *RTCP) Refresh(i int) (uint32, bool) {
+// FIREntry returns the SSRC of entry i of a full intra request.
+func (p *RTCP) FIREntry(i int) (uint32, bool) {
 	at := 8 + 8*i
 	if len(p.Body) < at+8 {
 		return 0, false
@@ -141,10 +141,10 @@ type ReportBlock struct {
 	SSRC         uint32
 	FractionLost uint8
 	TotalLost    uint32
-	Highest      uint32
+	HighestSeq   uint32
 	Jitter       uint32
-	LastReport   uint32
-	SinceLast    uint32
+	LSR          uint32
+	DLSR         uint32
 }
 
 // AppendRR appends a receiver report of ssrc with at most 31 blocks.
@@ -154,10 +154,10 @@ func AppendRR(dst []byte, ssrc uint32, blocks []ReportBlock) []byte {
 		b := &blocks[i]
 		dst = binary.BigEndian.AppendUint32(dst, b.SSRC)
 		dst = binary.BigEndian.AppendUint32(dst, uint32(b.FractionLost)<<24|b.TotalLost&0xffffff)
-		dst = binary.BigEndian.AppendUint32(dst, b.Highest)
+		dst = binary.BigEndian.AppendUint32(dst, b.HighestSeq)
 		dst = binary.BigEndian.AppendUint32(dst, b.Jitter)
-		dst = binary.BigEndian.AppendUint32(dst, b.LastReport)
-		dst = binary.BigEndian.AppendUint32(dst, b.SinceLast)
+		dst = binary.BigEndian.AppendUint32(dst, b.LSR)
+		dst = binary.BigEndian.AppendUint32(dst, b.DLSR)
 	}
 	return dst
 }

@@ -76,17 +76,17 @@ func TestReadsWhatPionWrites(t *testing.T) {
 		t.Error("a second block")
 	}
 	p, b, _ = NextRTCP(b)
-	media, _ := p.Media()
-	first, more, ok1 := p.Lost(0)
-	second, _, ok2 := p.Lost(1)
-	_, _, ok3 := p.Lost(2)
+	media, _ := p.MediaSSRC()
+	first, more, ok1 := p.NACKPair(0)
+	second, _, ok2 := p.NACKPair(1)
+	_, _, ok3 := p.NACKPair(2)
 	if p.Type != TypeTransport || p.Count != FormatNACK || media != 5 || first != 3 || more != 4 || second != 5 || !ok1 || !ok2 || ok3 {
 		t.Errorf("nack about %d: %d, %d, %d", media, first, more, second)
 	}
 	p, b, _ = NextRTCP(b)
-	a, _ := p.Refresh(0)
-	c, _ := p.Refresh(1)
-	_, more3 := p.Refresh(2)
+	a, _ := p.FIREntry(0)
+	c, _ := p.FIREntry(1)
+	_, more3 := p.FIREntry(2)
 	if p.Type != TypePayload || p.Count != FormatFIR || a != 11 || c != 12 || more3 || len(b) != 0 {
 		t.Errorf("full intra request about %d, %d", a, c)
 	}
@@ -120,11 +120,11 @@ func FuzzRTCP(f *testing.F) {
 			}
 			b = rest
 			p.SenderInfo()
-			p.Media()
+			p.MediaSSRC()
 			for i := range 32 {
 				p.Block(i)
-				p.Lost(i)
-				p.Refresh(i)
+				p.NACKPair(i)
+				p.FIREntry(i)
 			}
 		}
 	})

@@ -2,29 +2,29 @@ package packet
 
 import "encoding/binary"
 
-// OSN is the length of the original sequence number that stands before the payload of a retransmission (RFC 4588 4).
-const OSN = 2
+// OSNSize is the length of the original sequence number that stands before the payload of a retransmission (RFC 4588 4).
+const OSNSize = 2
 
-// Unwrap turns the retransmission b, whose header is h, in place into the packet that it carries: payload type and SSRC
+// UnwrapRTX turns the retransmission b, whose header is h, in place into the packet that it carries: payload type and SSRC
 // become pt and ssrc, the sequence number becomes the original one. It returns the original packet, which is a part of
 // b, and false when b carries none (a probe of padding alone).
-func Unwrap(b []byte, h *Header, pt uint8, ssrc uint32) ([]byte, bool) {
-	if h.End-h.Payload < OSN {
+func UnwrapRTX(b []byte, h *Header, pt uint8, ssrc uint32) ([]byte, bool) {
+	if h.End-h.Payload < OSNSize {
 		return nil, false
 	}
 	seq := binary.BigEndian.Uint16(b[h.Payload:])
-	copy(b[OSN:], b[:h.Payload])
-	b = b[OSN:]
+	copy(b[OSNSize:], b[:h.Payload])
+	b = b[OSNSize:]
 	b[1] = b[1]&0x80 | pt&0x7f
 	binary.BigEndian.PutUint16(b[2:], seq)
 	binary.BigEndian.PutUint32(b[8:], ssrc)
 	return b, true
 }
 
-// Wrap appends to dst a retransmission of the packet b, whose payload starts at offset payload: payload type pt, osn as
+// AppendRTX appends to dst a retransmission of the packet b, whose payload starts at offset payload: payload type pt, osn as
 // original sequence number. Sequence number, timestamp and SSRC are still those of b; what stands in the payload of b
-// stands [OSN] bytes later.
-func Wrap(dst, b []byte, payload int, pt uint8, osn uint16) []byte {
+// stands [OSNSize] bytes later.
+func AppendRTX(dst, b []byte, payload int, pt uint8, osn uint16) []byte {
 	at := len(dst)
 	dst = append(dst, b[:payload]...)
 	dst = binary.BigEndian.AppendUint16(dst, osn)
@@ -60,8 +60,8 @@ func AppendPadding(dst []byte, e Extensions, pt uint8, seq uint16, ts, ssrc uint
 	return b, transportSeq, sendTime
 }
 
-// AppendEmpty appends the smallest packet that has nothing but padding.
-func AppendEmpty(dst []byte, pt uint8, seq uint16, ts, ssrc uint32) []byte {
+// AppendMinimalPadding appends the smallest packet that has nothing but padding.
+func AppendMinimalPadding(dst []byte, pt uint8, seq uint16, ts, ssrc uint32) []byte {
 	b := append(dst, 0xa0, pt&0x7f)
 	b = binary.BigEndian.AppendUint16(b, seq)
 	b = binary.BigEndian.AppendUint32(b, ts)

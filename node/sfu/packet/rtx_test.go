@@ -14,7 +14,7 @@ func TestUnwrapUndoesWrap(t *testing.T) {
 		if err := Parse(original, all, &h); err != nil {
 			t.Fatal(err)
 		}
-		rtx := Wrap(make([]byte, 0, 1500), original, h.Payload, 96, h.Seq)
+		rtx := AppendRTX(make([]byte, 0, 1500), original, h.Payload, 96, h.Seq)
 		Patch(rtx, 9, h.TS, 1234)
 		var r Header
 		if err := Parse(rtx, all, &r); err != nil {
@@ -23,7 +23,7 @@ func TestUnwrapUndoesWrap(t *testing.T) {
 		if r.PayloadType != 96 || r.Seq != 9 || r.SSRC != 1234 || !r.Marker || r.TS != h.TS {
 			t.Errorf("retransmission header = %+v", r)
 		}
-		got, ok := Unwrap(rtx, &r, 100, 0xdeadbeef)
+		got, ok := UnwrapRTX(rtx, &r, 100, 0xdeadbeef)
 		if !ok || !bytes.Equal(got, original) {
 			t.Errorf("got  %x\nwant %x", got, original)
 		}
@@ -37,10 +37,10 @@ func TestUnwrapOfPaddingAlone(t *testing.T) {
 	if err := Parse(b, all, &h); err != nil {
 		t.Fatal(err)
 	}
-	if !h.Empty() {
+	if !h.PaddingOnly() {
 		t.Error("padding counted as payload")
 	}
-	if _, ok := Unwrap(b, &h, 100, 1); ok {
+	if _, ok := UnwrapRTX(b, &h, 100, 1); ok {
 		t.Error("found a packet in a probe")
 	}
 }

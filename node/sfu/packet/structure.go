@@ -122,8 +122,8 @@ func (s *Structure) readTargets(r *bits) {
 	}
 }
 
-// Has reports whether a receiver can do with the spatial layers up to i.
-func (s *Structure) Has(i int) bool { return i < mostLayers && s.best[i] >= 0 }
+// HasSpatialLayer reports whether a receiver can do with the spatial layers up to i.
+func (s *Structure) HasSpatialLayer(i int) bool { return i < mostLayers && s.best[i] >= 0 }
 
 // needed returns the spatial layers, bit i for layer i, whose receivers need a frame that some decode targets have.
 func (s *Structure) needed(present uint32) (layers uint8) {

@@ -36,7 +36,7 @@ func ParseVP8(b []byte, at, end int, d *Descriptor) error {
 			if at >= end {
 				return ErrVP8
 			}
-			d.TL0At, d.TL0 = at, b[at]
+			d.TL0Offset, d.TL0 = at, b[at]
 			at++
 		}
 		if ext&0x30 != 0 {

@@ -19,15 +19,15 @@ func TestParseVP8(t *testing.T) {
 		},
 		"wide picture id, tl0, tid": {
 			append([]byte{0x90, 0xe0, 0x91, 0x22, 0x33, 0x40}, keyframe...),
-			Descriptor{PictureAt: 2, Wide: true, Picture: 0x1122, TL0At: 4, TL0: 0x33, TID: 1, Start: true, Keyframe: true, Sizes: sized(1280, 720)},
+			Descriptor{PictureIDOffset: 2, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, TID: 1, Start: true, Keyframe: true, Sizes: sized(1280, 720)},
 		},
 		"narrow picture id, delta frame": {
 			[]byte{0x90, 0x80, 0x55, 0x01, 0, 0},
-			Descriptor{PictureAt: 2, Picture: 0x55, Start: true},
+			Descriptor{PictureIDOffset: 2, PictureID: 0x55, Start: true},
 		},
 		"second packet of a key frame": {
 			append([]byte{0x80, 0x80, 0x55}, keyframe...),
-			Descriptor{PictureAt: 2, Picture: 0x55},
+			Descriptor{PictureIDOffset: 2, PictureID: 0x55},
 		},
 		"key frame without a readable size": {
 			[]byte{0x10, 0x10},
@@ -94,10 +94,10 @@ func FuzzVP8(f *testing.F) {
 		if _, err := want.Unmarshal(b); err != nil {
 			return
 		}
-		if v.Picture != want.PictureID || v.TL0 != want.TL0PICIDX || v.TID != want.TID && want.T == 1 || v.Start != (want.S == 1 && want.PID == 0) {
+		if v.PictureID != want.PictureID || v.TL0 != want.TL0PICIDX || v.TID != want.TID && want.T == 1 || v.Start != (want.S == 1 && want.PID == 0) {
 			t.Fatalf("got %+v, pion %+v", v, want)
 		}
-		v.Patch(b, v.Picture, v.TL0)
+		v.Patch(b, v.PictureID, v.TL0)
 		var again Descriptor
 		if err := ParseVP8(b, 0, len(b), &again); err != nil || again != v {
 			t.Fatalf("patched with its own values: %+v, %v, was %+v", again, err, v)

@@ -38,7 +38,7 @@ func ParseVP9(b []byte, at, end int, d *Descriptor) error {
 			if at >= end {
 				return ErrVP9
 			}
-			d.TL0At, d.TL0 = at, b[at]
+			d.TL0Offset, d.TL0 = at, b[at]
 			at++
 		}
 	}

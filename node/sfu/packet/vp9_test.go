@@ -17,27 +17,27 @@ func TestParseVP9(t *testing.T) {
 	}{
 		"key frame, lowest layer": {
 			append(append([]byte{0xaa, 0x91, 0x22, 0x00, 0x33}, vp9Structure...), 7),
-			Descriptor{PictureAt: 1, Wide: true, Picture: 0x1122, TL0At: 4, TL0: 0x33, Start: true, Keyframe: true, Sizes: Sizes{Layers: 3, Heights: [mostLayers]uint16{180, 360, 720}}},
+			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, Start: true, Keyframe: true, Sizes: Sizes{Layers: 3, Heights: [mostLayers]uint16{180, 360, 720}}},
 		},
 		"the same picture, middle layer": {
 			[]byte{0xa8, 0x91, 0x22, 0x03, 0x33, 7},
-			Descriptor{PictureAt: 1, Wide: true, Picture: 0x1122, TL0At: 4, TL0: 0x33, SID: 1, Start: true},
+			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, SID: 1, Start: true},
 		},
 		"second packet of a key frame": {
 			[]byte{0xa0, 0x91, 0x22, 0x00, 0x33, 7},
-			Descriptor{PictureAt: 1, Wide: true, Picture: 0x1122, TL0At: 4, TL0: 0x33},
+			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33},
 		},
 		"inter picture, second temporal layer": {
 			[]byte{0xe8, 0x91, 0x22, 0x20, 0x33, 7},
-			Descriptor{PictureAt: 1, Wide: true, Picture: 0x1122, TL0At: 4, TL0: 0x33, TID: 1, Start: true},
+			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, TID: 1, Start: true},
 		},
 		"flexible mode, three references": {
 			[]byte{0xf8, 0x55, 0x00, 3, 5, 6, 7},
-			Descriptor{PictureAt: 1, Picture: 0x55, Start: true},
+			Descriptor{PictureIDOffset: 1, PictureID: 0x55, Start: true},
 		},
 		"no layers, key frame": {
 			[]byte{0x88, 0x55, 7},
-			Descriptor{PictureAt: 1, Picture: 0x55, Start: true, Keyframe: true},
+			Descriptor{PictureIDOffset: 1, PictureID: 0x55, Start: true, Keyframe: true},
 		},
 		"nothing": {
 			[]byte{0x08, 7},
@@ -101,7 +101,7 @@ func FuzzVP9(f *testing.F) {
 		if _, err := want.Unmarshal(b); err != nil {
 			return
 		}
-		if d.Picture != want.PictureID || d.TL0 != want.TL0PICIDX || d.TID != want.TID || d.SID != want.SID ||
+		if d.PictureID != want.PictureID || d.TL0 != want.TL0PICIDX || d.TID != want.TID || d.SID != want.SID ||
 			d.Start != want.B || d.Keyframe != (want.B && !want.P && want.SID == 0) {
 			t.Fatalf("got %+v, pion %+v", d, want)
 		}
@@ -113,7 +113,7 @@ func FuzzVP9(f *testing.F) {
 		if d.Layers != min(len(want.Height), mostLayers) {
 			t.Fatalf("%d layers, pion %v", d.Layers, want.Height)
 		}
-		d.Patch(b, d.Picture, d.TL0)
+		d.Patch(b, d.PictureID, d.TL0)
 		var again Descriptor
 		if err := ParseVP9(b, 0, len(b), &again); err != nil || again != d {
 			t.Fatalf("patched with its own values: %+v, %v, was %+v", again, err, d)

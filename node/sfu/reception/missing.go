@@ -15,15 +15,15 @@ type missing struct {
 	tries       uint8
 }
 
-// Missing are the packets of one stream that did not come. The zero value is ready to use. Memory is taken with the
+// NACKTracker are the packets of one stream that did not come. The zero value is ready to use. Memory is taken with the
 // first gap.
-type Missing struct {
+type NACKTracker struct {
 	list []missing // in order of sequence numbers
 }
 
-// Fresh takes note that seq came after before, the highest until then. It reports false when so much is missing between
+// OnNewest takes note that seq came after before, the highest until then. It reports false when so much is missing between
 // them that asking makes no sense: then nothing is asked for any more.
-func (m *Missing) Fresh(before, seq uint16, now time.Time) bool {
+func (m *NACKTracker) OnNewest(before, seq uint16, now time.Time) bool {
 	gap := int(seq-before) - 1
 	if gap <= 0 {
 		return true
@@ -38,8 +38,8 @@ func (m *Missing) Fresh(before, seq uint16, now time.Time) bool {
 	return true
 }
 
-// Late takes note that seq, which was missing, came.
-func (m *Missing) Late(seq uint16) {
+// OnLate takes note that seq, which was missing, came.
+func (m *NACKTracker) OnLate(seq uint16) {
 	for i := range m.list {
 		if m.list[i].seq == seq {
 			m.list = append(m.list[:i], m.list[i+1:]...)
@@ -48,12 +48,12 @@ func (m *Missing) Late(seq uint16) {
 	}
 }
 
-// Forget stops waiting for anything.
-func (m *Missing) Forget() { m.list = m.list[:0] }
+// Reset stops waiting for anything.
+func (m *NACKTracker) Reset() { m.list = m.list[:0] }
 
 // Due appends to dst the sequence numbers to ask for now. gaveUp says that packets were given up: a key frame is needed.
 // rtt is the round trip time to the sender.
-func (m *Missing) Due(now time.Time, rtt time.Duration, dst []uint16) (due []uint16, gaveUp bool) {
+func (m *NACKTracker) Due(now time.Time, rtt time.Duration, dst []uint16) (due []uint16, gaveUp bool) {
 	kept := m.list[:0]
 	for _, p := range m.list {
 		if p.tries >= mostTries && !p.next.After(now) || now.Sub(p.since) >= patience {
@@ -71,5 +71,5 @@ func (m *Missing) Due(now time.Time, rtt time.Duration, dst []uint16) (due []uin
 	return dst, gaveUp
 }
 
-// Any reports whether anything is missing.
-func (m *Missing) Any() bool { return len(m.list) > 0 }
+// HasMissing reports whether anything is missing.
+func (m *NACKTracker) HasMissing() bool { return len(m.list) > 0 }

@@ -10,15 +10,15 @@ import (
 const rtt = 40 * time.Millisecond
 
 func TestAsksAtOnceThenOnceARoundTrip(t *testing.T) {
-	var m Missing
-	m.Fresh(65534, 2, begin)
+	var m NACKTracker
+	m.OnNewest(65534, 2, begin)
 	got := map[time.Duration][]uint16{}
 	for d := time.Duration(0); d <= 120*time.Millisecond; d += 10 * time.Millisecond {
 		if due, _ := m.Due(begin.Add(d), rtt, nil); len(due) > 0 {
 			got[d] = due
 		}
 		if d == 60*time.Millisecond {
-			m.Late(0)
+			m.OnLate(0)
 		}
 	}
 	want := map[time.Duration][]uint16{
@@ -41,8 +41,8 @@ func TestGivesUp(t *testing.T) {
 		"after one second": {300 * time.Millisecond, 3, time.Second, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var m Missing
-			m.Fresh(1, 3, begin)
+			var m NACKTracker
+			m.OnNewest(1, 3, begin)
 			tries := 0
 			for d := time.Duration(0); ; d += 10 * time.Millisecond {
 				due, gaveUp := m.Due(begin.Add(d), c.rtt, nil)
@@ -57,7 +57,7 @@ func TestGivesUp(t *testing.T) {
 					t.Fatal("never gave up")
 				}
 			}
-			if m.Any() {
+			if m.HasMissing() {
 				t.Error("still waits for what it gave up")
 			}
 		})
@@ -65,11 +65,11 @@ func TestGivesUp(t *testing.T) {
 }
 
 func TestTooMuchIsMissing(t *testing.T) {
-	var m Missing
-	if !m.Fresh(0, 201, begin) {
+	var m NACKTracker
+	if !m.OnNewest(0, 201, begin) {
 		t.Error("200 packets are not asked for")
 	}
-	if m.Fresh(201, 300, begin) || m.Any() {
+	if m.OnNewest(201, 300, begin) || m.HasMissing() {
 		t.Error("299 packets are asked for")
 	}
 }

@@ -14,18 +14,18 @@ func TestPlacedPacketsAreTakenOnce(t *testing.T) {
 		first := rapid.OneOf(rapid.Uint64Range(1<<40-300, 1<<40-1), rapid.Uint64Range(65300, 65535), rapid.Uint64Range(0, 100)).Draw(t, "first")
 		const mask = 1<<40 - 1
 		taken := map[uint64]bool{}
-		if s.Place(first, 0, begin) != Fresh {
+		if s.ReceiveExtended(first, 0, begin) != Newest {
 			t.Fatal("the first packet is not fresh")
 		}
 		highest := first
 		taken[first&mask] = true
 		for range rapid.IntRange(1, 400).Draw(t, "packets") {
 			n := highest + rapid.Uint64Range(0, 60).Draw(t, "step") - 30
-			got := s.Place(n&mask, 0, begin)
+			got := s.ReceiveExtended(n&mask, 0, begin)
 			want := Late
 			switch {
 			case int64(n-highest) > 0:
-				want, highest = Fresh, n
+				want, highest = Newest, n
 			case taken[n&mask] || int64(first-n) > earlier:
 				want = Duplicate
 			}
@@ -47,26 +47,26 @@ func TestAPlacedJump(t *testing.T) {
 		at   time.Duration
 		want Verdict
 	}{
-		{1000, 0, Fresh},
-		{4000, 0, Fresh},               // as far as is asked for in any case
+		{1000, 0, Newest},
+		{4000, 0, Newest},              // as far as is asked for in any case
 		{7001, 0, Restarted},           // farther: at once, without a second packet
 		{7001 - 64, 0, Late},           // overtaken
 		{7001 - 65, 0, Duplicate},      // of before
 		{1 << 30, 0, Restarted},        // the same sequence number as 0, and more than one cycle
-		{1<<30 + 1, 0, Fresh},          //
+		{1<<30 + 1, 0, Newest},         //
 		{7002, time.Second, Duplicate}, // old
 		{1 << 30, time.Second, Duplicate},
-		{1<<30 + 2, 2 * time.Second, Fresh},
+		{1<<30 + 2, 2 * time.Second, Newest},
 		{7002, 4 * time.Second, Duplicate}, // old still
 		{7003, 4*time.Second + 1, Restarted},
-		{7004, 5 * time.Second, Fresh},
+		{7004, 5 * time.Second, Newest},
 	} {
-		if got := s.Place(step.n, 0, begin.Add(step.at)); got != step.want {
+		if got := s.ReceiveExtended(step.n, 0, begin.Add(step.at)); got != step.want {
 			t.Errorf("step %d: verdict %d, want %d", i, got, step.want)
 		}
 	}
 	// A packet that is not placed goes by its sequence number, near the highest.
-	if got := s.Receive(7006, 0, begin.Add(5*time.Second), false); got != Fresh || s.Cycle() != 0 {
+	if got := s.Receive(7006, 0, begin.Add(5*time.Second), false); got != Newest || s.Cycle() != 0 {
 		t.Errorf("verdict %d, cycle %d", got, s.Cycle())
 	}
 }

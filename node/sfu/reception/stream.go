@@ -16,11 +16,11 @@ type Verdict uint8
 
 // What a packet is to its stream.
 const (
-	Fresh     Verdict = iota // newer than all before
+	Newest    Verdict = iota // newer than all before
 	Late                     // older than the newest, and not seen before
 	Duplicate                // seen before, or too old to know
 	Restarted                // the stream begins anew with this packet: nothing said of it before holds
-	Doubtful                 // a jump that nothing confirms yet: not to be used
+	Probation                // a jump that nothing confirms yet: not to be used
 )
 
 // Stream is the statistics of one incoming stream. Use [NewStream].
@@ -54,10 +54,10 @@ func NewStream(rate uint32) *Stream { return &Stream{rate: rate} }
 func (s *Stream) Receive(seq uint16, ts uint32, at time.Time, recovered bool) Verdict {
 	if !s.started {
 		if recovered {
-			return Doubtful
+			return Probation
 		}
 		s.restart(seq, ts, at)
-		return Fresh
+		return Newest
 	}
 	i := s.highest + uint64(int64(int16(seq-uint16(s.highest))))
 	if i > s.highest && i-s.highest > dropout || i <= s.highest && s.highest-i >= window && (s.highest-i >= dropout || at.Sub(s.newest) > paused) {
@@ -66,13 +66,13 @@ func (s *Stream) Receive(seq uint16, ts uint32, at time.Time, recovered bool) Ve
 	return s.take(i, ts, at, recovered)
 }
 
-// Place takes note of a packet whose extended sequence number is known, of which the lower 40 bits count. The numbers of
+// ReceiveExtended takes note of a packet whose extended sequence number is known, of which the lower 40 bits count. The numbers of
 // a stream never go back, so that a jump forward confirms itself, and how far it goes does not matter; numbers from before
 // are believed only when nothing newer came for two seconds.
-func (s *Stream) Place(extended uint64, ts uint32, at time.Time) Verdict {
+func (s *Stream) ReceiveExtended(extended uint64, ts uint32, at time.Time) Verdict {
 	if !s.started {
 		s.anew(extended, ts, at)
-		return Fresh
+		return Newest
 	}
 	step := int64((extended-s.highest)<<24) >> 24
 	if step > dropout || step <= -window && at.Sub(s.newest) > stale {
@@ -126,7 +126,7 @@ func (s *Stream) take(i uint64, ts uint32, at time.Time, recovered bool) Verdict
 		s.highest, s.newest = i, at
 		s.seen[i/64%(window/64)] |= 1 << (i % 64)
 		s.count(ts, at, recovered)
-		return Fresh
+		return Newest
 	case s.highest-i >= window || i < s.floor:
 		return Duplicate
 	}
@@ -150,7 +150,7 @@ func (s *Stream) Cycle() uint32 { return uint32(s.highest>>16) & 0xffffff }
 
 func (s *Stream) doubt(seq uint16, ts uint32, at time.Time, recovered bool) Verdict {
 	if recovered {
-		return Doubtful
+		return Probation
 	}
 	if s.doubts == 0 || seq != s.suspect {
 		s.doubts = 0
@@ -158,7 +158,7 @@ func (s *Stream) doubt(seq uint16, ts uint32, at time.Time, recovered bool) Verd
 	s.doubts++
 	s.suspect = seq + 1
 	if s.doubts < sequential {
-		return Doubtful
+		return Probation
 	}
 	s.restart(seq, ts, at)
 	return Restarted
@@ -193,17 +193,17 @@ func (s *Stream) count(ts uint32, at time.Time, recovered bool) {
 	s.transit, s.haveTransit = transit, true
 }
 
-// SenderReport takes note of a sender report of the stream: the middle 32 bits of its NTP time.
-func (s *Stream) SenderReport(ntp uint32, at time.Time) { s.reportNTP, s.reportAt = ntp, at }
+// OnSenderReport takes note of a sender report of the stream: the middle 32 bits of its NTP time.
+func (s *Stream) OnSenderReport(ntp uint32, at time.Time) { s.reportNTP, s.reportAt = ntp, at }
 
 // Report is a report block (RFC 3550 6.4.1) without the SSRC.
 type Report struct {
-	FractionLost   uint8
-	TotalLost      uint32 // 24 bits
-	Highest        uint32
-	Jitter         uint32
-	LastReport     uint32
-	SinceLastInNTP uint32 // DLSR, in 1/65536 s
+	FractionLost uint8
+	TotalLost    uint32 // 24 bits
+	HighestSeq   uint32
+	Jitter       uint32
+	LSR          uint32
+	DLSR         uint32 // DLSR, in 1/65536 s
 }
 
 // Report returns the report of what came since the last one, and false when nothing ever came.
@@ -222,11 +222,11 @@ func (s *Stream) Report(now time.Time) (Report, bool) {
 	total := min(max(int64(expected)-int64(s.received), -1<<23), 1<<23-1)
 	r := Report{
 		FractionLost: fraction, TotalLost: uint32(total) & 0xffffff,
-		Highest: uint32(s.highest - 1<<16), Jitter: uint32(s.jitter),
+		HighestSeq: uint32(s.highest - 1<<16), Jitter: uint32(s.jitter),
 	}
 	if !s.reportAt.IsZero() {
-		r.LastReport = s.reportNTP
-		r.SinceLastInNTP = uint32(max(now.Sub(s.reportAt), 0) * 65536 / time.Second)
+		r.LSR = s.reportNTP
+		r.DLSR = uint32(max(now.Sub(s.reportAt), 0) * 65536 / time.Second)
 	}
 	return r, true
 }

@@ -25,7 +25,7 @@ func TestEveryPacketIsTakenOnce(t *testing.T) {
 			var want Verdict
 			switch {
 			case newer:
-				want, highest = Fresh, seq
+				want, highest = Newest, seq
 			case taken[seq] || int16(seq-first) < 0 && highest-first < 1<<15:
 				want = Duplicate
 			default:
@@ -49,7 +49,7 @@ func TestJumpNeedsConfirmation(t *testing.T) {
 		seq  uint16
 		want Verdict
 	}{
-		{20000, Doubtful}, {101, Fresh}, {20001, Doubtful}, {50000, Doubtful}, {50001, Restarted}, {50002, Fresh}, {50000, Duplicate}, {102, Doubtful},
+		{20000, Probation}, {101, Newest}, {20001, Probation}, {50000, Probation}, {50001, Restarted}, {50002, Newest}, {50000, Duplicate}, {102, Probation},
 	} {
 		if got := s.Receive(step.seq, 0, begin, false); got != step.want {
 			t.Errorf("packet %d: verdict %d, want %d", step.seq, got, step.want)
@@ -77,7 +77,7 @@ func TestAnewALittleBefore(t *testing.T) {
 
 func TestRetransmissionAloneStartsNothing(t *testing.T) {
 	s := NewStream(90000)
-	if got := s.Receive(1, 0, begin, true); got != Doubtful {
+	if got := s.Receive(1, 0, begin, true); got != Probation {
 		t.Errorf("verdict %d", got)
 	}
 	if _, ok := s.Report(begin); ok {
@@ -96,9 +96,9 @@ func TestReport(t *testing.T) {
 		s.Receive(uint16(65500+i), uint32(i*900), now, false)
 	}
 	s.Receive(uint16(65505), 5*900, now, true) // came by retransmission: still lost on its own way
-	s.SenderReport(0xabcdef01, now.Add(-500*time.Millisecond))
+	s.OnSenderReport(0xabcdef01, now.Add(-500*time.Millisecond))
 	got, ok := s.Report(now)
-	want := Report{FractionLost: 25, TotalLost: 10, Highest: 1<<16 + 63, LastReport: 0xabcdef01, SinceLastInNTP: 32768}
+	want := Report{FractionLost: 25, TotalLost: 10, HighestSeq: 1<<16 + 63, LSR: 0xabcdef01, DLSR: 32768}
 	if !ok || got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -46,9 +46,9 @@ func (f *feed) frame(packets int, key bool, at time.Time) []arrival {
 		p := Packet{Seq: f.seq, TS: f.ts}
 		switch f.codec {
 		case vp:
-			p.Picture, p.TL0 = f.picture, f.tl0
+			p.PictureID, p.TL0 = f.picture, f.tl0
 		case av1:
-			p.Frame = f.frames
+			p.FrameNumber = f.frames
 			f.frames++
 		}
 		out = append(out, arrival{f.id, p, key && i == 0, at, f.codec})
@@ -157,7 +157,7 @@ func (m *model) follows(a, b sentPacket) {
 		m.t.Fatalf("timestamp goes back from %d to %d", a.m.TS, b.m.TS)
 	}
 	if m.piece(a.index) != m.piece(b.index) {
-		if b.m.TS == a.m.TS || b.m.Picture != (a.m.Picture+1)&0x7fff || b.m.TL0 != a.m.TL0+1 || b.m.Frame != a.m.Frame+1 {
+		if b.m.TS == a.m.TS || b.m.PictureID != (a.m.PictureID+1)&0x7fff || b.m.TL0 != a.m.TL0+1 || b.m.FrameNumber != a.m.FrameNumber+1 {
 			m.t.Fatalf("a segment begins with %+v after %+v", b.m, a.m)
 		}
 		return
@@ -165,8 +165,8 @@ func (m *model) follows(a, b sentPacket) {
 	if a.a.origin != b.a.origin {
 		m.t.Fatalf("one segment holds origins %d and %d", a.a.origin, b.a.origin)
 	}
-	got := Mapped{b.m.Seq - a.m.Seq, b.m.TS - a.m.TS, (b.m.Picture - a.m.Picture) & 0x7fff, b.m.TL0 - a.m.TL0, b.m.Frame - a.m.Frame}
-	want := Mapped{b.a.p.Seq - a.a.p.Seq, b.a.p.TS - a.a.p.TS, (b.a.p.Picture - a.a.p.Picture) & 0x7fff, b.a.p.TL0 - a.a.p.TL0, b.a.p.Frame - a.a.p.Frame}
+	got := Mapped{b.m.Seq - a.m.Seq, b.m.TS - a.m.TS, (b.m.PictureID - a.m.PictureID) & 0x7fff, b.m.TL0 - a.m.TL0, b.m.FrameNumber - a.m.FrameNumber}
+	want := Mapped{b.a.p.Seq - a.a.p.Seq, b.a.p.TS - a.a.p.TS, (b.a.p.PictureID - a.a.p.PictureID) & 0x7fff, b.a.p.TL0 - a.a.p.TL0, b.a.p.FrameNumber - a.a.p.FrameNumber}
 	if got != want {
 		m.t.Fatalf("steps are %+v, came in as %+v", got, want)
 	}
@@ -179,10 +179,10 @@ func (m *model) frames() {
 		if s.a.codec != av1 {
 			continue
 		}
-		if any && int16(s.m.Frame-last) <= 0 {
-			m.t.Fatalf("frame number %d after %d", s.m.Frame, last)
+		if any && int16(s.m.FrameNumber-last) <= 0 {
+			m.t.Fatalf("frame number %d after %d", s.m.FrameNumber, last)
 		}
-		last, any = s.m.Frame, true
+		last, any = s.m.FrameNumber, true
 	}
 }
 

@@ -14,7 +14,7 @@ func flow(t testing.TB) func() {
 		p.Seq++
 		if p.Seq%6 == 0 {
 			p.TS += 3000
-			p.Picture++
+			p.PictureID++
 			now = now.Add(33 * time.Millisecond)
 		}
 		if _, v := s.Map(1, &p, 1000, now); v != Forward {

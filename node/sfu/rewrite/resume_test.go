@@ -14,11 +14,11 @@ func TestResume(t *testing.T) {
 		seq, ts := rapid.Uint16().Draw(t, "seq"), rapid.Uint32().Draw(t, "ts")
 		a := New[string](90000, rapid.Uint16().Draw(t, "first"))
 		for i := range uint16(3) {
-			a.Map("x", &Packet{Seq: 9 + i, TS: 8, Start: true, Picture: 3, TL0: 200}, 10, at)
+			a.Map("x", &Packet{Seq: 9 + i, TS: 8, Start: true, PictureID: 3, TL0: 200}, 10, at)
 		}
 		n := rapid.Uint16Range(1, 20).Draw(t, "packets")
 		packet := func(i uint16) *Packet {
-			return &Packet{Seq: seq + i, TS: ts + 3000*uint32(i), Start: i == 0, Picture: (100 + i) & 0x7fff, TL0: uint8(i), Frame: 65530 + i}
+			return &Packet{Seq: seq + i, TS: ts + 3000*uint32(i), Start: i == 0, PictureID: (100 + i) & 0x7fff, TL0: uint8(i), FrameNumber: 65530 + i}
 		}
 		for i := range n {
 			a.Map("y", packet(i), 10, at.Add(time.Duration(i)*time.Millisecond))
@@ -45,7 +45,7 @@ func TestResume(t *testing.T) {
 
 func TestResumeStopped(t *testing.T) {
 	a := New[string](90000, 5)
-	a.Map("x", &Packet{Seq: 9, TS: 8, Start: true, Picture: 3}, 10, at)
+	a.Map("x", &Packet{Seq: 9, TS: 8, Start: true, PictureID: 3}, 10, at)
 	a.Stop()
 	st := a.State()
 	if st.InSSRC != 0 {
@@ -55,8 +55,8 @@ func TestResumeStopped(t *testing.T) {
 	if _, verdict := b.Map("x", &Packet{Seq: 10}, 10, at); verdict != Wait {
 		t.Errorf("verdict %d, want Wait", verdict)
 	}
-	m, verdict := b.Map("x", &Packet{Seq: 11, Start: true, Picture: 70}, 10, at.Add(time.Second))
-	if want := (Mapped{Seq: 6, TS: 8 + 90000, Picture: 4, TL0: 1, Frame: 1}); verdict != Forward || m != want {
+	m, verdict := b.Map("x", &Packet{Seq: 11, Start: true, PictureID: 70}, 10, at.Add(time.Second))
+	if want := (Mapped{Seq: 6, TS: 8 + 90000, PictureID: 4, TL0: 1, FrameNumber: 1}); verdict != Forward || m != want {
 		t.Errorf("got %+v, verdict %d, want %+v", m, verdict, want)
 	}
 }
@@ -64,8 +64,8 @@ func TestResumeStopped(t *testing.T) {
 func TestResumeNeverStarted(t *testing.T) {
 	st := New[string](90000, 5).State()
 	b := Resume(90000, &st, "x", false)
-	m, verdict := b.Map("x", &Packet{Seq: 11, TS: 77, Start: true, Picture: 70}, 10, at)
-	if want := (Mapped{Seq: 5, TS: 77, Picture: 70}); verdict != Forward || m != want {
+	m, verdict := b.Map("x", &Packet{Seq: 11, TS: 77, Start: true, PictureID: 70}, 10, at)
+	if want := (Mapped{Seq: 5, TS: 77, PictureID: 70}); verdict != Forward || m != want {
 		t.Errorf("got %+v, verdict %d, want %+v", m, verdict, want)
 	}
 }

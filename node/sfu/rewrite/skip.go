@@ -53,16 +53,16 @@ func (k *skips) index(first, last uint64, seq uint16) uint64 {
 	return 0
 }
 
-// Drop leaves out the packet p of origin with its whole picture, so that picture ids have no hole either.
-func (s *Stream[O]) Drop(origin O, p *Packet) {
+// SkipFrame leaves out the packet p of origin with its whole picture, so that picture ids have no hole either.
+func (s *Stream[O]) SkipFrame(origin O, p *Packet) {
 	if !s.Skip(origin, p.Seq) {
 		return
 	}
 	k := s.skipped
-	if k.any && k.left == p.Picture {
+	if k.any && k.left == p.PictureID {
 		return
 	}
-	k.left, k.any = p.Picture, true
+	k.left, k.any = p.PictureID, true
 	g := &s.segment[s.newest]
 	g.off.picture = (g.off.picture - 1) & 0x7fff
 	k.add(g.last+1, g.off)

@@ -10,7 +10,7 @@ func (s *Stream[O]) State() session.Rewrite {
 	}
 	st := session.Rewrite{
 		Started: s.started,
-		LastSeq: uint16(s.highest), LastTS: s.last.TS, LastPicture: s.last.Picture, LastTL0: s.last.TL0, LastFrame: s.last.Frame, LastSent: s.lastAt,
+		LastSeq: uint16(s.highest), LastTS: s.last.TS, LastPicture: s.last.PictureID, LastTL0: s.last.TL0, LastFrame: s.last.FrameNumber, LastSent: s.lastAt,
 		Packets: s.packets, Octets: s.octets,
 	}
 	if s.running {
@@ -28,7 +28,7 @@ func Resume[O comparable](rate uint32, st *session.Rewrite, origin O, running bo
 	s.past = remember[O](s.seq)
 	s.highest = 1<<16 + uint64(st.LastSeq)
 	s.started = st.Started
-	s.last = Mapped{Seq: st.LastSeq, TS: st.LastTS, Picture: st.LastPicture, TL0: st.LastTL0, Frame: st.LastFrame}
+	s.last = Mapped{Seq: st.LastSeq, TS: st.LastTS, PictureID: st.LastPicture, TL0: st.LastTL0, FrameNumber: st.LastFrame}
 	s.lastAt = st.LastSent
 	s.packets, s.octets = st.Packets, st.Octets
 	for i := range s.sent {

@@ -11,23 +11,23 @@ const (
 
 // Packet is what the engine reads of a packet that came in.
 type Packet struct {
-	Seq     uint16
-	TS      uint32
-	Start   bool   // a segment may begin with this packet
-	Picture uint16 // picture id of VP8 and VP9
-	TL0     uint8  // TL0PICIDX of VP8 and VP9
-	Frame   uint16 // frame number of AV1
-	Empty   bool   // it has no payload, and so none of these three; it starts nothing
+	Seq         uint16
+	TS          uint32
+	Start       bool   // a segment may begin with this packet
+	PictureID   uint16 // picture id of VP8 and VP9
+	TL0         uint8  // TL0PICIDX of VP8 and VP9
+	FrameNumber uint16 // frame number of AV1
+	PaddingOnly bool   // it has no payload, and so none of these three; it starts nothing
 }
 
 // Mapped are the outgoing numbers of a packet. Sequence number and timestamp are always meant, the others when the packet
 // has them; a picture id is taken in the width that the packet has.
 type Mapped struct {
-	Seq     uint16
-	TS      uint32
-	Picture uint16
-	TL0     uint8
-	Frame   uint16
+	Seq         uint16
+	TS          uint32
+	PictureID   uint16
+	TL0         uint8
+	FrameNumber uint16
 }
 
 // Verdict is what becomes of a packet.
@@ -40,15 +40,15 @@ const (
 	Wait                   // nothing of its stream can be forwarded before a packet that may start a segment
 )
 
-// Place is where an outgoing packet came from.
-type Place[O comparable] struct {
+// Location is where an outgoing packet came from.
+type Location[O comparable] struct {
 	Origin O
 	Seq    uint16 // in its own stream
 	off    offsets
 }
 
 // Map returns the outgoing numbers of p, a packet of the place: those it was or would have been sent with.
-func (l *Place[O]) Map(p *Packet) Mapped { return l.off.add(p) }
+func (l *Location[O]) Map(p *Packet) Mapped { return l.off.add(p) }
 
 type offsets struct {
 	ts      uint32
@@ -61,7 +61,7 @@ type offsets struct {
 func (o *offsets) add(p *Packet) Mapped {
 	return Mapped{
 		Seq: p.Seq + o.seq, TS: p.TS + o.ts,
-		Picture: (p.Picture + o.picture) & 0x7fff, TL0: p.TL0 + o.tl0, Frame: p.Frame + o.frame,
+		PictureID: (p.PictureID + o.picture) & 0x7fff, TL0: p.TL0 + o.tl0, FrameNumber: p.FrameNumber + o.frame,
 	}
 }
 
@@ -131,7 +131,7 @@ func (s *Stream[O]) Stop() {
 // Map decides about the packet p of origin, which came at the time at and has length octets of payload.
 func (s *Stream[O]) Map(origin O, p *Packet, length int, at time.Time) (Mapped, Verdict) {
 	if s.past == nil || !s.running || s.segment[s.newest].origin != origin {
-		if p.Start && !p.Empty {
+		if p.Start && !p.PaddingOnly {
 			return s.begin(origin, p, length, at), Forward
 		}
 		return s.late(origin, p, length)
@@ -145,7 +145,7 @@ func (s *Stream[O]) Map(origin O, p *Packet, length int, at time.Time) (Mapped, 
 	if i > g.last {
 		s.advance(i)
 		g.last = i
-		s.note(m, p.Empty, length, at)
+		s.note(m, p.PaddingOnly, length, at)
 		return m, Forward
 	}
 	if !s.use(i) {
@@ -165,9 +165,9 @@ func (s *Stream[O]) begin(origin O, p *Packet, length int, at time.Time) Mapped 
 	if s.started {
 		elapsed := min(max(at.Sub(s.lastAt), time.Millisecond), longest)
 		off.ts = s.last.TS + s.clock*uint32(elapsed/time.Millisecond) - p.TS
-		off.picture = (s.last.Picture + 1 - p.Picture) & 0x7fff
+		off.picture = (s.last.PictureID + 1 - p.PictureID) & 0x7fff
 		off.tl0 = s.last.TL0 + 1 - p.TL0
-		off.frame = s.last.Frame + 1 - p.Frame
+		off.frame = s.last.FrameNumber + 1 - p.FrameNumber
 	}
 	s.newest = (s.newest + 1) % segments
 	s.count = min(s.count+1, segments)
@@ -219,9 +219,9 @@ func (s *Stream[O]) late(origin O, p *Packet, length int) (Mapped, Verdict) {
 // the greatest that they saw.
 func (s *Stream[O]) note(m Mapped, empty bool, length int, at time.Time) {
 	if empty {
-		m.Picture, m.TL0, m.Frame = s.last.Picture, s.last.TL0, s.last.Frame
-	} else if int16(m.Frame-s.last.Frame) < 0 && s.packets > 0 {
-		m.Frame = s.last.Frame
+		m.PictureID, m.TL0, m.FrameNumber = s.last.PictureID, s.last.TL0, s.last.FrameNumber
+	} else if int16(m.FrameNumber-s.last.FrameNumber) < 0 && s.packets > 0 {
+		m.FrameNumber = s.last.FrameNumber
 	}
 	s.last, s.lastAt = m, at
 	s.count32(length)
@@ -258,22 +258,22 @@ func (s *Stream[O]) use(i uint64) bool {
 	return true
 }
 
-// Outdate says that nobody needs what was sent before the outgoing sequence number first.
-func (s *Stream[O]) Outdate(first uint16) { s.floor = s.highest - uint64(uint16(s.highest)-first) }
+// ExpireBefore says that nobody needs what was sent before the outgoing sequence number first.
+func (s *Stream[O]) ExpireBefore(first uint16) { s.floor = s.highest - uint64(uint16(s.highest)-first) }
 
 // Locate returns where the packet with the outgoing sequence number seq came from. It fails for numbers not reached yet, for those too old to be
 // known, and for those that nobody needs.
-func (s *Stream[O]) Locate(seq uint16) (Place[O], bool) {
+func (s *Stream[O]) Locate(seq uint16) (Location[O], bool) {
 	if s.past == nil {
-		return Place[O]{}, false
+		return Location[O]{}, false
 	}
 	back := uint64(uint16(s.highest) - seq)
 	if !s.started || back >= reach || back > s.highest {
-		return Place[O]{}, false
+		return Location[O]{}, false
 	}
 	i := s.highest - back
 	if i < s.floor {
-		return Place[O]{}, false
+		return Location[O]{}, false
 	}
 	for n := range s.count {
 		g := &s.segment[(s.newest+segments-n)%segments]
@@ -282,14 +282,14 @@ func (s *Stream[O]) Locate(seq uint16) (Place[O], bool) {
 			if s.skipped != nil {
 				off = s.skipped.offset(i, off)
 			}
-			return Place[O]{Origin: g.origin, Seq: seq - off.seq, off: off}, true
+			return Location[O]{Origin: g.origin, Seq: seq - off.seq, off: off}, true
 		}
 	}
-	return Place[O]{}, false
+	return Location[O]{}, false
 }
 
-// Last returns the number of the last packet of the newest segment in its own stream, when the segment takes packets.
-func (s *Stream[O]) Last() (seq uint16, running bool) {
+// LastSourceSeq returns the number of the last packet of the newest segment in its own stream, when the segment takes packets.
+func (s *Stream[O]) LastSourceSeq() (seq uint16, running bool) {
 	if s.past == nil || !s.running {
 		return 0, false
 	}
@@ -297,8 +297,8 @@ func (s *Stream[O]) Last() (seq uint16, running bool) {
 	return uint16(g.last) - g.off.seq, true
 }
 
-// Now returns the timestamp of the last packet, while the newest segment takes packets.
-func (s *Stream[O]) Now() (ts uint32, running bool) {
+// LastTimestamp returns the timestamp of the last packet, while the newest segment takes packets.
+func (s *Stream[O]) LastTimestamp() (ts uint32, running bool) {
 	if s.past == nil || !s.running {
 		return 0, false
 	}
@@ -313,5 +313,7 @@ func (s *Stream[O]) Counts() (packets, octets uint32) {
 	return s.packets, s.octets
 }
 
-// Offset returns what the running segment adds to timestamps, and when its last packet came.
-func (s *Stream[O]) Offset() (ts uint32, at time.Time) { return s.segment[s.newest].off.ts, s.lastAt }
+// TimestampOffset returns what the running segment adds to timestamps, and when its last packet came.
+func (s *Stream[O]) TimestampOffset() (ts uint32, at time.Time) {
+	return s.segment[s.newest].off.ts, s.lastAt
+}

@@ -91,9 +91,9 @@ type Detector[K comparable] struct {
 	heard    time.Time // of the last level of anybody
 }
 
-// Level takes note of the level of a speaker, 0 (silent) to 127 (loud), at the time at. It decides whatever was due
+// OnLevel takes note of the level of a speaker, 0 (silent) to 127 (loud), at the time at. It decides whatever was due
 // before at.
-func (d *Detector[K]) Level(key K, level uint8, at time.Time) {
+func (d *Detector[K]) OnLevel(key K, level uint8, at time.Time) {
 	if d.heard.IsZero() || at.Sub(d.heard) > stopAfter {
 		d.fill, d.decide = at.Add(idle), at.Add(interval)
 	} else {

@@ -19,7 +19,7 @@ func (r *room) talk(length time.Duration, says map[string]uint8) {
 	for end := r.now.Add(length); r.now.Before(end); r.now = r.now.Add(packet) {
 		for _, who := range []string{"a", "b", "c"} {
 			if l := says[who]; l > 0 {
-				r.d.Level(who, l, r.now)
+				r.d.OnLevel(who, l, r.now)
 			}
 		}
 		r.d.Tick(r.now)

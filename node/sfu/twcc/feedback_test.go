@@ -125,12 +125,12 @@ func TestFeedbackTellsTheTruth(t *testing.T) {
 				late = late[1:]
 			}
 			if rapid.IntRange(0, 20).Draw(t, "report") == 0 {
-				buffer = r.Append(buffer[:0], 8, now)
+				buffer = r.AppendFeedback(buffer[:0], 8, now)
 				got.read(t, buffer)
 			}
 		}
 		for range 200 {
-			if buffer = r.Append(buffer[:0], 8, now); len(buffer) == 0 {
+			if buffer = r.AppendFeedback(buffer[:0], 8, now); len(buffer) == 0 {
 				break
 			}
 			got.read(t, buffer)
@@ -165,7 +165,7 @@ func TestFeedbackAfterAJump(t *testing.T) {
 	r.Record(10, begin)
 	r.Record(30000, begin)
 	got := &reader{facts: map[uint16]fact{}}
-	f := got.read(t, r.Append(nil, 8, begin))
+	f := got.read(t, r.AppendFeedback(nil, 8, begin))
 	if f.BaseSequenceNumber != 30000 || f.PacketStatusCount != 1 {
 		t.Errorf("feedback %+v, want about 30000 alone", f)
 	}
@@ -179,7 +179,7 @@ func TestFeedbackOfFullRateInPieces(t *testing.T) {
 	got := &reader{facts: map[uint16]fact{}}
 	pieces := 0
 	for now := begin; r.Due(now); now = now.Add(report) {
-		got.read(t, r.Append(nil, 8, now))
+		got.read(t, r.AppendFeedback(nil, 8, now))
 		pieces++
 	}
 	if pieces != 3 || len(got.facts) != 900 {
@@ -196,7 +196,7 @@ func TestDue(t *testing.T) {
 	if !r.Due(begin) {
 		t.Error("the first feedback waits")
 	}
-	r.Append(nil, 8, begin)
+	r.AppendFeedback(nil, 8, begin)
 	r.Record(2, begin)
 	if r.Due(begin.Add(49 * time.Millisecond)) {
 		t.Error("due after 49 ms")
@@ -220,14 +220,14 @@ func TestResumeGoesOnWithAJumpInTime(t *testing.T) {
 	for i := range uint16(10) {
 		a.Record(65530+i, begin)
 	}
-	before := (&reader{facts: map[uint16]fact{}}).read(t, a.Append(nil, 8, begin))
+	before := (&reader{facts: map[uint16]fact{}}).read(t, a.AppendFeedback(nil, 8, begin))
 	st, ok := a.State()
 	if want := (State{Next: 4, Count: 1}); !ok || st != want {
 		t.Fatalf("state %+v, want %+v", st, want)
 	}
 	b := Resume(7, st)
 	b.Record(6, begin.Add(20*time.Millisecond))
-	after := (&reader{facts: map[uint16]fact{}}).read(t, b.Append(nil, 8, begin))
+	after := (&reader{facts: map[uint16]fact{}}).read(t, b.AppendFeedback(nil, 8, begin))
 	if after.BaseSequenceNumber != 4 || after.PacketStatusCount != 3 || after.FbPktCount != before.FbPktCount+1 {
 		t.Errorf("feedback %+v, want 3 packets from 4 on", after)
 	}
@@ -249,7 +249,7 @@ func TestRecordingDoesNotAllocate(t *testing.T) {
 				r.Record(seq, now)
 			}
 		}
-		buffer = r.Append(buffer[:0], 8, now)
+		buffer = r.AppendFeedback(buffer[:0], 8, now)
 	}); n != 0 {
 		t.Errorf("%v allocations a feedback", n)
 	}
@@ -267,11 +267,11 @@ func FuzzRecord(f *testing.F) {
 			now = now.Add(time.Duration(int8(b[2])) * time.Millisecond)
 			r.Record(uint16(b[0])<<8|uint16(b[1]), now)
 			if b[2] == 77 {
-				got.read(t, r.Append(nil, 8, now))
+				got.read(t, r.AppendFeedback(nil, 8, now))
 			}
 		}
 		for range 20 {
-			got.read(t, r.Append(nil, 8, now))
+			got.read(t, r.AppendFeedback(nil, 8, now))
 		}
 	})
 }

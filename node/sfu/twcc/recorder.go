@@ -129,18 +129,18 @@ func (r *Recorder) Record(seq uint16, at time.Time) {
 	r.next = min(r.next, n)
 }
 
-// Waiting reports whether packets came that were not reported yet.
-func (r *Recorder) Waiting() bool { return r.waiting > 0 }
+// HasPending reports whether packets came that were not reported yet.
+func (r *Recorder) HasPending() bool { return r.waiting > 0 }
 
 // Due reports whether feedback should be sent now: 50 ms after the last, or when much is waiting.
 func (r *Recorder) Due(now time.Time) bool {
 	return r.waiting > 0 && (r.waiting >= urgent || now.Sub(r.last) >= report || now.Before(r.last))
 }
 
-// Append appends to dst one feedback packet about what was not reported, and returns dst unchanged when there is nothing.
+// AppendFeedback appends to dst one feedback packet about what was not reported, and returns dst unchanged when there is nothing.
 // media is an SSRC of the sender: senders take feedback only about their own. When more is left, [Recorder.Due] goes on
 // to report true.
-func (r *Recorder) Append(dst []byte, media uint32, now time.Time) []byte {
+func (r *Recorder) AppendFeedback(dst []byte, media uint32, now time.Time) []byte {
 	if r.waiting == 0 {
 		return dst
 	}

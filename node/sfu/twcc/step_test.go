@@ -14,7 +14,7 @@ func TestTheClockIsSet(t *testing.T) {
 		r.Record(0, now)
 		r.Record(1, clocktest.Step(t, now.Add(10*time.Millisecond), seconds))
 		got := &reader{facts: map[uint16]fact{}}
-		got.read(t, r.Append(nil, 8, now))
+		got.read(t, r.AppendFeedback(nil, 8, now))
 		if apart := got.facts[1].us - got.facts[0].us; !got.facts[1].received || apart < 9_500 || apart > 10_500 {
 			t.Errorf("a step of %d s: the packets are told to have come %d us apart, want 10000", seconds, apart)
 		}
