@@ -190,7 +190,7 @@ func (n *Node) followAddresses() {
 		}
 		if gone = missing(gone, machine.Assigned()); len(gone) > 0 { // by now names lead to the new ones
 			for _, door := range n.doors {
-				door.HangUp(gone)
+				door.ResetConns(gone)
 			}
 		}
 		gone = nil

@@ -67,7 +67,7 @@ func facing(l net.Listener, at netip.Addr) uint16 {
 }
 
 func (n *Node) cluster() web.Cluster {
-	c := web.Cluster{Self: string(n.name), Here: web.Here{Participants: n.rooms.Counts().Participants, WithoutMedia: n.rooms.WithoutMedia()}}
+	c := web.Cluster{Self: string(n.name), Here: web.LocalStatus{Participants: n.rooms.Counts().Participants, WithoutMedia: n.rooms.WithoutMedia()}}
 	if n.mesh == nil {
 		c.Members = []web.Member{{Name: string(n.name), Region: n.cfg.Region, State: "alive", Self: true, Version: Version}}
 		return c

@@ -136,7 +136,7 @@ func (n *Node) passOn(to []entrance, w http.ResponseWriter, r *http.Request) {
 		},
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host = "http", "node" // the connection is made already, with TLS
-			web.Introduce(p.Out.Header, r, n.introductionKey(), time.Now())
+			web.SignClient(p.Out.Header, r, n.introductionKey(), time.Now())
 			p.Out.Header.Add("Via", "1.1 "+detoured+string(n.name))
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {

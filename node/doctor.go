@@ -44,12 +44,12 @@ func (n *Node) examine(ctx context.Context) doctor.Report {
 	wait.Go(func() { f.Login = n.loginFacts(ctx) })
 	wait.Go(func() { f.Proxy.Visits = n.visits(ctx) })
 	for _, one := range []struct {
-		sign web.Sign
+		sign web.Observation
 		into *doctor.Sign
-	}{{n.signs.Loop(), &f.Proxy.Loop}, {n.signs.Ignored(), &f.Proxy.Ignored}, {n.signs.Alias(), &f.Proxy.Alias}} {
+	}{{n.signs.RedirectLoop(), &f.Proxy.Loop}, {n.signs.UntrustedProxy(), &f.Proxy.Ignored}, {n.signs.RejectedOrigin(), &f.Proxy.Alias}} {
 		*one.into = doctor.Sign{At: one.sign.At, From: one.sign.From, URL: one.sign.URL}
 	}
-	f.Proxy.TLS = n.signs.Secured()
+	f.Proxy.TLS = n.signs.LastTLS()
 	f.Proxy.ChannelBlocked = n.channels.LastBlocked()
 	f.Regions = regions{n}.facts()
 	f.Machine = n.machineFacts()

@@ -71,7 +71,7 @@ func (n *Node) listen() (listeners, error) {
 		}
 		*port.into = n.limit(opened, port.most)
 		if port.into != &l.admin {
-			*port.into = web.Proxied(*port.into, n.cfg.Proxies)
+			*port.into = web.NewListener(*port.into, n.cfg.Proxies)
 		}
 	}
 	if !n.cfg.TURN.Off {
@@ -93,7 +93,7 @@ func (n *Node) listen() (listeners, error) {
 
 // limit bounds the connections of a listener, and has them end when the machine loses the address that they came to.
 func (n *Node) limit(l net.Listener, most int) net.Listener {
-	limited := web.Limit(l, most, func() { n.full.Add(1) })
+	limited := web.LimitListener(l, most, func() { n.full.Add(1) })
 	n.doors = append(n.doors, limited)
 	return limited
 }

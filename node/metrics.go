@@ -97,7 +97,7 @@ func (n *Node) metrics(listeners []listener) prometheus.Gatherer {
 		counters = append(counters, counter{
 			"atoll_connections_silent_total", "TCP connections that ended without a request that could be understood.",
 			prometheus.Labels{"listener": l.name},
-			func() uint64 { return n.servers[i].Silent() + n.silentHandshakes(l.name) },
+			func() uint64 { return n.servers[i].ConnsWithoutRequest() + n.silentHandshakes(l.name) },
 		})
 	}
 	for _, c := range counters {

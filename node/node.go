@@ -83,7 +83,7 @@ type Node struct {
 
 	// of clients
 	roundTrips, connects prometheus.Histogram
-	doors                []*web.Limited // of clients' TCP
+	doors                []*web.LimitedListener // of clients' TCP
 	edge                 *edge.Edge
 	relay                *relay // nil when TURN is off
 	rooms                *conference.Rooms
@@ -102,7 +102,7 @@ type Node struct {
 	countries            *country.Book
 	homing               *homing.Desk
 	full                 atomic.Uint64 // connections that were one too many
-	signs                web.Signs
+	signs                web.Diagnostics
 	pages                pages
 	serving              sync.WaitGroup
 	stopping             chan struct{} // closed when the node stops
@@ -110,9 +110,9 @@ type Node struct {
 	loginPending atomic.Pointer[string] // see SetLoginPending
 
 	drain    sync.Once
-	retiring atomic.Bool   // a drain has begun
-	drained  web.Drained   // by drain
-	empty    chan struct{} // closed when the drain is over
+	retiring atomic.Bool     // a drain has begun
+	drained  web.DrainResult // by drain
+	empty    chan struct{}   // closed when the drain is over
 
 	mu     sync.Mutex
 	failed error

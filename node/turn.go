@@ -131,7 +131,7 @@ func (n *Node) startTURN(l *listeners) error {
 	r := &relay{stop: make(chan struct{})}
 	r.clear, r.tls = l.turnPorts()
 	cfg := turn.Config{
-		Realm: n.cfg.Domain, Key: n.turnKey(), UDP: l.turn.udp, TCP: web.Proxied(n.limit(l.turn.tcp, connectionLimit), n.cfg.Proxies),
+		Realm: n.cfg.Domain, Key: n.turnKey(), UDP: l.turn.udp, TCP: web.NewListener(n.limit(l.turn.tcp, connectionLimit), n.cfg.Proxies),
 		Relays: n.relayAddresses(), Opened: n.cfg.TURNPeers, Own: n.addressing.current().BehindNAT(n.mediaAddresses(), n.edge.Addr()),
 	}
 	if l.https != nil {

@@ -28,7 +28,7 @@ type AdminConfig struct {
 	Cluster func() Cluster
 	Rooms   func() []Room
 	// Drain moves everybody to other nodes until ctx ends; the node stops afterwards.
-	Drain  func(ctx context.Context) Drained
+	Drain  func(ctx context.Context) DrainResult
 	Doctor func(context.Context) doctor.Report
 	Log    *slog.Logger
 }
@@ -48,7 +48,7 @@ type AdminConfig struct {
 // another page; else it is answered 403.
 func Admin(cfg AdminConfig) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /about/health", health(cfg.Health))
+	mux.Handle("GET /about/health", HealthHandler(cfg.Health))
 	// Compressing a few kilobytes would take more than a megabyte of memory each time.
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
 		ErrorLog: scrapes{cfg.Log}, DisableCompression: true,
@@ -56,7 +56,7 @@ func Admin(cfg AdminConfig) http.Handler {
 	mux.Handle("GET /colibri/stats", answer(func() any { return stats(cfg) }))
 	mux.Handle("GET /api/v1/cluster", answer(func() any {
 		c := cfg.Cluster()
-		c.Members, c.Links = full(c.Members), full(c.Links)
+		c.Members, c.Links = nonNil(c.Members), nonNil(c.Links)
 		return c
 	}))
 	mux.Handle("GET /api/v1/rooms", answer(func() any { return Rooms{Rooms: complete(cfg.Rooms())} }))
@@ -83,7 +83,7 @@ func Admin(cfg AdminConfig) http.Handler {
 
 // operator returns an error for a request that a page of somebody else may have caused.
 func operator(r *http.Request, configured string) error {
-	if !local(r, hostname(r.Host), configured) {
+	if !local(r, Hostname(r.Host), configured) {
 		return errors.New("the Host header must be a loopback name or address, or the address of --admin")
 	}
 	if origins := r.Header.Values("Origin"); len(origins) > 0 {
@@ -112,18 +112,18 @@ func local(r *http.Request, host, configured string) bool {
 		return true
 	}
 	if a, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
-		at, ok := address(a.String())
+		at, ok := ParseAddr(a.String())
 		return ok && at == ip.WithZone("")
 	}
 	return false
 }
 
-// DrainDeadline is how long a drain may take unless another time is asked for.
-const DrainDeadline = 60 * time.Second
+// DefaultDrainDeadline is how long a drain may take unless another time is asked for.
+const DefaultDrainDeadline = 60 * time.Second
 
 // drain drains the node. It goes on when who asked for it goes away.
 func (cfg AdminConfig) drain(w http.ResponseWriter, r *http.Request) {
-	deadline := DrainDeadline
+	deadline := DefaultDrainDeadline
 	if text := r.URL.Query().Get("deadline"); text != "" {
 		d, err := time.ParseDuration(text)
 		if err != nil || d < 0 {
@@ -152,8 +152,8 @@ func answer(value func() any) http.Handler {
 	})
 }
 
-// full makes an empty list of none: JSON readers want [], not null.
-func full[T any](list []T) []T {
+// nonNil makes an empty list of none: JSON readers want [], not null.
+func nonNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
 	}
@@ -163,10 +163,10 @@ func full[T any](list []T) []T {
 func complete(rooms []Room) []Room {
 	all := make([]Room, 0, len(rooms))
 	for _, r := range rooms {
-		r.Nodes, r.Participants = full(r.Nodes), full(r.Participants)
+		r.Nodes, r.Participants = nonNil(r.Nodes), nonNil(r.Participants)
 		sources := make([]Source, 0, len(r.Sources))
 		for _, s := range r.Sources {
-			s.Layers, s.Path, s.RelayedTo = full(s.Layers), full(s.Path), full(s.RelayedTo)
+			s.Layers, s.Path, s.RelayedTo = nonNil(s.Layers), nonNil(s.Path), nonNil(s.RelayedTo)
 			sources = append(sources, s)
 		}
 		r.Sources = sources

@@ -31,7 +31,7 @@ func operatorAPI(host string) http.Handler {
 					SentPackets: 1, SentBytes: 2, ReceivedPackets: 3, ReceivedBytes: 4,
 					Dropped: Dropped{Audio: 5, Speaker: 6, Video: 7, Discardable: 8},
 				}},
-				Here: Here{Participants: 3, WithoutMedia: 1},
+				Here: LocalStatus{Participants: 3, WithoutMedia: 1},
 			}
 		},
 		Rooms: func() []Room {

@@ -2,14 +2,14 @@ package web
 
 // Cluster is the answer of /api/v1/cluster.
 type Cluster struct {
-	Self    string   `json:"self"` // name of the node that answers
-	Members []Member `json:"members"`
-	Links   []Link   `json:"links"`
-	Here    Here     `json:"here"`
+	Self    string      `json:"self"` // name of the node that answers
+	Members []Member    `json:"members"`
+	Links   []Link      `json:"links"`
+	Here    LocalStatus `json:"here"`
 }
 
-// Here is how it goes for those whom the answering node serves.
-type Here struct {
+// LocalStatus is how it goes for those whom the answering node serves.
+type LocalStatus struct {
 	Participants int `json:"participants"`
 	WithoutMedia int `json:"without_media"` // who should have sound and pictures and have had none for a while
 }
@@ -61,8 +61,8 @@ type Dropped struct {
 	Discardable uint64 `json:"discardable"` // video that nothing else refers to
 }
 
-// Drained is the answer of /api/v1/drain.
-type Drained struct {
+// DrainResult is the answer of /api/v1/drain.
+type DrainResult struct {
 	Moved   int     `json:"moved"`   // participants whose media went on
 	Invited int     `json:"invited"` // who began a new media session at another node
 	Without int     `json:"without"` // who had no media, or lost it
@@ -123,13 +123,13 @@ type Candidate struct {
 	Address string `json:"address,omitempty"`
 }
 
-// Measured is what is posted to /api/v1/nearest: round trips that a page has measured, of at most eight nodes.
-type Measured struct {
-	Trips []Trip `json:"trips"`
+// RTTReport is what is posted to /api/v1/nearest: round trips that a page has measured, of at most eight nodes.
+type RTTReport struct {
+	Trips []RTTSample `json:"trips"`
 }
 
-// Trip is the round trip between a page and a node.
-type Trip struct {
+// RTTSample is the round trip between a page and a node.
+type RTTSample struct {
 	Node  string  `json:"node"`
 	RTTms float64 `json:"rtt_ms"`
 }

@@ -34,12 +34,12 @@ func placement(bindings Bindings, r *http.Request, tenant, name string) *Placeme
 	if bindings == nil || name == "" {
 		return nil
 	}
-	client, _ := address(r.RemoteAddr)
+	client, _ := ParseAddr(r.RemoteAddr)
 	p := bindings.Place(binding.Room(tenant, name), client, r.URL.Scheme)
 	if p == nil {
 		return nil
 	}
-	p.Regions, p.Nearest = full(p.Regions), p.Nearest.withPorts(r).cleaned()
+	p.Regions, p.Nearest = nonNil(p.Regions), p.Nearest.withPorts(r).cleaned()
 	for _, c := range p.Nearest.Candidates {
 		if !p.Here && c.Node != p.Nearest.Node {
 			p.Origin = cmp.Or(p.Origin, c.URL, c.Address)

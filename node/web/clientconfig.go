@@ -81,7 +81,7 @@ var ping = xmppPing{Interval: 5000, Timeout: 3000, Threshold: 1}
 
 // ServeHTTP writes one script that sets the global variable config.
 func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(prefixHeader)
+	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(PrefixHeader)
 	rooms := mapper.Mapper{Domain: c.cfg.Domain}.Rooms()
 	label := mapper.Tenant(r.PathValue(tenant))
 	if label != "" {
@@ -97,7 +97,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		XMPPPing:              ping,
 		ConferenceRequestURL:  base + "/conference-request/v1",
 		P2P:                   p2p{StunServers: []string{}},
-		VideoQuality:          videoQuality{CodecPreferenceOrder: full(c.cfg.Codecs)},
+		VideoQuality:          videoQuality{CodecPreferenceOrder: nonNil(c.cfg.Codecs)},
 		Flags:                 flags{SSRCRewritingEnabled: true},
 		UseTurnUDP:            true,
 		DeploymentInfo:        deploymentInfo{Region: c.cfg.Region},

@@ -20,7 +20,7 @@ type common struct {
 const led = "led=1"
 
 func (c common) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !named(c.domain) || strings.EqualFold(hostname(r.Host), c.domain) || strings.HasSuffix(r.URL.RawQuery, led) || strings.HasSuffix(r.URL.Path, "/callback") || !c.own(r) {
+	if !named(c.domain) || strings.EqualFold(Hostname(r.Host), c.domain) || strings.HasSuffix(r.URL.RawQuery, led) || strings.HasSuffix(r.URL.Path, "/callback") || !c.own(r) {
 		c.next.ServeHTTP(w, r)
 		return
 	}
@@ -29,7 +29,7 @@ func (c common) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		to += ":" + strconv.Itoa(int(c.port))
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Location", to+r.Header.Get(prefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+led)
+	w.Header().Set("Location", to+r.Header.Get(PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+led)
 	w.WriteHeader(http.StatusSeeOther)
 }
 

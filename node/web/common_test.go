@@ -9,7 +9,7 @@ import (
 func TestLogInBeginsAtTheCommonAddress(t *testing.T) {
 	with := services
 	with.Homing, with.Login = &fakeHoming{}, echo("login")
-	h := public(Config{Domain: "meet.example.org", Log: quiet, HTTPS: 8443}, with, newPage(builtFiles))
+	h := public(Config{Domain: "meet.example.org", Log: quiet, HTTPSPort: 8443}, with, newPage(builtFiles))
 	for address, want := range map[string]string{
 		"http://a.example.org/api/v1/login/school?room=%D0%B0":        "https://meet.example.org:8443/api/v1/login/school?room=%D0%B0&led=1",
 		"http://a.example.org/team/api/v1/login/school?room=x":        "https://meet.example.org:8443/team/api/v1/login/school?room=x&led=1",

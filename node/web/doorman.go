@@ -21,7 +21,7 @@ const largestRequest = 16 << 10
 // doorman lets requests in by their origin and answers the questions of browsers (CORS).
 type doorman struct {
 	domain  string
-	signs   *Signs
+	signs   *Diagnostics
 	log     *slog.Logger
 	origins []config.Origin
 	homing  Homing // may be nil
@@ -62,7 +62,7 @@ func (d doorman) allows(r *http.Request, origin string) (allowed bool) {
 			return true
 		}
 		defer func() {
-			if !allowed && d.signs.refused(time.Now(), r.RemoteAddr, origin) {
+			if !allowed && d.signs.RecordRejectedOrigin(time.Now(), r.RemoteAddr, origin) {
 				d.log.Warn("a page was refused whose name leads here; if it is a name of yours, add it to --origins", "origin", origin)
 			}
 		}()

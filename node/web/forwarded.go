@@ -18,8 +18,8 @@ func hops(header http.Header) []hop {
 	return xForwarded(header)
 }
 
-// says reports whether a header comes from a proxy.
-func says(header http.Header) bool {
+// HasForwardingHeaders reports whether a header comes from a proxy.
+func HasForwardingHeaders(header http.Header) bool {
 	for name := range header {
 		if byProxy(name) {
 			return true

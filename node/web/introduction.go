@@ -23,10 +23,10 @@ const introduction = "Atoll-Client"
 // introductionTime is how long one is good. The clocks of a cluster's nodes differ by no more.
 const introductionTime = time.Minute
 
-// Introduce says in the header of a request that goes on to another node how its client came, in place of what proxies have said.
-func Introduce(onward http.Header, client *http.Request, key []byte, now time.Time) {
+// SignClient says in the header of a request that goes on to another node how its client came, in place of what proxies have said.
+func SignClient(onward http.Header, client *http.Request, key []byte, now time.Time) {
 	maps.DeleteFunc(onward, func(name string, _ []string) bool { return byProxy(name) })
-	said := fmt.Sprintf("%d %s %s://%s%s", now.Unix(), client.RemoteAddr, client.URL.Scheme, client.Host, client.Header.Get(prefixHeader))
+	said := fmt.Sprintf("%d %s %s://%s%s", now.Unix(), client.RemoteAddr, client.URL.Scheme, client.Host, client.Header.Get(PrefixHeader))
 	onward.Set(introduction, said+" "+introductionMAC(client, key, said))
 }
 

@@ -16,7 +16,7 @@ func TestIntroductions(t *testing.T) {
 	client.RemoteAddr = "203.0.113.5:9"
 	introduce := func(key []byte, at time.Time) string {
 		onward := http.Header{"X-Forwarded-For": {"192.0.2.66"}, "X-Real-Ip": {"192.0.2.66"}, introduction: {"what the client sent"}}
-		Introduce(onward, client, key, at)
+		SignClient(onward, client, key, at)
 		if len(onward) != 1 || len(onward[introduction]) != 1 {
 			t.Errorf("what goes on has %v", onward)
 		}
@@ -46,8 +46,8 @@ func TestIntroductions(t *testing.T) {
 		"to a node without key": {nil, node, "GET", "/xmpp-websocket", introduce(nil, now), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			signs, seen := new(Signs), ""
-			h := proxies{key: c.key, signs: signs, next: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			signs, seen := new(Diagnostics), ""
+			h := Middleware{Key: c.key, Diagnostics: signs, Next: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				seen = r.URL.String() + " from " + r.RemoteAddr
 				if r.Host != r.URL.Host || r.Header.Get(introduction) != "" {
 					t.Errorf("host %s, header %v", r.Host, r.Header)
@@ -64,7 +64,7 @@ func TestIntroductions(t *testing.T) {
 			if w := askFrom(h, c.remote, c.method, "http://h.example"+c.path, nil, headers...); w.Code != http.StatusOK || seen != want {
 				t.Errorf("%d, %s, want %s", w.Code, seen, want)
 			}
-			if from := signs.Ignored().From; from.IsValid() {
+			if from := signs.UntrustedProxy().From; from.IsValid() {
 				t.Errorf("%v is named to the operator as a proxy", from)
 			}
 		})

@@ -35,7 +35,7 @@ func (n *nearest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Cache-Control", "no-store") // it is for this client
 	header.Set("X-Content-Type-Options", "nosniff")
-	client, _ := address(r.RemoteAddr)
+	client, _ := ParseAddr(r.RemoteAddr)
 	if !n.pace.allow(time.Now(), client) {
 		header.Set("Retry-After", "1")
 		http.Error(w, "too many questions", http.StatusTooManyRequests)
@@ -60,7 +60,7 @@ func (n *nearest) learn(w http.ResponseWriter, r *http.Request, client netip.Add
 		return
 	}
 	body, err := readAll(r.Body)
-	var report Measured
+	var report RTTReport
 	if err != nil || json.Unmarshal(body, &report) != nil || len(report.Trips) > mostTrips {
 		http.Error(w, `want {"trips":[{"node":NAME,"rtt_ms":NUMBER}]} of at most eight`, http.StatusBadRequest)
 		return
@@ -75,7 +75,7 @@ func (n *nearest) learn(w http.ResponseWriter, r *http.Request, client netip.Add
 
 // near returns what a client is told, with candidates' addresses that are none left out.
 func near(homing Homing, r *http.Request) Nearest {
-	client, _ := address(r.RemoteAddr)
+	client, _ := ParseAddr(r.RemoteAddr)
 	return homing.Nearest(client, r.URL.Scheme).withPorts(r).cleaned()
 }
 
@@ -93,7 +93,7 @@ func (n Nearest) withPorts(r *http.Request) Nearest {
 }
 
 func (n Nearest) cleaned() Nearest {
-	n.Candidates = full(n.Candidates)
+	n.Candidates = nonNil(n.Candidates)
 	for i, c := range n.Candidates {
 		n.Candidates[i].URL, n.Candidates[i].Address = originOf(c.URL), originOf(c.Address)
 	}
@@ -113,7 +113,7 @@ func (n Nearest) choice() bool {
 // originOf returns the origin that a URL is, or "".
 func originOf(text string) string {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !isHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !ValidHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
 		return ""
 	}
 	return u.Scheme + "://" + u.Host

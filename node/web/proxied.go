@@ -12,12 +12,12 @@ import (
 	"github.com/pires/go-proxyproto/tlvparse"
 )
 
-// Proxied returns a listener whose connections have the address of the client where a trusted proxy says it by the PROXY protocol, of
+// NewListener returns a listener whose connections have the address of the client where a trusted proxy says it by the PROXY protocol, of
 // either version. Proxies that do not speak it are served as they are, and nobody else is listened to: a client could name any address.
 //
 // A connection of a trusted address is accepted when its first bytes are there, and closed when none come in the time that a request's
 // header may take. Each has two goroutines until then.
-func Proxied(l net.Listener, trusted Trusted) net.Listener {
+func NewListener(l net.Listener, trusted Trusted) net.Listener {
 	p := &proxied{Listener: l, trusted: trusted, ready: make(chan net.Conn), closed: make(chan struct{})}
 	go p.accept()
 	return p
@@ -45,7 +45,7 @@ func (p *proxied) accept() {
 			p.end(err)
 			return
 		}
-		if !p.trusted.Has(c.RemoteAddr().String()) {
+		if !p.trusted.Contains(c.RemoteAddr().String()) {
 			p.hand(c)
 			continue
 		}
@@ -117,8 +117,8 @@ func (p *proxied) Close() error {
 // inTLS is the key of what a connection's proxy said of TLS in the context of its requests.
 type inTLS struct{}
 
-// withTLS notes in a connection's context that the client speaks TLS with a proxy, which says so, or that it came to the port of HTTPS.
-func withTLS(ctx context.Context, c net.Conn) context.Context {
+// ConnContext notes in a connection's context that the client speaks TLS with a proxy, which says so, or that it came to the port of HTTPS.
+func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	with, ok := c.(*proxyproto.Conn)
 	if !ok {
 		return ctx

@@ -30,7 +30,7 @@ func said(t *testing.T, version byte, to string, tlvs ...proxyproto.TLV) string 
 }
 
 func TestProxiesSpeakTheirProtocol(t *testing.T) {
-	l := Proxied(listen(t), nil)
+	l := NewListener(listen(t), nil)
 	serve(t, NewServer(face(t, Config{}), nil, false, quiet), l)
 	ssl, err := tlvparse.PP2SSL{Client: tlvparse.PP2_BITFIELD_CLIENT_SSL, TLV: []proxyproto.TLV{{Type: proxyproto.PP2_SUBTYPE_SSL_VERSION, Value: []byte("TLSv1.3")}}}.Marshal()
 	if err != nil {
@@ -90,7 +90,7 @@ func (l strangers) Accept() (net.Conn, error) {
 // TestAStrangerCannotNameAnAddress: and a trusted connection without a word keeps nobody else from coming in.
 func TestAStrangerCannotNameAnAddress(t *testing.T) {
 	inner := listen(t)
-	silent := Proxied(inner, nil)
+	silent := NewListener(inner, nil)
 	t.Cleanup(func() { _ = silent.Close() })
 	if _, err := net.Dial("tcp", inner.Addr().String()); err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func TestAStrangerCannotNameAnAddress(t *testing.T) {
 		t.Errorf("%v, %v", c.RemoteAddr(), err)
 	}
 
-	strange := Proxied(strangers{listen(t)}, nil)
+	strange := NewListener(strangers{listen(t)}, nil)
 	third, err := net.Dial("tcp", strange.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -14,51 +14,51 @@ import (
 // mostHops bounds how many proxies are followed.
 const mostHops = 16
 
-// proxies rewrites requests to what the client sent before any trusted proxy.
-type proxies struct {
-	trusted Trusted
-	key     []byte // of introductions
-	signs   *Signs
-	next    http.Handler
+// Middleware rewrites requests to what the client sent before any trusted proxy.
+type Middleware struct {
+	Trusted     Trusted
+	Key         []byte // of introductions
+	Diagnostics *Diagnostics
+	Next        http.Handler
 }
 
-// prefixHeader says below which path the client finds the node. Behind proxies it is there only when a trusted one has said so.
-const prefixHeader = "X-Forwarded-Prefix"
+// PrefixHeader says below which path the client finds the node. Behind proxies it is there only when a trusted one has said so.
+const PrefixHeader = "X-Forwarded-Prefix"
 
 // ServeHTTP refuses a host that is none: it goes into URLs, headers and scripts.
-func (p proxies) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p Middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	seen := hop{scheme: "http", host: r.Host, client: r.RemoteAddr}
 	if r.TLS != nil || secured(r) {
 		seen.scheme = "https"
 	}
 	as := r.Clone(r.Context())
-	client, below, passed := introduced(r, p.key, time.Now())
+	client, below, passed := introduced(r, p.Key, time.Now())
 	switch {
 	case passed:
 		seen = client
-	case !says(r.Header):
-	case p.trusted.Has(r.RemoteAddr):
+	case !HasForwardingHeaders(r.Header):
+	case p.Trusted.Contains(r.RemoteAddr):
 		if seen = p.follow(seen, r.Header); seen.scheme == "https" && r.TLS == nil {
-			p.signs.secured.Store(time.Now().Unix())
+			p.Diagnostics.secured.Store(time.Now().Unix())
 		}
 		below = prefix(r.Header)
 	default:
-		p.signs.stranger(time.Now(), r.RemoteAddr)
+		p.Diagnostics.recordUntrustedProxy(time.Now(), r.RemoteAddr)
 	}
-	if !isHost(seen.host) {
+	if !ValidHost(seen.host) {
 		http.Error(w, "the Host header is no host", http.StatusBadRequest)
 		return
 	}
 	as.Host, as.URL.Scheme, as.URL.Host, as.RemoteAddr = seen.host, seen.scheme, seen.host, seen.client
 	as.Header.Del(introduction)
-	if as.Header.Del(prefixHeader); below != "" {
-		as.Header.Set(prefixHeader, below)
+	if as.Header.Del(PrefixHeader); below != "" {
+		as.Header.Set(PrefixHeader, below)
 	}
-	p.next.ServeHTTP(w, as)
+	p.Next.ServeHTTP(w, as)
 }
 
 // follow goes back through the trusted proxies to what the first of them saw.
-func (p proxies) follow(seen hop, header http.Header) hop {
+func (p Middleware) follow(seen hop, header http.Header) hop {
 	all := hops(header)
 	for n, i := 0, len(all)-1; i >= 0 && n < mostHops; n, i = n+1, i-1 {
 		h := all[i]
@@ -68,16 +68,16 @@ func (p proxies) follow(seen hop, header http.Header) hop {
 		case "ws", "wss":
 			seen.scheme = strings.Replace(scheme, "ws", "http", 1)
 		}
-		if isHost(h.host) {
+		if ValidHost(h.host) {
 			seen.host = h.host
 		}
 		seen.host = withPort(seen.host, h.port)
-		client, ok := address(h.client)
+		client, ok := ParseAddr(h.client)
 		if !ok {
 			break
 		}
 		seen.client = netip.AddrPortFrom(client, 0).String()
-		if !p.trusted.Has(seen.client) {
+		if !p.Trusted.Contains(seen.client) {
 			break
 		}
 	}
@@ -103,7 +103,7 @@ const longestPrefix = 200
 // a URL as it is.
 func prefix(header http.Header) string {
 	var all strings.Builder
-	for _, one := range list(header, prefixHeader) {
+	for _, one := range list(header, PrefixHeader) {
 		for part := range strings.SplitSeq(one, "/") {
 			if part == "." || part == ".." {
 				return ""
@@ -123,14 +123,14 @@ func prefix(header http.Header) string {
 // Trusted are the proxies that are believed. Loopback always is.
 type Trusted []netip.Prefix
 
-// Has reports whether an address, with or without a port, is one of them.
-func (t Trusted) Has(remote string) bool {
-	a, ok := address(remote)
+// Contains reports whether an address, with or without a port, is one of them.
+func (t Trusted) Contains(remote string) bool {
+	a, ok := ParseAddr(remote)
 	return ok && (a.IsLoopback() || slices.ContainsFunc(t, func(p netip.Prefix) bool { return p.Contains(a) }))
 }
 
-// address reads "ip", "ip:port", "[v6]" and "[v6]:port".
-func address(text string) (netip.Addr, bool) {
+// ParseAddr reads "ip", "ip:port", "[v6]" and "[v6]:port".
+func ParseAddr(text string) (netip.Addr, bool) {
 	if a, err := netip.ParseAddrPort(text); err == nil {
 		return a.Addr().Unmap().WithZone(""), true
 	}
@@ -141,9 +141,9 @@ func address(text string) (netip.Addr, bool) {
 	return a.Unmap().WithZone(""), err == nil
 }
 
-// isHost reports whether text is a host, or a host and a port, and nothing that means something in a URL, a header or a
+// ValidHost reports whether text is a host, or a host and a port, and nothing that means something in a URL, a header or a
 // script.
-func isHost(text string) bool {
+func ValidHost(text string) bool {
 	if text == "" || len(text) > 255 {
 		return false
 	}
@@ -164,8 +164,8 @@ func isHost(text string) bool {
 	return true
 }
 
-// hostname returns host without its port.
-func hostname(host string) string {
+// Hostname returns host without its port.
+func Hostname(host string) string {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		return name
 	}

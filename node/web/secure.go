@@ -15,14 +15,14 @@ import (
 type secure struct {
 	http  uint16 // port that is listened to in clear
 	port  uint16 // of HTTPS; 0: it is off
-	signs *Signs
+	signs *Diagnostics
 	log   *slog.Logger
 	next  http.Handler
 }
 
 func (s secure) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name := hostname(r.Host)
-	if s.port == 0 || r.URL.Scheme == "https" || says(r.Header) || !named(name) {
+	name := Hostname(r.Host)
+	if s.port == 0 || r.URL.Scheme == "https" || HasForwardingHeaders(r.Header) || !named(name) {
 		s.next.ServeHTTP(w, r)
 		return
 	}
@@ -30,7 +30,7 @@ func (s secure) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.port != 443 && !s.forwarded(r.Host) {
 		to += ":" + strconv.Itoa(int(s.port))
 	}
-	if s.signs.sent(time.Now(), r.RemoteAddr, to+r.URL.EscapedPath()) {
+	if s.signs.RecordRedirect(time.Now(), r.RemoteAddr, to+r.URL.EscapedPath()) {
 		s.log.Warn("a page is sent to HTTPS again and again: does a proxy in front do TLS without saying so?", "host", r.Host)
 	}
 	if to += r.URL.EscapedPath(); r.URL.RawQuery != "" {

@@ -55,7 +55,7 @@ func NewServer(handler http.Handler, tlsConfig *tls.Config, slow bool, log *slog
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			asked := new(atomic.Bool)
 			s.callers.Store(c, asked)
-			return context.WithValue(withTLS(ctx, c), caller{}, asked)
+			return context.WithValue(ConnContext(ctx, c), caller{}, asked)
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
 			if state != http.StateClosed && state != http.StateHijacked {
@@ -77,9 +77,9 @@ func NewServer(handler http.Handler, tlsConfig *tls.Config, slow bool, log *slog
 	return s
 }
 
-// Silent returns how many connections ended without a request that could be understood: scanners, other protocols, clients
+// ConnsWithoutRequest returns how many connections ended without a request that could be understood: scanners, other protocols, clients
 // that gave up.
-func (s *Server) Silent() uint64 { return s.silent.Load() }
+func (s *Server) ConnsWithoutRequest() uint64 { return s.silent.Load() }
 
 // Serve serves until Shutdown, and then returns nil. It closes the listener.
 func (s *Server) Serve(l net.Listener) error {
@@ -104,8 +104,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// Limited is a listener with at most so many connections open at once.
-type Limited struct {
+// LimitedListener is a listener with at most so many connections open at once.
+type LimitedListener struct {
 	net.Listener
 
 	free    chan struct{} // holds one for every open connection
@@ -115,14 +115,14 @@ type Limited struct {
 	open map[*counted]struct{}
 }
 
-// Limit returns a listener with at most most connections open at once: one more is closed as soon as it comes, so that
+// LimitListener returns a listener with at most most connections open at once: one more is closed as soon as it comes, so that
 // its client learns at once and may try another node. refused is called for each; it may be nil.
-func Limit(l net.Listener, most int, refused func()) *Limited {
-	return &Limited{Listener: l, free: make(chan struct{}, most), refused: refused, open: make(map[*counted]struct{})}
+func LimitListener(l net.Listener, most int, refused func()) *LimitedListener {
+	return &LimitedListener{Listener: l, free: make(chan struct{}, most), refused: refused, open: make(map[*counted]struct{})}
 }
 
 // Accept implements net.Listener.
-func (l *Limited) Accept() (net.Conn, error) {
+func (l *LimitedListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
 		if err != nil {
@@ -144,8 +144,8 @@ func (l *Limited) Accept() (net.Conn, error) {
 	}
 }
 
-// HangUp resets the connections to addresses that the machine had: what clients send does not arrive any more, while what they are sent may.
-func (l *Limited) HangUp(gone []netip.Addr) {
+// ResetConns resets the connections to addresses that the machine had: what clients send does not arrive any more, while what they are sent may.
+func (l *LimitedListener) ResetConns(gone []netip.Addr) {
 	var all []*counted
 	l.mu.Lock()
 	for c := range l.open {
@@ -166,7 +166,7 @@ type counted struct {
 	net.Conn
 
 	once sync.Once
-	of   *Limited
+	of   *LimitedListener
 }
 
 func (c *counted) Close() error {

@@ -81,7 +81,7 @@ func TestALargeHeaderIsRefused(t *testing.T) {
 func TestLimitRefusesAtOnceAndLetsInAgain(t *testing.T) {
 	inner := listen(t)
 	var refused atomic.Int32
-	l := Limit(inner, 2, func() { refused.Add(1) })
+	l := LimitListener(inner, 2, func() { refused.Add(1) })
 	accepted := make(chan net.Conn, 8)
 	go func() {
 		defer close(accepted)
@@ -129,7 +129,7 @@ func TestConnectionsToALostAddressEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := Limit(inner, 2, nil)
+	l := LimitListener(inner, 2, nil)
 	defer l.Close()
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	var clients []net.Conn
@@ -146,7 +146,7 @@ func TestConnectionsToALostAddressEnd(t *testing.T) {
 		defer served.Close()
 		clients = append(clients, c)
 	}
-	l.HangUp([]netip.Addr{netip.MustParseAddr("127.0.0.7")})
+	l.ResetConns([]netip.Addr{netip.MustParseAddr("127.0.0.7")})
 	if _, err := clients[0].Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("at the lost address: %v", err)
 	}

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// Signs are what suggests that a proxy in front of the node is not set up well. The zero value is ready.
-type Signs struct {
+// Diagnostics are what suggests that a proxy in front of the node is not set up well. The zero value is ready.
+type Diagnostics struct {
 	secured atomic.Int64 // when a client came last by a trusted proxy that does TLS, in seconds since 1970
 
 	mu      sync.Mutex
 	visits  []visit // the latest last
-	loop    Sign
-	ignored Sign
-	alias   Sign
+	loop    Observation
+	ignored Observation
+	alias   Observation
 }
 
-// Sign is one of them.
-type Sign struct {
+// Observation is one of them.
+type Observation struct {
 	At   time.Time  // the last time; zero: never
 	From netip.Addr // the proxy, or the client
 	URL  string     // that leads to itself
@@ -43,48 +43,48 @@ const (
 	longestVisit = 200
 )
 
-// Secured returns when a client came last by a trusted proxy that does TLS; zero: never.
-func (s *Signs) Secured() time.Time {
+// LastTLS returns when a client came last by a trusted proxy that does TLS; zero: never.
+func (s *Diagnostics) LastTLS() time.Time {
 	if at := s.secured.Load(); at != 0 {
 		return time.Unix(at, 0)
 	}
 	return time.Time{}
 }
 
-// Loop returns the last page that was sent to HTTPS again and again.
-func (s *Signs) Loop() Sign {
+// RedirectLoop returns the last page that was sent to HTTPS again and again.
+func (s *Diagnostics) RedirectLoop() Observation {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.loop
 }
 
-// Ignored returns who, in a private network, last sent forwarding headers without being trusted.
-func (s *Signs) Ignored() Sign {
+// UntrustedProxy returns who, in a private network, last sent forwarding headers without being trusted.
+func (s *Diagnostics) UntrustedProxy() Observation {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.ignored
 }
 
-// Alias returns the last site that was refused though its name leads here: it may be one that the operator forgot to name.
-func (s *Signs) Alias() Sign {
+// RejectedOrigin returns the last site that was refused though its name leads here: it may be one that the operator forgot to name.
+func (s *Diagnostics) RejectedOrigin() Observation {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.alias
 }
 
-// refused takes that a page of a name that leads here may open no sockets. It reports whether that is worth a line in the log.
-func (s *Signs) refused(now time.Time, remote, origin string) bool {
-	from, _ := address(remote)
+// RecordRejectedOrigin takes that a page of a name that leads here may open no sockets. It reports whether that is worth a line in the log.
+func (s *Diagnostics) RecordRejectedOrigin(now time.Time, remote, origin string) bool {
+	from, _ := ParseAddr(remote)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := s.alias
-	s.alias = Sign{At: now, From: from, URL: origin[:min(len(origin), longestVisit)]}
+	s.alias = Observation{At: now, From: from, URL: origin[:min(len(origin), longestVisit)]}
 	return now.Sub(last.At) > time.Minute
 }
 
-// sent takes that a page was sent to HTTPS. It reports whether this is the moment at which a loop shows.
-func (s *Signs) sent(now time.Time, remote, url string) bool {
-	from, _ := address(remote)
+// RecordRedirect takes that a page was sent to HTTPS. It reports whether this is the moment at which a loop shows.
+func (s *Diagnostics) RecordRedirect(now time.Time, remote, url string) bool {
+	from, _ := ParseAddr(remote)
 	url = url[:min(len(url), longestVisit)]
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,16 +99,16 @@ func (s *Signs) sent(now time.Time, remote, url string) bool {
 	v := &s.visits[i]
 	v.count++
 	if v.count >= loopVisits {
-		s.loop = Sign{At: now, From: from, URL: url}
+		s.loop = Observation{At: now, From: from, URL: url}
 	}
 	return v.count == loopVisits
 }
 
-// stranger takes that forwarding headers came from somebody who is not trusted. Anybody on the Internet can send them: that says nothing.
-func (s *Signs) stranger(now time.Time, remote string) {
-	if from, ok := address(remote); ok && from.IsPrivate() {
+// recordUntrustedProxy takes that forwarding headers came from somebody who is not trusted. Anybody on the Internet can send them: that says nothing.
+func (s *Diagnostics) recordUntrustedProxy(now time.Time, remote string) {
+	if from, ok := ParseAddr(remote); ok && from.IsPrivate() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.ignored = Sign{At: now, From: from}
+		s.ignored = Observation{At: now, From: from}
 	}
 }

@@ -64,7 +64,7 @@ func (s site) below(w http.ResponseWriter, r *http.Request, first string) bool {
 		return false
 	}
 	inner.Header = r.Header.Clone()
-	inner.Header.Set(prefixHeader, r.Header.Get(prefixHeader)+"/"+first)
+	inner.Header.Set(PrefixHeader, r.Header.Get(PrefixHeader)+"/"+first)
 	inner.SetPathValue(tenant, first)
 	s.serve(w, inner)
 	return true

@@ -134,8 +134,8 @@ func TestThePortThatTheClientUsed(t *testing.T) {
 
 // TestPagesInClearAreSentToHTTPS: browsers give no camera to a page in clear.
 func TestPagesInClearAreSentToHTTPS(t *testing.T) {
-	on, off := face(t, Config{HTTP: 80, HTTPS: 443}), face(t, Config{HTTP: 80})
-	other, forwarded := face(t, Config{HTTP: 80, HTTPS: 8443}), face(t, Config{HTTP: 8080, HTTPS: 8443})
+	on, off := face(t, Config{HTTPPort: 80, HTTPSPort: 443}), face(t, Config{HTTPPort: 80})
+	other, forwarded := face(t, Config{HTTPPort: 80, HTTPSPort: 8443}), face(t, Config{HTTPPort: 8080, HTTPSPort: 8443})
 	for _, c := range []struct {
 		h       http.Handler
 		target  string
@@ -171,23 +171,23 @@ func TestPagesInClearAreSentToHTTPS(t *testing.T) {
 }
 
 func TestSignsOfAWrongProxy(t *testing.T) {
-	signs := new(Signs)
-	h := face(t, Config{HTTPS: 443, Signs: signs})
+	signs := new(Diagnostics)
+	h := face(t, Config{HTTPSPort: 443, Diagnostics: signs})
 	for range loopVisits - 1 {
 		askFrom(h, "10.0.0.5:1", "GET", "http://meet.example.org/standup", nil)
 		ask(h, "GET", "http://meet.example.org/standup", nil)
 	}
-	if s := signs.Loop(); !s.At.IsZero() {
+	if s := signs.RedirectLoop(); !s.At.IsZero() {
 		t.Errorf("people who open a page are a loop: %+v", s)
 	}
 	askFrom(h, "10.0.0.5:2", "GET", "http://meet.example.org/standup", nil)
-	if s := signs.Loop(); s.URL != "https://meet.example.org/standup" || s.From.String() != "10.0.0.5" {
+	if s := signs.RedirectLoop(); s.URL != "https://meet.example.org/standup" || s.From.String() != "10.0.0.5" {
 		t.Errorf("loop: %+v", s)
 	}
 	for remote, want := range map[string]string{"198.51.100.7:1": "invalid IP", "127.0.0.1:1": "invalid IP", "172.18.0.2:1": "172.18.0.2"} {
-		signs := new(Signs)
-		askFrom(face(t, Config{Signs: signs}), remote, "GET", "/standup", nil, "X-Forwarded-Proto: https")
-		if got := signs.Ignored().From.String(); got != want {
+		signs := new(Diagnostics)
+		askFrom(face(t, Config{Diagnostics: signs}), remote, "GET", "/standup", nil, "X-Forwarded-Proto: https")
+		if got := signs.UntrustedProxy().From.String(); got != want {
 			t.Errorf("%s forwards: %s, want %s", remote, got, want)
 		}
 	}
@@ -204,7 +204,7 @@ func FuzzPaths(f *testing.F) {
 		f.Add(path, path)
 	}
 	files := fstest.MapFS{"index.html": {Data: []byte(`x`)}}
-	h := public(Config{Domain: "meet.example.org", Log: quiet, HTTPS: 443}, services, newPage(files))
+	h := public(Config{Domain: "meet.example.org", Log: quiet, HTTPSPort: 443}, services, newPage(files))
 	f.Fuzz(func(t *testing.T, path, prefix string) {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://h.example/", nil)
 		if err != nil {

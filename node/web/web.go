@@ -12,18 +12,18 @@
 //	GET  /api/v1/nearest          the nodes near whoever asks: [Nearest]
 //	GET  /api/v1/login/<provider>  leads to a provider of OpenID Connect, and back to ?room=: node/login/openid
 //	GET  /.well-known/acme-challenge/...  what an authority for certificates looks for (RFC 8555 8.3), in clear too
-//	POST /api/v1/nearest          round trips that a page has measured: [Measured]; 204
+//	POST /api/v1/nearest          round trips that a page has measured: [RTTReport]; 204
 //
 // What is none of that and looks like a file of Jitsi's web server is a 404 with a line of text; any other name is a room's.
 //
 // Every handler gets the request as the client made it: Host, URL.Scheme and RemoteAddr are those before any reverse
-// proxy. Forwarded (RFC 7239) and X-Forwarded-* headers and the PROXY protocol ([Proxied]) count only from loopback and from
+// proxy. Forwarded (RFC 7239) and X-Forwarded-* headers and the PROXY protocol ([NewListener]) count only from loopback and from
 // Config.Proxies; of several proxies each is asked for the next as long as it is trusted. X-Forwarded-Prefix is the path that proxies have taken
 // off, with the tenant: below it the client finds the node. The page itself needs it not, its files and sockets are beside it.
-// A node that passes a client on to another says the same in a header of its own, Atoll-Client, and proves it by a key of the cluster ([Introduce]).
+// A node that passes a client on to another says the same in a header of its own, Atoll-Client, and proves it by a key of the cluster ([SignClient]).
 //
 // A browser that asks for a page in clear is sent to HTTPS when that is on, unless a forwarding header says that a proxy stands between, or the
-// host is localhost or an address. Nothing but pages is sent on. [Signs] has what goes wrong with proxies.
+// host is localhost or an address. Nothing but pages is sent on. [Diagnostics] has what goes wrong with proxies.
 //
 // A request with an Origin header may open sockets and ask for conferences when the origin is that of the node's own
 // page (the same host, by a name that can only be its own), of another node of the cluster (its --node-url), or one of Config.Origins. A request without one does not come from a page and may.
@@ -52,18 +52,18 @@ import (
 
 // Config is what the public face has to know.
 type Config struct {
-	Domain  string          // XMPP domain
-	Origins []config.Origin // that may open sockets besides the own page; none: the domain and its nodes
-	Region  string          // told to clients when not empty
-	Codecs  []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
-	Client  config.Client   // how the organisation wants the page
-	Login   *Login          // nil: nobody logs in
-	Proxies Trusted
-	Key     []byte // by which other nodes prove how the clients came that they pass on; none: no node is believed
-	HTTP    uint16 // port that is listened to in clear
-	HTTPS   uint16 // port that pages in clear are sent to; 0: they are served
-	Signs   *Signs // nil: nobody asks for them
-	Log     *slog.Logger
+	Domain          string          // XMPP domain
+	Origins         []config.Origin // that may open sockets besides the own page; none: the domain and its nodes
+	Region          string          // told to clients when not empty
+	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
+	Client          config.Client   // how the organisation wants the page
+	Login           *Login          // nil: nobody logs in
+	Proxies         Trusted
+	ClientHeaderKey []byte       // by which other nodes prove how the clients came that they pass on; none: no node is believed
+	HTTPPort        uint16       // port that is listened to in clear
+	HTTPSPort       uint16       // port that pages in clear are sent to; 0: they are served
+	Diagnostics     *Diagnostics // nil: nobody asks for them
+	Log             *slog.Logger
 }
 
 // Login is what pages have to know of how people log in.
@@ -100,10 +100,10 @@ func public(cfg Config, services Services, page *page) http.Handler {
 	if len(cfg.Origins) == 0 {
 		cfg.Origins = config.DomainOrigins(cfg.Domain)
 	}
-	if cfg.Signs == nil {
-		cfg.Signs = new(Signs)
+	if cfg.Diagnostics == nil {
+		cfg.Diagnostics = new(Diagnostics)
 	}
-	d := doorman{domain: cfg.Domain, signs: cfg.Signs, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
+	d := doorman{domain: cfg.Domain, signs: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
 	page = page.among(cfg.Origins).branded(cfg.Client)
 	page.bindings = services.Bindings
 	mux := http.NewServeMux()
@@ -111,9 +111,9 @@ func public(cfg Config, services Services, page *page) http.Handler {
 	mux.Handle("/colibri-ws/", d.guard("GET", services.Bridge))
 	mux.Handle("/conference-request/v1", d.guard("POST", takeJSON(services.Conference)))
 	mux.Handle("/config.js", read(clientConfig{cfg, services.Homing, services.Bindings, brandingOf(cfg.Client, page.logoPath)}))
-	mux.Handle("/about/health", read(d.measured(health(services.Health))))
+	mux.Handle("/about/health", read(d.measured(HealthHandler(services.Health))))
 	if services.Login != nil {
-		mux.Handle("/api/v1/login/", read(common{cfg.Domain, cfg.HTTPS, services.Homing, services.Login}))
+		mux.Handle("/api/v1/login/", read(common{cfg.Domain, cfg.HTTPSPort, services.Homing, services.Login}))
 	}
 	if services.Challenge != nil {
 		mux.Handle("/.well-known/acme-challenge/", read(services.Challenge))
@@ -122,8 +122,8 @@ func public(cfg Config, services Services, page *page) http.Handler {
 		mux.Handle("/api/v1/nearest", &nearest{homing: services.Homing, door: d})
 		page = page.with(services.Homing)
 	}
-	pages := secure{http: cfg.HTTP, port: cfg.HTTPS, signs: cfg.Signs, log: cfg.Log, next: page}
-	return proxies{trusted: cfg.Proxies, key: cfg.Key, signs: cfg.Signs, next: site{served: mux, files: page, page: read(pages)}}
+	pages := secure{http: cfg.HTTPPort, port: cfg.HTTPSPort, signs: cfg.Diagnostics, log: cfg.Log, next: page}
+	return Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: site{served: mux, files: page, page: read(pages)}}
 }
 
 // read lets only GET and HEAD through.
@@ -138,8 +138,8 @@ func read(next http.Handler) http.Handler {
 	})
 }
 
-// health answers as Jitsi's parts do: by the status alone.
-func health(check func() error) http.Handler {
+// HealthHandler answers as Jitsi's parts do: by the status alone.
+func HealthHandler(check func() error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Header().Set("Cache-Control", "no-store")

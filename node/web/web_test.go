@@ -70,7 +70,7 @@ func askFrom(h http.Handler, remote, method, target string, body io.Reader, head
 // askURL sends a request as a proxy on this machine does that has taken a prefix off.
 func askURL(h http.Handler, r *http.Request, prefix string) *httptest.ResponseRecorder {
 	r.RemoteAddr = "127.0.0.1:1"
-	r.Header.Set(prefixHeader, prefix)
+	r.Header.Set(PrefixHeader, prefix)
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	return w
@@ -300,16 +300,16 @@ func TestOrigins(t *testing.T) {
 		{given, []string{"Host: meet.example.org", "Origin: https://meet.example.org"}, 200},
 		{given, []string{"Origin: https://n1.meet.example.org"}, 403},
 	}
-	signs := new(Signs)
-	ask(face(t, Config{Signs: signs}), "GET", "/xmpp-websocket", nil, "Host: conf.example.org", "Origin: https://conf.example.org")
-	if got := signs.Alias(); got.URL != "https://conf.example.org" || got.At.IsZero() {
+	signs := new(Diagnostics)
+	ask(face(t, Config{Diagnostics: signs}), "GET", "/xmpp-websocket", nil, "Host: conf.example.org", "Origin: https://conf.example.org")
+	if got := signs.RejectedOrigin(); got.URL != "https://conf.example.org" || got.At.IsZero() {
 		t.Errorf("the doctor hears of %+v", got)
 	}
-	if ask(face(t, Config{Signs: signs}), "GET", "/config.js", nil, "X-Forwarded-Proto: https"); !signs.Secured().IsZero() {
+	if ask(face(t, Config{Diagnostics: signs}), "GET", "/config.js", nil, "X-Forwarded-Proto: https"); !signs.LastTLS().IsZero() {
 		t.Error("a stranger says that a proxy does TLS, and is believed")
 	}
-	ask(face(t, Config{Signs: signs, Proxies: Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
-	if signs.Secured().IsZero() {
+	ask(face(t, Config{Diagnostics: signs, Proxies: Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
+	if signs.LastTLS().IsZero() {
 		t.Error("the doctor does not hear that a proxy does TLS")
 	}
 	for _, c := range cases {
@@ -370,11 +370,11 @@ func FuzzForwarded(f *testing.F) {
 	f.Add(`host="a\"b;c,d"`)
 	f.Add(`;;,,=,"`)
 	f.Fuzz(func(t *testing.T, text string) {
-		seen := proxies{}.follow(hop{scheme: "http", host: "h.example", client: "127.0.0.1:1"}, http.Header{"Forwarded": {text}})
-		if seen.scheme != "http" && seen.scheme != "https" || !isHost(seen.host) {
+		seen := Middleware{}.follow(hop{scheme: "http", host: "h.example", client: "127.0.0.1:1"}, http.Header{"Forwarded": {text}})
+		if seen.scheme != "http" && seen.scheme != "https" || !ValidHost(seen.host) {
 			t.Errorf("%q gives %+v", text, seen)
 		}
-		if _, ok := address(seen.client); !ok {
+		if _, ok := ParseAddr(seen.client); !ok {
 			t.Errorf("%q gives client %q", text, seen.client)
 		}
 	})

@@ -67,7 +67,7 @@ func (c runCommand) Run(s streams) error {
 		select {
 		case <-terminate:
 			signal.Stop(terminate) // from here on a signal ends the process
-			deadline, cancel := context.WithTimeout(ctx, web.DrainDeadline)
+			deadline, cancel := context.WithTimeout(ctx, web.DefaultDrainDeadline)
 			defer cancel()
 			n.Drain(deadline)
 		case <-ctx.Done():

@@ -14,7 +14,7 @@ func TestTroublesComeFirst(t *testing.T) {
 	var out strings.Builder
 	err := show(&out, status{
 		Cluster: web.Cluster{
-			Self: "ubiig7mfa4", Here: web.Here{Participants: 5, WithoutMedia: 2},
+			Self: "ubiig7mfa4", Here: web.LocalStatus{Participants: 5, WithoutMedia: 2},
 			Members: []web.Member{
 				{Name: "ubiig7mfa4", Region: "eu", State: "alive", Address: "192.0.2.7:7946", Version: "v1"},
 				{Name: "y3mcw2welx", Region: "ap", State: "dead", Address: "203.0.113.7:7946", Version: "v1"},
