@@ -84,7 +84,7 @@ race: ## run the Go tests with the race detector, the long simulations shortened
 	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
 
 # The packages whose goroutines share the state of a meeting.
-SHARED := node node/edge node/edge/socket node/internal/store node/handover node/internal/store/mirror node/handover/resume node/web signaling/bridge signaling/stream turn
+SHARED := node node/edge node/edge/socket node/internal/store node/handover node/internal/store/mirror node/handover/resume node/internal/proxy node/web signaling/bridge signaling/stream turn
 # The simulations of these packages take a quarter of an hour with the race detector. CI runs one test for each way in which their goroutines
 # meet, and make race runs all.
 SIMULATED := node/conference cascade/link node/sfu node/mesh

@@ -11,9 +11,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/link"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/doctor/reach"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
-	"github.com/atoll-mesh/atoll/node/web"
 )
 
 // joinMesh opens the ports between nodes and enters the cluster.
@@ -66,14 +66,14 @@ func facing(l net.Listener, at netip.Addr) uint16 {
 	return bound.Port()
 }
 
-func (n *Node) cluster() web.Cluster {
-	c := web.Cluster{Self: string(n.name), Here: web.LocalStatus{Participants: n.rooms.Counts().Participants, WithoutMedia: n.rooms.WithoutMedia()}}
+func (n *Node) cluster() admin.Cluster {
+	c := admin.Cluster{Self: string(n.name), Here: admin.LocalStatus{Participants: n.rooms.Counts().Participants, WithoutMedia: n.rooms.WithoutMedia()}}
 	if n.mesh == nil {
-		c.Members = []web.Member{{Name: string(n.name), Region: n.cfg.Region, State: "alive", Self: true, Version: Version}}
+		c.Members = []admin.Member{{Name: string(n.name), Region: n.cfg.Region, State: "alive", Self: true, Version: Version}}
 		return c
 	}
 	for _, m := range n.mesh.Members() {
-		c.Members = append(c.Members, web.Member{
+		c.Members = append(c.Members, admin.Member{
 			Name: string(m.Name), Region: m.Region, State: m.State.String(), Address: m.Addr.String(), Self: m.Self, Version: m.Build, Drain: m.Drain,
 		})
 	}
@@ -83,11 +83,11 @@ func (n *Node) cluster() web.Cluster {
 			sent.Packets += class.Packets
 			sent.Bytes += class.Bytes
 		}
-		c.Links = append(c.Links, web.Link{
+		c.Links = append(c.Links, admin.Link{
 			To: string(l.Name), Up: l.Alive, Control: l.Control, Media: l.Media, RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: l.Loss,
 			SentPackets: sent.Packets, SentBytes: sent.Bytes, ReceivedPackets: l.Received.Packets, ReceivedBytes: l.Received.Bytes,
 			Carrier: carrierStatus(l.Carrier, n.mesh.Shed(l.Name)),
-			Dropped: web.Dropped{
+			Dropped: admin.Dropped{
 				Audio: l.Dropped[link.Audio].Packets, Speaker: l.Dropped[link.Speaker].Packets,
 				Video: l.Dropped[link.Video].Packets, Discardable: l.Dropped[link.Discardable].Packets,
 			},
@@ -96,11 +96,11 @@ func (n *Node) cluster() web.Cluster {
 	return c
 }
 
-func carrierStatus(c link.CarrierReport, s shed.Report) *web.Carrier {
+func carrierStatus(c link.CarrierReport, s shed.Report) *admin.Carrier {
 	if !c.Repairing {
 		return nil
 	}
-	return &web.Carrier{
+	return &admin.Carrier{
 		Estimate: c.Estimate, LossBeforeRepair: c.BeforeRepair, LossAfterRepair: c.AfterRepair,
 		ShedLayers: s.Layers, ShedSources: s.Sources, ShedBitrate: s.Bitrate,
 	}

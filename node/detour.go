@@ -19,7 +19,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // entranceTime bounds connecting to one: a few may be tried while the client waits.
@@ -129,14 +129,14 @@ func (n *Node) passOn(to []entrance, w http.ResponseWriter, r *http.Request) {
 		case <-ctx.Done():
 		}
 	}()
-	proxy := httputil.ReverseProxy{
+	reverse := httputil.ReverseProxy{
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
 			DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return enter(ctx, n.network, to) },
 		},
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host = "http", "node" // the connection is made already, with TLS
-			web.SignClient(p.Out.Header, r, n.introductionKey(), time.Now())
+			proxy.SignClient(p.Out.Header, r, n.introductionKey(), time.Now())
 			p.Out.Header.Add("Via", "1.1 "+detoured+string(n.name))
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
@@ -145,5 +145,5 @@ func (n *Node) passOn(to []entrance, w http.ResponseWriter, r *http.Request) {
 			http.Error(w, "this node takes nobody new", http.StatusServiceUnavailable)
 		},
 	}
-	proxy.ServeHTTP(w, r.WithContext(ctx))
+	reverse.ServeHTTP(w, r.WithContext(ctx))
 }

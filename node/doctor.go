@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/internal/address"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -44,7 +45,7 @@ func (n *Node) examine(ctx context.Context) doctor.Report {
 	wait.Go(func() { f.Login = n.loginFacts(ctx) })
 	wait.Go(func() { f.Proxy.Visits = n.visits(ctx) })
 	for _, one := range []struct {
-		sign web.Observation
+		sign proxy.Observation
 		into *doctor.Sign
 	}{{n.signs.RedirectLoop(), &f.Proxy.Loop}, {n.signs.UntrustedProxy(), &f.Proxy.Ignored}, {n.signs.RejectedOrigin(), &f.Proxy.Alias}} {
 		*one.into = doctor.Sign{At: one.sign.At, From: one.sign.From, URL: one.sign.URL}

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/handover/plan"
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 // drainLook is how often it is looked who is still here.
@@ -20,7 +20,7 @@ var errDraining = errors.New("the node is being drained")
 // Drain takes the node out of use: from now on it is for nobody new, and everybody here moves to the other nodes of the cluster.
 // It returns when the node is empty or ctx ends; how many are left then is in the answer. A node without others has nobody
 // to give anybody to, and returns at once. Wait returns afterwards. A second call waits for the first.
-func (n *Node) Drain(ctx context.Context) web.DrainResult {
+func (n *Node) Drain(ctx context.Context) admin.DrainResult {
 	n.drain.Do(func() {
 		start := time.Now()
 		n.retiring.Store(true)
@@ -50,13 +50,13 @@ type drain struct {
 	moved  chan struct{} // somebody's move is over
 
 	mu     sync.Mutex // guards what follows
-	result web.DrainResult
+	result admin.DrainResult
 	turns  *plan.DrainScheduler[conference.ParticipantStatus]
 	tries  int
 }
 
 // run moves everybody. It returns when nobody is left and the old paths have had their time.
-func (d *drain) run(ctx context.Context) web.DrainResult {
+func (d *drain) run(ctx context.Context) admin.DrainResult {
 	n := d.node
 	for {
 		d.moveAll(ctx)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -71,7 +72,7 @@ func (n *Node) listen() (listeners, error) {
 		}
 		*port.into = n.limit(opened, port.most)
 		if port.into != &l.admin {
-			*port.into = web.NewListener(*port.into, n.cfg.Proxies)
+			*port.into = proxy.NewListener(*port.into, n.cfg.Proxies)
 		}
 	}
 	if !n.cfg.TURN.Off {

@@ -35,7 +35,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/homing"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 	"github.com/atoll-mesh/atoll/node/internal/watch"
@@ -102,7 +104,7 @@ type Node struct {
 	countries            *country.Book
 	homing               *homing.Desk
 	full                 atomic.Uint64 // connections that were one too many
-	signs                web.Diagnostics
+	signs                proxy.Diagnostics
 	pages                pages
 	serving              sync.WaitGroup
 	stopping             chan struct{} // closed when the node stops
@@ -110,9 +112,9 @@ type Node struct {
 	loginPending atomic.Pointer[string] // see SetLoginPending
 
 	drain    sync.Once
-	retiring atomic.Bool     // a drain has begun
-	drained  web.DrainResult // by drain
-	empty    chan struct{}   // closed when the drain is over
+	retiring atomic.Bool       // a drain has begun
+	drained  admin.DrainResult // by drain
+	empty    chan struct{}     // closed when the drain is over
 
 	mu     sync.Mutex
 	failed error
@@ -294,11 +296,11 @@ func (n *Node) serve(l listeners) {
 		n.serving.Go(n.keepPages)
 	}
 	all := l.all()
-	admin := web.Admin(web.AdminConfig{
+	adminAPI := admin.NewHandler(admin.Config{
 		Host:    n.cfg.Admin.Host,
 		Version: Version,
 		Metrics: n.metrics(all),
-		Health:  n.health,
+		Health:  web.HealthHandler(n.health),
 		Cluster: n.cluster,
 		Rooms:   n.roomReports,
 		Drain:   n.Drain,
@@ -308,7 +310,7 @@ func (n *Node) serve(l listeners) {
 	for _, one := range all {
 		handler := http.Handler(&n.face)
 		if one.admin {
-			handler = admin
+			handler = adminAPI
 		}
 		n.servers = append(n.servers, web.NewServer(handler, one.tls, one.admin, n.log))
 	}

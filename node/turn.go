@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/internal/address"
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/turn"
 	"github.com/atoll-mesh/atoll/turn/credential"
@@ -131,7 +131,7 @@ func (n *Node) startTURN(l *listeners) error {
 	r := &relay{stop: make(chan struct{})}
 	r.clear, r.tls = l.turnPorts()
 	cfg := turn.Config{
-		Realm: n.cfg.Domain, Key: n.turnKey(), UDP: l.turn.udp, TCP: web.NewListener(n.limit(l.turn.tcp, connectionLimit), n.cfg.Proxies),
+		Realm: n.cfg.Domain, Key: n.turnKey(), UDP: l.turn.udp, TCP: proxy.NewListener(n.limit(l.turn.tcp, connectionLimit), n.cfg.Proxies),
 		Relays: n.relayAddresses(), Opened: n.cfg.TURNPeers, Own: n.addressing.current().BehindNAT(n.mediaAddresses(), n.edge.Addr()),
 	}
 	if l.https != nil {

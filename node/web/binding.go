@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // Bindings knows where rooms that are bound to regions are held.
@@ -34,7 +35,7 @@ func placement(bindings Bindings, r *http.Request, tenant, name string) *Placeme
 	if bindings == nil || name == "" {
 		return nil
 	}
-	client, _ := ParseAddr(r.RemoteAddr)
+	client, _ := proxy.ParseAddr(r.RemoteAddr)
 	p := bindings.Place(binding.Room(tenant, name), client, r.URL.Scheme)
 	if p == nil {
 		return nil

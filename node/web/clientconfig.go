@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
@@ -81,7 +82,7 @@ var ping = xmppPing{Interval: 5000, Timeout: 3000, Threshold: 1}
 
 // ServeHTTP writes one script that sets the global variable config.
 func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(PrefixHeader)
+	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(proxy.PrefixHeader)
 	rooms := mapper.Mapper{Domain: c.cfg.Domain}.Rooms()
 	label := mapper.Tenant(r.PathValue(tenant))
 	if label != "" {

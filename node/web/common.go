@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // common leads a browser from a node's own address, where the page may have gone to, to the one that all nodes have: a provider of OpenID Connect knows only
@@ -20,7 +22,7 @@ type common struct {
 const led = "led=1"
 
 func (c common) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !named(c.domain) || strings.EqualFold(Hostname(r.Host), c.domain) || strings.HasSuffix(r.URL.RawQuery, led) || strings.HasSuffix(r.URL.Path, "/callback") || !c.own(r) {
+	if !named(c.domain) || strings.EqualFold(proxy.Hostname(r.Host), c.domain) || strings.HasSuffix(r.URL.RawQuery, led) || strings.HasSuffix(r.URL.Path, "/callback") || !c.own(r) {
 		c.next.ServeHTTP(w, r)
 		return
 	}
@@ -29,7 +31,7 @@ func (c common) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		to += ":" + strconv.Itoa(int(c.port))
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Location", to+r.Header.Get(PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+led)
+	w.Header().Set("Location", to+r.Header.Get(proxy.PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+led)
 	w.WriteHeader(http.StatusSeeOther)
 }
 

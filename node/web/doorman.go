@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // largestRequest bounds a conference request.
@@ -21,7 +22,7 @@ const largestRequest = 16 << 10
 // doorman lets requests in by their origin and answers the questions of browsers (CORS).
 type doorman struct {
 	domain  string
-	signs   *Diagnostics
+	signs   *proxy.Diagnostics
 	log     *slog.Logger
 	origins []config.Origin
 	homing  Homing // may be nil

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // Homing knows the nodes of the cluster and who is near them.
@@ -18,6 +20,36 @@ type Homing interface {
 	Learn(client netip.Addr, node string, rtt time.Duration)
 	// URLs are the own addresses of the cluster's nodes, each as its page may have it: their pages are ours.
 	URLs() []string
+}
+
+// Nearest is the answer of /api/v1/nearest, to whoever asks, and is in /config.js as "nearest" when there is a choice.
+type Nearest struct {
+	Node       string      `json:"node"` // that answers
+	Region     string      `json:"region"`
+	Draining   bool        `json:"draining"`   // it takes nobody new: go to another
+	Candidates []Candidate `json:"candidates"` // for the one who asks, the best guess first, at most three
+	// Ports are, by node, those of HTTPS listeners that are not at 443 while the URL names no port.
+	Ports map[string]uint16 `json:"-"`
+}
+
+// Candidate is a node that the one who asks could use.
+type Candidate struct {
+	Node   string `json:"node"`
+	Region string `json:"region"`
+	URL    string `json:"url"` // its own origin; "" when it has none
+	// Address is its origin by address when it has no other: nobody is sent there, but who has lost another node goes on there.
+	Address string `json:"address,omitempty"`
+}
+
+// RTTReport is what is posted to /api/v1/nearest: round trips that a page has measured, of at most eight nodes.
+type RTTReport struct {
+	Trips []RTTSample `json:"trips"`
+}
+
+// RTTSample is the round trip between a page and a node.
+type RTTSample struct {
+	Node  string  `json:"node"`
+	RTTms float64 `json:"rtt_ms"`
 }
 
 // mostTrips is how many round trips one report may have.
@@ -35,7 +67,7 @@ func (n *nearest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Cache-Control", "no-store") // it is for this client
 	header.Set("X-Content-Type-Options", "nosniff")
-	client, _ := ParseAddr(r.RemoteAddr)
+	client, _ := proxy.ParseAddr(r.RemoteAddr)
 	if !n.pace.allow(time.Now(), client) {
 		header.Set("Retry-After", "1")
 		http.Error(w, "too many questions", http.StatusTooManyRequests)
@@ -75,7 +107,7 @@ func (n *nearest) learn(w http.ResponseWriter, r *http.Request, client netip.Add
 
 // near returns what a client is told, with candidates' addresses that are none left out.
 func near(homing Homing, r *http.Request) Nearest {
-	client, _ := ParseAddr(r.RemoteAddr)
+	client, _ := proxy.ParseAddr(r.RemoteAddr)
 	return homing.Nearest(client, r.URL.Scheme).withPorts(r).cleaned()
 }
 
@@ -113,7 +145,7 @@ func (n Nearest) choice() bool {
 // originOf returns the origin that a URL is, or "".
 func originOf(text string) string {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !ValidHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !proxy.ValidHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
 		return ""
 	}
 	return u.Scheme + "://" + u.Host

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // secure sends browsers that ask for a page in clear to HTTPS, without which they give no camera. A request that a proxy has passed on is
@@ -15,14 +17,14 @@ import (
 type secure struct {
 	http  uint16 // port that is listened to in clear
 	port  uint16 // of HTTPS; 0: it is off
-	signs *Diagnostics
+	signs *proxy.Diagnostics
 	log   *slog.Logger
 	next  http.Handler
 }
 
 func (s secure) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name := Hostname(r.Host)
-	if s.port == 0 || r.URL.Scheme == "https" || HasForwardingHeaders(r.Header) || !named(name) {
+	name := proxy.Hostname(r.Host)
+	if s.port == 0 || r.URL.Scheme == "https" || proxy.HasForwardingHeaders(r.Header) || !named(name) {
 		s.next.ServeHTTP(w, r)
 		return
 	}

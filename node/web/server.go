@@ -12,11 +12,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 const (
 	// headerTime is how long a client may take to send a request's header, and a body of at most a few kilobytes.
-	headerTime = 10 * time.Second
+	headerTime = proxy.HeaderTimeout
 	bodyTime   = 30 * time.Second
 	// answerTime lets the page through a slow link.
 	answerTime = 2 * time.Minute
@@ -55,7 +57,7 @@ func NewServer(handler http.Handler, tlsConfig *tls.Config, slow bool, log *slog
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			asked := new(atomic.Bool)
 			s.callers.Store(c, asked)
-			return context.WithValue(ConnContext(ctx, c), caller{}, asked)
+			return context.WithValue(proxy.ConnContext(ctx, c), caller{}, asked)
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
 			if state != http.StateClosed && state != http.StateHijacked {

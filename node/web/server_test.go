@@ -17,10 +17,6 @@ import (
 	"time"
 )
 
-func contextWith(r *http.Request, localIP string) context.Context {
-	return context.WithValue(r.Context(), http.LocalAddrContextKey, localAddress(localIP))
-}
-
 func listen(t *testing.T) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

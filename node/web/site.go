@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // site finds out what a path means: something that the node serves, a file of the page, or the page itself with a room. All of it is
@@ -64,7 +66,7 @@ func (s site) below(w http.ResponseWriter, r *http.Request, first string) bool {
 		return false
 	}
 	inner.Header = r.Header.Clone()
-	inner.Header.Set(PrefixHeader, r.Header.Get(PrefixHeader)+"/"+first)
+	inner.Header.Set(proxy.PrefixHeader, r.Header.Get(proxy.PrefixHeader)+"/"+first)
 	inner.SetPathValue(tenant, first)
 	s.serve(w, inner)
 	return true

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // TestEveryAddressOfAMeetingOpensIt: and what is no meeting says so in a line of text.
@@ -109,7 +111,7 @@ func TestBelowAPathOfAnotherSite(t *testing.T) {
 }
 
 func TestThePortThatTheClientUsed(t *testing.T) {
-	h := face(t, Config{Proxies: Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
+	h := face(t, Config{Proxies: proxy.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
 	for name, c := range map[string]struct {
 		headers []string
 		want    string
@@ -171,9 +173,10 @@ func TestPagesInClearAreSentToHTTPS(t *testing.T) {
 }
 
 func TestSignsOfAWrongProxy(t *testing.T) {
-	signs := new(Diagnostics)
+	signs := new(proxy.Diagnostics)
 	h := face(t, Config{HTTPSPort: 443, Diagnostics: signs})
-	for range loopVisits - 1 {
+	const loopThreshold = 10
+	for range loopThreshold - 1 {
 		askFrom(h, "10.0.0.5:1", "GET", "http://meet.example.org/standup", nil)
 		ask(h, "GET", "http://meet.example.org/standup", nil)
 	}
@@ -185,17 +188,11 @@ func TestSignsOfAWrongProxy(t *testing.T) {
 		t.Errorf("loop: %+v", s)
 	}
 	for remote, want := range map[string]string{"198.51.100.7:1": "invalid IP", "127.0.0.1:1": "invalid IP", "172.18.0.2:1": "172.18.0.2"} {
-		signs := new(Diagnostics)
+		signs := new(proxy.Diagnostics)
 		askFrom(face(t, Config{Diagnostics: signs}), remote, "GET", "/standup", nil, "X-Forwarded-Proto: https")
 		if got := signs.UntrustedProxy().From.String(); got != want {
 			t.Errorf("%s forwards: %s, want %s", remote, got, want)
 		}
-	}
-	for i := range 3 * mostVisits {
-		ask(h, "GET", "http://meet.example.org/"+strings.Repeat("a", i), nil)
-	}
-	if len(signs.visits) != mostVisits {
-		t.Errorf("%d visits are kept", len(signs.visits))
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package web is the HTTP face of a node: what browsers see ([Public]) and what operators see ([Admin]).
+// Package web is the HTTP face of a node: what browsers see ([Public]).
 //
 // # Public
 //
@@ -30,12 +30,6 @@
 // The page itself may open sockets to those origins: what it is told of when it is loaded is not all, since a node that joins later may
 // be where it is moved to.
 //
-// # Admin
-//
-// The admin API has no password and listens on loopback. A page in the operator's browser could still reach it, under a
-// name that its owner makes resolve to 127.0.0.1 (DNS rebinding), so a request must name a loopback host or the address
-// it came in by, and must not come from another page: see [Admin].
-//
 // # Who owns what
 //
 // This package owns HTTP: limits, headers, origins, the page. What stands behind a path is handed in as [Services].
@@ -48,6 +42,7 @@ import (
 	"net/http"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 // Config is what the public face has to know.
@@ -58,11 +53,11 @@ type Config struct {
 	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
 	Client          config.Client   // how the organisation wants the page
 	Login           *Login          // nil: nobody logs in
-	Proxies         Trusted
-	ClientHeaderKey []byte       // by which other nodes prove how the clients came that they pass on; none: no node is believed
-	HTTPPort        uint16       // port that is listened to in clear
-	HTTPSPort       uint16       // port that pages in clear are sent to; 0: they are served
-	Diagnostics     *Diagnostics // nil: nobody asks for them
+	Proxies         proxy.Trusted
+	ClientHeaderKey []byte             // by which other nodes prove how the clients came that they pass on; none: no node is believed
+	HTTPPort        uint16             // port that is listened to in clear
+	HTTPSPort       uint16             // port that pages in clear are sent to; 0: they are served
+	Diagnostics     *proxy.Diagnostics // nil: nobody asks for them
 	Log             *slog.Logger
 }
 
@@ -101,7 +96,7 @@ func public(cfg Config, services Services, page *page) http.Handler {
 		cfg.Origins = config.DomainOrigins(cfg.Domain)
 	}
 	if cfg.Diagnostics == nil {
-		cfg.Diagnostics = new(Diagnostics)
+		cfg.Diagnostics = new(proxy.Diagnostics)
 	}
 	d := doorman{domain: cfg.Domain, signs: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
 	page = page.among(cfg.Origins).branded(cfg.Client)
@@ -123,7 +118,7 @@ func public(cfg Config, services Services, page *page) http.Handler {
 		page = page.with(services.Homing)
 	}
 	pages := secure{http: cfg.HTTPPort, port: cfg.HTTPSPort, signs: cfg.Diagnostics, log: cfg.Log, next: page}
-	return Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: site{served: mux, files: page, page: read(pages)}}
+	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: site{served: mux, files: page, page: read(pages)}}
 }
 
 // read lets only GET and HEAD through.
@@ -154,3 +149,11 @@ func HealthHandler(check func() error) http.Handler {
 
 // errTooLarge is what a body that is too large fails with.
 var errTooLarge = errors.New("the request is too large")
+
+// nonNil turns a nil slice into an empty one: JSON readers expect [], not null.
+func nonNil[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}

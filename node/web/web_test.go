@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 var quiet = slog.New(slog.DiscardHandler)
@@ -70,7 +71,7 @@ func askFrom(h http.Handler, remote, method, target string, body io.Reader, head
 // askURL sends a request as a proxy on this machine does that has taken a prefix off.
 func askURL(h http.Handler, r *http.Request, prefix string) *httptest.ResponseRecorder {
 	r.RemoteAddr = "127.0.0.1:1"
-	r.Header.Set(PrefixHeader, prefix)
+	r.Header.Set(proxy.PrefixHeader, prefix)
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	return w
@@ -227,7 +228,7 @@ func TestClientConfig(t *testing.T) {
 }
 
 func TestURLsRepeatHowTheClientCame(t *testing.T) {
-	const stranger, proxy, loopback, loopback6 = "198.51.100.7:1", "192.0.2.9:1", "127.0.0.1:1", "[::1]:1"
+	const stranger, trusted, loopback, loopback6 = "198.51.100.7:1", "192.0.2.9:1", "127.0.0.1:1", "[::1]:1"
 	cases := map[string]struct {
 		remote, target string
 		headers        []string
@@ -239,14 +240,14 @@ func TestURLsRepeatHowTheClientCame(t *testing.T) {
 		"a stranger forwards":         {stranger, "http://h.example/config.js", []string{"X-Forwarded-Proto: https", "X-Forwarded-Host: evil.example", "Forwarded: proto=https;host=evil.example"}, "ws://h.example"},
 		"loopback forwards":           {loopback, "http://h.example/config.js", []string{"X-Forwarded-Proto: https", "X-Forwarded-Host: p.example"}, "wss://p.example"},
 		"loopback forwards by v6":     {loopback6, "http://h.example/config.js", []string{"X-Forwarded-Proto: HTTPS"}, "wss://h.example"},
-		"a trusted proxy":             {proxy, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example"}, "wss://p.example"},
+		"a trusted proxy":             {trusted, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example"}, "wss://p.example"},
 		"RFC 7239 counts before X-":   {loopback, "http://h.example/config.js", []string{"Forwarded: proto=https;host=\"p.example:8443\"", "X-Forwarded-Host: x.example"}, "wss://p.example:8443"},
 		"the last of two X- hosts":    {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: evil.example, p.example"}, "ws://p.example"},
 		"back through trusted ones":   {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example, for=192.0.2.9;proto=http;host=inner.example"}, "wss://p.example"},
 		"not behind an untrusted one": {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=evil.example, for=1.2.3.5;proto=http;host=p.example"}, "ws://p.example"},
 		"a host that is none":         {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: x;y", "X-Forwarded-Proto: gopher"}, "ws://h.example"},
 	}
-	h := face(t, Config{Proxies: Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
+	h := face(t, Config{Proxies: proxy.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			got := parse(t, askFrom(h, c.remote, "GET", c.target, nil, c.headers...))
@@ -300,7 +301,7 @@ func TestOrigins(t *testing.T) {
 		{given, []string{"Host: meet.example.org", "Origin: https://meet.example.org"}, 200},
 		{given, []string{"Origin: https://n1.meet.example.org"}, 403},
 	}
-	signs := new(Diagnostics)
+	signs := new(proxy.Diagnostics)
 	ask(face(t, Config{Diagnostics: signs}), "GET", "/xmpp-websocket", nil, "Host: conf.example.org", "Origin: https://conf.example.org")
 	if got := signs.RejectedOrigin(); got.URL != "https://conf.example.org" || got.At.IsZero() {
 		t.Errorf("the doctor hears of %+v", got)
@@ -308,7 +309,7 @@ func TestOrigins(t *testing.T) {
 	if ask(face(t, Config{Diagnostics: signs}), "GET", "/config.js", nil, "X-Forwarded-Proto: https"); !signs.LastTLS().IsZero() {
 		t.Error("a stranger says that a proxy does TLS, and is believed")
 	}
-	ask(face(t, Config{Diagnostics: signs, Proxies: Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
+	ask(face(t, Config{Diagnostics: signs, Proxies: proxy.Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
 	if signs.LastTLS().IsZero() {
 		t.Error("the doctor does not hear that a proxy does TLS")
 	}
@@ -363,21 +364,6 @@ func TestConferenceRequest(t *testing.T) {
 	if w := ask(h, "OPTIONS", "/conference-request/v1", nil, "Origin: https://evil.example"); w.Code != http.StatusForbidden {
 		t.Errorf("preflight of another page: %d", w.Code)
 	}
-}
-
-func FuzzForwarded(f *testing.F) {
-	f.Add("for=1.2.3.4;proto=https;host=p.example, for=\"[2001:db8::1]:47\";by=x")
-	f.Add(`host="a\"b;c,d"`)
-	f.Add(`;;,,=,"`)
-	f.Fuzz(func(t *testing.T, text string) {
-		seen := Middleware{}.follow(hop{scheme: "http", host: "h.example", client: "127.0.0.1:1"}, http.Header{"Forwarded": {text}})
-		if seen.scheme != "http" && seen.scheme != "https" || !ValidHost(seen.host) {
-			t.Errorf("%q gives %+v", text, seen)
-		}
-		if _, ok := ParseAddr(seen.client); !ok {
-			t.Errorf("%q gives client %q", text, seen.client)
-		}
-	})
 }
 
 // TestProvidersInConfigJS: Jitsi Meet puts the room where {room} is and its settings where {state} is, our page after ?room=.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 type drainCommand struct {
@@ -46,7 +46,7 @@ func (c drainCommand) Run(s streams) error {
 		text, _ := io.ReadAll(io.LimitReader(body, 200))
 		return fmt.Errorf("drain: %s: %s", response.Status, strings.TrimSpace(string(text)))
 	}
-	var d web.DrainResult
+	var d admin.DrainResult
 	if err := json.NewDecoder(body).Decode(&d); err != nil {
 		return fmt.Errorf("drain: not the answer of a node: %w", err)
 	}

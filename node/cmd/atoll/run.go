@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -67,7 +68,7 @@ func (c runCommand) Run(s streams) error {
 		select {
 		case <-terminate:
 			signal.Stop(terminate) // from here on a signal ends the process
-			deadline, cancel := context.WithTimeout(ctx, web.DefaultDrainDeadline)
+			deadline, cancel := context.WithTimeout(ctx, admin.DefaultDrainDeadline)
 			defer cancel()
 			n.Drain(deadline)
 		case <-ctx.Done():

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 // longestName is how much of a room's name is shown: a table that wraps can't be read.
@@ -60,7 +60,7 @@ func show(w io.Writer, s status) error {
 	return t.Flush()
 }
 
-func linkCells(l web.Link) []any {
+func linkCells(l admin.Link) []any {
 	percent := func(ratio float64) string { return fmt.Sprintf("%.1f %%", 100*ratio) }
 	mbits := func(bitrate int) string { return fmt.Sprintf("%.1f Mbit/s", float64(bitrate)/1e6) }
 	rtt, c := fmt.Sprintf("%.1f ms", l.RTTms), l.Carrier
@@ -82,13 +82,13 @@ func linkCells(l web.Link) []any {
 }
 
 // troubles are what an operator should know before anything else.
-func troubles(c web.Cluster) (all []string) {
+func troubles(c admin.Cluster) (all []string) {
 	if n := c.Here.WithoutMedia; n > 0 {
 		all = append(all, fmt.Sprintf("%d of %s here without sound and pictures: see atoll doctor", n, count(c.Here.Participants, "participant")))
 	}
 	for _, m := range c.Members {
 		where := fmt.Sprintf("%s (%s, %s)", m.Name, or(m.Region, "no region"), or(host(m), "no address"))
-		down := slices.ContainsFunc(c.Links, func(l web.Link) bool { return l.To == m.Name && !l.Up })
+		down := slices.ContainsFunc(c.Links, func(l admin.Link) bool { return l.To == m.Name && !l.Up })
 		switch {
 		case m.State == "dead":
 			all = append(all, where+" does not answer")
@@ -102,7 +102,7 @@ func troubles(c web.Cluster) (all []string) {
 }
 
 // host is the address of the machine, without a port.
-func host(m web.Member) string {
+func host(m admin.Member) string {
 	address, _, err := net.SplitHostPort(m.Address)
 	if err != nil {
 		return m.Address

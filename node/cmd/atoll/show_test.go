@@ -6,24 +6,24 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 // TestTroublesComeFirst: what is wrong, and on which machine, is seen without reading tables.
 func TestTroublesComeFirst(t *testing.T) {
 	var out strings.Builder
 	err := show(&out, status{
-		Cluster: web.Cluster{
-			Self: "ubiig7mfa4", Here: web.LocalStatus{Participants: 5, WithoutMedia: 2},
-			Members: []web.Member{
+		Cluster: admin.Cluster{
+			Self: "ubiig7mfa4", Here: admin.LocalStatus{Participants: 5, WithoutMedia: 2},
+			Members: []admin.Member{
 				{Name: "ubiig7mfa4", Region: "eu", State: "alive", Address: "192.0.2.7:7946", Version: "v1"},
 				{Name: "y3mcw2welx", Region: "ap", State: "dead", Address: "203.0.113.7:7946", Version: "v1"},
 				{Name: "nc3q5w2xya", Region: "us", State: "alive", Address: "[2001:db8::7]:7946", Version: "v1"},
 				{Name: "u7m2kd4zbe", Region: "us", State: "left", Address: "198.51.100.7:7946", Version: "v1", Drain: true},
 			},
-			Links: []web.Link{{To: "y3mcw2welx", RTTms: 7.3}, {To: "nc3q5w2xya", RTTms: 80}},
+			Links: []admin.Link{{To: "y3mcw2welx", RTTms: 7.3}, {To: "nc3q5w2xya", RTTms: 80}},
 		},
-		Rooms: []web.Room{{Name: strings.Repeat("ж", 300) + "@conference.localhost", Nodes: []string{"ubiig7mfa4"}}},
+		Rooms: []admin.Room{{Name: strings.Repeat("ж", 300) + "@conference.localhost", Nodes: []string{"ubiig7mfa4"}}},
 	})
 	want := `! 2 of 5 participants here without sound and pictures: see atoll doctor
 ! y3mcw2welx (ap, 203.0.113.7) does not answer

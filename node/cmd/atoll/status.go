@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
-	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 const (
@@ -32,8 +32,8 @@ type statusCommand struct {
 
 // status is what --json prints: the answers of the admin API together.
 type status struct {
-	Cluster web.Cluster `json:"cluster"`
-	Rooms   []web.Room  `json:"rooms"`
+	Cluster admin.Cluster `json:"cluster"`
+	Rooms   []admin.Room  `json:"rooms"`
 }
 
 // Run asks a node and shows what it says.
@@ -43,7 +43,7 @@ func (c statusCommand) Run(s streams) error {
 		return fmt.Errorf("--admin: %w", err)
 	}
 	var all status
-	var rooms web.Rooms
+	var rooms admin.Rooms
 	if err := errors.Join(get(base+"/api/v1/cluster", &all.Cluster), get(base+"/api/v1/rooms", &rooms)); err != nil {
 		return fmt.Errorf("no node answers at %s: %w", c.Admin, first(err))
 	}

@@ -1,4 +1,4 @@
-package web
+package proxy
 
 import (
 	"net/http"
@@ -53,15 +53,20 @@ func TestIntroductions(t *testing.T) {
 					t.Errorf("host %s, header %v", r.Host, r.Header)
 				}
 			})}
-			headers := []string{introduction + ": " + c.says}
+			r := httptest.NewRequest(c.method, "http://h.example"+c.path, nil)
+			r.RemoteAddr = c.remote
+			r.Header.Set(introduction, c.says)
 			if c.remote == proxy {
-				headers = append(headers, "X-Forwarded-For: 10.0.0.6", "X-Forwarded-Proto: http")
+				r.Header.Set("X-Forwarded-For", "10.0.0.6")
+				r.Header.Set("X-Forwarded-Proto", "http")
 			}
 			want := "http://h.example" + c.path + " from " + c.remote
 			if c.believed {
 				want = "https://meet.example.org/xmpp-websocket from 203.0.113.5:9"
 			}
-			if w := askFrom(h, c.remote, c.method, "http://h.example"+c.path, nil, headers...); w.Code != http.StatusOK || seen != want {
+			w := httptest.NewRecorder()
+			h.ServeHTTP(w, r)
+			if w.Code != http.StatusOK || seen != want {
 				t.Errorf("%d, %s, want %s", w.Code, seen, want)
 			}
 			if from := signs.UntrustedProxy().From; from.IsValid() {

@@ -1,4 +1,4 @@
-package web
+package proxy
 
 import (
 	"net/http"

@@ -1,4 +1,10 @@
-package web
+// Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, drain
+// and doctor. [NewHandler] lists the routes.
+//
+// The API has no password and listens on loopback. A page in the operator's browser could still reach it, under a name
+// that its owner resolves to 127.0.0.1 (DNS rebinding). A request must therefore name a loopback host or the address
+// that it arrived on, and must not come from another origin.
+package admin
 
 import (
 	"context"
@@ -17,14 +23,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
-// AdminConfig is what the admin API shows.
-type AdminConfig struct {
+// Config is what the admin API shows.
+type Config struct {
 	Host    string // of the address it was told to listen on; "": every address
 	Version string
 	Metrics prometheus.Gatherer
-	Health  func() error
+	Health  http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
 	// Drain moves everybody to other nodes until ctx ends; the node stops afterwards.
@@ -33,7 +40,7 @@ type AdminConfig struct {
 	Log    *slog.Logger
 }
 
-// Admin returns the handler of the admin listener.
+// NewHandler returns the handler of the admin listener.
 //
 //	GET /about/health      200 while the node serves
 //	GET /metrics           Prometheus
@@ -46,9 +53,9 @@ type AdminConfig struct {
 //
 // A request must name a loopback host, the configured host, or the address that it came in by, and must not come from
 // another page; else it is answered 403.
-func Admin(cfg AdminConfig) http.Handler {
+func NewHandler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /about/health", HealthHandler(cfg.Health))
+	mux.Handle("GET /about/health", cfg.Health)
 	// Compressing a few kilobytes would take more than a megabyte of memory each time.
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
 		ErrorLog: scrapes{cfg.Log}, DisableCompression: true,
@@ -83,7 +90,7 @@ func Admin(cfg AdminConfig) http.Handler {
 
 // operator returns an error for a request that a page of somebody else may have caused.
 func operator(r *http.Request, configured string) error {
-	if !local(r, Hostname(r.Host), configured) {
+	if !local(r, proxy.Hostname(r.Host), configured) {
 		return errors.New("the Host header must be a loopback name or address, or the address of --admin")
 	}
 	if origins := r.Header.Values("Origin"); len(origins) > 0 {
@@ -112,7 +119,7 @@ func local(r *http.Request, host, configured string) bool {
 		return true
 	}
 	if a, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
-		at, ok := ParseAddr(a.String())
+		at, ok := proxy.ParseAddr(a.String())
 		return ok && at == ip.WithZone("")
 	}
 	return false
@@ -121,8 +128,11 @@ func local(r *http.Request, host, configured string) bool {
 // DefaultDrainDeadline is how long a drain may take unless another time is asked for.
 const DefaultDrainDeadline = 60 * time.Second
 
+// drainResponseTimeout is the time after the deadline of a drain in which its result must be written.
+const drainResponseTimeout = 2 * time.Minute
+
 // drain drains the node. It goes on when who asked for it goes away.
-func (cfg AdminConfig) drain(w http.ResponseWriter, r *http.Request) {
+func (cfg Config) drain(w http.ResponseWriter, r *http.Request) {
 	deadline := DefaultDrainDeadline
 	if text := r.URL.Query().Get("deadline"); text != "" {
 		d, err := time.ParseDuration(text)
@@ -133,7 +143,7 @@ func (cfg AdminConfig) drain(w http.ResponseWriter, r *http.Request) {
 		deadline = d
 	}
 	// Longer than any server allows an answer to take.
-	if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(deadline + answerTime)); err != nil {
+	if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(deadline + drainResponseTimeout)); err != nil {
 		cfg.Log.Debug("drain without a deadline for its answer", "error", err)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), deadline)
@@ -177,7 +187,7 @@ func complete(rooms []Room) []Room {
 
 // stats are the counters of Jitsi's /colibri/stats that mean the same here: a bridge counts who is connected to it, not who is
 // in the same conference elsewhere.
-func stats(cfg AdminConfig) any {
+func stats(cfg Config) any {
 	rooms, self := cfg.Rooms(), cfg.Cluster().Self
 	s := struct {
 		Conferences       int    `json:"conferences"`

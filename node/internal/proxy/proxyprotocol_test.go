@@ -1,9 +1,12 @@
-package web
+package proxy_test
 
 import (
 	"bufio"
+	"context"
 	"errors"
+	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -12,6 +15,9 @@ import (
 
 	"github.com/pires/go-proxyproto"
 	"github.com/pires/go-proxyproto/tlvparse"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/web"
 )
 
 // said returns a header of the PROXY protocol.
@@ -30,8 +36,8 @@ func said(t *testing.T, version byte, to string, tlvs ...proxyproto.TLV) string 
 }
 
 func TestProxiesSpeakTheirProtocol(t *testing.T) {
-	l := NewListener(listen(t), nil)
-	serve(t, NewServer(face(t, Config{}), nil, false, quiet), l)
+	l := proxy.NewListener(listen(t), nil)
+	serve(t, l)
 	ssl, err := tlvparse.PP2SSL{Client: tlvparse.PP2_BITFIELD_CLIENT_SSL, TLV: []proxyproto.TLV{{Type: proxyproto.PP2_SUBTYPE_SSL_VERSION, Value: []byte("TLSv1.3")}}}.Marshal()
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +96,7 @@ func (l strangers) Accept() (net.Conn, error) {
 // TestAStrangerCannotNameAnAddress: and a trusted connection without a word keeps nobody else from coming in.
 func TestAStrangerCannotNameAnAddress(t *testing.T) {
 	inner := listen(t)
-	silent := NewListener(inner, nil)
+	silent := proxy.NewListener(inner, nil)
 	t.Cleanup(func() { _ = silent.Close() })
 	if _, err := net.Dial("tcp", inner.Addr().String()); err != nil {
 		t.Fatal(err)
@@ -107,7 +113,7 @@ func TestAStrangerCannotNameAnAddress(t *testing.T) {
 		t.Errorf("%v, %v", c.RemoteAddr(), err)
 	}
 
-	strange := NewListener(strangers{listen(t)}, nil)
+	strange := proxy.NewListener(strangers{listen(t)}, nil)
 	third, err := net.Dial("tcp", strange.Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -125,4 +131,33 @@ func TestAStrangerCannotNameAnAddress(t *testing.T) {
 	if _, err := strange.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("accepted after the end: %v", err)
 	}
+}
+
+func listen(t *testing.T) net.Listener {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+// serve runs a server until the test ends.
+func serve(t *testing.T, l net.Listener) {
+	t.Helper()
+	log := slog.New(slog.DiscardHandler)
+	echo := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = fmt.Fprintf(w, "xmpp %s://%s%s from %s", r.URL.Scheme, r.Host, r.URL.Path, r.RemoteAddr)
+	})
+	s := web.NewServer(web.Public(web.Config{Domain: "meet.example.org", Log: log}, web.Services{XMPP: echo}), nil, false, log)
+	done := make(chan error, 1)
+	go func() { done <- s.Serve(l) }()
+	t.Cleanup(func() {
+		if err := s.Shutdown(context.Background()); err != nil {
+			t.Errorf("shut down: %v", err)
+		}
+		if err := <-done; err != nil {
+			t.Errorf("serve: %v", err)
+		}
+	})
 }

@@ -1,4 +1,15 @@
-package web
+// Package proxy recovers a request as the client made it when reverse proxies, or another node, stand in between.
+//
+// Behind [Middleware], Host, URL.Scheme and RemoteAddr are the values before any reverse proxy. Forwarded (RFC 7239) and
+// X-Forwarded-* headers and the PROXY protocol ([NewListener]) are honoured only from loopback and from [Trusted]
+// addresses. A chain of proxies is followed backwards for as long as each hop is trusted. X-Forwarded-Prefix is the path
+// that the proxies have stripped: the client reaches the node below it.
+//
+// A node that proxies a client to another node passes the same information in a header of its own, Atoll-Client, and
+// signs it with a key of the cluster ([SignClient]).
+//
+// [Diagnostics] records the symptoms of a misconfigured proxy for the doctor.
+package proxy
 
 import (
 	"net"

@@ -1,7 +1,9 @@
-package web
+package admin
 
 import (
+	"context"
 	"encoding/json"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/atoll-mesh/atoll/node/web"
 )
 
 func operatorAPI(host string) http.Handler {
@@ -17,8 +21,8 @@ func operatorAPI(host string) http.Handler {
 	counter := prometheus.NewCounter(prometheus.CounterOpts{Name: "atoll_test_total", Help: "x"})
 	registry.MustRegister(counter)
 	counter.Add(3)
-	return Admin(AdminConfig{
-		Host: host, Version: "v1", Metrics: registry, Health: func() error { return nil }, Log: quiet,
+	return NewHandler(Config{
+		Host: host, Version: "v1", Metrics: registry, Health: web.HealthHandler(func() error { return nil }), Log: slog.New(slog.DiscardHandler),
 		Cluster: func() Cluster {
 			return Cluster{
 				Self: "ubiig7mfa4",
@@ -70,17 +74,17 @@ func TestAdminPaths(t *testing.T) {
 		"/debug/pprof/symbol": "num_symbols",
 	}
 	for path, want := range cases {
-		w := ask(h, "GET", "http://127.0.0.1:9090"+path, nil)
+		w := ask(h, "GET", "http://127.0.0.1:9090"+path)
 		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%s: %d %.80q, want %q", path, w.Code, w.Body, want)
 		}
 	}
 	for _, path := range []string{"/", "/config.js", "/demo"} {
-		if w := ask(h, "GET", "http://127.0.0.1:9090"+path, nil); w.Code != http.StatusNotFound {
+		if w := ask(h, "GET", "http://127.0.0.1:9090"+path); w.Code != http.StatusNotFound {
 			t.Errorf("%s: %d", path, w.Code)
 		}
 	}
-	if w := ask(h, "POST", "http://127.0.0.1:9090/api/v1/rooms", nil); w.Code != http.StatusMethodNotAllowed {
+	if w := ask(h, "POST", "http://127.0.0.1:9090/api/v1/rooms"); w.Code != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", w.Code)
 	}
 }
@@ -107,7 +111,7 @@ func TestAdminJSON(t *testing.T) {
 					"path":["bbbbbbbbbb","aaaaaaaaaa","ubiig7mfa4"],"height":360,"relayed_to":[],"layers":[]}]},
 			{"name":"empty@conference.localhost","nodes":[],"sequencer":"","participants":[],"sources":[]}]}`,
 	} {
-		w := ask(h, "GET", "http://localhost:9090"+path, nil)
+		w := ask(h, "GET", "http://localhost:9090"+path)
 		var got, expected any
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil {
 			t.Errorf("%s: %v", path, err)
@@ -179,7 +183,7 @@ func TestAdminChecksTheOrigin(t *testing.T) {
 	}
 	for _, c := range cases {
 		for _, path := range []string{"/api/v1/cluster", "/metrics", "/debug/pprof/heap", "/about/health"} {
-			if w := ask(operatorAPI("127.0.0.1"), "GET", "http://127.0.0.1:9090"+path, nil, c.headers...); w.Code != c.status {
+			if w := ask(operatorAPI("127.0.0.1"), "GET", "http://127.0.0.1:9090"+path, c.headers...); w.Code != c.status {
 				t.Errorf("%s %q: %d, want %d", path, c.headers, w.Code, c.status)
 			}
 		}
@@ -188,3 +192,19 @@ func TestAdminChecksTheOrigin(t *testing.T) {
 
 // local addresses of a connection, as net/http puts them into the context.
 func localAddress(ip string) net.Addr { return &net.TCPAddr{IP: net.ParseIP(ip), Port: 9090} }
+
+func contextWith(r *http.Request, localIP string) context.Context {
+	return context.WithValue(r.Context(), http.LocalAddrContextKey, localAddress(localIP))
+}
+
+// ask sends one request with headers of the form "Name: value".
+func ask(h http.Handler, method, target string, headers ...string) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(method, target, nil)
+	for _, line := range headers {
+		name, value, _ := strings.Cut(line, ": ")
+		r.Header.Add(name, value)
+	}
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, r)
+	return w
+}

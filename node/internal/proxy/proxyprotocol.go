@@ -1,4 +1,4 @@
-package web
+package proxy
 
 import (
 	"context"
@@ -11,6 +11,9 @@ import (
 	"github.com/pires/go-proxyproto"
 	"github.com/pires/go-proxyproto/tlvparse"
 )
+
+// HeaderTimeout is how long a client may take to send a PROXY protocol header or the header of a request.
+const HeaderTimeout = 10 * time.Second
 
 // NewListener returns a listener whose connections have the address of the client where a trusted proxy says it by the PROXY protocol, of
 // either version. Proxies that do not speak it are served as they are, and nobody else is listened to: a client could name any address.
@@ -70,8 +73,8 @@ func (p *proxied) read(c net.Conn) {
 		case <-stop:
 		}
 	}()
-	with := proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.USE), proxyproto.SetReadHeaderTimeout(headerTime))
-	until := time.Now().Add(headerTime)
+	with := proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.USE), proxyproto.SetReadHeaderTimeout(HeaderTimeout))
+	until := time.Now().Add(HeaderTimeout)
 	_ = with.ProxyHeader() // what is wrong with it is returned to the reader
 	if !time.Now().Before(until) {
 		_ = c.Close() // it was silent for as long as it may be

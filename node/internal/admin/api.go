@@ -1,4 +1,4 @@
-package web
+package admin
 
 // Cluster is the answer of /api/v1/cluster.
 type Cluster struct {
@@ -102,34 +102,4 @@ type Source struct {
 	Height    int      `json:"height"`               // that is pulled, or wanted of a local one; 0 when nobody wants it
 	RelayedTo []string `json:"relayed_to"`           // nodes that pull it from this one
 	Layers    []int    `json:"layers"`               // encodings that are received, 0 the lowest
-}
-
-// Nearest is the answer of /api/v1/nearest, to whoever asks, and is in /config.js as "nearest" when there is a choice.
-type Nearest struct {
-	Node       string      `json:"node"` // that answers
-	Region     string      `json:"region"`
-	Draining   bool        `json:"draining"`   // it takes nobody new: go to another
-	Candidates []Candidate `json:"candidates"` // for the one who asks, the best guess first, at most three
-	// Ports are, by node, those of HTTPS listeners that are not at 443 while the URL names no port.
-	Ports map[string]uint16 `json:"-"`
-}
-
-// Candidate is a node that the one who asks could use.
-type Candidate struct {
-	Node   string `json:"node"`
-	Region string `json:"region"`
-	URL    string `json:"url"` // its own origin; "" when it has none
-	// Address is its origin by address when it has no other: nobody is sent there, but who has lost another node goes on there.
-	Address string `json:"address,omitempty"`
-}
-
-// RTTReport is what is posted to /api/v1/nearest: round trips that a page has measured, of at most eight nodes.
-type RTTReport struct {
-	Trips []RTTSample `json:"trips"`
-}
-
-// RTTSample is the round trip between a page and a node.
-type RTTSample struct {
-	Node  string  `json:"node"`
-	RTTms float64 `json:"rtt_ms"`
 }

@@ -1,4 +1,4 @@
-package web
+package admin
 
 import (
 	"bytes"
@@ -34,7 +34,7 @@ func TestReaderOfMetricsHangsUp(t *testing.T) {
 		var log bytes.Buffer
 		registry := prometheus.NewRegistry()
 		registry.MustRegister(make(prometheus.NewCounter(prometheus.CounterOpts{Name: "atoll_test_total", Help: "x"})))
-		h := Admin(AdminConfig{Host: "127.0.0.1", Metrics: registry, Log: slog.New(slog.NewTextHandler(&log, nil))})
+		h := NewHandler(Config{Host: "127.0.0.1", Metrics: registry, Health: http.NotFoundHandler(), Log: slog.New(slog.NewTextHandler(&log, nil))})
 		h.ServeHTTP(hungUp{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "http://127.0.0.1/metrics", nil))
 		if got := log.String(); !strings.Contains(got, want) || (want == "") != (got == "") {
 			t.Errorf("logged %q, want %q", got, want)
