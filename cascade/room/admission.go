@@ -16,12 +16,12 @@ func (r *Replica) shards(writes []Write) Vector {
 		if !restricts(w.Key, w.Value) {
 			continue
 		}
-		for _, g := range r.header.registers[w.Key] {
+		for _, g := range r.store.registers[w.Key] {
 			if !restricts(g.Key, g.Value) {
 				continue
 			}
 			for _, name := range v.names() {
-				if p := r.peers[name]; p != nil && p.header.Has(g.Dot) {
+				if p := r.peers[name]; p != nil && p.context.Has(g.Dot) {
 					continue
 				}
 				if was, ok := g.Shards[name]; !ok {
@@ -58,7 +58,7 @@ func (r *Replica) readmit(brought []Register) {
 	for id, c := range r.own.occupants {
 		if !r.stays[id].doubtful {
 			r.own.bytes -= c.size()
-			c.Admitted = r.header.context
+			c.Admitted = r.store.context
 			r.own.bytes += c.size()
 			r.own.occupants[id] = c
 			if s := r.seats[id]; s != nil && s.Node == r.config.Self {
@@ -75,7 +75,7 @@ func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 	if !ok || !r.stays[id].doubtful {
 		return nil
 	}
-	c.Admitted = r.header.context
+	c.Admitted = r.store.context
 	return r.Put(now, c.Occupant)
 }
 
@@ -83,7 +83,7 @@ func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 // see this node's part of the room.
 func (r *Replica) Passed(id EndpointID) (passed []Dot) {
 	for _, key := range []string{FieldMembersOnly, FieldPassword} {
-		for _, g := range r.header.registers[key] {
+		for _, g := range r.store.registers[key] {
 			if restricts(g.Key, g.Value) && r.own.occupants[id].Admitted.Has(g.Dot) {
 				passed = append(passed, g.Dot)
 			}
@@ -129,7 +129,7 @@ func (r *Replica) arrives(o Occupant) (Context, []Effect) {
 	}
 	var doubts []Effect
 	for _, key := range []string{FieldMembersOnly, FieldPassword} {
-		for _, g := range r.header.registers[key] {
+		for _, g := range r.store.registers[key] {
 			if restricts(g.Key, g.Value) && !in(g) {
 				doubts = append(doubts, Readmit{o.Endpoint, g.Key})
 			}
@@ -138,5 +138,5 @@ func (r *Replica) arrives(o Occupant) (Context, []Effect) {
 	if len(doubts) > 0 {
 		return o.Admitted, doubts
 	}
-	return r.header.context.with(o.Admitted), nil
+	return r.store.context.with(o.Admitted), nil
 }

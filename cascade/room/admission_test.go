@@ -94,10 +94,10 @@ func TestMovesThroughALock(t *testing.T) {
 	}
 	b.want(alpha, asked(b.take()[alpha]), "readmit 00000002 password")
 	// Who was asked at the node that it came from stays in doubt; who passed has passed.
-	if o, _ := b.rooms[alpha].Occupant("00000001"); !o.Admitted.Covers(b.rooms[alpha].header.context) {
+	if o, _ := b.rooms[alpha].Occupant("00000001"); !o.Admitted.Covers(b.rooms[alpha].store.context) {
 		t.Errorf("admitted under %v", o.Admitted)
 	}
-	if o, _ := b.rooms[alpha].Occupant("00000002"); o.Admitted.Covers(b.rooms[alpha].header.context) {
+	if o, _ := b.rooms[alpha].Occupant("00000002"); o.Admitted.Covers(b.rooms[alpha].store.context) {
 		t.Errorf("in doubt, and admitted under %v", o.Admitted)
 	}
 }

@@ -29,8 +29,8 @@ type Heard struct {
 	Utterance
 }
 
-// HeaderChanged names, sorted, the fields of the header whose value is another now.
-type HeaderChanged struct{ Keys []string }
+// StateChanged names, sorted, the fields of the header whose value is another now.
+type StateChanged struct{ Keys []string }
 
 // Readmit says that an own occupant was admitted without a restriction that turned out to hold: who may not enter under the
 // field has to be removed. It comes once for each write of a restriction.
@@ -63,7 +63,7 @@ func (Appeared) effect()         {}
 func (Changed) effect()          {}
 func (Vanished) effect()         {}
 func (Heard) effect()            {}
-func (HeaderChanged) effect()    {}
+func (StateChanged) effect()     {}
 func (Readmit) effect()          {}
 func (Evict) effect()            {}
 func (Stale) effect()            {}

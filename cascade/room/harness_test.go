@@ -129,7 +129,7 @@ func (b *bench) want(name identity.Name, effects []Effect, want ...string) {
 func people(effects []Effect) []Effect {
 	return slices.DeleteFunc(effects, func(e Effect) bool {
 		switch e.(type) {
-		case HeaderChanged, SequencerChanged:
+		case StateChanged, SequencerChanged:
 			return true
 		}
 		return false
@@ -146,7 +146,7 @@ func short(e Effect) string {
 		return fmt.Sprintf("vanished %s %s %d%s", e.Node, e.Endpoint, e.Cause, e.Reason)
 	case Heard:
 		return fmt.Sprintf("heard %s %s", e.From, e.ID)
-	case HeaderChanged:
+	case StateChanged:
 		return fmt.Sprintf("header %v", e.Keys)
 	case Readmit:
 		return fmt.Sprintf("readmit %s %s", e.Endpoint, e.Key)

@@ -42,7 +42,7 @@ func ParseKick(value string) (Kick, error) {
 
 // kicked returns the kick that ended the occupancy o.
 func (r *Replica) kicked(o Occupant) (Removal, bool) {
-	for _, k := range r.header.registers[FieldKick+string(o.Endpoint)] {
+	for _, k := range r.store.registers[FieldKick+string(o.Endpoint)] {
 		if kick, err := ParseKick(k.Value); err == nil && o.Joined <= kick.At {
 			return Removal{o.Endpoint, Kicked, kick.Actor, kick.Reason}, true
 		}
@@ -57,7 +57,7 @@ func (r *Replica) carryOutKicks(keys []string) {
 		if !ok {
 			continue
 		}
-		for _, g := range r.header.registers[key] {
+		for _, g := range r.store.registers[key] {
 			if kick, err := ParseKick(g.Value); err == nil {
 				r.learn(kick.At)
 				if r.forgive.IsZero() {
@@ -79,7 +79,7 @@ func (r *Replica) forgiveKicks(now time.Time) {
 		return
 	}
 	var old []Write
-	for key, registers := range r.header.registers {
+	for key, registers := range r.store.registers {
 		if !strings.HasPrefix(key, FieldKick) {
 			continue
 		}

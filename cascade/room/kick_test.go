@@ -45,7 +45,7 @@ func TestKick(t *testing.T) {
 		b.settle()
 	}
 	for name, r := range b.rooms {
-		if r.header.registers[FieldKick+"00000001"] != nil || len(r.Occupants()) != 1 {
+		if r.store.registers[FieldKick+"00000001"] != nil || len(r.Occupants()) != 1 {
 			t.Errorf("%s: %v after ten minutes, %d occupants", name, r.Values(), len(r.Occupants()))
 		}
 	}

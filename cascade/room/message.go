@@ -5,14 +5,14 @@ type Message interface{ message() }
 
 // Digest says what the sender has. Sent on contact, every two seconds, and in answer to one that shows a difference.
 type Digest struct {
-	Mine   ShardVersion // of the sender's shard
-	Yours  ShardVersion // of the receiver's shard, as far as the sender has it
-	Header Context      // left out when the receiver is known to have the same
-	Sum    uint64       // of the header's context, whether it is left out or not; 0 from nodes that know no sums
+	Mine    ShardVersion // of the sender's shard
+	Yours   ShardVersion // of the receiver's shard, as far as the sender has it
+	Context Context      // left out when the receiver is known to have the same
+	Sum     uint64       // of the header's context, whether it is left out or not; 0 from nodes that know no sums
 }
 
 // short reports whether the header's context is left out.
-func (d Digest) short() bool { return len(d.Header) == 0 && d.Sum != 0 && d.Sum != Context(nil).sum() }
+func (d Digest) short() bool { return len(d.Context) == 0 && d.Sum != 0 && d.Sum != Context(nil).sum() }
 
 // Op is one step of a shard: exactly one field is set.
 type Op struct {

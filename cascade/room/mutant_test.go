@@ -17,13 +17,13 @@ type edit struct{ file, from, to string }
 var mutants = map[string][]edit{
 	"incarnations are ignored": {{"peer.go", "return b.Before(a)", "return a.Seq > b.Seq"}},
 	"terms are not fenced": {
-		{"sequencer.go", " && r.term == r.header.context.last()", ""},
-		{"sequencer.go", "last := r.header.context.last().Node", "if r.term.Node == r.config.Self { return r.config.Self }; last := r.header.context.last().Node"},
+		{"sequencer.go", " && r.term == r.store.context.last()", ""},
+		{"sequencer.go", "last := r.store.context.last().Node", "if r.term.Node == r.config.Self { return r.config.Self }; last := r.store.context.last().Node"},
 		{"sequencer.go", "&& r.metSome() {", `&& r.metSome() && r.term.Node == "" {`},
 		{"valid.go", "m.Seen.last().Compare(m.Dot.Term) > 0", "false"},
 	},
 	"ties are not broken": {
-		{"header.go", "return a.Dot.Compare(b.Dot)", "return int(a.Dot.Term.Since - b.Dot.Term.Since)"},
+		{"store.go", "return a.Dot.Compare(b.Dot)", "return int(a.Dot.Term.Since - b.Dot.Term.Since)"},
 		{"view.go", "return a.Node < b.Node", "s := r.seats[a.Endpoint]; return s.shown && s.Node == a.Node"},
 	},
 	"occupants vanish twice": {{

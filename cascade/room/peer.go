@@ -39,15 +39,15 @@ type peer struct {
 	state    stateParts
 
 	// What it said that it has, and what it was told last of what it lacks, which may be on its way.
-	has, toldShard                    ShardVersion
-	header, toldHeader                Context
-	sum                               uint64 // of the context that it has; 0: it is to be told the whole own one
-	toldAt                            time.Time
-	owesShard, owesHeader, owesDigest bool // to be told at the next answer
-	answered                          time.Time
+	has, toldShard                   ShardVersion
+	context, sentContext             Context
+	sum                              uint64 // of the context that it has; 0: it is to be told the whole own one
+	toldAt                           time.Time
+	owesShard, owesState, owesDigest bool // to be told at the next answer
+	answered                         time.Time
 }
 
-func (p *peer) owes() bool { return p.owesShard || p.owesHeader || p.owesDigest }
+func (p *peer) owes() bool { return p.owesShard || p.owesState || p.owesDigest }
 
 // forgetAt returns when the copy of the peer's part is to be forgotten if nothing happens, the zero time when it is not to be.
 func (p *peer) forgetAt() time.Time {
@@ -194,9 +194,9 @@ func (r *Replica) sendDigest(p *peer) {
 	if p.ended {
 		yours = p.end // whoever came back with a lower clock has to go beyond it
 	}
-	d := Digest{Mine: r.own.version, Yours: yours, Sum: r.header.context.sum()}
+	d := Digest{Mine: r.own.version, Yours: yours, Sum: r.store.context.sum()}
 	if d.Sum != p.sum {
-		d.Header = r.header.context
+		d.Context = r.store.context
 	}
 	r.emit(Send{p.name, d})
 }
@@ -211,9 +211,9 @@ func (r *Replica) answer(now time.Time, p *peer) {
 		r.sendShard(p)
 		p.toldShard, p.toldAt = r.own.version, now
 	}
-	if p.owesHeader {
-		r.sendHeader(p)
-		p.toldHeader, p.toldAt = r.header.context, now
+	if p.owesState {
+		r.sendState(p)
+		p.sentContext, p.toldAt = r.store.context, now
 	}
 	if p.owesDigest {
 		r.sendDigest(p)
@@ -242,9 +242,9 @@ func (r *Replica) sendShard(p *peer) {
 	}
 }
 
-func (r *Replica) sendHeader(p *peer) {
-	p.owesHeader = false
-	whole := r.header.state()
+func (r *Replica) sendState(p *peer) {
+	p.owesState = false
+	whole := r.store.state()
 	parts := chunks(whole.Registers, Register.size)
 	if len(parts) == 0 {
 		parts = append(parts, nil)

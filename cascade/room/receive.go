@@ -84,14 +84,14 @@ func (r *Replica) digest(now time.Time, p *peer, d Digest) {
 		r.reportStale(p, id)
 	}
 	p.has, p.sum = d.Yours, d.Sum
-	alike := d.Sum == r.header.context.sum()
+	alike := d.Sum == r.store.context.sum()
 	switch {
 	case alike:
-		p.header = r.header.context
+		p.context = r.store.context
 	case !d.short():
-		p.header = d.Header
+		p.context = d.Context
 	}
-	for t := range d.Header {
+	for t := range d.Context {
 		r.learn(t.Since)
 	}
 	if r.own.version.Before(d.Yours) {
@@ -102,8 +102,8 @@ func (r *Replica) digest(now time.Time, p *peer, d Digest) {
 		p.has = p.toldShard
 	}
 	p.owesShard = newer(r.own.version, p.has)
-	p.owesHeader = !alike && !d.short() && !d.Header.Covers(r.header.context) && (!told || !p.toldHeader.Covers(r.header.context))
-	p.owesDigest = p.owesDigest || newer(d.Mine, p.shard.version) || !alike && (d.short() || !r.header.context.Covers(d.Header))
+	p.owesState = !alike && !d.short() && !d.Context.Covers(r.store.context) && (!told || !p.sentContext.Covers(r.store.context))
+	p.owesDigest = p.owesDigest || newer(d.Mine, p.shard.version) || !alike && (d.short() || !r.store.context.Covers(d.Context))
 }
 
 func (r *Replica) ops(now time.Time, p *peer, m Ops) {
@@ -217,7 +217,7 @@ func (r *Replica) end(now time.Time, p *peer, m End) {
 	left := p.shard.sorted()
 	p.ended, p.shard = true, shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
 	p.snapshot, p.state = snapshotParts{}, stateParts{}
-	p.owesShard, p.owesHeader, p.owesDigest, p.sum = false, false, false, 0
+	p.owesShard, p.owesState, p.owesDigest, p.sum = false, false, false, 0
 	delete(r.knew, p.name)
 	r.resolveAll(left, Removal{})
 }
@@ -236,7 +236,7 @@ func (r *Replica) state(p *peer, m State) error {
 	for _, register := range m.Registers {
 		s.bytes += register.size()
 	}
-	if len(s.registers) > 2*maxRegisters || s.bytes > 2*maxHeader || !r.fits(s.registers) {
+	if len(s.registers) > 2*maxRegisters || s.bytes > 2*maxStateBytes || !r.fits(s.registers) {
 		p.state = stateParts{}
 		return errors.New("state: a header that is too big")
 	}

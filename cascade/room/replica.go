@@ -35,7 +35,7 @@ type Replica struct {
 
 	tombstones map[EndpointID]Tombstone // of seats that were given up lately
 
-	header    header
+	store     store
 	term      Term // the last one that this replica began
 	sequencer identity.Name
 	forgive   time.Time // when a kick is to be written away
@@ -79,18 +79,18 @@ func (r *Replica) learn(t Time) { r.last = max(r.last, t) }
 func (r *Replica) Version() ShardVersion { return r.own.version }
 
 // Value returns what a field of the header says, "" when nothing.
-func (r *Replica) Value(key string) string { return r.header.value(key) }
+func (r *Replica) Value(key string) string { return r.store.value(key) }
 
 // Values returns all fields of the header that say something.
-func (r *Replica) Values() map[string]string { return r.header.values() }
+func (r *Replica) Values() map[string]string { return r.store.values() }
 
 // Has reports whether the header contains all that the sender of a digest has.
 func (r *Replica) Has(d Digest) bool {
-	return d.Sum == r.header.context.sum() || !d.short() && r.header.context.Covers(d.Header)
+	return d.Sum == r.store.context.sum() || !d.short() && r.store.context.Covers(d.Context)
 }
 
 // Snapshot returns the whole header, for [Replica.Adopt] elsewhere.
-func (r *Replica) Snapshot() State { return r.header.state() }
+func (r *Replica) Snapshot() State { return r.store.state() }
 
 // Occupants returns who is in the room, in the order of their joining.
 func (r *Replica) Occupants() []Member {

@@ -57,18 +57,18 @@ func ParseRestoration(value string) (s Restoration, ok bool) {
 }
 
 // Value returns what a field of a whole header says.
-func (m State) Value(key string) string { return m.header().value(key) }
+func (m State) Value(key string) string { return m.store().value(key) }
 
-func (m State) header() *header {
-	h := &header{}
+func (m State) store() *store {
+	h := &store{}
 	h.join(m.Context, m.Registers)
 	return h
 }
 
 // Save returns the header for [Replica.Restore]. Of a header that is too large it leaves out members first, then bans, then kicks.
 func (r *Replica) Save() State {
-	s := r.header.state()
-	if r.header.bytes <= maxSaved {
+	s := r.store.state()
+	if r.store.bytes <= maxSaved {
 		return s
 	}
 	slices.SortStableFunc(s.Registers, func(a, b Register) int {
@@ -103,7 +103,7 @@ func (r Register) grants() bool {
 
 // Restoring returns the restoration of the room while it is younger than [RestoreWindow].
 func (r *Replica) Restoring(now time.Time) (Restoration, bool) {
-	s, ok := ParseRestoration(r.header.value(FieldRestored))
+	s, ok := ParseRestoration(r.store.value(FieldRestored))
 	return s, ok && now.Sub(s.At.Clock()) < RestoreWindow
 }
 
@@ -111,10 +111,10 @@ func (r *Replica) Restoring(now time.Time) (Restoration, bool) {
 // may call it. It does nothing in a room that is older than [RestoreWindow], with a header that the room contains already, and
 // with that of a meeting that ranks below the one that was restored.
 func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisional bool) []Effect {
-	if r.left || saved.check(now) != nil || !r.fits(saved.Registers) || r.header.context.Covers(saved.Context) {
+	if r.left || saved.check(now) != nil || !r.fits(saved.Registers) || r.store.context.Covers(saved.Context) {
 		return nil
 	}
-	want, last := saved.header(), saved.Context.last()
+	want, last := saved.store(), saved.Context.last()
 	next := Restoration{
 		At: At(now), Term: last.Since, Grants: mix(uint64(seniority)), Seniority: seniority, Meeting: want.value(FieldMeeting), Provisional: provisional,
 	}
@@ -123,7 +123,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 			next.Grants += mix(fnv(g.Key))
 		}
 	}
-	sameMeeting := next.Meeting == r.header.value(FieldMeeting)
+	sameMeeting := next.Meeting == r.store.value(FieldMeeting)
 	prior, restoring := r.Restoring(now)
 	switch {
 	case !restoring && (sameMeeting || !r.Young(now)), restoring && !sameMeeting && !next.outranks(prior):
@@ -131,20 +131,20 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 	case sameMeeting && next.Grants == prior.Grants:
 		r.adopt(saved.Context, saved.Registers)
 	default: // whoever wrote since the restart may have had no right to
-		void := maps.Clone(r.header.context)
+		void := maps.Clone(r.store.context)
 		maps.DeleteFunc(void, func(t Term, _ uint64) bool {
 			return saved.Context.Has(Dot{t, 1}) || sameMeeting && t.Compare(last) < 0
 		})
 		r.adopt(saved.Context, saved.Registers)
 		r.undo(now, void, want, Write{FieldRestored, next.Value()})
 	}
-	r.sendHeaders()
+	r.broadcastState()
 	return r.flush(now)
 }
 
 // Young reports whether the room was founded within the [RestoreWindow].
 func (r *Replica) Young(now time.Time) bool {
-	for t := range r.header.context {
+	for t := range r.store.context {
 		if now.Sub(t.Since.Clock()) >= RestoreWindow {
 			return false
 		}
@@ -155,7 +155,7 @@ func (r *Replica) Young(now time.Time) bool {
 // undoRivals undoes what was written beside a restored meeting, at nodes that had not heard of it: in rooms that were founded
 // there, and in earlier meetings that were restored there.
 func (r *Replica) undoRivals(now time.Time) {
-	meetings := r.header.registers[FieldMeeting]
+	meetings := r.store.registers[FieldMeeting]
 	if len(meetings) < 2 {
 		return
 	}
@@ -166,7 +166,7 @@ func (r *Replica) undoRivals(now time.Time) {
 	}
 	var writes []Write
 	if len(rivals) > 0 {
-		for t := range r.header.context {
+		for t := range r.store.context {
 			if t.Compare(meetings[founding].Dot.Term) < 0 {
 				rivals = append(rivals, t)
 			}
@@ -182,19 +182,19 @@ func (r *Replica) undoRivals(now time.Time) {
 			rivals = append(rivals, t)
 		}
 	}
-	void := maps.Clone(r.header.context)
+	void := maps.Clone(r.store.context)
 	maps.DeleteFunc(void, func(t Term, _ uint64) bool { return !slices.Contains(rivals, t) })
 	// A void term must not go on: it would be undone again.
-	if len(writes) > 0 || void[r.header.context.last()] > 0 || len(r.corrections(void, nil)) > 0 {
+	if len(writes) > 0 || void[r.store.context.last()] > 0 || len(r.corrections(void, nil)) > 0 {
 		r.undo(now, void, nil, writes...)
-		r.sendHeaders()
+		r.broadcastState()
 	}
 }
 
 // restorations returns, of those within the window, that of the highest rank, and the terms that restored other meetings.
 func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term) {
 	meetings := make(map[Term]string)
-	for _, g := range r.header.registers[FieldRestored] {
+	for _, g := range r.store.registers[FieldRestored] {
 		if s, ok := ParseRestoration(g.Value); ok && now.Sub(s.At.Clock()) < RestoreWindow {
 			meetings[g.Dot.Term] = s.Meeting
 			if latest.Meeting == "" || !latest.outranks(s) {
@@ -212,28 +212,28 @@ func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term
 
 // undo begins a term with a commit that has seen the void terms only. It takes their values away and leaves the others in
 // place, so that a newer copy of the saved header can still replace those. Nobody counts as in at its restrictions.
-func (r *Replica) undo(now time.Time, void Context, want *header, more ...Write) {
+func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) {
 	r.begins(now)
 	writes := append(r.corrections(void, want), Write{FieldSequencer, string(r.config.Self)})
 	writes = append(writes, more...)
 	before := r.valuesOf(writes)
-	r.brought(r.header.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
+	r.brought(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
 }
 
 // corrections returns the writes that take the values of void terms away, and bring back those of want that they replaced.
-func (r *Replica) corrections(void Context, want *header) (writes []Write) {
-	keys := maps.Clone(r.header.registers)
+func (r *Replica) corrections(void Context, want *store) (writes []Write) {
+	keys := maps.Clone(r.store.registers)
 	if want != nil {
 		maps.Copy(keys, want.registers)
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		all := r.header.registers[key]
+		all := r.store.registers[key]
 		rest := slices.DeleteFunc(slices.Clone(all), func(g Register) bool { return void.Has(g.Dot) })
-		value := (&header{registers: map[string][]Register{key: rest}}).value(key)
+		value := (&store{registers: map[string][]Register{key: rest}}).value(key)
 		switch {
 		case key == FieldSequencer, key == FieldRestored:
 		case key == FieldMeeting: // the younger ones stay: they tell undoRivals of their terms
-			if want != nil && r.header.value(key) != want.value(key) {
+			if want != nil && r.store.value(key) != want.value(key) {
 				writes = append(writes, Write{key, want.value(key)})
 			}
 		case want != nil && value != want.value(key):
@@ -247,11 +247,11 @@ func (r *Replica) corrections(void Context, want *header) (writes []Write) {
 	return writes
 }
 
-// sendHeaders tells every peer the whole header: a peer must not see a part of a restoration.
-func (r *Replica) sendHeaders() {
+// broadcastState tells every peer the whole header: a peer must not see a part of a restoration.
+func (r *Replica) broadcastState() {
 	for _, name := range r.order {
 		if p := r.peers[name]; !p.ended {
-			r.sendHeader(p)
+			r.sendState(p)
 		}
 	}
 }

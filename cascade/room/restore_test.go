@@ -193,7 +193,7 @@ func TestSaveLeavesOutMembersFirst(t *testing.T) {
 	}
 	saved := b.rooms[alpha].Save()
 	got := []string{saved.Value(FieldMeeting), saved.Value(FieldPassword), saved.Value(FieldAffiliation + "host@x"), saved.Value(FieldAffiliation + "banned@x")}
-	if size := saved.header().bytes; size > maxSaved || size < maxSaved-100 || !slices.Equal(got, []string{"meeting", "coral", "owner", "outcast"}) {
+	if size := saved.store().bytes; size > maxSaved || size < maxSaved-100 || !slices.Equal(got, []string{"meeting", "coral", "owner", "outcast"}) {
 		t.Errorf("%d bytes with %q", size, got)
 	}
 }

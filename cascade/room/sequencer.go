@@ -20,14 +20,14 @@ func (r *Replica) Sequencer() identity.Name { return r.elect() }
 
 // leads reports whether this node writes the header, in a term that it began itself.
 func (r *Replica) leads() bool {
-	return r.term.Node == r.config.Self && r.elect() == r.config.Self && r.term == r.header.context.last()
+	return r.term.Node == r.config.Self && r.elect() == r.config.Self && r.term == r.store.context.last()
 }
 
 func (r *Replica) elect() identity.Name {
-	if len(r.header.context) == 0 {
+	if len(r.store.context) == 0 {
 		return ""
 	}
-	last := r.header.context.last().Node
+	last := r.store.context.last().Node
 	if last == r.config.Self || r.present(last) || r.pauses(last) {
 		return last
 	}
@@ -80,7 +80,7 @@ func mix(h uint64) uint64 {
 func (r *Replica) settle(now time.Time) {
 	r.undoRivals(now)
 	s := r.elect()
-	if s == r.config.Self && r.term != r.header.context.last() && r.metSome() {
+	if s == r.config.Self && r.term != r.store.context.last() && r.metSome() {
 		r.begins(now)
 		r.write([]Write{{FieldSequencer, string(s)}})
 	}
@@ -109,7 +109,7 @@ func (r *Replica) metSome() bool {
 // begins starts a term of this node, above all that it knows. The counter of its beginning is made of the incarnation: an
 // earlier replica of this node that nobody heard of may have begun a term in the same millisecond.
 func (r *Replica) begins(now time.Time) {
-	since := max(r.Stamp(now), r.header.context.last().Since)
+	since := max(r.Stamp(now), r.store.context.last().Since)
 	since = (since>>16+1)<<16 | Time(mix(r.config.Incarnation)>>48)
 	r.learn(since)
 	r.term = Term{since, r.config.Self}
@@ -117,17 +117,17 @@ func (r *Replica) begins(now time.Time) {
 
 // shorten makes one of old terms, if this node writes the header. The others learn it as they learn of a commit.
 func (r *Replica) shorten(now time.Time) {
-	if len(r.header.context) <= someTerms || !r.leads() {
+	if len(r.store.context) <= someTerms || !r.leads() {
 		return
 	}
-	if t, ok := r.header.context.old(At(now.Add(-termMemory))); ok {
-		r.header.context = r.header.context.with(Context{t: Whole})
+	if t, ok := r.store.context.old(At(now.Add(-termMemory))); ok {
+		r.store.context = r.store.context.with(Context{t: Whole})
 	}
 }
 
 // Found gives a room that nothing is known of its header. Of a room that has one already nothing is changed.
 func (r *Replica) Found(now time.Time, meeting string) []Effect {
-	if r.left || len(r.header.context) > 0 {
+	if r.left || len(r.store.context) > 0 {
 		return nil
 	}
 	r.begins(now)
@@ -170,7 +170,7 @@ func (r *Replica) Write(now time.Time, writes []Write) ([]Effect, error) {
 		return nil, fmt.Errorf("write %d fields: want 1 to %d", len(writes), maxWrites)
 	case twice(writes):
 		return nil, errors.New("write a field twice at once")
-	case more > 0 && (r.header.count+more > maxRegisters || r.header.bytes+size > maxHeader):
+	case more > 0 && (r.store.count+more > maxRegisters || r.store.bytes+size > maxStateBytes):
 		return nil, fmt.Errorf("write %d fields: the header is full", len(writes))
 	}
 	r.write(writes)
@@ -192,28 +192,28 @@ func twice(writes []Write) bool {
 // write commits to the header in the term of this node.
 func (r *Replica) write(writes []Write) {
 	c := Commit{
-		Dot:    Dot{r.term, r.header.context[r.term] + 1},
-		Seen:   r.header.context,
+		Dot:    Dot{r.term, r.store.context[r.term] + 1},
+		Seen:   r.store.context,
 		Shards: r.shards(writes),
 		Writes: writes,
 	}
 	before := r.valuesOf(writes)
-	r.brought(r.header.commit(c), before, r.valuesOf(writes))
+	r.brought(r.store.commit(c), before, r.valuesOf(writes))
 	r.broadcast(c)
 }
 
 // commit takes in what the sequencer of a term wrote.
 func (r *Replica) commit(p *peer, m Commit) error {
 	switch {
-	case r.header.context.Has(m.Dot):
+	case r.store.context.Has(m.Dot):
 		return nil
-	case r.header.missing(m):
+	case r.store.missing(m):
 		p.owesDigest = true
 		return nil
-	case r.header.count+len(m.Writes) > 2*maxRegisters:
+	case r.store.count+len(m.Writes) > 2*maxRegisters:
 		return errors.New("commit: the header is full")
 	}
-	for t := range r.header.context {
+	for t := range r.store.context {
 		if t.Node == m.Dot.Term.Node && t.Compare(m.Dot.Term) > 0 {
 			p.owesDigest = true // of a term that the node has ended since
 			return nil
@@ -221,19 +221,19 @@ func (r *Replica) commit(p *peer, m Commit) error {
 	}
 	r.learn(m.Dot.Term.Since)
 	before := r.valuesOf(m.Writes)
-	r.brought(r.header.commit(m), before, r.valuesOf(m.Writes))
+	r.brought(r.store.commit(m), before, r.valuesOf(m.Writes))
 	return nil
 }
 
 // fits reports whether a header has room for what registers would bring.
 func (r *Replica) fits(registers []Register) bool {
-	count, bytes := r.header.count, r.header.bytes
+	count, bytes := r.store.count, r.store.bytes
 	for _, g := range registers {
-		if !r.header.context.Has(g.Dot) {
+		if !r.store.context.Has(g.Dot) {
 			count, bytes = count+1, bytes+g.size()
 		}
 	}
-	return count <= 2*maxRegisters && bytes <= 2*maxHeader
+	return count <= 2*maxRegisters && bytes <= 2*maxStateBytes
 }
 
 // adopt joins another header to the own.
@@ -241,15 +241,15 @@ func (r *Replica) adopt(context Context, registers []Register) {
 	for t := range context {
 		r.learn(t.Since)
 	}
-	before := r.header.values()
-	brought := r.header.join(context, registers)
-	r.brought(brought, before, r.header.values())
+	before := r.store.values()
+	brought := r.store.join(context, registers)
+	r.brought(brought, before, r.store.values())
 }
 
 func (r *Replica) valuesOf(writes []Write) map[string]string {
 	values := make(map[string]string, len(writes))
 	for _, w := range writes {
-		if v := r.header.value(w.Key); v != "" {
+		if v := r.store.value(w.Key); v != "" {
 			values[w.Key] = v
 		}
 	}
@@ -270,7 +270,7 @@ func (r *Replica) brought(brought []Register, before, after map[string]string) {
 		}
 	}
 	if len(changed) > 0 {
-		r.emit(HeaderChanged{slices.Sorted(maps.Keys(changed))})
+		r.emit(StateChanged{slices.Sorted(maps.Keys(changed))})
 	}
 	for _, g := range brought {
 		changed[g.Key] = true

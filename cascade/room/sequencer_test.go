@@ -98,7 +98,7 @@ func TestDigestsDoNotGrow(t *testing.T) {
 			b.settle()
 		}
 	}
-	if n := len(b.rooms[alpha].header.context); n != 60 {
+	if n := len(b.rooms[alpha].store.context); n != 60 {
 		t.Fatalf("%d terms", n)
 	}
 	b.settle()
@@ -108,16 +108,16 @@ func TestDigestsDoNotGrow(t *testing.T) {
 		t.Errorf("%d digests in three seconds", len(b.digests))
 	}
 	for _, d := range b.digests {
-		if len(d.Header) > 0 {
-			t.Errorf("a digest of %d terms", len(d.Header))
+		if len(d.Context) > 0 {
+			t.Errorf("a digest of %d terms", len(d.Context))
 		}
 	}
 	r := b.rooms[alpha]
-	if _, err := r.Receive(b.now, bravo, Digest{Mine: b.rooms[bravo].Version(), Yours: r.Version(), Header: r.header.context}); err != nil {
+	if _, err := r.Receive(b.now, bravo, Digest{Mine: b.rooms[bravo].Version(), Yours: r.Version(), Context: r.store.context}); err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range r.Tick(b.now.Add(digestEvery)) {
-		if s, ok := e.(Send); ok && len(s.Message.(Digest).Header) != 60 {
+		if s, ok := e.(Send); ok && len(s.Message.(Digest).Context) != 60 {
 			t.Errorf("an older node is told %+v", s.Message)
 		}
 	}
@@ -131,7 +131,7 @@ func TestOwnTermOfAnEarlierLife(t *testing.T) {
 	b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
 	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.settle()
-	if r := b.rooms[alpha]; r.Sequencer() != alpha || r.term.Compare(term) <= 0 || b.rooms[bravo].header.context.last() != r.term {
+	if r := b.rooms[alpha]; r.Sequencer() != alpha || r.term.Compare(term) <= 0 || b.rooms[bravo].store.context.last() != r.term {
 		t.Errorf("sequencer %s in term %v after %v", r.Sequencer(), r.term, term)
 	}
 }
@@ -222,8 +222,8 @@ func TestWritesAreBounded(t *testing.T) {
 	}
 	for i := 0; ; i++ {
 		if _, err := r.Write(b.now, []Write{{strings.Repeat("k", i+1), long[1:]}}); err != nil {
-			if i < 80 || r.header.bytes > maxHeader {
-				t.Errorf("full after %d fields, %d bytes: %v", i, r.header.bytes, err)
+			if i < 80 || r.store.bytes > maxStateBytes {
+				t.Errorf("full after %d fields, %d bytes: %v", i, r.store.bytes, err)
 			}
 			break
 		}

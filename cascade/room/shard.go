@@ -190,7 +190,7 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	case had:
 		o.Admitted = old.Admitted
 	default:
-		o.Admitted = r.header.context
+		o.Admitted = r.store.context
 	}
 	if o = o.trimmed(); r.own.bytes-old.size()+o.size() > maxShard {
 		o.Presence, o.Sources = nil, nil

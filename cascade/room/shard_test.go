@@ -196,12 +196,12 @@ func TestDifferenceIsAnswered(t *testing.T) {
 		message Message
 		answers int
 	}{
-		"no difference":        {Digest{mine, none, r.header.context, 0}, 0},
-		"more of its part":     {Digest{ShardVersion{mine.Incarnation, 9}, none, r.header.context, 0}, 1},
-		"more of the header":   {Digest{mine, none, r.header.context.with(Context{Term{5, alpha}: 1}), 0}, 1},
+		"no difference":        {Digest{mine, none, r.store.context, 0}, 0},
+		"more of its part":     {Digest{ShardVersion{mine.Incarnation, 9}, none, r.store.context, 0}, 1},
+		"more of the header":   {Digest{mine, none, r.store.context.with(Context{Term{5, alpha}: 1}), 0}, 1},
 		"less of the header":   {Digest{mine, none, nil, 0}, 1},
-		"less of our part":     {Digest{mine, ShardVersion{}, r.header.context, 0}, 1},
-		"the same sum":         {Digest{mine, none, nil, r.header.context.sum()}, 0},
+		"less of our part":     {Digest{mine, ShardVersion{}, r.store.context, 0}, 1},
+		"the same sum":         {Digest{mine, none, nil, r.store.context.sum()}, 0},
 		"another sum":          {Digest{mine, none, nil, 5}, 1},
 		"nothing, by the sum":  {Digest{mine, none, nil, Context{}.sum()}, 1},
 		"a commit behind gaps": {Commit{Dot{b.rooms[alpha].term, 9}, nil, nil, []Write{{"x", "y"}}}, 1},

@@ -120,7 +120,7 @@ func (w *world) join(id EndpointID) {
 		return
 	}
 	_, taken := n.room.Occupant(id)
-	c := &client{id: id, since: n.room.header.context}
+	c := &client{id: id, since: n.room.store.context}
 	n.clients[id] = c
 	n.do(func() []Effect {
 		effects := n.room.Put(n.clock(), Occupant{Endpoint: id, JID: "user-" + string(id), Presence: []byte("<x/>")})

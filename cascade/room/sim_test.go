@@ -90,8 +90,8 @@ func (w *world) compare(a, b *node) {
 	if x != y || owner != (y == "") {
 		w.fail("moderator of %s is %q, of %s %q; an owner is there: %v", a.name, x, b.name, y, owner)
 	}
-	for key, registers := range b.room.header.registers {
-		want, got := w.registers(b.room.header.context, key), map[Dot]string{}
+	for key, registers := range b.room.store.registers {
+		want, got := w.registers(b.room.store.context, key), map[Dot]string{}
 		for _, g := range registers {
 			got[g.Dot] = g.Value
 		}
@@ -101,7 +101,7 @@ func (w *world) compare(a, b *node) {
 	}
 	for _, c := range w.commits {
 		for _, write := range c.Writes {
-			if b.room.header.registers[write.Key] == nil && len(w.registers(b.room.header.context, write.Key)) > 0 {
+			if b.room.store.registers[write.Key] == nil && len(w.registers(b.room.store.context, write.Key)) > 0 {
 				w.fail("%s: field %s is lost", b.name, write.Key)
 			}
 		}
@@ -111,7 +111,7 @@ func (w *world) compare(a, b *node) {
 // admitted looks for people who would not be in if everybody had known of the locks.
 func (w *world) admitted(n *node) {
 	for _, key := range []string{FieldPassword, FieldMembersOnly} {
-		for _, g := range n.room.header.registers[key] {
+		for _, g := range n.room.store.registers[key] {
 			l := w.locks[g.Dot]
 			if l == nil {
 				continue

@@ -65,7 +65,7 @@ func (t *trace) follow(effects []Effect) {
 			delete(t.shown, e.Endpoint)
 		case Heard:
 			t.listen(e)
-		case HeaderChanged:
+		case StateChanged:
 			if !slices.IsSorted(e.Keys) || len(e.Keys) == 0 {
 				w.fail("%s: fields changed: %q", n.name, e.Keys)
 			}
@@ -231,7 +231,7 @@ func (n *node) asked(e Readmit) {
 		return
 	}
 	certain := true
-	for _, g := range n.room.header.registers[e.Key] {
+	for _, g := range n.room.store.registers[e.Key] {
 		l := w.locks[g.Dot]
 		if l == nil {
 			continue
@@ -241,6 +241,6 @@ func (n *node) asked(e Readmit) {
 		}
 	}
 	if certain {
-		w.fail("%s: %s is to be admitted again, and was in when the room was locked: joined %v, since %v, %+v", n.name, e.Endpoint, c.joined, n.room.own.occupants[e.Endpoint].since, n.room.header.registers[e.Key])
+		w.fail("%s: %s is to be admitted again, and was in when the room was locked: joined %v, since %v, %+v", n.name, e.Endpoint, c.joined, n.room.own.occupants[e.Endpoint].since, n.room.store.registers[e.Key])
 	}
 }

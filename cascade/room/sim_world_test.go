@@ -458,7 +458,7 @@ func (n *node) remove(why Removal) {
 func copied(m Message) Message {
 	switch m := m.(type) {
 	case Digest:
-		m.Header = maps.Clone(m.Header)
+		m.Context = maps.Clone(m.Context)
 		return m
 	case Ops:
 		m.Ops = slices.Clone(m.Ops)

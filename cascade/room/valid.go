@@ -30,11 +30,11 @@ const (
 	maxInner     = 256 << 10
 	maxLabel     = 1024
 
-	maxRegisters = 4096 // that writes lead to; what grew apart may have twice as many when it is joined
-	maxHeader    = 384 << 10
-	maxWrites    = 256
-	maxField     = 4096
-	maxFieldKey  = 3200
+	maxRegisters  = 4096 // that writes lead to; what grew apart may have twice as many when it is joined
+	maxStateBytes = 384 << 10
+	maxWrites     = 256
+	maxField      = 4096
+	maxFieldKey   = 3200
 )
 
 func (o Occupant) size() int {
@@ -67,7 +67,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 		if m.Yours != (ShardVersion{}) && m.Yours.Incarnation > uint64(At(limit)) && r.own.version.Before(m.Yours) {
 			return fmt.Errorf("digest: a version of this node ahead of time, %d", m.Yours.Incarnation)
 		}
-		return errors.Join(m.Mine.check(now), m.Header.check(limit))
+		return errors.Join(m.Mine.check(now), m.Context.check(limit))
 	case Ops:
 		if m.First == 0 || m.First > maxSeq || len(m.Ops) == 0 || len(m.Ops) > maxItems {
 			return fmt.Errorf("ops: %d from %d on", len(m.Ops), m.First)

@@ -98,11 +98,11 @@ func TestRefused(t *testing.T) {
 
 		"digest from ahead":         Digest{Mine: ShardVersion{uint64(At(now.Add(time.Hour))), 5}},
 		"digest of a later life":    Digest{Yours: ShardVersion{math.MaxUint64, 1}},
-		"digest with a term ahead":  Digest{Header: Context{Term{late, bravo}: 1}},
-		"digest with term of none":  Digest{Header: Context{Term{1, ""}: 1}},
-		"digest with no commits":    Digest{Header: Context{Term{1, bravo}: 0}},
-		"digest with many commits":  Digest{Header: Context{Term{1, bravo}: maxSeq + 1}},
-		"digest with two floors":    Digest{Header: Context{Term{1, bravo}: Whole, Term{2, bravo}: Whole}},
+		"digest with a term ahead":  Digest{Context: Context{Term{late, bravo}: 1}},
+		"digest with term of none":  Digest{Context: Context{Term{1, ""}: 1}},
+		"digest with no commits":    Digest{Context: Context{Term{1, bravo}: 0}},
+		"digest with many commits":  Digest{Context: Context{Term{1, bravo}: maxSeq + 1}},
+		"digest with two floors":    Digest{Context: Context{Term{1, bravo}: Whole, Term{2, bravo}: Whole}},
 		"end of a version too late": End{ShardVersion{math.MaxUint64, 1}},
 
 		"a commit of another":       commit(func(c *Commit) { c.Dot.Term.Node = delta }),
@@ -127,13 +127,13 @@ func TestRefused(t *testing.T) {
 	} {
 		b := newBench(t, alpha, bravo)
 		r := b.rooms[alpha]
-		before := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.header.state(), r.Version(), r.knew)
+		before := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knew)
 		if effects, err := r.Receive(now, bravo, m); err == nil || len(effects) > 0 {
 			t.Errorf("%s: %v, %v", name, effects, err)
 		} else if len(err.Error()) > 300 {
 			t.Errorf("%s: the error has %d bytes", name, len(err.Error()))
 		}
-		if after := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.header.state(), r.Version(), r.knew); after != before {
+		if after := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knew); after != before {
 			t.Errorf("%s changes something: %s", name, cmp.Diff(before, after))
 		}
 	}
@@ -209,7 +209,7 @@ func TestStrangersMessages(t *testing.T) {
 		part := rapid.Uint16Range(0, 3)
 		switch rapid.IntRange(0, 5).Draw(t, "message") {
 		case 0:
-			return Digest{Mine: version.Draw(t, "mine"), Yours: version.Draw(t, "yours"), Header: context.Draw(t, "header"), Sum: rapid.Uint64().Draw(t, "sum")}
+			return Digest{Mine: version.Draw(t, "mine"), Yours: version.Draw(t, "yours"), Context: context.Draw(t, "header"), Sum: rapid.Uint64().Draw(t, "sum")}
 		case 1:
 			return Ops{inc.Draw(t, "inc"), seq.Draw(t, "first"), rapid.SliceOfN(op, 0, 4).Draw(t, "ops")}
 		case 2:

@@ -72,7 +72,7 @@ func firstSamples() []Frame {
 		Lease{Room: where, Incarnation: 6, TTL: 30 * time.Second},
 		Release{Room: where, Incarnation: 6},
 		Holders{Room: where, Nodes: []identity.Name{a, b, c}},
-		Replica{where, room.Digest{Mine: room.ShardVersion{Incarnation: 1, Seq: 2}, Yours: room.ShardVersion{Incarnation: 3, Seq: 4}, Header: seen}},
+		Replica{where, room.Digest{Mine: room.ShardVersion{Incarnation: 1, Seq: 2}, Yours: room.ShardVersion{Incarnation: 3, Seq: 4}, Context: seen}},
 		Replica{where, room.Ops{Incarnation: 1, First: 3, Ops: []room.Op{
 			{Put: &occupant},
 			{Remove: &room.Removal{Endpoint: mine, Cause: room.Kicked, Actor: yours, Reason: "spam"}},

@@ -51,7 +51,7 @@ func (c *coder) message(m room.Message) room.Message {
 		m, _ := m.(room.Digest)
 		c.shardVersion(&m.Mine)
 		c.shardVersion(&m.Yours)
-		c.context(&m.Header)
+		c.context(&m.Context)
 		if c.reading && len(c.buf) > 0 || !c.reading && m.Sum != 0 { // later than version 2; who does not know it skips it
 			number(c, &m.Sum, 1, anything)
 		}

@@ -87,7 +87,7 @@ func withoutSum(f Frame) Frame {
 
 // TestDigestWithSum: a sum stands behind all that nodes read which know none.
 func TestDigestWithSum(t *testing.T) {
-	before := Replica{"r", room.Digest{Mine: room.ShardVersion{Incarnation: 1, Seq: 2}, Header: room.Context{{Since: 5, Node: "aaaaaaaaaa"}: 1}}}
+	before := Replica{"r", room.Digest{Mine: room.ShardVersion{Incarnation: 1, Seq: 2}, Context: room.Context{{Since: 5, Node: "aaaaaaaaaa"}: 1}}}
 	now := before
 	d := before.Message.(room.Digest)
 	d.Sum = 300

@@ -54,7 +54,7 @@ func (c *Conference) reportDenied(s Session, st *stanza.Element) {
 // revise asks anew what somebody may do here.
 func (c *Conference) revise(now time.Time, jid string) {
 	if again := func(c *Conference, now time.Time) { c.revise(now, jid) }; !c.hold(again) && !c.behind(jid, again) {
-		c.applyMUC(now, c.muc.Revise(now, jid))
+		c.applyMUC(now, c.muc.RefreshRights(now, jid))
 	}
 }
 

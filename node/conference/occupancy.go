@@ -50,7 +50,7 @@ func (c *Conference) resumed(now time.Time, s Session) {
 				s.Suspend() // it came back before everybody was ready to go
 			}
 		}
-		c.applyMUC(now, c.muc.Revise(now, s.JID())) // it may have come with another log-in
+		c.applyMUC(now, c.muc.RefreshRights(now, s.JID())) // it may have come with another log-in
 		c.headcount(now)
 	}
 }
@@ -101,7 +101,7 @@ func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) {
 			if p := c.byJID[e.Occupant.JID]; p != nil {
 				c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(e.Presence)))
 				c.publish(now, p)
-				if e.Anew && p.leg == nil { // some clients repeat the element of a join in each presence
+				if e.Rejoined && p.leg == nil { // some clients repeat the element of a join in each presence
 					p.ended = false
 					c.headcount(now)
 				}
@@ -159,7 +159,7 @@ func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) {
 	}
 	if undone {
 		c.lead()
-		c.applyMUC(now, c.muc.SetHeader(now, c.replica.Values()))
+		c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
 	}
 }
 
@@ -169,7 +169,7 @@ func (c *Conference) readmit(now time.Time, id room.EndpointID) {
 	if c.byEndpoint[id] != nil {
 		c.applyReplica(now, c.replica.Admit(now, id))
 	} else if c.empty { // the room has forgotten its header, which holds for whoever comes next
-		c.applyMUC(now, c.muc.SetHeader(now, c.replica.Values()))
+		c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
 	}
 }
 

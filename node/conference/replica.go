@@ -71,7 +71,7 @@ func (c *Conference) unlinked(now time.Time, node identity.Name) {
 }
 
 // lead says whether this node's room decides about the header.
-func (c *Conference) lead() { c.muc.SetAuthority(c.replica.Sequencer() == c.self) }
+func (c *Conference) lead() { c.muc.SetSequencer(c.replica.Sequencer() == c.self) }
 
 func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 	changed := false
@@ -87,10 +87,10 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 			c.vanished(now, e.Removal)
 		case room.Heard:
 			c.applyMUC(now, c.withhold(e.Node, c.muc.Hear(now, e.Utterance)))
-		case room.HeaderChanged:
+		case room.StateChanged:
 			changed = true
 			c.headerVersion++
-			c.applyMUC(now, c.muc.SetHeader(now, c.replica.Values()))
+			c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
 			if slices.Contains(e.Keys, room.FieldPassword) || slices.Contains(e.Keys, room.FieldMembersOnly) {
 				c.pushRecords(now, nil) // with an older record, those who are in would be asked after a crash
 			}

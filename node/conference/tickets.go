@@ -173,7 +173,7 @@ func (c *Conference) restore(now time.Time, t ticket.Ticket) {
 		return
 	}
 	c.applyReplica(now, effects)
-	c.applyMUC(now, c.muc.SetHeader(now, c.replica.Values())) // the room has forgotten it if everybody had to leave
+	c.applyMUC(now, c.muc.SetState(now, c.replica.Values())) // the room has forgotten it if everybody had to leave
 	if c.replica.Value(room.FieldMeeting) != before {
 		c.log.Info("a meeting is restored from a ticket", "locked", c.replica.Value(room.FieldPassword) != "")
 	}

@@ -113,7 +113,7 @@ func (r *Room) present(jid string) *occupant {
 func (r *Room) roleRefusal(o *occupant, c change, earlier int) *refusal {
 	switch c.role {
 	case roleModerator:
-		if !r.header.appointed(c.target) && (len(r.header.moderators)+earlier >= r.cfg.Limits.Affiliations || r.full(earlier)) {
+		if !r.state.appointed(c.target) && (len(r.state.moderators)+earlier >= r.cfg.Limits.Affiliations || r.full(earlier)) {
 			return &refusal{"wait", "resource-constraint", "too many moderators"}
 		}
 		return nil
@@ -132,7 +132,7 @@ func (r *Room) affiliationRefusal(o *occupant, c change, earlier int) *refusal {
 	default:
 		return &refusal{"cancel", "feature-not-implemented", "no such affiliation here"}
 	}
-	_, known := r.header.affiliations[c.bare]
+	_, known := r.state.affiliations[c.bare]
 	switch {
 	case r.affiliation(o) != affOwner:
 		return &refusal{"auth", "forbidden", "only owners may"}
@@ -142,7 +142,7 @@ func (r *Room) affiliationRefusal(o *occupant, c change, earlier int) *refusal {
 		return &refusal{"cancel", "conflict", "nobody bans himself"}
 	case c.affiliation != affOwner && r.lastOwner(c.bare):
 		return &refusal{"cancel", "conflict", "a room has an owner"}
-	case !known && c.affiliation != affNone && (len(r.header.affiliations)+earlier >= r.cfg.Limits.Affiliations || r.full(earlier)):
+	case !known && c.affiliation != affNone && (len(r.state.affiliations)+earlier >= r.cfg.Limits.Affiliations || r.full(earlier)):
 		return &refusal{"wait", "resource-constraint", "too many affiliations"}
 	}
 	return nil
@@ -150,7 +150,7 @@ func (r *Room) affiliationRefusal(o *occupant, c change, earlier int) *refusal {
 
 // full tells whether the header has no place for one more field of a person after so many others.
 func (r *Room) full(earlier int) bool {
-	return r.header.size()+(earlier+1)*(maxJID+fieldOverhead) > r.cfg.Limits.Header
+	return r.state.size()+(earlier+1)*(maxJID+fieldOverhead) > r.cfg.Limits.State
 }
 
 // lastOwner tells whether everybody here who is owner has the bare JID.
@@ -231,7 +231,7 @@ func (r *Room) listed(o *occupant, st, q *stanza.Element) []Effect {
 				"role", r.role(other), "affiliation", r.affiliation(other)))
 		}
 	}
-	for _, bare := range r.header.with(affiliation) {
+	for _, bare := range r.state.with(affiliation) {
 		if !shown[bare] {
 			list.With(stanza.New(nsAdmin, "item", "jid", bare, "affiliation", affiliation))
 		}

@@ -110,7 +110,7 @@ func TestAffiliationsAreBounded(t *testing.T) {
 	f.admin(alice, `<item jid="3@x" affiliation="none"/>`)
 	f.admin(alice, `<item jid="4@x" affiliation="member"/><item jid="5@x" affiliation="member"/>`)
 	f.want(alice, "iq room error #adm resource-constraint")
-	if n := len(f.room.header.affiliations); n != 1 {
+	if n := len(f.room.state.affiliations); n != 1 {
 		t.Errorf("%d affiliations", n)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // command applies what o, of another node, asks this one to do because it has the authority: what becomes a [Command] at
 // its own node. Everything else is refused.
 func (r *Room) command(now time.Time, o *occupant, nick string, st *stanza.Element) []Effect {
-	if r.authority && nick == "" && len(st.Children) > 0 {
+	if r.isSequencer && nick == "" && len(st.Children) > 0 {
 		q := st.Children[0]
 		switch kind := st.Attr("type"); {
 		case st.Local == "message" && kind == "groupchat" && st.Child(nsClient, "subject") != nil && st.Child(nsClient, "body") == nil:

@@ -21,7 +21,7 @@ func TestCommandsGoToTheAuthority(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice, bob)
-			f.room.SetAuthority(false)
+			f.room.SetSequencer(false)
 			for _, from := range []string{alice, bob} { // whether they may is not decided here
 				f.send(from, "%s", text)
 				if c := first[Command](f.other); c.From.JID != from || c.Stanza == nil || len(f.other) != 1 || len(f.inbox) != 0 {
@@ -40,7 +40,7 @@ func TestCommandsGoToTheAuthority(t *testing.T) {
 func TestReadsAreAnsweredHere(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
-	f.room.SetAuthority(false)
+	f.room.SetSequencer(false)
 	f.send(alice, `<iq to="%s" type="get" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"/></iq>`, roomJID)
 	f.want(alice, "iq room result #1 query")
 	f.send(alice, `<iq to="%s" type="get" id="1"><query xmlns="http://jabber.org/protocol/muc#admin"><item affiliation="owner"/></query></iq>`, roomJID)
@@ -103,7 +103,7 @@ func TestNothingElseIsDoneForAway(t *testing.T) {
 			t.Errorf("%s: %+v", text, f.other)
 		}
 	}
-	f.room.SetAuthority(false)
+	f.room.SetSequencer(false)
 	f.send(bob, lockRoom)
 	f.want(bob, "iq room error #k conflict")
 	f.wantPresent("bbbbbbbb owner/moderator, aaaaaaaa none/participant")

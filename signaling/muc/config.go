@@ -41,7 +41,7 @@ type Limits struct {
 	Password       int           // bytes: 256
 	ID             int           // bytes of a stanza id or a language: 256
 	Affiliations   int           // explicit affiliations, bans among them: 2000
-	Header         int           // bytes of all fields of the header: 384 KiB
+	State          int           // bytes of all fields of the header: 384 KiB
 	Items          int           // items in one muc#admin request: 32
 	Pending        int           // IQs waiting for an answer, whole room: 4096
 	PendingEach    int           // of one requester: 64
@@ -61,7 +61,7 @@ func (l Limits) withDefaults() Limits {
 		{&l.Password, 256},
 		{&l.ID, 256},
 		{&l.Affiliations, 2000},
-		{&l.Header, 384 << 10},
+		{&l.State, 384 << 10},
 		{&l.Items, 32},
 		{&l.Pending, 4096},
 		{&l.PendingEach, 64},

@@ -19,7 +19,7 @@ func (r *Room) info(from string, o *occupant, st, q *stanza.Element) []Effect {
 	}
 	if o != nil {
 		answered.With(form("result", nsRoomInfo,
-			field("muc#roominfo_meetingId", "text-single", cmp.Or(r.header.meeting, r.cfg.MeetingID)),
+			field("muc#roominfo_meetingId", "text-single", cmp.Or(r.state.meeting, r.cfg.MeetingID)),
 			field("muc#roominfo_created_timestamp", "text-single", strconv.FormatInt(r.created.UnixMilli(), 10)),
 			field("muc#roominfo_occupants", "text-single", strconv.Itoa(len(r.roster.order))),
 		))
@@ -35,8 +35,8 @@ func (r *Room) features() []string {
 	if r.cfg.StanzaID != nil {
 		all = append(all, nsStanzaID)
 	}
-	all = append(all, either(r.header.membersOnly, "muc_membersonly", "muc_open"))
-	return append(all, either(r.header.password != "", "muc_passwordprotected", "muc_unsecured"))
+	all = append(all, either(r.state.membersOnly, "muc_membersonly", "muc_open"))
+	return append(all, either(r.state.password != "", "muc_passwordprotected", "muc_unsecured"))
 }
 
 func either(condition bool, yes, no string) string {

@@ -22,11 +22,11 @@
 // speaks for its own occupants only is for the caller to see to. A stanza of somebody whom this node does not show is
 // dropped.
 //
-// The header is written where the authority is ([Room.SetAuthority]): there a command of an owner or moderator is
+// The header is written where the authority is ([Room.SetSequencer]): there a command of an owner or moderator is
 // decided, applied, and comes out as [Write], the first effect of the call, so that whoever carries effects out in
 // order has the other nodes know before anybody has the answer. Everywhere else it comes out as [Command], for the Room
 // with the authority, whose answer is a [Deliver] to the client of the other node. What was written comes back by
-// [Room.SetHeader] on every node. There it is compared with what stands: the same values again are nothing, so a Room
+// [Room.SetState] on every node. There it is compared with what stands: the same values again are nothing, so a Room
 // finds nothing new in its own writes, and its state after a write is that of SetHeader with it. Who asks for the
 // configuration or for lists is answered by its own node.
 //

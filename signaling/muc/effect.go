@@ -27,7 +27,7 @@ type Joined struct {
 type Updated struct {
 	Occupant Occupant
 	Presence *stanza.Element
-	Anew     bool
+	Rejoined bool
 }
 
 // RoleChanged tells that the role or affiliation of an occupant, of any node, is another than before.

@@ -98,8 +98,8 @@ func FuzzElsewhere(f *testing.F) {
 		}
 		for _, key := range []string{room.FieldSubject, room.FieldPassword, room.FieldModerator + nick, room.FieldKick + nick, room.FieldAffiliation + jid, text} {
 			values := map[string]string{key: text}
-			apply(r.SetHeader(fix.now, values))
-			if again := r.SetHeader(fix.now, values); len(again) > 0 {
+			apply(r.SetState(fix.now, values))
+			if again := r.SetState(fix.now, values); len(again) > 0 {
 				t.Fatalf("%v again: %v", values, again)
 			}
 		}

@@ -66,15 +66,15 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 			}
 		}
 	}
-	if !r.shared && r.authority { // nobody but the occupancy itself tells of its rights
+	if !r.shared && r.isSequencer { // nobody but the occupancy itself tells of its rights
 		switch {
-		case c.Affiliation == affMember && r.header.affiliation(o.bare) == affNone:
+		case c.Affiliation == affMember && r.state.affiliation(o.bare) == affNone:
 			r.putAffiliation(o.bare, affMember)
 		case c.Affiliation != affOwner && c.Role == roleModerator:
 			r.appoint(o.nick, true)
 		}
 	}
-	if c.Affiliation == affOwner && r.automatic == "" && r.header.affiliation(o.bare) != affOwner {
+	if c.Affiliation == affOwner && r.automatic == "" && r.state.affiliation(o.bare) != affOwner {
 		r.automatic = o.nick
 	}
 	if nick := string(c.Moderator); len(r.roster.here) == 0 && nick != "" && nick != o.nick && r.roster.nicks[nick] == nil {

@@ -100,7 +100,7 @@ func (r *Room) service(now time.Time, from string, o *occupant, st *stanza.Eleme
 			return refuse(from, st, "auth", "forbidden", "not in the room")
 		case q.Space == nsAdmin && get:
 			return r.listed(o, st, q)
-		case !get && !r.authority:
+		case !get && !r.isSequencer:
 			if len(st.Inner()) > r.cfg.Limits.Payload {
 				return refuse(from, st, "modify", "policy-violation", "request too large")
 			}

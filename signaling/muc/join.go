@@ -24,7 +24,7 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	created := len(r.roster.order) == 0
 	o.wear(rights)
 	if o.joined == 0 {
-		o.joined = max(r.stamp(now), r.header.kicks[nick].At+1) // a clock that is behind must not bring the kick back
+		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // a clock that is behind must not bring the kick back
 	}
 	r.enter(o)
 	r.choose(now)
@@ -54,7 +54,7 @@ func (r *Room) enter(o *occupant) {
 
 // admission returns the refusal of a join, nil when nothing speaks against it.
 func (r *Room) admission(o *occupant, st *stanza.Element, rights Rights) []Effect {
-	from, nick, affiliation := o.jid, o.nick, r.header.affiliationOf(o)
+	from, nick, affiliation := o.jid, o.nick, r.state.affiliationOf(o)
 	switch {
 	case nick == FocusNick || !nickAllowed(from, nick):
 		return refuse(from, st, "modify", "not-acceptable", "the nick is the endpoint id")
@@ -66,9 +66,9 @@ func (r *Room) admission(o *occupant, st *stanza.Element, rights Rights) []Effec
 		return refuse(from, st, "cancel", "not-allowed", rights.Why, stanza.New(nsJitmeet, "authentication-required"))
 	case !rights.Open && len(r.roster.order) == 0 && !o.returned():
 		return refuse(from, st, "cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"))
-	case r.header.membersOnly && affiliation == affNone:
+	case r.state.membersOnly && affiliation == affNone:
 		return refuse(from, st, "auth", "registration-required", "")
-	case r.header.password != "" && !o.knows(r.header.password):
+	case r.state.password != "" && !o.knows(r.state.password):
 		return refuse(from, st, "auth", "not-authorized", "")
 	case r.roster.nicks[nick] != nil || r.roster.jids[from] != nil:
 		return refuse(from, st, "cancel", "conflict", "")
@@ -104,11 +104,11 @@ func (r *Room) Readmit(now time.Time, nick string) []Effect {
 	if o == nil || !o.local {
 		return nil
 	}
-	affiliation := r.header.affiliationOf(o)
+	affiliation := r.state.affiliationOf(o)
 	switch {
 	case affiliation == affOutcast:
 		return r.finish(r.remove(now, o, departure{cause: Banned}))
-	case r.header.membersOnly && affiliation == affNone, r.header.password != "" && !o.knows(r.header.password):
+	case r.state.membersOnly && affiliation == affNone, r.state.password != "" && !o.knows(r.state.password):
 		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: "the room was locked"}))
 	}
 	return nil
@@ -131,10 +131,10 @@ func (o *occupant) learn(password string) {
 // relock locks a room that o has just founded with the password that it gave, when the node has restarted: o was in a locked
 // meeting. An owner could do the same by hand.
 func (r *Room) relock(now time.Time, o *occupant, password string) {
-	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.authority || o.returned() || r.affiliation(o) != affOwner {
+	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.isSequencer || o.returned() || r.affiliation(o) != affOwner {
 		return
 	}
-	if password != "" && r.header.password == "" && len(password) <= r.cfg.Limits.Password {
+	if password != "" && r.state.password == "" && len(password) <= r.cfg.Limits.Password {
 		r.put(room.FieldPassword, password)
 	}
 }

@@ -56,7 +56,7 @@ func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) [
 	}
 	r.roster.remove(o)
 	effects = r.unseen(effects, now, o, d, codes)
-	if r.authority && d.cause != Gone && d.cause != Failed { // a node that died may come back with its moderators
+	if r.isSequencer && d.cause != Gone && d.cause != Failed { // a node that died may come back with its moderators
 		r.release(o)
 	}
 	return effects
@@ -106,7 +106,7 @@ func (r *Room) lastWords(st *stanza.Element) string {
 
 // farewell returns what stands in the last presence of an occupant.
 func (r *Room) farewell(o *occupant, d departure, codes []string) []byte {
-	item := stanza.New(nsUser, "item", "affiliation", r.header.affiliationOf(o), "role", roleNone, "jid", o.jid)
+	item := stanza.New(nsUser, "item", "affiliation", r.state.affiliationOf(o), "role", roleNone, "jid", o.jid)
 	if d.actor != "" {
 		item.With(stanza.New(nsUser, "actor", "nick", d.actor))
 	}

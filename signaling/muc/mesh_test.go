@@ -74,7 +74,7 @@ func newMesh(t failer, nodes int, limits Limits) *mesh {
 func (n *meshNode) forget() {
 	n.holds, n.fields, n.epochs = false, map[string]entry{}, map[string]int{}
 	n.room = New(Config{JID: roomJID, Focus: focusJID, MeetingID: "meeting-1", Limits: n.limits, Stamp: n.stamp})
-	n.room.SetAuthority(false)
+	n.room.SetSequencer(false)
 	n.room.SetFounded(false)
 	for _, other := range n.nodes {
 		delete(n.links, [2]int{other.id, n.id})
@@ -121,13 +121,13 @@ func (n *meshNode) hold() {
 	n.holds = true
 	if m := n.mesh; m.authority < 0 {
 		m.authority, m.header = n.id, map[string]entry{}
-		n.room.SetAuthority(true)
+		n.room.SetSequencer(true)
 		n.room.SetFounded(true)
 		return
 	}
 	n.fields = maps.Clone(n.header)
 	n.clock = max(n.clock, n.nodes[n.authority].clock)
-	n.apply(n.room.SetHeader(n.now, n.values()))
+	n.apply(n.room.SetState(n.now, n.values()))
 	for _, o := range n.others() {
 		for _, p := range o.room.Occupants() {
 			if p.Local {
@@ -231,7 +231,7 @@ func (n *meshNode) apply(effects []Effect) {
 				o.clock = max(o.clock, e.At)
 				o.unwrite(before)
 				o.apply(o.room.Destroyed(o.now, e.At, e.Reason))
-				o.apply(o.room.SetHeader(o.now, o.values()))
+				o.apply(o.room.SetState(o.now, o.values()))
 			})
 		case Empty:
 			n.forget()
@@ -239,7 +239,7 @@ func (n *meshNode) apply(effects []Effect) {
 				n.mesh.authority = -1
 				if others := n.others(); len(others) > 0 {
 					n.mesh.authority = others[0].id
-					others[0].room.SetAuthority(true)
+					others[0].room.SetSequencer(true)
 				}
 			}
 		}
@@ -257,12 +257,12 @@ func (n *meshNode) wrote(w Write) {
 	}
 	n.write(fields)
 	maps.Copy(n.header, fields)
-	if echo := n.room.SetHeader(n.now, n.values()); len(echo) > 0 {
+	if echo := n.room.SetState(n.now, n.values()); len(echo) > 0 {
 		n.Fatalf("the room finds something new in its own writes %v: %+v", w.Fields, echo)
 	}
 	n.tellAll(func(o *meshNode) {
 		o.write(fields)
-		o.apply(o.room.SetHeader(o.now, o.values()))
+		o.apply(o.room.SetState(o.now, o.values()))
 	})
 }
 

@@ -50,7 +50,7 @@ func (r *Room) message(now time.Time, from string, o *occupant, nick string, st 
 		return refuse(from, st, "modify", "policy-violation", "message too large")
 	}
 	if setting {
-		if !r.authority {
+		if !r.isSequencer {
 			return []Effect{Command{From: r.public(o), Stanza: st}}
 		}
 		if refusal := r.setSubject(now, o, subject.Text, st); refusal != nil {
@@ -76,7 +76,7 @@ func (r *Room) message(now time.Time, from string, o *occupant, nick string, st 
 // setSubject returns the refusal, nil when the subject is set.
 func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.Element) []Effect {
 	switch {
-	case r.role(o) != roleModerator && !r.header.openSubject:
+	case r.role(o) != roleModerator && !r.state.openSubject:
 		return refuse(o.jid, st, "auth", "forbidden", "only moderators change the subject")
 	case len(text) > r.cfg.Limits.Subject:
 		return refuse(o.jid, st, "modify", "policy-violation", "subject too long")
@@ -87,10 +87,10 @@ func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.El
 
 // subjectFor returns the message that ends the burst of a joiner (XEP-0045 7.2.15).
 func (r *Room) subjectFor(o *occupant) Deliver {
-	v := r.envelope("message", r.speaker(r.header.subject.by))
+	v := r.envelope("message", r.speaker(r.state.subject.by))
 	v.To, v.Type = o.jid, "groupchat"
-	inner := subjectElement(r.header.subject.text)
-	if at := r.header.subject.at; at != 0 {
+	inner := subjectElement(r.state.subject.text)
+	if at := r.state.subject.at; at != 0 {
 		stamp := at.Clock().UTC().Format(time.RFC3339)
 		inner = stanza.New(nsDelay, "delay", "from", r.cfg.JID, "stamp", stamp).Append(inner)
 	}

@@ -23,10 +23,10 @@ func (r *Room) configuration() *stanza.Element {
 	whois := field(fieldWhois, "list-single", "anyone").With(
 		stanza.New(nsData, "option", "label", "Anyone").With(stanza.New(nsData, "value").WithText("anyone")))
 	return stanza.New(nsOwner, "query").With(form("form", nsRoomConfig,
-		flag(fieldProtected, r.header.password != ""),
-		field(fieldSecret, "text-private", r.header.password),
-		flag(fieldMembersOnly, r.header.membersOnly),
-		flag(fieldSubject, r.header.openSubject),
+		flag(fieldProtected, r.state.password != ""),
+		field(fieldSecret, "text-private", r.state.password),
+		flag(fieldMembersOnly, r.state.membersOnly),
+		flag(fieldSubject, r.state.openSubject),
 		whois,
 	))
 }
@@ -50,7 +50,7 @@ func (r *Room) configure(now time.Time, o *occupant, st, q *stanza.Element) []Ef
 		return refuse(o.jid, st, "modify", "not-acceptable", text)
 	}
 	effects := answer(o.jid, stanza.Result(st))
-	before := r.header.settings()
+	before := r.state.settings()
 	if next == before {
 		return effects
 	}
@@ -76,7 +76,7 @@ const maxEnrolled = 200
 func (r *Room) enrol() {
 	enrolled := 0
 	for _, o := range r.roster.order {
-		if r.header.affiliationOf(o) == affNone && enrolled < maxEnrolled {
+		if r.state.affiliationOf(o) == affNone && enrolled < maxEnrolled {
 			r.putAffiliation(o.bare, affMember)
 			enrolled++
 		}
@@ -93,7 +93,7 @@ func (r *Room) reconfigured(effects []Effect) []Effect {
 // configured returns the settings after a submitted form, or what is wrong with the form. Fields that are
 // absent stay, fields that are unknown are ignored.
 func (r *Room) configured(values map[string]string) (next settings, problem string) {
-	next = r.header.settings()
+	next = r.state.settings()
 	if t, ok := values["FORM_TYPE"]; ok && t != nsRoomConfig {
 		return next, "another form"
 	}

@@ -74,7 +74,7 @@ func TestMembersOnlyInACrowd(t *testing.T) {
 	f.room.Handle(f.now, "00000000-1111-4222-8333-444444444444@meet.test/r", f.parse(alice, fmt.Sprintf(
 		`<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">`+
 			`<field var="%s"><value>1</value></field></x></query></iq>`, roomJID, fieldMembersOnly)))
-	if n := len(f.room.header.affiliations); n != maxEnrolled || f.room.header.affiliation("00000000-1111-4222-8333-444444444444@meet.test") != affMember {
+	if n := len(f.room.state.affiliations); n != maxEnrolled || f.room.state.affiliation("00000000-1111-4222-8333-444444444444@meet.test") != affMember {
 		t.Errorf("%d members", n)
 	}
 }
@@ -95,8 +95,8 @@ func TestFormsRefused(t *testing.T) {
 			f.send(alice, `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner">%s</query></iq>`, roomJID, c.query)
 			f.want(alice, "iq room error #1 "+c.want)
 			f.want(bob)
-			if f.room.header.password != "" || f.room.header.membersOnly {
-				t.Errorf("header %+v", f.room.header)
+			if f.room.state.password != "" || f.room.state.membersOnly {
+				t.Errorf("header %+v", f.room.state)
 			}
 		})
 	}

@@ -48,7 +48,7 @@ func (r *Room) presence(now time.Time, from string, o *occupant, nick string, st
 	} else {
 		effects = r.announce(effects, o, st.Attr("id"))
 	}
-	return append(effects, Updated{Occupant: r.public(o), Presence: view(st, kept), Anew: x != nil})
+	return append(effects, Updated{Occupant: r.public(o), Presence: view(st, kept), Rejoined: x != nil})
 }
 
 // lighter leaves out the largest elements until there are so many bytes less. An avatar that is a picture in a data URL costs its owner

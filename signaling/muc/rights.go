@@ -90,8 +90,8 @@ func (r *Room) badgeOf(st *stanza.Element) (b badge) {
 	return b
 }
 
-// Revise asks anew what an occupant of this node may do. Who may no longer be here is removed.
-func (r *Room) Revise(now time.Time, jid string) []Effect {
+// RefreshRights asks anew what an occupant of this node may do. Who may no longer be here is removed.
+func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 	o := r.roster.jids[jid]
 	if o == nil || !o.local {
 		return nil

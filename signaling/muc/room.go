@@ -15,7 +15,7 @@ import (
 // Room is one room. It is not safe for concurrent use.
 type Room struct {
 	cfg     Config
-	header  header
+	state   state
 	created time.Time
 	roster  roster
 	pending pending
@@ -25,7 +25,7 @@ type Room struct {
 
 	// authority: this node decides what is in the header. founded: the room began here. shared: the header came from
 	// outside at least once.
-	authority, founded, shared bool
+	isSequencer, founded, shared bool
 
 	// hidden are the occupants of other nodes whom nobody here may see: kicked and not yet gone, or with the name of
 	// somebody of this node.
@@ -48,14 +48,14 @@ type Room struct {
 // New returns an empty room that has the authority over its own header and was founded here, as fits a node alone.
 func New(cfg Config) *Room {
 	cfg.Limits = cfg.Limits.withDefaults()
-	r := &Room{cfg: cfg, authority: true, founded: true}
+	r := &Room{cfg: cfg, isSequencer: true, founded: true}
 	r.forget()
 	r.focus = focusPresence(nil)
 	return r
 }
 
 func (r *Room) forget() {
-	r.header, r.created = newHeader(), r.cfg.Created
+	r.state, r.created = newState(), r.cfg.Created
 	r.roster = newRoster()
 	r.pending = newPending(r.cfg.Limits)
 	r.hidden = make(map[string]*occupant)
@@ -64,9 +64,9 @@ func (r *Room) forget() {
 	r.movers, r.stale, r.writes, r.history = nil, nil, nil, nil
 }
 
-// SetAuthority says whether this node decides what is in the header. Where it does not, a stanza that would change the
+// SetSequencer says whether this node decides what is in the header. Where it does not, a stanza that would change the
 // header becomes a [Command].
-func (r *Room) SetAuthority(here bool) { r.authority = here }
+func (r *Room) SetSequencer(here bool) { r.isSequencer = here }
 
 // SetFounded says whether who joins while nobody is here created the room (status 201).
 func (r *Room) SetFounded(here bool) { r.founded = here }

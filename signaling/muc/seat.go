@@ -40,8 +40,8 @@ func (r *Room) Certify(nick string) (Claim, bool) {
 	if o == nil || !o.local || o.seat == "" {
 		return Claim{}, false
 	}
-	o.learn(r.header.password)
-	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: r.header.password}, true
+	o.learn(r.state.password)
+	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: r.state.password}, true
 }
 
 // Seniority returns when the automatic owner joined, or the one that a restored room waits for. It is 0 when there is none.
@@ -50,7 +50,7 @@ func (r *Room) Seniority() room.Time {
 		return o.joined
 	}
 	if !r.heldUntil.IsZero() {
-		return r.header.restored.Seniority
+		return r.state.restored.Seniority
 	}
 	return 0
 }
@@ -68,7 +68,7 @@ func (r *Room) seat(o *occupant) {
 		if c.Seat != "" {
 			o.joined = c.Joined - 1 // ahead of its last occupancy, which may still be shown
 		}
-		if c.Password == r.header.password {
+		if c.Password == r.state.password {
 			o.learn(c.Password)
 		}
 	}
@@ -81,20 +81,20 @@ func (r *Room) revoked(o *occupant) bool {
 		return false
 	}
 	_, out := r.outlawed(o)
-	return out || r.header.kicks[r.claim.Nick].At >= o.joined
+	return out || r.state.kicks[r.claim.Nick].At >= o.joined
 }
 
 // release ends the rights that o has no claim to after leaving. A seat keeps them unless its holder was kicked or banned.
 func (r *Room) release(o *occupant) {
 	if _, out := r.outlawed(o); o.seat == "" || out {
 		r.grant(o, false)
-		if r.header.affiliation(o.seat) == affOwner {
+		if r.state.affiliation(o.seat) == affOwner {
 			r.putAffiliation(o.seat, affNone)
 		}
 	}
 	if o.returned() {
 		r.appoint(o.nick, false)
-		if own := bareJID(o.jid); r.header.affiliation(own) != affOutcast {
+		if own := bareJID(o.jid); r.state.affiliation(own) != affOutcast {
 			r.putAffiliation(own, affNone)
 		}
 	}
@@ -115,7 +115,7 @@ func (o *occupant) nicks() []string {
 }
 
 // affiliationOf returns the affiliation of the JID of o, which is all that a node without seats writes, or else that of its seat.
-func (h *header) affiliationOf(o *occupant) string {
+func (h *state) affiliationOf(o *occupant) string {
 	if o.returned() {
 		if a, ok := h.affiliations[bareJID(o.jid)]; ok && h.affiliations[o.seat] != affOutcast {
 			return a
@@ -124,17 +124,17 @@ func (h *header) affiliationOf(o *occupant) string {
 	return h.affiliation(o.bare)
 }
 
-func (h *header) appointed(o *occupant) bool {
+func (h *state) appointed(o *occupant) bool {
 	return h.moderators[o.nick] || o.returned() && h.moderators[o.seat[:8]]
 }
 
 // standReturned adds the moderators who returned to their seats to the candidates.
 func (r *Room) standReturned() {
-	if len(r.header.moderators)+len(r.header.affiliations) == 0 {
+	if len(r.state.moderators)+len(r.state.affiliations) == 0 {
 		return
 	}
 	for _, o := range r.roster.order {
-		if o.returned() && (r.header.appointed(o) || r.header.affiliationOf(o) == affOwner) {
+		if o.returned() && (r.state.appointed(o) || r.state.affiliationOf(o) == affOwner) {
 			r.stand(o)
 		}
 	}
@@ -143,7 +143,7 @@ func (r *Room) standReturned() {
 // hold begins the wait for the moderators of a header that was restored.
 func (r *Room) hold(now time.Time) {
 	r.heldUntil = time.Time{}
-	if until := earlier(r.header.restored.At.Clock(), now).Add(moderatorWait); now.Before(until) {
+	if until := earlier(r.state.restored.At.Clock(), now).Add(moderatorWait); now.Before(until) {
 		r.heldUntil = until
 	}
 }
@@ -156,7 +156,7 @@ func (r *Room) reserve(now time.Time) {
 		return
 	}
 	r.candidates = slices.DeleteFunc(r.candidates, func(c room.Candidate) bool {
-		return !c.Owner && !c.Appointed && c.Joined > r.header.restored.Seniority
+		return !c.Owner && !c.Appointed && c.Joined > r.state.restored.Seniority
 	})
 }
 

@@ -63,7 +63,7 @@ func TestClientsCannotNameASeat(t *testing.T) {
 func TestNodeWithoutSeatsDecides(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
-	f.room.SetAuthority(false)
+	f.room.SetSequencer(false)
 	f.redeem(carol, Claim{Seat: bareJID(bob), Nick: nickOf(bob), Joined: room.At(f.now)})
 	f.header(room.FieldAffiliation+bareJID(alice), affOwner, room.FieldAffiliation+bareJID(carol), affOwner)
 	f.wantPresent("aaaaaaaa owner/moderator, cccccccc owner/moderator")

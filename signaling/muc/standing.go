@@ -14,11 +14,11 @@ func (r *Room) affiliation(o *occupant) string {
 	if r.automatic == o.nick || o.host {
 		return affOwner
 	}
-	return r.header.affiliationOf(o)
+	return r.state.affiliationOf(o)
 }
 
 func (r *Room) role(o *occupant) string {
-	if r.header.appointed(o) || r.affiliation(o) == affOwner {
+	if r.state.appointed(o) || r.affiliation(o) == affOwner {
 		return roleModerator
 	}
 	return roleParticipant
@@ -30,12 +30,12 @@ func (r *Room) standing(o *occupant) standing { return standing{r.role(o), r.aff
 // moderators, and who is it. Somebody whose connection is lost can't, unless that is so for all, but keeps what it was given.
 func (r *Room) choose(now time.Time) {
 	r.candidates = r.candidates[:0]
-	for bare, a := range r.header.affiliations {
+	for bare, a := range r.state.affiliations {
 		if a == affOwner && len(r.roster.bares[bare]) > 0 {
 			r.stand(r.roster.bares[bare][0])
 		}
 	}
-	for nick := range r.header.moderators {
+	for nick := range r.state.moderators {
 		r.stand(r.roster.nicks[nick])
 	}
 	r.stand(r.foremost())
@@ -79,7 +79,7 @@ func (r *Room) stand(o *occupant) {
 	}
 	r.candidates = append(r.candidates, room.Candidate{
 		Endpoint: room.EndpointID(o.nick), Joined: o.joined,
-		Appointed: r.header.appointed(o), Owner: o.host || r.header.affiliationOf(o) == affOwner,
+		Appointed: r.state.appointed(o), Owner: o.host || r.state.affiliationOf(o) == affOwner,
 	})
 }
 

@@ -90,7 +90,7 @@ func TestOnlyTheAuthorityWrites(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
-	f.room.SetAuthority(false)
+	f.room.SetSequencer(false)
 	f.clear()
 	f.take(f.room.Remove(f.now, bob, ByItself))
 	if count[Write](f.other) != 0 {

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// header is what a room has once: of each field the values that no later write has replaced. The join of headers is
+// store is what a room has once: of each field the values that no later write has replaced. The join of headers is
 // commutative, associative and idempotent.
-type header struct {
+type store struct {
 	context   Context
 	registers map[string][]Register // by key, in the order of their dots
 	count     int
@@ -27,12 +27,12 @@ func restricts(key, value string) bool {
 }
 
 // missing reports whether a commit leaves a gap behind what is known, or builds on what is not.
-func (h *header) missing(c Commit) bool {
+func (h *store) missing(c Commit) bool {
 	return c.Dot.Seq > 1 && !h.context.Has(Dot{c.Dot.Term, c.Dot.Seq - 1}) || !h.context.Covers(c.Seen)
 }
 
 // commit applies the next commit of its term, and returns what it brought.
-func (h *header) commit(c Commit) (brought []Register) {
+func (h *store) commit(c Commit) (brought []Register) {
 	for _, w := range c.Writes {
 		kept := slices.DeleteFunc(slices.Clone(h.registers[w.Key]), func(r Register) bool { return c.Seen.Has(r.Dot) })
 		if keeps(w.Key, w.Value) {
@@ -50,7 +50,7 @@ func (h *header) commit(c Commit) (brought []Register) {
 }
 
 // join takes in another header whole, and returns what it brought.
-func (h *header) join(context Context, registers []Register) (brought []Register) {
+func (h *store) join(context Context, registers []Register) (brought []Register) {
 	theirs := make(map[string][]Register)
 	for _, r := range registers {
 		theirs[r.Key] = append(theirs[r.Key], r)
@@ -83,7 +83,7 @@ func (r Register) same(o Register) bool { return r.Dot == o.Dot }
 func (r Register) size() int { return 64 + len(r.Key) + len(r.Value) + 32*len(r.Shards) }
 
 // set puts the registers of a key in place.
-func (h *header) set(key string, registers []Register) {
+func (h *store) set(key string, registers []Register) {
 	for _, r := range h.registers[key] {
 		h.count, h.bytes = h.count-1, h.bytes-r.size()
 	}
@@ -102,7 +102,7 @@ func (h *header) set(key string, registers []Register) {
 }
 
 // value returns what a field says, of several values the one that its kind prefers.
-func (h *header) value(key string) string {
+func (h *store) value(key string) string {
 	registers := h.registers[key]
 	if len(registers) == 0 {
 		return ""
@@ -139,7 +139,7 @@ func rank(affiliation string) int {
 }
 
 // values returns all fields that have one.
-func (h *header) values() map[string]string {
+func (h *store) values() map[string]string {
 	values := make(map[string]string, len(h.registers))
 	for key := range h.registers {
 		if v := h.value(key); v != "" {
@@ -150,7 +150,7 @@ func (h *header) values() map[string]string {
 }
 
 // state returns the whole header, sorted.
-func (h *header) state() State {
+func (h *store) state() State {
 	all := make([]Register, 0, h.count)
 	for _, key := range slices.Sorted(maps.Keys(h.registers)) {
 		all = append(all, h.registers[key]...)

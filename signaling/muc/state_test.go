@@ -21,8 +21,8 @@ func (f *fixture) header(fields ...string) {
 		values[fields[i]] = fields[i+1]
 	}
 	f.clear()
-	f.take(f.room.SetHeader(f.now, values))
-	if again := f.room.SetHeader(f.now, maps.Clone(values)); len(again) != 0 {
+	f.take(f.room.SetState(f.now, values))
+	if again := f.room.SetState(f.now, maps.Clone(values)); len(again) != 0 {
 		f.t.Errorf("the same header again: %+v", again)
 	}
 }
@@ -193,11 +193,11 @@ func TestWritesAreTheState(t *testing.T) {
 					delete(values, w.Key)
 				}
 			}
-			before := r.header
-			if effects := r.SetHeader(f.now, values); len(effects) > 0 {
+			before := r.state
+			if effects := r.SetState(f.now, values); len(effects) > 0 {
 				t.Fatalf("%v brings %+v", values, effects)
 			}
-			if diff := cmp.Diff(before, r.header, cmp.AllowUnexported(header{}, subject{})); diff != "" {
+			if diff := cmp.Diff(before, r.state, cmp.AllowUnexported(state{}, subject{})); diff != "" {
 				t.Fatalf("the header after its writes (-before +after):\n%s", diff)
 			}
 		}
@@ -212,7 +212,7 @@ func TestKicksAreBounded(t *testing.T) {
 		f.appear(jid, "")
 		f.admin(alice, `<item nick="%s" role="none"><reason>%s</reason></item>`, nickOf(jid), strings.Repeat("x", 1000))
 	}
-	if n := len(f.room.header.kicks); n != maxKicks {
+	if n := len(f.room.state.kicks); n != maxKicks {
 		t.Errorf("%d kicks", n)
 	}
 	if w := first[Write](f.other).Fields; len(w) != 2 || w[1].Key != room.FieldKick+fmt.Sprintf("%08x", maxKicks-1) || w[1].Value != "" {

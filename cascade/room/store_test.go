@@ -12,10 +12,10 @@ import (
 )
 
 // drawHeaders returns headers that a few sequencers wrote, who knew of each other now and then.
-func drawHeaders(t *rapid.T, n int) []*header {
-	all := make([]*header, n)
+func drawHeaders(t *rapid.T, n int) []*store {
+	all := make([]*store, n)
 	for i := range all {
-		all[i] = &header{}
+		all[i] = &store{}
 	}
 	seq := map[int]uint64{}
 	for range rapid.IntRange(0, 25).Draw(t, "writes") {
@@ -41,8 +41,8 @@ func drawHeaders(t *rapid.T, n int) []*header {
 	return all
 }
 
-func joined(headers ...*header) State {
-	h := &header{}
+func joined(headers ...*store) State {
+	h := &store{}
 	for _, o := range headers {
 		s := o.state()
 		h.join(s.Context, s.Registers)
@@ -59,7 +59,7 @@ func TestJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawHeaders(t, 3)
 		want := joined(h[0], h[1], h[2])
-		bc := &header{}
+		bc := &store{}
 		s := joined(h[1], h[2])
 		bc.join(s.Context, s.Registers)
 		for name, got := range map[string]State{
@@ -80,10 +80,10 @@ func TestCommitIsAJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawHeaders(t, 2)
 		all := joined(h...)
-		follows, joins := &header{}, &header{}
+		follows, joins := &store{}, &store{}
 		follows.join(all.Context, all.Registers)
 		joins.join(all.Context, all.Registers)
-		writer := &header{}
+		writer := &store{}
 		writer.join(all.Context, all.Registers)
 		term := Term{1000, "z"}
 		for i := range rapid.IntRange(1, 5).Draw(t, "commits") {
@@ -132,16 +132,16 @@ func TestResolution(t *testing.T) {
 		{FieldMeeting, "", "old", "new", "old"},
 		{"other", "", "a", "b", "b"},
 	} {
-		a, b := &header{}, &header{}
+		a, b := &store{}, &store{}
 		before := Commit{Dot: Dot{Term{1, "x"}, 1}, Writes: []Write{{c.key, c.before}}}
-		for i, h := range []*header{a, b} {
+		for i, h := range []*store{a, b} {
 			if c.before != "" {
 				h.commit(before)
 			}
 			h.commit(Commit{Dot{Term{Time(i + 2), "x"}, 1}, h.context, nil, []Write{{c.key, [...]string{c.older, c.newer}[i]}}})
 		}
-		for i, order := range [][2]*header{{a, b}, {b, a}} {
-			h := &header{}
+		for i, order := range [][2]*store{{a, b}, {b, a}} {
+			h := &store{}
 			for _, o := range order {
 				s := o.state()
 				h.join(s.Context, s.Registers)
@@ -187,7 +187,7 @@ func TestOldTermsAreDropped(t *testing.T) {
 			b.settle()
 		}
 	}
-	if n := len(b.rooms[alpha].header.context); n != 100 {
+	if n := len(b.rooms[alpha].store.context); n != 100 {
 		t.Errorf("%d terms", n)
 	}
 	for _, c := range []struct {
@@ -198,7 +198,7 @@ func TestOldTermsAreDropped(t *testing.T) {
 		b.settle()
 		b.settle()
 		for name, r := range b.rooms {
-			if n := len(r.header.context); n != c.terms || r.Value(FieldMeeting) != "meeting" {
+			if n := len(r.store.context); n != c.terms || r.Value(FieldMeeting) != "meeting" {
 				t.Errorf("%s: %d terms %v later, meeting %q", name, n, c.after, r.Value(FieldMeeting))
 			}
 		}
@@ -213,7 +213,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 		"snapshot": Snapshot{ShardVersion{1, 1}, 0, 1, []Occupant{{Endpoint: "00000001", Joined: ahead, Epoch: 1}}},
 		"commit":   Commit{Dot{Term{ahead, bravo}, 1}, nil, nil, []Write{{"x", "y"}}},
 		"state":    State{Context{Term{ahead, bravo}: 1}, 0, 1, nil},
-		"digest":   Digest{Header: Context{Term{ahead, bravo}: 1}},
+		"digest":   Digest{Context: Context{Term{ahead, bravo}: 1}},
 	} {
 		r := NewReplica(Config{Self: alpha, Room: "room", Incarnation: 1})
 		r.SetReachable(epoch, []identity.Name{bravo}) // the sequencer of what comes

@@ -13,8 +13,8 @@ import (
 // maxKicks is how many kicks a header remembers.
 const maxKicks = 128
 
-// header is what the room has once, whoever is in it. Its fields are those of package room.
-type header struct {
+// state is what the room has once, whoever is in it. Its fields are those of package room.
+type state struct {
 	meeting      string
 	restored     room.Restoration
 	password     string
@@ -32,12 +32,12 @@ type subject struct {
 	text string
 }
 
-func newHeader() header {
-	return header{affiliations: make(map[string]string), moderators: make(map[string]bool), kicks: make(map[string]room.Kick)}
+func newState() state {
+	return state{affiliations: make(map[string]string), moderators: make(map[string]bool), kicks: make(map[string]room.Kick)}
 }
 
 // set gives a field its value. What cannot be read is as if it had never been written.
-func (h *header) set(key, value string) {
+func (h *state) set(key, value string) {
 	switch key {
 	case room.FieldMeeting:
 		h.meeting = value
@@ -99,7 +99,7 @@ func flagValue(b bool) string {
 	return ""
 }
 
-func (h *header) affiliation(bare string) string {
+func (h *state) affiliation(bare string) string {
 	if a, ok := h.affiliations[bare]; ok {
 		return a
 	}
@@ -107,7 +107,7 @@ func (h *header) affiliation(bare string) string {
 }
 
 // with returns who has the affiliation, sorted.
-func (h *header) with(affiliation string) []string {
+func (h *state) with(affiliation string) []string {
 	var all []string
 	for bare, a := range h.affiliations {
 		if a == affiliation {
@@ -119,7 +119,7 @@ func (h *header) with(affiliation string) []string {
 }
 
 // size is about how many bytes the fields take.
-func (h *header) size() int {
+func (h *state) size() int {
 	n := len(h.meeting) + len(h.password) + len(h.subject.text)
 	for bare := range h.affiliations {
 		n += len(bare) + fieldOverhead
@@ -142,31 +142,31 @@ type settings struct {
 	membersOnly, openSubject bool
 }
 
-func (h *header) settings() settings { return settings{h.password, h.membersOnly, h.openSubject} }
+func (h *state) settings() settings { return settings{h.password, h.membersOnly, h.openSubject} }
 
-// SetHeader takes the values of the fields of the header, all of them, as they stand after a merge or a write: a field that
+// SetState takes the values of the fields of the header, all of them, as they stand after a merge or a write: a field that
 // is missing was never written. It tells everybody here what is new to them, in this order: who is kicked or banned, who
 // is at another node and no longer is or is again, roles and affiliations, settings, subject. It returns nothing when
 // nothing is new.
-func (r *Room) SetHeader(now time.Time, values map[string]string) []Effect {
-	before := r.header
-	r.header = newHeader()
+func (r *Room) SetState(now time.Time, values map[string]string) []Effect {
+	before := r.state
+	r.state = newState()
 	for key, value := range values {
-		r.header.set(key, value)
+		r.state.set(key, value)
 	}
 	r.shared = true
-	if r.header.restored != before.restored {
+	if r.state.restored != before.restored {
 		r.hold(now)
 	}
 	effects, left := r.enforce(nil, now)
 	effects = r.settle(now, r.reveal(now, effects))
-	if r.header.settings() != before.settings() {
+	if r.state.settings() != before.settings() {
 		effects = r.reconfigured(effects)
 	}
-	if r.header.subject != before.subject {
-		v := r.envelope("message", r.speaker(r.header.subject.by))
+	if r.state.subject != before.subject {
+		v := r.envelope("message", r.speaker(r.state.subject.by))
 		v.Type = "groupchat"
-		effects = r.spread(effects, v, subjectElement(r.header.subject.text))
+		effects = r.spread(effects, v, subjectElement(r.state.subject.text))
 	}
 	if left {
 		effects = r.closeIfEmpty(effects)
@@ -190,11 +190,11 @@ func (r *Room) enforce(effects []Effect, now time.Time) (_ []Effect, left bool) 
 
 // outlawed returns how o leaves when the header says that it must.
 func (r *Room) outlawed(o *occupant) (departure, bool) {
-	if r.header.affiliationOf(o) == affOutcast {
+	if r.state.affiliationOf(o) == affOutcast {
 		return departure{cause: Banned}, true
 	}
 	for _, nick := range o.nicks() {
-		if k, ok := r.header.kicks[nick]; ok && o.joined <= k.At {
+		if k, ok := r.state.kicks[nick]; ok && o.joined <= k.At {
 			return departure{cause: Kicked, actor: string(k.Actor), reason: k.Reason}, true
 		}
 	}
@@ -204,14 +204,14 @@ func (r *Room) outlawed(o *occupant) (departure, bool) {
 // put writes a field of the header, for the other nodes too.
 func (r *Room) put(key, value string) {
 	key, value = strings.Clone(key), strings.Clone(value)
-	r.header.set(key, value)
+	r.state.set(key, value)
 	r.writes = slices.DeleteFunc(r.writes, func(w room.Write) bool { return w.Key == key })
 	r.writes = append(r.writes, room.Write{Key: key, Value: value})
 }
 
 // putAffiliation gives a person an affiliation.
 func (r *Room) putAffiliation(bare, affiliation string) {
-	if r.header.affiliation(bare) == affiliation {
+	if r.state.affiliation(bare) == affiliation {
 		return
 	}
 	if affiliation == affNone {
@@ -229,7 +229,7 @@ func (r *Room) grant(o *occupant, moderator bool) {
 
 // appoint does so for one nick.
 func (r *Room) appoint(nick string, moderator bool) {
-	if r.header.moderators[nick] != moderator {
+	if r.state.moderators[nick] != moderator {
 		r.put(room.FieldModerator+nick, flagValue(moderator))
 	}
 }
@@ -240,10 +240,10 @@ func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 	for _, nick := range o.nicks() {
 		r.put(room.FieldKick+nick, kick.Value())
 	}
-	for len(r.header.kicks) > maxKicks || len(r.header.kicks) > 1 && r.header.size() > r.cfg.Limits.Header {
+	for len(r.state.kicks) > maxKicks || len(r.state.kicks) > 1 && r.state.size() > r.cfg.Limits.State {
 		oldest := ""
-		for _, nick := range slices.Sorted(maps.Keys(r.header.kicks)) {
-			if oldest == "" || r.header.kicks[nick].At < r.header.kicks[oldest].At {
+		for _, nick := range slices.Sorted(maps.Keys(r.state.kicks)) {
+			if oldest == "" || r.state.kicks[nick].At < r.state.kicks[oldest].At {
 				oldest = nick
 			}
 		}
