@@ -62,7 +62,7 @@ func (c *DownlinkStatus) same(told *DownlinkStatus) bool {
 // condition returns how the line to p does.
 func (p *Participant) condition() DownlinkStatus {
 	c := DownlinkStatus{To: p.id}
-	withLock(&p.down.mu, func() { c.Estimate = p.down.line.Estimate() })
+	withLock(&p.down.mu, func() { c.Estimate = int(p.down.line.Estimate()) })
 	for _, w := range p.wanted {
 		s := p.slot(w.source.name)
 		switch {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 // arrived takes transport-wide feedback.
@@ -14,7 +15,7 @@ func (d *downlink) arrived(body []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before := d.line.Estimate()
+	before := int(d.line.Estimate())
 	if len(body) < 8 || !d.line.OnFeedback(body[8:], rtt, now) {
 		d.counters.MalformedRTCP++
 	}
@@ -30,19 +31,19 @@ func (d *downlink) estimated(bits int, ssrcs []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before, beside := d.line.Estimate(), d.sound()
+	before, beside := int(d.line.Estimate()), d.sound()
 	for ssrc := range slices.Chunk(ssrcs, 4) {
 		if s := d.bySSRC[binary.BigEndian.Uint32(ssrc)]; s != nil && s.kind == room.Audio {
 			beside = 0
 		}
 	}
-	d.line.OnREMB(bits, beside, now)
+	d.line.OnREMB(bwe.Bitrate(bits), bwe.Bitrate(beside), now)
 	d.follow(before, now)
 }
 
 // follow plans at once when the line carries less than before.
 func (d *downlink) follow(before int, now time.Time) {
-	if carries := d.line.Estimate(); carries > 0 && (before == 0 || carries < before) {
+	if carries := int(d.line.Estimate()); carries > 0 && (before == 0 || carries < before) {
 		d.planned = time.Time{}
 		d.plan(now)
 		d.p.gets.stir()

@@ -62,7 +62,8 @@ func (d *downlink) drop(s *slot) {
 
 // repeatRate returns how many bytes a second, and at once, may be sent again.
 func (d *downlink) repeatRate() (rate, burst int) {
-	limit, known := d.line.TargetBitrate()
+	target, known := d.line.TargetBitrate()
+	limit := int(target)
 	if !known {
 		return budgetRate, budgetBurst
 	}
@@ -71,7 +72,8 @@ func (d *downlink) repeatRate() (rate, burst int) {
 
 // release sends what the line has room for at now.
 func (d *downlink) release(now time.Time) {
-	limit, known := d.line.TargetBitrate()
+	target, known := d.line.TargetBitrate()
+	limit := int(target)
 	if !known && len(d.queue) == 0 {
 		d.released = now
 		return

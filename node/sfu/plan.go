@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 const (
@@ -26,7 +27,7 @@ func (d *downlink) assume(bits int) {
 // limit returns how many bits a second there are to share, 0 when there is no limit. An assumed bandwidth only ever lowers it: more
 // than the line carries would break the sound.
 func (d *downlink) limit() int {
-	if carries := d.line.Estimate(); d.assumed == 0 || carries > 0 && carries < d.assumed {
+	if carries := int(d.line.Estimate()); d.assumed == 0 || carries > 0 && carries < d.assumed {
 		return carries
 	}
 	return d.assumed
@@ -59,7 +60,7 @@ func (d *downlink) plan(now time.Time) {
 	for _, s := range pictures {
 		all += s.cost(s.goalOf(mostEncodings))
 	}
-	d.line.SetDemand(all, now)
+	d.line.SetDemand(bwe.Bitrate(all), now)
 	var caps [mostSlots]int
 	for i, s := range pictures {
 		caps[i], s.slower = mostEncodings, 0

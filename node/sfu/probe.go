@@ -43,10 +43,10 @@ func (d *downlink) probe(now time.Time, since time.Duration) {
 // paddingDue returns how many packets of padding are to go now, so long after the last time.
 func (d *downlink) paddingDue(now time.Time, since time.Duration) int {
 	bytes := func(bits int, in time.Duration) int { return int(float64(min(bits, mostPadding)) * in.Seconds() / 8) }
-	if limit := d.line.Estimate(); d.line.UsesREMB() {
+	if limit := int(d.line.Estimate()); d.line.UsesREMB() {
 		d.padding = max(d.padding+bytes(limit, since)-d.spent, -bytes(limit, mostLag/2))
 	} else {
-		d.padding += bytes(d.line.ProbeBitrate(now), since)
+		d.padding += bytes(int(d.line.ProbeBitrate(now)), since)
 	}
 	n := max(d.padding+packet.PaddingSize-1, 0) / packet.PaddingSize
 	d.padding -= n * packet.PaddingSize

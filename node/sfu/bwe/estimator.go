@@ -57,7 +57,7 @@ type Estimator struct {
 
 	limit    float64 // bits a second, 0: none is known
 	received float64 // bits a second, and what the line loses anyway
-	remb     int     // bits a second by the last REMB, 0 while transport-wide feedback comes
+	remb     Bitrate // bits a second by the last REMB, 0 while transport-wide feedback comes
 
 	queue
 	back     bool      // after an outage, by the last feedback
@@ -116,15 +116,15 @@ func (l *Estimator) Loss() (part float64, burst time.Duration) {
 }
 
 // Estimate returns what the line carries in bits a second, 0 when it has shown no limit.
-func (l *Estimator) Estimate() (bits int) { return int(l.limit) }
+func (l *Estimator) Estimate() Bitrate { return Bitrate(l.limit) }
 
 // TargetBitrate returns what may be sent just now in bits a second, and whether the line is known to have a limit. While much stands before it, that is less
 // than it carries.
-func (l *Estimator) TargetBitrate() (bits int, known bool) {
+func (l *Estimator) TargetBitrate() (target Bitrate, known bool) {
 	if l.delay > full {
-		return int(l.limit * drain), l.limit > 0
+		return Bitrate(l.limit * drain), l.limit > 0
 	}
-	return int(l.limit), l.limit > 0
+	return Bitrate(l.limit), l.limit > 0
 }
 
 // Overusing reports whether much stands before the line just now.
@@ -134,9 +134,9 @@ func (l *Estimator) Overusing() bool { return l.delay > full }
 func (l *Estimator) OutageEnded() bool { return l.back }
 
 // SetDemand says how much would be sent over a line without a limit, in bits a second. A limit far above that is forgotten after a while.
-func (l *Estimator) SetDemand(bits int, now time.Time) {
+func (l *Estimator) SetDemand(demand Bitrate, now time.Time) {
 	switch {
-	case l.limit < spare*float64(bits) || l.delay > rising/2:
+	case l.limit < spare*float64(demand) || l.delay > rising/2:
 		l.easy = time.Time{}
 	case l.easy.IsZero():
 		l.easy = now
@@ -147,10 +147,10 @@ func (l *Estimator) SetDemand(bits int, now time.Time) {
 
 // ProbeBitrate returns how much is to be sent beside everything else just now, in bits a second, to find out whether the line carries more. It is
 // for somebody who would send more.
-func (l *Estimator) ProbeBitrate(now time.Time) (bits int) {
+func (l *Estimator) ProbeBitrate(now time.Time) Bitrate {
 	if l.probing {
 		if now.Sub(l.probe) < probeTime && l.delay < l.calm+rising/2 {
-			return int(l.extra)
+			return Bitrate(l.extra)
 		}
 		l.probing = false
 	}
@@ -163,7 +163,7 @@ func (l *Estimator) ProbeBitrate(now time.Time) (bits int) {
 	l.interval = min(2*l.interval, probeLast)
 	l.probe, l.probing, l.tried, l.calm = now, true, l.limit, l.delay
 	l.extra = max(probeTo*l.limit-l.received, 0)
-	return int(l.extra)
+	return Bitrate(l.extra)
 }
 
 // OnFeedback takes the feedback control information of a transport-wide feedback packet, and reports whether it could be read. rtt is the

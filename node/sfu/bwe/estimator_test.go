@@ -14,9 +14,9 @@ import (
 type estimator interface {
 	OnPacketSent(seq uint16, size int, sent uint32)
 	OnFeedback(b []byte, rtt time.Duration, now time.Time) bool
-	TargetBitrate() (bits int, known bool)
-	ProbeBitrate(now time.Time) (bits int)
-	SetDemand(bits int, now time.Time)
+	TargetBitrate() (target Bitrate, known bool)
+	ProbeBitrate(now time.Time) Bitrate
+	SetDemand(demand Bitrate, now time.Time)
 }
 
 // wire is a line with a queue in front, and a sender that follows what an estimator says of it.
@@ -25,18 +25,18 @@ type wire struct {
 	clock    func(time.Duration) // lets time pass for others who look at it
 	now      time.Time
 	rnd      *rand.Rand
-	rate     int           // bits a second that the line carries
+	rate     Bitrate       // bits a second that the line carries
 	queue    int           // bytes that wait at most
 	delay    time.Duration // each way
 	loss     float64
 	jitter   time.Duration // that packets take more, at most; none overtakes another
-	other    int           // bits a second that somebody else sends over it
+	other    Bitrate       // bits a second that somebody else sends over it
 	busy     time.Time
 	seq      uint16
 	recorder *twcc.Recorder
 	arrivals []arriving
 	feedback []arriving
-	offered  int // bits a second that would be sent
+	offered  Bitrate // bits a second that would be sent
 	owed     float64
 	paced    []int
 	tokens   float64
@@ -101,7 +101,7 @@ func (w *wire) run(d time.Duration) {
 		}
 		if !w.now.Before(frame) {
 			frame = frame.Add(time.Second / 30)
-			for left := rate / 8 / 30; left > 0; left -= 1100 {
+			for left := int(rate) / 8 / 30; left > 0; left -= 1100 {
 				w.paced = append(w.paced, min(left, 1100)+40)
 			}
 		}
@@ -139,7 +139,7 @@ func (w *wire) run(d time.Duration) {
 
 // look is how it went since the last one.
 type look struct {
-	rate    int     // bits a second that passed
+	rate    Bitrate // bits a second that passed
 	dropped float64 // part of the packets
 	mean    time.Duration
 	worst   time.Duration // that packets waited
@@ -147,7 +147,7 @@ type look struct {
 
 func (w *wire) look() look {
 	l := look{
-		rate: int(float64(8*w.passed) / w.now.Sub(w.looked).Seconds()), dropped: float64(w.dropped) / float64(max(1, w.sent)),
+		rate: Bitrate(float64(8*w.passed) / w.now.Sub(w.looked).Seconds()), dropped: float64(w.dropped) / float64(max(1, w.sent)),
 		mean: (w.waited / time.Duration(max(1, w.sent-w.dropped))).Round(time.Millisecond), worst: w.worst.Round(time.Millisecond),
 	}
 	w.dropped, w.sent, w.worst, w.passed, w.waited, w.looked = 0, 0, 0, 0, 0, w.now
@@ -204,15 +204,16 @@ func TestLossThatIsNoLimit(t *testing.T) {
 // TestLimits: on lines of several kinds most of the room is used, and little is dropped.
 func TestLimits(t *testing.T) {
 	for name, c := range map[string]struct {
-		rate, queue, other int
-		delay              time.Duration
-		least              float64 // of the rate that is left
+		rate, other Bitrate
+		queue       int
+		delay       time.Duration
+		least       float64 // of the rate that is left
 	}{
-		"short queue":     {1e6, 6_000, 0, 20 * time.Millisecond, 0.5},
-		"long queue":      {1e6, 200_000, 0, 20 * time.Millisecond, 0.7},
-		"far away":        {1e6, 30_000, 0, 150 * time.Millisecond, 0.6},
-		"somebody beside": {2e6, 50_000, 1e6, 30 * time.Millisecond, 0.6},
-		"very thin":       {150_000, 20_000, 0, 40 * time.Millisecond, 0.6},
+		"short queue":     {1e6, 0, 6_000, 20 * time.Millisecond, 0.5},
+		"long queue":      {1e6, 0, 200_000, 20 * time.Millisecond, 0.7},
+		"far away":        {1e6, 0, 30_000, 150 * time.Millisecond, 0.6},
+		"somebody beside": {2e6, 1e6, 50_000, 30 * time.Millisecond, 0.6},
+		"very thin":       {150_000, 0, 20_000, 40 * time.Millisecond, 0.6},
 	} {
 		w := newWire()
 		w.rate, w.queue, w.other, w.delay = c.rate, c.queue, c.other, c.delay

@@ -54,9 +54,9 @@ func (c *congestion) OnFeedback(b []byte, _ time.Duration, _ time.Time) bool {
 	return c.bwe.WriteRTCP(all, nil) == nil
 }
 
-func (c *congestion) TargetBitrate() (int, bool) { return c.bwe.GetTargetBitrate(), true }
-func (c *congestion) ProbeBitrate(time.Time) int { return 0 }
-func (c *congestion) SetDemand(int, time.Time)   {}
+func (c *congestion) TargetBitrate() (Bitrate, bool) { return Bitrate(c.bwe.GetTargetBitrate()), true }
+func (c *congestion) ProbeBitrate(time.Time) Bitrate { return 0 }
+func (c *congestion) SetDemand(Bitrate, time.Time)   {}
 
 // TestBesideGCC: on no line is ours much worse than pion's: by a tenth of the rate, 3 points of what is dropped, or 30 ms.
 func TestBesideGCC(t *testing.T) {

@@ -9,7 +9,7 @@ const (
 
 // OnREMB takes the receiver's own estimate in bits a second (draft-alvestrand-rmcat-remb-03), and the rate of the streams that it is not about.
 // An estimate begins at what happens to arrive, so only one that falls shows a limit.
-func (l *Estimator) OnREMB(bits, beside int, now time.Time) {
+func (l *Estimator) OnREMB(bits, beside Bitrate, now time.Time) {
 	if now.Sub(l.grown) < unheard {
 		return
 	}
