@@ -23,7 +23,7 @@ var engines = map[string]string{
 	"cascade/directory":          "leases run out in virtual time",
 	"cascade/identity":           "what the secret becomes depends on the secret alone",
 	"cascade/link/liveness":      "when a peer is dead is tested to the millisecond",
-	"cascade/notes":              "boards that exchange notes in any order become equal",
+	"cascade/lww":                "maps that merge entries in any order become equal",
 	"cascade/room":               "everyone may import the nouns of a room, so they pull nothing in",
 	"cascade/route":              "which way a source takes is tested over links that come and go in virtual time",
 	"cascade/standby":            "who is asked for a lost session, and when it is forgotten, is tested in virtual time",

@@ -24,14 +24,14 @@ const challengeTTL = 10
 
 // openBoard reads what all nodes of the cluster know, the certificate among it.
 func (n *Node) openBoard() error {
-	notes, err := store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: neighbours{n}, Changed: n.refreshZone, Log: n.log})
+	notes, err := store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: neighbours{n}, OnChange: n.refreshZone, Log: n.log})
 	if err != nil {
 		return err
 	}
 	n.board = notes
 	options := n.cfg.ACMEOptions
 	n.authority = acme.New(acme.Config{
-		Authority: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, Nodes: n.orderers, Expects: n.search.met || len(n.cfg.Join) > 0, Notes: notes, Log: n.log,
+		Directory: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, Nodes: n.orderers, ExpectPeers: n.search.met || len(n.cfg.Join) > 0, Store: notes, Log: n.log,
 		Email: options.Email, Profile: options.Profile, Binding: acme.Binding{KeyID: options.EABID, Key: options.EABKey}, Roots: options.Roots,
 	})
 	if err := n.takeRecords(); err != nil {
@@ -53,7 +53,7 @@ func (n *Node) orderers() []plan.Node {
 		if u, err := url.Parse(m.URL); err == nil && u.Scheme == "https" && net.ParseIP(u.Hostname()) == nil {
 			host = u.Hostname()
 		}
-		all = append(all, plan.Node{Host: host, Name: m.Name, Since: time.UnixMilli(int64(m.Started)), Authority: m.Authority, DNS: m.DNS, Draining: m.Drain})
+		all = append(all, plan.Node{Host: host, Name: m.Name, Started: time.UnixMilli(int64(m.Started)), DirectoryHash: m.Authority, DNS: m.DNS, Draining: m.Drain})
 	}
 	return all
 }
@@ -63,7 +63,7 @@ func (n *Node) orders() uint32 {
 	if n.cfg.Domain == "localhost" {
 		return 0
 	}
-	return plan.Mark(n.cfg.ACME)
+	return plan.HashDirectory(n.cfg.ACME)
 }
 
 // keepBoard exchanges notes and orders certificates until the node stops.
@@ -92,14 +92,14 @@ func (n *Node) certifiedNames() []string {
 // certificate returns what HTTPS shows.
 func (n *Node) certificate() (*cert.Store, error) {
 	if n.cfg.TLSCert != "" {
-		return cert.Files(n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.Domain, n.log)
+		return cert.FromFiles(n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.Domain, n.log)
 	}
 	var addresses []netip.Addr
 	for _, a := range n.cfg.Advertise {
 		addresses = append(addresses, a.Addr())
 	}
 	addresses = append(addresses, n.public.get()...)
-	return cert.Given(n.authority.Certificate, n.folder, []string{n.cfg.Domain, string(n.name) + "." + n.cfg.Domain}, addresses, n.log)
+	return cert.Managed(n.authority.Certificate, n.folder, []string{n.cfg.Domain, string(n.name) + "." + n.cfg.Domain}, addresses, n.log)
 }
 
 // added are the records of the zone beside those of the nodes.

@@ -110,7 +110,7 @@ func TestCertificates(t *testing.T) {
 			t.Errorf("%s: %v, %q", text, err, second.unheeded())
 		}
 	}
-	second.board.Tell(ctx)
+	second.board.Broadcast(ctx)
 	if !mail("post.example.org.")() {
 		t.Error("a record that was changed is not in effect")
 	}

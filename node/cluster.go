@@ -30,13 +30,13 @@ func (n *Node) joinMesh(l listeners) error {
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
 		Domain: n.cfg.Domain, Authority: n.orders(), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
-			if answer, mine := n.board.Do(task); mine {
+			if answer, mine := n.board.Handle(task); mine {
 				return answer
 			}
-			if answer, mine := n.accounts.Do(task); mine {
+			if answer, mine := n.accounts.Handle(task); mine {
 				return answer
 			}
-			return reach.Do(ctx, neighbours{n}, from, task)
+			return reach.Handle(ctx, neighbours{n}, from, task)
 		},
 	}
 	cfg.TURN, cfg.TURNS = n.gossipedTURNPorts(l)

@@ -34,7 +34,7 @@ const (
 func (n *Node) examine(ctx context.Context) doctor.Report {
 	ctx, cancel := context.WithTimeout(ctx, examination)
 	defer cancel()
-	f := doctor.Facts{Domain: n.cfg.Domain, Node: string(n.name), Given: len(n.cfg.Advertise) > 0, Public: address.Public, Certificate: n.certificateFacts(), NoPage: !web.HasPage()}
+	f := doctor.Facts{Domain: n.cfg.Domain, Node: string(n.name), AdvertiseSet: len(n.cfg.Advertise) > 0, IsPublic: address.Public, Certificate: n.certificateFacts(), NoPage: !web.HasPage()}
 	for _, c := range n.edge.Candidates() {
 		f.Addresses = append(f.Addresses, c.Addr.Addr())
 	}
@@ -43,33 +43,33 @@ func (n *Node) examine(ctx context.Context) doctor.Report {
 	wait.Go(func() { f.Clocks = n.clockFacts(ctx) })
 	wait.Go(func() { f.DNS = n.dnsFacts(ctx) })
 	wait.Go(func() { f.Login = n.loginFacts(ctx) })
-	wait.Go(func() { f.Proxy.Visits = n.visits(ctx) })
+	wait.Go(func() { f.Proxy.Probes = n.visits(ctx) })
 	for _, one := range []struct {
 		sign proxy.Observation
-		into *doctor.Sign
-	}{{n.signs.RedirectLoop(), &f.Proxy.Loop}, {n.signs.UntrustedProxy(), &f.Proxy.Ignored}, {n.signs.RejectedOrigin(), &f.Proxy.Alias}} {
-		*one.into = doctor.Sign{At: one.sign.At, From: one.sign.From, URL: one.sign.URL}
+		into *doctor.Incident
+	}{{n.signs.RedirectLoop(), &f.Proxy.RedirectLoop}, {n.signs.UntrustedProxy(), &f.Proxy.UntrustedForwarder}, {n.signs.RejectedOrigin(), &f.Proxy.RefusedOrigin}} {
+		*one.into = doctor.Incident{At: one.sign.At, From: one.sign.From, URL: one.sign.URL}
 	}
-	f.Proxy.TLS = n.signs.LastTLS()
+	f.Proxy.LastTLS = n.signs.LastTLS()
 	f.Proxy.ChannelBlocked = n.channels.LastBlocked()
 	f.Regions = regions{n}.facts()
 	f.Machine = n.machineFacts()
-	f.Told = n.toldFacts()
+	f.Advertised = n.toldFacts()
 	ordering := n.authority.State()
-	f.Ordering = doctor.Ordering{Last: ordering.Last, Next: ordering.Plan}
-	f.Participants, f.Without, f.Vain = n.rooms.Counts().Participants, n.rooms.WithoutMedia(), n.rooms.UnreachableStreak()
+	f.ACME = doctor.ACME{Last: ordering.Last, Next: ordering.Plan}
+	f.Participants, f.WithoutMedia, f.FailedSessions = n.rooms.Counts().Participants, n.rooms.WithoutMedia(), n.rooms.UnreachableStreak()
 	wait.Wait()
 	return doctor.Examine(time.Now(), f)
 }
 
 func (n *Node) machineFacts() doctor.Machine {
 	s := n.machine.State()
-	m := doctor.Machine{NoFiles: s.NoFiles, Set: s.Set, Step: s.Step}
-	if s.Disk != nil {
-		m.Disk = s.Disk.Error()
+	m := doctor.Machine{FilesExhausted: s.FilesExhausted, ClockStepped: s.ClockStepped, ClockStep: s.ClockStep}
+	if s.DiskErr != nil {
+		m.DiskErr = s.DiskErr.Error()
 	}
 	if n.mesh != nil {
-		m.Copy = n.mesh.Copy()
+		m.Clone = n.mesh.Copy()
 	}
 	return m
 }
@@ -86,27 +86,27 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 		if len(n.cfg.Join) == 0 {
 			break
 		}
-		f.Ports.Joins = strings.Join(n.cfg.Join, ", ")
+		f.Ports.Seeds = strings.Join(n.cfg.Join, ", ")
 		if answer, err := n.askSeed(ctx); err != nil {
-			f.Ports.Alone, f.Ports.Lost = false, err.Error()
+			f.Ports.Alone, f.Ports.ProbeErr = false, err.Error()
 		} else {
-			f.Ports.By, f.Ports.Seen = string(answer.From), answer.You
+			f.Ports.Observer, f.Ports.ObservedAddr = string(answer.From), answer.You
 		}
 	case err != nil:
-		f.Ports.Lost = err.Error()
+		f.Ports.ProbeErr = err.Error()
 	}
 	for _, l := range n.mesh.Links() {
 		if l.Alive && l.Wanted {
 			f.Links = append(f.Links, doctor.Link{
-				Node: string(l.Name), Up: l.Control && l.Media, Lacks: l.Lacks, Loss: l.Loss,
+				Node: string(l.Name), Up: l.Control && l.Media, DownReason: l.Lacks, Loss: l.Loss,
 				Carrier: (*doctor.Carrier)(carrierStatus(l.Carrier, n.mesh.Shed(l.Name))),
 			})
 		}
 	}
-	f.Ports.Own = slices.Concat(n.own(), n.addressing.current().Assigned())
+	f.Ports.LocalAddrs = slices.Concat(n.own(), n.addressing.current().Assigned())
 	for k, o := range opinions {
 		if k == 0 {
-			f.Ports.By, f.Ports.Seen = string(o.by), o.seen
+			f.Ports.Observer, f.Ports.ObservedAddr = string(o.by), o.seen
 		}
 		for i, r := range o.ports { // all were asked for the same ones
 			if k == 0 {
@@ -114,10 +114,10 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 			}
 			p := &f.Ports.All[i]
 			if r.err == "" {
-				p.Reached = append(p.Reached, string(o.by))
+				p.ReachedBy = append(p.ReachedBy, string(o.by))
 				continue
 			}
-			p.Missed, p.Err, p.Foreign = append(p.Missed, string(o.by)), r.err, strings.Contains(r.err, "refused") || r.err == reach.ErrOther.Error()
+			p.MissedBy, p.Err, p.OtherHost = append(p.MissedBy, string(o.by)), r.err, strings.Contains(r.err, "refused") || r.err == reach.ErrOtherHost.Error()
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (n *Node) askSeed(ctx context.Context) (member.Answer, error) {
 // clockOf compares clocks: the answer was written at some time between the question and its arrival.
 func clockOf(node string, began time.Time, answer member.Answer) doctor.Clock {
 	c := doctor.Clock{Node: node, Tolerance: answer.Received.Sub(began) / 2}
-	c.Ahead = time.UnixMilli(answer.Clock).Sub(began.Add(c.Tolerance))
+	c.Offset = time.UnixMilli(answer.Clock).Sub(began.Add(c.Tolerance))
 	return c
 }
 
@@ -175,18 +175,18 @@ func (n *Node) certificateFacts() doctor.Certificate {
 		return doctor.Certificate{Off: true}
 	}
 	chain := n.certs.Current()
-	c := doctor.Certificate{Begins: chain.Leaf.NotBefore, Ends: chain.Leaf.NotAfter, SelfSigned: n.cfg.TLSCert == "", Names: chain.Leaf.DNSNames}
+	c := doctor.Certificate{NotBefore: chain.Leaf.NotBefore, NotAfter: chain.Leaf.NotAfter, SelfSigned: n.cfg.TLSCert == "", Names: chain.Leaf.DNSNames}
 	if c.SelfSigned && chain == n.authority.Certificate() {
-		c.SelfSigned, c.Given = false, true
+		c.SelfSigned, c.FromACME = false, true
 	}
 	for _, name := range n.certifiedNames() {
 		if name == string(n.name)+".localhost" || chain.Leaf.VerifyHostname(name) == nil {
 			continue
 		}
-		c.Misses = append(c.Misses, name)
+		c.MissingNames = append(c.MissingNames, name)
 	}
 	if cert.LacksChain(chain) {
-		c.Lacks = chain.Leaf.Issuer.CommonName
+		c.MissingIssuer = chain.Leaf.Issuer.CommonName
 		return c
 	}
 	others := x509.NewCertPool()
@@ -198,25 +198,25 @@ func (n *Node) certificateFacts() doctor.Certificate {
 	if _, err := chain.Leaf.Verify(x509.VerifyOptions{Intermediates: others}); err != nil {
 		c.Untrusted = err.Error()
 		if len(chain.Certificate) == 1 && chain.Leaf.Issuer.String() != chain.Leaf.Subject.String() {
-			c.Signer = chain.Leaf.Issuer.CommonName
+			c.UnknownIssuer = chain.Leaf.Issuer.CommonName
 		}
 	}
 	return c
 }
 
 func (n *Node) dnsFacts(ctx context.Context) doctor.DNS {
-	f := doctor.DNS{Serves: n.dns != nil, Unheeded: n.unheeded(), Own: map[string]string{}}
+	f := doctor.DNS{Serves: n.dns != nil, RecordsErr: n.unheeded(), SelfTest: map[string]string{}}
 	for _, node := range n.zoneNodes() {
-		f.Living = append(append(f.Living, node.IPv4...), node.IPv6...)
+		f.NodeAddresses = append(append(f.NodeAddresses, node.IPv4...), node.IPv6...)
 		if len(node.NameServer) > 0 {
 			f.Nodes = append(f.Nodes, node.Name+"."+n.cfg.Domain)
 		}
 	}
-	f.Dead = make(map[netip.Addr]string)
+	f.DeadNodes = make(map[netip.Addr]string)
 	for _, m := range n.members() {
 		if m.State != member.Alive {
 			for _, ip := range reachable(m.Meta) {
-				f.Dead[ip] = string(m.Name)
+				f.DeadNodes[ip] = string(m.Name)
 			}
 		}
 	}
@@ -237,9 +237,9 @@ func (n *Node) dnsFacts(ctx context.Context) doctor.DNS {
 				reply, err := dns.Ask(ctx, network, at, n.cfg.Domain, zone.TypeSOA)
 				switch {
 				case err != nil:
-					f.Own[network] = err.Error()
+					f.SelfTest[network] = err.Error()
 				case !reply.Authoritative:
-					f.Own[network] = "somebody else answers at " + at.String()
+					f.SelfTest[network] = "somebody else answers at " + at.String()
 				}
 			}
 		}

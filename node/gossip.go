@@ -133,7 +133,7 @@ func (n *Node) gossipReachedBy(ctx context.Context, m member.Member, mesh []neti
 	gossiped := address.IPs(n.self().Link)
 	for _, ip := range mesh {
 		if ip == seen || slices.Contains(gossiped, ip) { // a member tries no others
-			ports = append(ports, port{probe: reach.Probe{Kind: reach.TCP, Owner: reach.Members, Addr: netip.AddrPortFrom(ip, n.mesh.Addr().Port())}})
+			ports = append(ports, port{probe: reach.Probe{Kind: reach.TCP, Owner: reach.OwnerGossip, Addr: netip.AddrPortFrom(ip, n.mesh.Addr().Port())}})
 		}
 	}
 	found, err := n.askReachOf(ctx, m, ports)

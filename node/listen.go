@@ -103,12 +103,12 @@ func (n *Node) limit(l net.Listener, most int) net.Listener {
 // the one for browsers. Authorities that want to know whose the domain is get their answer.
 func (n *Node) provable(c *tls.Config) *tls.Config {
 	usual := c.GetCertificate
-	c.NextProtos = append(c.NextProtos, acme.Protocol)
+	c.NextProtos = append(c.NextProtos, acme.ALPNProtocol)
 	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		if way := n.way.Load(); way != nil && hello.ServerName == string(n.name) {
 			return way.Certificate()
 		}
-		if answer := n.authority.Answer(hello); answer != nil {
+		if answer := n.authority.ChallengeCertificate(hello); answer != nil {
 			return answer, nil
 		}
 		return usual(hello)

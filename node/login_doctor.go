@@ -12,7 +12,7 @@ func (n *Node) SetLoginPending(why string) { n.loginPending.Store(&why) }
 func (n *Node) loginFacts(ctx context.Context) []doctor.LoginProbe {
 	var all []doctor.LoginProbe
 	warn := func(kind, name, problem, remedy string) {
-		all = append(all, doctor.LoginProbe{Kind: kind, Server: name, Err: problem, Remedy: remedy, Doubt: true})
+		all = append(all, doctor.LoginProbe{Kind: kind, Server: name, Err: problem, Remedy: remedy, Inconclusive: true})
 	}
 	if why := n.loginPending.Load(); why != nil && *why != "" {
 		warn("settings file", n.cfg.File, "its login is not in effect: "+*why, "correct the file before the node restarts, or restart it if the file is right")

@@ -21,7 +21,7 @@ func TestDoctorTriesLoginServers(t *testing.T) {
 		provider.Start(t).URL, broken.URL))
 	report := n.examine(t.Context())
 	checks := slices.DeleteFunc(report.Checks, func(c doctor.Check) bool { return c.Area != "login" })
-	if len(checks) != 2 || checks[0].Status != doctor.OK || checks[1].Status != doctor.Fail || checks[1].Do == "" || report.Status != doctor.Fail {
+	if len(checks) != 2 || checks[0].Status != doctor.OK || checks[1].Status != doctor.Fail || checks[1].Remedy == "" || report.Status != doctor.Fail {
 		t.Errorf("%s: %+v", report.Status, checks)
 	}
 }

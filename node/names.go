@@ -176,8 +176,8 @@ func lookUp(ctx context.Context, host string, resolve resolver) (l address.Looku
 }
 
 // toldFacts returns what the doctor needs to know of the addresses and names that are told.
-func (n *Node) toldFacts() doctor.Told {
-	f := doctor.Told{Site: n.ownSite(), Cluster: len(n.living()) > 1}
+func (n *Node) toldFacts() doctor.Advertised {
+	f := doctor.Advertised{Site: n.ownSite(), HasPeers: len(n.living()) > 1}
 	if n.relay != nil {
 		f.TURN, f.TURNS = n.plan().TURN, f.Site.TURNS(n.relay.tls, n.covers(f.Site))
 	}
@@ -188,7 +188,7 @@ func (n *Node) toldFacts() doctor.Told {
 	for _, l := range n.mesh.Links() {
 		for _, m := range members {
 			if m.Name == l.Name && l.Alive && !address.Public(m.Addr.Addr()) && address.Public(l.Addr.Addr()) {
-				f.Split = append(f.Split, doctor.Split{Node: string(m.Name), Gossip: m.Addr.Addr(), Link: l.Addr.Addr().Unmap(), Dead: m.State == member.Dead})
+				f.Mismatches = append(f.Mismatches, doctor.AddressMismatch{Node: string(m.Name), Gossip: m.Addr.Addr(), Link: l.Addr.Addr().Unmap(), Dead: m.State == member.Dead})
 			}
 		}
 	}

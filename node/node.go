@@ -70,11 +70,11 @@ type Node struct {
 	key       identity.Key
 	folder    *data.Folder
 	files     *watch.Watcher
-	board     *store.Keeper
+	board     *store.Store
 	authority *acme.Service
 	login     *login.Service
 	accounts  *mirror.Mirror
-	machine   *machine.Watch
+	machine   *machine.Monitor
 	mesh      *mesh.Mesh                // nil when it is off
 	way       atomic.Pointer[mesh.Mesh] // the same for those who ask while it starts
 	opened    listeners

@@ -166,7 +166,7 @@ func (n *Node) answersAt(ctx context.Context, told []netip.Addr) (here []netip.A
 		})
 		asking.Go(func() {
 			at := netip.AddrPortFrom(ip.Unmap(), n.edge.Addr().Port())
-			media[i] = reach.Path(ctx, at, way.LocalCredentials().Ufrag, way.LocalCredentials().Pwd) == nil
+			media[i] = reach.CheckICE(ctx, at, way.LocalCredentials().Ufrag, way.LocalCredentials().Pwd) == nil
 		})
 	}
 	asking.Wait()

@@ -39,7 +39,7 @@ type port struct {
 }
 
 // owners say how others find out whether a port is this node's.
-var owners = map[string]reach.Owner{"http TCP": reach.Pages, "https TCP": reach.Secured, "mesh TCP": reach.Members}
+var owners = map[string]reach.Owner{"http TCP": reach.OwnerHTTP, "https TCP": reach.OwnerHTTPS, "mesh TCP": reach.OwnerGossip}
 
 // opinion is what another node found of this one.
 type opinion struct {
@@ -154,7 +154,7 @@ func (n *Node) askable() []member.Member {
 func (n *Node) askReachOf(ctx context.Context, one member.Member, ports []port) (opinion, error) {
 	ctx, cancel := context.WithTimeout(ctx, reachTime)
 	defer cancel()
-	task := reach.Task{From: n.name}
+	task := reach.Request{From: n.name}
 	for i := range ports {
 		p := &ports[i].probe
 		if p.Kind == reach.ICE {
@@ -175,7 +175,7 @@ func (n *Node) askReachOf(ctx context.Context, one member.Member, ports []port) 
 	if err != nil {
 		return opinion{}, err
 	}
-	var done reach.Done
+	var done reach.Response
 	if err := json.Unmarshal(answer.Done, &done); err != nil || len(done.Results) != len(ports) {
 		return opinion{}, fmt.Errorf("ask %s: it does not say what it reaches", one.Name)
 	}
@@ -248,20 +248,20 @@ func (c neighbours) Addresses(name identity.Name) []netip.Addr {
 	return all
 }
 
-// Gossips asks a member by UDP gossip.
-func (c neighbours) Gossips(name identity.Name) bool {
+// PingGossip asks a member by UDP gossip.
+func (c neighbours) PingGossip(name identity.Name) bool {
 	m, way, ok := c.member(name)
 	return ok && way.Reaches(m)
 }
 
-// Who asks the node whose gossip is at an address for its name.
-func (c neighbours) Who(ctx context.Context, at netip.AddrPort) (identity.Name, error) {
+// Identify asks the node whose gossip is at an address for its name.
+func (c neighbours) Identify(ctx context.Context, at netip.AddrPort) (identity.Name, error) {
 	answer, err := member.Ask(ctx, member.Sockets{}, c.n.cfg.Secret, at, member.Question{From: c.n.name})
 	return answer.From, err
 }
 
-// Hears reports whether heartbeats go both ways.
-func (c neighbours) Hears(name identity.Name) bool {
+// LinkUp reports whether heartbeats go both ways.
+func (c neighbours) LinkUp(name identity.Name) bool {
 	_, way, ok := c.member(name)
 	return ok && way.Hears(name)
 }

@@ -26,7 +26,7 @@ func TestRecordsChangedLastCount(t *testing.T) {
 		folders[name] = folder
 	}
 	log := slog.New(slog.DiscardHandler)
-	notes, err := store.Open(store.Config{Self: "a", Folder: folders["notes"], Changed: func() {}, Log: log})
+	notes, err := store.Open(store.Config{Self: "a", Folder: folders["notes"], OnChange: func() {}, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -98,8 +98,8 @@ func (g regions) facts() doctor.Regions {
 			f.Digest = m.Bindings
 		}
 		f.Nodes = append(f.Nodes, doctor.RegionNode{
-			Name: string(m.Name), Region: m.Region, Digest: m.Bindings, Old: !m.Self && m.Newest < wire.BindingsVersion,
-			Gone: m.State == member.Dead || m.State == member.Left, Open: m.State == member.Alive && !m.Drain,
+			Name: string(m.Name), Region: m.Region, Digest: m.Bindings, Legacy: !m.Self && m.Newest < wire.BindingsVersion,
+			Gone: m.State == member.Dead || m.State == member.Left, Accepting: m.State == member.Alive && !m.Drain,
 		})
 	}
 	return f

@@ -24,27 +24,27 @@ const (
 )
 
 // visits returns what browsers meet at the names that the operator gave to the meeting, where a proxy is between them and the nodes.
-func (n *Node) visits(ctx context.Context) []doctor.Visit {
+func (n *Node) visits(ctx context.Context) []doctor.SiteProbe {
 	sites := n.sites()
-	all := make([]doctor.Visit, len(sites))
+	all := make([]doctor.SiteProbe, len(sites))
 	var visiting sync.WaitGroup
 	for i, site := range sites {
 		visiting.Go(func() {
 			if !n.proxied(ctx, site) {
 				return
 			}
-			found, err := httpprobe.Site(ctx, site, proxySilence)
+			found, err := httpprobe.Probe(ctx, site, proxySilence)
 			if err != nil {
 				n.log.Debug("visit the own site", "error", err)
 			}
-			all[i] = doctor.Visit{
-				Site: site, Loop: found.Loop, Ours: found.Domain == n.cfg.Domain, Untrusted: found.Untrusted, Socket: found.Socket, Upgrade: found.Upgrade, Cut: found.Cut,
+			all[i] = doctor.SiteProbe{
+				Site: site, RedirectLoop: found.RedirectLoop, IsCluster: found.Domain == n.cfg.Domain, Untrusted: found.Untrusted, WebSocketURL: found.WebSocketURL, UpgradeStatus: found.UpgradeStatus, IdleTimeout: found.IdleTimeout,
 				ChannelBlocked: found.ChannelBlocked,
 			}
 		})
 	}
 	visiting.Wait()
-	return slices.DeleteFunc(all, func(v doctor.Visit) bool { return v.Site == "" })
+	return slices.DeleteFunc(all, func(v doctor.SiteProbe) bool { return v.Site == "" })
 }
 
 // sites are the origins by which people open the page, as far as the operator gave their names.

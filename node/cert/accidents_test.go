@@ -163,8 +163,8 @@ func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
 			if err := os.WriteFile(keyFile, c.key, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			verdict, err := Examine(certFile, keyFile, "a.example")
-			found := verdict.Flaws
+			verdict, err := Inspect(certFile, keyFile, "a.example")
+			found := verdict.Problems
 			if err != nil {
 				found = []string{err.Error()}
 			}
@@ -173,7 +173,7 @@ func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
 				t.Errorf("found %q, want %q", found, want)
 			}
 			var log strings.Builder
-			s, err := Files(certFile, keyFile, "a.example", slog.New(slog.NewTextHandler(&log, nil)))
+			s, err := FromFiles(certFile, keyFile, "a.example", slog.New(slog.NewTextHandler(&log, nil)))
 			if err == nil && strings.Contains(log.String(), "refuse") != (want != "") {
 				t.Errorf("log at the start: %s", log.String())
 			}

@@ -170,7 +170,7 @@ func pair(t *testing.T, folder, name string, when time.Time) (certFile, keyFile 
 func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 	folder, c := t.TempDir(), &clock{time.Now()}
 	certFile, keyFile := pair(t, folder, "one.example", c.t)
-	s, err := Files(certFile, keyFile, "", quiet)
+	s, err := FromFiles(certFile, keyFile, "", quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Files(c.cert, c.key, "one.example", quiet); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := FromFiles(c.cert, c.key, "one.example", quiet); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want one with %q", err, c.want)
 			}
 		})
@@ -242,7 +242,7 @@ func TestOddCertificatesAreNamed(t *testing.T) {
 	certFile, keyFile := pair(t, t.TempDir(), "one.example", time.Now())
 	for domain, warns := range map[string]bool{"one.example": false, "other.example": true} {
 		var log strings.Builder
-		if _, err := Files(certFile, keyFile, domain, slog.New(slog.NewTextHandler(&log, nil))); err != nil {
+		if _, err := FromFiles(certFile, keyFile, domain, slog.New(slog.NewTextHandler(&log, nil))); err != nil {
 			t.Fatal(err)
 		}
 		if strings.Contains(log.String(), "other names") != warns {

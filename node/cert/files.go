@@ -15,9 +15,9 @@ import (
 // largest bounds a PEM file: a chain and a key take a few kilobytes.
 const largest = 1 << 20
 
-// Files returns the certificate of two PEM files: a certificate with its chain, and its key. They may be one file. The
+// FromFiles returns the certificate of two PEM files: a certificate with its chain, and its key. They may be one file. The
 // error names the file and what is wrong with it. A certificate that clients would refuse is used all the same and logged.
-func Files(certFile, keyFile, domain string, log *slog.Logger) (*Store, error) {
+func FromFiles(certFile, keyFile, domain string, log *slog.Logger) (*Store, error) {
 	s, err := open(&files{cert: certFile, key: keyFile, domain: domain, log: log}, time.Now, log)
 	if err != nil {
 		return nil, err

@@ -13,23 +13,23 @@ import (
 	"time"
 )
 
-// Verdict is what is to be known of a certificate before it is used.
-type Verdict struct {
-	Flaws   []string // why clients would refuse it
-	Begins  time.Time
-	Ends    time.Time
-	NoNodes bool // it is for the domain, and not for the names of nodes below it
+// Inspection is what is to be known of a certificate before it is used.
+type Inspection struct {
+	Problems       []string // why clients would refuse it
+	NotBefore      time.Time
+	NotAfter       time.Time
+	LacksNodeNames bool // it is for the domain, and not for the names of nodes below it
 }
 
-// Examine reads two PEM files like Files and says what is wrong with the certificate. The domain is "" when it is not known yet.
-func Examine(certFile, keyFile, domain string) (Verdict, error) {
+// Inspect reads two PEM files like Files and says what is wrong with the certificate. The domain is "" when it is not known yet.
+func Inspect(certFile, keyFile, domain string) (Inspection, error) {
 	c, err := load(certFile, keyFile)
 	if err != nil {
-		return Verdict{}, err
+		return Inspection{}, err
 	}
-	return Verdict{
-		Flaws: flaws(c, domain, time.Now()), Begins: c.Leaf.NotBefore, Ends: c.Leaf.NotAfter,
-		NoNodes: domain != "" && c.Leaf.VerifyHostname(domain) == nil && c.Leaf.VerifyHostname("node."+domain) != nil,
+	return Inspection{
+		Problems: flaws(c, domain, time.Now()), NotBefore: c.Leaf.NotBefore, NotAfter: c.Leaf.NotAfter,
+		LacksNodeNames: domain != "" && c.Leaf.VerifyHostname(domain) == nil && c.Leaf.VerifyHostname("node."+domain) != nil,
 	}, nil
 }
 

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Given returns the certificate that latest gives, and the node's own (see [SelfSigned]) as long as that is nil.
-func Given(latest func() *tls.Certificate, folder Folder, names []string, addresses []netip.Addr, log *slog.Logger) (*Store, error) {
+// Managed returns the certificate that latest gives, and the node's own (see [SelfSigned]) as long as that is nil.
+func Managed(latest func() *tls.Certificate, folder Folder, names []string, addresses []netip.Addr, log *slog.Logger) (*Store, error) {
 	s, err := open(&given{latest: latest, own: newSigner(folder, names, addresses, log)}, time.Now, log)
 	if err != nil {
 		return nil, err

@@ -38,7 +38,7 @@ type Check struct {
 	Area   string `json:"area"`
 	Status Status `json:"status"`
 	Text   string `json:"text"`
-	Do     string `json:"do,omitempty"` // what would help; "" when nothing is to be done
+	Remedy string `json:"do,omitempty"` // what would help; "" when nothing is to be done
 }
 
 // Report is all of them.
@@ -57,20 +57,20 @@ type Facts struct {
 	Ports Ports
 	Links []Link
 
-	Participants int // that the node serves
-	Without      int // of them, who should have sound and pictures and have none
-	Vain         int // media sessions that nothing ever came to, since the last one that stood
+	Participants   int // that the node serves
+	WithoutMedia   int // of them, who should have sound and pictures and have none
+	FailedSessions int // media sessions that nothing ever came to, since the last one that stood
 
-	Addresses []netip.Addr // that clients are told, the best first
-	Given     bool         // by the operator
-	Public    func(netip.Addr) bool
-	Told      Told
+	Addresses    []netip.Addr // that clients are told, the best first
+	AdvertiseSet bool         // by the operator
+	IsPublic     func(netip.Addr) bool
+	Advertised   Advertised
 
 	Clocks []Clock
 	Login  []LoginProbe
 
 	Certificate Certificate
-	Ordering    Ordering
+	ACME        ACME
 	DNS         DNS
 	Proxy       Proxy
 	Machine     Machine
@@ -80,24 +80,24 @@ type Facts struct {
 // Clock is how far the clock of another node is ahead of the own one, give or take.
 type Clock struct {
 	Node      string
-	Ahead     time.Duration
+	Offset    time.Duration
 	Tolerance time.Duration
 	Err       string
 }
 
 // DNS is how the domain is found.
 type DNS struct {
-	Serves    bool
-	Port      uint16
-	Own       map[string]string // by protocol: what is wrong with the own answers, "" for nothing
-	Unheeded  string            // why the records of --records do not count, "" when they do
-	Servers   []string          // names that the rest of the world says serve the domain
-	ServerErr string
-	Addresses []netip.Addr // that the rest of the world gets for the domain
-	LookupErr string
-	Nodes     []string              // names of nodes that serve DNS, with the domain
-	Living    []netip.Addr          // addresses of all nodes
-	Dead      map[netip.Addr]string // nodes that were at an address and do not answer
+	Serves        bool
+	Port          uint16
+	SelfTest      map[string]string // by protocol: what is wrong with the own answers, "" for nothing
+	RecordsErr    string            // why the records of --records do not count, "" when they do
+	Servers       []string          // names that the rest of the world says serve the domain
+	ServerErr     string
+	Addresses     []netip.Addr // that the rest of the world gets for the domain
+	LookupErr     string
+	Nodes         []string              // names of nodes that serve DNS, with the domain
+	NodeAddresses []netip.Addr          // addresses of all nodes
+	DeadNodes     map[netip.Addr]string // nodes that were at an address and do not answer
 }
 
 // Limits of what is well.
@@ -128,7 +128,7 @@ func page(_ time.Time, f Facts) []Check {
 	if !f.NoPage {
 		return nil
 	}
-	return []Check{{Status: Fail, Text: "this program holds no page: browsers get an error", Do: "build it with `make build`, which puts the page inside"}}
+	return []Check{{Status: Fail, Text: "this program holds no page: browsers get an error", Remedy: "build it with `make build`, which puts the page inside"}}
 }
 
 func addresses(_ time.Time, f Facts) []Check {
@@ -139,20 +139,20 @@ func addresses(_ time.Time, f Facts) []Check {
 	told := "clients are told " + strings.Join(texts, ", ")
 	switch {
 	case len(f.Addresses) == 0:
-		return []Check{{Status: Fail, Text: "clients are told no address", Do: "give --advertise"}}
-	case f.Given, slices.ContainsFunc(f.Addresses, f.Public):
+		return []Check{{Status: Fail, Text: "clients are told no address", Remedy: "give --advertise"}}
+	case f.AdvertiseSet, slices.ContainsFunc(f.Addresses, f.IsPublic):
 		return []Check{{Status: OK, Text: told}}
 	case !slices.ContainsFunc(f.Addresses, func(ip netip.Addr) bool { return !ip.IsLoopback() }):
 		status, do := OK, ""
 		if f.Domain != localhost {
 			status, do = Fail, "let --media listen on every address (:10000), or give --advertise"
 		}
-		return []Check{{Status: status, Text: told + ": only this machine reaches it", Do: do}}
+		return []Check{{Status: status, Text: told + ": only this machine reaches it", Remedy: do}}
 	case f.Domain == localhost, f.Ports.elsewhere(),
 		slices.ContainsFunc(f.DNS.Addresses, func(ip netip.Addr) bool { return slices.Contains(f.Addresses, ip) }): // the domain is for that network
 		return []Check{{Status: OK, Text: told + ": only its own network reaches it"}}
 	}
-	return []Check{{Status: Warn, Text: told + ": only its own network reaches it", Do: "give --advertise with the public address if clients come from elsewhere"}}
+	return []Check{{Status: Warn, Text: told + ": only its own network reaches it", Remedy: "give --advertise with the public address if clients come from elsewhere"}}
 }
 
 const localhost = "localhost"
@@ -163,19 +163,19 @@ func clock(_ time.Time, f Facts) []Check {
 	}
 	var all []Check
 	for _, c := range f.Clocks {
-		off := max(0, c.Ahead.Abs()-c.Tolerance)
+		off := max(0, c.Offset.Abs()-c.Tolerance)
 		side := "ahead"
-		if c.Ahead < 0 {
+		if c.Offset < 0 {
 			side = "behind"
 		}
-		switch text := fmt.Sprintf("%s is %s by %v (within %v)", c.Node, side, c.Ahead.Abs().Round(time.Millisecond), c.Tolerance.Round(time.Millisecond)); {
-		case c.Err != "" && (f.Ports.Lost != "" || slices.ContainsFunc(astray(f), func(s Split) bool { return s.Node == c.Node })): // which says the same
+		switch text := fmt.Sprintf("%s is %s by %v (within %v)", c.Node, side, c.Offset.Abs().Round(time.Millisecond), c.Tolerance.Round(time.Millisecond)); {
+		case c.Err != "" && (f.Ports.ProbeErr != "" || slices.ContainsFunc(astray(f), func(s AddressMismatch) bool { return s.Node == c.Node })): // which says the same
 		case c.Err != "":
-			all = append(all, Check{Status: Warn, Text: c.Node + " takes no question from this node: " + c.Err, Do: "let TCP in at the port of its --mesh; atoll doctor there says more"})
+			all = append(all, Check{Status: Warn, Text: c.Node + " takes no question from this node: " + c.Err, Remedy: "let TCP in at the port of its --mesh; atoll doctor there says more"})
 		case off >= clockFail:
-			all = append(all, Check{Status: Fail, Text: text + ": nodes refuse each other", Do: "run NTP at both, e.g. systemd-timesyncd or chrony"})
+			all = append(all, Check{Status: Fail, Text: text + ": nodes refuse each other", Remedy: "run NTP at both, e.g. systemd-timesyncd or chrony"})
 		case off >= clockWarn:
-			all = append(all, Check{Status: Warn, Text: text, Do: "run NTP at both, e.g. systemd-timesyncd or chrony"})
+			all = append(all, Check{Status: Warn, Text: text, Remedy: "run NTP at both, e.g. systemd-timesyncd or chrony"})
 		default:
 			all = append(all, Check{Status: OK, Text: text})
 		}

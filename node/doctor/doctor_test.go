@@ -17,16 +17,16 @@ func healthy() Facts {
 	public := netip.MustParseAddr("192.0.2.1")
 	return Facts{
 		Domain: "meet.example.org", Node: "ubiig7mfa4",
-		Ports: Ports{Own: []netip.Addr{public}, Seen: public, By: "abcdefghij", All: []Port{
-			{Name: "media", Protocol: "UDP", Flag: "--media", Addr: netip.AddrPortFrom(public, 10000), Reached: []string{"abcdefghij"}},
+		Ports: Ports{LocalAddrs: []netip.Addr{public}, ObservedAddr: public, Observer: "abcdefghij", All: []Port{
+			{Name: "media", Protocol: "UDP", Flag: "--media", Addr: netip.AddrPortFrom(public, 10000), ReachedBy: []string{"abcdefghij"}},
 		}},
 		Links:     []Link{{Node: "abcdefghij", Up: true}},
-		Addresses: []netip.Addr{public}, Public: func(ip netip.Addr) bool { return !ip.IsPrivate() && !ip.IsLoopback() },
-		Clocks:      []Clock{{Node: "abcdefghij", Ahead: 30 * time.Millisecond, Tolerance: 10 * time.Millisecond}},
-		Certificate: Certificate{Ends: noon.Add(60 * 24 * time.Hour)},
+		Addresses: []netip.Addr{public}, IsPublic: func(ip netip.Addr) bool { return !ip.IsPrivate() && !ip.IsLoopback() },
+		Clocks:      []Clock{{Node: "abcdefghij", Offset: 30 * time.Millisecond, Tolerance: 10 * time.Millisecond}},
+		Certificate: Certificate{NotAfter: noon.Add(60 * 24 * time.Hour)},
 		DNS: DNS{
-			Serves: true, Port: 53, Own: map[string]string{}, Servers: []string{"Ubiig7mfa4.meet.example.org"}, Addresses: []netip.Addr{public},
-			Nodes: []string{"ubiig7mfa4.meet.example.org"}, Living: []netip.Addr{public},
+			Serves: true, Port: 53, SelfTest: map[string]string{}, Servers: []string{"Ubiig7mfa4.meet.example.org"}, Addresses: []netip.Addr{public},
+			Nodes: []string{"ubiig7mfa4.meet.example.org"}, NodeAddresses: []netip.Addr{public},
 		},
 	}
 }
@@ -34,7 +34,7 @@ func healthy() Facts {
 // dies has the domain lead to a dead node, after some of those that live.
 func dies(f *Facts, living int) {
 	dead := netip.MustParseAddr("198.51.100.1")
-	f.DNS.Addresses, f.DNS.Dead = append(f.DNS.Addresses[:living:living], dead), map[netip.Addr]string{dead: "x"}
+	f.DNS.Addresses, f.DNS.DeadNodes = append(f.DNS.Addresses[:living:living], dead), map[netip.Addr]string{dead: "x"}
 }
 
 func TestAHealthyNode(t *testing.T) {
@@ -43,7 +43,7 @@ func TestAHealthyNode(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	for _, c := range r.Checks {
-		if c.Status != OK || c.Do != "" || c.Text == "" {
+		if c.Status != OK || c.Remedy != "" || c.Text == "" {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -58,8 +58,8 @@ func TestWhatIsFound(t *testing.T) {
 		text, do string
 	}{
 		"no page":                 {func(f *Facts) { f.NoPage = true }, "page", Fail, "no page", "make build"},
-		"nobody tries":            {func(f *Facts) { f.Ports.Lost = "refused" }, "ports", Warn, "refused", ""},
-		"a narrow path":           {func(f *Facts) { f.Links[0] = Link{Node: "x", Lacks: "packets of 1200 bytes do not"} }, "links", Fail, "at x: packets of 1200", "1280"},
+		"nobody tries":            {func(f *Facts) { f.Ports.ProbeErr = "refused" }, "ports", Warn, "refused", ""},
+		"a narrow path":           {func(f *Facts) { f.Links[0] = Link{Node: "x", DownReason: "packets of 1200 bytes do not"} }, "links", Fail, "at x: packets of 1200", "1280"},
 		"loss without repair":     {func(f *Facts) { f.Links[0].Loss = 0.02 }, "links", Warn, "loses 2.0 %", "upgrade"},
 		"a lossy link":            {func(f *Facts) { f.Links[0].Carrier = &Carrier{LossBeforeRepair: 0.2, LossAfterRepair: 0.003} }, "links", Warn, "20.0 % before repair and 0.3 % after", "mtr"},
 		"a congested link":        {func(f *Facts) { f.Links[0].Carrier = &Carrier{Estimate: 1e6, ShedLayers: 9, ShedBitrate: 8.5e6} }, "links", Warn, "8.5 Mbit/s shed (layers: 9", "bandwidth"},
@@ -68,74 +68,76 @@ func TestWhatIsFound(t *testing.T) {
 		"private":                 {func(f *Facts) { f.Addresses = []netip.Addr{private} }, "addresses", Warn, "own network", "--advertise"},
 		"private, no domain":      {func(f *Facts) { f.Addresses, f.Domain = []netip.Addr{private}, "localhost" }, "addresses", OK, "own network", ""},
 		"an own network's domain": {func(f *Facts) { f.Addresses, f.DNS.Addresses = []netip.Addr{private}, []netip.Addr{private} }, "addresses", OK, "own network", ""},
-		"private, as told":        {func(f *Facts) { f.Addresses, f.Given = []netip.Addr{private}, true }, "addresses", OK, "10.0.0.5", ""},
+		"private, as told":        {func(f *Facts) { f.Addresses, f.AdvertiseSet = []netip.Addr{private}, true }, "addresses", OK, "10.0.0.5", ""},
 		"loopback":                {func(f *Facts) { f.Addresses = []netip.Addr{loopback} }, "addresses", Fail, "only this machine", "--media"},
 		"loopback, no domain":     {func(f *Facts) { f.Addresses, f.Domain = []netip.Addr{loopback}, "localhost" }, "addresses", OK, "only this machine", ""},
-		"a clock":                 {func(f *Facts) { f.Clocks[0].Ahead = -5 * time.Second }, "clock", Warn, "behind by 5s", "NTP"},
-		"a wrong clock":           {func(f *Facts) { f.Clocks[0].Ahead = 2 * time.Minute }, "clock", Fail, "refuse", "NTP"},
-		"a slow answer":           {func(f *Facts) { f.Clocks[0] = Clock{Node: "x", Ahead: 3 * time.Second, Tolerance: 2 * time.Second} }, "clock", OK, "x is ahead", ""},
+		"a clock":                 {func(f *Facts) { f.Clocks[0].Offset = -5 * time.Second }, "clock", Warn, "behind by 5s", "NTP"},
+		"a wrong clock":           {func(f *Facts) { f.Clocks[0].Offset = 2 * time.Minute }, "clock", Fail, "refuse", "NTP"},
+		"a slow answer":           {func(f *Facts) { f.Clocks[0] = Clock{Node: "x", Offset: 3 * time.Second, Tolerance: 2 * time.Second} }, "clock", OK, "x is ahead", ""},
 		"no clock":                {func(f *Facts) { f.Clocks[0].Err = "refused" }, "clock", Warn, "refused", ""},
 		"no other clock":          {func(f *Facts) { f.Clocks = nil }, "clock", OK, "no other", ""},
 		"no TLS":                  {func(f *Facts) { f.Certificate = Certificate{Off: true} }, "certificate", Warn, "--https is off", "reverse proxy"},
 		"no TLS, no domain":       {func(f *Facts) { f.Certificate, f.Domain = Certificate{Off: true}, "localhost" }, "certificate", OK, "localhost", ""},
-		"TLS by a proxy":          {func(f *Facts) { f.Certificate, f.Proxy.TLS = Certificate{Off: true}, noon.Add(-time.Hour) }, "certificate", OK, "a proxy that does TLS", ""},
-		"alone in its file":       {func(f *Facts) { f.Certificate.Untrusted, f.Certificate.Signer = "unknown authority", "R11" }, "certificate", Warn, "rest of the chain, or R11", "fullchain.pem"},
-		"ended":                   {func(f *Facts) { f.Certificate.Ends = noon.Add(-time.Hour) }, "certificate", Fail, "ended on 2026-11-29", "renew"},
-		"ends soon":               {func(f *Facts) { f.Certificate.Ends = noon.Add(24 * time.Hour) }, "certificate", Warn, "ends soon", "renew"},
+		"TLS by a proxy":          {func(f *Facts) { f.Certificate, f.Proxy.LastTLS = Certificate{Off: true}, noon.Add(-time.Hour) }, "certificate", OK, "a proxy that does TLS", ""},
+		"alone in its file":       {func(f *Facts) { f.Certificate.Untrusted, f.Certificate.UnknownIssuer = "unknown authority", "R11" }, "certificate", Warn, "rest of the chain, or R11", "fullchain.pem"},
+		"ended":                   {func(f *Facts) { f.Certificate.NotAfter = noon.Add(-time.Hour) }, "certificate", Fail, "ended on 2026-11-29", "renew"},
+		"ends soon":               {func(f *Facts) { f.Certificate.NotAfter = noon.Add(24 * time.Hour) }, "certificate", Warn, "ends soon", "renew"},
 		"another domain's": {func(f *Facts) {
-			f.Certificate.Misses, f.Certificate.Names = []string{f.Domain}, []string{"shop.example.org"}
+			f.Certificate.MissingNames, f.Certificate.Names = []string{f.Domain}, []string{"shop.example.org"}
 		}, "certificate", Fail, "for shop.example.org and not for meet.example.org", "*.meet.example.org"},
-		"half a chain":   {func(f *Facts) { f.Certificate.Lacks = "R11" }, "certificate", Fail, "chain is missing, the certificate of R11", "fullchain.pem"},
-		"not the node's": {func(f *Facts) { f.Certificate.Misses = []string{"n.meet.example.org"} }, "certificate", Warn, "cannot measure", "*."},
+		"half a chain":   {func(f *Facts) { f.Certificate.MissingIssuer = "R11" }, "certificate", Fail, "chain is missing, the certificate of R11", "fullchain.pem"},
+		"not the node's": {func(f *Facts) { f.Certificate.MissingNames = []string{"n.meet.example.org"} }, "certificate", Warn, "cannot measure", "*."},
 		"self-signed":    {func(f *Facts) { f.Certificate.SelfSigned = true }, "certificate", Warn, "browsers warn", "--tls-cert"},
 		"ordered": {func(f *Facts) {
-			f.Certificate.SelfSigned, f.Ordering.Next = true, plan.Plan{By: "n", At: noon.Add(time.Minute)}
+			f.Certificate.SelfSigned, f.ACME.Next = true, plan.Plan{By: "n", At: noon.Add(time.Minute)}
 		}, "certificate", Warn, "n orders one at 12:01 UTC", "minute"},
 		"refused": {func(f *Facts) {
-			f.Certificate.SelfSigned, f.Ordering = true, refused(f.Domain, "unauthorized")
+			f.Certificate.SelfSigned, f.ACME = true, refused(f.Domain, "unauthorized")
 		}, "certificate", Fail, "ca.example gives no new one: it said so; n tries again at 13:00 UTC on 2026-11-29", "--https :443"},
 		"not renewed": {func(f *Facts) {
-			f.Certificate.Given, f.Ordering = true, refused(f.Domain, plan.Away)
+			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, plan.CAUnreachable)
 		}, "certificate", Warn, "the certificate stays, and ends on 2027-01-28: ca.example gives no new one", "can open https://ca.example/dir"},
 		"not delegated": {func(f *Facts) {
-			f.Certificate.Given, f.Ordering = true, refused(f.Domain, "dns")
-			f.Ordering.Last.Names = append(f.Ordering.Last.Names, "*."+f.Domain)
+			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, "dns")
+			f.ACME.Last.Names = append(f.ACME.Last.Names, "*."+f.Domain)
 		}, "certificate", Warn, "it said so", "port 53"},
 		"ended, given": {func(f *Facts) {
-			f.Certificate.Given, f.Certificate.Ends = true, noon.Add(-time.Hour)
+			f.Certificate.FromACME, f.Certificate.NotAfter = true, noon.Add(-time.Hour)
 		}, "certificate", Fail, "ended on 2026-11-29", "--acme"},
 		"given, without a wildcard": {func(f *Facts) {
-			f.Certificate.Given, f.Certificate.Misses = true, []string{"n.meet.example.org"}
+			f.Certificate.FromACME, f.Certificate.MissingNames = true, []string{"n.meet.example.org"}
 		}, "certificate", Warn, "cannot measure", "--dns"},
 		"given, and a name is on order": {func(f *Facts) {
-			f.Certificate.Given, f.Certificate.Misses = true, []string{"eu.example.org"}
-			f.Ordering.Next = plan.Plan{By: "n", Names: []string{f.Domain, "eu.example.org"}}
+			f.Certificate.FromACME, f.Certificate.MissingNames = true, []string{"eu.example.org"}
+			f.ACME.Next = plan.Plan{By: "n", Names: []string{f.Domain, "eu.example.org"}}
 		}, "certificate", Warn, "does not name eu.example.org", "n orders one for meet.example.org, eu.example.org now"},
-		"not for --node-url": {func(f *Facts) { f.Certificate.Misses = []string{"eu.example.org"} }, "certificate", Warn, "cannot measure", "also for eu.example.org"},
+		"not for --node-url": {func(f *Facts) { f.Certificate.MissingNames = []string{"eu.example.org"} }, "certificate", Warn, "cannot measure", "also for eu.example.org"},
 		"given by a private CA": {func(f *Facts) {
-			f.Certificate.Given, f.Certificate.Untrusted, f.Certificate.Signer = true, "unknown authority", "Ours"
+			f.Certificate.FromACME, f.Certificate.Untrusted, f.Certificate.UnknownIssuer = true, "unknown authority", "Ours"
 		}, "certificate", Warn, "unknown authority", "root certificate of the authority of --acme"},
 		"a day's life, half gone": {func(f *Facts) {
-			f.Certificate.Begins, f.Certificate.Ends = noon.Add(-12*time.Hour), noon.Add(12*time.Hour)
+			f.Certificate.NotBefore, f.Certificate.NotAfter = noon.Add(-12*time.Hour), noon.Add(12*time.Hour)
 		}, "certificate", OK, "fits", ""},
 		"a day's life, nearly gone": {func(f *Facts) {
-			f.Certificate.Begins, f.Certificate.Ends = noon.Add(-20*time.Hour), noon.Add(4*time.Hour)
+			f.Certificate.NotBefore, f.Certificate.NotAfter = noon.Add(-20*time.Hour), noon.Add(4*time.Hour)
 		}, "certificate", Warn, "ends soon", "renew"},
-		"records of no effect":     {func(f *Facts) { f.DNS.Unheeded = "zone: line: 3" }, "dns", Warn, "not in effect: zone: line: 3", "put it right"},
-		"untrusted":                {func(f *Facts) { f.Certificate.Untrusted = "unknown authority" }, "certificate", Warn, "unknown authority", "authority"},
-		"a copied disk":            {func(f *Facts) { f.Machine.Copy = netip.MustParseAddrPort("192.0.2.9:7946") }, "machine", Fail, "192.0.2.9:7946 runs with a copy", "node.key"},
-		"no media":                 {func(f *Facts) { f.Participants, f.Without = 5, 2 }, "media", Fail, "2 of 5", "UDP"},
-		"no media of late":         {func(f *Facts) { f.Vain = 3 }, "media", Warn, "the last 3 who came", "UDP port 10000"},
-		"no media, and alone":      {func(f *Facts) { f.Ports, f.Vain = Ports{Alone: true}, 3 }, "media", Warn, "the last 3 who came", "--advertise"},
-		"a full disk":              {func(f *Facts) { f.Machine.Disk = "no space left on device" }, "machine", Fail, "no space left", "make room"},
-		"no descriptors":           {func(f *Facts) { f.Machine.NoFiles = noon.Add(-time.Hour) }, "machine", Warn, "last at 11:00:00", "LimitNOFILE"},
-		"the clock was set":        {func(f *Facts) { f.Machine.Set, f.Machine.Step = noon, -time.Hour }, "machine", Warn, "ahead by -1h0m0s at 12:00:00", "NTP"},
-		"a redirect loop":          {func(f *Facts) { f.Proxy.Loop = Sign{noon.Add(-time.Hour), private, "https://meet.example.org/standup"} }, "proxy", Fail, "redirect loop: 10.0.0.5 asks in clear for https://meet.example.org/standup", "X-Forwarded-Proto"},
-		"a proxy is not trusted":   {func(f *Facts) { f.Proxy.Ignored = Sign{At: noon, From: private} }, "proxy", Warn, "not trusted", "--proxies 10.0.0.5"},
+		"records of no effect": {func(f *Facts) { f.DNS.RecordsErr = "zone: line: 3" }, "dns", Warn, "not in effect: zone: line: 3", "put it right"},
+		"untrusted":            {func(f *Facts) { f.Certificate.Untrusted = "unknown authority" }, "certificate", Warn, "unknown authority", "authority"},
+		"a copied disk":        {func(f *Facts) { f.Machine.Clone = netip.MustParseAddrPort("192.0.2.9:7946") }, "machine", Fail, "192.0.2.9:7946 runs with a copy", "node.key"},
+		"no media":             {func(f *Facts) { f.Participants, f.WithoutMedia = 5, 2 }, "media", Fail, "2 of 5", "UDP"},
+		"no media of late":     {func(f *Facts) { f.FailedSessions = 3 }, "media", Warn, "the last 3 who came", "UDP port 10000"},
+		"no media, and alone":  {func(f *Facts) { f.Ports, f.FailedSessions = Ports{Alone: true}, 3 }, "media", Warn, "the last 3 who came", "--advertise"},
+		"a full disk":          {func(f *Facts) { f.Machine.DiskErr = "no space left on device" }, "machine", Fail, "no space left", "make room"},
+		"no descriptors":       {func(f *Facts) { f.Machine.FilesExhausted = noon.Add(-time.Hour) }, "machine", Warn, "last at 11:00:00", "LimitNOFILE"},
+		"the clock was set":    {func(f *Facts) { f.Machine.ClockStepped, f.Machine.ClockStep = noon, -time.Hour }, "machine", Warn, "ahead by -1h0m0s at 12:00:00", "NTP"},
+		"a redirect loop": {func(f *Facts) {
+			f.Proxy.RedirectLoop = Incident{noon.Add(-time.Hour), private, "https://meet.example.org/standup"}
+		}, "proxy", Fail, "redirect loop: 10.0.0.5 asks in clear for https://meet.example.org/standup", "X-Forwarded-Proto"},
+		"a proxy is not trusted":   {func(f *Facts) { f.Proxy.UntrustedForwarder = Incident{At: noon, From: private} }, "proxy", Warn, "not trusted", "--proxies 10.0.0.5"},
 		"a blocked bridge channel": {func(f *Facts) { f.Proxy.ChannelBlocked = noon.Add(-time.Hour) }, "proxy", Fail, "bridge channel", "/colibri-ws"},
-		"another name leads here":  {func(f *Facts) { f.Proxy.Alias = Sign{noon, private, "https://conf.example.org"} }, "proxy", Warn, "https://conf.example.org leads here", "--origins https://conf.example.org"},
+		"another name leads here":  {func(f *Facts) { f.Proxy.RefusedOrigin = Incident{noon, private, "https://conf.example.org"} }, "proxy", Warn, "https://conf.example.org leads here", "--origins https://conf.example.org"},
 		"no domain":                {func(f *Facts) { f.Domain = "localhost" }, "dns", OK, "no --domain", ""},
-		"own DNS is silent":        {func(f *Facts) { f.DNS.Own["tcp"] = "refused" }, "dns", Fail, "by tcp: refused", "log"},
+		"own DNS is silent":        {func(f *Facts) { f.DNS.SelfTest["tcp"] = "refused" }, "dns", Fail, "by tcp: refused", "log"},
 		"another port":             {func(f *Facts) { f.DNS.Port = 5353 }, "dns", Warn, "port 5353", "--dns :53"},
 		"nobody delegates":         {func(f *Facts) { f.DNS.ServerErr = "no such host" }, "dns", Fail, "no such host", "meet.example.org. NS ubiig7mfa4.meet.example.org."},
 		"delegated elsewhere":      {func(f *Facts) { f.DNS.Servers = []string{"ns.example.com"} }, "dns", Fail, "ns.example.com", "NS ubiig7mfa4"},
@@ -144,8 +146,8 @@ func TestWhatIsFound(t *testing.T) {
 		"a dead node":              {func(f *Facts) { dies(f, 1) }, "dns", Warn, "198.51.100.1, where the node x is dead", "take 198.51.100.1 out"},
 		"dead nodes only":          {func(f *Facts) { dies(f, 0) }, "dns", Fail, "is dead", "start that node"},
 		"leads elsewhere too":      {func(f *Facts) { f.DNS.Addresses = append(f.DNS.Addresses, netip.MustParseAddr("198.51.100.1")) }, "dns", Warn, "some of them", "point A"},
-		"leads, only private":      {func(f *Facts) { f.DNS.Living = []netip.Addr{private} }, "dns", Warn, "may be right", "--advertise"},
-		"records served by others": {func(f *Facts) { f.DNS = DNS{Addresses: f.Addresses, Living: f.Addresses} }, "dns", OK, "leads to 192.0.2.1", ""},
+		"leads, only private":      {func(f *Facts) { f.DNS.NodeAddresses = []netip.Addr{private} }, "dns", Warn, "may be right", "--advertise"},
+		"records served by others": {func(f *Facts) { f.DNS = DNS{Addresses: f.Addresses, NodeAddresses: f.Addresses} }, "dns", OK, "leads to 192.0.2.1", ""},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -153,7 +155,7 @@ func TestWhatIsFound(t *testing.T) {
 			c.spoil(&f)
 			r := Examine(noon, f)
 			found := slices.ContainsFunc(r.Checks, func(got Check) bool {
-				return got.Area == c.area && got.Status == c.want && strings.Contains(got.Text, c.text) && strings.Contains(got.Do, c.do)
+				return got.Area == c.area && got.Status == c.want && strings.Contains(got.Text, c.text) && strings.Contains(got.Remedy, c.do)
 			})
 			worst := slices.ContainsFunc(r.Checks, func(got Check) bool { return got.Status == Fail })
 			if !found || worst != (r.Status == Fail) || c.want == Fail && r.Status != Fail {
@@ -164,9 +166,9 @@ func TestWhatIsFound(t *testing.T) {
 }
 
 // refused is a failed order.
-func refused(domain, problem string) Ordering {
-	return Ordering{
-		Last: plan.Order{Authority: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "it said so"},
+func refused(domain, problem string) ACME {
+	return ACME{
+		Last: plan.Order{Directory: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "it said so"},
 		Next: plan.Plan{By: "n", At: noon.Add(time.Hour)},
 	}
 }

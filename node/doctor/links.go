@@ -13,11 +13,11 @@ const (
 
 // Link is what this node has with another that is alive and shares a room with it.
 type Link struct {
-	Node    string
-	Up      bool     // frames and media can be sent
-	Lacks   string   // why not, as far as this node tries
-	Loss    float64  // of heartbeats
-	Carrier *Carrier // nil when the link repairs no loss
+	Node       string
+	Up         bool     // frames and media can be sent
+	DownReason string   // why not, as far as this node tries
+	Loss       float64  // of heartbeats
+	Carrier    *Carrier // nil when the link repairs no loss
 }
 
 // Carrier is the state of the media that this node sends over a link.
@@ -28,7 +28,7 @@ type Carrier struct {
 }
 
 func links(_ time.Time, f Facts) []Check {
-	if f.Machine.Copy.IsValid() { // the others have them with the copy
+	if f.Machine.Clone.IsValid() { // the others have them with the copy
 		return nil
 	}
 	var all []Check
@@ -36,13 +36,13 @@ func links(_ time.Time, f Facts) []Check {
 		switch {
 		case l.Up:
 			all = append(all, linkQuality(l))
-		case l.Lacks != "":
+		case l.DownReason != "":
 			all = append(all, Check{
-				Status: Fail, Text: "nobody here hears anybody at " + l.Node + ": " + l.Lacks,
-				Do: "let the path between the nodes pass packets of 1280 bytes, and UDP on the port after --mesh whole",
+				Status: Fail, Text: "nobody here hears anybody at " + l.Node + ": " + l.DownReason,
+				Remedy: "let the path between the nodes pass packets of 1280 bytes, and UDP on the port after --mesh whole",
 			})
 		default:
-			all = append(all, Check{Status: Warn, Text: "there is no link with " + l.Node + " yet, which dials it", Do: "see what atoll doctor says there"})
+			all = append(all, Check{Status: Warn, Text: "there is no link with " + l.Node + " yet, which dials it", Remedy: "see what atoll doctor says there"})
 		}
 	}
 	return all
@@ -54,19 +54,19 @@ func linkQuality(l Link) Check {
 	case c == nil && l.Loss > maxLossWithoutRepair:
 		return Check{
 			Status: Warn, Text: fmt.Sprintf("the link to %s loses %.1f %% of its packets and does not repair them", l.Node, 100*l.Loss),
-			Do: "upgrade that node, and let the path between the nodes pass packets of 1280 bytes",
+			Remedy: "upgrade that node, and let the path between the nodes pass packets of 1280 bytes",
 		}
 	case c == nil:
 		return Check{Status: OK, Text: up + ", without loss repair"}
 	case c.ShedBitrate > 0:
 		return Check{
 			Status: Warn, Text: fmt.Sprintf("the link to %s is congested: %v", l.Node, c),
-			Do: "give the path between the nodes more bandwidth, or move other traffic off it",
+			Remedy: "give the path between the nodes more bandwidth, or move other traffic off it",
 		}
 	case c.LossBeforeRepair > maxLossBeforeRepair || c.LossAfterRepair > maxLossAfterRepair:
 		return Check{
 			Status: Warn, Text: fmt.Sprintf("the link to %s is lossy: %v", l.Node, c),
-			Do: "find the hop that loses packets, for example with mtr --udp, and tell its operator",
+			Remedy: "find the hop that loses packets, for example with mtr --udp, and tell its operator",
 		}
 	}
 	return Check{Status: OK, Text: fmt.Sprintf("%s: %v", up, c)}

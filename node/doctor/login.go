@@ -9,13 +9,13 @@ import (
 
 // LoginProbe is the result of trying one server or file that log-ins depend on.
 type LoginProbe struct {
-	Kind    string // such as "directory", "provider" or "key server"
-	Server  string
-	Passed  string    // what worked
-	Expires time.Time // of its certificate; zero: not known
-	Err     string    // "": all worked
-	Remedy  string
-	Doubt   bool // log-ins may work despite Err
+	Kind         string // such as "directory", "provider" or "key server"
+	Server       string
+	Passed       string    // what worked
+	Expires      time.Time // of its certificate; zero: not known
+	Err          string    // "": all worked
+	Remedy       string
+	Inconclusive bool // log-ins may work despite Err
 }
 
 func login(now time.Time, f Facts) []Check {
@@ -25,16 +25,16 @@ func login(now time.Time, f Facts) []Check {
 		subject := p.Kind + " " + p.Server
 		problem := fmt.Sprintf("%s: %.400s", subject, strings.Join(strings.Fields(p.Err), " ")) // an error may hold a whole web page
 		switch {
-		case p.Err != "" && p.Doubt:
-			all = append(all, Check{Status: Warn, Text: problem, Do: p.Remedy})
+		case p.Err != "" && p.Inconclusive:
+			all = append(all, Check{Status: Warn, Text: problem, Remedy: p.Remedy})
 		case p.Err != "" && p.Kind == "directory" && failover:
-			all = append(all, Check{Status: Warn, Text: problem + "; another server works", Do: p.Remedy})
+			all = append(all, Check{Status: Warn, Text: problem + "; another server works", Remedy: p.Remedy})
 		case p.Err != "":
-			all = append(all, Check{Status: Fail, Text: problem, Do: p.Remedy})
+			all = append(all, Check{Status: Fail, Text: problem, Remedy: p.Remedy})
 		case !p.Expires.IsZero() && p.Expires.Sub(now) < loginCertificateWarning:
 			all = append(all, Check{
 				Status: Warn, Text: subject + ": its certificate expires on " + p.Expires.UTC().Format(time.DateOnly),
-				Do: "renew it at the server; if it is pinned, put the new one into ca-file",
+				Remedy: "renew it at the server; if it is pinned, put the new one into ca-file",
 			})
 		default:
 			all = append(all, Check{Status: OK, Text: subject + " works: " + p.Passed})

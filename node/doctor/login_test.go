@@ -13,7 +13,7 @@ func TestLoginVerdicts(t *testing.T) {
 	down := LoginProbe{Kind: "directory", Server: "ldap://b", Err: "connection refused", Remedy: "start it"}
 	provider := LoginProbe{Kind: "provider", Server: "https://c", Err: "404:\n" + strings.Repeat("<p>", 1000), Remedy: "correct it"}
 	doubtful, expiring := down, works
-	doubtful.Doubt, expiring.Expires = true, now.AddDate(0, 0, 3)
+	doubtful.Inconclusive, expiring.Expires = true, now.AddDate(0, 0, 3)
 	for name, c := range map[string]struct {
 		probes []LoginProbe
 		want   []Status
@@ -28,7 +28,7 @@ func TestLoginVerdicts(t *testing.T) {
 		var got []Status
 		for i, check := range login(now, Facts{Login: c.probes}) {
 			got = append(got, check.Status)
-			if !strings.Contains(check.Text, c.probes[i].Server) || len(check.Text) > 500 || strings.Contains(check.Text, "\n") || (check.Do == "") != (check.Status == OK) {
+			if !strings.Contains(check.Text, c.probes[i].Server) || len(check.Text) > 500 || strings.Contains(check.Text, "\n") || (check.Remedy == "") != (check.Status == OK) {
 				t.Errorf("%s: %+v", name, check)
 			}
 		}

@@ -13,8 +13,8 @@ func names(_ time.Time, f Facts) []Check {
 		return []Check{{Status: OK, Text: "there is no --domain: clients use the address"}}
 	}
 	var all []Check
-	if f.DNS.Unheeded != "" {
-		all = append(all, Check{Status: Warn, Text: "the records of --records are not in effect: " + f.DNS.Unheeded, Do: "put it right; of several nodes one needs the file"})
+	if f.DNS.RecordsErr != "" {
+		all = append(all, Check{Status: Warn, Text: "the records of --records are not in effect: " + f.DNS.RecordsErr, Remedy: "put it right; of several nodes one needs the file"})
 	}
 	if f.DNS.Serves {
 		all = append(all, own(f)...)
@@ -30,14 +30,14 @@ func names(_ time.Time, f Facts) []Check {
 func own(f Facts) []Check {
 	var all []Check
 	for _, network := range []string{"udp", "tcp"} {
-		if trouble := f.DNS.Own[network]; trouble != "" {
-			all = append(all, Check{Status: Fail, Text: "the node's own DNS does not answer by " + network + ": " + trouble, Do: "see the log of the node"})
+		if trouble := f.DNS.SelfTest[network]; trouble != "" {
+			all = append(all, Check{Status: Fail, Text: "the node's own DNS does not answer by " + network + ": " + trouble, Remedy: "see the log of the node"})
 		} else {
 			all = append(all, Check{Status: OK, Text: "the node's own DNS answers by " + network})
 		}
 	}
 	if f.DNS.Port != 53 {
-		all = append(all, Check{Status: Warn, Text: fmt.Sprintf("DNS is on port %d, and resolvers ask port 53", f.DNS.Port), Do: "forward port 53 to it, or give --dns :53"})
+		all = append(all, Check{Status: Warn, Text: fmt.Sprintf("DNS is on port %d, and resolvers ask port 53", f.DNS.Port), Remedy: "forward port 53 to it, or give --dns :53"})
 	}
 	return all
 }
@@ -50,9 +50,9 @@ func delegation(f Facts) Check {
 	do := "add to the zone above, with the addresses of the nodes as glue: " + strings.Join(records, "  ")
 	switch {
 	case f.DNS.ServerErr != "":
-		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: nobody knows who serves it: " + f.DNS.ServerErr, Do: do}
+		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: nobody knows who serves it: " + f.DNS.ServerErr, Remedy: do}
 	case !slices.ContainsFunc(f.DNS.Servers, func(s string) bool { return slices.Contains(f.DNS.Nodes, strings.ToLower(s)) }):
-		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: it is served by " + strings.Join(f.DNS.Servers, ", "), Do: do}
+		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: it is served by " + strings.Join(f.DNS.Servers, ", "), Remedy: do}
 	}
 	return Check{Status: OK, Text: f.Domain + " is delegated to " + strings.Join(f.DNS.Servers, ", ")}
 }
@@ -63,8 +63,8 @@ func leads(f Facts) Check {
 	var all, dead, graves, strange []string
 	for _, ip := range f.DNS.Addresses {
 		all = append(all, ip.String())
-		switch node := f.DNS.Dead[ip]; {
-		case slices.Contains(f.DNS.Living, ip):
+		switch node := f.DNS.DeadNodes[ip]; {
+		case slices.Contains(f.DNS.NodeAddresses, ip):
 		case node != "":
 			dead, graves = append(dead, fmt.Sprintf("%v, where the node %s is dead", ip, node)), append(graves, ip.String())
 		default:
@@ -72,10 +72,10 @@ func leads(f Facts) Check {
 		}
 	}
 	text := f.Domain + " leads to " + strings.Join(all, ", ")
-	site := slices.IndexFunc(f.Proxy.Visits, func(v Visit) bool { return v.Site == "https://"+f.Domain && v.answers() })
+	site := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.Site == "https://"+f.Domain && v.answers() })
 	switch {
 	case f.DNS.LookupErr != "":
-		return Check{Status: Fail, Text: f.Domain + " leads nowhere: " + f.DNS.LookupErr, Do: do}
+		return Check{Status: Fail, Text: f.Domain + " leads nowhere: " + f.DNS.LookupErr, Remedy: do}
 	case len(dead) > 0:
 		status := Warn
 		if len(dead) == len(all) {
@@ -83,16 +83,16 @@ func leads(f Facts) Check {
 		}
 		return Check{
 			Status: status, Text: "some people get no page: " + f.Domain + " leads to " + strings.Join(dead, ", and to "),
-			Do: "start that node again, or take " + strings.Join(graves, ", ") + " out of the records of the domain",
+			Remedy: "start that node again, or take " + strings.Join(graves, ", ") + " out of the records of the domain",
 		}
 	case len(strange) == 0:
 		return Check{Status: OK, Text: text}
 	case site >= 0:
 		return Check{Status: OK, Text: text + ", where a proxy is"}
 	case len(strange) < len(all):
-		return Check{Status: Warn, Text: text + "; at some of them no node is: " + strings.Join(strange, ", "), Do: do}
-	case !slices.ContainsFunc(f.DNS.Living, f.Public):
-		return Check{Status: Warn, Text: text + "; the nodes know only private addresses, so this may be right", Do: "give --advertise with the public address"}
+		return Check{Status: Warn, Text: text + "; at some of them no node is: " + strings.Join(strange, ", "), Remedy: do}
+	case !slices.ContainsFunc(f.DNS.NodeAddresses, f.IsPublic):
+		return Check{Status: Warn, Text: text + "; the nodes know only private addresses, so this may be right", Remedy: "give --advertise with the public address"}
 	}
-	return Check{Status: Fail, Text: text + ", where no node is", Do: do}
+	return Check{Status: Fail, Text: text + ", where no node is", Remedy: do}
 }

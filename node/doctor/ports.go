@@ -10,28 +10,28 @@ import (
 
 // Ports is what other nodes found of the ports of this one, which cannot see its own firewall.
 type Ports struct {
-	Alone bool   // no other node is there
-	Joins string // whom this node was to join and did not, though somebody answers there; "": nobody
-	Lost  string // why no other node said anything
-	All   []Port
-	Own   []netip.Addr // that the machine has
-	Seen  netip.Addr   // where another node sees this one
-	By    string       // that node
+	Alone        bool   // no other node is there
+	Seeds        string // whom this node was to join and did not, though somebody answers there; "": nobody
+	ProbeErr     string // why no other node said anything
+	All          []Port
+	LocalAddrs   []netip.Addr // that the machine has
+	ObservedAddr netip.Addr   // where another node sees this one
+	Observer     string       // that node
 }
 
 // Port is one of them.
 type Port struct {
-	Name     string // "media"; ports of one name are one to the operator
-	Protocol string // "UDP" or "TCP"
-	Flag     string
-	Addr     netip.AddrPort
-	Reached  []string // nodes that reach it
-	Missed   []string // nodes that do not
-	Err      string   // why not, of the first
-	Foreign  bool     // somebody else refused or answered: this node listens there
+	Name      string // "media"; ports of one name are one to the operator
+	Protocol  string // "UDP" or "TCP"
+	Flag      string
+	Addr      netip.AddrPort
+	ReachedBy []string // nodes that reach it
+	MissedBy  []string // nodes that do not
+	Err       string   // why not, of the first
+	OtherHost bool     // somebody else refused or answered: this node listens there
 }
 
-func (p Port) closed() bool { return len(p.Reached) == 0 && len(p.Missed) > 0 }
+func (p Port) closed() bool { return len(p.ReachedBy) == 0 && len(p.MissedBy) > 0 }
 
 func (p Port) String() string { return fmt.Sprintf("%s port %d", p.Protocol, p.Addr.Port()) }
 
@@ -49,16 +49,16 @@ var losses = map[string]string{
 func ports(_ time.Time, f Facts) []Check {
 	p := f.Ports
 	switch {
-	case p.Alone && p.Joins != "":
+	case p.Alone && p.Seeds != "":
 		return []Check{p.outside(f)}
 	case p.Alone:
 		return []Check{{Status: OK, Text: "no other node is there that could try the ports"}}
-	case p.Lost != "" && len(astray(f)) > 0:
+	case p.ProbeErr != "" && len(astray(f)) > 0:
 		return []Check{{Status: Warn, Text: "no other node could try the ports: they gossip at addresses that this node does not reach (below)"}}
-	case p.Lost != "":
-		return []Check{{Status: Warn, Text: "no other node could try the ports: " + p.Lost, Do: "let TCP in at the port of their --mesh; atoll doctor there says more"}}
+	case p.ProbeErr != "":
+		return []Check{{Status: Warn, Text: "no other node could try the ports: " + p.ProbeErr, Remedy: "let TCP in at the port of their --mesh; atoll doctor there says more"}}
 	}
-	if f.Machine.Copy.IsValid() { // the others talk to the copy
+	if f.Machine.Clone.IsValid() { // the others talk to the copy
 		p.All = slices.DeleteFunc(slices.Clone(p.All), func(one Port) bool { return one.closed() && strings.HasPrefix(one.Name, "mesh") })
 	}
 	var all []Check
@@ -74,13 +74,13 @@ func ports(_ time.Time, f Facts) []Check {
 	for _, one := range p.All {
 		switch {
 		case one.closed():
-		case len(one.Missed) > 0:
+		case len(one.MissedBy) > 0:
 			all = append(all, Check{
-				Status: Warn, Text: fmt.Sprintf("%s %s %v: %s it, %s not: %s", one.Name, one.Protocol, one.Addr, they(one.Reached, "reaches", "reach"), they(one.Missed, "does", "do"), one.Err),
-				Do: fmt.Sprintf("let %v in from everywhere, in the firewall of this machine and in that of its provider", one),
+				Status: Warn, Text: fmt.Sprintf("%s %s %v: %s it, %s not: %s", one.Name, one.Protocol, one.Addr, they(one.ReachedBy, "reaches", "reach"), they(one.MissedBy, "does", "do"), one.Err),
+				Remedy: fmt.Sprintf("let %v in from everywhere, in the firewall of this machine and in that of its provider", one),
 			})
 		default:
-			all = append(all, Check{Status: OK, Text: fmt.Sprintf("%s %s %v: %s it", one.Name, one.Protocol, one.Addr, they(one.Reached, "reaches", "reach"))})
+			all = append(all, Check{Status: OK, Text: fmt.Sprintf("%s %s %v: %s it", one.Name, one.Protocol, one.Addr, they(one.ReachedBy, "reaches", "reach"))})
 		}
 	}
 	return all
@@ -97,23 +97,23 @@ func they(nodes []string, does, do string) string {
 // outside says why a node is in no cluster that was to be in one.
 func (p Ports) outside(f Facts) Check {
 	switch {
-	case slices.ContainsFunc(f.Clocks, func(c Clock) bool { return c.Ahead.Abs() >= clockFail }):
+	case slices.ContainsFunc(f.Clocks, func(c Clock) bool { return c.Offset.Abs() >= clockFail }):
 		return Check{Status: OK, Text: "this node is in no cluster, because of its clock"}
-	case f.Given && p.Seen.IsValid() && !slices.Contains(f.Addresses, p.Seen):
+	case f.AdvertiseSet && p.ObservedAddr.IsValid() && !slices.Contains(f.Addresses, p.ObservedAddr):
 		return Check{
-			Status: Fail, Text: fmt.Sprintf("this node joined nobody: clients and nodes are told %v, and %s, which answers at %s, sees it at %v", f.Addresses[0], p.By, p.Joins, p.Seen),
-			Do: fmt.Sprintf("give --advertise %v in its place", p.Seen),
+			Status: Fail, Text: fmt.Sprintf("this node joined nobody: clients and nodes are told %v, and %s, which answers at %s, sees it at %v", f.Addresses[0], p.Observer, p.Seeds, p.ObservedAddr),
+			Remedy: fmt.Sprintf("give --advertise %v in its place", p.ObservedAddr),
 		}
 	}
 	return Check{
-		Status: Fail, Text: fmt.Sprintf("this node joined nobody, though %s answers at %s", p.By, p.Joins),
-		Do: "see the log of both; TCP and UDP must pass between their --mesh ports, both ways",
+		Status: Fail, Text: fmt.Sprintf("this node joined nobody, though %s answers at %s", p.Observer, p.Seeds),
+		Remedy: "see the log of both; TCP and UDP must pass between their --mesh ports, both ways",
 	}
 }
 
 // elsewhere reports whether another node sees this one at an address that the machine does not have, and cannot come in.
 func (p Ports) elsewhere() bool {
-	return p.Seen.IsValid() && !slices.Contains(p.Own, p.Seen) && slices.ContainsFunc(p.All, Port.closed)
+	return p.ObservedAddr.IsValid() && !slices.Contains(p.LocalAddrs, p.ObservedAddr) && slices.ContainsFunc(p.All, Port.closed)
 }
 
 func (p Ports) addresses() (all []netip.Addr) {
@@ -134,7 +134,7 @@ func (p Ports) at(address netip.Addr) (closed []Port, whole bool) {
 		case one.Addr.Addr() != address:
 		case one.closed():
 			closed = append(closed, one)
-			another = another || one.Name == "mesh" && one.Protocol == "TCP" && one.Foreign
+			another = another || one.Name == "mesh" && one.Protocol == "TCP" && one.OtherHost
 		case one.Name != "mesh links":
 			reached++
 		}
@@ -146,7 +146,7 @@ func (p Ports) at(address netip.Addr) (closed []Port, whole bool) {
 func groups(all []Port) (out [][]Port) {
 	for _, one := range all {
 		if i := slices.IndexFunc(out, func(group []Port) bool {
-			return group[0].Name == one.Name || group[0].Name == "media" && one.Name == "turn" && group[0].Foreign == one.Foreign
+			return group[0].Name == one.Name || group[0].Name == "media" && one.Name == "turn" && group[0].OtherHost == one.OtherHost
 		}); i >= 0 {
 			out[i] = append(out[i], one)
 		} else {
@@ -196,34 +196,34 @@ func list(ports []Port) string {
 // unreachable says why nobody reaches any port at an address.
 func (p Ports) unreachable(f Facts, address netip.Addr) Check {
 	here := slices.DeleteFunc(slices.Clone(p.All), func(one Port) bool { return one.Addr.Addr() != address })
-	mine, translated := slices.Contains(p.Own, address), p.Seen.IsValid() && !slices.Contains(p.Own, p.Seen)
+	mine, translated := slices.Contains(p.LocalAddrs, address), p.ObservedAddr.IsValid() && !slices.Contains(p.LocalAddrs, p.ObservedAddr)
 	c := Check{Status: Fail}
 	switch {
-	case !mine && p.Seen.IsValid() && p.Seen != address:
-		c.Text = fmt.Sprintf("clients and nodes are told %v, and nobody reaches this node there: %s sees it at %v", address, p.By, p.Seen)
-		c.Do = fmt.Sprintf("give --advertise %v in its place", p.Seen)
-		if f.Public(address) && !f.Public(p.Seen) { // by another node of the same network, perhaps
-			c.Do += fmt.Sprintf("; if %v is the router's, forward %s there to this machine instead", address, list(here))
+	case !mine && p.ObservedAddr.IsValid() && p.ObservedAddr != address:
+		c.Text = fmt.Sprintf("clients and nodes are told %v, and nobody reaches this node there: %s sees it at %v", address, p.Observer, p.ObservedAddr)
+		c.Remedy = fmt.Sprintf("give --advertise %v in its place", p.ObservedAddr)
+		if f.IsPublic(address) && !f.IsPublic(p.ObservedAddr) { // by another node of the same network, perhaps
+			c.Remedy += fmt.Sprintf("; if %v is the router's, forward %s there to this machine instead", address, list(here))
 		}
-	case mine && !translated && p.Seen.IsValid() && p.Seen != address && !f.Public(address) && f.Public(p.Seen):
-		c.Text = fmt.Sprintf("clients and nodes are told %v, which is private, and %s reaches this machine at %v", address, p.By, p.Seen)
-		c.Do = fmt.Sprintf("give --advertise %v first, and bind no listener to %v", p.Seen, address)
+	case mine && !translated && p.ObservedAddr.IsValid() && p.ObservedAddr != address && !f.IsPublic(address) && f.IsPublic(p.ObservedAddr):
+		c.Text = fmt.Sprintf("clients and nodes are told %v, which is private, and %s reaches this machine at %v", address, p.Observer, p.ObservedAddr)
+		c.Remedy = fmt.Sprintf("give --advertise %v first, and bind no listener to %v", p.ObservedAddr, address)
 	case mine && translated:
-		c.Text = fmt.Sprintf("this node is behind address translation: clients are told %v, which is private, and %s sees it at %v", address, p.By, p.Seen)
-		c.Do = fmt.Sprintf("at the router forward %s to %v, and give --advertise %v", list(here), address, p.Seen)
+		c.Text = fmt.Sprintf("this node is behind address translation: clients are told %v, which is private, and %s sees it at %v", address, p.Observer, p.ObservedAddr)
+		c.Remedy = fmt.Sprintf("at the router forward %s to %v, and give --advertise %v", list(here), address, p.ObservedAddr)
 	case !mine:
 		c.Text = fmt.Sprintf("this node is behind address translation, and the router at %v forwards none of its ports", address)
-		c.Do = fmt.Sprintf("at the router forward %s to %s", list(here), p.machine(address))
+		c.Remedy = fmt.Sprintf("at the router forward %s to %s", list(here), p.machine(address))
 	default:
-		c.Text = fmt.Sprintf("a firewall closes every port of this node: %s sees it at %v and gets no answer", p.By, address)
-		c.Do = fmt.Sprintf("let %s in, in the firewall of this machine and in that of its provider", list(here))
+		c.Text = fmt.Sprintf("a firewall closes every port of this node: %s sees it at %v and gets no answer", p.Observer, address)
+		c.Remedy = fmt.Sprintf("let %s in, in the firewall of this machine and in that of its provider", list(here))
 	}
 	return c
 }
 
 // machine is where a router has to forward to that has an address.
 func (p Ports) machine(address netip.Addr) string {
-	for _, ip := range p.Own {
+	for _, ip := range p.LocalAddrs {
 		if ip.Is4() == address.Is4() {
 			return ip.String()
 		}
@@ -241,15 +241,15 @@ func (p Ports) closed(f Facts, group []Port) Check {
 	case one.Name == "media" && len(group) > 1:
 		loss = "nobody hears or sees anybody at this node"
 	}
-	c := Check{Status: Fail, Text: fmt.Sprintf("%s: %s does not reach %s: %s", loss, strings.Join(one.Missed, ", "), spots(group), one.Err)}
-	switch mine := slices.Contains(p.Own, one.Addr.Addr()); {
+	c := Check{Status: Fail, Text: fmt.Sprintf("%s: %s does not reach %s: %s", loss, strings.Join(one.MissedBy, ", "), spots(group), one.Err)}
+	switch mine := slices.Contains(p.LocalAddrs, one.Addr.Addr()); {
 	case mine:
-		c.Do = fmt.Sprintf("let %s in (%s), in the firewall of this machine and in that of its provider", list(group), one.Flag)
-	case one.Foreign:
+		c.Remedy = fmt.Sprintf("let %s in (%s), in the firewall of this machine and in that of its provider", list(group), one.Flag)
+	case one.OtherHost:
 		c.Text += "; the router forwards it to another machine"
-		c.Do = fmt.Sprintf("at the router forward %s to %s (%s)", list(group), p.machine(one.Addr.Addr()), one.Flag)
+		c.Remedy = fmt.Sprintf("at the router forward %s to %s (%s)", list(group), p.machine(one.Addr.Addr()), one.Flag)
 	default:
-		c.Do = fmt.Sprintf("at the router forward %s to %s (%s), and let it in at every firewall", list(group), p.machine(one.Addr.Addr()), one.Flag)
+		c.Remedy = fmt.Sprintf("at the router forward %s to %s (%s), and let it in at every firewall", list(group), p.machine(one.Addr.Addr()), one.Flag)
 	}
 	return c
 }
@@ -260,10 +260,10 @@ const enoughVain = 3
 // unheard says who has no sound and pictures, or had none; "" when nobody is known of.
 func unheard(f Facts) string {
 	switch {
-	case f.Without > 0:
-		return fmt.Sprintf("%d of %d participants here have no sound and pictures", f.Without, f.Participants)
-	case f.Vain >= enoughVain:
-		return fmt.Sprintf("the last %d who came had no sound and pictures", f.Vain)
+	case f.WithoutMedia > 0:
+		return fmt.Sprintf("%d of %d participants here have no sound and pictures", f.WithoutMedia, f.Participants)
+	case f.FailedSessions >= enoughVain:
+		return fmt.Sprintf("the last %d who came had no sound and pictures", f.FailedSessions)
 	}
 	return ""
 }
@@ -274,14 +274,14 @@ func media(_ time.Time, f Facts) []Check {
 	if c.Text == "" || slices.ContainsFunc(f.Ports.All, func(p Port) bool { return p.Name == "media" && p.closed() }) {
 		return nil
 	}
-	if f.Without == 0 {
+	if f.WithoutMedia == 0 {
 		c.Status = Warn
 	}
-	c.Do = "open the port of --media for UDP from everywhere, in the firewall of the machine and in that of the provider; see that clients are told the right address (below), else give --advertise"
+	c.Remedy = "open the port of --media for UDP from everywhere, in the firewall of the machine and in that of the provider; see that clients are told the right address (below), else give --advertise"
 	for _, p := range f.Ports.All {
-		if p.Name == "media" && len(p.Reached) > 0 {
-			c.Text += fmt.Sprintf(", though %s reaches the media port: their networks block UDP, or a firewall lets only some in", strings.Join(p.Reached, ", "))
-			c.Do = fmt.Sprintf("let %v in from everywhere; keep --turn on, and --https, by which TURN passes networks without UDP", p)
+		if p.Name == "media" && len(p.ReachedBy) > 0 {
+			c.Text += fmt.Sprintf(", though %s reaches the media port: their networks block UDP, or a firewall lets only some in", strings.Join(p.ReachedBy, ", "))
+			c.Remedy = fmt.Sprintf("let %v in from everywhere; keep --turn on, and --https, by which TURN passes networks without UDP", p)
 		}
 	}
 	return []Check{c}

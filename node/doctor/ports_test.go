@@ -11,7 +11,7 @@ import (
 // ported is a node with four ports at an address, of a machine that has another or the same one. Nobody reaches the closed ones.
 func ported(at, machine, seen string, closed ...string) Facts {
 	f := healthy()
-	f.Ports = Ports{Own: []netip.Addr{netip.MustParseAddr(machine)}, Seen: netip.MustParseAddr(seen), By: "abcdefghij"}
+	f.Ports = Ports{LocalAddrs: []netip.Addr{netip.MustParseAddr(machine)}, ObservedAddr: netip.MustParseAddr(seen), Observer: "abcdefghij"}
 	for _, p := range []Port{
 		{Name: "media", Protocol: "UDP", Flag: "--media", Addr: netip.MustParseAddrPort(at + ":10000")},
 		{Name: "turn", Protocol: "UDP", Flag: "--turn", Addr: netip.MustParseAddrPort(at + ":3478")},
@@ -19,9 +19,9 @@ func ported(at, machine, seen string, closed ...string) Facts {
 		{Name: "mesh links", Protocol: "UDP", Flag: "--mesh", Addr: netip.MustParseAddrPort(at + ":7947")},
 	} {
 		if slices.Contains(closed, p.Name) {
-			p.Missed, p.Err = []string{"abcdefghij"}, "no answer"
+			p.MissedBy, p.Err = []string{"abcdefghij"}, "no answer"
 		} else {
-			p.Reached = []string{"abcdefghij"}
+			p.ReachedBy = []string{"abcdefghij"}
 		}
 		f.Ports.All = append(f.Ports.All, p)
 	}
@@ -42,15 +42,15 @@ func wrong(r Report) (all []Check) {
 func TestOneCauseIsOneLine(t *testing.T) {
 	const public, private, router = "192.0.2.1", "10.0.0.5", "198.51.100.7"
 	refused := ported(router, private, router, "media")
-	refused.Ports.All[0].Foreign = true
+	refused.Ports.All[0].OtherHost = true
 	people := ported(public, public, public, "media")
-	people.Participants, people.Without = 5, 2
+	people.Participants, people.WithoutMedia = 5, 2
 	both := ported(public, public, public, "media", "turn")
-	both.Ports.All = append(both.Ports.All, Port{Name: "http", Protocol: "TCP", Addr: netip.MustParseAddrPort(public + ":8080"), Reached: []string{"abcdefghij"}})
+	both.Ports.All = append(both.Ports.All, Port{Name: "http", Protocol: "TCP", Addr: netip.MustParseAddrPort(public + ":8080"), ReachedBy: []string{"abcdefghij"}})
 	others := ported(router, public, public, "media") // where another node is
-	others.Ports.All = append(others.Ports.All, Port{Name: "mesh", Protocol: "TCP", Addr: netip.MustParseAddrPort(router + ":7946"), Missed: []string{"x"}, Foreign: true})
+	others.Ports.All = append(others.Ports.All, Port{Name: "mesh", Protocol: "TCP", Addr: netip.MustParseAddrPort(router + ":7946"), MissedBy: []string{"x"}, OtherHost: true})
 	some := ported(public, public, public)
-	some.Ports.All[0].Missed, some.Ports.All[0].Err = []string{"other"}, "no answer"
+	some.Ports.All[0].MissedBy, some.Ports.All[0].Err = []string{"other"}, "no answer"
 	for name, c := range map[string]struct {
 		facts    Facts
 		text, do string
@@ -70,7 +70,7 @@ func TestOneCauseIsOneLine(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := wrong(Examine(noon, c.facts))
-			if len(got) != 1 || got[0].Area != "ports" || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Do, c.do) {
+			if len(got) != 1 || got[0].Area != "ports" || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
 				t.Errorf("want %q and %q, got %+v", c.text, c.do, got)
 			}
 		})
@@ -92,7 +92,7 @@ func TestSeveralReachAPort(t *testing.T) {
 // TestANodeOfTheSameNetwork sees a private address where the router's is told: which of the two is wrong it cannot know.
 func TestANodeOfTheSameNetwork(t *testing.T) {
 	got := wrong(Examine(noon, ported("198.51.100.7", "10.0.0.5", "10.0.0.5", "media", "turn")))
-	if len(got) != 1 || !strings.Contains(got[0].Do, "--advertise 10.0.0.5") || !strings.Contains(got[0].Do, "if 198.51.100.7 is the router's, forward UDP ports 3478, 7947, 10000") {
+	if len(got) != 1 || !strings.Contains(got[0].Remedy, "--advertise 10.0.0.5") || !strings.Contains(got[0].Remedy, "if 198.51.100.7 is the router's, forward UDP ports 3478, 7947, 10000") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -104,14 +104,14 @@ func TestANodeThatJoinedNobody(t *testing.T) {
 		spoil          func(*Facts)
 		area, text, do string
 	}{
-		"another's address": {func(f *Facts) { f.Given, f.Ports.Seen = true, seen }, "ports", "told 192.0.2.1, and abcdefghij, which answers at 192.0.2.9, sees it at 192.0.2.8", "--advertise 192.0.2.8"},
+		"another's address": {func(f *Facts) { f.AdvertiseSet, f.Ports.ObservedAddr = true, seen }, "ports", "told 192.0.2.1, and abcdefghij, which answers at 192.0.2.9, sees it at 192.0.2.8", "--advertise 192.0.2.8"},
 		"a wall":            {func(*Facts) {}, "ports", "abcdefghij answers at 192.0.2.9", "--mesh"},
-		"its clock":         {func(f *Facts) { f.Clocks[0].Ahead = 2 * time.Minute }, "clock", "refuse each other", "NTP"},
+		"its clock":         {func(f *Facts) { f.Clocks[0].Offset = 2 * time.Minute }, "clock", "refuse each other", "NTP"},
 	} {
 		f := healthy()
-		f.Ports = Ports{Alone: true, Joins: "192.0.2.9", By: "abcdefghij", Seen: f.Addresses[0]}
+		f.Ports = Ports{Alone: true, Seeds: "192.0.2.9", Observer: "abcdefghij", ObservedAddr: f.Addresses[0]}
 		c.spoil(&f)
-		if got := wrong(Examine(noon, f)); len(got) != 1 || got[0].Area != c.area || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Do, c.do) {
+		if got := wrong(Examine(noon, f)); len(got) != 1 || got[0].Area != c.area || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -129,7 +129,7 @@ func TestNobodyDelegatesOrKnows(t *testing.T) {
 // TestACopiedKeyIsOneLine: the others talk to the copy, and not to this node.
 func TestACopiedKeyIsOneLine(t *testing.T) {
 	f := ported("192.0.2.1", "192.0.2.1", "192.0.2.1", "mesh links")
-	f.Machine.Copy, f.Links = netip.MustParseAddrPort("192.0.2.9:7946"), []Link{{Node: "abcdefghij"}}
+	f.Machine.Clone, f.Links = netip.MustParseAddrPort("192.0.2.9:7946"), []Link{{Node: "abcdefghij"}}
 	if got := wrong(Examine(noon, f)); len(got) != 1 || got[0].Area != "machine" {
 		t.Errorf("%+v", got)
 	}
@@ -139,7 +139,7 @@ func TestACopiedKeyIsOneLine(t *testing.T) {
 func TestNobodyCanTryThePorts(t *testing.T) {
 	f := healthy()
 	f.Ports = Ports{Alone: true}
-	f.Certificate.Misses = []string{"n.meet.example.org"} // which only those need who choose between nodes
+	f.Certificate.MissingNames = []string{"n.meet.example.org"} // which only those need who choose between nodes
 	if got := wrong(Examine(noon, f)); len(got) > 0 {
 		t.Errorf("%+v", got)
 	}
@@ -148,27 +148,27 @@ func TestNobodyCanTryThePorts(t *testing.T) {
 // TestOneProxyFault: what a visit of the own site finds.
 func TestOneProxyFault(t *testing.T) {
 	const site = "https://meet.example.org"
-	fine := Visit{Site: site, Ours: true, Socket: "wss://meet.example.org/xmpp-websocket", Upgrade: 101}
-	loop := Sign{At: noon.Add(-time.Hour), From: netip.MustParseAddr("10.0.0.9"), URL: site}
+	fine := SiteProbe{Site: site, IsCluster: true, WebSocketURL: "wss://meet.example.org/xmpp-websocket", UpgradeStatus: 101}
+	loop := Incident{At: noon.Add(-time.Hour), From: netip.MustParseAddr("10.0.0.9"), URL: site}
 	for name, c := range map[string]struct {
-		spoil    func(*Visit)
+		spoil    func(*SiteProbe)
 		text, do string // "": nothing is wrong
 	}{
-		"none":              {func(*Visit) {}, "", ""},
-		"somebody else":     {func(v *Visit) { *v = Visit{Site: site} }, "redirect loop: 10.0.0.9", ""}, // what was seen before
-		"a loop":            {func(v *Visit) { *v = Visit{Site: site, Loop: true} }, "redirect loop: " + site, "X-Forwarded-Proto"},
-		"says http":         {func(v *Visit) { v.Socket = "ws://meet.example.org/xmpp-websocket" }, "told ws://meet", "X-Forwarded-Proto"},
-		"hides the host":    {func(v *Visit) { v.Socket = "wss://10.0.0.5:8080/xmpp-websocket" }, "told wss://10.0.0.5:8080", "Host"},
-		"no upgrades":       {func(v *Visit) { v.Upgrade = 200 }, "no WebSocket through (status 200)", "Upgrade"},
-		"a foreign origin":  {func(v *Visit) { v.Upgrade = 403 }, "may not open sockets", "--origins " + site},
-		"no bridge channel": {func(v *Visit) { v.ChannelBlocked = true }, "for the bridge channel", "/colibri-ws"},
-		"impatient":         {func(v *Visit) { v.Cut = 5*time.Second + 3*time.Millisecond }, "silent for 5s", "proxy_read_timeout"},
-		"untrusted":         {func(v *Visit) { v.Untrusted = "expired" }, "certificate of the proxy at " + site + ": expired", "certificate"},
+		"none":              {func(*SiteProbe) {}, "", ""},
+		"somebody else":     {func(v *SiteProbe) { *v = SiteProbe{Site: site} }, "redirect loop: 10.0.0.9", ""}, // what was seen before
+		"a loop":            {func(v *SiteProbe) { *v = SiteProbe{Site: site, RedirectLoop: true} }, "redirect loop: " + site, "X-Forwarded-Proto"},
+		"says http":         {func(v *SiteProbe) { v.WebSocketURL = "ws://meet.example.org/xmpp-websocket" }, "told ws://meet", "X-Forwarded-Proto"},
+		"hides the host":    {func(v *SiteProbe) { v.WebSocketURL = "wss://10.0.0.5:8080/xmpp-websocket" }, "told wss://10.0.0.5:8080", "Host"},
+		"no upgrades":       {func(v *SiteProbe) { v.UpgradeStatus = 200 }, "no WebSocket through (status 200)", "Upgrade"},
+		"a foreign origin":  {func(v *SiteProbe) { v.UpgradeStatus = 403 }, "may not open sockets", "--origins " + site},
+		"no bridge channel": {func(v *SiteProbe) { v.ChannelBlocked = true }, "for the bridge channel", "/colibri-ws"},
+		"impatient":         {func(v *SiteProbe) { v.IdleTimeout = 5*time.Second + 3*time.Millisecond }, "silent for 5s", "proxy_read_timeout"},
+		"untrusted":         {func(v *SiteProbe) { v.Untrusted = "expired" }, "certificate of the proxy at " + site + ": expired", "certificate"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, v := healthy(), fine
 			c.spoil(&v)
-			f.Certificate, f.Proxy = Certificate{Off: true}, Proxy{Visits: []Visit{v}, Loop: loop}
+			f.Certificate, f.Proxy = Certificate{Off: true}, Proxy{Probes: []SiteProbe{v}, RedirectLoop: loop}
 			if !v.answers() {
 				f.Certificate = healthy().Certificate
 			}
@@ -176,7 +176,7 @@ func TestOneProxyFault(t *testing.T) {
 			if c.text == "" && len(got) == 0 {
 				return
 			}
-			if len(got) != 1 || c.text == "" || got[0].Area != "proxy" || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Do, c.do) {
+			if len(got) != 1 || c.text == "" || got[0].Area != "proxy" || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
 				t.Errorf("want %q and %q, got %+v", c.text, c.do, got)
 			}
 		})

@@ -11,32 +11,32 @@ import (
 
 // Proxy is what the node saw of proxies in front of it.
 type Proxy struct {
-	Visits  []Visit
-	TLS     time.Time // when a client came last by a trusted one that does TLS
-	Loop    Sign      // a page was sent to HTTPS again and again
-	Ignored Sign      // forwarding headers came from an address that is not trusted
-	Alias   Sign      // a page by a name that leads here and is not the domain's was refused
+	Probes             []SiteProbe
+	LastTLS            time.Time // when a client came last by a trusted one that does TLS
+	RedirectLoop       Incident  // a page was sent to HTTPS again and again
+	UntrustedForwarder Incident  // forwarding headers came from an address that is not trusted
+	RefusedOrigin      Incident  // a page by a name that leads here and is not the domain's was refused
 	// ChannelBlocked is when a participant last asked for its bridge channel without a WebSocket upgrade.
 	ChannelBlocked time.Time
 }
 
-// Visit is what the node met at a site that is the cluster's, as a browser would.
-type Visit struct {
-	Site      string // https://meet.example.org
-	Loop      bool   // the page leads to itself
-	Ours      bool   // a node of the cluster answers; all that follows is known then alone
-	Untrusted string // why browsers refuse the certificate
-	Socket    string // that clients are told to open
-	Upgrade   int    // status with which that was answered, 101 when a socket opened
-	Cut       time.Duration
+// SiteProbe is what the node met at a site that is the cluster's, as a browser would.
+type SiteProbe struct {
+	Site          string // https://meet.example.org
+	RedirectLoop  bool   // the page leads to itself
+	IsCluster     bool   // a node of the cluster answers; all that follows is known then alone
+	Untrusted     string // why browsers refuse the certificate
+	WebSocketURL  string // that clients are told to open
+	UpgradeStatus int    // status with which that was answered, 101 when a socket opened
+	IdleTimeout   time.Duration
 	// ChannelBlocked says that a WebSocket request for a bridge channel did not reach a node as one.
 	ChannelBlocked bool
 }
 
-func (v Visit) answers() bool { return v.Loop || v.Ours }
+func (v SiteProbe) answers() bool { return v.RedirectLoop || v.IsCluster }
 
-// Sign is what was seen last.
-type Sign struct {
+// Incident is what was seen last.
+type Incident struct {
 	At   time.Time // zero: never
 	From netip.Addr
 	URL  string
@@ -58,73 +58,73 @@ const passChannel = "let the proxy pass on /colibri-ws like /xmpp-websocket: wit
 
 func proxy(now time.Time, f Facts) []Check {
 	var all []Check
-	for _, v := range f.Proxy.Visits {
+	for _, v := range f.Proxy.Probes {
 		if v.answers() {
 			all = append(all, visited(v))
 		}
 	}
 	visited := len(all) > 0 // what clients ran into before may be mended
 	const forwarding = "let the proxy set X-Forwarded-Proto, X-Forwarded-Host and X-Forwarded-For, and give its address by --proxies"
-	if s := f.Proxy.Loop; now.Sub(s.At) < signTime && !visited {
+	if s := f.Proxy.RedirectLoop; now.Sub(s.At) < signTime && !visited {
 		all = append(all, Check{
 			Status: Fail,
 			Text: fmt.Sprintf("redirect loop: %s asks in clear for %s, is sent to HTTPS, and comes back in clear, last at %s: a proxy does TLS and does not say so",
 				s.From, s.URL, s.At.UTC().Format(time.TimeOnly)),
-			Do: forwarding,
+			Remedy: forwarding,
 		})
 	}
-	named := slices.ContainsFunc(all, func(c Check) bool { return c.Do == passChannel })
+	named := slices.ContainsFunc(all, func(c Check) bool { return c.Remedy == passChannel })
 	if at := f.Proxy.ChannelBlocked; !named && (now.Sub(at) < blockedNow || now.Sub(at) < signTime && !visited) {
 		all = append(all, Check{
-			Status: Fail, Do: passChannel,
+			Status: Fail, Remedy: passChannel,
 			Text: "participants have no audio and video: requests for the bridge channel come without a WebSocket upgrade, last at " + at.UTC().Format(time.TimeOnly),
 		})
 	}
-	if s := f.Proxy.Ignored; now.Sub(s.At) < signTime && !slices.ContainsFunc(all, func(c Check) bool { return c.Status == Fail }) {
+	if s := f.Proxy.UntrustedForwarder; now.Sub(s.At) < signTime && !slices.ContainsFunc(all, func(c Check) bool { return c.Status == Fail }) {
 		all = append(all, Check{
 			Status: Warn, Text: fmt.Sprintf("%s sends forwarding headers and is not trusted: clients behind it are told wrong addresses", s.From),
-			Do: fmt.Sprintf("if it is a proxy of yours, give --proxies %s", s.From),
+			Remedy: fmt.Sprintf("if it is a proxy of yours, give --proxies %s", s.From),
 		})
 	}
-	if s := f.Proxy.Alias; now.Sub(s.At) < signTime {
+	if s := f.Proxy.RefusedOrigin; now.Sub(s.At) < signTime {
 		all = append(all, Check{
 			Status: Warn, Text: fmt.Sprintf("%s leads here, and its pages may not open sockets: last asked for by %s at %s", s.URL, s.From, s.At.UTC().Format(time.TimeOnly)),
-			Do: fmt.Sprintf("if it is a name of yours, give --origins %s", s.URL),
+			Remedy: fmt.Sprintf("if it is a name of yours, give --origins %s", s.URL),
 		})
 	}
 	return all
 }
 
 // visited is the first thing that keeps browsers from a meeting.
-func visited(v Visit) Check {
-	told, err := url.Parse(v.Socket)
+func visited(v SiteProbe) Check {
+	told, err := url.Parse(v.WebSocketURL)
 	site, _ := url.Parse(v.Site) // a site is a URL
 	c := Check{Status: Fail}
 	switch {
-	case v.Loop:
+	case v.RedirectLoop:
 		c.Text = "redirect loop: " + v.Site + " leads to itself: a proxy does TLS, asks this node in clear and does not say so"
-		c.Do = "let the proxy set X-Forwarded-Proto to https, and give its address by --proxies"
+		c.Remedy = "let the proxy set X-Forwarded-Proto to https, and give its address by --proxies"
 	case err != nil || told.Scheme == "ws" && site.Scheme == "https":
-		c.Text = "browsers open no socket: a proxy at " + v.Site + " does TLS and says http, so clients are told " + v.Socket
-		c.Do = "let the proxy that does TLS set X-Forwarded-Proto to https, those behind it pass that on, and give their addresses by --proxies"
+		c.Text = "browsers open no socket: a proxy at " + v.Site + " does TLS and says http, so clients are told " + v.WebSocketURL
+		c.Remedy = "let the proxy that does TLS set X-Forwarded-Proto to https, those behind it pass that on, and give their addresses by --proxies"
 	case !strings.EqualFold(told.Host, site.Host):
-		c.Text = "browsers look for the meeting elsewhere: a proxy at " + v.Site + " hides its name, so clients are told " + v.Socket
-		c.Do = "let the proxy pass on the Host header, or set X-Forwarded-Host, and give its address by --proxies"
-	case v.Upgrade == forbidden:
+		c.Text = "browsers look for the meeting elsewhere: a proxy at " + v.Site + " hides its name, so clients are told " + v.WebSocketURL
+		c.Remedy = "let the proxy pass on the Host header, or set X-Forwarded-Host, and give its address by --proxies"
+	case v.UpgradeStatus == forbidden:
 		c.Text = "pages of " + v.Site + " may not open sockets"
-		c.Do = "give --origins " + v.Site
-	case v.Upgrade != switched:
-		c.Text = fmt.Sprintf("nobody gets into a meeting: the proxy at %s lets no WebSocket through (status %d)", v.Site, v.Upgrade)
-		c.Do = "let the proxy speak HTTP/1.1 to the node and pass on the headers Upgrade and Connection"
+		c.Remedy = "give --origins " + v.Site
+	case v.UpgradeStatus != switched:
+		c.Text = fmt.Sprintf("nobody gets into a meeting: the proxy at %s lets no WebSocket through (status %d)", v.Site, v.UpgradeStatus)
+		c.Remedy = "let the proxy speak HTTP/1.1 to the node and pass on the headers Upgrade and Connection"
 	case v.ChannelBlocked:
 		c.Text = "participants have no audio and video: the proxy at " + v.Site + " lets no WebSocket through for the bridge channel"
-		c.Do = passChannel
-	case v.Cut > 0:
-		c.Text = fmt.Sprintf("people are thrown out of meetings: the proxy at %s cuts a socket that is silent for %v", v.Site, v.Cut.Round(time.Second))
-		c.Do = "let the proxy wait for a minute at least: proxy_read_timeout of nginx, timeout tunnel of HAProxy"
+		c.Remedy = passChannel
+	case v.IdleTimeout > 0:
+		c.Text = fmt.Sprintf("people are thrown out of meetings: the proxy at %s cuts a socket that is silent for %v", v.Site, v.IdleTimeout.Round(time.Second))
+		c.Remedy = "let the proxy wait for a minute at least: proxy_read_timeout of nginx, timeout tunnel of HAProxy"
 	case v.Untrusted != "":
 		c.Text = "browsers refuse the certificate of the proxy at " + v.Site + ": " + v.Untrusted
-		c.Do = "give the proxy a certificate for that name, with its whole chain"
+		c.Remedy = "give the proxy a certificate for that name, with its whole chain"
 	default:
 		return Check{Status: OK, Text: "a proxy at " + v.Site + " lets pages and sockets through"}
 	}

@@ -24,9 +24,9 @@ type Binding struct {
 type RegionNode struct {
 	Name, Region string
 	Digest       uint32 // of its rules, 0 for none
-	Old          bool   // its release knows no bindings
+	Legacy       bool   // its release knows no bindings
 	Gone         bool   // it died or left
-	Open         bool   // it takes new participants
+	Accepting    bool   // it takes new participants
 }
 
 func regions(_ time.Time, f Facts) []Check {
@@ -34,19 +34,19 @@ func regions(_ time.Time, f Facts) []Check {
 	var all []Check
 	for _, n := range r.Nodes {
 		switch {
-		case n.Old && !n.Gone && len(r.Rules) > 0:
+		case n.Legacy && !n.Gone && len(r.Rules) > 0:
 			all = append(all, Check{
 				Status: Fail, Text: n.Name + " runs a release that knows no bindings: clients that land there hold a separate meeting under a bound room's name",
-				Do: "upgrade or stop that node",
+				Remedy: "upgrade or stop that node",
 			})
-		case n.Old, n.Digest == r.Digest:
+		case n.Legacy, n.Digest == r.Digest:
 		case !n.Gone:
 			all = append(all, Check{
 				Status: Warn, Text: n.Name + " has other rules than this node: a room may use only the regions that both allow",
-				Do: "give every node the same section regions",
+				Remedy: "give every node the same section regions",
 			})
 		case n.Digest != 0:
-			all = append(all, Check{Status: Warn, Text: n.Name + " is gone and had other rules than this node", Do: "wait: its rules expire ten minutes after it went"})
+			all = append(all, Check{Status: Warn, Text: n.Name + " is gone and had other rules than this node", Remedy: "wait: its rules expire ten minutes after it went"})
 		}
 	}
 	for _, rule := range r.Rules {
@@ -57,11 +57,11 @@ func regions(_ time.Time, f Facts) []Check {
 
 func (r Regions) coverage(rule Binding) Check {
 	if len(rule.Regions) == 0 {
-		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Do: "give every node the same section regions"}
+		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Remedy: "give every node the same section regions"}
 	}
 	nodes, empty := 0, slices.Clone(rule.Regions)
 	for _, n := range r.Nodes {
-		if n.Open && !n.Old && slices.Contains(rule.Regions, n.Region) {
+		if n.Accepting && !n.Legacy && slices.Contains(rule.Regions, n.Region) {
 			nodes++
 			empty = slices.DeleteFunc(empty, func(region string) bool { return region == n.Region })
 		}
@@ -70,9 +70,9 @@ func (r Regions) coverage(rule Binding) Check {
 	text := rule.Pattern + " is bound to " + strings.Join(rule.Regions, ", ")
 	switch {
 	case nodes == 0:
-		return Check{Status: Fail, Text: text + ", where no node is available: nobody can join", Do: remedy}
+		return Check{Status: Fail, Text: text + ", where no node is available: nobody can join", Remedy: remedy}
 	case len(empty) > 0:
-		return Check{Status: Warn, Text: text + "; no node is available in " + strings.Join(empty, ", "), Do: remedy}
+		return Check{Status: Warn, Text: text + "; no node is available in " + strings.Join(empty, ", "), Remedy: remedy}
 	case nodes == 1:
 		return Check{Status: OK, Text: text + ": one node, so no standby and no drain target"}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestRegions(t *testing.T) {
-	self := RegionNode{Name: "self", Region: "eu", Digest: 1, Open: true}
+	self := RegionNode{Name: "self", Region: "eu", Digest: 1, Accepting: true}
 	for _, c := range []struct {
 		regions string
 		other   RegionNode
@@ -15,9 +15,9 @@ func TestRegions(t *testing.T) {
 		text    string
 	}{
 		{"eu", self, OK, "2 nodes"},
-		{"eu", RegionNode{Old: true, Gone: true}, OK, "no standby"},
-		{"eu", RegionNode{Region: "eu", Old: true, Open: true}, Fail, "knows no bindings"},
-		{"eu", RegionNode{Open: true}, Warn, "has other rules"},
+		{"eu", RegionNode{Legacy: true, Gone: true}, OK, "no standby"},
+		{"eu", RegionNode{Region: "eu", Legacy: true, Accepting: true}, Fail, "knows no bindings"},
+		{"eu", RegionNode{Accepting: true}, Warn, "has other rules"},
 		{"eu", RegionNode{Digest: 2, Gone: true}, Warn, "is gone"},
 		{"ch eu", self, Warn, "no node is available in ch"},
 		{"ch", RegionNode{Region: "ch", Digest: 1, Gone: true}, Fail, "nobody can join"},
@@ -28,7 +28,7 @@ func TestRegions(t *testing.T) {
 			t.Errorf("got %+v, want %s: %s", got, c.status, c.text)
 		}
 	}
-	if got := regions(time.Time{}, Facts{Regions: Regions{Nodes: []RegionNode{{Old: true}, {}}}}); got != nil {
+	if got := regions(time.Time{}, Facts{Regions: Regions{Nodes: []RegionNode{{Legacy: true}, {}}}}); got != nil {
 		t.Errorf("without rules: %+v", got)
 	}
 }

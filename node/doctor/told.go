@@ -9,25 +9,25 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/address"
 )
 
-// Told is what the node tells others beside its ICE candidates.
-type Told struct {
-	Site    address.Site
-	Cluster bool               // other nodes are alive
-	TURN    []netip.Addr       // nil when it is off
-	TURNS   []address.HostPort // nil when it is off, or told by address
-	Split   []Split
+// Advertised is what the node tells others beside its ICE candidates.
+type Advertised struct {
+	Site       address.Site
+	HasPeers   bool               // other nodes are alive
+	TURN       []netip.Addr       // nil when it is off
+	TURNS      []address.HostPort // nil when it is off, or told by address
+	Mismatches []AddressMismatch
 }
 
-// Split is a node that gossips at a private address while its heartbeats arrive from a public one.
-type Split struct {
+// AddressMismatch is a node that gossips at a private address while its heartbeats arrive from a public one.
+type AddressMismatch struct {
 	Node         string
 	Gossip, Link netip.Addr
 	Dead         bool // to gossip
 }
 
 // astray returns those of them whose gossip address this node does not reach.
-func astray(f Facts) []Split {
-	return slices.DeleteFunc(slices.Clone(f.Told.Split), func(s Split) bool {
+func astray(f Facts) []AddressMismatch {
+	return slices.DeleteFunc(slices.Clone(f.Advertised.Mismatches), func(s AddressMismatch) bool {
 		return !s.Dead && !slices.ContainsFunc(f.Clocks, func(c Clock) bool { return c.Node == s.Node && c.Err != "" })
 	})
 }
@@ -37,25 +37,25 @@ func told(_ time.Time, f Facts) []Check {
 	for _, a := range astray(f) {
 		all = append(all, Check{
 			Status: Fail, Text: fmt.Sprintf("%s gossips at %v, which is private and does not answer this node; its link is up at %v", a.Node, a.Gossip, a.Link),
-			Do: fmt.Sprintf("at that node give --advertise %v first, or leave --advertise out and upgrade it; on a shared network, let TCP in at the port of its --mesh", a.Link),
+			Remedy: fmt.Sprintf("at that node give --advertise %v first, or leave --advertise out and upgrade it; on a shared network, let TCP in at the port of its --mesh", a.Link),
 		})
 	}
-	if turn := f.Told.TURN; len(turn) > 0 && !slices.ContainsFunc(turn, f.Public) && slices.ContainsFunc(f.Addresses, f.Public) {
+	if turn := f.Advertised.TURN; len(turn) > 0 && !slices.ContainsFunc(turn, f.IsPublic) && slices.ContainsFunc(f.Addresses, f.IsPublic) {
 		all = append(all, Check{
 			Status: Warn, Text: fmt.Sprintf("TURN listens at %v alone, which clients on the Internet do not reach", turn[0]),
-			Do: "let --turn listen on every address (:3478), or on the public one",
+			Remedy: "let --turn listen on every address (:3478), or on the public one",
 		})
 	}
-	return append(all, nodeName(f.Told)...)
+	return append(all, nodeName(f.Advertised)...)
 }
 
 // nodeName says what clients miss when the node's own name does not lead to it. A cluster works without default names, so only a name that the
 // operator gave is worth a warning.
-func nodeName(t Told) []Check {
+func nodeName(t Advertised) []Check {
 	leads := map[address.Verdict]string{
 		address.Missing: "does not resolve", address.OtherNode: "leads to another node", address.Elsewhere: "leads to an address where no node is",
 	}[t.Site.Verdict]
-	if leads == "" || !t.Cluster && len(t.TURNS) == 0 {
+	if leads == "" || !t.HasPeers && len(t.TURNS) == 0 {
 		return nil
 	}
 	host := t.Site.Host()
@@ -64,8 +64,8 @@ func nodeName(t Told) []Check {
 	case t.Site.URL != "" && t.Site.Verdict == address.Elsewhere:
 		c.Text += ", which is right if a proxy or a NAT is there"
 	case t.Site.URL != "":
-		c.Status, c.Text, c.Do = Warn, "the name of --node-url, "+host+", "+leads, "point its A and AAAA records at this node, or correct --node-url"
-	case t.Cluster:
+		c.Status, c.Text, c.Remedy = Warn, "the name of --node-url, "+host+", "+leads, "point its A and AAAA records at this node, or correct --node-url"
+	case t.HasPeers:
 		c.Text += ": pages cannot measure this node or move to it until that name leads here, or --node-url gives another"
 	}
 	if slices.ContainsFunc(t.TURNS, func(at address.HostPort) bool { return at.Host != host }) {

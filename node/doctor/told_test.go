@@ -12,7 +12,7 @@ func TestWhatIsToldWrongly(t *testing.T) {
 	private, public := netip.MustParseAddr("10.0.0.6"), netip.MustParseAddr("192.0.2.2")
 	site := func(url string, verdict address.Verdict, turns string) func(*Facts) {
 		return func(f *Facts) {
-			f.Told = Told{Site: address.Site{Node: f.Node, Domain: f.Domain, URL: url, Verdict: verdict}, TURNS: []address.HostPort{{Host: turns, Port: 443}}}
+			f.Advertised = Advertised{Site: address.Site{Node: f.Node, Domain: f.Domain, URL: url, Verdict: verdict}, TURNS: []address.HostPort{{Host: turns, Port: 443}}}
 		}
 	}
 	for name, c := range map[string]struct {
@@ -23,13 +23,13 @@ func TestWhatIsToldWrongly(t *testing.T) {
 		"no record for the node": {site("", address.Missing, "meet.example.org"), OK, "ubiig7mfa4.meet.example.org does not resolve; TURN over TLS is told at meet.example.org", ""},
 		"a typo in the URL":      {site("https://one.test", address.Missing, "meet.example.org"), Warn, "--node-url, one.test, does not resolve", "correct --node-url"},
 		"another node's URL":     {site("https://one.test", address.OtherNode, "one.test"), Warn, "leads to another node", "correct --node-url"},
-		"TURN on the LAN":        {func(f *Facts) { f.Told.TURN = []netip.Addr{private} }, Warn, "TURN listens at 10.0.0.6 alone", "--turn"},
+		"TURN on the LAN":        {func(f *Facts) { f.Advertised.TURN = []netip.Addr{private} }, Warn, "TURN listens at 10.0.0.6 alone", "--turn"},
 		"another gossips on its LAN": {func(f *Facts) {
-			f.Told.Split, f.Clocks[0].Err = []Split{{Node: "abcdefghij", Gossip: private, Link: public}}, "no route to host"
+			f.Advertised.Mismatches, f.Clocks[0].Err = []AddressMismatch{{Node: "abcdefghij", Gossip: private, Link: public}}, "no route to host"
 		}, Fail, "abcdefghij gossips at 10.0.0.6", "--advertise 192.0.2.2"},
 		"this one does": {func(f *Facts) {
 			*f = ported("10.0.0.6", "10.0.0.6", "192.0.2.2", "media", "turn")
-			f.Ports.Own = append(f.Ports.Own, public)
+			f.Ports.LocalAddrs = append(f.Ports.LocalAddrs, public)
 		}, Fail, "told 10.0.0.6, which is private", "--advertise 192.0.2.2"},
 	} {
 		f := healthy()
@@ -37,14 +37,14 @@ func TestWhatIsToldWrongly(t *testing.T) {
 		r := Examine(noon, f)
 		found := false
 		for _, one := range r.Checks {
-			found = found || one.Status == c.want && strings.Contains(one.Text, c.text) && strings.Contains(one.Do, c.do)
+			found = found || one.Status == c.want && strings.Contains(one.Text, c.text) && strings.Contains(one.Remedy, c.do)
 		}
 		if !found || r.Status != c.want || len(wrong(r)) > 1 {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
 	f := healthy()
-	f.Told.Split = []Split{{Node: "abcdefghij", Gossip: private, Link: public}}
+	f.Advertised.Mismatches = []AddressMismatch{{Node: "abcdefghij", Gossip: private, Link: public}}
 	if r := Examine(noon, f); r.Status != OK {
 		t.Errorf("gossip on a shared LAN, links over the Internet: %+v", wrong(r))
 	}

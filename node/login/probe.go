@@ -18,13 +18,13 @@ import (
 
 // Probe is the result of trying one server that log-ins depend on.
 type Probe struct {
-	Kind    string // "directory", "provider" or "key server"
-	Server  string
-	Passed  string    // what worked
-	Expires time.Time // of a directory's certificate
-	Err     string    // "": all worked
-	Remedy  string
-	Doubt   bool // log-ins may work despite Err
+	Kind         string // "directory", "provider" or "key server"
+	Server       string
+	Passed       string    // what worked
+	Expires      time.Time // of a directory's certificate
+	Err          string    // "": all worked
+	Remedy       string
+	Inconclusive bool // log-ins may work despite Err
 }
 
 // Warnings returns what is doubtful about the settings in effect.
@@ -57,7 +57,7 @@ func (s *Service) Probe(ctx context.Context) []Probe {
 		for _, server := range m.settings.Directory.Servers {
 			start("directory", server, func(p *Probe) error {
 				h := m.directory.Probe(ctx, server)
-				p.Passed, p.Expires, p.Doubt, p.Remedy = strings.Join(h.Passed, ", "), h.Expires, h.Inconclusive, cmp.Or(h.Remedy, "see the server's log")
+				p.Passed, p.Expires, p.Inconclusive, p.Remedy = strings.Join(h.Passed, ", "), h.Expires, h.Inconclusive, cmp.Or(h.Remedy, "see the server's log")
 				return h.Err
 			})
 		}
@@ -107,7 +107,7 @@ func probeKeyServer(server *keys.Server, isSet bool, p *Probe) error {
 		return err
 	}
 	p.Passed, p.Remedy = "it answers", "check key-files with `atoll login test --token`; some servers refuse a request for a missing key"
-	p.Doubt = err != nil && networkRemedy(err) == ""
+	p.Inconclusive = err != nil && networkRemedy(err) == ""
 	return err
 }
 

@@ -110,7 +110,7 @@ func TestProbeNamesCauseAndRemedy(t *testing.T) {
 			t.Fatalf("%s: %+v", c.section, all)
 		}
 		p := all[0]
-		if (p.Err == "") != (c.cause == "") || c.cause == "" && p.Passed != c.passed || !strings.Contains(p.Err, c.cause) || !strings.Contains(p.Remedy, c.remedy) || p.Doubt != c.doubt {
+		if (p.Err == "") != (c.cause == "") || c.cause == "" && p.Passed != c.passed || !strings.Contains(p.Err, c.cause) || !strings.Contains(p.Remedy, c.remedy) || p.Inconclusive != c.doubt {
 			t.Errorf("%s:\n%+v\nwant %+v", c.section, p, c)
 		}
 	}

@@ -34,7 +34,7 @@ type storedAccount struct {
 func (o *ordering) account(ctx context.Context, client *acme.Client) (acme.Account, bool, error) {
 	var stored storedAccount
 	keyID := o.cfg.Binding.KeyID
-	if o.cfg.Notes.Read(accountNote, &stored) && stored.Authority == o.cfg.Authority && (keyID == "" || keyID == stored.KeyID) {
+	if o.cfg.Store.Read(accountNote, &stored) && stored.Authority == o.cfg.Directory && (keyID == "" || keyID == stored.KeyID) {
 		key, err := x509.ParsePKCS8PrivateKey(stored.Key)
 		signer, ok := key.(crypto.Signer)
 		if !ok {
@@ -58,7 +58,7 @@ func (o *ordering) register(ctx context.Context, client *acme.Client) (acme.Acco
 	if err != nil {
 		return acme.Account{}, err
 	}
-	stored := storedAccount{Authority: o.cfg.Authority, KeyID: o.cfg.Binding.KeyID, Email: o.cfg.Email}
+	stored := storedAccount{Authority: o.cfg.Directory, KeyID: o.cfg.Binding.KeyID, Email: o.cfg.Email}
 	if stored.Key, err = x509.MarshalPKCS8PrivateKey(key); err != nil {
 		return acme.Account{}, err
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/atoll-mesh/atoll/cascade/notes"
+	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/tools/authority"
 )
@@ -22,7 +22,7 @@ func requests(a *authority.Authority, containing string) int {
 
 func TestExternalAccountBinding(t *testing.T) {
 	key, other := []byte(strings.Repeat("\xfb\xff", 16)), []byte(strings.Repeat("o", 32))
-	w := &wall{board: notes.Board{}}
+	w := &wall{board: lww.Map{}}
 	clear, secure := serve(t, service(w, "b", ""), true, true)
 	a := authority.Start(t, authority.Config{
 		HTTP: clear, TLS: secure, Resolver: authority.Resolver(t), Bindings: map[string][]byte{"first": key, "second": other}, Profile: "shortlived",
@@ -79,12 +79,12 @@ func TestExternalAccountBinding(t *testing.T) {
 // TestPrivateAuthority: no root of the system vouches for the directory, and the authority has lost the account.
 func TestPrivateAuthority(t *testing.T) {
 	system := http.DefaultTransport
-	w := &wall{board: notes.Board{}}
+	w := &wall{board: lww.Map{}}
 	clear, secure := serve(t, service(w, "b", ""), true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
 	http.DefaultTransport = system
 	s := service(w, "a", a.URL)
-	if last := order(t, s, domain); last.Problem != plan.Untrusted || !strings.Contains(last.Remedy(), "--acme-ca-file") {
+	if last := order(t, s, domain); last.Problem != plan.CAUntrusted || !strings.Contains(last.Remedy(), "--acme-ca-file") {
 		t.Errorf("%+v: %s", last, last.Remedy())
 	}
 	root, err := os.ReadFile(a.Root)
@@ -96,7 +96,7 @@ func TestPrivateAuthority(t *testing.T) {
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Fatalf("%+v", last)
 	}
-	s.write(accountNote, storedAccount{Authority: a.URL, Key: s.State().Shown.Key})
+	s.write(accountNote, storedAccount{Authority: a.URL, Key: s.State().Current.Key})
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Errorf("with an account that the authority does not know: %+v", last)
 	}
@@ -104,7 +104,7 @@ func TestPrivateAuthority(t *testing.T) {
 
 // TestWildcardBesideOtherNames: the domain can be proven by DNS alone and the other names by anything else, and no challenge fails.
 func TestWildcardBesideOtherNames(t *testing.T) {
-	w := &wall{board: notes.Board{}}
+	w := &wall{board: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: txt(t, answering)})

@@ -1,7 +1,7 @@
 // Package acme gets the certificate that all nodes of a cluster show, from a public authority or one of the organisation's own, by ACME (RFC 8555). It
 // is the driver of github.com/mholt/acmez; who orders when is decided by node/cert/acme/plan.
 //
-// Nothing is asked of an authority unless [Config.Authority] names one. By ordering, the operator agrees to its terms of service.
+// Nothing is asked of an authority unless [Config.Directory] names one. By ordering, the operator agrees to its terms of service.
 //
 // # What all nodes know
 //
@@ -21,7 +21,7 @@
 //
 //	dns-01       TXT records of _acme-challenge.<domain> ([Service.TXT])
 //	http-01      GET /.well-known/acme-challenge/<token> ([Service.ServeHTTP])
-//	tls-alpn-01  a certificate for who asks by the protocol acme-tls/1 ([Service.Answer], RFC 8737)
+//	tls-alpn-01  a certificate for who asks by the protocol acme-tls/1 ([Service.ChallengeCertificate], RFC 8737)
 //
 // The domain with its wildcard takes the first, any other name one of the last two; when one fails the other is tried. Whatever goes wrong, the
 // certificate before stays. Kinds of failures are those of RFC 8555 6.7 without their namespace, and the constants of package plan.
@@ -57,23 +57,23 @@ const (
 
 const beat = time.Second
 
-// Notes are what all nodes know ([board.Keeper]).
-type Notes interface {
+// Store are what all nodes know ([board.Keeper]).
+type Store interface {
 	Read(name string, into any) bool
 	Write(name string, value any) error
-	Tell(ctx context.Context) (missed []identity.Name)
-	Heard() bool
+	Broadcast(ctx context.Context) (missed []identity.Name)
+	Synced() bool
 }
 
 // Config says for whom certificates are ordered, and where.
 type Config struct {
-	Authority string // URL of the directory, "" to order nothing
-	Domain    string
-	Self      identity.Name
-	Nodes     func() []plan.Node // that are alive, this one too
-	Expects   bool               // there should be others
-	Notes     Notes
-	Log       *slog.Logger
+	Directory   string // URL of the directory, "" to order nothing
+	Domain      string
+	Self        identity.Name
+	Nodes       func() []plan.Node // that are alive, this one too
+	ExpectPeers bool               // there should be others
+	Store       Store
+	Log         *slog.Logger
 
 	Email   string         // contact of the account; "": none
 	Profile string         // "": the authority's default
@@ -101,24 +101,24 @@ func New(cfg Config) *Service {
 type State struct {
 	plan.Plan
 	Last plan.Order
-	// Shown is the certificate that all nodes have, without names when there is none.
-	Shown plan.Certificate
+	// Current is the certificate that all nodes have, without names when there is none.
+	Current plan.Certificate
 }
 
 // State returns the last order and the next.
 func (s *Service) State() State {
 	var state State
-	s.cfg.Notes.Read(orderNote, &state.Last)
-	s.cfg.Notes.Read(certificateNote, &state.Shown)
+	s.cfg.Store.Read(orderNote, &state.Last)
+	s.cfg.Store.Read(certificateNote, &state.Current)
 	state.Plan = plan.Next(plan.View{
-		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Since: s.since, Expects: s.cfg.Expects, Heard: s.cfg.Notes.Heard(),
-	}, state.Shown, state.Last)
+		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.since, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
+	}, state.Current, state.Last)
 	return state
 }
 
 // Run orders what is due when it is this node's turn, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
-	if s.cfg.Authority == "" {
+	if s.cfg.Directory == "" {
 		return
 	}
 	ticker := time.NewTicker(beat)
@@ -135,7 +135,7 @@ func (s *Service) Run(ctx context.Context) {
 				s.order(ctx, state.Plan)
 			case now.Sub(consulted) > consultEvery:
 				consulted = now
-				s.consult(ctx, state.Shown)
+				s.consult(ctx, state.Current)
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func (s *Service) Run(ctx context.Context) {
 // Certificate returns the certificate that all nodes have, or nil when there is none for the domain.
 func (s *Service) Certificate() *tls.Certificate {
 	var c plan.Certificate
-	if !s.cfg.Notes.Read(certificateNote, &c) || len(c.Chain) == 0 {
+	if !s.cfg.Store.Read(certificateNote, &c) || len(c.Chain) == 0 {
 		return nil
 	}
 	s.mu.Lock()
@@ -177,6 +177,6 @@ func assemble(c plan.Certificate, domain string) (*tls.Certificate, error) {
 // challenges are those that the authority may look for now.
 func (s *Service) challenges() []acme.Challenge {
 	var all []acme.Challenge
-	s.cfg.Notes.Read(challengesNote, &all)
+	s.cfg.Store.Read(challengesNote, &all)
 	return all
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/notes"
+	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 	"github.com/atoll-mesh/atoll/tools/authority"
 )
@@ -28,7 +28,7 @@ const domain = "meet.example.org"
 // wall has the notes of all nodes of a test.
 type wall struct {
 	mu    sync.Mutex
-	board notes.Board
+	board lww.Map
 	full  bool // for certificates
 }
 
@@ -47,12 +47,12 @@ func (w *wall) Write(name string, value any) error {
 	return w.board.Write(time.Now(), "a", name, value)
 }
 
-func (w *wall) Tell(context.Context) []identity.Name { return nil }
-func (w *wall) Heard() bool                          { return true }
+func (w *wall) Broadcast(context.Context) []identity.Name { return nil }
+func (w *wall) Synced() bool                              { return true }
 
 func service(w *wall, self identity.Name, url string) *Service {
-	return New(Config{Authority: url, Domain: domain, Self: self, Notes: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []plan.Node {
-		return []plan.Node{{Name: "a", Authority: plan.Mark(url)}}
+	return New(Config{Directory: url, Domain: domain, Self: self, Store: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []plan.Node {
+		return []plan.Node{{Name: "a", DirectoryHash: plan.HashDirectory(url)}}
 	}})
 }
 
@@ -64,8 +64,8 @@ func serve(t *testing.T, s *Service, http1, alpn bool) (int, int) {
 		clear.Config.Handler = http.NotFoundHandler()
 	}
 	clear.Start()
-	secure.TLS = &tls.Config{NextProtos: []string{"h2", Protocol}, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if c := s.Answer(hello); c != nil && alpn {
+	secure.TLS = &tls.Config{NextProtos: []string{"h2", ALPNProtocol}, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if c := s.ChallengeCertificate(hello); c != nil && alpn {
 			return c, nil
 		}
 		return nil, errors.New("none")
@@ -88,7 +88,7 @@ func order(t *testing.T, s *Service, names ...string) plan.Order {
 func TestWithoutDNS(t *testing.T) {
 	for name, c := range map[string]struct{ http, alpn bool }{"http-01": {true, false}, "tls-alpn-01": {false, true}} {
 		t.Run(name, func(t *testing.T) {
-			w := &wall{board: notes.Board{}}
+			w := &wall{board: lww.Map{}}
 			asked := service(w, "b", "")
 			clear, secure := serve(t, asked, c.http, c.alpn)
 			a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
@@ -111,7 +111,7 @@ func TestWithoutDNS(t *testing.T) {
 
 // TestWildcard answers the authority's questions for TXT records, and orders twice by one account.
 func TestWildcard(t *testing.T) {
-	w := &wall{board: notes.Board{}}
+	w := &wall{board: lww.Map{}}
 	answering := service(w, "b", "")
 	a := authority.Start(t, authority.Config{Resolver: txt(t, answering)})
 	var account string
@@ -129,7 +129,7 @@ func TestWildcard(t *testing.T) {
 	if c.Leaf.VerifyHostname("node."+domain) != nil || c.Leaf.VerifyHostname(domain) != nil {
 		t.Errorf("it is for %v", c.Leaf.DNSNames)
 	}
-	for name, size := range map[string]int{certificateNote: notes.Largest / 2, challengesNote: notes.Largest / 4} {
+	for name, size := range map[string]int{certificateNote: lww.MaxValueSize / 2, challengesNote: lww.MaxValueSize / 4} {
 		if n := len(w.board[name].Value); n > size {
 			t.Errorf("%s has %d bytes", name, n)
 		}
@@ -141,7 +141,7 @@ func TestWildcard(t *testing.T) {
 
 // TestSooner has the authority want a certificate renewed at once, not after two months.
 func TestSooner(t *testing.T) {
-	w := &wall{board: notes.Board{}}
+	w := &wall{board: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
@@ -150,13 +150,13 @@ func TestSooner(t *testing.T) {
 		t.Fatalf("%+v", last)
 	}
 	usual := s.State()
-	s.consult(t.Context(), usual.Shown)
+	s.consult(t.Context(), usual.Current)
 	if now := s.State(); !now.At.Equal(usual.At) {
 		t.Errorf("renewed at %v, and not at %v", now.At, usual.At)
 	}
 	shown := answering.Certificate()
 	a.Hurry(t, shown.Leaf, time.Now())
-	s.consult(t.Context(), usual.Shown)
+	s.consult(t.Context(), usual.Current)
 	if now := s.State(); now.At.After(time.Now().Add(time.Hour)) {
 		t.Errorf("renewed at %v", now.At)
 	}
@@ -193,7 +193,7 @@ func txt(t *testing.T, s *Service) string {
 
 // TestFailures names what goes wrong, and keeps the certificate before.
 func TestFailures(t *testing.T) {
-	w := &wall{board: notes.Board{}}
+	w := &wall{board: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
@@ -221,7 +221,7 @@ func TestFailures(t *testing.T) {
 		says    string
 		until   time.Duration
 	}{
-		{"away", &broken, []string{domain}, plan.Away, "EOF", 0},
+		{"away", &broken, []string{domain}, plan.CAUnreachable, "EOF", 0},
 		{"refuses", &limited, []string{domain}, "rateLimited", "too many certificates already issued", 2 * time.Hour},
 		{"does not find the TXT record", nil, []string{domain, "*." + domain}, "unauthorized", "", 0},
 	} {
@@ -231,8 +231,8 @@ func TestFailures(t *testing.T) {
 			if last.Failures != 1 || last.Problem != c.kind || !strings.Contains(last.Error, c.says) {
 				t.Errorf("%+v, want %s", last, c.kind)
 			}
-			if until := time.Until(last.Until); c.until > 0 && (until > c.until || until < c.until-time.Minute) {
-				t.Errorf("the authority wants a pause until %v", last.Until)
+			if until := time.Until(last.RetryAfter); c.until > 0 && (until > c.until || until < c.until-time.Minute) {
+				t.Errorf("the authority wants a pause until %v", last.RetryAfter)
 			}
 			if answering.Certificate() != before {
 				t.Error("the certificate before is gone")

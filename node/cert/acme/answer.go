@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// Path is where http-01 looks; a token follows.
-	Path = "/.well-known/acme-challenge/"
-	// Protocol is what tls-alpn-01 asks for.
-	Protocol = acmez.ACMETLS1Protocol
+	// HTTPChallengePath is where http-01 looks; a token follows.
+	HTTPChallengePath = "/.well-known/acme-challenge/"
+	// ALPNProtocol is what tls-alpn-01 asks for.
+	ALPNProtocol = acmez.ACMETLS1Protocol
 )
 
 // TXT returns the records of _acme-challenge.<domain>.
@@ -40,9 +40,9 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.NotFound(w, r)
 }
 
-// Answer returns the certificate for an authority that asks by tls-alpn-01, nil for everybody else.
-func (s *Service) Answer(hello *tls.ClientHelloInfo) *tls.Certificate {
-	if !slices.Equal(hello.SupportedProtos, []string{Protocol}) {
+// ChallengeCertificate returns the certificate for an authority that asks by tls-alpn-01, nil for everybody else.
+func (s *Service) ChallengeCertificate(hello *tls.ClientHelloInfo) *tls.Certificate {
+	if !slices.Equal(hello.SupportedProtos, []string{ALPNProtocol}) {
 		return nil
 	}
 	for _, c := range s.challenges() {

@@ -21,7 +21,7 @@ const consultEvery = 6 * time.Hour
 // client talks to the authority.
 func (s *Service) client(transport http.RoundTripper) *acme.Client {
 	return &acme.Client{
-		Directory: s.cfg.Authority, UserAgent: "atoll", HTTPClient: &http.Client{Transport: transport, Timeout: requestTime}, Logger: slog.New(slog.DiscardHandler),
+		Directory: s.cfg.Directory, UserAgent: "atoll", HTTPClient: &http.Client{Transport: transport, Timeout: requestTime}, Logger: slog.New(slog.DiscardHandler),
 	}
 }
 
@@ -35,7 +35,7 @@ func (s *Service) transport() http.RoundTripper {
 
 // consult asks the authority whether it wants the certificate renewed sooner than usual (RFC 9773), which it does before it revokes many.
 func (s *Service) consult(ctx context.Context, c plan.Certificate) {
-	if c.Authority != s.cfg.Authority || len(c.Chain) == 0 {
+	if c.Directory != s.cfg.Directory || len(c.Chain) == 0 {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, requestTime)
@@ -46,14 +46,14 @@ func (s *Service) consult(ctx context.Context, c plan.Certificate) {
 	}
 	info, err := s.client(s.transport()).GetRenewalInfo(limited, leaf)
 	if err != nil {
-		s.cfg.Log.Debug("the authority does not say when it wants the certificate renewed", "authority", s.cfg.Authority, "error", err)
+		s.cfg.Log.Debug("the authority does not say when it wants the certificate renewed", "authority", s.cfg.Directory, "error", err)
 		return
 	}
 	var now plan.Certificate // another node may have ordered one meanwhile
-	if s.cfg.Notes.Read(certificateNote, &now) && slices.EqualFunc(now.Chain, c.Chain, bytes.Equal) && info.SuggestedWindow.End.Before(c.Renew()) {
-		c.Early = info.SelectedTime
+	if s.cfg.Store.Read(certificateNote, &now) && slices.EqualFunc(now.Chain, c.Chain, bytes.Equal) && info.SuggestedWindow.End.Before(c.RenewAt()) {
+		c.SuggestedRenewal = info.SelectedTime
 		s.write(certificateNote, c)
-		s.cfg.Log.Info("the authority wants the certificate renewed sooner", "authority", s.cfg.Authority, "at", c.Early, "why", info.ExplanationURL)
+		s.cfg.Log.Info("the authority wants the certificate renewed sooner", "authority", s.cfg.Directory, "at", c.SuggestedRenewal, "why", info.ExplanationURL)
 		s.tell(ctx)
 	}
 }

@@ -35,11 +35,11 @@ const (
 
 // order makes the order of a plan and writes down how it went.
 func (s *Service) order(ctx context.Context, p plan.Plan) {
-	last := plan.Order{By: s.cfg.Self, Authority: s.cfg.Authority, Names: p.Names, Began: time.Now(), Failures: p.Failures}
+	last := plan.Order{By: s.cfg.Self, Directory: s.cfg.Directory, Names: p.Names, Began: time.Now(), Failures: p.Failures}
 	s.write(orderNote, last)
 	s.tell(ctx) // so that nobody else begins
-	s.cfg.Log.Info("ordering a certificate", "authority", s.cfg.Authority, "names", p.Names)
-	limited, cancel := context.WithTimeout(ctx, plan.Limit)
+	s.cfg.Log.Info("ordering a certificate", "authority", s.cfg.Directory, "names", p.Names)
+	limited, cancel := context.WithTimeout(ctx, plan.OrderTimeout)
 	defer cancel()
 	o := &ordering{Service: s, next: s.transport()}
 	c, err := o.obtain(limited, p)
@@ -47,30 +47,30 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 		return
 	}
 	last.Ended = time.Now()
-	if err == nil && !c.Renew().After(last.Ended) {
-		err = fmt.Errorf("the new certificate holds from %v to %v: is the clock of this machine right?", c.Begins, c.Ends)
+	if err == nil && !c.RenewAt().After(last.Ended) {
+		err = fmt.Errorf("the new certificate holds from %v to %v: is the clock of this machine right?", c.NotBefore, c.NotAfter)
 	}
 	if err == nil {
-		err = s.cfg.Notes.Write(certificateNote, c) // one with a very long chain does not fit
+		err = s.cfg.Store.Write(certificateNote, c) // one with a very long chain does not fit
 	}
 	s.write(challengesNote, []acme.Challenge{})
 	if err != nil {
 		last.Failures++
-		last.Problem, last.Error, last.Until = kind(err), cut(err.Error()), o.until()
+		last.Problem, last.Error, last.RetryAfter = kind(err), cut(err.Error()), o.until()
 		last.CAA = o.caa
 		s.write(orderNote, last)
-		s.cfg.Log.Warn("no certificate from the authority; the one before stays", "authority", s.cfg.Authority, "names", p.Names, "kind", last.Problem,
+		s.cfg.Log.Warn("no certificate from the authority; the one before stays", "authority", s.cfg.Directory, "names", p.Names, "kind", last.Problem,
 			"error", last.Error, "do", last.Remedy(), "again", s.State().At)
 	} else {
 		last.Failures = 0
 		s.write(orderNote, last)
-		s.cfg.Log.Info("all nodes have a new certificate", "authority", s.cfg.Authority, "names", p.Names, "ends", c.Ends)
+		s.cfg.Log.Info("all nodes have a new certificate", "authority", s.cfg.Directory, "names", p.Names, "ends", c.NotAfter)
 	}
 	s.tell(ctx)
 }
 
 func (s *Service) write(name string, value any) {
-	if err := s.cfg.Notes.Write(name, value); err != nil {
+	if err := s.cfg.Store.Write(name, value); err != nil {
 		s.cfg.Log.Error("the other nodes cannot be told of an order", "error", err)
 	}
 }
@@ -78,7 +78,7 @@ func (s *Service) write(name string, value any) {
 func (s *Service) tell(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, tellTime)
 	defer cancel()
-	if missed := s.cfg.Notes.Tell(ctx); len(missed) > 0 {
+	if missed := s.cfg.Store.Broadcast(ctx); len(missed) > 0 {
 		s.cfg.Log.Warn("some nodes know nothing of an order of a certificate, which fails when the authority asks one of them; do they run this release?", "nodes", missed)
 	}
 }
@@ -133,14 +133,14 @@ func (o *ordering) obtain(ctx context.Context, p plan.Plan) (plan.Certificate, e
 	if len(chains) == 0 {
 		return plan.Certificate{}, errors.New("the authority gave no certificate")
 	}
-	return pack(o.cfg.Authority, chains[0].ChainPEM, key)
+	return pack(o.cfg.Directory, chains[0].ChainPEM, key)
 }
 
 // solver returns a client that answers the challenges which fit the names.
 func (o *ordering) solver(names []string) acmez.Client {
 	solvers := map[string]acmez.Solver{acme.ChallengeTypeHTTP01: o, acme.ChallengeTypeTLSALPN01: o}
 	var transport http.RoundTripper = o
-	if plan.Wild(names) {
+	if plan.HasWildcard(names) {
 		solvers[acme.ChallengeTypeDNS01] = o
 		transport = answerable{next: o, domain: o.cfg.Domain}
 	}
@@ -167,7 +167,7 @@ func (o *ordering) readDirectory(ctx context.Context, client *acme.Client) error
 func (o *ordering) replaces(ctx context.Context, client *acme.Client) *x509.Certificate {
 	var before plan.Certificate
 	directory, err := client.GetDirectory(ctx)
-	if err != nil || directory.RenewalInfo == "" || !o.cfg.Notes.Read(certificateNote, &before) || before.Authority != o.cfg.Authority || len(before.Chain) == 0 {
+	if err != nil || directory.RenewalInfo == "" || !o.cfg.Store.Read(certificateNote, &before) || before.Directory != o.cfg.Directory || len(before.Chain) == 0 {
 		return nil
 	}
 	leaf, err := x509.ParseCertificate(before.Chain[0])
@@ -178,7 +178,7 @@ func (o *ordering) replaces(ctx context.Context, client *acme.Client) *x509.Cert
 }
 
 func pack(authority string, chain []byte, key crypto.Signer) (plan.Certificate, error) {
-	c := plan.Certificate{Authority: authority}
+	c := plan.Certificate{Directory: authority}
 	for {
 		var block *pem.Block
 		if block, chain = pem.Decode(chain); block == nil {
@@ -193,7 +193,7 @@ func pack(authority string, chain []byte, key crypto.Signer) (plan.Certificate, 
 	if err != nil {
 		return c, fmt.Errorf("read the certificate: %w", err)
 	}
-	c.Names, c.Begins, c.Ends = leaf.DNSNames, leaf.NotBefore, leaf.NotAfter
+	c.Names, c.NotBefore, c.NotAfter = leaf.DNSNames, leaf.NotBefore, leaf.NotAfter
 	c.Key, err = x509.MarshalPKCS8PrivateKey(key)
 	return c, err
 }
@@ -214,7 +214,7 @@ func (o *ordering) Wait(ctx context.Context, _ acme.Challenge) error {
 	if o.told {
 		return nil
 	}
-	if err := o.cfg.Notes.Write(challengesNote, o.open); err != nil {
+	if err := o.cfg.Store.Write(challengesNote, o.open); err != nil {
 		return err
 	}
 	o.tell(ctx)
@@ -267,11 +267,11 @@ func kind(err error) string {
 		return f.kind
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return plan.Untrusted
+		return plan.CAUntrusted
 	}
 	var problem acme.Problem
 	if !errors.As(err, &problem) {
-		return plan.Away
+		return plan.CAUnreachable
 	}
 	if problem.Type == acme.ProblemTypeCompound && len(problem.Subproblems) > 0 {
 		problem = problem.Subproblems[0].Problem

@@ -95,14 +95,14 @@ func refusals(cfg config.Config) (refused error, remarks []string, err error) {
 	if cfg.Given("domain") {
 		domain = cfg.Domain
 	}
-	found, err := cert.Examine(cfg.TLSCert, cfg.TLSKey, domain)
-	for _, flaw := range found.Flaws {
+	found, err := cert.Inspect(cfg.TLSCert, cfg.TLSKey, domain)
+	for _, flaw := range found.Problems {
 		refused = errors.Join(refused, fmt.Errorf("--tls-cert: clients refuse %s: %s", cfg.TLSCert, flaw))
 	}
-	if doctor.EndsSoon(time.Now(), found.Begins, found.Ends) {
-		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s ends soon, on %s; renew it", cfg.TLSCert, found.Ends.UTC().Format(time.DateOnly)))
+	if doctor.ExpiresSoon(time.Now(), found.NotBefore, found.NotAfter) {
+		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s ends soon, on %s; renew it", cfg.TLSCert, found.NotAfter.UTC().Format(time.DateOnly)))
 	}
-	if found.NoNodes && cfg.NodeURL == nil {
+	if found.LacksNodeNames && cfg.NodeURL == nil {
 		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s is not for *.%s: with several nodes, pages go to each by its own name", cfg.TLSCert, domain))
 	}
 	return refused, remarks, err

@@ -54,8 +54,8 @@ func unanswered(admin string, err error) error {
 func showReport(s streams, report doctor.Report) error {
 	for _, c := range report.Checks {
 		line := fmt.Sprintf("%-4s  %-11s  %s\n", c.Status, c.Area, printable(c.Text))
-		if c.Do != "" {
-			line += fmt.Sprintf("      %-11s  -> %s\n", "", printable(c.Do))
+		if c.Remedy != "" {
+			line += fmt.Sprintf("      %-11s  -> %s\n", "", printable(c.Remedy))
 		}
 		if _, err := fmt.Fprint(s.out, line); err != nil {
 			return err

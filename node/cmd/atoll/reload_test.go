@@ -84,7 +84,7 @@ func selfSignedPEM(t *testing.T) string {
 		t.Fatal(err)
 	}
 	defer func() { _ = folder.Close() }()
-	if _, err := cert.Given(func() *tls.Certificate { return nil }, folder, []string{served}, nil, slog.New(slog.DiscardHandler)); err != nil {
+	if _, err := cert.Managed(func() *tls.Certificate { return nil }, folder, []string{served}, nil, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
 	contents, err := folder.Read("selfsigned.pem")

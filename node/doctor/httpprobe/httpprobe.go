@@ -35,21 +35,21 @@ const (
 	answerTime  = 3 * time.Second
 )
 
-// Found is what a browser meets.
-type Found struct {
-	Loop      bool          // the page leads to itself
-	Domain    string        // that the site's config.js is for; "": none of a node. All that follows is known of a node's alone
-	Untrusted string        // why browsers refuse the certificate
-	Socket    string        // URL that clients are told to open
-	Upgrade   int           // status with which it was answered
-	Cut       time.Duration // after which the silent socket was ended, 0: it was not
+// Result is what a browser meets.
+type Result struct {
+	RedirectLoop  bool          // the page leads to itself
+	Domain        string        // that the site's config.js is for; "": none of a node. All that follows is known of a node's alone
+	Untrusted     string        // why browsers refuse the certificate
+	WebSocketURL  string        // URL that clients are told to open
+	UpgradeStatus int           // status with which it was answered
+	IdleTimeout   time.Duration // after which the silent socket was ended, 0: it was not
 	// ChannelBlocked: the XMPP socket opens, but a request for a bridge channel reaches no node, or without its upgrade.
 	ChannelBlocked bool
 }
 
-// Site visits a site, such as https://meet.example.org, and is silent on a socket for a while. The error says why nobody answers.
-func Site(ctx context.Context, site string, silence time.Duration) (Found, error) {
-	var f Found
+// Probe visits a site, such as https://meet.example.org, and is silent on a socket for a while. The error says why nobody answers.
+func Probe(ctx context.Context, site string, silence time.Duration) (Result, error) {
+	var f Result
 	client := &http.Client{
 		Transport: &http.Transport{
 			DialContext: (&net.Dialer{Timeout: answerTime}).DialContext, TLSHandshakeTimeout: answerTime, ResponseHeaderTimeout: answerTime, DisableKeepAlives: true,
@@ -64,16 +64,16 @@ func Site(ctx context.Context, site string, silence time.Duration) (Found, error
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	var err error
-	if f.Loop, err = loops(ctx, client, site+"/"); err != nil || f.Loop {
+	if f.RedirectLoop, err = loops(ctx, client, site+"/"); err != nil || f.RedirectLoop {
 		return f, err
 	}
-	if f.Domain, f.Socket, err = told(ctx, client, site); err != nil || f.Domain == "" {
+	if f.Domain, f.WebSocketURL, err = told(ctx, client, site); err != nil || f.Domain == "" {
 		return f, err
 	}
-	if f.Socket != strings.Replace(site, "http", "ws", 1)+"/xmpp-websocket" {
+	if f.WebSocketURL != strings.Replace(site, "http", "ws", 1)+"/xmpp-websocket" {
 		silence = 0 // nobody gets as far as that
 	}
-	if f.Upgrade, f.Cut, err = open(ctx, client, site, silence); err != nil || f.Upgrade != http.StatusSwitchingProtocols {
+	if f.UpgradeStatus, f.IdleTimeout, err = open(ctx, client, site, silence); err != nil || f.UpgradeStatus != http.StatusSwitchingProtocols {
 		return f, err
 	}
 	f.ChannelBlocked, err = channelBlocked(ctx, client, site)

@@ -94,18 +94,18 @@ func TestWhatABrowserMeets(t *testing.T) {
 			if c.cut {
 				silence = time.Minute // it is over long before
 			}
-			f, err := Site(t.Context(), site, silence)
+			f, err := Probe(t.Context(), site, silence)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if f.Loop != c.loop || f.Domain != c.domain || f.Upgrade != c.upgrade || (f.Cut > 0) != c.cut || f.ChannelBlocked {
+			if f.RedirectLoop != c.loop || f.Domain != c.domain || f.UpgradeStatus != c.upgrade || (f.IdleTimeout > 0) != c.cut || f.ChannelBlocked {
 				t.Errorf("%+v", f)
 			}
 			if !strings.Contains(f.Untrusted, "unknown authority") {
 				t.Errorf("the certificate of a test is refused because of %q", f.Untrusted)
 			}
-			if want := strings.Replace(site, "https", "wss", 1) + "/xmpp-websocket"; c.domain != "" && f.Socket != want {
-				t.Errorf("clients are told %s, want %s", f.Socket, want)
+			if want := strings.Replace(site, "https", "wss", 1) + "/xmpp-websocket"; c.domain != "" && f.WebSocketURL != want {
+				t.Errorf("clients are told %s, want %s", f.WebSocketURL, want)
 			}
 		})
 	}
@@ -134,7 +134,7 @@ func TestBlockedBridgeChannel(t *testing.T) {
 		site := front(t, func(w http.ResponseWriter, r *http.Request) bool {
 			return strings.HasPrefix(r.URL.Path, bridge.Prefix) && proxy(w, r)
 		})
-		if f, err := Site(t.Context(), site, 0); err != nil || !f.ChannelBlocked {
+		if f, err := Probe(t.Context(), site, 0); err != nil || !f.ChannelBlocked {
 			t.Errorf("%s: %+v, %v", name, f, err)
 		}
 	}
@@ -143,7 +143,7 @@ func TestBlockedBridgeChannel(t *testing.T) {
 func TestNobodyAnswers(t *testing.T) {
 	s := httptest.NewServer(nil)
 	s.Close()
-	if f, err := Site(t.Context(), s.URL, time.Minute); err == nil || f != (Found{}) {
+	if f, err := Probe(t.Context(), s.URL, time.Minute); err == nil || f != (Result{}) {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
@@ -155,7 +155,7 @@ func TestASilentServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	go func() { _, _ = Site(t.Context(), "https://"+listener.Addr().String(), 0) }()
+	go func() { _, _ = Probe(t.Context(), "https://"+listener.Addr().String(), 0) }()
 	conn, err := listener.Accept()
 	if err != nil {
 		t.Fatal(err)

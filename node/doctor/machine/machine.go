@@ -26,14 +26,14 @@ const (
 
 // State is what was noticed. A zero time stands for never.
 type State struct {
-	NoFiles time.Time     // when there was no file descriptor, last
-	Disk    error         // why nothing can be written now
-	Set     time.Time     // when the clock was set, last, by the new time
-	Step    time.Duration // how far ahead
+	FilesExhausted time.Time     // when there was no file descriptor, last
+	DiskErr        error         // why nothing can be written now
+	ClockStepped   time.Time     // when the clock was set, last, by the new time
+	ClockStep      time.Duration // how far ahead
 }
 
-// Watch looks after one machine. Use [New].
-type Watch struct {
+// Monitor looks after one machine. Use [New].
+type Monitor struct {
 	open  func() error // takes a file descriptor and gives it back
 	write func() error // writes to the data folder and deletes it again
 	log   *slog.Logger
@@ -47,8 +47,8 @@ type Watch struct {
 }
 
 // New returns a Watch that tries with write whether the data folder takes anything.
-func New(write func() error, log *slog.Logger) *Watch {
-	return &Watch{open: openNothing, write: write, log: log}
+func New(write func() error, log *slog.Logger) *Monitor {
+	return &Monitor{open: openNothing, write: write, log: log}
 }
 
 func openNothing() error {
@@ -60,7 +60,7 @@ func openNothing() error {
 }
 
 // Run looks every second until stop is closed.
-func (w *Watch) Run(stop <-chan struct{}) {
+func (w *Monitor) Run(stop <-chan struct{}) {
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
 	w.last = time.Now()
@@ -79,23 +79,23 @@ func (w *Watch) Run(stop <-chan struct{}) {
 }
 
 // clock takes how far the clock went ahead of the time that passed since it was looked at last.
-func (w *Watch) clock(now time.Time, step time.Duration) {
+func (w *Monitor) clock(now time.Time, step time.Duration) {
 	if step.Abs() < leastStep {
 		return
 	}
 	w.log.Warn("the machine's clock was set, or the machine was suspended", "ahead", step.Round(time.Millisecond))
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.state.Set, w.state.Step = now, step
+	w.state.ClockStepped, w.state.ClockStep = now, step
 }
 
-func (w *Watch) look(now time.Time) {
+func (w *Monitor) look(now time.Time) {
 	if err := w.open(); spent(err) {
 		if due(&w.saidFiles, now) {
 			w.log.Error("no file descriptors are left: nobody new gets in; raise the limit of open files (LimitNOFILE, ulimit -n)", "limit", limit(), "error", err)
 		}
 		w.mu.Lock()
-		w.state.NoFiles = now
+		w.state.FilesExhausted = now
 		w.mu.Unlock()
 		return // nothing can be written either
 	}
@@ -130,13 +130,13 @@ func limit() uint64 {
 }
 
 // State returns what was noticed, and tries the disk now.
-func (w *Watch) State() State {
+func (w *Monitor) State() State {
 	err := w.write()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.state
 	if !spent(err) {
-		s.Disk = err
+		s.DiskErr = err
 	}
 	return s
 }

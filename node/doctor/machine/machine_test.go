@@ -36,11 +36,11 @@ func TestCausesAreSaid(t *testing.T) {
 				t.Errorf("want %d lines with %q, got\n%s", c.lines, c.text, &out)
 			}
 			s := w.State()
-			if got := !s.NoFiles.IsZero(); got != (c.open != nil) {
-				t.Errorf("no files: %v", s.NoFiles)
+			if got := !s.FilesExhausted.IsZero(); got != (c.open != nil) {
+				t.Errorf("no files: %v", s.FilesExhausted)
 			}
-			if got := s.Disk != nil; got != (c.open == nil && c.write != nil) {
-				t.Errorf("disk: %v", s.Disk)
+			if got := s.DiskErr != nil; got != (c.open == nil && c.write != nil) {
+				t.Errorf("disk: %v", s.DiskErr)
 			}
 		})
 	}
@@ -63,7 +63,7 @@ func TestTheClockIsSet(t *testing.T) {
 		if got := strings.Contains(out.String(), "clock was set") && strings.Contains(out.String(), "ahead="+step.String()); got != said {
 			t.Errorf("a step of %v: %q", step, &out)
 		}
-		if s := w.State(); s.Set.Equal(now) != said || said && s.Step != step {
+		if s := w.State(); s.ClockStepped.Equal(now) != said || said && s.ClockStep != step {
 			t.Errorf("a step of %v: %+v", step, s)
 		}
 	}

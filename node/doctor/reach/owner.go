@@ -16,12 +16,12 @@ const largestAnswer = 64 << 10
 // owned reports whether a port may be the asker's. Only an answer that is not its own says no: it may be too busy for one.
 func owned(ctx context.Context, cluster Cluster, from identity.Name, p Probe) bool {
 	switch p.Owner {
-	case Members:
-		name, err := cluster.Who(ctx, p.Addr)
+	case OwnerGossip:
+		name, err := cluster.Identify(ctx, p.Addr)
 		return err != nil || name == from
-	case Pages:
+	case OwnerHTTP:
 		return servesNode(ctx, "http://"+p.Addr.String())
-	case Secured:
+	case OwnerHTTPS:
 		return servesNode(ctx, "https://"+p.Addr.String())
 	}
 	return true

@@ -1,5 +1,5 @@
 // Package reach finds out whether one node can reach the ports of another: a node cannot see its own firewall. The one that asks
-// sends a [Task] as a question of cascade/member, the one that is asked tries each port from sockets of its own and says how it went.
+// sends a [Request] as a question of cascade/member, the one that is asked tries each port from sockets of its own and says how it went.
 //
 //	asker ──Task{From, Probes}──▶ asked ──tries──▶ ports of the asker
 //	      ◀──────Done{Results}───
@@ -74,16 +74,16 @@ type Owner string
 
 // What a TCP port is for.
 const (
-	Pages   Owner = "pages"   // a node answers, by HTTP
-	Secured Owner = "secured" // the same by TLS
-	Members Owner = "members" // gossip: this node answers
+	OwnerHTTP   Owner = "pages"   // a node answers, by HTTP
+	OwnerHTTPS  Owner = "secured" // the same by TLS
+	OwnerGossip Owner = "members" // gossip: this node answers
 )
 
-// ErrOther says that a port is reached, and that it is not the asker's.
-var ErrOther = errors.New("another machine answers")
+// ErrOtherHost says that a port is reached, and that it is not the asker's.
+var ErrOtherHost = errors.New("another machine answers")
 
-// Task is what a node asks for.
-type Task struct {
+// Request is what a node asks for.
+type Request struct {
 	From   identity.Name `json:"from"`
 	Probes []Probe       `json:"probes"`
 }
@@ -93,8 +93,8 @@ type Result struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Done is the answer to a task: a result for each probe.
-type Done struct {
+// Response is the answer to a task: a result for each probe.
+type Response struct {
 	Results []Result `json:"results"`
 }
 
@@ -102,24 +102,24 @@ type Done struct {
 type Cluster interface {
 	// Addresses are those that a member says of itself.
 	Addresses(name identity.Name) []netip.Addr
-	// Gossips asks a member by UDP gossip, and reports whether it answered.
-	Gossips(name identity.Name) bool
-	// Hears reports whether heartbeats go both ways.
-	Hears(name identity.Name) bool
-	// Who returns the node whose gossip is at an address.
-	Who(ctx context.Context, at netip.AddrPort) (identity.Name, error)
+	// PingGossip asks a member by UDP gossip, and reports whether it answered.
+	PingGossip(name identity.Name) bool
+	// LinkUp reports whether heartbeats go both ways.
+	LinkUp(name identity.Name) bool
+	// Identify returns the node whose gossip is at an address.
+	Identify(ctx context.Context, at netip.AddrPort) (identity.Name, error)
 }
 
-// Do does a task that came from an address, and returns the answer.
-func Do(ctx context.Context, cluster Cluster, from netip.Addr, task []byte) []byte {
-	var t Task
+// Handle does a task that came from an address, and returns the answer.
+func Handle(ctx context.Context, cluster Cluster, from netip.Addr, task []byte) []byte {
+	var t Request
 	if err := json.Unmarshal(task, &t); err != nil || len(t.Probes) > mostProbes {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTime)
 	defer cancel()
 	theirs := append(cluster.Addresses(t.From), from)
-	done := Done{Results: make([]Result, len(t.Probes))}
+	done := Response{Results: make([]Result, len(t.Probes))}
 	var wait sync.WaitGroup
 	for i, p := range t.Probes {
 		if !p.Addr.IsValid() || !slices.Contains(theirs, p.Addr.Addr().Unmap()) {
@@ -148,11 +148,11 @@ func try(ctx context.Context, cluster Cluster, from identity.Name, p Probe) erro
 		if err := conn.Close(); err != nil || owned(ctx, cluster, from, p) {
 			return err
 		}
-		return ErrOther
+		return ErrOtherHost
 	case STUN:
 		return binding(ctx, p.Addr, nil)
 	case ICE:
-		return Path(ctx, p.Addr, p.Ufrag, p.Pwd)
+		return CheckICE(ctx, p.Addr, p.Ufrag, p.Pwd)
 	case DNS:
 		reply, err := dns.Ask(ctx, "udp", p.Addr, p.Name, zone.TypeSOA)
 		switch {
@@ -163,12 +163,12 @@ func try(ctx context.Context, cluster Cluster, from identity.Name, p Probe) erro
 		}
 		return nil
 	case Gossip:
-		if !cluster.Gossips(from) {
+		if !cluster.PingGossip(from) {
 			return errors.New("no answer")
 		}
 		return nil
 	case Link:
-		if !cluster.Hears(from) {
+		if !cluster.LinkUp(from) {
 			return errors.New("no heartbeats")
 		}
 		return nil
@@ -176,8 +176,8 @@ func try(ctx context.Context, cluster Cluster, from identity.Name, p Probe) erro
 	return fmt.Errorf("no probe of kind %.16q is known here", string(p.Kind))
 }
 
-// Path checks whether the media port at an address has an ICE path. The answer is signed with the path's password, so it is nobody else's.
-func Path(ctx context.Context, at netip.AddrPort, ufrag, pwd string) error {
+// CheckICE checks whether the media port at an address has an ICE path. The answer is signed with the path's password, so it is nobody else's.
+func CheckICE(ctx context.Context, at netip.AddrPort, ufrag, pwd string) error {
 	key := stun.NewShortTermIntegrity(pwd)
 	return binding(ctx, at, key, stun.NewUsername(ufrag+":probe"), priority{}, key)
 }

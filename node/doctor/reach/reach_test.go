@@ -34,10 +34,10 @@ type around struct {
 }
 
 func (a around) Addresses(identity.Name) []netip.Addr { return a.addrs }
-func (a around) Gossips(identity.Name) bool           { return a.gossips }
-func (a around) Hears(identity.Name) bool             { return a.hears }
+func (a around) PingGossip(identity.Name) bool        { return a.gossips }
+func (a around) LinkUp(identity.Name) bool            { return a.hears }
 
-func (a around) Who(context.Context, netip.AddrPort) (identity.Name, error) {
+func (a around) Identify(context.Context, netip.AddrPort) (identity.Name, error) {
 	if a.who == "" {
 		return "", errors.New("busy")
 	}
@@ -46,12 +46,12 @@ func (a around) Who(context.Context, netip.AddrPort) (identity.Name, error) {
 
 func do(t *testing.T, c Cluster, from netip.Addr, probes ...Probe) []string {
 	t.Helper()
-	task, err := json.Marshal(Task{From: "ubiig7mfa4", Probes: probes})
+	task, err := json.Marshal(Request{From: "ubiig7mfa4", Probes: probes})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var done Done
-	if err := json.Unmarshal(Do(t.Context(), c, from, task), &done); err != nil {
+	var done Response
+	if err := json.Unmarshal(Handle(t.Context(), c, from, task), &done); err != nil {
 		t.Fatal(err)
 	}
 	var all []string
@@ -165,7 +165,7 @@ func TestAnothersPortIsNone(t *testing.T) {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, answer)
 	})
-	for kind, server := range map[Owner]*httptest.Server{Pages: httptest.NewServer(pages), Secured: httptest.NewTLSServer(pages)} {
+	for kind, server := range map[Owner]*httptest.Server{OwnerHTTP: httptest.NewServer(pages), OwnerHTTPS: httptest.NewTLSServer(pages)} {
 		defer server.Close()
 		probe := Probe{Kind: TCP, Addr: netip.MustParseAddrPort(server.Listener.Addr().String()), Owner: kind}
 		for _, c := range []struct {
@@ -184,7 +184,7 @@ func TestAnothersPortIsNone(t *testing.T) {
 				t.Errorf("%s, %q: %q, want %q", kind, c.answer, got[0], c.want)
 			}
 		}
-		probe.Owner = Members
+		probe.Owner = OwnerGossip
 		for who, want := range map[identity.Name]string{"": "", "ubiig7mfa4": "", "abcdefghij": "another machine answers"} {
 			if got := do(t, around{who: who}, loopback, probe); got[0] != want {
 				t.Errorf("gossip of %q: %q, want %q", who, got[0], want)
@@ -216,11 +216,11 @@ func FuzzTask(f *testing.F) {
 	f.Add([]byte(`{"from":"ubiig7mfa4","probes":[{"kind":"tcp","addr":"192.0.2.1:80"},{"kind":"ice","addr":"[2001:db8::1]:10000","ufrag":"a","pwd":"b"}]}`))
 	f.Add([]byte(`{"probes":[{}]}`))
 	f.Fuzz(func(t *testing.T, task []byte) {
-		answer := Do(t.Context(), around{}, netip.Addr{}, task)
+		answer := Handle(t.Context(), around{}, netip.Addr{}, task)
 		if answer == nil {
 			return
 		}
-		var done Done
+		var done Response
 		if err := json.Unmarshal(answer, &done); err != nil || len(done.Results) > mostProbes {
 			t.Fatalf("%v: %s", err, answer)
 		}

@@ -1,4 +1,4 @@
-// Package store keeps the notes that all nodes of a cluster have (cascade/notes): in the data folder, so that they outlive a start of all
+// Package store keeps the notes that all nodes of a cluster have (cascade/lww): in the data folder, so that they outlive a start of all
 // nodes at once, and between the nodes.
 //
 // # The wire
@@ -10,7 +10,7 @@
 // where seen is what the sender has and notes are what the other one lacks, as far as the sender knows. They go on until neither lacks anything. A node of
 // before there were notes answers with something else, and counts as one that has none.
 //
-// A node that wrote a note tells all others at once ([Keeper.Tell]). Besides, every node asks one other every ten seconds, and more often until it
+// A node that wrote a note tells all others at once ([Store.Broadcast]). Besides, every node asks one other every ten seconds, and more often until it
 // has heard of a few: so a newcomer has everything within seconds, and so have both sides of a partition that heals.
 package store
 
@@ -27,18 +27,18 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/notes"
+	"github.com/atoll-mesh/atoll/cascade/lww"
 )
 
 const (
 	file = "notes.json" // in the data folder
 
 	beat      = time.Second
-	often     = 10 * time.Second // between questions
-	newcomer  = 3                // nodes that one asks as soon as it can
-	askTime   = 5 * time.Second  // for a node to answer
-	askedOnce = 16               // nodes that are told at the same time
-	rounds    = notes.Most + 2   // of one exchange: each brings something
+	often     = 10 * time.Second   // between questions
+	newcomer  = 3                  // nodes that one asks as soon as it can
+	askTime   = 5 * time.Second    // for a node to answer
+	askedOnce = 16                 // nodes that are told at the same time
+	rounds    = lww.MaxEntries + 2 // of one exchange: each brings something
 )
 
 // Folder is where notes are kept.
@@ -51,7 +51,7 @@ type Folder interface {
 type Cluster interface {
 	// Others returns the living nodes besides this one.
 	Others() []identity.Name
-	// Ask has another node do a task ([Keeper.Do]) and returns its answer.
+	// Ask has another node do a task ([Store.Handle]) and returns its answer.
 	Ask(ctx context.Context, node identity.Name, task []byte) ([]byte, error)
 }
 
@@ -60,18 +60,18 @@ type Config struct {
 	Self    identity.Name
 	Folder  Folder
 	Cluster Cluster
-	// Changed is called when notes have changed, before the node that brought them gets an answer. It may read notes.
-	Changed func()
-	Log     *slog.Logger
+	// OnChange is called when notes have changed, before the node that brought them gets an answer. It may read notes.
+	OnChange func()
+	Log      *slog.Logger
 }
 
-// Keeper has the notes of a node. Its methods may be called at once from several goroutines.
-type Keeper struct {
+// Store has the notes of a node. Its methods may be called at once from several goroutines.
+type Store struct {
 	cfg Config
 
 	mu     sync.Mutex // guards
-	board  notes.Board
-	theirs map[identity.Name]map[string]notes.Stamp // what others had when they were last heard
+	board  lww.Map
+	theirs map[identity.Name]map[string]lww.Version // what others had when they were last heard
 	heard  bool
 
 	saving  sync.Mutex // guards
@@ -79,8 +79,8 @@ type Keeper struct {
 }
 
 // Open reads the notes of the last start. A file that is broken is replaced by what the others have.
-func Open(cfg Config) (*Keeper, error) {
-	k := &Keeper{cfg: cfg, board: notes.Board{}, theirs: map[identity.Name]map[string]notes.Stamp{}}
+func Open(cfg Config) (*Store, error) {
+	k := &Store{cfg: cfg, board: lww.Map{}, theirs: map[identity.Name]map[string]lww.Version{}}
 	contents, err := cfg.Folder.Read(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -88,33 +88,33 @@ func Open(cfg Config) (*Keeper, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read notes: %w", err)
 	}
-	var kept notes.Board
+	var kept lww.Map
 	if err := json.Unmarshal(contents, &kept); err != nil {
 		cfg.Log.Warn("the notes in the data folder are broken; the other nodes have them too", "file", file, "error", err)
 		if err := cfg.Folder.Write(file+".broken", contents); err != nil {
 			cfg.Log.Warn("no copy of the broken notes is kept", "error", err)
 		}
 	}
-	k.board.Take(kept)
+	k.board.Merge(kept)
 	return k, nil
 }
 
 // Read fills in a value from a note, and reports whether there is one.
-func (k *Keeper) Read(name string, into any) bool {
+func (k *Store) Read(name string, into any) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.board.Read(name, into)
 }
 
 // Author returns the node that wrote a note.
-func (k *Keeper) Author(name string) identity.Name {
+func (k *Store) Author(name string) identity.Name {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.board[name].By
 }
 
 // Write replaces a note here. The others learn of it by Tell, or in time.
-func (k *Keeper) Write(name string, value any) error {
+func (k *Store) Write(name string, value any) error {
 	k.mu.Lock()
 	err := k.board.Write(time.Now(), k.cfg.Self, name, value)
 	k.mu.Unlock()
@@ -124,15 +124,15 @@ func (k *Keeper) Write(name string, value any) error {
 	return err
 }
 
-func (k *Keeper) changed() {
-	k.cfg.Changed()
+func (k *Store) changed() {
+	k.cfg.OnChange()
 	k.saving.Lock()
 	defer k.saving.Unlock()
 	k.save()
 }
 
 // retrySave writes the notes that an earlier write has failed to keep.
-func (k *Keeper) retrySave() {
+func (k *Store) retrySave() {
 	k.saving.Lock()
 	defer k.saving.Unlock()
 	if k.unsaved {
@@ -140,7 +140,7 @@ func (k *Keeper) retrySave() {
 	}
 }
 
-func (k *Keeper) save() {
+func (k *Store) save() {
 	k.mu.Lock()
 	contents, err := json.Marshal(k.board)
 	k.mu.Unlock()
@@ -153,8 +153,8 @@ func (k *Keeper) save() {
 	k.unsaved = err != nil
 }
 
-// Heard reports whether another node has said what it knows since the start.
-func (k *Keeper) Heard() bool {
+// Synced reports whether another node has said what it knows since the start.
+func (k *Store) Synced() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.heard
@@ -166,12 +166,12 @@ type frame struct {
 }
 
 type message struct {
-	Seen  map[string]notes.Stamp `json:"seen"`
-	Notes notes.Board            `json:"notes,omitempty"`
+	Seen  map[string]lww.Version `json:"seen"`
+	Notes lww.Map                `json:"notes,omitempty"`
 }
 
-// Do answers another node. It returns false for a task that is none of this package's.
-func (k *Keeper) Do(task []byte) ([]byte, bool) {
+// Handle answers another node. It returns false for a task that is none of this package's.
+func (k *Store) Handle(task []byte) ([]byte, bool) {
 	var f frame
 	if err := json.Unmarshal(task, &f); err != nil || f.Board == nil {
 		return nil, false
@@ -179,13 +179,13 @@ func (k *Keeper) Do(task []byte) ([]byte, bool) {
 	k.take(f.Board.Notes)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	answer, err := json.Marshal(frame{&message{Seen: k.board.Seen(), Notes: k.board.Beyond(f.Board.Seen)}})
+	answer, err := json.Marshal(frame{&message{Seen: k.board.Versions(), Notes: k.board.NewerThan(f.Board.Seen)}})
 	return answer, err == nil
 }
 
-func (k *Keeper) take(some notes.Board) {
+func (k *Store) take(some lww.Map) {
 	k.mu.Lock()
-	taken := k.board.Take(some)
+	taken := k.board.Merge(some)
 	k.mu.Unlock()
 	if len(taken) > 0 {
 		k.changed()
@@ -194,15 +194,15 @@ func (k *Keeper) take(some notes.Board) {
 
 var errOld = errors.New("its release keeps no notes")
 
-// Exchange makes the notes of another node and of this one equal.
-func (k *Keeper) Exchange(ctx context.Context, node identity.Name) error {
+// SyncWith makes the notes of another node and of this one equal.
+func (k *Store) SyncWith(ctx context.Context, node identity.Name) error {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	for range rounds {
 		k.mu.Lock()
-		ours := message{Seen: k.board.Seen()}
+		ours := message{Seen: k.board.Versions()}
 		if seen, known := k.theirs[node]; known {
-			ours.Notes = k.board.Beyond(seen)
+			ours.Notes = k.board.NewerThan(seen)
 		}
 		k.mu.Unlock()
 		task, err := json.Marshal(frame{&ours})
@@ -221,7 +221,7 @@ func (k *Keeper) Exchange(ctx context.Context, node identity.Name) error {
 		k.take(f.Board.Notes)
 		k.mu.Lock()
 		k.theirs[node], k.heard = f.Board.Seen, true
-		lacks := len(k.board.Beyond(f.Board.Seen)) + len(f.Board.Notes)
+		lacks := len(k.board.NewerThan(f.Board.Seen)) + len(f.Board.Notes)
 		k.mu.Unlock()
 		switch {
 		case old:
@@ -233,8 +233,8 @@ func (k *Keeper) Exchange(ctx context.Context, node identity.Name) error {
 	return nil // the rest comes next time
 }
 
-// Tell brings all others up to date, and returns those that did not take it.
-func (k *Keeper) Tell(ctx context.Context) (missed []identity.Name) {
+// Broadcast brings all others up to date, and returns those that did not take it.
+func (k *Store) Broadcast(ctx context.Context) (missed []identity.Name) {
 	var telling sync.WaitGroup
 	var mu sync.Mutex
 	slots := make(chan struct{}, askedOnce)
@@ -242,7 +242,7 @@ func (k *Keeper) Tell(ctx context.Context) (missed []identity.Name) {
 		slots <- struct{}{}
 		telling.Go(func() {
 			defer func() { <-slots }()
-			if err := k.Exchange(ctx, node); err != nil {
+			if err := k.SyncWith(ctx, node); err != nil {
 				mu.Lock()
 				missed = append(missed, node)
 				mu.Unlock()
@@ -254,7 +254,7 @@ func (k *Keeper) Tell(ctx context.Context) (missed []identity.Name) {
 }
 
 // Run asks the others until ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *Store) Run(ctx context.Context) {
 	ticker := time.NewTicker(beat)
 	defer ticker.Stop()
 	var last time.Time
@@ -269,7 +269,7 @@ func (k *Keeper) Run(ctx context.Context) {
 				continue
 			}
 			last = now
-			if err := k.Exchange(ctx, node); err != nil {
+			if err := k.SyncWith(ctx, node); err != nil {
 				k.cfg.Log.Debug("a node does not say what it knows", "peer", string(node), "error", err)
 			}
 		}
@@ -277,7 +277,7 @@ func (k *Keeper) Run(ctx context.Context) {
 }
 
 // next returns whom to ask, and whether that is for the first time and soon. Who is gone is forgotten.
-func (k *Keeper) next() (identity.Name, bool) {
+func (k *Store) next() (identity.Name, bool) {
 	others := k.cfg.Cluster.Others()
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -41,7 +41,7 @@ func (m *memory) Write(name string, contents []byte) error {
 // cluster has keepers ask each other after a while. A nil one is a node of before there were notes.
 type cluster struct {
 	mu    sync.Mutex
-	nodes map[identity.Name]*Keeper
+	nodes map[identity.Name]*Store
 	asked atomic.Int32
 }
 
@@ -81,13 +81,13 @@ func (s seat) Ask(ctx context.Context, node identity.Name, task []byte) ([]byte,
 	case other == nil:
 		return []byte(`{"results":[]}`), nil
 	}
-	answer, _ := other.Do(task)
+	answer, _ := other.Handle(task)
 	return answer, nil
 }
 
-func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Keeper {
+func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Store {
 	t.Helper()
-	k, err := Open(Config{Self: name, Folder: folder, Cluster: seat{c, name}, Changed: func() {}, Log: slog.New(slog.DiscardHandler)})
+	k, err := Open(Config{Self: name, Folder: folder, Cluster: seat{c, name}, OnChange: func() {}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,11 +99,11 @@ func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Keeper
 
 func TestEverybodyHasTheNotes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{nodes: map[identity.Name]*Keeper{"old": nil}}
+		c := &cluster{nodes: map[identity.Name]*Store{"old": nil}}
 		ctx, cancel := context.WithCancel(t.Context())
 		folders := map[identity.Name]*memory{}
 		var running sync.WaitGroup
-		start := func(name identity.Name) *Keeper {
+		start := func(name identity.Name) *Store {
 			if folders[name] == nil {
 				folders[name] = &memory{files: map[string][]byte{}}
 			}
@@ -118,10 +118,10 @@ func TestEverybodyHasTheNotes(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if missed := a.Tell(ctx); !slices.Equal(missed, []identity.Name{"old"}) {
+		if missed := a.Broadcast(ctx); !slices.Equal(missed, []identity.Name{"old"}) {
 			t.Errorf("missed %v", missed)
 		}
-		has := func(k *Keeper, name string) bool {
+		has := func(k *Store, name string) bool {
 			var got string
 			return k.Read(name, &got) && got == large
 		}
@@ -130,7 +130,7 @@ func TestEverybodyHasTheNotes(t *testing.T) {
 		}
 		late := start("c")
 		time.Sleep(5 * time.Second)
-		if !has(late, "one") || !has(late, "two") || !has(late, "three") || !late.Heard() {
+		if !has(late, "one") || !has(late, "two") || !has(late, "three") || !late.Synced() {
 			t.Error("who comes later has not all of it")
 		}
 		// A quiet cluster asks little: each node one other in ten seconds.
@@ -143,7 +143,7 @@ func TestEverybodyHasTheNotes(t *testing.T) {
 		running.Wait()
 
 		// All start anew at once.
-		c.nodes = map[identity.Name]*Keeper{}
+		c.nodes = map[identity.Name]*Store{}
 		if !has(c.open(t, "b", folders["b"]), "two") {
 			t.Error("a start of all nodes lost a note")
 		}
@@ -156,20 +156,20 @@ func TestEverybodyHasTheNotes(t *testing.T) {
 
 func TestSomebodyWhoDoesNotAnswerIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{nodes: map[identity.Name]*Keeper{}}
+		c := &cluster{nodes: map[identity.Name]*Store{}}
 		a := c.open(t, "a", &memory{files: map[string][]byte{}})
 		b := c.open(t, "b", &memory{files: map[string][]byte{}})
 		a.cfg.Cluster = deaf{seat{c, "a"}}
 		if err := a.Write("x", 1); err != nil {
 			t.Fatal(err)
 		}
-		if missed := a.Tell(t.Context()); !slices.Equal(missed, []identity.Name{"gone"}) {
+		if missed := a.Broadcast(t.Context()); !slices.Equal(missed, []identity.Name{"gone"}) {
 			t.Errorf("missed %v", missed)
 		}
 		if n := 0; !b.Read("x", &n) || n != 1 {
 			t.Error("the other was not told")
 		}
-		if _, mine := a.Do([]byte(`{"from":"b","probes":[]}`)); mine {
+		if _, mine := a.Handle([]byte(`{"from":"b","probes":[]}`)); mine {
 			t.Error("another task was taken for one of notes")
 		}
 	})
@@ -195,7 +195,7 @@ func (d *fullDisk) Write(name string, contents []byte) error {
 
 func TestNotesAreSavedWhenThereIsRoomAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{nodes: map[identity.Name]*Keeper{}}
+		c := &cluster{nodes: map[identity.Name]*Store{}}
 		disk := &fullDisk{memory: memory{files: map[string][]byte{file: []byte("broken")}}}
 		k := c.open(t, "a", &disk.memory)
 		if kept, _ := disk.Read(file + ".broken"); string(kept) != "broken" {

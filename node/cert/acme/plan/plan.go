@@ -10,13 +10,13 @@
 // # Who
 //
 // Of the living nodes that order (--acme) the one that has been running for longest; the next one after each order that failed, so that a
-// node which cannot reach the authority stops nobody. An order whose node died, or that takes more than [Limit], has failed.
+// node which cannot reach the authority stops nobody. An order whose node died, or that takes more than [OrderTimeout], has failed.
 //
 // # After a failure
 //
 // Authorities count failures, and refuse whoever has too many: Let's Encrypt takes five in an hour for a name. So the pauses grow from a minute to six
 // hours, all nodes together, and what the authority says itself (Retry-After) counts more, up to a week. When an ordering node starts anew somebody may have put right
-// what was wrong: the pause then ends after [Restarted]. For a short-lived certificate no pause of our own is longer than a 24th of its life.
+// what was wrong: the pause then ends after [MaxBackoffAfterRestart]. For a short-lived certificate no pause of our own is longer than a 24th of its life.
 //
 // # For what
 //
@@ -36,10 +36,10 @@ import (
 )
 
 const (
-	// Limit bounds an order.
-	Limit = 5 * time.Minute
-	// Restarted is the longest pause after a failure once a node that orders has started anew.
-	Restarted = 5 * time.Minute
+	// OrderTimeout bounds an order.
+	OrderTimeout = 5 * time.Minute
+	// MaxBackoffAfterRestart is the longest pause after a failure once a node that orders has started anew.
+	MaxBackoffAfterRestart = 5 * time.Minute
 
 	slack = 30 * time.Second // for an order that ends at its limit to be told
 	// settling is how long a node looks around before it orders, alone is the same for one that should have heard of others and has not.
@@ -64,51 +64,51 @@ var pauses = []time.Duration{time.Minute, 15 * time.Minute, time.Hour, 3 * time.
 
 // Certificate is what all nodes show.
 type Certificate struct {
-	Authority string    `json:"authority"` // URL of its directory
-	Names     []string  `json:"names"`
-	Begins    time.Time `json:"begins"`
-	Ends      time.Time `json:"ends"`
-	Chain     [][]byte  `json:"chain"`          // DER, the leaf first
-	Key       []byte    `json:"key"`            // PKCS #8
-	Early     time.Time `json:"early,omitzero"` // when the authority wants it renewed, if that is sooner than usual
+	Directory        string    `json:"authority"` // URL of its directory
+	Names            []string  `json:"names"`
+	NotBefore        time.Time `json:"begins"`
+	NotAfter         time.Time `json:"ends"`
+	Chain            [][]byte  `json:"chain"`          // DER, the leaf first
+	Key              []byte    `json:"key"`            // PKCS #8
+	SuggestedRenewal time.Time `json:"early,omitzero"` // when the authority wants it renewed, if that is sooner than usual
 }
 
-// Renew is when the next one is ordered.
-func (c Certificate) Renew() time.Time {
+// RenewAt is when the next one is ordered.
+func (c Certificate) RenewAt() time.Time {
 	left := c.life() / 3
 	if c.life() < shortLife {
 		left = c.life() / 2
 	}
-	if usual := c.Ends.Add(-left); c.Early.IsZero() || c.Early.After(usual) {
+	if usual := c.NotAfter.Add(-left); c.SuggestedRenewal.IsZero() || c.SuggestedRenewal.After(usual) {
 		return usual
 	}
-	return c.Early
+	return c.SuggestedRenewal
 }
 
-func (c Certificate) life() time.Duration { return c.Ends.Sub(c.Begins) }
+func (c Certificate) life() time.Duration { return c.NotAfter.Sub(c.NotBefore) }
 
 // Order is the last one, whoever made it.
 type Order struct {
-	By        identity.Name `json:"by"`
-	Authority string        `json:"authority"`
-	Names     []string      `json:"names"`
-	Began     time.Time     `json:"began"`
-	Ended     time.Time     `json:"ended,omitzero"`    // zero: it goes on, or its node died
-	Failures  int           `json:"failures"`          // in a row, with this one
-	Problem   string        `json:"problem,omitempty"` // kind of the failure: see node/cert/acme
-	Error     string        `json:"error,omitempty"`
-	Until     time.Time     `json:"until,omitzero"` // the authority wants none before
-	CAA       []string      `json:"caa,omitempty"`  // what CAA records call the authority, by its directory
+	By         identity.Name `json:"by"`
+	Directory  string        `json:"authority"`
+	Names      []string      `json:"names"`
+	Began      time.Time     `json:"began"`
+	Ended      time.Time     `json:"ended,omitzero"`    // zero: it goes on, or its node died
+	Failures   int           `json:"failures"`          // in a row, with this one
+	Problem    string        `json:"problem,omitempty"` // kind of the failure: see node/cert/acme
+	Error      string        `json:"error,omitempty"`
+	RetryAfter time.Time     `json:"until,omitzero"` // the authority wants none before
+	CAA        []string      `json:"caa,omitempty"`  // what CAA records call the authority, by its directory
 }
 
 // Node is a living node.
 type Node struct {
-	Name      identity.Name
-	Since     time.Time // when it started
-	Authority uint32    // [Mark] of where it orders, 0: it does not
-	DNS       bool
-	Host      string // that browsers reach it by, "" for none besides its name below the domain
-	Draining  bool
+	Name          identity.Name
+	Started       time.Time // when it started
+	DirectoryHash uint32    // [HashDirectory] of where it orders, 0: it does not
+	DNS           bool
+	Host          string // that browsers reach it by, "" for none besides its name below the domain
+	Draining      bool
 }
 
 // View is what a node knows when it decides.
@@ -117,9 +117,9 @@ type View struct {
 	Self   identity.Name
 	Domain string
 	Nodes  []Node // this one too
-	// Since is when this node started. Expects says that there should be others, Heard that one said what it knows.
-	Since          time.Time
-	Expects, Heard bool
+	// Started is when this node started. Expects says that there should be others, Heard that one said what it knows.
+	Started             time.Time
+	ExpectPeers, Synced bool
 }
 
 // Plan is the next order.
@@ -131,8 +131,8 @@ type Plan struct {
 	Failures int
 }
 
-// Mark is short for the URL of an authority, and never 0.
-func Mark(authority string) uint32 {
+// HashDirectory is short for the URL of an authority, and never 0.
+func HashDirectory(authority string) uint32 {
 	if authority == "" {
 		return 0
 	}
@@ -158,8 +158,8 @@ func Next(v View, c Certificate, o Order) Plan {
 	}
 	o.Failures = max(o.Failures, 0) // whatever another node wrote
 	if !o.Began.IsZero() && o.Ended.IsZero() {
-		if under := slices.IndexFunc(able, func(n Node) bool { return n.Name == o.By && !n.Since.After(o.Began) }); under >= 0 {
-			o.Ended = o.Began.Add(Limit + slack)
+		if under := slices.IndexFunc(able, func(n Node) bool { return n.Name == o.By && !n.Started.After(o.Began) }); under >= 0 {
+			o.Ended = o.Began.Add(OrderTimeout + slack)
 		} else {
 			o.Ended = o.Began
 		}
@@ -172,12 +172,12 @@ func Next(v View, c Certificate, o Order) Plan {
 	} else if !o.Ended.IsZero() && !p.At.After(o.Ended) {
 		p.At = o.Ended.Add(still)
 	}
-	if o.Until.After(o.Ended) && asked(able, o.Authority) {
-		p.At = later(p.At, o.Ended.Add(min(o.Until.Sub(o.Ended), longestPause)))
+	if o.RetryAfter.After(o.Ended) && asked(able, o.Directory) {
+		p.At = later(p.At, o.Ended.Add(min(o.RetryAfter.Sub(o.Ended), longestPause)))
 	}
-	ready := v.Since.Add(settling)
-	if v.Expects && !v.Heard {
-		ready = v.Since.Add(alone)
+	ready := v.Started.Add(settling)
+	if v.ExpectPeers && !v.Synced {
+		ready = v.Started.Add(alone)
 	}
 	p.At = later(p.At, ready)
 	return p
@@ -185,11 +185,11 @@ func Next(v View, c Certificate, o Order) Plan {
 
 // orderers returns the nodes that may order, the one that has been running for longest first. Those that drain do not, unless all do.
 func orderers(nodes []Node) []Node {
-	able := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.Authority == 0 })
+	able := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.DirectoryHash == 0 })
 	if staying := slices.DeleteFunc(slices.Clone(able), func(n Node) bool { return n.Draining }); len(staying) > 0 {
 		able = staying
 	}
-	slices.SortFunc(able, func(a, b Node) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(able, func(a, b Node) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Name, b.Name)) })
 	return able
 }
 
@@ -200,9 +200,9 @@ func names(v View, c Certificate, o Order) []string {
 		return all
 	}
 	fewer, more := choices[turn], choices[turn-1]
-	ending := lacks(c, []string{v.Domain}) || c.Ends.Sub(o.Ended) <= min(lastChance, c.life()/6)
+	ending := lacks(c, []string{v.Domain}) || c.NotAfter.Sub(o.Ended) <= min(lastChance, c.life()/6)
 	gains := lacks(c, fewer)
-	losesNothing := lacks(c, more) && !o.Ended.Before(c.Renew())
+	losesNothing := lacks(c, more) && !o.Ended.Before(c.RenewAt())
 	if ending || gains || losesNothing {
 		return fewer
 	}
@@ -227,8 +227,8 @@ func nameChoices(v View) [][]string {
 	return slices.CompactFunc([][]string{slices.Concat(base, hosts[:min(len(hosts), mostHosts)]), base, {v.Domain}}, slices.Equal)
 }
 
-// Wild reports whether names are those of everything below a domain, too.
-func Wild(names []string) bool {
+// HasWildcard reports whether names are those of everything below a domain, too.
+func HasWildcard(names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "*.") })
 }
 
@@ -238,24 +238,24 @@ func lacks(c Certificate, names []string) bool {
 
 // due is when an order is due for the sake of the certificate, zero for at once.
 func due(names []string, able []Node, c Certificate) time.Time {
-	if lacks(c, names) || !asked(able, c.Authority) {
+	if lacks(c, names) || !asked(able, c.Directory) {
 		return time.Time{}
 	}
-	return c.Renew()
+	return c.RenewAt()
 }
 
 // asked reports whether one of the nodes orders from an authority.
 func asked(able []Node, authority string) bool {
-	return slices.ContainsFunc(able, func(n Node) bool { return n.Authority == Mark(authority) })
+	return slices.ContainsFunc(able, func(n Node) bool { return n.DirectoryHash == HashDirectory(authority) })
 }
 
 func pause(o Order, able []Node, c Certificate) time.Duration {
 	p := pauses[min(o.Failures, len(pauses))-1]
-	if c.life() > 0 && c.life() < shortLife && asked(able, c.Authority) {
+	if c.life() > 0 && c.life() < shortLife && asked(able, c.Directory) {
 		p = min(p, max(c.life()/24, pauses[0]))
 	}
-	if slices.ContainsFunc(able, func(n Node) bool { return n.Since.After(o.Ended) }) {
-		return min(p, Restarted)
+	if slices.ContainsFunc(able, func(n Node) bool { return n.Started.After(o.Ended) }) {
+		return min(p, MaxBackoffAfterRestart)
 	}
 	return p
 }

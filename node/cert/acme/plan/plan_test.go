@@ -22,27 +22,27 @@ var start = time.Date(2026, 8, 1, 12, 0, 0, 0, time.UTC)
 func three() []Node {
 	var all []Node
 	for i, name := range []identity.Name{"a", "b", "c"} {
-		all = append(all, Node{Name: name, Since: start.Add(time.Duration(i) * time.Minute), Authority: Mark(here), DNS: true})
+		all = append(all, Node{Name: name, Started: start.Add(time.Duration(i) * time.Minute), DirectoryHash: HashDirectory(here), DNS: true})
 	}
 	return all
 }
 
 func issued(at time.Time, names ...string) Certificate {
-	return Certificate{Authority: here, Names: names, Begins: at, Ends: at.Add(90 * day)}
+	return Certificate{Directory: here, Names: names, NotBefore: at, NotAfter: at.Add(90 * day)}
 }
 
 func TestNext(t *testing.T) {
 	wildcard := []string{domain, "*." + domain}
 	whole := issued(start, wildcard...)
-	done := Order{By: "a", Authority: here, Began: start, Ended: start.Add(time.Minute)}
+	done := Order{By: "a", Directory: here, Began: start, Ended: start.Add(time.Minute)}
 	hosts := func(v *View) { v.Nodes[0].Host, v.Nodes[1].Host = "eu.example.org", "us."+domain }
 	all := []string{domain, "*." + domain, "eu.example.org"}
 	noon := start.Add(30 * day)
 	failed := func(failures int) Order {
-		return Order{By: "a", Authority: here, Began: noon.Add(-time.Minute), Ended: noon, Failures: failures}
+		return Order{By: "a", Directory: here, Began: noon.Add(-time.Minute), Ended: noon, Failures: failures}
 	}
 	short := func(left, life time.Duration) Certificate {
-		return Certificate{Authority: here, Names: wildcard, Begins: noon.Add(left - life), Ends: noon.Add(left)}
+		return Certificate{Directory: here, Names: wildcard, NotBefore: noon.Add(left - life), NotAfter: noon.Add(left)}
 	}
 	for name, c := range map[string]struct {
 		change func(v *View)
@@ -54,13 +54,13 @@ func TestNext(t *testing.T) {
 		"30 days before the end": {nil, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
 		"the authority revokes it": {nil, func() Certificate {
 			c := whole
-			c.Early = noon
+			c.SuggestedRenewal = noon
 			return c
 		}(), done, Plan{By: "a", Names: wildcard, At: noon}},
 		"nobody was asked to": {func(v *View) { v.Nodes = []Node{{Name: "a"}} }, Certificate{}, Order{}, Plan{}},
-		"without DNS":         {func(v *View) { v.Nodes = []Node{{Name: "a", Authority: 1}} }, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain}, At: start.Add(settling)}},
+		"without DNS":         {func(v *View) { v.Nodes = []Node{{Name: "a", DirectoryHash: 1}} }, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain}, At: start.Add(settling)}},
 		"names of their own": {func(v *View) {
-			v.Nodes = []Node{{Name: "a", Authority: 1, Host: "z.example"}, {Name: "b", Host: "b.example"}, {Name: "c", Host: domain}}
+			v.Nodes = []Node{{Name: "a", DirectoryHash: 1, Host: "z.example"}, {Name: "b", Host: "b.example"}, {Name: "c", Host: domain}}
 		}, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain, "b.example", "z.example"}, At: start.Add(settling)}},
 		"DNS and names of their own":        {hosts, Certificate{}, Order{}, Plan{By: "a", Names: all, At: start.Add(settling)}},
 		"a host fails":                      {hosts, Certificate{}, failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
@@ -72,43 +72,43 @@ func TestNext(t *testing.T) {
 		"a life of a day, many failures":    {nil, short(8*time.Hour, day), failed(6), Plan{By: "a", Names: wildcard, At: noon.Add(time.Hour)}},
 		"the wildcard is not to be had":     {nil, issued(start, domain), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
 		"nor when there is no time left":    {nil, issued(noon.Add(-60*day), domain), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"others should be there":            {func(v *View) { v.Expects = true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(alone)}},
-		"others said what they know":        {func(v *View) { v.Expects, v.Heard = true, true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(settling)}},
+		"others should be there":            {func(v *View) { v.ExpectPeers = true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(alone)}},
+		"others said what they know":        {func(v *View) { v.ExpectPeers, v.Synced = true, true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(settling)}},
 		"the oldest one is dead":            {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
 		"the oldest one drains":             {func(v *View) { v.Nodes[0].Draining = true }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
 		"DNS was added":                     {nil, issued(start, domain), done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + still)}},
-		"DNS was taken away":                {func(v *View) { v.Nodes = []Node{{Name: "b", Authority: Mark(here)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
-		"under way":                         {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(Limit + slack + time.Minute)}},
+		"DNS was taken away":                {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(here)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
+		"under way":                         {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(OrderTimeout + slack + time.Minute)}},
 		"its node died":                     {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: noon}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
 		"its node died at the last one":     {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: start.Add(60 * day)}, Plan{By: "c", Names: wildcard, At: start.Add(60*day + time.Minute)}},
-		"its node started anew":             {func(v *View) { v.Nodes[0].Since = noon.Add(time.Second) }, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "c", Names: []string{domain}, At: noon.Add(time.Minute)}},
+		"its node started anew":             {func(v *View) { v.Nodes[0].Started = noon.Add(time.Second) }, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "c", Names: []string{domain}, At: noon.Add(time.Minute)}},
 		"one failure":                       {nil, Certificate{}, failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
 		"two failures":                      {nil, Certificate{}, failed(2), Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
 		"fewer than none":                   {nil, Certificate{}, failed(-4), Plan{By: "a", Names: wildcard, At: noon.Add(still)}},
 		"very many":                         {nil, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(6 * time.Hour)}},
-		"many, and a start":                 {func(v *View) { v.Nodes[2].Since = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(Restarted)}},
-		"the authority wants a pause": {func(v *View) { v.Nodes[2].Since = noon.Add(time.Second) }, Certificate{}, func() Order {
+		"many, and a start":                 {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(MaxBackoffAfterRestart)}},
+		"the authority wants a pause": {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, func() Order {
 			o := failed(1)
-			o.Until = noon.Add(2 * day)
+			o.RetryAfter = noon.Add(2 * day)
 			return o
 		}(), Plan{By: "b", Names: []string{domain}, At: noon.Add(2 * day)}},
-		"another authority wanted a pause":        {nil, Certificate{}, Order{Authority: "other", Ended: noon, Failures: 2, Until: noon.Add(day)}, Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
-		"a pause of years":                        {nil, Certificate{}, Order{Authority: here, Ended: noon, Failures: 2, Until: noon.Add(900 * day)}, Plan{By: "c", Names: wildcard, At: noon.Add(7 * day)}},
+		"another authority wanted a pause":        {nil, Certificate{}, Order{Directory: "other", Ended: noon, Failures: 2, RetryAfter: noon.Add(day)}, Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
+		"a pause of years":                        {nil, Certificate{}, Order{Directory: here, Ended: noon, Failures: 2, RetryAfter: noon.Add(900 * day)}, Plan{By: "c", Names: wildcard, At: noon.Add(7 * day)}},
 		"this node's clock was ahead":             {func(v *View) { v.Self = "c" }, whole, Order{By: "c", Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
 		"or is behind":                            {func(v *View) { v.Self = "a" }, Certificate{}, Order{By: "c", Ended: noon.Add(365 * day), Failures: 3}, Plan{By: "a", Names: []string{domain}, At: noon.Add(365*day + time.Hour)}},
 		"a dead node's clock was ahead":           {nil, whole, Order{Began: noon.Add(365 * day), Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
 		"a name fails weeks before the end":       {nil, issued(noon.Add(-70*day), wildcard...), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
 		"and a day before":                        {nil, issued(noon.Add(-89*day), wildcard...), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
 		"the domain is another":                   {nil, issued(start, "old.example"), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"another authority, one node asks for it": {func(v *View) { v.Nodes[0].Authority = 7 }, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
+		"another authority, one node asks for it": {func(v *View) { v.Nodes[0].DirectoryHash = 7 }, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
 		"another authority, all ask for it": {func(v *View) {
 			for i := range v.Nodes {
-				v.Nodes[i].Authority = 7
+				v.Nodes[i].DirectoryHash = 7
 			}
 		}, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + still)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := View{Now: start.Add(60 * day), Domain: domain, Nodes: three(), Since: start}
+			v := View{Now: start.Add(60 * day), Domain: domain, Nodes: three(), Started: start}
 			if c.change != nil {
 				c.change(&v)
 			}
@@ -153,20 +153,20 @@ func life(t *testing.T, chance *rand.Rand, delegated bool) {
 			}
 		case 2, 3:
 			for i := range nodes {
-				up[i], nodes[i].Since = true, now
+				up[i], nodes[i].Started = true, now
 			}
 		}
-		if !c.Ends.IsZero() && now.After(c.Ends) {
+		if !c.NotAfter.IsZero() && now.After(c.NotAfter) {
 			t.Fatalf("nobody renewed the certificate: %v, %+v", now, o)
 		}
-		p := Next(View{Now: now, Domain: domain, Nodes: living(), Since: start}, c, o)
+		p := Next(View{Now: now, Domain: domain, Nodes: living(), Started: start}, c, o)
 		if p.At.After(now) {
 			continue
 		}
 		orders = append(orders, now)
-		o = Order{By: p.By, Authority: here, Began: now, Failures: p.Failures}
+		o = Order{By: p.By, Directory: here, Began: now, Failures: p.Failures}
 		switch {
-		case now.Before(away), Wild(p.Names) && !delegated:
+		case now.Before(away), HasWildcard(p.Names) && !delegated:
 			o.Ended, o.Failures = now.Add(time.Minute), o.Failures+1
 		case chance.IntN(10) == 0:
 			kill(slices.IndexFunc(nodes, func(n Node) bool { return n.Name == p.By }))
@@ -195,8 +195,8 @@ func TestRemedy(t *testing.T) {
 		"issuewild":                {Problem: "caa", Names: mixed},
 		"by UDP and TCP; point the records of eu.example.org at": {Problem: "connection", Names: mixed},
 	} {
-		o.Authority = here
-		if got := o.Remedy(); !strings.Contains(got, want) || strings.Contains(got, Host(here)) {
+		o.Directory = here
+		if got := o.Remedy(); !strings.Contains(got, want) || strings.Contains(got, CAName(here)) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 // Kinds of failures beside those of RFC 8555 6.7.
 const (
-	Away           = "away"           // the authority said nothing
-	Untrusted      = "untrusted"      // no known root vouches for its directory
+	CAUnreachable  = "away"           // the authority said nothing
+	CAUntrusted    = "untrusted"      // no known root vouches for its directory
 	AccountRefused = "accountRefused" // it refuses the account or its binding
 	InvalidProfile = "invalidProfile" // it does not offer the profile
 )
@@ -22,12 +22,12 @@ func (o Order) Remedy() string {
 	}
 	domain := o.Names[0]
 	switch o.Problem {
-	case Away:
-		return "see that the nodes can open " + o.Authority + "; it may be down for a while"
+	case CAUnreachable:
+		return "see that the nodes can open " + o.Directory + "; it may be down for a while"
 	case "rateLimited":
 		return "nothing is to be done: the nodes wait as long as the authority wants them to"
-	case Untrusted:
-		return "give the root certificate of " + Host(o.Authority) + " as --acme-ca-file"
+	case CAUntrusted:
+		return "give the root certificate of " + CAName(o.Directory) + " as --acme-ca-file"
 	case "caa":
 		return o.caaRemedy()
 	case "rejectedIdentifier", "unsupportedIdentifier":
@@ -43,7 +43,7 @@ func (o Order) Remedy() string {
 	case "dns", "unauthorized", "connection", "tls", "incorrectResponse", "compound":
 		var steps []string
 		hosts := o.Names
-		if Wild(o.Names) {
+		if HasWildcard(o.Names) {
 			steps = append(steps, "delegate "+domain+" to the nodes, and let everybody reach port 53 of those with --dns, by UDP and TCP")
 			hosts = slices.DeleteFunc(slices.Clone(hosts), func(name string) bool { return strings.TrimPrefix(name, "*.") == domain })
 		}
@@ -61,14 +61,14 @@ func (o Order) caaRemedy() string {
 	if len(o.CAA) > 0 {
 		remedy = "add the record CAA 0 issue " + strconv.Quote(o.CAA[0]) + " to the CAA records of " + strings.Join(o.Names, ", ") + " or of the names above"
 	}
-	if Wild(o.Names) {
+	if HasWildcard(o.Names) {
 		remedy += "; where there are issuewild records, add one of those too"
 	}
 	return remedy
 }
 
-// Host is the name of an authority as people know it.
-func Host(authority string) string {
+// CAName is the name of an authority as people know it.
+func CAName(authority string) string {
 	u, err := url.Parse(authority)
 	if err != nil {
 		return authority

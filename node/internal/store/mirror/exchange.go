@@ -45,8 +45,8 @@ type piece struct {
 	Piece []byte `json:"piece,omitempty"`
 }
 
-// Do answers another node. It returns false for a task that is none of this package's.
-func (m *Mirror) Do(task []byte) ([]byte, bool) {
+// Handle answers another node. It returns false for a task that is none of this package's.
+func (m *Mirror) Handle(task []byte) ([]byte, bool) {
 	var q, a frame
 	if err := json.Unmarshal(task, &q); err != nil || q.Ledger == nil && q.Mirror == nil {
 		return nil, false

@@ -47,7 +47,7 @@ func newOffer(b blob) (offer, error) {
 // inherit remembers the first file of an upgraded node as the one that the cluster shared then, if it was.
 func (m *Mirror) inherit(first version) {
 	var n note
-	if m.cfg.Notes.Read(noteName, &n) && n.Hash == first.Hash {
+	if m.cfg.Store.Read(noteName, &n) && n.Hash == first.Hash {
 		m.state.Peers[""] = first
 	}
 }
@@ -59,9 +59,9 @@ func (m *Mirror) serveLegacy(ctx context.Context, others []identity.Name) error 
 		return nil
 	}
 	var n note
-	author := m.cfg.Notes.Author(noteName)
-	m.cfg.Notes.Read(noteName, &n)
-	if author != m.cfg.Notes.Author(noteName) {
+	author := m.cfg.Store.Author(noteName)
+	m.cfg.Store.Read(noteName, &n)
+	if author != m.cfg.Store.Author(noteName) {
 		return nil
 	}
 	current, held := m.fetchOffer(ctx, n, author, others)
@@ -84,10 +84,10 @@ func (m *Mirror) serveLegacy(ctx context.Context, others []identity.Name) error 
 	if err != nil {
 		return err
 	}
-	if err := m.cfg.Notes.Write(noteName, note{Changed: dateAfter(n, held), Size: len(next.data), Hash: next.hash, Merged: true}); err != nil {
+	if err := m.cfg.Store.Write(noteName, note{Changed: dateAfter(n, held), Size: len(next.data), Hash: next.hash, Merged: true}); err != nil {
 		return err
 	}
-	m.cfg.Notes.Tell(ctx)
+	m.cfg.Store.Broadcast(ctx)
 	return nil
 }
 

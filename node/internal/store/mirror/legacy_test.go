@@ -28,7 +28,7 @@ func (n *testNode) syncLegacy() {
 	}
 	if own.Hash != "" && own.Changed.After(newest.Changed) {
 		must(n.t, n.Write(noteName, own))
-		n.Tell(n.t.Context())
+		n.Broadcast(n.t.Context())
 		return
 	}
 	asker := Mirror{cfg: Config{Cluster: n}}

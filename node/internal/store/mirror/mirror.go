@@ -57,12 +57,12 @@ type Folder interface {
 	Write(name string, contents []byte) error
 }
 
-// Notes are those that all nodes have (node/internal/store).
-type Notes interface {
+// Store are those that all nodes have (node/internal/store).
+type Store interface {
 	Read(name string, into any) bool
 	Author(name string) identity.Name
 	Write(name string, value any) error
-	Tell(ctx context.Context) (missed []identity.Name)
+	Broadcast(ctx context.Context) (missed []identity.Name)
 }
 
 // Cluster is the other living nodes.
@@ -77,7 +77,7 @@ type Config struct {
 	// Path returns the accounts file, "" while the node has none.
 	Path    func() string
 	Folder  Folder
-	Notes   Notes
+	Store   Store
 	Cluster Cluster
 	// Apply puts the accounts of a text into effect.
 	Apply func(text string)

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/notes"
+	"github.com/atoll-mesh/atoll/cascade/lww"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
@@ -33,7 +33,7 @@ type testNode struct {
 	*cluster
 	name   identity.Name
 	path   string
-	notes  notes.Board
+	notes  lww.Map
 	folder memoryFolder
 	away   bool
 	mirror *Mirror // nil at a node of the first release
@@ -88,7 +88,7 @@ func words(text string) string {
 func (c *cluster) addLegacy(accounts string) *testNode {
 	n := &testNode{
 		cluster: c, name: identity.Name(fmt.Sprint("node", len(c.nodes))), path: filepath.Join(c.t.TempDir(), "accounts"),
-		notes: notes.Board{}, folder: memoryFolder{},
+		notes: lww.Map{}, folder: memoryFolder{},
 	}
 	if accounts != "" {
 		n.write(file(accounts))
@@ -106,7 +106,7 @@ func (c *cluster) add(accounts string) *testNode {
 func (n *testNode) start() {
 	var err error
 	n.mirror, err = Open(Config{
-		Self: n.name, Path: func() string { return n.path }, Folder: n.folder, Notes: n, Cluster: n,
+		Self: n.name, Path: func() string { return n.path }, Folder: n.folder, Store: n, Cluster: n,
 		Apply: func(text string) { n.active = text }, Log: slog.New(slog.DiscardHandler),
 	})
 	must(n.t, err)
@@ -144,10 +144,10 @@ func (n *testNode) Write(name string, value any) error {
 	return n.notes.Write(time.Now(), n.name, name, value)
 }
 
-func (n *testNode) Tell(context.Context) []identity.Name {
+func (n *testNode) Broadcast(context.Context) []identity.Name {
 	for _, other := range n.reachable() {
-		other.notes.Take(n.notes)
-		n.notes.Take(other.notes)
+		other.notes.Merge(n.notes)
+		n.notes.Merge(other.notes)
 	}
 	return nil
 }
@@ -174,8 +174,8 @@ func (n *testNode) Ask(_ context.Context, name identity.Name, task []byte) ([]by
 		if other.mirror == nil {
 			return other.answerLegacy(task)
 		}
-		answer, _ := other.mirror.Do(task)
-		if len(task) > notes.Largest || len(answer) > notes.Largest {
+		answer, _ := other.mirror.Handle(task)
+		if len(task) > lww.MaxValueSize || len(answer) > lww.MaxValueSize {
 			n.t.Errorf("a question of %d bytes, an answer of %d", len(task), len(answer))
 		}
 		return answer, nil
@@ -186,7 +186,7 @@ func (n *testNode) Ask(_ context.Context, name identity.Name, task []byte) ([]by
 func (c *cluster) run() {
 	for range 5 {
 		for _, n := range c.nodes {
-			n.Tell(c.t.Context())
+			n.Broadcast(c.t.Context())
 			if n.mirror == nil {
 				n.syncLegacy()
 			} else {
@@ -382,11 +382,11 @@ func TestOversizeFileCountsAlone(t *testing.T) {
 
 func TestStrangeQuestions(t *testing.T) {
 	m := (&cluster{t: t}).add("ann").mirror
-	if _, ok := m.Do([]byte(`{"board":{}}`)); ok {
+	if _, ok := m.Handle([]byte(`{"board":{}}`)); ok {
 		t.Error("it answers the questions of others")
 	}
 	for _, task := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.shards[0].hash + `","from":-1}}`} {
-		if answer, _ := m.Do([]byte(task)); strings.Contains(string(answer), "piece") {
+		if answer, _ := m.Handle([]byte(task)); strings.Contains(string(answer), "piece") {
 			t.Errorf("%s: %s", task, answer)
 		}
 	}

@@ -1,4 +1,4 @@
-package notes
+package lww
 
 import (
 	"encoding/json"
@@ -17,9 +17,9 @@ import (
 // TestBoardsBecomeEqual has nodes whose clocks differ write and exchange notes in any order.
 func TestBoardsBecomeEqual(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		boards := make([]Board, rapid.IntRange(2, 5).Draw(t, "nodes"))
+		boards := make([]Map, rapid.IntRange(2, 5).Draw(t, "nodes"))
 		for i := range boards {
-			boards[i] = Board{}
+			boards[i] = Map{}
 		}
 		node := rapid.IntRange(0, len(boards)-1)
 		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
@@ -31,18 +31,18 @@ func TestBoardsBecomeEqual(t *testing.T) {
 				if err := boards[i].Write(now, identity.Name(fmt.Sprint("n", i)), name, step); err != nil {
 					t.Fatal(err)
 				}
-				if boards[i][name].Compare(before.Stamp) <= 0 {
+				if boards[i][name].Compare(before.Version) <= 0 {
 					t.Fatal("what was written is older than what it replaces")
 				}
 				continue
 			}
 			j := node.Draw(t, "other")
-			boards[i].Take(boards[j].Beyond(boards[i].Seen()))
+			boards[i].Merge(boards[j].NewerThan(boards[i].Versions()))
 		}
 		for range boards {
 			for i := range boards {
 				for j := range boards {
-					boards[i].Take(boards[j].Beyond(boards[i].Seen()))
+					boards[i].Merge(boards[j].NewerThan(boards[i].Versions()))
 				}
 			}
 		}
@@ -55,11 +55,11 @@ func TestBoardsBecomeEqual(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
-	b := Board{}
-	if err := b.Write(time.Now(), "n", "large", strings.Repeat("x", Largest)); err == nil {
+	b := Map{}
+	if err := b.Write(time.Now(), "n", "large", strings.Repeat("x", MaxValueSize)); err == nil {
 		t.Error("a note that is too large was written")
 	}
-	for i := range Most {
+	for i := range MaxEntries {
 		if err := b.Write(time.Now(), "n", fmt.Sprint(i), i); err != nil {
 			t.Fatal(err)
 		}
@@ -70,14 +70,14 @@ func TestLimits(t *testing.T) {
 	if err := b.Write(time.Now(), "n", "7", 0); err != nil {
 		t.Errorf("a note of a full board cannot be replaced: %v", err)
 	}
-	for name, note := range map[string]Note{
-		"":                      {Stamp{1, "n"}, json.RawMessage(`1`)},
-		strings.Repeat("x", 33): {Stamp{1, "n"}, json.RawMessage(`1`)},
-		"broken":                {Stamp{1, "n"}, json.RawMessage(`{`)},
-		"none":                  {Stamp{1, "n"}, nil},
-		"large":                 {Stamp{1, "n"}, json.RawMessage(`"` + strings.Repeat("x", Largest) + `"`)},
+	for name, note := range map[string]Entry{
+		"":                      {Version{1, "n"}, json.RawMessage(`1`)},
+		strings.Repeat("x", 33): {Version{1, "n"}, json.RawMessage(`1`)},
+		"broken":                {Version{1, "n"}, json.RawMessage(`{`)},
+		"none":                  {Version{1, "n"}, nil},
+		"large":                 {Version{1, "n"}, json.RawMessage(`"` + strings.Repeat("x", MaxValueSize) + `"`)},
 	} {
-		if taken := (Board{}).Take(Board{name: note}); taken != nil {
+		if taken := (Map{}).Merge(Map{name: note}); taken != nil {
 			t.Errorf("%.10q was taken", name)
 		}
 	}
@@ -85,23 +85,23 @@ func TestLimits(t *testing.T) {
 
 // TestWhatDoesNotFitComesLater exchanges more than one message holds.
 func TestWhatDoesNotFitComesLater(t *testing.T) {
-	full, empty := Board{}, Board{}
+	full, empty := Map{}, Map{}
 	for i := range 5 {
-		if err := full.Write(time.UnixMilli(int64(i)), "n", fmt.Sprint(i), strings.Repeat("x", Largest/2)); err != nil {
+		if err := full.Write(time.UnixMilli(int64(i)), "n", fmt.Sprint(i), strings.Repeat("x", MaxValueSize/2)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	rounds := 0
 	for ; len(empty) < len(full) && rounds < 9; rounds++ {
-		some := full.Beyond(empty.Seen())
+		some := full.NewerThan(empty.Versions())
 		size := 0
 		for note := range maps.Values(some) {
 			size += len(note.Value)
 		}
-		if size > Largest {
+		if size > MaxValueSize {
 			t.Fatalf("%d bytes at once", size)
 		}
-		empty.Take(some)
+		empty.Merge(some)
 	}
 	if rounds != 5 {
 		t.Errorf("%d rounds", rounds)
