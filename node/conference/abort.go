@@ -127,12 +127,12 @@ func (c *Conference) serve() {
 
 // tearDown closes what an aborted room holds. It asks none of the engines, whose state is not to be trusted, but for the replica's farewell.
 func (c *Conference) tearDown() {
-	for sub, h := range c.exchange.flows {
+	for sub, h := range c.exchange.inbound {
 		c.mesh.Ignore(h.peer, sub)
 		c.mesh.Send(h.peer, wire.Unsubscribe{Room: c.jid, Sub: sub})
 	}
 	for node, r := range c.exchange.relays {
-		for sub := range r.mine {
+		for sub := range r.hops {
 			c.mesh.Refuse(node, sub)
 			c.mesh.Send(node, wire.Subscribed{Room: c.jid, Sub: sub, Code: wire.CodeNoRoute})
 		}
@@ -145,7 +145,7 @@ func (c *Conference) tearDown() {
 		defer c.contain() // sealing a ticket may have been what panicked
 		c.issueFinalTickets(time.Now())
 	}()
-	c.mesh.Leave(c.jid, peer{c})
+	c.mesh.Leave(c.jid, meshRoom{c})
 
 	// The room is gone before its clients come back: they enter a new one, which gets the header from the other nodes or from a ticket.
 	streams := c.rooms.discard(c)
@@ -155,8 +155,8 @@ func (c *Conference) tearDown() {
 		if p.channel != nil {
 			p.channel.Close(bridge.StatusGoingAway, "internal error")
 		}
-		if p.leg != nil {
-			p.leg.Close()
+		if p.transport != nil {
+			p.transport.Close()
 		}
 	}
 	for _, s := range streams {
@@ -168,14 +168,14 @@ func (c *Conference) tearDown() {
 func (r *Rooms) discard(c *Conference) map[string]Session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c.mail.close()
+	c.mailbox.close()
 	if r.rooms[c.jid] == c {
 		r.remove(c)
 	}
-	for jid, in := range r.inRooms {
+	for jid, in := range r.streams {
 		if delete(in, c); len(in) == 0 {
-			delete(r.inRooms, jid)
+			delete(r.streams, jid)
 		}
 	}
-	return c.knocked
+	return c.joinedStreams
 }

@@ -39,14 +39,14 @@ func (c *client) joinWith(password string) {
 		`<c hash="sha-1" node="n" ver="v` + string(c.id) + `" xmlns="http://jabber.org/protocol/caps"/></presence>`)
 }
 
-func (l *fakeLeg) setTap(tap func([]byte)) {
+func (l *fakeTransport) setTap(tap func([]byte)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.tap = tap
 }
 
 // supervised calls a leg's receiver as the edge does.
-func (l *fakeLeg) supervised(f func()) {
+func (l *fakeTransport) supervised(f func()) {
 	defer func() {
 		if v := recover(); v != nil {
 			l.to.(edge.Supervisor).Panicked(v)
@@ -62,25 +62,25 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 			_ = a.rig.rooms.post(testRoom, false, func(*Conference, time.Time) { inject() })
 		},
 		"edge": func(a, b, _ *client) {
-			b.rig.leg(b).setTap(func([]byte) { inject() })
-			for leg, i := a.rig.leg(a), 0; i < 3; i++ { // every packet takes the same locks
+			b.rig.transport(b).setTap(func([]byte) { inject() })
+			for leg, i := a.rig.transport(a), 0; i < 3; i++ { // every packet takes the same locks
 				leg.supervised(func() { leg.to.RTP(a.opus(), time.Now()) })
 			}
 		},
 		"link": func(_, b, far *client) {
-			b.rig.leg(b).setTap(func([]byte) { inject() })
+			b.rig.transport(b).setTap(func([]byte) { inject() })
 			for range 3 {
-				far.rig.leg(far).to.RTP(far.opus(), time.Now())
+				far.rig.transport(far).to.RTP(far.opus(), time.Now())
 			}
 		},
 		"feedback over a link": func(a, _, far *client) {
-			leg := a.rig.leg(a)
+			leg := a.rig.transport(a)
 			leg.to.RTP(a.vp8(1, false), time.Now())
 			leg.mu.Lock()
 			leg.onRTCP = inject
 			leg.mu.Unlock()
 			wait(250 * time.Millisecond)
-			far.rig.leg(far).to.Tick(time.Now()) // it waits for a keyframe
+			far.rig.transport(far).to.Tick(time.Now()) // it waits for a keyframe
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 					t.Errorf("log: %s", text)
 				}
 				for _, x := range []*client{a, b} {
-					if !x.isCutOff() || !x.rig.leg(x).isClosed() {
+					if !x.isCutOff() || !x.rig.transport(x).isClosed() {
 						t.Errorf("%s is left in the room that has ended", x.id)
 					}
 				}

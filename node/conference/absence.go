@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// maxMoveTime is how long an occupant may be at no node because it is being handed over.
-const maxMoveTime = time.Second
+// maxHandOverGap is how long an occupant may be at no node because it is being handed over.
+const maxHandOverGap = time.Second
 
 // absentee is an occupant whom clients from other nodes still list, and whom this node does not know: its node has failed, or it is being
 // handed over. The clients are told that it left only when that is known, or at the deadline.
@@ -36,7 +36,7 @@ func (c *Conference) await(now time.Time, p *participant, id room.EndpointID, de
 		a = &absentee{listedBy: make(map[room.EndpointID]bool)}
 		c.absent[id] = a
 	}
-	if deadline = now.Add(min(deadline.Sub(now), graceTime)); deadline.After(a.deadline) { // it may be of another node's clock
+	if deadline = now.Add(min(deadline.Sub(now), resumeTimeout)); deadline.After(a.deadline) { // it may be of another node's clock
 		a.deadline = deadline
 	}
 	a.listedBy[p.endpoint] = true
@@ -66,7 +66,7 @@ func (c *Conference) absentees(p *participant) []session.Absentee {
 	if len(c.contact.apart)+len(c.contact.orphans) > 0 {
 		for id, r := range c.remotes {
 			if since := c.contact.unserved(id, r.node); !since.IsZero() {
-				all = append(all, session.Absentee{Endpoint: id, Deadline: since.Add(graceTime)})
+				all = append(all, session.Absentee{Endpoint: id, Deadline: since.Add(resumeTimeout)})
 			}
 		}
 	}

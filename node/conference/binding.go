@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-var errOutside = errors.New("open room: it is bound to other regions")
+var errWrongRegion = errors.New("open room: it is bound to other regions")
 
 // Refusal says why this node may not hold a room, "" when it may.
 func (r *Rooms) Refusal(jid string) string {
@@ -57,7 +57,7 @@ func (r *Rooms) EnforceBindings() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.rooms {
-		c.mail.add((*Conference).enforceBinding)
+		c.mailbox.add((*Conference).enforceBinding)
 	}
 }
 
@@ -84,9 +84,9 @@ func (x *exchange) confine(area binding.Area) {
 			h.mu.Unlock()
 		}
 	}
-	confine(x.flows)
+	confine(x.inbound)
 	for _, r := range x.relays {
-		confine(r.mine)
+		confine(r.hops)
 	}
 }
 

@@ -24,7 +24,7 @@ var simulcastBitrates = [3]int{150_000, 500_000, 1_500_000}
 // and whether it starts a frame and a keyframe.
 type browser struct {
 	*client
-	leg    *fakeLeg
+	leg    *fakeTransport
 	index  byte
 	level  uint8
 	rnd    *rand.Rand
@@ -90,7 +90,7 @@ func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *brow
 }
 
 func (b *browser) connect() {
-	b.leg, b.decoders, b.audioSeq = b.rig.leg(b.client), map[byte]*decoder{}, map[byte]uint16{}
+	b.leg, b.decoders, b.audioSeq = b.rig.transport(b.client), map[byte]*decoder{}, map[byte]uint16{}
 	b.leg.mu.Lock()
 	b.leg.browser = b
 	b.leg.mu.Unlock()

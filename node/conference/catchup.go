@@ -13,21 +13,21 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// recallTime is how long the other nodes may take to say again what was said.
-const recallTime = 5 * time.Second
+// recallTimeout is how long the other nodes may take to say again what was said.
+const recallTimeout = 5 * time.Second
 
 // occupancy returns what another node needs to go on with p's place in the room, and how much of the room p has been told.
 func (c *Conference) occupancy(p *participant) (session.Occupancy, bool) {
 	o, in := c.muc.Export(p.jid)
 	o.Node, o.Absent, o.Passed = string(c.self), c.absentees(p), c.replica.Passed(p.endpoint)
 	others, seen := c.muc.Seen(o.Nick), c.replica.Seen()
-	if p.lag != nil || len(o.Absent) > 0 { // what it missed on its way here, it misses at the next node too
+	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here, it misses at the next node too
 		for _, a := range o.Absent {
 			others = append(others, string(a.Endpoint))
 		}
-		if p.lag != nil {
-			others = append(others, p.lag.others...)
-			maps.Copy(seen, p.lag.saw)
+		if p.backlog != nil {
+			others = append(others, p.backlog.others...)
+			maps.Copy(seen, p.backlog.seen)
 		}
 		others = slices.Compact(slices.Sorted(slices.Values(others)))
 	}
@@ -52,22 +52,22 @@ func (c *Conference) occupancy(p *participant) (session.Occupancy, bool) {
 	return o, in
 }
 
-// lag is what an arrival may have missed: what happened between the moment that its value was taken at and now, when it belonged to
+// backlog is what an arrival may have missed: what happened between the moment that its value was taken at and now, when it belonged to
 // no node that would have told its client.
-type lag struct {
-	saw    map[identity.Name]room.ShardVersion // of nodes whose part of the room has not been made up for
-	others []string                            // whom its client lists, but for absentees; nil once it has been told who of them is gone
-	astray bool                                // its node died, which not everybody knows yet
-	dead   identity.Name                       // that node, "" in a record of an older release
-	begun  time.Time
-	until  time.Time // then what has not come is not waited for
+type backlog struct {
+	seen        map[identity.Name]room.ShardVersion // of nodes whose part of the room has not been made up for
+	others      []string                            // whom its client lists, but for absentees; nil once it has been told who of them is gone
+	afterCrash  bool                                // its node died, which not everybody knows yet
+	crashedNode identity.Name                       // that node, "" in a record of an older release
+	started     time.Time
+	deadline    time.Time // then what has not come is not waited for
 }
 
 const (
-	// lagTime is how long the part of a node may take to come that the client was told of and this node does not have.
-	lagTime = 10 * time.Second
-	// graceTime is how long those of a node that cannot be reached are there still: their clients may come back for as long.
-	graceTime = time.Minute
+	// catchUpTimeout is how long the part of a node may take to come that the client was told of and this node does not have.
+	catchUpTimeout = 10 * time.Second
+	// resumeTimeout is how long those of a node that cannot be reached are there still: their clients may come back for as long.
+	resumeTimeout = time.Minute
 )
 
 // catchUp begins to make up for what an arrival missed.
@@ -76,34 +76,34 @@ func (c *Conference) catchUp(now time.Time, a Arrival) {
 	if p == nil || len(o.Seen) == 0 {
 		return
 	}
-	p.lag = &lag{saw: make(map[identity.Name]room.ShardVersion, len(o.Seen)), astray: a.AfterCrash, begun: now, until: now.Add(lagTime)}
+	p.backlog = &backlog{seen: make(map[identity.Name]room.ShardVersion, len(o.Seen)), afterCrash: a.AfterCrash, started: now, deadline: now.Add(catchUpTimeout)}
 	for _, part := range o.Seen {
-		p.lag.saw[identity.Name(part.Node)] = part.Version
+		p.backlog.seen[identity.Name(part.Node)] = part.Version
 	}
 	for node := range c.replica.Seen() {
-		if _, told := p.lag.saw[node]; !told {
-			p.lag.saw[node] = room.ShardVersion{}
+		if _, told := p.backlog.seen[node]; !told {
+			p.backlog.seen[node] = room.ShardVersion{}
 		}
 	}
-	if v, told := p.lag.saw[a.From]; told { // that it left there is a step
+	if v, told := p.backlog.seen[a.From]; told { // that it left there is a step
 		v.Seq++
-		p.lag.saw[a.From] = v
+		p.backlog.seen[a.From] = v
 	}
 	absent := make(map[room.EndpointID]time.Time, len(o.Absent))
 	for _, x := range o.Absent {
 		absent[x.Endpoint] = x.Deadline
 	}
 	if a.AfterCrash && o.Node != "" {
-		p.lag.dead = identity.Name(o.Node)
+		p.backlog.crashedNode = identity.Name(o.Node)
 		for _, id := range o.Others[min(int(o.RemoteOthers), len(o.Others)):] {
-			absent[id] = now.Add(graceTime)
+			absent[id] = now.Add(resumeTimeout)
 		}
 	}
 	for _, id := range o.Others {
 		if deadline, ok := absent[id]; ok {
 			c.await(now, p, id, deadline)
 		} else {
-			p.lag.others = append(p.lag.others, string(id))
+			p.backlog.others = append(p.backlog.others, string(id))
 		}
 	}
 	if was, is := string(o.Moderator), c.muc.AutomaticModerator(); was != is && o.Node != "" {
@@ -114,38 +114,40 @@ func (c *Conference) catchUp(now time.Time, a Arrival) {
 
 // makeUp makes up for the parts of the room that have come as far as the client was told of, and, when all have, tells who is gone.
 func (c *Conference) makeUp(now time.Time, p *participant) {
-	if p.lag == nil {
+	if p.backlog == nil {
 		return
 	}
 	have := c.replica.Seen()
-	for node, since := range p.lag.saw {
+	for node, since := range p.backlog.seen {
 		if v, here := have[node]; here && !v.Before(since) {
-			delete(p.lag.saw, node)
+			delete(p.backlog.seen, node)
 			if since.Before(v) {
 				c.makeUpFor(now, p, node, since, v)
 			}
 		} else if here || node == c.self {
 			continue
 		} else if !slices.Contains(c.reach, node) {
-			p.lag.until = p.lag.begun.Add(graceTime)
-		} else if !p.lag.mayBeDead(node) && !slices.Contains(c.others, node) { // it has left the room
-			delete(p.lag.saw, node)
+			p.backlog.deadline = p.backlog.started.Add(resumeTimeout)
+		} else if !p.backlog.mayHaveCrashed(node) && !slices.Contains(c.others, node) { // it has left the room
+			delete(p.backlog.seen, node)
 		}
 	}
-	l := p.lag
-	if len(l.saw) == 0 || !now.Before(l.until) {
-		p.lag = nil
-	} else if _, awaited := l.saw[l.dead]; !awaited || len(l.saw) > 1 {
+	l := p.backlog
+	if len(l.seen) == 0 || !now.Before(l.deadline) {
+		p.backlog = nil
+	} else if _, awaited := l.seen[l.crashedNode]; !awaited || len(l.seen) > 1 {
 		return
 	}
 	// The dead node's part is not needed for this: its occupants are absentees.
 	for _, nick := range l.others {
-		c.await(now, p, room.EndpointID(nick), now.Add(maxMoveTime))
+		c.await(now, p, room.EndpointID(nick), now.Add(maxHandOverGap))
 	}
 	l.others = nil
 }
 
-func (l *lag) mayBeDead(node identity.Name) bool { return l.astray && (l.dead == "" || l.dead == node) }
+func (l *backlog) mayHaveCrashed(node identity.Name) bool {
+	return l.afterCrash && (l.crashedNode == "" || l.crashedNode == node)
+}
 
 // makeUpFor makes up for what happened at one node.
 func (c *Conference) makeUpFor(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
@@ -154,10 +156,10 @@ func (c *Conference) makeUpFor(now time.Time, p *participant, node identity.Name
 			c.applyMUC(now, c.muc.Recall(now, string(p.endpoint), u))
 		}
 	} else {
-		if p.recalls == nil {
-			p.recalls = make(map[identity.Name]time.Time)
+		if p.recallDeadlines == nil {
+			p.recallDeadlines = make(map[identity.Name]time.Time)
 		}
-		p.recalls[node] = now.Add(recallTime)
+		p.recallDeadlines[node] = now.Add(recallTimeout)
 		c.mesh.Send(node, wire.Recall{Room: c.jid, To: p.endpoint, Since: since, Until: until})
 	}
 	c.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool {
@@ -177,10 +179,10 @@ func (c *Conference) withhold(node identity.Name, effects []muc.Effect) []muc.Ef
 			return false
 		}
 		p := c.byJID[d.To]
-		if p == nil || p.lag == nil {
+		if p == nil || p.backlog == nil {
 			return false
 		}
-		_, behind := p.lag.saw[node]
+		_, behind := p.backlog.seen[node]
 		return behind
 	})
 }
@@ -208,7 +210,7 @@ func (c *Conference) recalled(now time.Time, from identity.Name, f wire.Recalled
 	if p == nil {
 		return nil
 	}
-	until, asked := p.recalls[from]
+	until, asked := p.recallDeadlines[from]
 	switch {
 	case !asked:
 		return fmt.Errorf("%s says again what nobody asked for", from)

@@ -28,9 +28,9 @@ func TestNothingIsMissedOnTheWay(t *testing.T) {
 			wait(time.Second)
 			b.rig = c.nodes[at].rig
 			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeLeg{to: to, heard: make(map[string]int)}
+				l := &fakeTransport{to: to, heard: make(map[string]int)}
 				b.rig.mu.Lock()
-				b.rig.legs = append(b.rig.legs, l)
+				b.rig.transports = append(b.rig.transports, l)
 				b.rig.mu.Unlock()
 				return l, nil
 			}}})

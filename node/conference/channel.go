@@ -14,26 +14,26 @@ func (r *Rooms) Lookup(conference, endpoint, password string) (bridge.Handler, b
 	r.mu.Lock()
 	c := r.byID[conference]
 	r.mu.Unlock()
-	if c == nil || !c.doors.admits(room.EndpointID(endpoint), password) {
+	if c == nil || !c.doors.verify(room.EndpointID(endpoint), password) {
 		return nil, false
 	}
-	return &listener{c: c, endpoint: room.EndpointID(endpoint)}, true
+	return &channelHandler{c: c, endpoint: room.EndpointID(endpoint)}, true
 }
 
-// listener turns what happens on a bridge channel into letters.
-type listener struct {
+// channelHandler turns what happens on a bridge channel into letters.
+type channelHandler struct {
 	c        *Conference
 	endpoint room.EndpointID
 }
 
-func (l *listener) Opened(ch *bridge.Channel) {
-	if !l.c.mail.put(func(c *Conference, now time.Time) {
+func (l *channelHandler) Opened(ch *bridge.Channel) {
+	if !l.c.mailbox.put(func(c *Conference, now time.Time) {
 		p := c.byEndpoint[l.endpoint]
-		if p == nil || p.leg == nil && !now.Before(p.leaves) {
+		if p == nil || p.transport == nil && !now.Before(p.leaveDeadline) {
 			ch.Close(bridge.StatusGoingAway, "no session")
 			return
 		}
-		p.channel, p.channelAt = ch, time.Time{}
+		p.channel, p.channelDeadline = ch, time.Time{}
 		// A client that comes back has forgotten nothing but may have missed something.
 		c.applySFU(now, slices.DeleteFunc(c.sfu.Describe(p.endpoint), func(e sfu.Effect) bool {
 			d, dominant := e.(sfu.Dominant)
@@ -52,18 +52,18 @@ func (l *listener) Opened(ch *bridge.Channel) {
 	}
 }
 
-// channelTime is how long a channel may take to come back that ended, or whose node died. Jitsi's clients try after 1, 3 and 7 s.
-const channelTime = 8 * time.Second
+// channelReconnectTimeout is how long a channel may take to come back that ended, or whose node died. Jitsi's clients try after 1, 3 and 7 s.
+const channelReconnectTimeout = 8 * time.Second
 
 // channelDue begins the media anew of those whose channel has not come back: a client notices that one ended, not that it fell silent because the
 // node's machine has vanished or its own address has changed, and without one it is told of nobody who comes.
 func (c *Conference) channelDue(now time.Time) {
 	for _, p := range c.byEndpoint {
-		if p.channelAt.IsZero() || now.Before(p.channelAt) {
+		if p.channelDeadline.IsZero() || now.Before(p.channelDeadline) {
 			continue
 		}
-		p.channelAt = time.Time{}
-		if p.leg != nil && p.suspendedAt.IsZero() {
+		p.channelDeadline = time.Time{}
+		if p.transport != nil && p.suspendedAt.IsZero() {
 			c.log.Info("a participant is invited anew, its bridge channel has not come back", "participant", p.endpoint)
 			c.endMedia(now, p, "connectivity-error")
 			c.headcount(now)
@@ -71,16 +71,16 @@ func (c *Conference) channelDue(now time.Time) {
 	}
 }
 
-func (l *listener) Closed(ch *bridge.Channel, _ error) {
-	l.c.mail.add(func(c *Conference, now time.Time) {
+func (l *channelHandler) Closed(ch *bridge.Channel, _ error) {
+	l.c.mailbox.add(func(c *Conference, now time.Time) {
 		if p := c.byEndpoint[l.endpoint]; p != nil && p.channel == ch {
-			p.channel, p.channelAt = nil, now.Add(channelTime)
+			p.channel, p.channelDeadline = nil, now.Add(channelReconnectTimeout)
 		}
 	})
 }
 
-func (l *listener) Message(ch *bridge.Channel, m bridge.Message) {
-	l.c.mail.put(func(c *Conference, now time.Time) {
+func (l *channelHandler) Message(ch *bridge.Channel, m bridge.Message) {
+	l.c.mailbox.put(func(c *Conference, now time.Time) {
 		if p := c.byEndpoint[l.endpoint]; p != nil && p.channel == ch {
 			c.bridgeMessage(now, p, m)
 		}
@@ -90,13 +90,13 @@ func (l *listener) Message(ch *bridge.Channel, m bridge.Message) {
 func (c *Conference) bridgeMessage(now time.Time, p *participant, m bridge.Message) {
 	switch m := m.(type) {
 	case bridge.ReceiverVideoConstraints:
-		p.wants.merge(m)
-		c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.wants.constraints()))
+		p.preferences.merge(m)
+		c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
 	case bridge.LastNChangedEvent:
-		p.wants.merge(bridge.ReceiverVideoConstraints{LastN: &m.LastN})
-		c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.wants.constraints()))
+		p.preferences.merge(bridge.ReceiverVideoConstraints{LastN: &m.LastN})
+		c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
 	case bridge.ReceiverAudioSubscription:
-		p.wants.audio = &m
+		p.preferences.audio = &m
 		c.subscribeAudio(now, p)
 	case bridge.SourceVideoTypeMessage:
 		c.setVideoType(now, p, m.SourceName, m.VideoType)
@@ -125,7 +125,7 @@ func (c *Conference) bridgeMessage(now time.Time, p *participant, m bridge.Messa
 
 // subscribeAudio tells the sfu which audio p wants, if p has said so.
 func (c *Conference) subscribeAudio(now time.Time, p *participant) {
-	if m := p.wants.audio; m != nil {
+	if m := p.preferences.audio; m != nil {
 		c.applySFU(now, c.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
 	}
 }

@@ -143,9 +143,9 @@ func (c *cluster) at(i int) *client {
 
 // talk has every client send audio for a while, and returns how many packets of each each got meanwhile.
 func talk(d time.Duration, clients ...*client) map[*client]map[*client]int {
-	legs := make(map[*client]*fakeLeg)
+	legs := make(map[*client]*fakeTransport)
 	for _, cl := range clients {
-		l := cl.rig.leg(cl)
+		l := cl.rig.transport(cl)
 		l.to.Connected()
 		l.mu.Lock()
 		clear(l.heard)

@@ -41,11 +41,11 @@ func TestRepairAfterReroute(t *testing.T) {
 		c.at(2)
 		wait(3 * time.Second)
 		for _, x := range []*client{a, b} {
-			x.rig.leg(x).to.Connected()
+			x.rig.transport(x).to.Connected()
 			x.watch()
 		}
 		wait(time.Second)
-		from, to := a.rig.leg(a), b.rig.leg(b)
+		from, to := a.rig.transport(a), b.rig.transport(b)
 		n := 1000
 		send := func(pictures int) { // the first is a key frame, which is asked for after an outage
 			for i := range pictures {
@@ -88,13 +88,13 @@ func TestLossyLink(t *testing.T) {
 		a, b := c.at(0), c.at(1)
 		wait(3 * time.Second)
 		for _, x := range []*client{a, b} {
-			x.rig.leg(x).to.Connected()
+			x.rig.transport(x).to.Connected()
 			x.watch()
 		}
 		wait(time.Second)
 		c.net.Connect(c.nodes[0].host, c.nodes[1].host, simnet.Link{Delay: 40 * time.Millisecond, Loss: 0.01})
 		const pictures = 300
-		from, to := a.rig.leg(a), b.rig.leg(b)
+		from, to := a.rig.transport(a), b.rig.transport(b)
 		for n := range pictures {
 			from.to.RTP(a.vp8(n+1000, n == 0), time.Now())
 			from.to.Tick(time.Now())

@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	commandPatience = 5 * time.Second
-	commandTries    = 8
-	commandAgain    = 200 * time.Millisecond // after a refusal by who should know better soon
-	commandsEach    = 32                     // that may wait, of one client
+	commandTimeout       = 5 * time.Second
+	maxCommandAttempts   = 8
+	commandRetryDelay    = 200 * time.Millisecond // after a refusal by who should know better soon
+	maxCommandsPerClient = 32                     // that may wait, of one client
 )
 
 // command is a stanza that waits for the sequencer's answer.
 type command struct {
-	frame wire.Command
-	jid   string
-	st    *stanza.Element
-	until time.Time
-	tries int
-	asked []identity.Name // whose answer counts, the last one last
-	view  identity.Name   // who was the sequencer then, as it was seen here
-	sent  bool            // it is with the last one
-	again time.Time       // not before, when it is not
+	frame     wire.Command
+	jid       string
+	stanza    *stanza.Element
+	deadline  time.Time
+	attempts  int
+	sentTo    []identity.Name // whose answer counts, the last one last
+	sequencer identity.Name   // who was the sequencer then, as it was seen here
+	inFlight  bool            // it is with the last one
+	retryAt   time.Time       // not before, when it is not
 }
 
 // command asks the sequencer to do what a stanza says.
@@ -39,14 +39,14 @@ func (c *Conference) command(now time.Time, p *participant, st *stanza.Element) 
 			waiting++
 		}
 	}
-	if waiting >= commandsEach {
+	if waiting >= maxCommandsPerClient {
 		c.applyMUC(now, c.muc.Fail(now, p.jid, st))
 		return
 	}
 	c.lastCommand++
 	cmd := &command{
 		frame: wire.Command{Room: c.jid, ID: c.lastCommand, From: p.endpoint, Stanza: st.Bytes()},
-		jid:   p.jid, st: st, until: now.Add(commandPatience),
+		jid:   p.jid, stanza: st, deadline: now.Add(commandTimeout),
 	}
 	c.commands[c.lastCommand] = cmd
 	c.ask(cmd, c.replica.Sequencer())
@@ -54,26 +54,26 @@ func (c *Conference) command(now time.Time, p *participant, st *stanza.Element) 
 
 // ask sends a command to a node.
 func (c *Conference) ask(cmd *command, to identity.Name) {
-	cmd.view = c.replica.Sequencer()
-	if cmd.sent = c.mesh.Send(to, cmd.frame); cmd.sent {
-		cmd.tries++
-		cmd.asked = append(cmd.asked, to)
+	cmd.sequencer = c.replica.Sequencer()
+	if cmd.inFlight = c.mesh.Send(to, cmd.frame); cmd.inFlight {
+		cmd.attempts++
+		cmd.sentTo = append(cmd.sentTo, to)
 	}
 }
 
-// last returns who has the command, "" when nobody does.
-func (cmd *command) last() identity.Name {
-	if !cmd.sent {
+// pendingAt returns who has the command, "" when nobody does.
+func (cmd *command) pendingAt() identity.Name {
+	if !cmd.inFlight {
 		return ""
 	}
-	return cmd.asked[len(cmd.asked)-1]
+	return cmd.sentTo[len(cmd.sentTo)-1]
 }
 
 // lost has the commands sent again that were with a node when the link to it ended: it may not have got them, nor its answer come.
 func (c *Conference) lost(node identity.Name) {
 	for _, cmd := range c.commands {
-		if cmd.last() == node {
-			cmd.sent = false
+		if cmd.pendingAt() == node {
+			cmd.inFlight = false
 		}
 	}
 }
@@ -81,11 +81,11 @@ func (c *Conference) lost(node identity.Name) {
 // redirected asks another node when the one that was asked is not the sequencer.
 func (c *Conference) redirected(now time.Time, from identity.Name, f wire.Refused) {
 	cmd := c.commands[f.ID]
-	if cmd == nil || cmd.last() != from {
+	if cmd == nil || cmd.pendingAt() != from {
 		return
 	}
-	cmd.sent, cmd.again = false, now.Add(commandAgain)
-	if f.Sequencer != from && slices.Contains(c.others, f.Sequencer) && cmd.tries < commandTries {
+	cmd.inFlight, cmd.retryAt = false, now.Add(commandRetryDelay)
+	if f.Sequencer != from && slices.Contains(c.others, f.Sequencer) && cmd.attempts < maxCommandAttempts {
 		c.ask(cmd, f.Sequencer)
 	}
 }
@@ -99,13 +99,13 @@ func (c *Conference) retry(now time.Time) {
 			continue
 		}
 		switch {
-		case !now.Before(cmd.until) || !cmd.sent && cmd.tries >= commandTries:
+		case !now.Before(cmd.deadline) || !cmd.inFlight && cmd.attempts >= maxCommandAttempts:
 			delete(c.commands, id)
-			c.applyMUC(now, c.muc.Fail(now, cmd.jid, cmd.st))
-		case cmd.sent && (cmd.view == to || cmd.last() == to), now.Before(cmd.again):
+			c.applyMUC(now, c.muc.Fail(now, cmd.jid, cmd.stanza))
+		case cmd.inFlight && (cmd.sequencer == to || cmd.pendingAt() == to), now.Before(cmd.retryAt):
 		case to == c.self:
 			delete(c.commands, id)
-			c.applyMUC(now, c.muc.Handle(now, cmd.jid, cmd.st))
+			c.applyMUC(now, c.muc.Handle(now, cmd.jid, cmd.stanza))
 		default:
 			c.ask(cmd, to)
 		}
@@ -146,7 +146,7 @@ func (c *Conference) answered(from identity.Name, f wire.Deliver) error {
 		return fmt.Errorf("answer of %s for %s: %w", from, f.To, err)
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.commands)) {
-		if cmd := c.commands[id]; cmd.jid == p.jid && slices.Contains(cmd.asked, from) && cmd.fits(st) {
+		if cmd := c.commands[id]; cmd.jid == p.jid && slices.Contains(cmd.sentTo, from) && cmd.isAnsweredBy(st) {
 			delete(c.commands, id)
 			p.session.Send(f.Stanza)
 			return nil
@@ -158,11 +158,11 @@ func (c *Conference) answered(from identity.Name, f wire.Deliver) error {
 	return nil // another one has answered meanwhile
 }
 
-// fits reports whether a stanza is an answer to the command, as the room gives it.
-func (cmd *command) fits(st *stanza.Element) bool {
+// isAnsweredBy reports whether a stanza is an answer to the command, as the room gives it.
+func (cmd *command) isAnsweredBy(st *stanza.Element) bool {
 	kind := st.Attr("type")
-	return st.Local == cmd.st.Local && st.Attr("id") == cmd.st.Attr("id") && (kind == "error" || kind == "result" && st.Local == "iq") &&
-		st.Attr("from") == cmd.st.Attr("to") && st.Attr("to") == cmd.jid
+	return st.Local == cmd.stanza.Local && st.Attr("id") == cmd.stanza.Attr("id") && (kind == "error" || kind == "result" && st.Local == "iq") &&
+		st.Attr("from") == cmd.stanza.Attr("to") && st.Attr("to") == cmd.jid
 }
 
 // forgetCommands drops what waits for an answer to a client that is gone.

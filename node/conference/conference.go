@@ -70,27 +70,27 @@ import (
 )
 
 const (
-	// aloneGrace is how long the media session of somebody left alone goes on.
-	aloneGrace = 20 * time.Second
-	// tick is how often the engines are asked what is due while media flows.
-	tick = 100 * time.Millisecond
-	// flowTick is the same while media comes from other nodes: what is missing is asked for at these times.
-	flowTick = 20 * time.Millisecond
-	// rest is how often they are asked while nothing is due.
-	rest = time.Minute
+	// loneSessionTimeout is how long the media session of somebody left alone goes on.
+	loneSessionTimeout = 20 * time.Second
+	// tickInterval is how often the engines are asked what is due while media flows.
+	tickInterval = 100 * time.Millisecond
+	// inboundTickInterval is the same while media comes from other nodes: what is missing is asked for at these times.
+	inboundTickInterval = 20 * time.Millisecond
+	// idleInterval is how often they are asked while nothing is due.
+	idleInterval = time.Minute
 )
 
 // Conference is one room at this node.
 type Conference struct {
-	rooms *Rooms
-	jid   string // bare JID of the room
-	id    string // in bridge channel URLs
-	log   *slog.Logger
-	mail  *mailbox
+	rooms   *Rooms
+	jid     string // bare JID of the room
+	id      string // in bridge channel URLs
+	log     *slog.Logger
+	mailbox *mailbox
 
-	aborted   chan struct{} // closed after a panic
-	abortOnce sync.Once
-	knocked   map[string]Session // who has asked to join and has business here, by full JID; guarded by rooms.mu
+	aborted       chan struct{} // closed after a panic
+	abortOnce     sync.Once
+	joinedStreams map[string]Session // who has asked to join and has business here, by full JID; guarded by rooms.mu
 
 	self     identity.Name
 	mesh     Mesh
@@ -98,7 +98,7 @@ type Conference struct {
 	exchange *exchange
 	opening  opening
 	open     bool            // the cluster has said what it knows of the room
-	held     []letter        // until then
+	held     []event         // until then
 	others   []identity.Name // nodes that hold the room too
 	reach    []identity.Name // nodes that can be reached
 	remotes  map[room.EndpointID]*remote
@@ -114,47 +114,47 @@ type Conference struct {
 
 	muc        *muc.Room
 	sfu        *sfu.Room
-	doors      doors
+	doors      channelAccess
 	byJID      map[string]*participant
 	byEndpoint map[room.EndpointID]*participant
 	outside    map[string]Session // who asked something without being in: their answers go here
 	aloneSince time.Time
 	deserted   bool      // nobody was left whom somebody could talk to: media ended
 	heldUntil  time.Time // see handingOver
-	lingering  []lingering
+	lingering  []lingeringSource
 	expected   map[room.EndpointID]time.Time // who is to come, and until when
-	contact    contact
+	contact    connectivity
 	absent     map[room.EndpointID]*absentee
-	recordsAt  time.Time    // see pushRecords
-	newcomers  []newcomer   // at the door, the first first
-	releases   []*release   // waiting until every stream of theirs is suspended
-	without    int          // participants without sound and pictures
-	founder    netip.Prefix // where the room was opened from
+	recordsAt  time.Time         // see pushRecords
+	newcomers  []newcomer        // at the door, the first first
+	releases   []*releaseRequest // waiting until every stream of theirs is suspended
+	without    int               // participants without sound and pictures
+	openedFrom netip.Prefix      // where the room was opened from
 	empty      bool
 	stopping   bool // the node stops
 }
 
 func newConference(r *Rooms, jid, id string) *Conference {
 	c := &Conference{
-		rooms:      r,
-		jid:        jid,
-		id:         id,
-		aborted:    make(chan struct{}),
-		knocked:    make(map[string]Session),
-		log:        r.cfg.Log.With("conference", id),
-		self:       identity.Name(r.cfg.Node),
-		mesh:       r.cfg.Mesh,
-		remotes:    make(map[room.EndpointID]*remote),
-		commands:   make(map[uint64]*command),
-		sfu:        sfu.NewRoom(sfu.Config{Rand: r.cfg.Rand}),
-		byJID:      make(map[string]*participant),
-		byEndpoint: make(map[room.EndpointID]*participant),
-		outside:    make(map[string]Session),
-		expected:   make(map[room.EndpointID]time.Time),
-		contact:    newContact(),
-		empty:      true,
+		rooms:         r,
+		jid:           jid,
+		id:            id,
+		aborted:       make(chan struct{}),
+		joinedStreams: make(map[string]Session),
+		log:           r.cfg.Log.With("conference", id),
+		self:          identity.Name(r.cfg.Node),
+		mesh:          r.cfg.Mesh,
+		remotes:       make(map[room.EndpointID]*remote),
+		commands:      make(map[uint64]*command),
+		sfu:           sfu.NewRoom(sfu.Config{Rand: r.cfg.Rand}),
+		byJID:         make(map[string]*participant),
+		byEndpoint:    make(map[room.EndpointID]*participant),
+		outside:       make(map[string]Session),
+		expected:      make(map[room.EndpointID]time.Time),
+		contact:       newConnectivity(),
+		empty:         true,
 	}
-	c.mail = newMailbox(func() { r.news.add(c) })
+	c.mailbox = newMailbox(func() { r.changed.add(c) })
 	c.replica = room.NewReplica(room.Config{Self: c.self, Room: jid, Incarnation: uint64(time.Now().UnixMicro())})
 	config := muc.Config{
 		JID:   jid,
@@ -172,7 +172,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 	c.muc.SetFounded(false)
 	c.exchange = newExchange(c.self, jid, c.mesh, c.sfu, c)
 	c.opening.entered = time.Now()
-	c.mesh.Enter(jid, peer{c})
+	c.mesh.Enter(jid, meshRoom{c})
 	return c
 }
 
@@ -180,24 +180,24 @@ func newConference(r *Rooms, jid, id string) *Conference {
 func (c *Conference) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
-	var spare []letter
+	var spare []event
 	var wait time.Duration
 	for {
 		select {
 		case <-c.aborted:
 			return
-		case <-c.mail.ready:
+		case <-c.mailbox.ready:
 		case <-timer.C:
-			if wait < rest { // something was due
-				c.mail.touch()
+			if wait < idleInterval { // something was due
+				c.mailbox.touch()
 			}
 		}
-		batch := c.mail.take(spare)
-		if l := c.mail.jumped(); l != nil {
+		batch := c.mailbox.take(spare)
+		if l := c.mailbox.jumped(); l != nil {
 			l(c, time.Now())
 		}
 		for _, l := range batch {
-			if l := c.mail.jumped(); l != nil {
+			if l := c.mailbox.jumped(); l != nil {
 				l(c, time.Now())
 			}
 			l(c, time.Now())
@@ -232,7 +232,7 @@ func (c *Conference) served(id room.EndpointID) (identity.Name, *sfu.Remote, boo
 	return "", nil, false
 }
 
-func (c *Conference) later(f func()) { c.mail.add(func(*Conference, time.Time) { f() }) }
+func (c *Conference) later(f func()) { c.mailbox.add(func(*Conference, time.Time) { f() }) }
 
 // due asks every engine what its time has come for.
 func (c *Conference) due(now time.Time) {
@@ -268,8 +268,8 @@ func (c *Conference) due(now time.Time) {
 	}
 	c.applySFU(now, c.sfu.Tick(now))
 	c.exchange.shed(now)
-	if !c.aloneSince.IsZero() && now.Sub(c.aloneSince) >= aloneGrace {
-		c.desert(now)
+	if !c.aloneSince.IsZero() && now.Sub(c.aloneSince) >= loneSessionTimeout {
+		c.endLoneSession(now)
 	}
 }
 
@@ -277,36 +277,36 @@ func (c *Conference) wait(now time.Time) time.Duration {
 	if !c.open && !c.opening.until.IsZero() {
 		return max(c.opening.until.Sub(now), time.Millisecond)
 	}
-	if len(c.byEndpoint)+len(c.expected)+len(c.newcomers)+len(c.exchange.flows) == 0 && !c.handingOver(now) {
+	if len(c.byEndpoint)+len(c.expected)+len(c.newcomers)+len(c.exchange.inbound) == 0 && !c.handingOver(now) {
 		return time.Hour
 	}
-	next := now.Add(rest)
+	next := now.Add(idleInterval)
 	earliest := func(at time.Time) {
 		if !at.IsZero() && at.Before(next) {
 			next = at
 		}
 	}
-	if len(c.exchange.flows) > 0 {
-		earliest(now.Add(flowTick))
+	if len(c.exchange.inbound) > 0 {
+		earliest(now.Add(inboundTickInterval))
 	}
 	if len(c.commands) > 0 {
-		earliest(now.Add(tick))
+		earliest(now.Add(tickInterval))
 	}
 	if len(c.newcomers) > 0 {
-		earliest(now.Add(newcomerTick))
+		earliest(now.Add(joinPollInterval))
 	}
 	for _, p := range c.byEndpoint {
-		if p.leg != nil {
-			earliest(now.Add(tick))
+		if p.transport != nil {
+			earliest(now.Add(tickInterval))
 		}
 		earliest(p.focus.Next())
 		earliest(p.inviteAt)
 		earliest(p.withoutNext())
 		earliest(p.topologyAt)
-		earliest(p.channelAt)
+		earliest(p.channelDeadline)
 		earliest(p.ticket.renewAt)
-		if p.lag != nil {
-			earliest(p.lag.until)
+		if p.backlog != nil {
+			earliest(p.backlog.deadline)
 		}
 	}
 	if c.handingOver(now) {
@@ -325,12 +325,12 @@ func (c *Conference) wait(now time.Time) time.Duration {
 	earliest(c.contactNext())
 	earliest(c.muc.Next())
 	earliest(c.replica.Next())
-	earliest(c.exchange.pulls.Next())
+	earliest(c.exchange.subscriptions.Next())
 	if at := c.opening.entered; !at.IsZero() {
-		earliest(at.Add(headerTime))
+		earliest(at.Add(stateTimeout))
 	}
 	if !c.aloneSince.IsZero() {
-		earliest(c.aloneSince.Add(aloneGrace))
+		earliest(c.aloneSince.Add(loneSessionTimeout))
 	}
 	return max(next.Sub(now), time.Millisecond)
 }

@@ -119,7 +119,7 @@ func TestRelayWhoseParticipantArrivesNowhere(t *testing.T) {
 		w.viewers = w.viewers[:1]
 		_, err := w.nodes[2].rooms.Release(t.Context(), testRoom, []room.EndpointID{gone.id})
 		w.must(err)
-		w.play(maxHandOff + time.Second)
+		w.play(handOffTimeout + time.Second)
 		if p := w.lossless("closed", 2*time.Second); p.freeze > 2*frameTime {
 			t.Errorf("the video does not go on: %v", p)
 		}
@@ -130,9 +130,9 @@ func TestRelayWhoseParticipantArrivesNowhere(t *testing.T) {
 func TestRefusalDoesNotOutlastAVisit(t *testing.T) {
 	inWAN(t, []string{"eu", "west"}, func(t *testing.T, w *wan) {
 		w.meet(1)
-		w.must(w.nodes[1].rooms.ask(t.Context(), testRoom, func(c *Conference, now time.Time) error {
-			for sub, h := range maps.Clone(c.exchange.flows) {
-				w.must(c.exchange.answered(now, h.peer, wire.Subscribed{Sub: sub, Code: wire.CodeNoRoute}))
+		w.must(w.nodes[1].rooms.call(t.Context(), testRoom, func(c *Conference, now time.Time) error {
+			for sub, h := range maps.Clone(c.exchange.inbound) {
+				w.must(c.exchange.handleSubscribed(now, h.peer, wire.Subscribed{Sub: sub, Code: wire.CodeNoRoute}))
 			}
 			return nil
 		}))

@@ -64,17 +64,17 @@ func (c *Conference) frame(now time.Time, from identity.Name, f wire.Frame) {
 		}
 		c.applySFU(now, c.sfu.SetDominant(now, f.Endpoint, f.Previous))
 	case wire.Subscribe:
-		err = c.exchange.subscribe(now, from, f)
+		err = c.exchange.handleSubscribe(now, from, f)
 	case wire.Update:
-		c.exchange.updated(now, from, f)
+		c.exchange.handleUpdate(now, from, f)
 	case wire.Backup:
-		err = c.exchange.armed(from, f)
+		err = c.exchange.handleBackup(from, f)
 	case wire.Routed:
-		err = c.exchange.routed(from, f)
+		err = c.exchange.handleRouted(from, f)
 	case wire.Unsubscribe:
-		c.exchange.unsubscribe(now, from, f)
+		c.exchange.handleUnsubscribe(now, from, f)
 	case wire.Subscribed:
-		err = c.exchange.answered(now, from, f)
+		err = c.exchange.handleSubscribed(now, from, f)
 	default:
 		err = fmt.Errorf("frame %T is not for a room", f)
 	}

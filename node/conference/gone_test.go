@@ -14,7 +14,7 @@ func TestSilent(t *testing.T) {
 		c.join()
 		r.router.Suspended(b)
 		wait(30 * time.Second)
-		r.leg(b).to.Closed(errNoPorts) // the edge says so after 30 s of silence
+		r.transport(b).to.Closed(errNoPorts) // the edge says so after 30 s of silence
 		wait(29 * time.Second)
 		if n := a.unavailable(b); n != 0 || b.ended != "" {
 			t.Errorf("its session lives: seen leaving %d times, stream %q", n, b.ended)
@@ -35,7 +35,7 @@ func TestBackInTime(t *testing.T) {
 		b.join()
 		r.router.Suspended(b)
 		wait(10 * time.Second)
-		r.leg(b).to.Closed(errNoPorts)
+		r.transport(b).to.Closed(errNoPorts)
 		wait(10 * time.Second)
 		if n := b.jingles("session-initiate"); n != 1 {
 			t.Errorf("while away: %d offers", n)
@@ -61,8 +61,8 @@ func TestClosed(t *testing.T) {
 		}
 		r.router.Closed(a, false)
 		wait(time.Second)
-		if c := r.rooms.Counts(); c != (Counts{}) || r.openLegs() != 0 {
-			t.Errorf("after the last: %+v, %d legs", c, r.openLegs())
+		if c := r.rooms.Counts(); c != (Counts{}) || r.openTransports() != 0 {
+			t.Errorf("after the last: %+v, %d legs", c, r.openTransports())
 		}
 	})
 }

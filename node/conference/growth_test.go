@@ -54,7 +54,7 @@ func (c *client) leave() {
 	wait(300 * time.Millisecond)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.legs = slices.DeleteFunc(r.legs, (*fakeLeg).isClosed)
+	r.transports = slices.DeleteFunc(r.transports, (*fakeTransport).isClosed)
 }
 
 // heap returns the bytes that are in use.

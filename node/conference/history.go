@@ -9,14 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// askedForHistory is how many of the other nodes are asked what was said before this one opened the room.
-const askedForHistory = 2
+// maxHistoryPeers is how many of the other nodes are asked what was said before this one opened the room.
+const maxHistoryPeers = 2
 
 // recollect asks nodes that hold the room what was said there, while the room is new here. It goes ahead of what the replicas tell each
 // other, so that the answer is here when the room opens.
 func (c *Conference) recollect() {
 	for _, node := range c.others {
-		if c.opening.entered.IsZero() || len(c.recollects) == askedForHistory {
+		if c.opening.entered.IsZero() || len(c.recollects) == maxHistoryPeers {
 			return
 		}
 		if !slices.Contains(c.recollects, node) && c.mesh.Send(node, wire.History{Room: c.jid}) {

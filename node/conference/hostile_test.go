@@ -38,7 +38,7 @@ func TestRoomsPerStreamAtOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		var releases []func()
-		for i := range 3 * roomsPerSession {
+		for i := range 3 * maxRoomsPerStream {
 			room := fmt.Sprintf("r%d@conference.example.org", i)
 			releases = append(releases, r.hold(room))
 			a.say(`<presence to="` + room + `/` + string(a.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
@@ -48,7 +48,7 @@ func TestRoomsPerStreamAtOnce(t *testing.T) {
 		}
 		wait(time.Second)
 		refused := a.count(func(st *stanza.Element) bool { return st.Local == "presence" && st.Attr("type") == "error" })
-		if c := r.rooms.Counts(); c.Rooms != roomsPerSession || refused != 2*roomsPerSession {
+		if c := r.rooms.Counts(); c.Rooms != maxRoomsPerStream || refused != 2*maxRoomsPerStream {
 			t.Errorf("%d rooms, %d joins refused", c.Rooms, refused)
 		}
 	})
@@ -86,7 +86,7 @@ func TestEndsAreNeverLost(t *testing.T) {
 		release := r.hold(testRoom)
 		for r.rooms.post(testRoom, false, func(*Conference, time.Time) {}) == nil {
 		}
-		r.leg(d).to.Closed(errNoPorts)
+		r.transport(d).to.Closed(errNoPorts)
 		r.router.Closed(b, false)
 		release()
 		wait(time.Second)
@@ -117,22 +117,22 @@ func TestRestartsArePaced(t *testing.T) {
 		for range 100 {
 			restart()
 		}
-		if n := a.jingles("session-initiate"); n != invitesAtOnce {
+		if n := a.jingles("session-initiate"); n != inviteBurst {
 			t.Errorf("at once: %d offers", n)
 		}
-		wait(inviteEvery)
-		if n := a.jingles("session-initiate"); n != invitesAtOnce+1 {
-			t.Errorf("after %v: %d offers", inviteEvery, n)
+		wait(inviteInterval)
+		if n := a.jingles("session-initiate"); n != inviteBurst+1 {
+			t.Errorf("after %v: %d offers", inviteInterval, n)
 		}
 		restart()
-		wait(invitesAtOnce * inviteEvery)
-		if n := a.jingles("session-initiate"); n != invitesAtOnce+2 {
+		wait(inviteBurst * inviteInterval)
+		if n := a.jingles("session-initiate"); n != inviteBurst+2 {
 			t.Errorf("in the end: %d offers", n)
 		}
-		for range invitesAtOnce - 1 { // the pace is forgotten
+		for range inviteBurst - 1 { // the pace is forgotten
 			restart()
 		}
-		if n := a.jingles("session-initiate"); n < 2*invitesAtOnce {
+		if n := a.jingles("session-initiate"); n < 2*inviteBurst {
 			t.Errorf("after a rest: %d offers", n)
 		}
 	})

@@ -118,7 +118,7 @@ func TestHandOverBetweenRegions(t *testing.T) {
 		w.lossless("the last viewer leaves the ingress", 3*time.Second)
 		move := func(to, maxRevisits int) {
 			w.handOver(w.sender, to)
-			w.lossless("hand-over", late)
+			w.lossless("hand-over", lingerTime)
 			w.locked(func() {
 				t.Logf("to node %d: %d packets revisit a node", to, w.revisits)
 				if w.revisits <= maxRevisits {
@@ -138,13 +138,13 @@ func TestHandOverBetweenRegions(t *testing.T) {
 
 func (w *wan) handOver(c *client, to int) {
 	from := identity.Name(c.rig.rooms.cfg.Node)
-	tap := c.rig.leg(c).tap
+	tap := c.rig.transport(c).tap
 	released, err := c.rig.rooms.HandOver(w.t.Context(), testRoom, c.id, w.nodes[to].key.Name())
 	w.must(err)
 	c.rig = w.nodes[to].rig
 	open := func(to TransportReceiver) (Transport, error) {
 		leg, _, err := c.rig.Open(to)
-		leg.(*fakeLeg).tap = tap
+		leg.(*fakeTransport).tap = tap
 		return leg, err
 	}
 	w.must(c.rig.rooms.Adopt(w.t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: c, From: from, Subscriptions: released.Subscriptions, Open: open}}))

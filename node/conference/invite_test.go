@@ -14,8 +14,8 @@ func TestNobodyIsInvitedAlone(t *testing.T) {
 			t.Errorf("alone: %d offers", n)
 		}
 		b.join()
-		if a.jingles("session-initiate") != 1 || b.jingles("session-initiate") != 1 || r.openLegs() != 2 {
-			t.Errorf("together: %d and %d offers, %d legs", a.jingles("session-initiate"), b.jingles("session-initiate"), r.openLegs())
+		if a.jingles("session-initiate") != 1 || b.jingles("session-initiate") != 1 || r.openTransports() != 2 {
+			t.Errorf("together: %d and %d offers, %d legs", a.jingles("session-initiate"), b.jingles("session-initiate"), r.openTransports())
 		}
 	})
 }
@@ -27,13 +27,13 @@ func TestLeftAlone(t *testing.T) {
 		a.join()
 		b.join()
 		b.say(`<presence type="unavailable" to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"/>`)
-		wait(aloneGrace - time.Millisecond)
+		wait(loneSessionTimeout - time.Millisecond)
 		if n := a.jingles("session-terminate"); n != 0 {
 			t.Errorf("before 20 s: %d ends", n)
 		}
 		wait(time.Millisecond)
-		if n := a.jingles("session-terminate"); n != 1 || r.openLegs() != 0 {
-			t.Errorf("after 20 s: %d ends, %d legs", n, r.openLegs())
+		if n := a.jingles("session-terminate"); n != 1 || r.openTransports() != 0 {
+			t.Errorf("after 20 s: %d ends, %d legs", n, r.openTransports())
 		}
 		c := r.client()
 		c.join()
@@ -69,8 +69,8 @@ func TestRestart(t *testing.T) {
 			a.say(`<iq type="set" id="t" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + a.sids[0] +
 				`" xmlns="urn:xmpp:jingle:1"><reason><success/></reason>` + name + `</jingle></iq>`)
 			wait(time.Minute)
-			if n := a.jingles("session-initiate"); n != want || r.openLegs() != want {
-				t.Errorf("%q: %d offers, %d legs, want %d of each", name, n, r.openLegs(), want)
+			if n := a.jingles("session-initiate"); n != want || r.openTransports() != want {
+				t.Errorf("%q: %d offers, %d legs, want %d of each", name, n, r.openTransports(), want)
 			}
 		})
 	}
@@ -82,14 +82,14 @@ func TestLegDies(t *testing.T) {
 		a, b := r.client(), r.client()
 		a.join()
 		b.join()
-		r.leg(a).to.Closed(errNoPorts)
-		wait(afterLeg - time.Millisecond)
+		r.transport(a).to.Closed(errNoPorts)
+		wait(reinviteDelay - time.Millisecond)
 		if n := a.jingles("session-initiate"); n != 1 {
 			t.Errorf("%d offers to a client that may be leaving", n)
 		}
 		wait(time.Millisecond)
-		if n := a.jingles("session-initiate") + b.jingles("session-initiate"); n != 3 || r.openLegs() != 2 {
-			t.Errorf("%d offers, %d legs; want 3 and 2", n, r.openLegs())
+		if n := a.jingles("session-initiate") + b.jingles("session-initiate"); n != 3 || r.openTransports() != 2 {
+			t.Errorf("%d offers, %d legs; want 3 and 2", n, r.openTransports())
 		}
 	})
 }

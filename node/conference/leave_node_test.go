@@ -14,7 +14,7 @@ func TestNobodyLeftAtANode(t *testing.T) {
 		b.rig.router.Closed(b, true)
 		wait(10 * time.Second)
 		before := c.nodes[0].mediaSent()
-		l := a.rig.leg(a)
+		l := a.rig.transport(a)
 		for range 50 {
 			l.to.RTP(a.opus(), time.Now())
 			wait(20 * time.Millisecond)

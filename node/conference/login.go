@@ -78,13 +78,13 @@ func (r *Rooms) RefreshRights() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.rooms {
-		c.mail.add((*Conference).reviseAll)
+		c.mailbox.add((*Conference).reviseAll)
 	}
 }
 
 // Occupied finds out whether somebody is in a room, at whichever node, and calls answer once, from any goroutine.
 func (r *Rooms) Occupied(room string, answer func(bool)) {
-	var ask letter
+	var ask event
 	ask = func(c *Conference, _ time.Time) {
 		if !c.hold(ask) {
 			answer(len(c.byEndpoint)+len(c.remotes) > 0)
@@ -95,16 +95,16 @@ func (r *Rooms) Occupied(room string, answer func(bool)) {
 	}
 }
 
-// reception answers the conference request of a client where people log in, and reports whether st is one, or ends a log-in. Who may not open the room
+// handleLogin answers the conference request of a client where people log in, and reports whether st is one, or ends a log-in. Who may not open the room
 // is told to log in, or to wait, until somebody is there.
-func (r *Router) reception(s Session, st *stanza.Element) bool {
+func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	login := r.rooms.cfg.Login
 	if !login.Active() {
 		return false
 	}
 	if r.desk.LogsOut(st) {
 		s.SetPerson("")
-		r.revised(s)
+		r.refreshRights(s)
 		s.Send(stanza.Result(st).Bytes())
 		return true
 	}
@@ -120,7 +120,7 @@ func (r *Router) reception(s Session, st *stanza.Element) bool {
 		}
 		if person != s.Person() {
 			s.SetPerson(person)
-			r.revised(s)
+			r.refreshRights(s)
 		}
 	}
 	room, _, _ := strings.Cut(request.Room, "@")
@@ -152,7 +152,7 @@ func (r *Router) reception(s Session, st *stanza.Element) bool {
 	return true
 }
 
-// revised has the rooms of s ask anew what it may do.
-func (r *Router) revised(s Session) {
-	r.rooms.each(s.JID(), func(c *Conference, now time.Time) { c.revise(now, s.JID()) })
+// refreshRights has the rooms of s ask anew what it may do.
+func (r *Router) refreshRights(s Session) {
+	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.revise(now, s.JID()) })
 }

@@ -7,21 +7,21 @@ import (
 	"time"
 )
 
-// letter is one thing that happened to a conference. It runs on the conference's loop.
-type letter func(c *Conference, now time.Time)
+// event is one thing that happened to a conference. It runs on the conference's loop.
+type event func(c *Conference, now time.Time)
 
-// mailboxLimit bounds what waits for the loop of one conference. Every sender is bounded by itself (a stream by its
+// maxQueuedEvents bounds what waits for the loop of one conference. Every sender is bounded by itself (a stream by its
 // rate, a leg by its two events, a bridge channel by its rate); the limit catches many of them at once and a loop that
 // stands still.
-const mailboxLimit = 1 << 16
+const maxQueuedEvents = 1 << 16
 
 // mailbox is the queue in front of a loop: put never blocks, so that no socket's goroutine waits for a room.
 type mailbox struct {
 	ready  chan struct{} // one token when there is something to take
-	urgent atomic.Pointer[letter]
+	urgent atomic.Pointer[event]
 
 	mu      sync.Mutex
-	queue   []letter
+	queue   []event
 	closed  bool
 	news    bool   // something has happened since the last look
 	stirred func() // is called when that becomes so, and must not block
@@ -32,13 +32,13 @@ func newMailbox(stirred func()) *mailbox {
 }
 
 // put appends l and reports whether it will run: false when the loop has ended or too much waits for it.
-func (m *mailbox) put(l letter) bool { return m.append(l, mailboxLimit) }
+func (m *mailbox) put(l event) bool { return m.append(l, maxQueuedEvents) }
 
 // add is put without the limit, for the end of something that the loop holds: there are no more of these than of what ends,
 // and one that got lost would leave a ghost.
-func (m *mailbox) add(l letter) bool { return m.append(l, math.MaxInt) }
+func (m *mailbox) add(l event) bool { return m.append(l, math.MaxInt) }
 
-func (m *mailbox) append(l letter, limit int) bool {
+func (m *mailbox) append(l event, limit int) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed || len(m.queue) >= limit {
@@ -49,7 +49,7 @@ func (m *mailbox) append(l letter, limit int) bool {
 	return true
 }
 
-func (m *mailbox) push(l letter) {
+func (m *mailbox) push(l event) {
 	m.queue = append(m.queue, l)
 	if len(m.queue) == 1 {
 		m.wake()
@@ -71,7 +71,7 @@ func (m *mailbox) touch() {
 }
 
 // look puts a letter that changes nothing. With first it sees all that is news until now.
-func (m *mailbox) look(l letter, first bool) {
+func (m *mailbox) look(l event, first bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if first {
@@ -79,7 +79,7 @@ func (m *mailbox) look(l letter, first bool) {
 	}
 	switch {
 	case m.closed:
-	case len(m.queue) >= mailboxLimit:
+	case len(m.queue) >= maxQueuedEvents:
 		m.stir() // another time
 	default:
 		m.push(l)
@@ -87,7 +87,7 @@ func (m *mailbox) look(l letter, first bool) {
 }
 
 // jump puts l ahead of everything that waits, also of what the loop has taken already.
-func (m *mailbox) jump(l letter) {
+func (m *mailbox) jump(l event) {
 	m.urgent.Store(&l)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -95,7 +95,7 @@ func (m *mailbox) jump(l letter) {
 }
 
 // jumped returns the letter of the last jump, once, nil when there was none.
-func (m *mailbox) jumped() letter {
+func (m *mailbox) jumped() event {
 	if m.urgent.Load() == nil {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (m *mailbox) wake() {
 }
 
 // take returns everything that waits, oldest first, into the spare slice of the caller.
-func (m *mailbox) take(spare []letter) []letter {
+func (m *mailbox) take(spare []event) []event {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	batch := m.queue

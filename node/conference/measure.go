@@ -2,12 +2,12 @@ package conference
 
 import "time"
 
-// measureEvery is how often the round trips to other nodes are read.
-const measureEvery = 2 * time.Second
+// statsInterval is how often the round trips to other nodes are read.
+const statsInterval = 2 * time.Second
 
 // measure tells the media of other nodes how long a question takes, and the metrics how it goes for clients.
 func (c *Conference) measure(now time.Time) {
-	if now.Sub(c.measured) < measureEvery {
+	if now.Sub(c.measured) < statsInterval {
 		return
 	}
 	c.measured = now

@@ -54,60 +54,60 @@ type Mesh interface {
 	SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte)
 }
 
-// alone is the mesh of a node without one.
-type alone struct{}
+// noMesh is the mesh of a node without one.
+type noMesh struct{}
 
-func (*alone) Enter(_ string, r mesh.Room)                              { r.Claimed(false, nil) }
-func (*alone) Leave(string, mesh.Room)                                  {}
-func (*alone) Misbehaved(identity.Name, error)                          {}
-func (*alone) Hold(string, uint64, []byte)                              {}
-func (*alone) Send(identity.Name, wire.Frame) bool                      { return false }
-func (*alone) Direct(identity.Name) bool                                { return false }
-func (*alone) RTT(identity.Name) time.Duration                          { return 0 }
-func (*alone) NextSub() uint32                                          { return 0 }
-func (*alone) Receive(identity.Name, uint32, mesh.Sink)                 {}
-func (*alone) Ignore(identity.Name, uint32)                             {}
-func (*alone) Serve(identity.Name, uint32, mesh.Sink)                   {}
-func (*alone) Refuse(identity.Name, uint32)                             {}
-func (*alone) SendFeedback(identity.Name, uint32, int, []byte)          {}
-func (*alone) SendMedia(identity.Name, uint32, int, link.Class, []byte) {}
-func (*alone) Plan(string, func(route.Network))                         {}
+func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Claimed(false, nil) }
+func (*noMesh) Leave(string, mesh.Room)                                  {}
+func (*noMesh) Misbehaved(identity.Name, error)                          {}
+func (*noMesh) Hold(string, uint64, []byte)                              {}
+func (*noMesh) Send(identity.Name, wire.Frame) bool                      { return false }
+func (*noMesh) Direct(identity.Name) bool                                { return false }
+func (*noMesh) RTT(identity.Name) time.Duration                          { return 0 }
+func (*noMesh) NextSub() uint32                                          { return 0 }
+func (*noMesh) Receive(identity.Name, uint32, mesh.Sink)                 {}
+func (*noMesh) Ignore(identity.Name, uint32)                             {}
+func (*noMesh) Serve(identity.Name, uint32, mesh.Sink)                   {}
+func (*noMesh) Refuse(identity.Name, uint32)                             {}
+func (*noMesh) SendFeedback(identity.Name, uint32, int, []byte)          {}
+func (*noMesh) SendMedia(identity.Name, uint32, int, link.Class, []byte) {}
+func (*noMesh) Plan(string, func(route.Network))                         {}
 
-func (*alone) Prime(_, _ identity.Name) {}
+func (*noMesh) Prime(_, _ identity.Name) {}
 
-func (*alone) SendVia(_, _ identity.Name, _ wire.Flow, _ link.Class, _ []byte) {}
+func (*noMesh) SendVia(_, _ identity.Name, _ wire.Flow, _ link.Class, _ []byte) {}
 
-func (*alone) PeerVersion(identity.Name) int                               { return 0 }
-func (*alone) Budget(identity.Name) (int, bool)                            { return 0, false }
-func (*alone) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
+func (*noMesh) PeerVersion(identity.Name) int                               { return 0 }
+func (*noMesh) Budget(identity.Name) (int, bool)                            { return 0, false }
+func (*noMesh) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
 
-func (*alone) LimitedVia(_ time.Time, _, _ identity.Name) bool                      { return false }
-func (*alone) AllocateVia(_ time.Time, _, _ identity.Name, _ string, _ []shed.Step) {}
+func (*noMesh) LimitedVia(_ time.Time, _, _ identity.Name) bool                      { return false }
+func (*noMesh) AllocateVia(_ time.Time, _, _ identity.Name, _ string, _ []shed.Step) {}
 
-// peer is the conference as the mesh calls it: everything becomes a letter.
-type peer struct{ c *Conference }
+// meshRoom is the conference as the mesh calls it: everything becomes a letter.
+type meshRoom struct{ c *Conference }
 
-func (p peer) Claimed(known bool, header []byte) {
-	p.c.mail.add(func(c *Conference, now time.Time) { c.claimed(now, known, header) })
+func (p meshRoom) Claimed(known bool, header []byte) {
+	p.c.mailbox.add(func(c *Conference, now time.Time) { c.claimed(now, known, header) })
 }
 
-func (p peer) Holders(nodes []identity.Name) {
-	p.c.mail.add(func(c *Conference, now time.Time) { c.holders(now, nodes) })
+func (p meshRoom) Holders(nodes []identity.Name) {
+	p.c.mailbox.add(func(c *Conference, now time.Time) { c.holders(now, nodes) })
 }
 
-func (p peer) Reachable(nodes []identity.Name) {
-	p.c.mail.add(func(c *Conference, now time.Time) { c.reachable(now, nodes) })
+func (p meshRoom) Reachable(nodes []identity.Name) {
+	p.c.mailbox.add(func(c *Conference, now time.Time) { c.reachable(now, nodes) })
 }
 
-func (p peer) Linked(node identity.Name) {
-	p.c.mail.add(func(c *Conference, now time.Time) { c.linked(now, node) })
+func (p meshRoom) Linked(node identity.Name) {
+	p.c.mailbox.add(func(c *Conference, now time.Time) { c.linked(now, node) })
 }
 
-func (p peer) Unlinked(node identity.Name) {
-	p.c.mail.add(func(c *Conference, now time.Time) { c.unlinked(now, node) })
+func (p meshRoom) Unlinked(node identity.Name) {
+	p.c.mailbox.add(func(c *Conference, now time.Time) { c.unlinked(now, node) })
 }
 
 // Frame drops what a loop that stands still cannot take: replicas repair themselves.
-func (p peer) Frame(from identity.Name, f wire.Frame) {
-	p.c.mail.put(func(c *Conference, now time.Time) { c.frame(now, from, f) })
+func (p meshRoom) Frame(from identity.Name, f wire.Frame) {
+	p.c.mailbox.put(func(c *Conference, now time.Time) { c.frame(now, from, f) })
 }

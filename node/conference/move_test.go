@@ -27,9 +27,9 @@ func TestMoveBetweenNodes(t *testing.T) {
 				}
 			}
 			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeLeg{to: to, heard: make(map[string]int)}
+				l := &fakeTransport{to: to, heard: make(map[string]int)}
 				b.rig.mu.Lock()
-				b.rig.legs = append(b.rig.legs, l)
+				b.rig.transports = append(b.rig.transports, l)
 				b.rig.mu.Unlock()
 				return l, nil
 			}}})
@@ -70,7 +70,7 @@ func TestWhoStaysBehindKeepsMedia(t *testing.T) {
 			t.Fatal(err)
 		}
 		to.router.Resumed(goes)
-		wait(2 * aloneGrace)
+		wait(2 * loneSessionTimeout)
 		if n := stays.jingles("session-terminate"); n != 0 {
 			t.Errorf("its media session was ended %d times", n)
 		}

@@ -6,11 +6,11 @@ import (
 )
 
 const (
-	// fewHere is how many people are sent to a newcomer at no cost worth a word.
-	fewHere = 50
-	// newcomerTime is how long somebody waits at the door at most.
-	newcomerTime = 30 * time.Second
-	newcomerTick = 20 * time.Millisecond
+	// minPacedRoomSize is how many people are sent to a newcomer at no cost worth a word.
+	minPacedRoomSize = 50
+	// maxJoinDelay is how long somebody waits at the door at most.
+	maxJoinDelay     = 30 * time.Second
+	joinPollInterval = 20 * time.Millisecond
 )
 
 // newcomer is a stream that waits to be let in: everybody's presence goes to each, which is megabytes in a large room, and all at once would be
@@ -18,29 +18,29 @@ const (
 type newcomer struct {
 	stream  string
 	until   time.Time
-	letters []letter
+	letters []event
 }
 
 // crowded reports whether nobody more is to come in just now.
 func (c *Conference) crowded() bool {
 	busy := c.rooms.cfg.Busy
-	return busy != nil && !c.stopping && len(c.byEndpoint) >= fewHere && busy()
+	return busy != nil && !c.stopping && len(c.byEndpoint) >= minPacedRoomSize && busy()
 }
 
 // queue has a join wait its turn, and reports whether it does.
-func (c *Conference) queue(now time.Time, stream string, join letter) bool {
+func (c *Conference) queue(now time.Time, stream string, join event) bool {
 	if c.behind(stream, join) {
 		return true
 	}
 	if c.byJID[stream] != nil || len(c.newcomers) == 0 && !c.crowded() {
 		return false
 	}
-	c.newcomers = append(c.newcomers, newcomer{stream, now.Add(newcomerTime), []letter{join}})
+	c.newcomers = append(c.newcomers, newcomer{stream, now.Add(maxJoinDelay), []event{join}})
 	return true
 }
 
 // behind has l wait behind the join of its stream, and reports whether one waits.
-func (c *Conference) behind(stream string, l letter) bool {
+func (c *Conference) behind(stream string, l event) bool {
 	i := slices.IndexFunc(c.newcomers, func(n newcomer) bool { return n.stream == stream })
 	if i >= 0 {
 		c.newcomers[i].letters = append(c.newcomers[i].letters, l)

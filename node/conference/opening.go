@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// openTime is how long who comes first to a node waits for others in all.
-	openTime = 250 * time.Millisecond
-	// headerTime is how long the header of a room that is known may take to come; then there is nobody who has it.
-	headerTime = 10 * time.Second
+	// openTimeout is how long who comes first to a node waits for others in all.
+	openTimeout = 250 * time.Millisecond
+	// stateTimeout is how long the header of a room that is known may take to come; then there is nobody who has it.
+	stateTimeout = 10 * time.Second
 )
 
 // opening is how far a room is that is not open yet.
@@ -38,7 +38,7 @@ func (c *Conference) claimed(now time.Time, known bool, header []byte) {
 		c.applyReplica(now, c.replica.Found(now, randomHex(16)))
 	}
 	c.lead()
-	c.opening.until = c.opening.entered.Add(openTime)
+	c.opening.until = c.opening.entered.Add(openTimeout)
 	c.opening.unmet, c.opening.headers = make(map[identity.Name]bool), make(map[identity.Name]room.Digest)
 	for _, node := range c.others {
 		c.opening.unmet[node] = true
@@ -72,7 +72,7 @@ func (c *Conference) openDue(now time.Time) {
 	o := &c.opening
 	switch {
 	case c.open:
-		if !o.entered.IsZero() && now.Sub(o.entered) >= headerTime {
+		if !o.entered.IsZero() && now.Sub(o.entered) >= stateTimeout {
 			o.entered = time.Time{}
 			c.applyReplica(now, c.replica.Found(now, randomHex(16)))
 		}

@@ -13,8 +13,8 @@ import (
 // A client that ends its sessions, or whose legs die, gets a new one at once this many times, then one every so often: each
 // costs a leg, and every other participant new source maps.
 const (
-	invitesAtOnce = 4
-	inviteEvery   = 10 * time.Second
+	inviteBurst    = 4
+	inviteInterval = 10 * time.Second
 )
 
 // participant is an occupant served by this node: its stream, its Jingle session, its leg and its bridge channel.
@@ -24,49 +24,49 @@ type participant struct {
 	session  Session
 	focus    *focus.Participant
 
-	suspendedAt time.Time // zero while the socket is there
-	heard       time.Time // when something came from it last, as far as was looked
+	suspendedAt  time.Time // zero while the socket is there
+	lastReceived time.Time // when something came from it last, as far as was looked
 
-	ready    bool      // features are known: may be invited
-	ended    bool      // the client ended its session for good
-	failed   bool      // its last session failed
-	lost     *receiver // whose media ended on its own: a failure, unless the participant leaves
-	waits    time.Time // since when it should have media and has none
-	without  bool      // for too long
-	pace     time.Time // when the invitations so far are made up for
-	inviteAt time.Time // when to invite who was invited too often, zero: nothing is due
-	leg      Transport
-	media    *receiver
-	channel  *bridge.Channel
-	// channelAt is until when its bridge channel has to be back, zero: it is, or nobody waits for it.
-	channelAt time.Time
+	featuresKnown bool      // features are known: may be invited
+	ended         bool      // the client ended its session for good
+	failed        bool      // its last session failed
+	closedMedia   *receiver // whose media ended on its own: a failure, unless the participant leaves
+	waitingSince  time.Time // since when it should have media and has none
+	withoutMedia  bool      // for too long
+	inviteDebt    time.Time // when the invitations so far are made up for
+	inviteAt      time.Time // when to invite who was invited too often, zero: nothing is due
+	transport     Transport
+	media         *receiver
+	channel       *bridge.Channel
+	// channelDeadline is until when its bridge channel has to be back, zero: it is, or nobody waits for it.
+	channelDeadline time.Time
 	// topologyAt is when it wants to be told of the topology again, zero: it does not.
-	topologyAt time.Time
-	pwd        string // of the bridge channel
-	wants      wants
-	ticket     issued
-	sources    []room.Source // what it sends
+	topologyAt      time.Time
+	channelPassword string // of the bridge channel
+	preferences     receiverPreferences
+	ticket          issuedTicket
+	sources         []room.Source // what it sends
 	// earlyTypes are the video types of sources that it has not signalled yet. The syntax of source names allows 110.
-	earlyTypes map[room.SourceName]bridge.VideoType
-	epoch      room.Epoch
-	claim      claim
-	admitted   room.Context                // what an arrival has passed at its former node, until it is published
-	lag        *lag                        // nil: nothing is to be made up for
-	recalls    map[identity.Name]time.Time // until when nodes may say again what it missed on its way here
-	// answered waits for the client's answer to a transport of another node, nil: nobody does.
-	answered func(Answer)
-	// leaves is until when it may go to another node that it was invited to: then it is invited here again.
-	leaves time.Time
+	earlyTypes      map[room.SourceName]bridge.VideoType
+	epoch           room.Epoch
+	claim           claim
+	admitted        room.Context                // what an arrival has passed at its former node, until it is published
+	backlog         *backlog                    // nil: nothing is to be made up for
+	recallDeadlines map[identity.Name]time.Time // until when nodes may say again what it missed on its way here
+	// onAnswer waits for the client's answer to a transport of another node, nil: nobody does.
+	onAnswer func(Answer)
+	// leaveDeadline is until when it may go to another node that it was invited to: then it is invited here again.
+	leaveDeadline time.Time
 }
 
 func (c *Conference) newParticipant(now time.Time, s Session, o muc.Occupant) *participant {
 	return &participant{
-		heard:    now,
-		jid:      s.JID(),
-		endpoint: room.EndpointID(o.Nick),
-		session:  s,
-		pwd:      randomHex(16),
-		epoch:    1,
+		lastReceived:    now,
+		jid:             s.JID(),
+		endpoint:        room.EndpointID(o.Nick),
+		session:         s,
+		channelPassword: randomHex(16),
+		epoch:           1,
 		focus: focus.NewParticipant(focus.Config{
 			Room:     c.jid,
 			JID:      s.JID(),
@@ -80,15 +80,15 @@ func (c *Conference) newParticipant(now time.Time, s Session, o muc.Occupant) *p
 	}
 }
 
-// paced returns when p may be invited once more, the zero time when that is now: then it counts.
-func (p *participant) paced(now time.Time) time.Time {
-	if at := p.pace.Add(-(invitesAtOnce - 1) * inviteEvery); now.Before(at) {
+// reserveInvitation returns when p may be invited once more, the zero time when that is now: then it counts.
+func (p *participant) reserveInvitation(now time.Time) time.Time {
+	if at := p.inviteDebt.Add(-(inviteBurst - 1) * inviteInterval); now.Before(at) {
 		return at
 	}
-	if p.pace.Before(now) {
-		p.pace = now
+	if p.inviteDebt.Before(now) {
+		p.inviteDebt = now
 	}
-	p.pace = p.pace.Add(inviteEvery)
+	p.inviteDebt = p.inviteDebt.Add(inviteInterval)
 	return time.Time{}
 }
 

@@ -7,19 +7,19 @@ import (
 )
 
 // shareOfOne: a tenth of all rooms may have been opened from one address. A large office has hundreds.
-const shareOfOne = 10
+const roomShareDivisor = 10
 
 // refusals are joins that would have opened one room too many.
 type refusals struct {
-	count uint64
-	said  time.Time
+	count    uint64
+	loggedAt time.Time
 }
 
 // add counts one and says so once a minute.
 func (r *refusals) add(log *slog.Logger, why error, from netip.Prefix) {
 	r.count++
-	if now := time.Now(); now.Sub(r.said) >= time.Minute {
-		r.said = now
+	if now := time.Now(); now.Sub(r.loggedAt) >= time.Minute {
+		r.loggedAt = now
 		log.Warn("somebody could not open a room", "error", why, "from", from.String(), "refused so far", r.count)
 	}
 }

@@ -17,7 +17,7 @@ func TestRefusedSubscriptionsAreOver(t *testing.T) {
 		for i := range 5 {
 			var subs []uint32
 			c.nodes[1].inside(func(c *Conference) {
-				for sub := range c.exchange.flows {
+				for sub := range c.exchange.inbound {
 					subs = append(subs, sub)
 				}
 			})
@@ -30,12 +30,12 @@ func TestRefusedSubscriptionsAreOver(t *testing.T) {
 			wait(6 * time.Second)
 		}
 		c.nodes[1].inside(func(c *Conference) {
-			if before == 0 || len(c.exchange.flows) != before {
-				t.Errorf("%d subscriptions, %d before they were refused", len(c.exchange.flows), before)
+			if before == 0 || len(c.exchange.inbound) != before {
+				t.Errorf("%d subscriptions, %d before they were refused", len(c.exchange.inbound), before)
 			}
 			c.exchange.upstream.Range(func(_, v any) bool {
 				for _, h := range v.([]*hop) {
-					if _, ok := c.exchange.flows[h.sub]; !ok {
+					if _, ok := c.exchange.inbound[h.sub]; !ok {
 						t.Errorf("feedback goes to the subscription %d, which is over", h.sub)
 					}
 				}

@@ -27,7 +27,7 @@ func (c *Conference) appeared(now time.Time, m room.Member) {
 	}
 	r := &remote{node: node, occupant: o}
 	c.remotes[o.Endpoint] = r
-	c.doors.lead(o.Endpoint, node)
+	c.doors.setNode(o.Endpoint, node)
 	c.applyMUC(now, c.muc.Appear(now, muc.Remote{Nick: string(o.Endpoint), JID: o.JID, Joined: o.Joined, Presence: o.Presence}))
 	r.media = c.sfu.JoinRemote(now, o.Endpoint, c.exchange.feedback())
 	r.media.SetRTT(c.mesh.RTT(node))
@@ -45,12 +45,12 @@ func (c *Conference) changed(now time.Time, m room.Member) {
 	}
 	moved := r.node != node
 	r.node, r.occupant = node, o
-	c.doors.lead(o.Endpoint, node)
+	c.doors.setNode(o.Endpoint, node)
 	c.applyMUC(now, c.muc.Change(now, muc.Remote{Nick: string(o.Endpoint), JID: o.JID, Joined: o.Joined, Presence: o.Presence}))
 	c.setSources(now, r)
 	if moved { // the numbers of its sources go on; who gets them from the old node does so until the new one sends
 		r.media.SetRTT(c.mesh.RTT(node))
-		c.exchange.moved(now, o.Endpoint, node)
+		c.exchange.participantMoved(now, o.Endpoint, node)
 		c.exchange.reroute(now)
 	}
 }
@@ -63,7 +63,7 @@ func (c *Conference) setSources(now time.Time, r *remote) {
 		}
 	}
 	c.monitor(r)
-	c.exchange.keep(r.occupant.Endpoint, r.occupant.Sources)
+	c.exchange.retainSources(r.occupant.Endpoint, r.occupant.Sources)
 }
 
 func (c *Conference) vanished(now time.Time, gone room.Removal) {
@@ -73,7 +73,7 @@ func (c *Conference) vanished(now time.Time, gone room.Removal) {
 		return
 	}
 	delete(c.remotes, gone.Endpoint)
-	c.doors.lead(gone.Endpoint, "")
+	c.doors.setNode(gone.Endpoint, "")
 	r.occupant.Sources = nil
 	c.setSources(now, r)
 	c.applySFU(now, c.sfu.Leave(now, gone.Endpoint))

@@ -45,7 +45,7 @@ func (r *Rooms) Reports(ctx context.Context) []Report {
 	r.mu.Lock()
 	asked := 0
 	for _, c := range r.rooms {
-		if c.mail.put(func(c *Conference, now time.Time) {
+		if c.mailbox.put(func(c *Conference, now time.Time) {
 			select {
 			case answers <- c.report(now):
 			case <-ctx.Done():
@@ -78,19 +78,19 @@ func (c *Conference) report(now time.Time) Report {
 	for _, o := range c.muc.Occupants() {
 		one := ParticipantReport{Endpoint: o.Nick, Node: string(c.self), Moderator: o.Moderator()}
 		if p := c.byJID[o.JID]; p != nil {
-			one.Media, one.Channel, one.Suspended = p.leg != nil, p.channel != nil, !p.suspendedAt.IsZero()
+			one.Media, one.Channel, one.Suspended = p.transport != nil, p.channel != nil, !p.suspendedAt.IsZero()
 		} else if r := c.remotes[room.EndpointID(o.Nick)]; r != nil {
 			one.Node = string(r.node)
 		}
 		rep.Participants = append(rep.Participants, one)
 	}
 	ways := make(map[room.SourceName]route.Upstream)
-	for _, u := range c.exchange.pulls.Upstreams() {
+	for _, u := range c.exchange.subscriptions.Upstreams() {
 		ways[u.Source] = u
 	}
 	for _, s := range c.sfu.Report(now) {
 		one := SourceReport{SourceReport: s}
-		if node, ok := c.exchange.begins(s.Name); ok {
+		if node, ok := c.exchange.origin(s.Name); ok {
 			one.Node = string(node)
 		}
 		if u, ok := ways[s.Name]; ok {

@@ -16,16 +16,16 @@ import (
 // on.
 type Answer struct{ Ufrag, Pwd, Fingerprint string }
 
-// answer passes the client's answer on to who waits for it.
-func (p *participant) answer(a Answer) {
-	if f := p.answered; f != nil {
-		p.answered = nil
+// deliverAnswer passes the client's answer on to who waits for it.
+func (p *participant) deliverAnswer(a Answer) {
+	if f := p.onAnswer; f != nil {
+		p.onAnswer = nil
 		f(a)
 	}
 }
 
-// leaveTime is how long a participant that was invited to another node may take to be there: to accept, and for its stream to come to rest.
-const leaveTime = 12 * time.Second
+// leaveTimeout is how long a participant that was invited to another node may take to be there: to accept, and for its stream to come to rest.
+const leaveTimeout = 12 * time.Second
 
 var errNoMedia = errors.New("no such participant, or none with media")
 
@@ -35,15 +35,15 @@ var ErrMediaEnded = errors.New("the participant's media has ended")
 // Restart tells a participant of a transport at another node, under the session that it has. Its media goes on here. Answered
 // is called from the room's loop, once or never. The error says that it was not told.
 func (r *Rooms) Restart(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, answered func(Answer)) error {
-	err := r.ask(ctx, jid, func(c *Conference, now time.Time) error {
+	err := r.call(ctx, jid, func(c *Conference, now time.Time) error {
 		p := c.byEndpoint[endpoint]
-		if p == nil || p.leg == nil {
+		if p == nil || p.transport == nil {
 			return ErrMediaEnded
 		}
 		if !p.focus.Active() || !p.suspendedAt.IsZero() {
 			return errNoMedia
 		}
-		p.answered = answered
+		p.onAnswer = answered
 		t.WebSocket = c.channelURL(p, cmp.Or(t.Socket, p.session.SocketURL()), string(at))
 		t.Fingerprint = "" // the association goes on, with the certificate that it began with
 		c.applyFocus(now, p, p.focus.RestartICE(now, t))
@@ -56,27 +56,27 @@ func (r *Rooms) Restart(ctx context.Context, jid string, endpoint room.EndpointI
 }
 
 // Reinvite ends a participant's media here and invites it to a new session at another node. It stays in the room. Answered is
-// called when it has accepted. Who is still here after [leaveTime] is invited to a session here.
+// called when it has accepted. Who is still here after [leaveTimeout] is invited to a session here.
 func (r *Rooms) Reinvite(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, answered func(Answer)) error {
-	return r.ask(ctx, jid, func(c *Conference, now time.Time) error {
+	return r.call(ctx, jid, func(c *Conference, now time.Time) error {
 		p := c.byEndpoint[endpoint]
-		if p == nil || p.leg == nil || !p.suspendedAt.IsZero() {
+		if p == nil || p.transport == nil || !p.suspendedAt.IsZero() {
 			return errNoMedia
 		}
 		t.AudioSSRC, t.VideoSSRC = p.media.ReportSSRCs()
-		t.WebSocket, t.BridgePwd = c.channelURL(p, cmp.Or(t.Socket, p.session.SocketURL()), string(at)), p.pwd
+		t.WebSocket, t.BridgePwd = c.channelURL(p, cmp.Or(t.Socket, p.session.SocketURL()), string(at)), p.channelPassword
 		t.BridgeSession, t.Region = randomHex(8), c.rooms.cfg.Region
 		c.endMedia(now, p, "success")
-		c.doors.open(p.endpoint, p.pwd) // the other node asks here until the participant is there
-		p.answered, p.leaves = answered, now.Add(leaveTime)
-		p.inviteAt = p.leaves
+		c.doors.grant(p.endpoint, p.channelPassword) // the other node asks here until the participant is there
+		p.onAnswer, p.leaveDeadline = answered, now.Add(leaveTimeout)
+		p.inviteAt = p.leaveDeadline
 		c.applyFocus(now, p, p.focus.Invite(now, t))
 		return nil
 	})
 }
 
-// ask runs f on the loop of a room that is there.
-func (r *Rooms) ask(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
+// call runs f on the loop of a room that is there.
+func (r *Rooms) call(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
 	done := make(chan error, 1)
 	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { done <- f(c, now) })
 	if err != nil {
@@ -111,10 +111,10 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 	var all []ParticipantStatus
 	for _, jid := range jids {
 		found := make(chan []ParticipantStatus, 1)
-		err := r.ask(ctx, jid, func(c *Conference, _ time.Time) error {
+		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var here []ParticipantStatus
 			for _, p := range c.byEndpoint {
-				here = append(here, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Media: p.leg != nil && p.focus.Active() && p.leg.Connected(), Suspended: !p.suspendedAt.IsZero()})
+				here = append(here, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Media: p.transport != nil && p.focus.Active() && p.transport.Connected(), Suspended: !p.suspendedAt.IsZero()})
 			}
 			found <- here
 			return nil

@@ -29,7 +29,7 @@ func TestNoAnswerToRestart(t *testing.T) {
 				a.join()
 				b.join()
 				wait(time.Second)
-				leg := r.leg(b)
+				leg := r.transport(b)
 				if err := r.rooms.Restart(t.Context(), testRoom, b.id, "node", elsewhere, func(Answer) {}); err != nil {
 					t.Fatal(err)
 				}
@@ -56,8 +56,8 @@ func TestInvitedElsewhereAndStays(t *testing.T) {
 		deaf, ends bool
 		within     time.Duration
 	}{
-		"it accepts":        {within: leaveTime},
-		"it says nothing":   {deaf: true, within: leaveTime},
+		"it accepts":        {within: leaveTimeout},
+		"it says nothing":   {deaf: true, within: leaveTimeout},
 		"it gives up there": {ends: true, within: time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestInvitedElsewhereAndStays(t *testing.T) {
 					b.end()
 				}
 				wait(c.within)
-				if n := b.jingles("session-initiate"); n != 3 || r.leg(b).isClosed() {
+				if n := b.jingles("session-initiate"); n != 3 || r.transport(b).isClosed() {
 					t.Errorf("%d offers of a session, want 3, and a leg for the last", n)
 				}
 			})
@@ -101,8 +101,8 @@ func TestOfferWithoutAnswer(t *testing.T) {
 		}
 		b.deaf.Store(false)
 		wait(time.Minute)
-		if n := b.jingles("session-initiate"); n != 3 || r.openLegs() != 2 {
-			t.Errorf("%d offers of a session and %d legs, want 3 and 2", n, r.openLegs())
+		if n := b.jingles("session-initiate"); n != 3 || r.openTransports() != 2 {
+			t.Errorf("%d offers of a session and %d legs, want 3 and 2", n, r.openTransports())
 		}
 		wait(time.Hour)
 		if n := b.jingles("session-initiate"); n != 3 {
@@ -128,8 +128,8 @@ func TestJoinsAgain(t *testing.T) {
 		for range 3 {
 			b.join()
 			wait(time.Second)
-			if n := b.jingles("session-initiate"); n != 2 || r.openLegs() != 2 || a.unavailable(b) != 0 {
-				t.Errorf("%d offers of a session, %d legs, left %d times; want 2, 2, 0", n, r.openLegs(), a.unavailable(b))
+			if n := b.jingles("session-initiate"); n != 2 || r.openTransports() != 2 || a.unavailable(b) != 0 {
+				t.Errorf("%d offers of a session, %d legs, left %d times; want 2, 2, 0", n, r.openTransports(), a.unavailable(b))
 			}
 		}
 	})

@@ -37,9 +37,9 @@ type rig struct {
 	rooms  *Rooms
 	router *Router
 
-	mu   sync.Mutex
-	legs []*fakeLeg
-	fail error // of the next Open
+	mu         sync.Mutex
+	transports []*fakeTransport
+	fail       error // of the next Open
 }
 
 // inBubble runs a test in virtual time and ends what it started.
@@ -67,16 +67,16 @@ func (r *rig) Open(to TransportReceiver) (Transport, focus.Transport, error) {
 	if r.fail != nil {
 		return nil, focus.Transport{}, r.fail
 	}
-	l := &fakeLeg{to: to, heard: make(map[string]int)}
-	r.legs = append(r.legs, l)
+	l := &fakeTransport{to: to, heard: make(map[string]int)}
+	r.transports = append(r.transports, l)
 	return l, focus.Transport{Ufrag: "ufrag", Pwd: "pwd", Fingerprint: "sha-256 AB"}, nil
 }
 
-// leg returns the last leg of a client.
-func (r *rig) leg(c *client) *fakeLeg {
+// transport returns the last leg of a client.
+func (r *rig) transport(c *client) *fakeTransport {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, l := range slices.Backward(r.legs) {
+	for _, l := range slices.Backward(r.transports) {
 		if l.to.(*receiver).p.jid == c.jid {
 			return l
 		}
@@ -85,12 +85,12 @@ func (r *rig) leg(c *client) *fakeLeg {
 	return nil
 }
 
-// openLegs returns how many legs are open.
-func (r *rig) openLegs() int {
+// openTransports returns how many legs are open.
+func (r *rig) openTransports() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n := 0
-	for _, l := range r.legs {
+	for _, l := range r.transports {
 		if !l.isClosed() {
 			n++
 		}
@@ -98,7 +98,7 @@ func (r *rig) openLegs() int {
 	return n
 }
 
-type fakeLeg struct {
+type fakeTransport struct {
 	to      TransportReceiver
 	mu      sync.Mutex
 	closed  bool
@@ -112,23 +112,23 @@ type fakeLeg struct {
 	pli     atomic.Bool               // a keyframe was requested
 }
 
-func (l *fakeLeg) Buffer() []byte                         { return make([]byte, 0, 1500) }
-func (l *fakeLeg) SetRemote(string, string, string) error { return nil }
-func (l *fakeLeg) Hold()                                  {}
-func (l *fakeLeg) Connected() bool                        { return !l.dark.Load() }
+func (l *fakeTransport) Buffer() []byte                         { return make([]byte, 0, 1500) }
+func (l *fakeTransport) SetRemote(string, string, string) error { return nil }
+func (l *fakeTransport) Hold()                                  {}
+func (l *fakeTransport) Connected() bool                        { return !l.dark.Load() }
 
-func (l *fakeLeg) Heard() time.Time {
+func (l *fakeTransport) Heard() time.Time {
 	if at := l.cut.Load(); at != nil {
 		return *at
 	}
 	return time.Now()
 }
 
-func (l *fakeLeg) Export() (session.Media, error) { return session.Media{Profile: 7}, nil }
+func (l *fakeTransport) Export() (session.Media, error) { return session.Media{Profile: 7}, nil }
 
-func (l *fakeLeg) Snapshot() (session.Media, error) { return session.Media{Profile: 8}, nil }
+func (l *fakeTransport) Snapshot() (session.Media, error) { return session.Media{Profile: 8}, nil }
 
-func (l *fakeLeg) SendRTP(packets ...[]byte) error {
+func (l *fakeTransport) SendRTP(packets ...[]byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, packet := range packets {
@@ -144,7 +144,7 @@ func (l *fakeLeg) SendRTP(packets ...[]byte) error {
 	return nil
 }
 
-func (l *fakeLeg) SendRTCP(compound []byte) error {
+func (l *fakeTransport) SendRTCP(compound []byte) error {
 	if pli := []byte{0x81, 206, 0, 2}; bytes.Contains(compound, pli) {
 		l.pli.Store(true)
 	}
@@ -159,26 +159,26 @@ func (l *fakeLeg) SendRTCP(compound []byte) error {
 	return nil
 }
 
-func (l *fakeLeg) Resend([]byte) error { return nil }
+func (l *fakeTransport) Resend([]byte) error { return nil }
 
-func (l *fakeLeg) Repeat(_ time.Time, packet []byte, _ []time.Duration, _ *[]byte) error {
+func (l *fakeTransport) Repeat(_ time.Time, packet []byte, _ []time.Duration, _ *[]byte) error {
 	return l.SendRTP(packet)
 }
 
-func (l *fakeLeg) Close() {
+func (l *fakeTransport) Close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true
 }
 
-func (l *fakeLeg) Abandon() {
+func (l *fakeTransport) Abandon() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.silent = !l.closed
 	l.closed = true
 }
 
-func (l *fakeLeg) isClosed() bool {
+func (l *fakeTransport) isClosed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.closed

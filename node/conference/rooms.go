@@ -88,23 +88,23 @@ type Config struct {
 type Rooms struct {
 	cfg    Config
 	caps   focus.CapsCache
-	media  mediaCounts
+	media  mediaCounters
 	panics panics
 
-	tickets *ticketOffice // nil: there are none
+	tickets *ticketAuthority // nil: there are none
 
 	mu    sync.Mutex
 	rooms map[string]*Conference // by bare JID
 	byID  map[string]*Conference // by id
-	// inRooms says where the client with a full JID is or asks to be: the number of its joins on their way, and one more
+	// streams says where the client with a full JID is or asks to be: the number of its joins on their way, and one more
 	// when it is in.
-	inRooms  map[string]map[*Conference]int
-	founders map[netip.Prefix]int   // how many rooms were opened from one address
-	buried   map[string]*tombstones // of rooms that closed lately, by id
-	refusals refusals
-	news     news
-	closing  bool
-	ended    sync.WaitGroup
+	streams    map[string]map[*Conference]int
+	openedFrom map[netip.Prefix]int   // how many rooms were opened from one address
+	tombstones map[string]*tombstones // of rooms that closed lately, by id
+	refusals   refusals
+	changed    changedRooms
+	closing    bool
+	loops      sync.WaitGroup
 }
 
 // ErrFull is returned when the node holds as many rooms as it may.
@@ -116,37 +116,37 @@ func NewRooms(cfg Config) *Rooms {
 		cfg.MaxRooms = 10_000
 	}
 	if cfg.Mesh == nil {
-		cfg.Mesh = &alone{}
+		cfg.Mesh = &noMesh{}
 	}
 	if cfg.Policy == nil {
 		cfg.Policy = func() *binding.Policy { return nil }
 	}
 	return &Rooms{
-		cfg:      cfg,
-		tickets:  newTicketOffice(cfg),
-		rooms:    make(map[string]*Conference),
-		byID:     make(map[string]*Conference),
-		inRooms:  make(map[string]map[*Conference]int),
-		buried:   make(map[string]*tombstones),
-		founders: make(map[netip.Prefix]int),
+		cfg:        cfg,
+		tickets:    newTicketAuthority(cfg),
+		rooms:      make(map[string]*Conference),
+		byID:       make(map[string]*Conference),
+		streams:    make(map[string]map[*Conference]int),
+		tombstones: make(map[string]*tombstones),
+		openedFrom: make(map[netip.Prefix]int),
 	}
 }
 
 // post puts l into the mailbox of the room and reports whether the room exists. With open, a missing room is made.
-func (r *Rooms) post(jid string, open bool, l letter) error {
+func (r *Rooms) post(jid string, open bool, l event) error {
 	_, err := r.request(jid, open, l)
 	return err
 }
 
 // request is post for who waits for an answer. That may never come once the channel returned is closed.
-func (r *Rooms) request(jid string, open bool, l letter) (aborted <-chan struct{}, err error) {
+func (r *Rooms) request(jid string, open bool, l event) (aborted <-chan struct{}, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c, err := r.find(jid, open)
 	if err != nil {
 		return nil, err
 	}
-	if !c.mail.put(l) {
+	if !c.mailbox.put(l) {
 		return nil, ErrFull
 	}
 	return c.aborted, nil
@@ -159,7 +159,7 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 	case open && r.closing, c == nil && !open:
 		return nil, errNoRoom
 	case open && r.Refusal(jid) != "":
-		return nil, errOutside
+		return nil, errWrongRegion
 	case c != nil:
 		return c, nil
 	case len(r.rooms) >= r.cfg.MaxRooms:
@@ -169,24 +169,24 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 }
 
 var (
-	errNoRoom  = errors.New("no such room")
-	errCrowded = errors.New("the stream is in as many rooms as it may")
-	errGreedy  = errors.New("open room: as many as one address may open are there")
+	errNoRoom       = errors.New("no such room")
+	errTooManyRooms = errors.New("the stream is in as many rooms as it may")
+	errAddressLimit = errors.New("open room: as many as one address may open are there")
 )
 
-// knock posts the join of a stream, which is refused when the stream is in as many other rooms as it may. From now on the room
+// postJoin posts the join of a stream, which is refused when the stream is in as many other rooms as it may. From now on the room
 // is told of the stream's end, whatever becomes of the join.
-func (r *Rooms) knock(s Session, jid string, l letter) error {
+func (r *Rooms) postJoin(s Session, jid string, l event) error {
 	stream, from := s.JID(), s.Network()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if in := r.inRooms[stream]; len(in) >= roomsPerSession && in[r.rooms[jid]] == 0 {
-		return errCrowded
+	if in := r.streams[stream]; len(in) >= maxRoomsPerStream && in[r.rooms[jid]] == 0 {
+		return errTooManyRooms
 	}
 	isNew := r.rooms[jid] == nil
-	if isNew && r.founders[from] >= max(1, r.cfg.MaxRooms/shareOfOne) {
-		r.refusals.add(r.cfg.Log, errGreedy, from)
-		return errGreedy
+	if isNew && r.openedFrom[from] >= max(1, r.cfg.MaxRooms/roomShareDivisor) {
+		r.refusals.add(r.cfg.Log, errAddressLimit, from)
+		return errAddressLimit
 	}
 	c, err := r.find(jid, true)
 	if err != nil {
@@ -196,10 +196,10 @@ func (r *Rooms) knock(s Session, jid string, l letter) error {
 		return err
 	}
 	if isNew && from.IsValid() {
-		c.founder = from
-		r.founders[from]++
+		c.openedFrom = from
+		r.openedFrom[from]++
 	}
-	var join letter
+	var join event
 	join = func(c *Conference, now time.Time) {
 		if c.hold(join) {
 			return
@@ -207,17 +207,17 @@ func (r *Rooms) knock(s Session, jid string, l letter) error {
 		enter := func(c *Conference, now time.Time) {
 			l(c, now)
 			c.enforceBinding(now) // a rule may have come while the join waited
-			r.leave(stream, c)
+			r.removeStream(stream, c)
 		}
 		if !c.queue(now, stream, enter) {
 			enter(c, now)
 		}
 	}
-	if !c.mail.put(join) {
+	if !c.mailbox.put(join) {
 		return ErrFull
 	}
-	r.entered(stream, c)
-	c.knocked[stream] = s
+	r.addStreamLocked(stream, c)
+	c.joinedStreams[stream] = s
 	return nil
 }
 
@@ -226,7 +226,7 @@ func (r *Rooms) open(jid string) *Conference {
 	r.restoreTombstones(c)
 	r.rooms[jid] = c
 	r.byID[c.id] = c
-	r.ended.Go(c.serve)
+	r.loops.Go(c.serve)
 	return c
 }
 
@@ -241,7 +241,7 @@ func (r *Rooms) id(jid string) string {
 func (r *Rooms) close(c *Conference) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !c.mail.closeIfEmpty() {
+	if !c.mailbox.closeIfEmpty() {
 		return false
 	}
 	r.remove(c)
@@ -252,56 +252,56 @@ func (r *Rooms) close(c *Conference) bool {
 func (r *Rooms) remove(c *Conference) {
 	delete(r.rooms, c.jid)
 	delete(r.byID, c.id)
-	r.news.remove(c)
-	if n := r.founders[c.founder]; n > 1 {
-		r.founders[c.founder] = n - 1
+	r.changed.remove(c)
+	if n := r.openedFrom[c.openedFrom]; n > 1 {
+		r.openedFrom[c.openedFrom] = n - 1
 	} else {
-		delete(r.founders, c.founder)
+		delete(r.openedFrom, c.openedFrom)
 	}
 }
 
-// roomsPerSession bounds the rooms that one stream can be in: a meeting, its lobby and breakout rooms.
-const roomsPerSession = 8
+// maxRoomsPerStream bounds the rooms that one stream can be in: a meeting, its lobby and breakout rooms.
+const maxRoomsPerStream = 8
 
-// enter notes that the stream jid has business in c, so that its end is told there, until as many calls of leave.
-func (r *Rooms) enter(jid string, c *Conference) {
+// addStream notes that the stream jid has business in c, so that its end is told there, until as many calls of leave.
+func (r *Rooms) addStream(jid string, c *Conference) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.entered(jid, c)
+	r.addStreamLocked(jid, c)
 }
 
-func (r *Rooms) entered(jid string, c *Conference) {
-	in := r.inRooms[jid]
+func (r *Rooms) addStreamLocked(jid string, c *Conference) {
+	in := r.streams[jid]
 	if in == nil {
 		in = make(map[*Conference]int)
-		r.inRooms[jid] = in
+		r.streams[jid] = in
 	}
 	in[c]++
 }
 
-func (r *Rooms) leave(jid string, c *Conference) {
+func (r *Rooms) removeStream(jid string, c *Conference) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	in := r.inRooms[jid]
+	in := r.streams[jid]
 	if in[c]--; in[c] > 0 {
 		return
 	}
-	delete(c.knocked, jid)
+	delete(c.joinedStreams, jid)
 	if delete(in, c); len(in) == 0 {
-		delete(r.inRooms, jid)
+		delete(r.streams, jid)
 	}
 	for other := range in { // where the stream goes on
-		other.mail.touch()
+		other.mailbox.touch()
 	}
 }
 
-// each tells every room that the stream jid is in. That it is there, lost or gone comes as often as sockets come and go, and
+// postToRoomsOf tells every room that the stream jid is in. That it is there, lost or gone comes as often as sockets come and go, and
 // must not get lost.
-func (r *Rooms) each(jid string, l letter) {
+func (r *Rooms) postToRoomsOf(jid string, l event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for c := range r.inRooms[jid] {
-		c.mail.add(l)
+	for c := range r.streams[jid] {
+		c.mailbox.add(l)
 	}
 }
 
@@ -312,7 +312,7 @@ type Counts struct{ Rooms, Participants int }
 func (r *Rooms) Counts() Counts {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return Counts{Rooms: len(r.rooms), Participants: len(r.inRooms)}
+	return Counts{Rooms: len(r.rooms), Participants: len(r.streams)}
 }
 
 // Close empties every room and waits for their loops, or for ctx. It reports [ErrPanicked], so that no test passes over a panic.
@@ -320,12 +320,12 @@ func (r *Rooms) Close(ctx context.Context) error {
 	r.mu.Lock()
 	r.closing = true
 	for _, c := range r.rooms {
-		c.mail.jump((*Conference).shutdown) // what waits may be the leaving of hundreds
+		c.mailbox.jump((*Conference).shutdown) // what waits may be the leaving of hundreds
 	}
 	r.mu.Unlock()
 	done := make(chan struct{})
 	go func() {
-		r.ended.Wait()
+		r.loops.Wait()
 		close(done)
 	}()
 	select {

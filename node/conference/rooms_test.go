@@ -14,12 +14,12 @@ import (
 func TestRoomsPerStream(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
-		for i := range roomsPerSession + 1 {
+		for i := range maxRoomsPerStream + 1 {
 			a.say(fmt.Sprintf(`<presence to="r%d@conference.example.org/%s" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`, i, a.id))
 			wait(0)
 		}
 		refused := a.count(func(st *stanza.Element) bool { return st.Local == "presence" && st.Attr("type") == "error" })
-		if c := r.rooms.Counts(); c.Rooms != roomsPerSession || refused != 1 {
+		if c := r.rooms.Counts(); c.Rooms != maxRoomsPerStream || refused != 1 {
 			t.Errorf("%d rooms, %d joins refused", c.Rooms, refused)
 		}
 		r.router.Closed(a, true)
@@ -87,7 +87,7 @@ func TestChannelPassword(t *testing.T) {
 		b.join()
 		var id, pwd string
 		for conf, c := range r.rooms.byID {
-			id, pwd = conf, c.doors.pwd[a.id]
+			id, pwd = conf, c.doors.passwords[a.id]
 		}
 		for _, try := range []struct {
 			conf, endpoint, pwd string
@@ -120,10 +120,10 @@ func TestClosingIsAheadOfWhatWaits(t *testing.T) {
 		wait(time.Second)
 		busy := make(chan struct{})
 		c := r.rooms.rooms[testRoom]
-		c.mail.add(func(*Conference, time.Time) { <-busy })
+		c.mailbox.add(func(*Conference, time.Time) { <-busy })
 		wait(time.Millisecond)
 		var between int
-		c.mail.add(func(c *Conference, _ time.Time) { between = len(c.byJID) })
+		c.mailbox.add(func(c *Conference, _ time.Time) { between = len(c.byJID) })
 		late.say(`<presence to="` + testRoom + `/` + string(late.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		closed := make(chan error, 1)
 		go func() { closed <- r.rooms.Close(t.Context()) }()
@@ -144,7 +144,7 @@ func TestClosingIsAheadOfWhatWaits(t *testing.T) {
 		if a.unavailable(b)+b.unavailable(a) != 0 || a.unavailable(a) != 1 || b.unavailable(b) != 1 {
 			t.Errorf("told of the other: %d, %d; of the own leaving: %d, %d", a.unavailable(b), b.unavailable(a), a.unavailable(a), b.unavailable(b))
 		}
-		if n := r.openLegs(); n != 0 {
+		if n := r.openTransports(); n != 0 {
 			t.Errorf("%d legs are open", n)
 		}
 	})

@@ -84,8 +84,8 @@ func TestCommandIsLostWithItsLink(t *testing.T) {
 			in.unlinked(now, c.nodes[0].mesh.Name())
 			in.retry(now)
 			for _, cmd := range in.commands {
-				if len(cmd.asked) != 2 || !cmd.sent {
-					t.Errorf("asked %v, sent: %v", cmd.asked, cmd.sent)
+				if len(cmd.sentTo) != 2 || !cmd.inFlight {
+					t.Errorf("asked %v, sent: %v", cmd.sentTo, cmd.inFlight)
 				}
 			}
 			if len(in.commands) != 1 {

@@ -16,14 +16,14 @@ func (r *Rooms) Snapshot(all bool, also []string, each func(*session.Participant
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, jid := range also {
-		for c := range r.inRooms[jid] {
-			c.mail.touch()
+		for c := range r.streams[jid] {
+			c.mailbox.touch()
 		}
 	}
 	look := func(c *Conference) {
-		c.mail.look(func(c *Conference, _ time.Time) { c.snapshot(c.byEndpoint, each) }, true)
+		c.mailbox.look(func(c *Conference, _ time.Time) { c.snapshot(c.byEndpoint, each) }, true)
 	}
-	news := r.news.take()
+	news := r.changed.take()
 	if all {
 		for _, c := range r.rooms {
 			look(c)
@@ -35,13 +35,13 @@ func (r *Rooms) Snapshot(all bool, also []string, each func(*session.Participant
 	}
 }
 
-// news are the rooms where something has happened since the last look at them.
-type news struct {
+// changedRooms are the rooms where something has happened since the last look at them.
+type changedRooms struct {
 	mu    sync.Mutex
 	rooms map[*Conference]struct{}
 }
 
-func (n *news) add(c *Conference) {
+func (n *changedRooms) add(c *Conference) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.rooms == nil {
@@ -50,13 +50,13 @@ func (n *news) add(c *Conference) {
 	n.rooms[c] = struct{}{}
 }
 
-func (n *news) remove(c *Conference) {
+func (n *changedRooms) remove(c *Conference) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.rooms, c)
 }
 
-func (n *news) take() map[*Conference]struct{} {
+func (n *changedRooms) take() map[*Conference]struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	all := n.rooms
@@ -102,7 +102,7 @@ func (c *Conference) snapshot(of map[room.EndpointID]*participant, each func(*se
 			handed[p] = s.Received
 		}
 	}
-	c.mail.look(func(c *Conference, _ time.Time) { c.snapshotOf(handed, each) }, false)
+	c.mailbox.look(func(c *Conference, _ time.Time) { c.snapshotOf(handed, each) }, false)
 }
 
 func (c *Conference) snapshotOf(handed map[*participant]uint32, each func(*session.Participant)) {
@@ -116,12 +116,12 @@ func (c *Conference) snapshotOf(handed map[*participant]uint32, each func(*sessi
 		value := &session.Participant{
 			Room: c.jid, Endpoint: p.endpoint, Epoch: p.epoch, Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
 		}
-		if p.leg != nil && p.focus.Active() {
-			if m, err := p.leg.Snapshot(); err == nil { // else it is not connected yet
+		if p.transport != nil && p.focus.Active() {
+			if m, err := p.transport.Snapshot(); err == nil { // else it is not connected yet
 				value.Media, value.Forwarding = m, p.media.Snapshot()
 			}
 		}
-		value.Jingle.Sources, value.Forwarding.AudioSubscription = p.complete(value.Jingle.Sources), p.wants.audioSubscription()
+		value.Jingle.Sources, value.Forwarding.AudioSubscription = p.completeSources(value.Jingle.Sources), p.preferences.audioSubscription()
 		if value.Media.Profile == 0 {
 			value.Jingle.Sources = nil // what it sends ends with this node
 		}
@@ -134,7 +134,7 @@ func (r *Rooms) RoomsOf(jid string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []string
-	for c := range r.inRooms[jid] {
+	for c := range r.streams[jid] {
 		all = append(all, c.jid)
 	}
 	return all
@@ -148,5 +148,5 @@ func (r *Rooms) Serving(conference, endpoint string) (identity.Name, bool) {
 	if c == nil {
 		return "", false
 	}
-	return c.doors.leads(room.EndpointID(endpoint))
+	return c.doors.node(room.EndpointID(endpoint))
 }

@@ -73,7 +73,7 @@ func TestSnapshotOfWhatIsNew(t *testing.T) {
 		a.leave()
 		b.leave()
 		time.Sleep(time.Minute)
-		if n := len(r.rooms.news.take()); n != 0 {
+		if n := len(r.rooms.changed.take()); n != 0 {
 			t.Errorf("%d rooms are remembered after their end", n)
 		}
 	})

@@ -17,7 +17,7 @@ func (c *Conference) setSourcesOf(now time.Time, p *participant, signalled []roo
 }
 
 func (p *participant) setSources(signalled []room.Source) {
-	p.sources = p.complete(signalled)
+	p.sources = p.completeSources(signalled)
 	for i := range p.sources {
 		s := &p.sources[i]
 		if t, ok := p.earlyTypes[s.Name]; ok {
@@ -27,9 +27,9 @@ func (p *participant) setSources(signalled []room.Source) {
 	}
 }
 
-// complete returns signalled sources with what Jingle does not say of them: the video type from the bridge channel, and the order of
+// completeSources returns signalled sources with what Jingle does not say of them: the video type from the bridge channel, and the order of
 // the encodings.
-func (p *participant) complete(signalled []room.Source) []room.Source {
+func (p *participant) completeSources(signalled []room.Source) []room.Source {
 	all := slices.Clone(signalled)
 	for i := range all {
 		s := &all[i]

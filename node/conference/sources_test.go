@@ -30,7 +30,7 @@ func (c *client) source(suffix string) room.SourceName {
 
 // onLoop runs f on the loop of the client's room.
 func (c *client) onLoop(f func(conf *Conference, now time.Time, p *participant)) {
-	if err := c.rig.rooms.ask(context.Background(), testRoom, func(conf *Conference, now time.Time) error {
+	if err := c.rig.rooms.call(context.Background(), testRoom, func(conf *Conference, now time.Time) error {
 		f(conf, now, conf.byEndpoint[c.id])
 		return nil
 	}); err != nil {
@@ -191,8 +191,8 @@ func TestAudioSubscriptionLasts(t *testing.T) {
 		if diff := cmp.Diff(want, listener.microphones()); diff != "" {
 			t.Errorf("after a move: %s", diff)
 		}
-		r.leg(listener).to.Closed(errNoPorts)
-		wait(afterLeg + time.Second)
+		r.transport(listener).to.Closed(errNoPorts)
+		wait(reinviteDelay + time.Second)
 		if diff := cmp.Diff(want, listener.microphones()); diff != "" {
 			t.Errorf("in a new session: %s", diff)
 		}
@@ -327,7 +327,7 @@ func TestEncodingsInAnyOrder(t *testing.T) {
 			viewers := []*client{c.at(0), c.at(1)}
 			got := make([]uint16, len(viewers))
 			for i, v := range viewers {
-				leg := v.rig.leg(v)
+				leg := v.rig.transport(v)
 				leg.tap = func(packet []byte) { got[i] = binary.LittleEndian.Uint16(packet[len(packet)-2:]) }
 				leg.to.Connected()
 			}
@@ -350,10 +350,10 @@ func TestEncodingsInAnyOrder(t *testing.T) {
 						binary.BigEndian.PutUint32(packet[8:], uint32(2+i))
 						binary.LittleEndian.PutUint16(packet[22:], height*16/9)
 						binary.LittleEndian.PutUint16(packet[24:], height)
-						sender.rig.leg(sender).to.RTP(packet, time.Now())
+						sender.rig.transport(sender).to.RTP(packet, time.Now())
 					}
 					for _, x := range append(viewers, sender) {
-						x.rig.leg(x).to.Tick(time.Now())
+						x.rig.transport(x).to.Tick(time.Now())
 					}
 					wait(100 * time.Millisecond)
 				}
@@ -380,13 +380,13 @@ func TestLateViewerOfAStillScreen(t *testing.T) {
 		sender := c.at(0)
 		c.at(0)
 		sender.sayVideoType("v0", bridge.Desktop)
-		from, n := sender.rig.leg(sender), 1000
+		from, n := sender.rig.transport(sender), 1000
 		from.to.Connected()
 		from.to.RTP(sender.vp8(n, true), time.Now())
 		for node := range c.nodes {
 			wait(13 * time.Second)
 			viewer, frames := c.at(node), 0
-			to := viewer.rig.leg(viewer)
+			to := viewer.rig.transport(viewer)
 			to.setTap(func([]byte) { frames++ })
 			to.to.Connected()
 			from.pli.Store(false)

@@ -33,13 +33,13 @@ func (c *Conference) monitor(r *remote) {
 	old := c.mesh.PeerVersion(r.node) < speakingVersion
 	for _, s := range r.occupant.Sources {
 		if s.Name.Kind() == room.Audio {
-			c.sfu.Monitor(s.Name, old && !mutedIn(r.occupant.Presence, s.Name))
+			c.sfu.Monitor(s.Name, old && !isMutedIn(r.occupant.Presence, s.Name))
 		}
 	}
 }
 
-// mutedIn reports whether the children of a presence say that a source is muted.
-func mutedIn(presence []byte, source room.SourceName) bool {
+// isMutedIn reports whether the children of a presence say that a source is muted.
+func isMutedIn(presence []byte, source room.SourceName) bool {
 	raw := slices.Concat([]byte(`<presence xmlns="jabber:client">`), presence, []byte(`</presence>`))
 	st, err := stanza.Parse(raw, stanza.Limits{Bytes: len(raw)})
 	if err != nil {

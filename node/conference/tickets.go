@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	// maxSpent bounds the seats that a node remembers.
-	maxSpent = 1 << 16
+	// maxSpentSeats bounds the seats that a node remembers.
+	maxSpentSeats = 1 << 16
 	// successionDelay is how long a successor is the automatic owner before tickets say so. When the nodes of a cluster stop one
 	// after the other, the role passes to whoever is still there.
 	successionDelay = 30 * time.Second
 )
 
-// ticketOffice is what the rooms of a node know together about tickets.
-type ticketOffice struct {
+// ticketAuthority is what the rooms of a node know together about tickets.
+type ticketAuthority struct {
 	key     ticket.Key
 	self    identity.Name
 	started time.Time
@@ -35,21 +35,23 @@ type ticketOffice struct {
 	spent map[string]time.Time
 }
 
-func newTicketOffice(cfg Config) *ticketOffice {
+func newTicketAuthority(cfg Config) *ticketAuthority {
 	if cfg.TicketKey == nil {
 		return nil
 	}
-	return &ticketOffice{
+	return &ticketAuthority{
 		key: ticket.NewKey([32]byte(cfg.TicketKey)), self: identity.Name(cfg.Node), started: time.Now(), serving: cfg.Serving,
 		spent: make(map[string]time.Time),
 	}
 }
 
 // restarted reports whether clients may still be on their way back from before the start.
-func (o *ticketOffice) restarted(now time.Time) bool { return now.Sub(o.started) < room.RestoreWindow }
+func (o *ticketAuthority) restarted(now time.Time) bool {
+	return now.Sub(o.started) < room.RestoreWindow
+}
 
 // interrupted reports whether a restart or a panic may have taken the holder of t out of its meeting.
-func (o *ticketOffice) interrupted(now time.Time, t ticket.Ticket) bool {
+func (o *ticketAuthority) interrupted(now time.Time, t ticket.Ticket) bool {
 	switch {
 	case t.Final && now.Sub(t.Issued) < room.RestoreWindow:
 	case !o.restarted(now), t.Issuer == o.self && !t.Issued.Before(o.started.Truncate(time.Millisecond)):
@@ -62,11 +64,11 @@ func (o *ticketOffice) interrupted(now time.Time, t ticket.Ticket) bool {
 	return t.Issued.After(o.spent[t.Seat])
 }
 
-func (o *ticketOffice) spend(now time.Time, seat string) {
+func (o *ticketAuthority) spend(now time.Time, seat string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, known := o.spent[seat]; !known {
-		if len(o.spent) >= maxSpent {
+		if len(o.spent) >= maxSpentSeats {
 			return
 		}
 		time.AfterFunc(room.RestoreWindow, func() {
@@ -78,8 +80,8 @@ func (o *ticketOffice) spend(now time.Time, seat string) {
 	o.spent[seat] = now
 }
 
-// issued is what the last ticket of a participant says.
-type issued struct {
+// issuedTicket is what the last ticket of a participant says.
+type issuedTicket struct {
 	ticketContent
 	sent     *ticket.Ticket // nil: none
 	meeting  string
@@ -89,8 +91,8 @@ type issued struct {
 
 // ticketContent changes whenever the holders need new tickets. It is never zero.
 type ticketContent struct {
-	header    uint64
-	seniority room.Time
+	stateVersion uint64
+	seniority    room.Time
 }
 
 // succession follows when the automatic owner joined.
@@ -187,7 +189,7 @@ func (c *Conference) issueTickets(now time.Time) {
 		return
 	}
 	meeting := c.replica.Value(room.FieldMeeting)
-	content := ticketContent{header: c.headerVersion + 1, seniority: c.succession.follow(now, c.muc.Seniority())}
+	content := ticketContent{stateVersion: c.headerVersion + 1, seniority: c.succession.follow(now, c.muc.Seniority())}
 	var header room.State
 	for _, p := range c.byEndpoint {
 		last := &p.ticket
@@ -212,7 +214,7 @@ func (c *Conference) issueTickets(now time.Time) {
 			Issuer: c.self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Seniority: content.seniority, Header: header,
 			Provisional: office.restarted(now) && c.replica.Young(now) && c.replica.Value(room.FieldRestored) == "",
 		}
-		*last = issued{content, t, meeting, claim.Seat != bare(p.jid), now.Add(ticket.Renewal)}
+		*last = issuedTicket{content, t, meeting, claim.Seat != bare(p.jid), now.Add(ticket.Renewal)}
 		c.sendTicket(p, *t)
 	}
 }

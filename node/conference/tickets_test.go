@@ -38,7 +38,7 @@ func TestTicketsRestoreARoomAfterAPanic(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {
-				r.rooms.tickets = newTicketOffice(Config{Node: "abcdefghij", TicketKey: make([]byte, 32)})
+				r.rooms.tickets = newTicketAuthority(Config{Node: "abcdefghij", TicketKey: make([]byte, 32)})
 				r.rooms.cfg.Node = "abcdefghij"
 				wait(room.RestoreWindow)
 				host := r.client().joinWithTicket(nil)

@@ -30,28 +30,28 @@ func (c *Conference) tellDeparted(node identity.Name, all ...room.Tombstone) {
 // keepTombstones is called with the lock held, by the loop of a room that closes.
 func (r *Rooms) keepTombstones(c *Conference) {
 	list := c.revivedAndDeparted(time.Now())
-	if len(list) == 0 || len(r.buried) >= r.cfg.MaxRooms {
+	if len(list) == 0 || len(r.tombstones) >= r.cfg.MaxRooms {
 		return
 	}
 	id, kept := c.id, &tombstones{list: list}
-	kept.expiry = time.AfterFunc(graceTime, func() {
+	kept.expiry = time.AfterFunc(resumeTimeout, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.buried[id] == kept {
-			delete(r.buried, id)
+		if r.tombstones[id] == kept {
+			delete(r.tombstones, id)
 		}
 	})
-	r.buried[id] = kept
+	r.tombstones[id] = kept
 }
 
 // restoreTombstones is called with the lock held, before the loop of a room starts.
 func (r *Rooms) restoreTombstones(c *Conference) {
-	kept := r.buried[c.id]
+	kept := r.tombstones[c.id]
 	if kept == nil {
 		return
 	}
 	kept.expiry.Stop()
-	delete(r.buried, c.id)
+	delete(r.tombstones, c.id)
 	for _, t := range kept.list {
 		c.replica.Remember(t)
 	}

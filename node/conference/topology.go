@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// topologyEvery is how often those who asked are told where everybody is.
-const topologyEvery = 2 * time.Second
+// topologyInterval is how often those who asked are told where everybody is.
+const topologyInterval = 2 * time.Second
 
 // showTopology tells those who asked for it and whose time has come.
 func (c *Conference) showTopology(now time.Time) {
@@ -26,7 +26,7 @@ func (c *Conference) showTopology(now time.Time) {
 		if m == nil {
 			m = bridge.Encode(c.topology())
 		}
-		p.topologyAt = now.Add(topologyEvery)
+		p.topologyAt = now.Add(topologyInterval)
 		p.channel.SendEncoded(m)
 	}
 }
@@ -35,7 +35,7 @@ func (c *Conference) showTopology(now time.Time) {
 func (c *Conference) topology() bridge.Topology {
 	nodes := append([]identity.Name{c.self}, c.others...)
 	paths := make(map[string][]string)
-	for _, u := range c.exchange.pulls.Upstreams() {
+	for _, u := range c.exchange.subscriptions.Upstreams() {
 		for _, n := range u.Path {
 			paths[string(u.Source)] = append(paths[string(u.Source)], string(n))
 			if !slices.Contains(nodes, n) { // a transit node does not hold the room
@@ -86,4 +86,4 @@ func (c *Conference) topology() bridge.Topology {
 }
 
 // View implements Mesh.
-func (*alone) View() mesh.View { return mesh.View{} }
+func (*noMesh) View() mesh.View { return mesh.View{} }

@@ -288,8 +288,8 @@ func (w *wan) meet(nodes ...int) {
 	}
 	wait(4 * time.Second)
 	for _, v := range w.viewers {
-		w.tap(v, v.rig.leg(v.client))
-		v.rig.leg(v.client).to.Connected()
+		w.tap(v, v.rig.transport(v.client))
+		v.rig.transport(v.client).to.Connected()
 		w.must(v.rig.rooms.post(testRoom, false, func(c *Conference, now time.Time) {
 			c.bridgeMessage(now, c.byEndpoint[v.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 180 << v.layer, MaxFrameRate: -1}})
 		}))
@@ -313,7 +313,7 @@ func layerAt(node int) int {
 	return 2
 }
 
-func (w *wan) tap(v *viewer, leg *fakeLeg) {
+func (w *wan) tap(v *viewer, leg *fakeTransport) {
 	leg.mu.Lock()
 	defer leg.mu.Unlock()
 	leg.tap = func(packet []byte) {
@@ -337,10 +337,10 @@ func (w *wan) play(d time.Duration) {
 
 // send sends one frame. The sender answers a request for a keyframe after 100 ms, in all layers.
 func (w *wan) send() {
-	if w.sender.rig.leg(w.sender).pli.Swap(false) {
+	if w.sender.rig.transport(w.sender).pli.Swap(false) {
 		w.keyframes[w.frame+4] = true
 	}
-	leg, n := w.sender.rig.leg(w.sender).to, w.frame
+	leg, n := w.sender.rig.transport(w.sender).to, w.frame
 	header := func(first, second byte, seq, timestamp, ssrc int) []byte {
 		b := binary.BigEndian.AppendUint16([]byte{first, second}, uint16(seq))
 		return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, uint32(timestamp)), uint32(ssrc))
@@ -369,7 +369,7 @@ func (w *wan) send() {
 	}
 	leg.Tick(time.Now())
 	for _, v := range w.viewers {
-		v.rig.leg(v.client).to.Tick(time.Now())
+		v.rig.transport(v.client).to.Tick(time.Now())
 	}
 	w.frame++
 	wait(frameTime)

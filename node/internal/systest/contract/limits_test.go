@@ -113,11 +113,11 @@ var promises = []struct {
 		"a conference request has some hundred bytes; any other answer than 200 is the end of the client's attempt",
 	},
 	{
-		"node/conference", "aloneGrace", "20 * time.Second", "=", "20 * time.Second", "Jicofo, single-participant-timeout",
+		"node/conference", "loneSessionTimeout", "20 * time.Second", "=", "20 * time.Second", "Jicofo, single-participant-timeout",
 		"media of who is left alone ends no sooner: the other may only have reloaded the page",
 	},
 	{
-		"node/conference", "inviteEvery", "10 * time.Second", "<=", "12 * time.Second", "Jicofo, restart-request-rate-limits: 5 a minute",
+		"node/conference", "inviteInterval", "10 * time.Second", "<=", "12 * time.Second", "Jicofo, restart-request-rate-limits: 5 a minute",
 		"a client whose ICE fails asks for a new session",
 	},
 
@@ -134,11 +134,11 @@ var promises = []struct {
 		"signaling/bridge", "byteRate", "64 << 10", "<", "", "", "likewise: a message goes to everybody in the room",
 	},
 	{
-		"node/conference", "lostAfter", "5 * time.Second", "<", "8 * time.Second", "Videobridge, endpoint connection status, max-inactivity-limit",
+		"node/conference", "connectionLostTimeout", "5 * time.Second", "<", "8 * time.Second", "Videobridge, endpoint connection status, max-inactivity-limit",
 		"clients answer a check every second",
 	},
 	{
-		"node/conference", "channelTime", "8 * time.Second", ">", "7 * time.Second", "lib-jitsi-meet, the third attempt of BridgeChannel",
+		"node/conference", "channelReconnectTimeout", "8 * time.Second", ">", "7 * time.Second", "lib-jitsi-meet, the third attempt of BridgeChannel",
 		"a client whose channel is not back by then does not know that it ended: it is invited anew",
 	},
 	{

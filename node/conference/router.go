@@ -41,21 +41,21 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 	case ok:
 		s.Call(found)
 		st.Set("to", found.JID.String())
-		r.room(s, st, found.JID.Bare().String())
+		r.routeToRoom(s, st, found.JID.Bare().String())
 	case to == "focus."+domain || strings.HasPrefix(to, "focus."+domain+"/"):
 		if r.refuseRequest(s, st) {
 			return
 		}
-		if r.rooms.cfg.Login == nil || !r.reception(s, st) {
+		if r.rooms.cfg.Login == nil || !r.handleLogin(s, st) {
 			r.answer(s, st, r.desk.IQ)
 		}
 	default:
-		r.elsewhere(s, st, to, names)
+		r.routeToDomain(s, st, to, names)
 	}
 }
 
-// elsewhere answers what is said to nobody, to the domain, to the rooms' domain, or to the client itself. There is nobody else.
-func (r *Router) elsewhere(s Session, st *stanza.Element, to string, names mapper.Mapper) {
+// routeToDomain answers what is said to nobody, to the domain, to the rooms' domain, or to the client itself. There is nobody else.
+func (r *Router) routeToDomain(s Session, st *stanza.Element, to string, names mapper.Mapper) {
 	if names.Serves(to) || to == "" || to == names.Domain {
 		r.answer(s, st, r.domain.Answer)
 		return
@@ -70,7 +70,7 @@ func (r *Router) elsewhere(s Session, st *stanza.Element, to string, names mappe
 	}
 }
 
-func (r *Router) room(s Session, st *stanza.Element, room string) {
+func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
 	apply := func(c *Conference, now time.Time) { c.stanza(now, s, st) }
 	var err error
 	joins := st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
@@ -78,7 +78,7 @@ func (r *Router) room(s Session, st *stanza.Element, room string) {
 		return
 	}
 	if joins {
-		err = r.rooms.knock(s, room, apply)
+		err = r.rooms.postJoin(s, room, apply)
 	} else {
 		err = r.rooms.post(room, false, apply)
 	}
@@ -105,17 +105,17 @@ func (r *Router) answer(s Session, st *stanza.Element, by func(*stanza.Element) 
 
 // Suspended tells the rooms of s that its socket is lost.
 func (r *Router) Suspended(s Session) {
-	r.rooms.each(s.JID(), func(c *Conference, now time.Time) { c.suspended(now, s) })
+	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.suspended(now, s) })
 }
 
 // Resumed tells the rooms of s that its socket is back.
 func (r *Router) Resumed(s Session) {
-	r.rooms.each(s.JID(), func(c *Conference, now time.Time) { c.resumed(now, s) })
+	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.resumed(now, s) })
 }
 
 // Closed tells the rooms of s that it is gone for good; asked says that the client wanted it.
 func (r *Router) Closed(s Session, asked bool) {
-	r.rooms.each(s.JID(), func(c *Conference, now time.Time) { c.closed(now, s, asked) })
+	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.closed(now, s, asked) })
 }
 
 func isRequest(iq *stanza.Element) bool {

@@ -35,9 +35,9 @@ func TestLegIsAliveWhileItOpens(t *testing.T) {
 		fails := arrival.Open
 		arrival.Open = func(to TransportReceiver) (Transport, error) {
 			_, _ = fails(to)
-			l := &fakeLeg{to: to}
+			l := &fakeTransport{to: to}
 			r.mu.Lock()
-			r.legs = append(r.legs, l)
+			r.transports = append(r.transports, l)
 			r.mu.Unlock()
 			return l, nil
 		}

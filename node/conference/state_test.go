@@ -12,7 +12,7 @@ import (
 )
 
 // hearsay is a mesh that knows of every room, but nobody who is there.
-type hearsay struct{ alone }
+type hearsay struct{ noMesh }
 
 func (*hearsay) Enter(_ string, r mesh.Room) {
 	r.Reachable([]identity.Name{"gone"})

@@ -85,7 +85,7 @@ func TestOldNodeWakesUp(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
 		wait(3 * time.Second)
-		records, old := c.nodes[1].records(), c.nodes[1].leg(b)
+		records, old := c.nodes[1].records(), c.nodes[1].transport(b)
 		c.net.Partition([]simnet.Site{c.nodes[1].host}, []simnet.Site{c.nodes[0].host, c.nodes[2].host})
 		c.nodes[1].router.Suspended(b)
 		wait(7 * time.Second)
@@ -154,9 +154,9 @@ func TestChannelThatFellSilent(t *testing.T) {
 				v.Forwarding.Constraints = []byte(`{"colibriClass":"ReceiverVideoConstraints","lastN":-1}`)
 			}
 			err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: v, Session: cl, AfterCrash: true, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeLeg{to: to, heard: make(map[string]int)}
+				l := &fakeTransport{to: to, heard: make(map[string]int)}
 				r.mu.Lock()
-				r.legs = append(r.legs, l)
+				r.transports = append(r.transports, l)
 				r.mu.Unlock()
 				return l, nil
 			}}})
@@ -187,10 +187,10 @@ func TestChannelOfTheSessionBefore(t *testing.T) {
 		a.join()
 		b.join()
 		wait(5 * time.Second)
-		to := r.leg(b).to.(*receiver)
-		(&listener{to.c, b.id}).Closed(nil, nil)
-		wait(channelTime - afterLeg - time.Second)
-		to.Closed(errNoLeg)
+		to := r.transport(b).to.(*receiver)
+		(&channelHandler{to.c, b.id}).Closed(nil, nil)
+		wait(channelReconnectTimeout - reinviteDelay - time.Second)
+		to.Closed(errNoTransport)
 		wait(time.Minute)
 		if n := b.jingles("session-initiate"); n != 2 {
 			t.Errorf("offered %d sessions, want 2", n)

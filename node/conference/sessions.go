@@ -43,10 +43,10 @@ func (c *Conference) resumed(now time.Time, s Session) {
 	}
 	if p := c.byJID[s.JID()]; p != nil {
 		p.session = s
-		p.suspendedAt, p.heard = time.Time{}, now
+		p.suspendedAt, p.lastReceived = time.Time{}, now
 		c.confirmByResumption(now, p)
 		for _, r := range c.releases {
-			if r.wants(p.endpoint) {
+			if r.includes(p.endpoint) {
 				s.Suspend() // it came back before everybody was ready to go
 			}
 		}
@@ -101,7 +101,7 @@ func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) {
 			if p := c.byJID[e.Occupant.JID]; p != nil {
 				c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(e.Presence)))
 				c.publish(now, p)
-				if e.Rejoined && p.leg == nil { // some clients repeat the element of a join in each presence
+				if e.Rejoined && p.transport == nil { // some clients repeat the element of a join in each presence
 					p.ended = false
 					c.headcount(now)
 				}
@@ -110,8 +110,8 @@ func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) {
 			// Stanzas that follow in the same batch still go to the one who left: the Jingle session ends now, the
 			// participant is forgotten at the end.
 			if p := c.byJID[e.Occupant.JID]; p != nil {
-				if e.Cause == muc.Moved && p.leg != nil {
-					p.leg.Abandon()
+				if e.Cause == muc.Moved && p.transport != nil {
+					p.transport.Abandon()
 				}
 				c.endMedia(now, p, "gone")
 				c.spendTickets(now, p, e.Cause)
@@ -197,7 +197,7 @@ func (c *Conference) joined(now time.Time, e muc.Joined) {
 	p := c.newParticipant(now, s, e.Occupant)
 	c.byJID[s.JID()] = p
 	c.byEndpoint[p.endpoint] = p
-	c.rooms.enter(s.JID(), c)
+	c.rooms.addStream(s.JID(), c)
 	c.publish(now, p)
 	c.register()
 	c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(e.Presence)))
@@ -212,7 +212,7 @@ func (c *Conference) forget(p *participant) {
 	delete(c.byJID, p.jid)
 	delete(c.byEndpoint, p.endpoint)
 	c.forgetCommands(p.jid)
-	c.rooms.leave(p.jid, c)
+	c.rooms.removeStream(p.jid, c)
 }
 
 // headcount invites who waits for company, and starts the clock of somebody left alone, be it with others whose connection is lost. Those whose
@@ -233,8 +233,8 @@ func (c *Conference) headcount(now time.Time) {
 	}
 }
 
-// desert ends the media of somebody who was left alone for a while.
-func (c *Conference) desert(now time.Time) {
+// endLoneSession ends the media of somebody who was left alone for a while.
+func (c *Conference) endLoneSession(now time.Time) {
 	c.aloneSince, c.deserted = time.Time{}, true
 	for id, p := range c.byEndpoint {
 		if len(c.byEndpoint)+len(c.remotes) < 2 || !c.contact.lost[id] {

@@ -20,7 +20,7 @@ func TestNewcomersWait(t *testing.T) {
 			c.join()
 			return c
 		}
-		for range fewHere {
+		for range minPacedRoomSize {
 			come()
 		}
 		wait(time.Second)
@@ -38,18 +38,18 @@ func TestNewcomersWait(t *testing.T) {
 		}
 		busy.Store(false)
 		wait(time.Second)
-		if n := r.rooms.Counts().Participants; n != fewHere+1 || !in(b) {
-			t.Errorf("%d are in when nothing waits any more, want %d", n, fewHere+1)
+		if n := r.rooms.Counts().Participants; n != minPacedRoomSize+1 || !in(b) {
+			t.Errorf("%d are in when nothing waits any more, want %d", n, minPacedRoomSize+1)
 		}
 		busy.Store(true)
 		late := come()
-		wait(newcomerTime - time.Second)
+		wait(maxJoinDelay - time.Second)
 		if in(late) {
 			t.Error("it did not wait")
 		}
 		wait(2 * time.Second)
 		if !in(late) {
-			t.Errorf("it still waits after %v", newcomerTime)
+			t.Errorf("it still waits after %v", maxJoinDelay)
 		}
 		for _, c := range all {
 			r.router.Closed(c, true)

@@ -9,7 +9,7 @@ import (
 
 const (
 	// shedInterval is below tick, so that no tick skips it.
-	shedInterval = tick - flowTick/2
+	shedInterval = tickInterval - inboundTickInterval/2
 	// repairVersion is the first wire version whose carrier retransmits.
 	repairVersion = 5
 )
@@ -17,10 +17,10 @@ const (
 // shed fits what the room sends to each node into its share of the link.
 func (x *exchange) shed(now time.Time) {
 	for _, r := range x.relays {
-		if now.Sub(r.allocated) < shedInterval {
+		if now.Sub(r.allocatedAt) < shedInterval {
 			continue
 		}
-		r.allocated = now
+		r.allocatedAt = now
 		x.cast.applySFU(now, x.sfu.Grant(now, r.media, x.allocate(now, r)))
 	}
 }

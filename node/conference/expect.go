@@ -12,11 +12,11 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// late is how long what another node sent of somebody who came here from there is still taken.
-const late = time.Second
+// lingerTime is how long what another node sent of somebody who came here from there is still taken.
+const lingerTime = time.Second
 
-// lingering is a source that is pulled no more in a moment: its participant has come here.
-type lingering struct {
+// lingeringSource is a source that is pulled no more in a moment: its participant has come here.
+type lingeringSource struct {
 	source room.SourceName
 	until  time.Time
 }
@@ -24,7 +24,7 @@ type lingering struct {
 // depart makes p, who was exported, a participant of the node to.
 func (c *Conference) depart(now time.Time, p *participant, to identity.Name, out *Released) {
 	// Subscriptions that linger from its arrival may have ended at the other node: new ones go along.
-	c.endLingering(func(l lingering) bool { return l.source.Endpoint() == p.endpoint })
+	c.endLingering(func(l lingeringSource) bool { return l.source.Endpoint() == p.endpoint })
 	media, layers, effects := c.sfu.Depart(now, p.endpoint, c.exchange.feedback())
 	if media == nil { // it had no media
 		media = c.sfu.JoinRemote(now, p.endpoint, c.exchange.feedback())
@@ -34,18 +34,18 @@ func (c *Conference) depart(now time.Time, p *participant, to identity.Name, out
 	c.applyMUC(now, c.muc.Remove(now, p.jid, muc.Moved))
 	c.forget(p)
 	p.media = nil
-	c.doors.lead(p.endpoint, to)
-	c.heldUntil = now.Add(leaveTime)
+	c.doors.setNode(p.endpoint, to)
+	c.heldUntil = now.Add(leaveTimeout)
 	r := &remote{node: to, media: media, occupant: room.Occupant{
 		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence, Sources: p.sources,
 	}}
 	r.media.SetRTT(c.mesh.RTT(to))
 	c.remotes[p.endpoint] = r
-	c.exchange.disarm(p.endpoint, to)
-	c.exchange.carried = &out.Subscriptions
+	c.exchange.disarmBackups(p.endpoint, to)
+	c.exchange.captured = &out.Subscriptions
 	c.applySFU(now, effects)
 	c.setSources(now, r)
-	c.exchange.carried = nil
+	c.exchange.captured = nil
 	c.headcount(now) // for a moment it was neither local nor remote
 }
 
@@ -58,7 +58,7 @@ func (c *Conference) handingOver(now time.Time) bool {
 // linger goes on to take what is on its way of the sources of a remote that comes here.
 func (c *Conference) linger(now time.Time, r *remote) {
 	for _, source := range c.exchange.release(r.occupant.Endpoint) {
-		c.lingering = append(c.lingering, lingering{source, now.Add(late)})
+		c.lingering = append(c.lingering, lingeringSource{source, now.Add(lingerTime)})
 	}
 }
 
@@ -70,7 +70,7 @@ func (c *Conference) settled(now time.Time, a Arrival) {
 	}
 	for _, p := range a.Subscriptions {
 		f := wire.Subscribe{Room: c.jid, Sub: p.Sub, Source: p.Source, Height: p.Height, Heights: p.Heights, Path: []identity.Name{c.self, a.From}}
-		if err := c.exchange.subscribe(now, a.From, f); err != nil {
+		if err := c.exchange.handleSubscribe(now, a.From, f); err != nil {
 			c.mesh.Misbehaved(a.From, err)
 		}
 	}
@@ -84,14 +84,14 @@ func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID)
 		wants []wire.Want
 	}
 	found := make(chan media, 1)
-	err := r.ask(ctx, jid, func(c *Conference, _ time.Time) error {
+	err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 		p := c.byEndpoint[endpoint]
 		if p == nil {
 			return errNoMedia
 		}
 		var m media
-		if p.leg != nil && p.focus.Active() && p.leg.Connected() {
-			m.leg = p.leg
+		if p.transport != nil && p.focus.Active() && p.transport.Connected() {
+			m.leg = p.transport
 		}
 		for _, w := range c.sfu.Subscriptions(endpoint) {
 			m.wants = append(m.wants, wire.Want{Source: w.Source, Height: w.Height})
@@ -151,11 +151,11 @@ func (c *Conference) moveDue(now time.Time) {
 			c.unexpect(now, endpoint)
 		}
 	}
-	c.endLingering(func(l lingering) bool { return !now.Before(l.until) })
+	c.endLingering(func(l lingeringSource) bool { return !now.Before(l.until) })
 }
 
-func (c *Conference) endLingering(over func(lingering) bool) {
-	c.lingering = slices.DeleteFunc(c.lingering, func(l lingering) bool {
+func (c *Conference) endLingering(over func(lingeringSource) bool) {
+	c.lingering = slices.DeleteFunc(c.lingering, func(l lingeringSource) bool {
 		if !over(l) {
 			return false
 		}

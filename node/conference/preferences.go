@@ -13,19 +13,19 @@ import (
 // defaultHeight is what a client that names no default gets of each source.
 const defaultHeight = 180
 
-// wants is what a receiver has asked for so far: each message says only what changed.
-type wants struct {
-	lastN    *int
-	selected []room.SourceName
-	onStage  []room.SourceName
-	fallback *bridge.Constraint
-	sources  map[room.SourceName]bridge.Constraint
-	assumed  *int64 // bits a second
-	audio    *bridge.ReceiverAudioSubscription
+// receiverPreferences is what a receiver has asked for so far: each message says only what changed.
+type receiverPreferences struct {
+	lastN          *int
+	selected       []room.SourceName
+	onStage        []room.SourceName
+	defaults       *bridge.Constraint
+	sources        map[room.SourceName]bridge.Constraint
+	assumedBitrate *int64 // bits a second
+	audio          *bridge.ReceiverAudioSubscription
 }
 
 // restore takes over what a participant asked for at another node.
-func (w *wants) restore(f *session.Forwarding) {
+func (w *receiverPreferences) restore(f *session.Forwarding) {
 	for _, raw := range [][]byte{f.Constraints, f.AudioSubscription} {
 		switch m, _ := bridge.Decode(raw); m := m.(type) { // empty when the client has said nothing
 		case bridge.ReceiverVideoConstraints:
@@ -37,7 +37,7 @@ func (w *wants) restore(f *session.Forwarding) {
 }
 
 // audioSubscription returns the audio subscription as it travels with the participant.
-func (w *wants) audioSubscription() []byte {
+func (w *receiverPreferences) audioSubscription() []byte {
 	if w.audio == nil {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (w *wants) audioSubscription() []byte {
 }
 
 // merge takes over what m sets.
-func (w *wants) merge(m bridge.ReceiverVideoConstraints) {
+func (w *receiverPreferences) merge(m bridge.ReceiverVideoConstraints) {
 	if m.LastN != nil {
 		w.lastN = m.LastN
 	}
@@ -56,21 +56,21 @@ func (w *wants) merge(m bridge.ReceiverVideoConstraints) {
 		w.onStage = m.OnStageSources
 	}
 	if m.DefaultConstraints != nil {
-		w.fallback = m.DefaultConstraints
+		w.defaults = m.DefaultConstraints
 	}
 	if m.Constraints != nil {
 		w.sources = maps.Clone(m.Constraints)
 	}
 	if m.AssumedBandwidthBps != nil {
-		w.assumed = m.AssumedBandwidthBps
+		w.assumedBitrate = m.AssumedBandwidthBps
 	}
 }
 
 // constraints returns the whole state. Raw is the same as one message, so that it can travel with the participant.
-func (w *wants) constraints() sfu.Constraints {
+func (w *receiverPreferences) constraints() sfu.Constraints {
 	all := bridge.ReceiverVideoConstraints{
-		LastN: w.lastN, SelectedSources: w.selected, OnStageSources: w.onStage, DefaultConstraints: w.fallback, Constraints: w.sources,
-		AssumedBandwidthBps: w.assumed,
+		LastN: w.lastN, SelectedSources: w.selected, OnStageSources: w.onStage, DefaultConstraints: w.defaults, Constraints: w.sources,
+		AssumedBandwidthBps: w.assumedBitrate,
 	}
 	if all.LastN == nil {
 		unlimited := bridge.Unlimited
@@ -86,8 +86,8 @@ func (w *wants) constraints() sfu.Constraints {
 		LastN: *all.LastN, OnStage: w.onStage, Selected: w.selected, DefaultHeight: all.DefaultConstraints.MaxHeight, DefaultFrameRate: frameRate(*all.DefaultConstraints),
 		Heights: make(map[room.SourceName]int, len(w.sources)), FrameRates: make(map[room.SourceName]int, len(w.sources)), Raw: bridge.Encode(all),
 	}
-	if w.assumed != nil && *w.assumed >= 0 {
-		c.MaxBitrate = int(min(max(*w.assumed, 1), math.MaxInt32))
+	if w.assumedBitrate != nil && *w.assumedBitrate >= 0 {
+		c.MaxBitrate = int(min(max(*w.assumedBitrate, 1), math.MaxInt32))
 	}
 	for name, one := range w.sources {
 		c.Heights[name], c.FrameRates[name] = one.MaxHeight, frameRate(one)

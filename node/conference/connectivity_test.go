@@ -18,7 +18,7 @@ func (r *rig) lost() map[string]bool {
 	r.rooms.mu.Unlock()
 	for _, c := range all {
 		done := make(chan struct{})
-		c.mail.put(func(c *Conference, _ time.Time) {
+		c.mailbox.put(func(c *Conference, _ time.Time) {
 			for id := range c.contact.lost {
 				found[string(id)] = true
 			}
@@ -32,12 +32,12 @@ func (r *rig) lost() map[string]bool {
 // fallSilent has nothing come from the client any more, and back has it come back.
 func (c *client) fallSilent() {
 	now := time.Now()
-	c.rig.leg(c).cut.Store(&now)
+	c.rig.transport(c).cut.Store(&now)
 	c.rig.router.Suspended(c)
 }
 
 func (c *client) back() {
-	c.rig.leg(c).cut.Store(nil)
+	c.rig.transport(c).cut.Store(nil)
 	c.rig.router.Resumed(c)
 }
 
@@ -88,8 +88,8 @@ func TestLostStaysLost(t *testing.T) {
 		b.join()
 		wait(5 * time.Second)
 		now := time.Now()
-		r.leg(b).cut.Store(&now)
-		wait(lostAfter + time.Second)
+		r.transport(b).cut.Store(&now)
+		wait(connectionLostTimeout + time.Second)
 		for i := range 40 {
 			if i == 30 {
 				r.router.Suspended(b)
@@ -130,7 +130,7 @@ func TestLostIsNoCompany(t *testing.T) {
 		a.join()
 		b.join()
 		b.fallSilent()
-		wait(lostAfter + aloneGrace - time.Second)
+		wait(connectionLostTimeout + loneSessionTimeout - time.Second)
 		if n := a.jingles("session-terminate"); n != 0 {
 			t.Errorf("ended %d times too soon", n)
 		}
@@ -170,9 +170,9 @@ func TestBackAsSomebodyNew(t *testing.T) {
 // TestLostRightAfterAnother: in a room without media nothing else wakes the loop.
 func TestLostRightAfterAnother(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	c := &Conference{byEndpoint: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-lostAfter)}}}
-	c.contact.seen = now.Add(-contactEvery / 2)
-	if next := c.contactNext(); !next.Equal(now.Add(contactEvery / 2)) {
+	c := &Conference{byEndpoint: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}
+	c.contact.seen = now.Add(-connectivityInterval / 2)
+	if next := c.contactNext(); !next.Equal(now.Add(connectivityInterval / 2)) {
 		t.Errorf("looks again after %v", next.Sub(now))
 	}
 	c.contact.seen = now

@@ -9,7 +9,7 @@ import (
 
 // TestAssumedBandwidth stays until the client names another or -1, and travels with a hand-over.
 func TestAssumedBandwidth(t *testing.T) {
-	merge := func(w *wants, text []byte) int {
+	merge := func(w *receiverPreferences, text []byte) int {
 		m, err := bridge.Decode(text)
 		if err != nil {
 			t.Fatal(err)
@@ -17,7 +17,7 @@ func TestAssumedBandwidth(t *testing.T) {
 		w.merge(m.(bridge.ReceiverVideoConstraints))
 		return w.constraints().MaxBitrate
 	}
-	var w wants
+	var w receiverPreferences
 	for _, step := range []struct {
 		field string
 		want  int
@@ -30,7 +30,7 @@ func TestAssumedBandwidth(t *testing.T) {
 		{`"assumedBandwidthBps":-1`, 0},
 	} {
 		here := merge(&w, []byte(`{"colibriClass":"ReceiverVideoConstraints",`+step.field+`}`))
-		if moved := merge(new(wants), w.constraints().Raw); here != step.want || moved != step.want {
+		if moved := merge(new(receiverPreferences), w.constraints().Raw); here != step.want || moved != step.want {
 			t.Errorf("%s: %d, after a hand-over %d, want %d", step.field, here, moved, step.want)
 		}
 	}

@@ -34,7 +34,7 @@ func TestMetricsOfClients(t *testing.T) {
 		a.join()
 		b.join()
 		wait(3 * time.Second)
-		from, to := r.leg(a).to, r.leg(b).to
+		from, to := r.transport(a).to, r.transport(b).to
 		from.Connected()
 		to.Connected()
 		if got := connects.taken(); len(got) != 2 || got[0] != 3 {
@@ -54,7 +54,7 @@ func TestMetricsOfClients(t *testing.T) {
 			wait(20 * time.Millisecond)
 			from.Tick(time.Now())
 		}
-		wait(2 * measureEvery)
+		wait(2 * statsInterval)
 		if got := r.rooms.Packets(); got.Received != 99 || got.Sent != 99 {
 			t.Errorf("%+v, want 99 packets received and sent on", got)
 		}

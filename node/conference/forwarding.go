@@ -16,7 +16,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 	if len(effects) == 0 {
 		return
 	}
-	signals := make(map[room.EndpointID]*signal)
+	signals := make(map[room.EndpointID]*sourceUpdate)
 	var reorders []sfu.Reorder
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -31,7 +31,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 		case sfu.SenderConstraints:
 			c.tell(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
 		case sfu.UpstreamSubscription:
-			c.exchange.want(now, e.Source, e.Heights)
+			c.exchange.setWanted(now, e.Source, e.Heights)
 		case sfu.Speaking:
 			c.announceSpeaking(e.Sources)
 		case sfu.Dominant:
@@ -78,13 +78,13 @@ func (c *Conference) restoreSignalled(now time.Time, p *participant, a Arrival) 
 	}
 }
 
-// signal is what one participant in plain signalling mode is told at once.
-type signal struct{ added, removed []focus.SignalledSource }
+// sourceUpdate is what one participant in plain signalling mode is told at once.
+type sourceUpdate struct{ added, removed []focus.SignalledSource }
 
-func collect(signals map[room.EndpointID]*signal, to room.EndpointID) *signal {
+func collect(signals map[room.EndpointID]*sourceUpdate, to room.EndpointID) *sourceUpdate {
 	s := signals[to]
 	if s == nil {
-		s = &signal{}
+		s = &sourceUpdate{}
 		signals[to] = s
 	}
 	return s
@@ -110,14 +110,14 @@ func audioMap(e sfu.AudioMap) bridge.AudioSourcesMap {
 	return m
 }
 
-// noLimit is told of a line that has shown none, in bits a second: as much as Videobridge ever estimates. Clients take a small value for a
+// unlimitedBitrate is told of a line that has shown none, in bits a second: as much as Videobridge ever estimates. Clients take a small value for a
 // weak line.
-const noLimit = 20_000_000
+const unlimitedBitrate = 20_000_000
 
 func connectionStats(e sfu.DownlinkStatus) bridge.ConnectionStats {
 	m := bridge.ConnectionStats{EstimatedDownlinkBandwidth: int64(e.Estimate), Reduced: e.Reduced, Suspended: e.Suspended}
 	if e.Estimate == 0 {
-		m.EstimatedDownlinkBandwidth = noLimit
+		m.EstimatedDownlinkBandwidth = unlimitedBitrate
 	}
 	return m
 }

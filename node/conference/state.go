@@ -13,11 +13,11 @@ import (
 )
 
 // hold keeps l until the room is open, and reports whether it did.
-func (c *Conference) hold(l letter) bool {
+func (c *Conference) hold(l event) bool {
 	if c.open {
 		return false
 	}
-	if len(c.held) < mailboxLimit {
+	if len(c.held) < maxQueuedEvents {
 		c.held = append(c.held, l)
 	}
 	return true
@@ -35,7 +35,7 @@ func (c *Conference) register() {
 func (c *Conference) withdraw(now time.Time) {
 	c.exchange.close(now)
 	c.applyReplica(now, c.replica.Leave(now))
-	c.mesh.Leave(c.jid, peer{c})
+	c.mesh.Leave(c.jid, meshRoom{c})
 }
 
 func (c *Conference) holders(now time.Time, nodes []identity.Name) {
@@ -65,7 +65,7 @@ func (c *Conference) linked(now time.Time, node identity.Name) {
 }
 
 func (c *Conference) unlinked(now time.Time, node identity.Name) {
-	c.exchange.unlinked(now, node)
+	c.exchange.linkDown(now, node)
 	c.lost(node)
 	c.exchange.reroute(now)
 }

@@ -12,15 +12,15 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// lostAfter is how long nothing comes from a participant, STUN included, until its connection counts as lost. It stays in the room for as long
+// connectionLostTimeout is how long nothing comes from a participant, STUN included, until its connection counts as lost. It stays in the room for as long
 // as its session lives; until it is back it is no company for others, nor the moderator that a room has by itself.
-const lostAfter = 5 * time.Second
+const connectionLostTimeout = 5 * time.Second
 
-// contactEvery is how often everybody's connection is looked at.
-const contactEvery = 250 * time.Millisecond
+// connectivityInterval is how often everybody's connection is looked at.
+const connectivityInterval = 250 * time.Millisecond
 
-// contact knows whose connection is lost.
-type contact struct {
+// connectivity knows whose connection is lost.
+type connectivity struct {
 	lost  map[room.EndpointID]bool            // as clients here were told
 	told  map[identity.Name][]room.EndpointID // what other nodes said of theirs last
 	said  []room.EndpointID                   // what they were told of those here
@@ -30,8 +30,8 @@ type contact struct {
 	seen    time.Time // when everybody's connection was looked at last
 }
 
-func newContact() contact {
-	return contact{
+func newConnectivity() connectivity {
+	return connectivity{
 		lost:  make(map[room.EndpointID]bool),
 		told:  make(map[identity.Name][]room.EndpointID),
 		apart: make(map[identity.Name]time.Time),
@@ -39,14 +39,14 @@ func newContact() contact {
 }
 
 // hear takes what another node says of those whom it serves.
-func (k *contact) hear(node identity.Name, lost []room.EndpointID) {
+func (k *connectivity) hear(node identity.Name, lost []room.EndpointID) {
 	if k.told[node] = lost; len(lost) == 0 {
 		delete(k.told, node)
 	}
 }
 
 // reached takes note of the nodes that can be reached, of those that serve somebody in the room.
-func (k *contact) reached(now time.Time, nodes []identity.Name, remotes map[room.EndpointID]*remote) {
+func (k *connectivity) reached(now time.Time, nodes []identity.Name, remotes map[room.EndpointID]*remote) {
 	for _, n := range nodes {
 		delete(k.apart, n)
 	}
@@ -58,27 +58,27 @@ func (k *contact) reached(now time.Time, nodes []identity.Name, remotes map[room
 }
 
 // unserved returns since when no node that can be reached serves a participant of another node, the zero time while one does.
-func (k *contact) unserved(id room.EndpointID, node identity.Name) time.Time {
+func (k *connectivity) unserved(id room.EndpointID, node identity.Name) time.Time {
 	return cmp.Or(k.orphans[id], k.apart[node])
 }
 
 // remote reports whether the connection of a participant of another node is lost, or that of the node.
-func (k *contact) remote(now time.Time, id room.EndpointID, node identity.Name) bool {
+func (k *connectivity) remote(now time.Time, id room.EndpointID, node identity.Name) bool {
 	since := k.unserved(id, node)
-	return !since.IsZero() && now.Sub(since) >= lostAfter || slices.Contains(k.told[node], id)
+	return !since.IsZero() && now.Sub(since) >= connectionLostTimeout || slices.Contains(k.told[node], id)
 }
 
 // lostContact reports whether nothing has come from p for a while. One whose media is being connected, or has no media, is what it was before.
 func (c *Conference) lostContact(now time.Time, p *participant) bool {
-	connected := p.leg != nil && p.leg.Connected()
+	connected := p.transport != nil && p.transport.Connected()
 	if connected {
-		p.heard = p.leg.Heard()
+		p.lastReceived = p.transport.Heard()
 	}
-	lost, last := c.contact.lost[p.endpoint], p.heard
+	lost, last := c.contact.lost[p.endpoint], p.lastReceived
 	if !lost && p.suspendedAt.After(last) { // of who is lost already, the dead socket is found out late
 		last = p.suspendedAt
 	}
-	silent := now.Sub(last) >= lostAfter
+	silent := now.Sub(last) >= connectionLostTimeout
 	if silent && !connected && p.suspendedAt.IsZero() {
 		return lost
 	}
@@ -87,7 +87,7 @@ func (c *Conference) lostContact(now time.Time, p *participant) bool {
 
 // contactDue tells everybody whose connection was lost or is back. Somebody who has gone to another node meanwhile is told of, too.
 func (c *Conference) contactDue(now time.Time) {
-	if now.Sub(c.contact.seen) < contactEvery {
+	if now.Sub(c.contact.seen) < connectivityInterval {
 		return
 	}
 	c.contact.seen = now
@@ -146,7 +146,7 @@ func (c *Conference) contactNext() (next time.Time) {
 		if at.IsZero() {
 			return
 		}
-		if at = at.Add(lostAfter); at.After(c.contact.seen) && (next.IsZero() || at.Before(next)) {
+		if at = at.Add(connectionLostTimeout); at.After(c.contact.seen) && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}
@@ -159,7 +159,7 @@ func (c *Conference) contactNext() (next time.Time) {
 	for _, at := range c.contact.orphans {
 		since(at)
 	}
-	if soonest := c.contact.seen.Add(contactEvery); !next.IsZero() && next.Before(soonest) {
+	if soonest := c.contact.seen.Add(connectivityInterval); !next.IsZero() && next.Before(soonest) {
 		return soonest
 	}
 	return next

@@ -45,17 +45,17 @@ type TransportReceiver interface {
 // receiver stands between a leg and the sfu: packets go straight through, events become letters.
 type receiver struct {
 	*sfu.Participant
-	c          *Conference
-	p          *participant
-	flowed     atomic.Bool  // its media has been connected
-	complained bool         // the client said that ICE failed
-	offered    time.Time    // when the client was invited
-	counted    sfu.Counters // what is in the metrics already
+	c                *Conference
+	p                *participant
+	everConnected    atomic.Bool  // its media has been connected
+	iceFailureLogged bool         // the client said that ICE failed
+	offeredAt        time.Time    // when the client was invited
+	counted          sfu.Counters // what is in the metrics already
 }
 
 func (r *receiver) Connected() {
 	now := time.Now()
-	r.flowed.Store(true)
+	r.everConnected.Store(true)
 	r.stands(now)
 	r.Participant.Connected(now)
 }
@@ -63,30 +63,30 @@ func (r *receiver) Connected() {
 func (r *receiver) SocketURL() string { return r.p.session.SocketURL() }
 
 func (r *receiver) Closed(reason error) {
-	r.c.mail.add(func(c *Conference, now time.Time) { c.legClosed(now, r, reason) })
+	r.c.mailbox.add(func(c *Conference, now time.Time) { c.legClosed(now, r, reason) })
 }
 
 // invite offers p a media session when it is ready for one and has none.
 func (c *Conference) invite(now time.Time, p *participant) {
 	p.inviteAt = time.Time{}
-	if !p.ready || p.ended || p.leg != nil || !p.suspendedAt.IsZero() {
+	if !p.featuresKnown || p.ended || p.transport != nil || !p.suspendedAt.IsZero() {
 		return
 	}
-	if now.Before(p.leaves) {
-		p.inviteAt = p.leaves
+	if now.Before(p.leaveDeadline) {
+		p.inviteAt = p.leaveDeadline
 		return
 	}
-	if p.inviteAt = p.paced(now); !p.inviteAt.IsZero() {
+	if p.inviteAt = p.reserveInvitation(now); !p.inviteAt.IsZero() {
 		return
 	}
-	p.answered = nil
-	r := &receiver{c: c, p: p, offered: now}
+	p.onAnswer = nil
+	r := &receiver{c: c, p: p, offeredAt: now}
 	leg, transport, err := c.rooms.cfg.Media.Open(r)
 	if err != nil {
 		c.log.Error("open leg", "participant", p.endpoint, "error", err)
 		return
 	}
-	p.leg, p.media = leg, r
+	p.transport, p.media = leg, r
 	if p.focus.Rewriting() {
 		r.Participant = c.sfu.Join(now, p.endpoint, leg)
 	} else {
@@ -94,22 +94,22 @@ func (c *Conference) invite(now time.Time, p *participant) {
 		// It has no say before its bridge channel opens, which is when it says what it wants.
 	}
 	transport.AudioSSRC, transport.VideoSSRC = r.ReportSSRCs()
-	transport.WebSocket, transport.BridgePwd = c.channelURL(p, p.session.SocketURL(), c.rooms.cfg.Node), p.pwd
+	transport.WebSocket, transport.BridgePwd = c.channelURL(p, p.session.SocketURL(), c.rooms.cfg.Node), p.channelPassword
 	transport.BridgeSession = randomHex(8)
 	transport.Region = c.rooms.cfg.Region
-	c.doors.open(p.endpoint, p.pwd)
+	c.doors.grant(p.endpoint, p.channelPassword)
 	c.applyFocus(now, p, p.focus.Invite(now, transport))
 	c.subscribeAudio(now, p)
 }
 
 // channelURL returns where p opens its bridge channel with a node.
 func (c *Conference) channelURL(p *participant, base, node string) string {
-	return base + bridge.Prefix + node + "/" + c.id + "/" + string(p.endpoint) + "?pwd=" + p.pwd
+	return base + bridge.Prefix + node + "/" + c.id + "/" + string(p.endpoint) + "?pwd=" + p.channelPassword
 }
 
 // endMedia terminates p's Jingle session, if there is one, and closes what belonged to it.
 func (c *Conference) endMedia(now time.Time, p *participant, reason string) {
-	if p.leg == nil {
+	if p.transport == nil {
 		return
 	}
 	c.applyFocus(now, p, p.focus.Terminate(now, reason))
@@ -117,18 +117,18 @@ func (c *Conference) endMedia(now time.Time, p *participant, reason string) {
 }
 
 func (c *Conference) closeMedia(now time.Time, p *participant) {
-	p.answered, p.leaves = nil, time.Time{} // the session that it was asked about is over
-	p.channelAt = time.Time{}
-	if p.leg == nil {
+	p.onAnswer, p.leaveDeadline = nil, time.Time{} // the session that it was asked about is over
+	p.channelDeadline = time.Time{}
+	if p.transport == nil {
 		return
 	}
-	c.doors.close(p.endpoint)
+	c.doors.revoke(p.endpoint)
 	if p.channel != nil {
 		p.channel.Close(bridge.StatusGoingAway, "the session ended")
 		p.channel = nil
 	}
-	defer p.leg.Close()
-	p.leg, p.media, p.earlyTypes = nil, nil, nil
+	defer p.transport.Close()
+	p.transport, p.media, p.earlyTypes = nil, nil, nil
 	c.applySFU(now, c.sfu.Leave(now, p.endpoint))
 	if len(p.sources) > 0 {
 		p.sources = nil
@@ -136,8 +136,8 @@ func (c *Conference) closeMedia(now time.Time, p *participant) {
 	}
 }
 
-// afterLeg is how long a new session waits when a leg has closed: a client that leaves may close its media first.
-const afterLeg = 2 * time.Second
+// reinviteDelay is how long a new session waits when a leg has closed: a client that leaves may close its media first.
+const reinviteDelay = 2 * time.Second
 
 // legClosed replaces a leg that died under a participant who is still there.
 func (c *Conference) legClosed(now time.Time, r *receiver, reason error) {
@@ -146,9 +146,9 @@ func (c *Conference) legClosed(now time.Time, r *receiver, reason error) {
 		return
 	}
 	c.log.Info("leg closed", "participant", p.endpoint, "reason", reason)
-	p.lost = r
+	p.closedMedia = r
 	c.endMedia(now, p, "connectivity-error")
-	p.inviteAt = now.Add(afterLeg)
+	p.inviteAt = now.Add(reinviteDelay)
 }
 
 func (c *Conference) applyFocus(now time.Time, p *participant, effects []focus.Effect) {
@@ -157,7 +157,7 @@ func (c *Conference) applyFocus(now time.Time, p *participant, effects []focus.E
 		case focus.Send:
 			p.session.Send(e.Stanza)
 		case focus.Features:
-			p.ready = true
+			p.featuresKnown = true
 			c.headcount(now)
 		case focus.Accepted:
 			c.accepted(now, p, e)
@@ -169,7 +169,7 @@ func (c *Conference) applyFocus(now time.Time, p *participant, effects []focus.E
 			c.log.Info("session terminated", "participant", p.endpoint, "restart", e.Restart, "reason", e.Reason)
 			p.failed = false
 			if e.Reason == "connectivity-error" && p.media != nil {
-				c.fail(p, p.media.lostMedia())
+				c.fail(p, p.media.failure())
 			}
 			c.closeMedia(now, p)
 			p.ended = !e.Restart
@@ -199,10 +199,10 @@ func (c *Conference) applyFocus(now time.Time, p *participant, effects []focus.E
 		case focus.ICERestart:
 			c.rooms.cfg.Renew(c.jid, p.endpoint)
 		case focus.ICERestarted:
-			p.answer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd})
+			p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd})
 		case focus.ICEFailed:
-			if p.media != nil && !p.media.complained { // some clients say it again and again
-				p.media.complained = true
+			if p.media != nil && !p.media.iceFailureLogged { // some clients say it again and again
+				p.media.iceFailureLogged = true
 				c.log.Info("client says that ice failed", "participant", p.endpoint)
 			}
 		}
@@ -210,12 +210,12 @@ func (c *Conference) applyFocus(now time.Time, p *participant, effects []focus.E
 }
 
 func (c *Conference) accepted(now time.Time, p *participant, e focus.Accepted) {
-	if p.leg == nil {
+	if p.transport == nil {
 		p.setSources(e.Sources)
-		p.answer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd, Fingerprint: e.Fingerprint})
+		p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd, Fingerprint: e.Fingerprint})
 		return
 	}
-	if err := p.leg.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); err != nil {
+	if err := p.transport.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); err != nil {
 		c.log.Warn("session-accept refused", "participant", p.endpoint, "error", err)
 		c.fail(p, Refused)
 		c.endMedia(now, p, "failed-transport")

@@ -13,22 +13,22 @@ import (
 )
 
 const (
-	// replanEvery is how often routes follow link quality and the holders. A link that fails is acted on at once.
-	replanEvery = 500 * time.Millisecond
-	// maxHandOff is how long a room without participants goes on relaying while its subscribers move elsewhere.
-	maxHandOff = 5 * time.Second
+	// rerouteInterval is how often routes follow link quality and the holders. A link that fails is acted on at once.
+	rerouteInterval = 500 * time.Millisecond
+	// handOffTimeout is how long a room without participants goes on relaying while its subscribers move elsewhere.
+	handOffTimeout = 5 * time.Second
 )
 
 // routing is the current plan of an exchange.
 type routing struct {
-	planner *route.Planner
-	plans   map[identity.Name][]route.Route // by origin, since the last reroute
-	due     time.Time                       // of the next reroute
-	speaker room.EndpointID
-	emptied time.Time // since when this node has no participants
+	planner     *route.Planner
+	plans       map[identity.Name][]route.Route // by origin, since the last reroute
+	nextReroute time.Time                       // of the next reroute
+	speaker     room.EndpointID
+	emptySince  time.Time // since when this node has no participants
 }
 
-func (r *routing) invalidate() { r.due = time.Time{} }
+func (r *routing) invalidate() { r.nextReroute = time.Time{} }
 
 // occupied implements cast.
 func (c *Conference) occupied() []identity.Name {
@@ -46,7 +46,7 @@ func (c *Conference) occupied() []identity.Name {
 
 // routes returns the routes from an origin, the preferred one first.
 func (x *exchange) routes(origin identity.Name) []route.Route {
-	if x.carried != nil { // these subscriptions travel with their participant, over the direct link
+	if x.captured != nil { // these subscriptions travel with their participant, over the direct link
 		return []route.Route{{}}
 	}
 	routes, planned := x.routing.plans[origin]
@@ -67,29 +67,29 @@ func (x *exchange) reroute(now time.Time) {
 	clear(x.routing.plans)
 	x.routing.planner.Retain(holders)
 	x.watchLinks(now)
-	x.applyPulls(x.pulls.Reroute(now, x.routes))
-	sends, changes := x.pulls.Recheck()
+	x.applySubscriptions(x.subscriptions.Reroute(now, x.routes))
+	sends, changes := x.subscriptions.Recheck()
 	expired, more := x.serving.Expire(now)
-	x.tellSubscribers(now, append(sends, expired...), append(changes, more...))
+	x.notifySubscribers(now, append(sends, expired...), append(changes, more...))
 	x.armBackups(holders)
-	x.routing.due = now.Add(replanEvery)
+	x.routing.nextReroute = now.Add(rerouteInterval)
 }
 
 // watchLinks moves the subscriptions of failed links to their backups, and back.
 func (x *exchange) watchLinks(now time.Time) {
 	for node, r := range x.relays {
 		up, rtt := x.mesh.Direct(node), x.mesh.RTT(node)
-		for _, h := range r.mine {
+		for _, h := range r.hops {
 			h.setLink(now, up, rtt)
 		}
 	}
-	for _, h := range x.flows {
+	for _, h := range x.inbound {
 		h.setLink(now, x.mesh.Direct(h.peer), 0)
 	}
 }
 
 func (x *exchange) armBackups(holders []identity.Name) {
-	if len(x.flows) == 0 {
+	if len(x.inbound) == 0 {
 		return
 	}
 	type choice struct {
@@ -97,7 +97,7 @@ func (x *exchange) armBackups(holders []identity.Name) {
 		current, via     identity.Name
 	}
 	var made []choice // most sources of an origin get the same answer
-	x.applyPulls(x.pulls.Arm(func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name {
+	x.applySubscriptions(x.subscriptions.Arm(func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name {
 		c := choice{path: path, downstream: x.serving.Subscribers(source), current: current}
 		for _, o := range made {
 			if o.current == current && slices.Equal(o.path, path) && slices.Equal(o.downstream, c.downstream) {
@@ -113,29 +113,29 @@ func (x *exchange) armBackups(holders []identity.Name) {
 	}))
 }
 
-// armed takes the backup that a peer names for its subscription.
-func (x *exchange) armed(from identity.Name, f wire.Backup) error {
+// handleBackup takes the backup that a peer names for its subscription.
+func (x *exchange) handleBackup(from identity.Name, f wire.Backup) error {
 	if f.Via == from || f.Via == x.self {
 		return fmt.Errorf("arm subscription %d of %s: the backup is one of its ends", f.Sub, from)
 	}
 	r := x.relays[from]
-	if r == nil || r.mine[f.Sub] == nil {
+	if r == nil || r.hops[f.Sub] == nil {
 		return nil // ended meanwhile
 	}
 	if !x.mayForward(f.Via) {
 		f.Via = ""
 	}
-	r.mine[f.Sub].arm(f.Via)
+	r.hops[f.Sub].arm(f.Via)
 	if f.Via != "" {
 		x.mesh.Prime(f.Via, from)
 	}
 	return nil
 }
 
-// disarm ends the backups of a participant's sources through the node that has become their origin.
-func (x *exchange) disarm(endpoint room.EndpointID, origin identity.Name) {
+// disarmBackups ends the backups of a participant's sources through the node that has become their origin.
+func (x *exchange) disarmBackups(endpoint room.EndpointID, origin identity.Name) {
 	for _, r := range x.relays {
-		for _, h := range r.mine {
+		for _, h := range r.hops {
 			if h.source.Endpoint() == endpoint {
 				h.disarm(origin)
 			}
@@ -149,17 +149,17 @@ func (x *exchange) mayForward(via identity.Name) (allowed bool) {
 	return allowed
 }
 
-// routed takes the path of a subscription at an ingress. The backup must stay off that path.
-func (x *exchange) routed(from identity.Name, f wire.Routed) error {
+// handleRouted takes the path of a subscription at an ingress. The backup must stay off that path.
+func (x *exchange) handleRouted(from identity.Name, f wire.Routed) error {
 	x.routing.invalidate()
-	return x.pulls.Routed(from, f)
+	return x.subscriptions.Routed(from, f)
 }
 
 // setSpeaker has the dominant speaker's audio sent through the backups too.
 func (x *exchange) setSpeaker(speaker room.EndpointID) {
 	x.routing.speaker = speaker
 	for _, r := range x.relays {
-		for _, h := range r.mine {
+		for _, h := range r.hops {
 			h.setRedundant(x.routing.redundant(h.source))
 		}
 	}
@@ -169,9 +169,9 @@ func (r *routing) redundant(source room.SourceName) bool {
 	return source.Kind() == room.Audio && source.Endpoint() == r.speaker
 }
 
-// reverse prepares a subscription at a peer that gets the source from here. If this node receives nothing any more,
+// prepareReversal prepares a subscription at a peer that gets the source from here. If this node receives nothing any more,
 // the peer loses nothing by being dropped, and can then accept at once.
-func (x *exchange) reverse(peer identity.Name, source room.SourceName) {
+func (x *exchange) prepareReversal(peer identity.Name, source room.SourceName) {
 	if _, serves := x.serving.Sub(peer, source); !serves {
 		return
 	}
@@ -181,13 +181,13 @@ func (x *exchange) reverse(peer identity.Name, source room.SourceName) {
 		}
 	}
 	ends, changes := x.serving.Revoke(peer, source)
-	x.tellSubscribers(time.Now(), ends, changes)
+	x.notifySubscribers(time.Now(), ends, changes)
 }
 
-func (x *exchange) tellSubscribers(now time.Time, sends []route.Send, changes []route.Pull) {
+func (x *exchange) notifySubscribers(now time.Time, sends []route.Send, changes []route.Pull) {
 	for _, s := range sends {
 		if f, ended := s.Frame.(wire.Subscribed); ended {
-			x.unserve(s.To, f.Sub)
+			x.closeOutbound(s.To, f.Sub)
 		}
 		x.mesh.Send(s.To, s.Frame)
 	}
@@ -196,11 +196,11 @@ func (x *exchange) tellSubscribers(now time.Time, sends []route.Send, changes []
 
 // AwaitHandOff returns when no other node uses this one as its relay or ingress, after five seconds at the latest.
 func (r *Rooms) AwaitHandOff(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, maxHandOff)
+	ctx, cancel := context.WithTimeout(ctx, handOffTimeout)
 	defer cancel()
 	for slices.ContainsFunc(r.Reports(ctx), func(room Report) bool { return room.Relaying }) {
 		select {
-		case <-time.After(tick):
+		case <-time.After(tickInterval):
 		case <-ctx.Done():
 			return
 		}
@@ -210,11 +210,11 @@ func (r *Rooms) AwaitHandOff(ctx context.Context) {
 // handingOff reports whether an empty room must stay open for the peers that it relays to.
 func (x *exchange) handingOff(now time.Time, empty bool) bool {
 	if !empty {
-		x.routing.emptied = time.Time{}
+		x.routing.emptySince = time.Time{}
 		return false
 	}
-	if x.routing.emptied.IsZero() {
-		x.routing.emptied = now
+	if x.routing.emptySince.IsZero() {
+		x.routing.emptySince = now
 	}
-	return len(x.flows) > 0 && x.serving.Relaying() && now.Sub(x.routing.emptied) < maxHandOff
+	return len(x.inbound) > 0 && x.serving.Relaying() && now.Sub(x.routing.emptySince) < handOffTimeout
 }

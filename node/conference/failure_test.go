@@ -27,8 +27,8 @@ func TestWithoutMedia(t *testing.T) {
 			t.Errorf("%d who are alone count", got)
 		}
 		b.join()
-		r.leg(b).dark.Store(true)
-		wait(connectTime - time.Second)
+		r.transport(b).dark.Store(true)
+		wait(mediaConnectTimeout - time.Second)
 		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d count before their time", got)
 		}
@@ -59,16 +59,16 @@ func TestFailures(t *testing.T) {
 	}{
 		"the client leaves": {func(_ *rig, c *client) { c.terminate("success") }, Failures{}},
 		"a page closes its media, and leaves": {func(r *rig, c *client) {
-			r.leg(c).to.Connected()
-			r.leg(c).to.Closed(errors.New("close notify"))
-			wait(afterLeg / 2)
+			r.transport(c).to.Connected()
+			r.transport(c).to.Closed(errors.New("close notify"))
+			wait(reinviteDelay / 2)
 			r.router.Closed(c, true)
 		}, Failures{}},
-		"media broke":             {func(r *rig, c *client) { r.leg(c).to.Connected(); r.leg(c).to.Closed(errors.New("silent")) }, Failures{Broken: 1}},
-		"no media ever came":      {func(r *rig, c *client) { r.leg(c).to.Closed(errors.New("silent")) }, Failures{Unreachable: 1}},
-		"the device sleeps":       {func(r *rig, c *client) { r.router.Suspended(c); r.leg(c).to.Closed(errors.New("silent")) }, Failures{}},
+		"media broke":             {func(r *rig, c *client) { r.transport(c).to.Connected(); r.transport(c).to.Closed(errors.New("silent")) }, Failures{Broken: 1}},
+		"no media ever came":      {func(r *rig, c *client) { r.transport(c).to.Closed(errors.New("silent")) }, Failures{Unreachable: 1}},
+		"the device sleeps":       {func(r *rig, c *client) { r.router.Suspended(c); r.transport(c).to.Closed(errors.New("silent")) }, Failures{}},
 		"the client gets no way":  {func(_ *rig, c *client) { c.terminate("connectivity-error") }, Failures{Unreachable: 1}},
-		"the client lost its way": {func(r *rig, c *client) { r.leg(c).to.Connected(); c.terminate("connectivity-error") }, Failures{Broken: 1}},
+		"the client lost its way": {func(r *rig, c *client) { r.transport(c).to.Connected(); c.terminate("connectivity-error") }, Failures{Broken: 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {
@@ -77,7 +77,7 @@ func TestFailures(t *testing.T) {
 				b.join()
 				wait(time.Second)
 				c.end(r, b)
-				wait(2 * afterLeg)
+				wait(2 * reinviteDelay)
 				if got := r.rooms.UnreachableStreak(); got != int(c.want[Unreachable]) {
 					t.Errorf("%d in vain", got)
 				}

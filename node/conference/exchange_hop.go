@@ -20,26 +20,26 @@ const replayMargin = 120 * time.Millisecond
 // hop is either end of a subscription: it sends over the direct link, through a transit node, or through the backup.
 // Any goroutine may call it.
 type hop struct {
-	mesh    Mesh
-	peer    identity.Name
-	sub     uint32
-	source  room.SourceName
-	transit identity.Name // carries everything, if set
-	heard   atomic.Bool   // the upstream has sent something
+	mesh       Mesh
+	peer       identity.Name
+	sub        uint32
+	source     room.SourceName
+	transit    identity.Name // carries everything, if set
+	delivering atomic.Bool   // the upstream has sent something
 
 	mu        sync.Mutex
 	backup    identity.Name
-	down      bool // the direct link
+	linkDown  bool // the direct link
 	barred    bool // a node on the hop may not carry the room any more
 	redundant bool // media takes the link and the backup
 	sent      replay.Buffer
 }
 
 // Through implements mesh.TransitSink.
-func (i *inlet) Through(via identity.Name) mesh.Sink { return i.admit(via, i) }
+func (i *mediaSink) Through(via identity.Name) mesh.Sink { return i.admit(via, i) }
 
 // Through implements mesh.TransitSink.
-func (o *outlet) Through(via identity.Name) mesh.Sink { return o.admit(via, o) }
+func (o *feedbackSink) Through(via identity.Name) mesh.Sink { return o.admit(via, o) }
 
 func (h *hop) admit(via identity.Name, to mesh.Sink) mesh.Sink {
 	h.mu.Lock()
@@ -60,7 +60,7 @@ func (h *hop) arm(backup identity.Name) {
 func (h *hop) disarm(backup identity.Name) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.backup == backup && !h.down {
+	if h.backup == backup && !h.linkDown {
 		h.backup = ""
 	}
 }
@@ -69,7 +69,7 @@ func (h *hop) disarm(backup identity.Name) {
 func (h *hop) broken() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.down && h.via() == ""
+	return h.linkDown && h.via() == ""
 }
 
 func (h *hop) setRedundant(on bool) {
@@ -82,8 +82,8 @@ func (h *hop) setRedundant(on bool) {
 func (h *hop) setLink(now time.Time, up bool, rtt time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	fails := !up && !h.down
-	h.down = !up
+	fails := !up && !h.linkDown
+	h.linkDown = !up
 	if !fails || h.backup == "" {
 		return
 	}
@@ -94,7 +94,7 @@ func (h *hop) setLink(now time.Time, up bool, rtt time.Duration) {
 
 // via returns the node that packets go through, "" for the direct link. The lock is held.
 func (h *hop) via() identity.Name {
-	if h.transit == "" && h.down {
+	if h.transit == "" && h.linkDown {
 		return h.backup
 	}
 	return h.transit
@@ -103,7 +103,7 @@ func (h *hop) via() identity.Name {
 // nextHop returns the node whose link carries what is sent to the peer.
 func (r *relay) nextHop() identity.Name {
 	var next identity.Name
-	for _, h := range r.mine {
+	for _, h := range r.hops {
 		h.mu.Lock()
 		if !h.barred {
 			next = max(next, h.via())

@@ -29,8 +29,8 @@ type Released struct {
 	Subscriptions []wire.Pull
 }
 
-// release is a request of [Rooms.Release] under way.
-type release struct {
+// releaseRequest is a request of [Rooms.Release] under way.
+type releaseRequest struct {
 	endpoints []room.EndpointID
 	to        identity.Name // where they go, "": not known
 	done      chan<- releaseResult
@@ -41,7 +41,7 @@ type releaseResult struct {
 	err      error
 }
 
-func (r *release) wants(e room.EndpointID) bool { return slices.Contains(r.endpoints, e) }
+func (r *releaseRequest) includes(e room.EndpointID) bool { return slices.Contains(r.endpoints, e) }
 
 // Release takes participants out of a room, all at one moment: first nothing of theirs is taken in any more, then what
 // they are sent ends, then their state is read. Nobody is told. A media session that is not connected yet ends: it begins anew where
@@ -62,7 +62,7 @@ func (r *Rooms) HandOver(ctx context.Context, jid string, endpoint room.Endpoint
 
 func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.EndpointID, to identity.Name) ([]Released, error) {
 	done := make(chan releaseResult, 1)
-	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { c.release(now, &release{endpoints, to, done}) })
+	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { c.release(now, &releaseRequest{endpoints, to, done}) })
 	if err != nil {
 		return nil, fmt.Errorf("release participants: %w", err)
 	}
@@ -87,7 +87,7 @@ func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.Endpoi
 
 // callOff ends a request that was not carried out yet.
 func (c *Conference) callOff(done chan<- releaseResult, why error) {
-	c.releases = slices.DeleteFunc(c.releases, func(r *release) bool {
+	c.releases = slices.DeleteFunc(c.releases, func(r *releaseRequest) bool {
 		if r.done != done {
 			return false
 		}
@@ -96,54 +96,54 @@ func (c *Conference) callOff(done chan<- releaseResult, why error) {
 	})
 }
 
-// exit is the way out of a participant whose leg is being opened: nothing leaves before there is one.
-type exit struct{ leg atomic.Pointer[Transport] }
+// deferredEgress is the way out of a participant whose leg is being opened: nothing leaves before there is one.
+type deferredEgress struct{ transport atomic.Pointer[Transport] }
 
-var errNoLeg = errors.New("the leg is being opened")
+var errNoTransport = errors.New("the leg is being opened")
 
-func (e *exit) Buffer() []byte {
-	if leg := e.leg.Load(); leg != nil {
+func (e *deferredEgress) Buffer() []byte {
+	if leg := e.transport.Load(); leg != nil {
 		return (*leg).Buffer()
 	}
 	return make([]byte, 0, 2048)
 }
 
-func (e *exit) SendRTP(packets ...[]byte) error {
-	if leg := e.leg.Load(); leg != nil {
+func (e *deferredEgress) SendRTP(packets ...[]byte) error {
+	if leg := e.transport.Load(); leg != nil {
 		return (*leg).SendRTP(packets...)
 	}
-	return errNoLeg
+	return errNoTransport
 }
 
-func (e *exit) Repeat(now time.Time, packet []byte, after []time.Duration, keep *[]byte) error {
-	if leg := e.leg.Load(); leg != nil {
+func (e *deferredEgress) Repeat(now time.Time, packet []byte, after []time.Duration, keep *[]byte) error {
+	if leg := e.transport.Load(); leg != nil {
 		return (*leg).Repeat(now, packet, after, keep)
 	}
-	return errNoLeg
+	return errNoTransport
 }
 
-func (e *exit) Resend(sealed []byte) error {
-	if leg := e.leg.Load(); leg != nil {
+func (e *deferredEgress) Resend(sealed []byte) error {
+	if leg := e.transport.Load(); leg != nil {
 		return (*leg).Resend(sealed)
 	}
-	return errNoLeg
+	return errNoTransport
 }
 
-func (e *exit) SendRTCP(compound []byte) error {
-	if leg := e.leg.Load(); leg != nil {
+func (e *deferredEgress) SendRTCP(compound []byte) error {
+	if leg := e.transport.Load(); leg != nil {
 		return (*leg).SendRTCP(compound)
 	}
-	return errNoLeg
+	return errNoTransport
 }
 
-func (c *Conference) release(now time.Time, r *release) {
+func (c *Conference) release(now time.Time, r *releaseRequest) {
 	for _, e := range r.endpoints {
 		p := c.byEndpoint[e]
 		if p == nil {
 			r.done <- releaseResult{err: fmt.Errorf("release %s: no such participant", e)}
 			return
 		}
-		if p.leg != nil && !p.focus.Active() {
+		if p.transport != nil && !p.focus.Active() {
 			c.closeMedia(now, p)
 		}
 		if p.suspendedAt.IsZero() {
@@ -156,7 +156,7 @@ func (c *Conference) release(now time.Time, r *release) {
 
 // tryRelease carries out the requests whose streams are all suspended: then every stanza that was counted is applied.
 func (c *Conference) tryRelease(now time.Time) {
-	c.releases = slices.DeleteFunc(c.releases, func(r *release) bool {
+	c.releases = slices.DeleteFunc(c.releases, func(r *releaseRequest) bool {
 		var going []*participant
 		for _, e := range r.endpoints {
 			p := c.byEndpoint[e]
@@ -177,35 +177,35 @@ func (c *Conference) tryRelease(now time.Time) {
 
 func (c *Conference) export(now time.Time, going []*participant, to identity.Name) ([]Released, error) {
 	for _, p := range going {
-		if p.leg != nil {
-			p.leg.Hold()
+		if p.transport != nil {
+			p.transport.Hold()
 		}
 	}
 	var out []Released
 	for _, p := range going {
 		value := &session.Participant{Room: c.jid, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
 		value.Occupancy, _ = c.occupancy(p)
-		if p.leg != nil {
+		if p.transport != nil {
 			value.Forwarding = p.media.Export()
 			var err error
-			if value.Media, err = p.leg.Export(); err != nil { // the handshake was under way
+			if value.Media, err = p.transport.Export(); err != nil { // the handshake was under way
 				c.log.Info("release without media", "participant", p.endpoint, "error", err)
-				p.leg.Close()
-				p.leg = nil
+				p.transport.Close()
+				p.transport = nil
 			}
 		} else {
-			value.Forwarding.Constraints = p.wants.constraints().Raw
+			value.Forwarding.Constraints = p.preferences.constraints().Raw
 		}
-		value.Jingle.Sources, value.Forwarding.AudioSubscription = p.complete(value.Jingle.Sources), p.wants.audioSubscription()
+		value.Jingle.Sources, value.Forwarding.AudioSubscription = p.completeSources(value.Jingle.Sources), p.preferences.audioSubscription()
 		value.Stream = p.session.Export()
-		out = append(out, Released{Participant: value, Transport: p.leg})
+		out = append(out, Released{Participant: value, Transport: p.transport})
 	}
 	for i, p := range going {
-		c.doors.close(p.endpoint)
+		c.doors.revoke(p.endpoint)
 		if p.channel != nil {
 			p.channel.Close(bridge.StatusNormal, "the session moves")
 		}
-		p.leg = nil
+		p.transport = nil
 		if to != "" {
 			c.depart(now, p, to, &out[i])
 			continue
@@ -238,7 +238,7 @@ type Arrival struct {
 // may be given what the clients send.
 func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error {
 	done := make(chan error, 1)
-	var arrive letter
+	var arrive event
 	arrive = func(c *Conference, now time.Time) {
 		if !c.hold(arrive) {
 			done <- c.adopt(now, arrivals)
@@ -273,7 +273,7 @@ func (c *Conference) adopt(now time.Time, arrivals []Arrival) error {
 		if p == nil {
 			continue
 		}
-		if p.leg != nil {
+		if p.transport != nil {
 			c.applySFU(now, c.sfu.SetSources(now, p.endpoint, a.Participant.Jingle.Sources))
 			p.sources = a.Participant.Jingle.Sources
 		}
@@ -281,8 +281,8 @@ func (c *Conference) adopt(now time.Time, arrivals []Arrival) error {
 	}
 	c.register()
 	for _, a := range arrivals {
-		if p := c.byEndpoint[a.Participant.Endpoint]; p != nil && p.leg != nil {
-			c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.wants.constraints()))
+		if p := c.byEndpoint[a.Participant.Endpoint]; p != nil && p.transport != nil {
+			c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
 			c.subscribeAudio(now, p)
 		}
 	}
@@ -320,28 +320,28 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 	}
 	if r := c.remotes[v.Endpoint]; r != nil { // it comes from there
 		delete(c.remotes, v.Endpoint)
-		c.doors.lead(v.Endpoint, "")
+		c.doors.setNode(v.Endpoint, "")
 		c.linger(now, r)
 	}
 	p := c.newParticipant(now, a.Session, o)
 	p.admitted = room.AdmittedUnder(now, v.Occupancy.Passed)
 	p.focus.Import(v.Jingle)
 	p.epoch, p.claim = epoch, claim
-	p.ready, p.suspendedAt = len(v.Jingle.Features) > 0, now
-	p.wants.restore(&v.Forwarding)
+	p.featuresKnown, p.suspendedAt = len(v.Jingle.Features) > 0, now
+	p.preferences.restore(&v.Forwarding)
 	if a.Open == nil {
 		c.applySFU(now, c.sfu.Leave(now, p.endpoint)) // of who was a Remote
 		c.settleIn(p)
-		if presence != nil && !p.ready {
+		if presence != nil && !p.featuresKnown {
 			c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
 		}
 		return nil
 	}
-	p.pwd = v.Jingle.BridgePwd
+	p.channelPassword = v.Jingle.BridgePwd
 	// The leg is alive from its first moment on: what it delivers meanwhile has somewhere to go.
-	var way exit
+	var way deferredEgress
 	r := &receiver{c: c, p: p, Participant: c.sfu.Import(now, p.endpoint, &way, !p.focus.Rewriting(), &v.Forwarding)}
-	r.flowed.Store(true)
+	r.everConnected.Store(true)
 	if a.AfterCrash {
 		r.MarkJumped()
 	}
@@ -354,10 +354,10 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 		}
 		return err
 	}
-	way.leg.Store(&leg)
-	p.leg, p.media = leg, r
+	way.transport.Store(&leg)
+	p.transport, p.media = leg, r
 	if a.AfterCrash && len(v.Forwarding.Constraints) > 0 { // it had a channel
-		p.channelAt = now.Add(channelTime)
+		p.channelDeadline = now.Add(channelReconnectTimeout)
 	}
 	if len(v.Media.LocalKey) > 0 && !a.AfterCrash {
 		r.Participant.Connected(now)
@@ -368,7 +368,7 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 		}
 	}
 	c.settleIn(p)
-	c.doors.open(p.endpoint, p.pwd)
+	c.doors.grant(p.endpoint, p.channelPassword)
 	c.restoreSignalled(now, p, a)
 	return nil
 }
@@ -377,5 +377,5 @@ func (c *Conference) adoptOne(now time.Time, a Arrival) error {
 func (c *Conference) settleIn(p *participant) {
 	c.empty = false
 	c.byJID[p.jid], c.byEndpoint[p.endpoint] = p, p
-	c.rooms.enter(p.jid, c)
+	c.rooms.addStream(p.jid, c)
 }
