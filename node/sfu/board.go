@@ -6,19 +6,19 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
 
-// mostSlots is the greatest number of slots of a kind.
-const mostSlots = 50
+// maxSlots is the greatest number of slots of a kind.
+const maxSlots = 50
 
-// board is the slots of one kind of a receiver in rewriting mode: who is where, and the SSRCs of the places.
-type board struct {
-	places allocate.Slots
-	slots  []*slot
-	dirty  bool // the map changed in a way that the places do not show
+// slotTable is the slots of one kind of a receiver in rewriting mode: who is where, and the SSRCs of the places.
+type slotTable struct {
+	assignment allocate.Slots
+	slots      []*slot
+	dirty      bool // the map changed in a way that the places do not show
 }
 
 // slot returns the slot that holds the source, nil when it has none.
-func (b *board) slot(name room.SourceName) *slot {
-	if i, ok := b.places.Index(name); ok {
+func (b *slotTable) slot(name room.SourceName) *slot {
+	if i, ok := b.assignment.Index(name); ok {
 		return b.slots[i]
 	}
 	return nil
@@ -26,37 +26,37 @@ func (b *board) slot(name room.SourceName) *slot {
 
 // newSlot makes a slot of a kind and tells the packet side.
 func (p *Participant) newSlot(k room.Kind) *slot {
-	s := &slot{down: &p.down, kind: k, ssrc: p.newSSRC(), rtxSeq: p.set.firstSeq()}
+	s := &slot{down: &p.down, kind: k, ssrc: p.newSSRC(), rtxSeq: p.settings.firstSeq()}
 	if k == room.Video {
 		s.rtx = p.newSSRC()
 	}
-	s.at.Store(none)
-	s.cap.Store(mostEncodings)
-	s.stream = *rewrite.New[origin](clockRate(k), p.set.firstSeq())
-	p.down.add(s)
+	s.currentLayer.Store(none)
+	s.maxLayer.Store(maxEncodings)
+	s.stream = *rewrite.New[origin](clockRate(k), p.settings.firstSeq())
+	p.down.addSlot(s)
 	return s
 }
 
 // slot returns the slot that holds a source.
 func (p *Participant) slot(name room.SourceName) *slot {
 	if p.plain {
-		return p.fixed[name]
+		return p.plainSlots[name]
 	}
-	return p.board(name.Kind()).slot(name)
+	return p.slotTable(name.Kind()).slot(name)
 }
 
-func (p *Participant) board(k room.Kind) *board {
+func (p *Participant) slotTable(k room.Kind) *slotTable {
 	if k == room.Audio {
 		return &p.audio
 	}
 	return &p.video
 }
 
-// mapped describes the slots of a board that hold a source.
-func (r *Room) mapped(b *board) []Mapping {
+// mappings describes the slots of a board that hold a source.
+func (r *Room) mappings(b *slotTable) []Mapping {
 	list := []Mapping{}
 	for i, s := range b.slots {
-		name := b.places.Source(i)
+		name := b.assignment.Source(i)
 		if name == "" {
 			continue
 		}
@@ -72,7 +72,7 @@ func (r *Room) mapped(b *board) []Mapping {
 // mapEffect tells p what its slots of a kind hold.
 func (r *Room) mapEffect(p *Participant, k room.Kind) Effect {
 	if k == room.Audio {
-		return AudioMap{p.id, r.mapped(&p.audio)}
+		return AudioMap{p.id, r.mappings(&p.audio)}
 	}
-	return VideoMap{p.id, r.mapped(&p.video)}
+	return VideoMap{p.id, r.mappings(&p.video)}
 }

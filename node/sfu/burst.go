@@ -6,111 +6,111 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// mostKept bounds what waits for the rest of its frame.
-const mostKept = 64
+// maxBatchPackets bounds what waits for the rest of its frame.
+const maxBatchPackets = 64
 
-// burst is the packets of a frame that is not whole yet. Who gets one packet of it soon gets the next: receiver by receiver
+// frameBatch is the packets of a frame that is not whole yet. Who gets one packet of it soon gets the next: receiver by receiver
 // costs less than packet by packet, since what is known of a receiver is seldom in a cache.
 //
 // Its lock is taken before any other and nowhere else.
-type burst struct {
-	mu    sync.Mutex
-	kept  []inbound
-	open  encodingSet // of which a frame is not whole
-	alone [1]inbound  // one that waits for nothing
-	out   [][]byte    // what goes to one receiver
+type frameBatch struct {
+	mu         sync.Mutex
+	packets    []inbound
+	incomplete layerMask  // of which a frame is not whole
+	single     [1]inbound // one that waits for nothing
+	out        [][]byte   // what goes to one receiver
 }
 
-// copies are where packets wait.
-var copies = sync.Pool{New: func() any { return new([2048]byte) }}
+// packetPool are where packets wait.
+var packetPool = sync.Pool{New: func() any { return new([2048]byte) }}
 
-// whole reports whether nothing of the frame of in is to come.
-func (in *inbound) whole() bool {
-	return in.header.Marker || in.header.PaddingOnly() || in.origin.layer.source.kind != room.Video
+// endsFrame reports whether nothing of the frame of in is to come.
+func (in *inbound) endsFrame() bool {
+	return in.header.Marker || in.header.PaddingOnly() || in.origin.encoding.source.kind != room.Video
 }
 
 // add sends what was kept and in when the frames that were begun are whole, or keeps in, of which the bytes are copied. Senders mix the
 // packets of their encodings. It reports whether something is kept.
-func (q *burst) add(in *inbound) (more bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.kept) > 0 && in.to != q.kept[0].to && in.origin.layer.source == q.kept[0].origin.layer.source {
-		q.flush() // its receivers are others now: what they get of the rest comes after
+func (batch *frameBatch) add(in *inbound) (more bool) {
+	batch.mu.Lock()
+	defer batch.mu.Unlock()
+	if len(batch.packets) > 0 && in.table != batch.packets[0].table && in.origin.encoding.source == batch.packets[0].origin.encoding.source {
+		batch.flush() // its receivers are others now: what they get of the rest comes after
 	}
-	if in.late || len(q.kept) > 0 && in.to != q.kept[0].to {
-		q.single(in) // another source's must not wait
-		return len(q.kept) > 0
+	if in.late || len(batch.packets) > 0 && in.table != batch.packets[0].table {
+		batch.deliverOne(in) // another source's must not wait
+		return len(batch.packets) > 0
 	}
-	if encoding := encodingSet(0).with(in.origin.layer.index); in.whole() {
-		q.open &^= encoding
+	if bit := layerMask(0).with(in.origin.encoding.index); in.endsFrame() {
+		batch.incomplete &^= bit
 	} else {
-		q.open |= encoding
+		batch.incomplete |= bit
 	}
 	switch {
-	case q.open == 0 && len(q.kept) == 0:
-		q.single(in)
-	case q.open != 0 && len(in.bytes) <= 2048 && len(q.kept) < mostKept-1:
-		in.copy = copies.Get().(*[2048]byte)
+	case batch.incomplete == 0 && len(batch.packets) == 0:
+		batch.deliverOne(in)
+	case batch.incomplete != 0 && len(in.bytes) <= 2048 && len(batch.packets) < maxBatchPackets-1:
+		in.copy = packetPool.Get().(*[2048]byte)
 		in.bytes = in.copy[:copy(in.copy[:], in.bytes)]
-		q.kept = append(q.kept, *in)
+		batch.packets = append(batch.packets, *in)
 	default:
-		q.kept = append(q.kept, *in)
-		q.flush()
+		batch.packets = append(batch.packets, *in)
+		batch.flush()
 	}
-	return len(q.kept) > 0
+	return len(batch.packets) > 0
 }
 
-// waits reports whether something is kept.
-func (q *burst) waits() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return len(q.kept) > 0
+// hasPending reports whether something is kept.
+func (batch *frameBatch) hasPending() bool {
+	batch.mu.Lock()
+	defer batch.mu.Unlock()
+	return len(batch.packets) > 0
 }
 
-// pass sends in at once.
-func (q *burst) pass(in *inbound) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.single(in)
+// forwardNow sends in at once.
+func (batch *frameBatch) forwardNow(in *inbound) {
+	batch.mu.Lock()
+	defer batch.mu.Unlock()
+	batch.deliverOne(in)
 }
 
-func (q *burst) single(in *inbound) {
-	q.alone[0] = *in
-	q.deliver(q.alone[:])
-	q.alone[0] = inbound{}
+func (batch *frameBatch) deliverOne(in *inbound) {
+	batch.single[0] = *in
+	batch.deliver(batch.single[:])
+	batch.single[0] = inbound{}
 }
 
 // flush sends what was kept.
-func (q *burst) flush() {
-	q.deliver(q.kept)
-	for i := range q.kept {
-		if c := q.kept[i].copy; c != nil {
-			copies.Put(c)
+func (batch *frameBatch) flush() {
+	batch.deliver(batch.packets)
+	for i := range batch.packets {
+		if c := batch.packets[i].copy; c != nil {
+			packetPool.Put(c)
 		}
 	}
-	clear(q.kept)
-	q.kept, q.open = q.kept[:0], 0
+	clear(batch.packets)
+	batch.packets, batch.incomplete = batch.packets[:0], 0
 }
 
 // deliver sends packets that go the same way.
-func (q *burst) deliver(packets []inbound) {
+func (batch *frameBatch) deliver(packets []inbound) {
 	if len(packets) == 0 {
 		return
 	}
-	t := packets[0].to
-	var sent encodingSet
+	t := packets[0].table
+	var layers layerMask
 	for i := range packets {
-		sent |= packets[i].rungs
+		layers |= packets[i].layers
 	}
 	for i := range t.targets {
 		to := &t.targets[i]
-		if takes := to.takes(); takes&sent != 0 {
-			q.out = to.down.forward(to.slot, takes, packets, q.out[:0])
+		if mask := to.layerMask(); mask&layers != 0 {
+			batch.out = to.down.forward(to.slot, mask, packets, batch.out[:0])
 		}
 	}
-	for _, p := range t.pulls {
+	for _, sub := range t.subscriptions {
 		for i := range packets {
-			p.forward(&packets[i])
+			sub.forward(&packets[i])
 		}
 	}
 }

@@ -69,10 +69,10 @@ func TestAFrameGoesToEachReceiverAtOnce(t *testing.T) {
 	next += 2
 	a.Participant.Flush()
 	expect("nothing waits", 0)
-	large := frameOf(a, mostKept+10, false)
-	send(large[:mostKept]...)
-	expect("a large frame", mostKept)
-	send(large[mostKept:]...)
+	large := frameOf(a, maxBatchPackets+10, false)
+	send(large[:maxBatchPackets]...)
+	expect("a large frame", maxBatchPackets)
+	send(large[maxBatchPackets:]...)
 	expect("its rest", 10)
 }
 

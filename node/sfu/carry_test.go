@@ -252,7 +252,7 @@ func TestSenderReportsGoOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	y.Feedback(a.mic(), 0, b, r.now)
-	if d := y.roundTrip(); d < 99*time.Millisecond || d > 101*time.Millisecond {
+	if d := y.rttOrDefault(); d < 99*time.Millisecond || d > 101*time.Millisecond {
 		t.Errorf("round trip %v, want 100 ms", d)
 	}
 }

@@ -6,63 +6,63 @@ import (
 )
 
 const (
-	conditionEvery = 10 * time.Second
-	easyEvery      = 30 * time.Second // the same, while a line has room for all that is wanted: clients keep what they were told
-	conditionCheck = time.Second      // while a line has no room for all that is wanted
+	statusInterval              = 10 * time.Second
+	unconstrainedStatusInterval = 30 * time.Second // the same, while a line has room for all that is wanted: clients keep what they were told
+	statusCheckInterval         = time.Second      // while a line has no room for all that is wanted
 )
 
-// outlook is what a receiver was told of its line.
-type outlook struct {
-	told *DownlinkStatus // nil while the line has room for all that is wanted
-	at   stamp           // when it was told last, 0 never
-	due  stamp           // when to look again
+// statusState is what a receiver was told of its line.
+type statusState struct {
+	lastSent  *DownlinkStatus // nil while the line has room for all that is wanted
+	sentAt    instant         // when it was told last, 0 never
+	nextCheck instant         // when to look again
 }
 
-// conditions tells receivers how their lines do: when other pictures suffer from it than before, and every now and then.
-func (r *Room) conditions(fx []Effect, now time.Time) []Effect {
+// sendDownlinkStatuses tells receivers how their lines do: when other pictures suffer from it than before, and every now and then.
+func (r *Room) sendDownlinkStatuses(fx []Effect, now time.Time) []Effect {
 	for _, p := range r.list {
-		o := &p.outlook
-		if p.away() || stampOf(now) < o.due {
+		state := &p.status
+		if p.isRemote() || instantOf(now) < state.nextCheck {
 			continue
 		}
-		o.due = stampOf(now.Add(conditionCheck))
-		if !p.down.up() {
+		state.nextCheck = instantOf(now.Add(statusCheckInterval))
+		if !p.down.canSend() {
 			continue
 		}
-		c := p.condition()
-		every := conditionEvery
-		if c.easy() {
-			every = easyEvery
+		status := p.downlinkStatus()
+		interval := statusInterval
+		if status.unconstrained() {
+			interval = unconstrainedStatusInterval
 		}
-		if !c.same(o.told) || o.at == 0 || o.at.age(now) >= every {
-			o.told, o.at = nil, stampOf(now)
-			if !c.easy() {
-				o.told = &c
+		if !status.sameSources(state.lastSent) || state.sentAt == 0 || state.sentAt.age(now) >= interval {
+			state.lastSent, state.sentAt = nil, instantOf(now)
+			if !status.unconstrained() {
+				state.lastSent = &status
 			}
-			fx = append(fx, c)
+			fx = append(fx, status)
 		}
-		if c.easy() {
-			o.due = stampOf(o.at.time().Add(every))
+		if status.unconstrained() {
+			state.nextCheck = instantOf(state.sentAt.time().Add(interval))
 		}
 	}
 	return fx
 }
 
-// easy reports whether the line has room for all that is wanted.
-func (c *DownlinkStatus) easy() bool { return len(c.Reduced)+len(c.Suspended) == 0 }
+// unconstrained reports whether the line has room for all that is wanted.
+func (c *DownlinkStatus) unconstrained() bool { return len(c.Reduced)+len(c.Suspended) == 0 }
 
-// same reports whether the same pictures suffer as in told, none when that is nil.
-func (c *DownlinkStatus) same(told *DownlinkStatus) bool {
-	if told == nil {
-		return c.easy()
+// sameSources reports whether the same pictures suffer as in told, none when that is nil.
+func (c *DownlinkStatus) sameSources(last *DownlinkStatus) bool {
+	if last == nil {
+		return c.unconstrained()
 	}
-	return slices.Equal(c.Reduced, told.Reduced) && slices.Equal(c.Suspended, told.Suspended)
+	return slices.Equal(c.Reduced, last.Reduced) && slices.Equal(c.Suspended, last.Suspended)
 }
 
-// condition returns how the line to p does.
-func (p *Participant) condition() DownlinkStatus {
+// downlinkStatus returns how the line to p does.
+func (p *Participant) downlinkStatus() DownlinkStatus {
 	c := DownlinkStatus{To: p.id}
-	withLock(&p.down.mu, func() { c.Estimate = int(p.down.line.Estimate()) })
+	withLock(&p.down.mu, func() { c.Estimate = int(p.down.estimator.Estimate()) })
 	for _, w := range p.wanted {
 		s := p.slot(w.source.name)
 		switch {
@@ -80,17 +80,17 @@ func (p *Participant) condition() DownlinkStatus {
 
 // suspended reports whether the downlink, or a link on the way, has no room for any layer of what s holds.
 func (s *slot) suspended() bool {
-	return s.cap.Load() == none && s.lowest() != none || s.source.ladder.Load().shed.has(0)
+	return s.maxLayer.Load() == none && s.lowestLayer() != none || s.source.layerSet.Load().shed.has(0)
 }
 
 // reduced reports whether one of them has no room for the layer that is wanted.
 func (s *slot) reduced() bool {
-	l := s.source.ladder.Load()
-	return s.aim() < s.goalOf(mostEncodings) || l.shed.has(l.ceiling(int(s.height.Load())))
+	l := s.source.layerSet.Load()
+	return s.targetLayer() < s.layerUnderCap(maxEncodings) || l.shed.has(l.ceiling(int(s.height.Load())))
 }
 
-// tellForwarded tells p the video sources that it gets, when they are others than before.
-func (r *Room) tellForwarded(fx []Effect, p *Participant) []Effect {
+// updateForwarded tells p the video sources that it gets, when they are others than before.
+func (r *Room) updateForwarded(fx []Effect, p *Participant) []Effect {
 	names := r.names[:0]
 	for _, w := range p.wanted {
 		if s := p.slot(w.source.name); w.forward && (s == nil || s.source != w.source || !s.suspended()) {

@@ -33,7 +33,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 			fx := r.effects()
 			for _, e := range of[DownlinkStatus](fx) {
 				if e.To != c.id {
-					if e.Estimate != 0 || !e.easy() {
+					if e.Estimate != 0 || !e.unconstrained() {
 						t.Errorf("%+v", e)
 					}
 					continue
@@ -75,7 +75,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	thin.rate, thin.queue = 20e6, 200_000
 	play(40 * time.Second)
 	t.Logf("back: %+v, gets %v", last, gets)
-	if !last.easy() {
+	if !last.unconstrained() {
 		t.Errorf("the line is back: %+v", last)
 	}
 	if diff := cmp.Diff(names(a.camera(), b.camera()), gets); diff != "" {

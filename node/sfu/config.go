@@ -49,32 +49,32 @@ type Config struct {
 
 // format is what is known of one payload type.
 type format struct {
-	codec    Codec
-	rtx      uint8 // payload type of its retransmissions
-	original uint8 // of a retransmission: payload type that it carries
-	isRTX    bool
+	codec      Codec
+	rtx        uint8 // payload type of its retransmissions
+	originalPT uint8 // of a retransmission: payload type that it carries
+	isRTX      bool
 }
 
 // settings is a Config made ready.
 type settings struct {
-	*payloads
+	*payloadTypes
 	extensions packet.Extensions
 	rand       func() uint32
 	firstSeq   func() uint16
 }
 
-// payloads is what the payload types mean.
-type payloads struct {
+// payloadTypes is what the payload types mean.
+type payloadTypes struct {
 	formats [128]format
 	padding uint8 // payload type that padding goes with, of retransmissions; 0: there is none
 	audio   uint8 // payload type of Opus
 }
 
-// stock is the offer of stock clients. All their rooms share it.
-var stock = byPayloadType([]Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}})
+// defaultPayloadTypes is the offer of stock clients. All their rooms share it.
+var defaultPayloadTypes = newPayloadTypes([]Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}})
 
-func byPayloadType(offered []Format) *payloads {
-	all := new(payloads)
+func newPayloadTypes(offered []Format) *payloadTypes {
+	all := new(payloadTypes)
 	for _, f := range offered {
 		all.formats[f.PayloadType&0x7f] = format{codec: f.Codec, rtx: f.RTX}
 		if f.Codec == Opus {
@@ -86,16 +86,16 @@ func byPayloadType(offered []Format) *payloads {
 		if all.padding == 0 {
 			all.padding = f.RTX
 		}
-		all.formats[f.RTX&0x7f] = format{codec: f.Codec, original: f.PayloadType, isRTX: true}
+		all.formats[f.RTX&0x7f] = format{codec: f.Codec, originalPT: f.PayloadType, isRTX: true}
 	}
 	return all
 }
 
 func (c *Config) settings() *settings {
-	s := &settings{payloads: stock, extensions: c.Extensions, rand: c.Rand}
+	s := &settings{payloadTypes: defaultPayloadTypes, extensions: c.Extensions, rand: c.Rand}
 	s.firstSeq = func() uint16 { return uint16(s.rand()) }
 	if c.Formats != nil {
-		s.payloads = byPayloadType(c.Formats)
+		s.payloadTypes = newPayloadTypes(c.Formats)
 	}
 	if s.extensions == (packet.Extensions{}) {
 		s.extensions = packet.Extensions{AudioLevel: 1, SendTime: 3, TransportSeq: 5, Dependency: 11}

@@ -35,7 +35,7 @@ func fanOut(t testing.TB, n int, codec Codec) (send func(), receivers []*Partici
 	a.film(true, 0)
 	b := append(a.frame(0, false)[0], make([]byte, 1060)...)
 	var h packet.Header
-	if err := packet.Parse(b, r.room.set.extensions, &h); err != nil {
+	if err := packet.Parse(b, r.room.settings.extensions, &h); err != nil {
 		t.Fatal(err)
 	}
 	seq, ts, tcc := a.seq[0], a.ts[0], a.tcc
@@ -107,7 +107,7 @@ func TestWhoWaitsForSilentCamerasRests(t *testing.T) {
 	if n := testing.AllocsPerRun(50, func() {
 		r.now = r.now.Add(20 * time.Millisecond)
 		p.Tick(r.now)
-		if p.gets.since.Load() == 0 || p.sends.since.Load() == 0 {
+		if p.downlinkIdle.since.Load() == 0 || p.uplinkIdle.since.Load() == 0 {
 			awake++
 		}
 	}); n != 0 || awake != 0 {
@@ -124,9 +124,9 @@ func TestWhoSendsIsNotLookedAtForWhatItGets(t *testing.T) {
 		a.send(a.frame(0, k == 0)...)
 		b.send(b.frame(0, k == 0)...)
 		r.now = r.now.Add(20 * time.Millisecond)
-		before := a.gets.since.Load()
+		before := a.downlinkIdle.since.Load()
 		a.Tick(r.now)
-		if a.gets.since.Load() != before {
+		if a.downlinkIdle.since.Load() != before {
 			looked++
 		}
 	}
@@ -140,7 +140,7 @@ func TestWhatThereIsMostOfIsSmall(t *testing.T) {
 	for what, size := range map[string]struct{ is, most uintptr }{
 		"slot":   {unsafe.Sizeof(slot{}), 128},
 		"target": {unsafe.Sizeof(target{}), 48},
-		"wanted": {unsafe.Sizeof(wanted{}), 16},
+		"wanted": {unsafe.Sizeof(wantedSource{}), 16},
 	} {
 		if size.is > size.most {
 			t.Errorf("a %s has %d bytes, at most %d", what, size.is, size.most)

@@ -90,9 +90,9 @@ func TestLipsStayInSyncAcrossALink(t *testing.T) {
 	const videoBase, audioBase = 77_000, 990_000
 	start := m.now
 	film := func() {
-		a.ts[0] = uint32(videoBase) + ticks(m.now.Sub(start), 90000) - 3000
+		a.ts[0] = uint32(videoBase) + rtpTicks(m.now.Sub(start), 90000) - 3000
 		a.film(m.now.Equal(start), 0)
-		a.ts[3] = audioBase + ticks(m.now.Sub(start), 48000) - 960
+		a.ts[3] = audioBase + rtpTicks(m.now.Sub(start), 48000) - 960
 		a.speak(10)
 	}
 	film()

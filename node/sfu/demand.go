@@ -19,67 +19,69 @@ const (
 	tierSilent
 	tierScreenHigh
 	tierHigh // two for each layer: the speaker's, then the others'
-	tiers    = tierHigh + 2*mostEncodings
+	tiers    = tierHigh + 2*maxEncodings
 )
 
 type demand [tiers][]shed.Step
 
 // Demand returns what the room would send to a node if nothing were shed, the most important first.
-func (r *Room) Demand(now time.Time, y *Relay) []shed.Step {
+func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 	var d demand
 	var microphones []*source
-	for _, s := range r.talkers {
-		if y.sending(s) != nil && s.rates[0].Load() > 0 {
+	for _, s := range r.audioSources {
+		if rl.sheddableSubscription(s) != nil && s.bitrates[0].Load() > 0 {
 			microphones = append(microphones, s)
 		}
 	}
-	slices.SortStableFunc(microphones, func(a, b *source) int { return b.owner.dominated.Compare(a.owner.dominated) })
+	slices.SortStableFunc(microphones, func(a, b *source) int { return b.owner.dominantAt.Compare(a.owner.dominantAt) })
 	for _, s := range microphones {
-		d.addAudio(s, y.sending(s).speaks(now))
+		d.addAudio(s, rl.sheddableSubscription(s).speaking(now))
 	}
 	speaker := true // the camera of the latest dominant speaker among those on this link
-	for _, s := range r.order {
-		p := y.sending(s)
-		if p == nil {
+	for _, s := range r.videoSources {
+		sub := rl.sheddableSubscription(s)
+		if sub == nil {
 			continue
 		}
-		l := s.available()
+		l := s.availableLayers()
 		primary := l.desktop || speaker
-		p.primary.Store(primary)
-		d.addVideo(p, &l, primary)
-		speaker = speaker && (l.desktop || s.muted || l.rung(1) == none)
+		sub.primary.Store(primary)
+		d.addVideo(sub, &l, primary)
+		speaker = speaker && (l.desktop || s.muted || l.selectLayer(1) == none)
 	}
 	for tier := tierBase; tier < tiers; tier++ { // among equals, what is sent keeps its place
-		slices.SortStableFunc(d[tier], func(a, b shed.Step) int { return y.shedBit(a) - y.shedBit(b) })
+		slices.SortStableFunc(d[tier], func(a, b shed.Step) int { return rl.shedBit(a) - rl.shedBit(b) })
 	}
 	return slices.Concat(d[:]...)
 }
 
 // shedBit returns 1 for a layer that is shed now, else 0.
-func (y *Relay) shedBit(step shed.Step) int { return int(y.pulls[step.Source].shed >> step.Layer & 1) }
+func (rl *Relay) shedBit(step shed.Step) int {
+	return int(rl.subscriptions[step.Source].shed >> step.Layer & 1)
+}
 
-// sending returns the node's subscription to s, if it has one that can be shed.
-func (y *Relay) sending(s *source) *pull {
-	if p := y.pulls[s.name]; p != nil && p.source == s && p.follows == nil {
-		return p
+// sheddableSubscription returns the node's subscription to s, if it has one that can be shed.
+func (rl *Relay) sheddableSubscription(s *source) *subscription {
+	if sub := rl.subscriptions[s.name]; sub != nil && sub.source == s && sub.single == nil {
+		return sub
 	}
 	return nil
 }
 
-func (d *demand) addAudio(s *source, speaks bool) {
+func (d *demand) addAudio(s *source, speaking bool) {
 	tier, priority := tierSilent, shed.Optional
 	switch {
-	case speaks || s.owner.dominant.Load():
+	case speaking || s.owner.dominant.Load():
 		tier, priority = tierSpeech, shed.Speech
 	case len(d[tierEarlySilent]) < maxEarlySilent:
 		tier, priority = tierEarlySilent, shed.Silence
 	}
-	d[tier] = append(d[tier], shed.Step{Source: s.name, Bitrate: int(s.rates[0].Load()), Priority: priority})
+	d[tier] = append(d[tier], shed.Step{Source: s.name, Bitrate: int(s.bitrates[0].Load()), Priority: priority})
 }
 
-func (d *demand) addVideo(p *pull, l *ladder, primary bool) {
+func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {
 	steps, below := 0, 0
-	for layer := range l.rung(slices.Max(p.heights)) + 1 {
+	for layer := range l.selectLayer(slices.Max(sub.heights)) + 1 {
 		if !l.encodings[layer].Active {
 			continue
 		}
@@ -94,23 +96,23 @@ func (d *demand) addVideo(p *pull, l *ladder, primary bool) {
 		case steps == 0:
 			tier = tierBase
 		}
-		total := max(p.bitrate(l, layer), below)
-		d[tier] = append(d[tier], shed.Step{Source: p.name, Layer: layer, Bitrate: total - below, Priority: priority})
+		total := max(sub.bitrate(l, layer), below)
+		d[tier] = append(d[tier], shed.Step{Source: sub.name, Layer: layer, Bitrate: total - below, Priority: priority})
 		steps, below = steps+1, total
 	}
 }
 
 // bitrate returns what the subscription takes when no layer above maxLayer is sent.
-func (p *pull) bitrate(l *ladder, maxLayer int) (bits int) {
-	if l.scalable && p.source.layers[0].structure.Load() == nil { // a layer of VP9 includes those below
-		return p.source.bitrate(maxLayer)
+func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total int) {
+	if l.scalable && sub.source.encodings[0].structure.Load() == nil { // a layer of VP9 includes those below
+		return sub.source.bitrate(maxLayer)
 	}
-	var counted encodingSet
-	for _, h := range p.heights {
-		if layer := min(l.rung(h), maxLayer); !counted.has(layer) {
+	var counted layerMask
+	for _, h := range sub.heights {
+		if layer := min(l.selectLayer(h), maxLayer); !counted.has(layer) {
 			counted = counted.with(layer)
-			bits += p.source.bitrate(layer)
+			total += sub.source.bitrate(layer)
 		}
 	}
-	return bits
+	return total
 }

@@ -12,19 +12,19 @@ const fallbackTimeout = 1500 * time.Millisecond
 // fallback is the subscription to the lower layers of a remote source. It belongs to the control side.
 type fallback struct {
 	needed bool
-	since  stamp
-	ladder *ladder // that the heights were taken from
+	since  instant
+	layers *layerSet // that the heights were taken from
 }
 
-// needLower subscribes to all layers below a height, so that a congested downlink or link can choose as it would from a local source.
-func (s *source) needLower(height int) {
-	if !s.owner.away() {
+// wantLowerLayers subscribes to all layers below a height, so that a congested downlink or link can choose as it would from a local source.
+func (s *source) wantLowerLayers(height int) {
+	if !s.owner.isRemote() {
 		return
 	}
-	l := s.ladder.Load()
-	s.fallback.needed, s.fallback.ladder = true, l
+	l := s.layerSet.Load()
+	s.fallback.needed, s.fallback.layers = true, l
 	for i := range l.ceiling(height) {
-		s.need(min(l.height(i), height))
+		s.wantHeight(min(l.height(i), height))
 	}
 }
 
@@ -32,18 +32,18 @@ func (s *source) needLower(height int) {
 func (s *source) tickFallback(now time.Time) (stale bool) {
 	f := &s.fallback
 	if !f.needed || f.since == 0 {
-		f.since = stampOf(now)
+		f.since = instantOf(now)
 	}
-	l := s.ladder.Load()
-	s.lowerOnRequest.Store(s.owner.away() && !l.desktop && (l.single || f.since.age(now) < fallbackTimeout))
-	return f.needed && f.ladder != l
+	l := s.layerSet.Load()
+	s.lowerOnRequest.Store(s.owner.isRemote() && !l.desktop && (l.singleEncoding || f.since.age(now) < fallbackTimeout))
+	return f.needed && f.layers != l
 }
 
-// available returns the ladder of s with the layers that can be had, whether or not they are subscribed to.
-func (s *source) available() ladder {
-	l := *s.ladder.Load()
+// availableLayers returns the ladder of s with the layers that can be had, whether or not they are subscribed to.
+func (s *source) availableLayers() layerSet {
+	l := *s.layerSet.Load()
 	if s.lowerOnRequest.Load() {
-		for i := range l.rung(allocate.Unlimited) {
+		for i := range l.selectLayer(allocate.Unlimited) {
 			l.encodings[i].Active = true
 		}
 	}
@@ -51,7 +51,7 @@ func (s *source) available() ladder {
 }
 
 // height returns the height of a layer. One that does not arrive is taken to have half that of the next, which encoders round.
-func (l *ladder) height(layer int) int {
+func (l *layerSet) height(layer int) int {
 	for i := layer; i < l.count; i++ {
 		e := l.encodings[i]
 		if e.Height > 0 && (e.Active || l.scalable) {
@@ -64,29 +64,29 @@ func (l *ladder) height(layer int) int {
 	return allocate.NominalHeight(layer, l.count)
 }
 
-// usualBitrate returns what a layer of that height usually takes.
-func (l *ladder) usualBitrate(layer int) int {
+// typicalBitrate returns what a layer of that height usually takes.
+func (l *layerSet) typicalBitrate(layer int) int {
 	h := l.height(layer)
 	return h * h * 7 / 2
 }
 
 // bitrate returns how many bits a second a video layer takes: as measured, or else as is usual.
 func (s *source) bitrate(layer int) int {
-	if bits := int(s.rates[layer].Load()); bits > 0 {
+	if bits := int(s.bitrates[layer].Load()); bits > 0 {
 		return bits
 	}
-	return s.ladder.Load().usualBitrate(layer)
+	return s.layerSet.Load().typicalBitrate(layer)
 }
 
 // subscribe notes the heights that the slot needs of its source, which its receiver wants in the height given.
 func (s *slot) subscribe(height int) {
-	l, maxLayer := s.source.ladder.Load(), int(s.cap.Load())
+	l, maxLayer := s.source.layerSet.Load(), int(s.maxLayer.Load())
 	switch {
-	case maxLayer == mostEncodings:
-	case !l.single:
-		s.source.needLower(height)
+	case maxLayer == maxEncodings:
+	case !l.singleEncoding:
+		s.source.wantLowerLayers(height)
 	case maxLayer < l.ceiling(height): // the upstream sends the greatest height only
 		height = min(height, l.height(max(maxLayer, 0)))
 	}
-	s.source.need(height)
+	s.source.wantHeight(height)
 }

@@ -9,43 +9,43 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
-// arrived takes transport-wide feedback.
-func (d *downlink) arrived(body []byte, now time.Time) {
-	rtt := d.p.roundTrip()
+// handleTWCC takes transport-wide feedback.
+func (d *downlink) handleTWCC(body []byte, now time.Time) {
+	rtt := d.p.rttOrDefault()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before := int(d.line.Estimate())
-	if len(body) < 8 || !d.line.OnFeedback(body[8:], rtt, now) {
+	before := int(d.estimator.Estimate())
+	if len(body) < 8 || !d.estimator.OnFeedback(body[8:], rtt, now) {
 		d.counters.MalformedRTCP++
 	}
-	if d.line.OutageEnded() {
-		d.renew(now)
+	if d.estimator.OutageEnded() {
+		d.resyncVideo(now)
 	}
-	d.follow(before, now)
-	d.repeats.set(d.line.Loss())
+	d.reallocateOnDecrease(before, now)
+	d.redundancy.update(d.estimator.Loss())
 }
 
-// estimated takes a REMB. Browsers estimate what is left for pictures, and name no SSRC of sound.
-func (d *downlink) estimated(bits int, ssrcs []byte, now time.Time) {
+// handleREMB takes a REMB. Browsers estimate what is left for pictures, and name no SSRC of sound.
+func (d *downlink) handleREMB(remb int, ssrcs []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before, beside := int(d.line.Estimate()), d.sound()
+	before, audio := int(d.estimator.Estimate()), d.audioBitrate()
 	for ssrc := range slices.Chunk(ssrcs, 4) {
 		if s := d.bySSRC[binary.BigEndian.Uint32(ssrc)]; s != nil && s.kind == room.Audio {
-			beside = 0
+			audio = 0
 		}
 	}
-	d.line.OnREMB(bwe.Bitrate(bits), bwe.Bitrate(beside), now)
-	d.follow(before, now)
+	d.estimator.OnREMB(bwe.Bitrate(remb), bwe.Bitrate(audio), now)
+	d.reallocateOnDecrease(before, now)
 }
 
-// follow plans at once when the line carries less than before.
-func (d *downlink) follow(before int, now time.Time) {
-	if carries := int(d.line.Estimate()); carries > 0 && (before == 0 || carries < before) {
-		d.planned = time.Time{}
-		d.plan(now)
-		d.p.gets.stir()
+// reallocateOnDecrease plans at once when the line carries less than before.
+func (d *downlink) reallocateOnDecrease(before int, now time.Time) {
+	if estimate := int(d.estimator.Estimate()); estimate > 0 && (before == 0 || estimate < before) {
+		d.allocatedAt = time.Time{}
+		d.allocate(now)
+		d.p.downlinkIdle.wake()
 	}
 }

@@ -117,7 +117,7 @@ func TestStartsOutOfOrder(t *testing.T) {
 			a.film(false, 0, 1, 2)
 			m.wait(40 * time.Millisecond)
 		}
-		if got, want := int(bs[0].slot(a.camera()).at.Load()), map[int]int{180: 0, 360: 1, 720: 2}[height]; got != want {
+		if got, want := int(bs[0].slot(a.camera()).currentLayer.Load()), map[int]int{180: 0, 360: 1, 720: 2}[height]; got != want {
 			rt.Fatalf("encoding %d for %d", got, height)
 		}
 		if c.plis != asked {
@@ -167,7 +167,7 @@ func TestContinuousAcrossALink(t *testing.T) {
 		if tail[0].layer != 2 {
 			rt.Fatalf("encoding %d at the end", tail[0].layer)
 		}
-		if m.sites[1].room.sources[a.camera()].layers[2].missing.HasMissing() {
+		if m.sites[1].room.sources[a.camera()].encodings[2].missing.HasMissing() {
 			rt.Fatal("something is missing still")
 		}
 	})

@@ -138,11 +138,11 @@ func TestAnOldTableDoesNoHarm(t *testing.T) {
 	}
 	see(a)
 	var in inbound
-	if !a.up.receive(a.frame(0, true)[0], r.now, &in) || len(in.to.targets) != 2 {
-		t.Fatalf("%d receivers, want 2", len(in.to.targets))
+	if !a.up.receive(a.frame(0, true)[0], r.now, &in) || len(in.table.targets) != 2 {
+		t.Fatalf("%d receivers, want 2", len(in.table.targets))
 	}
 	see(b)
-	a.burst.deliver([]inbound{in})
+	a.batch.deliver([]inbound{in})
 	if n := len(c.wire.take(t)); n != 0 {
 		t.Error("a packet of the source that was there before")
 	}

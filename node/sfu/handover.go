@@ -24,20 +24,20 @@ func (p *Participant) Snapshot() session.Forwarding {
 	f := session.Forwarding{Constraints: slices.Clone(p.constraints.Raw)}
 	var st twcc.State
 	withLock(&p.up.mu, func() {
-		if from, ok := p.up.from.(*local); ok {
-			st, _ = from.recorder.State()
+		if local, ok := p.up.ingest.(*localIngest); ok {
+			st, _ = local.recorder.State()
 		}
 	})
 	f.NextTransportSeq, f.FeedbackCount, f.FeedbackMoves = st.Next, st.Count, st.Moves
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
-	f.SentTransportSeq = p.down.transport
+	f.SentTransportSeq = p.down.nextTWCCSeq
 	for _, k := range []room.Kind{room.Audio, room.Video} {
-		b := p.board(k)
+		b := p.slotTable(k)
 		for i, s := range b.slots {
-			f.Slots = append(f.Slots, s.export(b.places.Source(i)))
+			f.Slots = append(f.Slots, s.export(b.assignment.Source(i)))
 		}
-		for name, s := range p.fixed {
+		for name, s := range p.plainSlots {
 			if s.kind == k {
 				f.Slots = append(f.Slots, s.export(name))
 			}
@@ -55,9 +55,9 @@ func (s *slot) export(name room.SourceName) session.Slot {
 	}
 	out.Rewrite = s.stream.State()
 	if from, running := s.stream.Running(); running {
-		out.Rewrite.InSSRC = from.layer.ssrc
-		if s.kind == room.Video && s.source != nil && s.source.ladder.Load().scalable {
-			out.Rewrite.Layer = uint8(from.rung + 1)
+		out.Rewrite.InSSRC = from.encoding.ssrc
+		if s.kind == room.Video && s.source != nil && s.source.layerSet.Load().scalable {
+			out.Rewrite.Layer = uint8(from.layer + 1)
 		}
 	}
 	return out
@@ -68,8 +68,8 @@ func (p *Participant) freeze() {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	p.down.frozen = true
-	clear(p.down.queue)
-	p.down.queue = p.down.queue[:0]
+	clear(p.down.pacerQueue)
+	p.down.pacerQueue = p.down.pacerQueue[:0]
 }
 
 // Import adds a participant who comes from another node, with what [Participant.Export] returned there. Its streams go on
@@ -77,30 +77,30 @@ func (p *Participant) freeze() {
 // anybody. Who was a Remote stays in place: its sources go on, for those who get them too. The reference time of its
 // feedback jumps.
 func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool, f *session.Forwarding) *Participant {
-	p := r.arrive(now, id, out, plain)
-	p.arriving = f.Layers
+	p := r.makeLocal(now, id, out, plain)
+	p.importedLayers = f.Layers
 	if plain {
-		p.imported = now
+		p.importedAt = now
 	}
 	for _, s := range p.sources {
-		p.goOn(s, now)
+		p.resumeSource(s, now)
 	}
 	p.constraints.Raw = slices.Clone(f.Constraints)
 	if f.NextTransportSeq != 0 || f.FeedbackCount != 0 || f.FeedbackMoves != 0 {
 		withLock(&p.up.mu, func() {
-			from := newLocal(&p.up)
-			from.recorder = twcc.Resume(p.ssrc, twcc.State{Next: f.NextTransportSeq, Count: f.FeedbackCount, Moves: f.FeedbackMoves})
-			p.up.from = from
+			local := newLocalIngest(&p.up)
+			local.recorder = twcc.Resume(p.ssrc, twcc.State{Next: f.NextTransportSeq, Count: f.FeedbackCount, Moves: f.FeedbackMoves})
+			p.up.ingest = local
 		})
 	}
-	withLock(&p.down.mu, func() { p.down.transport = f.SentTransportSeq })
+	withLock(&p.down.mu, func() { p.down.nextTWCCSeq = f.SentTransportSeq })
 	for i := range f.Slots {
-		p.restore(&f.Slots[i])
+		p.restoreSlot(&f.Slots[i])
 	}
 	for _, s := range r.sources {
-		r.bindTo(p, s)
+		r.bindRestoredSlot(p, s)
 	}
-	r.pending = append(r.pending, r.settle(now, p)...)
+	r.pending = append(r.pending, r.assign(now, p)...)
 	return p
 }
 
@@ -118,13 +118,13 @@ func (p *Participant) MarkJumped() {
 func (r *Room) Reannounce(now time.Time, id room.EndpointID) []Effect {
 	p := r.participants[id]
 	if p == nil || !p.plain {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
 	var fx []Effect
-	for _, name := range slices.Sorted(maps.Keys(p.fixed)) {
+	for _, name := range slices.Sorted(maps.Keys(p.plainSlots)) {
 		fx = r.withdraw(fx, p, name)
 	}
-	return r.take(now, append(fx, r.settle(now, p)...))
+	return r.flushEffects(now, append(fx, r.assign(now, p)...))
 }
 
 // orphanTimeout is how long an imported slot in plain mode waits for its source, which this node may not know of yet.
@@ -133,11 +133,11 @@ const orphanTimeout = 2 * time.Second
 // withdrawOrphans withdraws the SSRCs of sources that ended while their receiver moved.
 func (r *Room) withdrawOrphans(fx []Effect, now time.Time) []Effect {
 	for _, p := range r.list {
-		if p.imported.IsZero() || now.Sub(p.imported) < orphanTimeout {
+		if p.importedAt.IsZero() || now.Sub(p.importedAt) < orphanTimeout {
 			continue
 		}
-		p.imported = time.Time{}
-		for name, s := range p.fixed {
+		p.importedAt = time.Time{}
+		for name, s := range p.plainSlots {
 			if s.source == nil {
 				fx = r.withdraw(fx, p, name)
 			}
@@ -146,9 +146,9 @@ func (r *Room) withdrawOrphans(fx []Effect, now time.Time) []Effect {
 	return fx
 }
 
-// announceJump sends the padding that [Participant.MarkJumped] promises.
-func (d *downlink) announceJump() {
-	set := d.p.set
+// sendJumpPadding sends the padding that [Participant.MarkJumped] promises.
+func (d *downlink) sendJumpPadding() {
+	set := d.p.settings
 	for _, s := range d.slots {
 		st := s.stream.State()
 		if !st.Started {
@@ -157,15 +157,15 @@ func (d *downlink) announceJump() {
 		if s.kind == room.Audio {
 			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.audio, st.LastSeq, st.LastTS, s.ssrc))
 		} else if set.padding != 0 {
-			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.formats[set.padding].original, st.LastSeq, st.LastTS, s.ssrc))
+			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.formats[set.padding].originalPT, st.LastSeq, st.LastTS, s.ssrc))
 			d.sendOne(packet.AppendMinimalPadding(d.p.out.Buffer(), set.padding, s.rtxSeq, st.LastTS, s.rtx))
 			s.rtxSeq++
 		}
 	}
 }
 
-// restore makes a slot that the participant knows from another node.
-func (p *Participant) restore(in *session.Slot) {
+// restoreSlot makes a slot that the participant knows from another node.
+func (p *Participant) restoreSlot(in *session.Slot) {
 	if in.Kind != room.Audio && in.Kind != room.Video || in.SSRC == 0 || p.down.bySSRC[in.SSRC] != nil {
 		return
 	}
@@ -176,60 +176,60 @@ func (p *Participant) restore(in *session.Slot) {
 	if name == "" && p.plain {
 		return
 	}
-	p.used[in.SSRC], p.used[in.RTX] = true, true
+	p.usedSSRCs[in.SSRC], p.usedSSRCs[in.RTX] = true, true
 	st := in.Rewrite
 	s := &slot{
-		down: &p.down, kind: in.Kind, ssrc: in.SSRC, rtx: in.RTX, rtxSeq: in.RTXSeq, most: mostLayer, restored: &st,
+		down: &p.down, kind: in.Kind, ssrc: in.SSRC, rtx: in.RTX, rtxSeq: in.RTXSeq, maxTemporal: allTemporalLayers, restored: &st,
 		stream: *rewrite.Resume(clockRate(in.Kind), &st, origin{}, false),
 	}
-	s.cap.Store(mostEncodings)
+	s.maxLayer.Store(maxEncodings)
 	if p.plain {
-		p.fixed[name] = s
+		p.plainSlots[name] = s
 	} else {
-		b := p.board(in.Kind)
+		b := p.slotTable(in.Kind)
 		b.slots = append(b.slots, s)
-		b.places.Add(name)
+		b.assignment.Add(name)
 	}
-	p.down.add(s)
+	p.down.addSlot(s)
 }
 
-// bind gives a new source to the restored slots that wait for it.
-func (r *Room) bind(src *source) {
+// bindRestoredSlots gives a new source to the restored slots that wait for it.
+func (r *Room) bindRestoredSlots(src *source) {
 	for _, p := range r.list {
-		r.bindTo(p, src)
+		r.bindRestoredSlot(p, src)
 	}
 }
 
-func (r *Room) bindTo(p *Participant, src *source) {
+func (r *Room) bindRestoredSlot(p *Participant, src *source) {
 	if s := p.slot(src.name); s != nil && s.restored != nil {
-		r.resume(p, s, src, true)
+		r.resumeSlot(p, s, src, true)
 	}
 }
 
-// resume lets the restored slot s go on with src: within the segment that it was in, when src is the same as there and
+// resumeSlot lets the restored slot s go on with src: within the segment that it was in, when src is the same as there and
 // has the encoding, else with the next packet that may start one.
-func (r *Room) resume(p *Participant, s *slot, src *source, same bool) {
+func (r *Room) resumeSlot(p *Participant, s *slot, src *source, same bool) {
 	st := s.restored
 	s.restored = nil
 	var from origin
 	if same && st.Started && st.InSSRC != 0 {
 		u := &src.owner.up
 		withLock(&u.mu, func() {
-			for _, l := range src.layers {
-				if l.ssrc == st.InSSRC {
-					from = origin{l, l.run, int32(l.index)}
+			for _, enc := range src.encodings {
+				if enc.ssrc == st.InSSRC {
+					from = origin{enc, enc.generation, int32(enc.index)}
 					if st.Layer > 0 {
-						from.rung = int32(st.Layer - 1)
+						from.layer = int32(st.Layer - 1)
 					}
 				}
 			}
 		})
 	}
-	stream := rewrite.Resume(clockRate(s.kind), st, from, from.layer != nil)
+	stream := rewrite.Resume(clockRate(s.kind), st, from, from.encoding != nil)
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
-	s.source, s.stream, s.open, s.behind = src, *stream, false, from.layer != nil
-	if s.at.Store(none); from.layer != nil {
-		s.at.Store(from.rung) // what the sender sends there needs no key frame
+	s.source, s.stream, s.open, s.needsReplay = src, *stream, false, from.encoding != nil
+	if s.currentLayer.Store(none); from.encoding != nil {
+		s.currentLayer.Store(from.layer) // what the sender sends there needs no key frame
 	}
 }

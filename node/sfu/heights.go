@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// merge finds the heights that are wanted of each source, tells the senders, and says which encodings go to whom.
-func (r *Room) merge(fx []Effect, now time.Time) []Effect {
-	for _, s := range r.order {
+// updateWantedHeights finds the heights that are wanted of each source, tells the senders, and says which encodings go to whom.
+func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
+	for _, s := range r.videoSources {
 		s.heights, s.fallback.needed = s.heights[:0], false
-		for _, p := range s.pulls {
+		for _, p := range s.subscriptions {
 			for _, h := range p.heights {
-				s.need(h)
+				s.wantHeight(h)
 				if p.shed != 0 {
-					s.needLower(h)
+					s.wantLowerLayers(h)
 				}
 			}
 		}
@@ -22,70 +22,70 @@ func (r *Room) merge(fx []Effect, now time.Time) []Effect {
 		for i, w := range p.wanted {
 			sl, height := p.slot(w.source.name), int(w.height)
 			if sl != nil && sl.source == w.source {
-				sl.rate.Store(int32(w.rate))
+				sl.maxFrameRate.Store(int32(w.maxFrameRate))
 				sl.rank.Store(int32(i))
 				sl.subscribe(height)
 			} else {
-				w.source.need(height)
+				w.source.wantHeight(height)
 			}
-			if w.source.toldShed != 0 {
-				p.outlook.due = 0
+			if w.source.signaledShed != 0 {
+				p.status.nextCheck = 0
 			}
 			if w.forward && sl != nil && sl.height.Load() != int32(w.height) {
 				sl.height.Store(int32(w.height))
 				w.source.steady = false
-				p.gets.stir()
+				p.downlinkIdle.wake()
 			}
 		}
 	}
-	for _, s := range r.order {
-		s.want = 0
+	for _, s := range r.videoSources {
+		s.maxHeight = 0
 		if len(s.heights) > 0 {
-			s.want = s.heights[0]
+			s.maxHeight = s.heights[0]
 		}
-		if s.owner.away() {
-			fx = s.ask(fx, s.heights)
-		} else if s.want != s.told && (s.told != none || s.want != 0) {
-			s.told = s.want
-			fx = append(fx, SenderConstraints{s.name, s.want})
+		if s.owner.isRemote() {
+			fx = s.subscribeUpstream(fx, s.heights)
+		} else if s.maxHeight != s.signaledHeight && (s.signaledHeight != none || s.maxHeight != 0) {
+			s.signaledHeight = s.maxHeight
+			fx = append(fx, SenderConstraints{s.name, s.maxHeight})
 		}
-		s.offer(now)
+		s.updateForwardMasks(now)
 	}
-	for _, s := range r.talkers {
-		if !s.owner.away() {
+	for _, s := range r.audioSources {
+		if !s.owner.isRemote() {
 			continue
 		}
-		if s.listeners+len(s.pulls) > 0 || s.monitored && len(r.talkers) > mostSlots {
-			fx = s.ask(fx, audible)
+		if s.listeners+len(s.subscriptions) > 0 || s.monitored && len(r.audioSources) > maxSlots {
+			fx = s.subscribeUpstream(fx, audioHeights)
 		} else {
-			fx = s.ask(fx, nil)
+			fx = s.subscribeUpstream(fx, nil)
 		}
 	}
 	return fx
 }
 
-// audible is what Wanted says of audio.
-var audible = []int{1}
+// audioHeights is what Wanted says of audio.
+var audioHeights = []int{1}
 
-// ask tells what is wanted of a source of a Remote, when that is something else than before.
-func (s *source) ask(fx []Effect, heights []int) []Effect {
-	if slices.Equal(heights, s.asked) {
+// subscribeUpstream tells what is wanted of a source of a Remote, when that is something else than before.
+func (s *source) subscribeUpstream(fx []Effect, heights []int) []Effect {
+	if slices.Equal(heights, s.upstreamHeights) {
 		return fx
 	}
-	s.asked = slices.Clone(heights)
-	return append(fx, UpstreamSubscription{s.name, s.asked})
+	s.upstreamHeights = slices.Clone(heights)
+	return append(fx, UpstreamSubscription{s.name, s.upstreamHeights})
 }
 
-// mostHeights bounds the heights that another node is told. Between two that are near to each other there is hardly an encoding.
-const mostHeights = 8
+// maxHeights bounds the heights that another node is told. Between two that are near to each other there is hardly an encoding.
+const maxHeights = 8
 
-// need takes note that somebody wants s in the height h.
-func (s *source) need(h int) {
+// wantHeight takes note that somebody wants s in the height h.
+func (s *source) wantHeight(h int) {
 	i, found := slices.BinarySearchFunc(s.heights, h, func(have, h int) int { return h - have })
 	if found {
 		return
 	}
-	if s.heights = slices.Insert(s.heights, i, h); len(s.heights) <= mostHeights {
+	if s.heights = slices.Insert(s.heights, i, h); len(s.heights) <= maxHeights {
 		return
 	}
 	nearest := 1

@@ -8,76 +8,76 @@ import (
 )
 
 const (
-	active = time.Second            // an encoding without packets for so long is not active
-	silent = 500 * time.Millisecond // nor is one without packets for so long, while
-	alive  = 250 * time.Millisecond // a lower one sent within this
-	idle   = 5 * time.Second        // an encoding without packets for so long gives its cache back
-	none   = -1
+	inactiveTimeout   = time.Second            // an encoding without packets for so long is not active
+	upperLayerTimeout = 500 * time.Millisecond // nor is one without packets for so long, while
+	lowerLayerWindow  = 250 * time.Millisecond // a lower one sent within this
+	idleTimeout       = 5 * time.Second        // an encoding without packets for so long gives its cache back
+	none              = -1
 
-	// mostEncodings bounds the encodings of a source.
-	mostEncodings = 8
+	// maxEncodings bounds the encodings of a source.
+	maxEncodings = 8
 )
 
-// rung is what a receiver of a video source can get: an encoding, or the spatial layers of a scalable one up to one of them.
-type rung struct {
-	last   time.Time // when something of it came
-	began  stamp     // when it became active
-	height int       // 0 not known
+// layerActivity is what a receiver of a video source can get: an encoding, or the spatial layers of a scalable one up to one of them.
+type layerActivity struct {
+	lastPacket  time.Time // when something of it came
+	activeSince instant   // when it became active
+	height      int       // 0 not known
 }
 
-// ladder is what is known of the rungs of a video source. It never changes: the source gets another one.
-type ladder struct {
-	encodings [mostEncodings]allocate.Encoding // the lowest first
-	count     int
-	shed      encodingSet // by a link upstream; not active
-	temporal  uint8       // highest temporal layer
-	scalable  bool        // rungs are spatial layers of the only encoding
-	desktop   bool        // senders of a screen choose one encoding themselves
-	single    bool        // another node chooses one, and sends no other
+// layerSet is what is known of the rungs of a video source. It never changes: the source gets another one.
+type layerSet struct {
+	encodings      [maxEncodings]allocate.Encoding // the lowest first
+	count          int
+	shed           layerMask // by a link upstream; not active
+	maxTemporal    uint8     // highest temporal layer
+	scalable       bool      // rungs are spatial layers of the only encoding
+	desktop        bool      // senders of a screen choose one encoding themselves
+	singleEncoding bool      // another node chooses one, and sends no other
 }
 
-// rung returns the encoding for a receiver that wants a height, none when nothing comes.
-func (l *ladder) rung(height int) int {
+// selectLayer returns the encoding for a receiver that wants a height, none when nothing comes.
+func (l *layerSet) selectLayer(height int) int {
 	all := l.encodings[:l.count]
 	return allocate.SelectLayer(all, l.ceiling(height))
 }
 
-func (l *ladder) ceiling(height int) int {
+func (l *layerSet) ceiling(height int) int {
 	if l.desktop {
 		height = allocate.Unlimited
 	}
 	return allocate.MaxLayer(l.encodings[:l.count], height)
 }
 
-// encodingSet is a set of encodings or other rungs: bit i stands for rung i.
-type encodingSet uint32
+// layerMask is a set of encodings or other rungs: bit i stands for rung i.
+type layerMask uint32
 
-func (s encodingSet) has(i int) bool { return i != none && s>>i&1 != 0 }
+func (s layerMask) has(i int) bool { return i != none && s>>i&1 != 0 }
 
-func (s encodingSet) with(i int) encodingSet {
+func (s layerMask) with(i int) layerMask {
 	if i == none {
 		return s
 	}
 	return s | 1<<i
 }
 
-// offer returns the encodings whose packets go to a receiver that wants a height, should get goal and is at the encoding at: that one, the one
+// forwardMask returns the encodings whose packets go to a receiver that wants a height, should get goal and is at the encoding at: that one, the one
 // that it should get, and better ones that may begin at any time, since their first packet is that of a key frame.
-func (l *ladder) offer(height, goal, at int) encodingSet {
-	if l.single || l.scalable || l.count == 1 { // it may turn out to be scalable
-		return ^encodingSet(0)
+func (l *layerSet) forwardMask(height, targetLayer, current int) layerMask {
+	if l.singleEncoding || l.scalable || l.count == 1 { // it may turn out to be scalable
+		return ^layerMask(0)
 	}
 	ceiling := l.ceiling(height)
-	set := encodingSet(0).with(at).with(goal)
+	set := layerMask(0).with(current).with(targetLayer)
 	for i := range l.count {
-		if !l.encodings[i].Active && (goal == none || i <= ceiling && (i > goal || goal > ceiling)) {
+		if !l.encodings[i].Active && (targetLayer == none || i <= ceiling && (i > targetLayer || targetLayer > ceiling)) {
 			set = set.with(i)
 		}
 	}
 	return set
 }
 
-func (l *ladder) inactiveBelow(layer int) (set encodingSet) {
+func (l *layerSet) inactiveBelow(layer int) (set layerMask) {
 	for i := range layer {
 		if !l.encodings[i].Active {
 			set = set.with(i)
@@ -86,168 +86,172 @@ func (l *ladder) inactiveBelow(layer int) (set encodingSet) {
 	return set
 }
 
-// numbered stands beside the rungs that need a packet of a scalable encoding: all others must know of it too, since it takes a number.
-const numbered encodingSet = 1 << 31
+// svcPacket stands beside the rungs that need a packet of a scalable encoding: all others must know of it too, since it takes a number.
+const svcPacket layerMask = 1 << 31
 
-// needs returns the rungs that need a packet of an encoding.
-func (l *ladder) needs(from *layer, h *packet.Header, p *picture) encodingSet {
+// layersNeeding returns the rungs that need a packet of an encoding.
+func (l *layerSet) layersNeeding(from *encodingState, h *packet.Header, v *videoInfo) layerMask {
 	if !l.scalable {
-		return encodingSet(0).with(from.index)
+		return layerMask(0).with(from.index)
 	}
-	all := encodingSet(1)<<l.count - 1
+	all := layerMask(1)<<l.count - 1
 	switch {
 	case h.PaddingOnly():
-		return numbered | all
-	case p.dependency.Offset != 0:
-		return numbered | all&encodingSet(p.dependency.NeededLayers)
+		return svcPacket | all
+	case v.dependency.Offset != 0:
+		return svcPacket | all&layerMask(v.dependency.NeededLayers)
 	}
-	return numbered | all&^(1<<p.SID-1)
+	return svcPacket | all&^(1<<v.SID-1)
 }
 
-// encoding returns the encoding that a rung is of.
-func (l *ladder) encoding(rung int) int {
+// encodingIndex returns the encoding that a rung is of.
+func (l *layerSet) encodingIndex(layer int) int {
 	if l.scalable {
-		return min(rung, 0)
+		return min(layer, 0)
 	}
-	return rung
+	return layer
 }
 
-// layer returns the encoding that a rung of s is of.
-func (s *source) layer(rung int) *layer { return s.layers[min(rung, len(s.layers)-1)] }
+// encodingOf returns the encoding that a rung of s is of.
+func (s *source) encodingOf(layer int) *encodingState {
+	return s.encodings[min(layer, len(s.encodings)-1)]
+}
 
-// step takes note of a packet of l, with which a key frame may begin.
-func (s *source) step(l *layer, p *picture, key bool, now time.Time) {
-	at := l.index
+// observePacket takes note of a packet of l, with which a key frame may begin.
+func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now time.Time) {
+	index := enc.index
 	switch {
-	case len(s.layers) > 1:
+	case len(s.encodings) > 1:
 	case key:
-		s.scale(&p.Sizes, now)
-		at = 0
-	case s.spatial > 0:
-		at = min(int(p.SID), s.spatial-1)
+		s.setSpatialLayers(&v.Sizes, now)
+		index = 0
+	case s.spatialLayers > 0:
+		index = min(int(v.SID), s.spatialLayers-1)
 	}
-	if now.Sub(s.rungs[at].last) >= active {
-		s.rungs[at].began = stampOf(now)
+	if now.Sub(s.activity[index].lastPacket) >= inactiveTimeout {
+		s.activity[index].activeSince = instantOf(now)
 	}
-	s.rungs[at].last = now
-	if key && s.spatial == 0 {
-		s.rungs[at].height = l.height
+	s.activity[index].lastPacket = now
+	if key && s.spatialLayers == 0 {
+		s.activity[index].height = enc.height
 	}
-	changes := false
-	if active := p.dependency.ActiveLayers; active != 0 {
-		for i := range s.spatial {
-			if active>>i&1 == 0 && !s.rungs[i].last.IsZero() {
-				s.rungs[i].last, changes = time.Time{}, true
+	changed := false
+	if active := v.dependency.ActiveLayers; active != 0 {
+		for i := range s.spatialLayers {
+			if active>>i&1 == 0 && !s.activity[i].lastPacket.IsZero() {
+				s.activity[i].lastPacket, changed = time.Time{}, true
 			}
 		}
 	}
-	if p.TID > s.temporal {
-		s.temporal, changes = p.TID, true
+	if v.TID > s.maxTemporal {
+		s.maxTemporal, changed = v.TID, true
 	}
-	if key || changes || !s.ladder.Load().encodings[at].Active {
-		s.climb(now)
+	if key || changed || !s.layerSet.Load().encodings[index].Active {
+		s.updateLayerSet(now)
 	}
 }
 
-// scale takes the spatial layers from the beginning of a key frame. All are taken to come; of another node only at first, since it may leave
+// setSpatialLayers takes the spatial layers from the beginning of a key frame. All are taken to come; of another node only at first, since it may leave
 // out those that nobody wanted here.
-func (s *source) scale(sizes *packet.Sizes, now time.Time) {
-	fresh := s.spatial != sizes.Layers
-	if s.spatial = 0; sizes.Layers > 1 {
-		s.spatial = sizes.Layers
+func (s *source) setSpatialLayers(sizes *packet.Sizes, now time.Time) {
+	fresh := s.spatialLayers != sizes.Layers
+	if s.spatialLayers = 0; sizes.Layers > 1 {
+		s.spatialLayers = sizes.Layers
 	}
-	for i := range s.spatial {
-		s.rungs[i].height = int(sizes.Heights[i])
-		if fresh || s.owner.up.from.whole() {
-			s.rungs[i].last = now
+	for i := range s.spatialLayers {
+		s.activity[i].height = int(sizes.Heights[i])
+		if fresh || s.owner.up.ingest.deliversAllLayers() {
+			s.activity[i].lastPacket = now
 		}
 	}
 }
 
-// climb makes the ladder of s what it is at now.
-func (s *source) climb(now time.Time) {
-	next := ladder{count: len(s.layers), temporal: s.temporal, desktop: s.desktop, single: s.single, shed: s.notice.shed(now)}
-	if s.spatial > 0 {
-		next.count, next.scalable = s.spatial, true
+// updateLayerSet makes the ladder of s what it is at now.
+func (s *source) updateLayerSet(now time.Time) {
+	next := layerSet{count: len(s.encodings), maxTemporal: s.maxTemporal, desktop: s.desktop, singleEncoding: s.singleEncoding, shed: s.notice.shed(now)}
+	if s.spatialLayers > 0 {
+		next.count, next.scalable = s.spatialLayers, true
 	}
 	for i := range next.count {
-		next.encodings[i] = allocate.Encoding{Height: s.rungs[i].height, Active: !next.shed.has(i) && s.comes(i, now)}
+		next.encodings[i] = allocate.Encoding{Height: s.activity[i].height, Active: !next.shed.has(i) && s.layerActive(i, now)}
 	}
-	if *s.ladder.Load() != next {
-		kept := next
-		s.ladder.Store(&kept)
+	if *s.layerSet.Load() != next {
+		stored := next
+		s.layerSet.Store(&stored)
 	}
 }
 
-// comes reports whether there is something of a rung to be forwarded.
-func (s *source) comes(i int, now time.Time) bool {
-	last := s.rungs[i].last
-	if s.spatial > 0 {
-		known := s.layers[0].structure.Load()
+// layerActive reports whether there is something of a rung to be forwarded.
+func (s *source) layerActive(i int, now time.Time) bool {
+	last := s.activity[i].lastPacket
+	if s.spatialLayers > 0 {
+		known := s.encodings[0].structure.Load()
 		if known == nil { // VP9: who gets a layer gets all below too, and needs no other when it ends
-			return s.layers[0].active(now)
+			return s.encodings[0].active(now)
 		} else if !known.HasSpatialLayer(i) {
 			return false
 		}
 	}
-	if last.IsZero() || now.Sub(last) >= active {
+	if last.IsZero() || now.Sub(last) >= inactiveTimeout {
 		return false
 	}
-	if s.single && s.spatial == 0 {
-		return i == s.chosen
+	if s.singleEncoding && s.spatialLayers == 0 {
+		return i == s.chosenEncoding
 	}
-	if now.Sub(last) <= silent {
+	if now.Sub(last) <= upperLayerTimeout {
 		return true
 	}
-	for _, lower := range s.rungs[:i] {
-		if now.Sub(lower.last) <= alive {
+	for _, lower := range s.activity[:i] {
+		if now.Sub(lower.lastPacket) <= lowerLayerWindow {
 			return false
 		}
 	}
 	return true
 }
 
-func (l *layer) active(now time.Time) bool { return !l.last.IsZero() && now.Sub(l.last) < active }
+func (enc *encodingState) active(now time.Time) bool {
+	return !enc.lastPacket.IsZero() && now.Sub(enc.lastPacket) < inactiveTimeout
+}
 
-// offer says which encodings go to whom. It belongs to the control side.
-func (s *source) offer(now time.Time) {
-	l := s.ladder.Load()
-	if s.steady && s.offered == l {
+// updateForwardMasks says which encodings go to whom. It belongs to the control side.
+func (s *source) updateForwardMasks(now time.Time) {
+	l := s.layerSet.Load()
+	if s.steady && s.maskedLayerSet == l {
 		return
 	}
-	s.steady, s.offered = true, l
+	s.steady, s.maskedLayerSet = true, l
 	list := s.table.Load().targets
-	var taken encodingSet
+	var combined layerMask
 	for i, to := range s.targets {
-		height, at := int(to.height.Load()), int(to.at.Load())
-		goal := to.aim()
-		to.takes = l.offer(height, goal, at)
-		if s.owner.away() { // the upstream may switch down first, and starts with the keyframe
-			to.takes |= l.inactiveBelow(goal)
+		height, current := int(to.height.Load()), int(to.currentLayer.Load())
+		targetLayer := to.targetLayer()
+		to.forwardMask = l.forwardMask(height, targetLayer, current)
+		if s.owner.isRemote() { // the upstream may switch down first, and starts with the keyframe
+			to.forwardMask |= l.inactiveBelow(targetLayer)
 		}
-		if at != goal {
+		if current != targetLayer {
 			s.steady = false
-			to.down.p.gets.stir()
+			to.down.p.downlinkIdle.wake()
 		}
-		if i < s.kept {
-			list[i].take(to.takes)
+		if i < s.publishedTargets {
+			list[i].setMask(to.forwardMask)
 		}
-		taken |= to.takes
+		combined |= to.forwardMask
 	}
-	for _, p := range s.pulls {
-		s.steady = p.offer(l, now) && s.steady
-		taken |= p.takes()
+	for _, sub := range s.subscriptions {
+		s.steady = sub.selectLayers(l, now) && s.steady
+		combined |= sub.layerMask()
 	}
-	s.taken.Store(uint32(taken))
+	s.forwardMask.Store(uint32(combined))
 }
 
-// takes reports whether anybody must know of a packet that some rungs need.
-func (s *source) takes(rungs encodingSet) bool {
-	taken := encodingSet(s.taken.Load())
-	return taken&rungs != 0 || taken != 0 && rungs&numbered != 0
+// forwardsAny reports whether anybody must know of a packet that some rungs need.
+func (s *source) forwardsAny(layers layerMask) bool {
+	taken := layerMask(s.forwardMask.Load())
+	return taken&layers != 0 || taken != 0 && layers&svcPacket != 0
 }
 
-// carries reports whether anybody gets something of l.
-func (s *source) carries(l *layer) bool {
-	return len(s.layers) == 1 && s.taken.Load() != 0 || s.takes(encodingSet(0).with(l.index))
+// forwardsEncoding reports whether anybody gets something of l.
+func (s *source) forwardsEncoding(enc *encodingState) bool {
+	return len(s.encodings) == 1 && s.forwardMask.Load() != 0 || s.forwardsAny(layerMask(0).with(enc.index))
 }

@@ -7,69 +7,73 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// local is the supply of a participant that this node serves: its client is told how packets came, so that it finds out what its line
+// localIngest is the supply of a participant that this node serves: its client is told how packets came, so that it finds out what its line
 // carries.
-type local struct {
-	up       *uplink
-	recorder *twcc.Recorder
-	media    uint32 // an SSRC of the client, for feedback
-	reported time.Time
-	rtcp     []byte
-	blocks   []packet.ReportBlock
+type localIngest struct {
+	up         *uplink
+	recorder   *twcc.Recorder
+	mediaSSRC  uint32 // an SSRC of the client, for feedback
+	reportedAt time.Time
+	rtcp       []byte
+	blocks     []packet.ReportBlock
 }
 
-func newLocal(u *uplink) *local { return &local{up: u, recorder: twcc.New(u.p.ssrc)} }
+func newLocalIngest(u *uplink) *localIngest { return &localIngest{up: u, recorder: twcc.New(u.p.ssrc)} }
 
-func (o *local) notice(*layer, packet.RelayExtension, time.Time) {}
+func (o *localIngest) observeMark(*encodingState, packet.RelayExtension, time.Time) {}
 
-func (o *local) whole() bool { return true }
+func (o *localIngest) deliversAllLayers() bool { return true }
 
-func (o *local) spacing() (time.Duration, time.Duration) { return apart, again }
+func (o *localIngest) pliIntervals() (time.Duration, time.Duration) {
+	return minPLIInterval, pliRetryInterval
+}
 
-func (o *local) ask(_ *layer, compound []byte) error { return o.up.p.out.SendRTCP(compound) }
+func (o *localIngest) sendFeedback(_ *encodingState, compound []byte) error {
+	return o.up.p.out.SendRTCP(compound)
+}
 
-func (o *local) tick(now time.Time) (waiting bool) {
-	o.feedback(now)
-	if now.Sub(o.reported) >= time.Second {
-		o.reported = now
-		o.report(now)
+func (o *localIngest) tick(now time.Time) (waiting bool) {
+	o.sendTWCC(now)
+	if now.Sub(o.reportedAt) >= time.Second {
+		o.reportedAt = now
+		o.sendReceiverReports(now)
 	}
 	return o.recorder.HasPending()
 }
 
 // send sends the compound in o.rtcp.
-func (o *local) send() {
+func (o *localIngest) send() {
 	if err := o.up.p.out.SendRTCP(o.rtcp); err != nil {
 		o.up.counters.SendErrors++
 	}
 }
 
-// feedback sends what the client's congestion control needs.
-func (o *local) feedback(now time.Time) {
+// sendTWCC sends what the client's congestion control needs.
+func (o *localIngest) sendTWCC(now time.Time) {
 	for range 4 {
 		if !o.recorder.Due(now) {
 			return
 		}
 		o.rtcp = packet.AppendRR(o.rtcp[:0], o.up.p.ssrc, nil)
-		o.rtcp = o.recorder.AppendFeedback(o.rtcp, o.media, now)
+		o.rtcp = o.recorder.AppendFeedback(o.rtcp, o.mediaSSRC, now)
 		o.send()
 	}
 }
 
-// report sends receiver reports.
-func (o *local) report(now time.Time) {
+// sendReceiverReports sends receiver reports.
+func (o *localIngest) sendReceiverReports(now time.Time) {
 	o.blocks = o.blocks[:0]
 	for _, s := range o.up.sources {
-		for _, l := range s.layers {
-			if now.Sub(l.last) > idle {
+		for _, enc := range s.encodings {
+			if now.Sub(enc.lastPacket) > idleTimeout {
 				continue
 			}
-			r, ok := l.stats.Report(now)
+			r, ok := enc.stats.Report(now)
 			if !ok || len(o.blocks) == 31 {
 				continue
 			}
 			o.blocks = append(o.blocks, packet.ReportBlock{
-				SSRC: l.ssrc, FractionLost: r.FractionLost, TotalLost: r.TotalLost, HighestSeq: r.HighestSeq,
+				SSRC: enc.ssrc, FractionLost: r.FractionLost, TotalLost: r.TotalLost, HighestSeq: r.HighestSeq,
 				Jitter: r.Jitter, LSR: r.LSR, DLSR: r.DLSR,
 			})
 		}
@@ -82,12 +86,12 @@ func (o *local) report(now time.Time) {
 
 // receive takes a packet in that the participant sent here, and reports whether it goes anywhere.
 func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
-	set := u.p.set
+	set := u.p.settings
 	h := &in.header
 	err := packet.Parse(b, set.extensions, h)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	from, ok := u.from.(*local)
+	local, ok := u.ingest.(*localIngest)
 	if !ok {
 		return false // it has gone to another node
 	}
@@ -95,22 +99,22 @@ func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
 		u.counters.Malformed++
 		return false
 	}
-	u.p.sends.stir()
+	u.p.uplinkIdle.wake()
 	u.counters.Packets++
 	u.counters.Octets += uint64(len(b))
 	if n, ok := h.TransportWide(b); ok {
-		from.recorder.Record(n, now)
+		local.recorder.Record(n, now)
 	}
 	s, ok := u.streams[h.SSRC]
 	f := &set.formats[h.PayloadType]
-	if !ok || f.codec == 0 || f.isRTX != s.rtx || f.codec.kind() != s.layer.source.kind {
+	if !ok || f.codec == 0 || f.isRTX != s.rtx || f.codec.kind() != s.encoding.source.kind {
 		u.counters.Unknown++
 		return false
 	}
-	l := s.layer
-	from.media = l.ssrc
+	enc := s.encoding
+	local.mediaSSRC = enc.ssrc
 	if s.rtx {
-		if b, ok = packet.UnwrapRTX(b, h, f.original, l.ssrc); !ok {
+		if b, ok = packet.UnwrapRTX(b, h, f.originalPT, enc.ssrc); !ok {
 			return false // a probe
 		}
 		if packet.Parse(b, set.extensions, h) != nil {
@@ -119,5 +123,5 @@ func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
 		}
 		f = &set.formats[h.PayloadType]
 	}
-	return u.accept(l, f.codec, b, now, in, s.rtx)
+	return u.accept(enc, f.codec, b, now, in, s.rtx)
 }

@@ -20,20 +20,20 @@ const minPause = 100 * time.Millisecond
 
 // sentNotice is what a node was last told of a subscription.
 type sentNotice struct {
-	layers encodingSet
+	layers layerMask
 	copies int
 	at     time.Time
 }
 
-// notify tells the node what this link and those before it shed. A new subscription is told even that nothing is: it may replace
+// sendShedNotice tells the node what this link and those before it shed. A new subscription is told even that nothing is: it may replace
 // one over a congested link.
-func (p *pull) notify(now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.source == nil || p.relay.out == nil {
+func (sub *subscription) sendShedNotice(now time.Time) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source == nil || sub.relay.out == nil {
 		return
 	}
-	n, layers := &p.notice, p.shed|p.source.ladder.Load().shed
+	n, layers := &sub.notice, sub.shed|sub.source.layerSet.Load().shed
 	if layers != n.layers {
 		*n = sentNotice{layers: layers}
 	}
@@ -41,8 +41,8 @@ func (p *pull) notify(now time.Time) {
 		return
 	}
 	n.copies, n.at = n.copies+1, now
-	p.buffer = packet.ShedNotice{Sender: p.source.owner.ssrc, Time: uint32(now.UnixMilli()), Layers: uint8(layers)}.Append(p.buffer[:0])
-	p.relay.out.Send(p.name, 0, ClassAudio, p.buffer)
+	sub.buffer = packet.ShedNotice{Sender: sub.source.owner.ssrc, Time: uint32(now.UnixMilli()), Layers: uint8(layers)}.Append(sub.buffer[:0])
+	sub.relay.out.Send(sub.name, 0, ClassAudio, sub.buffer)
 }
 
 // receivedNotice is the upstream's latest notice about a source.
@@ -51,19 +51,19 @@ type receivedNotice struct {
 	at time.Time
 }
 
-func (n *receivedNotice) shed(now time.Time) encodingSet {
+func (n *receivedNotice) shed(now time.Time) layerMask {
 	if n.Layers == 0 || now.Sub(n.at) >= noticeTimeout {
 		return 0
 	}
-	return encodingSet(n.Layers)
+	return layerMask(n.Layers)
 }
 
-// shedNotice takes a notice from the upstream. It returns the subscriptions of other nodes when they have news.
-func (u *uplink) shedNotice(name room.SourceName, n packet.ShedNotice, now time.Time) []*pull {
+// handleShedNotice takes a notice from the upstream. It returns the subscriptions of other nodes when they have news.
+func (u *uplink) handleShedNotice(name room.SourceName, n packet.ShedNotice, now time.Time) []*subscription {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	s := u.named[name]
-	if s == nil || s.kind != room.Video || !u.p.away() {
+	s := u.byName[name]
+	if s == nil || s.kind != room.Video || !u.p.isRemote() {
 		return nil
 	}
 	last := s.notice
@@ -71,48 +71,48 @@ func (u *uplink) shedNotice(name room.SourceName, n packet.ShedNotice, now time.
 		return nil
 	}
 	s.notice = receivedNotice{n, now}
-	s.climb(now)
+	s.updateLayerSet(now)
 	if n.Layers == last.Layers {
 		return nil
 	}
-	if i := bits.TrailingZeros8(n.Layers) - 1; len(s.layers) > 1 && 0 <= i && i < len(s.layers) {
-		l := s.layers[i]
-		l.broken = l.broken || l.codec != 0 && now.Sub(l.last) > minPause
+	if i := bits.TrailingZeros8(n.Layers) - 1; len(s.encodings) > 1 && 0 <= i && i < len(s.encodings) {
+		enc := s.encodings[i]
+		enc.interrupted = enc.interrupted || enc.codec != 0 && now.Sub(enc.lastPacket) > minPause
 	}
 	// The keyframe of the new layer may arrive before the control side has looked.
 	targets := s.table.Load().targets
 	for i := range targets {
-		targets[i].take(^encodingSet(0))
-		s.taken.Store(^uint32(0))
+		targets[i].setMask(^layerMask(0))
+		s.forwardMask.Store(^uint32(0))
 	}
-	return s.table.Load().pulls
+	return s.table.Load().subscriptions
 }
 
 // fallBack lets the highest layer that is left through, in place of those that the upstream sheds.
-func (p *pull) fallBack(shed encodingSet) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.source != nil && p.takes()&shed != 0 {
-		highest := uint32(shed >> 1 &^ shed &^ p.blocked)
-		p.taken.Or(highest)
-		p.source.taken.Or(highest)
+func (sub *subscription) fallBack(shed layerMask) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source != nil && sub.layerMask()&shed != 0 {
+		highest := uint32(shed >> 1 &^ shed &^ sub.blocked)
+		sub.forwardMask.Or(highest)
+		sub.source.forwardMask.Or(highest)
 	}
 }
 
 // isShed reports whether nothing of the encoding arrives, so that asking for it is in vain.
-func (l *layer) isShed() bool { return l.source.ladder.Load().shed.has(l.index) }
+func (enc *encodingState) isShed() bool { return enc.source.layerSet.Load().shed.has(enc.index) }
 
-// followUpstreams has the receivers of sources whose shed layers changed told. It reports whether subscriptions need another look.
-func (r *Room) followUpstreams(now time.Time) (stale bool) {
-	for _, s := range r.order {
+// trackUpstreamShedding has the receivers of sources whose shed layers changed told. It reports whether subscriptions need another look.
+func (r *Room) trackUpstreamShedding(now time.Time) (stale bool) {
+	for _, s := range r.videoSources {
 		stale = s.tickFallback(now) || stale
-		layers := s.ladder.Load().shed
-		if layers == s.toldShed {
+		layers := s.layerSet.Load().shed
+		if layers == s.signaledShed {
 			continue
 		}
-		s.toldShed = layers
+		s.signaledShed = layers
 		for _, to := range s.targets {
-			to.down.p.replan.Store(true)
+			to.down.p.allocationChanged.Store(true)
 		}
 	}
 	return stale

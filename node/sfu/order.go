@@ -11,11 +11,11 @@ const reorderDelay = 200 * time.Millisecond
 
 // checkOrder adds a [Reorder] when the keyframes of a local source show that its encodings are not listed smallest first.
 func (s *source) checkOrder(fx []Effect, now time.Time) []Effect {
-	if s.ordered || len(s.layers) < 2 || s.owner.away() {
+	if s.ordered || len(s.encodings) < 2 || s.owner.isRemote() {
 		return fx
 	}
-	l := s.ladder.Load()
-	known := make([]int, 0, mostEncodings)
+	l := s.layerSet.Load()
+	known := make([]int, 0, maxEncodings)
 	for i, e := range l.encodings[:l.count] {
 		if e.Active && e.Height > 0 {
 			known = append(known, i)
@@ -23,13 +23,13 @@ func (s *source) checkOrder(fx []Effect, now time.Time) []Effect {
 	}
 	byHeight := func(a, b int) int { return cmp.Compare(l.encodings[a].Height, l.encodings[b].Height) }
 	if slices.IsSortedFunc(known, byHeight) {
-		s.ordered, s.unordered = len(known) == l.count, 0
+		s.ordered, s.misorderedSince = len(known) == l.count, 0
 		return fx
 	}
-	if s.unordered == 0 {
-		s.unordered = stampOf(now)
+	if s.misorderedSince == 0 {
+		s.misorderedSince = instantOf(now)
 	}
-	if s.unordered.age(now) < reorderDelay {
+	if s.misorderedSince.age(now) < reorderDelay {
 		return fx
 	}
 	s.ordered = true

@@ -21,7 +21,7 @@ type Egress interface {
 	// is nil, the packet is appended to it as it was sealed.
 	Repeat(now time.Time, packet []byte, after []time.Duration, keep *[]byte) error
 	// Resend sends such a packet once more. It does not keep it.
-	Resend(sealed []byte) error
+	Resend(protected []byte) error
 	// SendRTCP sends a compound. It does not keep it.
 	SendRTCP(compound []byte) error
 }
@@ -32,80 +32,80 @@ const defaultRTT = 100 * time.Millisecond
 // Participant is the packet side of one participant: what its transport delivers goes in here.
 type Participant struct {
 	// What every tick looks at stands together: it is in no cache when one comes.
-	sends, gets rest // of what it sends, and of what it is sent
+	uplinkIdle, downlinkIdle idleTimer // of what it sends, and of what it is sent
 
-	id   room.EndpointID
-	ssrc uint32 // sender of the RTCP that is about what the participant sends
-	twin uint32 // stands beside it: one SSRC cannot be announced for both kinds
-	out  Egress // nil for a Remote
-	set  *settings
-	rtt  atomic.Int64
-	far  atomic.Bool // another node serves it
-	// replan says that the line has room for other pictures than before.
-	replan atomic.Bool
+	id              room.EndpointID
+	ssrc            uint32 // sender of the RTCP that is about what the participant sends
+	audioReportSSRC uint32 // stands beside it: one SSRC cannot be announced for both kinds
+	out             Egress // nil for a Remote
+	settings        *settings
+	rtt             atomic.Int64
+	remote          atomic.Bool // another node serves it
+	// allocationChanged says that the line has room for other pictures than before.
+	allocationChanged atomic.Bool
 
 	up   uplink
 	down downlink
-	// burst is what waits for the rest of its frame.
-	burst burst
+	// batch is what waits for the rest of its frame.
+	batch frameBatch
 
 	// The rest belongs to the control side.
-	plain        bool
-	constrained  bool
-	constraints  allocate.Constraints
-	sounds       AudioSubscription
-	sources      []*source
-	used         map[uint32]bool // SSRCs that the participant ever saw or sends
-	video, audio board
-	fixed        map[room.SourceName]*slot // in plain mode
-	wanted       []wanted
-	forwarded    []room.SourceName
-	outlook      outlook
-	dominated    time.Time       // when it was last made the dominant speaker
-	dominant     atomic.Bool     // read by the packet side
-	imported     time.Time       // in plain mode, while slots may wait for their sources
-	arriving     []session.Layer // where its sources stood at another node, until they are set
+	plain             bool
+	constrained       bool
+	constraints       allocate.Constraints
+	audioSubscription AudioSubscription
+	sources           []*source
+	usedSSRCs         map[uint32]bool // SSRCs that the participant ever saw or sends
+	video, audio      slotTable
+	plainSlots        map[room.SourceName]*slot // in plain mode
+	wanted            []wantedSource
+	forwarded         []room.SourceName
+	status            statusState
+	dominantAt        time.Time       // when it was last made the dominant speaker
+	dominant          atomic.Bool     // read by the packet side
+	importedAt        time.Time       // in plain mode, while slots may wait for their sources
+	importedLayers    []session.Layer // where its sources stood at another node, until they are set
 }
 
-// wanted is what a participant wants of a source.
-type wanted struct {
-	source  *source
-	height  int16
-	rate    int16
-	forward bool
+// wantedSource is what a participant wants of a source.
+type wantedSource struct {
+	source       *source
+	height       int16
+	maxFrameRate int16
+	forward      bool
 }
 
-// away reports whether another node serves the participant.
-func (p *Participant) away() bool { return p.far.Load() }
+// isRemote reports whether another node serves the participant.
+func (p *Participant) isRemote() bool { return p.remote.Load() }
 
 // release ends all sending to the participant and lets go of what it was sent. The streams of others remember a while where their packets
 // came from, and so the participant: through its own slots they would hold everybody who was ever there.
 func (p *Participant) release() {
-	p.video, p.audio, p.fixed, p.wanted, p.forwarded = board{}, board{}, nil, nil, nil
+	p.video, p.audio, p.plainSlots, p.wanted, p.forwarded = slotTable{}, slotTable{}, nil, nil, nil
 	p.up.mu.Lock()
 	defer p.up.mu.Unlock()
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	p.down.frozen, p.down.slots, p.down.bySSRC = true, nil, nil
-	p.out = nowhere{}
+	p.out = discardEgress{}
 }
 
-// nowhere is the Egress of a participant who is gone.
-type nowhere struct{}
+// discardEgress is the Egress of a participant who is gone.
+type discardEgress struct{}
 
-func (nowhere) Buffer() []byte          { return nil }
-func (nowhere) SendRTP(...[]byte) error { return nil }
-func (nowhere) SendRTCP([]byte) error   { return nil }
+func (discardEgress) Buffer() []byte          { return nil }
+func (discardEgress) SendRTP(...[]byte) error { return nil }
+func (discardEgress) SendRTCP([]byte) error   { return nil }
 
-func (nowhere) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
-func (nowhere) Resend([]byte) error                                      { return nil }
+func (discardEgress) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
+func (discardEgress) Resend([]byte) error                                      { return nil }
 
 // ID returns the participant's endpoint id.
 func (p *Participant) ID() room.EndpointID { return p.id }
 
 // ReportSSRCs returns the SSRCs that the participant is to be told the node reports from, one for each kind. No media is
 // sent on them.
-func (p *Participant) ReportSSRCs() (audio, video uint32) { return p.twin, p.ssrc }
+func (p *Participant) ReportSSRCs() (audio, video uint32) { return p.audioReportSSRC, p.ssrc }
 
 // RTP takes a packet that the participant sent. It is valid only during the call, and may be written to. It returns whether
 // packets are kept that wait for others of their frame: without them they are of no use to anybody. They go on with the
@@ -113,16 +113,16 @@ func (p *Participant) ReportSSRCs() (audio, video uint32) { return p.twin, p.ssr
 func (p *Participant) RTP(b []byte, arrived time.Time) (more bool) {
 	var in inbound
 	if !p.up.receive(b, arrived, &in) {
-		return p.burst.waits()
+		return p.batch.hasPending()
 	}
-	return p.burst.add(&in)
+	return p.batch.add(&in)
 }
 
 // Flush sends on what is kept.
 func (p *Participant) Flush() {
-	p.burst.mu.Lock()
-	defer p.burst.mu.Unlock()
-	p.burst.flush()
+	p.batch.mu.Lock()
+	defer p.batch.mu.Unlock()
+	p.batch.flush()
 }
 
 // Connected says that the participant's transport is up: from now on it is sent media.
@@ -131,22 +131,22 @@ func (p *Participant) Connected(now time.Time) { p.down.connect(now) }
 // Tick does what is due at now. It is called about every 20 ms while the participant's transport is up, and returns at once
 // when neither side has anything to do.
 func (p *Participant) Tick(now time.Time) {
-	if p.gets.ends(now, 100*time.Millisecond) {
+	if p.downlinkIdle.due(now, 100*time.Millisecond) {
 		p.down.connect(now)
 		if p.down.tick(now) {
-			p.gets.stir()
+			p.downlinkIdle.wake()
 		}
 	}
-	if p.sends.ends(now, time.Second) && p.up.tick(now) {
-		p.sends.stir()
+	if p.uplinkIdle.due(now, time.Second) && p.up.tick(now) {
+		p.uplinkIdle.wake()
 	}
 }
 
 // RTT returns the round trip time to the participant, 0 as long as it is not known.
 func (p *Participant) RTT() time.Duration { return time.Duration(p.rtt.Load()) }
 
-// roundTrip returns the round trip time to the participant, or what it usually is.
-func (p *Participant) roundTrip() time.Duration {
+// rttOrDefault returns the round trip time to the participant, or what it usually is.
+func (p *Participant) rttOrDefault() time.Duration {
 	if d := time.Duration(p.rtt.Load()); d > 0 {
 		return d
 	}
@@ -187,8 +187,8 @@ func (p *Participant) Counters() Counters {
 // newSSRC returns an SSRC that the participant never saw.
 func (p *Participant) newSSRC() uint32 {
 	for {
-		if n := p.set.rand(); n != 0 && !p.used[n] {
-			p.used[n] = true
+		if n := p.settings.rand(); n != 0 && !p.usedSSRCs[n] {
+			p.usedSSRCs[n] = true
 			return n
 		}
 	}

@@ -143,13 +143,13 @@ func slowDownlink(t *testing.T, where placement) {
 	v.look()
 	for second := range 15 {
 		r.film(v, time.Second, a)
-		if shown, _ := v.look(); shown < 10 || len(c.condition().Reduced) != 1 {
-			t.Fatalf("second %d: %d frames, %+v", second, shown, c.condition())
+		if shown, _ := v.look(); shown < 10 || len(c.downlinkStatus().Reduced) != 1 {
+			t.Fatalf("second %d: %d frames, %+v", second, shown, c.downlinkStatus())
 		}
 	}
 	v.rate = 5e6
 	r.film(v, 20*time.Second, a)
-	if layer := c.slot(a.camera()).at.Load(); layer != 2 {
+	if layer := c.slot(a.camera()).currentLayer.Load(); layer != 2 {
 		t.Errorf("layer %d after the recovery", layer)
 	}
 }
@@ -168,7 +168,7 @@ func recoveryWhileMuted(t *testing.T, where placement) {
 			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.limit}))
 			r.film(v, 2*time.Second, a)
 		}
-		if layer, told := c.slot(a.camera()).at.Load(), c.condition(); layer != 2 || !told.easy() {
+		if layer, told := c.slot(a.camera()).currentLayer.Load(), c.downlinkStatus(); layer != 2 || !told.unconstrained() {
 			t.Errorf("after a limit of %d: layer %d, %+v", limit, layer, told)
 		}
 	}
@@ -196,12 +196,12 @@ func lateSpeaker(t *testing.T, where placement) {
 		return
 	}
 	microphones := 0
-	for name := range r.upstream.cables[0].relay.pulls {
+	for name := range r.upstream.cables[0].relay.subscriptions {
 		if name.Kind() == late.mic().Kind() {
 			microphones++
 		}
 	}
-	if microphones > mostSlots {
+	if microphones > maxSlots {
 		t.Errorf("%d microphones are subscribed to", microphones)
 	}
 }

@@ -14,7 +14,7 @@ func TestGrant(t *testing.T) {
 	c := r.join(3, 1)
 	var pictures []*slot
 	for _, s := range c.down.slots {
-		if s.source != nil && s.source.ladder.Load().count == 3 {
+		if s.source != nil && s.source.layerSet.Load().count == 3 {
 			pictures = append(pictures, s)
 		}
 	}
@@ -33,9 +33,9 @@ func TestGrant(t *testing.T) {
 	} {
 		r.now = r.now.Add(step.after)
 		c.down.mu.Lock()
-		c.down.grant(pictures, step.caps, r.now)
+		c.down.applyCaps(pictures, step.caps, r.now)
 		c.down.mu.Unlock()
-		if got := []int{int(pictures[0].cap.Load()), int(pictures[1].cap.Load())}; !slices.Equal(got, step.want) {
+		if got := []int{int(pictures[0].maxLayer.Load()), int(pictures[1].maxLayer.Load())}; !slices.Equal(got, step.want) {
 			t.Errorf("step %d: %v, want %v", i, got, step.want)
 		}
 	}
@@ -45,9 +45,9 @@ func TestGrant(t *testing.T) {
 func TestHeightsAreFew(t *testing.T) {
 	var s source
 	for h := 90; h <= 2160; h += 30 {
-		s.need(h)
+		s.wantHeight(h)
 	}
-	if len(s.heights) != mostHeights || s.heights[0] != 2160 || s.heights[mostHeights-1] != 90 {
+	if len(s.heights) != maxHeights || s.heights[0] != 2160 || s.heights[maxHeights-1] != 90 {
 		t.Errorf("%v", s.heights)
 	}
 	if !slices.IsSortedFunc(s.heights, func(a, b int) int { return b - a }) {
@@ -94,8 +94,8 @@ func testACameraThatStalls(t *testing.T, where placement) {
 	r.film(v, 400*time.Millisecond)
 	for k := range 20 {
 		r.film(v, 100*time.Millisecond, a)
-		if rung := c.slot(a.camera()).aim(); rung != 1 {
-			t.Fatalf("rung %d, %d ms afterwards", rung, 100*k)
+		if layer := c.slot(a.camera()).targetLayer(); layer != 1 {
+			t.Fatalf("rung %d, %d ms afterwards", layer, 100*k)
 		}
 	}
 }

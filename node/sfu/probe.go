@@ -7,49 +7,51 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-const mostPadding = 5_000_000 // bits a second, whatever a receiver says of its line
+const maxProbeBitrate = 5_000_000 // bits a second, whatever a receiver says of its line
 
 // probe sends padding, as much as tells whether the line carries more, when somebody has less than they want.
-func (d *downlink) probe(now time.Time, since time.Duration) {
-	if !d.thin || d.limit() == d.assumed || d.p.set.padding == 0 || d.changed.age(now) < raiseTime { // other pictures tell as much
+func (d *downlink) probe(now time.Time, elapsed time.Duration) {
+	if !d.limited || d.availableBitrate() == d.assumedBitrate || d.p.settings.padding == 0 || d.layersChangedAt.age(now) < upgradeInterval { // other pictures tell as much
 		return
 	}
-	if len(d.queue) > 0 && now.Sub(d.queue[0].since) > mostOwed { // padding would hold them back further
+	if len(d.pacerQueue) > 0 && now.Sub(d.pacerQueue[0].queuedAt) > maxPacerDebt { // padding would hold them back further
 		return
 	}
-	var through *slot
-	less := false
+	var carrier *slot
+	constrained := false
 	for _, s := range d.slots {
 		if s.kind == room.Audio || !s.open {
 			continue
 		}
-		less = less || s.slower > 0 || s.goalOf(int(s.cap.Load())) != s.goalOf(mostEncodings)
-		if _, running := s.stream.LastTimestamp(); running || through == nil {
-			through = s
+		constrained = constrained || s.droppedTemporal > 0 || s.layerUnderCap(int(s.maxLayer.Load())) != s.layerUnderCap(maxEncodings)
+		if _, running := s.stream.LastTimestamp(); running || carrier == nil {
+			carrier = s
 		}
 	}
-	if !less || through == nil {
+	if !constrained || carrier == nil {
 		return
 	}
-	for range d.paddingDue(now, since) {
-		ts, _ := through.stream.LastTimestamp()
-		b, transport, sendTime := packet.AppendPadding(d.p.out.Buffer(), d.p.set.extensions, d.p.set.padding, through.rtxSeq, ts, through.rtx)
-		through.rtxSeq++
-		d.stamp(b, transport, sendTime, packet.SendTime(now))
+	for range d.paddingDue(now, elapsed) {
+		ts, _ := carrier.stream.LastTimestamp()
+		b, twccOffset, sendTimeOffset := packet.AppendPadding(d.p.out.Buffer(), d.p.settings.extensions, d.p.settings.padding, carrier.rtxSeq, ts, carrier.rtx)
+		carrier.rtxSeq++
+		d.stampExtensions(b, twccOffset, sendTimeOffset, packet.SendTime(now))
 		d.sendOne(b)
 	}
 }
 
 // paddingDue returns how many packets of padding are to go now, so long after the last time.
-func (d *downlink) paddingDue(now time.Time, since time.Duration) int {
-	bytes := func(bits int, in time.Duration) int { return int(float64(min(bits, mostPadding)) * in.Seconds() / 8) }
-	if limit := int(d.line.Estimate()); d.line.UsesREMB() {
-		d.padding = max(d.padding+bytes(limit, since)-d.spent, -bytes(limit, mostLag/2))
-	} else {
-		d.padding += bytes(int(d.line.ProbeBitrate(now)), since)
+func (d *downlink) paddingDue(now time.Time, elapsed time.Duration) int {
+	bytes := func(rate int, in time.Duration) int {
+		return int(float64(min(rate, maxProbeBitrate)) * in.Seconds() / 8)
 	}
-	n := max(d.padding+packet.PaddingSize-1, 0) / packet.PaddingSize
-	d.padding -= n * packet.PaddingSize
-	d.spent = -n * packet.PaddingSize // they are paid for
+	if limit := int(d.estimator.Estimate()); d.estimator.UsesREMB() {
+		d.paddingBytesDue = max(d.paddingBytesDue+bytes(limit, elapsed)-d.bytesSinceProbe, -bytes(limit, maxQueueDelay/2))
+	} else {
+		d.paddingBytesDue += bytes(int(d.estimator.ProbeBitrate(now)), elapsed)
+	}
+	n := max(d.paddingBytesDue+packet.PaddingSize-1, 0) / packet.PaddingSize
+	d.paddingBytesDue -= n * packet.PaddingSize
+	d.bytesSinceProbe = -n * packet.PaddingSize // they are paid for
 	return n
 }

@@ -13,133 +13,133 @@ import (
 func (r *Room) JoinRelay(now time.Time, node string, out RelayEgress) *Relay {
 	if r.relays[node] != nil {
 		r.pending = r.LeaveRelay(now, node)
-		r.untold = true
+		r.effectsUnsent = true
 	}
-	y := &Relay{node: node, set: r.set, out: out, pulls: map[room.SourceName]*pull{}}
-	r.relays[node] = y
-	r.nodes = append(r.nodes, y)
-	return y
+	rl := &Relay{node: node, settings: r.settings, out: out, subscriptions: map[room.SourceName]*subscription{}}
+	r.relays[node] = rl
+	r.relayList = append(r.relayList, rl)
+	return rl
 }
 
 // LeaveRelay ends everything that a node pulls.
 func (r *Room) LeaveRelay(now time.Time, node string) []Effect {
-	y := r.relays[node]
-	if y == nil {
-		return r.take(now, nil)
+	rl := r.relays[node]
+	if rl == nil {
+		return r.flushEffects(now, nil)
 	}
-	for _, p := range y.pulls {
-		r.detach(p)
+	for _, sub := range rl.subscriptions {
+		r.detach(sub)
 	}
 	delete(r.relays, node)
-	r.nodes = slices.DeleteFunc(r.nodes, func(o *Relay) bool { return o == y })
-	fx := r.merge(nil, now)
+	r.relayList = slices.DeleteFunc(r.relayList, func(o *Relay) bool { return o == rl })
+	fx := r.updateWantedHeights(nil, now)
 	r.publish()
-	return r.take(now, fx)
+	return r.flushEffects(now, fx)
 }
 
 // Subscribe says that a node wants a source in the heights given, or no more when there are none; of audio any height will do. It gets every
 // encoding that one of them needs. A source that is not there yet is sent when it appears.
 func (r *Room) Subscribe(now time.Time, node string, name room.SourceName, heights []int) []Effect {
-	return r.pull(now, node, name, heights, nil)
+	return r.subscribe(now, node, name, heights, nil)
 }
 
 // SubscribeSingleEncoding is Pull for a node that takes one encoding at a time.
 func (r *Room) SubscribeSingleEncoding(now time.Time, node string, name room.SourceName, height int) []Effect {
 	if height <= 0 {
-		return r.pull(now, node, name, nil, nil)
+		return r.subscribe(now, node, name, nil, nil)
 	}
-	return r.pull(now, node, name, []int{height}, &follower{goal: none, at: none})
+	return r.subscribe(now, node, name, []int{height}, &singleEncoding{target: none, current: none})
 }
 
-func (r *Room) pull(now time.Time, node string, name room.SourceName, heights []int, follows *follower) []Effect {
-	y := r.relays[node]
-	if y == nil {
-		return r.take(now, nil)
+func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heights []int, single *singleEncoding) []Effect {
+	rl := r.relays[node]
+	if rl == nil {
+		return r.flushEffects(now, nil)
 	}
-	p := y.pulls[name]
+	sub := rl.subscriptions[name]
 	switch {
-	case len(heights) == 0 && p == nil:
-		return r.take(now, nil)
+	case len(heights) == 0 && sub == nil:
+		return r.flushEffects(now, nil)
 	case len(heights) == 0:
-		r.detach(p)
-		y.remove(name)
-	case p == nil:
-		if _, err := room.ParseSourceName(string(name)); err != nil || !y.add(name, follows) {
-			return r.take(now, nil)
+		r.detach(sub)
+		rl.removeSubscription(name)
+	case sub == nil:
+		if _, err := room.ParseSourceName(string(name)); err != nil || !rl.addSubscription(name, single) {
+			return r.flushEffects(now, nil)
 		}
-		p = y.pulls[name]
-		p.heights = heights
+		sub = rl.subscriptions[name]
+		sub.heights = heights
 		if s := r.sources[name]; s != nil {
-			r.attach(p, s)
+			r.attach(sub, s)
 		}
-	case p.source != nil:
-		p.source.steady = false
+	case sub.source != nil:
+		sub.source.steady = false
 	}
-	p.heights = nil
+	sub.heights = nil
 	for _, h := range heights {
-		p.heights = append(p.heights, min(max(h, 0), allocate.Unlimited))
+		sub.heights = append(sub.heights, min(max(h, 0), allocate.Unlimited))
 	}
-	fx := r.merge(nil, now)
+	fx := r.updateWantedHeights(nil, now)
 	r.publish()
-	return r.take(now, fx)
+	return r.flushEffects(now, fx)
 }
 
-// add makes a pull and reports whether there is room for it.
-func (y *Relay) add(name room.SourceName, follows *follower) bool {
-	y.mu.Lock()
-	defer y.mu.Unlock()
-	if len(y.pulls) == mostPulls {
-		y.counters.SubscriptionsRefused++
+// addSubscription makes a pull and reports whether there is room for it.
+func (rl *Relay) addSubscription(name room.SourceName, single *singleEncoding) bool {
+	rl.mu.Lock()
+	defer rl.mu.Unlock()
+	if len(rl.subscriptions) == maxSubscriptions {
+		rl.counters.SubscriptionsRefused++
 		return false
 	}
-	y.pulls[name] = &pull{relay: y, name: name, refreshes: mostRefresh, follows: follows}
+	rl.subscriptions[name] = &subscription{relay: rl, name: name, keyframeTokens: maxKeyframeRequestBurst, single: single}
 	return true
 }
 
-func (y *Relay) remove(name room.SourceName) {
-	y.mu.Lock()
-	defer y.mu.Unlock()
-	delete(y.pulls, name)
+func (rl *Relay) removeSubscription(name room.SourceName) {
+	rl.mu.Lock()
+	defer rl.mu.Unlock()
+	delete(rl.subscriptions, name)
 }
 
 // attach lets a pull have what it is about.
-func (r *Room) attach(p *pull, s *source) {
-	withLock(&p.mu, func() {
-		p.source, p.hops = s, make([]hop, len(s.layers))
-		if p.relay.congested && p.follows == nil && s.kind == room.Video {
-			p.blocked = allLayers // until the next Grant
+func (r *Room) attach(sub *subscription, s *source) {
+	withLock(&sub.mu, func() {
+		sub.source, sub.streams = s, make([]relayStream, len(s.encodings))
+		if sub.relay.congested && sub.single == nil && s.kind == room.Video {
+			sub.blocked = allLayers // until the next Grant
 		}
 	})
 	if s.kind == room.Audio {
-		p.taken.Store(1)
+		sub.forwardMask.Store(1)
 	}
-	s.pulls = append(s.pulls, p)
+	s.subscriptions = append(s.subscriptions, sub)
 	s.published, s.steady = false, false
-	if p.relay.out == nil {
-		s.expect(1)
+	if sub.relay.out == nil {
+		s.addPrefetchers(1)
 	}
-	r.touch(s)
+	r.markUnpublished(s)
 }
 
 // detach ends that.
-func (r *Room) detach(p *pull) {
-	s := p.source // only the control side writes it
-	withLock(&p.mu, func() { p.source, p.hops = nil, nil })
+func (r *Room) detach(sub *subscription) {
+	s := sub.source // only the control side writes it
+	withLock(&sub.mu, func() { sub.source, sub.streams = nil, nil })
 	if s != nil {
-		s.pulls = slices.DeleteFunc(s.pulls, func(o *pull) bool { return o == p })
+		s.subscriptions = slices.DeleteFunc(s.subscriptions, func(o *subscription) bool { return o == sub })
 		s.published = false
-		if p.relay.out == nil {
-			s.expect(-1)
+		if sub.relay.out == nil {
+			s.addPrefetchers(-1)
 		}
-		r.touch(s)
+		r.markUnpublished(s)
 	}
 }
 
 // attachAll gives a new source to the pulls that wait for it.
 func (r *Room) attachAll(s *source) {
-	for _, y := range r.nodes {
-		if p := y.pulls[s.name]; p != nil {
-			r.attach(p, s)
+	for _, rl := range r.relayList {
+		if sub := rl.subscriptions[s.name]; sub != nil {
+			r.attach(sub, s)
 		}
 	}
 }

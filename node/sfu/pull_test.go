@@ -72,7 +72,7 @@ func TestPullsWaitForTheirSource(t *testing.T) {
 	for _, name := range []room.SourceName{a.camera(), a.mic(), "nonsense", "", "0000000x-v0"} {
 		r.do(r.room.Subscribe(r.now, "far", name, []int{720}))
 	}
-	if n := len(r.room.relays["far"].pulls); n != 2 {
+	if n := len(r.room.relays["far"].subscriptions); n != 2 {
 		t.Errorf("%d pulls are kept", n)
 	}
 	sent := func() int {
@@ -116,10 +116,10 @@ func TestPullsWaitForTheirSource(t *testing.T) {
 func TestPullsAreBounded(t *testing.T) {
 	r := newRig(t)
 	y := r.room.JoinRelay(r.now, "far", &lane{})
-	for i := range mostPulls + 10 {
+	for i := range maxSubscriptions + 10 {
 		r.room.Subscribe(r.now, "far", room.SourceName(fmt.Sprintf("%08x-v0", i)), []int{720})
 	}
-	if n := len(y.pulls); n != mostPulls || y.Counters().SubscriptionsRefused != 10 {
+	if n := len(y.subscriptions); n != maxSubscriptions || y.Counters().SubscriptionsRefused != 10 {
 		t.Errorf("%d pulls, %+v", n, y.Counters())
 	}
 }
@@ -151,7 +151,7 @@ func TestWhatIsWantedOfRemotes(t *testing.T) {
 	delete(r.people, 1) // it is elsewhere
 	r.room.JoinRemote(r.now, a.id, deaf{})
 	r.do(r.room.SetSources(r.now, a.id, a.source(3)))
-	r.wait(newborn - 20*time.Millisecond)
+	r.wait(newSourceGrace - 20*time.Millisecond)
 	if fx := r.effects(); len(fx) != 0 {
 		t.Errorf("before it is old enough: %v", fx)
 	}
@@ -221,9 +221,9 @@ func TestNothingAfterTheEnd(t *testing.T) {
 	old := s.table.Load()
 	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
 	out.clear()
-	in := inbound{to: old, bytes: a.frame(0, false)[0], origin: origin{layer: s.layers[0]}, at: r.now}
-	a.burst.deliver([]inbound{in})
-	old.pulls[0].report(s.layers[0], make([]byte, packet.SenderInfoSize), 1, r.now)
+	in := inbound{table: old, bytes: a.frame(0, false)[0], origin: origin{encoding: s.encodings[0]}, at: r.now}
+	a.batch.deliver([]inbound{in})
+	old.subscriptions[0].forwardSenderReport(s.encodings[0], make([]byte, packet.SenderInfoSize), 1, r.now)
 	if len(out.rtp)+len(out.reports) != 0 {
 		t.Errorf("%d packets, %d reports", len(out.rtp), len(out.reports))
 	}

@@ -88,22 +88,22 @@ func TestConcurrentUse(t *testing.T) {
 // TestTableGrowsWhileThePacketSideWrites is for the race detector: both sides touch what a target takes.
 func TestTableGrowsWhileThePacketSideWrites(t *testing.T) {
 	s := new(source)
-	s.table.Store(&table{})
+	s.table.Store(&forwardingTable{})
 	first := new(slot)
-	s.add(first)
+	s.addTarget(first)
 	s.publish()
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for range 1000 {
-			s.let(first, 1)
+			s.forwardLayerNow(first, 1)
 		}
 	})
 	for range 1000 {
-		s.add(new(slot))
+		s.addTarget(new(slot))
 		s.publish()
 	}
 	wg.Wait()
-	if got := s.table.Load().targets; len(got) != 1001 || got[0].slot != first || !got[0].takes().has(1) {
-		t.Errorf("%d targets, the first takes %b", len(got), got[0].takes())
+	if got := s.table.Load().targets; len(got) != 1001 || got[0].slot != first || !got[0].layerMask().has(1) {
+		t.Errorf("%d targets, the first takes %b", len(got), got[0].layerMask())
 	}
 }

@@ -11,11 +11,11 @@ import (
 func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) []Effect {
 	p := r.participants[id]
 	if p == nil {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
 	p.constraints, p.constrained = c, true
-	p.down.assume(c.MaxBitrate)
-	return r.take(now, r.settle(now, p))
+	p.down.setAssumedBitrate(c.MaxBitrate)
+	return r.flushEffects(now, r.assign(now, p))
 }
 
 // AudioSubscription are the audio sources that a receiver does not want, or the only ones that it does. The zero value is all.
@@ -32,10 +32,10 @@ func (s *AudioSubscription) wants(name room.SourceName) bool {
 func (r *Room) SetAudioSubscription(now time.Time, id room.EndpointID, s AudioSubscription) []Effect {
 	p := r.participants[id]
 	if p == nil {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
-	p.sounds = s
-	return r.take(now, r.settle(now, p))
+	p.audioSubscription = s
+	return r.flushEffects(now, r.assign(now, p))
 }
 
 // Describe returns everything that a participant was told so far and everything it should be told by now: for a bridge
@@ -50,29 +50,29 @@ func (r *Room) Describe(id room.EndpointID) []Effect {
 		fx = append(fx, r.mapEffect(p, room.Audio), r.mapEffect(p, room.Video))
 	}
 	fx = append(fx, Forwarded{id, slices.Clone(p.forwarded)})
-	if p.outlook.at != 0 {
-		fx = append(fx, p.condition())
+	if p.status.sentAt != 0 {
+		fx = append(fx, p.downlinkStatus())
 	}
 	for _, s := range p.sources {
-		if s.told != none {
-			fx = append(fx, SenderConstraints{s.name, s.told})
+		if s.signaledHeight != none {
+			fx = append(fx, SenderConstraints{s.name, s.signaledHeight})
 		}
 	}
 	if r.dominant != "" {
-		fx = append(fx, Dominant{r.dominant, slices.Clone(r.recent)})
+		fx = append(fx, Dominant{r.dominant, slices.Clone(r.previous)})
 	}
 	return fx
 }
 
-// replan follows receivers whose lines have room for other pictures than before.
-func (r *Room) replan(now time.Time) []Effect {
+// applyAllocations follows receivers whose lines have room for other pictures than before.
+func (r *Room) applyAllocations(now time.Time) []Effect {
 	var fx []Effect
-	changed := r.followUpstreams(now)
+	changed := r.trackUpstreamShedding(now)
 	for _, p := range r.list {
-		if p.replan.Load() && p.replan.Swap(false) {
+		if p.allocationChanged.Load() && p.allocationChanged.Swap(false) {
 			changed = true
-			fx = r.tellForwarded(fx, p)
-			p.outlook.due = 0
+			fx = r.updateForwarded(fx, p)
+			p.status.nextCheck = 0
 			for _, w := range p.wanted {
 				w.source.steady = false
 			}
@@ -81,5 +81,5 @@ func (r *Room) replan(now time.Time) []Effect {
 	if !changed {
 		return nil
 	}
-	return r.merge(fx, now)
+	return r.updateWantedHeights(fx, now)
 }

@@ -28,29 +28,29 @@ type RelayEgress interface {
 }
 
 const (
-	mostPulls   = 4096 // of a relay
-	mostRefresh = 10   // requests for key frames that count at once, per source; one more each second
+	maxSubscriptions        = 4096 // of a relay
+	maxKeyframeRequestBurst = 10   // requests for key frames that count at once, per source; one more each second
 
-	pullRate   = 256 << 10 // bytes of retransmissions a second, per source
-	pullBurst  = 256 << 10
-	relayRate  = 4 << 20 // and of all of a relay
-	relayBurst = 4 << 20
+	subscriptionRTXRate  = 256 << 10 // bytes of retransmissions a second, per source
+	subscriptionRTXBurst = 256 << 10
+	relayRTXRate         = 4 << 20 // and of all of a relay
+	relayRTXBurst        = 4 << 20
 )
 
 // Relay is the packet side of another node that pulls sources from here.
 type Relay struct {
-	node    string
-	set     *settings
-	out     RelayEgress
-	rtt     atomic.Int64
-	repairs atomic.Bool
+	node               string
+	settings           *settings
+	out                RelayEgress
+	rtt                atomic.Int64
+	carrierRetransmits atomic.Bool
 
-	mu        sync.Mutex
-	pulls     map[room.SourceName]*pull // written by the control side
-	budget    budget
-	counters  RelayCounters
-	congested bool // the link sheds something of this room; written by the control side
-	granted   int  // bits a second that the room has of it then
+	mu            sync.Mutex
+	subscriptions map[room.SourceName]*subscription // written by the control side
+	rtxBudget     rtxBudget
+	counters      RelayCounters
+	congested     bool // the link sheds something of this room; written by the control side
+	granted       int  // bits a second that the room has of it then
 }
 
 // RelayCounters count what another node was sent again or not.
@@ -62,80 +62,80 @@ type RelayCounters struct {
 	SubscriptionsRefused uint64 // pulls that were one too many
 }
 
-// pull is one source that a relay pulls.
-type pull struct {
+// subscription is one source that a relay pulls.
+type subscription struct {
 	relay *Relay
 	name  room.SourceName
 
-	heights []int     // that are wanted, the greatest first; belongs to the control side, as the next
-	changed time.Time // since when the other node gets more than it is to: it changes over at a key frame
-	taken   atomic.Uint32
-	// follows is set of a node that takes one encoding at a time.
-	follows *follower
+	heights     []int     // that are wanted, the greatest first; belongs to the control side, as the next
+	switchStart time.Time // since when the other node gets more than it is to: it changes over at a key frame
+	forwardMask atomic.Uint32
+	// single is set of a node that takes one encoding at a time.
+	single *singleEncoding
 
-	shed    encodingSet // layers that the link has no room for; the control side writes it under mu, as the next
-	blocked encodingSet // those, and the ones that would have to be granted first
+	shed    layerMask   // layers that the link has no room for; the control side writes it under mu, as the next
+	blocked layerMask   // those, and the ones that would have to be granted first
 	notice  sentNotice  // guarded by mu
 	primary atomic.Bool // the link sheds this video last
-	gate    gate
+	gate    silenceGate
 
-	mu        sync.Mutex
-	source    *source // nil: not there, or not any more. Written by the control side
-	buffer    []byte
-	hops      []hop // by encoding
-	budget    budget
-	refreshes int
-	refilled  time.Time
+	mu             sync.Mutex
+	source         *source // nil: not there, or not any more. Written by the control side
+	buffer         []byte
+	streams        []relayStream // by encoding
+	rtxBudget      rtxBudget
+	keyframeTokens int
+	refilledAt     time.Time
 }
 
 // forward sends a packet.
-func (p *pull) forward(in *inbound) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l := in.origin.layer
-	if p.source != l.source || p.relay.out == nil {
+func (sub *subscription) forward(in *inbound) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	enc := in.origin.encoding
+	if sub.source != enc.source || sub.relay.out == nil {
 		return
 	}
 	m, b := in.mark, in.bytes
 	var ok bool
 	switch {
-	case in.from == p.relay.node: // after a hand-over two nodes subscribe at each other for a moment
-	case l.source.kind == room.Audio:
-		m, ok = p.gate.pass(m, in.at)
-	case p.follows != nil:
-		m, ok = p.follows.pass(l, m)
-	case p.takes() == 0:
+	case in.from == sub.relay.node: // after a hand-over two nodes subscribe at each other for a moment
+	case enc.source.kind == room.Audio:
+		m, ok = sub.gate.filter(m, in.at)
+	case sub.single != nil:
+		m, ok = sub.single.filter(enc, m)
+	case sub.layerMask() == 0:
 		ok = false
-	case in.rungs&numbered != 0:
-		m, ok = p.hops[l.index].thin(in, p.takes())
+	case in.layers&svcPacket != 0:
+		m, ok = sub.streams[enc.index].filterSVC(in, sub.layerMask())
 	default:
-		ok = in.rungs&p.takes() != 0
+		ok = in.layers&sub.layerMask() != 0
 	}
-	p.hops[l.index].track(in, ok)
+	sub.streams[enc.index].track(in, ok)
 	if !ok {
 		return
 	}
 	if m.Keyframe() {
-		p.hops[l.index].began = in.at
+		sub.streams[enc.index].keyframeAt = in.at
 	}
 	switch {
 	case !in.marked:
-		p.buffer = packet.AppendWithRelayExtension(p.buffer[:0], b, m)
-		b = p.buffer
+		sub.buffer = packet.AppendWithRelayExtension(sub.buffer[:0], b, m)
+		b = sub.buffer
 	case m != in.mark:
-		p.buffer = append(p.buffer[:0], b...)
-		b = p.buffer
+		sub.buffer = append(sub.buffer[:0], b...)
+		b = sub.buffer
 		packet.SetRelayExtension(b, m)
 	}
-	p.relay.out.Send(p.name, l.index, p.class(m), b)
+	sub.relay.out.Send(sub.name, enc.index, sub.class(m), b)
 }
 
 // class returns the class of a packet.
-func (p *pull) class(m packet.RelayExtension) Class {
-	switch s := p.source; {
+func (sub *subscription) class(m packet.RelayExtension) Class {
+	switch s := sub.source; {
 	case s.kind == room.Audio:
 		return ClassAudio
-	case p.primary.Load():
+	case sub.primary.Load():
 		return ClassSpeaker
 	case m.Discardable():
 		return ClassDiscardable
@@ -145,59 +145,59 @@ func (p *pull) class(m packet.RelayExtension) Class {
 	return ClassVideo
 }
 
-// report passes on a sender report of l with the info given.
-func (p *pull) report(l *layer, info []byte, ntp uint64, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.source != l.source || p.relay.out == nil {
+// forwardSenderReport passes on a sender report of l with the info given.
+func (sub *subscription) forwardSenderReport(enc *encodingState, info []byte, ntp uint64, now time.Time) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source != enc.source || sub.relay.out == nil {
 		return
 	}
-	h := &p.hops[l.index]
-	h.ntp, h.reported = packet.ShortNTP(ntp), now
-	p.buffer = packet.AppendSenderInfo(p.buffer[:0], info)
-	p.relay.out.Send(p.name, l.index, ClassAudio, p.buffer)
+	h := &sub.streams[enc.index]
+	h.lastSR, h.lastSRAt = packet.ShortNTP(ntp), now
+	sub.buffer = packet.AppendSenderInfo(sub.buffer[:0], info)
+	sub.relay.out.Send(sub.name, enc.index, ClassAudio, sub.buffer)
 }
 
 // Feedback takes a compound that the other node sent about an encoding of a source. It is valid only during the call.
-func (y *Relay) Feedback(source room.SourceName, encoding int, compound []byte, arrived time.Time) {
-	var p *pull
-	withLock(&y.mu, func() { p = y.pulls[source] })
-	if p == nil {
+func (rl *Relay) Feedback(source room.SourceName, encoding int, compound []byte, arrived time.Time) {
+	var sub *subscription
+	withLock(&rl.mu, func() { sub = rl.subscriptions[source] })
+	if sub == nil {
 		return
 	}
 	for len(compound) > 0 {
 		r, rest, err := packet.NextRTCP(compound)
 		if err != nil {
-			withLock(&y.mu, func() { y.counters.Malformed++ })
+			withLock(&rl.mu, func() { rl.counters.Malformed++ })
 			return
 		}
-		p.control(encoding, &r, arrived)
+		sub.handleRTCP(encoding, &r, arrived)
 		compound = rest
 	}
 }
 
 // SetRTT says how long a packet takes to the other node and back.
-func (y *Relay) SetRTT(d time.Duration) { y.rtt.Store(int64(d)) }
+func (rl *Relay) SetRTT(d time.Duration) { rl.rtt.Store(int64(d)) }
 
 // SetCarrierRetransmits says whether the carrier to the other node retransmits lost packets itself.
-func (y *Relay) SetCarrierRetransmits(on bool) { y.repairs.Store(on) }
+func (rl *Relay) SetCarrierRetransmits(on bool) { rl.carrierRetransmits.Store(on) }
 
 // Counters returns what was counted so far.
-func (y *Relay) Counters() RelayCounters {
-	y.mu.Lock()
-	defer y.mu.Unlock()
-	return y.counters
+func (rl *Relay) Counters() RelayCounters {
+	rl.mu.Lock()
+	defer rl.mu.Unlock()
+	return rl.counters
 }
 
-func (y *Relay) roundTrip() time.Duration {
-	if d := time.Duration(y.rtt.Load()); d > 0 {
+func (rl *Relay) rttOrDefault() time.Duration {
+	if d := time.Duration(rl.rtt.Load()); d > 0 {
 		return d
 	}
 	return defaultRTT
 }
 
-// control takes one packet of a compound.
-func (p *pull) control(encoding int, r *packet.RTCP, now time.Time) {
+// handleRTCP takes one packet of a compound.
+func (sub *subscription) handleRTCP(encoding int, r *packet.RTCP, now time.Time) {
 	switch {
 	case r.Type == packet.TypeSR || r.Type == packet.TypeRR:
 		for i := 0; ; i++ {
@@ -205,131 +205,131 @@ func (p *pull) control(encoding int, r *packet.RTCP, now time.Time) {
 			if !ok {
 				return
 			}
-			p.block(encoding, &b, now)
+			sub.handleReportBlock(encoding, &b, now)
 		}
 	case r.Type == packet.TypeTransport && r.Count == packet.FormatNACK:
 		for i := 0; ; i++ {
-			first, more, ok := r.NACKPair(i)
+			first, bitmask, ok := r.NACKPair(i)
 			if !ok {
 				return
 			}
-			p.nack(encoding, first, more, now)
+			sub.handleNACK(encoding, first, bitmask, now)
 		}
 	case r.Type == packet.TypePayload && (r.Count == packet.FormatPLI || r.Count == packet.FormatFIR):
-		if l := p.refresh(encoding, now); l != nil {
-			l.requestKeyframe(now, now, true)
+		if enc := sub.admitKeyframeRequest(encoding, now); enc != nil {
+			enc.requestKeyframe(now, now, true)
 		}
 	}
 }
 
-// block takes the round trip time from a report about an encoding.
-func (p *pull) block(encoding int, b *packet.Block, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.source == nil || encoding < 0 || encoding >= len(p.hops) || b.SSRC != p.source.layers[encoding].ssrc {
+// handleReportBlock takes the round trip time from a report about an encoding.
+func (sub *subscription) handleReportBlock(encoding int, b *packet.Block, now time.Time) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source == nil || encoding < 0 || encoding >= len(sub.streams) || b.SSRC != sub.source.encodings[encoding].ssrc {
 		return
 	}
-	h := &p.hops[encoding]
-	held := time.Duration(b.DLSR) * time.Second >> 16
-	seen := now.Sub(h.reported) - held
-	if h.reported.IsZero() || b.LSR != h.ntp || seen < 0 || seen > 10*time.Second {
+	h := &sub.streams[encoding]
+	delay := time.Duration(b.DLSR) * time.Second >> 16
+	rtt := now.Sub(h.lastSRAt) - delay
+	if h.lastSRAt.IsZero() || b.LSR != h.lastSR || rtt < 0 || rtt > 10*time.Second {
 		return
 	}
-	p.relay.SetRTT(max(seen, time.Millisecond))
+	sub.relay.SetRTT(max(rtt, time.Millisecond))
 }
 
-// nack answers one pair of a NACK about an encoding.
-func (p *pull) nack(encoding int, first, more uint16, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.source == nil || encoding < 0 || encoding >= len(p.hops) {
+// handleNACK answers one pair of a NACK about an encoding.
+func (sub *subscription) handleNACK(encoding int, first, bitmask uint16, now time.Time) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source == nil || encoding < 0 || encoding >= len(sub.streams) {
 		return
 	}
-	p.retransmit(encoding, first, now)
+	sub.retransmit(encoding, first, now)
 	for i := range uint16(16) {
-		if more>>i&1 != 0 {
-			p.retransmit(encoding, first+1+i, now)
+		if bitmask>>i&1 != 0 {
+			sub.retransmit(encoding, first+1+i, now)
 		}
 	}
 }
 
 // retransmit sends the packet with the sequence number seq again, if it is still there. If it is missing here too, it is
 // sent when it comes.
-func (p *pull) retransmit(encoding int, seq uint16, now time.Time) {
-	s := p.source
-	l := s.layers[encoding]
-	h := &p.hops[encoding]
-	if h.recent == nil {
-		h.recent = new([recentSize]sentAgain)
+func (sub *subscription) retransmit(encoding int, seq uint16, now time.Time) {
+	s := sub.source
+	enc := s.encodings[encoding]
+	h := &sub.streams[encoding]
+	if h.rtxHistory == nil {
+		h.rtxHistory = new([rtxHistorySize]rtxRecord)
 	}
-	e := &h.recent[seq%recentSize]
-	spent := !e.at.IsZero() && e.seq == seq && now.Sub(e.at) < max(p.relay.roundTrip(), 20*time.Millisecond)
-	if first := e.at.IsZero() || e.seq != seq; first && p.relay.repairs.Load() && h.forwarded(seq) {
-		*e = sentAgain{now.Add(-p.relay.roundTrip() / 2), seq} // the carrier's copy is on its way; the next NACK counts
+	e := &h.rtxHistory[seq%rtxHistorySize]
+	tooSoon := !e.at.IsZero() && e.seq == seq && now.Sub(e.at) < max(sub.relay.rttOrDefault(), 20*time.Millisecond)
+	if first := e.at.IsZero() || e.seq != seq; first && sub.relay.carrierRetransmits.Load() && h.forwarded(seq) {
+		*e = rtxRecord{now.Add(-sub.relay.rttOrDefault() / 2), seq} // the carrier's copy is on its way; the next NACK counts
 		return
 	}
 	m, ok := packet.RelayExtension(0), false
-	if !spent && !p.blocked.has(encoding) {
-		m, ok = p.load(l, seq)
+	if !tooSoon && !sub.blocked.has(encoding) {
+		m, ok = sub.loadCached(enc, seq)
 	}
-	ok = ok && p.budget.take(len(p.buffer), pullRate, pullBurst, now)
-	y := p.relay
-	withLock(&y.mu, func() {
-		rate, burst := y.retransmitLimit()
-		ok = ok && y.budget.take(len(p.buffer), rate, burst, now)
+	ok = ok && sub.rtxBudget.take(len(sub.buffer), subscriptionRTXRate, subscriptionRTXBurst, now)
+	rl := sub.relay
+	withLock(&rl.mu, func() {
+		rate, burst := rl.retransmitLimit()
+		ok = ok && rl.rtxBudget.take(len(sub.buffer), rate, burst, now)
 		if ok {
-			y.counters.Retransmitted++
+			rl.counters.Retransmitted++
 		} else {
-			y.counters.RetransmitsRefused++
+			rl.counters.RetransmitsRefused++
 		}
 	})
 	if ok {
-		*e = sentAgain{now, seq}
-		y.out.Send(p.name, encoding, p.class(m), p.buffer)
+		*e = rtxRecord{now, seq}
+		rl.out.Send(sub.name, encoding, sub.class(m), sub.buffer)
 	}
 }
 
-// load puts the packet seq of l as it goes to other nodes into the buffer.
-func (p *pull) load(l *layer, seq uint16) (packet.RelayExtension, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	stored, note, ok := l.ring.Get(seq)
-	m := packet.RelayExtension(note &^ inside)
+// loadCached puts the packet seq of l as it goes to other nodes into the buffer.
+func (sub *subscription) loadCached(enc *encodingState, seq uint16) (packet.RelayExtension, bool) {
+	enc.mu.Lock()
+	defer enc.mu.Unlock()
+	stored, meta, ok := enc.cache.Get(seq)
+	m := packet.RelayExtension(meta &^ markInPacket)
 	if !ok {
 		return 0, false
 	}
-	if note&inside != 0 {
-		p.buffer = append(p.buffer[:0], stored...)
-		m = p.follows.lift(l, m).WithSkipped(0)
-		packet.SetRelayExtension(p.buffer, m)
+	if meta&markInPacket != 0 {
+		sub.buffer = append(sub.buffer[:0], stored...)
+		m = sub.single.offsetCycle(enc, m).WithSkipped(0)
+		packet.SetRelayExtension(sub.buffer, m)
 		return m, true
 	}
 	if !m.Present() {
 		return 0, false // from before the first pull
 	}
-	m = p.follows.lift(l, m.WithCycle(cycleOf(l.placed, seq)))
-	p.buffer = packet.AppendWithRelayExtension(p.buffer[:0], stored, m)
+	m = sub.single.offsetCycle(enc, m.WithCycle(cycleOf(enc.cachedSeq, seq)))
+	sub.buffer = packet.AppendWithRelayExtension(sub.buffer[:0], stored, m)
 	return m, true
 }
 
-// refresh returns the encoding of which a key frame is to be asked for because the other node asked for one; nil when there is no
+// admitKeyframeRequest returns the encoding of which a key frame is to be asked for because the other node asked for one; nil when there is no
 // need, or it asks too often.
-func (p *pull) refresh(encoding int, now time.Time) *layer {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.source == nil || encoding < 0 || encoding >= len(p.hops) || p.blocked.has(encoding) {
+func (sub *subscription) admitKeyframeRequest(encoding int, now time.Time) *encodingState {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source == nil || encoding < 0 || encoding >= len(sub.streams) || sub.blocked.has(encoding) {
 		return nil
 	}
-	if h := &p.hops[encoding]; !h.began.IsZero() && now.Sub(h.began) < p.relay.roundTrip() {
+	if h := &sub.streams[encoding]; !h.keyframeAt.IsZero() && now.Sub(h.keyframeAt) < sub.relay.rttOrDefault() {
 		return nil // it crossed the key frame
 	}
-	if since := int(now.Sub(p.refilled) / time.Second); since > 0 {
-		p.refreshes, p.refilled = min(p.refreshes+min(since, mostRefresh), mostRefresh), now
+	if since := int(now.Sub(sub.refilledAt) / time.Second); since > 0 {
+		sub.keyframeTokens, sub.refilledAt = min(sub.keyframeTokens+min(since, maxKeyframeRequestBurst), maxKeyframeRequestBurst), now
 	}
-	if p.refreshes == 0 {
+	if sub.keyframeTokens == 0 {
 		return nil
 	}
-	p.refreshes--
-	withLock(&p.relay.mu, func() { p.relay.counters.KeyframeRequests++ })
-	return p.source.layers[encoding]
+	sub.keyframeTokens--
+	withLock(&sub.relay.mu, func() { sub.relay.counters.KeyframeRequests++ })
+	return sub.source.encodings[encoding]
 }

@@ -28,8 +28,8 @@ func testREMB(t *testing.T, where placement) {
 			if !alone {
 				step.rung, step.padded = 2, false
 			}
-			if padding := s.rtxSeq - before; s.at.Load() != step.rung || s.slower > 0 || padding > 150 != step.padded || padding > 300 {
-				t.Errorf("REMB alone %v, %+v: rung %d less %d temporal layers, %d packets of padding", alone, step, s.at.Load(), s.slower, padding)
+			if padding := s.rtxSeq - before; s.currentLayer.Load() != step.rung || s.droppedTemporal > 0 || padding > 150 != step.padded || padding > 300 {
+				t.Errorf("REMB alone %v, %+v: rung %d less %d temporal layers, %d packets of padding", alone, step, s.currentLayer.Load(), s.droppedTemporal, padding)
 			}
 		}
 	}

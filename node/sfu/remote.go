@@ -14,29 +14,31 @@ type Upstream interface {
 	Feedback(source room.SourceName, encoding int, compound []byte)
 }
 
-// remote is the supply of a participant that another node serves: what is missing is asked of the node that the source is pulled from.
-type remote struct {
-	p  *Participant
-	to Upstream
+// remoteIngest is the supply of a participant that another node serves: what is missing is asked of the node that the source is pulled from.
+type remoteIngest struct {
+	p        *Participant
+	upstream Upstream
 }
 
-func (o *remote) notice(l *layer, m packet.RelayExtension, now time.Time) { l.source.follow(l, m, now) }
+func (o *remoteIngest) observeMark(enc *encodingState, m packet.RelayExtension, now time.Time) {
+	enc.source.trackChosenEncoding(enc, m, now)
+}
 
 // A node may leave out what nobody here wanted.
-func (o *remote) whole() bool { return false }
+func (o *remoteIngest) deliversAllLayers() bool { return false }
 
 // A key frame that is on its way answers everybody.
-func (o *remote) spacing() (time.Duration, time.Duration) {
-	apart := apart + o.p.roundTrip()
-	return apart, max(again, apart)
+func (o *remoteIngest) pliIntervals() (time.Duration, time.Duration) {
+	minInterval := minPLIInterval + o.p.rttOrDefault()
+	return minInterval, max(pliRetryInterval, minInterval)
 }
 
-func (o *remote) ask(l *layer, compound []byte) error {
-	o.to.Feedback(l.source.name, l.index, compound)
+func (o *remoteIngest) sendFeedback(enc *encodingState, compound []byte) error {
+	o.upstream.Feedback(enc.source.name, enc.index, compound)
 	return nil
 }
 
-func (o *remote) tick(time.Time) bool { return false }
+func (o *remoteIngest) tick(time.Time) bool { return false }
 
 // Remote is the packet side of a participant that another node serves: what the links bring of its sources goes in here.
 type Remote struct{ p *Participant }
@@ -44,9 +46,9 @@ type Remote struct{ p *Participant }
 // JoinRemote adds a participant that another node serves. It sends and gets nothing. One with the same id leaves first;
 // what follows from that is returned by the next call.
 func (r *Room) JoinRemote(now time.Time, id room.EndpointID, up Upstream) *Remote {
-	p := r.enter(now, id)
-	p.far.Store(true)
-	p.up = uplink{p: p, from: &remote{p, up}}
+	p := r.register(now, id)
+	p.remote.Store(true)
+	p.up = uplink{p: p, ingest: &remoteIngest{p, up}}
 	p.down = downlink{p: p}
 	return &Remote{p}
 }
@@ -58,9 +60,9 @@ func (m *Remote) ID() room.EndpointID { return m.p.id }
 // may come several times by several ways. It is never forwarded to the node that it comes from.
 func (m *Remote) RTP(from string, source room.SourceName, encoding int, b []byte, arrived time.Time) {
 	var in inbound
-	if m.p.up.relayed(source, encoding, b, arrived, &in) {
+	if m.p.up.receiveRelayed(source, encoding, b, arrived, &in) {
 		in.from = from
-		m.p.burst.pass(&in)
+		m.p.batch.forwardNow(&in)
 	}
 }
 
@@ -69,16 +71,16 @@ func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arr
 	for len(compound) > 0 {
 		r, rest, err := packet.NextRTCP(compound)
 		if err != nil {
-			m.p.down.malformed()
+			m.p.down.countMalformedRTCP()
 			return
 		}
-		if ssrc, ntp, rtp, ok := r.SenderInfo(); ok && m.p.up.sends(source, encoding, ssrc) {
-			m.p.passReport(&r, ssrc, ntp, rtp, arrived)
+		if ssrc, ntp, rtp, ok := r.SenderInfo(); ok && m.p.up.hasSSRC(source, encoding, ssrc) {
+			m.p.handleSenderReport(&r, ssrc, ntp, rtp, arrived)
 		}
 		if n, ok := r.ShedNotice(); ok {
-			for _, p := range m.p.up.shedNotice(source, n, arrived) {
-				p.notify(arrived)
-				p.fallBack(encodingSet(n.Layers))
+			for _, sub := range m.p.up.handleShedNotice(source, n, arrived) {
+				sub.sendShedNotice(arrived)
+				sub.fallBack(layerMask(n.Layers))
 			}
 		}
 		compound = rest
@@ -94,26 +96,26 @@ func (m *Remote) Tick(now time.Time) { m.p.up.tick(now) }
 // Counters returns what was counted so far. What is about sending to a participant stays 0.
 func (m *Remote) Counters() Counters { return m.p.Counters() }
 
-// layer returns an encoding of a source.
-func (u *uplink) layer(name room.SourceName, encoding int) *layer {
-	s := u.named[name]
-	if s == nil || encoding < 0 || encoding >= len(s.layers) {
+// findEncoding returns an encoding of a source.
+func (u *uplink) findEncoding(name room.SourceName, encoding int) *encodingState {
+	s := u.byName[name]
+	if s == nil || encoding < 0 || encoding >= len(s.encodings) {
 		return nil
 	}
-	return s.layers[encoding]
+	return s.encodings[encoding]
 }
 
-// sends reports whether an encoding of a source has the SSRC.
-func (u *uplink) sends(name room.SourceName, encoding int, ssrc uint32) bool {
+// hasSSRC reports whether an encoding of a source has the SSRC.
+func (u *uplink) hasSSRC(name room.SourceName, encoding int, ssrc uint32) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	l := u.layer(name, encoding)
-	return l != nil && l.ssrc == ssrc
+	enc := u.findEncoding(name, encoding)
+	return enc != nil && enc.ssrc == ssrc
 }
 
-// relayed takes a packet in that came from another node, and reports whether it goes anywhere.
-func (u *uplink) relayed(name room.SourceName, encoding int, b []byte, now time.Time, in *inbound) bool {
-	set := u.p.set
+// receiveRelayed takes a packet in that came from another node, and reports whether it goes anywhere.
+func (u *uplink) receiveRelayed(name room.SourceName, encoding int, b []byte, now time.Time, in *inbound) bool {
+	set := u.p.settings
 	h := &in.header
 	err := packet.Parse(b, set.extensions, h)
 	in.mark, in.marked = packet.ReadRelayExtension(b), true
@@ -123,14 +125,14 @@ func (u *uplink) relayed(name room.SourceName, encoding int, b []byte, now time.
 		u.counters.Malformed++
 		return false
 	}
-	u.p.sends.stir()
+	u.p.uplinkIdle.wake()
 	u.counters.Packets++
 	u.counters.Octets += uint64(len(b))
-	l := u.layer(name, encoding)
+	enc := u.findEncoding(name, encoding)
 	f := &set.formats[h.PayloadType]
-	if l == nil || h.SSRC != l.ssrc || f.codec == 0 || f.isRTX || f.codec.kind() != l.source.kind {
+	if enc == nil || h.SSRC != enc.ssrc || f.codec == 0 || f.isRTX || f.codec.kind() != enc.source.kind {
 		u.counters.Unknown++
 		return false
 	}
-	return u.accept(l, f.codec, b, now, in, false)
+	return u.accept(enc, f.codec, b, now, in, false)
 }

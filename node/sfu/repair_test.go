@@ -101,7 +101,7 @@ func TestRetransmissionsAreBudgeted(t *testing.T) {
 		y.Feedback(a.camera(), 0, compound(t, nackOf(seqs...)), r.now)
 	}
 	n := y.Counters().Retransmitted
-	if least, most := uint64(2*pullRate/1250), uint64((2*pullRate+pullBurst)/1150); n < least || n > most {
+	if least, most := uint64(2*subscriptionRTXRate/1250), uint64((2*subscriptionRTXRate+subscriptionRTXBurst)/1150); n < least || n > most {
 		t.Errorf("%d packets in two seconds, want %d to %d", n, least, most)
 	}
 }

@@ -61,11 +61,11 @@ func TestRepeatsFit(t *testing.T) {
 		sound, limit int
 		times        int8
 	}{{40_000, 0, 2}, {40_000, 300_000, 2}, {100_000, 300_000, 1}, {130_000, 300_000, 0}} {
-		var r repeats
-		r.set(0.1, 0)
+		var r redundancy
+		r.update(0.1, 0)
 		r.fit(c.sound, c.limit)
-		if r.set(0.1, 0); r.times != c.times {
-			t.Errorf("%d of %d bits a second: %d times more, want %d", c.sound, c.limit, r.times, c.times)
+		if r.update(0.1, 0); r.copies != c.times {
+			t.Errorf("%d of %d bits a second: %d times more, want %d", c.sound, c.limit, r.copies, c.times)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestRepeatsFit(t *testing.T) {
 func TestSoundWithoutTransportNumbers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	b.down.repeats.set(0.1, 0)
+	b.down.redundancy.update(0.1, 0)
 	bare, err := (&rtp.Packet{Header: rtp.Header{Version: 2, PayloadType: 111, SSRC: micSSRC}, Payload: []byte{1}}).Marshal()
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func TestSoundWhenALossyLineGetsLonger(t *testing.T) {
 		var copies []int8
 		for range 40 {
 			r.film(v, 250*time.Millisecond, a, b)
-			copies = append(copies, c.down.repeats.times)
+			copies = append(copies, c.down.redundancy.copies)
 		}
 		if sorted := slices.Sorted(slices.Values(copies)); sorted[0] < 1 || sorted[4] < 2 {
 			t.Errorf("seed %d: copies each quarter of a second: %d", seed, copies)

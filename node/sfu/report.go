@@ -24,20 +24,20 @@ func (r *Room) Report(now time.Time) []SourceReport {
 	out := make([]SourceReport, 0, len(r.sources))
 	for _, s := range r.sources {
 		rep := SourceReport{Name: s.name, VideoType: s.desc.VideoType, Forwarded: none, Layers: []int{}, Receivers: len(s.targets), Relays: []string{}}
-		for _, p := range s.pulls {
-			if p.relay.out == nil {
+		for _, sub := range s.subscriptions {
+			if sub.relay.out == nil {
 				continue
 			}
-			rep.Relays = append(rep.Relays, p.relay.node)
+			rep.Relays = append(rep.Relays, sub.relay.node)
 		}
 		slices.Sort(rep.Relays)
 		u := &s.owner.up
 		withLock(&u.mu, func() {
-			for _, l := range s.layers {
-				if l.active(now) {
-					rep.Layers = append(rep.Layers, l.index)
-					if s.kind == room.Video && s.carries(l) {
-						rep.Forwarded, rep.Height = l.index, l.height
+			for _, enc := range s.encodings {
+				if enc.active(now) {
+					rep.Layers = append(rep.Layers, enc.index)
+					if s.kind == room.Video && s.forwardsEncoding(enc) {
+						rep.Forwarded, rep.Height = enc.index, enc.height
 					}
 				}
 			}

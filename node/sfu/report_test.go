@@ -17,13 +17,13 @@ func TestLipsStayInSync(t *testing.T) {
 	theirs := func(at time.Time) uint64 { return packet.NTP(at.Add(26 * time.Hour)) }
 	const videoBase, audioBase = 77_000, 990_000
 	film := func(layer int, key bool) {
-		a.ts[layer] = uint32(videoBase+10_000*layer) + ticks(r.now.Sub(begin), 90000) - 3000
+		a.ts[layer] = uint32(videoBase+10_000*layer) + rtpTicks(r.now.Sub(begin), 90000) - 3000
 		a.film(key, layer)
 	}
 	film(0, true)
 	r.wait(time.Second)
 	film(1, true) // a switch: the offsets are not 0
-	a.ts[3] = audioBase + ticks(r.now.Sub(begin), 48000) - 960
+	a.ts[3] = audioBase + rtpTicks(r.now.Sub(begin), 48000) - 960
 	a.speak(10)
 	got := b.wire.take(t)
 	camera, _ := b.ssrc(a.camera())
@@ -33,9 +33,9 @@ func TestLipsStayInSync(t *testing.T) {
 	if len(sound) != 1 || len(picture) != 6 {
 		t.Fatalf("%d packets of sound, %d of picture", len(sound), len(picture))
 	}
-	a.rtcp(&rtcp.SenderReport{SSRC: cameraSSRC(1), NTPTime: theirs(r.now), RTPTime: videoBase + 10_000 + ticks(r.now.Sub(begin), 90000)})
+	a.rtcp(&rtcp.SenderReport{SSRC: cameraSSRC(1), NTPTime: theirs(r.now), RTPTime: videoBase + 10_000 + rtpTicks(r.now.Sub(begin), 90000)})
 	r.now = r.now.Add(30 * time.Millisecond) // the other report takes longer
-	a.rtcp(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: theirs(r.now.Add(-30 * time.Millisecond)), RTPTime: audioBase + ticks(taken.Sub(begin), 48000)})
+	a.rtcp(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: theirs(r.now.Add(-30 * time.Millisecond)), RTPTime: audioBase + rtpTicks(taken.Sub(begin), 48000)})
 	b.wire.control(t)
 	r.wait(100 * time.Millisecond)
 	at := map[uint32]time.Time{}
@@ -68,16 +68,16 @@ func TestLipsStayInSync(t *testing.T) {
 func TestTheQuickestReportSetsTheClock(t *testing.T) {
 	var c clockOffset
 	theirs := begin.Add(-time.Hour)
-	c.ours(theirs, begin.Add(80*time.Millisecond))
+	c.toLocal(theirs, begin.Add(80*time.Millisecond))
 	for _, delay := range []time.Duration{10, 300, 50, 200} {
 		theirs = theirs.Add(time.Second)
 		now := theirs.Add(time.Hour + delay*time.Millisecond)
-		if d := c.ours(theirs, now).Sub(theirs.Add(time.Hour)); d < 0 || d > 30*time.Millisecond {
+		if d := c.toLocal(theirs, now).Sub(theirs.Add(time.Hour)); d < 0 || d > 30*time.Millisecond {
 			t.Errorf("a report %v late puts the clock %v off", delay*time.Millisecond, d)
 		}
 	}
 	now := theirs.Add(time.Minute) // their clock was set
-	if got := c.ours(theirs, now); !got.Equal(now) {
+	if got := c.toLocal(theirs, now); !got.Equal(now) {
 		t.Errorf("after their clock was set: %v, want %v", got, now)
 	}
 }
@@ -147,11 +147,11 @@ func TestRoundTripTime(t *testing.T) {
 	sent := uint32(packet.NTP(r.now) >> 16)
 	r.now = r.now.Add(250 * time.Millisecond)
 	b.rtcp(&rtcp.ReceiverReport{Reports: []rtcp.ReceptionReport{{SSRC: mic, LastSenderReport: sent, Delay: 65536 / 5}}})
-	if d := b.roundTrip(); d < 48*time.Millisecond || d > 52*time.Millisecond {
+	if d := b.rttOrDefault(); d < 48*time.Millisecond || d > 52*time.Millisecond {
 		t.Errorf("round trip %v, want 50 ms", d)
 	}
 	b.rtcp(&rtcp.ReceiverReport{Reports: []rtcp.ReceptionReport{{SSRC: mic, LastSenderReport: sent + 1<<20}, {SSRC: 5, LastSenderReport: 5}}})
-	if d := b.roundTrip(); d > 52*time.Millisecond {
+	if d := b.rttOrDefault(); d > 52*time.Millisecond {
 		t.Errorf("round trip %v after nonsense", d)
 	}
 }

@@ -24,26 +24,26 @@ func TestSoundIsSentAgain(t *testing.T) {
 		}
 	}
 	ask("before there is a cache", speak())
-	for range 2 * soundsKept {
+	for range 2 * audioCacheSize {
 		speak()
 	}
 	first, second := speak(), speak()
-	for range mostResent {
+	for range maxAudioRetransmits {
 		ask("lost", first, first)
 		ask("within a round trip", first)
 		r.wait(defaultRTT)
 	}
 	ask("too often", first)
-	for range soundsKept {
+	for range audioCacheSize {
 		ask("again and again", first)
 	}
 	ask("after more requests than there are packets", second)
 	speak()
 	ask("after the next packet", second, second)
-	r.wait(soundAge)
+	r.wait(maxAudioAge)
 	ask("too late", second)
-	r.wait(keepFor + time.Second)
-	if speak(); b.down.sounds != nil || c.down.sounds != nil {
+	r.wait(audioCacheTimeout + time.Second)
+	if speak(); b.down.audioCache != nil || c.down.audioCache != nil {
 		t.Error("sound is kept for a receiver who asks for none")
 	}
 }

@@ -102,7 +102,7 @@ func TestRetransmissionsAreBounded(t *testing.T) {
 		}
 	}
 	ask()
-	if octets < 100<<10 || octets > budgetBurst {
+	if octets < 100<<10 || octets > downlinkRTXBurst {
 		t.Errorf("%d bytes at once", octets)
 	}
 	octets = 0
@@ -110,7 +110,7 @@ func TestRetransmissionsAreBounded(t *testing.T) {
 		r.now = r.now.Add(100 * time.Millisecond)
 		ask()
 	}
-	if octets < budgetRate/2 || octets > budgetRate {
+	if octets < downlinkRTXRate/2 || octets > downlinkRTXRate {
 		t.Errorf("%d bytes in a second", octets)
 	}
 	if b.Counters().RetransmitsRefused == 0 {

@@ -9,38 +9,38 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/speaker"
 )
 
-// mostSources bounds the sources of a participant.
-const mostSources = 32
+// maxSources bounds the sources of a participant.
+const maxSources = 32
 
 // Constraints are what a receiver asks for.
 type Constraints = allocate.Constraints
 
 // Room is the control side of one room. It is not safe for concurrent use.
 type Room struct {
-	set          *settings
-	participants map[room.EndpointID]*Participant
-	list         []*Participant // in order of joining
-	sources      map[room.SourceName]*source
-	video        []allocate.Source // in order of dominance; order are the same
-	order        []*source
-	talkers      []*source // audio, in order of voice
-	changed      []*source // to be published
-	opening      []opening
-	relays       map[string]*Relay
-	nodes        []*Relay // the same, in order of joining
-	detector     speaker.Detector[room.EndpointID]
-	guess        room.EndpointID // dominant speaker by the detector
-	word         room.EndpointID // by SetDominant
-	dominant     room.EndpointID
-	recent       []room.EndpointID // who was dominant, latest first, dominant left out
-	levels       []heard
-	names        []room.SourceName       // while sources are placed
-	wants        []allocate.Subscription // the same
-	round        uint64                  // of placing the sources of one participant
-	pending      []Effect                // made by a call that returns none
-	settled      time.Time               // when everybody was, last
-	unsettled    bool                    // it was put off since
-	untold       bool                    // effects were returned since the last Open
+	settings           *settings
+	participants       map[room.EndpointID]*Participant
+	list               []*Participant // in order of joining
+	sources            map[room.SourceName]*source
+	videoCandidates    []allocate.Source // in order of dominance; order are the same
+	videoSources       []*source
+	audioSources       []*source // audio, in order of voice
+	unpublished        []*source // to be published
+	opening            []opening
+	relays             map[string]*Relay
+	relayList          []*Relay // the same, in order of joining
+	detector           speaker.Detector[room.EndpointID]
+	detectedSpeaker    room.EndpointID // dominant speaker by the detector
+	sequencerSpeaker   room.EndpointID // by SetDominant
+	dominant           room.EndpointID
+	previous           []room.EndpointID // who was dominant, latest first, dominant left out
+	levels             []participantLevel
+	names              []room.SourceName       // while sources are placed
+	wants              []allocate.Subscription // the same
+	round              uint64                  // of placing the sources of one participant
+	pending            []Effect                // made by a call that returns none
+	assignedAt         time.Time               // when everybody was, last
+	assignmentDeferred bool                    // it was put off since
+	effectsUnsent      bool                    // effects were returned since the last Open
 }
 
 // opening is a slot that waits for Open.
@@ -49,16 +49,16 @@ type opening struct {
 	slot *slot
 }
 
-// heard is a level of an endpoint.
-type heard struct {
-	level
+// participantLevel is a level of an endpoint.
+type participantLevel struct {
+	levelSample
 	p *Participant
 }
 
 // NewRoom returns an empty room.
 func NewRoom(c Config) *Room {
 	return &Room{
-		set:          c.settings(),
+		settings:     c.settings(),
 		participants: map[room.EndpointID]*Participant{},
 		sources:      map[room.SourceName]*source{},
 		relays:       map[string]*Relay{},
@@ -78,31 +78,31 @@ func (r *Room) JoinPlain(now time.Time, id room.EndpointID, out Egress) *Partici
 
 func (r *Room) join(now time.Time, id room.EndpointID, out Egress, plain bool) *Participant {
 	p := r.add(now, id, out, plain)
-	r.pending = append(r.pending, r.settle(now, p)...)
+	r.pending = append(r.pending, r.assign(now, p)...)
 	return p
 }
 
 // add makes a participant known that gets nothing yet.
 func (r *Room) add(now time.Time, id room.EndpointID, out Egress, plain bool) *Participant {
-	p := r.enter(now, id)
-	p.out, p.plain, p.fixed = out, plain, map[room.SourceName]*slot{}
-	p.twin = p.newSSRC()
+	p := r.register(now, id)
+	p.out, p.plain, p.plainSlots = out, plain, map[room.SourceName]*slot{}
+	p.audioReportSSRC = p.newSSRC()
 	p.up = uplink{p: p}
-	p.up.from = newLocal(&p.up)
-	p.down = downlink{p: p, bySSRC: map[uint32]*slot{}, transport: uint16(r.set.rand())}
+	p.up.ingest = newLocalIngest(&p.up)
+	p.down = downlink{p: p, bySSRC: map[uint32]*slot{}, nextTWCCSeq: uint16(r.settings.rand())}
 	return p
 }
 
-// enter makes a participant known, in place of one with the same id.
-func (r *Room) enter(now time.Time, id room.EndpointID) *Participant {
+// register makes a participant known, in place of one with the same id.
+func (r *Room) register(now time.Time, id room.EndpointID) *Participant {
 	if r.participants[id] != nil {
 		r.pending = r.Leave(now, id)
-		r.untold = true
+		r.effectsUnsent = true
 	}
-	p := &Participant{id: id, set: r.set, used: map[uint32]bool{}}
+	p := &Participant{id: id, settings: r.settings, usedSSRCs: map[uint32]bool{}}
 	p.ssrc = p.newSSRC()
-	if id == r.word {
-		r.dominant, p.dominated = id, now
+	if id == r.sequencerSpeaker {
+		r.dominant, p.dominantAt = id, now
 		p.dominant.Store(true)
 	}
 	r.participants[id] = p
@@ -114,17 +114,17 @@ func (r *Room) enter(now time.Time, id room.EndpointID) *Participant {
 func (r *Room) Leave(now time.Time, id room.EndpointID) []Effect {
 	p := r.participants[id]
 	if p == nil {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
 	var fx []Effect
 	for _, s := range p.sources {
-		fx = r.drop(fx, s)
+		fx = r.removeSource(fx, s)
 	}
 	p.sources = nil
 	p.setStreams()
 	for _, s := range r.sources {
 		if sl := p.slot(s.name); sl != nil {
-			r.close(s, sl)
+			r.disableSlot(s, sl)
 		}
 	}
 	p.release()
@@ -132,40 +132,40 @@ func (r *Room) Leave(now time.Time, id room.EndpointID) []Effect {
 	r.list = slices.DeleteFunc(r.list, func(q *Participant) bool { return q == p })
 	r.opening = slices.DeleteFunc(r.opening, func(o opening) bool { return o.p == p })
 	r.detector.Remove(id)
-	r.recent = slices.DeleteFunc(r.recent, func(e room.EndpointID) bool { return e == id })
+	r.previous = slices.DeleteFunc(r.previous, func(e room.EndpointID) bool { return e == id })
 	if r.dominant == id {
 		r.dominant = ""
 	}
-	if r.guess == id {
-		r.guess = ""
+	if r.detectedSpeaker == id {
+		r.detectedSpeaker = ""
 	}
-	return r.take(now, append(fx, r.settle(now, nil)...))
+	return r.flushEffects(now, append(fx, r.assign(now, nil)...))
 }
 
 // SetSources says what a participant sends: all of it, muted or not. Sources that are not its own by name are ignored.
 func (r *Room) SetSources(now time.Time, id room.EndpointID, descs []room.Source) []Effect {
 	p := r.participants[id]
 	if p == nil {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
 	var fx []Effect
 	var kept []*source
 	seen := map[room.SourceName]bool{}
 	var fresh []*source
 	for _, d := range descs {
-		if len(kept) == mostSources {
+		if len(kept) == maxSources {
 			break
 		}
 		if _, err := room.ParseSourceName(string(d.Name)); err != nil || d.Name.Endpoint() != id || seen[d.Name] || len(d.Encodings) == 0 {
 			continue
 		}
 		seen[d.Name] = true
-		if len(d.Encodings) > mostEncodings {
-			d.Encodings = d.Encodings[:mostEncodings]
+		if len(d.Encodings) > maxEncodings {
+			d.Encodings = d.Encodings[:maxEncodings]
 		}
 		if s := r.sources[d.Name]; s != nil && slices.Equal(s.desc.Encodings, d.Encodings) {
 			s.muted = d.Muted
-			r.describe(now, s, d)
+			r.updateDescription(now, s, d)
 			kept = append(kept, s)
 			continue
 		}
@@ -175,26 +175,26 @@ func (r *Room) SetSources(now time.Time, id room.EndpointID, descs []room.Source
 	}
 	for _, s := range p.sources {
 		if !slices.Contains(kept, s) {
-			fx = r.drop(fx, s)
+			fx = r.removeSource(fx, s)
 		}
 	}
 	p.sources = kept
 	for _, s := range fresh {
 		r.sources[s.name] = s
 		for _, e := range s.desc.Encodings {
-			p.used[e.SSRC], p.used[e.RTX] = true, true
+			p.usedSSRCs[e.SSRC], p.usedSSRCs[e.RTX] = true, true
 		}
 	}
 	for _, s := range fresh {
-		p.goOn(s, now)
+		p.resumeSource(s, now)
 	}
-	p.arriving = nil
+	p.importedLayers = nil
 	p.setStreams()
 	for _, s := range fresh {
-		r.bind(s)
+		r.bindRestoredSlots(s)
 		r.attachAll(s)
 	}
-	return r.take(now, append(fx, r.settle(now, nil)...))
+	return r.flushEffects(now, append(fx, r.assign(now, nil)...))
 }
 
 // SetVideoType says what a video source shows now, and whether it is muted. Muted sources are not forwarded and take no
@@ -202,25 +202,25 @@ func (r *Room) SetSources(now time.Time, id room.EndpointID, descs []room.Source
 func (r *Room) SetVideoType(now time.Time, name room.SourceName, t room.VideoType, muted bool) []Effect {
 	s := r.sources[name]
 	if s == nil || s.kind != room.Video || s.muted == muted && s.desc.VideoType == t {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
 	s.muted = muted
 	d := s.desc
 	d.VideoType = t
-	r.describe(now, s, d)
-	return r.take(now, r.settle(now, nil))
+	r.updateDescription(now, s, d)
+	return r.flushEffects(now, r.assign(now, nil))
 }
 
 // Open lets media through for everything that the effects returned so far tell. The caller calls it when it has sent
 // them.
 func (r *Room) Open(now time.Time) {
-	r.untold = false
+	r.effectsUnsent = false
 	var opened []opening
 	for _, o := range r.opening {
 		o.slot.opening = false
-		if o.slot.on {
-			o.slot.source.add(o.slot)
-			r.touch(o.slot.source)
+		if o.slot.enabled {
+			o.slot.source.addTarget(o.slot)
+			r.markUnpublished(o.slot.source)
 			opened = append(opened, o)
 		}
 	}
@@ -228,11 +228,11 @@ func (r *Room) Open(now time.Time) {
 	r.publish()
 	for _, o := range opened {
 		// What went by the table before is in the cache now, where a slot that goes on looks for it.
-		o.slot.source.owner.up.await()
-		goesOn := o.p.down.open(o.slot, now)
-		if !goesOn && o.slot.kind == room.Video && o.p.down.up() {
-			if l := o.slot.shows(); l != nil {
-				l.requestKeyframe(now, now, false)
+		o.slot.source.owner.up.barrier()
+		continues := o.p.down.openSlot(o.slot, now)
+		if !continues && o.slot.kind == room.Video && o.p.down.canSend() {
+			if enc := o.slot.currentEncoding(); enc != nil {
+				enc.requestKeyframe(now, now, false)
 			}
 		}
 	}
@@ -241,31 +241,31 @@ func (r *Room) Open(now time.Time) {
 // Tick does what is due at now, first of all [Room.Open]. It is called about every 100 ms.
 func (r *Room) Tick(now time.Time) []Effect {
 	r.Open(now)
-	fx := r.announceVoices(r.listen(now), now)
-	if r.unsettled {
-		fx = append(fx, r.settle(now, nil)...)
+	fx := r.announceSpeaking(r.detectSpeaker(now), now)
+	if r.assignmentDeferred {
+		fx = append(fx, r.assign(now, nil)...)
 	}
-	fx = append(fx, r.replan(now)...)
-	fx = r.conditions(fx, now)
+	fx = append(fx, r.applyAllocations(now)...)
+	fx = r.sendDownlinkStatuses(fx, now)
 	fx = r.withdrawOrphans(fx, now)
-	for _, s := range r.order {
-		s.offer(now)
+	for _, s := range r.videoSources {
+		s.updateForwardMasks(now)
 		fx = s.checkOrder(fx, now)
-		if s.told == none && s.want == 0 && !s.owner.away() && now.Sub(s.born) >= newborn {
-			s.told = 0
+		if s.signaledHeight == none && s.maxHeight == 0 && !s.owner.isRemote() && now.Sub(s.createdAt) >= newSourceGrace {
+			s.signaledHeight = 0
 			fx = append(fx, SenderConstraints{s.name, 0})
 		}
 	}
-	return r.take(now, fx)
+	return r.flushEffects(now, fx)
 }
 
-// take returns what calls without a result left, and fx. When there is nothing to tell, media waits for nothing.
-func (r *Room) take(now time.Time, fx []Effect) []Effect {
+// flushEffects returns what calls without a result left, and fx. When there is nothing to tell, media waits for nothing.
+func (r *Room) flushEffects(now time.Time, fx []Effect) []Effect {
 	fx = append(r.pending, fx...)
 	r.pending = nil
 	if len(fx) > 0 {
-		r.untold = true
-	} else if !r.untold {
+		r.effectsUnsent = true
+	} else if !r.effectsUnsent {
 		r.Open(now)
 	}
 	return fx

@@ -71,11 +71,11 @@ func (p *person) scene(key bool, layers ...int) [][]byte {
 			if err := h.SetExtension(11, d); err != nil {
 				p.r.t.Fatal(err)
 			}
-			note := byte(l)
+			meta := byte(l)
 			if key {
-				note |= 0x80
+				meta |= 0x80
 			}
-			out = append(out, p.marshal(h, []byte{first, p.n, note, byte(i)}))
+			out = append(out, p.marshal(h, []byte{first, p.n, meta, byte(i)}))
 		}
 		p.num[0]++
 	}
@@ -367,7 +367,7 @@ func (p *person) plainVP8(n int) []byte {
 func TestLayersOfVP8InItsDependencyDescriptor(t *testing.T) {
 	m, a, _, bs := two(t, 1, 2)
 	all, few := bs[0], bs[1]
-	few.slot(a.camera()).rate.Store(8)
+	few.slot(a.camera()).maxFrameRate.Store(8)
 	for n := range 100 {
 		a.send(a.plainVP8(n))
 		m.wait(33 * time.Millisecond)

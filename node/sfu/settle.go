@@ -11,100 +11,100 @@ import (
 // A large room is settled as a whole no more often than that: two hundred who come or go at once would cost two hundred times what
 // all of them cost. What is put off is done by Tick.
 const (
-	largeRoom   = 50 // participants
-	settleEvery = 100 * time.Millisecond
+	largeRoom      = 50 // participants
+	assignInterval = 100 * time.Millisecond
 )
 
-// settle makes forwarding follow what is wanted: of one participant, or of all when only is nil.
-func (r *Room) settle(now time.Time, only *Participant) []Effect {
+// assign makes forwarding follow what is wanted: of one participant, or of all when only is nil.
+func (r *Room) assign(now time.Time, only *Participant) []Effect {
 	var fx []Effect
-	r.sort()
+	r.sortSources()
 	if only == nil {
-		if r.unsettled = len(r.list) > largeRoom && now.Sub(r.settled) < settleEvery; r.unsettled {
+		if r.assignmentDeferred = len(r.list) > largeRoom && now.Sub(r.assignedAt) < assignInterval; r.assignmentDeferred {
 			r.publish() // who is gone is sent nothing
 			return nil
 		}
-		r.settled = now
+		r.assignedAt = now
 	}
 	for _, p := range r.list {
-		if !p.away() && (only == nil || p == only) {
-			fx = r.settleVideo(fx, p)
-			fx = r.settleAudio(fx, p)
+		if !p.isRemote() && (only == nil || p == only) {
+			fx = r.assignVideo(fx, p)
+			fx = r.assignAudio(fx, p)
 		}
 	}
-	fx = r.merge(fx, now)
+	fx = r.updateWantedHeights(fx, now)
 	r.publish()
 	return fx
 }
 
-// sort puts the sources in the order in which they are given out: those of the latest dominant speakers first.
-func (r *Room) sort() {
+// sortSources puts the sources in the order in which they are given out: those of the latest dominant speakers first.
+func (r *Room) sortSources() {
 	ranked := slices.Clone(r.list)
-	slices.SortStableFunc(ranked, func(a, b *Participant) int { return b.dominated.Compare(a.dominated) })
-	r.video, r.order, r.talkers = r.video[:0], r.order[:0], r.talkers[:0]
+	slices.SortStableFunc(ranked, func(a, b *Participant) int { return b.dominantAt.Compare(a.dominantAt) })
+	r.videoCandidates, r.videoSources, r.audioSources = r.videoCandidates[:0], r.videoSources[:0], r.audioSources[:0]
 	for _, p := range ranked {
 		for _, s := range p.sources {
 			if s.kind == room.Audio {
-				r.talkers = append(r.talkers, s)
+				r.audioSources = append(r.audioSources, s)
 				continue
 			}
-			r.video = append(r.video, allocate.Source{Name: s.name, Muted: s.muted})
-			r.order = append(r.order, s)
+			r.videoCandidates = append(r.videoCandidates, allocate.Source{Name: s.name, Muted: s.muted})
+			r.videoSources = append(r.videoSources, s)
 		}
 	}
-	if len(r.talkers) > mostSlots {
-		slices.SortStableFunc(r.talkers, func(a, b *source) int { return b.voice.Compare(a.voice) })
+	if len(r.audioSources) > maxSlots {
+		slices.SortStableFunc(r.audioSources, func(a, b *source) int { return b.lastVoice.Compare(a.lastVoice) })
 	}
 }
 
-func (r *Room) settleVideo(fx []Effect, p *Participant) []Effect {
-	limit := mostSlots
+func (r *Room) assignVideo(fx []Effect, p *Participant) []Effect {
+	limit := maxSlots
 	if p.plain {
-		limit = len(r.order)
+		limit = len(r.videoSources)
 	}
 	r.wants = r.wants[:0]
 	if p.constrained {
-		r.wants = allocate.Subscriptions(r.wants, r.video, p.id, &p.constraints, limit)
+		r.wants = allocate.Subscriptions(r.wants, r.videoCandidates, p.id, &p.constraints, limit)
 	}
 	p.wanted = p.wanted[:0]
 	names := r.names[:0]
 	for _, w := range r.wants {
-		p.wanted = append(p.wanted, wanted{r.order[w.Index], int16(w.Height), int16(min(w.FrameRate, 1000)), w.Forward})
+		p.wanted = append(p.wanted, wantedSource{r.videoSources[w.Index], int16(w.Height), int16(min(w.FrameRate, 1000)), w.Forward})
 		if w.Forward {
-			names = append(names, r.video[w.Index].Name)
+			names = append(names, r.videoCandidates[w.Index].Name)
 		}
 	}
 	if p.constraints.LastN >= 0 {
 		limit = min(limit, p.constraints.LastN)
 	}
-	fx = r.place(fx, p, room.Video, names, limit)
+	fx = r.assignSlots(fx, p, room.Video, names, limit)
 	r.names = names
-	return r.tellForwarded(fx, p)
+	return r.updateForwarded(fx, p)
 }
 
-func (r *Room) settleAudio(fx []Effect, p *Participant) []Effect {
+func (r *Room) assignAudio(fx []Effect, p *Participant) []Effect {
 	names := r.names[:0]
-	for _, s := range r.talkers {
-		if s.owner != p && len(names) < mostSlots && p.sounds.wants(s.name) {
+	for _, s := range r.audioSources {
+		if s.owner != p && len(names) < maxSlots && p.audioSubscription.wants(s.name) {
 			names = append(names, s.name)
 		}
 	}
 	r.names = names
-	return r.place(fx, p, room.Audio, names, mostSlots)
+	return r.assignSlots(fx, p, room.Audio, names, maxSlots)
 }
 
-// place gives p's sources of a kind their slots, opens those that are named and closes the others.
-func (r *Room) place(fx []Effect, p *Participant, k room.Kind, names []room.SourceName, limit int) []Effect {
+// assignSlots gives p's sources of a kind their slots, opens those that are named and closes the others.
+func (r *Room) assignSlots(fx []Effect, p *Participant, k room.Kind, names []room.SourceName, limit int) []Effect {
 	if p.plain {
-		fx = r.placePlain(fx, p, k)
+		fx = r.assignPlainSlots(fx, p, k)
 	} else {
-		b := p.board(k)
-		changed := b.places.Assign(names, limit, nil)
-		for len(b.slots) < b.places.Len() {
+		b := p.slotTable(k)
+		changed := b.assignment.Assign(names, limit, nil)
+		for len(b.slots) < b.assignment.Len() {
 			b.slots = append(b.slots, p.newSlot(k))
 		}
 		for _, i := range changed {
-			r.hold(p, b.slots[i], r.sources[b.places.Source(i)])
+			r.setSlotSource(p, b.slots[i], r.sources[b.assignment.Source(i)])
 		}
 		if len(changed) > 0 || b.dirty {
 			b.dirty = false
@@ -114,60 +114,60 @@ func (r *Room) place(fx []Effect, p *Participant, k room.Kind, names []room.Sour
 	r.round++
 	for _, n := range names {
 		if s := p.slot(n); s != nil && s.source != nil {
-			s.named = r.round
-			r.turnOn(p, s)
+			s.assignedRound = r.round
+			r.enableSlot(p, s)
 		}
 	}
 	for _, s := range p.down.slots { // only the control side adds to it
-		if s.kind == k && s.on && s.named != r.round {
-			r.close(s.source, s)
+		if s.kind == k && s.enabled && s.assignedRound != r.round {
+			r.disableSlot(s.source, s)
 		}
 	}
 	return fx
 }
 
-// placePlain gives every source of others a slot of its own.
-func (r *Room) placePlain(fx []Effect, p *Participant, k room.Kind) []Effect {
-	list := r.order
+// assignPlainSlots gives every source of others a slot of its own.
+func (r *Room) assignPlainSlots(fx []Effect, p *Participant, k room.Kind) []Effect {
+	list := r.videoSources
 	if k == room.Audio {
-		list = r.talkers
+		list = r.audioSources
 	}
 	for _, src := range list {
-		if src.owner == p || p.fixed[src.name] != nil {
+		if src.owner == p || p.plainSlots[src.name] != nil {
 			continue
 		}
 		s := p.newSlot(k)
-		p.fixed[src.name] = s
-		r.hold(p, s, src)
-		fx = append(fx, Announce{p.id, bare(src.desc), s.ssrc, s.rtx})
+		p.plainSlots[src.name] = s
+		r.setSlotSource(p, s, src)
+		fx = append(fx, Announce{p.id, withoutEncodings(src.desc), s.ssrc, s.rtx})
 	}
 	return fx
 }
 
-func bare(d room.Source) room.Source {
+func withoutEncodings(d room.Source) room.Source {
 	d.Encodings = nil
 	return d
 }
 
-// hold makes src what s holds, and closes it until it is turned on.
-func (r *Room) hold(p *Participant, s *slot, src *source) {
+// setSlotSource makes src what s holds, and closes it until it is turned on.
+func (r *Room) setSlotSource(p *Participant, s *slot, src *source) {
 	if s.source != nil {
-		r.close(s.source, s)
+		r.disableSlot(s.source, s)
 	}
-	s.on = false
+	s.enabled = false
 	if s.restored != nil {
-		r.resume(p, s, src, false)
+		r.resumeSlot(p, s, src, false)
 		return
 	}
-	p.down.hold(s, src)
+	p.down.setSlotSource(s, src)
 }
 
-// turnOn opens s at the next Open.
-func (r *Room) turnOn(p *Participant, s *slot) {
-	if s.on {
+// enableSlot opens s at the next Open.
+func (r *Room) enableSlot(p *Participant, s *slot) {
+	if s.enabled {
 		return
 	}
-	s.on = true
+	s.enabled = true
 	s.source.listeners++
 	if !s.opening {
 		s.opening = true
@@ -175,22 +175,22 @@ func (r *Room) turnOn(p *Participant, s *slot) {
 	}
 }
 
-// close stops what goes from src through s.
-func (r *Room) close(src *source, s *slot) {
-	if s.on && s.source != nil {
+// disableSlot stops what goes from src through s.
+func (r *Room) disableSlot(src *source, s *slot) {
+	if s.enabled && s.source != nil {
 		s.source.listeners--
 	}
-	s.on = false
+	s.enabled = false
 	if src == nil {
 		return
 	}
-	src.remove(s)
-	r.touch(src)
-	s.down.shut(s)
+	src.removeTarget(s)
+	r.markUnpublished(src)
+	s.down.closeSlot(s)
 }
 
-// drop takes a source out of the room.
-func (r *Room) drop(fx []Effect, src *source) []Effect {
+// removeSource takes a source out of the room.
+func (r *Room) removeSource(fx []Effect, src *source) []Effect {
 	for _, p := range r.list {
 		s := p.slot(src.name)
 		if s == nil {
@@ -200,37 +200,37 @@ func (r *Room) drop(fx []Effect, src *source) []Effect {
 			fx = r.withdraw(fx, p, src.name)
 			continue
 		}
-		r.close(src, s)
-		p.down.hold(s, nil)
-		b := p.board(src.kind)
-		b.places.Free(src.name)
+		r.disableSlot(src, s)
+		p.down.setSlotSource(s, nil)
+		b := p.slotTable(src.kind)
+		b.assignment.Free(src.name)
 		b.dirty = true
 	}
-	for _, p := range slices.Clone(src.pulls) {
+	for _, p := range slices.Clone(src.subscriptions) {
 		r.detach(p)
 	}
 	delete(r.sources, src.name)
-	for _, l := range src.layers {
-		l.release()
+	for _, enc := range src.encodings {
+		enc.releaseCache()
 	}
 	return fx
 }
 
 // withdraw ends the slot that a participant in plain mode has for a source.
 func (r *Room) withdraw(fx []Effect, p *Participant, name room.SourceName) []Effect {
-	s, desc := p.fixed[name], room.Source{Name: name}
+	s, desc := p.plainSlots[name], room.Source{Name: name}
 	if s.source != nil {
-		desc = bare(s.source.desc)
+		desc = withoutEncodings(s.source.desc)
 	}
-	r.close(s.source, s)
-	p.down.hold(s, nil)
-	p.down.forget(s)
-	delete(p.fixed, name)
+	r.disableSlot(s.source, s)
+	p.down.setSlotSource(s, nil)
+	p.down.removeSlot(s)
+	delete(p.plainSlots, name)
 	return append(fx, Withdraw{p.id, desc, s.ssrc, s.rtx})
 }
 
-// describe takes the description d of s; receivers are told when it shows something else.
-func (r *Room) describe(now time.Time, s *source, d room.Source) {
+// updateDescription takes the description d of s; receivers are told when it shows something else.
+func (r *Room) updateDescription(now time.Time, s *source, d room.Source) {
 	if s.desc.VideoType != d.VideoType {
 		for _, p := range r.list {
 			if !p.plain && p.slot(s.name) != nil {
@@ -239,33 +239,33 @@ func (r *Room) describe(now time.Time, s *source, d room.Source) {
 		}
 		withLock(&s.owner.up.mu, func() {
 			s.desktop = d.VideoType == room.Desktop
-			s.climb(now)
+			s.updateLayerSet(now)
 		})
 	}
 	s.desc = d
 }
 
-// touch has the table of s published at the next publish.
-func (r *Room) touch(s *source) { r.changed = append(r.changed, s) }
+// markUnpublished has the table of s published at the next publish.
+func (r *Room) markUnpublished(s *source) { r.unpublished = append(r.unpublished, s) }
 
 func (r *Room) publish() {
-	for _, s := range r.changed {
+	for _, s := range r.unpublished {
 		s.publish()
 	}
-	r.changed = r.changed[:0]
+	r.unpublished = r.unpublished[:0]
 }
 
 // setStreams tells the packet side what the SSRCs of the participant mean.
 func (p *Participant) setStreams() {
-	streams := map[uint32]incoming{}
+	streams := map[uint32]incomingStream{}
 	for _, s := range p.sources {
-		for _, l := range s.layers {
-			if _, twice := streams[l.ssrc]; twice || l.ssrc == 0 {
+		for _, enc := range s.encodings {
+			if _, duplicate := streams[enc.ssrc]; duplicate || enc.ssrc == 0 {
 				continue
 			}
-			streams[l.ssrc] = incoming{layer: l}
-			if _, twice := streams[l.rtx]; l.rtx != 0 && !twice {
-				streams[l.rtx] = incoming{layer: l, rtx: true}
+			streams[enc.ssrc] = incomingStream{encoding: enc}
+			if _, duplicate := streams[enc.rtx]; enc.rtx != 0 && !duplicate {
+				streams[enc.rtx] = incomingStream{encoding: enc, rtx: true}
 			}
 		}
 	}
@@ -275,5 +275,5 @@ func (p *Participant) setStreams() {
 	}
 	p.up.mu.Lock()
 	defer p.up.mu.Unlock()
-	p.up.streams, p.up.named, p.up.sources = streams, named, slices.Clone(p.sources)
+	p.up.streams, p.up.byName, p.up.sources = streams, named, slices.Clone(p.sources)
 }

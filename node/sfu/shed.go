@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	allLayers encodingSet = 1<<mostEncodings - 1
+	allLayers layerMask = 1<<maxEncodings - 1
 
 	speechLevel    = 77 // -50 dBov
 	speechHangover = 2 * time.Second
@@ -19,46 +19,46 @@ const (
 	retransmitDivisor = 4
 )
 
-// above returns the layers above one.
-func above(layer int) encodingSet { return allLayers &^ (1<<(layer+1) - 1) }
+// layersAbove returns the layers above one.
+func layersAbove(layer int) layerMask { return allLayers &^ (1<<(layer+1) - 1) }
 
 // Grant applies what the link's allocator made of [Room.Demand]. Without steps nothing is shed. The caller calls it every 100 ms.
-func (r *Room) Grant(now time.Time, y *Relay, steps []shed.Step) []Effect {
+func (r *Room) Grant(now time.Time, rl *Relay, steps []shed.Step) []Effect {
 	grants, bitrate, congested := summarize(steps)
-	withLock(&y.mu, func() { y.congested, y.granted = congested, bitrate })
-	for _, s := range r.talkers {
-		if p := y.sending(s); p != nil {
-			p.gate.on.Store(grants[s.name].denied)
+	withLock(&rl.mu, func() { rl.congested, rl.granted = congested, bitrate })
+	for _, s := range r.audioSources {
+		if sub := rl.sheddableSubscription(s); sub != nil {
+			sub.gate.enabled.Store(grants[s.name].denied)
 		}
 	}
 	changed := false
-	for _, s := range r.order {
-		p := y.sending(s)
-		if p == nil {
+	for _, s := range r.videoSources {
+		sub := rl.sheddableSubscription(s)
+		if sub == nil {
 			continue
 		}
-		var blocked, denied encodingSet
+		var blocked, denied layerMask
 		switch g, active := grants[s.name]; {
 		case g.denied:
-			blocked, denied = above(g.maxLayer), above(g.maxLayer)
+			blocked, denied = layersAbove(g.maxLayer), layersAbove(g.maxLayer)
 		case congested && active:
-			blocked = above(g.maxLayer)
+			blocked = layersAbove(g.maxLayer)
 		case congested: // an idle source comes back as it left
-			blocked, denied = p.shed, p.shed
+			blocked, denied = sub.shed, sub.shed
 		}
-		if blocked != p.blocked || denied != p.shed {
-			withLock(&p.mu, func() { p.blocked, p.shed, p.changed = blocked, denied, time.Time{} })
+		if blocked != sub.blocked || denied != sub.shed {
+			withLock(&sub.mu, func() { sub.blocked, sub.shed, sub.switchStart = blocked, denied, time.Time{} })
 			s.steady, changed = false, true
 		}
 		if len(steps) == 0 {
-			p.primary.Store(false)
+			sub.primary.Store(false)
 		}
-		p.notify(now)
+		sub.sendShedNotice(now)
 	}
 	if !changed {
-		return r.take(now, nil)
+		return r.flushEffects(now, nil)
 	}
-	return r.take(now, r.merge(nil, now))
+	return r.flushEffects(now, r.updateWantedHeights(nil, now))
 }
 
 // grant is the outcome for one source.
@@ -89,7 +89,7 @@ func summarize(steps []shed.Step) (grants map[room.SourceName]grant, bitrate int
 }
 
 // without returns the ladder as it is when some layers do not arrive.
-func (l *ladder) without(layers encodingSet) ladder {
+func (l *layerSet) without(layers layerMask) layerSet {
 	rest := *l
 	for i := range rest.count {
 		rest.encodings[i].Active = rest.encodings[i].Active && !layers.has(i)
@@ -98,34 +98,34 @@ func (l *ladder) without(layers encodingSet) ladder {
 }
 
 // retransmitLimit returns how many bytes a second, and at once, the node may be sent again. It is called under y.mu.
-func (y *Relay) retransmitLimit() (rate, burst int) {
-	if !y.congested {
-		return relayRate, relayBurst
+func (rl *Relay) retransmitLimit() (rate, burst int) {
+	if !rl.congested {
+		return relayRTXRate, relayRTXBurst
 	}
-	rate = min(y.granted/8/retransmitDivisor, relayRate)
+	rate = min(rl.granted/8/retransmitDivisor, relayRTXRate)
 	return rate, rate
 }
 
-// speaks reports whether a microphone carried speech lately.
-func (p *pull) speaks(now time.Time) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return now.Sub(p.gate.speech) < speechHangover
+// speaking reports whether a microphone carried speech lately.
+func (sub *subscription) speaking(now time.Time) bool {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	return now.Sub(sub.gate.lastSpeech) < speechHangover
 }
 
-// gate holds back the silence of a shed microphone. Speech opens it with its first packet.
-type gate struct {
-	on      atomic.Bool
-	dropped bool // guarded by the pull's lock, as is speech
-	speech  time.Time
+// silenceGate holds back the silence of a shed microphone. Speech opens it with its first packet.
+type silenceGate struct {
+	enabled    atomic.Bool
+	dropped    bool // guarded by the pull's lock, as is speech
+	lastSpeech time.Time
 }
 
-// pass returns the mark that an audio packet goes on with, if it does.
-func (g *gate) pass(m packet.RelayExtension, now time.Time) (packet.RelayExtension, bool) {
+// filter returns the mark that an audio packet goes on with, if it does.
+func (g *silenceGate) filter(m packet.RelayExtension, now time.Time) (packet.RelayExtension, bool) {
 	if level, known := m.Level(); !known || level >= speechLevel {
-		g.speech = now
+		g.lastSpeech = now
 	}
-	if g.on.Load() && now.Sub(g.speech) >= speechHangover {
+	if g.enabled.Load() && now.Sub(g.lastSpeech) >= speechHangover {
 		g.dropped = true
 		return m, false
 	}

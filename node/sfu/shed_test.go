@@ -104,7 +104,7 @@ func TestShedTwiceInARow(t *testing.T) {
 	b.budget = 300e3
 	r.film(v, 4*time.Second, a)
 	b.budget = 1e6
-	for k := 0; k < 100 && b.relay.pulls[a.camera()].takes().has(0); k++ {
+	for k := 0; k < 100 && b.relay.subscriptions[a.camera()].layerMask().has(0); k++ {
 		r.film(v, 100*time.Millisecond, a)
 	}
 	r.film(v, 200*time.Millisecond, a)
@@ -122,7 +122,7 @@ func (p *person) layer(of *person) int {
 	if s.suspended() {
 		return none
 	}
-	return int(s.at.Load())
+	return int(s.currentLayer.Load())
 }
 
 func TestShedSVC(t *testing.T) {

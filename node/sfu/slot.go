@@ -14,49 +14,49 @@ type slot struct {
 	down *downlink
 
 	// Guarded by down.mu; source is written by the control side only, which may read it without.
-	source   *source // what it holds
-	stream   rewrite.Stream[origin]
-	recent   *[recentSize]sentAgain
-	since    stamp
-	reported stamp
-	asked    stamp // when a request for a key frame counted, last
+	source       *source // what it holds
+	stream       rewrite.Stream[origin]
+	rtxHistory   *[rtxHistorySize]rtxRecord
+	waitingSince instant
+	reportedAt   instant
+	lastPLI      instant // when a request for a key frame counted, last
 
 	// The control side's.
-	restored *session.Rewrite
-	named    uint64 // the last round of placing in which its source was to be forwarded
+	restored      *session.Rewrite
+	assignedRound uint64 // the last round of placing in which its source was to be forwarded
 
-	ssrc, rtx uint32
-	height    atomic.Int32 // that is wanted of its source
-	cap       atomic.Int32 // highest rung that the line has room for
-	rank      atomic.Int32 // the lower the more important
-	rate      atomic.Int32 // most frames a second, 0 no limit
-	at        atomic.Int32 // rung that is forwarded, none when nothing is
-	goal      int8         // rung that it should get, when the last tick looked; guarded by down.mu, as the next six
-	most      uint8        // temporal layer that is forwarded
-	slower    uint8        // so many temporal layers fewer, for want of room
-	rtxSeq    uint16
-	kind      room.Kind
-	open      bool // packets of source go through
-	waiting   bool // packets come that need a key frame first
-	behind    bool // packets of its source came since it stood still
-	on        bool // to be forwarded; the control side's, as what follows
-	opening   bool // waits for Open
-	takes     encodingSet
+	ssrc, rtx       uint32
+	height          atomic.Int32 // that is wanted of its source
+	maxLayer        atomic.Int32 // highest rung that the line has room for
+	rank            atomic.Int32 // the lower the more important
+	maxFrameRate    atomic.Int32 // most frames a second, 0 no limit
+	currentLayer    atomic.Int32 // rung that is forwarded, none when nothing is
+	lastTarget      int8         // rung that it should get, when the last tick looked; guarded by down.mu, as the next six
+	maxTemporal     uint8        // temporal layer that is forwarded
+	droppedTemporal uint8        // so many temporal layers fewer, for want of room
+	rtxSeq          uint16
+	kind            room.Kind
+	open            bool // packets of source go through
+	needsKeyframe   bool // packets come that need a key frame first
+	needsReplay     bool // packets of its source came since it stood still
+	enabled         bool // to be forwarded; the control side's, as what follows
+	opening         bool // waits for Open
+	forwardMask     layerMask
 }
 
-// aim returns the rung that s should get.
-func (s *slot) aim() int { return s.goalOf(int(s.cap.Load())) }
+// targetLayer returns the rung that s should get.
+func (s *slot) targetLayer() int { return s.layerUnderCap(int(s.maxLayer.Load())) }
 
-// stop has the next packet of s begin a segment.
-func (s *slot) stop() {
+// resync has the next packet of s begin a segment.
+func (s *slot) resync() {
 	s.stream.Stop()
-	s.at.Store(none)
+	s.currentLayer.Store(none)
 }
 
 // skip leaves numbers out of the stream of s: those of n packets before in, or that end with it.
 func (s *slot) skip(in *inbound, n int, before bool) {
-	at, running := s.stream.Running()
-	if !running || n == 0 || at.layer != in.origin.layer || at.run != in.origin.run {
+	from, running := s.stream.Running()
+	if !running || n == 0 || from.encoding != in.origin.encoding || from.generation != in.origin.generation {
 		return
 	}
 	end := in.header.Seq
@@ -64,95 +64,95 @@ func (s *slot) skip(in *inbound, n int, before bool) {
 		end++
 	}
 	for n := uint16(n); n > 0; n-- {
-		s.stream.Skip(at, end-n)
+		s.stream.Skip(from, end-n)
 	}
 }
 
-// meet finds out what in is for s: the stream that it is of, whether it may begin a segment, and whether s needs it at all. Any packet of
+// classify finds out what in is for s: the stream that it is of, whether it may begin a segment, and whether s needs it at all. Any packet of
 // sound begins one, and of video a key frame of what s should get, or gets.
-func (s *slot) meet(in *inbound) (from origin, begins, needed bool) {
+func (s *slot) classify(in *inbound) (from origin, startsSegment, needed bool) {
 	from = in.origin
 	if s.kind == room.Audio {
 		return from, !in.late, true
 	}
-	at := s.at.Load()
-	if in.rungs&numbered == 0 {
-		return from, in.key && (from.rung == at || int(from.rung) == s.aim()), true
+	current := s.currentLayer.Load()
+	if in.layers&svcPacket == 0 {
+		return from, in.keyframe && (from.layer == current || int(from.layer) == s.targetLayer()), true
 	}
-	if from.rung = at; in.key {
-		from.rung = int32(s.aim())
-		return from, from.rung != none, true
+	if from.layer = current; in.keyframe {
+		from.layer = int32(s.targetLayer())
+		return from, from.layer != none, true
 	}
-	return from, false, in.rungs.has(int(at))
+	return from, false, in.layers.has(int(current))
 }
 
-// fullRate is what a camera is taken to make, in frames a second. Each temporal layer doubles what those below it have.
-const fullRate = 30
+// fullFrameRate is what a camera is taken to make, in frames a second. Each temporal layer doubles what those below it have.
+const fullFrameRate = 30
 
-// thin reports whether in is of a temporal layer above the frame rate that s wants, or its line has room for. More layers begin with a picture of the lowest: those
+// dropsTemporalLayer reports whether in is of a temporal layer above the frame rate that s wants, or its line has room for. More layers begin with a picture of the lowest: those
 // above refer to what came since.
-func (s *slot) thin(in *inbound) bool {
+func (s *slot) dropsTemporalLayer(in *inbound) bool {
 	if s.kind != room.Video || in.header.PaddingOnly() {
 		return false
 	}
-	tid := in.picture.TID
-	if tid == 0 && in.picture.Start {
-		s.most = mostLayer
-		if rate := s.rate.Load(); rate > 0 || s.slower > 0 {
-			highest := s.source.ladder.Load().temporal
-			s.most = highest
-			for full := fullRate; rate > 0 && full > int(rate) && s.most > 0; full /= 2 {
-				s.most--
+	tid := in.video.TID
+	if tid == 0 && in.video.Start {
+		s.maxTemporal = allTemporalLayers
+		if rate := s.maxFrameRate.Load(); rate > 0 || s.droppedTemporal > 0 {
+			highest := s.source.layerSet.Load().maxTemporal
+			s.maxTemporal = highest
+			for full := fullFrameRate; rate > 0 && full > int(rate) && s.maxTemporal > 0; full /= 2 {
+				s.maxTemporal--
 			}
-			s.most = min(s.most, highest-min(highest, s.slower))
+			s.maxTemporal = min(s.maxTemporal, highest-min(highest, s.droppedTemporal))
 		}
 	}
-	return tid > s.most
+	return tid > s.maxTemporal
 }
 
-// mostLayer is above every temporal layer.
-const mostLayer = 7
+// allTemporalLayers is above every temporal layer.
+const allTemporalLayers = 7
 
-// overtaken is how long a receiver that has a picture waits for the key frame of another encoding before one is asked for: it may
+// switchKeyframeDelay is how long a receiver that has a picture waits for the key frame of another encoding before one is asked for: it may
 // be on its way.
-const overtaken = 40 * time.Millisecond
+const switchKeyframeDelay = 40 * time.Millisecond
 
-// need returns the encoding that s needs a key frame of, if it does.
-func (s *slot) need(now time.Time) (need, bool) {
-	at, goal := int(s.at.Load()), s.aim()
-	if goal != int(s.goal) {
-		s.goal = int8(goal)
-		if at != none {
-			s.since = stampOf(now)
+// neededKeyframe returns the encoding that s needs a key frame of, if it does.
+func (s *slot) neededKeyframe(now time.Time) (keyframeNeed, bool) {
+	current, targetLayer := int(s.currentLayer.Load()), s.targetLayer()
+	if targetLayer != int(s.lastTarget) {
+		s.lastTarget = int8(targetLayer)
+		if current != none {
+			s.waitingSince = instantOf(now)
 		}
 	}
-	if goal == none && (at == none || s.waiting) {
-		goal = s.stillRung()
+	if targetLayer == none && (current == none || s.needsKeyframe) {
+		targetLayer = s.staticScreenLayer()
 	}
-	if goal == none || goal == at && !s.waiting {
-		return need{}, false
+	if targetLayer == none || targetLayer == current && !s.needsKeyframe {
+		return keyframeNeed{}, false
 	}
-	n := need{s.source.layer(goal), s.since.time()}
-	if at != none && !s.waiting && s.since.age(now) < overtaken {
-		n.layer = nil
+	n := keyframeNeed{s.source.encodingOf(targetLayer), s.waitingSince.time()}
+	if current != none && !s.needsKeyframe && s.waitingSince.age(now) < switchKeyframeDelay {
+		n.encoding = nil
 	}
 	return n, true
 }
 
-// need is an encoding that a slot needs a key frame of.
-type need struct {
-	layer *layer
-	since time.Time
+// keyframeNeed is an encoding that a slot needs a key frame of.
+type keyframeNeed struct {
+	encoding *encodingState
+	since    time.Time
 }
 
-// shows returns the encoding that s gets, or will in a moment; nil when nothing comes of its source.
-func (s *slot) shows() *layer {
-	i := int(s.at.Load())
+// currentEncoding returns the encoding that s gets, or will in a moment; nil when nothing comes of its source.
+func (s *slot) currentEncoding() *encodingState {
+	i := int(s.currentLayer.Load())
 	if i == none {
-		i = s.aim()
+		i = s.targetLayer()
 	}
 	if i == none {
 		return nil
 	}
-	return s.source.layer(i)
+	return s.source.encodingOf(i)
 }

@@ -123,7 +123,7 @@ func TestFiftyAudioSlotsFollowTheVoices(t *testing.T) {
 	for n := byte(1); n <= 53; n++ {
 		r.join(n, 1)
 	}
-	r.wait(2 * settleEvery)
+	r.wait(2 * assignInterval)
 	b := r.people[1]
 	if n := len(b.audio.slots); n != 50 {
 		t.Fatalf("%d audio slots, want 50", n)
@@ -153,7 +153,7 @@ func TestALargeRoomIsSettledOnceForMany(t *testing.T) {
 	for n := byte(1); n <= 60; n++ {
 		r.join(n, 1)
 	}
-	r.wait(3 * settleEvery)
+	r.wait(3 * assignInterval)
 	r.effects()
 	stays := r.people[50]
 	told := func() (n int, last AudioMap) {
@@ -172,7 +172,7 @@ func TestALargeRoomIsSettledOnceForMany(t *testing.T) {
 	if n, _ := told(); n > 1 {
 		t.Errorf("somebody was told %d times of five who left at once", n)
 	}
-	r.wait(2 * settleEvery)
+	r.wait(2 * assignInterval)
 	n, last := told()
 	if n == 0 || n > 2 {
 		t.Errorf("somebody was told %d times in the end", n)
@@ -259,7 +259,7 @@ func TestDescribeTellsEverything(t *testing.T) {
 func TestANewSourceIsNotTurnedOffAtOnce(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 1)
-	r.wait(newborn - 100*time.Millisecond)
+	r.wait(newSourceGrace - 100*time.Millisecond)
 	if fx := of[SenderConstraints](r.effects()); len(fx) != 0 {
 		t.Errorf("told %+v", fx)
 	}

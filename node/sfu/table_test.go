@@ -14,21 +14,21 @@ import (
 func TestTableNeverChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := new(source)
-		s.table.Store(&table{})
+		s.table.Store(&forwardingTable{})
 		type seen struct {
-			table *table
+			table *forwardingTable
 			then  []target
 		}
 		var all []seen
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				s.add(&slot{down: &downlink{p: new(Participant)}})
+				s.addTarget(&slot{down: &downlink{p: new(Participant)}})
 			},
 			"remove": func(t *rapid.T) {
 				if len(s.targets) == 0 {
 					t.Skip("nobody is there")
 				}
-				s.remove(s.targets[rapid.IntRange(0, len(s.targets)-1).Draw(t, "which")])
+				s.removeTarget(s.targets[rapid.IntRange(0, len(s.targets)-1).Draw(t, "which")])
 			},
 			"publish": func(t *rapid.T) {
 				s.publish()
@@ -57,7 +57,7 @@ func TestTableNeverChanges(t *testing.T) {
 // While many join, every source gets one receiver more with each of them.
 func TestTheOthersAreNotWrittenAnew(t *testing.T) {
 	s := new(source)
-	s.table.Store(&table{})
+	s.table.Store(&forwardingTable{})
 	anew := func() bool {
 		before := s.table.Load().targets
 		s.publish()
@@ -66,7 +66,7 @@ func TestTheOthersAreNotWrittenAnew(t *testing.T) {
 	}
 	times := 0
 	for range 200 {
-		s.add(&slot{down: &downlink{p: new(Participant)}})
+		s.addTarget(&slot{down: &downlink{p: new(Participant)}})
 		if anew() {
 			times++
 		}
@@ -74,24 +74,24 @@ func TestTheOthersAreNotWrittenAnew(t *testing.T) {
 	if times > 50 {
 		t.Errorf("a table of 200 was written anew %d times", times)
 	}
-	s.pulls, s.published = append(s.pulls, new(pull)), false
-	if anew() || len(s.table.Load().pulls) != 1 {
-		t.Errorf("the receivers were written anew for one of %d relays", len(s.table.Load().pulls))
+	s.subscriptions, s.published = append(s.subscriptions, new(subscription)), false
+	if anew() || len(s.table.Load().subscriptions) != 1 {
+		t.Errorf("the receivers were written anew for one of %d relays", len(s.table.Load().subscriptions))
 	}
 }
 
 // What tables share keeps nobody who is no receiver any more.
 func TestATableLetsGoOfWhoIsRemoved(t *testing.T) {
 	s := new(source)
-	s.table.Store(&table{})
+	s.table.Store(&forwardingTable{})
 	var gone []weak.Pointer[slot]
 	for range 10 {
-		s.add(&slot{down: &downlink{p: new(Participant)}})
+		s.addTarget(&slot{down: &downlink{p: new(Participant)}})
 		gone = append(gone, weak.Make(s.targets[len(s.targets)-1]))
 		s.publish()
 	}
 	for len(s.targets) > 5 {
-		s.remove(s.targets[len(s.targets)-1])
+		s.removeTarget(s.targets[len(s.targets)-1])
 		s.publish()
 	}
 	runtime.GC()
@@ -106,7 +106,7 @@ func TestATableLetsGoOfWhoIsRemoved(t *testing.T) {
 // For the race detector: packets go by a table while receivers come behind it in the same memory.
 func TestTablesAreReadWhileTheyGrow(t *testing.T) {
 	s := new(source)
-	s.table.Store(&table{})
+	s.table.Store(&forwardingTable{})
 	var readers sync.WaitGroup
 	stop := make(chan struct{})
 	for range 2 {
@@ -128,11 +128,11 @@ func TestTablesAreReadWhileTheyGrow(t *testing.T) {
 	}
 	for round := range 200 {
 		for range 20 {
-			s.add(&slot{down: &downlink{p: new(Participant)}})
+			s.addTarget(&slot{down: &downlink{p: new(Participant)}})
 			s.publish()
 		}
 		for range 20 {
-			s.remove(s.targets[round%len(s.targets)])
+			s.removeTarget(s.targets[round%len(s.targets)])
 		}
 		s.publish()
 	}

@@ -64,7 +64,7 @@ func (l *thinLine) carry(t testing.TB, now time.Time) {
 			l.lost++
 			continue
 		}
-		l.busy = l.busy.Add(time.Duration(float64(8*(len(b)+around)) / float64(l.rate) * 1e9))
+		l.busy = l.busy.Add(time.Duration(float64(8*(len(b)+packetOverheadBytes)) / float64(l.rate) * 1e9))
 		if b[1]&0x7f == payloadType(Opus) {
 			l.waited = max(l.waited, l.busy.Sub(now))
 		}
@@ -172,7 +172,7 @@ func testAThinLine(t *testing.T, where placement) {
 	thin.rate, thin.queue = 8e6, 60_000
 	for i := range 10 {
 		play(time.Second)
-		limit, known := c.down.line.TargetBitrate()
+		limit, known := c.down.estimator.TargetBitrate()
 		_, _, layers := count(thin.got)
 		t.Logf("back for %d s: %v, limit %d %v, delay %v", i+1, layers, limit, known, thin.waited)
 	}
@@ -187,7 +187,7 @@ func TestNothingFollowsAnExport(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
 	thin := newThinLine(c, 300_000, 30_000)
-	for k := 0; !c.down.thin; k++ {
+	for k := 0; !c.down.limited; k++ {
 		if k > 200 {
 			t.Fatal("the line shows no limit")
 		}
@@ -197,7 +197,7 @@ func TestNothingFollowsAnExport(t *testing.T) {
 			thin.carry(t, r.now)
 		}
 	}
-	for len(c.down.queue) == 0 {
+	for len(c.down.pacerQueue) == 0 {
 		r.wait(20 * time.Millisecond)
 		a.shoot(1000)
 	}
@@ -232,15 +232,15 @@ func TestWhatWaitsForTooLong(t *testing.T) {
 	play(4*time.Second, true)
 	s := c.slot(a.camera())
 	for range 300 {
-		c.down.queue = append(c.down.queue, paced{b: make([]byte, 1200), transport: 20, since: r.now, slot: s})
+		c.down.pacerQueue = append(c.down.pacerQueue, pacedPacket{b: make([]byte, 1200), twccOffset: 20, queuedAt: r.now, slot: s})
 	}
 	play(900*time.Millisecond, false)
-	if len(c.down.queue) == 0 {
+	if len(c.down.pacerQueue) == 0 {
 		t.Fatal("nothing waits")
 	}
 	play(300*time.Millisecond, false)
-	if len(c.down.queue) > 0 || s.at.Load() != none {
-		t.Errorf("%d packets wait after %v", len(c.down.queue), mostLag)
+	if len(c.down.pacerQueue) > 0 || s.currentLayer.Load() != none {
+		t.Errorf("%d packets wait after %v", len(c.down.pacerQueue), maxQueueDelay)
 	}
 }
 
@@ -261,7 +261,7 @@ func testAfterAnOutage(t *testing.T, where placement) {
 		a.shoot(k)
 		for range 8 {
 			r.wait(5 * time.Millisecond)
-			if l.carry(t, r.now); k >= 165 && s.at.Load() == none {
+			if l.carry(t, r.now); k >= 165 && s.currentLayer.Load() == none {
 				c.rtcp(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{l.got[0].SequenceNumber - 10})})
 			}
 		}
@@ -278,7 +278,7 @@ func testAfterAnOutage(t *testing.T, where placement) {
 	if n := c.Counters(); n.Retransmitted != 0 || n.RetransmitsRefused == 0 {
 		t.Errorf("%d packets sent again, %d refused", n.Retransmitted, n.RetransmitsRefused)
 	}
-	if limit, known := c.down.line.TargetBitrate(); known {
+	if limit, known := c.down.estimator.TargetBitrate(); known {
 		t.Errorf("the line has a limit of %d afterwards", limit)
 	}
 }
