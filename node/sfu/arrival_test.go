@@ -8,17 +8,17 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// busy is a wire over whose first packet of an SSRC something else happens, elsewhere, at the same time.
-type busy struct {
-	wire
-	ssrc      uint32
-	meanwhile func()
-	done      chan struct{}
+// interleavingEgress is a wire over whose first packet of an SSRC something else happens, elsewhere, at the same time.
+type interleavingEgress struct {
+	recordingEgress
+	ssrc         uint32
+	concurrently func()
+	done         chan struct{}
 }
 
-func (w *busy) SendRTP(run ...[]byte) error {
-	if f := w.meanwhile; f != nil && binary.BigEndian.Uint32(run[0][8:]) == w.ssrc {
-		w.meanwhile = nil
+func (w *interleavingEgress) SendRTP(run ...[]byte) error {
+	if f := w.concurrently; f != nil && binary.BigEndian.Uint32(run[0][8:]) == w.ssrc {
+		w.concurrently = nil
 		go func() {
 			f()
 			close(w.done)
@@ -28,12 +28,12 @@ func (w *busy) SendRTP(run ...[]byte) error {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	return w.wire.SendRTP(run...)
+	return w.recordingEgress.SendRTP(run...)
 }
 
 // TestWhatComesWhileAnArrivalCatchesUp: a sound that comes while somebody who arrived is sent what was missed of another is not
 // missed too. Nobody is asked for a key frame.
-func TestWhatComesWhileAnArrivalCatchesUp(t *testing.T) {
+func TestPacketDuringCacheReplayIsNotLost(t *testing.T) {
 	r := newRig(t)
 	a, c, b := r.join(1, 1), r.join(3, 1), r.join(2, 1)
 	to := newRig(t)
@@ -41,37 +41,37 @@ func TestWhatComesWhileAnArrivalCatchesUp(t *testing.T) {
 	n := uint32(5_000_000)
 	to.room = NewRoom(Config{Rand: func() uint32 { n += 7919; return n }})
 	a2, c2 := to.join(1, 1), to.join(3, 1)
-	to.do(to.room.Prefetch(to.now, b.id, r.room.Subscriptions(b.id)))
-	send := func(key bool, people ...*person) {
-		for _, p := range people {
-			p.film(key, 0)
-			p.speak(9)
+	to.apply(to.room.Prefetch(to.now, b.id, r.room.Subscriptions(b.id)))
+	send := func(key bool, clients ...*client) {
+		for _, p := range clients {
+			p.sendFrames(key, 0)
+			p.sendAudio(9)
 		}
 	}
 	send(true, a, c, a2, c2)
-	before := b.wire.take(t)
+	before := b.egress.takeRTP(t)
 	f := b.Export()
 	r.wait(300 * time.Millisecond)
 	to.wait(300 * time.Millisecond)
-	for _, p := range []*person{a2, c2} {
-		p.wire.plis(t)
+	for _, p := range []*client{a2, c2} {
+		p.egress.takePLIs(t)
 	}
 
 	send(false, a2, c2) // between the nodes
 	last, _ := b.ssrc(c.mic())
-	w := &busy{ssrc: last, meanwhile: func() { a2.speak(9) }, done: make(chan struct{})}
-	b2 := to.known(2)
+	w := &interleavingEgress{ssrc: last, concurrently: func() { a2.sendAudio(9) }, done: make(chan struct{})}
+	b2 := to.newClient(2)
 	b2.Participant = to.room.Import(to.now, b.id, w, false, &f)
 	b2.Connected(to.now)
-	to.do(to.room.SetSources(to.now, b2.id, b2.source(1)))
-	b2.want(-1, 720)
+	to.apply(to.room.SetSources(to.now, b2.id, b2.sources(1)))
+	b2.setConstraints(-1, 720)
 	<-w.done
 	send(false, a2, c2)
 
-	after := w.take(t)
+	after := w.takeRTP(t)
 	for name, want := range map[room.SourceName]int{a.camera(): 6, a.mic(): 3, c.camera(): 6, c.mic(): 2} {
 		ssrc, _ := b.ssrc(name)
-		got, was := on(after, ssrc), on(before, ssrc)
+		got, was := withSSRC(after, ssrc), withSSRC(before, ssrc)
 		if len(got) != want {
 			t.Errorf("%s: %d packets, want %d", name, len(got), want)
 		}
@@ -82,8 +82,8 @@ func TestWhatComesWhileAnArrivalCatchesUp(t *testing.T) {
 		}
 	}
 	to.wait(300 * time.Millisecond)
-	for _, p := range []*person{a2, c2} {
-		if asked := p.wire.plis(t); len(asked) != 0 {
+	for _, p := range []*client{a2, c2} {
+		if asked := p.egress.takePLIs(t); len(asked) != 0 {
 			t.Errorf("%d key frames were asked for", len(asked))
 		}
 	}

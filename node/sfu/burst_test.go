@@ -6,9 +6,9 @@ import (
 )
 
 // frameOf returns a frame of n packets, of which only the last has the marker.
-func frameOf(p *person, n int, key bool) (frame [][]byte) {
+func frameOf(p *client, n int, key bool) (frame [][]byte) {
 	p.ts[0] += 3000
-	p.pic[0]++
+	p.pictureID[0]++
 	for i := range n {
 		frame = append(frame, p.packet(0, i == 0, key, i == n-1))
 	}
@@ -17,10 +17,10 @@ func frameOf(p *person, n int, key bool) (frame [][]byte) {
 
 // A frame goes to a receiver as one, in order, when its last packet came; with what came of it when no more comes; and in parts
 // when it is too large to be kept. What else its sender sends does not wait for it.
-func TestAFrameGoesToEachReceiverAtOnce(t *testing.T) {
+func TestFrameIsForwardedAsOneBatch(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	b.wire.take(t)
+	b.egress.takeRTP(t)
 	var sent int
 	send := func(packets ...[]byte) (more bool) {
 		for _, p := range packets {
@@ -35,7 +35,7 @@ func TestAFrameGoesToEachReceiverAtOnce(t *testing.T) {
 	expect := func(what string, n int) {
 		t.Helper()
 		var got int
-		for _, m := range b.wire.take(t) {
+		for _, m := range b.egress.takeRTP(t) {
 			if m.PayloadType == 111 {
 				got++
 				continue
@@ -55,7 +55,7 @@ func TestAFrameGoesToEachReceiverAtOnce(t *testing.T) {
 		t.Error("nothing waits")
 	}
 	expect("the frame is not whole", 0)
-	if more := send(a.sound(40)); !more {
+	if more := send(a.audioPacket(40)); !more {
 		t.Error("sound ends the frame")
 	}
 	expect("sound", 1)
@@ -78,10 +78,10 @@ func TestAFrameGoesToEachReceiverAtOnce(t *testing.T) {
 
 // TestAFrameStaysInOrderWhenItsReceiversChange: somebody joins between two packets of a frame, and whoever was there gets them
 // in order all the same.
-func TestAFrameStaysInOrderWhenItsReceiversChange(t *testing.T) {
+func TestBatchKeepsOrderWhenReceiversChange(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	b.wire.take(t)
+	b.egress.takeRTP(t)
 	frame := frameOf(a, 4, true)
 	for _, p := range frame[:2] {
 		a.Participant.RTP(p, r.now)
@@ -92,7 +92,7 @@ func TestAFrameStaysInOrderWhenItsReceiversChange(t *testing.T) {
 	}
 	a.Participant.Flush()
 	ssrc, _ := b.ssrc(a.camera())
-	got := on(b.wire.take(t), ssrc)
+	got := withSSRC(b.egress.takeRTP(t), ssrc)
 	if len(got) != 4 {
 		t.Fatalf("%d packets, want 4", len(got))
 	}

@@ -13,36 +13,36 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// lane is a RelayEgress that keeps what it is sent.
-type lane struct {
-	rtp     [][]byte
-	reports [][]byte
-	classes []Class
-	where   []int
+// relayRecorder is a RelayEgress that keeps what it is sent.
+type relayRecorder struct {
+	rtp       [][]byte
+	reports   [][]byte
+	classes   []Class
+	encodings []int
 }
 
-func (l *lane) Send(_ room.SourceName, encoding int, class Class, b []byte) {
+func (l *relayRecorder) Send(_ room.SourceName, encoding int, class Class, b []byte) {
 	b = append([]byte(nil), b...)
 	if b[1] == packet.TypeSR {
 		l.reports = append(l.reports, b)
 		return
 	}
-	l.rtp, l.classes, l.where = append(l.rtp, b), append(l.classes, class), append(l.where, encoding)
+	l.rtp, l.classes, l.encodings = append(l.rtp, b), append(l.classes, class), append(l.encodings, encoding)
 }
 
-// pulled is a sender whose camera and microphone another node pulls.
-func pulled(t testing.TB, encodings int) (*rig, *person, *Relay, *lane) {
+// newSubscribedSender is a sender whose camera and microphone another node pulls.
+func newSubscribedSender(t testing.TB, encodings int) (*rig, *client, *Relay, *relayRecorder) {
 	r := newRig(t)
 	a := r.join(1, encodings)
-	out := &lane{}
+	out := &relayRecorder{}
 	y := r.room.JoinRelay(r.now, "far", out)
-	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
-	r.do(r.room.Subscribe(r.now, "far", a.mic(), []int{1}))
+	r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
+	r.apply(r.room.Subscribe(r.now, "far", a.mic(), []int{1}))
 	return r, a, y, out
 }
 
 // marks returns the extended sequence numbers, and the marks, of what was sent.
-func (l *lane) marks() (numbers []uint64, ms []packet.RelayExtension) {
+func (l *relayRecorder) marks() (numbers []uint64, ms []packet.RelayExtension) {
 	for _, b := range l.rtp {
 		m := packet.ReadRelayExtension(b)
 		numbers, ms = append(numbers, m.Extended(binary.BigEndian.Uint16(b[2:]))), append(ms, m)
@@ -50,21 +50,21 @@ func (l *lane) marks() (numbers []uint64, ms []packet.RelayExtension) {
 	return numbers, ms
 }
 
-func (l *lane) clear() { *l = lane{} }
+func (l *relayRecorder) clear() { *l = relayRecorder{} }
 
-func TestTheOriginMarksWhatItKnows(t *testing.T) {
-	_, a, _, out := pulled(t, 2)
-	a.film(true, 0)
-	a.film(true, 1)
-	a.film(false, 1)
-	a.speak(100)
+func TestOriginWritesRelayExtension(t *testing.T) {
+	_, a, _, out := newSubscribedSender(t, 2)
+	a.sendFrames(true, 0)
+	a.sendFrames(true, 1)
+	a.sendFrames(false, 1)
+	a.sendAudio(100)
 	_, ms := out.marks()
 	if len(ms) != 10 {
 		t.Fatalf("%d packets", len(ms))
 	}
 	for i, m := range ms {
-		if !m.Present() || m.Keyframe() != (i == 0 || i == 3) || int(m.Encoding()) != out.where[i] || out.where[i] != []int{0, 0, 0, 1, 1, 1, 1, 1, 1, 0}[i] {
-			t.Errorf("packet %d of encoding %d: mark %x", i, out.where[i], uint64(m))
+		if !m.Present() || m.Keyframe() != (i == 0 || i == 3) || int(m.Encoding()) != out.encodings[i] || out.encodings[i] != []int{0, 0, 0, 1, 1, 1, 1, 1, 1, 0}[i] {
+			t.Errorf("packet %d of encoding %d: mark %x", i, out.encodings[i], uint64(m))
 		}
 		if level, ok := m.Level(); ok != (i == 9) || ok && level != 100 {
 			t.Errorf("packet %d: level %d, %v", i, level, ok)
@@ -73,8 +73,8 @@ func TestTheOriginMarksWhatItKnows(t *testing.T) {
 }
 
 func TestLayersAndClassesByCodec(t *testing.T) {
-	r, a, _, out := pulled(t, 1)
-	a.film(true, 0)
+	r, a, _, out := newSubscribedSender(t, 1)
+	a.sendFrames(true, 0)
 	header := func(pt uint8) rtp.Header {
 		a.seq[0]++
 		return rtp.Header{Version: 2, PayloadType: pt, SSRC: cameraSSRC(0), SequenceNumber: a.seq[0] - 1, Timestamp: a.ts[0]}
@@ -112,77 +112,77 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 			t.Errorf("case %d: %s", i, diff)
 		}
 	}
-	r.do(r.room.SetDominant(r.now, a.id, nil))
+	r.apply(r.room.SetDominant(r.now, a.id, nil))
 	out.clear()
 	a.codec = VP8
-	a.film(true, 0)
-	a.speak(9)
+	a.sendFrames(true, 0)
+	a.sendAudio(9)
 	if diff := cmp.Diff([]Class{ClassSpeaker, ClassSpeaker, ClassSpeaker, ClassAudio}, out.classes); diff != "" {
 		t.Errorf("of the dominant speaker: %s", diff)
 	}
-	r.do(r.room.SetDominant(r.now, endpoint(9), nil))
+	r.apply(r.room.SetDominant(r.now, endpoint(9), nil))
 	out.clear()
-	a.film(false, 0)
+	a.sendFrames(false, 0)
 	if out.classes[0] != ClassVideo {
 		t.Errorf("of a dominant speaker of before: class %d", out.classes[0])
 	}
 }
 
 // TestExtendedNumbersGrow: over wraps, restarts of the sender's stream, switches, and when the participant comes anew.
-func TestExtendedNumbersGrow(t *testing.T) {
-	r, a, _, out := pulled(t, 2)
+func TestExtendedSequenceNumbersIncrease(t *testing.T) {
+	r, a, _, out := newSubscribedSender(t, 2)
 	a.seq[1] = 65_530
-	step := func(film func()) (numbers []uint64) {
+	step := func(sendVideo func()) (numbers []uint64) {
 		t.Helper()
 		out.clear()
-		film()
+		sendVideo()
 		numbers, ms := out.marks()
 		if len(numbers) == 0 {
 			t.Fatal("nothing")
 		}
 		for i := range ms {
-			if out.where[i] != 1 {
+			if out.encodings[i] != 1 {
 				t.Fatal("another encoding")
 			}
 		}
 		return numbers
 	}
 	last := uint64(0)
-	grows := func(what string, numbers []uint64, most uint64) {
+	grows := func(what string, numbers []uint64, maxStep uint64) {
 		t.Helper()
 		for i, n := range numbers {
-			if last != 0 && (n <= last || n-last > most) {
+			if last != 0 && (n <= last || n-last > maxStep) {
 				t.Errorf("%s, packet %d: %d after %d", what, i, n, last)
 			}
-			last, most = n, 1
+			last, maxStep = n, 1
 		}
 	}
-	grows("start", step(func() { a.film(true, 1) }), 0)
+	grows("start", step(func() { a.sendFrames(true, 1) }), 0)
 	grows("wrap", step(func() {
 		for range 6 {
-			a.film(false, 1)
+			a.sendFrames(false, 1)
 		}
 	}), 1)
 	a.seq[1] -= 20_000
 	grows("restart", step(func() {
-		a.film(false, 1)
-		a.film(true, 1)
+		a.sendFrames(false, 1)
+		a.sendFrames(true, 1)
 	}), 1<<20)
-	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{180}))
-	a.film(false, 0)
+	r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{180}))
+	a.sendFrames(false, 0)
 	r.wait(20 * time.Millisecond)
-	a.film(true, 0)
-	a.film(false, 0)
-	r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 0)
+	r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
 	r.wait(20 * time.Millisecond)
-	grows("switched away and back", step(func() { a.film(true, 1) }), 1<<20)
+	grows("switched away and back", step(func() { a.sendFrames(true, 1) }), 1<<20)
 	r.now = r.now.Add(30 * time.Second)
-	r.do(r.room.Leave(r.now, a.id))
-	a.Participant = r.room.Join(r.now, a.id, a.wire)
+	r.apply(r.room.Leave(r.now, a.id))
+	a.Participant = r.room.Join(r.now, a.id, a.egress)
 	a.Connected(r.now)
-	r.do(r.room.SetSources(r.now, a.id, a.source(2)))
+	r.apply(r.room.SetSources(r.now, a.id, a.sources(2)))
 	a.seq[1] = 5
-	grows("joined again", step(func() { a.film(true, 1) }), 1<<40)
+	grows("joined again", step(func() { a.sendFrames(true, 1) }), 1<<40)
 	// A packet that comes late has its own place.
 	out.clear()
 	late := a.frame(1, false)
@@ -194,9 +194,9 @@ func TestExtendedNumbersGrow(t *testing.T) {
 }
 
 // TestRecoveredPacketsGoOn: what the sender's own link lost and repaired is passed on when it comes.
-func TestRecoveredPacketsGoOn(t *testing.T) {
-	_, a, _, out := pulled(t, 1)
-	a.film(true, 0)
+func TestRecoveredPacketsAreRelayed(t *testing.T) {
+	_, a, _, out := newSubscribedSender(t, 1)
+	a.sendFrames(true, 0)
 	f := a.frame(0, false)
 	a.send(f[0], f[2])
 	out.clear()
@@ -219,14 +219,14 @@ func TestRecoveredPacketsGoOn(t *testing.T) {
 
 // TestSenderReportsGoOn: once a second and encoding, the sender's time untouched, and the leaf's clients see the lips move
 // when the voice is heard.
-func TestSenderReportsGoOn(t *testing.T) {
-	r, a, y, out := pulled(t, 2)
+func TestSenderReportsAreRelayed(t *testing.T) {
+	r, a, y, out := newSubscribedSender(t, 2)
 	theirs := packet.NTP(r.now.Add(-77 * time.Hour))
 	for range 20 {
-		a.rtcp(&rtcp.SenderReport{SSRC: cameraSSRC(1), NTPTime: theirs, RTPTime: 5, PacketCount: 6, OctetCount: 7})
+		a.sendRTCP(&rtcp.SenderReport{SSRC: cameraSSRC(1), NTPTime: theirs, RTPTime: 5, PacketCount: 6, OctetCount: 7})
 		r.wait(100 * time.Millisecond)
 	}
-	a.rtcp(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: theirs + 1, RTPTime: 8, Reports: []rtcp.ReceptionReport{{SSRC: 5}}})
+	a.sendRTCP(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: theirs + 1, RTPTime: 8, Reports: []rtcp.ReceptionReport{{SSRC: 5}}})
 	var got []rtcp.SenderReport
 	for _, b := range out.reports {
 		ps, err := rtcp.Unmarshal(b)

@@ -10,39 +10,39 @@ import (
 
 // TestFeedbackCrossesEveryChange: while people come, go and look at others, receivers on thin and lossy lines ask for what they got
 // before. Every request is answered or refused, whatever has become of the slot.
-func TestFeedbackCrossesEveryChange(t *testing.T) {
+func TestNACKsDuringChurn(t *testing.T) {
 	for seed := range uint64(30) {
 		r, rnd := newRig(t), rand.New(rand.NewPCG(seed, 0))
-		l := newThinLine(r.join(9, 1), 100_000<<(seed%6), 30_000)
+		l := newSimDownlink(r.join(9, 1), 100_000<<(seed%6), 30_000)
 		l.loss = 0.1 * float64(seed%2)
-		l.want(1, 720)
+		l.setConstraints(1, 720)
 		for k := range 200 {
 			n := byte(1 + rnd.IntN(3))
-			switch p, what := r.people[n], rnd.IntN(16); {
+			switch p, what := r.clients[n], rnd.IntN(16); {
 			case p == nil:
-				r.join(n, 3).want(0, 0)
+				r.join(n, 3).setConstraints(0, 0)
 			case what < 2:
-				r.do(r.room.Leave(r.now, p.id))
-				delete(r.people, n)
+				r.apply(r.room.Leave(r.now, p.id))
+				delete(r.clients, n)
 			case what == 2:
-				r.do(r.room.SetSources(r.now, p.id, p.source(1 + rnd.IntN(3))[:rnd.IntN(3)]))
+				r.apply(r.room.SetSources(r.now, p.id, p.sources(1 + rnd.IntN(3))[:rnd.IntN(3)]))
 			case what < 8:
-				r.do(r.room.SetConstraints(r.now, l.id, Constraints{LastN: rnd.IntN(2), DefaultHeight: 180 << rnd.IntN(3), OnStage: names(p.camera())}))
+				r.apply(r.room.SetConstraints(r.now, l.id, Constraints{LastN: rnd.IntN(2), DefaultHeight: 180 << rnd.IntN(3), OnStage: names(p.camera())}))
 			}
-			for _, n := range r.order() {
+			for _, n := range r.clientNumbers() {
 				if n != l.n {
-					r.people[n].shoot(k)
+					r.clients[n].sendCameraFrames(k)
 				}
 			}
 			r.wait(40 * time.Millisecond)
-			l.carry(t, r.now)
+			l.advance(t, r.now)
 			l.got = l.got[max(len(l.got)-60, 0):]
 			for range min(len(l.got), 4) {
 				m := l.got[rnd.IntN(len(l.got))]
 				before := l.Counters()
-				l.rtcp(&rtcp.TransportLayerNack{MediaSSRC: m.SSRC, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}},
+				l.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: m.SSRC, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}},
 					&rtcp.PictureLossIndication{MediaSSRC: m.SSRC})
-				if n := l.Counters(); m.codec == VP8 && !m.again && n.Retransmitted+n.RetransmitsRefused == before.Retransmitted+before.RetransmitsRefused {
+				if n := l.Counters(); m.codec == VP8 && !m.isRTX && n.Retransmitted+n.RetransmitsRefused == before.Retransmitted+before.RetransmitsRefused {
 					t.Fatalf("seed %d, step %d: packet %d is neither sent again nor refused", seed, k, m.SequenceNumber)
 				}
 			}

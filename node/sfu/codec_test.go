@@ -18,20 +18,20 @@ func TestOneSlotFollowsSourcesOfAnyCodec(t *testing.T) {
 		r := newRig(t)
 		a, b := r.join(1, 3), r.join(2, 3)
 		a.codec, b.codec = pair[0], pair[1]
-		a.num[0], b.num[0] = 65000, 30000
-		c := r.known(3)
-		c.Participant = r.room.Join(r.now, c.id, c.wire)
+		a.frameNum[0], b.frameNum[0] = 65000, 30000
+		c := r.newClient(3)
+		c.Participant = r.room.Join(r.now, c.id, c.egress)
 		c.Connected(r.now)
-		var got []media
+		var got []receivedPacket
 		for i := range 20 {
-			p := []*person{a, b}[i%2]
-			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 720, Selected: names(p.camera())}))
+			p := []*client{a, b}[i%2]
+			r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 720, Selected: names(p.camera())}))
 			r.wait(time.Duration(i*10) * time.Millisecond)
-			a.film(false, 0)
-			b.film(false, 0)
-			p.film(true, 0)
-			p.film(false, 0)
-			got = append(got, c.wire.take(t)...)
+			a.sendFrames(false, 0)
+			b.sendFrames(false, 0)
+			p.sendFrames(true, 0)
+			p.sendFrames(false, 0)
+			got = append(got, c.egress.takeRTP(t)...)
 		}
 		if len(got) != 20*6 {
 			t.Fatalf("codecs %v: %d packets, want 120", pair, len(got))
@@ -51,8 +51,8 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// begins reports whether m is the first packet of a key frame.
-func begins(m *media) bool {
+// startsKeyframe reports whether m is the first packet of a key frame.
+func startsKeyframe(m *receivedPacket) bool {
 	switch m.codec {
 	case VP8:
 		return m.vp8.S == 1 && m.vp8.Payload[0]&1 == 0
@@ -68,14 +68,14 @@ func begins(m *media) bool {
 
 // checkStream checks what decoders need of one outgoing SSRC, in order of sequence numbers without holes at switches: what
 // changes begins with a key frame, time and the numbers of the codecs go on, also when another codec was there meanwhile.
-func checkStream(t failer, got []media) {
+func checkStream(t failer, got []receivedPacket) {
 	t.Helper()
-	var last *media
-	latest := map[Codec]*media{}
+	var last *receivedPacket
+	latest := map[Codec]*receivedPacket{}
 	for i := range got {
 		m := &got[i]
 		if last == nil {
-			if !begins(m) {
+			if !startsKeyframe(m) {
 				t.Fatalf("the stream begins with %+v", m.Header)
 			}
 		} else {
@@ -84,9 +84,9 @@ func checkStream(t failer, got []media) {
 			switch {
 			case step == 0:
 				t.Fatalf("sequence number %d twice", m.SequenceNumber)
-			case changed && (step != 1 || !begins(m)):
+			case changed && (step != 1 || !startsKeyframe(m)):
 				t.Fatalf("packet %d: sender %d, codec %d after sender %d, codec %d, %d later, key frame: %v",
-					i, m.sender, m.codec, last.sender, last.codec, step, begins(m))
+					i, m.sender, m.codec, last.sender, last.codec, step, startsKeyframe(m))
 			case int32(m.Timestamp-last.Timestamp) < 0 || changed && m.Timestamp == last.Timestamp:
 				t.Fatalf("packet %d: timestamp %d after %d", i, m.Timestamp, last.Timestamp)
 			}
@@ -99,7 +99,7 @@ func checkStream(t failer, got []media) {
 }
 
 // checkNumbers checks the numbers of a codec in m, which comes after was. next: directly after, at a switch.
-func checkNumbers(t failer, was, m *media, next bool) {
+func checkNumbers(t failer, was, m *receivedPacket, next bool) {
 	t.Helper()
 	var step int
 	switch m.codec {
@@ -126,37 +126,37 @@ func checkNumbers(t failer, was, m *media, next bool) {
 
 // TestContinuousOverSources: senders of any codecs lose and reorder packets, let encodings come and go and change their
 // codec, and the receiver changes its mind.
-func TestContinuousOverSources(t *testing.T) {
+func TestStreamIsContinuousAcrossSources(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
 		codec := rapid.SampledFrom([]Codec{VP8, VP9, H264, AV1})
-		var people []*person
+		var clients []*client
 		for n := range byte(3) {
 			p := r.join(n+1, 3)
 			p.codec = codec.Draw(rt, "codec")
-			for l := range p.num {
-				p.num[l], p.pic[l] = rapid.Uint16().Draw(rt, "frame number"), rapid.Uint16().Draw(rt, "picture")
+			for l := range p.frameNum {
+				p.frameNum[l], p.pictureID[l] = rapid.Uint16().Draw(rt, "frame number"), rapid.Uint16().Draw(rt, "picture")
 			}
-			people = append(people, p)
+			clients = append(clients, p)
 		}
-		c := r.known(9)
-		c.Participant = r.room.Join(r.now, c.id, c.wire)
+		c := r.newClient(9)
+		c.Participant = r.room.Join(r.now, c.id, c.egress)
 		c.Connected(r.now)
 		sending := []int{0, 1, 2}
-		var got []media
+		var got []receivedPacket
 		for i := range rapid.IntRange(10, 150).Draw(rt, "frames") {
 			switch event := rapid.IntRange(0, 20).Draw(rt, "event"); {
 			case event < 2 || i == 0:
-				p := people[rapid.IntRange(0, 2).Draw(rt, "who")]
+				p := clients[rapid.IntRange(0, 2).Draw(rt, "who")]
 				height := rapid.SampledFrom([]int{180, 360, 720}).Draw(rt, "height")
-				r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: height, Selected: names(p.camera())}))
+				r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: height, Selected: names(p.camera())}))
 			case event == 2:
 				sending = rapid.SampledFrom([][]int{{0, 1, 2}, {0, 1}, {0}}).Draw(rt, "sending")
 			case event == 3:
-				people[rapid.IntRange(0, 2).Draw(rt, "who")].codec = codec.Draw(rt, "codec")
+				clients[rapid.IntRange(0, 2).Draw(rt, "who")].codec = codec.Draw(rt, "codec")
 			}
-			for _, p := range people {
-				asked := p.wire.plis(t)
+			for _, p := range clients {
+				asked := p.egress.takePLIs(t)
 				for _, l := range sending {
 					packets := p.frame(l, slices.Contains(asked, cameraSSRC(l)) || rapid.IntRange(0, 30).Draw(rt, "key") == 0)
 					switch rapid.IntRange(0, 9).Draw(rt, "fate") {
@@ -173,13 +173,13 @@ func TestContinuousOverSources(t *testing.T) {
 				}
 			}
 			r.wait(time.Duration(rapid.IntRange(1, 60).Draw(rt, "ms")) * time.Millisecond)
-			for _, m := range c.wire.take(t) {
-				if m.codec != Opus && !m.again {
+			for _, m := range c.egress.takeRTP(t) {
+				if m.codec != Opus && !m.isRTX {
 					got = append(got, m)
 				}
 			}
 		}
-		slices.SortStableFunc(got, func(x, y media) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
+		slices.SortStableFunc(got, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
 		checkStream(rt, got)
 	})
 }

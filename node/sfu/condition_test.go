@@ -12,26 +12,26 @@ import (
 
 // testAReceiverIsToldOfItsLine: the line to one of three carries less and less. It is told that pictures are smaller, then that the less
 // important one is left out, then that all is well; the others hear of no limit.
-func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
+func testDownlinkStatus(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
-	r.do(r.room.SetDominant(r.now, b.id, nil))
-	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, OnStage: []room.SourceName{a.camera()}}))
-	thin := &thinLine{person: c, rate: 20e6, queue: 200_000, recorder: twcc.New(9)}
+	a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
+	r.apply(r.room.SetDominant(r.now, b.id, nil))
+	r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, OnStage: []room.SourceName{a.camera()}}))
+	link := &simDownlink{client: c, rate: 20e6, queue: 200_000, recorder: twcc.New(9)}
 	var last DownlinkStatus
 	var gets []room.SourceName
 	told := 0
 	play := func(d time.Duration) {
 		told = 0
 		for end, k := r.now.Add(d), 0; r.now.Before(end); k++ {
-			a.shoot(k)
-			b.shoot(k)
+			a.sendCameraFrames(k)
+			b.sendCameraFrames(k)
 			for range 8 {
 				r.wait(5 * time.Millisecond)
-				thin.carry(t, r.now)
+				link.advance(t, r.now)
 			}
 			fx := r.effects()
-			for _, e := range of[DownlinkStatus](fx) {
+			for _, e := range effectsOf[DownlinkStatus](fx) {
 				if e.To != c.id {
 					if e.Estimate != 0 || !e.unconstrained() {
 						t.Errorf("%+v", e)
@@ -41,7 +41,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 				last = e
 				told++
 			}
-			for _, e := range of[Forwarded](fx) {
+			for _, e := range effectsOf[Forwarded](fx) {
 				if e.To == c.id {
 					gets = e.Sources
 				}
@@ -54,7 +54,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	if diff := cmp.Diff(DownlinkStatus{To: c.id}, last); diff != "" || told != 2 {
 		t.Errorf("told %d times in 31 s of a line with room: %s", told, diff)
 	}
-	thin.rate, thin.queue = 700_000, 50_000
+	link.rate, link.queue = 700_000, 50_000
 	play(15 * time.Second)
 	t.Logf("700 kbit/s: %+v, gets %v", last, gets)
 	if len(last.Reduced) == 0 || len(last.Suspended) > 0 || last.Estimate == 0 || last.Estimate > 900_000 {
@@ -63,7 +63,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	if diff := cmp.Diff(names(a.camera(), b.camera()), gets); diff != "" {
 		t.Error(diff)
 	}
-	thin.rate, thin.queue = 200_000, 25_000
+	link.rate, link.queue = 200_000, 25_000
 	play(15 * time.Second)
 	t.Logf("200 kbit/s: %+v, gets %v", last, gets)
 	if diff := cmp.Diff(names(b.camera()), last.Suspended); diff != "" {
@@ -72,7 +72,7 @@ func testAReceiverIsToldOfItsLine(t *testing.T, where placement) {
 	if diff := cmp.Diff(names(a.camera()), gets); diff != "" {
 		t.Errorf("forwarded over 200 kbit/s: %s", diff)
 	}
-	thin.rate, thin.queue = 20e6, 200_000
+	link.rate, link.queue = 20e6, 200_000
 	play(40 * time.Second)
 	t.Logf("back: %+v, gets %v", last, gets)
 	if !last.unconstrained() {

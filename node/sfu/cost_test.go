@@ -10,15 +10,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// sink is an Egress that gives out the same buffer again.
-type sink struct{ buffer [1500]byte }
+// nullEgress is an Egress that gives out the same buffer again.
+type nullEgress struct{ buffer [1500]byte }
 
-func (s *sink) Buffer() []byte          { return s.buffer[:0] }
-func (s *sink) SendRTP(...[]byte) error { return nil }
-func (s *sink) SendRTCP([]byte) error   { return nil }
+func (s *nullEgress) Buffer() []byte          { return s.buffer[:0] }
+func (s *nullEgress) SendRTP(...[]byte) error { return nil }
+func (s *nullEgress) SendRTCP([]byte) error   { return nil }
 
-func (s *sink) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
-func (s *sink) Resend([]byte) error                                      { return nil }
+func (s *nullEgress) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
+func (s *nullEgress) Resend([]byte) error                                      { return nil }
 
 // fanOut returns a function that delivers one packet of about 1100 bytes from a sender of the codec to n receivers.
 func fanOut(t testing.TB, n int, codec Codec) (send func(), receivers []*Participant) {
@@ -27,12 +27,12 @@ func fanOut(t testing.TB, n int, codec Codec) (send func(), receivers []*Partici
 	a.codec = codec
 	for i := range n {
 		id := endpoint(byte(10 + i))
-		p := r.room.Join(r.now, id, &sink{})
+		p := r.room.Join(r.now, id, &nullEgress{})
 		p.Connected(r.now)
-		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
+		r.apply(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 		receivers = append(receivers, p)
 	}
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	b := append(a.frame(0, false)[0], make([]byte, 1060)...)
 	var h packet.Header
 	if err := packet.Parse(b, r.room.settings.extensions, &h); err != nil {
@@ -73,9 +73,9 @@ func TestForwardingDoesNotAllocate(t *testing.T) {
 func TestTicksDoNotAllocate(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 3)
-	b := r.room.Join(r.now, endpoint(2), &sink{})
+	b := r.room.Join(r.now, endpoint(2), &nullEgress{})
 	b.Connected(r.now)
-	a.Participant.out = &sink{}
+	a.Participant.out = &nullEgress{}
 	if n := testing.AllocsPerRun(200, func() {
 		r.now = r.now.Add(20 * time.Millisecond)
 		a.Participant.Tick(r.now)
@@ -86,14 +86,14 @@ func TestTicksDoNotAllocate(t *testing.T) {
 }
 
 // Fifty whose cameras are not muted and send nothing wait for each other: nobody is to wake up for that every 20 ms.
-func TestWhoWaitsForSilentCamerasRests(t *testing.T) {
+func TestReceiverOfIdleCamerasStaysIdle(t *testing.T) {
 	r := newRig(t)
 	for n := range 50 {
 		r.join(byte(n+1), 1)
 	}
-	p := r.room.Join(r.now, endpoint(99), &sink{})
+	p := r.room.Join(r.now, endpoint(99), &nullEgress{})
 	p.Connected(r.now)
-	r.do(r.room.SetConstraints(r.now, p.id, Constraints{LastN: -1, DefaultHeight: 720}))
+	r.apply(r.room.SetConstraints(r.now, p.id, Constraints{LastN: -1, DefaultHeight: 720}))
 	open := 0
 	for _, s := range p.down.slots {
 		if s.open {
@@ -116,10 +116,10 @@ func TestWhoWaitsForSilentCamerasRests(t *testing.T) {
 }
 
 // TestWhoSendsIsNotLookedAtForWhatItGets: what comes of a client twenty times in a tick is no reason to look at all that others send it.
-func TestWhoSendsIsNotLookedAtForWhatItGets(t *testing.T) {
+func TestUplinkTrafficDoesNotWakeDownlink(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	looked := 0
+	ticked := 0
 	for k := range 100 { // 2 s
 		a.send(a.frame(0, k == 0)...)
 		b.send(b.frame(0, k == 0)...)
@@ -127,23 +127,23 @@ func TestWhoSendsIsNotLookedAtForWhatItGets(t *testing.T) {
 		before := a.downlinkIdle.since.Load()
 		a.Tick(r.now)
 		if a.downlinkIdle.since.Load() != before {
-			looked++
+			ticked++
 		}
 	}
-	if looked > 30 {
-		t.Errorf("looked %d times in 2 s", looked)
+	if ticked > 30 {
+		t.Errorf("looked %d times in 2 s", ticked)
 	}
 }
 
 // A large room has a hundred slots for each who is in it, and as many receivers for each source.
-func TestWhatThereIsMostOfIsSmall(t *testing.T) {
-	for what, size := range map[string]struct{ is, most uintptr }{
+func TestPerReceiverStructSizes(t *testing.T) {
+	for what, size := range map[string]struct{ got, limit uintptr }{
 		"slot":   {unsafe.Sizeof(slot{}), 128},
 		"target": {unsafe.Sizeof(target{}), 48},
 		"wanted": {unsafe.Sizeof(wantedSource{}), 16},
 	} {
-		if size.is > size.most {
-			t.Errorf("a %s has %d bytes, at most %d", what, size.is, size.most)
+		if size.got > size.limit {
+			t.Errorf("a %s has %d bytes, at most %d", what, size.got, size.limit)
 		}
 	}
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-func TestPicturesCrossALink(t *testing.T) {
-	m, a, c, bs := two(t, 3, 2)
+func TestMediaCrossesLink(t *testing.T) {
+	m, a, c, bs := twoNodes(t, 3, 2)
 	m.play(a, 3*time.Second, 0, 1, 2)
 	m.wait(200 * time.Millisecond)
 	for _, b := range bs {
-		got := b.wire.take(t)
-		clean(t, got)
+		got := b.egress.takeRTP(t)
+		checkNoRelayExtension(t, got)
 		camera, _ := b.ssrc(a.camera())
 		mic, _ := b.ssrc(a.mic())
-		video, audio := seen(t, got, camera, 0), seen(t, got, mic, 0)
+		video, audio := checkReceived(t, got, camera, 0), checkReceived(t, got, mic, 0)
 		if len(video) < 3*70 || video[len(video)-1].layer != 2 {
 			t.Errorf("%d packets of video, the last of encoding %d", len(video), video[len(video)-1].layer)
 		}
@@ -36,24 +36,24 @@ func TestPicturesCrossALink(t *testing.T) {
 
 // TestLossIsRepairedAtTheHop: what a link loses, doubles and reorders reaches every client complete and once, and the
 // sender is asked for nothing.
-func TestLossIsRepairedAtTheHop(t *testing.T) {
-	m, a, c, bs := two(t, 1, 2)
+func TestLossIsRepairedPerHop(t *testing.T) {
+	m, a, c, bs := twoNodes(t, 1, 2)
 	m.play(a, time.Second, 0)
-	c.loss, c.twice, c.jitter = 0.05, 0.1, 30*time.Millisecond
+	c.loss, c.duplication, c.jitter = 0.05, 0.1, 30*time.Millisecond
 	before, asked := a.Counters(), c.plis
 	m.play(a, 20*time.Second, 0)
 	c.loss = 0
 	m.play(a, time.Second, 0)
 	m.wait(200 * time.Millisecond)
 	for _, b := range bs {
-		got := b.wire.take(t)
-		clean(t, got)
+		got := b.egress.takeRTP(t)
+		checkNoRelayExtension(t, got)
 		ssrc, _ := b.ssrc(a.camera())
-		if n := len(seen(t, got, ssrc, 0)); n < 3*21*25 {
+		if n := len(checkReceived(t, got, ssrc, 0)); n < 3*21*25 {
 			t.Errorf("%d packets of video", n)
 		}
 		mic, _ := b.ssrc(a.mic())
-		seen(t, got, mic, c.dropped)
+		checkReceived(t, got, mic, c.dropped)
 	}
 	n := a.Counters()
 	if n.NACKsSent != before.NACKsSent || n.PLIsSent != before.PLIsSent || c.plis != asked {
@@ -65,8 +65,8 @@ func TestLossIsRepairedAtTheHop(t *testing.T) {
 }
 
 // TestACut: a link is gone for 300 ms, as long as a switch to another way takes.
-func TestACut(t *testing.T) {
-	m, a, c, bs := two(t, 1, 1)
+func TestShortLinkOutage(t *testing.T) {
+	m, a, c, bs := twoNodes(t, 1, 1)
 	m.play(a, 2*time.Second, 0)
 	asked := a.Counters().PLIsSent
 	c.cut = true
@@ -75,7 +75,7 @@ func TestACut(t *testing.T) {
 	m.play(a, 2*time.Second, 0)
 	m.wait(200 * time.Millisecond)
 	ssrc, _ := bs[0].ssrc(a.camera())
-	if got := seen(t, bs[0].wire.take(t), ssrc, 0); len(got) < 3*25*4 {
+	if got := checkReceived(t, bs[0].egress.takeRTP(t), ssrc, 0); len(got) < 3*25*4 {
 		t.Errorf("%d packets", len(got))
 	}
 	if c.dropped < 20 || a.Counters().PLIsSent != asked {
@@ -85,34 +85,34 @@ func TestACut(t *testing.T) {
 
 // TestLipsStayInSyncAcrossALink: a leaf's client sees sound and picture of the same time at the same time, by the sender's
 // own reports.
-func TestLipsStayInSyncAcrossALink(t *testing.T) {
-	m, a, _, bs := two(t, 1, 1)
+func TestLipSyncAcrossLink(t *testing.T) {
+	m, a, _, bs := twoNodes(t, 1, 1)
 	const videoBase, audioBase = 77_000, 990_000
 	start := m.now
-	film := func() {
+	sendVideo := func() {
 		a.ts[0] = uint32(videoBase) + rtpTicks(m.now.Sub(start), 90000) - 3000
-		a.film(m.now.Equal(start), 0)
+		a.sendFrames(m.now.Equal(start), 0)
 		a.ts[3] = audioBase + rtpTicks(m.now.Sub(start), 48000) - 960
-		a.speak(10)
+		a.sendAudio(10)
 	}
-	film()
+	sendVideo()
 	ntp := func() uint64 { return packet.NTP(m.now.Add(26 * time.Hour)) }
-	a.rtcp(&rtcp.SenderReport{SSRC: cameraSSRC(0), NTPTime: ntp(), RTPTime: videoBase})
-	a.rtcp(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: ntp(), RTPTime: audioBase})
+	a.sendRTCP(&rtcp.SenderReport{SSRC: cameraSSRC(0), NTPTime: ntp(), RTPTime: videoBase})
+	a.sendRTCP(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: ntp(), RTPTime: audioBase})
 	m.wait(200 * time.Millisecond)
-	film()
-	bs[0].wire.control(t)
+	sendVideo()
+	bs[0].egress.takeRTCP(t)
 	m.wait(time.Second)
 	camera, _ := bs[0].ssrc(a.camera())
 	mic, _ := bs[0].ssrc(a.mic())
-	got := bs[0].wire.take(t)
-	picture, sound := on(got, camera), on(got, mic)
+	got := bs[0].egress.takeRTP(t)
+	video, audio := withSSRC(got, camera), withSSRC(got, mic)
 	at := map[uint32]time.Time{}
-	for _, p := range bs[0].wire.control(t) {
+	for _, p := range bs[0].egress.takeRTCP(t) {
 		if sr, ok := p.(*rtcp.SenderReport); ok {
-			rate, ts := uint32(90000), picture[len(picture)-1].Timestamp
+			rate, ts := uint32(90000), video[len(video)-1].Timestamp
 			if sr.SSRC == mic {
-				rate, ts = 48000, sound[len(sound)-1].Timestamp
+				rate, ts = 48000, audio[len(audio)-1].Timestamp
 			}
 			at[sr.SSRC] = packet.FromNTP(sr.NTPTime).Add(-time.Duration(int32(sr.RTPTime-ts)) * time.Second / time.Duration(rate))
 		}

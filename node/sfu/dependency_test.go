@@ -6,7 +6,7 @@ import (
 	"github.com/pion/rtp"
 )
 
-func TestDescriptorsOfDependenciesAreLeftToAV1(t *testing.T) {
+func TestDependencyDescriptorIsForwardedOnlyForAV1(t *testing.T) {
 	for name, codec := range videoCodecs {
 		r := newRig(t)
 		a, b := r.join(1, 1), r.join(2, 1)
@@ -21,13 +21,13 @@ func TestDescriptorsOfDependenciesAreLeftToAV1(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			again, err := p.Marshal()
+			marshaled, err := p.Marshal()
 			if err != nil {
 				t.Fatal(err)
 			}
-			a.send(again)
+			a.send(marshaled)
 		}
-		for _, m := range b.wire.take(t) {
+		for _, m := range b.egress.takeRTP(t) {
 			if has := m.GetExtension(11) != nil; has != (codec == AV1) || m.GetExtension(5) == nil {
 				t.Errorf("%s: extensions %v", name, m.GetExtensionIDs())
 			}

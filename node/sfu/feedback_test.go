@@ -9,12 +9,12 @@ import (
 
 // TestFeedbackToTheSender: every transport-wide number of every stream, also of probes and unknown SSRCs, is reported
 // within 100 ms, about an SSRC of the sender.
-func TestFeedbackToTheSender(t *testing.T) {
+func TestTWCCFeedbackToSender(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 3)
 	for range 50 {
-		a.film(true, 0, 1, 2)
-		a.speak(1)
+		a.sendFrames(true, 0, 1, 2)
+		a.sendAudio(1)
 		r.wait(20 * time.Millisecond)
 	}
 	unknown := a.packet(0, false, false, false)
@@ -22,7 +22,7 @@ func TestFeedbackToTheSender(t *testing.T) {
 	a.send(unknown)
 	r.wait(100 * time.Millisecond)
 	reported, count := 0, -1
-	for _, p := range a.wire.control(t) {
+	for _, p := range a.egress.takeRTCP(t) {
 		f, ok := p.(*rtcp.TransportLayerCC)
 		if !ok {
 			continue
@@ -48,8 +48,8 @@ func TestFeedbackFromReceiversIsCounted(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	camera, _ := b.ssrc(a.camera())
-	b.rtcp(&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: 1e6, SSRCs: []uint32{camera}})
-	b.rtcp(&rtcp.TransportLayerCC{
+	b.sendRTCP(&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: 1e6, SSRCs: []uint32{camera}})
+	b.sendRTCP(&rtcp.TransportLayerCC{
 		Header:             rtcp.Header{Count: rtcp.FormatTCC, Type: rtcp.TypeTransportSpecificFeedback, Length: 5},
 		MediaSSRC:          camera,
 		PacketStatusCount:  1,
@@ -62,7 +62,7 @@ func TestFeedbackFromReceiversIsCounted(t *testing.T) {
 	}
 }
 
-func FuzzControl(f *testing.F) {
+func FuzzRTCP(f *testing.F) {
 	seed, err := rtcp.Marshal([]rtcp.Packet{
 		&rtcp.SenderReport{SSRC: micSSRC, Reports: []rtcp.ReceptionReport{{SSRC: 1, LastSenderReport: 1}}},
 		&rtcp.TransportLayerNack{MediaSSRC: 108000, Nacks: []rtcp.NackPair{{PacketID: 1, LostPackets: 0xffff}}},
@@ -76,10 +76,10 @@ func FuzzControl(f *testing.F) {
 	f.Add([]byte{0x8f, 205, 0, 1, 0, 0, 0, 0})
 	r := newRig(f)
 	a, b := r.join(1, 1), r.join(2, 1)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	f.Fuzz(func(t *testing.T, compound []byte) {
 		b.RTCP(compound, r.now)
 		a.RTP(compound, r.now)
-		b.wire.rtp, a.wire.rtcp = nil, nil
+		b.egress.rtp, a.egress.rtcp = nil, nil
 	})
 }

@@ -14,8 +14,8 @@ func payloadType(c Codec) uint8 {
 	return 0
 }
 
-// part builds packet i of the three of a frame of another codec than VP8.
-func (p *person) part(layer, i int, key bool) []byte {
+// codecPacket builds packet i of the three of a frame of another codec than VP8.
+func (p *client) codecPacket(layer, i int, key bool) []byte {
 	h := rtp.Header{
 		Version: 2, PayloadType: payloadType(p.codec), SSRC: cameraSSRC(layer),
 		SequenceNumber: p.seq[layer], Timestamp: p.ts[layer], Marker: i == 2,
@@ -24,13 +24,13 @@ func (p *person) part(layer, i int, key bool) []byte {
 	var body []byte
 	switch p.codec {
 	case VP9:
-		body = p.partVP9(layer, i, key)
+		body = p.payloadVP9(layer, i, key)
 	case H264:
-		body = p.partH264(layer, i, key)
+		body = p.payloadH264(layer, i, key)
 	case AV1:
-		body = p.partAV1(layer, i, key)
-		d := []byte{0xc0, byte(p.num[layer] >> 8), byte(p.num[layer])} // a frame of one packet
-		p.num[layer]++
+		body = p.payloadAV1(layer, i, key)
+		d := []byte{0xc0, byte(p.frameNum[layer] >> 8), byte(p.frameNum[layer])} // a frame of one packet
+		p.frameNum[layer]++
 		if key && i == 0 {
 			d = append(d, 0x80, 0x00, 0x3a, 0x8e, 0x10, 0x49, 0xfc)
 		}
@@ -41,9 +41,9 @@ func (p *person) part(layer, i int, key bool) []byte {
 	return p.marshal(h, append(body, p.tail...))
 }
 
-// partVP9 is the packet of spatial layer i: on key frames the upper ones refer to the lower ones alone, as in L3T3_KEY.
-func (p *person) partVP9(layer, i int, key bool) []byte {
-	pic := p.pic[layer] & 0x7fff
+// payloadVP9 is the packet of spatial layer i: on key frames the upper ones refer to the lower ones alone, as in L3T3_KEY.
+func (p *client) payloadVP9(layer, i int, key bool) []byte {
+	pic := p.pictureID[layer] & 0x7fff
 	first, above := byte(0xac), byte(0) // I, L, B, E
 	if !key {
 		first |= 0x40
@@ -62,8 +62,8 @@ func (p *person) partVP9(layer, i int, key bool) []byte {
 	return append(head, byte(i), p.n, byte(layer))
 }
 
-// partH264 is a parameter set and two slices of a key frame, or three slices of another one.
-func (p *person) partH264(layer, i int, key bool) []byte {
+// payloadH264 is a parameter set and two slices of a key frame, or three slices of another one.
+func (p *client) payloadH264(layer, i int, key bool) []byte {
 	unit := byte(0x41)
 	if key {
 		unit = []byte{0x67, 0x65, 0x65}[i]
@@ -71,7 +71,7 @@ func (p *person) partH264(layer, i int, key bool) []byte {
 	return []byte{unit, p.n, byte(layer)}
 }
 
-func (p *person) partAV1(layer, i int, key bool) []byte {
+func (p *client) payloadAV1(layer, i int, key bool) []byte {
 	first := byte(0x10)
 	if key && i == 0 {
 		first |= 8

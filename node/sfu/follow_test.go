@@ -9,15 +9,15 @@ import (
 
 // TestEverybodyGetsTheirSizeAcrossALink: a link carries each encoding that somebody behind it wants. To a node that knows one at a time
 // goes the greatest, whatever is wanted at the origin.
-func TestEverybodyGetsTheirSizeAcrossALink(t *testing.T) {
+func TestLayerSelectionAcrossLink(t *testing.T) {
 	for name, single := range map[string]bool{"each for itself": false, "one at a time": true} {
 		t.Run(name, func(t *testing.T) {
-			m, a, c, bs := linked(t, 3, 2, single)
-			at := m.sites[0].join(2, 1)
-			last := func(p *person) int {
+			m, a, c, bs := twoNodesWithMode(t, 3, 2, single)
+			at := m.nodes[0].join(2, 1)
+			last := func(p *client) int {
 				if ssrc, _ := p.ssrc(a.camera()); ssrc != 0 {
-					if got := on(p.wire.take(t), ssrc); len(got) > 0 {
-						got = seen(t, got, ssrc, 0)
+					if got := withSSRC(p.egress.takeRTP(t), ssrc); len(got) > 0 {
+						got = checkReceived(t, got, ssrc, 0)
 						return int(got[len(got)-1].layer)
 					}
 				}
@@ -34,12 +34,12 @@ func TestEverybodyGetsTheirSizeAcrossALink(t *testing.T) {
 				{180, 360, 0, [3]int{0, 1, none}, 1},
 				{0, 90, 720, [3]int{none, 0, 2}, 2},
 			} {
-				at.want(-1, step.local)
-				bs[0].want(-1, step.one)
-				bs[1].want(-1, step.other)
+				at.setConstraints(-1, step.local)
+				bs[0].setConstraints(-1, step.one)
+				bs[1].setConstraints(-1, step.other)
 				m.play(a, 4*time.Second, 0, 1, 2)
-				for _, p := range []*person{at, bs[0], bs[1]} {
-					p.wire.take(t)
+				for _, p := range []*client{at, bs[0], bs[1]} {
+					p.egress.takeRTP(t)
 				}
 				before := c.encodings
 				m.play(a, time.Second, 0, 1, 2)
@@ -66,24 +66,24 @@ func TestEverybodyGetsTheirSizeAcrossALink(t *testing.T) {
 
 // TestALostStartOfASwitch: the packet that the origin switched with never reaches the leaf, which asks for another key
 // frame.
-func TestALostStartOfASwitch(t *testing.T) {
-	m, a, c, bs := two(t, 3, 1)
-	bs[0].want(-1, 180)
+func TestLostKeyframeStartDuringSwitch(t *testing.T) {
+	m, a, c, bs := twoNodes(t, 3, 1)
+	bs[0].setConstraints(-1, 180)
 	m.play(a, 2*time.Second, 0, 1, 2)
-	bs[0].wire.take(t)
-	bs[0].want(-1, 720)
+	bs[0].egress.takeRTP(t)
+	bs[0].setConstraints(-1, 720)
 	m.wait(100 * time.Millisecond)
 	key := a.frame(2, true)
 	c.cut = true
 	a.send(key[0])
 	c.cut = false
 	a.send(key[1:]...)
-	a.wire.plis(t) // what was asked for was sent
+	a.egress.takePLIs(t) // what was asked for was sent
 	start := m.now
 	var took time.Duration
 	for took == 0 && m.now.Sub(start) < 2*time.Second {
 		m.play(a, 40*time.Millisecond, 2)
-		for _, p := range bs[0].wire.take(t) {
+		for _, p := range bs[0].egress.takeRTP(t) {
 			if p.layer == 2 {
 				took = m.now.Sub(start)
 			}
@@ -97,24 +97,24 @@ func TestALostStartOfASwitch(t *testing.T) {
 
 // TestStartsOutOfOrder: the beginnings of key frames of all encodings arrive in any order; the receiver ends at the encoding that it is
 // to get, and no key frame is asked for because of the order.
-func TestStartsOutOfOrder(t *testing.T) {
+func TestReorderedKeyframeStarts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		m, a, c, bs := linked(t, 3, 1, rapid.Bool().Draw(rt, "single"))
+		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
 		c.jitter = time.Duration(rapid.IntRange(0, 38).Draw(rt, "jitter")) * time.Millisecond
 		height := 720
 		for range rapid.IntRange(1, 6).Draw(rt, "switches") {
 			height = rapid.SampledFrom([]int{180, 360, 720}).Draw(rt, "height")
-			bs[0].want(-1, height)
+			bs[0].setConstraints(-1, height)
 			m.wait(120 * time.Millisecond)
-			a.film(true, 0, 1, 2)
+			a.sendFrames(true, 0, 1, 2)
 			m.play(a, time.Duration(rapid.IntRange(1, 20).Draw(rt, "for"))*40*time.Millisecond, 0, 1, 2)
-			a.film(true, 0, 1, 2)
+			a.sendFrames(true, 0, 1, 2)
 		}
 		m.play(a, 4*time.Second, 0, 1, 2)
 		m.wait(120 * time.Millisecond)
 		asked := c.plis
 		for range 6 {
-			a.film(false, 0, 1, 2)
+			a.sendFrames(false, 0, 1, 2)
 			m.wait(40 * time.Millisecond)
 		}
 		if got, want := int(bs[0].slot(a.camera()).currentLayer.Load()), map[int]int{180: 0, 360: 1, 720: 2}[height]; got != want {
@@ -124,26 +124,26 @@ func TestStartsOutOfOrder(t *testing.T) {
 			rt.Fatalf("%d key frames asked for because of order", c.plis-asked)
 		}
 		ssrc, _ := bs[0].ssrc(a.camera())
-		seen(rt, bs[0].wire.take(t), ssrc, 1<<16)
+		checkReceived(rt, bs[0].egress.takeRTP(t), ssrc, 1<<16)
 	})
 }
 
-// TestContinuousAcrossALink is TestContinuousOverEverything for a client behind a link that loses, doubles, delays and
+// TestStreamIsContinuousAcrossLink is TestContinuousOverEverything for a client behind a link that loses, doubles, delays and
 // breaks.
-func TestContinuousAcrossALink(t *testing.T) {
+func TestStreamIsContinuousAcrossLink(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		m, a, c, bs := linked(t, 3, 1, rapid.Bool().Draw(rt, "single"))
+		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
 		sending := []int{0, 1, 2}
 		for range rapid.IntRange(5, 40).Draw(rt, "steps") {
 			switch rapid.IntRange(0, 8).Draw(rt, "event") {
 			case 0:
-				bs[0].want(-1, rapid.SampledFrom([]int{0, 90, 180, 360, 720, -1}).Draw(rt, "height"))
+				bs[0].setConstraints(-1, rapid.SampledFrom([]int{0, 90, 180, 360, 720, -1}).Draw(rt, "height"))
 			case 1:
 				sending = rapid.SampledFrom([][]int{{0, 1, 2}, {0, 1}, {0}, {2}, {1, 2}}).Draw(rt, "sending")
 			case 2:
 				c.loss = rapid.SampledFrom([]float64{0, 0.02, 0.3}).Draw(rt, "loss")
 			case 3:
-				c.twice = rapid.SampledFrom([]float64{0, 0.5}).Draw(rt, "twice")
+				c.duplication = rapid.SampledFrom([]float64{0, 0.5}).Draw(rt, "twice")
 			case 4:
 				c.jitter = time.Duration(rapid.IntRange(0, 100).Draw(rt, "jitter")) * time.Millisecond
 			case 5:
@@ -154,20 +154,20 @@ func TestContinuousAcrossALink(t *testing.T) {
 			m.play(a, 80*time.Millisecond, sending...)
 		}
 		c.cut, c.loss = false, 0
-		bs[0].want(-1, 720)
+		bs[0].setConstraints(-1, 720)
 		m.play(a, 4*time.Second, 0, 1, 2) // numbers that went back are believed after two
 		m.wait(300 * time.Millisecond)
-		got := bs[0].wire.take(t)
-		clean(rt, got)
+		got := bs[0].egress.takeRTP(t)
+		checkNoRelayExtension(rt, got)
 		ssrc, _ := bs[0].ssrc(a.camera())
-		all := seen(rt, got, ssrc, 1<<16)
+		all := checkReceived(rt, got, ssrc, 1<<16)
 		// The last second is whole.
 		tail := all[len(all)-60:]
-		seen(rt, tail, ssrc, 0)
+		checkReceived(rt, tail, ssrc, 0)
 		if tail[0].layer != 2 {
 			rt.Fatalf("encoding %d at the end", tail[0].layer)
 		}
-		if m.sites[1].room.sources[a.camera()].encodings[2].missing.HasMissing() {
+		if m.nodes[1].room.sources[a.camera()].encodings[2].missing.HasMissing() {
 			rt.Fatal("something is missing still")
 		}
 	})

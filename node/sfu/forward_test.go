@@ -8,26 +8,26 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-func TestTwoSeeAndHearEachOther(t *testing.T) {
+func TestForwardsAudioAndVideo(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	fx := r.effects()
-	maps := of[VideoMap](fx)
+	maps := effectsOf[VideoMap](fx)
 	last := maps[len(maps)-1]
 	ssrc, rtx := b.ssrc(a.camera())
 	if diff := cmp.Diff(VideoMap{b.id, []Mapping{{a.camera(), a.id, ssrc, rtx, room.Camera}}}, last); diff != "" {
 		t.Errorf("map: %s", diff)
 	}
-	a.speak(100)
-	a.film(false, 2) // no key frame yet
-	a.film(true, 2)
-	a.film(false, 2)
-	got := b.wire.take(t)
+	a.sendAudio(100)
+	a.sendFrames(false, 2) // no key frame yet
+	a.sendFrames(true, 2)
+	a.sendFrames(false, 2)
+	got := b.egress.takeRTP(t)
 	mic, _ := b.ssrc(a.mic())
-	if n := len(on(got, mic)); n != 1 {
+	if n := len(withSSRC(got, mic)); n != 1 {
 		t.Errorf("%d packets of audio, want 1", n)
 	}
-	video := on(got, ssrc)
+	video := withSSRC(got, ssrc)
 	if len(video) != 6 {
 		t.Fatalf("%d packets of video, want those of a key frame and the one after", len(video))
 	}
@@ -36,21 +36,21 @@ func TestTwoSeeAndHearEachOther(t *testing.T) {
 			t.Errorf("packet %d: %+v", i, m.Header)
 		}
 	}
-	if len(a.wire.take(t)) != 0 {
+	if len(a.egress.takeRTP(t)) != 0 {
 		t.Error("somebody receives own media")
 	}
 }
 
-func TestTheLegsOwnExtensions(t *testing.T) {
+func TestTWCCAndSendTimeAreRewritten(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	c := r.join(3, 1)
-	a.speak(1)
-	a.film(true, 0)
-	c.speak(1)
-	c.film(true, 0)
+	a.sendAudio(1)
+	a.sendFrames(true, 0)
+	c.sendAudio(1)
+	c.sendFrames(true, 0)
 	var first uint16
-	for i, m := range b.wire.take(t) {
+	for i, m := range b.egress.takeRTP(t) {
 		n := uint16(m.GetExtension(5)[0])<<8 | uint16(m.GetExtension(5)[1])
 		if i == 0 {
 			first = n
@@ -64,24 +64,24 @@ func TestTheLegsOwnExtensions(t *testing.T) {
 	}
 }
 
-func TestNothingBeforeTheTransportIsUp(t *testing.T) {
+func TestNoMediaBeforeTransportIsUp(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 1)
-	b := r.known(2)
-	b.Participant = r.room.Join(r.now, b.id, b.wire)
-	b.want(-1, 720)
-	a.film(true, 0)
-	a.speak(1)
-	if len(b.wire.take(t)) != 0 {
+	b := r.newClient(2)
+	b.Participant = r.room.Join(r.now, b.id, b.egress)
+	b.setConstraints(-1, 720)
+	a.sendFrames(true, 0)
+	a.sendAudio(1)
+	if len(b.egress.takeRTP(t)) != 0 {
 		t.Error("media before the transport is up")
 	}
-	a.wire.control(t)
+	a.egress.takeRTCP(t)
 	b.Participant.Tick(r.now)
-	if diff := cmp.Diff([]uint32{cameraSSRC(0)}, a.wire.plis(t)); diff != "" {
+	if diff := cmp.Diff([]uint32{cameraSSRC(0)}, a.egress.takePLIs(t)); diff != "" {
 		t.Errorf("key frames asked: %s", diff)
 	}
-	a.film(true, 0)
-	if len(b.wire.take(t)) != 3 {
+	a.sendFrames(true, 0)
+	if len(b.egress.takeRTP(t)) != 3 {
 		t.Error("no video after the transport is up")
 	}
 }
@@ -89,26 +89,26 @@ func TestNothingBeforeTheTransportIsUp(t *testing.T) {
 func TestEffectsComeBeforeMedia(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 1)
-	b := r.known(2)
-	b.Participant = r.room.Join(r.now, b.id, b.wire)
+	b := r.newClient(2)
+	b.Participant = r.room.Join(r.now, b.id, b.egress)
 	b.Connected(r.now)
 	fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720})
-	if len(of[VideoMap](fx)) != 1 || len(of[AudioMap](fx)) != 1 {
+	if len(effectsOf[VideoMap](fx)) != 1 || len(effectsOf[AudioMap](fx)) != 1 {
 		t.Fatalf("effects %+v, want a map of each kind", fx)
 	}
 	// A call that has nothing to tell does not open what the one before told of.
 	if fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720}); len(fx) != 0 {
 		t.Fatalf("the same again: %+v", fx)
 	}
-	a.film(true, 0)
-	a.speak(1)
-	if len(b.wire.take(t)) != 0 {
+	a.sendFrames(true, 0)
+	a.sendAudio(1)
+	if len(b.egress.takeRTP(t)) != 0 {
 		t.Error("media before Open")
 	}
 	r.room.Open(r.now)
-	a.speak(1)
-	a.film(true, 0)
-	if n := len(b.wire.take(t)); n != 4 {
+	a.sendAudio(1)
+	a.sendFrames(true, 0)
+	if n := len(b.egress.takeRTP(t)); n != 4 {
 		t.Errorf("%d packets after Open, want 4", n)
 	}
 }
@@ -116,25 +116,25 @@ func TestEffectsComeBeforeMedia(t *testing.T) {
 func TestWithdrawnBeforeOpen(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	b.want(-1, 0)
+	b.setConstraints(-1, 0)
 	r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720})
 	r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1})
 	r.room.Open(r.now)
-	a.film(true, 0)
-	if n := len(b.wire.take(t)); n != 0 {
+	a.sendFrames(true, 0)
+	if n := len(b.egress.takeRTP(t)); n != 0 {
 		t.Errorf("%d packets of what is not wanted any more", n)
 	}
 }
 
 // TestAnOldTableDoesNoHarm: a packet that is on its way while the control side gives its slot to somebody else.
-func TestAnOldTableDoesNoHarm(t *testing.T) {
+func TestStaleForwardingTableIsHarmless(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	c := r.known(3)
-	c.Participant = r.room.Join(r.now, c.id, c.wire)
+	c := r.newClient(3)
+	c.Participant = r.room.Join(r.now, c.id, c.egress)
 	c.Connected(r.now)
-	see := func(p *person) {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 180, Selected: names(p.camera())}))
+	see := func(p *client) {
+		r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 180, Selected: names(p.camera())}))
 	}
 	see(a)
 	var in inbound
@@ -143,12 +143,12 @@ func TestAnOldTableDoesNoHarm(t *testing.T) {
 	}
 	see(b)
 	a.batch.deliver([]inbound{in})
-	if n := len(c.wire.take(t)); n != 0 {
+	if n := len(c.egress.takeRTP(t)); n != 0 {
 		t.Error("a packet of the source that was there before")
 	}
 }
 
-func TestSSRCsAreTheLegsOwn(t *testing.T) {
+func TestOutgoingSSRCsAreUnique(t *testing.T) {
 	r := newRig(t)
 	numbers := []uint32{0, 7, 0, 7, cameraSSRC(0), cameraRTX(0), micSSRC, 8, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25}
 	r.room = NewRoom(Config{Rand: func() uint32 {
@@ -158,15 +158,15 @@ func TestSSRCsAreTheLegsOwn(t *testing.T) {
 		}
 		return n
 	}})
-	b := r.known(2)
-	b.Participant = r.room.Join(r.now, b.id, b.wire)
-	r.do(r.room.SetSources(r.now, b.id, b.source(1)))
+	b := r.newClient(2)
+	b.Participant = r.room.Join(r.now, b.id, b.egress)
+	r.apply(r.room.SetSources(r.now, b.id, b.sources(1)))
 	numbers = append([]uint32{0, 7, cameraSSRC(0), cameraRTX(0), micSSRC}, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42)
-	a := r.known(1)
-	a.Participant = r.room.Join(r.now, a.id, a.wire)
+	a := r.newClient(1)
+	a.Participant = r.room.Join(r.now, a.id, a.egress)
 	numbers = append([]uint32{0, 7, cameraSSRC(0), cameraRTX(0), micSSRC}, numbers...)
-	r.do(r.room.SetSources(r.now, a.id, a.source(1)))
-	b.want(-1, 180)
+	r.apply(r.room.SetSources(r.now, a.id, a.sources(1)))
+	b.setConstraints(-1, 180)
 	if b.Participant.ssrc == 0 {
 		t.Error("feedback comes from SSRC 0")
 	}
@@ -181,26 +181,26 @@ func TestSSRCsAreTheLegsOwn(t *testing.T) {
 	}
 }
 
-func TestPaddingAlonePassesThrough(t *testing.T) {
+func TestPaddingOnlyPacketIsForwarded(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	probe := a.packet(0, false, false, false)
 	probe = append(probe[:headerSize:headerSize], 0, 0, 0, 4) // header and extensions, then padding
 	probe[0] |= 0x20
 	a.send(probe)
-	a.film(false, 0)
-	got := b.wire.take(t)
+	a.sendFrames(false, 0)
+	got := b.egress.takeRTP(t)
 	if len(got) != 7 || got[6].SequenceNumber != got[0].SequenceNumber+6 || len(got[3].Payload) != 0 {
 		t.Errorf("%d packets, want 7 in a row, the fourth empty", len(got))
 	}
 }
 
-func TestGarbageIsCounted(t *testing.T) {
+func TestInvalidPacketsAreCounted(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	a.film(true, 0)
-	b.wire.take(t)
+	a.sendFrames(true, 0)
+	b.egress.takeRTP(t)
 	before := a.Counters()
 	a.send([]byte{1, 2, 3})
 	unknown := a.packet(0, true, true, true)
@@ -217,13 +217,13 @@ func TestGarbageIsCounted(t *testing.T) {
 	a.send(asRTX)
 	cut := a.packet(0, true, true, true)
 	a.send(cut[:headerSize+1])
-	again := a.packet(0, false, false, true)
-	a.send(again, again)
+	duplicate := a.packet(0, false, false, true)
+	a.send(duplicate, duplicate)
 	got := a.Counters()
 	if got.Malformed-before.Malformed != 2 || got.Unknown-before.Unknown != 4 || got.Duplicates-before.Duplicates != 1 {
 		t.Errorf("counters %+v, before %+v", got, before)
 	}
-	if n := len(b.wire.take(t)); n != 1 {
+	if n := len(b.egress.takeRTP(t)); n != 1 {
 		t.Errorf("%d packets forwarded, want 1", n)
 	}
 }

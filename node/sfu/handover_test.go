@@ -12,34 +12,34 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// moved is a room at another node with the same people, into which b is imported. The others are new there; what they
+// importAtNewNode is a room at another node with the same people, into which b is imported. The others are new there; what they
 // send goes to both.
-func moved(r *rig, f *session.Forwarding, b *person, early bool) (*rig, *person, *person) {
+func importAtNewNode(r *rig, f *session.Forwarding, b *client, early bool) (*rig, *client, *client) {
 	to := newRig(r.t)
 	to.now = r.now
 	n := uint32(5_000_000)
 	to.room = NewRoom(Config{Rand: func() uint32 { n += 7919; return n }})
-	a := to.known(1)
+	a := to.newClient(1)
 	join := func() {
-		a.Participant = to.room.Join(to.now, a.id, a.wire)
+		a.Participant = to.room.Join(to.now, a.id, a.egress)
 		a.Connected(to.now)
-		to.do(to.room.SetSources(to.now, a.id, a.source(3)))
+		to.apply(to.room.SetSources(to.now, a.id, a.sources(3)))
 	}
 	if early {
 		join()
 	}
-	moved := to.known(2)
-	moved.Participant = to.room.Import(to.now, b.id, moved.wire, false, f)
+	moved := to.newClient(2)
+	moved.Participant = to.room.Import(to.now, b.id, moved.egress, false, f)
 	moved.Connected(to.now)
 	if !early {
 		join()
 	}
-	to.do(to.room.SetSources(to.now, moved.id, moved.source(3)))
-	moved.want(-1, 720)
+	to.apply(to.room.SetSources(to.now, moved.id, moved.sources(3)))
+	moved.setConstraints(-1, 720)
 	return to, a, moved
 }
 
-func TestMovingIsSeamless(t *testing.T) {
+func TestHandoverIsSeamless(t *testing.T) {
 	for name, early := range map[string]bool{"sources are there first": true, "sources come later": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -47,34 +47,34 @@ func TestMovingIsSeamless(t *testing.T) {
 			b.constraints.Raw = []byte(`{"lastN":-1}`)
 			ssrc, rtx := b.ssrc(a.camera())
 			mic, _ := b.ssrc(a.mic())
-			a.film(true, 2)
-			a.film(false, 2)
-			a.speak(1)
-			b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: 0}}})
-			before := b.wire.take(t)
+			a.sendFrames(true, 2)
+			a.sendFrames(false, 2)
+			a.sendAudio(1)
+			b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: 0}}})
+			before := b.egress.takeRTP(t)
 			for range 10 {
-				b.speak(1)
+				b.sendAudio(1)
 			}
 			r.wait(100 * time.Millisecond)
 			f := b.Export()
-			a.film(false, 2)
-			if len(b.wire.take(t)) != 0 {
+			a.sendFrames(false, 2)
+			if len(b.egress.takeRTP(t)) != 0 {
 				t.Error("the old node goes on sending")
 			}
 			if string(f.Constraints) != `{"lastN":-1}` || f.NextTransportSeq != 11 || f.FeedbackCount == 0 {
 				t.Errorf("exported %+v", f)
 			}
-			to, a2, b2 := moved(r, &f, b, early)
-			a2.seq, a2.ts, a2.pic = a.seq, a.ts, a.pic
+			to, a2, b2 := importAtNewNode(r, &f, b, early)
+			a2.seq, a2.ts, a2.pictureID = a.seq, a.ts, a.pictureID
 			s2, x2 := b2.ssrc(a2.camera())
 			m2, _ := b2.ssrc(a2.mic())
 			if s2 != ssrc || x2 != rtx || m2 != mic {
 				t.Fatalf("SSRCs %d, %d, %d, were %d, %d, %d", s2, x2, m2, ssrc, rtx, mic)
 			}
-			a2.film(false, 2)
-			a2.speak(1)
-			after := b2.wire.take(t)
-			video, was := on(after, ssrc), on(before, ssrc)
+			a2.sendFrames(false, 2)
+			a2.sendAudio(1)
+			after := b2.egress.takeRTP(t)
+			video, was := withSSRC(after, ssrc), withSSRC(before, ssrc)
 			if len(video) != 3 {
 				t.Fatalf("%d packets of video without a key frame, want 3", len(video))
 			}
@@ -88,7 +88,7 @@ func TestMovingIsSeamless(t *testing.T) {
 			if got, want := video[0].vp8.PictureID, was[5].vp8.PictureID+2; got != want {
 				t.Errorf("picture id %d, want %d", got, want)
 			}
-			audio, wasAudio := on(after, mic), on(before, mic)
+			audio, wasAudio := withSSRC(after, mic), withSSRC(before, mic)
 			if len(audio) != 1 || audio[0].SequenceNumber != wasAudio[0].SequenceNumber+1 {
 				t.Errorf("audio %+v after %+v", audio, wasAudio)
 			}
@@ -99,22 +99,22 @@ func TestMovingIsSeamless(t *testing.T) {
 
 // TestMovingKeepsFrameNumbers: a stream of AV1 that is not the first in its slot goes on at the other node, and so does what
 // comes after it there.
-func TestMovingKeepsFrameNumbers(t *testing.T) {
+func TestHandoverKeepsFrameNumbers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	ssrc, _ := b.ssrc(a.camera())
-	a.codec, a.num[0], a.num[2] = AV1, 60_000, 100
-	a.film(true, 0)
-	a.film(true, 2)
+	a.codec, a.frameNum[0], a.frameNum[2] = AV1, 60_000, 100
+	a.sendFrames(true, 0)
+	a.sendFrames(true, 2)
 	f := b.Export()
-	got := on(b.wire.take(t), ssrc)
-	_, a2, b2 := moved(r, &f, b, true)
-	a2.codec, a2.seq, a2.ts, a2.num = a.codec, a.seq, a.ts, a.num
-	a2.film(false, 2)
-	b2.want(-1, 0)
-	b2.want(-1, 720)
-	a2.film(true, 2)
-	got = append(got, on(b2.wire.take(t), ssrc)...)
+	got := withSSRC(b.egress.takeRTP(t), ssrc)
+	_, a2, b2 := importAtNewNode(r, &f, b, true)
+	a2.codec, a2.seq, a2.ts, a2.frameNum = a.codec, a.seq, a.ts, a.frameNum
+	a2.sendFrames(false, 2)
+	b2.setConstraints(-1, 0)
+	b2.setConstraints(-1, 720)
+	a2.sendFrames(true, 2)
+	got = append(got, withSSRC(b2.egress.takeRTP(t), ssrc)...)
 	if len(got) != 12 {
 		t.Errorf("%d packets, want 12", len(got))
 	}
@@ -125,42 +125,42 @@ func TestMovingKeepsFrameNumbers(t *testing.T) {
 	}
 }
 
-func TestAPendingSwitchIsAskedForAgain(t *testing.T) {
+func TestHandoverResumesPendingSwitch(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
-	a.film(true, 0)
-	a.film(false, 0, 1, 2)
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 0, 1, 2)
 	r.wait(40 * time.Millisecond)
 	f := b.Export()
-	_, a2, b2 := moved(r, &f, b, true)
-	a2.seq, a2.ts, a2.pic = a.seq, a.ts, a.pic
+	_, a2, b2 := importAtNewNode(r, &f, b, true)
+	a2.seq, a2.ts, a2.pictureID = a.seq, a.ts, a.pictureID
 	ssrc, _ := b2.ssrc(a2.camera())
-	got := on(a2.stream(time.Second, b2.wire, 0, 1, 2), ssrc)
+	got := withSSRC(a2.streamVideo(time.Second, b2.egress, 0, 1, 2), ssrc)
 	if len(got) == 0 || got[0].layer != 0 || got[len(got)-1].layer != 2 {
 		t.Fatalf("%d packets", len(got))
 	}
 }
 
-func TestAnotherEncodingWaitsForAKeyFrame(t *testing.T) {
+func TestUnknownEncodingWaitsForKeyframe(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	ssrc, _ := b.ssrc(a.camera())
-	a.film(true, 2)
-	last := b.wire.take(t)[2]
+	a.sendFrames(true, 2)
+	last := b.egress.takeRTP(t)[2]
 	f := b.Export()
 	for i := range f.Slots {
 		if f.Slots[i].SSRC == ssrc {
 			f.Slots[i].Rewrite.InSSRC = 4711 // an encoding that nobody there sends
 		}
 	}
-	to, a2, b2 := moved(r, &f, b, true)
-	a2.film(false, 2)
-	if n := len(b2.wire.take(t)); n != 0 {
+	to, a2, b2 := importAtNewNode(r, &f, b, true)
+	a2.sendFrames(false, 2)
+	if n := len(b2.egress.takeRTP(t)); n != 0 {
 		t.Errorf("%d packets without a key frame", n)
 	}
 	to.now = to.now.Add(100 * time.Millisecond)
-	a2.film(true, 2)
-	got := b2.wire.take(t)
+	a2.sendFrames(true, 2)
+	got := b2.egress.takeRTP(t)
 	if len(got) != 3 || got[0].SequenceNumber != last.SequenceNumber+1 || got[0].Timestamp != last.Timestamp+9000 || got[0].vp8.PictureID != last.vp8.PictureID+1 {
 		t.Errorf("%d packets, first %+v after %+v", len(got), got[0].Header, last.Header)
 	}
@@ -168,19 +168,19 @@ func TestAnotherEncodingWaitsForAKeyFrame(t *testing.T) {
 
 // TestARestoredSlotForSomebodyElse: the source that it held is not there; another, whose encoding has the same SSRC,
 // begins with a key frame.
-func TestARestoredSlotForSomebodyElse(t *testing.T) {
+func TestRestoredSlotIsReassigned(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	b.want(1, 720)
+	b.setConstraints(1, 720)
 	ssrc, _ := b.ssrc(a.camera())
-	a.film(true, 0)
-	last := b.wire.take(t)[2]
+	a.sendFrames(true, 0)
+	last := b.egress.takeRTP(t)[2]
 	f := b.Export()
 	to := newRig(t)
 	to.now = r.now.Add(time.Second)
 	c := to.join(3, 1)
-	b2 := to.known(2)
-	b2.Participant = to.room.Import(to.now, b.id, b2.wire, false, &f)
+	b2 := to.newClient(2)
+	b2.Participant = to.room.Import(to.now, b.id, b2.egress, false, &f)
 	b2.Connected(to.now)
 	var slots []session.Slot
 	for _, s := range f.Slots {
@@ -191,30 +191,30 @@ func TestARestoredSlotForSomebodyElse(t *testing.T) {
 	if len(slots) != 1 || slots[0].Source != a.camera() {
 		t.Fatalf("exported %+v", f.Slots)
 	}
-	b2.want(1, 720)
+	b2.setConstraints(1, 720)
 	if s, _ := b2.ssrc(c.camera()); s != ssrc {
 		t.Fatalf("SSRC %d, want the restored %d", s, ssrc)
 	}
-	c.film(false, 0)
-	if n := len(b2.wire.take(t)); n != 0 {
+	c.sendFrames(false, 0)
+	if n := len(b2.egress.takeRTP(t)); n != 0 {
 		t.Errorf("%d packets before a key frame", n)
 	}
-	c.film(true, 0)
-	got := b2.wire.take(t)
+	c.sendFrames(true, 0)
+	got := b2.egress.takeRTP(t)
 	if len(got) != 3 || got[0].SequenceNumber != last.SequenceNumber+1 || got[0].sender != 3 {
 		t.Errorf("%d packets", len(got))
 	}
 }
 
-func TestReferenceTimeJumps(t *testing.T) {
+func TestTWCCReferenceTimeJumpsOnHandover(t *testing.T) {
 	r := newRig(t)
 	b := r.join(2, 3)
-	reference := func(p *person) (ref uint32, base uint16, count uint8) {
+	reference := func(p *client) (ref uint32, base uint16, count uint8) {
 		for range 10 {
-			p.speak(1)
+			p.sendAudio(1)
 		}
 		p.r.wait(100 * time.Millisecond)
-		for _, f := range p.wire.control(t) {
+		for _, f := range p.egress.takeRTCP(t) {
 			if f, ok := f.(*rtcp.TransportLayerCC); ok {
 				ref, base, count = f.ReferenceTime, f.BaseSequenceNumber+f.PacketStatusCount, f.FbPktCount
 			}
@@ -223,7 +223,7 @@ func TestReferenceTimeJumps(t *testing.T) {
 	}
 	before, next, count := reference(b)
 	f := b.Export()
-	_, _, b2 := moved(r, &f, b, true)
+	_, _, b2 := importAtNewNode(r, &f, b, true)
 	b2.tcc = b.tcc
 	after, next2, count2 := reference(b2)
 	if next2 != next+10 || count2 <= count {
@@ -234,13 +234,13 @@ func TestReferenceTimeJumps(t *testing.T) {
 	}
 }
 
-func TestExportOfWhatWasImported(t *testing.T) {
+func TestImportExportRoundTrip(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
-	a.film(true, 2)
+	a.sendFrames(true, 2)
 	f := b.Export()
 	empty := NewRoom(Config{})
-	p := empty.Import(r.now, b.id, &wire{}, false, &f)
+	p := empty.Import(r.now, b.id, &recordingEgress{}, false, &f)
 	g := p.Export()
 	if diff := cmp.Diff(f.Slots, g.Slots); diff != "" {
 		t.Error(diff)
@@ -248,16 +248,16 @@ func TestExportOfWhatWasImported(t *testing.T) {
 }
 
 // TestMovingKeepsNumbersAndLayers: transport-wide numbers go on, and a picture of a higher temporal layer may be the first at the new node.
-func TestMovingKeepsNumbersAndLayers(t *testing.T) {
+func TestHandoverKeepsTWCCSequenceAndTemporalLayers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
-	a.film(true, 2)
-	last := b.wire.take(t)[2]
+	a.sendFrames(true, 2)
+	last := b.egress.takeRTP(t)[2]
 	f := b.Export()
-	_, there, b := moved(r, &f, b, true)
+	_, there, b := importAtNewNode(r, &f, b, true)
 	a.tid = 2
 	there.send(a.frame(2, false)...)
-	got := b.wire.take(t)
+	got := b.egress.takeRTP(t)
 	if len(got) != 3 {
 		t.Fatalf("%d of 3 packets", len(got))
 	}
@@ -270,10 +270,10 @@ func TestMovingKeepsNumbersAndLayers(t *testing.T) {
 func TestIdleStreamsFollowJumps(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
-	a.film(true, 2)
-	a.speak(1)
-	first := b.wire.take(t)[0]
-	b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: first.SSRC, Nacks: []rtcp.NackPair{{PacketID: first.SequenceNumber}}})
+	a.sendFrames(true, 2)
+	a.sendAudio(1)
+	first := b.egress.takeRTP(t)[0]
+	b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: first.SSRC, Nacks: []rtcp.NackPair{{PacketID: first.SequenceNumber}}})
 	last := map[uint32]uint16{}
 	value := session.Participant{Forwarding: b.Export()}
 	for _, s := range value.Forwarding.Slots {
@@ -284,7 +284,7 @@ func TestIdleStreamsFollowJumps(t *testing.T) {
 	}
 	for crash := range 4 {
 		value.Jump()
-		out := new(wire)
+		out := new(recordingEgress)
 		p := NewRoom(Config{}).Import(r.now, b.id, out, false, &value.Forwarding)
 		p.MarkJumped()
 		p.Connected(r.now)

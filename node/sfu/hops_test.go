@@ -14,28 +14,28 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// three is a sender at an origin, a node between that has a receiver of its own or none, and a receiver at a leaf.
-func three(t testing.TB, encodings int, between bool) (m *mesh, a *person, first, second *cable, b *person) {
+// threeNodes is a sender at an origin, a node between that has a receiver of its own or none, and a receiver at a leaf.
+func threeNodes(t testing.TB, encodings int, relayHasClient bool) (m *mesh, a *client, first, second *simLink, b *client) {
 	m = newMesh(t, "origin", "relay", "leaf")
-	a = m.sites[0].join(1, encodings)
-	first = m.link(m.sites[0], m.sites[1], 30*time.Millisecond)
-	second = m.link(m.sites[1], m.sites[2], 20*time.Millisecond)
-	m.sites[1].remote(a, encodings)
-	m.sites[2].remote(a, encodings)
+	a = m.nodes[0].join(1, encodings)
+	first = m.link(m.nodes[0], m.nodes[1], 30*time.Millisecond)
+	second = m.link(m.nodes[1], m.nodes[2], 20*time.Millisecond)
+	m.nodes[1].addRemote(a, encodings)
+	m.nodes[2].addRemote(a, encodings)
 	first.use()
 	second.use()
-	if between {
-		m.sites[1].join(5, 1)
+	if relayHasClient {
+		m.nodes[1].join(5, 1)
 	}
-	b = m.sites[2].join(10, 1)
+	b = m.nodes[2].join(10, 1)
 	m.wait(200 * time.Millisecond)
 	return m, a, first, second, b
 }
 
-func TestThreeRoomsInARow(t *testing.T) {
-	for name, between := range map[string]bool{"a relay with clients": true, "a relay without": false} {
+func TestTwoHops(t *testing.T) {
+	for name, relayHasClient := range map[string]bool{"a relay with clients": true, "a relay without": false} {
 		t.Run(name, func(t *testing.T) {
-			m, a, first, second, b := three(t, 3, between)
+			m, a, first, second, b := threeNodes(t, 3, relayHasClient)
 			m.play(a, 2*time.Second, 0, 1, 2)
 			first.loss, second.loss, first.jitter = 0.03, 0.03, 20*time.Millisecond
 			m.play(a, 10*time.Second, 0, 1, 2)
@@ -43,27 +43,27 @@ func TestThreeRoomsInARow(t *testing.T) {
 			m.play(a, time.Second, 0, 1, 2)
 			m.wait(200 * time.Millisecond)
 			ssrc, _ := b.ssrc(a.camera())
-			got := b.wire.take(t)
-			clean(t, got)
-			if n := len(seen(t, got, ssrc, 0)); n < 3*25*12 {
+			got := b.egress.takeRTP(t)
+			checkNoRelayExtension(t, got)
+			if n := len(checkReceived(t, got, ssrc, 0)); n < 3*25*12 {
 				t.Errorf("%d packets", n)
 			}
 			if first.nacks == 0 || second.nacks == 0 {
 				t.Errorf("%d and %d NACKs", first.nacks, second.nacks)
 			}
-			b.want(-1, 0)
+			b.setConstraints(-1, 0)
 			m.wait(200 * time.Millisecond)
-			if first.pulled[a.camera()] != between || second.pulled[a.camera()] {
-				t.Errorf("pulled still: %v, %v", first.pulled, second.pulled)
+			if first.subscribed[a.camera()] != relayHasClient || second.subscribed[a.camera()] {
+				t.Errorf("pulled still: %v, %v", first.subscribed, second.subscribed)
 			}
 		})
 	}
 }
 
-// shape changes how a packet's extensions are written.
-type shape func(t testing.TB, b []byte) []byte
+// headerVariant changes how a packet's extensions are written.
+type headerVariant func(t testing.TB, b []byte) []byte
 
-func reshape(t testing.TB, b []byte, profile uint16) []byte {
+func withExtensionProfile(t testing.TB, b []byte, profile uint16) []byte {
 	p := unmarshal(t, b)
 	h := rtp.Header{
 		Version: 2, Marker: p.Marker, PayloadType: p.PayloadType, SequenceNumber: p.SequenceNumber,
@@ -81,9 +81,9 @@ func reshape(t testing.TB, b []byte, profile uint16) []byte {
 	return out
 }
 
-var shapes = map[string]shape{
+var headerVariants = map[string]headerVariant{
 	"one-byte extensions": func(_ testing.TB, b []byte) []byte { return b },
-	"two-byte extensions": func(t testing.TB, b []byte) []byte { return reshape(t, b, 0x1000) },
+	"two-byte extensions": func(t testing.TB, b []byte) []byte { return withExtensionProfile(t, b, 0x1000) },
 	"no extensions": func(t testing.TB, b []byte) []byte {
 		p := unmarshal(t, b)
 		p.Extension, p.Extensions = false, nil
@@ -119,11 +119,11 @@ var shapes = map[string]shape{
 
 // TestPayloadsCrossTheMeshAsTheyCome: over three nodes, for every codec and every form of a header, what stands behind the
 // descriptor comes out as it went in, and of the descriptor only the numbers change.
-func TestPayloadsCrossTheMeshAsTheyCome(t *testing.T) {
-	for name, form := range shapes {
+func TestPayloadsCrossMeshUnchanged(t *testing.T) {
+	for name, form := range headerVariants {
 		for codecName, codec := range videoCodecs {
 			t.Run(name+"/"+codecName, func(t *testing.T) {
-				m, a, _, second, b := three(t, 1, true)
+				m, a, _, second, b := threeNodes(t, 1, true)
 				a.codec = codec
 				if codec == AV1 && name != "one-byte extensions" && name != "two-byte extensions" {
 					return // its numbers are in an extension
@@ -148,17 +148,17 @@ func TestPayloadsCrossTheMeshAsTheyCome(t *testing.T) {
 				}
 				m.wait(100 * time.Millisecond)
 				ssrc, _ := b.ssrc(a.camera())
-				got := b.wire.take(t)
+				got := b.egress.takeRTP(t)
 				if name != "a mark of its own making" {
-					clean(t, got)
+					checkNoRelayExtension(t, got)
 				}
-				got = seen(t, got, ssrc, 0)
+				got = checkReceived(t, got, ssrc, 0)
 				if len(got) != len(in) {
 					t.Fatalf("%d packets of %d", len(got), len(in))
 				}
 				for i, p := range got {
 					was := unmarshal(t, in[i])
-					if !same(was.Payload, p.Payload, numbersAt(codec)) {
+					if !equalExcept(was.Payload, p.Payload, rewrittenOffsets(codec)) {
 						t.Fatalf("packet %d:\ncame in %x\nwent out %x", i, was.Payload, p.Payload)
 					}
 					if p.Marker != was.Marker || p.PayloadType != was.PayloadType {
@@ -183,9 +183,9 @@ func TestPayloadsCrossTheMeshAsTheyCome(t *testing.T) {
 // TestUnreadablePayloads: behind the origin the mark alone says where key frames begin. What stands behind the descriptor
 // is noise, also where a key frame could be told by it.
 func TestUnreadablePayloads(t *testing.T) {
-	m, a, c, bs := two(t, 2, 1)
+	m, a, c, bs := twoNodes(t, 2, 1)
 	noise := rand.New(rand.NewPCG(3, 4))
-	leaf := m.sites[1].remotes[1]
+	leaf := m.nodes[1].remotes[1]
 	c.cut = true
 	for i := range 60 {
 		layer := i / 30
@@ -202,7 +202,7 @@ func TestUnreadablePayloads(t *testing.T) {
 		m.wait(20 * time.Millisecond)
 	}
 	ssrc, _ := bs[0].ssrc(a.camera())
-	got := on(bs[0].wire.take(t), ssrc)
+	got := withSSRC(bs[0].egress.takeRTP(t), ssrc)
 	if len(got) != 180 || got[89].layer != 0 || got[90].layer != 1 {
 		t.Errorf("%d packets", len(got))
 	}
@@ -215,56 +215,56 @@ func TestUnreadablePayloads(t *testing.T) {
 
 // TestAnotherWay: the leaf's upstream goes from direct to relayed and back, each time with both for a while. No packet is
 // lost, none comes twice, and nobody is asked for a key frame that the client would wait for.
-func TestAnotherWay(t *testing.T) {
+func TestRouteChange(t *testing.T) {
 	m := newMesh(t, "origin", "relay", "leaf")
-	a := m.sites[0].join(1, 1)
-	direct := m.link(m.sites[0], m.sites[2], 40*time.Millisecond)
-	first := m.link(m.sites[0], m.sites[1], 60*time.Millisecond)
-	second := m.link(m.sites[1], m.sites[2], 50*time.Millisecond)
-	m.sites[1].remote(a, 1)
-	m.sites[2].remote(a, 1)
+	a := m.nodes[0].join(1, 1)
+	direct := m.link(m.nodes[0], m.nodes[2], 40*time.Millisecond)
+	first := m.link(m.nodes[0], m.nodes[1], 60*time.Millisecond)
+	second := m.link(m.nodes[1], m.nodes[2], 50*time.Millisecond)
+	m.nodes[1].addRemote(a, 1)
+	m.nodes[2].addRemote(a, 1)
 	first.use()
 	direct.use()
-	b := m.sites[2].join(10, 1)
+	b := m.nodes[2].join(10, 1)
 	m.play(a, time.Second, 0)
 	for range 5 {
 		second.use()
 		m.play(a, 400*time.Millisecond, 0)
-		direct.leave()
+		direct.stopUsing()
 		m.play(a, time.Second, 0)
 		direct.use()
 		m.play(a, 300*time.Millisecond, 0)
-		second.leave()
+		second.stopUsing()
 		m.play(a, time.Second, 0)
 	}
 	m.wait(300 * time.Millisecond)
-	got := b.wire.take(t)
-	clean(t, got)
+	got := b.egress.takeRTP(t)
+	checkNoRelayExtension(t, got)
 	ssrc, _ := b.ssrc(a.camera())
-	if n := len(seen(t, got, ssrc, 0)); n < 13*25*3 {
+	if n := len(checkReceived(t, got, ssrc, 0)); n < 13*25*3 {
 		t.Errorf("%d packets of video", n)
 	}
 	mic, _ := b.ssrc(a.mic())
-	if n := len(seen(t, got, mic, 0)); n < 13*50 {
+	if n := len(checkReceived(t, got, mic, 0)); n < 13*50 {
 		t.Errorf("%d packets of audio", n)
 	}
-	if n := m.sites[2].remotes[1].Counters(); n.Duplicates < 100 {
+	if n := m.nodes[2].remotes[1].Counters(); n.Duplicates < 100 {
 		t.Errorf("the test shows nothing: %d packets came twice", n.Duplicates)
 	}
 }
 
 // TestKeyframeRequestsAreMerged: whoever asks within a round trip, the sender is asked once.
-func TestKeyframeRequestsAreMerged(t *testing.T) {
-	m, a, first, second, b := three(t, 1, true)
-	people := []*person{b}
+func TestKeyframeRequestsAreMergedAcrossHops(t *testing.T) {
+	m, a, first, second, b := threeNodes(t, 1, true)
+	clients := []*client{b}
 	for n := byte(11); n < 20; n++ {
-		people = append(people, m.sites[2].join(n, 1))
+		clients = append(clients, m.nodes[2].join(n, 1))
 	}
 	m.play(a, 3*time.Second, 0)
 	p1, p2, asked := first.plis, second.plis, a.Counters().PLIsSent
-	for _, p := range people {
+	for _, p := range clients {
 		ssrc, _ := p.ssrc(a.camera())
-		p.rtcp(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
+		p.sendRTCP(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 		m.wait(4 * time.Millisecond)
 	}
 	m.play(a, 2*time.Second, 0)

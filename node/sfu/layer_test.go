@@ -10,45 +10,45 @@ import (
 	"pgregory.net/rapid"
 )
 
-// stream has a film of every layer for d, one frame every 40 ms, with key frames where they are asked for, and returns
+// streamVideo has a film of every layer for d, one frame every 40 ms, with key frames where they are asked for, and returns
 // what w got.
-func (p *person) stream(d time.Duration, w *wire, layers ...int) []media {
-	var got []media
+func (p *client) streamVideo(d time.Duration, w *recordingEgress, layers ...int) []receivedPacket {
+	var got []receivedPacket
 	for end := p.r.now.Add(d); p.r.now.Before(end); {
-		asked := p.wire.plis(p.r.t)
+		asked := p.egress.takePLIs(p.r.t)
 		for _, l := range layers {
-			p.film(slices.Contains(asked, cameraSSRC(l)), l)
+			p.sendFrames(slices.Contains(asked, cameraSSRC(l)), l)
 		}
 		p.r.wait(40 * time.Millisecond)
-		got = append(got, w.take(p.r.t)...)
+		got = append(got, w.takeRTP(p.r.t)...)
 	}
 	return got
 }
 
 // TestEverybodyGetsTheirSize, whatever others want; the sender is told the greatest.
-func TestEverybodyGetsTheirSize(t *testing.T) {
+func TestLayerSelectionPerReceiver(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 3)
-	last := func(got []media, p *person) int {
+	last := func(got []receivedPacket, p *client) int {
 		ssrc, _ := p.ssrc(a.camera())
-		if got = on(got, ssrc); len(got) == 0 {
+		if got = withSSRC(got, ssrc); len(got) == 0 {
 			return none
 		}
 		return int(got[len(got)-1].layer)
 	}
 	r.effects()
 	for _, step := range []struct{ b, c, wantB, wantC int }{{720, 720, 2, 2}, {180, 720, 0, 2}, {360, 180, 1, 0}, {180, 0, 0, none}, {90, -1, 0, 2}} {
-		b.want(-1, step.b)
-		c.want(-1, step.c)
-		a.stream(time.Second, b.wire, 0, 1, 2)
-		c.wire.take(t)
-		gotB, gotC := last(a.stream(100*time.Millisecond, b.wire, 0, 1, 2), b), last(c.wire.take(t), c)
+		b.setConstraints(-1, step.b)
+		c.setConstraints(-1, step.c)
+		a.streamVideo(time.Second, b.egress, 0, 1, 2)
+		c.egress.takeRTP(t)
+		gotB, gotC := last(a.streamVideo(100*time.Millisecond, b.egress, 0, 1, 2), b), last(c.egress.takeRTP(t), c)
 		if gotB != step.wantB || gotC != step.wantC {
 			t.Errorf("encodings %d and %d for %d and %d", gotB, gotC, step.b, step.c)
 		}
 	}
 	heights := []int{}
-	for _, e := range of[SenderConstraints](r.effects()) {
+	for _, e := range effectsOf[SenderConstraints](r.effects()) {
 		if e.Source == a.camera() {
 			heights = append(heights, e.MaxHeight)
 		}
@@ -58,31 +58,31 @@ func TestEverybodyGetsTheirSize(t *testing.T) {
 	}
 }
 
-func testDownWhenTheEncodingFallsSilent(t *testing.T, where placement) {
+func testSwitchDownWhenEncodingStops(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b := r.sender(1, 3), r.join(2, 3)
-	a.stream(time.Second, b.wire, 0, 1, 2)
-	got := a.stream(time.Second, b.wire, 0, 1)
+	a, b := r.joinSender(1, 3), r.join(2, 3)
+	a.streamVideo(time.Second, b.egress, 0, 1, 2)
+	got := a.streamVideo(time.Second, b.egress, 0, 1)
 	if len(got) == 0 || got[0].layer != 1 || got[len(got)-1].layer != 1 {
 		t.Fatalf("%d packets after the highest encoding fell silent", len(got))
 	}
 	if n := len(got) / 3; n < 8 {
 		t.Errorf("%d frames of 25 in the second that it took", n)
 	}
-	got = a.stream(time.Second, b.wire, 0, 1, 2)
+	got = a.streamVideo(time.Second, b.egress, 0, 1, 2)
 	if got[len(got)-1].layer != 2 {
 		t.Error("does not go up when the highest encoding comes back")
 	}
 }
 
-func TestStartsOnTheFirstKeyFrameAndGoesUp(t *testing.T) {
+func TestStartsOnFirstKeyframeAndSwitchesUp(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	for l := range 3 {
-		a.film(true, l)
+		a.sendFrames(true, l)
 	}
 	var layers []byte
-	for _, m := range b.wire.take(t) {
+	for _, m := range b.egress.takeRTP(t) {
 		layers = append(layers, m.layer)
 	}
 	if diff := cmp.Diff([]byte{0, 0, 0, 1, 1, 1, 2, 2, 2}, layers); diff != "" {
@@ -90,29 +90,29 @@ func TestStartsOnTheFirstKeyFrameAndGoesUp(t *testing.T) {
 	}
 }
 
-func testOnlyTheTopIsSent(t *testing.T, where placement) {
+func testOnlyHighestEncodingIsSent(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b := r.sender(1, 3), r.join(2, 3)
-	b.want(-1, 180)
-	got := a.stream(time.Second, b.wire, 2)
+	a, b := r.joinSender(1, 3), r.join(2, 3)
+	b.setConstraints(-1, 180)
+	got := a.streamVideo(time.Second, b.egress, 2)
 	if len(got) == 0 || got[len(got)-1].layer != 2 {
 		t.Errorf("%d packets of a sender who has only a higher encoding than wanted", len(got))
 	}
 }
 
-func testHeightsAreThoseOfKeyFrames(t *testing.T, where placement) {
+func testHeightsComeFromKeyframes(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b := r.sender(1, 2), r.join(2, 1) // two encodings: 180 and 360 by their key frames, 360 and 720 by convention
-	a.film(true, 0, 1)
-	b.wire.take(t)
-	b.want(-1, 360)
-	got := a.stream(time.Second, b.wire, 0, 1)
+	a, b := r.joinSender(1, 2), r.join(2, 1) // two encodings: 180 and 360 by their key frames, 360 and 720 by convention
+	a.sendFrames(true, 0, 1)
+	b.egress.takeRTP(t)
+	b.setConstraints(-1, 360)
+	got := a.streamVideo(time.Second, b.egress, 0, 1)
 	if got[len(got)-1].layer != 1 {
 		t.Errorf("encoding %d for 360", got[len(got)-1].layer)
 	}
 }
 
-func TestLatePacketsAroundASwitch(t *testing.T) {
+func TestLatePacketsAroundSwitch(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	first := a.frame(0, true)
@@ -120,65 +120,65 @@ func TestLatePacketsAroundASwitch(t *testing.T) {
 	oldKey := a.frame(0, true)
 	a.send(first...)
 	a.send(old[0], old[2])
-	a.film(true, 2)
-	before := b.wire.take(t)
+	a.sendFrames(true, 2)
+	before := b.egress.takeRTP(t)
 	a.send(old[1])
-	got := b.wire.take(t)
+	got := b.egress.takeRTP(t)
 	if len(got) != 1 || got[0].SequenceNumber != before[3].SequenceNumber+1 || got[0].layer != 0 {
 		t.Errorf("%d packets for the gap before the switch", len(got))
 	}
 	a.send(oldKey...)
-	if got := b.wire.take(t); len(got) != 0 {
+	if got := b.egress.takeRTP(t); len(got) != 0 {
 		t.Errorf("%d packets of the old encoding after the switch, from %d on", len(got), got[0].SequenceNumber)
 	}
-	a.film(false, 2)
-	if got := b.wire.take(t); len(got) != 3 || got[0].SequenceNumber != before[7].SequenceNumber+1 {
+	a.sendFrames(false, 2)
+	if got := b.egress.takeRTP(t); len(got) != 3 || got[0].SequenceNumber != before[7].SequenceNumber+1 {
 		t.Errorf("%d packets of the new encoding", len(got))
 	}
 }
 
-func TestALateKeyFrameOfTheOldEncodingIsNoSwitch(t *testing.T) {
+func TestLateKeyframeOfOldEncodingDoesNotSwitch(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	late := a.frame(0, true)
 	a.send(late[1:]...)
-	a.film(true, 2)
-	b.wire.take(t)
+	a.sendFrames(true, 2)
+	b.egress.takeRTP(t)
 	a.send(late[0])
-	got := b.wire.take(t)
-	a.film(false, 2)
-	got = append(got, b.wire.take(t)...)
+	got := b.egress.takeRTP(t)
+	a.sendFrames(false, 2)
+	got = append(got, b.egress.takeRTP(t)...)
 	if len(got) != 4 || got[3].layer != 2 || int16(got[0].SequenceNumber-got[1].SequenceNumber) >= 0 {
 		t.Errorf("%d packets", len(got))
 	}
 }
 
 // TestASenderStartsAnew: the numbers of an encoding jump, as when its encoder is made anew.
-func TestASenderStartsAnew(t *testing.T) {
+func TestSenderRestartsSequenceNumbers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	ssrc, _ := b.ssrc(a.camera())
-	a.film(true, 0)
-	a.film(false, 0)
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 0)
 	lost := a.frame(0, false)
 	a.send(lost[0], lost[2])
-	before := b.wire.take(t)
+	before := b.egress.takeRTP(t)
 	old := before[0].SequenceNumber
 	if place, ok := b.slot(a.camera()).stream.Locate(old); ok {
 		old = place.Seq
 	}
 	a.seq[0] -= 20_000
-	a.film(false, 0)
-	a.film(false, 0)
-	if n := len(b.wire.take(t)); n != 0 {
+	a.sendFrames(false, 0)
+	a.sendFrames(false, 0)
+	if n := len(b.egress.takeRTP(t)); n != 0 {
 		t.Errorf("%d packets before a key frame", n)
 	}
-	a.wire.control(t)
-	a.film(false, 0)
+	a.egress.takeRTCP(t)
+	a.sendFrames(false, 0)
 	r.wait(20 * time.Millisecond)
 	asked := 0
-	for _, p := range a.wire.control(t) {
+	for _, p := range a.egress.takeRTCP(t) {
 		switch p.(type) {
 		case *rtcp.PictureLossIndication:
 			asked++
@@ -189,43 +189,43 @@ func TestASenderStartsAnew(t *testing.T) {
 	if asked != 1 {
 		t.Errorf("%d key frames asked for", asked)
 	}
-	a.film(true, 0)
-	a.film(false, 0)
-	got := b.wire.take(t)
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 0)
+	got := b.egress.takeRTP(t)
 	last := before[len(before)-1]
 	if len(got) != 6 || got[0].SequenceNumber != last.SequenceNumber+1 || int32(got[0].Timestamp-last.Timestamp) <= 0 {
 		t.Fatalf("%d packets, the first %+v after %+v", len(got), got[0].Header, last.Header)
 	}
 	// And again, to where it was: what the cache holds now is something else.
 	a.seq[0] = old
-	a.film(false, 0)
-	a.film(false, 0)
-	a.film(true, 0)
-	b.wire.take(t)
-	b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{before[1].SequenceNumber})})
-	if n := len(b.wire.take(t)); n != 0 {
+	a.sendFrames(false, 0)
+	a.sendFrames(false, 0)
+	a.sendFrames(true, 0)
+	b.egress.takeRTP(t)
+	b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{before[1].SequenceNumber})})
+	if n := len(b.egress.takeRTP(t)); n != 0 {
 		t.Error("a packet of before was sent again")
 	}
 }
 
-// TestContinuousOverEverything changes what is wanted, loses packets and lets encodings come and go at random: what the
+// TestSimulcastStreamIsContinuous changes what is wanted, loses packets and lets encodings come and go at random: what the
 // receiver gets is one stream without holes but for what was lost, in which every switch begins with a key frame.
-func TestContinuousOverEverything(t *testing.T) {
+func TestSimulcastStreamIsContinuous(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
 		a, b := r.join(1, 3), r.join(2, 3)
 		ssrc, rtx := b.ssrc(a.camera())
 		sending := []int{0, 1, 2}
-		var got []media
+		var got []receivedPacket
 		retransmitted := map[uint16]bool{}
 		for range rapid.IntRange(10, 120).Draw(rt, "frames") {
 			switch rapid.IntRange(0, 20).Draw(rt, "event") {
 			case 0:
-				b.want(-1, rapid.SampledFrom([]int{0, 90, 180, 360, 720, -1}).Draw(rt, "height"))
+				b.setConstraints(-1, rapid.SampledFrom([]int{0, 90, 180, 360, 720, -1}).Draw(rt, "height"))
 			case 1:
 				sending = rapid.SampledFrom([][]int{{0, 1, 2}, {0, 1}, {0}, {2}, {1, 2}}).Draw(rt, "sending")
 			}
-			asked := a.wire.plis(t)
+			asked := a.egress.takePLIs(t)
 			for _, l := range sending {
 				packets := a.frame(l, slices.Contains(asked, cameraSSRC(l)) || rapid.IntRange(0, 30).Draw(rt, "key") == 0)
 				switch rapid.IntRange(0, 9).Draw(rt, "fate") {
@@ -239,7 +239,7 @@ func TestContinuousOverEverything(t *testing.T) {
 				a.send(packets...)
 			}
 			r.wait(time.Duration(rapid.IntRange(1, 60).Draw(rt, "ms")) * time.Millisecond)
-			for _, m := range b.wire.take(t) {
+			for _, m := range b.egress.takeRTP(t) {
 				switch m.SSRC {
 				case ssrc:
 					got = append(got, m)
@@ -248,7 +248,7 @@ func TestContinuousOverEverything(t *testing.T) {
 				}
 			}
 		}
-		slices.SortStableFunc(got, func(x, y media) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
+		slices.SortStableFunc(got, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
 		for i := 1; i < len(got); i++ {
 			x, y := got[i-1], got[i]
 			step := y.SequenceNumber - x.SequenceNumber
@@ -258,18 +258,18 @@ func TestContinuousOverEverything(t *testing.T) {
 			if int32(y.Timestamp-x.Timestamp) < 0 {
 				rt.Fatalf("timestamp goes back at %d", y.SequenceNumber)
 			}
-			picture := (y.vp8.PictureID - x.vp8.PictureID) & 0x7fff
+			pictureIDStep := (y.vp8.PictureID - x.vp8.PictureID) & 0x7fff
 			switch {
 			case x.layer != y.layer:
 				if step != 1 || y.vp8.S != 1 || y.vp8.Payload[0]&1 != 0 {
 					rt.Fatalf("switch from encoding %d to %d with a step of %d, start %d", x.layer, y.layer, step, y.vp8.S)
 				}
-				if picture != 1 || y.vp8.TL0PICIDX != x.vp8.TL0PICIDX+1 {
+				if pictureIDStep != 1 || y.vp8.TL0PICIDX != x.vp8.TL0PICIDX+1 {
 					rt.Fatalf("switch with picture id %d after %d", y.vp8.PictureID, x.vp8.PictureID)
 				}
 			case step > 6:
 				rt.Fatalf("%d packets missing, at most every third of a frame was lost", step-1)
-			case picture > 2:
+			case pictureIDStep > 2:
 				rt.Fatalf("picture id %d after %d", y.vp8.PictureID, x.vp8.PictureID)
 			}
 		}

@@ -34,7 +34,7 @@ func TestLocksAreReleasedByDefer(t *testing.T) {
 
 // faultyEgress panics after it has taken its second packet.
 type faultyEgress struct {
-	wire
+	recordingEgress
 	taken map[*byte]int
 }
 
@@ -51,11 +51,11 @@ func (e *faultyEgress) SendRTP(packets ...[]byte) error {
 // TestNoBufferIsSentTwiceAfterAPanic: a buffer that was sent is in the edge's pool again, where it may hold a packet of another room.
 func TestNoBufferIsSentTwiceAfterAPanic(t *testing.T) {
 	r := newRig(t)
-	a, viewer, egress := r.join(1, 1), r.known(2), &faultyEgress{taken: map[*byte]int{}}
+	a, viewer, egress := r.join(1, 1), r.newClient(2), &faultyEgress{taken: map[*byte]int{}}
 	viewer.Participant = r.room.Join(r.now, viewer.id, egress)
-	r.do(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 5_000_000}))
+	r.apply(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 5_000_000}))
 	r.wait(time.Second)
-	a.film(true, 0) // waits in the pacer
+	a.sendFrames(true, 0) // waits in the pacer
 	func() {
 		defer func() {
 			if recover() == nil {

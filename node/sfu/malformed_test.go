@@ -11,11 +11,11 @@ func TestMalformedDescriptorsAreCounted(t *testing.T) {
 		r := newRig(t)
 		a, b := r.join(1, 1), r.join(2, 1)
 		a.codec = codec
-		a.film(true, 0)
-		b.wire.take(t)
+		a.sendFrames(true, 0)
+		b.egress.takeRTP(t)
 		h := rtp.Header{Version: 2, PayloadType: payloadType(codec), SSRC: cameraSSRC(0), SequenceNumber: a.seq[0]}
 		a.send(a.marshal(h, bad))
-		if n := a.Counters().Malformed; n != 1 || len(b.wire.take(t)) != 0 {
+		if n := a.Counters().Malformed; n != 1 || len(b.egress.takeRTP(t)) != 0 {
 			t.Errorf("codec %d: %d packets counted", codec, n)
 		}
 	}

@@ -8,33 +8,33 @@ import (
 )
 
 // Everybody in a large room has up to a hundred slots and as many receivers. What one more takes then is what a node's memory goes into.
-func TestAParticipantOfALargeRoomIsSmall(t *testing.T) {
-	const people, most = 50, 44 << 10
+func TestMemoryPerParticipantInLargeRoom(t *testing.T) {
+	const clients, maxBytes = 50, 44 << 10
 	r := newRig(t)
-	before := live()
-	for n := range people {
+	before := liveHeapBytes()
+	for n := range clients {
 		id := endpoint(byte(n + 1))
-		r.do(r.room.SetSources(r.now, r.room.Join(r.now, id, &sink{}).ID(), []room.Source{
+		r.apply(r.room.SetSources(r.now, r.room.Join(r.now, id, &nullEgress{}).ID(), []room.Source{
 			{Name: room.SourceName(id + "-a0"), Encodings: []room.Encoding{{SSRC: micSSRC}}},
 			{Name: room.SourceName(id + "-v0"), VideoType: room.Camera, Encodings: []room.Encoding{{SSRC: cameraSSRC(0), RTX: cameraRTX(0)}}},
 		}))
 		r.room.participants[id].Connected(r.now)
-		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
+		r.apply(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 		r.fx = nil
 	}
-	if slots := len(r.room.list[0].down.slots); slots != 2*(people-1) {
+	if slots := len(r.room.list[0].down.slots); slots != 2*(clients-1) {
 		t.Fatalf("%d slots", slots)
 	}
-	each := (live() - before) / people
+	each := (liveHeapBytes() - before) / clients
 	runtime.KeepAlive(r)
 	t.Logf("%d bytes", each)
-	if each > most {
-		t.Errorf("a participant takes %d bytes, at most %d", each, most)
+	if each > maxBytes {
+		t.Errorf("a participant takes %d bytes, at most %d", each, maxBytes)
 	}
 }
 
-// live returns the bytes that are in use.
-func live() int {
+// liveHeapBytes returns the bytes that are in use.
+func liveHeapBytes() int {
 	runtime.GC()
 	runtime.GC()
 	var m runtime.MemStats

@@ -10,33 +10,33 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// drain is a RelayEgress that keeps nothing.
-type drain struct{ packets int }
+// countingRelayEgress is a RelayEgress that keeps nothing.
+type countingRelayEgress struct{ packets int }
 
-func (d *drain) Send(room.SourceName, int, Class, []byte) { d.packets++ }
+func (d *countingRelayEgress) Send(room.SourceName, int, Class, []byte) { d.packets++ }
 
-// passOn returns a function that has one packet come in, from a participant here or from another node, and go to n nodes
+// relayFanOut returns a function that has one packet come in, from a participant here or from another node, and go to n nodes
 // and as many participants.
-func passOn(t testing.TB, n int, codec Codec, remote bool) (send func(), out *drain) {
+func relayFanOut(t testing.TB, n int, codec Codec, remote bool) (send func(), out *countingRelayEgress) {
 	r := newRig(t)
-	a := r.known(1)
-	delete(r.people, 1)
+	a := r.newClient(1)
+	delete(r.clients, 1)
 	var m *Remote
 	if remote {
-		m = r.room.JoinRemote(r.now, a.id, deaf{})
+		m = r.room.JoinRemote(r.now, a.id, nullUpstream{})
 	} else {
-		a.Participant = r.room.Join(r.now, a.id, a.wire)
+		a.Participant = r.room.Join(r.now, a.id, a.egress)
 	}
-	r.do(r.room.SetSources(r.now, a.id, a.source(1)))
+	r.apply(r.room.SetSources(r.now, a.id, a.sources(1)))
 	a.codec = codec
-	out = &drain{}
+	out = &countingRelayEgress{}
 	for i := range n {
 		node := fmt.Sprint(i)
 		r.room.JoinRelay(r.now, node, out)
-		r.do(r.room.Subscribe(r.now, node, a.camera(), []int{720}))
+		r.apply(r.room.Subscribe(r.now, node, a.camera(), []int{720}))
 		id := endpoint(byte(10 + i))
-		r.room.Join(r.now, id, &sink{}).Connected(r.now)
-		r.do(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
+		r.room.Join(r.now, id, &nullEgress{}).Connected(r.now)
+		r.apply(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 	}
 	mark := packet.NewRelayExtension(0).WithCycle(4)
 	key, other := a.frame(0, true)[0], append(a.frame(0, false)[0], make([]byte, 1060)...)
@@ -66,10 +66,10 @@ func passOn(t testing.TB, n int, codec Codec, remote bool) (send func(), out *dr
 	}, out
 }
 
-func TestPassingOnDoesNotAllocate(t *testing.T) {
+func TestRelayingDoesNotAllocate(t *testing.T) {
 	for name, codec := range videoCodecs {
 		for _, remote := range []bool{false, true} {
-			send, out := passOn(t, 3, codec, remote)
+			send, out := relayFanOut(t, 3, codec, remote)
 			for range 2000 {
 				send() // the cache grows to its size
 			}
@@ -85,12 +85,12 @@ func TestPassingOnDoesNotAllocate(t *testing.T) {
 }
 
 // TestRepairDoesNotAllocate: a NACK of another node, answered again and again.
-func TestRepairDoesNotAllocate(t *testing.T) {
-	r, a, y, _ := pulled(t, 1)
-	y.out = &drain{}
-	a.film(true, 0)
+func TestRelayRetransmissionDoesNotAllocate(t *testing.T) {
+	r, a, y, _ := newSubscribedSender(t, 1)
+	y.out = &countingRelayEgress{}
+	a.sendFrames(true, 0)
 	for range 10 {
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 	}
 	b := compound(t, nackOf(a.seq[0]-9, a.seq[0]-5, a.seq[0]-1))
 	ask := func() {
@@ -103,10 +103,10 @@ func TestRepairDoesNotAllocate(t *testing.T) {
 	}
 }
 
-func BenchmarkPassOn(b *testing.B) {
+func BenchmarkRelay(b *testing.B) {
 	for name, remote := range map[string]bool{"origin": false, "relay": true} {
 		b.Run(name, func(b *testing.B) {
-			send, _ := passOn(b, 2, VP8, remote)
+			send, _ := relayFanOut(b, 2, VP8, remote)
 			for range 2000 {
 				send()
 			}

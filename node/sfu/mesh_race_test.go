@@ -16,37 +16,37 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// counted is a RelayEgress and an Upstream for goroutines.
-type counted struct {
+// concurrentCounter is a RelayEgress and an Upstream for goroutines.
+type concurrentCounter struct {
 	mu   sync.Mutex
 	sent int
 }
 
-func (c *counted) Send(_ room.SourceName, _ int, _ Class, b []byte) {
+func (c *concurrentCounter) Send(_ room.SourceName, _ int, _ Class, b []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sent += len(b)
 }
 
-func (c *counted) bytes() int {
+func (c *concurrentCounter) bytes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.sent
 }
 
-func (c *counted) Feedback(_ room.SourceName, _ int, b []byte) { c.Send("", 0, 0, b) }
+func (c *concurrentCounter) Feedback(_ room.SourceName, _ int, b []byte) { c.Send("", 0, 0, b) }
 
-// TestConcurrentCrossing has packets come in from clients and from other nodes, and feedback from other nodes, while the
+// TestConcurrentRelaying has packets come in from clients and from other nodes, and feedback from other nodes, while the
 // control side changes everything.
-func TestConcurrentCrossing(t *testing.T) {
+func TestConcurrentRelaying(t *testing.T) {
 	r := newRig(t)
 	r.room = NewRoom(Config{})
-	out := &counted{}
+	out := &concurrentCounter{}
 	local := r.join(1, 3)
-	there := r.known(2)
-	delete(r.people, 2)
+	there := r.newClient(2)
+	delete(r.clients, 2)
 	m := r.room.JoinRemote(r.now, there.id, out)
-	r.do(r.room.SetSources(r.now, there.id, there.source(3)))
+	r.apply(r.room.SetSources(r.now, there.id, there.sources(3)))
 	r.join(3, 1)
 	var relays []*Relay
 	for i := range 3 {
@@ -78,7 +78,7 @@ func TestConcurrentCrossing(t *testing.T) {
 	var done atomic.Int64
 	run := func(f func(i int, now time.Time)) {
 		wg.Go(func() {
-			now := begin
+			now := startTime
 			for i := 0; ; i++ {
 				select {
 				case <-stop:
@@ -120,27 +120,27 @@ func TestConcurrentCrossing(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for i := 0; i < 600 || i < 100_000 && (done.Load() < 20_000 || out.bytes() == 0); i++ {
 		r.now = r.now.Add(10 * time.Millisecond)
-		p := []*person{local, there}[rnd.IntN(2)]
+		p := []*client{local, there}[rnd.IntN(2)]
 		switch rnd.IntN(8) {
 		case 0, 1, 2:
-			r.do(r.room.Subscribe(r.now, strconv.Itoa(rnd.IntN(3)), []room.SourceName{p.camera(), p.mic()}[rnd.IntN(2)], []int{rnd.IntN(3) * 360, 180}[:rnd.IntN(3)]))
+			r.apply(r.room.Subscribe(r.now, strconv.Itoa(rnd.IntN(3)), []room.SourceName{p.camera(), p.mic()}[rnd.IntN(2)], []int{rnd.IntN(3) * 360, 180}[:rnd.IntN(3)]))
 		case 3:
 			if rnd.IntN(30) == 0 {
-				r.do(r.room.SetSources(r.now, p.id, p.source(1+rnd.IntN(3))))
+				r.apply(r.room.SetSources(r.now, p.id, p.sources(1+rnd.IntN(3))))
 			}
 		case 4:
-			r.do(r.room.SetDominant(r.now, []room.EndpointID{p.id, ""}[rnd.IntN(2)], nil))
+			r.apply(r.room.SetDominant(r.now, []room.EndpointID{p.id, ""}[rnd.IntN(2)], nil))
 		case 5:
 			r.room.Report(r.now)
 		default:
-			r.do(r.room.Tick(r.now))
+			r.apply(r.room.Tick(r.now))
 		}
 		if i%10 == 0 {
 			runtime.Gosched()
 		}
 	}
-	r.do(r.room.LeaveRelay(r.now, "1"))
-	r.do(r.room.Leave(r.now, there.id))
+	r.apply(r.room.LeaveRelay(r.now, "1"))
+	r.apply(r.room.Leave(r.now, there.id))
 	close(stop)
 	wg.Wait()
 	if out.bytes() == 0 {

@@ -17,7 +17,7 @@ import (
 type mesh struct {
 	t     testing.TB
 	now   time.Time
-	sites []*site
+	nodes []*simNode
 	queue []event
 	rnd   *rand.Rand
 }
@@ -28,32 +28,32 @@ type event struct {
 	do func()
 }
 
-// site is the room at one node.
-type site struct {
+// simNode is the room at one node.
+type simNode struct {
 	*rig
-	m       *mesh
-	name    string
-	remotes map[byte]*Remote
-	ups     []*cable // where its sources are pulled from
-	wants   map[room.SourceName][]int
+	m          *mesh
+	name       string
+	remotes    map[byte]*Remote
+	upstreams  []*simLink // where its sources are pulled from
+	subscribed map[room.SourceName][]int
 }
 
-// cable carries what one site pulls from another, and its feedback.
-type cable struct {
-	m        *mesh
-	from, to *site
-	relay    *Relay
-	pulled   map[room.SourceName]bool
+// simLink carries what one site pulls from another, and its feedback.
+type simLink struct {
+	m          *mesh
+	from, to   *simNode
+	relay      *Relay
+	subscribed map[room.SourceName]bool
 
-	delay, jitter time.Duration
-	loss, twice   float64
-	late          float64 // share of packets that the carrier repairs, a round trip later
-	cut           bool
-	single        bool // one of both nodes knows only one encoding at a time
+	delay, jitter     time.Duration
+	loss, duplication float64
+	late              float64 // share of packets that the carrier repairs, a round trip later
+	cut               bool
+	single            bool // one of both nodes knows only one encoding at a time
 
 	sent, dropped int
 	octets        int
-	keeps         bool // packets, for the test to look at
+	recording     bool // packets, for the test to look at
 	packets       [][]byte
 	classes       map[Class]int
 	encodings     [3]int // packets of video by encoding
@@ -62,40 +62,40 @@ type cable struct {
 }
 
 func newMesh(t testing.TB, names ...string) *mesh {
-	m := &mesh{t: t, now: begin, rnd: rand.New(rand.NewPCG(1, 2))}
+	m := &mesh{t: t, now: startTime, rnd: rand.New(rand.NewPCG(1, 2))}
 	for i, name := range names {
-		s := &site{rig: newRig(t), m: m, name: name, remotes: map[byte]*Remote{}, wants: map[room.SourceName][]int{}}
+		s := &simNode{rig: newRig(t), m: m, name: name, remotes: map[byte]*Remote{}, subscribed: map[room.SourceName][]int{}}
 		n := uint32(1+i) * 10_000_000
 		s.room = NewRoom(Config{Rand: func() uint32 { n += 7919; return n }})
-		m.sites = append(m.sites, s)
+		m.nodes = append(m.nodes, s)
 	}
 	return m
 }
 
 // link lets to pull from from over a way that takes d.
-func (m *mesh) link(from, to *site, d time.Duration) *cable {
-	c := &cable{m: m, from: from, to: to, delay: d, pulled: map[room.SourceName]bool{}, classes: map[Class]int{}, last: map[room.SourceName][]byte{}}
+func (m *mesh) link(from, to *simNode, d time.Duration) *simLink {
+	c := &simLink{m: m, from: from, to: to, delay: d, subscribed: map[room.SourceName]bool{}, classes: map[Class]int{}, last: map[room.SourceName][]byte{}}
 	c.relay = from.room.JoinRelay(m.now, to.name, c)
 	c.relay.SetRTT(2 * d)
 	return c
 }
 
 // known makes p, who is at another site, known at s.
-func (s *site) remote(p *person, encodings int) *Remote {
+func (s *simNode) addRemote(p *client, encodings int) *Remote {
 	r := s.room.JoinRemote(s.now, p.id, s)
 	s.remotes[p.n] = r
-	s.do(s.room.SetSources(s.now, p.id, p.source(encodings)))
+	s.apply(s.room.SetSources(s.now, p.id, p.sources(encodings)))
 	return r
 }
 
 // Feedback implements Upstream: it goes to wherever the source is pulled from first.
-func (s *site) Feedback(source room.SourceName, encoding int, compound []byte) {
-	if len(s.ups) > 0 {
-		s.ups[0].back(source, encoding, slices.Clone(compound))
+func (s *simNode) Feedback(source room.SourceName, encoding int, compound []byte) {
+	if len(s.upstreams) > 0 {
+		s.upstreams[0].sendFeedback(source, encoding, slices.Clone(compound))
 	}
 }
 
-func (c *cable) back(source room.SourceName, encoding int, b []byte) {
+func (c *simLink) sendFeedback(source room.SourceName, encoding int, b []byte) {
 	ps, err := rtcp.Unmarshal(b)
 	if err != nil {
 		c.m.t.Fatal(err)
@@ -115,7 +115,7 @@ func (c *cable) back(source room.SourceName, encoding int, b []byte) {
 }
 
 // Send implements RelayEgress.
-func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte) {
+func (c *simLink) Send(source room.SourceName, encoding int, class Class, b []byte) {
 	b = slices.Clone(b)
 	report := packet.TypeSR <= b[1] && b[1] <= packet.TypePayload
 	if m := packet.ReadRelayExtension(b); c.single && m.PerEncoding() {
@@ -124,7 +124,7 @@ func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte
 	c.sent++
 	c.octets += len(b)
 	c.classes[class]++
-	if c.keeps && !report {
+	if c.recording && !report {
 		c.packets = append(c.packets, b)
 	}
 	if !report && source.Kind() == room.Video {
@@ -134,7 +134,7 @@ func (c *cable) Send(source room.SourceName, encoding int, class Class, b []byte
 		c.last[source] = b
 	}
 	copies := 1
-	if c.m.rnd.Float64() < c.twice {
+	if c.m.rnd.Float64() < c.duplication {
 		copies = 2
 	}
 	for range copies {
@@ -181,7 +181,7 @@ func (m *mesh) wait(d time.Duration) {
 	for end := m.now.Add(d); m.now.Before(end); {
 		next := m.now.Truncate(20 * time.Millisecond).Add(20 * time.Millisecond)
 		tick := !next.After(end)
-		m.until(minTime(next, end))
+		m.runUntil(minTime(next, end))
 		if tick {
 			m.tick()
 		}
@@ -195,113 +195,113 @@ func minTime(a, b time.Time) time.Time {
 	return b
 }
 
-func (m *mesh) until(at time.Time) {
+func (m *mesh) runUntil(at time.Time) {
 	for len(m.queue) > 0 && !m.queue[0].at.After(at) {
 		e := m.queue[0]
 		m.queue = m.queue[1:]
-		m.set(e.at)
+		m.setTime(e.at)
 		e.do()
-		m.pulls()
+		m.applySubscriptions()
 	}
-	m.set(at)
-	m.pulls()
+	m.setTime(at)
+	m.applySubscriptions()
 }
 
-func (m *mesh) set(now time.Time) {
+func (m *mesh) setTime(now time.Time) {
 	m.now = now
-	for _, s := range m.sites {
+	for _, s := range m.nodes {
 		s.now = now
 	}
 }
 
 func (m *mesh) tick() {
-	for _, s := range m.sites {
-		for _, n := range s.order() {
-			s.people[n].Participant.Tick(m.now)
+	for _, s := range m.nodes {
+		for _, n := range s.clientNumbers() {
+			s.clients[n].Participant.Tick(m.now)
 		}
 		for n := range byte(255) {
 			if r := s.remotes[n]; r != nil {
 				r.Tick(m.now)
 			}
 		}
-		s.do(s.room.Tick(m.now))
+		s.apply(s.room.Tick(m.now))
 	}
-	m.pulls()
+	m.applySubscriptions()
 }
 
-// pulls turns what the sites want of remote sources into pulls.
-func (m *mesh) pulls() {
-	for _, s := range m.sites {
+// applySubscriptions turns what the sites want of remote sources into pulls.
+func (m *mesh) applySubscriptions() {
+	for _, s := range m.nodes {
 		if s.observe != nil {
 			continue
 		}
 		fx := s.effects()
 		for _, e := range fx {
 			if e, ok := e.(UpstreamSubscription); ok {
-				s.want(e.Source, e.Heights)
+				s.subscribe(e.Source, e.Heights)
 			}
 		}
 	}
 }
 
-func (s *site) want(name room.SourceName, heights []int) {
+func (s *simNode) subscribe(name room.SourceName, heights []int) {
 	for _, r := range s.remotes {
 		if r.ID() == name.Endpoint() {
-			s.wants[name] = heights
-			for _, c := range s.ups {
-				c.pull(name, heights)
+			s.subscribed[name] = heights
+			for _, c := range s.upstreams {
+				c.subscribe(name, heights)
 			}
 		}
 	}
 }
 
-func (c *cable) pull(name room.SourceName, heights []int) {
-	c.pulled[name] = len(heights) > 0
+func (c *simLink) subscribe(name room.SourceName, heights []int) {
+	c.subscribed[name] = len(heights) > 0
 	c.m.after(c.delay, func() {
 		if !c.single {
-			c.from.do(c.from.room.Subscribe(c.m.now, c.to.name, name, heights))
+			c.from.apply(c.from.room.Subscribe(c.m.now, c.to.name, name, heights))
 		} else if len(heights) == 0 {
-			c.from.do(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, 0))
+			c.from.apply(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, 0))
 		} else {
-			c.from.do(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, heights[0]))
+			c.from.apply(c.from.room.SubscribeSingleEncoding(c.m.now, c.to.name, name, heights[0]))
 		}
 	})
 }
 
 // use makes c one of the ways that its site pulls from, the first that feedback goes to.
-func (c *cable) use() {
-	c.to.ups = slices.Insert(c.to.ups, 0, c)
+func (c *simLink) use() {
+	c.to.upstreams = slices.Insert(c.to.upstreams, 0, c)
 	for _, r := range c.to.remotes {
 		r.SetRTT(2 * c.delay)
 	}
-	for name, h := range c.to.wants {
-		c.pull(name, h)
+	for name, h := range c.to.subscribed {
+		c.subscribe(name, h)
 	}
 }
 
-// leave ends that.
-func (c *cable) leave() {
-	c.to.ups = slices.DeleteFunc(c.to.ups, func(o *cable) bool { return o == c })
-	for name := range c.to.wants {
-		c.pull(name, nil)
+// stopUsing ends that.
+func (c *simLink) stopUsing() {
+	c.to.upstreams = slices.DeleteFunc(c.to.upstreams, func(o *simLink) bool { return o == c })
+	for name := range c.to.subscribed {
+		c.subscribe(name, nil)
 	}
 }
 
-// two is a sender at one site, who has the given number of encodings, and receivers at another.
-func two(t testing.TB, encodings, receivers int) (m *mesh, a *person, c *cable, bs []*person) {
-	return linked(t, encodings, receivers, false)
+// twoNodes is a sender at one site, who has the given number of encodings, and receivers at another.
+func twoNodes(t testing.TB, encodings, receivers int) (m *mesh, a *client, c *simLink, bs []*client) {
+	return twoNodesWithMode(t, encodings, receivers, false)
 }
 
-// linked is two whose link may be one that carries one encoding at a time.
-func linked(t testing.TB, encodings, receivers int, single bool) (m *mesh, a *person, c *cable, bs []*person) {
+// twoNodesWithMode is two whose link may be one that carries one encoding at a time.
+func twoNodesWithMode(t testing.TB, encodings, receivers int, single bool) (m *mesh, a *client, c *simLink, bs []*client) {
 	m = newMesh(t, "origin", "leaf")
-	a = m.sites[0].join(1, encodings)
-	c = m.link(m.sites[0], m.sites[1], 40*time.Millisecond)
+	a = m.nodes[0].join(1, encodings)
+	c = m.link(m.nodes[0], m.nodes[1], 40*time.Millisecond)
 	c.single = single
-	m.sites[1].remote(a, encodings)
+	m.nodes[1].addRemote(a, encodings)
 	c.use()
 	for i := range receivers {
-		bs = append(bs, m.sites[1].join(byte(10+i), 1))
+		bs = append(bs, m.nodes[1].join(byte(10+i), 1))
 	}
 	m.wait(100 * time.Millisecond)
 	return m, a, c, bs
@@ -309,34 +309,34 @@ func linked(t testing.TB, encodings, receivers int, single bool) (m *mesh, a *pe
 
 // play has a film of the layers for d, one frame every 40 ms, with key frames where they are asked for, and a packet of
 // sound every 20 ms.
-func (m *mesh) play(a *person, d time.Duration, layers ...int) {
+func (m *mesh) play(a *client, d time.Duration, layers ...int) {
 	for end := m.now.Add(d); m.now.Before(end); {
-		asked := a.wire.plis(m.t)
+		asked := a.egress.takePLIs(m.t)
 		for _, l := range layers {
-			a.film(slices.Contains(asked, cameraSSRC(l)), l)
+			a.sendFrames(slices.Contains(asked, cameraSSRC(l)), l)
 		}
 		for range 2 {
-			a.speak(50)
+			a.sendAudio(50)
 			m.wait(20 * time.Millisecond)
 		}
 	}
 }
 
-// judge is a test, or one try of a rapid one.
-type judge interface {
+// fataler is a test, or one try of a rapid one.
+type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// seen checks what a receiver got on an SSRC: each number once, no timestamp that goes back, another encoding only with
+// checkReceived checks what a receiver got on an SSRC: each number once, no timestamp that goes back, another encoding only with
 // the start of a key frame, nothing missing but as many packets as holes says. It returns the packets in order.
-func seen(t judge, got []media, ssrc uint32, holes int) []media {
+func checkReceived(t fataler, got []receivedPacket, ssrc uint32, holes int) []receivedPacket {
 	t.Helper()
-	got = on(got, ssrc)
+	got = withSSRC(got, ssrc)
 	if len(got) == 0 {
 		t.Fatalf("nothing on %d", ssrc)
 	}
-	slices.SortStableFunc(got, func(x, y media) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
+	slices.SortStableFunc(got, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
 	missing := 0
 	for i := 1; i < len(got); i++ {
 		x, y := got[i-1], got[i]
@@ -358,8 +358,8 @@ func seen(t judge, got []media, ssrc uint32, holes int) []media {
 	return got
 }
 
-// clean checks that nothing of a node's own stands in a packet for a client.
-func clean(t judge, got []media) {
+// checkNoRelayExtension checks that nothing of a node's own stands in a packet for a client.
+func checkNoRelayExtension(t fataler, got []receivedPacket) {
 	t.Helper()
 	for _, m := range got {
 		if m.GetExtension(packet.RelayExtensionID) != nil {

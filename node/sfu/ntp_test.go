@@ -9,7 +9,7 @@ import (
 )
 
 // TestSenderReportsByASetClock: a second stays one, or sound and picture of everybody would part.
-func TestSenderReportsByASetClock(t *testing.T) {
+func TestSenderReportsIgnoreClockSteps(t *testing.T) {
 	for _, seconds := range []int64{1, -1, 3600, -3600} {
 		var d downlink
 		now := time.Now()

@@ -13,42 +13,42 @@ import (
 // TestNoNumberIsUsedTwice: whatever happens in a room, a receiver never gets two packets with the same SSRC and
 // sequence number. With AES-GCM that would give its key away. Sequence numbers are far from a cycle here, so that equal
 // numbers mean equal indices.
-func TestNoNumberIsUsedTwice(t *testing.T) {
+func TestSequenceNumbersAreNeverReused(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
-		people := []*person{r.join(1, 3), r.join(2, 1), r.join(3, 2)}
+		clients := []*client{r.join(1, 3), r.join(2, 1), r.join(3, 2)}
 		seen := map[string][]byte{}
-		check := func(p *person) {
-			p.wire.mu.Lock()
-			defer p.wire.mu.Unlock()
-			for _, b := range p.wire.rtp {
+		check := func(p *client) {
+			p.egress.mu.Lock()
+			defer p.egress.mu.Unlock()
+			for _, b := range p.egress.rtp {
 				key := fmt.Sprintf("%d %x %x", p.n, b[8:12], b[2:4])
 				if old, ok := seen[key]; ok {
 					rt.Fatalf("participant %d got SSRC and number %s twice, equal: %v", p.n, key, bytes.Equal(old, b))
 				}
 				seen[key] = b
 			}
-			p.wire.rtp = nil
+			p.egress.rtp = nil
 		}
 		var kept [][]byte
 		for range rapid.IntRange(20, 150).Draw(rt, "steps") {
-			p := people[rapid.IntRange(0, len(people)-1).Draw(rt, "who")]
+			p := clients[rapid.IntRange(0, len(clients)-1).Draw(rt, "who")]
 			layer := rapid.IntRange(0, 2).Draw(rt, "layer")
 			switch rapid.IntRange(0, 11).Draw(rt, "what") {
 			case 0:
-				p.want(rapid.IntRange(-1, 2).Draw(rt, "lastN"), rapid.SampledFrom([]int{0, 180, 360, 720}).Draw(rt, "height"))
+				p.setConstraints(rapid.IntRange(-1, 2).Draw(rt, "lastN"), rapid.SampledFrom([]int{0, 180, 360, 720}).Draw(rt, "height"))
 			case 1: // leaves and comes back
-				r.do(r.room.Leave(r.now, p.id))
+				r.apply(r.room.Leave(r.now, p.id))
 				check(p)
 				for k := range seen {
 					if k[:2] == fmt.Sprintf("%d ", p.n) {
 						delete(seen, k) // new keys
 					}
 				}
-				p.Participant = r.room.Join(r.now, p.id, p.wire)
+				p.Participant = r.room.Join(r.now, p.id, p.egress)
 				p.Connected(r.now)
-				r.do(r.room.SetSources(r.now, p.id, p.source(3)))
-				p.want(-1, 720)
+				r.apply(r.room.SetSources(r.now, p.id, p.sources(3)))
+				p.setConstraints(-1, 720)
 			case 2: // the sender's numbers jump
 				p.seq[layer] += 9999
 			case 3, 4, 5:
@@ -63,7 +63,7 @@ func TestNoNumberIsUsedTwice(t *testing.T) {
 				packets := p.frame(layer, rapid.Bool().Draw(rt, "key"))
 				p.send(packets[2], packets[0], packets[1])
 			case 8:
-				p.speak(50)
+				p.sendAudio(50)
 			case 9: // NACK everything
 				var ps []rtcp.Packet
 				for _, s := range p.down.slots {
@@ -71,19 +71,19 @@ func TestNoNumberIsUsedTwice(t *testing.T) {
 					ps = append(ps, &rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: []rtcp.NackPair{{PacketID: n - 16, LostPackets: 0xffff}}})
 				}
 				if len(ps) > 0 {
-					p.rtcp(ps...)
+					p.sendRTCP(ps...)
 				}
 			case 10:
 				r.wait(time.Duration(rapid.IntRange(1, 400).Draw(rt, "ms")) * time.Millisecond)
 			case 11: // moves to another node and back
 				f := p.Export()
-				r.do(r.room.Leave(r.now, p.id))
-				p.Participant = r.room.Import(r.now, p.id, p.wire, false, &f)
+				r.apply(r.room.Leave(r.now, p.id))
+				p.Participant = r.room.Import(r.now, p.id, p.egress, false, &f)
 				p.Connected(r.now)
-				r.do(r.room.SetSources(r.now, p.id, p.source(3)))
-				p.want(-1, 720)
+				r.apply(r.room.SetSources(r.now, p.id, p.sources(3)))
+				p.setConstraints(-1, 720)
 			}
-			for _, q := range people {
+			for _, q := range clients {
 				check(q)
 			}
 		}

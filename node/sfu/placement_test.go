@@ -26,27 +26,27 @@ func TestScenarios(t *testing.T) {
 		run        func(*testing.T, placement)
 		placements []placement
 	}{
-		{"SlowDownlink", slowDownlink, all},
-		{"RecoveryWhileMuted", recoveryWhileMuted, both},
-		{"LateSpeaker", lateSpeaker, all},
-		{"StillScreen", stillScreen, all},
-		{"StillScreenOnAThinDownlink", stillScreenOnAThinDownlink, both},
-		{"AThinLine", testAThinLine, both},
-		{"AfterAnOutage", testAfterAnOutage, both},
-		{"ALineThatFalls", testALineThatFalls, both},
-		{"ALineForOnePicture", testALineForOnePicture, both},
-		{"PicturesOverALossyLine", testPicturesOverALossyLine, both},
-		{"APictureWhileAQueueDrains", testAPictureWhileAQueueDrains, both},
-		{"ALineThatStandsStill", testALineThatStandsStill, both},
-		{"AReceiverIsToldOfItsLine", testAReceiverIsToldOfItsLine, both},
+		{"SlowDownlink", testSlowDownlink, all},
+		{"RecoveryWhileMuted", testRecoveryWhileMuted, both},
+		{"LateSpeaker", testLateSpeaker, all},
+		{"StillScreen", testStaticScreen, all},
+		{"StillScreenOnAThinDownlink", testStaticScreenOnCongestedDownlink, both},
+		{"AThinLine", testCongestedDownlink, both},
+		{"AfterAnOutage", testDownlinkOutage, both},
+		{"ALineThatFalls", testBandwidthDrop, both},
+		{"ALineForOnePicture", testBandwidthForOneVideo, both},
+		{"PicturesOverALossyLine", testVideoOverLossyDownlink, both},
+		{"APictureWhileAQueueDrains", testVideoWhileQueueDrains, both},
+		{"ALineThatStandsStill", testStallingDownlink, both},
+		{"AReceiverIsToldOfItsLine", testDownlinkStatus, both},
 		{"AssumedBandwidth", testAssumedBandwidth, both},
-		{"ACameraThatStalls", testACameraThatStalls, both},
+		{"ACameraThatStalls", testStallingCamera, both},
 		{"REMB", testREMB, both},
-		{"DownWhenTheEncodingFallsSilent", testDownWhenTheEncodingFallsSilent, both},
-		{"OnlyTheTopIsSent", testOnlyTheTopIsSent, both},
-		{"HeightsAreThoseOfKeyFrames", testHeightsAreThoseOfKeyFrames, both},
-		{"ALayerThatEnds", testALayerThatEnds, both},
-		{"LayersOfAScalableStream", testLayersOfAScalableStream, both},
+		{"DownWhenTheEncodingFallsSilent", testSwitchDownWhenEncodingStops, both},
+		{"OnlyTheTopIsSent", testOnlyHighestEncodingIsSent, both},
+		{"HeightsAreThoseOfKeyFrames", testHeightsComeFromKeyframes, both},
+		{"ALayerThatEnds", testSpatialLayerStops, both},
+		{"LayersOfAScalableStream", testSVCLayerSelection, both},
 	} {
 		for _, where := range scenario.placements {
 			if testing.Short() && where != sameNode && len(scenario.placements) < len(all) {
@@ -60,7 +60,7 @@ func TestScenarios(t *testing.T) {
 // chain is the nodes from the senders' to that of a rig, which is the last.
 type chain struct {
 	*mesh
-	cables []*cable
+	links  []*simLink
 	ticked time.Time
 	limits []*bottleneck
 }
@@ -75,28 +75,28 @@ func (p placement) rig(t testing.TB) *rig {
 		names = append(names, fmt.Sprint("node", i))
 	}
 	c := &chain{mesh: newMesh(t, names...)}
-	for i, s := range c.sites {
+	for i, s := range c.nodes {
 		s.observe = func(e Effect) { c.route(s, e) }
 		if i > 0 {
-			link := c.link(c.sites[i-1], s, 30*time.Millisecond/time.Duration(p.links))
+			link := c.link(c.nodes[i-1], s, 30*time.Millisecond/time.Duration(p.links))
 			link.use()
-			c.cables = append(c.cables, link)
+			c.links = append(c.links, link)
 		}
 	}
-	r := c.sites[p.links].rig
+	r := c.nodes[p.links].rig
 	r.upstream = c
 	return r
 }
 
 // route does with an effect what a conference does.
-func (c *chain) route(at *site, e Effect) {
+func (c *chain) route(at *simNode, e Effect) {
 	switch e := e.(type) {
 	case UpstreamSubscription:
-		at.want(e.Source, e.Heights)
+		at.subscribe(e.Source, e.Heights)
 	case Speaking:
-		for _, s := range c.sites {
+		for _, s := range c.nodes {
 			if s != at {
-				c.after(30*time.Millisecond, func() { s.do(s.room.SetSpeaking(c.now, e.Sources)) })
+				c.after(30*time.Millisecond, func() { s.apply(s.room.SetSpeaking(c.now, e.Sources)) })
 			}
 		}
 	}
@@ -107,7 +107,7 @@ func (c *chain) advance(now time.Time) {
 	if c == nil {
 		return
 	}
-	c.until(now)
+	c.runUntil(now)
 	if now.Sub(c.ticked) >= 20*time.Millisecond {
 		c.ticked = now
 		c.tick()
@@ -117,56 +117,56 @@ func (c *chain) advance(now time.Time) {
 	}
 }
 
-// sender is join at the node of the senders.
-func (r *rig) sender(n byte, encodings int) *person {
+// joinSender is join at the node of the senders.
+func (r *rig) joinSender(n byte, encodings int) *client {
 	c := r.upstream
 	if c == nil {
 		return r.join(n, encodings)
 	}
-	p := c.sites[0].join(n, encodings)
-	p.want(0, 0)
+	p := c.nodes[0].join(n, encodings)
+	p.setConstraints(0, 0)
 	p.r = r
-	for _, link := range c.cables {
-		link.to.remote(p, encodings).SetRTT(2 * link.delay)
+	for _, link := range c.links {
+		link.to.addRemote(p, encodings).SetRTT(2 * link.delay)
 	}
 	return p
 }
 
 // slowDownlink: the only viewer wants 720p. It gets the layer that fits, is told so, and gets 720p back.
-func slowDownlink(t *testing.T, where placement) {
+func testSlowDownlink(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, c := r.sender(1, 3), r.join(3, 1)
-	v := newViewer(newThinLine(c, 5e6, 30_000))
-	r.film(v, 5*time.Second, a)
+	a, c := r.joinSender(1, 3), r.join(3, 1)
+	v := newViewer(newSimDownlink(c, 5e6, 30_000))
+	r.runWithViewer(v, 5*time.Second, a)
 	v.rate = 300_000
-	r.film(v, 2*time.Second, a)
-	v.look()
+	r.runWithViewer(v, 2*time.Second, a)
+	v.takeStats()
 	for second := range 15 {
-		r.film(v, time.Second, a)
-		if shown, _ := v.look(); shown < 10 || len(c.downlinkStatus().Reduced) != 1 {
+		r.runWithViewer(v, time.Second, a)
+		if shown, _ := v.takeStats(); shown < 10 || len(c.downlinkStatus().Reduced) != 1 {
 			t.Fatalf("second %d: %d frames, %+v", second, shown, c.downlinkStatus())
 		}
 	}
 	v.rate = 5e6
-	r.film(v, 20*time.Second, a)
+	r.runWithViewer(v, 20*time.Second, a)
 	if layer := c.slot(a.camera()).currentLayer.Load(); layer != 2 {
 		t.Errorf("layer %d after the recovery", layer)
 	}
 }
 
 // recoveryWhileMuted: a limit that ends while the camera is off leaves no cap behind.
-func recoveryWhileMuted(t *testing.T, where placement) {
+func testRecoveryWhileMuted(t *testing.T, where placement) {
 	for _, limit := range []int{1, 300_000} {
 		r := where.rig(t)
-		a, c := r.sender(1, 3), r.join(3, 1)
-		v := newViewer(newThinLine(c, 20e6, 60_000))
+		a, c := r.joinSender(1, 3), r.join(3, 1)
+		v := newViewer(newSimDownlink(c, 20e6, 60_000))
 		for _, step := range []struct {
 			limit int
 			muted bool
 		}{{0, false}, {limit, false}, {0, true}, {0, false}} {
-			r.do(r.room.SetVideoType(r.now, a.camera(), a.source(3)[1].VideoType, step.muted))
-			r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.limit}))
-			r.film(v, 2*time.Second, a)
+			r.apply(r.room.SetVideoType(r.now, a.camera(), a.sources(3)[1].VideoType, step.muted))
+			r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.limit}))
+			r.runWithViewer(v, 2*time.Second, a)
 		}
 		if layer, told := c.slot(a.camera()).currentLayer.Load(), c.downlinkStatus(); layer != 2 || !told.unconstrained() {
 			t.Errorf("after a limit of %d: layer %d, %+v", limit, layer, told)
@@ -175,28 +175,28 @@ func recoveryWhileMuted(t *testing.T, where placement) {
 }
 
 // lateSpeaker: the last of 120 microphones is heard within half a second, and the silent ones do not all cross the links.
-func lateSpeaker(t *testing.T, where placement) {
+func testLateSpeaker(t *testing.T, where placement) {
 	r := where.rig(t)
 	listener := r.join(1, 1)
-	var late *person
+	var late *client
 	for n := range byte(120) {
-		late = r.sender(2+n, 1)
-		r.do(r.room.SetConstraints(r.now, late.id, Constraints{}))
+		late = r.joinSender(2+n, 1)
+		r.apply(r.room.SetConstraints(r.now, late.id, Constraints{}))
 	}
-	r.do(r.room.SetDominant(r.now, listener.id, nil))
+	r.apply(r.room.SetDominant(r.now, listener.id, nil))
 	r.wait(time.Second)
 	for range 50 {
-		late.speak(100)
+		late.sendAudio(100)
 		r.wait(20 * time.Millisecond)
 	}
-	if heard := len(listener.wire.take(t)); heard < 25 {
+	if heard := len(listener.egress.takeRTP(t)); heard < 25 {
 		t.Errorf("%d of 50 packets heard", heard)
 	}
 	if r.upstream == nil {
 		return
 	}
 	microphones := 0
-	for name := range r.upstream.cables[0].relay.subscriptions {
+	for name := range r.upstream.links[0].relay.subscriptions {
 		if name.Kind() == late.mic().Kind() {
 			microphones++
 		}

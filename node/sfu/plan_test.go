@@ -7,19 +7,19 @@ import (
 )
 
 // TestGrant: what is less counts at once, what is more a second after the last change.
-func TestGrant(t *testing.T) {
+func TestDowngradeIsImmediateUpgradeIsDelayed(t *testing.T) {
 	r := newRig(t)
-	r.join(1, 3).film(true, 0, 1, 2)
-	r.join(2, 3).film(true, 0, 1, 2)
+	r.join(1, 3).sendFrames(true, 0, 1, 2)
+	r.join(2, 3).sendFrames(true, 0, 1, 2)
 	c := r.join(3, 1)
-	var pictures []*slot
+	var videos []*slot
 	for _, s := range c.down.slots {
 		if s.source != nil && s.source.layerSet.Load().count == 3 {
-			pictures = append(pictures, s)
+			videos = append(videos, s)
 		}
 	}
-	if len(pictures) != 2 {
-		t.Fatalf("%d pictures", len(pictures))
+	if len(videos) != 2 {
+		t.Fatalf("%d pictures", len(videos))
 	}
 	for i, step := range []struct {
 		after      time.Duration
@@ -33,16 +33,16 @@ func TestGrant(t *testing.T) {
 	} {
 		r.now = r.now.Add(step.after)
 		c.down.mu.Lock()
-		c.down.applyCaps(pictures, step.caps, r.now)
+		c.down.applyCaps(videos, step.caps, r.now)
 		c.down.mu.Unlock()
-		if got := []int{int(pictures[0].maxLayer.Load()), int(pictures[1].maxLayer.Load())}; !slices.Equal(got, step.want) {
+		if got := []int{int(videos[0].maxLayer.Load()), int(videos[1].maxLayer.Load())}; !slices.Equal(got, step.want) {
 			t.Errorf("step %d: %v, want %v", i, got, step.want)
 		}
 	}
 }
 
 // TestHeightsAreFew: however many heights are wanted, another node is told eight, the greatest and the least among them.
-func TestHeightsAreFew(t *testing.T) {
+func TestSubscribedHeightsAreBounded(t *testing.T) {
 	var s source
 	for h := 90; h <= 2160; h += 30 {
 		s.wantHeight(h)
@@ -58,42 +58,42 @@ func TestHeightsAreFew(t *testing.T) {
 // testAssumedBandwidth: a receiver gets no more than it says that it takes, nor more than its line carries, and always sound.
 func testAssumedBandwidth(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, c := r.sender(1, 3), r.join(3, 1)
-	v := newViewer(newThinLine(c, 20e6, 60_000))
-	for _, step := range []struct{ line, assumed, least, most int }{
+	a, c := r.joinSender(1, 3), r.join(3, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 60_000))
+	for _, step := range []struct{ capacity, assumed, minRate, maxRate int }{
 		{20e6, 0, 1500e3, 2e6},
 		{20e6, 800e3, 500e3, 800e3},
 		{20e6, 1, 40e3, 60e3},
 		{20e6, 0, 1500e3, 2e6},
 		{1e6, 10e6, 500e3, 1e6},
 	} {
-		v.rate = step.line
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.assumed}))
-		r.film(v, 4*time.Second, a)
-		if bits := r.forwarded(v, a); bits < step.least || bits > step.most {
+		v.rate = step.capacity
+		r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.assumed}))
+		r.runWithViewer(v, 4*time.Second, a)
+		if bits := r.forwardedBitrate(v, a); bits < step.minRate || bits > step.maxRate {
 			t.Errorf("%+v: %d bits a second", step, bits)
 		}
 	}
 }
 
-// forwarded films for a while, and returns how many bits a second the viewer is sent the first time.
-func (r *rig) forwarded(v *viewer, cameras ...*person) int {
+// forwardedBitrate films for a while, and returns how many bits a second the viewer is sent the first time.
+func (r *rig) forwardedBitrate(v *viewer, cameras ...*client) int {
 	const seconds = 2
 	before := v.Counters().ForwardedOctets
-	r.film(v, seconds*time.Second, cameras...)
+	r.runWithViewer(v, seconds*time.Second, cameras...)
 	return int(8 * (v.Counters().ForwardedOctets - before) / seconds)
 }
 
-// testACameraThatStalls for a moment is given no rung that does not fit.
-func testACameraThatStalls(t *testing.T, where placement) {
+// testStallingCamera for a moment is given no rung that does not fit.
+func testStallingCamera(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, c := r.sender(1, 3), r.join(3, 1)
-	v := newViewer(newThinLine(c, 20e6, 60_000))
-	r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 1_300_000}))
-	r.film(v, 4200*time.Millisecond, a)
-	r.film(v, 400*time.Millisecond)
+	a, c := r.joinSender(1, 3), r.join(3, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 60_000))
+	r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 1_300_000}))
+	r.runWithViewer(v, 4200*time.Millisecond, a)
+	r.runWithViewer(v, 400*time.Millisecond)
 	for k := range 20 {
-		r.film(v, 100*time.Millisecond, a)
+		r.runWithViewer(v, 100*time.Millisecond, a)
 		if layer := c.slot(a.camera()).targetLayer(); layer != 1 {
 			t.Fatalf("rung %d, %d ms afterwards", layer, 100*k)
 		}

@@ -13,11 +13,11 @@ import (
 // TestConcurrentUse has the control side change everything while packets come from a goroutine for each participant. It
 // is for the race detector, and shows that no call waits for another for ever.
 func TestConcurrentUse(t *testing.T) {
-	const people = 5
+	const clients = 5
 	r := newRig(t)
 	r.room = NewRoom(Config{})
-	var all []*person
-	for n := byte(1); n <= people; n++ {
+	var all []*client
+	for n := byte(1); n <= clients; n++ {
 		all = append(all, r.join(n, 3))
 	}
 	stop := make(chan struct{})
@@ -41,7 +41,7 @@ func TestConcurrentUse(t *testing.T) {
 		}
 		for worker := range 2 {
 			wg.Go(func() {
-				now := begin
+				now := startTime
 				for i := worker; ; i += 2 {
 					select {
 					case <-stop:
@@ -66,21 +66,21 @@ func TestConcurrentUse(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
 		r.now = r.now.Add(10 * time.Millisecond)
-		p := all[rnd.IntN(people-1)]
+		p := all[rnd.IntN(clients-1)]
 		switch rnd.IntN(5) {
 		case 0:
-			p.want(rnd.IntN(4)-1, rnd.IntN(3)*360)
+			p.setConstraints(rnd.IntN(4)-1, rnd.IntN(3)*360)
 		case 1:
-			r.do(r.room.SetSources(r.now, p.id, p.source(rnd.IntN(4))))
+			r.apply(r.room.SetSources(r.now, p.id, p.sources(rnd.IntN(4))))
 		case 2:
 			r.room.Describe(p.id)
 			r.room.Report(r.now)
 		default:
-			r.do(r.room.Tick(r.now))
+			r.apply(r.room.Tick(r.now))
 		}
 	}
-	all[people-1].Export()
-	r.do(r.room.Leave(r.now, all[people-1].id))
+	all[clients-1].Export()
+	r.apply(r.room.Leave(r.now, all[clients-1].id))
 	close(stop)
 	wg.Wait()
 }

@@ -25,12 +25,12 @@ func nackOf(seqs ...uint16) rtcp.Packet {
 }
 
 // TestTheSamePacketAgain: what another node asks for comes again as it was, at most once in a round trip.
-func TestTheSamePacketAgain(t *testing.T) {
-	r, a, y, out := pulled(t, 1)
+func TestRelayRetransmitsOncePerRTT(t *testing.T) {
+	r, a, y, out := newSubscribedSender(t, 1)
 	y.SetRTT(80 * time.Millisecond)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	for range 5 {
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 	}
 	was := out.rtp
 	ask := func() [][]byte {
@@ -57,38 +57,38 @@ func TestTheSamePacketAgain(t *testing.T) {
 
 // TestTheOvertakenStartOfASwitch: a node that takes one encoding at a time asks for packets that came before the beginning of the key
 // frame that it was switched with by the numbers of after the switch, and gets them with these.
-func TestTheOvertakenStartOfASwitch(t *testing.T) {
-	r, a, y, out := pulled(t, 2)
-	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
-	r.do(r.room.SubscribeSingleEncoding(r.now, "far", a.camera(), 720))
-	a.film(true, 0)
-	a.film(false, 1)
+func TestRetransmitUsesCycleAfterSwitch(t *testing.T) {
+	r, a, y, out := newSubscribedSender(t, 2)
+	r.apply(r.room.Subscribe(r.now, "far", a.camera(), nil))
+	r.apply(r.room.SubscribeSingleEncoding(r.now, "far", a.camera(), 720))
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 1)
 	r.wait(20 * time.Millisecond)
 	out.clear()
 	f := a.frame(1, true)
 	a.send(f[1], f[0], f[2])
-	if diff := cmp.Diff([]int{1, 1}, out.where); diff != "" {
+	if diff := cmp.Diff([]int{1, 1}, out.encodings); diff != "" {
 		t.Fatal(diff)
 	}
 	numbers, _ := out.marks()
 	out.clear()
 	y.Feedback(a.camera(), 1, compound(t, nackOf(a.seq[1]-2)), r.now)
-	again, _ := out.marks()
-	if diff := cmp.Diff([]uint64{numbers[0] + 1}, again); diff != "" {
+	retransmitted, _ := out.marks()
+	if diff := cmp.Diff([]uint64{numbers[0] + 1}, retransmitted); diff != "" {
 		t.Error(diff)
 	}
 }
 
 // TestRetransmissionsAreBudgeted: the rate and the burst of one source.
-func TestRetransmissionsAreBudgeted(t *testing.T) {
-	r, a, y, _ := pulled(t, 1)
+func TestRelayRTXBudget(t *testing.T) {
+	r, a, y, _ := newSubscribedSender(t, 1)
 	y.SetRTT(time.Millisecond)
 	big := func() {
 		b := append(a.frame(0, false)[0], make([]byte, 1100)...)
 		a.seq[0] -= 2
 		a.send(b)
 	}
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	for range 400 {
 		big()
 	}
@@ -101,61 +101,61 @@ func TestRetransmissionsAreBudgeted(t *testing.T) {
 		y.Feedback(a.camera(), 0, compound(t, nackOf(seqs...)), r.now)
 	}
 	n := y.Counters().Retransmitted
-	if least, most := uint64(2*subscriptionRTXRate/1250), uint64((2*subscriptionRTXRate+subscriptionRTXBurst)/1150); n < least || n > most {
-		t.Errorf("%d packets in two seconds, want %d to %d", n, least, most)
+	if minPackets, maxPackets := uint64(2*subscriptionRTXRate/1250), uint64((2*subscriptionRTXRate+subscriptionRTXBurst)/1150); n < minPackets || n > maxPackets {
+		t.Errorf("%d packets in two seconds, want %d to %d", n, minPackets, maxPackets)
 	}
 }
 
 // TestRefreshesAreLimited: a node that asks for key frames all the time gets some.
-func TestRefreshesAreLimited(t *testing.T) {
-	r, a, y, _ := pulled(t, 1)
+func TestRelayKeyframeRequestsAreRateLimited(t *testing.T) {
+	r, a, y, _ := newSubscribedSender(t, 1)
 	y.SetRTT(20 * time.Millisecond)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	r.wait(300 * time.Millisecond)
-	a.wire.plis(t)
+	a.egress.takePLIs(t)
 	asked := 0
 	for range 100 {
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 		for i := range 5 {
 			ps := []rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: cameraSSRC(0)}, &rtcp.FullIntraRequest{FIR: []rtcp.FIREntry{{SSRC: cameraSSRC(0)}}}}
 			y.Feedback(a.camera(), 0, compound(t, ps[i%2]), r.now)
 		}
 		r.wait(100 * time.Millisecond)
-		asked += len(a.wire.plis(t))
+		asked += len(a.egress.takePLIs(t))
 	}
 	if asked < 8 || asked > 50 || y.Counters().KeyframeRequests > 21 {
 		t.Errorf("%d requests in 10 s, %+v", asked, y.Counters())
 	}
 }
 
-// TestARequestThatCrossesAKeyFrame is answered by it.
-func TestARequestThatCrossesAKeyFrame(t *testing.T) {
-	r, a, y, _ := pulled(t, 1)
+// TestPLIThatCrossesKeyframeIsIgnored is answered by it.
+func TestPLIThatCrossesKeyframeIsIgnored(t *testing.T) {
+	r, a, y, _ := newSubscribedSender(t, 1)
 	y.SetRTT(100 * time.Millisecond)
 	for step, c := range []struct {
 		after time.Duration
 		want  int
 	}{{99 * time.Millisecond, 0}, {100 * time.Millisecond, 1}} {
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 		r.wait(time.Second)
-		a.film(true, 0)
-		a.wire.plis(t)
+		a.sendFrames(true, 0)
+		a.egress.takePLIs(t)
 		r.now = r.now.Add(c.after)
 		y.Feedback(a.camera(), 0, compound(t, &rtcp.PictureLossIndication{MediaSSRC: cameraSSRC(0)}), r.now)
-		if n := len(a.wire.plis(t)); n != c.want {
+		if n := len(a.egress.takePLIs(t)); n != c.want {
 			t.Errorf("step %d: %d requests", step, n)
 		}
 	}
 }
 
 // TestFeedbackAboutNothing: sources that are not pulled, encodings that are not there, what is not RTCP.
-func TestFeedbackAboutNothing(t *testing.T) {
-	r, a, y, out := pulled(t, 1)
+func TestInvalidRelayFeedbackIsIgnored(t *testing.T) {
+	r, a, y, out := newSubscribedSender(t, 1)
 	b := r.join(2, 1)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	r.wait(time.Second)
-	a.wire.plis(t)
-	b.wire.plis(t)
+	a.egress.takePLIs(t)
+	b.egress.takePLIs(t)
 	out.clear()
 	both := compound(t, nackOf(a.seq[0]-1), &rtcp.PictureLossIndication{MediaSSRC: cameraSSRC(0)}, &rtcp.ReceiverReport{Reports: []rtcp.ReceptionReport{{}}})
 	y.Feedback(b.camera(), 0, both, r.now)
@@ -164,12 +164,12 @@ func TestFeedbackAboutNothing(t *testing.T) {
 	y.Feedback(a.camera(), -1, both, r.now)
 	y.Feedback(a.mic(), 0, both, r.now)
 	y.Feedback(a.camera(), 0, []byte{0x80, 205, 0, 9}, r.now)
-	r.do(r.room.Subscribe(r.now, "far", a.camera(), nil))
+	r.apply(r.room.Subscribe(r.now, "far", a.camera(), nil))
 	y.Feedback(a.camera(), 0, both, r.now)
-	r.do(r.room.LeaveRelay(r.now, "far"))
+	r.apply(r.room.LeaveRelay(r.now, "far"))
 	y.Feedback(a.camera(), 0, both, r.now)
 	y.Feedback(a.mic(), 0, both, r.now)
-	if len(out.rtp) != 0 || len(a.wire.plis(t)) != 0 || len(b.wire.plis(t)) != 0 || y.Counters().Malformed != 1 {
+	if len(out.rtp) != 0 || len(a.egress.takePLIs(t)) != 0 || len(b.egress.takePLIs(t)) != 0 || y.Counters().Malformed != 1 {
 		t.Errorf("%d packets, %+v", len(out.rtp), y.Counters())
 	}
 }
@@ -177,22 +177,22 @@ func TestFeedbackAboutNothing(t *testing.T) {
 // FuzzBetweenNodes: whatever another node sends harms nobody.
 func FuzzBetweenNodes(f *testing.F) {
 	r := newRig(f)
-	sender := r.known(1)
+	sender := r.newClient(1)
 	plain := sender.frame(0, true)[0]
 	f.Add(plain, 0)
 	f.Add(packet.AppendWithRelayExtension(nil, plain, packet.NewRelayExtension(0).WithCycle(5).WithVideo(true, &packet.Descriptor{})), 0)
-	f.Add(packet.AppendWithRelayExtension(nil, reshape(f, plain, 0x1000), packet.NewRelayExtension(1).WithCycle(5)), 1)
+	f.Add(packet.AppendWithRelayExtension(nil, withExtensionProfile(f, plain, 0x1000), packet.NewRelayExtension(1).WithCycle(5)), 1)
 	f.Add(compound(f, nackOf(3, 4), &rtcp.PictureLossIndication{}, &rtcp.FullIntraRequest{FIR: []rtcp.FIREntry{{}}}), 0)
 	f.Add(compound(f, &rtcp.SenderReport{SSRC: cameraSSRC(0), NTPTime: 1 << 63, Reports: []rtcp.ReceptionReport{{}}}), 0)
 	f.Fuzz(func(t *testing.T, b []byte, encoding int) {
 		r := newRig(t)
-		a := r.known(1)
-		delete(r.people, 1) // it is elsewhere
-		m := r.room.JoinRemote(r.now, a.id, deaf{})
-		r.do(r.room.SetSources(r.now, a.id, a.source(2)))
+		a := r.newClient(1)
+		delete(r.clients, 1) // it is elsewhere
+		m := r.room.JoinRemote(r.now, a.id, nullUpstream{})
+		r.apply(r.room.SetSources(r.now, a.id, a.sources(2)))
 		c := r.join(2, 1)
-		y := r.room.JoinRelay(r.now, "far", &lane{})
-		r.do(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
+		y := r.room.JoinRelay(r.now, "far", &relayRecorder{})
+		r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
 		mark := packet.NewRelayExtension(0).WithCycle(5).WithVideo(true, &packet.Descriptor{})
 		for i := range 3 {
 			m.RTP("upstream", a.camera(), 0, packet.AppendWithRelayExtension(nil, a.frame(0, true)[i], mark), r.now)
@@ -203,7 +203,7 @@ func FuzzBetweenNodes(f *testing.F) {
 		y.Feedback(a.camera(), encoding, b, r.now)
 		m.Tick(r.now)
 		r.wait(20 * time.Millisecond)
-		for _, b := range c.wire.rtp {
+		for _, b := range c.egress.rtp {
 			var p rtp.Packet
 			if p.Unmarshal(b) != nil {
 				continue // came so

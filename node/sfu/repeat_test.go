@@ -12,7 +12,7 @@ import (
 )
 
 // TestSoundOverALossyLine: who loses a tenth gets each sound again, but for silence, and nobody else does. It ends with the loss.
-func TestSoundOverALossyLine(t *testing.T) {
+func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
 	rnd := rand.New(rand.NewPCG(1, 2))
@@ -22,9 +22,9 @@ func TestSoundOverALossyLine(t *testing.T) {
 	play := func(d time.Duration, level uint8) (lost, toB, toC float64) {
 		sent, came, packets, others := 0, map[uint32]bool{}, 0, 0
 		for end := r.now.Add(d); r.now.Before(end); r.wait(20 * time.Millisecond) {
-			a.speak(level)
+			a.sendAudio(level)
 			sent++
-			for _, m := range b.wire.take(t) {
+			for _, m := range b.egress.takeRTP(t) {
 				packets++
 				if rnd.Float64() < loss {
 					continue
@@ -37,7 +37,7 @@ func TestSoundOverALossyLine(t *testing.T) {
 			for recorder.Due(r.now) {
 				b.RTCP(recorder.AppendFeedback(nil, 1, r.now), r.now)
 			}
-			others += len(c.wire.take(t))
+			others += len(c.egress.takeRTP(t))
 		}
 		return 1 - float64(len(came))/float64(sent), float64(packets) / float64(sent), float64(others) / float64(sent)
 	}
@@ -56,22 +56,22 @@ func TestSoundOverALossyLine(t *testing.T) {
 }
 
 // TestRepeatsFit: what goes again leaves a sixth of a thin line to pictures.
-func TestRepeatsFit(t *testing.T) {
+func TestRedundancyLeavesBandwidthForVideo(t *testing.T) {
 	for _, c := range []struct {
-		sound, limit int
-		times        int8
+		audio, limit int
+		copies       int8
 	}{{40_000, 0, 2}, {40_000, 300_000, 2}, {100_000, 300_000, 1}, {130_000, 300_000, 0}} {
 		var r redundancy
 		r.update(0.1, 0)
-		r.fit(c.sound, c.limit)
-		if r.update(0.1, 0); r.copies != c.times {
-			t.Errorf("%d of %d bits a second: %d times more, want %d", c.sound, c.limit, r.copies, c.times)
+		r.fit(c.audio, c.limit)
+		if r.update(0.1, 0); r.copies != c.copies {
+			t.Errorf("%d of %d bits a second: %d times more, want %d", c.audio, c.limit, r.copies, c.copies)
 		}
 	}
 }
 
-// TestSoundWithoutTransportNumbers is repeated as any other: not every sender has the extension on sound.
-func TestSoundWithoutTransportNumbers(t *testing.T) {
+// TestRedundantAudioWithoutTWCC is repeated as any other: not every sender has the extension on sound.
+func TestRedundantAudioWithoutTWCC(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	b.down.redundancy.update(0.1, 0)
@@ -80,24 +80,24 @@ func TestSoundWithoutTransportNumbers(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.send(bare)
-	if n := len(b.wire.take(t)); n != 3 {
+	if n := len(b.egress.takeRTP(t)); n != 3 {
 		t.Errorf("sent %d times, want 3", n)
 	}
 }
 
 // TestSoundWhenALossyLineGetsLonger, which looks like a queue for a moment: sound has a copy all the time, and two but for a second.
-func TestSoundWhenALossyLineGetsLonger(t *testing.T) {
+func TestRedundancySurvivesDelayIncrease(t *testing.T) {
 	for seed := range uint64(10) {
 		r := newRig(t)
 		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
-		c.want(-1, 180)
-		v := newViewer(newThinLine(c, 20e6, 100_000))
+		c.setConstraints(-1, 180)
+		v := newViewer(newSimDownlink(c, 20e6, 100_000))
 		v.loss, v.delay, v.jitter, v.rnd = 0.1, 30*time.Millisecond, 10*time.Millisecond, rand.New(rand.NewPCG(seed, 0))
-		r.film(v, 6*time.Second, a, b)
+		r.runWithViewer(v, 6*time.Second, a, b)
 		v.loss, v.delay = 0.2, 80*time.Millisecond
 		var copies []int8
 		for range 40 {
-			r.film(v, 250*time.Millisecond, a, b)
+			r.runWithViewer(v, 250*time.Millisecond, a, b)
 			copies = append(copies, c.down.redundancy.copies)
 		}
 		if sorted := slices.Sorted(slices.Values(copies)); sorted[0] < 1 || sorted[4] < 2 {

@@ -8,18 +8,18 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestSoundIsSentAgain as it was, once in a round trip and while it can be played. Only receivers who ask have a cache.
-func TestSoundIsSentAgain(t *testing.T) {
+// TestAudioRetransmission as it was, once in a round trip and while it can be played. Only receivers who ask have a cache.
+func TestAudioRetransmission(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
-	speak := func() media {
-		a.speak(100)
-		return b.wire.take(t)[0]
+	speak := func() receivedPacket {
+		a.sendAudio(100)
+		return b.egress.takeRTP(t)[0]
 	}
-	ask := func(when string, m media, want ...media) {
+	ask := func(when string, m receivedPacket, want ...receivedPacket) {
 		t.Helper()
-		b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: m.SSRC, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}})
-		if got := b.wire.take(t); !reflect.DeepEqual(got, want) {
+		b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: m.SSRC, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}})
+		if got := b.egress.takeRTP(t); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %v, want %v", when, got, want)
 		}
 	}

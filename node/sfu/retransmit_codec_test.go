@@ -9,31 +9,31 @@ import (
 
 // TestRetransmissionsAreOfTheirCodec: a slot changes from one codec to another and back; what was lost is sent again as what
 // it was, with the numbers that it had.
-func TestRetransmissionsAreOfTheirCodec(t *testing.T) {
+func TestRTXAcrossCodecChanges(t *testing.T) {
 	r := newRig(t)
-	people := []*person{r.join(1, 1), r.join(2, 1), r.join(3, 1), r.join(4, 1), r.join(5, 1)}
+	clients := []*client{r.join(1, 1), r.join(2, 1), r.join(3, 1), r.join(4, 1), r.join(5, 1)}
 	for i, codec := range []Codec{AV1, VP9, H264, AV1, VP9} {
-		people[i].codec, people[i].num[0] = codec, uint16(500-90*i)
+		clients[i].codec, clients[i].frameNum[0] = codec, uint16(500-90*i)
 	}
-	c := r.known(9)
-	c.Participant = r.room.Join(r.now, c.id, c.wire)
+	c := r.newClient(9)
+	c.Participant = r.room.Join(r.now, c.id, c.egress)
 	c.Connected(r.now)
-	for _, p := range people {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 720, Selected: names(p.camera())}))
-		p.film(true, 0)
+	for _, p := range clients {
+		r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: 1, DefaultHeight: 720, Selected: names(p.camera())}))
+		p.sendFrames(true, 0)
 	}
-	sent := c.wire.take(t)
+	sent := c.egress.takeRTP(t)
 	if len(sent) != 15 {
 		t.Fatalf("%d packets, want 15", len(sent))
 	}
 	for _, want := range sent {
-		c.rtcp(&rtcp.TransportLayerNack{MediaSSRC: want.SSRC, Nacks: []rtcp.NackPair{{PacketID: want.SequenceNumber}}})
-		again := c.wire.take(t)
-		if len(again) != 1 {
-			t.Fatalf("%d packets for %d of codec %d", len(again), want.SequenceNumber, want.codec)
+		c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: want.SSRC, Nacks: []rtcp.NackPair{{PacketID: want.SequenceNumber}}})
+		retransmitted := c.egress.takeRTP(t)
+		if len(retransmitted) != 1 {
+			t.Fatalf("%d packets for %d of codec %d", len(retransmitted), want.SequenceNumber, want.codec)
 		}
-		m := again[0]
-		if !m.again || m.codec != want.codec || m.frame != want.frame || m.Timestamp != want.Timestamp {
+		m := retransmitted[0]
+		if !m.isRTX || m.codec != want.codec || m.frame != want.frame || m.Timestamp != want.Timestamp {
 			t.Errorf("sent again: %+v, frame %d, of %+v, frame %d", m.Header, m.frame, want.Header, want.frame)
 		}
 		if diff := cmp.Diff(want.Payload, m.Payload[2:]); diff != "" {

@@ -10,31 +10,31 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// original returns what a retransmission carries: the sequence number and the packet without it.
-func original(m media) (uint16, []byte) {
+// unwrapRTX returns what a retransmission carries: the sequence number and the packet without it.
+func unwrapRTX(m receivedPacket) (uint16, []byte) {
 	return uint16(m.Payload[0])<<8 | uint16(m.Payload[1]), m.Payload[2:]
 }
 
-func TestNACKIsAnsweredFromTheRing(t *testing.T) {
+func TestNACKIsAnsweredFromCache(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	ssrc, rtx := b.ssrc(a.camera())
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	for range 3 {
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 	}
-	sent := b.wire.take(t)
-	nack := func(seqs ...uint16) []media {
-		b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})
-		return b.wire.take(t)
+	sent := b.egress.takeRTP(t)
+	nack := func(seqs ...uint16) []receivedPacket {
+		b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})
+		return b.egress.takeRTP(t)
 	}
 	got := nack(sent[4].SequenceNumber, sent[7].SequenceNumber)
 	if len(got) != 2 {
 		t.Fatalf("%d packets, want 2", len(got))
 	}
-	for i, want := range []media{sent[4], sent[7]} {
+	for i, want := range []receivedPacket{sent[4], sent[7]} {
 		m := got[i]
-		seq, body := original(m)
+		seq, body := unwrapRTX(m)
 		if m.SSRC != rtx || m.PayloadType != 96 || seq != want.SequenceNumber || m.Timestamp != want.Timestamp || m.Marker != want.Marker {
 			t.Errorf("retransmission %+v of %d, want %+v", m.Header, seq, want.Header)
 		}
@@ -57,22 +57,22 @@ func TestNACKIsAnsweredFromTheRing(t *testing.T) {
 	}
 }
 
-func TestRetransmissionAcrossASwitch(t *testing.T) {
+func TestRTXAcrossLayerSwitch(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	ssrc, _ := b.ssrc(a.camera())
-	a.film(true, 0)
-	a.film(false, 0)
-	a.film(true, 2)
-	a.film(false, 2)
-	sent := b.wire.take(t)
-	for _, want := range []media{sent[1], sent[4], sent[7], sent[10]} {
-		b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{want.SequenceNumber})})
-		got := b.wire.take(t)
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 0)
+	a.sendFrames(true, 2)
+	a.sendFrames(false, 2)
+	sent := b.egress.takeRTP(t)
+	for _, want := range []receivedPacket{sent[1], sent[4], sent[7], sent[10]} {
+		b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{want.SequenceNumber})})
+		got := b.egress.takeRTP(t)
 		if len(got) != 1 {
 			t.Fatalf("packet %d of encoding %d was not sent again", want.SequenceNumber, want.layer)
 		}
-		_, body := original(got[0])
+		_, body := unwrapRTX(got[0])
 		if diff := cmp.Diff(want.Payload, body); diff != "" || got[0].Timestamp != want.Timestamp {
 			t.Errorf("encoding %d: timestamp %d, want %d; payload %s", want.layer, got[0].Timestamp, want.Timestamp, diff)
 		}
@@ -83,21 +83,21 @@ func TestRetransmissionsAreBounded(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	ssrc, _ := b.ssrc(a.camera())
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	big := make([]byte, 1100)
 	for range 300 {
 		a.send(append(a.packet(0, false, false, true), big...))
 		r.now = r.now.Add(time.Millisecond)
 	}
-	sent := b.wire.take(t)
+	sent := b.egress.takeRTP(t)
 	var all []uint16
 	for _, m := range sent {
 		all = append(all, m.SequenceNumber)
 	}
 	octets := 0
 	ask := func() {
-		b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(all)})
-		for _, m := range b.wire.take(t) {
+		b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(all)})
+		for _, m := range b.egress.takeRTP(t) {
 			octets += len(m.Payload) - 2 + headerSize
 		}
 	}
@@ -118,19 +118,19 @@ func TestRetransmissionsAreBounded(t *testing.T) {
 	}
 }
 
-func TestLossOnTheWayInIsRepairedForEverybody(t *testing.T) {
+func TestUplinkLossIsRepairedForAllReceivers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	c := r.join(3, 1)
-	a.film(true, 0)
-	b.wire.take(t)
-	c.wire.take(t)
+	a.sendFrames(true, 0)
+	b.egress.takeRTP(t)
+	c.egress.takeRTP(t)
 	lost := a.frame(0, false)
 	a.send(lost[0], lost[2])
-	a.wire.control(t)
+	a.egress.takeRTCP(t)
 	r.wait(20 * time.Millisecond)
 	var asked []uint16
-	for _, p := range a.wire.control(t) {
+	for _, p := range a.egress.takeRTCP(t) {
 		if p, ok := p.(*rtcp.TransportLayerNack); ok {
 			if p.MediaSSRC != cameraSSRC(0) {
 				t.Errorf("asked about %d", p.MediaSSRC)
@@ -144,16 +144,16 @@ func TestLossOnTheWayInIsRepairedForEverybody(t *testing.T) {
 	if diff := cmp.Diff([]uint16{want}, asked); diff != "" {
 		t.Fatalf("asked: %s", diff)
 	}
-	a.send(retransmission(lost[1], 0, 7))
-	for _, p := range []*person{b, c} {
-		got := p.wire.take(t)
+	a.send(wrapRTX(lost[1], 0, 7))
+	for _, p := range []*client{b, c} {
+		got := p.egress.takeRTP(t)
 		if len(got) != 3 || got[2].SequenceNumber != got[0].SequenceNumber+1 || got[2].PayloadType != 100 {
 			t.Errorf("%d packets, the last %+v", len(got), got[len(got)-1].Header)
 		}
 	}
-	a.send(retransmission(lost[1], 0, 8))
+	a.send(wrapRTX(lost[1], 0, 8))
 	a.send(lost[1])
-	if len(b.wire.take(t)) != 0 {
+	if len(b.egress.takeRTP(t)) != 0 {
 		t.Error("the same packet twice")
 	}
 	counters := a.Counters()
@@ -162,8 +162,8 @@ func TestLossOnTheWayInIsRepairedForEverybody(t *testing.T) {
 	}
 }
 
-// retransmission wraps a packet of camera encoding layer as its sender would.
-func retransmission(b []byte, layer int, seq uint16) []byte {
+// wrapRTX wraps a packet of camera encoding layer as its sender would.
+func wrapRTX(b []byte, layer int, seq uint16) []byte {
 	out := append([]byte{}, b[:headerSize]...)
 	out[1] = out[1]&0x80 | 96
 	out[2], out[3] = byte(seq>>8), byte(seq)
@@ -176,105 +176,105 @@ func retransmission(b []byte, layer int, seq uint16) []byte {
 func TestProbesAreDropped(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	a.film(true, 0)
-	b.wire.take(t)
-	probe := retransmission(a.packet(0, false, false, false), 0, 1)[:headerSize]
+	a.sendFrames(true, 0)
+	b.egress.takeRTP(t)
+	probe := wrapRTX(a.packet(0, false, false, false), 0, 1)[:headerSize]
 	probe = append(probe, 0, 0, 0, 4)
 	probe[0] |= 0x20
 	a.send(probe)
-	if got, c := b.wire.take(t), a.Counters(); len(got) != 0 || c.Malformed != 0 || c.Unknown != 0 {
+	if got, c := b.egress.takeRTP(t), a.Counters(); len(got) != 0 || c.Malformed != 0 || c.Unknown != 0 {
 		t.Errorf("%d packets, counters %+v", len(got), c)
 	}
 }
 
-func TestGivenUpLossAsksForAKeyFrame(t *testing.T) {
+func TestUnrecoveredLossRequestsKeyframe(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	_ = b
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	r.wait(100 * time.Millisecond)
 	lost := a.frame(0, false)
 	a.send(lost[0], lost[2])
-	a.wire.control(t)
+	a.egress.takeRTCP(t)
 	asked := 0
 	for range 30 {
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 		r.wait(40 * time.Millisecond)
-		asked += len(a.wire.plis(t))
+		asked += len(a.egress.takePLIs(t))
 	}
 	if asked == 0 {
 		t.Error("no key frame was asked for")
 	}
 }
 
-// TestASenderAfterAnOutage begins with what got lost, to find out what its line carries. Nobody gets these pictures so late: all begin anew with a key
+// TestUplinkOutage begins with what got lost, to find out what its line carries. Nobody gets these pictures so late: all begin anew with a key
 // frame, and the receivers miss nothing.
-func TestASenderAfterAnOutage(t *testing.T) {
+func TestUplinkOutage(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 0)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	for range 10 {
 		r.wait(33 * time.Millisecond)
-		a.film(false, 0)
+		a.sendFrames(false, 0)
 	}
-	before := b.wire.take(t)
-	a.wire.plis(t)
+	before := b.egress.takeRTP(t)
+	a.egress.takePLIs(t)
 	lost := slices.Concat(a.frame(0, false), a.frame(0, false), a.frame(0, false), a.frame(0, false))
 	r.wait(2 * time.Second)
 	for i, p := range lost[:4] {
-		a.send(retransmission(p, 0, uint16(i)))
+		a.send(wrapRTX(p, 0, uint16(i)))
 	}
 	r.wait(20 * time.Millisecond)
-	if asked := a.wire.plis(t); !slices.Contains(asked, cameraSSRC(0)) {
+	if asked := a.egress.takePLIs(t); !slices.Contains(asked, cameraSSRC(0)) {
 		t.Error("no key frame is asked for")
 	}
-	a.film(false, 0)
-	if n := len(b.wire.take(t)); n != 0 {
+	a.sendFrames(false, 0)
+	if n := len(b.egress.takeRTP(t)); n != 0 {
 		t.Errorf("%d packets of before the outage, or that need them", n)
 	}
-	a.film(true, 0)
-	a.film(false, 0)
-	after := b.wire.take(t)
+	a.sendFrames(true, 0)
+	a.sendFrames(false, 0)
+	after := b.egress.takeRTP(t)
 	if len(after) != 6 || after[0].SequenceNumber != before[len(before)-1].SequenceNumber+1 {
 		t.Errorf("%d packets, %d after %d", len(after), after[0].SequenceNumber, before[len(before)-1].SequenceNumber)
 	}
 }
 
-// TestTheEndOfAStillPicture that got lost is forwarded when it comes, however late: nothing newer is there.
-func TestTheEndOfAStillPicture(t *testing.T) {
+// TestLateEndOfStaticFrameIsForwarded that got lost is forwarded when it comes, however late: nothing newer is there.
+func TestLateEndOfStaticFrameIsForwarded(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 0)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	r.wait(time.Second)
 	slide := a.frame(0, false)
 	a.send(slide[:2]...)
 	r.wait(time.Second)
-	b.wire.take(t)
-	a.wire.plis(t)
-	a.send(retransmission(slide[2], 0, 1))
+	b.egress.takeRTP(t)
+	a.egress.takePLIs(t)
+	a.send(wrapRTX(slide[2], 0, 1))
 	r.wait(20 * time.Millisecond)
-	if got, asked := b.wire.take(t), a.wire.plis(t); len(got) != 1 || len(asked) != 0 {
+	if got, asked := b.egress.takeRTP(t), a.egress.takePLIs(t); len(got) != 1 || len(asked) != 0 {
 		t.Errorf("%d packets, and key frames asked for of %v", len(got), asked)
 	}
 }
 
 // TestANACKForAnEmptySlot: a receiver asks for a packet of the last speaker but one, and the last speaker has left meanwhile.
-func TestANACKForAnEmptySlot(t *testing.T) {
+func TestNACKForEmptySlot(t *testing.T) {
 	r := newRig(t)
 	c := r.join(3, 1)
 	look := func(lastN int, at byte) {
-		r.do(r.room.SetConstraints(r.now, c.id, Constraints{LastN: lastN, DefaultHeight: 720, OnStage: names(r.people[at].camera())}))
+		r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: lastN, DefaultHeight: 720, OnStage: names(r.clients[at].camera())}))
 	}
-	c.want(1, 720)
+	c.setConstraints(1, 720)
 	a, b := r.join(1, 1), r.join(2, 1)
 	look(1, a.n)
-	a.film(true, 0)
-	lost := c.wire.take(t)[0]
+	a.sendFrames(true, 0)
+	lost := c.egress.takeRTP(t)[0]
 	look(1, b.n)
 	look(0, b.n)
-	r.do(r.room.Leave(r.now, b.id))
-	c.rtcp(&rtcp.TransportLayerNack{MediaSSRC: lost.SSRC, Nacks: []rtcp.NackPair{{PacketID: lost.SequenceNumber}}})
-	if got := c.wire.take(t); len(got) != 1 || got[0].sender != a.n {
+	r.apply(r.room.Leave(r.now, b.id))
+	c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: lost.SSRC, Nacks: []rtcp.NackPair{{PacketID: lost.SequenceNumber}}})
+	if got := c.egress.takeRTP(t); len(got) != 1 || got[0].sender != a.n {
 		t.Errorf("sent again: %v", got)
 	}
 }

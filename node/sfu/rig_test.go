@@ -15,18 +15,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-var begin = time.UnixMilli(1_754_000_000_000)
+var startTime = time.UnixMilli(1_754_000_000_000)
 
-// wire is a fake Egress that keeps what it is sent.
-type wire struct {
+// recordingEgress is a fake Egress that keeps what it is sent.
+type recordingEgress struct {
 	mu   sync.Mutex
 	rtp  [][]byte
 	rtcp [][]byte
 }
 
-func (w *wire) Buffer() []byte { return make([]byte, 0, 1500) }
+func (w *recordingEgress) Buffer() []byte { return make([]byte, 0, 1500) }
 
-func (w *wire) SendRTP(packets ...[]byte) error {
+func (w *recordingEgress) SendRTP(packets ...[]byte) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.rtp = append(w.rtp, packets...)
@@ -34,7 +34,7 @@ func (w *wire) SendRTP(packets ...[]byte) error {
 }
 
 // Repeat sends the packet as often as it is to go, all at once.
-func (w *wire) Repeat(_ time.Time, b []byte, after []time.Duration, keep *[]byte) error {
+func (w *recordingEgress) Repeat(_ time.Time, b []byte, after []time.Duration, keep *[]byte) error {
 	if keep != nil {
 		*keep = append(*keep, b...)
 	}
@@ -44,20 +44,20 @@ func (w *wire) Repeat(_ time.Time, b []byte, after []time.Duration, keep *[]byte
 	return w.SendRTP(b)
 }
 
-func (w *wire) Resend(b []byte) error { return w.SendRTP(slices.Clone(b)) }
+func (w *recordingEgress) Resend(b []byte) error { return w.SendRTP(slices.Clone(b)) }
 
-func (w *wire) SendRTCP(b []byte) error {
+func (w *recordingEgress) SendRTCP(b []byte) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.rtcp = append(w.rtcp, slices.Clone(b))
 	return nil
 }
 
-// media is what one SSRC brought.
-type media struct {
+// receivedPacket is what one SSRC brought.
+type receivedPacket struct {
 	rtp.Packet
 	codec     Codec
-	again     bool // a retransmission
+	isRTX     bool // a retransmission
 	vp8       codecs.VP8Packet
 	vp9       codecs.VP9Packet
 	frame     uint16 // frame number of AV1
@@ -67,34 +67,34 @@ type media struct {
 	layer     byte   // third byte: which encoding
 }
 
-// take returns the RTP that was sent since the last call.
-func (w *wire) take(t testing.TB) []media {
+// takeRTP returns the RTP that was sent since the last call.
+func (w *recordingEgress) takeRTP(t testing.TB) []receivedPacket {
 	t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var out []media
+	var out []receivedPacket
 	for _, b := range w.rtp {
-		var m media
+		var m receivedPacket
 		if err := m.Unmarshal(b); err != nil {
 			t.Fatalf("%x: %v", b, err)
 		}
-		m.open(t)
+		m.parsePayload(t)
 		out = append(out, m)
 	}
 	w.rtp = nil
 	return out
 }
 
-// open reads the payload.
-func (m *media) open(t testing.TB) {
+// parsePayload reads the payload.
+func (m *receivedPacket) parsePayload(t testing.TB) {
 	t.Helper()
 	m.body = m.Payload
 	for _, f := range offered {
 		if m.PayloadType == f.PayloadType || m.PayloadType == f.RTX {
-			m.codec, m.again = f.Codec, m.PayloadType == f.RTX
+			m.codec, m.isRTX = f.Codec, m.PayloadType == f.RTX
 		}
 	}
-	if m.again && len(m.body) > 0 {
+	if m.isRTX && len(m.body) > 0 {
 		m.body = m.body[2:]
 	}
 	if len(m.body) == 0 {
@@ -119,8 +119,8 @@ func (m *media) open(t testing.TB) {
 	}
 }
 
-// control returns the RTCP that was sent since the last call.
-func (w *wire) control(t testing.TB) []rtcp.Packet {
+// takeRTCP returns the RTCP that was sent since the last call.
+func (w *recordingEgress) takeRTCP(t testing.TB) []rtcp.Packet {
 	t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -136,11 +136,11 @@ func (w *wire) control(t testing.TB) []rtcp.Packet {
 	return out
 }
 
-// plis returns the SSRCs that key frames were asked of since the last call.
-func (w *wire) plis(t testing.TB) []uint32 {
+// takePLIs returns the SSRCs that key frames were asked of since the last call.
+func (w *recordingEgress) takePLIs(t testing.TB) []uint32 {
 	t.Helper()
 	var out []uint32
-	for _, p := range w.control(t) {
+	for _, p := range w.takeRTCP(t) {
 		if p, ok := p.(*rtcp.PictureLossIndication); ok {
 			out = append(out, p.MediaSSRC)
 		}
@@ -150,37 +150,37 @@ func (w *wire) plis(t testing.TB) []uint32 {
 
 // rig is a room whose time the test moves.
 type rig struct {
-	t      testing.TB
-	now    time.Time
-	room   *Room
-	people map[byte]*person
-	fx     []Effect
+	t       testing.TB
+	now     time.Time
+	room    *Room
+	clients map[byte]*client
+	fx      []Effect
 
 	upstream *chain       // nil unless the senders are at another node
 	observe  func(Effect) // set in a chain
 }
 
-// person is a participant with a camera of three encodings and a microphone.
-type person struct {
+// client is a participant with a camera of three encodings and a microphone.
+type client struct {
 	*Participant
-	r    *rig
-	n    byte
-	id   room.EndpointID
-	wire *wire
-	seq  [4]uint16 // by encoding; 3 is audio
-	ts   [4]uint32
-	pic  [4]uint16
-	num  [4]uint16 // frame numbers
-	tcc  uint16
-	tid  byte // temporal layer of VP8
-	flat bool // there are no others
+	r                *rig
+	n                byte
+	id               room.EndpointID
+	egress           *recordingEgress
+	seq              [4]uint16 // by encoding; 3 is audio
+	ts               [4]uint32
+	pictureID        [4]uint16
+	frameNum         [4]uint16 // frame numbers
+	tcc              uint16
+	tid              byte // temporal layer of VP8
+	noTemporalLayers bool // there are no others
 
 	codec Codec  // 0: VP8
 	tail  []byte // what the payloads of other codecs than VP8 end with
 }
 
 // RTP takes a packet in that no other of its frame comes after in time.
-func (p *person) RTP(b []byte, arrived time.Time) bool {
+func (p *client) RTP(b []byte, arrived time.Time) bool {
 	more := p.Participant.RTP(b, arrived)
 	p.Participant.Flush()
 	return more
@@ -188,8 +188,8 @@ func (p *person) RTP(b []byte, arrived time.Time) bool {
 
 func endpoint(n byte) room.EndpointID { return room.EndpointID(fmt.Sprintf("%08x", n)) }
 
-func (p *person) camera() room.SourceName { return room.SourceName(p.id + "-v0") }
-func (p *person) mic() room.SourceName    { return room.SourceName(p.id + "-a0") }
+func (p *client) camera() room.SourceName { return room.SourceName(p.id + "-v0") }
+func (p *client) mic() room.SourceName    { return room.SourceName(p.id + "-a0") }
 
 // Everybody sends the same SSRCs: they are scoped to their sender.
 func cameraSSRC(layer int) uint32 { return uint32(1000 + layer) }
@@ -197,7 +197,7 @@ func cameraRTX(layer int) uint32  { return uint32(2000 + layer) }
 
 const micSSRC = 3000
 
-func (p *person) source(encodings int) []room.Source {
+func (p *client) sources(encodings int) []room.Source {
 	v := room.Source{Name: p.camera(), VideoType: room.Camera}
 	for i := range encodings {
 		v.Encodings = append(v.Encodings, room.Encoding{SSRC: cameraSSRC(i), RTX: cameraRTX(i)})
@@ -207,14 +207,14 @@ func (p *person) source(encodings int) []room.Source {
 
 func newRig(t testing.TB) *rig {
 	n := uint32(100_000)
-	return &rig{t: t, now: begin, people: map[byte]*person{}, room: NewRoom(Config{Rand: func() uint32 {
+	return &rig{t: t, now: startTime, clients: map[byte]*client{}, room: NewRoom(Config{Rand: func() uint32 {
 		n += 7919
 		return n
 	}})}
 }
 
-// do keeps the effects and lets media through.
-func (r *rig) do(fx []Effect) {
+// apply keeps the effects and lets media through.
+func (r *rig) apply(fx []Effect) {
 	r.fx = append(r.fx, fx...)
 	if r.observe != nil {
 		for _, e := range fx {
@@ -231,8 +231,8 @@ func (r *rig) effects() []Effect {
 	return fx
 }
 
-// of returns the effects of a type among fx.
-func of[E Effect](fx []Effect) []E {
+// effectsOf returns the effects of a type among fx.
+func effectsOf[E Effect](fx []Effect) []E {
 	var out []E
 	for _, e := range fx {
 		if e, ok := e.(E); ok {
@@ -242,27 +242,27 @@ func of[E Effect](fx []Effect) []E {
 	return out
 }
 
-func (r *rig) known(n byte) *person {
-	p := &person{r: r, n: n, id: endpoint(n), wire: &wire{}}
+func (r *rig) newClient(n byte) *client {
+	p := &client{r: r, n: n, id: endpoint(n), egress: &recordingEgress{}}
 	for i := range p.seq {
-		p.seq[i], p.ts[i], p.pic[i] = uint16(n)*1000+uint16(i)*100, uint32(n)*100000, uint16(n)*50
+		p.seq[i], p.ts[i], p.pictureID[i] = uint16(n)*1000+uint16(i)*100, uint32(n)*100000, uint16(n)*50
 	}
-	r.people[n] = p
+	r.clients[n] = p
 	return p
 }
 
 // join brings person n, connected, with a camera of the given number of encodings, who wants everything at 720p.
-func (r *rig) join(n byte, encodings int) *person {
-	p := r.known(n)
-	p.Participant = r.room.Join(r.now, p.id, p.wire)
+func (r *rig) join(n byte, encodings int) *client {
+	p := r.newClient(n)
+	p.Participant = r.room.Join(r.now, p.id, p.egress)
 	p.Connected(r.now)
-	r.do(r.room.SetSources(r.now, p.id, p.source(encodings)))
-	p.want(-1, 720)
+	r.apply(r.room.SetSources(r.now, p.id, p.sources(encodings)))
+	p.setConstraints(-1, 720)
 	return p
 }
 
-func (p *person) want(lastN, height int) {
-	p.r.do(p.r.room.SetConstraints(p.r.now, p.id, Constraints{LastN: lastN, DefaultHeight: height}))
+func (p *client) setConstraints(lastN, height int) {
+	p.r.apply(p.r.room.SetConstraints(p.r.now, p.id, Constraints{LastN: lastN, DefaultHeight: height}))
 }
 
 // wait moves time and ticks everything every 20 ms.
@@ -271,16 +271,16 @@ func (r *rig) wait(d time.Duration) {
 		step := min(20*time.Millisecond, end.Sub(r.now))
 		r.now = r.now.Add(step)
 		r.upstream.advance(r.now)
-		for _, n := range r.order() {
-			r.people[n].Participant.Tick(r.now)
+		for _, n := range r.clientNumbers() {
+			r.clients[n].Participant.Tick(r.now)
 		}
-		r.do(r.room.Tick(r.now))
+		r.apply(r.room.Tick(r.now))
 	}
 }
 
-func (r *rig) order() []byte {
+func (r *rig) clientNumbers() []byte {
 	var ns []byte
-	for n := range r.people {
+	for n := range r.clients {
 		ns = append(ns, n)
 	}
 	slices.Sort(ns)
@@ -291,7 +291,7 @@ func (r *rig) order() []byte {
 const headerSize = 12 + 4 + 8
 
 // packet builds the next packet of an encoding without sending it.
-func (p *person) packet(layer int, start, key, end bool) []byte {
+func (p *client) packet(layer int, start, key, end bool) []byte {
 	header := rtp.Header{Version: 2, PayloadType: 100, SSRC: cameraSSRC(layer), SequenceNumber: p.seq[layer], Timestamp: p.ts[layer], Marker: end}
 	frame := []byte{1, p.n, byte(layer), 0x9d, 1, 0x2a, 0, 0, 0, 0, 7, 7, 7}
 	if key {
@@ -303,13 +303,13 @@ func (p *person) packet(layer int, start, key, end bool) []byte {
 	if start {
 		first |= 0x10
 	}
-	pic := p.pic[layer] & 0x7fff
+	pic := p.pictureID[layer] & 0x7fff
 	body := append([]byte{first, 0xe0, byte(pic>>8) | 0x80, byte(pic), byte(pic), p.tid << 6}, frame...)
 	p.seq[layer]++
 	return p.marshal(header, body)
 }
 
-func (p *person) marshal(h rtp.Header, body []byte) []byte {
+func (p *client) marshal(h rtp.Header, body []byte) []byte {
 	p.tcc++
 	set := func(id uint8, b []byte) {
 		if err := h.SetExtension(id, b); err != nil {
@@ -326,34 +326,34 @@ func (p *person) marshal(h rtp.Header, body []byte) []byte {
 }
 
 // frame builds a frame of three packets, each a spatial layer of its own when the codec has some.
-func (p *person) frame(layer int, key bool) [][]byte {
+func (p *client) frame(layer int, key bool) [][]byte {
 	p.ts[layer] += 3000
-	p.pic[layer]++
+	p.pictureID[layer]++
 	if p.codec > VP8 {
-		return [][]byte{p.part(layer, 0, key), p.part(layer, 1, key), p.part(layer, 2, key)}
+		return [][]byte{p.codecPacket(layer, 0, key), p.codecPacket(layer, 1, key), p.codecPacket(layer, 2, key)}
 	}
 	return [][]byte{p.packet(layer, true, key, false), p.packet(layer, false, key, false), p.packet(layer, false, key, true)}
 }
 
 // send delivers packets as p's.
-func (p *person) send(packets ...[]byte) {
+func (p *client) send(packets ...[]byte) {
 	for _, b := range packets {
 		p.RTP(slices.Clone(b), p.r.now)
 	}
 }
 
-// film sends one frame of each encoding named, all key frames or none.
-func (p *person) film(key bool, layers ...int) {
+// sendFrames sends one frame of each encoding named, all key frames or none.
+func (p *client) sendFrames(key bool, layers ...int) {
 	for _, l := range layers {
 		p.send(p.frame(l, key)...)
 	}
 }
 
-// speak sends one packet of audio with the level given, 0 to 127.
-func (p *person) speak(level uint8) { p.send(p.sound(level)) }
+// sendAudio sends one packet of audio with the level given, 0 to 127.
+func (p *client) sendAudio(level uint8) { p.send(p.audioPacket(level)) }
 
-// sound builds the next packet of audio.
-func (p *person) sound(level uint8) []byte {
+// audioPacket builds the next packet of audio.
+func (p *client) audioPacket(level uint8) []byte {
 	p.ts[3] += 960
 	h := rtp.Header{Version: 2, PayloadType: 111, SSRC: micSSRC, SequenceNumber: p.seq[3], Timestamp: p.ts[3]}
 	p.seq[3]++
@@ -363,8 +363,8 @@ func (p *person) sound(level uint8) []byte {
 	return p.marshal(h, []byte{0, p.n, 9, 1, 2, 3})
 }
 
-// rtcp delivers RTCP as p's.
-func (p *person) rtcp(ps ...rtcp.Packet) {
+// sendRTCP delivers RTCP as p's.
+func (p *client) sendRTCP(ps ...rtcp.Packet) {
 	b, err := rtcp.Marshal(ps)
 	if err != nil {
 		p.r.t.Fatal(err)
@@ -373,14 +373,14 @@ func (p *person) rtcp(ps ...rtcp.Packet) {
 }
 
 // ssrc returns the SSRC that p receives a source with, by the last map.
-func (p *person) ssrc(name room.SourceName) (ssrc, rtx uint32) {
+func (p *client) ssrc(name room.SourceName) (ssrc, rtx uint32) {
 	if s := p.slot(name); s != nil {
 		return s.ssrc, s.rtx
 	}
 	return 0, 0
 }
 
-// on returns the packets with an SSRC.
-func on(ms []media, ssrc uint32) []media {
-	return slices.DeleteFunc(slices.Clone(ms), func(m media) bool { return m.SSRC != ssrc })
+// withSSRC returns the packets with an SSRC.
+func withSSRC(ms []receivedPacket, ssrc uint32) []receivedPacket {
+	return slices.DeleteFunc(slices.Clone(ms), func(m receivedPacket) bool { return m.SSRC != ssrc })
 }

@@ -50,8 +50,8 @@ func keySVC() []byte {
 	return w.b
 }
 
-// scene is one picture of a scalable AV1 stream: two packets for each of the layers named.
-func (p *person) scene(key bool, layers ...int) [][]byte {
+// svcFrame is one picture of a scalable AV1 stream: two packets for each of the layers named.
+func (p *client) svcFrame(key bool, layers ...int) [][]byte {
 	p.ts[0] += 3000
 	var out [][]byte
 	for k, l := range layers {
@@ -63,7 +63,7 @@ func (p *person) scene(key bool, layers ...int) [][]byte {
 			if key {
 				template--
 			}
-			d := []byte{[]byte{0x80, 0x40}[i] | template, byte(p.num[0] >> 8), byte(p.num[0])}
+			d := []byte{[]byte{0x80, 0x40}[i] | template, byte(p.frameNum[0] >> 8), byte(p.frameNum[0])}
 			first := byte(0x10)
 			if key && l == 0 && i == 0 {
 				d, first = append(d, keySVC()...), 0x18
@@ -77,16 +77,16 @@ func (p *person) scene(key bool, layers ...int) [][]byte {
 			}
 			out = append(out, p.marshal(h, []byte{first, p.n, meta, byte(i)}))
 		}
-		p.num[0]++
+		p.frameNum[0]++
 	}
 	return out
 }
 
-// decode checks what a receiver gets: pictures that it can decode, each with its marker, in numbers without holes. It returns the layer of
+// checkDecodable checks what a receiver gets: pictures that it can decode, each with its marker, in numbers without holes. It returns the layer of
 // the last one.
-func decode(t judge, got []media, holes bool) int {
+func checkDecodable(t fataler, got []receivedPacket, holes bool) int {
 	t.Helper()
-	slices.SortStableFunc(got, func(x, y media) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
+	slices.SortStableFunc(got, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
 	at, next := none, 0
 	for i, m := range got {
 		layer, key, part := int(m.layer&0x7f), m.layer&0x80 != 0, int(m.body[3])
@@ -116,45 +116,45 @@ func decode(t judge, got []media, holes bool) int {
 	return at
 }
 
-// screen plays scenes for d, one every 40 ms, with key frames where they are asked for.
-func (p *person) screen(d time.Duration, layers ...int) {
+// streamSVC plays scenes for d, one every 40 ms, with key frames where they are asked for.
+func (p *client) streamSVC(d time.Duration, layers ...int) {
 	for end := p.r.now.Add(d); p.r.now.Before(end); {
-		p.send(p.scene(len(p.wire.plis(p.r.t)) > 0, layers...)...)
+		p.send(p.svcFrame(len(p.egress.takePLIs(p.r.t)) > 0, layers...)...)
 		p.r.wait(40 * time.Millisecond)
 	}
 }
 
 // testLayersOfAScalableStream: each receiver gets the spatial layer of the size that it looks at, and of others only what that is made of.
-func testLayersOfAScalableStream(t *testing.T, where placement) {
+func testSVCLayerSelection(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b, c := r.sender(1, 1), r.join(2, 1), r.join(3, 1)
+	a, b, c := r.joinSender(1, 1), r.join(2, 1), r.join(3, 1)
 	for _, step := range []struct{ b, c, wantB, wantC int }{{720, 720, 2, 2}, {180, 720, 0, 2}, {360, 180, 1, 0}, {90, -1, 0, 2}} {
-		b.want(-1, step.b)
-		c.want(-1, step.c)
-		a.screen(time.Second, 0, 1, 2)
-		b.wire.take(t)
-		c.wire.take(t)
-		a.send(a.scene(true, 0, 1, 2)...)
-		a.screen(time.Second, 0, 1, 2)
-		for who, want := range map[*person]int{b: step.wantB, c: step.wantC} {
-			got := who.wire.take(t)
-			if at := decode(t, got, false); at != want || len(got) != 2*(want+1)+50 {
+		b.setConstraints(-1, step.b)
+		c.setConstraints(-1, step.c)
+		a.streamSVC(time.Second, 0, 1, 2)
+		b.egress.takeRTP(t)
+		c.egress.takeRTP(t)
+		a.send(a.svcFrame(true, 0, 1, 2)...)
+		a.streamSVC(time.Second, 0, 1, 2)
+		for who, want := range map[*client]int{b: step.wantB, c: step.wantC} {
+			got := who.egress.takeRTP(t)
+			if at := checkDecodable(t, got, false); at != want || len(got) != 2*(want+1)+50 {
 				t.Errorf("layer %d in %d packets for %d and %d, want %d", at, len(got), step.b, step.c, want)
 			}
 		}
 	}
 }
 
-// screen plays scenes as a person's does, over the mesh.
-func (m *mesh) screen(a *person, d time.Duration, layers ...int) {
+// streamSVC plays scenes as a person's does, over the mesh.
+func (m *mesh) streamSVC(a *client, d time.Duration, layers ...int) {
 	for end := m.now.Add(d); m.now.Before(end); {
-		a.send(a.scene(len(a.wire.plis(m.t)) > 0, layers...)...)
+		a.send(a.svcFrame(len(a.egress.takePLIs(m.t)) > 0, layers...)...)
 		m.wait(40 * time.Millisecond)
 	}
 }
 
 // layers returns how many packets of each spatial layer went over the cable since the last call, key frames left out.
-func (c *cable) layers() (n [3]int) {
+func (c *simLink) layers() (n [3]int) {
 	for _, b := range c.packets {
 		if p := unmarshal(c.m.t, b); p.PayloadType == payloadType(AV1) && p.Payload[2]&0x80 == 0 {
 			n[p.Payload[2]]++
@@ -165,21 +165,21 @@ func (c *cable) layers() (n [3]int) {
 }
 
 // TestALinkCarriesTheLayersThatAreNeeded, over one hop and over two, also when it loses packets.
-func TestALinkCarriesTheLayersThatAreNeeded(t *testing.T) {
-	m, a, first, second, b := three(t, 1, false)
-	c := m.sites[2].join(11, 1)
-	first.keeps, second.keeps = true, true
+func TestLinkCarriesOnlyNeededSpatialLayers(t *testing.T) {
+	m, a, first, second, b := threeNodes(t, 1, false)
+	c := m.nodes[2].join(11, 1)
+	first.recording, second.recording = true, true
 	for _, step := range []struct{ b, c, wantB, wantC int }{{180, 180, 0, 0}, {720, 180, 2, 0}, {180, 360, 0, 1}, {720, 0, 2, none}} {
-		b.want(-1, step.b)
-		c.want(-1, step.c)
-		m.screen(a, 5*time.Second, 0, 1, 2)
+		b.setConstraints(-1, step.b)
+		c.setConstraints(-1, step.c)
+		m.streamSVC(a, 5*time.Second, 0, 1, 2)
 		first.layers()
 		second.layers()
 		for _, loss := range []float64{0, 0.02} {
 			first.loss, second.loss = loss, loss
-			b.wire.take(t)
-			c.wire.take(t)
-			m.screen(a, 2*time.Second, 0, 1, 2)
+			b.egress.takeRTP(t)
+			c.egress.takeRTP(t)
+			m.streamSVC(a, 2*time.Second, 0, 1, 2)
 			first.loss, second.loss = 0, 0
 			m.wait(time.Second)
 			var crossed [2][3]int
@@ -191,13 +191,13 @@ func TestALinkCarriesTheLayersThatAreNeeded(t *testing.T) {
 					}
 				}
 			}
-			for who, want := range map[*person]int{b: step.wantB, c: step.wantC} {
+			for who, want := range map[*client]int{b: step.wantB, c: step.wantC} {
 				ssrc, _ := who.ssrc(a.camera())
-				got := on(who.wire.take(t), ssrc)
+				got := withSSRC(who.egress.takeRTP(t), ssrc)
 				if want == none {
 					continue
 				}
-				got = seen(t, got, ssrc, int(5000*loss)) // a client asks for numbers that were kept, and gets empty packets
+				got = checkReceived(t, got, ssrc, int(5000*loss)) // a client asks for numbers that were kept, and gets empty packets
 				if last := got[len(got)-1]; int(last.layer&0x7f) != want || len(got) < 95 {
 					t.Errorf("%+v, loss %v: layer %d in %d packets, want %d", step, loss, last.layer, len(got), want)
 				}
@@ -207,15 +207,15 @@ func TestALinkCarriesTheLayersThatAreNeeded(t *testing.T) {
 }
 
 // testALayerThatEnds: the sender has no room for the highest layer any more, and then it has.
-func testALayerThatEnds(t *testing.T, where placement) {
+func testSpatialLayerStops(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b := r.sender(1, 1), r.join(2, 1)
+	a, b := r.joinSender(1, 1), r.join(2, 1)
 	for _, layers := range [][]int{{0, 1, 2}, {0, 1}, {0}, {0, 1, 2}} {
-		a.screen(2*time.Second, layers...)
-		b.wire.take(t)
-		a.send(a.scene(true, layers...)...)
-		a.screen(time.Second, layers...)
-		if at, want := decode(t, b.wire.take(t), false), layers[len(layers)-1]; at != want {
+		a.streamSVC(2*time.Second, layers...)
+		b.egress.takeRTP(t)
+		a.send(a.svcFrame(true, layers...)...)
+		a.streamSVC(time.Second, layers...)
+		if at, want := checkDecodable(t, b.egress.takeRTP(t), false), layers[len(layers)-1]; at != want {
 			t.Errorf("layer %d of %v", at, layers)
 		}
 	}
@@ -223,34 +223,34 @@ func testALayerThatEnds(t *testing.T, where placement) {
 
 // TestLayersOfVP9: each receiver gets the layer of its size and all below it. That the highest ends, as when a sender has little room, is no
 // reason to ask for key frames.
-func TestLayersOfVP9(t *testing.T) {
+func TestVP9SpatialLayers(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
 	a.codec = VP9
-	c.want(-1, 180)
-	picture := func(layers int) {
-		packets := a.frame(0, len(a.wire.plis(t)) > 0)
+	c.setConstraints(-1, 180)
+	sendFrame := func(layers int) {
+		packets := a.frame(0, len(a.egress.takePLIs(t)) > 0)
 		a.seq[0] -= uint16(3 - layers)
 		a.send(packets[:layers]...)
 		r.wait(40 * time.Millisecond)
 	}
-	picture(3)
-	a.film(true, 0)
+	sendFrame(3)
+	a.sendFrames(true, 0)
 	for _, layers := range []int{3, 2, 3} {
-		a.film(true, 0)
-		b.wire.take(t)
-		c.wire.take(t)
-		a.wire.plis(t)
+		a.sendFrames(true, 0)
+		b.egress.takeRTP(t)
+		c.egress.takeRTP(t)
+		a.egress.takePLIs(t)
 		for range 50 {
-			picture(layers)
-			if n := len(a.wire.plis(t)); n != 0 {
+			sendFrame(layers)
+			if n := len(a.egress.takePLIs(t)); n != 0 {
 				t.Fatalf("%d key frames asked for with %d layers", n, layers)
 			}
 		}
-		for who, want := range map[*person]int{b: layers, c: 1} {
-			got := who.wire.take(t)
+		for who, want := range map[*client]int{b: layers, c: 1} {
+			got := who.egress.takeRTP(t)
 			ssrc, _ := who.ssrc(a.camera())
-			if got = seen(t, got, ssrc, 0); len(got) != 50*want {
+			if got = checkReceived(t, got, ssrc, 0); len(got) != 50*want {
 				t.Errorf("%d packets of %d layers, want %d", len(got), layers, 50*want)
 			}
 			for _, m := range got {
@@ -262,9 +262,9 @@ func TestLayersOfVP9(t *testing.T) {
 	}
 }
 
-// TestScalableOverEverything changes what is wanted, loses and reorders packets: what arrives can be decoded but for what was lost, and who
+// TestSVCStreamIsRepairable changes what is wanted, loses and reorders packets: what arrives can be decoded but for what was lost, and who
 // asks for a number that stands for nothing gets an empty packet.
-func TestScalableOverEverything(t *testing.T) {
+func TestSVCStreamIsRepairable(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
 		a, b := r.join(1, 1), r.join(2, 1)
@@ -273,7 +273,7 @@ func TestScalableOverEverything(t *testing.T) {
 		have := map[uint16]string{}
 		last, any := uint16(0), false
 		take := func() {
-			for _, m := range b.wire.take(t) {
+			for _, m := range b.egress.takeRTP(t) {
 				seq, body := m.SequenceNumber, m.body
 				if m.SSRC == rtx {
 					seq = uint16(m.Payload[0])<<8 | uint16(m.Payload[1])
@@ -291,9 +291,9 @@ func TestScalableOverEverything(t *testing.T) {
 		}
 		for range rapid.IntRange(5, 40).Draw(rt, "pictures") {
 			if rapid.IntRange(0, 5).Draw(rt, "want") == 0 {
-				b.want(-1, rapid.SampledFrom([]int{180, 360, 720}).Draw(rt, "height"))
+				b.setConstraints(-1, rapid.SampledFrom([]int{180, 360, 720}).Draw(rt, "height"))
 			}
-			for _, packet := range a.scene(len(a.wire.plis(t)) > 0 || rapid.IntRange(0, 9).Draw(rt, "key") == 0, 0, 1, 2) {
+			for _, packet := range a.svcFrame(len(a.egress.takePLIs(t)) > 0 || rapid.IntRange(0, 9).Draw(rt, "key") == 0, 0, 1, 2) {
 				if rapid.IntRange(0, 9).Draw(rt, "fate") == 0 {
 					held = append(held, packet) // it comes by retransmission
 				} else {
@@ -318,7 +318,7 @@ func TestScalableOverEverything(t *testing.T) {
 			if len(lost) == 0 {
 				return
 			}
-			b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(lost)})
+			b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(lost)})
 			r.wait(300 * time.Millisecond)
 			take()
 		}
@@ -347,10 +347,10 @@ func temporalVP8() []byte {
 	return w.b
 }
 
-// plainVP8 is a picture of one packet as Chromium sends it beside a dependency descriptor: VP8's own says nothing of its layer.
-func (p *person) plainVP8(n int) []byte {
+// vp8WithDependencyDescriptor is a picture of one packet as Chromium sends it beside a dependency descriptor: VP8's own says nothing of its layer.
+func (p *client) vp8WithDependencyDescriptor(n int) []byte {
 	p.ts[0] += 3000
-	tid, first := temporal[n%4], byte(1)
+	tid, first := temporalPattern[n%4], byte(1)
 	d := []byte{0xc0 | tid, byte(n >> 8), byte(n)}
 	if n == 0 {
 		d, first = append(d, temporalVP8()...), 0
@@ -364,18 +364,18 @@ func (p *person) plainVP8(n int) []byte {
 }
 
 // TestLayersOfVP8InItsDependencyDescriptor: a receiver gets as many pictures a second as it wants, at another node too.
-func TestLayersOfVP8InItsDependencyDescriptor(t *testing.T) {
-	m, a, _, bs := two(t, 1, 2)
+func TestVP8TemporalLayersFromDependencyDescriptor(t *testing.T) {
+	m, a, _, bs := twoNodes(t, 1, 2)
 	all, few := bs[0], bs[1]
 	few.slot(a.camera()).maxFrameRate.Store(8)
 	for n := range 100 {
-		a.send(a.plainVP8(n))
+		a.send(a.vp8WithDependencyDescriptor(n))
 		m.wait(33 * time.Millisecond)
 	}
 	m.wait(100 * time.Millisecond)
-	for p, want := range map[*person]int{all: 100, few: 25} {
+	for p, want := range map[*client]int{all: 100, few: 25} {
 		ssrc, _ := p.ssrc(a.camera())
-		got := on(p.wire.take(t), ssrc)
+		got := withSSRC(p.egress.takeRTP(t), ssrc)
 		if len(got) != want {
 			t.Errorf("%d pictures, want %d", len(got), want)
 		}

@@ -10,110 +10,110 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// share makes the sender's video source a screen at every node.
-func (r *rig) share(p *person) {
+// shareScreen makes the sender's video source a screen at every node.
+func (r *rig) shareScreen(p *client) {
 	nodes := []*rig{r}
 	if r.upstream != nil {
 		nodes = nil
-		for _, s := range r.upstream.sites {
+		for _, s := range r.upstream.nodes {
 			nodes = append(nodes, s.rig)
 		}
 	}
 	for _, at := range nodes {
-		at.do(at.room.SetVideoType(r.now, p.camera(), room.Desktop, false))
+		at.apply(at.room.SetVideoType(r.now, p.camera(), room.Desktop, false))
 	}
 }
 
-// holdStill lets time pass while the sender sends nothing but a keyframe for each PLI of one encoding. It returns the number of all PLIs.
-func (r *rig) holdStill(d time.Duration, p *person, encoding int) (requests int) {
+// holdStatic lets time pass while the sender sends nothing but a keyframe for each PLI of one encoding. It returns the number of all PLIs.
+func (r *rig) holdStatic(d time.Duration, p *client, encoding int) (requests int) {
 	for range d / (20 * time.Millisecond) {
 		r.wait(20 * time.Millisecond)
-		asked := p.wire.plis(r.t)
+		asked := p.egress.takePLIs(r.t)
 		if requests += len(asked); slices.Contains(asked, cameraSSRC(encoding)) {
-			p.film(true, encoding)
+			p.sendFrames(true, encoding)
 		}
 	}
 	return requests
 }
 
 // stillScreen: a screen that sends nothing while it does not change is asked for a keyframe while a viewer waits, and only then.
-func stillScreen(t *testing.T, where placement) {
+func testStaticScreen(t *testing.T, where placement) {
 	for _, c := range []struct{ encodings, sent int }{{1, 0}, {3, 2}, {3, 0}} {
 		r := where.rig(t)
-		a := r.sender(1, c.encodings)
-		r.share(a)
+		a := r.joinSender(1, c.encodings)
+		r.shareScreen(a)
 		for i := range 40 {
-			a.film(i == 0, c.sent)
+			a.sendFrames(i == 0, c.sent)
 			r.wait(50 * time.Millisecond)
 		}
-		if n := r.holdStill(5*time.Second, a, c.sent); n != 0 {
+		if n := r.holdStatic(5*time.Second, a, c.sent); n != 0 {
 			t.Errorf("%+v: %d requests without a viewer", c, n)
 		}
-		expectKeyframe := func(who string, viewer *person) {
+		expectKeyframe := func(who string, viewer *client) {
 			t.Helper()
-			r.holdStill(300*time.Millisecond, a, c.sent)
-			if len(viewer.wire.take(t)) == 0 {
+			r.holdStatic(300*time.Millisecond, a, c.sent)
+			if len(viewer.egress.takeRTP(t)) == 0 {
 				t.Errorf("%+v: %s got no keyframe", c, who)
 			}
-			r.holdStill(time.Second, a, c.sent)
-			if n := r.holdStill(5*time.Second, a, c.sent); n != 0 {
+			r.holdStatic(time.Second, a, c.sent)
+			if n := r.holdStatic(5*time.Second, a, c.sent); n != 0 {
 				t.Errorf("%+v: %d requests after %s was served", c, n, who)
 			}
 		}
 		first := r.join(2, 1)
 		expectKeyframe("the first viewer", first)
 		expectKeyframe("the second viewer", r.join(3, 1))
-		first.wire.take(t)
+		first.egress.takeRTP(t)
 		ssrc, _ := first.ssrc(a.camera())
-		first.rtcp(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
+		first.sendRTCP(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 		expectKeyframe("the viewer who sent a PLI", first)
 
 		late := r.join(4, 1)
 		r.wait(300 * time.Millisecond)
-		a.wire.control(t)
-		r.holdStill(time.Second, a, c.sent)
-		if len(late.wire.take(t)) == 0 {
+		a.egress.takeRTCP(t)
+		r.holdStatic(time.Second, a, c.sent)
+		if len(late.egress.takeRTP(t)) == 0 {
 			t.Errorf("%+v: a lost request was not repeated", c)
 		}
 	}
 }
 
 // stillScreenOnAThinDownlink: a screen that costs nothing just now is not suspended.
-func stillScreenOnAThinDownlink(t *testing.T, where placement) {
+func testStaticScreenOnCongestedDownlink(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b, viewer := r.sender(1, 1), r.sender(2, 1), r.join(3, 1)
-	r.share(a)
+	a, b, viewer := r.joinSender(1, 1), r.joinSender(2, 1), r.join(3, 1)
+	r.shareScreen(a)
 	limit := func(lastN, bitrate int) {
-		r.do(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: lastN, DefaultHeight: 720, MaxBitrate: bitrate}))
+		r.apply(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: lastN, DefaultHeight: 720, MaxBitrate: bitrate}))
 	}
 	limit(0, 0)
-	a.film(true, 0)
+	a.sendFrames(true, 0)
 	r.wait(3 * time.Second)
 	for _, bitrate := range []int{1, 2_000_000} { // the camera is suspended and comes back; all requests are lost meanwhile
 		limit(-1, bitrate)
 		for range 40 {
-			b.film(true, 0)
+			b.sendFrames(true, 0)
 			r.wait(50 * time.Millisecond)
 		}
 	}
-	a.wire.control(t)
-	viewer.wire.take(t)
-	r.holdStill(time.Second, a, 0)
-	if ssrc, _ := viewer.ssrc(a.camera()); !slices.ContainsFunc(on(viewer.wire.take(t), ssrc), func(m media) bool { return m.sender == a.n }) {
+	a.egress.takeRTCP(t)
+	viewer.egress.takeRTP(t)
+	r.holdStatic(time.Second, a, 0)
+	if ssrc, _ := viewer.ssrc(a.camera()); !slices.ContainsFunc(withSSRC(viewer.egress.takeRTP(t), ssrc), func(m receivedPacket) bool { return m.sender == a.n }) {
 		t.Error("no keyframe of the screen")
 	}
 }
 
-// TestStillScreenThatNeverSentHere is what a node has that took its sender over after a crash.
-func TestStillScreenThatNeverSentHere(t *testing.T) {
+// TestStaticScreenWithoutPriorPackets is what a node has that took its sender over after a crash.
+func TestStaticScreenWithoutPriorPackets(t *testing.T) {
 	r := newRig(t)
 	a, viewer := r.join(1, 3), r.join(2, 1)
-	r.share(a)
-	if n := r.holdStill(900*time.Millisecond, a, 1); n != 0 {
+	r.shareScreen(a)
+	if n := r.holdStatic(900*time.Millisecond, a, 1); n != 0 {
 		t.Errorf("%d requests to a screen that has just begun", n)
 	}
-	r.holdStill(300*time.Millisecond, a, 1)
-	if len(viewer.wire.take(t)) == 0 {
+	r.holdStatic(300*time.Millisecond, a, 1)
+	if len(viewer.egress.takeRTP(t)) == 0 {
 		t.Error("no keyframe")
 	}
 }

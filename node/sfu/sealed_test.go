@@ -9,9 +9,9 @@ import (
 	"github.com/pion/rtp"
 )
 
-// numbersAt returns the offsets of the bytes of a payload that a forwarder may write to: picture id and TL0PICIDX in the
+// rewrittenOffsets returns the offsets of the bytes of a payload that a forwarder may write to: picture id and TL0PICIDX in the
 // descriptors of VP8 and VP9 as the tests send them.
-func numbersAt(c Codec) map[int]bool {
+func rewrittenOffsets(c Codec) map[int]bool {
 	switch c {
 	case VP8:
 		return map[int]bool{2: true, 3: true, 4: true}
@@ -23,7 +23,7 @@ func numbersAt(c Codec) map[int]bool {
 
 // TestPayloadsStayAsTheyCome: behind the descriptor everything is somebody's secret. Every byte of it comes out as it went
 // in, also in retransmissions, and of the descriptor only the numbers change.
-func TestPayloadsStayAsTheyCome(t *testing.T) {
+func TestPayloadsAreUnchanged(t *testing.T) {
 	for name, codec := range videoCodecs {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -45,16 +45,16 @@ func TestPayloadsStayAsTheyCome(t *testing.T) {
 				in = append(in, packets...)
 				a.send(packets...)
 			}
-			got := b.wire.take(t)
+			got := b.egress.takeRTP(t)
 			ssrc, _ := b.ssrc(a.camera())
 			for _, m := range got[100:] {
-				b.rtcp(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}})
+				b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}})
 			}
-			again := b.wire.take(t)
-			if len(got) != len(in) || len(again) != 50 {
-				t.Fatalf("%d packets and %d again of %d", len(got), len(again), len(in))
+			retransmitted := b.egress.takeRTP(t)
+			if len(got) != len(in) || len(retransmitted) != 50 {
+				t.Fatalf("%d packets and %d again of %d", len(got), len(retransmitted), len(in))
 			}
-			for i, m := range append(got, again...) {
+			for i, m := range append(got, retransmitted...) {
 				body := m.Payload
 				if i >= len(in) {
 					i, body = i-50, body[2:]
@@ -63,10 +63,10 @@ func TestPayloadsStayAsTheyCome(t *testing.T) {
 				if err := was.Unmarshal(in[i]); err != nil {
 					t.Fatal(err)
 				}
-				if !same(was.Payload, body, numbersAt(codec)) {
+				if !equalExcept(was.Payload, body, rewrittenOffsets(codec)) {
 					t.Fatalf("packet %d:\ncame in %x\nwent out %x", i, was.Payload, body)
 				}
-				if codec == AV1 && !same(was.GetExtension(11), m.GetExtension(11), map[int]bool{1: true, 2: true}) {
+				if codec == AV1 && !equalExcept(was.GetExtension(11), m.GetExtension(11), map[int]bool{1: true, 2: true}) {
 					t.Fatalf("packet %d: dependency descriptor %x came in, %x went out", i, was.GetExtension(11), m.GetExtension(11))
 				}
 			}
@@ -74,8 +74,8 @@ func TestPayloadsStayAsTheyCome(t *testing.T) {
 	}
 }
 
-// same reports whether a and b are equal but for the bytes at the offsets given.
-func same(a, b []byte, except map[int]bool) bool {
+// equalExcept reports whether a and b are equal but for the bytes at the offsets given.
+func equalExcept(a, b []byte, except map[int]bool) bool {
 	a, b = bytes.Clone(a), bytes.Clone(b)
 	for i := range except {
 		if i < len(a) && i < len(b) {

@@ -13,15 +13,15 @@ import (
 
 // bottleneck sheds on a cable as a conference and its mesh do.
 type bottleneck struct {
-	*cable
+	*simLink
 	budget    int // 0: no limit
 	allocator shed.Allocator
 	ticked    time.Time
 }
 
 func (c *chain) limit(link int) *bottleneck {
-	for _, cable := range c.cables {
-		c.limits = append(c.limits, &bottleneck{cable: cable})
+	for _, l := range c.links {
+		c.limits = append(c.limits, &bottleneck{simLink: l})
 	}
 	return c.limits[link]
 }
@@ -37,18 +37,18 @@ func (b *bottleneck) tick(now time.Time) {
 		b.allocator.Allocate(now, b.budget)
 		b.allocator.Update(now, b.budget, "room", steps)
 	}
-	b.from.do(b.from.room.Grant(now, b.relay, steps))
+	b.from.apply(b.from.room.Grant(now, b.relay, steps))
 }
 
-func (c *chain) setDominant(p *person) {
-	for _, s := range c.sites {
-		s.do(s.room.SetDominant(c.now, p.id, nil))
+func (c *chain) setDominant(p *client) {
+	for _, s := range c.nodes {
+		s.apply(s.room.SetDominant(c.now, p.id, nil))
 	}
 }
 
-// told returns the last Condition that p was sent.
-func (p *person) told() (last DownlinkStatus) {
-	for _, c := range of[DownlinkStatus](p.r.fx) {
+// lastStatus returns the last Condition that p was sent.
+func (p *client) lastStatus() (last DownlinkStatus) {
+	for _, c := range effectsOf[DownlinkStatus](p.r.fx) {
 		if c.To == p.id {
 			last = c
 		}
@@ -61,10 +61,10 @@ func TestShedSimulcast(t *testing.T) {
 	for link := range threeLinks.links {
 		t.Run(fmt.Sprint("link", link), func(t *testing.T) {
 			r := threeLinks.rig(t)
-			other, speaker, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
+			other, speaker, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
 			r.upstream.setDominant(speaker)
 			b := r.upstream.limit(link)
-			v := newViewer(newThinLine(c, 20e6, 200_000))
+			v := newViewer(newSimDownlink(c, 20e6, 200_000))
 			for _, step := range []struct{ budget, speaker, other, reduced, suspended int }{
 				{0, 2, 2, 0, 0},
 				{2700e3, 2, 1, 1, 0},
@@ -75,20 +75,20 @@ func TestShedSimulcast(t *testing.T) {
 				{6e6, 2, 2, 0, 0},
 			} {
 				b.budget = step.budget
-				r.film(v, 5*time.Second, other, speaker)
-				_, frozen := v.look()
+				r.runWithViewer(v, 5*time.Second, other, speaker)
+				_, frozen := v.takeStats()
 				if falls := step.budget == 2700e3 || step.budget == 1100e3; falls && frozen > 250*time.Millisecond {
 					t.Errorf("%+v: frozen for %v", step, frozen)
 				}
 				b.octets, b.plis = 0, 0
-				r.film(v, 2*time.Second, other, speaker)
+				r.runWithViewer(v, 2*time.Second, other, speaker)
 				got := step
 				got.speaker, got.other = c.layer(speaker), c.layer(other)
-				got.reduced, got.suspended = len(c.told().Reduced), len(c.told().Suspended)
+				got.reduced, got.suspended = len(c.lastStatus().Reduced), len(c.lastStatus().Suspended)
 				if got != step || len(c.forwarded) != 2-step.suspended {
 					t.Errorf("got %+v with %v forwarded, want %+v", got, c.forwarded, step)
 				}
-				if shown, _ := v.look(); shown < 59*(2-step.suspended) || b.nacks+b.plis > 0 || step.budget > 0 && 8*b.octets/2 > step.budget {
+				if shown, _ := v.takeStats(); shown < 59*(2-step.suspended) || b.nacks+b.plis > 0 || step.budget > 0 && 8*b.octets/2 > step.budget {
 					t.Errorf("%+v: %d frames, %d NACKs, %d PLIs, %d bit/s", step, shown, b.nacks, b.plis, 8*b.octets/2)
 				}
 			}
@@ -99,25 +99,25 @@ func TestShedSimulcast(t *testing.T) {
 // TestShedTwiceInARow: the packets that a layer skipped while it was off for a moment are not asked for.
 func TestShedTwiceInARow(t *testing.T) {
 	r := oneLink.rig(t)
-	a, c := r.sender(1, 3), r.join(2, 1)
-	b, v := r.upstream.limit(0), newViewer(newThinLine(c, 20e6, 200_000))
+	a, c := r.joinSender(1, 3), r.join(2, 1)
+	b, v := r.upstream.limit(0), newViewer(newSimDownlink(c, 20e6, 200_000))
 	b.budget = 300e3
-	r.film(v, 4*time.Second, a)
+	r.runWithViewer(v, 4*time.Second, a)
 	b.budget = 1e6
 	for k := 0; k < 100 && b.relay.subscriptions[a.camera()].layerMask().has(0); k++ {
-		r.film(v, 100*time.Millisecond, a)
+		r.runWithViewer(v, 100*time.Millisecond, a)
 	}
-	r.film(v, 200*time.Millisecond, a)
+	r.runWithViewer(v, 200*time.Millisecond, a)
 	restored := c.layer(a)
 	b.budget = 300e3
-	r.film(v, 2*time.Second, a)
+	r.runWithViewer(v, 2*time.Second, a)
 	if restored != 1 || c.layer(a) != 0 || b.nacks > 0 {
 		t.Errorf("layer %d, then %d, with %d NACKs", restored, c.layer(a), b.nacks)
 	}
 }
 
 // layer returns the layer of a camera that p is sent.
-func (p *person) layer(of *person) int {
+func (p *client) layer(of *client) int {
 	s := p.slot(of.camera())
 	if s.suspended() {
 		return none
@@ -129,14 +129,14 @@ func TestShedSVC(t *testing.T) {
 	for _, codec := range []Codec{VP9, AV1} {
 		for _, link := range []int{0, 2} {
 			r := threeLinks.rig(t)
-			a, c := r.sender(1, 1), r.join(3, 1)
+			a, c := r.joinSender(1, 1), r.join(3, 1)
 			a.codec = codec
 			b := r.upstream.limit(link)
-			play := func(frames int) []media { // 100, 300 and 900 kbit/s for the three layers
+			play := func(frames int) []receivedPacket { // 100, 300 and 900 kbit/s for the three layers
 				for range frames {
 					var packets [][]byte
-					if key := len(a.wire.plis(t)) > 0; codec == AV1 {
-						packets = a.scene(key, 0, 1, 2)
+					if key := len(a.egress.takePLIs(t)) > 0; codec == AV1 {
+						packets = a.svcFrame(key, 0, 1, 2)
 					} else {
 						packets = a.frame(0, key)
 					}
@@ -146,7 +146,7 @@ func TestShedSVC(t *testing.T) {
 					}
 					r.wait(40 * time.Millisecond)
 				}
-				return c.wire.take(t)
+				return c.egress.takeRTP(t)
 			}
 			for _, step := range []struct{ budget, layer int }{{0, 2}, {700e3, 1}, {200e3, 0}, {50e3, none}, {250e3, 0}, {4e6, 2}} {
 				b.budget = step.budget
@@ -154,9 +154,9 @@ func TestShedSVC(t *testing.T) {
 				b.octets, b.plis = 0, 0
 				got := play(25)
 				if len(got) > 0 {
-					seen(t, got, got[0].SSRC, 0)
+					checkReceived(t, got, got[0].SSRC, 0)
 				}
-				frames := len(slices.DeleteFunc(got, func(m media) bool { return !m.Marker }))
+				frames := len(slices.DeleteFunc(got, func(m receivedPacket) bool { return !m.Marker }))
 				if c.layer(a) != step.layer || (frames == 25) != (step.layer != none) || b.nacks+b.plis > 0 || step.budget > 0 && 8*b.octets > step.budget {
 					t.Errorf("codec %d, link %d, %+v: layer %d, %d frames, %d NACKs, %d PLIs, %d bit/s", codec, link, step, c.layer(a), frames, b.nacks, b.plis, 8*b.octets)
 				}
@@ -168,20 +168,20 @@ func TestShedSVC(t *testing.T) {
 // TestShedFollowsTheSpeaker: a link with room for two videos carries the screen and the current speaker.
 func TestShedFollowsTheSpeaker(t *testing.T) {
 	r := oneLink.rig(t)
-	first, second, screen, c := r.sender(1, 3), r.sender(2, 3), r.sender(3, 3), r.join(4, 1)
-	for _, s := range r.upstream.sites {
-		s.do(s.room.SetVideoType(r.now, screen.camera(), room.Desktop, false))
+	first, second, screen, c := r.joinSender(1, 3), r.joinSender(2, 3), r.joinSender(3, 3), r.join(4, 1)
+	for _, s := range r.upstream.nodes {
+		s.apply(s.room.SetVideoType(r.now, screen.camera(), room.Desktop, false))
 	}
 	r.upstream.limit(0).budget = 650e3
-	v := newViewer(newThinLine(c, 20e6, 200_000))
-	r.film(v, 4*time.Second, first, second, screen)
-	for _, turn := range [][2]*person{{second, first}, {first, second}} {
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	r.runWithViewer(v, 4*time.Second, first, second, screen)
+	for _, turn := range [][2]*client{{second, first}, {first, second}} {
 		r.upstream.setDominant(turn[0])
-		r.film(v, 500*time.Millisecond, first, second, screen)
-		v.look()
-		r.film(v, time.Second, first, second, screen)
-		if shown, _ := v.look(); shown < 59 || !slices.Equal(c.told().Suspended, names(turn[1].camera())) {
-			t.Errorf("%s speaks: %d frames, %+v", turn[0].id, shown, c.told())
+		r.runWithViewer(v, 500*time.Millisecond, first, second, screen)
+		v.takeStats()
+		r.runWithViewer(v, time.Second, first, second, screen)
+		if shown, _ := v.takeStats(); shown < 59 || !slices.Equal(c.lastStatus().Suspended, names(turn[1].camera())) {
+			t.Errorf("%s speaks: %d frames, %+v", turn[0].id, shown, c.lastStatus())
 		}
 	}
 }
@@ -189,28 +189,28 @@ func TestShedFollowsTheSpeaker(t *testing.T) {
 // TestShedSilence: 40 silent microphones leave the speaker's video alone, and each is heard from its first word, without a gap in the numbers.
 func TestShedSilence(t *testing.T) {
 	r := oneLink.rig(t)
-	speaker, c := r.sender(1, 3), r.join(2, 1)
-	var silent []*person
+	speaker, c := r.joinSender(1, 3), r.join(2, 1)
+	var silent []*client
 	for n := range byte(40) {
-		silent = append(silent, r.sender(3+n, 1))
+		silent = append(silent, r.joinSender(3+n, 1))
 	}
 	r.upstream.setDominant(speaker)
 	b, last := r.upstream.limit(0), silent[39]
 	b.budget = 500e3
-	play := func(packets int, level uint8) []media {
+	play := func(packets int, level uint8) []receivedPacket {
 		for k := range packets {
 			if k%2 == 0 {
-				speaker.record(false)
+				speaker.sendPacedFrames(false)
 			}
 			for _, p := range silent[:39] {
-				p.speak(0)
+				p.sendAudio(0)
 			}
-			last.speak(level)
+			last.sendAudio(level)
 			r.wait(20 * time.Millisecond)
 		}
 		r.wait(40 * time.Millisecond)
 		ssrc, _ := c.ssrc(last.mic())
-		return on(c.wire.take(t), ssrc)
+		return withSSRC(c.egress.takeRTP(t), ssrc)
 	}
 	before := play(150, 0)
 	b.octets = 0
@@ -221,12 +221,12 @@ func TestShedSilence(t *testing.T) {
 	if len(speech) != 50 {
 		t.Fatalf("%d of 50 packets of speech", len(speech))
 	}
-	seen(t, append(before, speech...), speech[0].SSRC, 0)
+	checkReceived(t, append(before, speech...), speech[0].SSRC, 0)
 }
 
 func TestShedNoticesAreSoftState(t *testing.T) {
 	r := oneLink.rig(t)
-	a, c := r.sender(1, 3), r.join(2, 1)
+	a, c := r.joinSender(1, 3), r.join(2, 1)
 	notice := func(sender, at uint32, layers uint8) []byte {
 		return packet.ShedNotice{Sender: sender, Time: at, Layers: layers}.Append(nil)
 	}
@@ -242,39 +242,39 @@ func TestShedNoticesAreSoftState(t *testing.T) {
 		{"another upstream", notice(2, 5, 0), 0, 0},
 		{"not repeated", notice(2, 6, 0xff), noticeTimeout, 0},
 	} {
-		r.upstream.sites[1].remotes[a.n].RTCP(a.camera(), 0, step.notice, r.now)
+		r.upstream.nodes[1].remotes[a.n].RTCP(a.camera(), 0, step.notice, r.now)
 		r.wait(step.wait + 40*time.Millisecond)
-		if len(c.told().Suspended) != step.suspended {
-			t.Errorf("%s: %+v", step.name, c.told())
+		if len(c.lastStatus().Suspended) != step.suspended {
+			t.Errorf("%s: %+v", step.name, c.lastStatus())
 		}
 	}
 }
 
 // TestCarrierRepair: at 250 ms RTT, what the carrier repairs is not sent again by the hop, and what it gives up still is.
 func TestCarrierRepair(t *testing.T) {
-	for _, way := range []struct {
+	for _, tc := range []struct {
 		repairs     bool
 		late, loss  float64
 		frames      int // of three packets, every 20 ms
 		retransmits bool
 	}{{false, 0.02, 0, 5, true}, {true, 0.02, 0, 5, false}, {true, 0, 0.01, 2, true}} {
 		r := oneLink.rig(t)
-		link := r.upstream.cables[0]
+		link := r.upstream.links[0]
 		link.delay = 125 * time.Millisecond
 		link.relay.SetRTT(2 * link.delay)
-		link.relay.SetCarrierRetransmits(way.repairs)
-		a, c := r.sender(1, 3), r.join(2, 1)
-		a.stream(2*time.Second, c.wire, 2)
-		link.late, link.loss, link.plis = way.late, way.loss, 0
+		link.relay.SetCarrierRetransmits(tc.repairs)
+		a, c := r.joinSender(1, 3), r.join(2, 1)
+		a.streamVideo(2*time.Second, c.egress, 2)
+		link.late, link.loss, link.plis = tc.late, tc.loss, 0
 		for range 500 {
-			a.film(false, slices.Repeat([]int{2}, way.frames)...)
+			a.sendFrames(false, slices.Repeat([]int{2}, tc.frames)...)
 			r.wait(20 * time.Millisecond)
 		}
 		link.late, link.loss = 0, 0
-		got := a.stream(time.Second, c.wire, 2)
-		seen(t, got, got[0].SSRC, 0)
-		if n := link.relay.Counters().Retransmitted; (n > 0) != way.retransmits || link.plis > 0 {
-			t.Errorf("%+v: %d retransmissions, %d PLIs", way, n, link.plis)
+		got := a.streamVideo(time.Second, c.egress, 2)
+		checkReceived(t, got, got[0].SSRC, 0)
+		if n := link.relay.Counters().Retransmitted; (n > 0) != tc.retransmits || link.plis > 0 {
+			t.Errorf("%+v: %d retransmissions, %d PLIs", tc, n, link.plis)
 		}
 	}
 }
@@ -282,18 +282,18 @@ func TestCarrierRepair(t *testing.T) {
 // TestShedEndsRepair: what a link lost of a layer before it shed the layer is neither asked for nor sent any more.
 func TestShedEndsRepair(t *testing.T) {
 	r := oneLink.rig(t)
-	a, c := r.sender(1, 3), r.join(2, 1)
-	b, v := r.upstream.limit(0), newViewer(newThinLine(c, 20e6, 200_000))
-	r.film(v, 3*time.Second, a)
+	a, c := r.joinSender(1, 3), r.join(2, 1)
+	b, v := r.upstream.limit(0), newViewer(newSimDownlink(c, 20e6, 200_000))
+	r.runWithViewer(v, 3*time.Second, a)
 	b.cut = true
-	r.film(v, 100*time.Millisecond, a)
+	r.runWithViewer(v, 100*time.Millisecond, a)
 	b.cut, b.budget, b.ticked = false, 50e3, time.Time{}
-	a.record(false)
-	r.film(v, 100*time.Millisecond, a)
+	a.sendPacedFrames(false)
+	r.runWithViewer(v, 100*time.Millisecond, a)
 	early := b.nacks
 	b.nacks, b.plis = 0, 0
 	b.relay.Feedback(a.camera(), 2, packet.AppendNACK(nil, 1, cameraSSRC(2), []uint16{a.seq[2] - 25}), r.now)
-	r.film(v, 2*time.Second, a)
+	r.runWithViewer(v, 2*time.Second, a)
 	if n := b.relay.Counters().Retransmitted; b.nacks+b.plis > 0 || n > 0 {
 		t.Errorf("%d NACKs after the first %d, %d PLIs, %d retransmissions", b.nacks, early, b.plis, n)
 	}
@@ -302,16 +302,16 @@ func TestShedEndsRepair(t *testing.T) {
 // TestLateKeyframeAfterAPause: the packets that overtook the start of a keyframe were discarded, so video resumes with the next one.
 func TestLateKeyframeAfterAPause(t *testing.T) {
 	r := oneLink.rig(t)
-	a, c := r.sender(1, 1), r.join(2, 1)
-	link := r.upstream.cables[0]
-	a.stream(time.Second, c.wire, 0)
+	a, c := r.joinSender(1, 1), r.join(2, 1)
+	link := r.upstream.links[0]
+	a.streamVideo(time.Second, c.egress, 0)
 	link.cut = true
-	a.stream(time.Second, c.wire, 0)
+	a.streamVideo(time.Second, c.egress, 0)
 	keyframe := a.frame(0, true)
 	link.cut, link.late = false, 1
 	a.send(keyframe[0])
 	link.late = 0
 	a.send(keyframe[1:]...)
 	ssrc, _ := c.ssrc(a.camera())
-	seen(t, a.stream(time.Second, c.wire, 0), ssrc, 0)
+	checkReceived(t, a.streamVideo(time.Second, c.egress, 0), ssrc, 0)
 }

@@ -7,12 +7,12 @@ import (
 )
 
 // TestSounds: a receiver gets the audio that it asks for, of a Remote too, and nobody sends what nobody hears.
-func TestSounds(t *testing.T) {
+func TestAudioSubscription(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
 	for i, step := range []struct {
-		sounds AudioSubscription
-		want   []byte
+		subscription AudioSubscription
+		want         []byte
 	}{
 		{AudioSubscription{}, []byte{1, 2}},
 		{AudioSubscription{Exclude: names(a.mic())}, []byte{2}},
@@ -21,19 +21,19 @@ func TestSounds(t *testing.T) {
 		{AudioSubscription{IncludeOnly: true, Include: names(a.mic()), Exclude: names(a.mic())}, nil},
 		{AudioSubscription{}, []byte{1, 2}},
 	} {
-		r.do(r.room.SetAudioSubscription(r.now, c.id, step.sounds))
-		a.speak(1)
-		b.speak(1)
+		r.apply(r.room.SetAudioSubscription(r.now, c.id, step.subscription))
+		a.sendAudio(1)
+		b.sendAudio(1)
 		var got []byte
-		for _, m := range c.wire.take(t) {
+		for _, m := range c.egress.takeRTP(t) {
 			got = append(got, m.sender)
 		}
 		if diff := cmp.Diff(step.want, got); diff != "" {
 			t.Errorf("step %d: %s", i, diff)
 		}
-		if n := len(b.wire.take(t)); n != 1 {
+		if n := len(b.egress.takeRTP(t)); n != 1 {
 			t.Errorf("step %d: somebody else hears %d", i, n)
 		}
-		a.wire.take(t)
+		a.egress.takeRTP(t)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestStampsAge(t *testing.T) {
+func TestInstantAge(t *testing.T) {
 	now := time.Unix(1_000_000, 0)
 	for _, c := range []struct {
 		name string

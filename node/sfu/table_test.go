@@ -11,7 +11,7 @@ import (
 )
 
 // Whoever reads a table sees it as it was published, whatever becomes of the receivers, and the last one holds who is a receiver.
-func TestTableNeverChanges(t *testing.T) {
+func TestPublishedTableIsImmutable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := new(source)
 		s.table.Store(&forwardingTable{})
@@ -55,10 +55,10 @@ func TestTableNeverChanges(t *testing.T) {
 }
 
 // While many join, every source gets one receiver more with each of them.
-func TestTheOthersAreNotWrittenAnew(t *testing.T) {
+func TestAddingTargetsReusesTableMemory(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})
-	anew := func() bool {
+	reallocated := func() bool {
 		before := s.table.Load().targets
 		s.publish()
 		now := s.table.Load().targets
@@ -67,7 +67,7 @@ func TestTheOthersAreNotWrittenAnew(t *testing.T) {
 	times := 0
 	for range 200 {
 		s.addTarget(&slot{down: &downlink{p: new(Participant)}})
-		if anew() {
+		if reallocated() {
 			times++
 		}
 	}
@@ -75,13 +75,13 @@ func TestTheOthersAreNotWrittenAnew(t *testing.T) {
 		t.Errorf("a table of 200 was written anew %d times", times)
 	}
 	s.subscriptions, s.published = append(s.subscriptions, new(subscription)), false
-	if anew() || len(s.table.Load().subscriptions) != 1 {
+	if reallocated() || len(s.table.Load().subscriptions) != 1 {
 		t.Errorf("the receivers were written anew for one of %d relays", len(s.table.Load().subscriptions))
 	}
 }
 
 // What tables share keeps nobody who is no receiver any more.
-func TestATableLetsGoOfWhoIsRemoved(t *testing.T) {
+func TestTableReleasesRemovedTargets(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})
 	var gone []weak.Pointer[slot]

@@ -11,103 +11,103 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// thinLine is the line to one receiver: what is sent to it waits, is lost when too much does, and is reported when it comes.
-type thinLine struct {
-	*person
-	rate, queue int           // bits a second with all headers; bytes
-	delay       time.Duration // that packets take more, each way
-	jitter      time.Duration // and at most beside that; none overtakes another
-	loss        float64       // at random
-	busy        time.Time
-	still       time.Time // until when nothing passes
-	recorder    *twcc.Recorder
-	silent      bool // the receiver sends no transport-wide feedback
-	coming      []comes
-	answers     []comes // on the way back
-	rnd         *rand.Rand
-	got         []media
-	lost        int
-	waited      time.Duration // of sound, the longest
+// simDownlink is the line to one receiver: what is sent to it waits, is lost when too much does, and is reported when it comes.
+type simDownlink struct {
+	*client
+	rate, queue   int           // bits a second with all headers; bytes
+	delay         time.Duration // that packets take more, each way
+	jitter        time.Duration // and at most beside that; none overtakes another
+	loss          float64       // at random
+	busyUntil     time.Time
+	stalledUntil  time.Time // until when nothing passes
+	recorder      *twcc.Recorder
+	noTWCC        bool // the receiver sends no transport-wide feedback
+	inFlight      []timedPacket
+	feedback      []timedPacket // on the way back
+	rnd           *rand.Rand
+	got           []receivedPacket
+	lost          int
+	maxAudioDelay time.Duration // of sound, the longest
 }
 
-type comes struct {
+type timedPacket struct {
 	at time.Time
 	b  []byte
 }
 
-const oneWay = 20 * time.Millisecond
+const oneWayDelay = 20 * time.Millisecond
 
-func newThinLine(p *person, rate, queue int) *thinLine {
-	return &thinLine{person: p, rate: rate, queue: queue, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
+func newSimDownlink(p *client, rate, queue int) *simDownlink {
+	return &simDownlink{client: p, rate: rate, queue: queue, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
 }
 
-// answer sends RTCP from the receiver to the node.
-func (l *thinLine) answer(b []byte, now time.Time) {
-	l.answers = append(l.answers, comes{now.Add(l.delay), b})
+// sendRTCPToNode sends RTCP from the receiver to the node.
+func (l *simDownlink) sendRTCPToNode(b []byte, now time.Time) {
+	l.feedback = append(l.feedback, timedPacket{now.Add(l.delay), b})
 }
 
-// carry moves what was sent to the receiver at now.
-func (l *thinLine) carry(t testing.TB, now time.Time) {
-	l.wire.mu.Lock()
-	sent := l.wire.rtp
-	l.wire.rtp = nil
-	l.wire.mu.Unlock()
+// advance moves what was sent to the receiver at now.
+func (l *simDownlink) advance(t testing.TB, now time.Time) {
+	l.egress.mu.Lock()
+	sent := l.egress.rtp
+	l.egress.rtp = nil
+	l.egress.mu.Unlock()
 	for _, b := range sent {
-		begins := now // of what waits
-		if begins.Before(l.still) {
-			begins = l.still
+		start := now // of what waits
+		if start.Before(l.stalledUntil) {
+			start = l.stalledUntil
 		}
-		if l.busy.Before(begins) {
-			l.busy = begins
+		if l.busyUntil.Before(start) {
+			l.busyUntil = start
 		}
-		if int(l.busy.Sub(begins).Seconds()*float64(l.rate)/8) > l.queue || l.loss > 0 && l.rnd.Float64() < l.loss {
+		if int(l.busyUntil.Sub(start).Seconds()*float64(l.rate)/8) > l.queue || l.loss > 0 && l.rnd.Float64() < l.loss {
 			l.lost++
 			continue
 		}
-		l.busy = l.busy.Add(time.Duration(float64(8*(len(b)+packetOverheadBytes)) / float64(l.rate) * 1e9))
+		l.busyUntil = l.busyUntil.Add(time.Duration(float64(8*(len(b)+packetOverheadBytes)) / float64(l.rate) * 1e9))
 		if b[1]&0x7f == payloadType(Opus) {
-			l.waited = max(l.waited, l.busy.Sub(now))
+			l.maxAudioDelay = max(l.maxAudioDelay, l.busyUntil.Sub(now))
 		}
-		at := l.busy.Add(oneWay + l.delay)
+		at := l.busyUntil.Add(oneWayDelay + l.delay)
 		if l.jitter > 0 {
 			at = at.Add(time.Duration(l.rnd.Int64N(int64(l.jitter))))
 		}
-		if n := len(l.coming); n > 0 && at.Before(l.coming[n-1].at) {
-			at = l.coming[n-1].at
+		if n := len(l.inFlight); n > 0 && at.Before(l.inFlight[n-1].at) {
+			at = l.inFlight[n-1].at
 		}
-		l.coming = append(l.coming, comes{at, b})
+		l.inFlight = append(l.inFlight, timedPacket{at, b})
 	}
-	for len(l.coming) > 0 && !l.coming[0].at.After(now) {
-		b := l.coming[0].b
-		var m media
+	for len(l.inFlight) > 0 && !l.inFlight[0].at.After(now) {
+		b := l.inFlight[0].b
+		var m receivedPacket
 		if err := m.Unmarshal(b); err != nil {
 			t.Fatal(err)
 		}
-		m.open(t)
-		if e := m.GetExtension(5); len(e) == 2 && !l.silent {
-			l.recorder.Record(uint16(e[0])<<8|uint16(e[1]), l.coming[0].at)
+		m.parsePayload(t)
+		if e := m.GetExtension(5); len(e) == 2 && !l.noTWCC {
+			l.recorder.Record(uint16(e[0])<<8|uint16(e[1]), l.inFlight[0].at)
 		}
 		l.got = append(l.got, m)
-		l.coming = l.coming[1:]
+		l.inFlight = l.inFlight[1:]
 	}
 	for l.recorder.Due(now) {
-		l.answer(l.recorder.AppendFeedback(nil, 1, now), now)
+		l.sendRTCPToNode(l.recorder.AppendFeedback(nil, 1, now), now)
 	}
-	for len(l.answers) > 0 && !l.answers[0].at.After(now) {
-		l.RTCP(l.answers[0].b, now)
-		l.answers = l.answers[1:]
+	for len(l.feedback) > 0 && !l.feedback[0].at.After(now) {
+		l.RTCP(l.feedback[0].b, now)
+		l.feedback = l.feedback[1:]
 	}
 }
 
-// temporal are the layers of pictures that follow each other, as browsers make them of VP8.
-var temporal = [4]byte{0, 2, 1, 2}
+// temporalPattern are the layers of pictures that follow each other, as browsers make them of VP8.
+var temporalPattern = [4]byte{0, 2, 1, 2}
 
-// shoot sends a picture of every encoding of p, of the sizes that cameras make, and sound.
-func (p *person) shoot(k int) {
-	asked := p.wire.plis(p.r.t)
+// sendCameraFrames sends a picture of every encoding of p, of the sizes that cameras make, and sound.
+func (p *client) sendCameraFrames(k int) {
+	asked := p.egress.takePLIs(p.r.t)
 	for l, size := range []int{200, 650, 1900} {
 		key := slices.Contains(asked, cameraSSRC(l))
-		if p.tid = temporal[k%4]; key {
+		if p.tid = temporalPattern[k%4]; key {
 			p.tid = 0
 		}
 		for _, b := range p.frame(l, key) {
@@ -115,117 +115,117 @@ func (p *person) shoot(k int) {
 		}
 	}
 	if k%2 == 0 {
-		p.send(append(p.sound(50), make([]byte, 120)...))
+		p.send(append(p.audioPacket(50), make([]byte, 120)...))
 	}
 }
 
 // testAThinLine: the line to one of three falls to 340 kbit/s. Sound goes on, pictures come in a lower encoding, nobody else notices; when the
 // line is back, so are the pictures.
-func testAThinLine(t *testing.T, where placement) {
+func testCongestedDownlink(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b, c := r.sender(1, 3), r.sender(2, 3), r.join(3, 1)
+	a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
 	d := r.join(4, 1)
-	thin := newThinLine(c, 8e6, 60_000)
-	wide := newThinLine(d, 20e6, 200_000)
+	link := newSimDownlink(c, 8e6, 60_000)
+	fast := newSimDownlink(d, 20e6, 200_000)
 	play := func(d time.Duration) {
-		thin.got, wide.got, thin.lost, thin.waited = nil, nil, 0, 0
+		link.got, fast.got, link.lost, link.maxAudioDelay = nil, nil, 0, 0
 		for end, k := r.now.Add(d), 0; r.now.Before(end); k++ {
-			a.shoot(k)
-			b.shoot(k)
+			a.sendCameraFrames(k)
+			b.sendCameraFrames(k)
 			for range 8 {
 				r.wait(5 * time.Millisecond)
-				thin.carry(t, r.now)
-				wide.carry(t, r.now)
+				link.advance(t, r.now)
+				fast.advance(t, r.now)
 			}
 		}
 	}
-	count := func(got []media) (pictures, sounds int, layers [3]int) {
+	count := func(got []receivedPacket) (frames, audio int, layers [3]int) {
 		for _, m := range got {
 			switch {
 			case m.codec == Opus:
-				sounds++
-			case m.again:
+				audio++
+			case m.isRTX:
 			case m.vp8.S == 1:
-				pictures++
+				frames++
 				layers[m.layer]++
 			}
 		}
-		return pictures, sounds, layers
+		return frames, audio, layers
 	}
 	play(5 * time.Second)
-	if pictures, _, layers := count(thin.got); pictures < 240 || layers[2] < 240 {
-		t.Errorf("%d pictures, %v of each encoding, over a line with room", pictures, layers)
+	if frames, _, layers := count(link.got); frames < 240 || layers[2] < 240 {
+		t.Errorf("%d pictures, %v of each encoding, over a line with room", frames, layers)
 	}
-	thin.rate, thin.queue = 340_000, 30_000
+	link.rate, link.queue = 340_000, 30_000
 	play(2 * time.Second)
 	for i := range 9 {
 		play(2 * time.Second)
-		pictures, sounds, layers := count(thin.got)
-		t.Logf("%2d s: %d pictures %v, %d sounds, %d lost, sound waited %v", 2*i+4, pictures, layers, sounds, thin.lost, thin.waited)
-		if pictures < 2*10 || sounds < 44 || thin.waited > 300*time.Millisecond {
+		frames, audio, layers := count(link.got)
+		t.Logf("%2d s: %d pictures %v, %d sounds, %d lost, sound waited %v", 2*i+4, frames, layers, audio, link.lost, link.maxAudioDelay)
+		if frames < 2*10 || audio < 44 || link.maxAudioDelay > 300*time.Millisecond {
 			t.Errorf("after %d s", 2*i+4)
 		}
-		if pictures, _, layers := count(wide.got); pictures < 95 || layers[2] < 95 {
-			t.Errorf("the other has %d pictures, %v of each encoding", pictures, layers)
+		if frames, _, layers := count(fast.got); frames < 95 || layers[2] < 95 {
+			t.Errorf("the other has %d pictures, %v of each encoding", frames, layers)
 		}
 	}
-	thin.rate, thin.queue = 8e6, 60_000
+	link.rate, link.queue = 8e6, 60_000
 	for i := range 10 {
 		play(time.Second)
 		limit, known := c.down.estimator.TargetBitrate()
-		_, _, layers := count(thin.got)
-		t.Logf("back for %d s: %v, limit %d %v, delay %v", i+1, layers, limit, known, thin.waited)
+		_, _, layers := count(link.got)
+		t.Logf("back for %d s: %v, limit %d %v, delay %v", i+1, layers, limit, known, link.maxAudioDelay)
 	}
 	play(time.Second)
-	if pictures, _, layers := count(thin.got); layers[2] < 48 {
-		t.Errorf("%d pictures, %v of each encoding, ten seconds after the line is back", pictures, layers)
+	if frames, _, layers := count(link.got); layers[2] < 48 {
+		t.Errorf("%d pictures, %v of each encoding, ten seconds after the line is back", frames, layers)
 	}
 }
 
 // TestNothingFollowsAnExport: what waited for a thin line is not sent any more, nor is padding.
-func TestNothingFollowsAnExport(t *testing.T) {
+func TestNothingIsSentAfterExport(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
-	thin := newThinLine(c, 300_000, 30_000)
+	link := newSimDownlink(c, 300_000, 30_000)
 	for k := 0; !c.down.limited; k++ {
 		if k > 200 {
 			t.Fatal("the line shows no limit")
 		}
-		a.shoot(k)
+		a.sendCameraFrames(k)
 		for range 8 {
 			r.wait(5 * time.Millisecond)
-			thin.carry(t, r.now)
+			link.advance(t, r.now)
 		}
 	}
 	for len(c.down.pacerQueue) == 0 {
 		r.wait(20 * time.Millisecond)
-		a.shoot(1000)
+		a.sendCameraFrames(1000)
 	}
 	c.Export()
-	thin.carry(t, r.now)
-	thin.coming, thin.got, thin.lost = nil, nil, 0
+	link.advance(t, r.now)
+	link.inFlight, link.got, link.lost = nil, nil, 0
 	for range 400 {
 		r.wait(5 * time.Millisecond)
-		thin.carry(t, r.now)
+		link.advance(t, r.now)
 	}
-	if n := len(thin.got) + thin.lost; n > 0 {
+	if n := len(link.got) + link.lost; n > 0 {
 		t.Errorf("%d packets after the export", n)
 	}
 }
 
-// TestWhatWaitsForTooLong is dropped, and the picture begins anew.
-func TestWhatWaitsForTooLong(t *testing.T) {
+// TestPacerDropsQueueAfterMaxDelay is dropped, and the picture begins anew.
+func TestPacerDropsQueueAfterMaxDelay(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
-	thin := newThinLine(c, 300_000, 30_000)
-	play := func(d time.Duration, shoot bool) {
+	link := newSimDownlink(c, 300_000, 30_000)
+	play := func(d time.Duration, send bool) {
 		for end, k := r.now.Add(d), 0; r.now.Before(end); k++ {
-			if shoot {
-				a.shoot(k)
+			if send {
+				a.sendCameraFrames(k)
 			}
 			for range 8 {
 				r.wait(5 * time.Millisecond)
-				thin.carry(t, r.now)
+				link.advance(t, r.now)
 			}
 		}
 	}
@@ -246,10 +246,10 @@ func TestWhatWaitsForTooLong(t *testing.T) {
 
 // testAfterAnOutage: a receiver's line is dead for a while, as when a phone changes networks. Pictures begin anew as soon as it is back, what got
 // lost is not sent any more, and the line is not taken for a thin one.
-func testAfterAnOutage(t *testing.T, where placement) {
+func testDownlinkOutage(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, c := r.sender(1, 3), r.join(3, 1)
-	l := newThinLine(c, 20e6, 200_000)
+	a, c := r.joinSender(1, 3), r.join(3, 1)
+	l := newSimDownlink(c, 20e6, 200_000)
 	s := c.slot(a.camera())
 	for k := range 180 {
 		switch k {
@@ -258,11 +258,11 @@ func testAfterAnOutage(t *testing.T, where placement) {
 		case 165:
 			l.loss, l.got = 0, nil
 		}
-		a.shoot(k)
+		a.sendCameraFrames(k)
 		for range 8 {
 			r.wait(5 * time.Millisecond)
-			if l.carry(t, r.now); k >= 165 && s.currentLayer.Load() == none {
-				c.rtcp(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{l.got[0].SequenceNumber - 10})})
+			if l.advance(t, r.now); k >= 165 && s.currentLayer.Load() == none {
+				c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{l.got[0].SequenceNumber - 10})})
 			}
 		}
 	}
@@ -284,22 +284,22 @@ func testAfterAnOutage(t *testing.T, where placement) {
 }
 
 // TestAThinLineForLong: what is lost is sent again, however many packets ago the last key frame was.
-func TestAThinLineForLong(t *testing.T) {
+func TestRTXLongAfterLastKeyframe(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
-	thin := newThinLine(c, 1e6, 30_000)
+	link := newSimDownlink(c, 1e6, 30_000)
 	s := c.slot(a.camera())
 	for k, since := 0, 0; since < 1<<15+5000; k++ {
-		a.shoot(k)
+		a.sendCameraFrames(k)
 		for range 8 {
 			r.wait(5 * time.Millisecond)
-			thin.carry(t, r.now)
+			link.advance(t, r.now)
 		}
 		if k%100 != 99 {
 			continue
 		}
 		var last uint16
-		for _, m := range thin.got {
+		for _, m := range link.got {
 			if m.SSRC != s.ssrc {
 				continue
 			}
@@ -307,9 +307,9 @@ func TestAThinLineForLong(t *testing.T) {
 				since = 0
 			}
 		}
-		thin.got = nil
+		link.got = nil
 		before := c.Counters().RetransmitsRefused
-		c.rtcp(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{last})})
+		c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{last})})
 		if c.Counters().RetransmitsRefused != before {
 			t.Fatalf("packet %d is not sent again, %d packets after a key frame", last, since)
 		}
