@@ -2,6 +2,7 @@ package room
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -13,11 +14,11 @@ import (
 func (r *Replica) shards(writes []Write) Vector {
 	v := maps.Clone(r.knew)
 	for _, w := range writes {
-		if !restricts(w.Key, w.Value) {
+		if !r.store.schema.restricts(w.Key, w.Value) {
 			continue
 		}
 		for _, g := range r.store.registers[w.Key] {
-			if !restricts(g.Key, g.Value) {
+			if !r.store.schema.restricts(g.Key, g.Value) {
 				continue
 			}
 			for _, name := range v.names() {
@@ -40,7 +41,7 @@ func (r *Replica) shards(writes []Write) Vector {
 func (r *Replica) readmit(brought []Register) {
 	restricted := false
 	for _, g := range brought {
-		if !restricts(g.Key, g.Value) {
+		if !r.store.schema.restricts(g.Key, g.Value) {
 			continue
 		}
 		restricted = true
@@ -82,9 +83,9 @@ func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 // Passed returns the writes of restrictions that an own occupant was admitted under. They move with it: the next node may never
 // see this node's part of the room.
 func (r *Replica) Passed(id EndpointID) (passed []Dot) {
-	for _, key := range []string{FieldMembersOnly, FieldPassword} {
+	for _, key := range r.store.schema.Restricting() {
 		for _, g := range r.store.registers[key] {
-			if restricts(g.Key, g.Value) && r.own.occupants[id].Admitted.Has(g.Dot) {
+			if r.store.schema.restricts(g.Key, g.Value) && r.own.occupants[id].Admitted.Has(g.Dot) {
 				passed = append(passed, g.Dot)
 			}
 		}
@@ -128,9 +129,9 @@ func (r *Replica) arrives(o Occupant) (Context, []Effect) {
 		return false
 	}
 	var doubts []Effect
-	for _, key := range []string{FieldMembersOnly, FieldPassword} {
+	for _, key := range r.store.schema.Restricting() {
 		for _, g := range r.store.registers[key] {
-			if restricts(g.Key, g.Value) && !in(g) {
+			if r.store.schema.restricts(g.Key, g.Value) && !in(g) {
 				doubts = append(doubts, Readmit{o.Endpoint, g.Key})
 			}
 		}
@@ -139,4 +140,20 @@ func (r *Replica) arrives(o Occupant) (Context, []Effect) {
 		return o.Admitted, doubts
 	}
 	return r.store.context.with(o.Admitted), nil
+}
+
+// Predates reports whether an occupant is known to have been in the room when the restrictions of a field were
+// written. Such an occupant may stay without meeting them.
+func (r *Replica) Predates(id EndpointID, key string) bool {
+	m, ok := r.Occupant(id)
+	if !ok {
+		return false
+	}
+	var c record
+	if p := r.peers[m.Node]; p != nil {
+		c, _ = p.shard.record(id)
+	}
+	return !slices.ContainsFunc(r.store.registers[key], func(g Register) bool {
+		return r.store.schema.restricts(key, g.Value) && m.Joined >= g.Dot.Term.Since && !c.covered(g.Shards[m.Node])
+	})
 }

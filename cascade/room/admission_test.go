@@ -17,7 +17,7 @@ func TestLockWhileCut(t *testing.T) {
 	b.sleep(40 * time.Second)
 	b.do(alpha, b.rooms[alpha].SetPeers(b.now, nil)) // the leases are over
 	b.sleep(20 * time.Second)
-	b.write(alpha, FieldPassword, "secret")
+	b.write(alpha, keyPassword, "secret")
 	b.join(bravo, "00000002")
 	b.take()
 	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
@@ -35,7 +35,7 @@ func TestLockBehindALock(t *testing.T) {
 	b.join(bravo, "00000001")
 	b.settle()
 	b.cut = true
-	b.write(alpha, FieldPassword, "first")
+	b.write(alpha, keyPassword, "first")
 	b.cut = false
 	b.join(bravo, "00000002")
 	for _, l := range b.mail[alpha] {
@@ -46,7 +46,7 @@ func TestLockBehindALock(t *testing.T) {
 		}
 	}
 	b.mail[alpha] = nil
-	b.write(alpha, FieldPassword, "second")
+	b.write(alpha, keyPassword, "second")
 	b.take()
 	b.settle()
 	b.want(bravo, asked(b.take()[bravo]), "readmit 00000002 password")
@@ -55,14 +55,14 @@ func TestLockBehindALock(t *testing.T) {
 // TestPasswordIsChanged: who came in with the first password stays when it is changed.
 func TestPasswordIsChanged(t *testing.T) {
 	b := newBench(t, alpha, bravo)
-	b.write(alpha, FieldPassword, "first")
+	b.write(alpha, keyPassword, "first")
 	b.settle()
 	b.join(bravo, "00000001")
 	b.settle()
-	b.write(alpha, FieldPassword, "second")
+	b.write(alpha, keyPassword, "second")
 	b.settle()
-	b.write(alpha, FieldMembersOnly, "1")
-	b.write(alpha, FieldPassword, "")
+	b.write(alpha, keyMembersOnly, "1")
+	b.write(alpha, keyPassword, "")
 	b.settle()
 	b.want(bravo, asked(b.take()[bravo]))
 }
@@ -70,7 +70,7 @@ func TestPasswordIsChanged(t *testing.T) {
 // TestRace: who came in while the lock was on its way is asked.
 func TestRace(t *testing.T) {
 	b := newBench(t, alpha, bravo)
-	b.write(alpha, FieldMembersOnly, "1")
+	b.write(alpha, keyMembersOnly, "1")
 	b.join(bravo, "00000001")
 	b.settle()
 	b.want(bravo, asked(b.take()[bravo]), "readmit 00000001 membersonly")
@@ -81,7 +81,7 @@ func TestMovesThroughALock(t *testing.T) {
 	b := newBench(t, alpha, bravo, delta)
 	b.join(bravo, "00000001") // in at the lock
 	b.settle()
-	b.write(alpha, FieldPassword, "secret")
+	b.write(alpha, keyPassword, "secret")
 	b.cut = true
 	b.join(delta, "00000002") // has never heard of the lock
 	b.cut = false
@@ -106,7 +106,7 @@ func TestMovesThroughALock(t *testing.T) {
 func TestMovesAheadOfALock(t *testing.T) {
 	b := newBench(t, alpha, bravo)
 	b.cut = true
-	b.write(alpha, FieldPassword, "secret")
+	b.write(alpha, keyPassword, "secret")
 	b.join(alpha, "00000001")
 	o := b.rooms[alpha].own.occupants["00000001"].Occupant
 	o.Epoch++
@@ -120,7 +120,7 @@ func TestMovesAheadOfALock(t *testing.T) {
 // TestAdmittedAgain: the caller found that the occupant may stay.
 func TestAdmittedAgain(t *testing.T) {
 	b := newBench(t, alpha, bravo)
-	b.write(alpha, FieldPassword, "secret")
+	b.write(alpha, keyPassword, "secret")
 	b.join(bravo, "00000001")
 	b.settle()
 	o := b.rooms[bravo].own.occupants["00000001"].Occupant

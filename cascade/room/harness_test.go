@@ -37,7 +37,7 @@ type letter struct {
 func newBench(t *testing.T, names ...identity.Name) *bench {
 	b := &bench{T: t, now: epoch, rooms: map[identity.Name]*Replica{}, mail: map[identity.Name][]letter{}, effects: map[identity.Name][]Effect{}}
 	for _, name := range names {
-		b.rooms[name] = NewReplica(Config{Self: name, Room: "room", Incarnation: uint64(At(b.now))})
+		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
 	}
 	for _, name := range names {
 		b.do(name, b.rooms[name].SetReachable(b.now, names))

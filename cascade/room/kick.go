@@ -42,7 +42,7 @@ func ParseKick(value string) (Kick, error) {
 
 // kicked returns the kick that ended the occupancy o.
 func (r *Replica) kicked(o Occupant) (Removal, bool) {
-	for _, k := range r.store.registers[FieldKick+string(o.Endpoint)] {
+	for _, k := range r.store.registers[FieldKick.Key+string(o.Endpoint)] {
 		if kick, err := ParseKick(k.Value); err == nil && o.Joined <= kick.At {
 			return Removal{o.Endpoint, Kicked, kick.Actor, kick.Reason}, true
 		}
@@ -53,7 +53,7 @@ func (r *Replica) kicked(o Occupant) (Removal, bool) {
 // carryOutKicks looks again at who is meant by the kicks among fields that changed.
 func (r *Replica) carryOutKicks(keys []string) {
 	for _, key := range keys {
-		id, ok := strings.CutPrefix(key, FieldKick)
+		id, ok := FieldKick.Subject(key)
 		if !ok {
 			continue
 		}
@@ -80,7 +80,7 @@ func (r *Replica) forgiveKicks(now time.Time) {
 	}
 	var old []Write
 	for key, registers := range r.store.registers {
-		if !strings.HasPrefix(key, FieldKick) {
+		if !strings.HasPrefix(key, FieldKick.Key) {
 			continue
 		}
 		var last Time

@@ -14,7 +14,7 @@ func TestKick(t *testing.T) {
 	if got, err := ParseKick(kick.Value()); err != nil || got != kick {
 		t.Errorf("%q reads %+v, %v", kick.Value(), got, err)
 	}
-	b.write(alpha, FieldKick+"00000001", kick.Value())
+	b.write(alpha, FieldKick.Key+"00000001", kick.Value())
 	told := b.take()[alpha]
 	b.want(alpha, told, "header [kick/00000001]", "vanished bravoaaaaa 00000001 2spam and ham")
 	if v, _ := told[1].(Vanished); v.Actor != "00000002" {
@@ -45,7 +45,7 @@ func TestKick(t *testing.T) {
 		b.settle()
 	}
 	for name, r := range b.rooms {
-		if r.store.registers[FieldKick+"00000001"] != nil || len(r.Occupants()) != 1 {
+		if r.store.registers[FieldKick.Key+"00000001"] != nil || len(r.Occupants()) != 1 {
 			t.Errorf("%s: %v after ten minutes, %d occupants", name, r.Values(), len(r.Occupants()))
 		}
 	}
@@ -57,7 +57,7 @@ func TestKickOfSomebodyOutOfReach(t *testing.T) {
 	b.join(bravo, "00000001")
 	b.settle()
 	b.part()
-	b.write(alpha, FieldKick+"00000001", Kick{At: b.rooms[alpha].Stamp(b.now)}.Value())
+	b.write(alpha, FieldKick.Key+"00000001", Kick{At: b.rooms[alpha].Stamp(b.now)}.Value())
 	b.sleep(time.Minute)
 	b.take()
 	b.heal()

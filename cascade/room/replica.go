@@ -15,6 +15,8 @@ type Config struct {
 	// Incarnation has to grow with every Replica that the node makes of the room. It is meant to be uint64(At(now)):
 	// what lies further ahead of a peer's clock than twice Drift is refused there.
 	Incarnation uint64
+	// Schema declares the fields of the room state. Nil: the core fields.
+	Schema *Schema
 }
 
 // Replica is what a node knows of a room: its own part of it, copies of the parts of others, and the header.
@@ -48,6 +50,7 @@ type Replica struct {
 func NewReplica(c Config) *Replica {
 	return &Replica{
 		config: c,
+		store:  store{schema: c.Schema},
 		own:    newShard(ShardVersion{Incarnation: c.Incarnation}),
 		stays:  make(map[EndpointID]*stay),
 		peers:  make(map[identity.Name]*peer),
@@ -82,7 +85,7 @@ func (r *Replica) Version() ShardVersion { return r.own.version }
 func (r *Replica) Value(key string) string { return r.store.value(key) }
 
 // Values returns all fields of the header that say something.
-func (r *Replica) Values() map[string]string { return r.store.values() }
+func (r *Replica) Values() Values { return r.store.values() }
 
 // Has reports whether the header contains all that the sender of a digest has.
 func (r *Replica) Has(d Digest) bool {

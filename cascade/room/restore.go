@@ -56,11 +56,11 @@ func ParseRestoration(value string) (s Restoration, ok bool) {
 	return s, true
 }
 
-// Value returns what a field of a whole header says.
-func (m State) Value(key string) string { return m.store().value(key) }
+// Read returns the resolved values of a whole room state.
+func (m State) Read(schema *Schema) Values { return m.store(schema).values() }
 
-func (m State) store() *store {
-	h := &store{}
+func (m State) store(schema *Schema) *store {
+	h := &store{schema: schema}
 	h.join(m.Context, m.Registers)
 	return h
 }
@@ -88,7 +88,7 @@ func (r Register) dispensability() int {
 		return 0
 	case r.grants():
 		return 1
-	case strings.HasPrefix(r.Key, FieldKick):
+	case strings.HasPrefix(r.Key, FieldKick.Key):
 		return 2
 	case r.Value == "outcast":
 		return 3
@@ -98,13 +98,13 @@ func (r Register) dispensability() int {
 
 // grants reports whether the register makes somebody a moderator.
 func (r Register) grants() bool {
-	return strings.HasPrefix(r.Key, FieldModerator) || strings.HasPrefix(r.Key, FieldAffiliation) && r.Value == "owner"
+	return strings.HasPrefix(r.Key, FieldModerator.Key) || strings.HasPrefix(r.Key, FieldAffiliation.Key) && r.Value == "owner"
 }
 
 // Restoring returns the restoration of the room while it is younger than [RestoreWindow].
 func (r *Replica) Restoring(now time.Time) (Restoration, bool) {
-	s, ok := ParseRestoration(r.store.value(FieldRestored))
-	return s, ok && now.Sub(s.At.Clock()) < RestoreWindow
+	s := FieldRestored.Get(r)
+	return s, s != (Restoration{}) && now.Sub(s.At.Clock()) < RestoreWindow
 }
 
 // Restore takes in the saved header of a meeting that no node holds any more, and when its automatic owner had joined. Any node
@@ -114,16 +114,16 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 	if r.left || saved.check(now) != nil || !r.fits(saved.Registers) || r.store.context.Covers(saved.Context) {
 		return nil
 	}
-	want, last := saved.store(), saved.Context.last()
+	want, last := saved.store(r.store.schema), saved.Context.last()
 	next := Restoration{
-		At: At(now), Term: last.Since, Grants: mix(uint64(seniority)), Seniority: seniority, Meeting: want.value(FieldMeeting), Provisional: provisional,
+		At: At(now), Term: last.Since, Grants: mix(uint64(seniority)), Seniority: seniority, Meeting: want.value(FieldMeeting.Key), Provisional: provisional,
 	}
 	for _, g := range saved.Registers {
 		if g.grants() {
 			next.Grants += mix(fnv(g.Key))
 		}
 	}
-	sameMeeting := next.Meeting == r.store.value(FieldMeeting)
+	sameMeeting := next.Meeting == FieldMeeting.Get(r)
 	prior, restoring := r.Restoring(now)
 	switch {
 	case !restoring && (sameMeeting || !r.Young(now)), restoring && !sameMeeting && !next.outranks(prior):
@@ -136,7 +136,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 			return saved.Context.Has(Dot{t, 1}) || sameMeeting && t.Compare(last) < 0
 		})
 		r.adopt(saved.Context, saved.Registers)
-		r.undo(now, void, want, Write{FieldRestored, next.Value()})
+		r.undo(now, void, want, FieldRestored.Set(next))
 	}
 	r.broadcastState()
 	return r.flush(now)
@@ -155,7 +155,7 @@ func (r *Replica) Young(now time.Time) bool {
 // undoRivals undoes what was written beside a restored meeting, at nodes that had not heard of it: in rooms that were founded
 // there, and in earlier meetings that were restored there.
 func (r *Replica) undoRivals(now time.Time) {
-	meetings := r.store.registers[FieldMeeting]
+	meetings := r.store.registers[FieldMeeting.Key]
 	if len(meetings) < 2 {
 		return
 	}
@@ -171,7 +171,7 @@ func (r *Replica) undoRivals(now time.Time) {
 				rivals = append(rivals, t)
 			}
 		}
-		writes = []Write{{FieldMeeting, latest.Meeting}, {FieldRestored, latest.Value()}}
+		writes = []Write{FieldMeeting.Set(latest.Meeting), FieldRestored.Set(latest)}
 	}
 	for _, g := range meetings {
 		t := g.Dot.Term
@@ -194,7 +194,7 @@ func (r *Replica) undoRivals(now time.Time) {
 // restorations returns, of those within the window, that of the highest rank, and the terms that restored other meetings.
 func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term) {
 	meetings := make(map[Term]string)
-	for _, g := range r.store.registers[FieldRestored] {
+	for _, g := range r.store.registers[FieldRestored.Key] {
 		if s, ok := ParseRestoration(g.Value); ok && now.Sub(s.At.Clock()) < RestoreWindow {
 			meetings[g.Dot.Term] = s.Meeting
 			if latest.Meeting == "" || !latest.outranks(s) {
@@ -214,7 +214,7 @@ func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term
 // place, so that a newer copy of the saved header can still replace those. Nobody counts as in at its restrictions.
 func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) {
 	r.begins(now)
-	writes := append(r.corrections(void, want), Write{FieldSequencer, string(r.config.Self)})
+	writes := append(r.corrections(void, want), FieldSequencer.Set(string(r.config.Self)))
 	writes = append(writes, more...)
 	before := r.valuesOf(writes)
 	r.brought(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
@@ -227,18 +227,18 @@ func (r *Replica) corrections(void Context, want *store) (writes []Write) {
 		maps.Copy(keys, want.registers)
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		all := r.store.registers[key]
+		all, rule := r.store.registers[key], r.store.schema.Rule(key)
 		rest := slices.DeleteFunc(slices.Clone(all), func(g Register) bool { return void.Has(g.Dot) })
-		value := (&store{registers: map[string][]Register{key: rest}}).value(key)
+		value := rule.resolve(rest)
 		switch {
-		case key == FieldSequencer, key == FieldRestored:
-		case key == FieldMeeting: // the younger ones stay: they tell undoRivals of their terms
+		case key == FieldSequencer.Key, key == FieldRestored.Key:
+		case key == FieldMeeting.Key: // the younger ones stay: they tell undoRivals of their terms
 			if want != nil && r.store.value(key) != want.value(key) {
 				writes = append(writes, Write{key, want.value(key)})
 			}
 		case want != nil && value != want.value(key):
 			writes = append(writes, Write{key, want.value(key)})
-		case len(rest) < len(all) && keeps(key, ""):
+		case len(rest) < len(all) && rule.keeps(""):
 			writes = append(writes, Write{key, value})
 		case len(rest) < len(all):
 			writes = append(writes, Write{Key: key})

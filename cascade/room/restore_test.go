@@ -14,7 +14,7 @@ import (
 
 // saves returns the header of a meeting at delta after each of the writes, and lets a second pass.
 func (b *bench) saves(meeting string, writes ...Write) (all []State) {
-	r := NewReplica(Config{Self: delta, Room: "room", Incarnation: uint64(At(b.now))})
+	r := NewReplica(Config{Schema: testSchema, Self: delta, Room: "room", Incarnation: uint64(At(b.now))})
 	r.Found(b.now, meeting)
 	for _, w := range writes {
 		if _, err := r.Write(b.now, []Write{w}); err != nil {
@@ -30,7 +30,7 @@ func (b *bench) saves(meeting string, writes ...Write) (all []State) {
 func (b *bench) restart() {
 	b.cut = true
 	for _, name := range []identity.Name{alpha, bravo} {
-		b.rooms[name] = NewReplica(Config{Self: name, Room: "room", Incarnation: uint64(At(b.now))})
+		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
 		b.do(name, b.rooms[name].Found(b.now, "fresh-"+string(name)))
 		b.do(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
@@ -46,11 +46,11 @@ func (b *bench) writeAtSequencer(name identity.Name, key, value string) {
 	b.settle()
 }
 
-func (b *bench) wantFields(want map[string]string) {
+func (b *bench) wantFields(want Values) {
 	b.Helper()
 	for name, r := range b.rooms {
 		got := r.Values()
-		maps.DeleteFunc(got, func(key, _ string) bool { return key == FieldSequencer || key == FieldRestored })
+		maps.DeleteFunc(got, func(key, _ string) bool { return key == FieldSequencer.Key || key == FieldRestored.Key })
 		if diff := cmp.Diff(want, got); diff != "" {
 			b.Errorf("header of %s (-want +got):\n%s", name, diff)
 		}
@@ -63,14 +63,14 @@ func TestRestoreInAnyOrderAtAnyNode(t *testing.T) {
 			for _, linked := range []bool{false, true} {
 				t.Run(fmt.Sprint(order, places, linked), func(t *testing.T) {
 					b := newBench(t, alpha, bravo)
-					earlier := b.saves("earlier", Write{FieldMembersOnly, "1"})
-					saved := b.saves("ours", Write{FieldPassword, "coral"}, Write{FieldAffiliation + "m@x", "owner"},
-						Write{FieldAffiliation + "m@x", ""}, Write{FieldPassword, ""}, Write{FieldAffiliation + "h@x", "owner"})
+					earlier := b.saves("earlier", Write{keyMembersOnly, "1"})
+					saved := b.saves("ours", Write{keyPassword, "coral"}, Write{FieldAffiliation.Key + "m@x", "owner"},
+						Write{FieldAffiliation.Key + "m@x", ""}, Write{keyPassword, ""}, Write{FieldAffiliation.Key + "h@x", "owner"})
 					copies := []State{earlier[0], saved[1], saved[4]}
 					b.restart()
-					b.write(alpha, FieldAffiliation+"first@x", "owner")
-					b.write(bravo, FieldPassword, "mine")
-					b.write(bravo, FieldSubject, "aaaaaaaa 1 mine")
+					b.write(alpha, FieldAffiliation.Key+"first@x", "owner")
+					b.write(bravo, keyPassword, "mine")
+					b.write(bravo, FieldSubject.Key, "aaaaaaaa 1 mine")
 					if linked {
 						b.heal()
 					}
@@ -78,9 +78,9 @@ func TestRestoreInAnyOrderAtAnyNode(t *testing.T) {
 						b.restore([]identity.Name{alpha, bravo}[places>>i&1], copies[k])
 					}
 					b.heal()
-					b.wantFields(map[string]string{FieldMeeting: "ours", FieldAffiliation + "h@x": "owner"})
-					b.writeAtSequencer(alpha, FieldPassword, "sand")
-					b.wantFields(map[string]string{FieldMeeting: "ours", FieldAffiliation + "h@x": "owner", FieldPassword: "sand"})
+					b.wantFields(Values{FieldMeeting.Key: "ours", FieldAffiliation.Key + "h@x": "owner"})
+					b.writeAtSequencer(alpha, keyPassword, "sand")
+					b.wantFields(Values{FieldMeeting.Key: "ours", FieldAffiliation.Key + "h@x": "owner", keyPassword: "sand"})
 				})
 			}
 		}
@@ -92,31 +92,31 @@ func TestRestoreAMeetingThatTwoNodesFounded(t *testing.T) {
 	b := newBench(t, alpha, bravo)
 	b.restart()
 	b.heal()
-	b.writeAtSequencer(alpha, FieldPassword, "coral")
-	saved, meeting := b.rooms[alpha].Save(), b.rooms[alpha].Value(FieldMeeting)
+	b.writeAtSequencer(alpha, keyPassword, "coral")
+	saved, meeting := b.rooms[alpha].Save(), b.rooms[alpha].Value(FieldMeeting.Key)
 	b.now = b.now.Add(time.Second)
 	b.cut = true
 	for _, name := range []identity.Name{alpha, bravo} {
-		b.rooms[name] = NewReplica(Config{Self: name, Room: "room", Incarnation: uint64(At(b.now))})
+		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
 		b.do(name, b.rooms[name].Found(b.now, "after-"+string(name)))
 		b.do(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
 	b.restore(alpha, saved)
 	b.heal()
-	b.wantFields(map[string]string{FieldMeeting: meeting, FieldPassword: "coral"})
+	b.wantFields(Values{FieldMeeting.Key: meeting, keyPassword: "coral"})
 }
 
 func TestProvisionalMeetingYields(t *testing.T) {
 	for _, provisionalFirst := range []bool{false, true} {
 		for _, second := range []identity.Name{alpha, bravo} {
 			b := newBench(t, alpha, bravo)
-			copies := map[bool]State{false: b.saves("ours", Write{FieldPassword, "coral"})[0]}
-			copies[true] = b.saves("later", Write{FieldMembersOnly, "1"})[0]
+			copies := map[bool]State{false: b.saves("ours", Write{keyPassword, "coral"})[0]}
+			copies[true] = b.saves("later", Write{keyMembersOnly, "1"})[0]
 			b.restart()
 			b.do(alpha, b.rooms[alpha].Restore(b.now, copies[provisionalFirst], 0, provisionalFirst))
 			b.do(second, b.rooms[second].Restore(b.now, copies[!provisionalFirst], 0, !provisionalFirst))
 			b.heal()
-			b.wantFields(map[string]string{FieldMeeting: "ours", FieldPassword: "coral"})
+			b.wantFields(Values{FieldMeeting.Key: "ours", keyPassword: "coral"})
 		}
 	}
 }
@@ -124,18 +124,18 @@ func TestProvisionalMeetingYields(t *testing.T) {
 func TestNewerCopyUndoesWritesOnlyWhenModeratorsDiffer(t *testing.T) {
 	for name, c := range map[string]struct {
 		newer Write
-		want  map[string]string
+		want  Values
 	}{
-		"same moderators": {Write{FieldMembersOnly, "1"}, map[string]string{FieldMeeting: "ours", FieldModerator + "aaaaaaaa": "1", FieldMembersOnly: "1"}},
-		"one was demoted": {Write{FieldModerator + "aaaaaaaa", ""}, map[string]string{FieldMeeting: "ours", FieldPassword: "coral"}},
+		"same moderators": {Write{keyMembersOnly, "1"}, Values{FieldMeeting.Key: "ours", FieldModerator.Key + "aaaaaaaa": "1", keyMembersOnly: "1"}},
+		"one was demoted": {Write{FieldModerator.Key + "aaaaaaaa", ""}, Values{FieldMeeting.Key: "ours", keyPassword: "coral"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, alpha, bravo)
-			saved := b.saves("ours", Write{FieldPassword, "coral"}, Write{FieldModerator + "aaaaaaaa", "1"}, c.newer)
+			saved := b.saves("ours", Write{keyPassword, "coral"}, Write{FieldModerator.Key + "aaaaaaaa", "1"}, c.newer)
 			b.restart()
 			b.heal()
 			b.restore(alpha, saved[1])
-			b.writeAtSequencer(alpha, FieldPassword, "")
+			b.writeAtSequencer(alpha, keyPassword, "")
 			b.restore(bravo, saved[2])
 			b.wantFields(c.want)
 		})
@@ -144,7 +144,7 @@ func TestNewerCopyUndoesWritesOnlyWhenModeratorsDiffer(t *testing.T) {
 
 func TestRestoreReadmitsAtEveryNode(t *testing.T) {
 	b := newBench(t, alpha, bravo)
-	saved := b.saves("ours", Write{FieldPassword, "coral"})
+	saved := b.saves("ours", Write{keyPassword, "coral"})
 	b.restart()
 	b.heal()
 	b.join(alpha, "aaaaaaaa")
@@ -160,40 +160,40 @@ func TestRestoreReadmitsAtEveryNode(t *testing.T) {
 func TestRestoreLeavesAnOldRoomAlone(t *testing.T) {
 	b := newBench(t, alpha, bravo)
 	b.pass(RestoreWindow)
-	b.restore(alpha, b.saves("ours", Write{FieldPassword, "coral"})[0])
-	b.wantFields(map[string]string{FieldMeeting: "meeting"})
+	b.restore(alpha, b.saves("ours", Write{keyPassword, "coral"})[0])
+	b.wantFields(Values{FieldMeeting.Key: "meeting"})
 }
 
 // TestRestoreBesideTheLiveMeeting: a node restores by itself what goes on at another.
 func TestRestoreBesideTheLiveMeeting(t *testing.T) {
 	b := newBench(t, alpha, bravo)
-	b.write(alpha, FieldPassword, "coral")
-	b.write(alpha, FieldAffiliation+"m@x", "owner")
+	b.write(alpha, keyPassword, "coral")
+	b.write(alpha, FieldAffiliation.Key+"m@x", "owner")
 	saved := b.rooms[alpha].Save()
 	b.part()
-	b.write(alpha, FieldPassword, "")
-	b.write(alpha, FieldAffiliation+"m@x", "")
-	b.write(alpha, FieldMembersOnly, "1")
+	b.write(alpha, keyPassword, "")
+	b.write(alpha, FieldAffiliation.Key+"m@x", "")
+	b.write(alpha, keyMembersOnly, "1")
 	b.sleep(time.Second)
-	b.rooms[bravo] = NewReplica(Config{Self: bravo, Room: "room", Incarnation: uint64(At(b.now))})
+	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: uint64(At(b.now))})
 	b.do(bravo, b.rooms[bravo].Found(b.now, "fresh"))
 	b.restore(bravo, saved)
 	b.do(bravo, b.rooms[bravo].SetPeers(b.now, []identity.Name{alpha}))
 	b.heal()
-	b.wantFields(map[string]string{FieldMeeting: "meeting", FieldMembersOnly: "1"})
+	b.wantFields(Values{FieldMeeting.Key: "meeting", keyMembersOnly: "1"})
 }
 
 func TestSaveLeavesOutMembersFirst(t *testing.T) {
 	b := newBench(t, alpha)
-	b.write(alpha, FieldPassword, "coral")
-	b.write(alpha, FieldAffiliation+"host@x", "owner")
-	b.write(alpha, FieldAffiliation+"banned@x", "outcast")
+	b.write(alpha, keyPassword, "coral")
+	b.write(alpha, FieldAffiliation.Key+"host@x", "owner")
+	b.write(alpha, FieldAffiliation.Key+"banned@x", "outcast")
 	for i := range 1000 {
-		b.write(alpha, fmt.Sprintf("%s%d@x", FieldAffiliation, i), "member")
+		b.write(alpha, fmt.Sprintf("%s%d@x", FieldAffiliation.Key, i), "member")
 	}
 	saved := b.rooms[alpha].Save()
-	got := []string{saved.Value(FieldMeeting), saved.Value(FieldPassword), saved.Value(FieldAffiliation + "host@x"), saved.Value(FieldAffiliation + "banned@x")}
-	if size := saved.store().bytes; size > maxSaved || size < maxSaved-100 || !slices.Equal(got, []string{"meeting", "coral", "owner", "outcast"}) {
+	got := []string{saved.Read(testSchema).Value(FieldMeeting.Key), saved.Read(testSchema).Value(keyPassword), saved.Read(testSchema).Value(FieldAffiliation.Key + "host@x"), saved.Read(testSchema).Value(FieldAffiliation.Key + "banned@x")}
+	if size := saved.store(testSchema).bytes; size > maxSaved || size < maxSaved-100 || !slices.Equal(got, []string{"meeting", "coral", "owner", "outcast"}) {
 		t.Errorf("%d bytes with %q", size, got)
 	}
 }

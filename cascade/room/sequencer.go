@@ -82,13 +82,24 @@ func (r *Replica) settle(now time.Time) {
 	s := r.elect()
 	if s == r.config.Self && r.term != r.store.context.last() && r.metSome() {
 		r.begins(now)
-		r.write([]Write{{FieldSequencer, string(s)}})
+		r.write([]Write{FieldSequencer.Set(string(s))})
 	}
 	if s != r.sequencer {
 		r.sequencer = s
 		r.emit(SequencerChanged{s})
 		r.forgiveKicks(now)
 	}
+}
+
+// TakeOver makes this node the sequencer although the present one is alive. Nodes of every release follow the highest
+// term, so the other steps down. It does nothing before the room state is known.
+func (r *Replica) TakeOver(now time.Time) []Effect {
+	if r.left || len(r.store.context) == 0 || r.leads() || !r.metSome() {
+		return nil
+	}
+	r.begins(now)
+	r.write([]Write{FieldSequencer.Set(string(r.config.Self))})
+	return r.flush(now)
 }
 
 // metSome reports whether one of those that hold the room and can be reached has been heard, if there are any: a node that
@@ -131,7 +142,7 @@ func (r *Replica) Found(now time.Time, meeting string) []Effect {
 		return nil
 	}
 	r.begins(now)
-	r.write([]Write{{FieldMeeting, meeting}, {FieldSequencer, string(r.config.Self)}})
+	r.write([]Write{FieldMeeting.Set(meeting), FieldSequencer.Set(string(r.config.Self))})
 	return r.flush(now)
 }
 

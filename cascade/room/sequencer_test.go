@@ -12,14 +12,14 @@ import (
 func TestSequencerIsSticky(t *testing.T) {
 	b := newBench(t, alpha, bravo, delta)
 	for name, r := range b.rooms {
-		if r.Sequencer() != alpha || r.Value(FieldSequencer) != string(alpha) || r.Value(FieldMeeting) != "meeting" {
+		if r.Sequencer() != alpha || r.Value(FieldSequencer.Key) != string(alpha) || r.Value(FieldMeeting.Key) != "meeting" {
 			t.Errorf("%s: sequencer %s, header %v", name, r.Sequencer(), r.Values())
 		}
 	}
-	if _, err := b.rooms[bravo].Write(b.now, []Write{{FieldSubject, "x"}}); !errors.Is(err, ErrNotSequencer) {
+	if _, err := b.rooms[bravo].Write(b.now, []Write{{FieldSubject.Key, "x"}}); !errors.Is(err, ErrNotSequencer) {
 		t.Errorf("bravo may write: %v", err)
 	}
-	b.write(alpha, FieldSubject, "x")
+	b.write(alpha, FieldSubject.Key, "x")
 	b.settle()
 	b.want(bravo, b.take()[bravo], "header [subject]")
 
@@ -31,10 +31,10 @@ func TestSequencerIsSticky(t *testing.T) {
 	delete(b.rooms, alpha)
 	b.settle()
 	next := b.rooms[bravo].Sequencer()
-	if next == alpha || b.rooms[delta].Sequencer() != next || b.rooms[bravo].Value(FieldSequencer) != string(next) {
-		t.Errorf("sequencer %s and %s, header says %s", next, b.rooms[delta].Sequencer(), b.rooms[bravo].Value(FieldSequencer))
+	if next == alpha || b.rooms[delta].Sequencer() != next || b.rooms[bravo].Value(FieldSequencer.Key) != string(next) {
+		t.Errorf("sequencer %s and %s, header says %s", next, b.rooms[delta].Sequencer(), b.rooms[bravo].Value(FieldSequencer.Key))
 	}
-	b.write(next, FieldSubject, "y")
+	b.write(next, FieldSubject.Key, "y")
 
 	// It comes back and does not get the header back.
 	b.rooms[alpha] = lost
@@ -43,8 +43,8 @@ func TestSequencerIsSticky(t *testing.T) {
 	}
 	b.settle()
 	for name, r := range b.rooms {
-		if r.Sequencer() != next || r.Value(FieldSubject) != "y" {
-			t.Errorf("%s: sequencer %s, subject %s", name, r.Sequencer(), r.Value(FieldSubject))
+		if r.Sequencer() != next || r.Value(FieldSubject.Key) != "y" {
+			t.Errorf("%s: sequencer %s, subject %s", name, r.Sequencer(), r.Value(FieldSubject.Key))
 		}
 	}
 }
@@ -127,7 +127,7 @@ func TestDigestsDoNotGrow(t *testing.T) {
 func TestOwnTermOfAnEarlierLife(t *testing.T) {
 	b := newBench(t, alpha, bravo)
 	term := b.rooms[alpha].term
-	b.rooms[alpha] = NewReplica(Config{Self: alpha, Room: "room", Incarnation: uint64(At(b.now))})
+	b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: uint64(At(b.now))})
 	b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
 	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.settle()
@@ -150,7 +150,7 @@ func TestNewcomerTakesNothing(t *testing.T) {
 	}
 	delete(b.rooms, alpha)
 	for _, room := range []string{"room", "a", "b", "c", "d"} { // delta is the first of two in some of them
-		r := NewReplica(Config{Self: delta, Room: room, Incarnation: 1})
+		r := NewReplica(Config{Schema: testSchema, Self: delta, Room: room, Incarnation: 1})
 		r.SetReachable(b.now, []identity.Name{bravo})
 		r.SetPeers(b.now, []identity.Name{bravo})
 		r.Adopt(b.now, []State{old})
@@ -158,8 +158,8 @@ func TestNewcomerTakesNothing(t *testing.T) {
 		if r.term != (Term{}) {
 			t.Errorf("%s: a newcomer began a term", room)
 		}
-		if r.Value(FieldMeeting) != "meeting" {
-			t.Errorf("meeting %q", r.Value(FieldMeeting))
+		if r.Value(FieldMeeting.Key) != "meeting" {
+			t.Errorf("meeting %q", r.Value(FieldMeeting.Key))
 		}
 		if _, err := r.Receive(b.now, bravo, copied(b.rooms[bravo].Snapshot())); err != nil {
 			t.Fatal(err)
@@ -171,11 +171,11 @@ func TestNewcomerTakesNothing(t *testing.T) {
 }
 
 func TestNobodyKnowsAnything(t *testing.T) {
-	r := NewReplica(Config{Self: alpha, Room: "room", Incarnation: 1})
+	r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
 	if r.Tick(epoch); r.Sequencer() != "" {
 		t.Errorf("sequencer %q of a room that nothing is known of", r.Sequencer())
 	}
-	if _, err := r.Write(epoch, []Write{{FieldSubject, "x"}}); !errors.Is(err, ErrNotSequencer) {
+	if _, err := r.Write(epoch, []Write{{FieldSubject.Key, "x"}}); !errors.Is(err, ErrNotSequencer) {
 		t.Errorf("writes: %v", err)
 	}
 }
@@ -183,7 +183,7 @@ func TestNobodyKnowsAnything(t *testing.T) {
 // TestOldestMeetingCounts: two nodes that founded the room without knowing of each other.
 func TestOldestMeetingCounts(t *testing.T) {
 	b := newBench(t, alpha)
-	b.rooms[bravo] = NewReplica(Config{Self: bravo, Room: "room", Incarnation: 1})
+	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: 1})
 	b.do(bravo, b.rooms[bravo].Found(b.now, "second"))
 	b.take()
 	for _, name := range []identity.Name{alpha, bravo} {
@@ -195,8 +195,8 @@ func TestOldestMeetingCounts(t *testing.T) {
 	b.want(alpha, told[alpha], "header [sequencer]", "sequencer bravoaaaaa")
 	b.want(bravo, told[bravo], "header [meeting]")
 	for name, r := range b.rooms {
-		if r.Value(FieldMeeting) != "meeting" {
-			t.Errorf("%s: meeting %s", name, r.Value(FieldMeeting))
+		if r.Value(FieldMeeting.Key) != "meeting" {
+			t.Errorf("%s: meeting %s", name, r.Value(FieldMeeting.Key))
 		}
 	}
 }
@@ -211,9 +211,9 @@ func TestWritesAreBounded(t *testing.T) {
 		"a long value":       {{"a", long}},
 		"a long key":         {{long, "a"}},
 		"a field twice":      {{"a", "1"}, {"a", "2"}},
-		"kick of nobody":     {{FieldKick + "x", ""}},
-		"kick without time":  {{FieldKick + "00000001", "now 00000002 x"}},
-		"kick in the future": {{FieldKick + "00000001", Kick{At: At(b.now.Add(time.Hour))}.Value()}},
+		"kick of nobody":     {{FieldKick.Key + "x", ""}},
+		"kick without time":  {{FieldKick.Key + "00000001", "now 00000002 x"}},
+		"kick in the future": {{FieldKick.Key + "00000001", Kick{At: At(b.now.Add(time.Hour))}.Value()}},
 		"too many":           make([]Write, maxWrites+1),
 	} {
 		if _, err := r.Write(b.now, writes); err == nil {

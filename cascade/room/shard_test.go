@@ -118,7 +118,7 @@ func TestSlowerClock(t *testing.T) {
 	b.settle()
 	b.take()
 	old := b.rooms[alpha].Version()
-	b.rooms[alpha] = NewReplica(Config{Self: alpha, Room: "room", Incarnation: old.Incarnation - 1<<30})
+	b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: old.Incarnation - 1<<30})
 	b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
 	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.join(alpha, "00000002")

@@ -62,9 +62,9 @@ func (w *world) step() {
 		w.command(w.someField())
 	case p < 740:
 		w.ids++
-		w.command(func(*node) []Write { return []Write{{FieldPassword, fmt.Sprintf("secret-%d", w.ids)}} })
+		w.command(func(*node) []Write { return []Write{{keyPassword, fmt.Sprintf("secret-%d", w.ids)}} })
 	case p < 760:
-		w.command(func(*node) []Write { return []Write{{FieldPassword, ""}} })
+		w.command(func(*node) []Write { return []Write{{keyPassword, ""}} })
 	case p < 790:
 		w.command(w.kick)
 	case p < 850:
@@ -115,7 +115,7 @@ func (w *world) join(id EndpointID) {
 	if n.room == nil {
 		n.enter()
 	}
-	if n.room.own.occupants[id].Endpoint != "" || n.room.Value(FieldPassword) != "" && w.rand.IntN(2) == 0 {
+	if n.room.own.occupants[id].Endpoint != "" || n.room.Value(keyPassword) != "" && w.rand.IntN(2) == 0 {
 		n.leaveLater()
 		return
 	}
@@ -214,8 +214,8 @@ func (n *node) write(what func(*node) []Write, must bool) {
 		return effects
 	})
 	for _, write := range writes {
-		if id, ok := EndpointID(write.Key), write.Key[:min(len(FieldKick), len(write.Key))] == FieldKick; ok && wrote {
-			id = id[len(FieldKick):]
+		if id, ok := EndpointID(write.Key), write.Key[:min(len(FieldKick.Key), len(write.Key))] == FieldKick.Key; ok && wrote {
+			id = id[len(FieldKick.Key):]
 			kick, _ := ParseKick(write.Value)
 			if m, ok := n.room.Occupant(id); ok && m.Joined <= kick.At {
 				n.world.fail("%s: %s was kicked and is there", n.name, id)
@@ -236,18 +236,18 @@ func (w *world) someField() func(*node) []Write {
 	}
 	switch w.rand.IntN(6) {
 	case 0:
-		return func(*node) []Write { return []Write{{FieldSubject, value}} }
+		return func(*node) []Write { return []Write{{FieldSubject.Key, value}} }
 	case 1:
-		return func(*node) []Write { return []Write{{FieldOpenSubject, []string{"", "1"}[w.rand.IntN(2)]}} }
+		return func(*node) []Write { return []Write{{FieldOpenSubject.Key, []string{"", "1"}[w.rand.IntN(2)]}} }
 	case 2:
-		return func(*node) []Write { return []Write{{FieldMembersOnly, []string{"", "", "", "1"}[w.rand.IntN(4)]}} }
+		return func(*node) []Write { return []Write{{keyMembersOnly, []string{"", "", "", "1"}[w.rand.IntN(4)]}} }
 	case 3:
 		return func(n *node) []Write {
 			m, ok := someone(n)
 			if !ok {
 				return nil
 			}
-			return []Write{{FieldAffiliation + m.JID, []string{"", "member", "owner"}[w.rand.IntN(3)]}}
+			return []Write{{FieldAffiliation.Key + m.JID, []string{"", "member", "owner"}[w.rand.IntN(3)]}}
 		}
 	case 4:
 		return func(n *node) []Write {
@@ -255,7 +255,7 @@ func (w *world) someField() func(*node) []Write {
 			if !ok {
 				return nil
 			}
-			return []Write{{FieldModerator + string(m.Endpoint), []string{"", "1", "1"}[w.rand.IntN(3)]}, {FieldSubject, value}}
+			return []Write{{FieldModerator.Key + string(m.Endpoint), []string{"", "1", "1"}[w.rand.IntN(3)]}, {FieldSubject.Key, value}}
 		}
 	}
 	return func(*node) []Write { return []Write{{"note", value}} }
@@ -268,7 +268,7 @@ func (w *world) kick(n *node) []Write {
 	}
 	m := all[w.rand.IntN(len(all))]
 	w.stats["kicks"]++
-	return []Write{{FieldKick + string(m.Endpoint), Kick{n.room.Stamp(n.clock()), m.Endpoint, "away with you"}.Value()}}
+	return []Write{{FieldKick.Key + string(m.Endpoint), Kick{n.room.Stamp(n.clock()), m.Endpoint, "away with you"}.Value()}}
 }
 
 // move takes a client to another node, as a hand-over does.

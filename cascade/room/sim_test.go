@@ -85,7 +85,7 @@ func (w *world) compare(a, b *node) {
 	x, y := a.moderates(), b.moderates()
 	owner := false
 	for _, m := range b.room.Occupants() {
-		owner = owner || b.room.Value(FieldAffiliation+m.JID) == "owner"
+		owner = owner || b.room.Value(FieldAffiliation.Key+m.JID) == "owner"
 	}
 	if x != y || owner != (y == "") {
 		w.fail("moderator of %s is %q, of %s %q; an owner is there: %v", a.name, x, b.name, y, owner)
@@ -110,7 +110,7 @@ func (w *world) compare(a, b *node) {
 
 // admitted looks for people who would not be in if everybody had known of the locks.
 func (w *world) admitted(n *node) {
-	for _, key := range []string{FieldPassword, FieldMembersOnly} {
+	for _, key := range []string{keyPassword, keyMembersOnly} {
 		for _, g := range n.room.store.registers[key] {
 			l := w.locks[g.Dot]
 			if l == nil {

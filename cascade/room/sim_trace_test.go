@@ -151,8 +151,8 @@ func (n *node) moderates() EndpointID {
 	for _, m := range n.room.Occupants() {
 		candidates = append(candidates, Candidate{
 			Endpoint: m.Endpoint, Joined: m.Joined,
-			Appointed: n.room.Value(FieldModerator+string(m.Endpoint)) == "1",
-			Owner:     n.room.Value(FieldAffiliation+m.JID) == "owner",
+			Appointed: n.room.Value(FieldModerator.Key+string(m.Endpoint)) == "1",
+			Owner:     n.room.Value(FieldAffiliation.Key+m.JID) == "owner",
 		})
 	}
 	return n.moderator.Choose(n.clock(), candidates)
@@ -170,7 +170,7 @@ func (n *node) wrote(c Commit) {
 		w.fail("%s: writes in the term of %s at %v and knows that of %s", n.name, c.Dot.Term.Node, c.Dot.Term.Since, c.Seen.last().Node)
 	}
 	for _, write := range c.Writes {
-		if !restricts(write.Key, write.Value) {
+		if !testSchema.restricts(write.Key, write.Value) {
 			continue
 		}
 		w.stats["locks"]++
@@ -215,7 +215,7 @@ func (w *world) registers(context Context, key string) map[Dot]string {
 		for other := range wrote {
 			replaced = replaced || w.commits[other].Seen.Has(dot)
 		}
-		if !replaced && keeps(key, value) {
+		if !replaced && testSchema.Rule(key).keeps(value) {
 			left[dot] = value
 		}
 	}

@@ -373,7 +373,7 @@ func (n *node) enter() {
 	if n.incarnation++; !w.exact {
 		n.incarnation = max(uint64(At(n.clock())), n.incarnation)
 	}
-	n.room = NewReplica(Config{Self: n.name, Room: "room", Incarnation: n.incarnation})
+	n.room = NewReplica(Config{Schema: testSchema, Self: n.name, Room: "room", Incarnation: n.incarnation})
 	n.trace, n.released = newTrace(n), false
 	room := n.room
 	var states []State

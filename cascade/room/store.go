@@ -3,27 +3,16 @@ package room
 import (
 	"maps"
 	"slices"
-	"strings"
 )
 
 // store is what a room has once: of each field the values that no later write has replaced. The join of headers is
 // commutative, associative and idempotent.
 type store struct {
+	schema    *Schema
 	context   Context
 	registers map[string][]Register // by key, in the order of their dots
 	count     int
 	bytes     int
-}
-
-// keeps reports whether an empty value has to be remembered beside others that were written without knowing of it.
-// For the others a value that was set wins over none.
-func keeps(key, value string) bool {
-	return value != "" || key == FieldOpenSubject || key == FieldSubject || key == FieldMeeting || key == FieldSequencer
-}
-
-// restricts reports whether a value limits who may enter.
-func restricts(key, value string) bool {
-	return key == FieldPassword && value != "" || key == FieldMembersOnly && value == "1"
 }
 
 // missing reports whether a commit leaves a gap behind what is known, or builds on what is not.
@@ -35,9 +24,9 @@ func (h *store) missing(c Commit) bool {
 func (h *store) commit(c Commit) (brought []Register) {
 	for _, w := range c.Writes {
 		kept := slices.DeleteFunc(slices.Clone(h.registers[w.Key]), func(r Register) bool { return c.Seen.Has(r.Dot) })
-		if keeps(w.Key, w.Value) {
+		if rule := h.schema.Rule(w.Key); rule.keeps(w.Value) {
 			r := Register{Key: w.Key, Value: w.Value, Dot: c.Dot}
-			if restricts(w.Key, w.Value) {
+			if rule.Restricts(w.Value) {
 				r.Shards = c.Shards
 			}
 			kept = append(kept, r)
@@ -101,42 +90,8 @@ func (h *store) set(key string, registers []Register) {
 	h.registers[key] = registers
 }
 
-// value returns what a field says, of several values the one that its kind prefers.
-func (h *store) value(key string) string {
-	registers := h.registers[key]
-	if len(registers) == 0 {
-		return ""
-	}
-	best := registers[len(registers)-1]
-	switch {
-	case key == FieldMeeting:
-		best = registers[0]
-	case key == FieldOpenSubject:
-		for _, r := range registers {
-			if r.Value == "" {
-				best = r
-			}
-		}
-	case key == FieldMembersOnly, strings.HasPrefix(key, FieldModerator):
-		for _, r := range registers {
-			if r.Value == "1" {
-				best = r
-			}
-		}
-	case strings.HasPrefix(key, FieldAffiliation):
-		for _, r := range registers {
-			if rank(r.Value) >= rank(best.Value) {
-				best = r
-			}
-		}
-	}
-	return best.Value
-}
-
-// rank orders affiliations: of two that were given without knowing of each other the higher rank counts.
-func rank(affiliation string) int {
-	return slices.Index([]string{"none", "member", "admin", "owner", "outcast"}, affiliation)
-}
+// value returns the resolved value of a field.
+func (h *store) value(key string) string { return h.schema.Rule(key).resolve(h.registers[key]) }
 
 // values returns all fields that have one.
 func (h *store) values() map[string]string {

@@ -15,7 +15,7 @@ import (
 func drawHeaders(t *rapid.T, n int) []*store {
 	all := make([]*store, n)
 	for i := range all {
-		all[i] = &store{}
+		all[i] = &store{schema: testSchema}
 	}
 	seq := map[int]uint64{}
 	for range rapid.IntRange(0, 25).Draw(t, "writes") {
@@ -29,7 +29,7 @@ func drawHeaders(t *rapid.T, n int) []*store {
 		c := Commit{Dot: Dot{Term{Time(100 + 10*(i%2)), identity.Name(fmt.Sprint(i))}, seq[i]}, Seen: all[i].context}
 		for range rapid.IntRange(1, 2).Draw(t, "fields") {
 			c.Writes = append(c.Writes, Write{
-				rapid.SampledFrom([]string{FieldPassword, FieldOpenSubject, FieldSubject, "mod/00000001", FieldMeeting}).Draw(t, "key"),
+				rapid.SampledFrom([]string{keyPassword, FieldOpenSubject.Key, FieldSubject.Key, "mod/00000001", FieldMeeting.Key}).Draw(t, "key"),
 				rapid.SampledFrom([]string{"", "1", "2"}).Draw(t, "value"),
 			})
 		}
@@ -42,7 +42,7 @@ func drawHeaders(t *rapid.T, n int) []*store {
 }
 
 func joined(headers ...*store) State {
-	h := &store{}
+	h := &store{schema: testSchema}
 	for _, o := range headers {
 		s := o.state()
 		h.join(s.Context, s.Registers)
@@ -59,7 +59,7 @@ func TestJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawHeaders(t, 3)
 		want := joined(h[0], h[1], h[2])
-		bc := &store{}
+		bc := &store{schema: testSchema}
 		s := joined(h[1], h[2])
 		bc.join(s.Context, s.Registers)
 		for name, got := range map[string]State{
@@ -80,15 +80,15 @@ func TestCommitIsAJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawHeaders(t, 2)
 		all := joined(h...)
-		follows, joins := &store{}, &store{}
+		follows, joins := &store{schema: testSchema}, &store{schema: testSchema}
 		follows.join(all.Context, all.Registers)
 		joins.join(all.Context, all.Registers)
-		writer := &store{}
+		writer := &store{schema: testSchema}
 		writer.join(all.Context, all.Registers)
 		term := Term{1000, "z"}
 		for i := range rapid.IntRange(1, 5).Draw(t, "commits") {
 			c := Commit{Dot{term, uint64(i + 1)}, writer.context, nil, []Write{{
-				rapid.SampledFrom([]string{FieldPassword, FieldOpenSubject, FieldSubject}).Draw(t, "key"),
+				rapid.SampledFrom([]string{keyPassword, FieldOpenSubject.Key, FieldSubject.Key}).Draw(t, "key"),
 				rapid.SampledFrom([]string{"", "1"}).Draw(t, "value"),
 			}}}
 			writer.commit(c)
@@ -111,28 +111,28 @@ func TestCommitIsAJoin(t *testing.T) {
 // TestResolution: what a field says when it was written on two sides of a cut.
 func TestResolution(t *testing.T) {
 	for _, c := range []struct{ key, before, older, newer, want string }{
-		{FieldPassword, "", "a", "b", "b"},
-		{FieldPassword, "a", "b", "", "b"},
-		{FieldPassword, "a", "", "b", "b"},
-		{FieldPassword, "a", "", "", ""},
-		{FieldMembersOnly, "", "1", "", "1"},
-		{FieldMembersOnly, "1", "", "1", "1"},
-		{FieldMembersOnly, "", "1", "0", "1"},
-		{FieldOpenSubject, "1", "", "1", ""},
-		{FieldOpenSubject, "", "1", "", ""},
-		{FieldOpenSubject, "", "1", "1", "1"},
-		{FieldSubject, "x", "a", "b", "b"},
-		{FieldSubject, "x", "a", "", ""},
-		{FieldAffiliation + "a@b", "", "outcast", "owner", "outcast"},
-		{FieldAffiliation + "a@b", "", "owner", "member", "owner"},
-		{FieldAffiliation + "a@b", "member", "owner", "", "owner"},
-		{FieldAffiliation + "a@b", "member", "", "member", "member"},
-		{FieldModerator + "00000001", "", "1", "", "1"},
-		{FieldModerator + "00000001", "1", "1", "", "1"},
-		{FieldMeeting, "", "old", "new", "old"},
+		{keyPassword, "", "a", "b", "b"},
+		{keyPassword, "a", "b", "", "b"},
+		{keyPassword, "a", "", "b", "b"},
+		{keyPassword, "a", "", "", ""},
+		{keyMembersOnly, "", "1", "", "1"},
+		{keyMembersOnly, "1", "", "1", "1"},
+		{keyMembersOnly, "", "1", "0", "1"},
+		{FieldOpenSubject.Key, "1", "", "1", ""},
+		{FieldOpenSubject.Key, "", "1", "", ""},
+		{FieldOpenSubject.Key, "", "1", "1", "1"},
+		{FieldSubject.Key, "x", "a", "b", "b"},
+		{FieldSubject.Key, "x", "a", "", ""},
+		{FieldAffiliation.Key + "a@b", "", "outcast", "owner", "outcast"},
+		{FieldAffiliation.Key + "a@b", "", "owner", "member", "owner"},
+		{FieldAffiliation.Key + "a@b", "member", "owner", "", "owner"},
+		{FieldAffiliation.Key + "a@b", "member", "", "member", "member"},
+		{FieldModerator.Key + "00000001", "", "1", "", "1"},
+		{FieldModerator.Key + "00000001", "1", "1", "", "1"},
+		{FieldMeeting.Key, "", "old", "new", "old"},
 		{"other", "", "a", "b", "b"},
 	} {
-		a, b := &store{}, &store{}
+		a, b := &store{schema: testSchema}, &store{schema: testSchema}
 		before := Commit{Dot: Dot{Term{1, "x"}, 1}, Writes: []Write{{c.key, c.before}}}
 		for i, h := range []*store{a, b} {
 			if c.before != "" {
@@ -141,7 +141,7 @@ func TestResolution(t *testing.T) {
 			h.commit(Commit{Dot{Term{Time(i + 2), "x"}, 1}, h.context, nil, []Write{{c.key, [...]string{c.older, c.newer}[i]}}})
 		}
 		for i, order := range [][2]*store{{a, b}, {b, a}} {
-			h := &store{}
+			h := &store{schema: testSchema}
 			for _, o := range order {
 				s := o.state()
 				h.join(s.Context, s.Registers)
@@ -198,8 +198,8 @@ func TestOldTermsAreDropped(t *testing.T) {
 		b.settle()
 		b.settle()
 		for name, r := range b.rooms {
-			if n := len(r.store.context); n != c.terms || r.Value(FieldMeeting) != "meeting" {
-				t.Errorf("%s: %d terms %v later, meeting %q", name, n, c.after, r.Value(FieldMeeting))
+			if n := len(r.store.context); n != c.terms || r.Value(FieldMeeting.Key) != "meeting" {
+				t.Errorf("%s: %d terms %v later, meeting %q", name, n, c.after, r.Value(FieldMeeting.Key))
 			}
 		}
 	}
@@ -215,7 +215,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 		"state":    State{Context{Term{ahead, bravo}: 1}, 0, 1, nil},
 		"digest":   Digest{Context: Context{Term{ahead, bravo}: 1}},
 	} {
-		r := NewReplica(Config{Self: alpha, Room: "room", Incarnation: 1})
+		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
 		r.SetReachable(epoch, []identity.Name{bravo}) // the sequencer of what comes
 		if _, err := r.Receive(epoch, bravo, m); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -230,7 +230,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 func TestTermsOfTwoLives(t *testing.T) {
 	var terms []Term
 	for _, incarnation := range []uint64{1, 2} {
-		r := NewReplica(Config{Self: alpha, Room: "room", Incarnation: incarnation})
+		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: incarnation})
 		r.Adopt(epoch, []State{{Context{Term{At(epoch.Add(time.Second)), bravo}: 1}, 0, 1, nil}})
 		terms = append(terms, r.term)
 	}

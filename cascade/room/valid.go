@@ -3,7 +3,6 @@ package room
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -300,7 +299,7 @@ func (w Write) check(limit time.Time) error {
 	if w.Key == "" || len(w.Key) > maxFieldKey || len(w.Value) > maxField {
 		return fmt.Errorf("field of %d bytes, value of %d", len(w.Key), len(w.Value))
 	}
-	id, kick := strings.CutPrefix(w.Key, FieldKick)
+	id, kick := FieldKick.Subject(w.Key)
 	if !kick {
 		return nil
 	}

@@ -30,13 +30,13 @@ func TestRefused(t *testing.T) {
 		return occupant(func(o *Occupant) { o.Sources = []Source{s} })
 	}
 	commit := func(change func(*Commit)) Commit {
-		c := Commit{Dot: Dot{Term{At(now), bravo}, 1}, Writes: []Write{{FieldSubject, "x"}}}
+		c := Commit{Dot: Dot{Term{At(now), bravo}, 1}, Writes: []Write{{FieldSubject.Key, "x"}}}
 		change(&c)
 		return c
 	}
 	state := func(change func(*State)) State {
 		term := Term{At(now), bravo}
-		s := State{Context{term: 1}, 0, 1, []Register{{FieldSubject, "x", Dot{term, 1}, nil}}}
+		s := State{Context{term: 1}, 0, 1, []Register{{FieldSubject.Key, "x", Dot{term, 1}, nil}}}
 		change(&s)
 		return s
 	}
@@ -114,8 +114,8 @@ func TestRefused(t *testing.T) {
 		"a commit of too much":      commit(func(c *Commit) { c.Writes = make([]Write, maxWrites+1) }),
 		"a commit of a field twice": commit(func(c *Commit) { c.Writes = append(c.Writes, c.Writes[0]) }),
 		"a value too long":          commit(func(c *Commit) { c.Writes[0].Value = long }),
-		"a kick in the future":      commit(func(c *Commit) { c.Writes = []Write{{FieldKick + "00000001", Kick{At: late}.Value()}} }),
-		"a kick of nothing":         commit(func(c *Commit) { c.Writes = []Write{{FieldKick + "00000001", "x"}} }),
+		"a kick in the future":      commit(func(c *Commit) { c.Writes = []Write{{FieldKick.Key + "00000001", Kick{At: late}.Value()}} }),
+		"a kick of nothing":         commit(func(c *Commit) { c.Writes = []Write{{FieldKick.Key + "00000001", "x"}} }),
 
 		"a field from nowhere":   state(func(s *State) { s.Registers[0].Dot.Seq++ }),
 		"a header from ahead":    state(func(s *State) { s.Context = Context{Term{late, bravo}: 1} }),
@@ -200,7 +200,7 @@ func TestStrangersMessages(t *testing.T) {
 	})
 	write := rapid.Custom(func(t *rapid.T) Write {
 		return Write{
-			rapid.SampledFrom([]string{FieldPassword, FieldSubject, FieldMembersOnly, FieldMeeting, FieldKick + "00000001"}).Draw(t, "key"),
+			rapid.SampledFrom([]string{keyPassword, FieldSubject.Key, keyMembersOnly, FieldMeeting.Key, FieldKick.Key + "00000001"}).Draw(t, "key"),
 			rapid.SampledFrom([]string{"", "1", "3 00000002 x"}).Draw(t, "value"),
 		}
 	})
@@ -231,7 +231,7 @@ func TestStrangersMessages(t *testing.T) {
 		return End{version.Draw(t, "version")}
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		r := NewReplica(Config{Self: alpha, Room: "room", Incarnation: 2})
+		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 2})
 		now := epoch
 		shown := map[EndpointID]identity.Name{}
 		follow := func(effects []Effect) {

@@ -160,7 +160,7 @@ func TestRestartInTime(t *testing.T) {
 				}
 				b.do(bravo, effects)
 			} else {
-				b.rooms[alpha] = NewReplica(Config{Self: alpha, Room: "room", Incarnation: uint64(At(b.now))})
+				b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: uint64(At(b.now))})
 				b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
 				b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 			}
@@ -200,7 +200,7 @@ func TestEnd(t *testing.T) {
 	}
 
 	// It comes back, with a clock that is slower than the one it had.
-	b.rooms[alpha] = NewReplica(Config{Self: alpha, Room: "room", Incarnation: 7})
+	b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 7})
 	b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
 	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.join(alpha, "00000002")
@@ -258,7 +258,7 @@ func TestBackInReach(t *testing.T) {
 func TestEvictedOnce(t *testing.T) {
 	b := newBench(t, alpha, bravo)
 	b.join(alpha, "00000001")
-	b.write(alpha, FieldKick+"00000001", Kick{At: b.rooms[alpha].Stamp(b.now)}.Value())
+	b.write(alpha, FieldKick.Key+"00000001", Kick{At: b.rooms[alpha].Stamp(b.now)}.Value())
 	b.want(alpha, people(b.take()[alpha]), "appeared alphaaaaaa 00000001", "vanished alphaaaaaa 00000001 2", "evict 00000001 2")
 	b.do(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "00000001", Presence: []byte("<a/>")}))
 	b.settle()

@@ -155,12 +155,13 @@ func newConference(r *Rooms, jid, id string) *Conference {
 		empty:         true,
 	}
 	c.mailbox = newMailbox(func() { r.changed.add(c) })
-	c.replica = room.NewReplica(room.Config{Self: c.self, Room: jid, Incarnation: uint64(time.Now().UnixMicro())})
+	c.replica = room.NewReplica(room.Config{Self: c.self, Room: jid, Schema: r.cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro())})
 	config := muc.Config{
-		JID:   jid,
-		Focus: "focus@auth." + r.cfg.Domain + "/" + muc.FocusNick,
-		Stamp: c.replica.Stamp,
-		Lost:  func(nick string) bool { return c.contact.lost[room.EndpointID(nick)] },
+		JID:    jid,
+		Focus:  "focus@auth." + r.cfg.Domain + "/" + muc.FocusNick,
+		Stamp:  c.replica.Stamp,
+		Domain: r.cfg.Domain, Modules: r.cfg.Modules, Settings: r.cfg.Settings,
+		Lost: func(nick string) bool { return c.contact.lost[room.EndpointID(nick)] },
 	}
 	if r.cfg.Login != nil {
 		config.Rights = c.rights

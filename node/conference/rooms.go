@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Session is the XMPP stream of a client as a conference uses it.
@@ -74,6 +75,9 @@ type Config struct {
 	Login Login
 	// Policy returns the bindings of rooms to regions that are in force. Nil: there are none.
 	Policy func() *binding.Policy
+	// Modules are the features of every room, and Settings what the operator set for them. Nil: [module.All].
+	Modules  *module.List
+	Settings module.Settings
 	// Key makes the id of a conference from the name of its room: the same at every node that has the key.
 	Key []byte
 	// TicketKey seals room tickets: the same at every node. Nil: there are none.
@@ -114,6 +118,9 @@ var ErrFull = errors.New("open room: the node holds as many rooms as it may")
 func NewRooms(cfg Config) *Rooms {
 	if cfg.MaxRooms == 0 {
 		cfg.MaxRooms = 10_000
+	}
+	if cfg.Modules == nil {
+		cfg.Modules = module.All
 	}
 	if cfg.Mesh == nil {
 		cfg.Mesh = &noMesh{}

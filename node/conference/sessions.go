@@ -164,8 +164,8 @@ func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) {
 }
 
 // readmit asks again whether a participant may be here.
-func (c *Conference) readmit(now time.Time, id room.EndpointID) {
-	c.applyMUC(now, c.muc.Readmit(now, string(id)))
+func (c *Conference) readmit(now time.Time, id room.EndpointID, key string) {
+	c.applyMUC(now, c.muc.Readmit(now, string(id), key))
 	if c.byEndpoint[id] != nil {
 		c.applyReplica(now, c.replica.Admit(now, id))
 	} else if c.empty { // the room has forgotten its header, which holds for whoever comes next

@@ -2,8 +2,6 @@ package conference
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -91,14 +89,14 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 			changed = true
 			c.headerVersion++
 			c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
-			if slices.Contains(e.Keys, room.FieldPassword) || slices.Contains(e.Keys, room.FieldMembersOnly) {
+			if slices.ContainsFunc(c.rooms.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(e.Keys, key) }) {
 				c.pushRecords(now, nil) // with an older record, those who are in would be asked after a crash
 			}
-			if slices.Contains(e.Keys, fieldDestroyed) {
+			if slices.Contains(e.Keys, room.FieldDestroyed.Key) {
 				c.destroyed(now)
 			}
 		case room.Readmit:
-			c.readmit(now, e.Endpoint)
+			c.readmit(now, e.Endpoint, e.Key)
 		case room.Evict:
 			if p := c.byEndpoint[e.Endpoint]; p != nil {
 				c.applyMUC(now, c.muc.Evict(now, e.Removal))
@@ -131,11 +129,8 @@ func (c *Conference) publish(now time.Time, p *participant) {
 	}))
 }
 
-// fieldDestroyed is written when an owner destroys the room: who joined up to the time is out; then the reason.
-const fieldDestroyed = "destroyed"
-
 func (c *Conference) destroy(now time.Time, e muc.Destroy) {
-	effects, err := c.replica.Write(now, []room.Write{{Key: fieldDestroyed, Value: strconv.FormatUint(uint64(e.At), 10) + " " + e.Reason}})
+	effects, err := c.replica.Write(now, []room.Write{room.FieldDestroyed.Set(room.Destruction(e))})
 	if err != nil {
 		c.log.Error("write the header", "error", err)
 	}
@@ -144,8 +139,7 @@ func (c *Conference) destroy(now time.Time, e muc.Destroy) {
 
 // destroyed ends the room here when it was destroyed at another node.
 func (c *Conference) destroyed(now time.Time) {
-	text, reason, _ := strings.Cut(c.replica.Value(fieldDestroyed), " ")
-	if at, err := strconv.ParseUint(text, 10, 64); err == nil {
-		c.applyMUC(now, c.muc.Destroyed(now, room.Time(at), reason))
+	if d := room.FieldDestroyed.Get(c.replica); d.At != 0 {
+		c.applyMUC(now, c.muc.Destroyed(now, d.At, d.Reason))
 	}
 }

@@ -2,14 +2,13 @@ package conference
 
 import (
 	"math"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/ticket"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -135,10 +134,10 @@ func (c *Conference) redeem(now time.Time, jid string, st *stanza.Element) (muc.
 	if c.mayRestore(now, jid, t) {
 		c.restore(now, t)
 	}
-	if t.Header.Value(room.FieldMeeting) != c.replica.Value(room.FieldMeeting) || t.Joined <= c.destroyedAt() {
+	if room.FieldMeeting.Get(t.Header.Read(nil)) != room.FieldMeeting.Get(c.replica) || t.Joined <= room.FieldDestroyed.Get(c.replica).At {
 		return muc.Claim{}, true
 	}
-	return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: t.Header.Value(room.FieldPassword)}, true
+	return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: c.rooms.cfg.Modules.Credential(t.Header.Read(c.rooms.cfg.Modules.Schema))}, true
 }
 
 func (c *Conference) mayRestore(now time.Time, jid string, t ticket.Ticket) bool {
@@ -147,7 +146,7 @@ func (c *Conference) mayRestore(now time.Time, jid string, t ticket.Ticket) bool
 	}
 	// Whatever let the first ticket in, a newer one of its meeting has to be able to correct it.
 	prior, restoring := c.replica.Restoring(now)
-	return c.mayEnter(jid) && (restoring && prior.Meeting == t.Header.Value(room.FieldMeeting) || c.rooms.tickets.interrupted(now, t))
+	return c.mayEnter(jid) && (restoring && prior.Meeting == room.FieldMeeting.Get(t.Header.Read(nil)) || c.rooms.tickets.interrupted(now, t))
 }
 
 func (c *Conference) mayEnter(jid string) bool {
@@ -158,16 +157,9 @@ func (c *Conference) mayEnter(jid string) bool {
 	return rights.Enter
 }
 
-// destroyedAt returns up to when occupancies are over because an owner destroyed the room, 0 when none did.
-func (c *Conference) destroyedAt() room.Time {
-	text, _, _ := strings.Cut(c.replica.Value(fieldDestroyed), " ")
-	at, _ := strconv.ParseUint(text, 10, 64)
-	return room.Time(at)
-}
-
 func (c *Conference) restore(now time.Time, t ticket.Ticket) {
-	before := c.replica.Value(room.FieldMeeting)
-	if t.Header.Value(room.FieldMeeting) != before && !c.rooms.tickets.interrupted(now, t) {
+	before := room.FieldMeeting.Get(c.replica)
+	if room.FieldMeeting.Get(t.Header.Read(nil)) != before && !c.rooms.tickets.interrupted(now, t) {
 		t.Seniority = math.MaxUint64 // the holder reopens an empty room, which waits for no moderator
 	}
 	effects := c.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
@@ -176,8 +168,8 @@ func (c *Conference) restore(now time.Time, t ticket.Ticket) {
 	}
 	c.applyReplica(now, effects)
 	c.applyMUC(now, c.muc.SetState(now, c.replica.Values())) // the room has forgotten it if everybody had to leave
-	if c.replica.Value(room.FieldMeeting) != before {
-		c.log.Info("a meeting is restored from a ticket", "locked", c.replica.Value(room.FieldPassword) != "")
+	if room.FieldMeeting.Get(c.replica) != before {
+		c.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(c.replica) != "")
 	}
 }
 
@@ -188,7 +180,7 @@ func (c *Conference) issueTickets(now time.Time) {
 		c.succession = succession{}
 		return
 	}
-	meeting := c.replica.Value(room.FieldMeeting)
+	meeting := room.FieldMeeting.Get(c.replica)
 	content := ticketContent{stateVersion: c.headerVersion + 1, seniority: c.succession.follow(now, c.muc.Seniority())}
 	var header room.State
 	for _, p := range c.byEndpoint {
@@ -212,7 +204,7 @@ func (c *Conference) issueTickets(now time.Time) {
 		}
 		t := &ticket.Ticket{
 			Issuer: c.self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Seniority: content.seniority, Header: header,
-			Provisional: office.restarted(now) && c.replica.Young(now) && c.replica.Value(room.FieldRestored) == "",
+			Provisional: office.restarted(now) && c.replica.Young(now) && room.FieldRestored.Get(c.replica) == (room.Restoration{}),
 		}
 		*last = issuedTicket{content, t, meeting, claim.Seat != bare(p.jid), now.Add(ticket.Renewal)}
 		c.sendTicket(p, *t)

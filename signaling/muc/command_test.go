@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 const (
@@ -53,11 +54,11 @@ func TestCommandFromAway(t *testing.T) {
 	for name, c := range map[string]struct {
 		text, bob, carol, key string
 	}{
-		"lock":    {lockRoom, "iq room result #k", "message room groupchat 104", room.FieldPassword},
-		"subject": {nameRoom, "", "message bbbbbbbb groupchat #k subject=S", room.FieldSubject},
+		"lock":    {lockRoom, "iq room result #k", "message room groupchat 104", module.FieldPassword.Key},
+		"subject": {nameRoom, "", "message bbbbbbbb groupchat #k subject=S", room.FieldSubject.Key},
 		"kick": {
 			`<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="dddddddd" role="none"><reason>r</reason></item></query></iq>`,
-			"iq room result #k", "presence dddddddd unavailable none/none by bbbbbbbb (r) 307", room.FieldKick + "dddddddd",
+			"iq room result #k", "presence dddddddd unavailable none/none by bbbbbbbb (r) 307", room.FieldKick.Key + "dddddddd",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,12 +4,19 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Config says which room it is and what bounds it has.
 type Config struct {
 	// JID is the bare JID of the room, as others write it (canonical, lower case).
 	JID string
+	// Domain is the XMPP domain, below which modules have their addresses.
+	Domain string
+	// Modules are the features of the room. Nil: [module.All].
+	Modules *module.List
+	// Settings are what the operator set for the modules.
+	Settings module.Settings
 	// Focus is the real full JID that the focus occupant shows. Empty: the room has no focus.
 	Focus string
 	// MeetingID is told in the room's disco form until the header names the meeting.
@@ -38,7 +45,6 @@ type Limits struct {
 	Presence       int           // bytes inside one presence, kept per occupant; what is larger loses its largest elements: 16 KiB
 	Subject        int           // bytes: 2048
 	Reason         int           // of a kick, a ban, the end of the room, or for leaving, bytes: 1024
-	Password       int           // bytes: 256
 	ID             int           // bytes of a stanza id or a language: 256
 	Affiliations   int           // explicit affiliations, bans among them: 2000
 	State          int           // bytes of all fields of the header: 384 KiB
@@ -58,7 +64,6 @@ func (l Limits) withDefaults() Limits {
 		{&l.Presence, 16 << 10},
 		{&l.Subject, 2048},
 		{&l.Reason, 1024},
-		{&l.Password, 256},
 		{&l.ID, 256},
 		{&l.Affiliations, 2000},
 		{&l.State, 384 << 10},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -19,7 +20,7 @@ func (r *Room) info(from string, o *occupant, st, q *stanza.Element) []Effect {
 	}
 	if o != nil {
 		answered.With(form("result", nsRoomInfo,
-			field("muc#roominfo_meetingId", "text-single", cmp.Or(r.state.meeting, r.cfg.MeetingID)),
+			field("muc#roominfo_meetingId", "text-single", cmp.Or(room.FieldMeeting.Get(r.state.values), r.cfg.MeetingID)),
 			field("muc#roominfo_created_timestamp", "text-single", strconv.FormatInt(r.created.UnixMilli(), 10)),
 			field("muc#roominfo_occupants", "text-single", strconv.Itoa(len(r.roster.order))),
 		))
@@ -35,15 +36,12 @@ func (r *Room) features() []string {
 	if r.cfg.StanzaID != nil {
 		all = append(all, nsStanzaID)
 	}
-	all = append(all, either(r.state.membersOnly, "muc_membersonly", "muc_open"))
-	return append(all, either(r.state.password != "", "muc_passwordprotected", "muc_unsecured"))
-}
-
-func either(condition bool, yes, no string) string {
-	if condition {
-		return yes
+	for _, m := range r.cfg.Modules.Modules {
+		if m.Features != nil {
+			all = append(all, m.Features(r.forModules())...)
+		}
 	}
-	return no
+	return all
 }
 
 // items answers disco#items with the occupants, to occupants.

@@ -6,7 +6,7 @@ import (
 )
 
 // Effect is something that the caller must do, in the order of the list: one of [Deliver], [Joined], [Updated],
-// [RoleChanged], [Left], [FocusIQ], [Said], [Away], [Write], [Command], [Destroy], [Empty].
+// [RoleChanged], [Left], [FocusIQ], [Said], [Away], [Write], [Command], [Destroy], [SendersChanged], [Empty].
 type Effect interface{ effect() }
 
 // Deliver asks for a complete stanza to be sent to a full JID: a client of this node, or the occupant of another node
@@ -73,22 +73,26 @@ type Destroy struct {
 	Reason string
 }
 
+// SendersChanged tells that [Room.AllowedSources] may have another answer for any occupant.
+type SendersChanged struct{}
+
 // Empty tells that the last occupant of this node left. When nobody was at another node either, the room forgot
 // everything.
 type Empty struct{}
 
-func (Deliver) effect()     {}
-func (Joined) effect()      {}
-func (Updated) effect()     {}
-func (RoleChanged) effect() {}
-func (Left) effect()        {}
-func (FocusIQ) effect()     {}
-func (Said) effect()        {}
-func (Away) effect()        {}
-func (Write) effect()       {}
-func (Command) effect()     {}
-func (Destroy) effect()     {}
-func (Empty) effect()       {}
+func (Deliver) effect()        {}
+func (Joined) effect()         {}
+func (Updated) effect()        {}
+func (RoleChanged) effect()    {}
+func (Left) effect()           {}
+func (FocusIQ) effect()        {}
+func (Said) effect()           {}
+func (Away) effect()           {}
+func (Write) effect()          {}
+func (Command) effect()        {}
+func (Destroy) effect()        {}
+func (SendersChanged) effect() {}
+func (Empty) effect()          {}
 
 // Cause says why an occupant left.
 type Cause uint8

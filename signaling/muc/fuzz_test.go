@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -96,7 +97,7 @@ func FuzzElsewhere(f *testing.F) {
 				apply(r.Directed(fix.now, Directed{From: "bbbbbbbb", To: "aaaaaaaa", Name: name, Type: kind, ID: nick, Lang: jid, Inner: []byte(text)}))
 			}
 		}
-		for _, key := range []string{room.FieldSubject, room.FieldPassword, room.FieldModerator + nick, room.FieldKick + nick, room.FieldAffiliation + jid, text} {
+		for _, key := range []string{room.FieldSubject.Key, module.FieldPassword.Key, room.FieldModerator.Key + nick, room.FieldKick.Key + nick, room.FieldAffiliation.Key + jid, text} {
 			values := map[string]string{key: text}
 			apply(r.SetState(fix.now, values))
 			if again := r.SetState(fix.now, values); len(again) > 0 {

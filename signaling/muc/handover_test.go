@@ -189,7 +189,7 @@ func TestAdmitOfWhoIsKicked(t *testing.T) {
 	f.join(alice, bob)
 	value, _ := f.room.Export(bob)
 	f.take(f.room.Remove(f.now, bob, Moved))
-	f.header(room.FieldAffiliation+bareJID(bob), "outcast")
+	f.header(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.clear()
 	f.take(f.room.Admit(f.now, bob, value))
 	if len(f.other) != 0 {

@@ -23,6 +23,10 @@ const (
 	bob   = "bbbbbbbb-1111-4222-8333-444444444444@meet.test/res2"
 	carol = "cccccccc-1111-4222-8333-444444444444@meet.test/res3"
 	mallo = "dddddddd-1111-4222-8333-444444444444@meet.test/res4"
+
+	fieldSecret      = "muc#roomconfig_roomsecret"
+	fieldProtected   = "muc#roomconfig_passwordprotectedroom"
+	fieldMembersOnly = "muc#roomconfig_membersonly"
 )
 
 // failer is what a test and a rapid property have in common.

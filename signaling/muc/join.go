@@ -29,7 +29,7 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	r.enter(o)
 	r.choose(now)
 	if created {
-		r.relock(now, o, given)
+		r.reopen(now, o, given)
 	}
 	o.shown = r.standing(o)
 	var codes []string
@@ -66,10 +66,11 @@ func (r *Room) admission(o *occupant, st *stanza.Element, rights Rights) []Effec
 		return refuse(from, st, "cancel", "not-allowed", rights.Why, stanza.New(nsJitmeet, "authentication-required"))
 	case !rights.Open && len(r.roster.order) == 0 && !o.returned():
 		return refuse(from, st, "cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"))
-	case r.state.membersOnly && affiliation == affNone:
-		return refuse(from, st, "auth", "registration-required", "")
-	case r.state.password != "" && !o.knows(r.state.password):
-		return refuse(from, st, "auth", "not-authorized", "")
+	}
+	if refusal := r.vetoJoin(o); refusal != nil {
+		return refuseWith(from, st, refusal)
+	}
+	switch {
 	case r.roster.nicks[nick] != nil || r.roster.jids[from] != nil:
 		return refuse(from, st, "cancel", "conflict", "")
 	case len(r.roster.order) >= r.cfg.Limits.Occupants:
@@ -97,19 +98,18 @@ func (r *Room) arrive(effects []Effect, o *occupant, id string, past []Effect, c
 	return append(effects, r.subjectFor(o))
 }
 
-// Readmit asks again whether the occupant of this node may be here, because the header that it was admitted under turned
-// out not to be that of the room. Who may not is removed (status 307).
-func (r *Room) Readmit(now time.Time, nick string) []Effect {
+// Readmit checks an occupant of this node against the restriction in a field, which this node did not know of when the
+// occupant joined. An occupant whom the field's module refuses is removed (status 307).
+func (r *Room) Readmit(now time.Time, nick, key string) []Effect {
 	o := r.roster.nicks[nick]
 	if o == nil || !o.local {
 		return nil
 	}
-	affiliation := r.state.affiliationOf(o)
-	switch {
-	case affiliation == affOutcast:
+	if r.state.affiliationOf(o) == affOutcast {
 		return r.finish(r.remove(now, o, departure{cause: Banned}))
-	case r.state.membersOnly && affiliation == affNone, r.state.password != "" && !o.knows(r.state.password):
-		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: "the room was locked"}))
+	}
+	if refusal := r.vetoStay(o, key); refusal != nil {
+		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: kickReason(refusal)}))
 	}
 	return nil
 }
@@ -125,17 +125,6 @@ func (o *occupant) learn(password string) {
 	if password != "" {
 		sum := sha256.Sum256([]byte(password))
 		o.password = &sum
-	}
-}
-
-// relock locks a room that o has just founded with the password that it gave, when the node has restarted: o was in a locked
-// meeting. An owner could do the same by hand.
-func (r *Room) relock(now time.Time, o *occupant, password string) {
-	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.isSequencer || o.returned() || r.affiliation(o) != affOwner {
-		return
-	}
-	if password != "" && r.state.password == "" && len(password) <= r.cfg.Limits.Password {
-		r.put(room.FieldPassword, password)
 	}
 }
 

@@ -76,22 +76,23 @@ func (r *Room) message(now time.Time, from string, o *occupant, nick string, st 
 // setSubject returns the refusal, nil when the subject is set.
 func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.Element) []Effect {
 	switch {
-	case r.role(o) != roleModerator && !r.state.openSubject:
+	case r.role(o) != roleModerator && !room.FieldOpenSubject.Get(r.state.values):
 		return refuse(o.jid, st, "auth", "forbidden", "only moderators change the subject")
 	case len(text) > r.cfg.Limits.Subject:
 		return refuse(o.jid, st, "modify", "policy-violation", "subject too long")
 	}
-	r.put(room.FieldSubject, subject{o.nick, r.stamp(now), text}.value())
+	r.put(room.FieldSubject.Set(room.Subject{By: o.nick, At: r.stamp(now), Text: text}))
 	return nil
 }
 
 // subjectFor returns the message that ends the burst of a joiner (XEP-0045 7.2.15).
 func (r *Room) subjectFor(o *occupant) Deliver {
-	v := r.envelope("message", r.speaker(r.state.subject.by))
+	subject := room.FieldSubject.Get(r.state.values)
+	v := r.envelope("message", r.speaker(subject.By))
 	v.To, v.Type = o.jid, "groupchat"
-	inner := subjectElement(r.state.subject.text)
-	if at := r.state.subject.at; at != 0 {
-		stamp := at.Clock().UTC().Format(time.RFC3339)
+	inner := subjectElement(subject.Text)
+	if subject.At != 0 {
+		stamp := subject.At.Clock().UTC().Format(time.RFC3339)
 		inner = stanza.New(nsDelay, "delay", "from", r.cfg.JID, "stamp", stamp).Append(inner)
 	}
 	return deliver(v, inner)

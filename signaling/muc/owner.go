@@ -6,29 +6,31 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Fields of the configuration form.
+// Fields of the configuration form that belong to no module.
 const (
-	fieldSecret      = "muc#roomconfig_roomsecret"
-	fieldProtected   = "muc#roomconfig_passwordprotectedroom"
-	fieldMembersOnly = "muc#roomconfig_membersonly"
-	fieldWhois       = "muc#roomconfig_whois"
-	fieldSubject     = "muc#roomconfig_changesubject"
+	fieldWhois   = "muc#roomconfig_whois"
+	fieldSubject = "muc#roomconfig_changesubject"
 )
 
 // configuration returns the form that owners fill in.
 func (r *Room) configuration() *stanza.Element {
+	var fields []module.FormField
+	for _, m := range r.cfg.Modules.Modules {
+		if m.Form != nil {
+			fields = append(fields, m.Form(r.forModules())...)
+		}
+	}
+	x := form("form", nsRoomConfig)
+	for _, f := range append(fields, module.Checkbox(fieldSubject, room.FieldOpenSubject.Get(r.state.values))) {
+		x.With(field(f.Name, f.Type, f.Value))
+	}
 	whois := field(fieldWhois, "list-single", "anyone").With(
 		stanza.New(nsData, "option", "label", "Anyone").With(stanza.New(nsData, "value").WithText("anyone")))
-	return stanza.New(nsOwner, "query").With(form("form", nsRoomConfig,
-		flag(fieldProtected, r.state.password != ""),
-		field(fieldSecret, "text-private", r.state.password),
-		flag(fieldMembersOnly, r.state.membersOnly),
-		flag(fieldSubject, r.state.openSubject),
-		whois,
-	))
+	return stanza.New(nsOwner, "query").With(x.With(whois))
 }
 
 // configure applies a submitted form, or destroys the room.
@@ -45,42 +47,11 @@ func (r *Room) configure(now time.Time, o *occupant, st, q *stanza.Element) []Ef
 	case x.Attr("type") != "submit":
 		return refuse(o.jid, st, "modify", "bad-request", "the form is not submitted")
 	}
-	next, text := r.configured(submitted(x))
-	if text != "" {
-		return refuse(o.jid, st, "modify", "not-acceptable", text)
+	writes, refusal := r.formWrites(submitted(x))
+	if refusal != nil {
+		return refuseWith(o.jid, st, refusal)
 	}
-	effects := answer(o.jid, stanza.Result(st))
-	before := r.state.settings()
-	if next == before {
-		return effects
-	}
-	if next.membersOnly && !before.membersOnly {
-		r.enrol()
-	}
-	if next.password != before.password {
-		r.put(room.FieldPassword, next.password)
-	}
-	if next.membersOnly != before.membersOnly {
-		r.put(room.FieldMembersOnly, flagValue(next.membersOnly))
-	}
-	if next.openSubject != before.openSubject {
-		r.put(room.FieldOpenSubject, flagValue(next.openSubject))
-	}
-	return r.reconfigured(r.settle(now, effects))
-}
-
-// maxEnrolled is how many people become members at once: a commit has room for so many fields.
-const maxEnrolled = 200
-
-// enrol makes those who are longest in the room members, so that they may come back. The others stay all the same.
-func (r *Room) enrol() {
-	enrolled := 0
-	for _, o := range r.roster.order {
-		if r.state.affiliationOf(o) == affNone && enrolled < maxEnrolled {
-			r.putAffiliation(o.bare, affMember)
-			enrolled++
-		}
-	}
+	return r.commit(answer(o.jid, stanza.Result(st)), now, writes)
 }
 
 // reconfigured tells everybody here that the room is set up in another way.
@@ -90,40 +61,30 @@ func (r *Room) reconfigured(effects []Effect) []Effect {
 	return r.spread(effects, v, withStatus(stanza.New(nsUser, "x"), "104").Bytes())
 }
 
-// configured returns the settings after a submitted form, or what is wrong with the form. Fields that are
-// absent stay, fields that are unknown are ignored.
-func (r *Room) configured(values map[string]string) (next settings, problem string) {
-	next = r.state.settings()
-	if t, ok := values["FORM_TYPE"]; ok && t != nsRoomConfig {
-		return next, "another form"
+// formWrites returns the writes that a submitted form asks for. Absent fields keep their values, unknown ones are ignored.
+func (r *Room) formWrites(form module.Form) ([]room.Write, *module.Refusal) {
+	if t, ok := form["FORM_TYPE"]; ok && t != nsRoomConfig {
+		return nil, module.NotAcceptable("another form")
 	}
-	if w, ok := values[fieldWhois]; ok && w != "anyone" {
-		return next, "rooms are not anonymous"
+	if w, ok := form[fieldWhois]; ok && w != "anyone" {
+		return nil, module.NotAcceptable("rooms are not anonymous")
 	}
-	if secret, ok := values[fieldSecret]; ok {
-		if len(secret) > r.cfg.Limits.Password {
-			return next, "password too long"
+	var all []room.Write
+	for _, m := range r.cfg.Modules.Modules {
+		if m.Configure == nil {
+			continue
 		}
-		next.password = secret
-	}
-	for name, target := range map[string]*bool{fieldMembersOnly: &next.membersOnly, fieldSubject: &next.openSubject} {
-		if s, ok := values[name]; ok {
-			if *target, ok = isTrue(s); !ok {
-				return next, "not a boolean"
-			}
+		writes, refusal := m.Configure(r.forModules(), form)
+		if refusal != nil {
+			return nil, refusal
 		}
+		all = append(all, writes...)
 	}
-	if s, ok := values[fieldProtected]; ok {
-		switch protected, ok := isTrue(s); {
-		case !ok:
-			return next, "not a boolean"
-		case !protected:
-			next.password = ""
-		case next.password == "":
-			return next, "a password is missing"
-		}
+	open, refusal := form.Bool(fieldSubject, room.FieldOpenSubject.Get(r.state.values))
+	if refusal != nil {
+		return nil, refusal
 	}
-	return next, ""
+	return append(all, room.FieldOpenSubject.Set(open)), nil
 }
 
 // destroy ends the room on every node.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // configure submits fields, name and value in turn.
@@ -68,13 +70,13 @@ func TestMembersOnly(t *testing.T) {
 // TestMembersOnlyInACrowd writes no more than a commit has room for.
 func TestMembersOnlyInACrowd(t *testing.T) {
 	f := newFixture(t)
-	for i := range 2 * maxEnrolled {
+	for i := range 2 * module.MaxEnrolled {
 		f.appear(fmt.Sprintf("%08x-1111-4222-8333-444444444444@meet.test/r", i), "")
 	}
 	f.room.Handle(f.now, "00000000-1111-4222-8333-444444444444@meet.test/r", f.parse(alice, fmt.Sprintf(
 		`<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">`+
 			`<field var="%s"><value>1</value></field></x></query></iq>`, roomJID, fieldMembersOnly)))
-	if n := len(f.room.state.affiliations); n != maxEnrolled || f.room.state.affiliation("00000000-1111-4222-8333-444444444444@meet.test") != affMember {
+	if n := len(f.room.state.affiliations); n != module.MaxEnrolled || f.room.state.affiliation("00000000-1111-4222-8333-444444444444@meet.test") != affMember {
 		t.Errorf("%d members", n)
 	}
 }
@@ -95,7 +97,7 @@ func TestFormsRefused(t *testing.T) {
 			f.send(alice, `<iq to="%s" type="set" id="1"><query xmlns="http://jabber.org/protocol/muc#owner">%s</query></iq>`, roomJID, c.query)
 			f.want(alice, "iq room error #1 "+c.want)
 			f.want(bob)
-			if f.room.state.password != "" || f.room.state.membersOnly {
+			if module.FieldPassword.Get(f.room.state.values) != "" || module.FieldMembersOnly.Get(f.room.state.values) {
 				t.Errorf("header %+v", f.room.state)
 			}
 		})

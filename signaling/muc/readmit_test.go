@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 func TestReadmit(t *testing.T) {
@@ -14,20 +15,21 @@ func TestReadmit(t *testing.T) {
 		want   string // what alice sees
 	}{
 		"open":            {"", nil, ""},
-		"right password":  {"one", []string{room.FieldPassword, "one"}, ""},
-		"no password":     {"", []string{room.FieldPassword, "one"}, locked},
-		"wrong password":  {"two", []string{room.FieldPassword, "one"}, locked},
-		"no member":       {"", []string{room.FieldMembersOnly, "1"}, locked},
-		"member":          {"", []string{room.FieldMembersOnly, "1", room.FieldAffiliation + bareJID(bob), "member"}, ""},
-		"member, no pass": {"", []string{room.FieldPassword, "one", room.FieldAffiliation + bareJID(bob), "owner"}, "presence bbbbbbbb unavailable owner/none (the room was locked) 307"},
+		"right password":  {"one", []string{module.FieldPassword.Key, "one"}, ""},
+		"no password":     {"", []string{module.FieldPassword.Key, "one"}, locked},
+		"wrong password":  {"two", []string{module.FieldPassword.Key, "one"}, locked},
+		"no member":       {"", []string{module.FieldMembersOnly.Key, "1"}, locked},
+		"member":          {"", []string{module.FieldMembersOnly.Key, "1", room.FieldAffiliation.Key + bareJID(bob), "member"}, ""},
+		"member, no pass": {"", []string{module.FieldPassword.Key, "one", room.FieldAffiliation.Key + bareJID(bob), "owner"}, "presence bbbbbbbb unavailable owner/none (the room was locked) 307"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice)
 			f.enter(bob, "bbbbbbbb", c.given, "")
 			f.header(c.fields...)
+			key := append(c.fields, module.FieldPassword.Key)[0]
 			f.clear()
-			f.take(f.room.Readmit(f.now, "bbbbbbbb"))
+			f.take(f.room.Readmit(f.now, "bbbbbbbb", key))
 			if c.want == "" {
 				f.want(alice)
 				return
@@ -38,7 +40,7 @@ func TestReadmit(t *testing.T) {
 			if l := first[Left](f.other); l.Cause != Kicked {
 				t.Errorf("effects %+v", f.other)
 			}
-			f.take(f.room.Readmit(f.now, "bbbbbbbb"))
+			f.take(f.room.Readmit(f.now, "bbbbbbbb", key))
 			f.enter(bob, "bbbbbbbb", "", "")
 			if len(f.inbox[bob]) != 1 {
 				t.Errorf("came back with %v", f.inbox[bob])
@@ -51,10 +53,10 @@ func TestReadmitOnlyHere(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.header(room.FieldPassword, "x")
+	f.header(module.FieldPassword.Key, "x")
 	f.clear()
-	f.take(f.room.Readmit(f.now, "bbbbbbbb"))
-	f.take(f.room.Readmit(f.now, "99999999"))
+	f.take(f.room.Readmit(f.now, "bbbbbbbb", module.FieldPassword.Key))
+	f.take(f.room.Readmit(f.now, "99999999", module.FieldPassword.Key))
 	f.want(alice)
 }
 
@@ -66,7 +68,7 @@ func TestReadmitWhoMovedHere(t *testing.T) {
 	value, _ := f.room.Export(carol)
 	f.take(f.room.Remove(f.now, carol, Moved))
 	f.take(f.room.Admit(f.now, carol, value))
-	f.header(room.FieldPassword, "one")
-	f.take(f.room.Readmit(f.now, "cccccccc"))
+	f.header(module.FieldPassword.Key, "one")
+	f.take(f.room.Readmit(f.now, "cccccccc", module.FieldPassword.Key))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 }

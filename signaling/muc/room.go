@@ -2,13 +2,14 @@ package muc
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -43,12 +44,17 @@ type Room struct {
 	claim      *Claim      // of the client whose stanza is being applied
 	heldUntil  time.Time   // see reserve
 	history    []room.Past // the oldest first
+
+	ticked        []time.Time              // when the timer of each module last ran
+	listOccupants func() []module.Occupant // moduleOccupants, bound once
 }
 
 // New returns an empty room that has the authority over its own header and was founded here, as fits a node alone.
 func New(cfg Config) *Room {
 	cfg.Limits = cfg.Limits.withDefaults()
-	r := &Room{cfg: cfg, isSequencer: true, founded: true}
+	cfg.Modules = cmp.Or(cfg.Modules, module.All)
+	r := &Room{cfg: cfg, isSequencer: true, founded: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
+	r.listOccupants = r.moduleOccupants
 	r.forget()
 	r.focus = focusPresence(nil)
 	return r
@@ -76,6 +82,9 @@ func (r *Room) SetFounded(here bool) { r.founded = here }
 // for it is the answer.
 func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 	o := r.roster.jids[from]
+	if m := r.cfg.Modules.At(st.Attr("to"), r.cfg.Domain); m != nil {
+		return r.finish(r.handleModule(now, m, from, o, st))
+	}
 	nick := resource(st.Attr("to"))
 	if o != nil && !o.local {
 		return r.finish(r.command(now, o, nick, st))
@@ -242,14 +251,4 @@ func joinBytes(elements []*stanza.Element) []byte {
 		b = e.Append(b)
 	}
 	return b
-}
-
-func isTrue(s string) (value, ok bool) {
-	switch strings.TrimSpace(s) {
-	case "1", "true":
-		return true, true
-	case "0", "false":
-		return false, true
-	}
-	return false, false
 }

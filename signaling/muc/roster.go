@@ -59,6 +59,8 @@ type occupant struct {
 
 	// Of other nodes only: when one that moved there must have been seen.
 	until time.Time
+	// passed are the restrictions that this node checked for an older one; see [Room.Enforce].
+	passed []string
 }
 
 // roster is who is here: by nick, by JID, and in the order of joining, which is the same on every node.

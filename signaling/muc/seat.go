@@ -40,8 +40,9 @@ func (r *Room) Certify(nick string) (Claim, bool) {
 	if o == nil || !o.local || o.seat == "" {
 		return Claim{}, false
 	}
-	o.learn(r.state.password)
-	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: r.state.password}, true
+	password := r.cfg.Modules.Credential(r.state.values)
+	o.learn(password)
+	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: password}, true
 }
 
 // Seniority returns when the automatic owner joined, or the one that a restored room waits for. It is 0 when there is none.
@@ -50,7 +51,7 @@ func (r *Room) Seniority() room.Time {
 		return o.joined
 	}
 	if !r.heldUntil.IsZero() {
-		return r.state.restored.Seniority
+		return room.FieldRestored.Get(r.state.values).Seniority
 	}
 	return 0
 }
@@ -68,7 +69,7 @@ func (r *Room) seat(o *occupant) {
 		if c.Seat != "" {
 			o.joined = c.Joined - 1 // ahead of its last occupancy, which may still be shown
 		}
-		if c.Password == r.state.password {
+		if c.Password == r.cfg.Modules.Credential(r.state.values) {
 			o.learn(c.Password)
 		}
 	}
@@ -143,7 +144,7 @@ func (r *Room) standReturned() {
 // hold begins the wait for the moderators of a header that was restored.
 func (r *Room) hold(now time.Time) {
 	r.heldUntil = time.Time{}
-	if until := earlier(r.state.restored.At.Clock(), now).Add(moderatorWait); now.Before(until) {
+	if until := earlier(room.FieldRestored.Get(r.state.values).At.Clock(), now).Add(moderatorWait); now.Before(until) {
 		r.heldUntil = until
 	}
 }
@@ -155,8 +156,9 @@ func (r *Room) reserve(now time.Time) {
 		r.heldUntil = time.Time{}
 		return
 	}
+	seniority := room.FieldRestored.Get(r.state.values).Seniority
 	r.candidates = slices.DeleteFunc(r.candidates, func(c room.Candidate) bool {
-		return !c.Owner && !c.Appointed && c.Joined > r.state.restored.Seniority
+		return !c.Owner && !c.Appointed && c.Joined > seniority
 	})
 }
 

@@ -65,9 +65,9 @@ func TestNodeWithoutSeatsDecides(t *testing.T) {
 	f.join(alice)
 	f.room.SetSequencer(false)
 	f.redeem(carol, Claim{Seat: bareJID(bob), Nick: nickOf(bob), Joined: room.At(f.now)})
-	f.header(room.FieldAffiliation+bareJID(alice), affOwner, room.FieldAffiliation+bareJID(carol), affOwner)
+	f.header(room.FieldAffiliation.Key+bareJID(alice), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOwner)
 	f.wantPresent("aaaaaaaa owner/moderator, cccccccc owner/moderator")
-	f.header(room.FieldAffiliation+bareJID(bob), affOwner, room.FieldAffiliation+bareJID(carol), affOutcast)
+	f.header(room.FieldAffiliation.Key+bareJID(bob), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOutcast)
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 

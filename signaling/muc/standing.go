@@ -146,12 +146,12 @@ func (r *Room) Tick(now time.Time) []Effect {
 			effects = r.drop(effects, now, o, departure{cause: Gone})
 		}
 	}
-	return r.finish(r.elect(now, r.reveal(now, effects)))
+	return r.finish(r.tickModules(r.elect(now, r.reveal(now, effects)), now))
 }
 
 // Next returns when [Room.Tick] is due, the zero time for never.
 func (r *Room) Next() time.Time {
-	next := earlier(r.moderator.Next(), r.vacancy.until)
+	next := earlier(earlier(r.moderator.Next(), r.vacancy.until), r.nextModuleDeadline())
 	for _, o := range r.moving() {
 		next = earlier(next, o.until)
 	}

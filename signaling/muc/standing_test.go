@@ -59,7 +59,7 @@ func TestGrantKeepsTheOwner(t *testing.T) {
 			f.join(alice, carol)
 			f.admin(bob, `<item nick="cccccccc" %s/>`, item)
 			w := first[Write](f.other).Fields
-			if len(w) != 2 || w[0] != (room.Write{Key: room.FieldAffiliation + bareJID(bob), Value: affOwner}) {
+			if len(w) != 2 || w[0] != (room.Write{Key: room.FieldAffiliation.Key + bareJID(bob), Value: affOwner}) {
 				t.Errorf("writes %v", w)
 			}
 			f.pass(time.Minute)
@@ -78,7 +78,7 @@ func TestRoleEndsWithTheOccupancy(t *testing.T) {
 		f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
 		f.clear()
 		f.take(f.room.Remove(f.now, bob, cause))
-		if w := first[Write](f.other).Fields; cause != Gone && (len(w) != 1 || w[0] != room.Write{Key: room.FieldModerator + "bbbbbbbb"}) {
+		if w := first[Write](f.other).Fields; cause != Gone && (len(w) != 1 || w[0] != room.Write{Key: room.FieldModerator.Key + "bbbbbbbb"}) {
 			t.Errorf("%v: writes %v", cause, w)
 		}
 		f.join(bob)

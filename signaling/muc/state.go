@@ -3,7 +3,6 @@ package muc
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,90 +12,63 @@ import (
 // maxKicks is how many kicks a header remembers.
 const maxKicks = 128
 
-// state is what the room has once, whoever is in it. Its fields are those of package room.
+// state is this node's copy of the room state: the resolved value of every field, and decoded indexes of the three
+// families that are read for each occupant.
 type state struct {
-	meeting      string
-	restored     room.Restoration
-	password     string
-	membersOnly  bool
-	openSubject  bool // participants may change the subject
-	subject      subject
+	values       room.Values
 	affiliations map[string]string    // by bare JID: owner, member or outcast
 	moderators   map[string]bool      // nicks with an explicit grant of the role
 	kicks        map[string]room.Kick // by nick
 }
 
-type subject struct {
-	by   string // nick
-	at   room.Time
-	text string
-}
-
 func newState() state {
-	return state{affiliations: make(map[string]string), moderators: make(map[string]bool), kicks: make(map[string]room.Kick)}
+	return state{
+		values: make(room.Values), affiliations: make(map[string]string), moderators: make(map[string]bool), kicks: make(map[string]room.Kick),
+	}
 }
 
-// set gives a field its value. What cannot be read is as if it had never been written.
-func (h *state) set(key, value string) {
-	switch key {
-	case room.FieldMeeting:
-		h.meeting = value
-	case room.FieldRestored:
-		h.restored, _ = room.ParseRestoration(value)
-	case room.FieldPassword:
-		h.password = value
-	case room.FieldMembersOnly:
-		h.membersOnly = value == "1"
-	case room.FieldOpenSubject:
-		h.openSubject = value == "1"
-	case room.FieldSubject:
-		at, by, text, _ := stamped(value)
-		h.subject = subject{by, at, text}
+func (h *state) set(w room.Write) {
+	setOrDelete(h.values, w.Key, w.Value)
+	if bare, ok := room.FieldAffiliation.Subject(w.Key); ok {
+		affiliation := room.FieldAffiliation.Decode(w.Value)
+		if affiliation != affOwner && affiliation != affMember && affiliation != affOutcast {
+			affiliation = ""
+		}
+		setOrDelete(h.affiliations, bare, affiliation)
 	}
-	if bare, ok := strings.CutPrefix(key, room.FieldAffiliation); ok {
-		switch value {
-		case affOwner, affMember, affOutcast:
-			h.affiliations[bare] = value
-		default:
-			delete(h.affiliations, bare)
+	if nick, ok := room.FieldModerator.Subject(w.Key); ok {
+		setOrDelete(h.moderators, nick, room.FieldModerator.Decode(w.Value))
+	}
+	if nick, ok := room.FieldKick.Subject(w.Key); ok {
+		setOrDelete(h.kicks, nick, room.FieldKick.Decode(w.Value))
+	}
+}
+
+func setOrDelete[M ~map[string]V, V comparable](m M, key string, value V) {
+	var zero V
+	if value == zero {
+		delete(m, key)
+	} else {
+		m[key] = value
+	}
+}
+
+func (h *state) clone() room.Values { return maps.Clone(h.values) }
+
+// changedKeys returns the keys whose values differ, in any order.
+func changedKeys(before, after room.Values) []string {
+	var keys []string
+	for key, value := range before {
+		if after[key] != value {
+			keys = append(keys, key)
 		}
 	}
-	if nick, ok := strings.CutPrefix(key, room.FieldModerator); ok {
-		if value == "1" {
-			h.moderators[nick] = true
-		} else {
-			delete(h.moderators, nick)
+	for key := range after {
+		if before[key] == "" {
+			keys = append(keys, key)
 		}
 	}
-	if nick, ok := strings.CutPrefix(key, room.FieldKick); ok {
-		if k, err := room.ParseKick(value); err == nil {
-			h.kicks[nick] = k
-		} else {
-			delete(h.kicks, nick)
-		}
-	}
-}
-
-// stamped reads the value of a subject: who, when, what.
-func stamped(value string) (at room.Time, by, text string, ok bool) {
-	by, rest, _ := strings.Cut(value, " ")
-	number, text, found := strings.Cut(rest, " ")
-	n, err := strconv.ParseUint(number, 10, 64)
-	if err != nil || !found {
-		return 0, "", "", false
-	}
-	return room.Time(n), by, text, true
-}
-
-func (s subject) value() string {
-	return s.by + " " + strconv.FormatUint(uint64(s.at), 10) + " " + s.text
-}
-
-func flagValue(b bool) string {
-	if b {
-		return "1"
-	}
-	return ""
+	return keys
 }
 
 func (h *state) affiliation(bare string) string {
@@ -120,15 +92,9 @@ func (h *state) with(affiliation string) []string {
 
 // size is about how many bytes the fields take.
 func (h *state) size() int {
-	n := len(h.meeting) + len(h.password) + len(h.subject.text)
-	for bare := range h.affiliations {
-		n += len(bare) + fieldOverhead
-	}
-	for nick := range h.moderators {
-		n += len(nick) + fieldOverhead
-	}
-	for nick, k := range h.kicks {
-		n += len(nick) + len(k.Reason) + fieldOverhead
+	n := 0
+	for key, value := range h.values {
+		n += len(key) + len(value) + fieldOverhead
 	}
 	return n
 }
@@ -136,37 +102,27 @@ func (h *state) size() int {
 // fieldOverhead is what a field takes besides names and texts.
 const fieldOverhead = 64
 
-// settings are the fields whose change everybody is told of by status 104.
-type settings struct {
-	password                 string
-	membersOnly, openSubject bool
-}
-
-func (h *state) settings() settings { return settings{h.password, h.membersOnly, h.openSubject} }
-
 // SetState takes the values of the fields of the header, all of them, as they stand after a merge or a write: a field that
 // is missing was never written. It tells everybody here what is new to them, in this order: who is kicked or banned, who
 // is at another node and no longer is or is again, roles and affiliations, settings, subject. It returns nothing when
 // nothing is new.
-func (r *Room) SetState(now time.Time, values map[string]string) []Effect {
-	before := r.state
+func (r *Room) SetState(now time.Time, values room.Values) []Effect {
+	before := r.state.values
 	r.state = newState()
 	for key, value := range values {
-		r.state.set(key, value)
+		r.state.set(room.Write{Key: key, Value: value})
 	}
 	r.shared = true
-	if r.state.restored != before.restored {
+	if room.FieldRestored.Get(values) != room.FieldRestored.Get(before) {
 		r.hold(now)
 	}
 	effects, left := r.enforce(nil, now)
 	effects = r.settle(now, r.reveal(now, effects))
-	if r.state.settings() != before.settings() {
-		effects = r.reconfigured(effects)
-	}
-	if r.state.subject != before.subject {
-		v := r.envelope("message", r.speaker(r.state.subject.by))
+	effects = r.notifyChanges(effects, before)
+	if subject := room.FieldSubject.Get(values); subject != room.FieldSubject.Get(before) {
+		v := r.envelope("message", r.speaker(subject.By))
 		v.Type = "groupchat"
-		effects = r.spread(effects, v, subjectElement(r.state.subject.text))
+		effects = r.spread(effects, v, subjectElement(subject.Text))
 	}
 	if left {
 		effects = r.closeIfEmpty(effects)
@@ -202,11 +158,11 @@ func (r *Room) outlawed(o *occupant) (departure, bool) {
 }
 
 // put writes a field of the header, for the other nodes too.
-func (r *Room) put(key, value string) {
-	key, value = strings.Clone(key), strings.Clone(value)
-	r.state.set(key, value)
-	r.writes = slices.DeleteFunc(r.writes, func(w room.Write) bool { return w.Key == key })
-	r.writes = append(r.writes, room.Write{Key: key, Value: value})
+func (r *Room) put(w room.Write) {
+	w = room.Write{Key: strings.Clone(w.Key), Value: strings.Clone(w.Value)}
+	r.state.set(w)
+	r.writes = slices.DeleteFunc(r.writes, func(other room.Write) bool { return other.Key == w.Key })
+	r.writes = append(r.writes, w)
 }
 
 // putAffiliation gives a person an affiliation.
@@ -217,7 +173,7 @@ func (r *Room) putAffiliation(bare, affiliation string) {
 	if affiliation == affNone {
 		affiliation = ""
 	}
-	r.put(room.FieldAffiliation+bare, affiliation)
+	r.put(room.FieldAffiliation.Of(bare).Set(affiliation))
 }
 
 // grant gives o the role of a moderator, or takes it back.
@@ -230,7 +186,7 @@ func (r *Room) grant(o *occupant, moderator bool) {
 // appoint does so for one nick.
 func (r *Room) appoint(nick string, moderator bool) {
 	if r.state.moderators[nick] != moderator {
-		r.put(room.FieldModerator+nick, flagValue(moderator))
+		r.put(room.FieldModerator.Of(nick).Set(moderator))
 	}
 }
 
@@ -238,7 +194,7 @@ func (r *Room) appoint(nick string, moderator bool) {
 func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 	kick := room.Kick{At: max(r.stamp(now), o.joined), Actor: room.EndpointID(actor), Reason: reason}
 	for _, nick := range o.nicks() {
-		r.put(room.FieldKick+nick, kick.Value())
+		r.put(room.FieldKick.Of(nick).Set(kick))
 	}
 	for len(r.state.kicks) > maxKicks || len(r.state.kicks) > 1 && r.state.size() > r.cfg.Limits.State {
 		oldest := ""
@@ -247,6 +203,6 @@ func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 				oldest = nick
 			}
 		}
-		r.put(room.FieldKick+oldest, "")
+		r.put(room.FieldKick.Of(oldest).Set(room.Kick{}))
 	}
 }

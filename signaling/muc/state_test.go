@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // header gives the room the fields, key and value in turn.
@@ -28,7 +29,7 @@ func (f *fixture) header(fields ...string) {
 }
 
 func TestSettingsFromElsewhere(t *testing.T) {
-	for field, value := range map[string]string{room.FieldPassword: "p", room.FieldMembersOnly: "1", room.FieldOpenSubject: "1"} {
+	for field, value := range map[string]string{module.FieldPassword.Key: "p", module.FieldMembersOnly.Key: "1", room.FieldOpenSubject.Key: "1"} {
 		f := newFixture(t)
 		f.join(alice)
 		f.appear(bob, "")
@@ -39,7 +40,7 @@ func TestSettingsFromElsewhere(t *testing.T) {
 		f.want(alice, "message room groupchat 104")
 	}
 	f := newFixture(t)
-	f.header(room.FieldPassword, "secret")
+	f.header(module.FieldPassword.Key, "secret")
 	f.enter(bob, "bbbbbbbb", "", "")
 	f.want(bob, "presence bbbbbbbb error not-authorized")
 	f.enter(bob, "bbbbbbbb", "secret", "")
@@ -50,16 +51,16 @@ func TestSubjectFromElsewhere(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.header(room.FieldSubject, fmt.Sprintf("bbbbbbbb %d two words", room.At(f.now)))
+	f.header(room.FieldSubject.Key, fmt.Sprintf("bbbbbbbb %d two words", room.At(f.now)))
 	f.want(alice, "message bbbbbbbb groupchat subject=two words")
 	f.enter(carol, "cccccccc", "", "")
 	if got := f.inbox[carol][4]; got != "message bbbbbbbb groupchat subject=two words delay" {
 		t.Errorf("joiner got %s", got)
 	}
-	f.header(room.FieldSubject, "99999999 1 gone")
+	f.header(room.FieldSubject.Key, "99999999 1 gone")
 	f.want(alice, "message room groupchat subject=gone")
 	for _, broken := range []string{"no subject", "bbbbbbbb x y", "bbbbbbbb 1"} {
-		f.header(room.FieldSubject, broken)
+		f.header(room.FieldSubject.Key, broken)
 		f.header()
 	}
 	f.want(alice)
@@ -69,13 +70,13 @@ func TestRightsFromElsewhere(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol)
 	f.appear(bob, "")
-	f.header(room.FieldModerator+"bbbbbbbb", "1", room.FieldAffiliation+bareJID(carol), "member")
+	f.header(room.FieldModerator.Key+"bbbbbbbb", "1", room.FieldAffiliation.Key+bareJID(carol), "member")
 	f.want(alice, "presence cccccccc member/participant", "presence bbbbbbbb none/moderator")
 	f.want(carol, "presence cccccccc member/participant 110", "presence bbbbbbbb none/moderator")
 	if count[RoleChanged](f.other) != 2 || len(f.other) != 2 {
 		t.Errorf("effects %+v", f.other)
 	}
-	f.header(room.FieldAffiliation+bareJID(bob), "owner", "unknown", "x", room.FieldAffiliation+"x@y", "emperor")
+	f.header(room.FieldAffiliation.Key+bareJID(bob), "owner", "unknown", "x", room.FieldAffiliation.Key+"x@y", "emperor")
 	f.want(alice, "presence aaaaaaaa none/participant 110", "presence cccccccc none/participant", "presence bbbbbbbb owner/moderator")
 }
 
@@ -84,7 +85,7 @@ func TestKickFromElsewhere(t *testing.T) {
 	f.join(alice, carol)
 	f.appear(bob, "")
 	at := uint64(room.At(f.now))
-	kicks := []string{room.FieldKick + "cccccccc", fmt.Sprintf("%d bbbbbbbb so it is", at), room.FieldKick + "bbbbbbbb", fmt.Sprintf("%d  ", at)}
+	kicks := []string{room.FieldKick.Key + "cccccccc", fmt.Sprintf("%d bbbbbbbb so it is", at), room.FieldKick.Key + "bbbbbbbb", fmt.Sprintf("%d  ", at)}
 	f.header(kicks...)
 	f.want(alice, "presence cccccccc unavailable none/none by bbbbbbbb (so it is) 307", "presence bbbbbbbb unavailable none/none 307")
 	f.want(carol, "presence cccccccc unavailable none/none by bbbbbbbb (so it is) 307 110")
@@ -100,7 +101,7 @@ func TestKickFromElsewhere(t *testing.T) {
 	f.enter(carol, "cccccccc", "", "")
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: room.Time(at + 1)}))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
-	f.header(append(kicks, room.FieldPassword, "x")...)
+	f.header(append(kicks, module.FieldPassword.Key, "x")...)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
 }
 
@@ -108,7 +109,7 @@ func TestBanFromElsewhere(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol)
 	f.appear(bob, "")
-	f.header(room.FieldAffiliation+bareJID(carol), "outcast", room.FieldAffiliation+bareJID(bob), "outcast")
+	f.header(room.FieldAffiliation.Key+bareJID(carol), "outcast", room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.want(alice, "presence cccccccc unavailable outcast/none 301", "presence bbbbbbbb unavailable outcast/none 301")
 	f.want(carol, "presence cccccccc unavailable outcast/none 301 110")
 	f.take(f.room.Change(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1, Presence: []byte("<late/>")}))
@@ -117,7 +118,7 @@ func TestBanFromElsewhere(t *testing.T) {
 	f.header()
 	f.want(alice, "presence bbbbbbbb none/participant late")
 	f.vanish("bbbbbbbb", room.ByItself, "", "")
-	f.header(room.FieldAffiliation+bareJID(bob), "outcast")
+	f.header(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.want(alice)
 }
 
@@ -136,7 +137,7 @@ func TestHiddenUntilGone(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.header(room.FieldAffiliation+bareJID(bob), "outcast")
+	f.header(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.vanish("bbbbbbbb", room.Banned, "", "")
 	f.header()
 	f.want(alice)
@@ -148,7 +149,7 @@ func TestMeetingFromElsewhere(t *testing.T) {
 	f.join(alice)
 	for _, want := range []string{"meeting-2", "meeting-1"} {
 		f.send(alice, `<iq to="%s" type="get" id="d"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`, roomJID)
-		f.header(room.FieldMeeting, "meeting-2")
+		f.header(room.FieldMeeting.Key, "meeting-2")
 		f.want(alice)
 		if want == "meeting-1" {
 			f.header()
@@ -197,7 +198,7 @@ func TestWritesAreTheState(t *testing.T) {
 			if effects := r.SetState(f.now, values); len(effects) > 0 {
 				t.Fatalf("%v brings %+v", values, effects)
 			}
-			if diff := cmp.Diff(before, r.state, cmp.AllowUnexported(state{}, subject{})); diff != "" {
+			if diff := cmp.Diff(before, r.state, cmp.AllowUnexported(state{})); diff != "" {
 				t.Fatalf("the header after its writes (-before +after):\n%s", diff)
 			}
 		}
@@ -215,7 +216,7 @@ func TestKicksAreBounded(t *testing.T) {
 	if n := len(f.room.state.kicks); n != maxKicks {
 		t.Errorf("%d kicks", n)
 	}
-	if w := first[Write](f.other).Fields; len(w) != 2 || w[1].Key != room.FieldKick+fmt.Sprintf("%08x", maxKicks-1) || w[1].Value != "" {
+	if w := first[Write](f.other).Fields; len(w) != 2 || w[1].Key != room.FieldKick.Key+fmt.Sprintf("%08x", maxKicks-1) || w[1].Value != "" {
 		t.Errorf("writes %.100v", w)
 	}
 }

@@ -43,6 +43,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Namespace is that of the ticket element.
@@ -54,9 +55,8 @@ const (
 	// Renewal is how often a holder gets a new one when nothing changes.
 	Renewal = 2 * time.Minute
 
-	version        = 1
-	maxLength      = 128 << 10
-	paddedPassword = 256
+	version   = 1
+	maxLength = 128 << 10
 
 	flagFinal       = 1
 	flagProvisional = 2
@@ -110,7 +110,7 @@ func (k Key) Seal(roomJID string, t Ticket) string {
 		flags |= flagProvisional
 	}
 	plain = append(plain, flags)
-	plain = append(plain, make([]byte, max(paddedPassword-len(t.Header.Value(room.FieldPassword)), 0))...)
+	plain = append(plain, make([]byte, max(module.MaxPassword-len(module.FieldPassword.Get(t.Header.Read(module.All.Schema))), 0))...)
 	return base64.RawURLEncoding.EncodeToString(k.aead.Seal([]byte{version}, nil, plain, []byte(roomJID)))
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 const reef = "reef@conference.example.org"
@@ -27,7 +28,7 @@ func sample(password string) Ticket {
 	term := room.Term{Since: room.At(noon), Node: node}
 	return Ticket{
 		Issuer: node, Issued: noon, Seat: "aaaaaaaa-1@example.org", Nick: "bbbbbbbb", Joined: room.At(noon), Seniority: room.At(noon.Add(-time.Hour)),
-		Header: room.State{Context: room.Context{term: 1}, Parts: 1, Registers: []room.Register{{Key: room.FieldPassword, Value: password, Dot: room.Dot{Term: term, Seq: 1}}}},
+		Header: room.State{Context: room.Context{term: 1}, Parts: 1, Registers: []room.Register{{Key: module.FieldPassword.Key, Value: password, Dot: room.Dot{Term: term, Seq: 1}}}},
 	}
 }
 

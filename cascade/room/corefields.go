@@ -1,0 +1,76 @@
+package room
+
+import (
+	"strconv"
+	"strings"
+)
+
+// The core fields, which every room has whatever its modules are.
+var (
+	// FieldMeeting is the id of the meeting.
+	FieldMeeting = Field[string]{Key: "meeting", Codec: String, Merge: FirstWins}
+	// FieldSequencer is the name that a sequencer writes to begin its term.
+	FieldSequencer = Field[string]{Key: "sequencer", Codec: String, Merge: LastWins}
+	// FieldRestored says that the meeting goes on after a restart.
+	FieldRestored = Field[Restoration]{Key: "restored", Codec: Codec[Restoration]{Restoration.Value, ParseRestoration}}
+	// FieldDestroyed says that an owner destroyed the room.
+	FieldDestroyed = Field[Destruction]{Key: "destroyed", Codec: Codec[Destruction]{Destruction.encode, decodeDestruction}}
+	// FieldSubject is the subject of the room.
+	FieldSubject = Field[Subject]{Key: "subject", Codec: Codec[Subject]{Subject.encode, decodeSubject}, Merge: LastWins}
+	// FieldOpenSubject lets participants change the subject, and not only moderators.
+	FieldOpenSubject = Field[bool]{Key: "opensubject", Codec: Bool, Merge: LastWins, Rank: Prefer(true, false)}
+	// FieldAffiliation is the affiliation (XEP-0045 5.2) of each bare JID.
+	FieldAffiliation = Field[string]{Key: "aff/", Codec: String, Rank: Prefer("none", "member", "admin", "owner", "outcast")}
+	// FieldModerator is an explicit grant of the moderator role to an endpoint.
+	FieldModerator = Field[bool]{Key: "mod/", Codec: Bool, Rank: Prefer(false, true)}
+	// FieldKick is the last kick of an endpoint.
+	FieldKick = Field[Kick]{Key: "kick/", Codec: Codec[Kick]{Kick.Value, decodeKick}}
+)
+
+// coreSchema is the schema of a room without modules.
+var coreSchema = NewSchema()
+
+func coreRules() []Rule {
+	return []Rule{
+		FieldMeeting.Rule(), FieldSequencer.Rule(), FieldRestored.Rule(), FieldDestroyed.Rule(), FieldSubject.Rule(),
+		FieldOpenSubject.Rule(), FieldAffiliation.Rule(), FieldModerator.Rule(), FieldKick.Rule(),
+	}
+}
+
+// Subject is the value of [FieldSubject], encoded as "<nick> <time> <text>".
+type Subject struct {
+	By   string // nick
+	At   Time
+	Text string
+}
+
+func (s Subject) encode() string {
+	return s.By + " " + strconv.FormatUint(uint64(s.At), 10) + " " + s.Text
+}
+
+func decodeSubject(value string) (Subject, bool) {
+	by, rest, _ := strings.Cut(value, " ")
+	number, text, found := strings.Cut(rest, " ")
+	at, err := strconv.ParseUint(number, 10, 64)
+	return Subject{by, Time(at), text}, found && err == nil
+}
+
+// Destruction is the value of [FieldDestroyed], encoded as "<time> <reason>". It ends the occupancies that joined up
+// to its time.
+type Destruction struct {
+	At     Time
+	Reason string
+}
+
+func (d Destruction) encode() string { return strconv.FormatUint(uint64(d.At), 10) + " " + d.Reason }
+
+func decodeDestruction(value string) (Destruction, bool) {
+	number, reason, _ := strings.Cut(value, " ")
+	at, err := strconv.ParseUint(number, 10, 64)
+	return Destruction{Time(at), reason}, err == nil
+}
+
+func decodeKick(value string) (Kick, bool) {
+	kick, err := ParseKick(value)
+	return kick, err == nil
+}

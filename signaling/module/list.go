@@ -1,0 +1,146 @@
+package module
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// All are the modules of every room, in the order in which they may veto a join.
+var All = NewList(
+	membersOnly,
+	password,
+)
+
+// List is an immutable list of modules.
+type List struct {
+	Modules []Module
+	// Schema declares the core fields and those of the modules.
+	Schema *room.Schema
+}
+
+// NewList returns a list. It panics when two modules declare the same field.
+func NewList(modules ...Module) *List {
+	var rules []room.Rule
+	for _, m := range modules {
+		rules = append(rules, m.Fields...)
+	}
+	return &List{Modules: modules, Schema: room.NewSchema(rules...)}
+}
+
+// JID returns the module's address below a domain, "" when it has none.
+func (m *Module) JID(domain string) string {
+	if m.Address == "" {
+		return ""
+	}
+	return m.Address + "." + domain
+}
+
+// MinVersion returns the first protocol version that knows all fields of the module.
+func (m *Module) MinVersion() int {
+	version := 0
+	for _, f := range m.Fields {
+		version = max(version, f.MinVersion)
+	}
+	return version
+}
+
+// Owns reports whether a key of the room state belongs to the module.
+func (m *Module) Owns(key string) bool {
+	return slices.ContainsFunc(m.Fields, func(f room.Rule) bool {
+		return key == f.Key || strings.HasSuffix(f.Key, "/") && strings.HasPrefix(key, f.Key)
+	})
+}
+
+// At returns the module with a JID, nil when there is none.
+func (l *List) At(jid, domain string) *Module {
+	label, host, _ := strings.Cut(jid, ".")
+	for i := range l.Modules {
+		if m := &l.Modules[i]; m.Address != "" && strings.EqualFold(label, m.Address) && strings.EqualFold(host, domain) {
+			return m
+		}
+	}
+	return nil
+}
+
+// Owner returns the module that a key belongs to, nil for a core field or an unknown one.
+func (l *List) Owner(key string) *Module {
+	for i := range l.Modules {
+		if m := &l.Modules[i]; m.Owns(key) {
+			return m
+		}
+	}
+	return nil
+}
+
+// Settings returns the settings of all modules.
+func (l *List) Settings() []Setting {
+	var all []Setting
+	for _, m := range l.Modules {
+		all = append(all, m.Settings...)
+	}
+	return all
+}
+
+// ClientConfig returns the keys of all modules for config.js.
+func (l *List) ClientConfig() map[string]any {
+	all := make(map[string]any)
+	for _, m := range l.Modules {
+		maps.Copy(all, m.ClientConfig)
+	}
+	return all
+}
+
+// RequiredVersion returns the protocol version that the sequencer of a room needs: that of every module which takes
+// requests, has a timer running or has a field set.
+func (l *List) RequiredVersion(r Room) int {
+	version := 0
+	for i := range l.Modules {
+		m := &l.Modules[i]
+		if m.MinVersion() <= version {
+			continue
+		}
+		isSet := func(f room.Rule) bool { return r.State[f.Key] != "" }
+		if m.Handle != nil || m.Configure != nil || m.Next != nil && !m.Next(r).IsZero() || slices.ContainsFunc(m.Fields, isSet) {
+			version = m.MinVersion()
+		}
+	}
+	return version
+}
+
+// Unenforced returns the keys of the restrictions in a room state that a node of a protocol version does not enforce.
+func (l *List) Unenforced(state room.Reader, version int) []string {
+	var keys []string
+	for _, key := range l.Schema.Restricting() {
+		if rule := l.Schema.Rule(key); rule.MinVersion > version && rule.Restricts(state.Value(key)) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// Ignored returns the names of the settings that differ from their default and that a node of a protocol version does
+// not have.
+func (l *List) Ignored(settings Settings, version int) []string {
+	var names []string
+	for _, m := range l.Modules {
+		for _, s := range m.Settings {
+			if m.MinVersion() > version && settings.Get(s) != s.Default {
+				names = append(names, s.Name)
+			}
+		}
+	}
+	return names
+}
+
+// Credential returns the password that a room ticket, issued in the given state, lets its holder join with.
+func (l *List) Credential(state room.Values) string {
+	for _, m := range l.Modules {
+		if m.Credential != nil {
+			return m.Credential(state)
+		}
+	}
+	return ""
+}

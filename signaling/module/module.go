@@ -1,0 +1,131 @@
+// Package module holds the features of a room that go beyond presence, chat and roles, each in one file, and the list
+// of them ([All]). The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings
+// all read that list, so a new feature is one file and one line in list.go. roomsize.go is the shortest example.
+//
+// It is an engine package. A [Module] has no state of its own: its hooks are pure functions of a [Room] that return
+// writes to the replicated room state (cascade/room). So a feature survives the death of any node, a partition and a
+// restart without doing anything for it.
+//
+// # Where hooks run
+//
+// Hooks that return writes run only at the room's sequencer; the other nodes forward their clients' requests to it.
+// The other hooks run at every node, for its own clients. Admit runs at a join, and again for an occupant who joined
+// without knowing of a restriction, as happens on the other side of a partition.
+//
+// # Older nodes
+//
+// A node replicates fields that it does not know, but does not enforce them. Each field therefore names the first
+// protocol version that does, and newer nodes close the gap with means that every release obeys:
+//
+//   - When the room needs a module that the sequencer is too old for ([List.RequiredVersion]), a newer node that has
+//     participants in the room takes the sequencer's role over.
+//   - The sequencer runs Admit and MaySend for the occupants of a node that is too old for a restriction, as soon as it
+//     learns of them, and kicks those whom the module refuses. Admit knows no password then. Such an occupant is in the
+//     room for one round trip between the nodes. Occupants who were there before the restriction are not asked to join
+//     again.
+//   - A room that only old nodes hold has no such field. When the operator has set something that an old member of the
+//     cluster ignores ([List.Ignored]), atoll doctor says so.
+package module
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// Module is one feature of a room. Every field is optional.
+type Module struct {
+	// Fields are the parts of the room state that belong to the module.
+	Fields []room.Rule
+	// Settings become flags, environment variables and keys of the settings file.
+	Settings []Setting
+
+	// Address makes the module an XMPP component at <Address>.<domain>. The domain's service discovery lists it with
+	// the type Identity, by which Jitsi clients find it.
+	Address, Identity string
+	// ClientConfig are keys for config.js.
+	ClientConfig map[string]any
+	// Handle applies a message or an IQ request that an occupant sent to the module's address. An IQ that is not
+	// refused gets an empty result.
+	Handle func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal)
+	// Changed returns what to tell this node's occupants, from the module's address, after one of Fields changed.
+	Changed func(r Room, before room.Values) *stanza.Element
+
+	// Features returns the module's features in the service discovery of the room (XEP-0045 6.4).
+	Features func(r Room) []string
+	// Form returns the module's fields in the room configuration form (XEP-0045 10.2).
+	Form func(r Room) []FormField
+	// Configure applies the form that an owner submitted. Absent fields keep their values.
+	Configure func(r Room, form Form) ([]room.Write, *Refusal)
+
+	// Admit may veto a join.
+	Admit func(r Room, a Applicant) *Refusal
+	// MaySend may veto a source. The SFU forwards no packet of a vetoed source.
+	MaySend func(r Room, o Occupant, source room.Source) bool
+
+	// Credential returns the password that a room ticket, issued in the given state, lets its holder join with.
+	Credential func(state room.Values) string
+	// Reopened runs when an owner without a ticket founds the room just after the node has restarted, with the password
+	// of that join.
+	Reopened func(r Room, password string) []room.Write
+
+	// Next returns when Tick is due, the zero time for never. A Tick that leaves the time in the past is repeated after
+	// a second.
+	Next func(r Room) time.Time
+	Tick func(now time.Time, r Room) []room.Write
+}
+
+// Immediately is a time for [Module].Next that has always passed.
+var Immediately = time.Unix(0, 0)
+
+// Room is what hooks see of a room. They must not change it.
+type Room struct {
+	State    room.Values
+	Settings Settings
+	// Occupants returns the occupants of all nodes in the order of joining.
+	Occupants func() []Occupant
+}
+
+// Occupant is somebody who is in the room or asks to join.
+type Occupant struct {
+	Nick string // the endpoint id
+	// Person is the bare JID by which the room state knows the occupant.
+	Person string
+	// Affiliation is the one that the room state records, "none" if it has none.
+	Affiliation string
+	Moderator   bool
+}
+
+// Applicant is an occupant whose join is being checked.
+type Applicant struct {
+	Occupant
+	// Ahead is how many occupants were in the room before the applicant.
+	Ahead int
+	// Knows reports whether the applicant joined with a password. The comparison takes constant time.
+	Knows func(password string) bool
+}
+
+// Refusal is a stanza error (RFC 6120 8.3).
+type Refusal struct{ Type, Condition, Text string }
+
+// Setting is something that the operator sets for all rooms of a node.
+type Setting struct {
+	Name    string // of the flag, without dashes
+	Form    string // what a value looks like, for --help
+	Default string
+	Help    string
+	// Parse returns the canonical form of a value, or what is wrong with it.
+	Parse func(value string) (string, error)
+}
+
+// Settings are the values that the operator gave, by name.
+type Settings map[string]string
+
+// Get returns the value of a setting, or its default.
+func (s Settings) Get(setting Setting) string {
+	if value, ok := s[setting.Name]; ok {
+		return value
+	}
+	return setting.Default
+}

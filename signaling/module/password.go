@@ -1,0 +1,68 @@
+package module
+
+import "github.com/atoll-mesh/atoll/cascade/room"
+
+// MaxPassword is the longest room password, in bytes.
+const MaxPassword = 256
+
+const (
+	formProtected = "muc#roomconfig_passwordprotectedroom"
+	formSecret    = "muc#roomconfig_roomsecret"
+)
+
+// FieldPassword is the room password. Of concurrent writes a password wins over its removal.
+var FieldPassword = room.Field[string]{Key: "password", Codec: room.String, Restricts: true}
+
+// password is the password-protected room of XEP-0045 7.2.5.
+var password = Module{
+	Fields: []room.Rule{FieldPassword.Rule()},
+
+	Features: func(r Room) []string {
+		if FieldPassword.Get(r.State) != "" {
+			return []string{"muc_passwordprotected"}
+		}
+		return []string{"muc_unsecured"}
+	},
+
+	Form: func(r Room) []FormField {
+		secret := FieldPassword.Get(r.State)
+		return []FormField{Checkbox(formProtected, secret != ""), {formSecret, "text-private", secret}}
+	},
+
+	Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
+		secret, given := form[formSecret]
+		if !given {
+			secret = FieldPassword.Get(r.State)
+		}
+		protected, refusal := form.Bool(formProtected, secret != "")
+		switch {
+		case given && len(secret) > MaxPassword:
+			return nil, NotAcceptable("password too long")
+		case refusal != nil:
+			return nil, refusal
+		case !protected:
+			secret = ""
+		case secret == "":
+			return nil, NotAcceptable("a password is missing")
+		}
+		return []room.Write{FieldPassword.Set(secret)}, nil
+	},
+
+	Admit: func(r Room, a Applicant) *Refusal {
+		if secret := FieldPassword.Get(r.State); secret != "" && !a.Knows(secret) {
+			return &Refusal{Type: "auth", Condition: "not-authorized"}
+		}
+		return nil
+	},
+
+	// The holder of a ticket joined with the password or before it was set.
+	Credential: func(state room.Values) string { return FieldPassword.Get(state) },
+
+	// A client that rejoins with a password was in a locked meeting. It could lock the room by hand too, being the owner.
+	Reopened: func(r Room, secret string) []room.Write {
+		if FieldPassword.Get(r.State) != "" || len(secret) > MaxPassword {
+			return nil
+		}
+		return []room.Write{FieldPassword.Set(secret)}
+	},
+}

@@ -1,0 +1,249 @@
+package muc
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// moduleRetryInterval is the pause before a module's timer runs again although its time has not moved, for example
+// because the write was refused.
+const moduleRetryInterval = time.Second
+
+// forModules returns the room as the hooks of modules see it.
+func (r *Room) forModules() module.Room {
+	return module.Room{State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants}
+}
+
+func (r *Room) moduleOccupants() []module.Occupant {
+	all := make([]module.Occupant, len(r.roster.order))
+	for i, o := range r.roster.order {
+		all[i] = r.moduleOccupant(o)
+	}
+	return all
+}
+
+func (r *Room) moduleOccupant(o *occupant) module.Occupant {
+	return module.Occupant{Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator}
+}
+
+// commit applies the writes of modules and tells this node's occupants what changed.
+func (r *Room) commit(effects []Effect, now time.Time, writes []room.Write) []Effect {
+	writes = slices.DeleteFunc(writes, func(w room.Write) bool { return r.state.values[w.Key] == w.Value })
+	if len(writes) == 0 {
+		return effects
+	}
+	before := r.state.clone()
+	for _, w := range writes {
+		r.put(w)
+	}
+	return r.notifyChanges(r.settle(now, effects), before)
+}
+
+// notifyChanges sends status 104 when a field of the configuration form changed, and what the modules have to say of
+// their changed fields.
+func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
+	changed := changedKeys(before, r.state.values)
+	reconfigured := slices.Contains(changed, room.FieldOpenSubject.Key)
+	for i := range r.cfg.Modules.Modules {
+		m := &r.cfg.Modules.Modules[i]
+		if !slices.ContainsFunc(changed, m.Owns) {
+			continue
+		}
+		reconfigured = reconfigured || m.Form != nil
+		if m.Changed == nil {
+			continue
+		}
+		if payload := m.Changed(r.forModules(), before); payload != nil {
+			effects = r.spread(effects, stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}, payload.Bytes())
+		}
+	}
+	if reconfigured {
+		effects = r.reconfigured(effects)
+	}
+	return append(effects, r.sendersChanged(changed)...)
+}
+
+// sendersChanged returns [SendersChanged] when one of the keys belongs to a module that can veto sources.
+func (r *Room) sendersChanged(keys []string) []Effect {
+	for _, key := range keys {
+		if m := r.cfg.Modules.Owner(key); m != nil && m.MaySend != nil {
+			return []Effect{SendersChanged{}}
+		}
+	}
+	return nil
+}
+
+// handleModule applies a stanza to the address of a module.
+func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occupant, st *stanza.Element) []Effect {
+	kind := st.Attr("type")
+	switch {
+	case st.Local == "presence", kind == "error", st.Local == "iq" && kind != "get" && kind != "set":
+		return nil
+	case m.Handle == nil:
+		return refuse(from, st, "cancel", "service-unavailable", "")
+	case o == nil:
+		return refuse(from, st, "cancel", "not-acceptable", "not in the room")
+	case len(st.Inner()) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID:
+		return refuse(from, st, "modify", "policy-violation", "request too large")
+	case !r.isSequencer && o.local:
+		return []Effect{Command{From: r.public(o), Stanza: st}}
+	case !r.isSequencer:
+		return refuse(from, st, "cancel", "conflict", "in the room at another node")
+	}
+	writes, refusal := m.Handle(now, r.forModules(), r.moduleOccupant(o), st)
+	if refusal != nil {
+		return refuseWith(from, st, refusal)
+	}
+	var effects []Effect
+	if st.Local == "iq" {
+		effects = answer(from, stanza.Result(st))
+	}
+	return r.commit(effects, now, writes)
+}
+
+func refuseWith(from string, st *stanza.Element, refusal *module.Refusal) []Effect {
+	return refuse(from, st, refusal.Type, refusal.Condition, refusal.Text)
+}
+
+// vetoJoin asks all modules about a join.
+func (r *Room) vetoJoin(o *occupant) *module.Refusal {
+	ahead := len(r.roster.order)
+	if o.returned() && len(r.roster.bares[o.bare]) > 0 {
+		ahead-- // its previous occupancy is about to end
+	}
+	for i := range r.cfg.Modules.Modules {
+		if refusal := r.veto(&r.cfg.Modules.Modules[i], o, ahead); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
+}
+
+// vetoStay asks the module that owns a field about an occupant who is in the room already.
+func (r *Room) vetoStay(o *occupant, key string) *module.Refusal {
+	ahead, _ := slices.BinarySearchFunc(r.roster.order, o, compare)
+	return r.veto(r.cfg.Modules.Owner(key), o, ahead)
+}
+
+func (r *Room) veto(m *module.Module, o *occupant, ahead int) *module.Refusal {
+	if m == nil || m.Admit == nil {
+		return nil
+	}
+	return m.Admit(r.forModules(), module.Applicant{Occupant: r.moduleOccupant(o), Ahead: ahead, Knows: o.knows})
+}
+
+// kickReason is what an occupant is told who is removed because of a refusal.
+func kickReason(refusal *module.Refusal) string { return cmp.Or(refusal.Text, "the room was locked") }
+
+// AllowedSources returns those of an occupant's sources that no module vetoes. It does not change the list. The answer
+// can change with [SendersChanged] and [RoleChanged].
+func (r *Room) AllowedSources(nick string, sources []room.Source) []room.Source {
+	o := r.roster.nicks[nick]
+	if o == nil {
+		return sources
+	}
+	for _, m := range r.cfg.Modules.Modules {
+		if m.MaySend == nil {
+			continue
+		}
+		vetoed := func(s room.Source) bool { return !m.MaySend(r.forModules(), r.moduleOccupant(o), s) }
+		if slices.ContainsFunc(sources, vetoed) {
+			sources = slices.DeleteFunc(slices.Clone(sources), vetoed)
+		}
+	}
+	return sources
+}
+
+// RequiredVersion returns the protocol version that the room's sequencer needs for the modules in use.
+func (r *Room) RequiredVersion() int { return r.cfg.Modules.RequiredVersion(r.forModules()) }
+
+// Unchecked is an occupant of a node that is too old to enforce a restriction.
+type Unchecked struct {
+	Nick    string
+	Key     string // of the restricting field
+	Sources []room.Source
+	// Predates: the occupant was in the room before the restriction, so only its sources are checked.
+	Predates bool
+}
+
+// Enforce applies a restriction on behalf of an older node, if this one is the sequencer. It kicks an occupant whom the
+// module refuses, since nodes of every release carry out a kick. A join is judged once, sources at every call.
+func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
+	o, m := r.roster.nicks[u.Nick], r.cfg.Modules.Owner(u.Key)
+	if !r.isSequencer || o == nil || o.local || m == nil {
+		return nil
+	}
+	var reason string
+	if !u.Predates && !slices.Contains(o.passed, u.Key) {
+		if refusal := r.vetoStay(o, u.Key); refusal != nil {
+			reason = kickReason(refusal)
+		}
+		o.passed = append(o.passed, u.Key)
+	}
+	vetoed := func(s room.Source) bool { return !m.MaySend(r.forModules(), r.moduleOccupant(o), s) }
+	if m.MaySend != nil && slices.ContainsFunc(u.Sources, vetoed) {
+		reason = "sending is not allowed"
+	}
+	if reason == "" {
+		return nil
+	}
+	r.putKick(now, o, "", reason)
+	effects, left := r.enforce(nil, now)
+	effects = r.settle(now, effects)
+	if left {
+		effects = r.closeIfEmpty(effects)
+	}
+	return r.finish(effects)
+}
+
+// reopen lets the modules restore what an owner's join tells of the meeting that a restart interrupted.
+func (r *Room) reopen(now time.Time, o *occupant, password string) {
+	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.isSequencer || o.returned() || r.affiliation(o) != affOwner {
+		return
+	}
+	for _, m := range r.cfg.Modules.Modules {
+		if m.Reopened == nil {
+			continue
+		}
+		for _, w := range m.Reopened(r.forModules(), password) {
+			if r.state.values[w.Key] != w.Value {
+				r.put(w)
+			}
+		}
+	}
+}
+
+// moduleDeadline returns when a module's timer is due at this node, the zero time for never.
+func (r *Room) moduleDeadline(i int) time.Time {
+	m := &r.cfg.Modules.Modules[i]
+	if m.Next == nil || !r.isSequencer || len(r.roster.here) == 0 {
+		return time.Time{}
+	}
+	due := m.Next(r.forModules())
+	if last := r.ticked[i]; !due.IsZero() && !due.After(last) {
+		return last.Add(moduleRetryInterval)
+	}
+	return due
+}
+
+func (r *Room) nextModuleDeadline() (next time.Time) {
+	for i := range r.cfg.Modules.Modules {
+		next = earlier(next, r.moduleDeadline(i))
+	}
+	return next
+}
+
+func (r *Room) tickModules(effects []Effect, now time.Time) []Effect {
+	for i, m := range r.cfg.Modules.Modules {
+		if due := r.moduleDeadline(i); !due.IsZero() && !now.Before(due) {
+			r.ticked[i] = now
+			effects = r.commit(effects, now, m.Tick(now, r.forModules()))
+		}
+	}
+	return effects
+}
