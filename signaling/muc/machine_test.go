@@ -307,9 +307,6 @@ func TestMachine(t *testing.T) {
 			"disco": func(t *rapid.T) {
 				m.iq(t, m.anyone(t), roomJID, "get", `<query xmlns="http://jabber.org/protocol/disco#info"/>`)
 			},
-			"properties": func(t *rapid.T) {
-				m.observe(t, m.room.SetFocusProperties(map[string]string{"bridge-count": rapid.StringMatching(`[0-9]`).Draw(t, "n")}))
-			},
 			"hand over": func(t *rapid.T) {
 				jid := m.anyone(t)
 				value, ok := m.room.Export(jid)

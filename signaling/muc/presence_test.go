@@ -106,22 +106,3 @@ func TestNickIsFixed(t *testing.T) {
 		f.want(alice, "presence abababab error not-acceptable")
 	}
 }
-
-func TestFocusProperties(t *testing.T) {
-	f := newFixture(t)
-	f.join(alice)
-	set := func(kv map[string]string) {
-		f.clear()
-		f.take(f.room.SetFocusProperties(kv))
-	}
-	set(map[string]string{"bridge-count": "1", "a": "&"})
-	f.want(alice, "presence focus owner/moderator")
-	got := string(f.last[alice].Child(nsFocus, "conference-properties").Bytes())
-	want := `<conference-properties xmlns="http://jitsi.org/protocol/focus"><property xmlns="http://jitsi.org/protocol/focus" key="a" value="&amp;"/>` +
-		`<property xmlns="http://jitsi.org/protocol/focus" key="bridge-count" value="1"/></conference-properties>`
-	if got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
-	}
-	set(map[string]string{"bridge-count": "1", "a": "&"})
-	f.want(alice)
-}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/xml"
-	"maps"
 	"slices"
 	"time"
 
@@ -20,9 +19,6 @@ type Room struct {
 	created time.Time
 	roster  roster
 	pending pending
-	// focus holds the children of the focus' presence, without the element of the room.
-	focus      []byte
-	properties map[string]string
 
 	// authority: this node decides what is in the header. founded: the room began here. shared: the header came from
 	// outside at least once.
@@ -56,7 +52,6 @@ func New(cfg Config) *Room {
 	r := &Room{cfg: cfg, isSequencer: true, founded: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
 	r.listOccupants = r.moduleOccupants
 	r.forget()
-	r.focus = focusPresence(nil)
 	return r
 }
 
@@ -156,28 +151,10 @@ func (r *Room) Occupants() []Occupant {
 	return all
 }
 
-// SetFocusProperties sets the conference properties that the focus shows, and tells everybody when they changed.
-func (r *Room) SetFocusProperties(properties map[string]string) []Effect {
-	if r.cfg.Focus == "" || maps.Equal(properties, r.properties) {
-		return nil
-	}
-	r.properties = maps.Clone(properties)
-	r.focus = focusPresence(properties)
-	return r.spread(nil, r.envelope("presence", FocusNick), r.focusInner())
-}
-
-func focusPresence(properties map[string]string) []byte {
-	e := stanza.New(nsFocus, "conference-properties")
-	for _, key := range slices.Sorted(maps.Keys(properties)) {
-		e.With(stanza.New(nsFocus, "property", "key", key, "value", properties[key]))
-	}
-	return e.Bytes()
-}
-
 func (r *Room) focusInner() []byte {
 	x := stanza.New(nsUser, "x").With(
 		stanza.New(nsUser, "item", "affiliation", affOwner, "role", roleModerator, "jid", r.cfg.Focus))
-	return append(x.Bytes(), r.focus...)
+	return stanza.New(nsFocus, "conference-properties").Append(x.Bytes())
 }
 
 func (r *Room) public(o *occupant) Occupant {
