@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
-// Bindings knows where rooms that are bound to regions are held.
+// Bindings locates rooms that are bound to regions.
 type Bindings interface {
 	// Active reports whether any room is bound.
 	Active() bool
@@ -23,15 +23,15 @@ type Bindings interface {
 // Placement is "binding" in /config.js?room=, for a room that is bound to regions.
 type Placement struct {
 	Regions []string `json:"regions"`
-	Here    bool     `json:"here"` // the node that answers admits clients to the room
-	// Origin is the best node that does when this one does not, "" when there is none.
+	Here    bool     `json:"here"` // the responding node admits clients to the room
+	// Origin is the best node that admits clients if this one does not, or "" if there is none.
 	Origin string `json:"origin,omitempty"`
-	// Nearest has only nodes in the regions as candidates.
+	// Nearest lists only candidates in the room's regions.
 	Nearest Nearest `json:"-"`
 }
 
-// placement returns nil unless the room of a link is bound.
-func placement(bindings Bindings, r *http.Request, tenant, name string) *Placement {
+// findPlacement returns nil unless the room is bound.
+func findPlacement(bindings Bindings, r *http.Request, tenant, name string) *Placement {
 	if bindings == nil || name == "" {
 		return nil
 	}
@@ -40,7 +40,7 @@ func placement(bindings Bindings, r *http.Request, tenant, name string) *Placeme
 	if p == nil {
 		return nil
 	}
-	p.Regions, p.Nearest = nonNil(p.Regions), p.Nearest.withPorts(r).cleaned()
+	p.Regions, p.Nearest = nonNil(p.Regions), p.Nearest.withPorts(r).sanitized()
 	for _, c := range p.Nearest.Candidates {
 		if !p.Here && c.Node != p.Nearest.Node {
 			p.Origin = cmp.Or(p.Origin, c.URL, c.Address)
@@ -49,19 +49,19 @@ func placement(bindings Bindings, r *http.Request, tenant, name string) *Placeme
 	return p
 }
 
-// bind points a client at the nodes that may hold the room that it asked about.
-func (c *configJS) bind(bindings Bindings, r *http.Request) {
+// applyBinding points the client at the nodes that may host the requested room.
+func (c *configJS) applyBinding(bindings Bindings, r *http.Request) {
 	if bindings == nil || !bindings.Active() {
 		return
 	}
-	c.ConferenceRequestURL = "" // Jitsi's clients pass the reason of a refusal on only when it comes by XMPP
-	c.Binding = placement(bindings, r, r.PathValue(tenant), r.URL.Query().Get("room"))
+	c.ConferenceRequestURL = "" // Jitsi clients show the reason for a rejection only if it arrives over XMPP
+	c.Binding = findPlacement(bindings, r, r.PathValue(tenantParam), r.URL.Query().Get("room"))
 	if c.Binding == nil {
 		return
 	}
 	c.Nearest = &c.Binding.Nearest
 	if base := c.Binding.Origin; base != "" {
-		if first := r.PathValue(tenant); first != "" {
+		if first := r.PathValue(tenantParam); first != "" {
 			base += "/" + first
 		}
 		c.WebsocketKeepAliveURL = base + "/xmpp-websocket"
@@ -69,21 +69,22 @@ func (c *configJS) bind(bindings Bindings, r *http.Request) {
 	}
 }
 
-// forRoom returns the page for a request. The page of a bound room names the room to config.js, and may connect to the room's nodes.
+// forRoom returns the page for a request. The page of a bound room passes the room's name to config.js and may connect
+// to the room's nodes.
 func (p *page) forRoom(r *http.Request) *page {
 	tenant, name, found := strings.Cut(strings.Trim(r.URL.EscapedPath(), "/"), "/")
 	if !found {
 		tenant, name = "", tenant
 	}
 	name = strings.TrimLeft(name, "/")
-	place := placement(p.bindings, r, tenant, name)
+	place := findPlacement(p.bindings, r, tenant, name)
 	if place == nil || p.index == nil {
 		return p
 	}
 	bound := *p
 	bound.index = bytes.Replace(p.index, []byte(`/config.js"`), []byte(`/config.js?room=`+url.QueryEscape(binding.Room("", name))+`"`), 1)
-	bound.tag = tagOf(bound.index)
+	bound.etag = computeETag(bound.index)
 	bound.homing = nil
-	bound.sockets += place.Nearest.connectSources()
+	bound.connectSources += place.Nearest.connectSources()
 	return &bound
 }

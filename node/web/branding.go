@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 )
 
-// branding is what the page is told of the organisation. The logo's address is relative to the folder of the page.
+// branding is "branding" in config.js. The logo's URL is relative to the page's folder.
 type branding struct {
 	Title      string `json:"title,omitempty"`
 	Logo       string `json:"logo,omitempty"`
@@ -26,7 +26,7 @@ func brandingOf(c config.Client, logo string) branding {
 	return branding{Title: c.Title, Logo: logo, Accent: c.Accent, Background: c.Background, Imprint: c.Imprint, Privacy: c.Privacy}
 }
 
-// logoPath changes with the contents, as those of all assets do: browsers keep them.
+// logoPath contains a hash of the contents, like the paths of all assets, because browsers cache them forever.
 func logoPath(logo config.Image) string {
 	if logo.Contents == nil {
 		return ""
@@ -35,50 +35,51 @@ func logoPath(logo config.Image) string {
 	return "assets/logo-" + hex.EncodeToString(sum[:8])
 }
 
-// branded returns the page with the organisation's title and logo.
-func (p *page) branded(c config.Client) *page {
-	one := *p
-	one.logo, one.logoPath = c.Logo, logoPath(c.Logo)
+// withBranding returns a copy of the page with the organisation's title and logo.
+func (p *page) withBranding(c config.Client) *page {
+	branded := *p
+	branded.logo, branded.logoPath = c.Logo, logoPath(c.Logo)
 	if c.Title != "" && p.index != nil {
-		one.index = bytes.Replace(p.index, []byte("<title>Atoll</title>"), []byte("<title>"+html.EscapeString(c.Title)+"</title>"), 1)
-		one.tag = tagOf(one.index)
+		branded.index = bytes.Replace(p.index, []byte("<title>Atoll</title>"), []byte("<title>"+html.EscapeString(c.Title)+"</title>"), 1)
+		branded.etag = computeETag(branded.index)
 	}
-	return &one
+	return &branded
 }
 
-// picture serves the logo. Opened by itself an SVG file is a page, which may run nothing and load only what it embeds.
-func picture(w http.ResponseWriter, r *http.Request, logo config.Image) {
+// serveLogo serves the logo. An SVG file that is opened directly is a document, so the CSP lets it run nothing and load
+// only what it embeds.
+func serveLogo(w http.ResponseWriter, r *http.Request, logo config.Image) {
 	header := w.Header()
 	header.Set("Content-Type", logo.Type)
 	header.Set("Content-Security-Policy", "default-src 'none'; img-src data:; font-src data:; style-src 'unsafe-inline'; sandbox")
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cache-Control", "public, max-age=31536000, immutable")
-	oneRange(r)
+	dropMultiRange(r)
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(logo.Contents))
 }
 
-// withMore writes the configuration of clients with what the organisation adds.
-func withMore(answer configJS, more map[string]any) ([]byte, error) {
-	text, err := json.MarshalIndent(answer, "", "  ")
-	if err != nil || len(more) == 0 {
+// marshalWithOverrides returns the client configuration as JSON, with the organisation's settings merged over it.
+func marshalWithOverrides(cfg configJS, overrides map[string]any) ([]byte, error) {
+	text, err := json.MarshalIndent(cfg, "", "  ")
+	if err != nil || len(overrides) == 0 {
 		return text, err
 	}
 	var all map[string]any
 	if err := json.Unmarshal(text, &all); err != nil {
 		return nil, err
 	}
-	merge(all, more)
+	merge(all, overrides)
 	return json.MarshalIndent(all, "", "  ")
 }
 
-// merge puts what more says into all, and leaves more as it is.
-func merge(all, more map[string]any) {
-	for key, value := range more {
-		inside, both := all[key].(map[string]any)
-		if section, ok := value.(map[string]any); ok && both {
-			merge(inside, section)
+// merge copies overrides into dst recursively. It does not modify overrides.
+func merge(dst, overrides map[string]any) {
+	for key, value := range overrides {
+		nested, isSection := dst[key].(map[string]any)
+		if section, ok := value.(map[string]any); ok && isSection {
+			merge(nested, section)
 			continue
 		}
-		all[key] = value
+		dst[key] = value
 	}
 }

@@ -12,18 +12,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 )
 
-// hostile is text that would end what it stands in.
-const hostile = `</title></script><script>alert("1")</script>` + "\u2028'"
+// injection would close its enclosing element or string if it were not escaped.
+const injection = `</title></script><script>alert("1")</script>` + "\u2028'"
 
-var branded = config.Client{
-	Title: hostile, Logo: config.Image{Type: "image/svg+xml", Contents: []byte("<svg/>")}, Accent: "#00aa77", Imprint: "https://example.org/i?a=</script>",
-	Extra: map[string]any{"subject": hostile, "resolution": json.Number("360"), "videoQuality": map[string]any{"codecPreferenceOrder": []any{"AV1"}, "more": true}},
+var brandedClient = config.Client{
+	Title: injection, Logo: config.Image{Type: "image/svg+xml", Contents: []byte("<svg/>")}, Accent: "#00aa77", Imprint: "https://example.org/i?a=</script>",
+	Extra: map[string]any{"subject": injection, "resolution": json.Number("360"), "videoQuality": map[string]any{"codecPreferenceOrder": []any{"AV1"}, "more": true}},
 }
 
-// told returns the value of config.js as a browser has it.
-func told(t *testing.T, h http.Handler, path string) map[string]any {
+// fetchConfigJS returns the value of config.js as a browser sees it.
+func fetchConfigJS(t *testing.T, h http.Handler, path string) map[string]any {
 	t.Helper()
-	script := ask(h, "GET", path, nil).Body.String()
+	script := request(h, "GET", path, nil).Body.String()
 	if strings.ContainsAny(script, "<>\u2028") {
 		t.Errorf("markup in %s", script)
 	}
@@ -35,33 +35,33 @@ func told(t *testing.T, h http.Handler, path string) map[string]any {
 }
 
 func TestClientSectionAddsToConfigJS(t *testing.T) {
-	h, plain := face(t, Config{Client: branded}), face(t, Config{})
-	got, want := told(t, h, "/config.js"), told(t, plain, "/config.js")
+	h, plain := testHandler(t, Config{Client: brandedClient}), testHandler(t, Config{})
+	got, want := fetchConfigJS(t, h, "/config.js"), fetchConfigJS(t, plain, "/config.js")
 	if _, ok := want["branding"]; ok {
-		t.Error("branding of nobody")
+		t.Error("config.js has branding although none is configured")
 	}
-	logo := logoPath(branded.Logo)
-	want["branding"] = map[string]any{"title": hostile, "logo": logo, "accent": "#00aa77", "imprint": branded.Imprint}
-	want["subject"], want["resolution"] = hostile, 360.0
+	logo := logoPath(brandedClient.Logo)
+	want["branding"] = map[string]any{"title": injection, "logo": logo, "accent": "#00aa77", "imprint": brandedClient.Imprint}
+	want["subject"], want["resolution"] = injection, 360.0
 	want["videoQuality"] = map[string]any{"codecPreferenceOrder": []any{"AV1"}, "more": true}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if again := told(t, h, "/config.js"); cmp.Diff(got, again) != "" {
-		t.Error("what one client was told changes what the next is told")
+	if again := fetchConfigJS(t, h, "/config.js"); cmp.Diff(got, again) != "" {
+		t.Error("one response changed the next")
 	}
 }
 
 func TestTitleAndLogo(t *testing.T) {
 	files := fstest.MapFS{"index.html": {Data: []byte("<!doctype html><title>Atoll</title>")}}
 	page := newPage(files)
-	h := public(Config{Domain: "meet.example.org", Log: quiet, Client: branded}, services, page)
-	w := ask(h, "GET", "/demo", nil)
+	h := newPublicHandler(Config{Domain: "meet.example.org", Log: discardLog, Client: brandedClient}, services, page)
+	w := request(h, "GET", "/demo", nil)
 	if body := w.Body.String(); strings.Contains(body, "<script>") || !strings.Contains(body, "<title>&lt;/title&gt;&lt;/script&gt;&lt;script&gt;alert(&#34;1&#34;)") {
 		t.Errorf("%s", body)
 	}
-	if plain := ask(public(Config{Domain: "meet.example.org", Log: quiet}, services, page), "GET", "/demo", nil); plain.Header().Get("ETag") == w.Header().Get("ETag") {
-		t.Error("browsers keep the page of before")
+	if plain := request(newPublicHandler(Config{Domain: "meet.example.org", Log: discardLog}, services, page), "GET", "/demo", nil); plain.Header().Get("ETag") == w.Header().Get("ETag") {
+		t.Error("branding does not change the ETag")
 	}
 	for name, values := range w.Header() {
 		if strings.Contains(strings.Join(values, " "), "alert") {
@@ -69,25 +69,25 @@ func TestTitleAndLogo(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"/", "/tenant/"} {
-		w := ask(h, "GET", path+logoPath(branded.Logo), nil)
+		w := request(h, "GET", path+logoPath(brandedClient.Logo), nil)
 		if w.Code != 200 || w.Body.String() != "<svg/>" || w.Header().Get("Content-Type") != "image/svg+xml" || !strings.Contains(w.Header().Get("Content-Security-Policy"), "sandbox") {
 			t.Errorf("%s: %d %v", path, w.Code, w.Header())
 		}
 	}
-	if w := ask(h, "GET", "/assets/logo-0", nil); w.Code != http.StatusNotFound {
+	if w := request(h, "GET", "/assets/logo-0", nil); w.Code != http.StatusNotFound {
 		t.Errorf("another logo: %d", w.Code)
 	}
 }
 
-// TestTheBuiltPageHasTheTitleThatIsReplaced: another one would stay.
-func TestTheBuiltPageHasTheTitleThatIsReplaced(t *testing.T) {
-	if page := builtPage().branded(config.Client{Title: "Reef"}); !strings.Contains(string(page.index), "<title>Reef</title>") {
+// Branding replaces the literal title, so a change to index.html could silently break it.
+func TestEmbeddedPageTitleIsReplaced(t *testing.T) {
+	if page := embeddedPage().withBranding(config.Client{Title: "Reef"}); !strings.Contains(string(page.index), "<title>Reef</title>") {
 		t.Errorf("%s", page.index)
 	}
 }
 
-// TestWhatANodeSaysIsNotTheOrganisations: config refuses each key of config.js but those that may well be another one's choice.
-func TestWhatANodeSaysIsNotTheOrganisations(t *testing.T) {
+// Package config rejects every key that the node generates in config.js, except those that an organisation may choose.
+func TestGeneratedKeysCannotBeOverridden(t *testing.T) {
 	text, err := json.Marshal(configJS{Tenant: "a", Nearest: &Nearest{}, Branding: branding{Title: "a"}})
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func TestWhatANodeSaysIsNotTheOrganisations(t *testing.T) {
 	}
 	for key := range all {
 		_, err := config.Load([]string{"--client", `{"` + key + `": {}}`}, []string{"HOME=/home/op"})
-		if theirs := key == "videoQuality" || key == "useTurnUdp" || key == "xmppPing"; (err == nil) != theirs {
+		if overridable := key == "videoQuality" || key == "useTurnUdp" || key == "xmppPing"; (err == nil) != overridable {
 			t.Errorf("%s: %v; list it in config.said, or here if an organisation may choose it", key, err)
 		}
 	}

@@ -10,14 +10,20 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// clientConfig answers /config.js: the configuration of Jitsi clients, with URLs of the scheme and host that the client
-// came by. "bosh" is left out: there is no BOSH. "deploymentInfo" has no shard: a client whose shard changes leaves its
-// conference, and all nodes are one.
+// clientConfig serves /config.js, the configuration of Jitsi clients. Its URLs use the scheme and host of the client's
+// request. "bosh" is omitted because there is no BOSH. "deploymentInfo" has no shard: a client leaves its conference
+// when the shard changes, and all nodes act as one.
 //
-// Beyond what Jitsi clients know it has "nearest", what /api/v1/nearest answers, when there are other nodes with an address of their own:
-// the page need not ask. Below a tenant's path it names the tenant's rooms, and the tenant as "tenant". How the organisation wants the page
-// is "branding"; what else it tells clients stands among the rest, and counts more. Where people log in "login" says how. Jitsi Meet
-// knows one provider of OpenID Connect, by "tokenAuthUrl", in which it puts the room and settings of its own: the first.
+// These keys go beyond what Jitsi clients know:
+//
+//	nearest   the response of /api/v1/nearest, if other nodes have their own address; saves the page a request
+//	tenant    the tenant, below a tenant's path; hosts.muc then names the tenant's rooms
+//	branding  the organisation's look of the page
+//	login     the available login methods
+//
+// The organisation's other client settings are merged in and take precedence. Jitsi Meet supports one OpenID Connect
+// provider, through "tokenAuthUrl", into which it substitutes the room and its own settings. It gets the first
+// provider.
 type clientConfig struct {
 	cfg      Config
 	homing   Homing   // may be nil
@@ -52,15 +58,15 @@ type (
 		MUC    string `json:"muc"`
 		Focus  string `json:"focus"`
 	}
-	// xmppPing is how a client that hears nothing finds that its node is gone, in milliseconds.
+	// xmppPing configures how an idle client detects that its node is gone. Times are in milliseconds.
 	xmppPing struct {
 		Interval  int `json:"interval"`
 		Timeout   int `json:"timeout"`
-		Threshold int `json:"threshold"` // how many are not answered in time
+		Threshold int `json:"threshold"` // number of pings that may time out
 	}
 	p2p struct {
 		Enabled     bool     `json:"enabled"`
-		StunServers []string `json:"stunServers"` // empty: the client's default is a server of jitsi.net
+		StunServers []string `json:"stunServers"` // set to empty because the client's default is a jitsi.net server
 	}
 	bridgeChannel struct {
 		PreferSCTP bool `json:"preferSctp"`
@@ -76,26 +82,27 @@ type (
 	}
 )
 
-// ping has a client leave a machine that vanished without a word after 3 to 8 s, or 13 when a stanza came just before: it then skips
-// a ping. By themselves Jitsi's clients take 15 to 35. A shorter time-out would end sockets that merely lose packets.
-var ping = xmppPing{Interval: 5000, Timeout: 3000, Threshold: 1}
+// defaultPing makes a client leave an unresponsive node after 3 to 8 s, or 13 s if a stanza arrived just before and the
+// client skips a ping. With their own defaults Jitsi clients take 15 to 35 s. A shorter timeout would close connections
+// that merely lose packets.
+var defaultPing = xmppPing{Interval: 5000, Timeout: 3000, Threshold: 1}
 
 // ServeHTTP writes one script that sets the global variable config.
 func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	base := r.URL.Scheme + "://" + r.Host + r.Header.Get(proxy.PrefixHeader)
 	rooms := mapper.Mapper{Domain: c.cfg.Domain}.Rooms()
-	label := mapper.Tenant(r.PathValue(tenant))
+	label := mapper.Tenant(r.PathValue(tenantParam))
 	if label != "" {
 		rooms = "conference." + label + "." + c.cfg.Domain
 	}
 	socket := strings.Replace(base, "http", "ws", 1)
-	answer := configJS{
+	js := configJS{
 		Hosts:                 hostNames{Domain: c.cfg.Domain, MUC: rooms, Focus: "focus." + c.cfg.Domain},
 		Websocket:             socket + "/xmpp-websocket",
 		WebsocketKeepAliveURL: base + "/xmpp-websocket",
 		EnableWebsocketResume: true,
 		EnableICERestart:      true,
-		XMPPPing:              ping,
+		XMPPPing:              defaultPing,
 		ConferenceRequestURL:  base + "/conference-request/v1",
 		P2P:                   p2p{StunServers: []string{}},
 		VideoQuality:          videoQuality{CodecPreferenceOrder: nonNil(c.cfg.Codecs)},
@@ -105,40 +112,41 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Tenant:                label,
 	}
 	if c.homing != nil {
-		if near := near(c.homing, r); near.choice() {
-			answer.Nearest = &near
+		if near := nearestFor(c.homing, r); near.hasAlternative() {
+			js.Nearest = &near
 		}
 	}
-	answer.bind(c.bindings, r)
-	answer.Branding = c.brand
-	if answer.Login = c.cfg.Login.below(base); answer.Login != nil {
-		answer.ConferenceRequestURL = "" // asked by XMPP, the node knows whose stream becomes that of a host
+	js.applyBinding(c.bindings, r)
+	js.Branding = c.brand
+	js.Login = c.cfg.Login.withBaseURL(base)
+	if js.Login != nil {
+		js.ConferenceRequestURL = "" // over XMPP, the node knows which stream to promote to a host's
 	}
-	if answer.Login != nil && len(answer.Login.OpenID) > 0 {
-		answer.TokenAuthURL = answer.Login.OpenID[0].URL + "?room={room}&state={state}"
+	if js.Login != nil && len(js.Login.OpenID) > 0 {
+		js.TokenAuthURL = js.Login.OpenID[0].URL + "?room={room}&state={state}"
 	}
-	text, err := withMore(answer, c.cfg.Client.Extra)
+	text, err := marshalWithOverrides(js, c.cfg.Client.Extra)
 	if err != nil {
-		http.Error(w, "config.js cannot be written", http.StatusInternalServerError)
-		c.cfg.Log.Error("config.js cannot be written", "error", err)
+		http.Error(w, "cannot generate config.js", http.StatusInternalServerError)
+		c.cfg.Log.Error("cannot generate config.js", "error", err)
 		return
 	}
 	header := w.Header()
 	header.Set("Content-Type", "text/javascript; charset=utf-8")
-	header.Set("Cache-Control", "no-store") // it says how this client came
+	header.Set("Cache-Control", "no-store") // the content depends on this client's request
 	header.Set("X-Content-Type-Options", "nosniff")
 	_, _ = fmt.Fprintf(w, "var config = %s;\n", text)
 }
 
-// below returns the same with addresses below a URL.
-func (l *Login) below(base string) *Login {
+// withBaseURL returns a copy whose provider URLs are prefixed with base.
+func (l *Login) withBaseURL(base string) *Login {
 	if l == nil {
 		return nil
 	}
-	one := *l
-	one.OpenID = slices.Clone(l.OpenID)
-	for i := range one.OpenID {
-		one.OpenID[i].URL = base + one.OpenID[i].URL
+	copied := *l
+	copied.OpenID = slices.Clone(l.OpenID)
+	for i := range copied.OpenID {
+		copied.OpenID[i].URL = base + copied.OpenID[i].URL
 	}
-	return &one
+	return &copied
 }

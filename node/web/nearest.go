@@ -12,89 +12,91 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
-// Homing knows the nodes of the cluster and who is near them.
+// Homing knows the nodes of the cluster and which of them are near a client.
 type Homing interface {
-	// Nearest returns the nodes that a client should use, which came by a scheme, http or https.
+	// Nearest returns the nodes that a client should use. scheme is that of its request, http or https.
 	Nearest(client netip.Addr, scheme string) Nearest
-	// Learn takes a round trip that a client has measured.
+	// Learn records an RTT that a client has measured.
 	Learn(client netip.Addr, node string, rtt time.Duration)
-	// URLs are the own addresses of the cluster's nodes, each as its page may have it: their pages are ours.
+	// URLs returns the cluster's node URLs in every form that a page's origin may take. CORS allows these origins.
 	URLs() []string
 }
 
-// Nearest is the answer of /api/v1/nearest, to whoever asks, and is in /config.js as "nearest" when there is a choice.
+// Nearest is the response of /api/v1/nearest, which needs no authentication. It is also "nearest" in /config.js if
+// there is another node to choose.
 type Nearest struct {
-	Node       string      `json:"node"` // that answers
+	Node       string      `json:"node"` // the responding node
 	Region     string      `json:"region"`
-	Draining   bool        `json:"draining"`   // it takes nobody new: go to another
-	Candidates []Candidate `json:"candidates"` // for the one who asks, the best guess first, at most three
-	// Ports are, by node, those of HTTPS listeners that are not at 443 while the URL names no port.
+	Draining   bool        `json:"draining"`   // the node accepts no new clients
+	Candidates []Candidate `json:"candidates"` // for this client, best first, at most three
+	// Ports holds, by node, the port of an HTTPS listener that is not 443 although the node's URL names no port.
 	Ports map[string]uint16 `json:"-"`
 }
 
-// Candidate is a node that the one who asks could use.
+// Candidate is a node that the client could use.
 type Candidate struct {
 	Node   string `json:"node"`
 	Region string `json:"region"`
-	URL    string `json:"url"` // its own origin; "" when it has none
-	// Address is its origin by address when it has no other: nobody is sent there, but who has lost another node goes on there.
+	URL    string `json:"url"` // the node's own origin, or "" if it has none
+	// Address is the node's origin by IP address, if it has no other. No client is sent there, but one that has lost
+	// its node resumes there.
 	Address string `json:"address,omitempty"`
 }
 
-// RTTReport is what is posted to /api/v1/nearest: round trips that a page has measured, of at most eight nodes.
+// RTTReport is the body of POST /api/v1/nearest: the RTTs that a page has measured to at most eight nodes.
 type RTTReport struct {
 	Trips []RTTSample `json:"trips"`
 }
 
-// RTTSample is the round trip between a page and a node.
+// RTTSample is the round-trip time between a page and a node.
 type RTTSample struct {
 	Node  string  `json:"node"`
 	RTTms float64 `json:"rtt_ms"`
 }
 
-// mostTrips is how many round trips one report may have.
-const mostTrips = 8
+const maxRTTSamples = 8
 
-// nearest answers /api/v1/nearest: GET says which nodes are near, POST takes what the page has measured. Each address may ask
-// twice a second, and twenty times at once.
-type nearest struct {
-	homing Homing
-	door   doorman
-	pace   pace
+// nearestHandler serves /api/v1/nearest. GET returns the nearest nodes, POST accepts the page's measurements. Each
+// address may make two requests per second, with a burst of twenty.
+type nearestHandler struct {
+	homing  Homing
+	cors    corsPolicy
+	limiter clientLimiter
 }
 
-func (n *nearest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (n *nearestHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
-	header.Set("Cache-Control", "no-store") // it is for this client
+	header.Set("Cache-Control", "no-store") // the response is specific to this client
 	header.Set("X-Content-Type-Options", "nosniff")
 	client, _ := proxy.ParseAddr(r.RemoteAddr)
-	if !n.pace.allow(time.Now(), client) {
+	if !n.limiter.allow(time.Now(), client) {
 		header.Set("Retry-After", "1")
-		http.Error(w, "too many questions", http.StatusTooManyRequests)
+		http.Error(w, "too many requests", http.StatusTooManyRequests)
 		return
 	}
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 		header.Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(near(n.homing, r)) // a client that went away needs no answer
+		_ = json.NewEncoder(w).Encode(nearestFor(n.homing, r)) // fails only when the client is gone
 	case http.MethodPost:
-		n.learn(w, r, client)
+		n.serveReport(w, r, client)
 	default:
 		header.Set("Allow", "GET, HEAD, POST")
 		http.Error(w, "want GET or POST", http.StatusMethodNotAllowed)
 	}
 }
 
-// learn takes a report. One of another's page would say what that page wants of its visitors' networks.
-func (n *nearest) learn(w http.ResponseWriter, r *http.Request, client netip.Addr) {
-	if origins := r.Header.Values("Origin"); len(origins) != 1 || !n.door.allows(r, origins[0]) {
-		http.Error(w, "only the page reports", http.StatusForbidden)
+// serveReport accepts an RTT report. It requires an allowed origin, because a foreign page could report false RTTs for
+// its visitors' networks.
+func (n *nearestHandler) serveReport(w http.ResponseWriter, r *http.Request, client netip.Addr) {
+	if origins := r.Header.Values("Origin"); len(origins) != 1 || !n.cors.allows(r, origins[0]) {
+		http.Error(w, "reports need an allowed Origin header", http.StatusForbidden)
 		return
 	}
-	body, err := readAll(r.Body)
+	body, err := readBody(r.Body)
 	var report RTTReport
-	if err != nil || json.Unmarshal(body, &report) != nil || len(report.Trips) > mostTrips {
-		http.Error(w, `want {"trips":[{"node":NAME,"rtt_ms":NUMBER}]} of at most eight`, http.StatusBadRequest)
+	if err != nil || json.Unmarshal(body, &report) != nil || len(report.Trips) > maxRTTSamples {
+		http.Error(w, `want {"trips":[{"node":NAME,"rtt_ms":NUMBER}]} with at most eight entries`, http.StatusBadRequest)
 		return
 	}
 	for _, t := range report.Trips {
@@ -105,13 +107,14 @@ func (n *nearest) learn(w http.ResponseWriter, r *http.Request, client netip.Add
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// near returns what a client is told, with candidates' addresses that are none left out.
-func near(homing Homing, r *http.Request) Nearest {
+// nearestFor returns the nearest nodes for a request's client, without invalid candidate URLs.
+func nearestFor(homing Homing, r *http.Request) Nearest {
 	client, _ := proxy.ParseAddr(r.RemoteAddr)
-	return homing.Nearest(client, r.URL.Scheme).withPorts(r).cleaned()
+	return homing.Nearest(client, r.URL.Scheme).withPorts(r).sanitized()
 }
 
-// withPorts adds the port of a candidate's listener to its URL unless the client came by port 443, which is then forwarded to the listeners.
+// withPorts adds each candidate's listener port to its URL. If the client connected to port 443, that port is evidently
+// forwarded to the listeners, and the URLs stay unchanged.
 func (n Nearest) withPorts(r *http.Request) Nearest {
 	if port := (&url.URL{Host: r.Host}).Port(); r.URL.Scheme != "https" || port == "" || port == "443" {
 		return n
@@ -124,7 +127,7 @@ func (n Nearest) withPorts(r *http.Request) Nearest {
 	return n
 }
 
-func (n Nearest) cleaned() Nearest {
+func (n Nearest) sanitized() Nearest {
 	n.Candidates = nonNil(n.Candidates)
 	for i, c := range n.Candidates {
 		n.Candidates[i].URL, n.Candidates[i].Address = originOf(c.URL), originOf(c.Address)
@@ -132,8 +135,8 @@ func (n Nearest) cleaned() Nearest {
 	return n
 }
 
-// choice reports whether the page has something to measure, or to go on at when this node is lost.
-func (n Nearest) choice() bool {
+// hasAlternative reports whether there is another node for the page to measure or to fail over to.
+func (n Nearest) hasAlternative() bool {
 	for _, c := range n.Candidates {
 		if c.Node != n.Node && c.URL+c.Address != "" {
 			return true
@@ -142,7 +145,7 @@ func (n Nearest) choice() bool {
 	return false
 }
 
-// originOf returns the origin that a URL is, or "".
+// originOf returns text as an origin, or "" if it is not a bare http or https origin.
 func originOf(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !proxy.ValidHost(u.Host) || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
@@ -152,17 +155,17 @@ func originOf(text string) string {
 }
 
 const (
-	paceRate  = 2.0 // a second
-	paceBurst = 20.0
-	// paceMost bounds the memory for addresses. Beyond it they are counted together.
-	paceMost = 1 << 14
+	clientRate  = 2.0 // requests per second
+	clientBurst = 20.0
+	// maxTrackedClients bounds the memory. Further addresses share one limiter.
+	maxTrackedClients = 1 << 14
 )
 
-// pace limits how often one address asks: one of IPv4, or one network of 64 bits in IPv6. Loopback is not limited.
-type pace struct {
-	mu      sync.Mutex
-	debts   map[netip.Prefix]debt
-	clearer time.Time
+// clientLimiter limits the request rate of each IPv4 address and each IPv6 /64. Loopback is exempt.
+type clientLimiter struct {
+	mu        sync.Mutex
+	clients   map[netip.Prefix]debt
+	lastSweep time.Time
 }
 
 // debt is how many questions were asked beyond the rate.
@@ -171,9 +174,9 @@ type debt struct {
 	at    time.Time
 }
 
-func (d debt) now(now time.Time) float64 { return max(0, d.count-paceRate*now.Sub(d.at).Seconds()) }
+func (d debt) now(now time.Time) float64 { return max(0, d.count-clientRate*now.Sub(d.at).Seconds()) }
 
-func (p *pace) allow(now time.Time, from netip.Addr) bool {
+func (p *clientLimiter) allow(now time.Time, from netip.Addr) bool {
 	if from.IsLoopback() {
 		return true
 	}
@@ -184,29 +187,29 @@ func (p *pace) allow(now time.Time, from netip.Addr) bool {
 	key, _ := from.Prefix(bits)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.debts == nil || now.Sub(p.clearer) > time.Minute {
-		p.clear(now)
+	if p.clients == nil || now.Sub(p.lastSweep) > time.Minute {
+		p.sweep(now)
 	}
-	if _, known := p.debts[key]; !known && len(p.debts) >= paceMost {
+	if _, known := p.clients[key]; !known && len(p.clients) >= maxTrackedClients {
 		key = netip.Prefix{}
 	}
-	owed := p.debts[key].now(now)
-	if owed+1 > paceBurst {
+	owed := p.clients[key].now(now)
+	if owed+1 > clientBurst {
 		return false
 	}
-	p.debts[key] = debt{owed + 1, now}
+	p.clients[key] = debt{owed + 1, now}
 	return true
 }
 
-// clear forgets who owes nothing.
-func (p *pace) clear(now time.Time) {
-	p.clearer = now
-	if p.debts == nil {
-		p.debts = make(map[netip.Prefix]debt)
+// sweep forgets the clients whose bucket is full again.
+func (p *clientLimiter) sweep(now time.Time) {
+	p.lastSweep = now
+	if p.clients == nil {
+		p.clients = make(map[netip.Prefix]debt)
 	}
-	for key, d := range p.debts {
+	for key, d := range p.clients {
 		if d.now(now) == 0 {
-			delete(p.debts, key)
+			delete(p.clients, key)
 		}
 	}
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// fakeHoming is a cluster of three, and what was learned.
+// fakeHoming is a cluster of three nodes that records its calls.
 type fakeHoming struct {
-	asked   []netip.Addr
+	queried []netip.Addr
 	learned map[string]time.Duration
 }
 
 func (f *fakeHoming) Nearest(client netip.Addr, _ string) Nearest {
-	f.asked = append(f.asked, client)
+	f.queried = append(f.queried, client)
 	return Nearest{Node: "a", Region: "eu", Candidates: []Candidate{
 		{"b", "us", "https://b.example.org:8443", ""}, {"a", "eu", "http://a.example.org", ""}, {"c", "ap", "https://evil';script-src", "http://192.0.2.3:8080"},
 	}}
@@ -36,16 +36,16 @@ func (f *fakeHoming) URLs() []string {
 	return []string{"https://b.example.org:8443", "http://a.example.org", "junk", ""}
 }
 
-func homingFace(f Homing) http.Handler {
+func homingHandler(f Homing) http.Handler {
 	with := services
 	with.Homing = f
-	return public(Config{Domain: "meet.example.org", Log: quiet, Region: "eu"}, with, newPage(builtFiles))
+	return newPublicHandler(Config{Domain: "meet.example.org", Log: discardLog, Region: "eu"}, with, newPage(testFiles))
 }
 
 func TestNearest(t *testing.T) {
 	f := &fakeHoming{}
-	h := homingFace(f)
-	w := ask(h, "GET", "/api/v1/nearest", nil)
+	h := homingHandler(f)
+	w := request(h, "GET", "/api/v1/nearest", nil)
 	var got Nearest
 	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || w.Code != 200 {
 		t.Fatal(w.Code, w.Body, err)
@@ -57,44 +57,45 @@ func TestNearest(t *testing.T) {
 	if w.Header().Get("Cache-Control") != "no-store" || w.Header().Get("Content-Type") != "application/json" || w.Header().Get("Access-Control-Allow-Origin") != "" {
 		t.Errorf("%v", w.Header())
 	}
-	askFrom(h, "127.0.0.1:5", "GET", "/api/v1/nearest", nil, "X-Forwarded-For: 203.0.113.9")
-	if stranger, behind := netip.MustParseAddr("198.51.100.7"), netip.MustParseAddr("203.0.113.9"); !slices.Equal(f.asked, []netip.Addr{stranger, behind}) {
-		t.Errorf("asked for %v", f.asked)
+	requestFrom(h, "127.0.0.1:5", "GET", "/api/v1/nearest", nil, "X-Forwarded-For: 203.0.113.9")
+	if direct, behind := netip.MustParseAddr("198.51.100.7"), netip.MustParseAddr("203.0.113.9"); !slices.Equal(f.queried, []netip.Addr{direct, behind}) {
+		t.Errorf("queried for %v", f.queried)
 	}
-	if w := ask(h, "PUT", "/api/v1/nearest", nil); w.Code != 405 {
+	if w := request(h, "PUT", "/api/v1/nearest", nil); w.Code != 405 {
 		t.Errorf("PUT: %d", w.Code)
 	}
-	if w := ask(homingFace(nil), "GET", "/api/v1/nearest", nil); w.Code != 404 {
-		t.Errorf("without others: %d", w.Code)
+	if w := request(homingHandler(nil), "GET", "/api/v1/nearest", nil); w.Code != 404 {
+		t.Errorf("without other nodes: %d", w.Code)
 	}
 }
 
-func TestNearestIsInTheConfiguration(t *testing.T) {
-	w := ask(homingFace(&fakeHoming{}), "GET", "/config.js", nil)
+func TestNearestIsInConfigJS(t *testing.T) {
+	w := request(homingHandler(&fakeHoming{}), "GET", "/config.js", nil)
 	if body := w.Body.String(); !strings.Contains(body, `"nearest": {`) || !strings.Contains(body, "https://b.example.org:8443") || strings.Contains(body, "evil") {
 		t.Errorf("%s", body)
 	}
-	if body := ask(face(t, Config{}), "GET", "/config.js", nil).Body.String(); strings.Contains(body, "nearest") {
-		t.Errorf("without a choice: %s", body)
+	if body := request(testHandler(t, Config{}), "GET", "/config.js", nil).Body.String(); strings.Contains(body, "nearest") {
+		t.Errorf("without an alternative node: %s", body)
 	}
 }
 
-// TestPageMayMeasure: the page may connect to what it measures, open sockets to the domain and its nodes, and nothing else.
-func TestPageMayMeasure(t *testing.T) {
-	policy := ask(homingFace(&fakeHoming{}), "GET", "/demo", nil, "Host: a.example.org").Header().Get("Content-Security-Policy")
+// The page may connect to the nodes that it measures and open WebSockets to the domain and its nodes, and to nothing
+// else.
+func TestCSPAllowsCandidateNodes(t *testing.T) {
+	policy := request(homingHandler(&fakeHoming{}), "GET", "/demo", nil, "Host: a.example.org").Header().Get("Content-Security-Policy")
 	want := "connect-src 'self' ws://a.example.org wss://a.example.org wss://meet.example.org wss://*.meet.example.org https://b.example.org:8443 wss://b.example.org:8443 http://a.example.org ws://a.example.org ws://192.0.2.3:8080;"
 	if !strings.Contains(policy, want) || strings.Contains(policy, "evil") {
 		t.Errorf("%s\nwant %s", policy, want)
 	}
 }
 
-func TestHealthCanBeMeasured(t *testing.T) {
-	h := homingFace(&fakeHoming{})
+func TestHealthCORS(t *testing.T) {
+	h := homingHandler(&fakeHoming{})
 	for origin, allowed := range map[string]bool{
 		"https://b.example.org:8443": true, "http://a.example.org": true, "https://meet.example.org": true, "https://x.meet.example.org": true,
 		"https://evil.example": false, "https://b.example.org": false, "junk": false, "null": false, "": false,
 	} {
-		w := ask(h, "GET", "/about/health", nil, "Origin: "+origin)
+		w := request(h, "GET", "/about/health", nil, "Origin: "+origin)
 		got := w.Header().Get("Access-Control-Allow-Origin")
 		if w.Code != 200 || allowed != (got != "") || allowed && got != origin || w.Header().Get("Vary") != "Origin" {
 			t.Errorf("%q: %d %v", origin, w.Code, w.Header())
@@ -102,7 +103,7 @@ func TestHealthCanBeMeasured(t *testing.T) {
 	}
 }
 
-func TestReport(t *testing.T) {
+func TestRTTReport(t *testing.T) {
 	const own = "Origin: https://meet.example.org"
 	good := `{"trips":[{"node":"b","rtt_ms":12.5},{"node":"c","rtt_ms":-1},{"node":"d","rtt_ms":1e300}]}`
 	for name, c := range map[string]struct {
@@ -110,18 +111,18 @@ func TestReport(t *testing.T) {
 		headers []string
 		status  int
 	}{
-		"good":             {good, []string{own}, 204},
-		"of another page":  {good, []string{"Origin: https://evil.example"}, 403},
-		"of no page":       {good, nil, 403},
-		"of two":           {good, []string{own, own}, 403},
-		"no JSON":          {"trips", []string{own}, 400},
-		"other JSON":       {`{"trips":[{"node":1}]}`, []string{own}, 400},
-		"nine":             {`{"trips":[` + strings.Repeat(`{},`, 8) + `{}]}`, []string{own}, 400},
-		"more than enough": {`{"x":"` + strings.Repeat("x", 17<<10) + `"}`, []string{own}, 400},
+		"good":           {good, []string{own}, 204},
+		"foreign origin": {good, []string{"Origin: https://evil.example"}, 403},
+		"no origin":      {good, nil, 403},
+		"two origins":    {good, []string{own, own}, 403},
+		"not JSON":       {"trips", []string{own}, 400},
+		"other JSON":     {`{"trips":[{"node":1}]}`, []string{own}, 400},
+		"nine":           {`{"trips":[` + strings.Repeat(`{},`, 8) + `{}]}`, []string{own}, 400},
+		"too large":      {`{"x":"` + strings.Repeat("x", 17<<10) + `"}`, []string{own}, 400},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := &fakeHoming{}
-			w := ask(homingFace(f), "POST", "/api/v1/nearest", strings.NewReader(c.body), c.headers...)
+			w := request(homingHandler(f), "POST", "/api/v1/nearest", strings.NewReader(c.body), c.headers...)
 			want := map[string]time.Duration(nil)
 			if c.status == 204 {
 				want = map[string]time.Duration{"198.51.100.7 b": 12500 * time.Microsecond}
@@ -133,9 +134,9 @@ func TestReport(t *testing.T) {
 	}
 }
 
-func TestPace(t *testing.T) {
+func TestClientLimiter(t *testing.T) {
 	now := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
-	p := &pace{}
+	p := &clientLimiter{}
 	count := func(addr string) (n int) {
 		for range 100 {
 			if p.allow(now, netip.MustParseAddr(addr)) {
@@ -160,27 +161,27 @@ func TestPace(t *testing.T) {
 	}
 	now = now.Add(2 * time.Minute)
 	count("192.0.2.3")
-	if len(p.debts) != 1 {
-		t.Errorf("%d are remembered", len(p.debts))
+	if len(p.clients) != 1 {
+		t.Errorf("%d clients are tracked", len(p.clients))
 	}
-	for i := range paceMost + 100 {
+	for i := range maxTrackedClients + 100 {
 		p.allow(now, netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))
 	}
-	if len(p.debts) > paceMost+1 {
-		t.Errorf("%d are remembered", len(p.debts))
+	if len(p.clients) > maxTrackedClients+1 {
+		t.Errorf("%d clients are tracked", len(p.clients))
 	}
 	if n := count("192.0.2.77"); n != 0 {
-		t.Errorf("one too many to be remembered asks %d times, with all the others", n)
+		t.Errorf("an untracked client made %d requests although the shared bucket is empty", n)
 	}
 }
 
-func TestNearestIsLimited(t *testing.T) {
-	h := homingFace(&fakeHoming{})
+func TestNearestIsRateLimited(t *testing.T) {
+	h := homingHandler(&fakeHoming{})
 	last := 0
 	for range 25 {
-		last = ask(h, "GET", "/api/v1/nearest", nil).Code
+		last = request(h, "GET", "/api/v1/nearest", nil).Code
 	}
 	if last != http.StatusTooManyRequests {
-		t.Errorf("the 25th question: %d", last)
+		t.Errorf("the 25th request: %d", last)
 	}
 }

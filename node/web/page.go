@@ -16,52 +16,52 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 )
 
-// built is the page as `make page` leaves it. It stands in the repository, so that `go install` gives a node with its page.
+// embedded is the output of `make page`. It is committed, so that `go install` builds a node with its page.
 //
 //go:embed all:client/dist
-var built embed.FS
+var embedded embed.FS
 
-func builtPage() *page {
-	dist, err := fs.Sub(built, "client/dist")
+func embeddedPage() *page {
+	dist, err := fs.Sub(embedded, "client/dist")
 	if err != nil {
 		panic("web: " + err.Error()) // the path is valid
 	}
 	return newPage(dist)
 }
 
-// HasPage reports whether the program holds the page: without it browsers get an error.
-func HasPage() bool { return builtPage().index != nil }
+// HasPage reports whether the binary embeds the page. Without it, browsers get an error.
+func HasPage() bool { return embeddedPage().index != nil }
 
-// page serves the built page: its files, and index.html for whatever is the start page or a room.
+// page serves the built page: its files, and index.html for the start page and for rooms.
 type page struct {
 	files fs.FS
-	index []byte // nil: not built
-	tag   string // entity tag of index
+	index []byte // nil if the page is not built
+	etag  string // of index
 
 	logo     config.Image
-	logoPath string // "": there is none
+	logoPath string // empty without a logo
 
-	bindings Bindings // may be nil
-	homing   Homing   // nil: there is nothing to measure
-	sockets  string   // origins that it may open sockets to, each after a space
+	bindings       Bindings // may be nil
+	homing         Homing   // nil if there are no nodes to measure
+	connectSources string   // extra CSP connect-src origins, each preceded by a space
 }
 
-// among returns the page as one that may open sockets to some origins.
-func (p *page) among(origins []config.Origin) *page {
-	one := *p
+// withOrigins returns a copy of the page that may open WebSockets to origins.
+func (p *page) withOrigins(origins []config.Origin) *page {
+	copied := *p
 	for _, o := range origins {
-		if rest, named := strings.CutPrefix(o.String(), "http"); named { // "*" is not
-			one.sockets += " ws" + rest
+		if rest, ok := strings.CutPrefix(o.String(), "http"); ok { // skips "*"
+			copied.connectSources += " ws" + rest
 		}
 	}
-	return &one
+	return &copied
 }
 
-// with returns the page as one that may measure what is near.
-func (p *page) with(homing Homing) *page {
-	measuring := *p
-	measuring.homing = homing
-	return &measuring
+// withHoming returns a copy of the page that may measure the RTT to nearby nodes.
+func (p *page) withHoming(homing Homing) *page {
+	copied := *p
+	copied.homing = homing
+	return &copied
 }
 
 func newPage(files fs.FS) *page {
@@ -69,39 +69,40 @@ func newPage(files fs.FS) *page {
 	if err != nil {
 		return &page{files: files}
 	}
-	return &page{files: files, index: index, tag: tagOf(index)}
+	return &page{files: files, index: index, etag: computeETag(index)}
 }
 
-func tagOf(index []byte) string {
+func computeETag(index []byte) string {
 	sum := sha256.Sum256(index)
 	return `"` + hex.EncodeToString(sum[:8]) + `"`
 }
 
-// ServeHTTP answers with the page itself.
+// ServeHTTP serves index.html.
 func (p *page) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.forRoom(r).serve(w, r) }
 
 func (p *page) serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
-	protect(header, r.Host, p.sockets+p.measures(r))
+	setSecurityHeaders(header, r.Host, p.connectSources+p.homingSources(r))
 	if p.index == nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
-		_, _ = io.WriteString(w, "<!doctype html><title>Atoll</title><p>This binary holds no page. Build it with <code>make build</code>.\n")
+		_, _ = io.WriteString(w, "<!doctype html><title>Atoll</title><p>This binary was built without the web page. Build it with <code>make build</code>.\n")
 		return
 	}
-	index, tag := p.index, p.tag
-	if up := above(r.URL.Path); up > 0 {
-		index = p.below(up)
-		tag = strings.TrimSuffix(tag, `"`) + "-" + strconv.Itoa(up) + `"`
+	index, tag := p.index, p.etag
+	if depth := pathDepth(r.URL.Path); depth > 0 {
+		index = p.indexAtDepth(depth)
+		tag = strings.TrimSuffix(tag, `"`) + "-" + strconv.Itoa(depth) + `"`
 	}
 	header.Set("ETag", tag)
-	oneRange(r)
+	dropMultiRange(r)
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(index))
 }
 
-// nowhere answers a browser with the page where no meeting can be; the page says so, and leads to the start. It reports whether it did.
-func (p *page) nowhere(w http.ResponseWriter, r *http.Request) bool {
+// serveNotFound answers a browser's request for a path that cannot be a room with the page and status 404. The page
+// explains that and links to the start page. serveNotFound reports whether it responded.
+func (p *page) serveNotFound(w http.ResponseWriter, r *http.Request) bool {
 	if p.index == nil || !strings.Contains(r.Header.Get("Accept"), "text/html") {
 		return false
 	}
@@ -109,28 +110,28 @@ func (p *page) nowhere(w http.ResponseWriter, r *http.Request) bool {
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
 	header.Set("Vary", "Accept")
-	protect(header, r.Host, "")
+	setSecurityHeaders(header, r.Host, "")
 	w.WriteHeader(http.StatusNotFound)
-	_, _ = w.Write(p.below(strings.Count(r.URL.EscapedPath(), "/") - 1))
+	_, _ = w.Write(p.indexAtDepth(strings.Count(r.URL.EscapedPath(), "/") - 1))
 	return true
 }
 
-// below returns the page for a path that is so many folders below the page's files.
-func (p *page) below(up int) []byte {
-	return bytes.ReplaceAll(p.index, []byte(`"./`), []byte(`"`+strings.Repeat("../", up)))
+// indexAtDepth returns index.html for a path that is depth folders below the page's files.
+func (p *page) indexAtDepth(depth int) []byte {
+	return bytes.ReplaceAll(p.index, []byte(`"./`), []byte(`"`+strings.Repeat("../", depth)))
 }
 
-// above returns how many folders the page's files are above its path: one for each slash after the room's name. Whatever a proxy has put
-// before the path does not matter to the browser then.
-func above(path string) int {
+// pathDepth returns how many folders a path is below the page's files: one for each slash after the room's name. With
+// relative URLs, a proxy's path prefix does not matter to the browser.
+func pathDepth(path string) int {
 	if room := strings.TrimRight(path, "/"); room != "" {
 		return len(path) - len(room)
 	}
 	return 0
 }
 
-// has reports whether the built page has a file at a path.
-func (p *page) has(path string) bool {
+// hasFile reports whether the built page has a file at path.
+func (p *page) hasFile(path string) bool {
 	name := strings.TrimPrefix(path, "/")
 	if name != "" && name == p.logoPath {
 		return true
@@ -142,11 +143,11 @@ func (p *page) has(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// file serves a file that the page has.
-func (p *page) file(w http.ResponseWriter, r *http.Request) {
+// serveFile serves one of the page's files.
+func (p *page) serveFile(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, "/")
 	if name == p.logoPath {
-		picture(w, r, p.logo)
+		serveLogo(w, r, p.logo)
 		return
 	}
 	contents, err := fs.ReadFile(p.files, name)
@@ -158,24 +159,25 @@ func (p *page) file(w http.ResponseWriter, r *http.Request) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cache-Control", "no-cache")
 	if strings.HasPrefix(name, "assets/") {
-		header.Set("Cache-Control", "public, max-age=31536000, immutable") // their names change with their contents
+		header.Set("Cache-Control", "public, max-age=31536000, immutable") // asset names contain a content hash
 	}
-	if kind := kinds[path.Ext(name)]; kind != "" {
-		header.Set("Content-Type", kind)
+	if contentType := contentTypes[path.Ext(name)]; contentType != "" {
+		header.Set("Content-Type", contentType)
 	}
-	oneRange(r)
+	dropMultiRange(r)
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(contents))
 }
 
-// oneRange has a request for many parts of a file get all of it: each part has a header of its own, a hundred times as long as what was asked for.
-func oneRange(r *http.Request) {
+// dropMultiRange makes a request for several ranges get the whole file. Each range would have its own header, which can
+// amplify the response a hundredfold.
+func dropMultiRange(r *http.Request) {
 	if strings.Contains(r.Header.Get("Range"), ",") {
 		r.Header.Del("Range")
 	}
 }
 
-// kinds are the content types of what a built page holds; the machine's own table is not asked, for it may be wrong.
-var kinds = map[string]string{
+// contentTypes covers the files of a built page. The system's MIME table is not used because it may be wrong.
+var contentTypes = map[string]string{
 	".css":   "text/css; charset=utf-8",
 	".html":  "text/html; charset=utf-8",
 	".ico":   "image/x-icon",
@@ -189,15 +191,16 @@ var kinds = map[string]string{
 	".woff2": "font/woff2",
 }
 
-// measures returns the origins that the page may ask for how far they are, and those of their sockets: its session can be resumed there.
-func (p *page) measures(r *http.Request) string {
+// homingSources returns the origins to which the page may measure the RTT, and their WebSocket origins, where it can
+// resume its session.
+func (p *page) homingSources(r *http.Request) string {
 	if p.homing == nil {
 		return ""
 	}
-	return near(p.homing, r).connectSources()
+	return nearestFor(p.homing, r).connectSources()
 }
 
-// connectSources returns the candidates as sources of a Content-Security-Policy, each after a space.
+// connectSources returns the candidates as Content-Security-Policy sources, each preceded by a space.
 func (n Nearest) connectSources() string {
 	var all strings.Builder
 	for _, c := range n.Candidates {
@@ -211,13 +214,13 @@ func (n Nearest) connectSources() string {
 	return all.String()
 }
 
-// protect sets what a browser must not let the page do: load or run anything of another host, or be shown in frames of
-// others. Sockets to the same host are named because not every browser takes them for 'self'; also are the origins to connect to,
-// each after a space.
-func protect(header http.Header, host, also string) {
+// setSecurityHeaders forbids the page to load or run anything from another host, and other sites to frame it. The CSP
+// names WebSockets to the same host explicitly, because not every browser counts them as 'self'. connectSources are
+// further origins to connect to, each preceded by a space.
+func setSecurityHeaders(header http.Header, host, connectSources string) {
 	header.Set("Content-Security-Policy", strings.Join([]string{
 		"default-src 'self'",
-		"connect-src 'self' ws://" + host + " wss://" + host + also,
+		"connect-src 'self' ws://" + host + " wss://" + host + connectSources,
 		"img-src 'self' data: blob:",
 		"media-src 'self' blob: mediastream:",
 		"worker-src 'self' blob:",
@@ -227,6 +230,6 @@ func protect(header http.Header, host, also string) {
 		"frame-ancestors 'self'",
 	}, "; "))
 	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Referrer-Policy", "no-referrer") // room names are nobody else's business
+	header.Set("Referrer-Policy", "no-referrer") // room names must not leak
 	header.Set("Permissions-Policy", "camera=(self), microphone=(self), display-capture=(self), fullscreen=(self), geolocation=()")
 }

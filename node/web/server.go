@@ -17,71 +17,71 @@ import (
 )
 
 const (
-	// headerTime is how long a client may take to send a request's header, and a body of at most a few kilobytes.
-	headerTime = proxy.HeaderTimeout
-	bodyTime   = 30 * time.Second
-	// answerTime lets the page through a slow link.
-	answerTime = 2 * time.Minute
-	idleTime   = 90 * time.Second
-	// largestHeader leaves room for a token in the URL.
-	largestHeader = 32 << 10
-	// pprofTime is how long a profile may take to be written.
-	pprofTime = 5 * time.Minute
+	// readHeaderTimeout bounds reading a request's header, readTimeout also its body of at most a few kilobytes.
+	readHeaderTimeout = proxy.HeaderTimeout
+	readTimeout       = 30 * time.Second
+	// writeTimeout is long enough to load the page over a slow connection.
+	writeTimeout = 2 * time.Minute
+	idleTimeout  = 90 * time.Second
+	// maxHeaderBytes leaves room for a token in the URL.
+	maxHeaderBytes = 32 << 10
+	// pprofWriteTimeout is how long writing a profile may take.
+	pprofWriteTimeout = 5 * time.Minute
 )
 
 // Server serves HTTP on listeners that its caller opened.
 type Server struct {
-	http    *http.Server
-	silent  atomic.Uint64
-	callers sync.Map // net.Conn to *atomic.Bool: a request came by it
+	http           *http.Server
+	withoutRequest atomic.Uint64
+	conns          sync.Map // net.Conn to *atomic.Bool, which is true once the connection has carried a request
 }
 
-// caller is the key of a connection's *atomic.Bool in the context of its requests.
-type caller struct{}
+// sawRequestKey is the context key of a connection's entry in Server.conns.
+type sawRequestKey struct{}
 
-// NewServer returns a server with limits on time and size. With a TLS configuration it speaks TLS. slow says that
-// answers may take minutes (profiles): it is for the admin listener.
-func NewServer(handler http.Handler, tlsConfig *tls.Config, slow bool, log *slog.Logger) *Server {
-	write := answerTime
-	if slow {
-		write = pprofTime
+// NewServer returns a server with time and size limits. It serves TLS if tlsConfig is not nil. slowResponses is for the
+// admin listener, whose profiles may take minutes.
+func NewServer(handler http.Handler, tlsConfig *tls.Config, slowResponses bool, log *slog.Logger) *Server {
+	write := writeTimeout
+	if slowResponses {
+		write = pprofWriteTimeout
 	}
 	s := &Server{}
 	s.http = &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if asked, ok := r.Context().Value(caller{}).(*atomic.Bool); ok {
-				asked.Store(true)
+			if sawRequest, ok := r.Context().Value(sawRequestKey{}).(*atomic.Bool); ok {
+				sawRequest.Store(true)
 			}
 			handler.ServeHTTP(w, r)
 		}),
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			asked := new(atomic.Bool)
-			s.callers.Store(c, asked)
-			return context.WithValue(proxy.ConnContext(ctx, c), caller{}, asked)
+			sawRequest := new(atomic.Bool)
+			s.conns.Store(c, sawRequest)
+			return context.WithValue(proxy.ConnContext(ctx, c), sawRequestKey{}, sawRequest)
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
 			if state != http.StateClosed && state != http.StateHijacked {
 				return
 			}
-			if asked, ok := s.callers.LoadAndDelete(c); ok && !asked.(*atomic.Bool).Load() {
-				s.silent.Add(1)
+			if sawRequest, ok := s.conns.LoadAndDelete(c); ok && !sawRequest.(*atomic.Bool).Load() {
+				s.withoutRequest.Add(1)
 			}
 		},
 		TLSConfig:         tlsConfig,
-		ReadHeaderTimeout: headerTime,
-		ReadTimeout:       bodyTime,
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       readTimeout,
 		WriteTimeout:      write,
-		IdleTimeout:       idleTime,
-		MaxHeaderBytes:    largestHeader,
-		// Strangers and scanners cause these: they say nothing about the node.
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+		// Scanners and broken clients cause these errors. They say nothing about the node.
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
 	return s
 }
 
-// ConnsWithoutRequest returns how many connections ended without a request that could be understood: scanners, other protocols, clients
+// ConnsWithoutRequest returns how many connections ended without a valid request: scanners, other protocols, clients
 // that gave up.
-func (s *Server) ConnsWithoutRequest() uint64 { return s.silent.Load() }
+func (s *Server) ConnsWithoutRequest() uint64 { return s.withoutRequest.Load() }
 
 // Serve serves until Shutdown, and then returns nil. It closes the listener.
 func (s *Server) Serve(l net.Listener) error {
@@ -97,8 +97,8 @@ func (s *Server) Serve(l net.Listener) error {
 	return err
 }
 
-// Shutdown closes the listeners and waits for requests under way until ctx ends, then cuts them off. WebSockets have
-// left the server and are their owners' to close.
+// Shutdown closes the listeners, waits for active requests until ctx ends, and then closes their connections.
+// WebSockets are hijacked connections, which their owners must close.
 func (s *Server) Shutdown(ctx context.Context) error {
 	if err := s.http.Shutdown(ctx); err != nil {
 		return errors.Join(err, s.http.Close())
@@ -106,21 +106,21 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// LimitedListener is a listener with at most so many connections open at once.
+// LimitedListener is a listener that bounds the number of open connections.
 type LimitedListener struct {
 	net.Listener
 
-	free    chan struct{} // holds one for every open connection
-	refused func()
+	slots    chan struct{} // semaphore with one element per open connection
+	onReject func()
 
 	mu   sync.Mutex
-	open map[*counted]struct{}
+	open map[*limitedConn]struct{}
 }
 
-// LimitListener returns a listener with at most most connections open at once: one more is closed as soon as it comes, so that
-// its client learns at once and may try another node. refused is called for each; it may be nil.
-func LimitListener(l net.Listener, most int, refused func()) *LimitedListener {
-	return &LimitedListener{Listener: l, free: make(chan struct{}, most), refused: refused, open: make(map[*counted]struct{})}
+// LimitListener returns a listener with at most maxConns open connections. It closes any further connection
+// immediately, so that the client can try another node, and calls onReject, which may be nil.
+func LimitListener(l net.Listener, maxConns int, onReject func()) *LimitedListener {
+	return &LimitedListener{Listener: l, slots: make(chan struct{}, maxConns), onReject: onReject, open: make(map[*limitedConn]struct{})}
 }
 
 // Accept implements net.Listener.
@@ -131,52 +131,53 @@ func (l *LimitedListener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		select {
-		case l.free <- struct{}{}:
-			one := &counted{Conn: c, of: l}
+		case l.slots <- struct{}{}:
+			conn := &limitedConn{Conn: c, listener: l}
 			l.mu.Lock()
-			l.open[one] = struct{}{}
+			l.open[conn] = struct{}{}
 			l.mu.Unlock()
-			return one, nil
+			return conn, nil
 		default:
-			if l.refused != nil {
-				l.refused()
+			if l.onReject != nil {
+				l.onReject()
 			}
 			_ = c.Close()
 		}
 	}
 }
 
-// ResetConns resets the connections to addresses that the machine had: what clients send does not arrive any more, while what they are sent may.
-func (l *LimitedListener) ResetConns(gone []netip.Addr) {
-	var all []*counted
+// ResetConns resets the connections to local addresses that the machine has lost. Data from those clients no longer
+// arrives, but the reset may still reach them.
+func (l *LimitedListener) ResetConns(lost []netip.Addr) {
+	var all []*limitedConn
 	l.mu.Lock()
 	for c := range l.open {
-		if at, ok := c.LocalAddr().(*net.TCPAddr); ok && slices.Contains(gone, at.AddrPort().Addr().Unmap()) {
+		if at, ok := c.LocalAddr().(*net.TCPAddr); ok && slices.Contains(lost, at.AddrPort().Addr().Unmap()) {
 			all = append(all, c)
 		}
 	}
 	l.mu.Unlock()
 	for _, c := range all {
 		if t, ok := c.Conn.(*net.TCPConn); ok {
-			_ = t.SetLinger(0) // what waits to be sent would hold up the farewell
+			_ = t.SetLinger(0) // unsent data would delay the close
 		}
 		_ = c.Close()
 	}
 }
 
-type counted struct {
+type limitedConn struct {
 	net.Conn
 
-	once sync.Once
-	of   *LimitedListener
+	once     sync.Once
+	listener *LimitedListener
 }
 
-func (c *counted) Close() error {
+func (c *limitedConn) Close() error {
 	c.once.Do(func() {
-		c.of.mu.Lock()
-		delete(c.of.open, c)
-		c.of.mu.Unlock()
-		<-c.of.free
+		c.listener.mu.Lock()
+		delete(c.listener.open, c)
+		c.listener.mu.Unlock()
+		<-c.listener.slots
 	})
 	return c.Conn.Close()
 }

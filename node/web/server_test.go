@@ -43,19 +43,19 @@ func serve(t *testing.T, s *Server, l net.Listener) {
 
 func TestServerHasLimits(t *testing.T) {
 	for _, slow := range []bool{false, true} {
-		s := NewServer(http.NotFoundHandler(), nil, slow, quiet).http
+		s := NewServer(http.NotFoundHandler(), nil, slow, discardLog).http
 		if s.ReadHeaderTimeout == 0 || s.ReadTimeout == 0 || s.WriteTimeout == 0 || s.IdleTimeout == 0 || s.MaxHeaderBytes == 0 {
 			t.Errorf("a limit is missing: %+v", s)
 		}
-		if slow != (s.WriteTimeout > 60*time.Second+answerTime) {
+		if slow != (s.WriteTimeout > 60*time.Second+writeTimeout) {
 			t.Errorf("slow %v: write timeout %v", slow, s.WriteTimeout)
 		}
 	}
 }
 
-func TestALargeHeaderIsRefused(t *testing.T) {
+func TestLargeHeaderIsRejected(t *testing.T) {
 	l := listen(t)
-	serve(t, NewServer(echo("x"), nil, false, quiet), l)
+	serve(t, NewServer(echo("x"), nil, false, discardLog), l)
 	for size, want := range map[int]int{8 << 10: 200, 64 << 10: 431} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+l.Addr().String()+"/", nil)
 		if err != nil {
@@ -74,7 +74,7 @@ func TestALargeHeaderIsRefused(t *testing.T) {
 	http.DefaultTransport.(*http.Transport).CloseIdleConnections()
 }
 
-func TestLimitRefusesAtOnceAndLetsInAgain(t *testing.T) {
+func TestLimitListenerRejectsExcessConnections(t *testing.T) {
 	inner := listen(t)
 	var refused atomic.Int32
 	l := LimitListener(inner, 2, func() { refused.Add(1) })
@@ -111,7 +111,7 @@ func TestLimitRefusesAtOnceAndLetsInAgain(t *testing.T) {
 		t.Errorf("third connection: %v, %d refused", err, refused.Load())
 	}
 	_ = first.Close()
-	_ = first.Close() // frees one place only
+	_ = first.Close() // frees only one slot
 	dial()
 	<-accepted
 	if _, err := bufio.NewReader(dial()).ReadByte(); err == nil || refused.Load() != 2 {
@@ -119,8 +119,8 @@ func TestLimitRefusesAtOnceAndLetsInAgain(t *testing.T) {
 	}
 }
 
-// TestConnectionsToALostAddressEnd has one client at each of two addresses, of which the machine loses one.
-func TestConnectionsToALostAddressEnd(t *testing.T) {
+// One client is connected to each of two local addresses, and the machine loses one of them.
+func TestConnectionsToLostAddressAreReset(t *testing.T) {
 	inner, err := net.Listen("tcp", ":0")
 	if err != nil {
 		t.Fatal(err)
@@ -152,12 +152,12 @@ func TestConnectionsToALostAddressEnd(t *testing.T) {
 	}
 }
 
-func TestShutdownCutsOffWhoDoesNotEnd(t *testing.T) {
+func TestShutdownClosesHangingRequests(t *testing.T) {
 	l, entered, release := listen(t), make(chan struct{}), make(chan struct{})
 	s := NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		close(entered)
 		<-release
-	}), nil, false, quiet)
+	}), nil, false, discardLog)
 	done := make(chan error, 1)
 	go func() { done <- s.Serve(l) }()
 	c, err := net.Dial("tcp", l.Addr().String())
@@ -184,7 +184,7 @@ func TestShutdownCutsOffWhoDoesNotEnd(t *testing.T) {
 }
 
 func TestTLSNeedsACertificate(t *testing.T) {
-	err := NewServer(http.NotFoundHandler(), &tls.Config{MinVersion: tls.VersionTLS12}, false, quiet).Serve(listen(t))
+	err := NewServer(http.NotFoundHandler(), &tls.Config{MinVersion: tls.VersionTLS12}, false, discardLog).Serve(listen(t))
 	if err == nil {
 		t.Error("served TLS without a certificate")
 	}

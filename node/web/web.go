@@ -1,38 +1,44 @@
-// Package web is the HTTP face of a node: what browsers see ([Public]).
+// Package web serves a node's public HTTP routes ([Public]) and provides the HTTP [Server] for all its listeners. The
+// admin API is in node/internal/admin.
 //
-// # Public
+// # Routes
 //
-//	GET  /, /<room>               the page; a slash may follow the name of the room
-//	GET  /<tenant>/<room>         the page with a room of a tenant; all that follows here is below /<tenant> too
-//	GET  /config.js               what the page and Jitsi clients are told; with ?room=, where a bound room is held: [Placement]
-//	GET  /xmpp-websocket          XMPP over WebSocket (RFC 7395); a plain GET keeps a client's path open
-//	GET  /colibri-ws/...          bridge channel of a participant
-//	POST /conference-request/v1   conference request as JSON, at most 16 KiB
-//	GET  /about/health            200 while the node serves, else 503; pages of the cluster's nodes measure with it
-//	GET  /api/v1/nearest          the nodes near whoever asks: [Nearest]
-//	GET  /api/v1/login/<provider>  leads to a provider of OpenID Connect, and back to ?room=: node/login/openid
-//	GET  /.well-known/acme-challenge/...  what an authority for certificates looks for (RFC 8555 8.3), in clear too
-//	POST /api/v1/nearest          round trips that a page has measured: [RTTReport]; 204
+//	GET  /, /<room>                       the page; a slash may follow the room's name
+//	GET  /<tenant>/<room>                 the page for a tenant's room; all routes below also exist under /<tenant>
+//	GET  /config.js                       configuration of the page and of Jitsi clients; with ?room=, a bound room's [Placement]
+//	GET  /xmpp-websocket                  XMPP over WebSocket (RFC 7395); a plain GET is a client's keep-alive
+//	GET  /colibri-ws/...                  a participant's bridge channel
+//	POST /conference-request/v1           conference request as JSON, at most 16 KiB
+//	GET  /about/health                    200 while the node serves, else 503; the cluster's pages measure the RTT with it
+//	GET  /api/v1/nearest                  the nodes nearest to the client: [Nearest]
+//	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
+//	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room=: node/login/openid
+//	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
-// What is none of that and looks like a file of Jitsi's web server is a 404 with a line of text; any other name is a room's.
+// Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is
+// a room.
 //
-// Every handler gets the request as the client made it: Host, URL.Scheme and RemoteAddr are those before any reverse
-// proxy. Forwarded (RFC 7239) and X-Forwarded-* headers and the PROXY protocol ([NewListener]) count only from loopback and from
-// Config.Proxies; of several proxies each is asked for the next as long as it is trusted. X-Forwarded-Prefix is the path that proxies have taken
-// off, with the tenant: below it the client finds the node. The page itself needs it not, its files and sockets are beside it.
-// A node that passes a client on to another says the same in a header of its own, Atoll-Client, and proves it by a key of the cluster ([SignClient]).
+// # Reverse proxies
 //
-// A browser that asks for a page in clear is sent to HTTPS when that is on, unless a forwarding header says that a proxy stands between, or the
-// host is localhost or an address. Nothing but pages is sent on. [Diagnostics] has what goes wrong with proxies.
+// Every handler gets the request as the client made it, restored by [proxy.Middleware] for loopback and Config.Proxies.
+// Below a tenant, X-Forwarded-Prefix also includes the tenant. The page itself does not need the prefix, because its
+// files and WebSockets have relative URLs.
 //
-// A request with an Origin header may open sockets and ask for conferences when the origin is that of the node's own
-// page (the same host, by a name that can only be its own), of another node of the cluster (its --node-url), or one of Config.Origins. A request without one does not come from a page and may.
-// The page itself may open sockets to those origins: what it is told of when it is loaded is not all, since a node that joins later may
-// be where it is moved to.
+// If HTTPS is on, a request for a page over plain HTTP is redirected, unless it has a forwarding header or its host is
+// localhost or an IP address. Only pages are redirected. [proxy.Diagnostics] records what goes wrong with proxies.
 //
-// # Who owns what
+// # CORS
 //
-// This package owns HTTP: limits, headers, origins, the page. What stands behind a path is handed in as [Services].
+// A request with an Origin header may open WebSockets and request conferences if the origin is the node's own page (the
+// same host, under a name that is safe from DNS rebinding), another node of the cluster (its --node-url), or one of
+// Config.Origins. A request without an Origin header does not come from a page and is allowed. The page's
+// Content-Security-Policy lets it open WebSockets to those origins too. The candidates known when it loads are not
+// enough, because it may be moved to a node that joins later.
+//
+// # Ownership
+//
+// This package owns HTTP: limits, headers, origins and the page. The handlers behind the routes are passed in as
+// [Services].
 package web
 
 import (
@@ -45,84 +51,84 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
-// Config is what the public face has to know.
+// Config configures the public routes.
 type Config struct {
 	Domain          string          // XMPP domain
-	Origins         []config.Origin // that may open sockets besides the own page; none: the domain and its nodes
-	Region          string          // told to clients when not empty
+	Origins         []config.Origin // allowed by CORS besides the node's own page; if empty, the domain and its nodes
+	Region          string          // sent to clients if not empty
 	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
-	Client          config.Client   // how the organisation wants the page
-	Login           *Login          // nil: nobody logs in
+	Client          config.Client   // the organisation's branding and client settings
+	Login           *Login          // nil if login is off
 	Proxies         proxy.Trusted
-	ClientHeaderKey []byte             // by which other nodes prove how the clients came that they pass on; none: no node is believed
-	HTTPPort        uint16             // port that is listened to in clear
-	HTTPSPort       uint16             // port that pages in clear are sent to; 0: they are served
-	Diagnostics     *proxy.Diagnostics // nil: nobody asks for them
+	ClientHeaderKey []byte             // verifies the Atoll-Client header of other nodes; if empty, that header is ignored
+	HTTPPort        uint16             // port of the plain HTTP listener
+	HTTPSPort       uint16             // port that pages are redirected to; 0 serves them over plain HTTP
+	Diagnostics     *proxy.Diagnostics // may be nil
 	Log             *slog.Logger
 }
 
-// Login is what pages have to know of how people log in.
+// Login tells the page which login methods exist.
 type Login struct {
-	Passwords bool     `json:"passwords"` // with a name and a password
+	Passwords bool     `json:"passwords"` // user name and password
 	OpenID    []OpenID `json:"openid,omitempty"`
 }
 
-// OpenID is a provider of OpenID Connect.
+// OpenID is an OpenID Connect provider.
 type OpenID struct {
-	Name string `json:"name"` // for people
-	// URL is where the way there begins; ?room= follows. In [Config] it is a path, pages are told all of it.
+	Name string `json:"name"` // display name
+	// URL starts a login; the page appends ?room=. It is a path in [Config] and an absolute URL in config.js.
 	URL string `json:"url"`
 }
 
-// Services is what stands behind the public paths.
+// Services holds the handlers behind the public routes.
 type Services struct {
 	XMPP       http.Handler // /xmpp-websocket
 	Bridge     http.Handler // /colibri-ws/
 	Conference http.Handler // POST /conference-request/v1: a JSON value of at most 16 KiB in, JSON out
-	Health     func() error // nil while the node serves
-	Homing     Homing       // nil: the node knows of no others
-	Bindings   Bindings     // nil: no room is bound to regions
-	Login      http.Handler // GET /api/v1/login/; nil: there is nothing
-	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; nil: there is nothing
+	Health     func() error // returns nil while the node serves
+	Homing     Homing       // nil if the node knows no other nodes
+	Bindings   Bindings     // nil if no room is bound to regions
+	Login      http.Handler // GET /api/v1/login/; may be nil
+	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
 }
 
 // Public returns the handler of the public listeners.
 func Public(cfg Config, services Services) http.Handler {
-	return public(cfg, services, builtPage())
+	return newPublicHandler(cfg, services, embeddedPage())
 }
 
-func public(cfg Config, services Services, page *page) http.Handler {
+func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	if len(cfg.Origins) == 0 {
 		cfg.Origins = config.DomainOrigins(cfg.Domain)
 	}
 	if cfg.Diagnostics == nil {
 		cfg.Diagnostics = new(proxy.Diagnostics)
 	}
-	d := doorman{domain: cfg.Domain, signs: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
-	page = page.among(cfg.Origins).branded(cfg.Client)
+	cors := corsPolicy{domain: cfg.Domain, diagnostics: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
+	page = page.withOrigins(cfg.Origins).withBranding(cfg.Client)
 	page.bindings = services.Bindings
 	mux := http.NewServeMux()
-	mux.Handle("/xmpp-websocket", d.guard("GET", services.XMPP))
-	mux.Handle("/colibri-ws/", d.guard("GET", services.Bridge))
-	mux.Handle("/conference-request/v1", d.guard("POST", takeJSON(services.Conference)))
-	mux.Handle("/config.js", read(clientConfig{cfg, services.Homing, services.Bindings, brandingOf(cfg.Client, page.logoPath)}))
-	mux.Handle("/about/health", read(d.measured(HealthHandler(services.Health))))
+	mux.Handle("/xmpp-websocket", cors.enforce("GET", services.XMPP))
+	mux.Handle("/colibri-ws/", cors.enforce("GET", services.Bridge))
+	mux.Handle("/conference-request/v1", cors.enforce("POST", requireJSON(services.Conference)))
+	mux.Handle("/config.js", readOnly(clientConfig{cfg, services.Homing, services.Bindings, brandingOf(cfg.Client, page.logoPath)}))
+	mux.Handle("/about/health", readOnly(cors.allowRead(HealthHandler(services.Health))))
 	if services.Login != nil {
-		mux.Handle("/api/v1/login/", read(common{cfg.Domain, cfg.HTTPSPort, services.Homing, services.Login}))
+		mux.Handle("/api/v1/login/", readOnly(canonicalHostRedirect{cfg.Domain, cfg.HTTPSPort, services.Homing, services.Login}))
 	}
 	if services.Challenge != nil {
-		mux.Handle("/.well-known/acme-challenge/", read(services.Challenge))
+		mux.Handle("/.well-known/acme-challenge/", readOnly(services.Challenge))
 	}
 	if services.Homing != nil {
-		mux.Handle("/api/v1/nearest", &nearest{homing: services.Homing, door: d})
-		page = page.with(services.Homing)
+		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors})
+		page = page.withHoming(services.Homing)
 	}
-	pages := secure{http: cfg.HTTPPort, port: cfg.HTTPSPort, signs: cfg.Diagnostics, log: cfg.Log, next: page}
-	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: site{served: mux, files: page, page: read(pages)}}
+	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: page}
+	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: router{mux: mux, files: page, page: readOnly(pages)}}
 }
 
-// read lets only GET and HEAD through.
-func read(next http.Handler) http.Handler {
+// readOnly allows only GET and HEAD.
+func readOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			w.Header().Set("Allow", "GET, HEAD")
@@ -133,21 +139,20 @@ func read(next http.Handler) http.Handler {
 	})
 }
 
-// HealthHandler answers as Jitsi's parts do: by the status alone.
+// HealthHandler reports health by the status code alone, as Jitsi's components do.
 func HealthHandler(check func() error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Header().Set("Cache-Control", "no-store")
 		if err := check(); err != nil {
 			w.WriteHeader(http.StatusServiceUnavailable)
-			_, _ = io.WriteString(w, "not serving\n") // why is the operator's business: it stands in the log
+			_, _ = io.WriteString(w, "not serving\n") // the reason is not public; it is in the log
 			return
 		}
 		_, _ = io.WriteString(w, "ok\n")
 	})
 }
 
-// errTooLarge is what a body that is too large fails with.
 var errTooLarge = errors.New("the request is too large")
 
 // nonNil turns a nil slice into an empty one: JSON readers expect [], not null.

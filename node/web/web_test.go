@@ -19,9 +19,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
-var quiet = slog.New(slog.DiscardHandler)
+var discardLog = slog.New(slog.DiscardHandler)
 
-// echo answers with its name and what it was asked.
+// echo responds with its name and the request that it saw.
 func echo(name string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -31,28 +31,28 @@ func echo(name string) http.Handler {
 
 var services = Services{XMPP: echo("xmpp"), Bridge: echo("bridge"), Conference: echo("conference"), Health: func() error { return nil }}
 
-var builtFiles = fstest.MapFS{
+var testFiles = fstest.MapFS{
 	"index.html":         {Data: []byte("<!doctype html><title>page</title>")},
 	"assets/main-abc.js": {Data: []byte("main()")},
 	"assets/main.css":    {Data: []byte("body{}")},
 	"icon.svg":           {Data: []byte("<svg/>")},
 }
 
-func face(t *testing.T, cfg Config) http.Handler {
+func testHandler(t *testing.T, cfg Config) http.Handler {
 	t.Helper()
-	cfg.Log = quiet
+	cfg.Log = discardLog
 	if cfg.Domain == "" {
 		cfg.Domain = "meet.example.org"
 	}
-	return public(cfg, services, newPage(builtFiles))
+	return newPublicHandler(cfg, services, newPage(testFiles))
 }
 
-// ask sends one request, with headers "Name: value", from a stranger's address.
-func ask(h http.Handler, method, target string, body io.Reader, headers ...string) *httptest.ResponseRecorder {
-	return askFrom(h, "198.51.100.7:1234", method, target, body, headers...)
+// request sends one request from an untrusted address, with headers of the form "Name: value".
+func request(h http.Handler, method, target string, body io.Reader, headers ...string) *httptest.ResponseRecorder {
+	return requestFrom(h, "198.51.100.7:1234", method, target, body, headers...)
 }
 
-func askFrom(h http.Handler, remote, method, target string, body io.Reader, headers ...string) *httptest.ResponseRecorder {
+func requestFrom(h http.Handler, remote, method, target string, body io.Reader, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, body)
 	r.RemoteAddr = remote
 	for _, line := range headers {
@@ -68,8 +68,8 @@ func askFrom(h http.Handler, remote, method, target string, body io.Reader, head
 	return w
 }
 
-// askURL sends a request as a proxy on this machine does that has taken a prefix off.
-func askURL(h http.Handler, r *http.Request, prefix string) *httptest.ResponseRecorder {
+// requestWithPrefix sends a request like a proxy on loopback that has stripped prefix.
+func requestWithPrefix(h http.Handler, r *http.Request, prefix string) *httptest.ResponseRecorder {
 	r.RemoteAddr = "127.0.0.1:1"
 	r.Header.Set(proxy.PrefixHeader, prefix)
 	w := httptest.NewRecorder()
@@ -78,7 +78,7 @@ func askURL(h http.Handler, r *http.Request, prefix string) *httptest.ResponseRe
 }
 
 func TestPaths(t *testing.T) {
-	h := face(t, Config{})
+	h := testHandler(t, Config{})
 	cases := []struct {
 		method, path string
 		status       int
@@ -104,13 +104,13 @@ func TestPaths(t *testing.T) {
 		{"POST", "/xmpp-websocket", 405, "", ""},
 		{"GET", "/colibri-ws/node/conf/endpoint?pwd=x", 200, "bridge http://example.com/colibri-ws/node/conf/endpoint", ""},
 		{"GET", "/conference-request/v1", 405, "", ""},
-		{"GET", "/metrics", 200, "<!doctype html><title>page", ""}, // a room: the public face has no metrics
+		{"GET", "/metrics", 200, "<!doctype html><title>page", ""}, // a room: the public routes have no metrics
 		{"GET", "/api/v1/rooms", 404, "", ""},
 		{"GET", "/debug/pprof/", 404, "", ""},
 	}
 	for _, c := range cases {
 		t.Run(c.method+" "+c.path, func(t *testing.T) {
-			w := ask(h, c.method, c.path, nil)
+			w := request(h, c.method, c.path, nil)
 			if w.Code != c.status || !strings.HasPrefix(w.Body.String(), c.begin) {
 				t.Errorf("%d %.60q, want %d %q", w.Code, w.Body, c.status, c.begin)
 			}
@@ -124,14 +124,14 @@ func TestPaths(t *testing.T) {
 func TestHealthFails(t *testing.T) {
 	s := services
 	s.Health = func() error { return errors.New("disk of node7 is full") }
-	w := ask(public(Config{Log: quiet}, s, newPage(builtFiles)), "GET", "/about/health", nil)
+	w := request(newPublicHandler(Config{Log: discardLog}, s, newPage(testFiles)), "GET", "/about/health", nil)
 	if w.Code != http.StatusServiceUnavailable || strings.Contains(w.Body.String(), "node7") {
 		t.Errorf("%d %q", w.Code, w.Body)
 	}
 }
 
-func TestPageProtectsItself(t *testing.T) {
-	header := ask(face(t, Config{}), "GET", "/demo", nil, "Host: meet.example.org:8443").Header()
+func TestSecurityHeaders(t *testing.T) {
+	header := request(testHandler(t, Config{}), "GET", "/demo", nil, "Host: meet.example.org:8443").Header()
 	policy := header.Get("Content-Security-Policy")
 	for _, want := range []string{"default-src 'self'", "connect-src 'self' ws://meet.example.org:8443 wss://meet.example.org:8443 wss://meet.example.org wss://*.meet.example.org;", "frame-ancestors 'self'"} {
 		if !strings.Contains(policy, want) {
@@ -148,53 +148,53 @@ func TestPageProtectsItself(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	if got := ask(face(t, Config{}), "GET", "/assets/main-abc.js", nil).Header().Get("Cache-Control"); !strings.Contains(got, "immutable") {
+	if got := request(testHandler(t, Config{}), "GET", "/assets/main-abc.js", nil).Header().Get("Cache-Control"); !strings.Contains(got, "immutable") {
 		t.Errorf("assets: Cache-Control %q", got)
 	}
 }
 
-// TestManyRangesAreNoManyAnswers: each part of an answer would have a header of its own.
-func TestManyRangesAreNoManyAnswers(t *testing.T) {
-	h := face(t, Config{})
+// Each range of the response would have its own header.
+func TestMultiRangeRequestGetsWholeFile(t *testing.T) {
+	h := testHandler(t, Config{})
 	for _, path := range []string{"/demo", "/assets/main-abc.js"} {
-		whole := ask(h, "GET", path, nil)
-		if w := ask(h, "GET", path, nil, "Range: bytes=0-0"+strings.Repeat(",0-0", 1000)); w.Code != http.StatusOK || w.Body.Len() != whole.Body.Len() {
+		whole := request(h, "GET", path, nil)
+		if w := request(h, "GET", path, nil, "Range: bytes=0-0"+strings.Repeat(",0-0", 1000)); w.Code != http.StatusOK || w.Body.Len() != whole.Body.Len() {
 			t.Errorf("%s: %d with %d bytes, the whole has %d", path, w.Code, w.Body.Len(), whole.Body.Len())
 		}
-		if w := ask(h, "GET", path, nil, "Range: bytes=0-0"); w.Code != http.StatusPartialContent || w.Body.Len() != 1 {
-			t.Errorf("%s: %d with %d bytes, want the one that was asked for", path, w.Code, w.Body.Len())
+		if w := request(h, "GET", path, nil, "Range: bytes=0-0"); w.Code != http.StatusPartialContent || w.Body.Len() != 1 {
+			t.Errorf("%s: %d with %d bytes, want the one requested byte", path, w.Code, w.Body.Len())
 		}
 	}
 }
 
-func TestPageIsNotSentTwice(t *testing.T) {
-	h := face(t, Config{})
-	tag := ask(h, "GET", "/demo", nil).Header().Get("ETag")
-	if w := ask(h, "GET", "/other", nil, "If-None-Match: "+tag); tag == "" || w.Code != http.StatusNotModified {
+func TestPageETag(t *testing.T) {
+	h := testHandler(t, Config{})
+	tag := request(h, "GET", "/demo", nil).Header().Get("ETag")
+	if w := request(h, "GET", "/other", nil, "If-None-Match: "+tag); tag == "" || w.Code != http.StatusNotModified {
 		t.Errorf("tag %q: %d", tag, w.Code)
 	}
 }
 
-func TestABinaryWithoutPageSaysSo(t *testing.T) {
-	h := public(Config{Domain: "localhost", Log: quiet}, services, newPage(fstest.MapFS{}))
-	if w := ask(h, "GET", "/demo", nil); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "make build") {
+func TestBinaryWithoutPageAnswers503(t *testing.T) {
+	h := newPublicHandler(Config{Domain: "localhost", Log: discardLog}, services, newPage(fstest.MapFS{}))
+	if w := request(h, "GET", "/demo", nil); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "make build") {
 		t.Errorf("%d %q", w.Code, w.Body)
 	}
-	if w := ask(h, "GET", "/config.js", nil); w.Code != http.StatusOK {
+	if w := request(h, "GET", "/config.js", nil); w.Code != http.StatusOK {
 		t.Errorf("config.js: %d", w.Code)
 	}
 }
 
-func TestHostsThatAreNone(t *testing.T) {
+func TestInvalidHostIsRejected(t *testing.T) {
 	for _, host := range []string{"", "a b", "x;script-src *", "x,y", "x'y", "x\"y", "x/y", "a@b", "<x>", "::", "x:y:z", "1::2", "[1.2.3.4]:80", "[x]", "x[::1]", strings.Repeat("a", 300)} {
-		if w := ask(face(t, Config{}), "GET", "/config.js", nil, "Host: "+host); w.Code != http.StatusBadRequest {
+		if w := request(testHandler(t, Config{}), "GET", "/config.js", nil, "Host: "+host); w.Code != http.StatusBadRequest {
 			t.Errorf("host %q: %d %s", host, w.Code, w.Body)
 		}
 	}
 }
 
-// parse reads the JSON of a config.js.
-func parse(t *testing.T, w *httptest.ResponseRecorder) map[string]any {
+// parseConfigJS returns the JSON value of config.js.
+func parseConfigJS(t *testing.T, w *httptest.ResponseRecorder) map[string]any {
 	t.Helper()
 	text, ok := strings.CutPrefix(w.Body.String(), "var config = ")
 	text, end := strings.CutSuffix(text, ";\n")
@@ -206,8 +206,8 @@ func parse(t *testing.T, w *httptest.ResponseRecorder) map[string]any {
 }
 
 func TestClientConfig(t *testing.T) {
-	h := face(t, Config{Region: "eu", Codecs: []string{"VP8", "VP9", "H264", "AV1"}})
-	got := parse(t, ask(h, "GET", "/config.js?room=demo", nil, "Host: localhost:8080"))
+	h := testHandler(t, Config{Region: "eu", Codecs: []string{"VP8", "VP9", "H264", "AV1"}})
+	got := parseConfigJS(t, request(h, "GET", "/config.js?room=demo", nil, "Host: localhost:8080"))
 	want := map[string]any{
 		"hosts":                 map[string]any{"domain": "meet.example.org", "muc": "conference.meet.example.org", "focus": "focus.meet.example.org"},
 		"websocket":             "ws://localhost:8080/xmpp-websocket",
@@ -227,30 +227,30 @@ func TestClientConfig(t *testing.T) {
 	}
 }
 
-func TestURLsRepeatHowTheClientCame(t *testing.T) {
-	const stranger, trusted, loopback, loopback6 = "198.51.100.7:1", "192.0.2.9:1", "127.0.0.1:1", "[::1]:1"
+func TestConfigURLsUseOriginalSchemeAndHost(t *testing.T) {
+	const untrusted, trusted, loopback, loopback6 = "198.51.100.7:1", "192.0.2.9:1", "127.0.0.1:1", "[::1]:1"
 	cases := map[string]struct {
 		remote, target string
 		headers        []string
 		want           string
 	}{
-		"in clear":                    {stranger, "http://h.example:8080/config.js", nil, "ws://h.example:8080"},
-		"by TLS":                      {stranger, "https://h.example/config.js", nil, "wss://h.example"},
-		"v6":                          {stranger, "http://[2001:db8::1]:8080/config.js", nil, "ws://[2001:db8::1]:8080"},
-		"a stranger forwards":         {stranger, "http://h.example/config.js", []string{"X-Forwarded-Proto: https", "X-Forwarded-Host: evil.example", "Forwarded: proto=https;host=evil.example"}, "ws://h.example"},
-		"loopback forwards":           {loopback, "http://h.example/config.js", []string{"X-Forwarded-Proto: https", "X-Forwarded-Host: p.example"}, "wss://p.example"},
-		"loopback forwards by v6":     {loopback6, "http://h.example/config.js", []string{"X-Forwarded-Proto: HTTPS"}, "wss://h.example"},
-		"a trusted proxy":             {trusted, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example"}, "wss://p.example"},
-		"RFC 7239 counts before X-":   {loopback, "http://h.example/config.js", []string{"Forwarded: proto=https;host=\"p.example:8443\"", "X-Forwarded-Host: x.example"}, "wss://p.example:8443"},
-		"the last of two X- hosts":    {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: evil.example, p.example"}, "ws://p.example"},
-		"back through trusted ones":   {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example, for=192.0.2.9;proto=http;host=inner.example"}, "wss://p.example"},
-		"not behind an untrusted one": {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=evil.example, for=1.2.3.5;proto=http;host=p.example"}, "ws://p.example"},
-		"a host that is none":         {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: x;y", "X-Forwarded-Proto: gopher"}, "ws://h.example"},
+		"plain HTTP":                   {untrusted, "http://h.example:8080/config.js", nil, "ws://h.example:8080"},
+		"TLS":                          {untrusted, "https://h.example/config.js", nil, "wss://h.example"},
+		"v6":                           {untrusted, "http://[2001:db8::1]:8080/config.js", nil, "ws://[2001:db8::1]:8080"},
+		"an untrusted client forwards": {untrusted, "http://h.example/config.js", []string{"X-Forwarded-Proto: https", "X-Forwarded-Host: evil.example", "Forwarded: proto=https;host=evil.example"}, "ws://h.example"},
+		"loopback forwards":            {loopback, "http://h.example/config.js", []string{"X-Forwarded-Proto: https", "X-Forwarded-Host: p.example"}, "wss://p.example"},
+		"loopback forwards by v6":      {loopback6, "http://h.example/config.js", []string{"X-Forwarded-Proto: HTTPS"}, "wss://h.example"},
+		"a trusted proxy":              {trusted, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example"}, "wss://p.example"},
+		"RFC 7239 takes precedence":    {loopback, "http://h.example/config.js", []string{"Forwarded: proto=https;host=\"p.example:8443\"", "X-Forwarded-Host: x.example"}, "wss://p.example:8443"},
+		"the last of two X- hosts":     {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: evil.example, p.example"}, "ws://p.example"},
+		"back through trusted ones":    {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=p.example, for=192.0.2.9;proto=http;host=inner.example"}, "wss://p.example"},
+		"not behind an untrusted one":  {loopback, "http://h.example/config.js", []string{"Forwarded: for=1.2.3.4;proto=https;host=evil.example, for=1.2.3.5;proto=http;host=p.example"}, "ws://p.example"},
+		"an invalid host":              {loopback, "http://h.example/config.js", []string{"X-Forwarded-Host: x;y", "X-Forwarded-Proto: gopher"}, "ws://h.example"},
 	}
-	h := face(t, Config{Proxies: proxy.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
+	h := testHandler(t, Config{Proxies: proxy.Trusted{netip.MustParsePrefix("192.0.2.0/24")}})
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			got := parse(t, askFrom(h, c.remote, "GET", c.target, nil, c.headers...))
+			got := parseConfigJS(t, requestFrom(h, c.remote, "GET", c.target, nil, c.headers...))
 			if got["websocket"] != c.want+"/xmpp-websocket" {
 				t.Errorf("websocket %v, want %s", got["websocket"], c.want)
 			}
@@ -258,23 +258,23 @@ func TestURLsRepeatHowTheClientCame(t *testing.T) {
 	}
 }
 
-func TestHandlersSeeTheClient(t *testing.T) {
-	h := face(t, Config{})
-	w := askFrom(h, "127.0.0.1:9", "GET", "http://inner/xmpp-websocket", nil, "X-Forwarded-For: 9.9.9.9, 203.0.113.5", "X-Forwarded-Proto: https", "X-Forwarded-Host: p.example")
+func TestHandlersSeeOriginalRequest(t *testing.T) {
+	h := testHandler(t, Config{})
+	w := requestFrom(h, "127.0.0.1:9", "GET", "http://inner/xmpp-websocket", nil, "X-Forwarded-For: 9.9.9.9, 203.0.113.5", "X-Forwarded-Proto: https", "X-Forwarded-Host: p.example")
 	if want := "xmpp https://p.example/xmpp-websocket from 203.0.113.5:0"; !strings.HasPrefix(w.Body.String(), want) {
 		t.Errorf("%q, want %q", w.Body, want)
 	}
-	if w := ask(h, "GET", "http://h.example/xmpp-websocket", nil, "X-Forwarded-For: 203.0.113.5"); !strings.Contains(w.Body.String(), "from 198.51.100.7:1234") {
-		t.Errorf("a stranger chose its address: %q", w.Body)
+	if w := request(h, "GET", "http://h.example/xmpp-websocket", nil, "X-Forwarded-For: 203.0.113.5"); !strings.Contains(w.Body.String(), "from 198.51.100.7:1234") {
+		t.Errorf("an untrusted client chose its address: %q", w.Body)
 	}
 }
 
-func TestOrigins(t *testing.T) {
+func TestCORSOrigins(t *testing.T) {
 	listed, err := config.ParseOrigin("https://portal.example")
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, given := face(t, Config{}), face(t, Config{Origins: []config.Origin{listed}})
+	own, given := testHandler(t, Config{}), testHandler(t, Config{Origins: []config.Origin{listed}})
 	cases := []struct {
 		h       http.Handler
 		headers []string
@@ -285,7 +285,7 @@ func TestOrigins(t *testing.T) {
 		{own, []string{"Origin: https://n1.meet.example.org"}, 200},
 		{own, []string{"Host: 192.0.2.1:8080", "Origin: http://192.0.2.1:8080"}, 200},
 		{own, []string{"Host: 192.0.2.1:8080", "Origin: http://192.0.2.1"}, 403},
-		{own, []string{"Host: evil.example", "Origin: http://evil.example"}, 403}, // its owner makes it lead here
+		{own, []string{"Host: evil.example", "Origin: http://evil.example"}, 403}, // DNS rebinding
 		{own, []string{"Host: evilmeet.example.org", "Origin: http://evilmeet.example.org"}, 403},
 		{own, []string{"Host: n1.meet.example.org:8443", "Origin: https://n1.meet.example.org:8443"}, 200},
 		{own, []string{"Host: meeting:8080", "Origin: http://meeting:8080"}, 200},
@@ -301,21 +301,22 @@ func TestOrigins(t *testing.T) {
 		{given, []string{"Host: meet.example.org", "Origin: https://meet.example.org"}, 200},
 		{given, []string{"Origin: https://n1.meet.example.org"}, 403},
 	}
-	signs := new(proxy.Diagnostics)
-	ask(face(t, Config{Diagnostics: signs}), "GET", "/xmpp-websocket", nil, "Host: conf.example.org", "Origin: https://conf.example.org")
-	if got := signs.RejectedOrigin(); got.URL != "https://conf.example.org" || got.At.IsZero() {
-		t.Errorf("the doctor hears of %+v", got)
+	diagnostics := new(proxy.Diagnostics)
+	request(testHandler(t, Config{Diagnostics: diagnostics}), "GET", "/xmpp-websocket", nil, "Host: conf.example.org", "Origin: https://conf.example.org")
+	if got := diagnostics.RejectedOrigin(); got.URL != "https://conf.example.org" || got.At.IsZero() {
+		t.Errorf("recorded rejected origin: %+v", got)
 	}
-	if ask(face(t, Config{Diagnostics: signs}), "GET", "/config.js", nil, "X-Forwarded-Proto: https"); !signs.LastTLS().IsZero() {
-		t.Error("a stranger says that a proxy does TLS, and is believed")
+	request(testHandler(t, Config{Diagnostics: diagnostics}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
+	if !diagnostics.LastTLS().IsZero() {
+		t.Error("X-Forwarded-Proto of an untrusted client is recorded")
 	}
-	ask(face(t, Config{Diagnostics: signs, Proxies: proxy.Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
-	if signs.LastTLS().IsZero() {
-		t.Error("the doctor does not hear that a proxy does TLS")
+	request(testHandler(t, Config{Diagnostics: diagnostics, Proxies: proxy.Trusted{netip.MustParsePrefix("0.0.0.0/0")}}), "GET", "/config.js", nil, "X-Forwarded-Proto: https")
+	if diagnostics.LastTLS().IsZero() {
+		t.Error("TLS termination by a trusted proxy is not recorded")
 	}
 	for _, c := range cases {
 		for _, path := range []string{"/xmpp-websocket", "/colibri-ws/n/c/e"} {
-			w := ask(c.h, "GET", path, nil, c.headers...)
+			w := request(c.h, "GET", path, nil, c.headers...)
 			if w.Code != c.status {
 				t.Errorf("%s %q: %d, want %d", path, c.headers, w.Code, c.status)
 			}
@@ -327,20 +328,20 @@ func TestOrigins(t *testing.T) {
 }
 
 func TestConferenceRequest(t *testing.T) {
-	h := face(t, Config{})
+	h := testHandler(t, Config{})
 	cases := map[string]struct {
 		body, origin string
 		status       int
 		want         string
 	}{
-		"good":            {`{"room":"demo"}`, "", 200, `{"room":"demo"}`},
-		"of our page":     {`{"room":"demo"}`, "https://meet.example.org", 200, `{"room":"demo"}`},
-		"of another page": {`{"room":"demo"}`, "https://evil.example", 403, ""},
-		"no JSON":         {`room=demo`, "", 400, ""},
-		"two values":      {`{} {}`, "", 400, ""},
-		"nothing":         {``, "", 400, ""},
-		"largest":         {`"` + strings.Repeat("a", largestRequest-2) + `"`, "", 200, "aaa"},
-		"too large":       {`"` + strings.Repeat("a", largestRequest-1) + `"`, "", 413, ""},
+		"good":           {`{"room":"demo"}`, "", 200, `{"room":"demo"}`},
+		"own origin":     {`{"room":"demo"}`, "https://meet.example.org", 200, `{"room":"demo"}`},
+		"foreign origin": {`{"room":"demo"}`, "https://evil.example", 403, ""},
+		"not JSON":       {`room=demo`, "", 400, ""},
+		"two values":     {`{} {}`, "", 400, ""},
+		"nothing":        {``, "", 400, ""},
+		"largest":        {`"` + strings.Repeat("a", maxBodyBytes-2) + `"`, "", 200, "aaa"},
+		"too large":      {`"` + strings.Repeat("a", maxBodyBytes-1) + `"`, "", 413, ""},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -348,7 +349,7 @@ func TestConferenceRequest(t *testing.T) {
 			if c.origin != "" {
 				headers = append(headers, "Origin: "+c.origin)
 			}
-			w := ask(h, "POST", "/conference-request/v1?room=demo", strings.NewReader(c.body), headers...)
+			w := request(h, "POST", "/conference-request/v1?room=demo", strings.NewReader(c.body), headers...)
 			if w.Code != c.status || !strings.Contains(w.Body.String(), c.want) {
 				t.Errorf("%d %.80q, want %d", w.Code, w.Body, c.status)
 			}
@@ -357,21 +358,21 @@ func TestConferenceRequest(t *testing.T) {
 			}
 		})
 	}
-	w := ask(h, "OPTIONS", "/conference-request/v1", nil, "Origin: https://n1.meet.example.org", "Access-Control-Request-Method: POST")
+	w := request(h, "OPTIONS", "/conference-request/v1", nil, "Origin: https://n1.meet.example.org", "Access-Control-Request-Method: POST")
 	if w.Code != http.StatusNoContent || w.Header().Get("Access-Control-Allow-Methods") != "POST" || !strings.Contains(w.Header().Get("Access-Control-Allow-Headers"), "Content-Type") {
 		t.Errorf("preflight: %d %v", w.Code, w.Header())
 	}
-	if w := ask(h, "OPTIONS", "/conference-request/v1", nil, "Origin: https://evil.example"); w.Code != http.StatusForbidden {
-		t.Errorf("preflight of another page: %d", w.Code)
+	if w := request(h, "OPTIONS", "/conference-request/v1", nil, "Origin: https://evil.example"); w.Code != http.StatusForbidden {
+		t.Errorf("preflight from a foreign origin: %d", w.Code)
 	}
 }
 
-// TestProvidersInConfigJS: Jitsi Meet puts the room where {room} is and its settings where {state} is, our page after ?room=.
+// Jitsi Meet substitutes the room for {room} and its settings for {state}. Our page appends ?room= instead.
 func TestProvidersInConfigJS(t *testing.T) {
 	login := &Login{OpenID: []OpenID{{"School", "/api/v1/login/school"}, {"Other", "/api/v1/login/other"}}}
-	h := face(t, Config{Login: login})
-	for range 2 { // what one client is told must not stay for the next
-		config := parse(t, askFrom(h, "127.0.0.1:1", "GET", "http://h.example/team/config.js", nil, "X-Forwarded-Proto: https", "X-Forwarded-Prefix: /meet"))
+	h := testHandler(t, Config{Login: login})
+	for range 2 { // one response must not affect the next
+		config := parseConfigJS(t, requestFrom(h, "127.0.0.1:1", "GET", "http://h.example/team/config.js", nil, "X-Forwarded-Proto: https", "X-Forwarded-Prefix: /meet"))
 		const base = "https://h.example/meet/team/api/v1/login/"
 		if config["tokenAuthUrl"] != base+"school?room={room}&state={state}" {
 			t.Errorf("tokenAuthUrl: %v", config["tokenAuthUrl"])
@@ -381,7 +382,7 @@ func TestProvidersInConfigJS(t *testing.T) {
 			t.Error(d)
 		}
 	}
-	if config := parse(t, ask(face(t, Config{Login: &Login{Passwords: true}}), "GET", "/config.js", nil)); config["tokenAuthUrl"] != nil {
+	if config := parseConfigJS(t, request(testHandler(t, Config{Login: &Login{Passwords: true}}), "GET", "/config.js", nil)); config["tokenAuthUrl"] != nil {
 		t.Errorf("tokenAuthUrl without a provider: %v", config["tokenAuthUrl"])
 	}
 }

@@ -26,15 +26,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
-// Config is what the admin API shows.
+// Config holds the data sources and actions of the admin API.
 type Config struct {
-	Host    string // of the address it was told to listen on; "": every address
+	Host    string // host of the --admin address; empty means all addresses
 	Version string
 	Metrics prometheus.Gatherer
 	Health  http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
-	// Drain moves everybody to other nodes until ctx ends; the node stops afterwards.
+	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
 	Drain  func(ctx context.Context) DrainResult
 	Doctor func(context.Context) doctor.Report
 	Log    *slog.Logger
@@ -44,32 +44,32 @@ type Config struct {
 //
 //	GET /about/health      200 while the node serves
 //	GET /metrics           Prometheus
-//	GET /colibri/stats     counters under the names that Jitsi's monitoring knows
+//	GET /colibri/stats     counters under the names that Jitsi's monitoring uses
 //	GET /debug/pprof/      profiles
 //	GET /api/v1/cluster    Cluster
 //	GET /api/v1/rooms      Rooms
-//	POST /api/v1/drain     Drained, when everybody has moved or after ?deadline= (a Go duration, 60s); the node stops then
-//	GET /api/v1/doctor     doctor.Report: the node examines itself, which takes some seconds
+//	POST /api/v1/drain     DrainResult, when all participants have moved or after ?deadline= (a Go duration, 60s); the node stops then
+//	GET /api/v1/doctor     doctor.Report: the node's self-check, which takes a few seconds
 //
-// A request must name a loopback host, the configured host, or the address that it came in by, and must not come from
-// another page; else it is answered 403.
+// A request must name a loopback host, the configured host, or the address that it arrived on, and must not come from
+// another origin. Otherwise the response is 403.
 func NewHandler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /about/health", cfg.Health)
-	// Compressing a few kilobytes would take more than a megabyte of memory each time.
+	// Compression would allocate more than a megabyte per scrape to save a few kilobytes.
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{
-		ErrorLog: scrapes{cfg.Log}, DisableCompression: true,
+		ErrorLog: metricsLogger{cfg.Log}, DisableCompression: true,
 	}))
-	mux.Handle("GET /colibri/stats", answer(func() any { return stats(cfg) }))
-	mux.Handle("GET /api/v1/cluster", answer(func() any {
+	mux.Handle("GET /colibri/stats", jsonHandler(func() any { return colibriStats(cfg) }))
+	mux.Handle("GET /api/v1/cluster", jsonHandler(func() any {
 		c := cfg.Cluster()
 		c.Members, c.Links = nonNil(c.Members), nonNil(c.Links)
 		return c
 	}))
-	mux.Handle("GET /api/v1/rooms", answer(func() any { return Rooms{Rooms: complete(cfg.Rooms())} }))
-	mux.HandleFunc("POST /api/v1/drain", cfg.drain)
+	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms())} }))
+	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
-		answer(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)
+		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)
 	})
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
@@ -80,7 +80,7 @@ func NewHandler(cfg Config) http.Handler {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Content-Security-Policy", "frame-ancestors 'none'")
 		w.Header().Set("Cache-Control", "no-store")
-		if err := operator(r, cfg.Host); err != nil {
+		if err := checkHostAndOrigin(r, cfg.Host); err != nil {
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}
@@ -88,34 +88,36 @@ func NewHandler(cfg Config) http.Handler {
 	})
 }
 
-// operator returns an error for a request that a page of somebody else may have caused.
-func operator(r *http.Request, configured string) error {
-	if !local(r, proxy.Hostname(r.Host), configured) {
+// checkHostAndOrigin rejects a request that a foreign web page may have caused (DNS rebinding, CSRF).
+func checkHostAndOrigin(r *http.Request, configuredHost string) error {
+	if !isLocalHost(r, proxy.Hostname(r.Host), configuredHost) {
 		return errors.New("the Host header must be a loopback name or address, or the address of --admin")
 	}
 	if origins := r.Header.Values("Origin"); len(origins) > 0 {
 		u, err := url.Parse(origins[0])
 		if len(origins) > 1 || err != nil || u.Host == "" || !strings.EqualFold(u.Host, r.Host) {
-			return errors.New("the admin API is not for pages of another origin")
+			return errors.New("the admin API does not allow cross-origin requests")
 		}
 	}
 	switch r.Header.Get("Sec-Fetch-Site") { // browsers send no Origin with images, scripts and links
 	case "", "none", "same-origin":
 		return nil
 	}
-	return errors.New("the admin API is not for pages of another origin")
+	return errors.New("the admin API does not allow cross-origin requests")
 }
 
-// local reports whether host cannot be a name that a stranger made resolve to this machine.
-func local(r *http.Request, host, configured string) bool {
-	if strings.EqualFold(host, "localhost") || configured != "" && strings.EqualFold(host, configured) {
+// isLocalHost reports whether host is safe from DNS rebinding: localhost, the configured host, a loopback address, or
+// the address that the request arrived on.
+func isLocalHost(r *http.Request, host, configuredHost string) bool {
+	if strings.EqualFold(host, "localhost") || configuredHost != "" && strings.EqualFold(host, configuredHost) {
 		return true
 	}
 	ip, err := netip.ParseAddr(host)
 	if err != nil {
 		return false
 	}
-	if ip = ip.Unmap(); ip.IsLoopback() {
+	ip = ip.Unmap()
+	if ip.IsLoopback() {
 		return true
 	}
 	if a, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
@@ -125,14 +127,14 @@ func local(r *http.Request, host, configured string) bool {
 	return false
 }
 
-// DefaultDrainDeadline is how long a drain may take unless another time is asked for.
+// DefaultDrainDeadline is how long a drain may take unless the request sets a deadline.
 const DefaultDrainDeadline = 60 * time.Second
 
 // drainResponseTimeout is the time after the deadline of a drain in which its result must be written.
 const drainResponseTimeout = 2 * time.Minute
 
-// drain drains the node. It goes on when who asked for it goes away.
-func (cfg Config) drain(w http.ResponseWriter, r *http.Request) {
+// serveDrain drains the node. The drain continues if the client disconnects.
+func (cfg Config) serveDrain(w http.ResponseWriter, r *http.Request) {
 	deadline := DefaultDrainDeadline
 	if text := r.URL.Query().Get("deadline"); text != "" {
 		d, err := time.ParseDuration(text)
@@ -142,18 +144,18 @@ func (cfg Config) drain(w http.ResponseWriter, r *http.Request) {
 		}
 		deadline = d
 	}
-	// Longer than any server allows an answer to take.
+	// A drain may outlast the server's write timeout.
 	if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(deadline + drainResponseTimeout)); err != nil {
-		cfg.Log.Debug("drain without a deadline for its answer", "error", err)
+		cfg.Log.Debug("cannot extend the write deadline for a drain", "error", err)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), deadline)
 	defer cancel()
-	done := cfg.Drain(ctx)
-	answer(func() any { return done }).ServeHTTP(w, r)
+	result := cfg.Drain(ctx)
+	jsonHandler(func() any { return result }).ServeHTTP(w, r)
 }
 
-// answer writes what value returns as JSON.
-func answer(value func() any) http.Handler {
+// jsonHandler responds with the result of value as JSON.
+func jsonHandler(value func() any) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		encoder := json.NewEncoder(w)
@@ -162,7 +164,7 @@ func answer(value func() any) http.Handler {
 	})
 }
 
-// nonNil makes an empty list of none: JSON readers want [], not null.
+// nonNil turns a nil slice into an empty one: JSON readers expect [], not null.
 func nonNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -170,7 +172,7 @@ func nonNil[T any](list []T) []T {
 	return list
 }
 
-func complete(rooms []Room) []Room {
+func normalizeRooms(rooms []Room) []Room {
 	all := make([]Room, 0, len(rooms))
 	for _, r := range rooms {
 		r.Nodes, r.Participants = nonNil(r.Nodes), nonNil(r.Participants)
@@ -185,9 +187,9 @@ func complete(rooms []Room) []Room {
 	return all
 }
 
-// stats are the counters of Jitsi's /colibri/stats that mean the same here: a bridge counts who is connected to it, not who is
-// in the same conference elsewhere.
-func stats(cfg Config) any {
+// colibriStats returns those counters of Jitsi's /colibri/stats that have the same meaning here. Like a bridge, the
+// node counts only its own participants, not those of the same conference at other nodes.
+func colibriStats(cfg Config) any {
 	rooms, self := cfg.Rooms(), cfg.Cluster().Self
 	s := struct {
 		Conferences       int    `json:"conferences"`

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-func operatorAPI(host string) http.Handler {
+func testHandler(host string) http.Handler {
 	registry := prometheus.NewRegistry()
 	counter := prometheus.NewCounter(prometheus.CounterOpts{Name: "atoll_test_total", Help: "x"})
 	registry.MustRegister(counter)
@@ -62,7 +62,7 @@ func operatorAPI(host string) http.Handler {
 }
 
 func TestAdminPaths(t *testing.T) {
-	h := operatorAPI("127.0.0.1")
+	h := testHandler("127.0.0.1")
 	cases := map[string]string{
 		"/about/health":       "ok",
 		"/metrics":            "atoll_test_total 3",
@@ -74,23 +74,23 @@ func TestAdminPaths(t *testing.T) {
 		"/debug/pprof/symbol": "num_symbols",
 	}
 	for path, want := range cases {
-		w := ask(h, "GET", "http://127.0.0.1:9090"+path)
+		w := request(h, "GET", "http://127.0.0.1:9090"+path)
 		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%s: %d %.80q, want %q", path, w.Code, w.Body, want)
 		}
 	}
 	for _, path := range []string{"/", "/config.js", "/demo"} {
-		if w := ask(h, "GET", "http://127.0.0.1:9090"+path); w.Code != http.StatusNotFound {
+		if w := request(h, "GET", "http://127.0.0.1:9090"+path); w.Code != http.StatusNotFound {
 			t.Errorf("%s: %d", path, w.Code)
 		}
 	}
-	if w := ask(h, "POST", "http://127.0.0.1:9090/api/v1/rooms"); w.Code != http.StatusMethodNotAllowed {
+	if w := request(h, "POST", "http://127.0.0.1:9090/api/v1/rooms"); w.Code != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", w.Code)
 	}
 }
 
 func TestAdminJSON(t *testing.T) {
-	h := operatorAPI("127.0.0.1")
+	h := testHandler("127.0.0.1")
 	for path, want := range map[string]string{
 		"/api/v1/cluster": `{"self":"ubiig7mfa4",
 			"members":[
@@ -111,7 +111,7 @@ func TestAdminJSON(t *testing.T) {
 					"path":["bbbbbbbbbb","aaaaaaaaaa","ubiig7mfa4"],"height":360,"relayed_to":[],"layers":[]}]},
 			{"name":"empty@conference.localhost","nodes":[],"sequencer":"","participants":[],"sources":[]}]}`,
 	} {
-		w := ask(h, "GET", "http://localhost:9090"+path)
+		w := request(h, "GET", "http://localhost:9090"+path)
 		var got, expected any
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil {
 			t.Errorf("%s: %v", path, err)
@@ -153,12 +153,12 @@ func TestAdminChecksTheHost(t *testing.T) {
 		r := httptest.NewRequest("GET", "http://x/api/v1/cluster", nil)
 		r.Host = c.host
 		if c.at != "" {
-			r = r.WithContext(contextWith(r, c.at))
+			r = r.WithContext(withLocalAddr(r, c.at))
 		}
 		w := httptest.NewRecorder()
-		operatorAPI(c.configured).ServeHTTP(w, r)
+		testHandler(c.configured).ServeHTTP(w, r)
 		if w.Code != c.status {
-			t.Errorf("--admin %q reached at %q by the name of %q: %d, want %d", c.configured, c.at, c.host, w.Code, c.status)
+			t.Errorf("--admin %q local address %q, Host %q: %d, want %d", c.configured, c.at, c.host, w.Code, c.status)
 		}
 	}
 }
@@ -183,22 +183,22 @@ func TestAdminChecksTheOrigin(t *testing.T) {
 	}
 	for _, c := range cases {
 		for _, path := range []string{"/api/v1/cluster", "/metrics", "/debug/pprof/heap", "/about/health"} {
-			if w := ask(operatorAPI("127.0.0.1"), "GET", "http://127.0.0.1:9090"+path, c.headers...); w.Code != c.status {
+			if w := request(testHandler("127.0.0.1"), "GET", "http://127.0.0.1:9090"+path, c.headers...); w.Code != c.status {
 				t.Errorf("%s %q: %d, want %d", path, c.headers, w.Code, c.status)
 			}
 		}
 	}
 }
 
-// local addresses of a connection, as net/http puts them into the context.
+// localAddress returns a connection's local address as net/http stores it in the context.
 func localAddress(ip string) net.Addr { return &net.TCPAddr{IP: net.ParseIP(ip), Port: 9090} }
 
-func contextWith(r *http.Request, localIP string) context.Context {
+func withLocalAddr(r *http.Request, localIP string) context.Context {
 	return context.WithValue(r.Context(), http.LocalAddrContextKey, localAddress(localIP))
 }
 
-// ask sends one request with headers of the form "Name: value".
-func ask(h http.Handler, method, target string, headers ...string) *httptest.ResponseRecorder {
+// request sends one request with headers of the form "Name: value".
+func request(h http.Handler, method, target string, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, nil)
 	for _, line := range headers {
 		name, value, _ := strings.Cut(line, ": ")

@@ -9,15 +9,16 @@ import (
 	"strings"
 )
 
-// scrapes logs what goes wrong while metrics are read. That a reader hangs up is no fault of the node.
-type scrapes struct{ log *slog.Logger }
+// metricsLogger logs the errors of a scrape. A scraper that disconnects is no fault of the node, so network errors are
+// logged at debug level.
+type metricsLogger struct{ log *slog.Logger }
 
 // Println implements promhttp.Logger.
-func (s scrapes) Println(v ...any) {
+func (s metricsLogger) Println(v ...any) {
 	level := slog.LevelError
 	for _, x := range v {
-		var broken net.Error
-		if err, ok := x.(error); ok && errors.As(err, &broken) {
+		var netErr net.Error
+		if err, ok := x.(error); ok && errors.As(err, &netErr) {
 			level = slog.LevelDebug
 		}
 	}

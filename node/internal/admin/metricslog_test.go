@@ -14,28 +14,28 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// hungUp is the connection of a reader that is gone.
-type hungUp struct{ *httptest.ResponseRecorder }
+// disconnectedWriter is the connection of a scraper that has gone away.
+type disconnectedWriter struct{ *httptest.ResponseRecorder }
 
-func (hungUp) Write([]byte) (int, error) {
+func (disconnectedWriter) Write([]byte) (int, error) {
 	return 0, &net.OpError{Op: "write", Net: "tcp", Err: os.NewSyscallError("write", syscall.EPIPE)}
 }
 
-// twice is a collector that gives one metric two values, which is a fault of ours.
-type twice struct{ prometheus.Counter }
+// duplicateCollector reports one metric twice, which would be a bug in the node.
+type duplicateCollector struct{ prometheus.Counter }
 
-func (t twice) Collect(ch chan<- prometheus.Metric) { ch <- t.Counter; ch <- t.Counter }
+func (t duplicateCollector) Collect(ch chan<- prometheus.Metric) { ch <- t.Counter; ch <- t.Counter }
 
-func TestReaderOfMetricsHangsUp(t *testing.T) {
-	for want, make := range map[string]func(c prometheus.Counter) prometheus.Collector{
+func TestDisconnectedScraperIsNotLoggedAsError(t *testing.T) {
+	for want, newCollector := range map[string]func(c prometheus.Counter) prometheus.Collector{
 		"":      func(c prometheus.Counter) prometheus.Collector { return c },
-		"ERROR": func(c prometheus.Counter) prometheus.Collector { return twice{c} },
+		"ERROR": func(c prometheus.Counter) prometheus.Collector { return duplicateCollector{c} },
 	} {
 		var log bytes.Buffer
 		registry := prometheus.NewRegistry()
-		registry.MustRegister(make(prometheus.NewCounter(prometheus.CounterOpts{Name: "atoll_test_total", Help: "x"})))
+		registry.MustRegister(newCollector(prometheus.NewCounter(prometheus.CounterOpts{Name: "atoll_test_total", Help: "x"})))
 		h := NewHandler(Config{Host: "127.0.0.1", Metrics: registry, Health: http.NotFoundHandler(), Log: slog.New(slog.NewTextHandler(&log, nil))})
-		h.ServeHTTP(hungUp{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "http://127.0.0.1/metrics", nil))
+		h.ServeHTTP(disconnectedWriter{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "http://127.0.0.1/metrics", nil))
 		if got := log.String(); !strings.Contains(got, want) || (want == "") != (got == "") {
 			t.Errorf("logged %q, want %q", got, want)
 		}

@@ -12,46 +12,48 @@ import (
 	"time"
 )
 
-// introduction is the header by which a node that passes a client on says to the next one how the client came:
+// clientHeader describes the original request when one node proxies a client to another:
 //
-//	Atoll-Client: <seconds since 1970> <address of the client> <scheme>://<host><path prefix> <HMAC>
+//	Atoll-Client: <Unix time in seconds> <client address> <scheme>://<host><path prefix> <HMAC>
 //
-// The HMAC (SHA-256, in hex) is over the rest of the value, the method and the path, by a key that only the cluster's nodes have. No address
-// proves a node: clients may share it by NAT, or have the same one in another private network.
-const introduction = "Atoll-Client"
+// The HMAC (SHA-256, in hex) covers the rest of the value, the method and the path. Only the cluster's nodes have its
+// key. A source address cannot authenticate a node: clients may share it through NAT, or have the same address in
+// another private network.
+const clientHeader = "Atoll-Client"
 
-// introductionTime is how long one is good. The clocks of a cluster's nodes differ by no more.
-const introductionTime = time.Minute
+// maxClockSkew is how long a header is valid. The clocks of a cluster's nodes differ by less.
+const maxClockSkew = time.Minute
 
-// SignClient says in the header of a request that goes on to another node how its client came, in place of what proxies have said.
-func SignClient(onward http.Header, client *http.Request, key []byte, now time.Time) {
-	maps.DeleteFunc(onward, func(name string, _ []string) bool { return byProxy(name) })
-	said := fmt.Sprintf("%d %s %s://%s%s", now.Unix(), client.RemoteAddr, client.URL.Scheme, client.Host, client.Header.Get(PrefixHeader))
-	onward.Set(introduction, said+" "+introductionMAC(client, key, said))
+// SignClient replaces the forwarding headers of a request to another node with a signed Atoll-Client header that
+// describes the client's request.
+func SignClient(outgoing http.Header, client *http.Request, key []byte, now time.Time) {
+	maps.DeleteFunc(outgoing, func(name string, _ []string) bool { return isForwardingHeader(name) })
+	payload := fmt.Sprintf("%d %s %s://%s%s", now.Unix(), client.RemoteAddr, client.URL.Scheme, client.Host, client.Header.Get(PrefixHeader))
+	outgoing.Set(clientHeader, payload+" "+clientHeaderMAC(client, key, payload))
 }
 
-// introduced returns how a client came, with the path prefix, if another node says so.
-func introduced(r *http.Request, key []byte, now time.Time) (seen hop, below string, ok bool) {
-	value := r.Header.Get(introduction)
+// verifyClient returns the original request and its path prefix if r has a valid Atoll-Client header.
+func verifyClient(r *http.Request, key []byte, now time.Time) (original hop, prefix string, ok bool) {
+	value := r.Header.Get(clientHeader)
 	end := strings.LastIndexByte(value, ' ')
-	if len(key) == 0 || end < 0 || !hmac.Equal([]byte(value[end+1:]), []byte(introductionMAC(r, key, value[:end]))) {
+	if len(key) == 0 || end < 0 || !hmac.Equal([]byte(value[end+1:]), []byte(clientHeaderMAC(r, key, value[:end]))) {
 		return hop{}, "", false
 	}
-	var at int64
-	var by string
-	if _, err := fmt.Sscanf(value[:end], "%d %s %s", &at, &seen.client, &by); err != nil || now.Sub(time.Unix(at, 0)).Abs() > introductionTime {
+	var signedAt int64
+	var baseURL string
+	if _, err := fmt.Sscanf(value[:end], "%d %s %s", &signedAt, &original.client, &baseURL); err != nil || now.Sub(time.Unix(signedAt, 0)).Abs() > maxClockSkew {
 		return hop{}, "", false
 	}
-	u, err := url.Parse(by)
+	u, err := url.Parse(baseURL)
 	if err != nil {
 		return hop{}, "", false
 	}
-	seen.scheme, seen.host = u.Scheme, u.Host
-	return seen, u.EscapedPath(), true
+	original.scheme, original.host = u.Scheme, u.Host
+	return original, u.EscapedPath(), true
 }
 
-func introductionMAC(r *http.Request, key []byte, said string) string {
+func clientHeaderMAC(r *http.Request, key []byte, payload string) string {
 	mac := hmac.New(sha256.New, key)
-	_, _ = fmt.Fprintf(mac, "%s\n%s\n%s", said, r.Method, r.URL.Path) // what is said has no line break, and a method neither
+	_, _ = fmt.Fprintf(mac, "%s\n%s\n%s", payload, r.Method, r.URL.Path) // neither payload nor method contains a line break
 	return hex.EncodeToString(mac.Sum(nil))
 }

@@ -8,26 +8,26 @@ import (
 	"time"
 )
 
-// Diagnostics are what suggests that a proxy in front of the node is not set up well. The zero value is ready.
+// Diagnostics records the symptoms of a misconfigured proxy in front of the node. The zero value is ready to use.
 type Diagnostics struct {
-	secured atomic.Int64 // when a client came last by a trusted proxy that does TLS, in seconds since 1970
+	lastTLS atomic.Int64 // Unix time of the last request through a trusted proxy that terminates TLS
 
-	mu      sync.Mutex
-	visits  []visit // the latest last
-	loop    Observation
-	ignored Observation
-	alias   Observation
+	mu             sync.Mutex
+	redirects      []redirectCount // oldest first
+	redirectLoop   Observation
+	untrustedProxy Observation
+	rejectedOrigin Observation
 }
 
-// Observation is one of them.
+// Observation is the latest occurrence of a symptom.
 type Observation struct {
-	At   time.Time  // the last time; zero: never
-	From netip.Addr // the proxy, or the client
-	URL  string     // that leads to itself
+	At   time.Time  // zero if it never occurred
+	From netip.Addr // the proxy or the client
+	URL  string     // the URL that redirects to itself, or the rejected origin
 }
 
-// visit is how often an address was sent to HTTPS for one page.
-type visit struct {
+// redirectCount counts the redirects to HTTPS of one address for one URL.
+type redirectCount struct {
 	from  netip.Addr
 	url   string
 	since time.Time
@@ -35,80 +35,84 @@ type visit struct {
 }
 
 const (
-	// loopVisits of one page by one address within loopTime are a loop: browsers give up after 20.
-	loopVisits = 10
-	loopTime   = 5 * time.Second
-	// mostVisits and longestVisit bound what is remembered.
-	mostVisits   = 64
-	longestVisit = 200
+	// loopThreshold redirects of one address to one URL within loopWindow count as a loop. Browsers give up after 20.
+	loopThreshold = 10
+	loopWindow    = 5 * time.Second
+	// maxRedirects and maxURLLen bound the memory.
+	maxRedirects = 64
+	maxURLLen    = 200
 )
 
-// LastTLS returns when a client came last by a trusted proxy that does TLS; zero: never.
-func (s *Diagnostics) LastTLS() time.Time {
-	if at := s.secured.Load(); at != 0 {
+// LastTLS returns the time of the last request through a trusted proxy that terminates TLS, or the zero time.
+func (d *Diagnostics) LastTLS() time.Time {
+	if at := d.lastTLS.Load(); at != 0 {
 		return time.Unix(at, 0)
 	}
 	return time.Time{}
 }
 
-// RedirectLoop returns the last page that was sent to HTTPS again and again.
-func (s *Diagnostics) RedirectLoop() Observation {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.loop
+// RedirectLoop returns the last URL whose redirect to HTTPS looped.
+func (d *Diagnostics) RedirectLoop() Observation {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.redirectLoop
 }
 
-// UntrustedProxy returns who, in a private network, last sent forwarding headers without being trusted.
-func (s *Diagnostics) UntrustedProxy() Observation {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.ignored
+// UntrustedProxy returns the last private address that sent forwarding headers without being trusted.
+func (d *Diagnostics) UntrustedProxy() Observation {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.untrustedProxy
 }
 
-// RejectedOrigin returns the last site that was refused though its name leads here: it may be one that the operator forgot to name.
-func (s *Diagnostics) RejectedOrigin() Observation {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.alias
+// RejectedOrigin returns the last origin that was rejected although its name resolves to this node. The operator may
+// have forgotten to list it in --origins.
+func (d *Diagnostics) RejectedOrigin() Observation {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.rejectedOrigin
 }
 
-// RecordRejectedOrigin takes that a page of a name that leads here may open no sockets. It reports whether that is worth a line in the log.
-func (s *Diagnostics) RecordRejectedOrigin(now time.Time, remote, origin string) bool {
+// RecordRejectedOrigin records that an origin was rejected although its name resolves to this node. It reports whether
+// to log that, which is when no origin was rejected in the last minute.
+func (d *Diagnostics) RecordRejectedOrigin(now time.Time, remote, origin string) bool {
 	from, _ := ParseAddr(remote)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	last := s.alias
-	s.alias = Observation{At: now, From: from, URL: origin[:min(len(origin), longestVisit)]}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	last := d.rejectedOrigin
+	d.rejectedOrigin = Observation{At: now, From: from, URL: origin[:min(len(origin), maxURLLen)]}
 	return now.Sub(last.At) > time.Minute
 }
 
-// RecordRedirect takes that a page was sent to HTTPS. It reports whether this is the moment at which a loop shows.
-func (s *Diagnostics) RecordRedirect(now time.Time, remote, url string) bool {
+// RecordRedirect records a redirect to HTTPS. It returns true for the one redirect that reaches the threshold of a
+// loop.
+func (d *Diagnostics) RecordRedirect(now time.Time, remote, url string) bool {
 	from, _ := ParseAddr(remote)
-	url = url[:min(len(url), longestVisit)]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	i := slices.IndexFunc(s.visits, func(v visit) bool { return v.from == from && v.url == url && now.Sub(v.since) <= loopTime })
+	url = url[:min(len(url), maxURLLen)]
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	i := slices.IndexFunc(d.redirects, func(v redirectCount) bool { return v.from == from && v.url == url && now.Sub(v.since) <= loopWindow })
 	if i < 0 {
-		if len(s.visits) == mostVisits {
-			s.visits = slices.Delete(s.visits, 0, 1)
+		if len(d.redirects) == maxRedirects {
+			d.redirects = slices.Delete(d.redirects, 0, 1)
 		}
-		s.visits = append(s.visits, visit{from: from, url: url, since: now})
-		i = len(s.visits) - 1
+		d.redirects = append(d.redirects, redirectCount{from: from, url: url, since: now})
+		i = len(d.redirects) - 1
 	}
-	v := &s.visits[i]
+	v := &d.redirects[i]
 	v.count++
-	if v.count >= loopVisits {
-		s.loop = Observation{At: now, From: from, URL: url}
+	if v.count >= loopThreshold {
+		d.redirectLoop = Observation{At: now, From: from, URL: url}
 	}
-	return v.count == loopVisits
+	return v.count == loopThreshold
 }
 
-// recordUntrustedProxy takes that forwarding headers came from somebody who is not trusted. Anybody on the Internet can send them: that says nothing.
-func (s *Diagnostics) recordUntrustedProxy(now time.Time, remote string) {
+// recordUntrustedProxy records forwarding headers from an untrusted address. It ignores public addresses, because
+// anyone on the Internet can send such headers.
+func (d *Diagnostics) recordUntrustedProxy(now time.Time, remote string) {
 	if from, ok := ParseAddr(remote); ok && from.IsPrivate() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.ignored = Observation{At: now, From: from}
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.untrustedProxy = Observation{At: now, From: from}
 	}
 }

@@ -5,57 +5,59 @@ import (
 	"strings"
 )
 
-// hop is a request as one proxy saw it; "" is what it did not say.
+// hop is a request as one proxy saw it. A field that the proxy did not report is empty.
 type hop struct {
 	scheme, host, port, client string
 }
 
-// hops returns what the proxies said, the first proxy first.
-func hops(header http.Header) []hop {
+// parseHops returns the hops in the forwarding headers, starting with the proxy nearest to the client. Forwarded takes
+// precedence over X-Forwarded-*.
+func parseHops(header http.Header) []hop {
 	if values := header.Values("Forwarded"); len(values) > 0 {
-		return forwarded(strings.Join(values, ","))
+		return parseForwarded(strings.Join(values, ","))
 	}
-	return xForwarded(header)
+	return parseXForwarded(header)
 }
 
-// HasForwardingHeaders reports whether a header comes from a proxy.
+// HasForwardingHeaders reports whether header has a field that proxies set.
 func HasForwardingHeaders(header http.Header) bool {
 	for name := range header {
-		if byProxy(name) {
+		if isForwardingHeader(name) {
 			return true
 		}
 	}
 	return false
 }
 
-func byProxy(name string) bool {
+func isForwardingHeader(name string) bool {
 	return name == "Forwarded" || name == "X-Real-Ip" || strings.HasPrefix(name, "X-Forwarded-")
 }
 
-// xForwarded reads the headers that grew before RFC 7239. Proxies append to the list of clients; what else they say they append too, or
-// replace: the last element is always the last proxy's.
-func xForwarded(header http.Header) []hop {
+// parseXForwarded parses the X-Forwarded-* headers, which predate RFC 7239. Proxies append to X-Forwarded-For, but may
+// append to or replace the other headers. The lists are therefore aligned at their last element, which is always the
+// last proxy's.
+func parseXForwarded(header http.Header) []hop {
 	var all []hop
-	for _, client := range list(header, "X-Forwarded-For") {
+	for _, client := range headerList(header, "X-Forwarded-For") {
 		all = append(all, hop{client: client})
 	}
 	if len(all) == 0 {
 		all = []hop{{}}
 	}
-	for _, one := range []struct {
-		names []string // of which the first that is there counts
+	for _, attr := range []struct {
+		names []string // the first header that is present takes precedence
 		field func(*hop) *string
 	}{
 		{[]string{"X-Forwarded-Proto", "X-Forwarded-Scheme"}, func(h *hop) *string { return &h.scheme }},
 		{[]string{"X-Forwarded-Host"}, func(h *hop) *string { return &h.host }},
 		{[]string{"X-Forwarded-Port"}, func(h *hop) *string { return &h.port }},
 	} {
-		for _, name := range one.names {
-			said := list(header, name)
-			for back := 1; back <= min(len(said), len(all)); back++ {
-				*one.field(&all[len(all)-back]) = said[len(said)-back]
+		for _, name := range attr.names {
+			values := headerList(header, name)
+			for back := 1; back <= min(len(values), len(all)); back++ {
+				*attr.field(&all[len(all)-back]) = values[len(values)-back]
 			}
-			if len(said) > 0 {
+			if len(values) > 0 {
 				break
 			}
 		}
@@ -63,23 +65,24 @@ func xForwarded(header http.Header) []hop {
 	return all
 }
 
-func list(header http.Header, name string) []string {
+func headerList(header http.Header, name string) []string {
 	var all []string
 	for element := range strings.SplitSeq(strings.Join(header.Values(name), ","), ",") {
-		if element = strings.TrimSpace(element); element != "" {
+		element = strings.TrimSpace(element)
+		if element != "" {
 			all = append(all, element)
 		}
 	}
 	return all
 }
 
-// forwarded reads the elements of a Forwarded header (RFC 7239 4), the first proxy's first.
-func forwarded(text string) []hop {
+// parseForwarded parses the elements of a Forwarded header (RFC 7239 section 4), starting with the first proxy's.
+func parseForwarded(text string) []hop {
 	var hops []hop
 	var h hop
 	for text != "" {
 		var name, value string
-		name, value, text = pair(text)
+		name, value, text = cutPair(text)
 		switch strings.ToLower(name) {
 		case "proto":
 			h.scheme = value
@@ -93,14 +96,14 @@ func forwarded(text string) []hop {
 			h = hop{}
 		}
 		if text != "" {
-			text = text[1:] // the comma or the semicolon
+			text = text[1:] // skip the comma or semicolon
 		}
 	}
 	return hops
 }
 
-// pair takes name=value off text, where value is a token or a quoted string; rest begins with "," or ";" or is empty.
-func pair(text string) (name, value, rest string) {
+// cutPair cuts name=value off text, where value is a token or a quoted string. rest begins with "," or ";" or is empty.
+func cutPair(text string) (name, value, rest string) {
 	end := strings.IndexAny(text, "=,;")
 	if end < 0 {
 		return "", "", ""
@@ -111,7 +114,8 @@ func pair(text string) (name, value, rest string) {
 	}
 	rest = rest[1:]
 	if !strings.HasPrefix(rest, `"`) {
-		if end = strings.IndexAny(rest, ",;"); end < 0 {
+		end = strings.IndexAny(rest, ",;")
+		if end < 0 {
 			end = len(rest)
 		}
 		return name, strings.TrimSpace(rest[:end]), rest[end:]
@@ -125,7 +129,8 @@ func pair(text string) (name, value, rest string) {
 		quoted.WriteByte(rest[i])
 	}
 	rest = rest[min(i+1, len(rest)):]
-	if end = strings.IndexAny(rest, ",;"); end < 0 {
+	end = strings.IndexAny(rest, ",;")
+	if end < 0 {
 		end = len(rest)
 	}
 	return name, quoted.String(), rest[end:]

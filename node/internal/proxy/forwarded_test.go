@@ -10,7 +10,7 @@ func FuzzForwarded(f *testing.F) {
 	f.Add(`host="a\"b;c,d"`)
 	f.Add(`;;,,=,"`)
 	f.Fuzz(func(t *testing.T, text string) {
-		seen := Middleware{}.follow(hop{scheme: "http", host: "h.example", client: "127.0.0.1:1"}, http.Header{"Forwarded": {text}})
+		seen := Middleware{}.resolve(hop{scheme: "http", host: "h.example", client: "127.0.0.1:1"}, http.Header{"Forwarded": {text}})
 		if seen.scheme != "http" && seen.scheme != "https" || !ValidHost(seen.host) {
 			t.Errorf("%q gives %+v", text, seen)
 		}

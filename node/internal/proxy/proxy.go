@@ -22,81 +22,84 @@ import (
 	"time"
 )
 
-// mostHops bounds how many proxies are followed.
-const mostHops = 16
+// maxHops bounds how many proxies are followed.
+const maxHops = 16
 
-// Middleware rewrites requests to what the client sent before any trusted proxy.
+// Middleware rewrites each request to what the client sent before any trusted proxy, and passes it to Next.
 type Middleware struct {
 	Trusted     Trusted
-	Key         []byte // of introductions
+	Key         []byte // verifies Atoll-Client headers; without a key all are ignored
 	Diagnostics *Diagnostics
 	Next        http.Handler
 }
 
-// PrefixHeader says below which path the client finds the node. Behind proxies it is there only when a trusted one has said so.
+// PrefixHeader names the path below which the client reaches the node. [Middleware] removes it unless a trusted proxy
+// or a node has set it.
 const PrefixHeader = "X-Forwarded-Prefix"
 
-// ServeHTTP refuses a host that is none: it goes into URLs, headers and scripts.
+// ServeHTTP rejects an invalid host, because handlers put the host into URLs, headers and scripts.
 func (p Middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	seen := hop{scheme: "http", host: r.Host, client: r.RemoteAddr}
-	if r.TLS != nil || secured(r) {
-		seen.scheme = "https"
+	original := hop{scheme: "http", host: r.Host, client: r.RemoteAddr}
+	if r.TLS != nil || proxyTerminatedTLS(r) {
+		original.scheme = "https"
 	}
-	as := r.Clone(r.Context())
-	client, below, passed := introduced(r, p.Key, time.Now())
+	rewritten := r.Clone(r.Context())
+	client, prefix, signed := verifyClient(r, p.Key, time.Now())
 	switch {
-	case passed:
-		seen = client
+	case signed:
+		original = client
 	case !HasForwardingHeaders(r.Header):
 	case p.Trusted.Contains(r.RemoteAddr):
-		if seen = p.follow(seen, r.Header); seen.scheme == "https" && r.TLS == nil {
-			p.Diagnostics.secured.Store(time.Now().Unix())
+		original = p.resolve(original, r.Header)
+		if original.scheme == "https" && r.TLS == nil {
+			p.Diagnostics.lastTLS.Store(time.Now().Unix())
 		}
-		below = prefix(r.Header)
+		prefix = pathPrefix(r.Header)
 	default:
 		p.Diagnostics.recordUntrustedProxy(time.Now(), r.RemoteAddr)
 	}
-	if !ValidHost(seen.host) {
-		http.Error(w, "the Host header is no host", http.StatusBadRequest)
+	if !ValidHost(original.host) {
+		http.Error(w, "the Host header is not valid", http.StatusBadRequest)
 		return
 	}
-	as.Host, as.URL.Scheme, as.URL.Host, as.RemoteAddr = seen.host, seen.scheme, seen.host, seen.client
-	as.Header.Del(introduction)
-	if as.Header.Del(PrefixHeader); below != "" {
-		as.Header.Set(PrefixHeader, below)
+	rewritten.Host, rewritten.URL.Scheme, rewritten.URL.Host, rewritten.RemoteAddr = original.host, original.scheme, original.host, original.client
+	rewritten.Header.Del(clientHeader)
+	rewritten.Header.Del(PrefixHeader)
+	if prefix != "" {
+		rewritten.Header.Set(PrefixHeader, prefix)
 	}
-	p.Next.ServeHTTP(w, as)
+	p.Next.ServeHTTP(w, rewritten)
 }
 
-// follow goes back through the trusted proxies to what the first of them saw.
-func (p Middleware) follow(seen hop, header http.Header) hop {
-	all := hops(header)
-	for n, i := 0, len(all)-1; i >= 0 && n < mostHops; n, i = n+1, i-1 {
+// resolve walks back through the trusted proxies and returns the request as the first of them saw it.
+func (p Middleware) resolve(original hop, header http.Header) hop {
+	all := parseHops(header)
+	for n, i := 0, len(all)-1; i >= 0 && n < maxHops; n, i = n+1, i-1 {
 		h := all[i]
 		switch scheme := strings.ToLower(h.scheme); scheme {
 		case "http", "https":
-			seen.scheme = scheme
+			original.scheme = scheme
 		case "ws", "wss":
-			seen.scheme = strings.Replace(scheme, "ws", "http", 1)
+			original.scheme = strings.Replace(scheme, "ws", "http", 1)
 		}
 		if ValidHost(h.host) {
-			seen.host = h.host
+			original.host = h.host
 		}
-		seen.host = withPort(seen.host, h.port)
+		original.host = withPort(original.host, h.port)
 		client, ok := ParseAddr(h.client)
 		if !ok {
 			break
 		}
-		seen.client = netip.AddrPortFrom(client, 0).String()
-		if !p.Trusted.Contains(seen.client) {
+		original.client = netip.AddrPortFrom(client, 0).String()
+		if !p.Trusted.Contains(original.client) {
 			break
 		}
 	}
-	return seen
+	return original
 }
 
-// withPort adds the port that the client used to a host that a proxy has passed on without it. 80 and 443 need not be named, and a proxy
-// behind the one that does TLS says 80 where the client used 443.
+// withPort adds the client's port to a host that a proxy forwarded without it. It omits 80 and 443: they are defaults,
+// and a proxy behind the one that terminates TLS reports 80 although the client used 443.
 func withPort(host, port string) string {
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || n == 80 || n == 443 {
 		return host
@@ -107,15 +110,15 @@ func withPort(host, port string) string {
 	return host + ":" + port
 }
 
-// longestPrefix is far more than sites use.
-const longestPrefix = 200
+// maxPrefixLen is far more than real sites use.
+const maxPrefixLen = 200
 
-// prefix returns the path that the proxies have taken off, without a slash at its end; "" when there is none, or none that can stand in
-// a URL as it is.
-func prefix(header http.Header) string {
+// pathPrefix returns the path that the proxies have stripped, without a trailing slash. It returns "" if there is none,
+// or if it is not safe in a URL without escaping.
+func pathPrefix(header http.Header) string {
 	var all strings.Builder
-	for _, one := range list(header, PrefixHeader) {
-		for part := range strings.SplitSeq(one, "/") {
+	for _, value := range headerList(header, PrefixHeader) {
+		for part := range strings.SplitSeq(value, "/") {
 			if part == "." || part == ".." {
 				return ""
 			}
@@ -124,23 +127,23 @@ func prefix(header http.Header) string {
 			}
 		}
 	}
-	whole := all.String()
-	if u, err := url.Parse(whole); err != nil || len(whole) > longestPrefix || u.EscapedPath() != whole || strings.ContainsAny(whole, `"'<>;, `) {
+	prefix := all.String()
+	if u, err := url.Parse(prefix); err != nil || len(prefix) > maxPrefixLen || u.EscapedPath() != prefix || strings.ContainsAny(prefix, `"'<>;, `) {
 		return ""
 	}
-	return whole
+	return prefix
 }
 
-// Trusted are the proxies that are believed. Loopback always is.
+// Trusted lists the networks of trusted proxies. Loopback is always trusted.
 type Trusted []netip.Prefix
 
-// Contains reports whether an address, with or without a port, is one of them.
+// Contains reports whether an address, with or without a port, is trusted.
 func (t Trusted) Contains(remote string) bool {
 	a, ok := ParseAddr(remote)
 	return ok && (a.IsLoopback() || slices.ContainsFunc(t, func(p netip.Prefix) bool { return p.Contains(a) }))
 }
 
-// ParseAddr reads "ip", "ip:port", "[v6]" and "[v6]:port".
+// ParseAddr parses "ip", "ip:port", "[v6]" and "[v6]:port". It unmaps IPv4 addresses and drops the zone.
 func ParseAddr(text string) (netip.Addr, bool) {
 	if a, err := netip.ParseAddrPort(text); err == nil {
 		return a.Addr().Unmap().WithZone(""), true
@@ -152,7 +155,7 @@ func ParseAddr(text string) (netip.Addr, bool) {
 	return a.Unmap().WithZone(""), err == nil
 }
 
-// ValidHost reports whether text is a host, or a host and a port, and nothing that means something in a URL, a header or a
+// ValidHost reports whether text is a host or host:port without any character that is special in a URL, a header or a
 // script.
 func ValidHost(text string) bool {
 	if text == "" || len(text) > 255 {

@@ -15,55 +15,56 @@ import (
 // HeaderTimeout is how long a client may take to send a PROXY protocol header or the header of a request.
 const HeaderTimeout = 10 * time.Second
 
-// NewListener returns a listener whose connections have the address of the client where a trusted proxy says it by the PROXY protocol, of
-// either version. Proxies that do not speak it are served as they are, and nobody else is listened to: a client could name any address.
+// NewListener returns a listener that accepts the PROXY protocol, version 1 or 2, from trusted proxies. Such
+// connections report the client's address as their remote address. A trusted proxy need not send the header.
+// Connections from other addresses are passed on unread, because a client could claim any address.
 //
-// A connection of a trusted address is accepted when its first bytes are there, and closed when none come in the time that a request's
-// header may take. Each has two goroutines until then.
+// A connection from a trusted address is accepted when its first bytes arrive, and closed if none arrive within
+// [HeaderTimeout]. It uses two goroutines until then.
 func NewListener(l net.Listener, trusted Trusted) net.Listener {
-	p := &proxied{Listener: l, trusted: trusted, ready: make(chan net.Conn), closed: make(chan struct{})}
-	go p.accept()
+	p := &listener{Listener: l, trusted: trusted, ready: make(chan net.Conn), closed: make(chan struct{})}
+	go p.acceptLoop()
 	return p
 }
 
-type proxied struct {
+type listener struct {
 	net.Listener
 
 	trusted Trusted
 	ready   chan net.Conn
-	failure error // of the listener; set before closed is
+	err     error // why the listener ended; set before closed is closed
 	closed  chan struct{}
 	once    sync.Once
 }
 
-func (p *proxied) accept() {
+func (p *listener) acceptLoop() {
 	for {
 		c, err := p.Listener.Accept()
 		if err != nil {
 			var temporary interface{ Temporary() bool }
 			if errors.As(err, &temporary) && temporary.Temporary() && !errors.Is(err, net.ErrClosed) {
-				p.hand(failed{err: err}) // whoever accepts knows how long to wait
+				p.deliver(acceptError{err: err}) // the caller of Accept backs off
 				continue
 			}
-			p.end(err)
+			p.closeWith(err)
 			return
 		}
 		if !p.trusted.Contains(c.RemoteAddr().String()) {
-			p.hand(c)
+			p.deliver(c)
 			continue
 		}
-		go p.read(c)
+		go p.readHeader(c)
 	}
 }
 
-// failed stands for a connection that could not be accepted.
-type failed struct {
+// acceptError carries a temporary error of Accept through the channel of connections.
+type acceptError struct {
 	net.Conn
 	err error
 }
 
-// read waits for what the proxy says.
-func (p *proxied) read(c net.Conn) {
+// readHeader waits for the PROXY header, or for other data, and then delivers the connection.
+func (p *listener) readHeader(c net.Conn) {
 	stop := make(chan struct{})
 	defer close(stop)
 	go func() {
@@ -73,70 +74,71 @@ func (p *proxied) read(c net.Conn) {
 		case <-stop:
 		}
 	}()
-	with := proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.USE), proxyproto.SetReadHeaderTimeout(HeaderTimeout))
-	until := time.Now().Add(HeaderTimeout)
-	_ = with.ProxyHeader() // what is wrong with it is returned to the reader
-	if !time.Now().Before(until) {
-		_ = c.Close() // it was silent for as long as it may be
+	conn := proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.USE), proxyproto.SetReadHeaderTimeout(HeaderTimeout))
+	deadline := time.Now().Add(HeaderTimeout)
+	_ = conn.ProxyHeader() // the first Read returns any parse error
+	if !time.Now().Before(deadline) {
+		_ = c.Close() // nothing arrived before the timeout
 		return
 	}
-	p.hand(with)
+	p.deliver(conn)
 }
 
-func (p *proxied) hand(c net.Conn) {
+func (p *listener) deliver(c net.Conn) {
 	select {
 	case p.ready <- c:
 	case <-p.closed:
-		if _, none := c.(failed); !none {
+		if _, failure := c.(acceptError); !failure {
 			_ = c.Close()
 		}
 	}
 }
 
-func (p *proxied) end(why error) {
+func (p *listener) closeWith(err error) {
 	p.once.Do(func() {
-		p.failure = why
+		p.err = err
 		close(p.closed)
 	})
 }
 
-func (p *proxied) Accept() (net.Conn, error) {
+func (p *listener) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.ready:
-		if none, ok := c.(failed); ok {
-			return nil, none.err
+		if failure, ok := c.(acceptError); ok {
+			return nil, failure.err
 		}
 		return c, nil
 	case <-p.closed:
-		return nil, p.failure
+		return nil, p.err
 	}
 }
 
-func (p *proxied) Close() error {
-	p.end(net.ErrClosed)
+func (p *listener) Close() error {
+	p.closeWith(net.ErrClosed)
 	return p.Listener.Close()
 }
 
-// inTLS is the key of what a connection's proxy said of TLS in the context of its requests.
-type inTLS struct{}
+// tlsContextKey marks the context of a connection whose proxy terminated TLS.
+type tlsContextKey struct{}
 
-// ConnContext notes in a connection's context that the client speaks TLS with a proxy, which says so, or that it came to the port of HTTPS.
+// ConnContext is for http.Server.ConnContext. It marks the context if the PROXY header says that the client used TLS or
+// connected to port 443.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
-	with, ok := c.(*proxyproto.Conn)
+	conn, ok := c.(*proxyproto.Conn)
 	if !ok {
 		return ctx
 	}
-	header := with.ProxyHeader()
+	header := conn.ProxyHeader()
 	if header == nil || header.Command.IsLocal() {
 		return ctx
 	}
 	tlvs, _ := header.TLVs()
 	ssl, _ := tlvparse.FindSSL(tlvs)
-	if _, to, named := header.TCPAddrs(); ssl.ClientSSL() || named && to.Port == 443 {
-		return context.WithValue(ctx, inTLS{}, true)
+	if _, destination, isTCP := header.TCPAddrs(); ssl.ClientSSL() || isTCP && destination.Port == 443 {
+		return context.WithValue(ctx, tlsContextKey{}, true)
 	}
 	return ctx
 }
 
-// secured reports whether withTLS noted it.
-func secured(r *http.Request) bool { return r.Context().Value(inTLS{}) != nil }
+// proxyTerminatedTLS reports whether ConnContext marked the request's connection.
+func proxyTerminatedTLS(r *http.Request) bool { return r.Context().Value(tlsContextKey{}) != nil }

@@ -20,8 +20,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// said returns a header of the PROXY protocol.
-func said(t *testing.T, version byte, to string, tlvs ...proxyproto.TLV) string {
+// proxyHeader returns a PROXY protocol header.
+func proxyHeader(t *testing.T, version byte, to string, tlvs ...proxyproto.TLV) string {
 	t.Helper()
 	at := func(text string) *net.TCPAddr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(text)) }
 	h := proxyproto.HeaderProxyFromAddrs(version, at("203.0.113.5:4711"), at(to))
@@ -35,7 +35,7 @@ func said(t *testing.T, version byte, to string, tlvs ...proxyproto.TLV) string 
 	return string(b)
 }
 
-func TestProxiesSpeakTheirProtocol(t *testing.T) {
+func TestPROXYProtocol(t *testing.T) {
 	l := proxy.NewListener(listen(t), nil)
 	serve(t, l)
 	ssl, err := tlvparse.PP2SSL{Client: tlvparse.PP2_BITFIELD_CLIENT_SSL, TLV: []proxyproto.TLV{{Type: proxyproto.PP2_SUBTYPE_SSL_VERSION, Value: []byte("TLSv1.3")}}}.Marshal()
@@ -43,13 +43,13 @@ func TestProxiesSpeakTheirProtocol(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct{ before, want string }{
-		"none":                      {"", "xmpp http://h.example/xmpp-websocket from 127.0.0.1:"},
-		"version 1":                 {said(t, 1, "192.0.2.1:80"), "xmpp http://h.example/xmpp-websocket from 203.0.113.5:4711"},
-		"version 2":                 {said(t, 2, "192.0.2.1:8080"), "xmpp http://h.example/xmpp-websocket from 203.0.113.5:4711"},
-		"to the port of HTTPS":      {said(t, 1, "192.0.2.1:443"), "xmpp https://h.example/xmpp-websocket from 203.0.113.5:4711"},
-		"with TLS before it":        {said(t, 2, "192.0.2.1:8443", ssl), "xmpp https://h.example/xmpp-websocket from 203.0.113.5:4711"},
-		"a health check of its own": {"\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00", "xmpp http://h.example/xmpp-websocket from 127.0.0.1:"},
-		"broken":                    {"PROXY TCP4 nonsense\r\n", ""},
+		"none":               {"", "xmpp http://h.example/xmpp-websocket from 127.0.0.1:"},
+		"version 1":          {proxyHeader(t, 1, "192.0.2.1:80"), "xmpp http://h.example/xmpp-websocket from 203.0.113.5:4711"},
+		"version 2":          {proxyHeader(t, 2, "192.0.2.1:8080"), "xmpp http://h.example/xmpp-websocket from 203.0.113.5:4711"},
+		"to the HTTPS port":  {proxyHeader(t, 1, "192.0.2.1:443"), "xmpp https://h.example/xmpp-websocket from 203.0.113.5:4711"},
+		"TLS terminated":     {proxyHeader(t, 2, "192.0.2.1:8443", ssl), "xmpp https://h.example/xmpp-websocket from 203.0.113.5:4711"},
+		"LOCAL health check": {"\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00", "xmpp http://h.example/xmpp-websocket from 127.0.0.1:"},
+		"broken":             {"PROXY TCP4 nonsense\r\n", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c1, err := net.Dial("tcp", l.Addr().String())
@@ -76,25 +76,25 @@ func TestProxiesSpeakTheirProtocol(t *testing.T) {
 	}
 }
 
-// strangers gives connections of an address that nobody trusts.
-type strangers struct{ net.Listener }
+// untrustedListener returns connections from an untrusted address.
+type untrustedListener struct{ net.Listener }
 
-type stranger struct{ net.Conn }
+type untrustedConn struct{ net.Conn }
 
-func (stranger) RemoteAddr() net.Addr {
+func (untrustedConn) RemoteAddr() net.Addr {
 	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort("198.51.100.7:1"))
 }
 
-func (l strangers) Accept() (net.Conn, error) {
+func (l untrustedListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return stranger{c}, nil
+	return untrustedConn{c}, nil
 }
 
-// TestAStrangerCannotNameAnAddress: and a trusted connection without a word keeps nobody else from coming in.
-func TestAStrangerCannotNameAnAddress(t *testing.T) {
+// The test also checks that an idle trusted connection does not block others.
+func TestUntrustedPROXYHeaderIsIgnored(t *testing.T) {
 	inner := listen(t)
 	silent := proxy.NewListener(inner, nil)
 	t.Cleanup(func() { _ = silent.Close() })
@@ -105,7 +105,7 @@ func TestAStrangerCannotNameAnAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.WriteString(second, said(t, 1, "192.0.2.1:80")+"x"); err != nil {
+	if _, err := io.WriteString(second, proxyHeader(t, 1, "192.0.2.1:80")+"x"); err != nil {
 		t.Fatal(err)
 	}
 	c, err := silent.Accept()
@@ -113,23 +113,23 @@ func TestAStrangerCannotNameAnAddress(t *testing.T) {
 		t.Errorf("%v, %v", c.RemoteAddr(), err)
 	}
 
-	strange := proxy.NewListener(strangers{listen(t)}, nil)
-	third, err := net.Dial("tcp", strange.Addr().String())
+	untrusted := proxy.NewListener(untrustedListener{listen(t)}, nil)
+	third, err := net.Dial("tcp", untrusted.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.WriteString(third, said(t, 1, "192.0.2.1:80")); err != nil {
+	if _, err := io.WriteString(third, proxyHeader(t, 1, "192.0.2.1:80")); err != nil {
 		t.Fatal(err)
 	}
-	c, err = strange.Accept()
+	c, err = untrusted.Accept()
 	if err != nil || c.RemoteAddr().String() != "198.51.100.7:1" {
 		t.Errorf("%v, %v", c.RemoteAddr(), err)
 	}
-	if err := strange.Close(); err != nil {
+	if err := untrusted.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := strange.Accept(); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("accepted after the end: %v", err)
+	if _, err := untrusted.Accept(); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("Accept after Close: %v", err)
 	}
 }
 

@@ -166,7 +166,7 @@ var promises = []struct {
 		"turn/tlsport", "ofOneAddress", "800", ">=", "2 * 400", "signaling/stream, ConnectBurst: TURN and the bridge channel", "likewise",
 	},
 	{
-		"node/web", "largestHeader", "32 << 10", ">=", "32 << 10", "nginx, large_client_header_buffers: 4 of 8 KB",
+		"node/web", "maxHeaderBytes", "32 << 10", ">=", "32 << 10", "nginx, large_client_header_buffers: 4 of 8 KB",
 		"a token travels in the URL",
 	},
 }

@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// TestLogInBeginsAtTheCommonAddress: a provider leads back to one address, and the page may be at any node's.
-func TestLogInBeginsAtTheCommonAddress(t *testing.T) {
+// A provider redirects back to one URL, but the page may be at any node's origin.
+func TestLoginRedirectsToCanonicalHost(t *testing.T) {
 	with := services
 	with.Homing, with.Login = &fakeHoming{}, echo("login")
-	h := public(Config{Domain: "meet.example.org", Log: quiet, HTTPSPort: 8443}, with, newPage(builtFiles))
+	h := newPublicHandler(Config{Domain: "meet.example.org", Log: discardLog, HTTPSPort: 8443}, with, newPage(testFiles))
 	for address, want := range map[string]string{
 		"http://a.example.org/api/v1/login/school?room=%D0%B0":        "https://meet.example.org:8443/api/v1/login/school?room=%D0%B0&led=1",
 		"http://a.example.org/team/api/v1/login/school?room=x":        "https://meet.example.org:8443/team/api/v1/login/school?room=x&led=1",
@@ -18,12 +18,12 @@ func TestLogInBeginsAtTheCommonAddress(t *testing.T) {
 		"http://meet.example.org/api/v1/login/school?room=x":          "",
 		"http://another.name.of.ours.example/api/v1/login/school?a=b": "",
 	} {
-		w := ask(h, "GET", address, nil)
+		w := request(h, "GET", address, nil)
 		if got := w.Header().Get("Location"); got != want || (want == "") != (w.Code == http.StatusOK) {
-			t.Errorf("%s: %d, led to %q, want %q", address, w.Code, got, want)
+			t.Errorf("%s: %d, redirected to %q, want %q", address, w.Code, got, want)
 		}
 	}
-	if w := ask(h, "POST", "/api/v1/login/school", nil); w.Code != http.StatusMethodNotAllowed {
+	if w := request(h, "POST", "/api/v1/login/school", nil); w.Code != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", w.Code)
 	}
 }
