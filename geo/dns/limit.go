@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	perSecond = 100
-	burst     = 200
-	mostNets  = 16384
-	refill    = time.Second / perSecond
-	whole     = burst * refill // after which a network owes nothing
+	perSecond   = 100
+	burst       = 200
+	maxNetworks = 16384
+	refill      = time.Second / perSecond
+	whole       = burst * refill // after which a network owes nothing
 )
 
 // verdict is what becomes of a question.
@@ -25,14 +25,14 @@ const (
 
 // limiter bounds the answers by UDP to each network. Owe is kept as the time at which everything is paid: one word a network.
 type limiter struct {
-	mu    sync.Mutex
-	paid  map[netip.Prefix]time.Time
-	rest  time.Time // of all that found no place
-	odd   bool
-	swept time.Time
+	mu        sync.Mutex
+	networks  map[netip.Prefix]time.Time
+	overflow  time.Time // of all that found no place
+	slipped   bool
+	lastSweep time.Time
 }
 
-func newLimiter() *limiter { return &limiter{paid: make(map[netip.Prefix]time.Time)} }
+func newLimiter() *limiter { return &limiter{networks: make(map[netip.Prefix]time.Time)} }
 
 // network is what is limited as one.
 func network(ip netip.Addr) netip.Prefix {
@@ -45,45 +45,45 @@ func network(ip netip.Addr) netip.Prefix {
 	return p
 }
 
-func (l *limiter) ask(now time.Time, from netip.Addr) verdict {
+func (l *limiter) check(now time.Time, from netip.Addr) verdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := network(from)
-	paid, known := l.paid[key]
-	if !known && len(l.paid) >= mostNets {
+	paid, known := l.networks[key]
+	if !known && len(l.networks) >= maxNetworks {
 		l.sweep(now)
 	}
-	room := known || len(l.paid) < mostNets
+	room := known || len(l.networks) < maxNetworks
 	if !room {
-		paid = l.rest
+		paid = l.overflow
 	}
 	if paid.Before(now) {
 		paid = now
 	}
 	if paid.Sub(now) > whole-refill {
-		if l.odd = !l.odd; l.odd {
+		if l.slipped = !l.slipped; l.slipped {
 			return slip
 		}
 		return drop
 	}
 	paid = paid.Add(refill)
 	if room {
-		l.paid[key] = paid
+		l.networks[key] = paid
 	} else {
-		l.rest = paid
+		l.overflow = paid
 	}
 	return pass
 }
 
 // sweep forgets who owes nothing, at most once a second: a flood of forged networks must not make each question cost a walk.
 func (l *limiter) sweep(now time.Time) {
-	if now.Sub(l.swept) < time.Second {
+	if now.Sub(l.lastSweep) < time.Second {
 		return
 	}
-	l.swept = now
-	for key, paid := range l.paid {
+	l.lastSweep = now
+	for key, paid := range l.networks {
 		if !paid.After(now) {
-			delete(l.paid, key)
+			delete(l.networks, key)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (s *Server) answer(now time.Time, raw []byte, from netip.Addr, udp bool) []
 		return nil
 	}
 	if udp {
-		switch s.limit.ask(now, from) {
+		switch s.limit.check(now, from) {
 		case drop:
 			s.stats.limited.Add(1)
 			return nil

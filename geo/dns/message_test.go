@@ -267,7 +267,7 @@ func TestWhatAsksWithEDNSIsAnsweredWithIt(t *testing.T) {
 			}
 		}
 		raw, _ := m.Pack()
-		for s.limit.ask(noon, resolver) != drop {
+		for s.limit.check(noon, resolver) != drop {
 			continue
 		}
 		has("too many", raw)
@@ -328,17 +328,17 @@ func TestANetworkThatAsksTooMuch(t *testing.T) {
 func TestAFloodOfNetworksIsBounded(t *testing.T) {
 	l := newLimiter()
 	passed := 0
-	for i := range 4 * mostNets {
+	for i := range 4 * maxNetworks {
 		ip := netip.AddrFrom4([4]byte{byte(i >> 16), byte(i >> 8), byte(i), 1})
-		if l.ask(noon, ip) == pass {
+		if l.check(noon, ip) == pass {
 			passed++
 		}
 	}
-	if len(l.paid) > mostNets || passed != mostNets+burst {
-		t.Errorf("%d networks kept, %d questions passed", len(l.paid), passed)
+	if len(l.networks) > maxNetworks || passed != maxNetworks+burst {
+		t.Errorf("%d networks kept, %d questions passed", len(l.networks), passed)
 	}
-	if l.ask(noon.Add(3*time.Second), netip.MustParseAddr("198.51.100.1")) != pass || len(l.paid) > 2 {
-		t.Errorf("%d networks kept after the flood", len(l.paid))
+	if l.check(noon.Add(3*time.Second), netip.MustParseAddr("198.51.100.1")) != pass || len(l.networks) > 2 {
+		t.Errorf("%d networks kept after the flood", len(l.networks))
 	}
 }
 
