@@ -4,17 +4,17 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 const (
 	perSecond   = 100
 	burst       = 200
 	maxNetworks = 16384
-	refill      = time.Second / perSecond
-	whole       = burst * refill // after which a network owes nothing
 )
 
-// verdict is what becomes of a question.
+// verdict is the rate limiter's decision about a query.
 type verdict uint8
 
 const (
@@ -23,66 +23,68 @@ const (
 	drop
 )
 
-// limiter bounds the answers by UDP to each network. Owe is kept as the time at which everything is paid: one word a network.
+// limiter implements response rate limiting (RRL): it bounds the UDP responses to each network.
 type limiter struct {
 	mu        sync.Mutex
-	networks  map[netip.Prefix]time.Time
-	overflow  time.Time // of all that found no place
-	slipped   bool
+	networks  map[netip.Prefix]*rate.Limiter
+	overflow  *rate.Limiter // shared by the networks that do not fit into the map
+	slipped   bool          // limited queries alternate between slip and drop
 	lastSweep time.Time
 }
 
-func newLimiter() *limiter { return &limiter{networks: make(map[netip.Prefix]time.Time)} }
+func newLimiter() *limiter {
+	return &limiter{networks: make(map[netip.Prefix]*rate.Limiter), overflow: rate.NewLimiter(perSecond, burst)}
+}
 
-// network is what is limited as one.
+// network returns the IPv4 /24 or IPv6 /56 whose addresses share one limit.
 func network(ip netip.Addr) netip.Prefix {
 	ip = ip.Unmap()
 	bits := 24
 	if ip.Is6() {
 		bits = 56
 	}
-	p, _ := ip.WithZone("").Prefix(bits) // an address has so many
+	p, _ := ip.WithZone("").Prefix(bits) // bits is in range for both families
 	return p
 }
 
 func (l *limiter) check(now time.Time, from netip.Addr) verdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	key := network(from)
-	paid, known := l.networks[key]
-	if !known && len(l.networks) >= maxNetworks {
-		l.sweep(now)
+	if l.bucket(now, network(from)).AllowN(now, 1) {
+		return pass
 	}
-	room := known || len(l.networks) < maxNetworks
-	if !room {
-		paid = l.overflow
+	l.slipped = !l.slipped
+	if l.slipped {
+		return slip
 	}
-	if paid.Before(now) {
-		paid = now
-	}
-	if paid.Sub(now) > whole-refill {
-		if l.slipped = !l.slipped; l.slipped {
-			return slip
-		}
-		return drop
-	}
-	paid = paid.Add(refill)
-	if room {
-		l.networks[key] = paid
-	} else {
-		l.overflow = paid
-	}
-	return pass
+	return drop
 }
 
-// sweep forgets who owes nothing, at most once a second: a flood of forged networks must not make each question cost a walk.
+// bucket returns the token bucket of a network, or the shared one if the map is full.
+func (l *limiter) bucket(now time.Time, key netip.Prefix) *rate.Limiter {
+	if b, ok := l.networks[key]; ok {
+		return b
+	}
+	if len(l.networks) >= maxNetworks {
+		l.sweep(now)
+	}
+	if len(l.networks) >= maxNetworks {
+		return l.overflow
+	}
+	b := rate.NewLimiter(perSecond, burst)
+	l.networks[key] = b
+	return b
+}
+
+// sweep forgets the networks whose bucket is full again. It runs at most once a second, so that a flood from spoofed
+// networks does not make every query walk the map.
 func (l *limiter) sweep(now time.Time) {
 	if now.Sub(l.lastSweep) < time.Second {
 		return
 	}
 	l.lastSweep = now
-	for key, paid := range l.networks {
-		if !paid.After(now) {
+	for key, b := range l.networks {
+		if b.TokensAt(now) >= burst {
 			delete(l.networks, key)
 		}
 	}

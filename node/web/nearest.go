@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"net/url"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
@@ -152,64 +151,4 @@ func originOf(text string) string {
 		return ""
 	}
 	return u.Scheme + "://" + u.Host
-}
-
-const (
-	clientRate  = 2.0 // requests per second
-	clientBurst = 20.0
-	// maxTrackedClients bounds the memory. Further addresses share one limiter.
-	maxTrackedClients = 1 << 14
-)
-
-// clientLimiter limits the request rate of each IPv4 address and each IPv6 /64. Loopback is exempt.
-type clientLimiter struct {
-	mu        sync.Mutex
-	clients   map[netip.Prefix]debt
-	lastSweep time.Time
-}
-
-// debt is how many questions were asked beyond the rate.
-type debt struct {
-	count float64
-	at    time.Time
-}
-
-func (d debt) now(now time.Time) float64 { return max(0, d.count-clientRate*now.Sub(d.at).Seconds()) }
-
-func (p *clientLimiter) allow(now time.Time, from netip.Addr) bool {
-	if from.IsLoopback() {
-		return true
-	}
-	bits := 64
-	if from.Is4() {
-		bits = 32
-	}
-	key, _ := from.Prefix(bits)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.clients == nil || now.Sub(p.lastSweep) > time.Minute {
-		p.sweep(now)
-	}
-	if _, known := p.clients[key]; !known && len(p.clients) >= maxTrackedClients {
-		key = netip.Prefix{}
-	}
-	owed := p.clients[key].now(now)
-	if owed+1 > clientBurst {
-		return false
-	}
-	p.clients[key] = debt{owed + 1, now}
-	return true
-}
-
-// sweep forgets the clients whose bucket is full again.
-func (p *clientLimiter) sweep(now time.Time) {
-	p.lastSweep = now
-	if p.clients == nil {
-		p.clients = make(map[netip.Prefix]debt)
-	}
-	for key, d := range p.clients {
-		if d.now(now) == 0 {
-			delete(p.clients, key)
-		}
-	}
 }

@@ -7,7 +7,7 @@ import (
 
 func TestBucket(t *testing.T) {
 	now := time.Unix(0, 0)
-	b := newBucket(now, bucketRate, bucketBurst)
+	b := newBucket(bucketRate, bucketBurst)
 	allowed := func() (n int) {
 		for b.take(now, 1) == 0 {
 			n++
@@ -40,7 +40,7 @@ func TestSteering(t *testing.T) {
 		{"a pointer that all see", "", time.Second / 100},
 	} {
 		now := time.Unix(0, 0)
-		b := newBucket(now, bucketRate, bucketBurst)
+		b := newBucket(bucketRate, bucketBurst)
 		for i := range int(time.Minute / c.each) {
 			if wait := b.take(now, price(EndpointMessage{To: c.to})); wait > 0 {
 				t.Errorf("%s: not read for %v after %v", c.what, wait, time.Duration(i)*c.each)

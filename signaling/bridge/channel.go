@@ -177,8 +177,7 @@ func (c *Channel) run() {
 }
 
 func (c *Channel) read() error {
-	begun := time.Now()
-	messages, octets := newBucket(begun, bucketRate, bucketBurst), newBucket(begun, byteRate, byteBurst)
+	messages, octets := newBucket(bucketRate, bucketBurst), newBucket(byteRate, byteBurst)
 	for {
 		text, frame, err := c.conn.read()
 		if err != nil {

@@ -4,14 +4,17 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // addresses limits how often one address connects: one IPv4 address, or one IPv6 network of 64 bits.
 type addresses struct {
-	rate, burst float64
+	rate  rate.Limit
+	burst int
 
 	mu      sync.Mutex
-	buckets map[netip.Prefix]*bucket
+	buckets map[netip.Prefix]*rate.Limiter
 	swept   time.Time
 }
 
@@ -33,10 +36,10 @@ func (a *addresses) allow(now time.Time, from netip.Addr) bool {
 		if len(a.buckets) >= maxAddresses {
 			return true
 		}
-		b = &bucket{rate: a.rate, burst: a.burst, last: now}
+		b = rate.NewLimiter(a.rate, a.burst)
 		a.buckets[key] = b
 	}
-	return b.try(now)
+	return b.AllowN(now, 1)
 }
 
 // networkOf returns what counts as one address; of loopback, where a proxy may hide everybody, none.
@@ -57,10 +60,10 @@ func networkOf(from netip.Addr) netip.Prefix {
 func (a *addresses) sweep(now time.Time) {
 	a.swept = now
 	if a.buckets == nil {
-		a.buckets = make(map[netip.Prefix]*bucket)
+		a.buckets = make(map[netip.Prefix]*rate.Limiter)
 	}
 	for key, b := range a.buckets {
-		if b.refill(now); b.full() {
+		if b.TokensAt(now) >= float64(a.burst) {
 			delete(a.buckets, key)
 		}
 	}

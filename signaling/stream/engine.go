@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -67,8 +69,8 @@ type engine struct {
 	mechanisms    []string
 	deadline      time.Time // zero when established
 	jid           string    // full JID when established
-	elements      bucket
-	bytes         bucket
+	elements      *rate.Limiter
+	bytes         *rate.Limiter
 }
 
 const maxLogins = 3
@@ -76,8 +78,8 @@ const maxLogins = 3
 func newEngine(now time.Time, domain, streamID string, limits Limits) *engine {
 	return &engine{
 		domain: domain, streamID: streamID, limits: limits, deadline: now.Add(limits.Negotiation),
-		elements: bucket{rate: float64(limits.StanzaRate), burst: float64(limits.StanzaBurst), last: now},
-		bytes:    bucket{rate: float64(limits.ByteRate), burst: float64(limits.ByteBurst), last: now},
+		elements: rate.NewLimiter(rate.Limit(limits.StanzaRate), limits.StanzaBurst),
+		bytes:    rate.NewLimiter(rate.Limit(limits.ByteRate), limits.ByteBurst),
 	}
 }
 
@@ -94,7 +96,7 @@ func (e *engine) receive(now time.Time, message []byte) step {
 	if e.phase == ended {
 		return step{}
 	}
-	wait := e.bytes.take(now, len(message))
+	wait := charge(e.bytes, now, len(message))
 	bounds := stanza.Limits{Bytes: e.maxBytes()}
 	el, err := stanza.Parse(message, bounds)
 	if err != nil && e.phase > authenticating {
@@ -104,11 +106,17 @@ func (e *engine) receive(now time.Time, message []byte) step {
 		return e.fail(stanza.Condition(err), err.Error(), nil)
 	}
 	if !el.Is(nsManaging, "a") { // our own questions do not cost the client
-		wait = max(wait, e.elements.take(now, 1))
+		wait = max(wait, charge(e.elements, now, 1))
 	}
 	s := e.element(now, el)
 	s.wait = wait
 	return s
+}
+
+// charge takes n tokens, on credit if necessary, and returns how long reading must pause to keep the rate. It takes at
+// most one burst, because a limiter never grants more.
+func charge(l *rate.Limiter, now time.Time, n int) time.Duration {
+	return l.ReserveN(now, min(n, l.Burst())).DelayFrom(now)
 }
 
 func (e *engine) element(now time.Time, el *stanza.Element) step {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/google/uuid"
+	"golang.org/x/time/rate"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
@@ -46,7 +47,7 @@ func NewServer(c Config) *Server {
 	limits := c.Limits.orDefault()
 	s := &Server{
 		config: c, limits: limits, log: c.Log, reserve: newReserve(limits.ReserveBytes),
-		addresses: addresses{rate: float64(limits.ConnectRate), burst: float64(limits.ConnectBurst)},
+		addresses: addresses{rate: rate.Limit(limits.ConnectRate), burst: limits.ConnectBurst},
 		sockets:   make(map[*socket]struct{}),
 		sessions:  make(map[string]*Session),
 		jids:      make(map[string]*Session),
