@@ -1,13 +1,14 @@
 package node
 
 import (
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 )
 
 // openAccounts reads what the node knew of the cluster's accounts when it stopped. If it knew any, a broken accounts file does not stop the start.
 func (n *Node) openAccounts() (err error) {
 	n.accounts, err = mirror.Open(mirror.Config{
-		Self: n.name, Path: n.login.Accounts, Folder: n.folder, Store: n.board, Cluster: neighbours{n}, Apply: n.applyAccounts, Log: n.log,
+		Self: n.name, Path: n.login.Accounts, Folder: n.folder, Store: n.board, Cluster: cluster.PeerClient{View: n.cluster}, Apply: n.applyAccounts, Log: n.log,
 	})
 	if err == nil && n.accounts.HasAccounts() {
 		n.login.ExpectAccounts()
@@ -19,11 +20,7 @@ func (n *Node) openAccounts() (err error) {
 func (n *Node) followAccounts() {
 	n.files.AddFunc(n.accounts.Reload, func() []string { return []string{n.login.Accounts()} })
 	n.accounts.Reload()
-	n.serving.Go(func() {
-		ctx, cancel := n.whileRunning()
-		defer cancel()
-		n.accounts.Run(ctx)
-	})
+	n.spawn(n.accounts.Run)
 }
 
 func (n *Node) applyAccounts(text string) {

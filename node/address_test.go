@@ -35,7 +35,7 @@ func TestWhoIsAtAnAddress(t *testing.T) {
 			first, _ := startNode(t, "--secret", secret, open, "127.0.0.15:"+port, closed, "127.0.0.25:"+other)
 			startNode(t, "--secret", secret, open, "127.0.0.16:"+port, closed, "127.0.0.26:"+other)
 			anybody(t, "127.0.0.17:"+port)
-			if got := first.answersAt(t.Context(), parseAll("127.0.0.16 127.0.0.17 ::ffff:127.0.0.15")); !slices.Equal(got, []netip.Addr{here}) {
+			if got := first.discovery.AnswersAt(t.Context(), parseAll("127.0.0.16 127.0.0.17 ::ffff:127.0.0.15")); !slices.Equal(got, []netip.Addr{here}) {
 				t.Errorf("it is at %v", got)
 			}
 		})
@@ -62,22 +62,6 @@ func anybody(t *testing.T, address string) {
 			}
 		}
 	}()
-}
-
-// TestOnlyPublicAddressesAreAsked: whatever stands in a domain's record.
-func TestOnlyPublicAddressesAreAsked(t *testing.T) {
-	t.Parallel()
-	told := parseAll("169.254.7.7 ::ffff:198.51.100.7 10.0.0.5 127.0.0.1 100.64.0.7 fd00::7 fe80::7 0.0.0.0 198.51.100.7 2001:db8::7")
-	if got := askable(told, nil); !slices.Equal(got, parseAll("198.51.100.7 2001:db8::7")) {
-		t.Errorf("asked are %v", got)
-	}
-	var many []netip.Addr
-	for i := range 100 {
-		many = append(many, netip.AddrFrom4([4]byte{198, 51, 100, byte(i)}))
-	}
-	if got := askable(many, nil); len(got) != mostRecorded {
-		t.Errorf("%d are asked, want %d", len(got), mostRecorded)
-	}
 }
 
 // alone says that the test runs in a network of its own.
@@ -225,7 +209,30 @@ func TestAMeetingGoesOnAtANewAddress(t *testing.T) {
 		before := heard(g)
 		eventually(ctx, t, "media at the new address", func() bool { return heard(g) > before+100 })
 	}
-	if got := n.mediaAddresses(); len(got) != 1 || got[0].Addr().String() != "192.0.2.60" {
+	if got := n.media.CandidateAddresses(); len(got) != 1 || got[0].Addr().String() != "192.0.2.60" {
 		t.Errorf("clients are told %v", got)
 	}
+}
+
+// TestAnotherNodeTriesAnAddress has two nodes, of which the second has its media at the address of the first: gossip there is not its own.
+func TestAnotherNodeTriesAnAddress(t *testing.T) {
+	t.Parallel()
+	one, two := netip.MustParseAddr("127.0.0.35"), netip.MustParseAddr("127.0.0.36")
+	_, port, _ := net.SplitHostPort(freeport.At(t, one))
+	secret := identity.NewSecret().Reveal()
+	first, _ := startNode(t, "--secret", secret, "--mesh", "127.0.0.35:"+port, "--media", "127.0.0.35:0")
+	second, _ := startNode(t, "--secret", secret, "--mesh", "127.0.0.36:"+port, "--media", "127.0.0.35:0", "--join", "127.0.0.35:"+port)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	eventually(ctx, t, "both know each other", func() bool { return len(first.cluster.Peers()) == 1 && len(second.cluster.Peers()) == 1 })
+	if !first.discovery.ReachedBy(ctx, first.cluster.Peers()[0], one) {
+		t.Error("the first is not reached at its address")
+	}
+	if second.discovery.ReachedBy(ctx, second.cluster.Peers()[0], two) {
+		t.Error("the second is reached where its media is not")
+	}
+	// On a busy machine the first may count as dead for a moment.
+	eventually(ctx, t, "the second is at its own address alone", func() bool {
+		return slices.Equal(second.discovery.AnswersAt(ctx, []netip.Addr{one, two}), []netip.Addr{two})
+	})
 }

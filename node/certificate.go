@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -10,12 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/node/cert"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 )
 
@@ -24,14 +22,14 @@ const challengeTTL = 10
 
 // openBoard reads what all nodes of the cluster know, the certificate among it.
 func (n *Node) openBoard() error {
-	notes, err := store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: neighbours{n}, OnChange: n.refreshZone, Log: n.log})
+	notes, err := store.Open(store.Config{Self: n.name, Folder: n.folder, Cluster: cluster.PeerClient{View: n.cluster}, OnChange: n.refreshZone, Log: n.log})
 	if err != nil {
 		return err
 	}
 	n.board = notes
 	options := n.cfg.ACMEOptions
 	n.authority = acme.New(acme.Config{
-		Directory: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, Nodes: n.orderers, ExpectPeers: n.search.met || len(n.cfg.Join) > 0, Store: notes, Log: n.log,
+		Directory: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, Nodes: n.orderers, ExpectPeers: n.hasPeers || len(n.cfg.Join) > 0, Store: notes, Log: n.log,
 		Email: options.Email, Profile: options.Profile, Binding: acme.Binding{KeyID: options.EABID, Key: options.EABKey}, Roots: options.Roots,
 	})
 	if err := n.takeRecords(); err != nil {
@@ -48,7 +46,7 @@ func (n *Node) openBoard() error {
 // orderers are the living nodes as package plan knows them.
 func (n *Node) orderers() []plan.Node {
 	var all []plan.Node
-	for _, m := range n.living() {
+	for _, m := range n.cluster.Alive() {
 		host := ""
 		if u, err := url.Parse(m.URL); err == nil && u.Scheme == "https" && net.ParseIP(u.Hostname()) == nil {
 			host = u.Hostname()
@@ -98,7 +96,7 @@ func (n *Node) certificate() (*cert.Store, error) {
 	for _, a := range n.cfg.Advertise {
 		addresses = append(addresses, a.Addr())
 	}
-	addresses = append(addresses, n.public.get()...)
+	addresses = append(addresses, n.addresses.Public()...)
 	return cert.Managed(n.authority.Certificate, n.folder, []string{n.cfg.Domain, string(n.name) + "." + n.cfg.Domain}, addresses, n.log)
 }
 
@@ -109,30 +107,4 @@ func (n *Node) added() []zone.Record {
 		all = append(all, zone.Record{Name: "_acme-challenge." + n.cfg.Domain, Type: zone.TypeTXT, TTL: challengeTTL, Text: text})
 	}
 	return all
-}
-
-// Others are the living members besides this node.
-func (c neighbours) Others() []identity.Name {
-	if c.n.way.Load() == nil {
-		return nil
-	}
-	var all []identity.Name
-	for _, m := range c.n.living() {
-		if !m.Self {
-			all = append(all, m.Name)
-		}
-	}
-	return all
-}
-
-var errGone = errors.New("it is no member any more")
-
-// Ask has a member do a task.
-func (c neighbours) Ask(ctx context.Context, node identity.Name, task []byte) ([]byte, error) {
-	m, _, ok := c.member(node)
-	if !ok {
-		return nil, errGone
-	}
-	answer, err := member.Ask(ctx, member.Sockets{}, c.n.cfg.Secret, m.Addr, member.Question{From: c.n.name, Task: task})
-	return answer.Done, err
 }

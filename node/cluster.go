@@ -4,14 +4,12 @@ import (
 	"context"
 	"net"
 	"net/netip"
-	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/link"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
@@ -21,7 +19,7 @@ func (n *Node) joinMesh(l listeners) error {
 	if n.cfg.Mesh.Off {
 		return nil
 	}
-	place, err := n.place()
+	place, err := n.meshPlace()
 	if err != nil {
 		return err
 	}
@@ -36,7 +34,7 @@ func (n *Node) joinMesh(l listeners) error {
 			if answer, mine := n.accounts.Handle(task); mine {
 				return answer
 			}
-			return reach.Handle(ctx, neighbours{n}, from, task)
+			return reach.Handle(ctx, cluster.PeerClient{View: n.cluster}, from, task)
 		},
 	}
 	cfg.TURN, cfg.TURNS = n.gossipedTURNPorts(l)
@@ -50,7 +48,7 @@ func (n *Node) joinMesh(l listeners) error {
 	if n.mesh, err = mesh.Start(cfg); err != nil {
 		return err
 	}
-	n.way.Store(n.mesh)
+	n.cluster.Attach(n.mesh)
 	return nil
 }
 
@@ -66,7 +64,7 @@ func facing(l net.Listener, at netip.Addr) uint16 {
 	return bound.Port()
 }
 
-func (n *Node) cluster() admin.Cluster {
+func (n *Node) clusterStatus() admin.Cluster {
 	c := admin.Cluster{Self: string(n.name), Here: admin.LocalStatus{Participants: n.rooms.Counts().Participants, WithoutMedia: n.rooms.WithoutMedia()}}
 	if n.mesh == nil {
 		c.Members = []admin.Member{{Name: string(n.name), Region: n.cfg.Region, State: "alive", Self: true, Version: Version}}
@@ -104,24 +102,4 @@ func carrierStatus(c link.CarrierReport, s shed.Report) *admin.Carrier {
 		Estimate: c.Estimate, LossBeforeRepair: c.BeforeRepair, LossAfterRepair: c.AfterRepair,
 		ShedLayers: s.Layers, ShedSources: s.Sources, ShedBitrate: s.Bitrate,
 	}
-}
-
-// draining reports whether the node tells others that it takes nobody new.
-func (n *Node) draining() bool {
-	if n.mesh == nil {
-		return false
-	}
-	for _, m := range n.mesh.Members() {
-		if m.Self {
-			return m.Drain
-		}
-	}
-	return false
-}
-
-// stillServes reports whether another node has served its clients since a time by its own clock: it has neither restarted nor begun to drain.
-func (n *Node) stillServes(name identity.Name, since time.Time) bool {
-	return n.mesh != nil && n.mesh.Linked(name) && slices.ContainsFunc(n.mesh.Members(), func(m member.Member) bool {
-		return m.Name == name && m.State == member.Alive && !m.Drain && !time.UnixMilli(int64(m.Started)).After(since)
-	})
 }

@@ -35,7 +35,7 @@ const detoured = "atoll-"
 // It returns nil when there is nobody to pass it on to, for what another node has passed on, and for clients that asked for this very
 // node: our page does, and knows where else to go.
 func (n *Node) detour(r *http.Request) http.Handler {
-	_, own, _ := strings.Cut(n.ownSite().Origin(), "://")
+	_, own, _ := strings.Cut(n.sites.Own().Origin(), "://")
 	if n.homing == nil || strings.EqualFold(own, r.Host) || strings.Contains(strings.Join(r.Header.Values("Via"), ","), detoured) {
 		return nil
 	}
@@ -56,7 +56,7 @@ type entrance struct {
 
 // entrances returns those of some nodes, the best first.
 func (n *Node) entrances(nodes []place.Node, secured bool) (all []entrance) {
-	living := n.living()
+	living := n.cluster.Alive()
 	for _, one := range nodes {
 		i := slices.IndexFunc(living, func(m member.Member) bool { return string(m.Name) == one.Name && !m.Self })
 		if i >= 0 {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"math"
 	"net/netip"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 	"github.com/atoll-mesh/atoll/node/internal/address"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 )
 
 // dnsBeat is how often the zone is compared with the members: a node that drains or died is in no answer so much later.
@@ -54,7 +54,7 @@ func (n *Node) keepZone() {
 
 // refreshZone tells the DNS server what it answers from now on. It does nothing before the node knows who is there.
 func (n *Node) refreshZone() {
-	if n.dns != nil && (n.way.Load() != nil || n.cfg.Mesh.Off) {
+	if n.dns != nil && (n.cluster.Mesh() != nil || n.cfg.Mesh.Off) {
 		n.dns.Set(n.zoneNodes(), n.added()...)
 	}
 }
@@ -62,15 +62,15 @@ func (n *Node) refreshZone() {
 // zoneNodes returns the living nodes as DNS shows them.
 func (n *Node) zoneNodes() []zone.Node {
 	var all []zone.Node
-	living := n.living()
+	living := n.cluster.Alive()
 	var open []netip.Addr // of the nodes that take new clients
 	for _, m := range living {
 		if !m.Drain {
-			open = append(open, reachable(m.Meta)...)
+			open = append(open, cluster.DNSAddresses(m.Meta)...)
 		}
 	}
 	for _, m := range living {
-		one := zone.Node{Node: n.placed(m), Mesh: m.Addr.Port(), Since: m.Started, Internal: address.Internal(reachable(m.Meta), open)}
+		one := zone.Node{Node: n.placed(m), Mesh: m.Addr.Port(), Since: m.Started, Internal: address.Internal(cluster.DNSAddresses(m.Meta), open)}
 		if m.DNS {
 			one.NameServer = slices.DeleteFunc(slices.Concat(one.IPv4, one.IPv6), func(ip netip.Addr) bool {
 				return len(m.DNSAt) > 0 && !slices.Contains(m.DNSAt, ip)
@@ -81,26 +81,6 @@ func (n *Node) zoneNodes() []zone.Node {
 	return all
 }
 
-// living returns the members that are there, this node among them.
-func (n *Node) living() []member.Member {
-	if n.mesh != nil {
-		return slices.DeleteFunc(n.mesh.Standing(), func(m member.Member) bool { return m.State != member.Alive })
-	}
-	one := member.Member{Name: n.name, Self: true, Meta: member.Meta{Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: n.orders()}}
-	if n.cfg.NodeURL != nil {
-		one.URL = n.cfg.NodeURL.String()
-	}
-	if l := n.cfg.Location; l != nil {
-		one.Located, one.Lat, one.Lon = true, int16(math.Round(100*l.Lat)), int16(math.Round(100*l.Lon))
-	}
-	for _, c := range n.edge.Candidates() {
-		one.Media = append(one.Media, c.Addr)
-	}
-	one.DNSAt = n.nameServer(one.Media)
-	one.DNS = len(one.DNSAt) > 0
-	return []member.Member{one}
-}
-
 // placed returns a member as geo/place knows it. Its addresses are those by which clients send it media: the public ones when it has
 // any, since nobody outside reaches the others.
 func (n *Node) placed(m member.Member) place.Node {
@@ -108,9 +88,9 @@ func (n *Node) placed(m member.Member) place.Node {
 		Name: string(m.Name), URL: m.URL, Region: m.Region, Location: place.Location{Lat: float64(m.Lat) / 100, Lon: float64(m.Lon) / 100}, Located: m.Located,
 		Load: m.Load, Oldest: m.Oldest, Newest: m.Newest, Draining: m.Drain,
 	}
-	all := reachable(m.Meta)
+	all := cluster.DNSAddresses(m.Meta)
 	if m.Self { // gossip does not say where the listeners of others are bound
-		all = n.plan().Serving(all, m.DNSAt)
+		all = n.addresses.Plan().Serving(all, m.DNSAt)
 	}
 	for _, ip := range all {
 		if ip.Is4() {
@@ -120,11 +100,6 @@ func (n *Node) placed(m member.Member) place.Node {
 		}
 	}
 	return node
-}
-
-// reachable returns the addresses of a member that DNS answers with.
-func reachable(m member.Meta) []netip.Addr {
-	return address.ForDNS(address.IPs(slices.Concat(m.Media, m.Link)))
 }
 
 // nameServer returns those of the node's addresses at which it answers for the domain.

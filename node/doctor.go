@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/internal/address"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/web"
 )
@@ -79,7 +80,7 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 		f.Ports.Alone = true
 		return
 	}
-	opinions, err := n.askReach(ctx)
+	opinions, err := n.ports.Check(ctx)
 	switch {
 	case errors.Is(err, member.ErrNobody):
 		f.Ports.Alone = true
@@ -87,7 +88,7 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 			break
 		}
 		f.Ports.Seeds = strings.Join(n.cfg.Join, ", ")
-		if answer, err := n.askSeed(ctx); err != nil {
+		if answer, err := n.cluster.QuerySeeds(ctx); err != nil {
 			f.Ports.Alone, f.Ports.ProbeErr = false, err.Error()
 		} else {
 			f.Ports.Observer, f.Ports.ObservedAddr = string(answer.From), answer.You
@@ -103,21 +104,21 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 			})
 		}
 	}
-	f.Ports.LocalAddrs = slices.Concat(n.own(), n.addressing.current().Assigned())
+	f.Ports.LocalAddrs = slices.Concat(n.addresses.Machine().Usable(), n.addresses.Machine().Assigned())
 	for k, o := range opinions {
 		if k == 0 {
-			f.Ports.Observer, f.Ports.ObservedAddr = string(o.by), o.seen
+			f.Ports.Observer, f.Ports.ObservedAddr = string(o.Peer), o.Seen
 		}
-		for i, r := range o.ports { // all were asked for the same ones
+		for i, r := range o.Results { // all were asked for the same ones
 			if k == 0 {
-				f.Ports.All = append(f.Ports.All, doctor.Port{Name: r.name, Protocol: r.protocol, Flag: r.flag, Addr: r.probe.Addr})
+				f.Ports.All = append(f.Ports.All, doctor.Port{Name: r.Name, Protocol: r.Protocol, Flag: r.Flag, Addr: r.Probe.Addr})
 			}
 			p := &f.Ports.All[i]
-			if r.err == "" {
-				p.ReachedBy = append(p.ReachedBy, string(o.by))
+			if r.Err == "" {
+				p.ReachedBy = append(p.ReachedBy, string(o.Peer))
 				continue
 			}
-			p.MissedBy, p.Err, p.OtherHost = append(p.MissedBy, string(o.by)), r.err, strings.Contains(r.err, "refused") || r.err == reach.ErrOtherHost.Error()
+			p.MissedBy, p.Err, p.OtherHost = append(p.MissedBy, string(o.Peer)), r.Err, strings.Contains(r.Err, "refused") || r.Err == reach.ErrOtherHost.Error()
 		}
 	}
 }
@@ -125,7 +126,7 @@ func (n *Node) portFacts(ctx context.Context, f *doctor.Facts) {
 func (n *Node) clockFacts(ctx context.Context) []doctor.Clock {
 	ctx, cancel := context.WithTimeout(ctx, clockTime)
 	defer cancel()
-	others := slices.DeleteFunc(n.living(), func(m member.Member) bool { return m.Self })
+	others := slices.DeleteFunc(n.cluster.Alive(), func(m member.Member) bool { return m.Self })
 	all := make([]doctor.Clock, min(len(others), mostClocks))
 	var wait sync.WaitGroup
 	for i := range all {
@@ -149,18 +150,11 @@ func (n *Node) clockFacts(ctx context.Context) []doctor.Clock {
 // seedClock asks one of the nodes that were to be joined.
 func (n *Node) seedClock(ctx context.Context) doctor.Clock {
 	began := time.Now()
-	answer, err := n.askSeed(ctx)
+	answer, err := n.cluster.QuerySeeds(ctx)
 	if err != nil {
 		return doctor.Clock{Node: strings.Join(n.cfg.Join, ", "), Err: err.Error()}
 	}
 	return clockOf(string(answer.From), began, answer)
-}
-
-// askSeed asks the nodes that were to be joined, and returns the first answer.
-func (n *Node) askSeed(ctx context.Context) (member.Answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, clockTime)
-	defer cancel()
-	return member.Stranger{Network: n.network, Name: n.name, Secret: n.cfg.Secret, Join: n.cfg.Join, Resolver: net.DefaultResolver, Log: n.log}.Meet(ctx)
 }
 
 // clockOf compares clocks: the answer was written at some time between the question and its arrival.
@@ -213,9 +207,9 @@ func (n *Node) dnsFacts(ctx context.Context) doctor.DNS {
 		}
 	}
 	f.DeadNodes = make(map[netip.Addr]string)
-	for _, m := range n.members() {
+	for _, m := range n.cluster.Peers() {
 		if m.State != member.Alive {
-			for _, ip := range reachable(m.Meta) {
+			for _, ip := range cluster.DNSAddresses(m.Meta) {
 				f.DeadNodes[ip] = string(m.Name)
 			}
 		}
@@ -257,6 +251,26 @@ func (n *Node) dnsFacts(ctx context.Context) doctor.DNS {
 	}
 	for _, ip := range found {
 		f.Addresses = append(f.Addresses, ip.Unmap())
+	}
+	return f
+}
+
+// toldFacts returns what the doctor needs to know of the addresses and names that are told.
+func (n *Node) toldFacts() doctor.Advertised {
+	f := doctor.Advertised{Site: n.sites.Own(), HasPeers: len(n.cluster.Alive()) > 1}
+	if n.relay != nil {
+		f.TURN, f.TURNS = n.addresses.Plan().TURN, n.sites.TURNS(f.Site, n.relay.tls)
+	}
+	if n.mesh == nil {
+		return f
+	}
+	members := n.mesh.Members()
+	for _, l := range n.mesh.Links() {
+		for _, m := range members {
+			if m.Name == l.Name && l.Alive && !address.Public(m.Addr.Addr()) && address.Public(l.Addr.Addr()) {
+				f.Mismatches = append(f.Mismatches, doctor.AddressMismatch{Node: string(m.Name), Gossip: m.Addr.Addr(), Link: l.Addr.Addr().Unmap(), Dead: m.State == member.Dead})
+			}
+		}
 	}
 	return f
 }

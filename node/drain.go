@@ -63,7 +63,7 @@ func (d *drain) run(ctx context.Context) admin.DrainResult {
 		n.mover.WaitForDepartures(ctx)
 		n.rooms.AwaitHandOff(ctx)
 		// A client whose socket was open already may have joined meanwhile.
-		if ctx.Err() != nil || len(n.others()) == 0 || len(n.rooms.Participants(ctx)) == 0 {
+		if ctx.Err() != nil || len(n.cluster.ServingPeers()) == 0 || len(n.rooms.Participants(ctx)) == 0 {
 			return d.result
 		}
 	}
@@ -73,12 +73,12 @@ func (d *drain) moveAll(ctx context.Context) {
 	n := d.node
 	ticker := time.NewTicker(drainLook)
 	defer ticker.Stop()
-	for ctx.Err() == nil && len(n.others()) > 0 {
+	for ctx.Err() == nil && len(n.cluster.ServingPeers()) > 0 {
 		all := n.rooms.Participants(ctx)
 		if len(all) == 0 {
 			break
 		}
-		if to := n.successors(); len(to) > 0 {
+		if to := n.cluster.HandoverTargets(); len(to) > 0 {
 			d.begin(ctx, all, to)
 		}
 		select {
@@ -97,7 +97,7 @@ func (d *drain) begin(ctx context.Context, all []conference.ParticipantStatus, t
 	targets := make(map[string][]identity.Name) // by room
 	for _, who := range all {
 		if _, known := targets[who.Room]; !known {
-			targets[who.Room] = d.node.policy().Area(who.Room).Filter(to)
+			targets[who.Room] = d.node.cluster.Policy().Area(who.Room).Filter(to)
 		}
 		if len(targets[who.Room]) == 0 {
 			continue // the participant stays until the deadline, or until a node comes up in the room's regions

@@ -30,10 +30,10 @@ func TestReleasedFolder(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	for len(n.living()) != 2 {
+	for len(n.cluster.Alive()) != 2 {
 		select {
 		case <-ctx.Done():
-			t.Fatalf("the node finds %+v", n.living())
+			t.Fatalf("the node finds %+v", n.cluster.Alive())
 		case <-time.After(10 * time.Millisecond):
 		}
 	}

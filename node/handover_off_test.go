@@ -42,7 +42,9 @@ func TestHandoverOff(t *testing.T) {
 	secret := identity.NewSecret().Reveal()
 	first, _ := startNode(t, "--secret", secret, "--handover", "off")
 	second, _ := startNode(t, "--secret", secret, "--handover", "off", "--join", first.mesh.Addr().String())
-	eventually(ctx, t, "the nodes to be linked", func() bool { return len(first.successors()) == 1 && len(second.successors()) == 1 })
+	eventually(ctx, t, "the nodes to be linked", func() bool {
+		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
+	})
 	border := &customs{Mover: second.mover}
 	second.mesh.SetMover(border)
 

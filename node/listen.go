@@ -105,7 +105,7 @@ func (n *Node) provable(c *tls.Config) *tls.Config {
 	usual := c.GetCertificate
 	c.NextProtos = append(c.NextProtos, acme.ALPNProtocol)
 	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if way := n.way.Load(); way != nil && hello.ServerName == string(n.name) {
+		if way := n.cluster.Mesh(); way != nil && hello.ServerName == string(n.name) {
 			return way.Certificate()
 		}
 		if answer := n.authority.ChallengeCertificate(hello); answer != nil {

@@ -25,7 +25,7 @@ func (n *Node) metrics(listeners []listener) prometheus.Gatherer {
 		{"atoll_rooms", "Rooms with somebody at this node.", func() float64 { return float64(n.rooms.Counts().Rooms) }},
 		{"atoll_participants", "Occupants served by this node.", func() float64 { return float64(n.rooms.Counts().Participants) }},
 		{"atoll_participants_without_media", "Participants of this node who should have sound and pictures and have had none for 10 s.", func() float64 { return float64(n.rooms.WithoutMedia()) }},
-		{"atoll_draining", "1 while the node takes nobody new.", func() float64 { return truth(n.draining()) }},
+		{"atoll_draining", "1 while the node takes nobody new.", func() float64 { return truth(n.cluster.Draining()) }},
 		{"atoll_sockets", "WebSockets of XMPP clients.", func() float64 { return float64(n.streams.Stats().Sockets) }},
 		{"atoll_streams", "XMPP streams, suspended ones included.", func() float64 { return float64(n.streams.Stats().Sessions) }},
 		{"atoll_streams_suspended", "XMPP streams whose socket is lost and that can be resumed.", func() float64 { return float64(n.streams.Stats().Suspended) }},

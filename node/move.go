@@ -1,12 +1,9 @@
 package node
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/conference"
@@ -21,7 +18,7 @@ func (n *Node) wireMover() {
 		return
 	}
 	n.mover = handover.New(handover.Config{
-		Mesh: n.mesh, Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.socketURL, Log: n.log,
+		Mesh: n.mesh, Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.sites.SocketURL, Log: n.log,
 		PinSessions: n.cfg.Handover == config.HandoverOff,
 		Import: func(value session.Stream, dead bool) (handover.Stream, error) {
 			s, err := n.streams.Arrive(value, dead)
@@ -43,27 +40,6 @@ func (n *Node) renew() func(jid string, endpoint room.EndpointID) {
 		return nil
 	}
 	return func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
-}
-
-// others are the nodes of the cluster besides this one that live and stay.
-func (n *Node) others() []identity.Name {
-	if n.mesh == nil {
-		return nil
-	}
-	var all []identity.Name
-	for _, m := range n.mesh.Members() {
-		if !m.Self && m.State == member.Alive && !m.Drain {
-			all = append(all, m.Name)
-		}
-	}
-	return all
-}
-
-// successors are the nodes that this one can move participants to, the nearest first.
-func (n *Node) successors() []identity.Name {
-	all := slices.DeleteFunc(n.others(), func(name identity.Name) bool { return !n.mesh.Linked(name) })
-	slices.SortStableFunc(all, func(a, b identity.Name) int { return cmp.Compare(n.mesh.RTT(a), n.mesh.RTT(b)) })
-	return all
 }
 
 // moveAway moves a participant to another node.

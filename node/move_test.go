@@ -29,7 +29,7 @@ func startTwo(ctx context.Context, t *testing.T) (first, second *Node) {
 func linked(ctx context.Context, t *testing.T, first, second *Node) {
 	t.Helper()
 	eventually(ctx, t, "the nodes to be linked", func() bool {
-		return len(first.successors()) == 1 && len(second.successors()) == 1
+		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,16 +12,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/geo/place"
+	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
 // resolving returns a resolver that knows some names.
-func resolving(table map[string]string) resolver {
+func resolving(table map[string]string) sites.Resolver {
 	return func(_ context.Context, _, host string) ([]netip.Addr, error) {
 		if table[host] == "" {
 			return nil, &net.DNSError{Name: host, IsNotFound: true}
@@ -37,8 +36,7 @@ func TestOnlyNamesThatResolveAreTold(t *testing.T) {
 	n := startPlain(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--advertise", "192.0.2.7", "--mesh", "off")
 	own := string(n.name) + ".meet.test"
 	for _, c := range []struct{ record, turns, page string }{{"", "meet.test", ""}, {"192.0.2.7", own, "https://" + own}, {"203.0.113.9", "meet.test", ""}} {
-		n.names.lookups = nil
-		n.judgeNames(t.Context(), resolving(map[string]string{"meet.test": "192.0.2.7", own: c.record}))
+		n.sites.Check(t.Context(), sites.NewCache(resolving(map[string]string{"meet.test": "192.0.2.7", own: c.record})))
 		var turns []string
 		for _, s := range n.services("x") {
 			if s.Type == "turns" {
@@ -48,25 +46,6 @@ func TestOnlyNamesThatResolveAreTold(t *testing.T) {
 		if page := n.nodes()[0].URL; !slices.Equal(turns, []string{c.turns}) || page != c.page {
 			t.Errorf("the name leads to %q: TURN over TLS at %v, the page at %q", c.record, turns, page)
 		}
-	}
-}
-
-func TestAFailingResolverChangesNothing(t *testing.T) {
-	var s names
-	now, hosts := time.Unix(1e9, 0), []string{"a.test", "", "localhost", "a.test"}
-	s.refresh(t.Context(), now, hosts, resolving(map[string]string{"a.test": "192.0.2.7"}))
-	asked := 0
-	failing := func(context.Context, string, string) ([]netip.Addr, error) {
-		asked++
-		return nil, errors.New("timeout")
-	}
-	s.refresh(t.Context(), now.Add(lookupLifetime/2), hosts, failing)
-	s.refresh(t.Context(), now.Add(lookupLifetime), hosts, failing)
-	if got := s.lookups["a.test"]; asked != 1 || len(s.lookups) != 1 || !slices.Equal(got.Addresses, parseAll("192.0.2.7")) {
-		t.Errorf("asked %d times: %+v", asked, s.lookups)
-	}
-	if s.refresh(t.Context(), now.Add(2*lookupLifetime), hosts, resolving(nil)); !s.lookups["a.test"].NotFound {
-		t.Errorf("a name that was removed: %+v", s.lookups)
 	}
 }
 

@@ -2,10 +2,8 @@ package node
 
 import (
 	"net/netip"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -31,7 +29,7 @@ func (n *Node) openCountries() error {
 	if n.cfg.Region != "" && n.cfg.Location != nil {
 		return nil
 	}
-	plan := n.plan()
+	plan := n.addresses.Plan()
 	for _, a := range slices.Concat(address.IPs(plan.Media), plan.Mesh) {
 		where, _ := book.Lookup(a)
 		if where.Country == "" && !where.Located {
@@ -51,11 +49,11 @@ func (n *Node) openCountries() error {
 
 // nodes returns the living nodes of the cluster as placing clients needs them.
 func (n *Node) nodes() []place.Node {
-	members := n.living()
+	members := n.cluster.Alive()
 	all := make([]place.Node, 0, len(members))
 	for _, m := range members {
 		one := n.placed(m)
-		one.URL = n.site(m).Page()
+		one.URL = n.sites.Site(m).Page()
 		all = append(all, one)
 	}
 	return all
@@ -89,7 +87,7 @@ func (h homed) offer(nodes []place.Node, scheme string) web.Nearest {
 		answer.Candidates = append(answer.Candidates, web.Candidate{Node: one.Name, Region: one.Region, URL: one.URL, Address: n.unnamed(one, scheme)})
 	}
 	answer.Ports = make(map[string]uint16)
-	for _, m := range n.living() {
+	for _, m := range n.cluster.Alive() {
 		if port := unusualPort(m); port != 0 {
 			answer.Ports[string(m.Name)] = port
 		}
@@ -107,36 +105,4 @@ func (h homed) URLs() []string {
 	now := time.Now()
 	h.node.pages.see(now, h.node.origins())
 	return h.node.pages.all(now)
-}
-
-// loadEvery is how often a node looks at how much of itself is used.
-const loadEvery = 2 * time.Second
-
-// watchLoad tells the others how much of the processors this node uses, smoothed over some ten seconds, until the node stops.
-func (n *Node) watchLoad() {
-	ticker := time.NewTicker(loadEvery)
-	defer ticker.Stop()
-	used, at, smooth := processorTime(), time.Now(), 0.0
-	for {
-		select {
-		case <-ticker.C:
-		case <-n.stopping:
-			return
-		}
-		now, more := time.Now(), processorTime()
-		share := float64(more-used) / (float64(now.Sub(at)) * float64(runtime.GOMAXPROCS(0)))
-		used, at, smooth = more, now, smooth+(share-smooth)/4
-		if err := n.mesh.SetLoad(uint8(255 * min(max(smooth, 0), 1))); err != nil {
-			n.log.Warn("the load is not told", "error", err)
-		}
-	}
-}
-
-// processorTime returns what the process has used.
-func processorTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -11,6 +11,7 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -36,8 +37,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/homing"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
-	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/internal/discovery"
+	"github.com/atoll-mesh/atoll/node/internal/media"
+	"github.com/atoll-mesh/atoll/node/internal/portcheck"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 	"github.com/atoll-mesh/atoll/node/internal/watch"
@@ -75,13 +80,11 @@ type Node struct {
 	login     *login.Service
 	accounts  *mirror.Mirror
 	machine   *machine.Monitor
-	mesh      *mesh.Mesh                // nil when it is off
-	way       atomic.Pointer[mesh.Mesh] // the same for those who ask while it starts
+	mesh      *mesh.Mesh // nil when it is off
+	cluster   *cluster.View
 	opened    listeners
 	face      face
 	allowed   atomic.Pointer[[]config.Origin] // whose pages may open sockets
-
-	soloPolicy atomic.Pointer[binding.Policy] // counts when the mesh is off
 
 	// of clients
 	roundTrips, connects prometheus.Histogram
@@ -97,17 +100,21 @@ type Node struct {
 	certs                *cert.Store // of the HTTPS listener, nil without one
 	dns                  *dns.Server // nil when it is off
 	records              records
-	public               publicAddresses
-	search               search
-	addressing           addressing
-	names                names
+	addresses            *discovery.Addresses
+	discovery            *discovery.Watcher
+	ports                *portcheck.Checker
+	sites                *sites.Checker
+	media                media.Transports
+	hasPeers             bool
 	countries            *country.Book
 	homing               *homing.Desk
 	full                 atomic.Uint64 // connections that were one too many
 	signs                proxy.Diagnostics
 	pages                pages
 	serving              sync.WaitGroup
-	stopping             chan struct{} // closed when the node stops
+	ctx                  context.Context // ends when the node stops
+	cancel               context.CancelFunc
+	stopping             <-chan struct{} // closed when the node stops
 
 	loginPending atomic.Pointer[string] // see SetLoginPending
 
@@ -139,7 +146,9 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 	for _, w := range cfg.Warnings {
 		log.Warn("configuration", "warning", w)
 	}
-	n := &Node{cfg: cfg, log: log, rand: rand, network: network, started: time.Now(), ended: make(chan struct{}), empty: make(chan struct{}), stopping: make(chan struct{})}
+	n := &Node{cfg: cfg, log: log, rand: rand, network: network, started: time.Now(), ended: make(chan struct{}), empty: make(chan struct{})}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.stopping = n.ctx.Done()
 	n.files = watch.New()
 	n.watchFiles()
 	l, err := n.open()
@@ -156,7 +165,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 	n.wire()
 	n.serve(l)
 	log.Info("node is up", "node", string(n.name), "domain", n.cfg.Domain, "version", Version, "media", n.edge.Addr().String())
-	if !n.login.Active() && exposed(n.hasName(), n.edge.Candidates()) {
+	if !n.login.Active() && isExposed(hasPublicDomain(&n.cfg), n.edge.Candidates()) {
 		log.Warn("everybody who reaches this node may open rooms and moderate them. Where that is too much, say in a section login of the settings file who may")
 	}
 	return n, nil
@@ -189,7 +198,9 @@ func (n *Node) open() (listeners, error) {
 			problems = append(problems, err)
 		}
 	}
-	note(n.findAddresses())
+	addresses, err := discovery.ReadAddresses(addressConfig(&n.cfg))
+	note(err)
+	n.addresses = addresses
 	folder, err := data.Open(n.cfg.Data)
 	if err != nil {
 		note(fmt.Errorf("--data: %w", err))
@@ -205,8 +216,10 @@ func (n *Node) open() (listeners, error) {
 			note(err)
 		}
 	}
+	n.cluster = cluster.NewView(cluster.Config{Name: n.name, Secret: n.cfg.Secret, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log})
 	if len(problems) == 0 {
-		note(n.meet(context.Background()))
+		n.hasPeers, err = n.bootstrap()
+		note(err)
 		note(n.openBoard())
 		n.login = login.New(n.cfg.Domain, LoginKey(n.cfg.Secret), n.log)
 		note(n.openAccounts())
@@ -215,17 +228,29 @@ func (n *Node) open() (listeners, error) {
 	n.edge, err = edge.Listen(edge.Config{
 		Listen:       n.cfg.Media.String(),
 		ListenPacket: n.network.ListenPacket,
-		Advertise:    n.advertised(),
+		Advertise:    n.addresses.Advertised(),
 		Log:          n.log,
 	})
 	if err != nil {
 		note(fmt.Errorf("--media: %w", err))
 	}
+	n.media = media.Transports{Edge: n.edge, Addresses: n.addresses}
 	if err := n.openCountries(); err != nil {
 		note(fmt.Errorf("--geoip: %w", err))
 	}
 	l, err := n.listen()
 	note(err)
+	_, turns := l.turnPorts()
+	n.sites = sites.NewChecker(sites.Config{
+		Name: n.name, Domain: n.cfg.Domain, NodeURL: nodeURL(&n.cfg), HTTPSPort: uint16(tcpPort(l.https)), HasTURNS: turns != 0,
+		Addresses: n.addresses, Alive: n.cluster.Alive,
+		Certificate: func() *tls.Certificate {
+			if n.certs == nil {
+				return nil
+			}
+			return n.certs.Current()
+		},
+	})
 	if n.homing != nil { // whom it asks who is near
 		note(n.listenDNS())
 	}
@@ -256,16 +281,16 @@ func (n *Node) wire() {
 		Node:   string(n.name),
 		Region: n.cfg.Region,
 		Codecs: codecs,
-		Media:  media{n},
+		Media:  n.media,
 		Log:    n.log,
 		Key:    n.cfg.Secret.Derive("conference id"),
 		Rand:   n.rand,
 
 		RoundTrips: n.roundTrips, ConnectTimes: n.connects, Renew: n.renew(),
 		Busy:  func() bool { return n.streams.Busy() },
-		Login: n.login, Policy: n.policy, Standby: elsewhere{n}.pusher,
+		Login: n.login, Policy: n.cluster.Policy, Standby: elsewhere{n}.pusher,
 
-		TicketKey: n.cfg.Secret.Derive("room ticket"), Serving: n.stillServes,
+		TicketKey: n.cfg.Secret.Derive("room ticket"), Serving: n.cluster.ServingSince,
 	})
 	n.SetRegions(n.cfg.Regions)
 	answers := domain.New(domain.Config{
@@ -286,13 +311,14 @@ func (n *Node) wire() {
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: elsewhere{n}, Version: Version, Log: n.log})
 	n.wireMover()
 	n.wireResume()
+	n.wireDiscovery()
 }
 
 // serve starts the HTTP servers.
 func (n *Node) serve(l listeners) {
 	n.SetOrigins(n.cfg.Origins)
 	if n.mesh != nil {
-		n.serving.Go(n.watchLoad)
+		n.spawn(func(ctx context.Context) { cluster.ReportLoad(ctx, n.mesh.SetLoad, n.log) })
 		n.serving.Go(n.keepPages)
 	}
 	all := l.all()
@@ -301,7 +327,7 @@ func (n *Node) serve(l listeners) {
 		Version: Version,
 		Metrics: n.metrics(all),
 		Health:  web.HealthHandler(n.health),
-		Cluster: n.cluster,
+		Cluster: n.clusterStatus,
 		Rooms:   n.roomReports,
 		Drain:   n.Drain,
 		Doctor:  n.examine,
@@ -318,14 +344,16 @@ func (n *Node) serve(l listeners) {
 		n.serving.Go(n.keepZone)
 	}
 	if _, probed := n.network.(member.Sockets); probed && n.mesh != nil {
-		n.serving.Go(n.sayReach)
-		n.serving.Go(n.keepGossipReachable)
+		n.spawn(n.ports.LogOnce)
+		n.spawn(n.discovery.RunGossipSurvey)
 	}
 	n.serving.Go(n.keepBoard)
 	n.followAccounts()
 	n.serving.Go(n.runWatcher)
-	n.serving.Go(n.followAddresses)
-	n.serving.Go(n.followNames)
+	n.spawn(n.discovery.Run)
+	if _, sockets := n.network.(member.Sockets); sockets { // the system resolver knows nothing of a simulated network
+		n.spawn(n.sites.Run)
+	}
 	n.serving.Go(func() { n.machine.Run(n.stopping) })
 	for i, one := range all { // the metrics read from all servers
 		s := n.servers[i]
@@ -335,19 +363,6 @@ func (n *Node) serve(l listeners) {
 			}
 		})
 	}
-}
-
-// whileRunning returns a context that ends when the node stops.
-func (n *Node) whileRunning() (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(context.Background())
-	n.serving.Go(func() {
-		select {
-		case <-n.stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	})
-	return ctx, cancel
 }
 
 func (n *Node) fail(err error) {
@@ -379,7 +394,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	var err error
 	n.stop.Do(func() {
 		start := time.Now()
-		close(n.stopping)
+		n.cancel()
 		grace, cancel := context.WithTimeout(ctx, requestGrace)
 		defer cancel()
 		for _, s := range n.servers {
@@ -419,3 +434,6 @@ func (n *Node) health() error {
 	defer n.mu.Unlock()
 	return n.failed
 }
+
+// spawn runs a background task until the node stops.
+func (n *Node) spawn(task func(context.Context)) { n.serving.Go(func() { task(n.ctx) }) }

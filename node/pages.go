@@ -67,8 +67,8 @@ func (n *Node) keepPages() {
 
 // origins returns those of the living nodes' pages, by name or else by address.
 func (n *Node) origins() (all []string) {
-	for _, m := range n.living() {
-		if url := n.site(m).Origin(); url != "" {
+	for _, m := range n.cluster.Alive() {
+		if url := n.sites.Site(m).Origin(); url != "" {
 			all = append(all, url)
 			if port := unusualPort(m); port != 0 {
 				all = append(all, url+":"+strconv.Itoa(int(port)))
@@ -82,7 +82,7 @@ func (n *Node) origins() (all []string) {
 
 // unnamed returns the origin by address of a node that has none by name, for a client that came by a scheme.
 func (n *Node) unnamed(one place.Node, scheme string) string {
-	living := n.living()
+	living := n.cluster.Alive()
 	if i := slices.IndexFunc(living, func(m member.Member) bool { return string(m.Name) == one.Name }); i >= 0 && one.URL == "" {
 		return byAddress(one, living[i].Meta, scheme)
 	}

@@ -20,7 +20,7 @@ import (
 // SetRegions replaces the rules that bind rooms to regions. A meeting that they exclude from this node ends here.
 func (n *Node) SetRegions(settings config.Regions) {
 	if n.mesh == nil {
-		n.soloPolicy.Store(binding.NewRegistry(n.name, n.cfg.Region, settings.Rules).Policy())
+		n.cluster.SetStandalonePolicy(binding.NewRegistry(n.name, n.cfg.Region, settings.Rules).Policy())
 		n.rooms.EnforceBindings()
 		return
 	}
@@ -29,23 +29,16 @@ func (n *Node) SetRegions(settings config.Regions) {
 	}
 }
 
-func (n *Node) policy() *binding.Policy {
-	if n.mesh == nil {
-		return n.soloPolicy.Load()
-	}
-	return n.mesh.Policy()
-}
-
 // regions applies the policy to HTTP clients, and reports on it.
 type regions struct{ node *Node }
 
 // Active implements web.Bindings.
-func (g regions) Active() bool { return g.node.policy() != nil }
+func (g regions) Active() bool { return g.node.cluster.Policy() != nil }
 
 // Place implements web.Bindings.
 func (g regions) Place(room string, client netip.Addr, scheme string) *web.Placement {
 	n := g.node
-	area := n.policy().Area(room)
+	area := n.cluster.Policy().Area(room)
 	if !area.Bound() {
 		return nil
 	}
@@ -55,7 +48,7 @@ func (g regions) Place(room string, client netip.Addr, scheme string) *web.Place
 
 // mayDetour reports whether a draining node may proxy an XMPP stream to another node. The stream is not read, so the room in its URL decides.
 func (g regions) mayDetour(r *http.Request, proxy, target identity.Name) bool {
-	policy, name := g.node.policy(), r.URL.Query().Get("room")
+	policy, name := g.node.cluster.Policy(), r.URL.Query().Get("room")
 	if name == "" {
 		return policy.MayRelay(proxy, target)
 	}
@@ -82,14 +75,14 @@ func (g regions) guard(streams http.Handler) http.Handler {
 
 func (g regions) facts() doctor.Regions {
 	n := g.node
-	policy := n.policy()
+	policy := n.cluster.Policy()
 	var f doctor.Regions
 	for _, rule := range policy.Rules() {
 		if !slices.ContainsFunc(f.Rules, func(r doctor.Binding) bool { return r.Pattern == rule.Pattern }) {
 			f.Rules = append(f.Rules, doctor.Binding{Pattern: rule.Pattern, Regions: policy.AreaOfPattern(rule.Pattern).Regions})
 		}
 	}
-	members := n.living()
+	members := n.cluster.Alive()
 	if n.mesh != nil {
 		members = n.mesh.Standing()
 	}

@@ -26,7 +26,9 @@ func startRegions(ctx context.Context, t *testing.T, names ...string) (nodes []*
 		nodes, flags = append(nodes, n), append(flags, "--join", n.mesh.Addr().String())
 	}
 	eventually(ctx, t, "the nodes to be linked", func() bool {
-		return !slices.ContainsFunc(nodes, func(n *Node) bool { return len(n.successors()) < len(nodes)-1 || len(n.homing.Nodes()) < len(nodes) })
+		return !slices.ContainsFunc(nodes, func(n *Node) bool {
+			return len(n.cluster.HandoverTargets()) < len(nodes)-1 || len(n.homing.Nodes()) < len(nodes)
+		})
 	})
 	return nodes
 }

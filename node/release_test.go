@@ -65,7 +65,7 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	eventually(ctx, t, "the member that it remembers", func() bool { return len(n.living()) == 2 })
+	eventually(ctx, t, "the member that it remembers", func() bool { return len(n.cluster.Alive()) == 2 })
 	if shown := shownBy(t, n); !strings.HasPrefix(shown.Issuer.CommonName, "Pebble") || shown.NotAfter.Format(time.DateOnly) != "2027-03-25" {
 		t.Errorf("the certificate is one of %v until %v", shown.Issuer, shown.NotAfter)
 	}

@@ -95,7 +95,7 @@ func startThree(ctx context.Context, t *testing.T) [3]*Node {
 	}
 	eventually(ctx, t, "the nodes to be linked", func() bool {
 		for _, n := range all {
-			if len(n.successors()) != 2 {
+			if len(n.cluster.HandoverTargets()) != 2 {
 				return false
 			}
 		}
@@ -195,7 +195,9 @@ func TestResumeOfADeadNode(t *testing.T) {
 	first, _ := startNode(t, "--secret", secret)
 	second, _ := startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
 	url, die := startProcess(ctx, t, "--secret", secret, "--join", first.mesh.Addr().String())
-	eventually(ctx, t, "the nodes to be linked", func() bool { return len(first.successors()) == 2 && len(second.successors()) == 2 })
+	eventually(ctx, t, "the nodes to be linked", func() bool {
+		return len(first.cluster.HandoverTargets()) == 2 && len(second.cluster.HandoverTargets()) == 2
+	})
 	a := join(ctx, t, url, "a", 1000)
 	eventually(ctx, t, "its record", func() bool { return first.resume.Stats().Records+second.resume.Stats().Records == 1 })
 	b := join(ctx, t, first.url(), "b", 2000)

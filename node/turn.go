@@ -90,7 +90,7 @@ func (l listeners) turnPorts() (clear, tls uint16) {
 // left out.
 func (n *Node) gossipedTURNPorts(l listeners) (clear, tls uint16) {
 	clear, tls = l.turnPorts()
-	plan := n.plan()
+	plan := n.addresses.Plan()
 	if first := address.ForTURN(address.IPs(plan.Media)); len(first) > 0 && !slices.Contains(plan.TURN, first[0]) {
 		clear = 0
 	}
@@ -132,7 +132,7 @@ func (n *Node) startTURN(l *listeners) error {
 	r.clear, r.tls = l.turnPorts()
 	cfg := turn.Config{
 		Realm: n.cfg.Domain, Key: n.turnKey(), UDP: l.turn.udp, TCP: proxy.NewListener(n.limit(l.turn.tcp, connectionLimit), n.cfg.Proxies),
-		Relays: n.relayAddresses(), Opened: n.cfg.TURNPeers, Own: n.addressing.current().BehindNAT(n.mediaAddresses(), n.edge.Addr()),
+		Relays: n.relayAddresses(), Opened: n.cfg.TURNPeers, Own: n.addresses.Machine().BehindNAT(n.media.CandidateAddresses(), n.edge.Addr()),
 	}
 	if l.https != nil {
 		r.port = tlsport.Listen(l.https, l.tls)
@@ -167,10 +167,10 @@ func (n *Node) startTURN(l *listeners) error {
 
 // relayAddresses are those at which peers see clients.
 func (n *Node) relayAddresses() []netip.Addr {
-	if ip := n.addressing.config.TURN; ip.IsValid() {
+	if ip := n.addresses.Config().TURN; ip.IsValid() {
 		return []netip.Addr{ip}
 	}
-	return address.IPs(n.mediaAddresses())
+	return address.IPs(n.media.CandidateAddresses())
 }
 
 // close ends the relay. There may be none.
@@ -190,17 +190,9 @@ func (r *relay) close() error {
 // turnKey is the key of every node's credentials.
 func (n *Node) turnKey() credential.Key { return credential.NewKey(n.cfg.Secret.Derive("turn")) }
 
-// mediaAddresses are where clients send media to.
-func (n *Node) mediaAddresses() (all []netip.AddrPort) {
-	for _, c := range n.edge.Candidates() {
-		all = append(all, c.Addr)
-	}
-	return all
-}
-
 // tellPeers tells the relay where the media of live nodes is.
 func (n *Node) tellPeers() {
-	peers := n.mediaAddresses()
+	peers := n.media.CandidateAddresses()
 	if n.mesh != nil {
 		for _, m := range n.mesh.Members() {
 			if m.State == member.Alive && !m.Self {
@@ -218,14 +210,14 @@ func (n *Node) tellPeers() {
 func (n *Node) services(client string) []domain.Service {
 	var nodes []offer.Node
 	if n.relay != nil {
-		self := offer.Node{Name: string(n.name), Self: true, Addresses: n.plan().TURN, TURN: n.relay.clear, TURNS: n.relay.tls, Names: n.turnsNames(n.ownSite(), n.relay.tls)}
-		if s := n.streams.Session(client); s != nil && len(n.cfg.Advertise) == 0 {
-			self.Used, _ = usedAddress(s.SocketURL(), self.Addresses, n.deafAt(n.addressing.config.TURN))
+		self := offer.Node{Name: string(n.name), Self: true, Addresses: n.addresses.Plan().TURN, TURN: n.relay.clear, TURNS: n.relay.tls, Names: n.turnsNames(n.sites.Own(), n.relay.tls)}
+		if s := n.streams.Session(client); s != nil {
+			self.Used, _ = n.addresses.Dialed(s.SocketURL(), self.Addresses, n.addresses.Config().TURN)
 		}
 		nodes = append(nodes, self)
 	}
 	if n.mesh != nil {
-		own := address.IPs(n.mediaAddresses())
+		own := address.IPs(n.media.CandidateAddresses())
 		rtt := make(map[identity.Name]time.Duration)
 		for _, l := range n.mesh.Links() {
 			if l.Alive {
@@ -235,10 +227,10 @@ func (n *Node) services(client string) []domain.Service {
 		for _, m := range n.mesh.Members() {
 			media := address.IPs(m.Media)
 			// Clients ask before they name a room.
-			if m.State == member.Alive && !m.Self && !address.Internal(media, own) && n.policy().MayRelay(m.Name, n.name) {
+			if m.State == member.Alive && !m.Self && !address.Internal(media, own) && n.cluster.Policy().MayRelay(m.Name, n.name) {
 				nodes = append(nodes, offer.Node{
 					Name: string(m.Name), RTT: rtt[m.Name], Drain: m.Drain, Addresses: address.ForTURN(media),
-					TURN: m.TURN, TURNS: m.TURNS, Names: n.turnsNames(n.site(m), m.TURNS),
+					TURN: m.TURN, TURNS: m.TURNS, Names: n.turnsNames(n.sites.Site(m), m.TURNS),
 				})
 			}
 		}
@@ -265,7 +257,7 @@ func (n *Node) turnUser(client string) string {
 
 // turnsNames returns where clients find TURN over TLS of a node by name.
 func (n *Node) turnsNames(site address.Site, port uint16) (all []offer.Name) {
-	for _, at := range site.TURNS(port, n.covers(site)) {
+	for _, at := range n.sites.TURNS(site, port) {
 		all = append(all, offer.Name(at))
 	}
 	return all

@@ -25,7 +25,7 @@ const (
 
 // visits returns what browsers meet at the names that the operator gave to the meeting, where a proxy is between them and the nodes.
 func (n *Node) visits(ctx context.Context) []doctor.SiteProbe {
-	sites := n.sites()
+	sites := n.publicSites()
 	all := make([]doctor.SiteProbe, len(sites))
 	var visiting sync.WaitGroup
 	for i, site := range sites {
@@ -47,8 +47,8 @@ func (n *Node) visits(ctx context.Context) []doctor.SiteProbe {
 	return slices.DeleteFunc(all, func(v doctor.SiteProbe) bool { return v.Site == "" })
 }
 
-// sites are the origins by which people open the page, as far as the operator gave their names.
-func (n *Node) sites() (all []string) {
+// publicSites are the origins by which people open the page, as far as the operator gave their names.
+func (n *Node) publicSites() (all []string) {
 	if n.cfg.Domain != "localhost" {
 		all = append(all, "https://"+n.cfg.Domain)
 	}
@@ -76,7 +76,7 @@ func (n *Node) proxied(ctx context.Context, site string) bool {
 		return false
 	}
 	var nodes []netip.Addr
-	for _, m := range slices.Concat(n.living(), n.members()) { // also those that are dead
+	for _, m := range slices.Concat(n.cluster.Alive(), n.cluster.Peers()) { // also those that are dead
 		nodes = append(nodes, address.IPs(slices.Concat(m.Media, m.Link))...)
 	}
 	return slices.ContainsFunc(found, func(ip netip.Addr) bool { return !slices.Contains(nodes, ip.Unmap()) })

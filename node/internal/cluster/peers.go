@@ -1,0 +1,97 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+)
+
+const seedTimeout = 4 * time.Second
+
+var errNotMember = errors.New("the node is no longer a member")
+
+// Query sends a task, which may be nil, to the gossip port at an address. It always uses the machine's own sockets.
+func (v *View) Query(ctx context.Context, at netip.AddrPort, task []byte) (member.Answer, error) {
+	return member.Ask(ctx, member.Sockets{}, v.cfg.Secret, at, member.Question{From: v.cfg.Name, Task: task})
+}
+
+// Seeds returns a client for the nodes of --join, which works before this node is a member.
+func (v *View) Seeds() member.Stranger {
+	return member.Stranger{Network: v.cfg.Network, Name: v.cfg.Name, Secret: v.cfg.Secret, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
+}
+
+// QuerySeeds queries the nodes of --join and returns the first answer.
+func (v *View) QuerySeeds(ctx context.Context) (member.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, seedTimeout)
+	defer cancel()
+	return v.Seeds().Meet(ctx)
+}
+
+// PeerClient reaches peers by name. It is the cluster as the replicated store, the accounts mirror and package reach need it.
+type PeerClient struct{ View *View }
+
+func (c PeerClient) find(name identity.Name) (member.Member, bool) {
+	for _, m := range c.View.Gossiped() {
+		if m.Name == name && !m.Self {
+			return m, true
+		}
+	}
+	return member.Member{}, false
+}
+
+// Others returns the live peers.
+func (c PeerClient) Others() (names []identity.Name) {
+	for _, m := range c.View.Peers() {
+		if m.State == member.Alive {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// Ask sends a task to a peer and returns the result.
+func (c PeerClient) Ask(ctx context.Context, name identity.Name, task []byte) ([]byte, error) {
+	m, ok := c.find(name)
+	if !ok {
+		return nil, errNotMember
+	}
+	answer, err := c.View.Query(ctx, m.Addr, task)
+	return answer.Done, err
+}
+
+// Addresses returns the gossip, media and link addresses that a peer advertises.
+func (c PeerClient) Addresses(name identity.Name) []netip.Addr {
+	m, ok := c.find(name)
+	if !ok {
+		return nil
+	}
+	all := []netip.Addr{m.Addr.Addr().Unmap()}
+	for _, a := range slices.Concat(m.Media, m.Link) {
+		all = append(all, a.Addr().Unmap())
+	}
+	return all
+}
+
+// PingGossip pings a peer over UDP gossip and reports whether it answered.
+func (c PeerClient) PingGossip(name identity.Name) bool {
+	m, ok := c.find(name)
+	return ok && c.View.Mesh().Reaches(m)
+}
+
+// LinkUp reports whether heartbeats flow in both directions between this node and a peer.
+func (c PeerClient) LinkUp(name identity.Name) bool {
+	_, ok := c.find(name)
+	return ok && c.View.Mesh().Hears(name)
+}
+
+// Identify returns the name of the node whose gossip port is at an address.
+func (c PeerClient) Identify(ctx context.Context, at netip.AddrPort) (identity.Name, error) {
+	answer, err := c.View.Query(ctx, at, nil)
+	return answer.From, err
+}
