@@ -6,26 +6,25 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Unlimited is the height that stands for no limit where a number is needed: above every encoding.
+// Unlimited is the height that means no limit. It is above every encoding.
 const Unlimited = 2160
 
-// Constraints are what a receiver asks for: the last state of its ReceiverVideoConstraints, not one message (a message
-// leaves out what did not change).
+// Constraints are a receiver's accumulated ReceiverVideoConstraints. A single message omits what did not change.
 type Constraints struct {
-	LastN            int // how many sources at most; negative for all
+	LastN            int // maximum number of sources; negative for all
 	OnStage          []room.SourceName
 	Selected         []room.SourceName
-	DefaultHeight    int                     // height of sources without an entry; 0 off, negative no limit
-	Heights          map[room.SourceName]int // height by source
-	DefaultFrameRate int                     // most frames a second of sources without an entry; 0 no limit
-	FrameRates       map[room.SourceName]int // the same by source
-	// MaxBitrate is how many bits a second the receiver takes at most, whatever its line carries; 0 no limit.
+	DefaultHeight    int // for sources without an entry; 0 is off, negative is unlimited
+	Heights          map[room.SourceName]int
+	DefaultFrameRate int // maximum for sources without an entry; 0 is unlimited
+	FrameRates       map[room.SourceName]int
+	// MaxBitrate caps the downlink in bits per second, whatever the bandwidth estimate is; 0 is unlimited.
 	MaxBitrate int
-	// Raw is the same as the client could have sent it in one message. It is carried along with a hand-over.
+	// Raw holds the same constraints as one client message. A hand-over carries it to the next node.
 	Raw []byte
 }
 
-// height returns what c asks for of the source.
+// height returns the maximum height that c requests for a source.
 func (c *Constraints) height(name room.SourceName) int {
 	h, ok := c.Heights[name]
 	if !ok {
@@ -43,17 +42,17 @@ type Source struct {
 	Muted bool
 }
 
-// Subscription is what a receiver wants of a source.
+// Subscription is what a receiver requests of one source.
 type Subscription struct {
-	Index     int // of the source in what was given
-	Height    int // above 0
-	FrameRate int // most frames a second, 0 no limit
+	Index     int // into the sources given to Subscriptions
+	Height    int // always positive
+	FrameRate int // maximum; 0 is unlimited
 	Forward   bool
 }
 
-// Subscriptions appends to dst what a receiver with the constraints c wants, most important first, without what it turned
-// off. sources are those of everybody in the order of their last dominance; those of self are left out. limit is the
-// number of slots.
+// Subscriptions appends to dst the subscriptions of a receiver with the constraints c, most important first, omitting
+// sources that are off. sources are those of all endpoints, the most recent dominant speaker first; those of self are
+// skipped. limit is the number of slots.
 func Subscriptions(dst []Subscription, sources []Source, self room.EndpointID, c *Constraints, limit int) []Subscription {
 	n := limit
 	if c.LastN >= 0 {
@@ -63,8 +62,8 @@ func Subscriptions(dst []Subscription, sources []Source, self room.EndpointID, c
 	for i := range sources {
 		if name := sources[i].Name; name.Endpoint() != self {
 			if h := c.height(name); h > 0 {
-				rate, own := c.FrameRates[name]
-				if !own {
+				rate, ok := c.FrameRates[name]
+				if !ok {
 					rate = c.DefaultFrameRate
 				}
 				dst = append(dst, Subscription{Index: i, Height: h, FrameRate: rate})

@@ -19,7 +19,7 @@ func cameras(ns ...int) []room.SourceName {
 	return names
 }
 
-func TestEffective(t *testing.T) {
+func TestSubscriptions(t *testing.T) {
 	sources := []Source{{Name: camera(1)}, {Name: camera(2)}, {Name: camera(3), Muted: true}, {Name: camera(4)}}
 	for name, c := range map[string]struct {
 		c     Constraints
@@ -27,16 +27,16 @@ func TestEffective(t *testing.T) {
 		limit int
 		want  []string
 	}{
-		"everything":       {Constraints{LastN: -1, DefaultHeight: 720}, "", 50, []string{"1:720", "2:720", "3:720 muted", "4:720"}},
-		"without limit":    {Constraints{LastN: -1, DefaultHeight: -1}, "", 50, []string{"1:2160", "2:2160", "3:2160 muted", "4:2160"}},
-		"not oneself":      {Constraints{LastN: -1, DefaultHeight: 180}, "00000002", 50, []string{"1:180", "3:180 muted", "4:180"}},
-		"nothing":          {Constraints{LastN: -1}, "", 50, nil},
-		"last-N 0":         {Constraints{DefaultHeight: 180}, "", 50, []string{"3:180 muted"}},
-		"last-N 1":         {Constraints{LastN: 1, DefaultHeight: 180}, "", 50, []string{"1:180", "3:180 muted"}},
-		"muted take none":  {Constraints{LastN: 3, DefaultHeight: 180}, "", 50, []string{"1:180", "2:180", "3:180 muted", "4:180"}},
-		"slots bound":      {Constraints{LastN: -1, DefaultHeight: 180}, "", 2, []string{"1:180", "2:180", "3:180 muted"}},
-		"own entries":      {Constraints{LastN: -1, Heights: map[room.SourceName]int{camera(2): 360, camera(9): 720}}, "", 50, []string{"2:360"}},
-		"off among others": {Constraints{LastN: 1, DefaultHeight: 180, Heights: map[room.SourceName]int{camera(1): 0}}, "", 50, []string{"2:180", "3:180 muted"}},
+		"everything":        {Constraints{LastN: -1, DefaultHeight: 720}, "", 50, []string{"1:720", "2:720", "3:720 muted", "4:720"}},
+		"without limit":     {Constraints{LastN: -1, DefaultHeight: -1}, "", 50, []string{"1:2160", "2:2160", "3:2160 muted", "4:2160"}},
+		"own source":        {Constraints{LastN: -1, DefaultHeight: 180}, "00000002", 50, []string{"1:180", "3:180 muted", "4:180"}},
+		"nothing":           {Constraints{LastN: -1}, "", 50, nil},
+		"last-N 0":          {Constraints{DefaultHeight: 180}, "", 50, []string{"3:180 muted"}},
+		"last-N 1":          {Constraints{LastN: 1, DefaultHeight: 180}, "", 50, []string{"1:180", "3:180 muted"}},
+		"muted not counted": {Constraints{LastN: 3, DefaultHeight: 180}, "", 50, []string{"1:180", "2:180", "3:180 muted", "4:180"}},
+		"slot limit":        {Constraints{LastN: -1, DefaultHeight: 180}, "", 2, []string{"1:180", "2:180", "3:180 muted"}},
+		"own entries":       {Constraints{LastN: -1, Heights: map[room.SourceName]int{camera(2): 360, camera(9): 720}}, "", 50, []string{"2:360"}},
+		"off among others":  {Constraints{LastN: 1, DefaultHeight: 180, Heights: map[room.SourceName]int{camera(1): 0}}, "", 50, []string{"2:180", "3:180 muted"}},
 		"stage, then selected": {
 			Constraints{LastN: 3, DefaultHeight: 180, OnStage: cameras(4), Selected: cameras(2, 7), Heights: map[room.SourceName]int{camera(4): 720}},
 			"", 50,

@@ -1,21 +1,21 @@
-// Package allocate decides who gets which sources: [Subscriptions] turns a receiver's constraints into what it wants of each
-// source, [Slots] gives the wanted sources places, and [SelectLayer] picks the encoding of a source that serves the most
-// demanding receiver.
+// Package allocate decides which sources a receiver gets. [Subscriptions] turns a receiver's constraints into a
+// subscription per source, [Slots] maps the subscribed sources to SSRCs, and [SelectLayer] does the layer selection: it
+// picks the simulcast encoding of a source that serves the most demanding receiver.
 //
 // # Constraints
 //
-// As the Jitsi Videobridge does it: sources come in the order in which their endpoints were last dominant. On-stage
-// sources stand before them in the client's order, then the selected ones, then the others. A source's constraint is its
-// own entry or the default; 0 turns it off, a negative value means no limit. Walking that order, a source keeps its
-// constraint while fewer than N sources with one were kept; all later ones are off. N is the client's last-N, when it is
-// not negative, and at most the number of slots. A muted source takes no part in the count and is not forwarded; what
-// the receiver would want of it still counts as wanted, so that its sender need not wait when it is unmuted.
+// The rules are those of the Jitsi Videobridge. Sources are ordered by when their endpoints were last the dominant
+// speaker. On-stage sources come first, in the client's order, then the selected ones, then the rest. A source's
+// constraint is its own entry or the default; 0 turns it off, and a negative value means no limit. In that order, the
+// first N sources with a constraint keep it, and all later ones are off. N is the client's last-N if that is not
+// negative, and at most the number of slots. A muted source does not count towards N and is not forwarded, but it stays
+// subscribed, so that its sender need not wait when it unmutes.
 //
 // # Slots
 //
-// A slot is an SSRC that a receiver knows. A wanted source without a slot gets an empty one, else a new one while there
-// are fewer than the limit, else the one whose source has been unwanted the longest. A source keeps its slot while it is
-// not wanted until somebody needs it.
+// A slot is an SSRC that a receiver knows. A subscribed source without a slot gets a free one, else a new one while
+// there are fewer than the limit, else the one whose source has been unsubscribed the longest. An unsubscribed source
+// keeps its slot until another source needs it.
 //
-// The package is an engine: values in, values out.
+// The package is an engine: its results depend on its arguments alone.
 package allocate

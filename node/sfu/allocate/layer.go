@@ -1,19 +1,19 @@
 package allocate
 
-// NominalHeight returns the height that encoding i of n has by the convention of stock clients, who scale a 720p camera down
-// by 4, 2 and 1.
+// NominalHeight returns the height of encoding i of n by the convention of stock clients, which scale a 720p camera
+// down by 4, 2 and 1.
 func NominalHeight(i, n int) int {
 	h := 720 >> max(n-1-i, 0)
 	return max(h, 1)
 }
 
-// Encoding is what is known of one encoding of a source, lowest first.
+// Encoding describes one simulcast encoding of a source. Lists of encodings are ordered lowest first.
 type Encoding struct {
-	Height int // as seen in its last key frame; 0 not known
+	Height int // of its last keyframe; 0 if unknown
 	Active bool
 }
 
-// MaxLayer returns the highest encoding that is not above height: 0 when all are.
+// MaxLayer returns the highest encoding that does not exceed height, or 0 if all do.
 func MaxLayer(encodings []Encoding, height int) int {
 	best := 0
 	for i, e := range encodings {
@@ -28,15 +28,15 @@ func MaxLayer(encodings []Encoding, height int) int {
 	return best
 }
 
-// SelectLayer returns the highest active encoding up to ceiling; when none is active there, the lowest active one above; when
-// none is active at all, -1.
-func SelectLayer(encodings []Encoding, ceiling int) int {
-	for i := min(ceiling, len(encodings)-1); i >= 0; i-- {
+// SelectLayer returns the highest active encoding up to maxLayer, else the lowest active one above it, or -1 if none is
+// active.
+func SelectLayer(encodings []Encoding, maxLayer int) int {
+	for i := min(maxLayer, len(encodings)-1); i >= 0; i-- {
 		if encodings[i].Active {
 			return i
 		}
 	}
-	for i := ceiling + 1; i < len(encodings); i++ {
+	for i := maxLayer + 1; i < len(encodings); i++ {
 		if encodings[i].Active {
 			return i
 		}

@@ -2,7 +2,7 @@ package allocate
 
 import "testing"
 
-func TestCeiling(t *testing.T) {
+func TestMaxLayer(t *testing.T) {
 	three := make([]Encoding, 3)
 	small := []Encoding{{Height: 180}, {Height: 360}, {}}
 	quarter := []Encoding{{Height: 90}, {Height: 180}, {Height: 360}}
@@ -21,9 +21,9 @@ func TestCeiling(t *testing.T) {
 		{"convention", three, Unlimited, 2},
 		{"two encodings", three[:2], 360, 0},
 		{"one encoding", three[:1], 90, 0},
-		{"as seen", quarter, 180, 1},
-		{"as seen", quarter, 360, 2},
-		{"part seen", small, 360, 1},
+		{"observed heights", quarter, 180, 1},
+		{"observed heights", quarter, 360, 2},
+		{"partly observed", small, 360, 1},
 		{"taller than unlimited", []Encoding{{Height: 1080}, {Height: 4320}}, Unlimited, 1},
 	} {
 		if got := MaxLayer(c.encodings, c.height); got != c.want {
@@ -32,11 +32,11 @@ func TestCeiling(t *testing.T) {
 	}
 }
 
-func TestLayer(t *testing.T) {
+func TestSelectLayer(t *testing.T) {
 	for _, c := range []struct {
-		active  [3]bool
-		ceiling int
-		want    int
+		active   [3]bool
+		maxLayer int
+		want     int
 	}{
 		{[3]bool{true, true, true}, 2, 2},
 		{[3]bool{true, true, true}, 1, 1},
@@ -50,8 +50,8 @@ func TestLayer(t *testing.T) {
 		for _, a := range c.active {
 			e = append(e, Encoding{Active: a})
 		}
-		if got := SelectLayer(e, c.ceiling); got != c.want {
-			t.Errorf("active %v, ceiling %d: encoding %d, want %d", c.active, c.ceiling, got, c.want)
+		if got := SelectLayer(e, c.maxLayer); got != c.want {
+			t.Errorf("active %v, maxLayer %d: encoding %d, want %d", c.active, c.maxLayer, got, c.want)
 		}
 	}
 }

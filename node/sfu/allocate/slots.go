@@ -3,21 +3,21 @@ package allocate
 import "github.com/atoll-mesh/atoll/cascade/room"
 
 type slot struct {
-	source room.SourceName // empty: free
-	used   uint64
+	source     room.SourceName // empty if the slot is free
+	lastWanted uint64
 }
 
-// Slots are the places of one receiver for one kind of media. The zero value has none.
+// Slots is the slot table of one receiver for one kind of media. The zero value is an empty table.
 type Slots struct {
 	slots []slot
 	index map[room.SourceName]int
 	round uint64
 }
 
-// Len returns how many slots there are.
+// Len returns the number of slots.
 func (s *Slots) Len() int { return len(s.slots) }
 
-// Source returns the source in slot i, empty when it is free.
+// Source returns the source in slot i, or "" if the slot is free.
 func (s *Slots) Source(i int) room.SourceName { return s.slots[i].source }
 
 // Index returns the slot of a source, and whether it has one.
@@ -26,7 +26,7 @@ func (s *Slots) Index(source room.SourceName) (int, bool) {
 	return i, ok
 }
 
-// Add appends a slot that holds source, which may be empty: one that the receiver knows from before.
+// Add appends a slot that the receiver already knows. source may be empty.
 func (s *Slots) Add(source room.SourceName) {
 	s.slots = append(s.slots, slot{source: source})
 	if source != "" {
@@ -34,14 +34,14 @@ func (s *Slots) Add(source room.SourceName) {
 	}
 }
 
-// Assign gives each wanted source a slot and appends to changed the slots that hold another source than before. There
-// are never more than limit slots, unless there were; sources for which there is no slot get none.
+// Assign gives each wanted source a slot, and appends the slots whose source changed to changed. The table does not
+// grow beyond limit, and does not shrink; a source for which no slot is left gets none.
 func (s *Slots) Assign(wanted []room.SourceName, limit int, changed []int) []int {
 	s.round++
 	missing := 0
 	for _, name := range wanted {
 		if i, ok := s.index[name]; ok {
-			s.slots[i].used = s.round
+			s.slots[i].lastWanted = s.round
 		} else {
 			missing++
 		}
@@ -53,7 +53,7 @@ func (s *Slots) Assign(wanted []room.SourceName, limit int, changed []int) []int
 		if _, ok := s.index[name]; ok {
 			continue
 		}
-		i := s.place(limit)
+		i := s.pickSlot(limit)
 		if i < 0 {
 			break
 		}
@@ -70,18 +70,18 @@ func (s *Slots) put(i int, source room.SourceName) {
 	if s.index == nil {
 		s.index = map[room.SourceName]int{}
 	}
-	s.slots[i] = slot{source: source, used: s.round}
+	s.slots[i] = slot{source: source, lastWanted: s.round}
 	s.index[source] = i
 }
 
-// place returns a slot to use: free, new, or unwanted the longest. -1: there is none.
-func (s *Slots) place(limit int) int {
+// pickSlot returns a free slot, a new one, or the least recently wanted one. It returns -1 if there is none.
+func (s *Slots) pickSlot(limit int) int {
 	oldest := -1
 	for i := range s.slots {
 		if s.slots[i].source == "" {
 			return i
 		}
-		if s.slots[i].used < s.round && (oldest < 0 || s.slots[i].used < s.slots[oldest].used) {
+		if s.slots[i].lastWanted < s.round && (oldest < 0 || s.slots[i].lastWanted < s.slots[oldest].lastWanted) {
 			oldest = i
 		}
 	}
@@ -92,7 +92,7 @@ func (s *Slots) place(limit int) int {
 	return oldest
 }
 
-// Free empties the slot of a source that is gone, and returns it. -1: it had none.
+// Free empties the slot of a source that is gone and returns its index, or -1 if the source had none.
 func (s *Slots) Free(source room.SourceName) int {
 	i, ok := s.index[source]
 	if !ok {

@@ -9,19 +9,19 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// TestSlots asks at random and checks: who is wanted has a slot, nobody has two, who is wanted keeps the slot it had,
-// there are never more than the greatest limit, and slots that are taken away were unwanted.
+// TestSlots checks on random requests that every wanted source has exactly one slot and keeps it, that the table never
+// exceeds the highest limit, and that only unwanted sources lose their slots.
 func TestSlots(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Slots
-		most := 0
+		maxLimit := 0
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
 			limit := rapid.IntRange(0, 6).Draw(t, "limit")
-			most = max(most, limit)
+			maxLimit = max(maxLimit, limit)
 			wanted := cameras(rapid.SliceOfNDistinct(rapid.IntRange(0, 12), 0, limit, rapid.ID).Draw(t, "wanted")...)
-			before := holding(&s)
+			before := assignments(&s)
 			changed := s.Assign(wanted, limit, nil)
-			after := holding(&s)
+			after := assignments(&s)
 			for _, name := range wanted {
 				i, ok := s.Index(name)
 				if !ok || s.Source(i) != name {
@@ -44,12 +44,12 @@ func TestSlots(t *testing.T) {
 			if diff := cmp.Diff(differ, got); diff != "" || len(got) != len(changed) {
 				t.Fatalf("changed %v: %s", changed, diff)
 			}
-			if s.Len() > most {
-				t.Fatalf("%d slots, limit was never above %d", s.Len(), most)
+			if s.Len() > maxLimit {
+				t.Fatalf("%d slots, limit was never above %d", s.Len(), maxLimit)
 			}
 			if rapid.IntRange(0, 4).Draw(t, "leave") == 0 {
 				gone := camera(rapid.IntRange(0, 12).Draw(t, "gone"))
-				was, had := holding(&s)[gone]
+				was, had := assignments(&s)[gone]
 				i := s.Free(gone)
 				if had != (i >= 0) || had && (i != was || s.Source(i) != "") {
 					t.Fatalf("freed slot %d, it was in %d, %v", i, was, had)
@@ -59,7 +59,7 @@ func TestSlots(t *testing.T) {
 	})
 }
 
-func holding(s *Slots) map[room.SourceName]int {
+func assignments(s *Slots) map[room.SourceName]int {
 	m := map[room.SourceName]int{}
 	for i := range s.Len() {
 		if name := s.Source(i); name != "" {
@@ -72,13 +72,13 @@ func holding(s *Slots) map[room.SourceName]int {
 	return m
 }
 
-func TestTheLongestUnwantedGivesWay(t *testing.T) {
+func TestLeastRecentlyWantedSlotIsReused(t *testing.T) {
 	var s Slots
 	s.Assign(cameras(1, 2, 3), 3, nil)
 	s.Assign(cameras(1, 3), 3, nil)
 	s.Assign(cameras(3), 3, nil)
 	s.Assign(cameras(3, 4), 3, nil)
-	if diff := cmp.Diff(map[room.SourceName]int{camera(1): 0, camera(4): 1, camera(3): 2}, holding(&s)); diff != "" {
+	if diff := cmp.Diff(map[room.SourceName]int{camera(1): 0, camera(4): 1, camera(3): 2}, assignments(&s)); diff != "" {
 		t.Error(diff)
 	}
 	s.Assign(cameras(4, 5), 4, nil)

@@ -8,10 +8,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// BenchmarkPacket is what a packet costs from its sending to its report, with a hundred lines in turn.
+// BenchmarkPacket measures the cost of a packet from sending to feedback, alternating between 100 estimators.
 func BenchmarkPacket(b *testing.B) {
-	const lines, reported = 100, 20
-	var all [lines]Estimator
+	const downlinks, reported = 100, 20
+	var all [downlinks]Estimator
 	now := time.UnixMilli(1e12)
 	recorder := twcc.New(1)
 	reports := make([][]byte, 0, 1000)
@@ -28,10 +28,11 @@ func BenchmarkPacket(b *testing.B) {
 	b.ReportAllocs()
 	seq, sent := uint16(0), packet.SendTime(now)
 	for i := 0; b.Loop(); i++ {
-		l := &all[i%lines]
+		l := &all[i%downlinks]
 		l.OnPacketSent(seq, 1100, sent)
-		if i%lines == lines-1 {
-			if seq++; seq%reported == 0 {
+		if i%downlinks == downlinks-1 {
+			seq++
+			if seq%reported == 0 {
 				now = now.Add(50 * time.Millisecond)
 				sent = packet.SendTime(now)
 				for k := range all {

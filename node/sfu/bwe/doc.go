@@ -1,23 +1,38 @@
-// Package bwe estimates what the line to one receiver carries, from the transport-wide feedback that the receiver sends
-// (draft-holmer-rmcat-transport-wide-cc-extensions-01 3.1).
+// Package bwe is the send-side bandwidth estimator (BWE) of one downlink. Its input is the receiver's transport-wide
+// congestion control (TWCC) feedback (draft-holmer-rmcat-transport-wide-cc-extensions-01 3.1).
 //
-// A line has no limit until it shows one. It does when packets queue up before it, or when much is lost that other lines do not lose:
+// # Congestion signals
 //
-//	delay   packets take 35 ms more than the quickest of the last seconds, and more and more, or 75 ms more. Of a few packets only the
-//	        quickest counts: radio links delay single ones as they like. When less is sent and packets take as long as before, the way
-//	        has got longer, and nothing waits
-//	loss    a quarter of the packets is lost, or of a line that has shown a limit a twentieth. What is lost whatever the rate, on a bad
-//	        radio link, is no sign: what is left of it after two cuts is taken for the line's own, and only more than that counts
+// There is no estimate, and so no limit, until the downlink shows congestion. There are two signals:
 //
-// Then the limit is 85 % of what arrived in the last 0.3 s, or 0.15 s when packets queue up, since the line may have been a better one
-// before; or of what arrived while packets stood before it, when that is more. Time in which the line stood still, as radio links do for a
-// moment, does not count, nor does an outage, in which everything gets lost for half a second. That happens at most once in the time that a
-// cut takes to show. It grows by 8 % a second while the line is at ease, and to what was seen to arrive when more is sent: a [Estimator.ProbeBitrate]
-// is for that. When a probe fills the line, 85 % of what arrives then is known to fit, and nearly all that was the limit before. A limit
-// far above what is sent is forgotten. [Estimator.Loss] tells what gets lost at any rate, for whoever repairs it: nothing that is lost while
-// packets stand before the line.
+//	delay  The queuing delay, which is the transit time above the minimum of the last seconds, exceeds 35 ms and is
+//	       rising, or exceeds 75 ms. Only the minimum of a few packets is used, because radio links delay single
+//	       packets at random. If the bitrate falls and the delay does not, the route has become longer and there is
+//	       no queue.
+//	loss   25 % of the packets are lost, or 5 % once there is an estimate. Random loss, which a bad radio link has at
+//	       any bitrate, is no signal: the loss that remains after two back-offs is taken to be random, and only loss
+//	       above it is congestion.
 //
-// A receiver that sends no transport-wide feedback is taken at its word, from the first [Estimator.OnREMB] that falls.
+// # Back-off
 //
-// A Line is an engine: no clocks, no locks, and no allocation after the first packet.
+// On congestion the estimate becomes 85 % of the received bitrate of the last 0.3 s. When a queue builds up the window
+// is 0.15 s, because the capacity may have just dropped; the bitrate received while packets were queued is used if it
+// is higher. Stalls, which radio links have now and then, are excluded, and so are outages, in which every packet is
+// lost for half a second. There is at most one back-off in the time that a back-off needs to take effect.
+//
+// # Increase
+//
+// While there is no congestion the estimate grows by 8 % per second. It also rises to the bitrate that was received
+// during a probe ([Estimator.ProbeBitrate]). If a probe saturates the downlink, 85 % of the bitrate received then is
+// known to fit, and so is nearly all of the previous estimate. An estimate far above the demand expires.
+//
+// # Random loss and REMB
+//
+// [Estimator.Loss] reports the random loss, for the code that repairs it. It excludes packets that are lost while there
+// is a queue.
+//
+// For a receiver that sends no TWCC feedback its own estimate is used, starting with the first REMB that decreases
+// ([Estimator.OnREMB]).
+//
+// An Estimator is an engine: it has no clocks and no locks, and does not allocate after the first packet.
 package bwe

@@ -6,315 +6,322 @@ import (
 )
 
 const (
-	kept = 1024 // packets whose sending is remembered
+	historySize = 1024 // sent packets that are remembered
 
-	lasting = 100 * time.Millisecond // that packets queue before it is a sign
+	minOveruseTime = 100 * time.Millisecond // how long a queue must last to signal congestion
 
-	cutTo    = 0.85            // of what arrived
-	growth   = 0.08            // a second
-	drain    = 0.45            // of the limit is sent while more waits than should
-	spare    = 1.5             // a limit above so much of what is sent is not known to hold
-	forgiven = 5 * time.Second // after which a limit that nothing is near to is forgotten
-	least    = 50_000          // bits a second
+	backoffFactor     = 0.85            // times the received bitrate
+	increaseRate      = 0.08            // per second
+	drainFactor       = 0.45            // times the estimate is sent while the queue is too long
+	maxHeadroomFactor = 1.5             // an estimate above this multiple of the sent bitrate is unverified
+	estimateExpiry    = 5 * time.Second // an estimate far above the demand expires after this time
+	minBitrate        = 50_000          // bits per second
 
-	manyLost = 0.25            // makes a line limited
-	moreLost = 0.05            // is too much for one that is
-	someLost = 0.02            // is too much when packets stand before the line too, and keeps a limit from growing
-	mostOwn  = 0.5             // of the packets are taken to get lost at any rate, at most
-	telling  = 40              // packets after a cut tell it
-	soon     = 3 * time.Second // after a cut comes one that goes by what arrived after the first
+	highLoss          = 0.25            // loss ratio that signals congestion without an estimate
+	moderateLoss      = 0.05            // loss ratio that signals congestion with an estimate
+	lowLoss           = 0.02            // signals congestion together with a queue, and stops the increase
+	maxRandomLoss     = 0.5             // upper bound of the loss ratio that is taken to be random
+	minLossSamples    = 40              // packets after a back-off that are needed to judge its effect
+	backoffSettleTime = 3 * time.Second // for this long after a back-off, only packets sent after it count as samples
 
-	probeTo    = 1.5 // of the limit is tried
-	probeTime  = 300 * time.Millisecond
-	probeFirst = 700 * time.Millisecond // between two probes that find room
-	probeLast  = 4 * time.Second        // and between those that don't
+	probeFactor      = 1.5 // times the estimate is sent during a probe
+	probeDuration    = 300 * time.Millisecond
+	minProbeInterval = 700 * time.Millisecond // between probes that find headroom
+	maxProbeInterval = 4 * time.Second        // between probes that find none
 )
 
-// sending is what is remembered of a packet.
-type sending struct {
-	at   uint16 // in 1/4096 s; 16 s go by before it comes again
-	size uint16 // with the bits again and missed; 0 when it was reported
+// sentPacket is the record of a sent packet.
+type sentPacket struct {
+	sendTime uint16 // in ticks; wraps after 16 s
+	size     uint16 // bytes, plus flagDuplicated and flagNACKed; 0 once the packet is acknowledged
 }
 
-const second = 4096
+const ticksPerSecond = 4096
 
-// past is what is remembered of packets, from the first on.
-type past struct {
-	ring [kept]sending
-	arrivals
-	losses
+// history is the state that is allocated with the first packet.
+type history struct {
+	ring [historySize]sentPacket
+	rateMeter
+	lossTracker
 }
 
 const (
-	again  = 1 << 15 // marks a packet that was sent more than once, or whose loss is counted already
-	missed = 1 << 14 // marks one that the receiver asked for
+	flagDuplicated = 1 << 15 // the packet was sent more than once, or its loss is already counted
+	flagNACKed     = 1 << 14 // the receiver requested a retransmission
 )
 
-// Estimator is the line to one receiver. The zero value is one without a limit.
+// Estimator estimates the available bandwidth of one downlink. The zero value is ready to use and has no estimate.
 type Estimator struct {
-	*past
-	last uint16 // packet that was sent
+	*history
+	lastSeq uint16 // of the last sent packet
 
-	limit    float64 // bits a second, 0: none is known
-	received float64 // bits a second, and what the line loses anyway
-	remb     Bitrate // bits a second by the last REMB, 0 while transport-wide feedback comes
+	estimate     float64 // bits per second; 0 if there is none
+	receivedRate float64 // bits per second, corrected for random loss
+	remb         Bitrate // the last REMB; 0 while TWCC feedback arrives
 
-	queue
-	back     bool      // after an outage, by the last feedback
-	standing time.Time // when nothing stood before the line, last
-	sum, all float64   // of packets lately: lost, and all
-	own      float64   // part that gets lost at any rate
-	cut      time.Time
-	until    uint16   // last packet before that
-	first    [2]int32 // of the first packets after that: lost, and all
-	remains  float32  // part of them, when it is known and too much
-	lossThen float32  // what remained before the last cut
-	grown    time.Time
-	easy     time.Time // since when the limit is far above what is sent
+	delayDetector
+	outageEnded               bool      // the last feedback was the first after an outage
+	lastUncongested           time.Time // when there was last no queue
+	lostSamples, totalSamples float64   // decaying counts of lost and of all packets
+	randomLoss                float64   // ratio of packets that are lost at any bitrate
+	lastBackoff               time.Time
+	backoffSeq                uint16   // the last packet sent before the back-off
+	afterBackoff              [2]int32 // lost and all packets among the first after the back-off
+	residualLoss              float32  // their loss ratio, once it is known and too high
+	previousLoss              float32  // residualLoss before the last back-off
+	lastUpdate                time.Time
+	underusedSince            time.Time // since when the estimate has been far above the demand
 
-	probe    time.Time // when the last one began
-	probing  bool
-	tried    float64       // limit when it did
-	extra    float64       // bits a second that it takes
-	calm     time.Duration // delay when it began
-	interval time.Duration // until the next
+	probeStart    time.Time // of the last probe
+	probing       bool
+	probeBase     float64       // the estimate when the probe began
+	probeRate     float64       // bits per second that the probe adds
+	probeDelay    time.Duration // the queuing delay when the probe began
+	probeInterval time.Duration // until the next probe
 }
 
-// OnPacketSent takes note of a packet with the transport-wide sequence number seq and so many bytes. sent is its abs-send-time.
-func (l *Estimator) OnPacketSent(seq uint16, size int, sent uint32) {
-	if l.past == nil {
-		l.past = new(past)
+// OnPacketSent records a packet of size bytes with the transport-wide sequence number seq and the abs-send-time
+// sendTime.
+func (e *Estimator) OnPacketSent(seq uint16, size int, sendTime uint32) {
+	if e.history == nil {
+		e.history = new(history)
 	}
-	l.last = seq
-	l.ring[seq%kept] = sending{uint16(sent >> 6), uint16(size)}
+	e.lastSeq = seq
+	e.ring[seq%historySize] = sentPacket{uint16(sendTime >> 6), uint16(size)}
 }
 
-// OnDuplicatesSent takes note that the packet seq is sent so many times more. Then nobody can say whether it was lost; its copies are taken to arrive
-// as other packets do.
-func (l *Estimator) OnDuplicatesSent(seq uint16, times int) {
-	s := &l.ring[seq%kept]
-	s.size = uint16(min(float64(int(s.size)*(1+times))*(1-l.own), missed-1)) | again
+// OnDuplicatesSent records that the given number of extra copies of packet seq were sent. Feedback can then no longer
+// show whether it was lost; the copies are assumed to arrive at the same rate as other packets.
+func (e *Estimator) OnDuplicatesSent(seq uint16, copies int) {
+	s := &e.ring[seq%historySize]
+	s.size = uint16(min(float64(int(s.size)*(1+copies))*(1-e.randomLoss), flagNACKed-1)) | flagDuplicated
 }
 
-// OnRetransmit takes note that the packet seq got lost and is sent again as it was. When it comes then says nothing about the line.
-func (l *Estimator) OnRetransmit(seq uint16) {
-	if s := &l.ring[seq%kept]; l.last-seq < kept && s.size != 0 {
-		s.size |= missed
+// OnRetransmit records that packet seq was lost and is retransmitted unchanged. Its arrival time then says nothing
+// about the downlink.
+func (e *Estimator) OnRetransmit(seq uint16) {
+	if s := &e.ring[seq%historySize]; e.lastSeq-seq < historySize && s.size != 0 {
+		s.size |= flagNACKed
 	}
 }
 
-// Loss returns which part of the packets gets lost, but for what too much does, and how long that lasts when it
-// happens, 0 when it hits single ones.
-func (l *Estimator) Loss() (part float64, burst time.Duration) {
+// Loss returns the ratio of lost packets, excluding congestion loss, and the duration of a typical loss burst. The
+// duration is 0 if losses are isolated.
+func (e *Estimator) Loss() (ratio float64, burst time.Duration) {
 	switch {
-	case l.past == nil:
+	case e.history == nil:
 		return 0, 0
-	case l.limit > 0 && l.crowded:
-		return max(l.own, l.before.lately), l.before.lasts()
+	case e.estimate > 0 && e.queued:
+		return max(e.randomLoss, e.beforeQueue.lossRatio), e.beforeQueue.burstDuration()
 	}
-	return l.lately, l.lasts()
+	return e.lossRatio, e.burstDuration()
 }
 
-// Estimate returns what the line carries in bits a second, 0 when it has shown no limit.
-func (l *Estimator) Estimate() Bitrate { return Bitrate(l.limit) }
+// Estimate returns the estimated bandwidth, or 0 if the downlink has shown no congestion.
+func (e *Estimator) Estimate() Bitrate { return Bitrate(e.estimate) }
 
-// TargetBitrate returns what may be sent just now in bits a second, and whether the line is known to have a limit. While much stands before it, that is less
-// than it carries.
-func (l *Estimator) TargetBitrate() (target Bitrate, known bool) {
-	if l.delay > full {
-		return Bitrate(l.limit * drain), l.limit > 0
+// TargetBitrate returns the bitrate that may be sent now, and whether there is an estimate. During overuse the target
+// is below the estimate, so that the queue drains.
+func (e *Estimator) TargetBitrate() (target Bitrate, known bool) {
+	if e.delay > overuseDelay {
+		return Bitrate(e.estimate * drainFactor), e.estimate > 0
 	}
-	return Bitrate(l.limit), l.limit > 0
+	return Bitrate(e.estimate), e.estimate > 0
 }
 
-// Overusing reports whether much stands before the line just now.
-func (l *Estimator) Overusing() bool { return l.delay > full }
+// Overusing reports whether the queuing delay exceeds 75 ms.
+func (e *Estimator) Overusing() bool { return e.delay > overuseDelay }
 
-// OutageEnded reports whether the last feedback is the first after an outage. What was sent before it has not arrived, and the way may be another one.
-func (l *Estimator) OutageEnded() bool { return l.back }
+// OutageEnded reports whether the last feedback was the first after an outage. The packets sent before it have not
+// arrived, and the route may have changed.
+func (e *Estimator) OutageEnded() bool { return e.outageEnded }
 
-// SetDemand says how much would be sent over a line without a limit, in bits a second. A limit far above that is forgotten after a while.
-func (l *Estimator) SetDemand(demand Bitrate, now time.Time) {
+// SetDemand sets the bitrate that would be sent if there were no limit. An estimate far above it expires after a while.
+func (e *Estimator) SetDemand(demand Bitrate, now time.Time) {
 	switch {
-	case l.limit < spare*float64(demand) || l.delay > rising/2:
-		l.easy = time.Time{}
-	case l.easy.IsZero():
-		l.easy = now
-	case now.Sub(l.easy) > forgiven:
-		l.limit, l.easy = 0, time.Time{}
+	case e.estimate < maxHeadroomFactor*float64(demand) || e.delay > risingDelay/2:
+		e.underusedSince = time.Time{}
+	case e.underusedSince.IsZero():
+		e.underusedSince = now
+	case now.Sub(e.underusedSince) > estimateExpiry:
+		e.estimate, e.underusedSince = 0, time.Time{}
 	}
 }
 
-// ProbeBitrate returns how much is to be sent beside everything else just now, in bits a second, to find out whether the line carries more. It is
-// for somebody who would send more.
-func (l *Estimator) ProbeBitrate(now time.Time) Bitrate {
-	if l.probing {
-		if now.Sub(l.probe) < probeTime && l.delay < l.calm+rising/2 {
-			return Bitrate(l.extra)
+// ProbeBitrate returns the extra bitrate to send now in order to find out whether there is more bandwidth. The caller
+// calls it only while it has more to send than the estimate allows.
+func (e *Estimator) ProbeBitrate(now time.Time) Bitrate {
+	if e.probing {
+		if now.Sub(e.probeStart) < probeDuration && e.delay < e.probeDelay+risingDelay/2 {
+			return Bitrate(e.probeRate)
 		}
-		l.probing = false
+		e.probing = false
 	}
-	if l.limit > 1.15*l.tried { // the last one found room
-		l.interval = probeFirst
+	if e.estimate > 1.15*e.probeBase { // the last probe found headroom
+		e.probeInterval = minProbeInterval
 	}
-	if l.limit == 0 || l.delay > rising || now.Sub(l.cut) < time.Second || now.Sub(l.probe) < l.interval {
+	if e.estimate == 0 || e.delay > risingDelay || now.Sub(e.lastBackoff) < time.Second || now.Sub(e.probeStart) < e.probeInterval {
 		return 0
 	}
-	l.interval = min(2*l.interval, probeLast)
-	l.probe, l.probing, l.tried, l.calm = now, true, l.limit, l.delay
-	l.extra = max(probeTo*l.limit-l.received, 0)
-	return Bitrate(l.extra)
+	e.probeInterval = min(2*e.probeInterval, maxProbeInterval)
+	e.probeStart, e.probing, e.probeBase, e.probeDelay = now, true, e.estimate, e.delay
+	e.probeRate = max(probeFactor*e.estimate-e.receivedRate, 0)
+	return Bitrate(e.probeRate)
 }
 
-// OnFeedback takes the feedback control information of a transport-wide feedback packet, and reports whether it could be read. rtt is the
-// round trip time to the receiver.
-func (l *Estimator) OnFeedback(b []byte, rtt time.Duration, now time.Time) bool {
-	if l.past == nil {
-		return true // about packets of another node
+// OnFeedback processes the feedback control information of a TWCC feedback packet and reports whether it is
+// well-formed. rtt is the round-trip time to the receiver.
+func (e *Estimator) OnFeedback(b []byte, rtt time.Duration, now time.Time) bool {
+	if e.history == nil {
+		return true // the feedback is about packets that another node sent
 	}
-	l.back = false
-	came, known, gone := 0, 0, 0 // known: to have come the first time, as the lost ones since the last cut
-	settled := now.Sub(l.cut) > soon
-	ok := parse(b, func(a arrival) {
-		s := &l.ring[a.seq%kept]
-		if l.last-a.seq >= kept || s.size == 0 {
+	e.outageEnded = false
+	// delivered and lostCount are the loss samples: packets that were sent once, since the last back-off.
+	acked, delivered, lostCount := 0, 0, 0
+	settled := now.Sub(e.lastBackoff) > backoffSettleTime
+	ok := parseFeedback(b, func(a arrival) {
+		s := &e.ring[a.seq%historySize]
+		if e.lastSeq-a.seq >= historySize || s.size == 0 {
 			return
 		}
-		once := s.size&again == 0
-		counts := once && (settled || int16(a.seq-l.until) > 0)
-		if a.at == lost || s.size&missed != 0 {
-			if once {
-				l.miss(s.at, counts)
+		sentOnce := s.size&flagDuplicated == 0
+		isSample := sentOnce && (settled || int16(a.seq-e.backoffSeq) > 0)
+		if a.at == lost || s.size&flagNACKed != 0 {
+			if sentOnce {
+				e.onLost(s.sendTime, isSample)
 			}
-			s.size |= again // after a late packet browsers report all behind it once more
+			s.size |= flagDuplicated // after a late packet, browsers report all that follow it again
 			return
 		}
-		if counts {
-			known++
+		if isSample {
+			delivered++
 		}
-		came++
-		last, before := l.clock, l.passed
-		at := l.goesOn(a.at)
-		transit := l.transit(s.at, at)
-		after := at - last
-		if after > standing && last != 0 && (l.missing || 2*(l.passed-before)*1e6/second > after) {
-			l.stood += after
-			after = 0
+		acked++
+		prevArrival, prevTransit := e.lastArrival, e.transitTicks
+		at := e.unwrapClock(a.at)
+		transit := e.transit(s.sendTime, at)
+		gap := at - prevArrival
+		if gap > stallThreshold && prevArrival != 0 && (e.inLossRun || 2*(e.transitTicks-prevTransit)*1e6/ticksPerSecond > gap) {
+			e.stalled += gap
+			gap = 0
 		}
-		l.transited(transit, at)
-		l.busy(l.stands(), after, int(s.size&^again))
-		l.arrived(at, int(s.size&^again))
-		if once {
-			n, dead := l.hit(l.stands())
-			if gone += n; dead {
-				l.back, l.queue = true, queue{passage: l.passage, passed: l.passed}
+		e.addTransit(transit, at)
+		e.addToBusyRun(e.hasQueue(), gap, int(s.size&^flagDuplicated))
+		e.addBytes(at, int(s.size&^flagDuplicated))
+		if sentOnce {
+			n, outage := e.onReceived(e.hasQueue())
+			lostCount += n
+			if outage {
+				e.outageEnded, e.delayDetector = true, delayDetector{rawTransit: e.rawTransit, transitTicks: e.transitTicks}
 			}
 		}
 		s.size = 0
 	})
-	if !ok || came+gone == 0 {
+	if !ok || acked+lostCount == 0 {
 		return ok
 	}
-	l.sum, l.all = 0.9*l.sum+float64(gone), 0.9*l.all+float64(known+gone)
-	if now.Sub(l.probe) > probeTime+rtt {
-		l.learn(gone, known+gone)
+	e.lostSamples, e.totalSamples = 0.9*e.lostSamples+float64(lostCount), 0.9*e.totalSamples+float64(delivered+lostCount)
+	if now.Sub(e.probeStart) > probeDuration+rtt {
+		e.learnRandomLoss(lostCount, delivered+lostCount)
 	}
-	if came > 0 {
-		l.received = l.rate() / (1 - l.own)
-		if longer := l.waits(l.received, now); longer {
-			l.keep()
+	if acked > 0 {
+		e.receivedRate = e.rate() / (1 - e.randomLoss)
+		if routeChanged := e.updateDelay(e.receivedRate, now); routeChanged {
+			e.keepStats()
 		}
 	}
-	l.judge(rtt, now)
+	e.updateEstimate(rtt, now)
 	return true
 }
 
-// learn takes note of packets that were sent after a cut, while few stand before the line. What still gets lost of them after two cuts gets lost
-// at any rate.
-func (l *Estimator) learn(gone, all int) {
-	if l.limit == 0 || l.first[1] >= telling || l.delay > rising {
+// learnRandomLoss samples the packets sent after a back-off while the queue is short. Loss that persists after two
+// back-offs is random loss.
+func (e *Estimator) learnRandomLoss(lostCount, total int) {
+	if e.estimate == 0 || e.afterBackoff[1] >= minLossSamples || e.delay > risingDelay {
 		return
 	}
-	l.first[0], l.first[1] = l.first[0]+int32(gone), l.first[1]+int32(all)
-	if l.first[1] < telling {
+	e.afterBackoff[0], e.afterBackoff[1] = e.afterBackoff[0]+int32(lostCount), e.afterBackoff[1]+int32(total)
+	if e.afterBackoff[1] < minLossSamples {
 		return
 	}
-	switch part := float32(l.first[0]) / float32(l.first[1]); {
-	case l.lossThen > 0 && part > 0.7*l.lossThen:
-		l.own = min(float64(part), mostOwn)
-	case part > float32(l.own)+2*moreLost:
-		l.remains = part
+	switch ratio := float32(e.afterBackoff[0]) / float32(e.afterBackoff[1]); {
+	case e.previousLoss > 0 && ratio > 0.7*e.previousLoss:
+		e.randomLoss = min(float64(ratio), maxRandomLoss)
+	case ratio > float32(e.randomLoss)+2*moderateLoss:
+		e.residualLoss = ratio
 	}
 }
 
-// judge sets the limit.
-func (l *Estimator) judge(rtt time.Duration, now time.Time) {
-	before := l.grown
-	passed := min(now.Sub(before), time.Second).Seconds()
-	l.grown, l.remb = now, 0
-	loss := l.sum / max(l.all, 1)
-	queued := l.delay > full || l.delay > rising && now.Sub(l.marked) < lasting
+// updateEstimate decreases or increases the estimate after feedback.
+func (e *Estimator) updateEstimate(rtt time.Duration, now time.Time) {
+	prevUpdate := e.lastUpdate
+	elapsed := min(now.Sub(prevUpdate), time.Second).Seconds()
+	e.lastUpdate, e.remb = now, 0
+	loss := e.lostSamples / max(e.totalSamples, 1)
+	queued := e.delay > overuseDelay || e.delay > risingDelay && now.Sub(e.plateauStart) < minOveruseTime
 	if !queued {
-		l.standing = now
+		e.lastUncongested = now
 	}
-	// A busy receiver looks like a line that is, for a moment: one feedback does not tell, however long ago the one before was.
-	queued = queued && now.Sub(l.standing) >= lasting && l.standing.Before(before)
-	chance := 2 * math.Sqrt(max(loss*(1-loss), l.own*(1-l.own))/max(l.all, 1))
-	sure := loss - l.own - chance
-	told := l.all > 10 && (l.limit == 0 || l.first[1] >= telling)
-	lossy := told && (sure > manyLost || l.limit > 0 && sure > moreLost || l.delay > rising/3 && sure > someLost)
-	probed := now.Sub(l.probe) < probeTime+rtt+window
-	if probed && queued { // what arrives then is what the line carries
-		l.limit = max(l.limit, cutTo*min(l.received, l.recentRate()/(1-l.own)))
+	// A busy receiver briefly looks like a congested downlink, so one feedback is never enough, however long ago the
+	// previous one was.
+	queued = queued && now.Sub(e.lastUncongested) >= minOveruseTime && e.lastUncongested.Before(prevUpdate)
+	margin := 2 * math.Sqrt(max(loss*(1-loss), e.randomLoss*(1-e.randomLoss))/max(e.totalSamples, 1))
+	excessLoss := loss - e.randomLoss - margin
+	enoughSamples := e.totalSamples > 10 && (e.estimate == 0 || e.afterBackoff[1] >= minLossSamples)
+	lossy := enoughSamples && (excessLoss > highLoss || e.estimate > 0 && excessLoss > moderateLoss || e.delay > risingDelay/3 && excessLoss > lowLoss)
+	probed := now.Sub(e.probeStart) < probeDuration+rtt+rateWindow
+	if probed && queued { // the received bitrate is the capacity
+		e.estimate = max(e.estimate, backoffFactor*min(e.receivedRate, e.recentRate()/(1-e.randomLoss)))
 	}
-	if queued || lossy || l.remains > 0 {
-		if now.Sub(l.cut) < rtt+window || probed && l.delay < full || queued && l.shrank {
-			return // it takes so long to show, or a probe did it, or it is getting better
+	if queued || lossy || e.residualLoss > 0 {
+		if now.Sub(e.lastBackoff) < rtt+rateWindow || probed && e.delay < overuseDelay || queued && e.draining {
+			return // the last back-off has not taken effect yet, a probe caused this, or the queue is shrinking
 		}
-		if l.lossThen = l.remains; lossy && now.Sub(l.cut) < soon {
-			l.lossThen = max(float32(loss), l.remains)
+		e.previousLoss = e.residualLoss
+		if lossy && now.Sub(e.lastBackoff) < backoffSettleTime {
+			e.previousLoss = max(float32(loss), e.residualLoss)
 		}
-		l.cut, l.until = now, l.last
-		l.sum, l.all, l.first, l.remains = 0, 0, [2]int32{}, 0
-		l.fall(queued, probed)
+		e.lastBackoff, e.backoffSeq = now, e.lastSeq
+		e.lostSamples, e.totalSamples, e.afterBackoff, e.residualLoss = 0, 0, [2]int32{}, 0
+		e.backOff(queued, probed)
 		if !probed {
-			l.interval = probeFirst
+			e.probeInterval = minProbeInterval
 		}
 		return
 	}
-	if loss+chance < l.own {
-		l.own = loss + chance/2
+	if loss+margin < e.randomLoss {
+		e.randomLoss = loss + margin/2
 	}
-	if l.limit == 0 {
+	if e.estimate == 0 {
 		return
 	}
-	if l.delay < rising/2 && sure < someLost {
+	if e.delay < risingDelay/2 && excessLoss < lowLoss {
 		if probed {
-			l.limit = max(l.limit, l.received) // so much has been seen to pass
+			e.estimate = max(e.estimate, e.receivedRate) // this bitrate has been seen to get through
 		}
-		if l.limit < spare*l.received {
-			l.limit *= 1 + growth*passed
+		if e.estimate < maxHeadroomFactor*e.receivedRate {
+			e.estimate *= 1 + increaseRate*elapsed
 		}
 	}
 }
 
-// fall lowers the limit to what arrives. When packets queue up the line may have been a better one not long ago, and after a probe nearly as
-// much as before it is known to fit.
-func (l *Estimator) fall(queued, probed bool) {
-	arrives := l.received
-	if recent := l.recentRate() / (1 - l.own); queued && recent < arrives {
-		arrives = recent
-	} else if queued { // little was sent before
-		arrives = (arrives + recent) / 2
+// backOff lowers the estimate to a fraction of the received bitrate. If there is a queue, the capacity may have dropped
+// only recently. After a probe, nearly all of the previous estimate is known to fit.
+func (e *Estimator) backOff(queued, probed bool) {
+	received := e.receivedRate
+	if recent := e.recentRate() / (1 - e.randomLoss); queued && recent < received {
+		received = recent
+	} else if queued { // little was sent earlier in the window
+		received = (received + recent) / 2
 	}
-	if queued { // it may have stood before the line only for a part of that time
-		arrives = max(arrives, l.busyRate()/(1-l.own))
+	if queued { // the queue may have existed for only a part of the window
+		received = max(received, e.busyRate()/(1-e.randomLoss))
 	}
-	fits := cutTo * arrives
-	if probed && fits > 0.6*l.tried {
-		fits = max(fits, 0.95*l.tried)
+	reduced := backoffFactor * received
+	if probed && reduced > 0.6*e.probeBase {
+		reduced = max(reduced, 0.95*e.probeBase)
 	}
-	if l.limit == 0 || fits < l.limit {
-		l.limit = max(fits, least)
+	if e.estimate == 0 || reduced < e.estimate {
+		e.estimate = max(reduced, minBitrate)
 	}
 }

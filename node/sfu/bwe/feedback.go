@@ -2,26 +2,26 @@ package bwe
 
 import "encoding/binary"
 
-// arrival is what a feedback packet says of one packet.
+// arrival is the status of one packet in TWCC feedback.
 type arrival struct {
 	seq uint16
-	at  int64 // us, by the receiver's clock; lost: -1
+	at  int64 // microseconds on the receiver's clock, or lost
 }
 
 const lost = -1
 
-// mostReported bounds the packets of one feedback packet that are read.
-const mostReported = 2048
+// maxStatusCount is the largest packet status count that is accepted.
+const maxStatusCount = 2048
 
-// parse calls each for every packet that the feedback control information b of a transport-wide feedback packet speaks of, in order, and
-// reports whether it could be read. Nothing is called for one that ends in the middle of the list of what came.
-func parse(b []byte, each func(arrival)) bool {
+// parseFeedback calls each, in order, for every packet in the feedback control information b of a TWCC feedback packet.
+// It reports whether b is well-formed. If the status chunks are truncated, each is not called at all.
+func parseFeedback(b []byte, each func(arrival)) bool {
 	if len(b) < 8 {
 		return false
 	}
 	base, count := binary.BigEndian.Uint16(b), int(binary.BigEndian.Uint16(b[2:]))
 	at := int64(int32(binary.BigEndian.Uint32(b[4:]))>>8) * 64_000
-	if count > mostReported {
+	if count > maxStatusCount {
 		return false
 	}
 	deltas, ok := skipChunks(b[8:], count)
@@ -30,12 +30,13 @@ func parse(b []byte, each func(arrival)) bool {
 	}
 	for chunks, n := b[8:], 0; n < count; chunks = chunks[2:] {
 		c := binary.BigEndian.Uint16(chunks)
-		for i := range symbols(c) {
+		for i := range symbolCount(c) {
 			if n == count {
 				break
 			}
 			a := arrival{seq: base + uint16(n), at: lost}
-			switch n++; symbol(c, i) {
+			n++
+			switch symbol(c, i) {
 			case 1:
 				if len(deltas) < 1 {
 					return false
@@ -55,19 +56,19 @@ func parse(b []byte, each func(arrival)) bool {
 	return true
 }
 
-// skipChunks returns what is behind the status chunks of count packets.
+// skipChunks returns the bytes that follow the status chunks of count packets.
 func skipChunks(b []byte, count int) ([]byte, bool) {
 	for n := 0; n < count; b = b[2:] {
 		if len(b) < 2 {
 			return nil, false
 		}
-		n += symbols(binary.BigEndian.Uint16(b))
+		n += symbolCount(binary.BigEndian.Uint16(b))
 	}
 	return b, true
 }
 
-// symbols returns how many packets a status chunk speaks of.
-func symbols(c uint16) int {
+// symbolCount returns the number of packets that a status chunk covers.
+func symbolCount(c uint16) int {
 	switch {
 	case c&0x8000 == 0: // run length
 		return int(c & 0x1fff)
@@ -77,7 +78,7 @@ func symbols(c uint16) int {
 	return 7 // two bits each
 }
 
-// symbol returns the i-th symbol of a status chunk: 0 lost, 1 a small delta, 2 a large one.
+// symbol returns the i-th symbol of a status chunk: 0 for not received, 1 for a small delta, 2 for a large delta.
 func symbol(c uint16, i int) uint16 {
 	switch {
 	case c&0x8000 == 0:

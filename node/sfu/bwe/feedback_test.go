@@ -10,9 +10,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// control returns feedback control information: count packets from base on, each with the symbol given, by the receiver's clock at the
-// reference time given in 64 ms.
-func control(base, count uint16, reference uint32, symbol uint16) []byte {
+// buildFeedback returns feedback control information for count packets from base on, all with the same symbol. The
+// reference time is in units of 64 ms.
+func buildFeedback(base, count uint16, reference uint32, symbol uint16) []byte {
 	b := binary.BigEndian.AppendUint16(nil, base)
 	b = binary.BigEndian.AppendUint16(b, count)
 	b = binary.BigEndian.AppendUint32(b, reference<<8)
@@ -25,8 +25,8 @@ func control(base, count uint16, reference uint32, symbol uint16) []byte {
 	return b
 }
 
-// TestEverythingIsLost: a receiver that reports nothing but losses gets little, never less than nothing.
-func TestEverythingIsLost(t *testing.T) {
+// A receiver that reports almost only losses gets a low estimate, but never a negative one.
+func TestTotalLoss(t *testing.T) {
 	var l Estimator
 	now := time.UnixMilli(1e12)
 	for i := range uint16(3000) {
@@ -38,11 +38,11 @@ func TestEverythingIsLost(t *testing.T) {
 		if i < 10 || i%100 == 0 {
 			symbol = 1
 		}
-		if !l.OnFeedback(control(20*i, 20, uint32(i), symbol), 50*time.Millisecond, now) {
-			t.Fatal("not read")
+		if !l.OnFeedback(buildFeedback(20*i, 20, uint32(i), symbol), 50*time.Millisecond, now) {
+			t.Fatal("feedback rejected")
 		}
 		if limit, _ := l.TargetBitrate(); limit < 0 || limit > 100e6 || l.Estimate() < 0 || l.ProbeBitrate(now) < 0 {
-			t.Fatalf("after %d: limit %d, carries %d", i, limit, l.Estimate())
+			t.Fatalf("after %d: target %d, estimate %d", i, limit, l.Estimate())
 		}
 	}
 	if loss, _ := l.Loss(); loss < 0 || loss > 1 {
@@ -50,8 +50,8 @@ func TestEverythingIsLost(t *testing.T) {
 	}
 }
 
-// TestTheReceiversClockBeginsAnew after 2^24 times 64 ms: that is no delay.
-func TestTheReceiversClockBeginsAnew(t *testing.T) {
+// The receiver's clock wraps after 2^24 times 64 ms.
+func TestReceiverClockWrapIsNotDelay(t *testing.T) {
 	var l Estimator
 	now := time.UnixMilli(1e12)
 	for i := range uint16(400) {
@@ -59,22 +59,22 @@ func TestTheReceiversClockBeginsAnew(t *testing.T) {
 		for k := range uint16(20) {
 			l.OnPacketSent(20*i+k, 1000, packet.SendTime(now.Add(time.Duration(k)*time.Millisecond)))
 		}
-		l.OnFeedback(control(20*i, 20, (1<<23-200+uint32(i))&(1<<24-1), 1), 50*time.Millisecond, now)
+		l.OnFeedback(buildFeedback(20*i, 20, (1<<23-200+uint32(i))&(1<<24-1), 1), 50*time.Millisecond, now)
 		if l.delay > 5*time.Millisecond {
 			t.Fatalf("after %d: %v", i, l.delay)
 		}
 		if _, known := l.TargetBitrate(); known {
-			t.Fatalf("after %d: a limit", i)
+			t.Fatalf("after %d: an estimate", i)
 		}
 	}
-	if l.received < 2e6 || l.received > 3e6 {
-		t.Errorf("%v bits a second", l.received)
+	if l.receivedRate < 2e6 || l.receivedRate > 3e6 {
+		t.Errorf("received %v bit/s", l.receivedRate)
 	}
 }
 
 func FuzzFeedback(f *testing.F) {
-	f.Add(control(0, 20, 5, 1), uint16(7))
-	f.Add(control(3, 14, 1<<23, 0), uint16(0))
+	f.Add(buildFeedback(0, 20, 5, 1), uint16(7))
+	f.Add(buildFeedback(3, 14, 1<<23, 0), uint16(0))
 	f.Fuzz(func(t *testing.T, b []byte, seed uint16) {
 		var l Estimator
 		now := time.UnixMilli(1e12)
@@ -88,36 +88,36 @@ func FuzzFeedback(f *testing.F) {
 			limit, _ := l.TargetBitrate()
 			loss, burst := l.Loss()
 			if limit < 0 || limit > 1e9 || l.Estimate() < 0 || l.ProbeBitrate(now) < 0 || loss < 0 || loss > 1 || burst < 0 {
-				t.Fatalf("limit %d, carries %d, loss %v for %v", limit, l.Estimate(), loss, burst)
+				t.Fatalf("target %d, estimate %d, loss %v for %v", limit, l.Estimate(), loss, burst)
 			}
 		}
 	})
 }
 
-// TestAPacketThatComesTheSecondTime was lost, once, however often it is reported.
-func TestAPacketThatComesTheSecondTime(t *testing.T) {
+// A retransmitted packet counts as one loss, however often it is reported.
+func TestRetransmittedPacketIsLostOnce(t *testing.T) {
 	var l Estimator
 	now := time.UnixMilli(1e12)
 	for seq := range uint16(4) {
 		l.OnPacketSent(seq, 100, 0)
 	}
 	l.OnRetransmit(1)
-	for _, came := range [][]uint16{{0, 1, 2}, {1, 2, 3}} {
+	for _, received := range [][]uint16{{0, 1, 2}, {1, 2, 3}} {
 		recorder := twcc.New(1)
-		for _, seq := range came {
+		for _, seq := range received {
 			recorder.Record(seq, now)
 		}
 		l.OnFeedback(recorder.AppendFeedback(nil, 2, now)[12:], 0, now)
-		if part, _ := l.Loss(); part < 0.9/remembered || part > 1.0/remembered {
-			t.Errorf("after %v: %.1f packets lost", came, part*remembered)
+		if ratio, _ := l.Loss(); ratio < 0.9/lossWindow || ratio > 1.0/lossWindow {
+			t.Errorf("after %v: %.1f packets lost", received, ratio*lossWindow)
 		}
 	}
 }
 
-// TestABusyMoment of a receiver that gets sound alone, and so reports seldom: one late report is no queue, the second is.
-func TestABusyMoment(t *testing.T) {
+// An audio-only receiver sends feedback rarely. One late report is not a queue, two in a row are.
+func TestOneLateReportIsNotCongestion(t *testing.T) {
 	for _, c := range []struct {
-		late    []time.Duration // ms, of the packets of each report
+		late    []time.Duration // extra delay of the packets of each report, in ms
 		limited bool
 	}{{[]time.Duration{0, 0, 0, 60, 0, 0, 90, 0}, false}, {[]time.Duration{0, 0, 0, 60, 120}, true}} {
 		var l Estimator

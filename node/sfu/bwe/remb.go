@@ -3,22 +3,23 @@ package bwe
 import "time"
 
 const (
-	unheard = 3 * time.Second // without transport-wide feedback, after which a REMB counts
-	fallen  = 0.97            // of the REMB before: the receiver saw a queue
+	twccTimeout  = 3 * time.Second // REMB is used after this long without TWCC feedback
+	rembDecrease = 0.97            // a REMB below this fraction of the previous one means that the receiver saw a queue
 )
 
-// OnREMB takes the receiver's own estimate in bits a second (draft-alvestrand-rmcat-remb-03), and the rate of the streams that it is not about.
-// An estimate begins at what happens to arrive, so only one that falls shows a limit.
-func (l *Estimator) OnREMB(bits, beside Bitrate, now time.Time) {
-	if now.Sub(l.grown) < unheard {
+// OnREMB processes the receiver's own estimate (draft-alvestrand-rmcat-remb-03). uncovered is the bitrate of the
+// streams that the REMB does not cover. A receiver's estimate starts at whatever happens to arrive, so only a decrease
+// shows a limit.
+func (e *Estimator) OnREMB(remb, uncovered Bitrate, now time.Time) {
+	if now.Sub(e.lastUpdate) < twccTimeout {
 		return
 	}
-	if l.limit > 0 || float64(bits) < fallen*float64(l.remb) {
-		l.limit = max(float64(bits+beside), least)
+	if e.estimate > 0 || float64(remb) < rembDecrease*float64(e.remb) {
+		e.estimate = max(float64(remb+uncovered), minBitrate)
 	}
-	l.remb = max(bits, 1)
+	e.remb = max(remb, 1)
 }
 
-// UsesREMB reports whether the limit is the receiver's own estimate. That stays near what arrives, and a [Estimator.ProbeBitrate] is too short to move it:
-// it grows only while it is used up.
-func (l *Estimator) UsesREMB() bool { return l.remb > 0 }
+// UsesREMB reports whether the estimate comes from the receiver. Such an estimate stays near the received bitrate and
+// grows only while it is fully used; a probe ([Estimator.ProbeBitrate]) is too short to move it.
+func (e *Estimator) UsesREMB() bool { return e.remb > 0 }

@@ -1,21 +1,21 @@
-// Package cache keeps the last packets of one published layer, so that every receiver's losses are answered from one
-// copy.
+// Package cache is the retransmission cache: it keeps the latest packets of one published layer, so that the NACKs of
+// all receivers are answered from one copy.
 //
-// A [Ring] holds packets by their own sequence number, as they came. It is two circles: an index by sequence number and
-// one run of bytes into which packets are written one behind the other, so that small packets cost little. Both begin
-// small (about 3 KB together) and double while they hold less than the last second, up to the limits; memory of a layer
-// that never sends is never taken. Beyond the limits the oldest packets are overwritten. In steady state nothing is
-// allocated.
+// A [Ring] holds packets unmodified, by their original sequence number. It consists of two ring buffers: an index by
+// sequence number, and a byte buffer into which packets are written back to back, so that small packets cost little.
+// Both start small (about 3 KB together) and double, up to the limits, while they hold less than the last second; a
+// layer that never sends allocates nothing. At the limits the oldest packets are overwritten. In steady state nothing
+// is allocated.
 //
-// A Ring is an engine: the caller keeps Put and Get apart.
+// A Ring is an engine: the caller must not call Put and Get concurrently.
 package cache
 
 import "time"
 
 const (
-	firstPackets = 32
-	firstBytes   = 2 << 10
-	horizon      = time.Second
+	initialPackets = 32
+	initialBytes   = 2 << 10
+	retention      = time.Second
 )
 
 // Limits bound a ring. Both are rounded up to powers of two.
@@ -24,12 +24,12 @@ type Limits struct {
 	Bytes   int
 }
 
-// Video fits a second of 720p.
+// Video holds one second of 720p.
 var Video = Limits{Packets: 512, Bytes: 512 << 10}
 
 type entry struct {
-	at     uint64 // where the packet begins, counted over all rounds
-	note   uint64
+	offset uint64 // offset of the packet, counted over all wraps of the buffer
+	meta   uint64
 	length uint16
 	seq    uint16
 }
@@ -39,19 +39,19 @@ type Ring struct {
 	limits  Limits
 	index   []entry
 	bytes   []byte
-	written uint64 // bytes ever written, with what was left free at the end of a round
+	written uint64 // total bytes written, including the gaps left at each wrap
 
-	// What came in the running second.
-	since          time.Time
-	packets, octet int
+	// The traffic of the current second.
+	windowStart                time.Time
+	windowPackets, windowBytes int
 }
 
-// New returns an empty ring. It takes no memory before the first Put.
+// New returns an empty ring. It allocates no buffers before the first Put.
 func New(l Limits) *Ring {
-	return &Ring{limits: Limits{power(min(l.Packets, 1<<15)), power(l.Bytes)}}
+	return &Ring{limits: Limits{ceilPowerOfTwo(min(l.Packets, 1<<15)), ceilPowerOfTwo(l.Bytes)}}
 }
 
-func power(n int) int {
+func ceilPowerOfTwo(n int) int {
 	p := 1
 	for p < n {
 		p <<= 1
@@ -59,21 +59,21 @@ func power(n int) int {
 	return p
 }
 
-// Put keeps a copy of packet and a note about it under seq, in place of what had that number. Packets longer than the ring
-// and empty ones are not kept.
-func (r *Ring) Put(seq uint16, packet []byte, note uint64, now time.Time) {
+// Put stores a copy of packet and the caller's metadata under seq, replacing any packet with that number. Empty packets
+// and those larger than the ring are ignored.
+func (r *Ring) Put(seq uint16, packet []byte, meta uint64, now time.Time) {
 	if len(packet) == 0 || len(packet) > r.limits.Bytes || len(packet) > 1<<16-1 {
 		return
 	}
-	if now.Sub(r.since) >= horizon || now.Before(r.since) {
-		r.since, r.packets, r.octet = now, 0, 0
+	if now.Sub(r.windowStart) >= retention || now.Before(r.windowStart) {
+		r.windowStart, r.windowPackets, r.windowBytes = now, 0, 0
 	}
-	r.packets++
-	r.octet += len(packet)
-	if n := r.wanted(len(r.index), firstPackets, r.packets, r.limits.Packets); n != len(r.index) {
+	r.windowPackets++
+	r.windowBytes += len(packet)
+	if n := r.grownSize(len(r.index), initialPackets, r.windowPackets, r.limits.Packets); n != len(r.index) {
 		r.growIndex(n)
 	}
-	if n := r.wanted(len(r.bytes), firstBytes, r.octet, r.limits.Bytes); n != len(r.bytes) {
+	if n := r.grownSize(len(r.bytes), initialBytes, r.windowBytes, r.limits.Bytes); n != len(r.bytes) {
 		r.growBytes(n)
 	}
 	size := uint64(len(r.bytes))
@@ -81,22 +81,22 @@ func (r *Ring) Put(seq uint16, packet []byte, note uint64, now time.Time) {
 		r.written += free
 	}
 	copy(r.bytes[r.written%size:], packet)
-	r.index[int(seq)&(len(r.index)-1)] = entry{r.written, note, uint16(len(packet)), seq}
+	r.index[int(seq)&(len(r.index)-1)] = entry{r.written, meta, uint16(len(packet)), seq}
 	r.written += uint64(len(packet))
 }
 
-// wanted returns the size that holds need, from have up, in powers of two from first to limit.
-func (r *Ring) wanted(have, first, need, limit int) int {
-	n := max(have, min(first, limit))
+// grownSize doubles have until it holds need, staying between initial and limit.
+func (r *Ring) grownSize(have, initial, need, limit int) int {
+	n := max(have, min(initial, limit))
 	for n < need && n < limit {
 		n <<= 1
 	}
 	return n
 }
 
-// Get returns the packet that was put under seq with its note, and false when it is not there any more. The bytes are
-// valid until the next Put.
-func (r *Ring) Get(seq uint16) (packet []byte, note uint64, ok bool) {
+// Get returns the packet stored under seq and its metadata, or false if it is no longer cached. The bytes are valid
+// until the next Put.
+func (r *Ring) Get(seq uint16) (packet []byte, meta uint64, ok bool) {
 	if len(r.index) == 0 {
 		return nil, 0, false
 	}
@@ -104,12 +104,12 @@ func (r *Ring) Get(seq uint16) (packet []byte, note uint64, ok bool) {
 	if e.length == 0 || e.seq != seq || !r.holds(e) {
 		return nil, 0, false
 	}
-	at := e.at % uint64(len(r.bytes))
-	return r.bytes[at : at+uint64(e.length)], e.note, true
+	at := e.offset % uint64(len(r.bytes))
+	return r.bytes[at : at+uint64(e.length)], e.meta, true
 }
 
-// holds reports whether e is not overwritten.
-func (r *Ring) holds(e *entry) bool { return r.written <= e.at+uint64(len(r.bytes)) }
+// holds reports whether the bytes of e are still intact.
+func (r *Ring) holds(e *entry) bool { return r.written <= e.offset+uint64(len(r.bytes)) }
 
 func (r *Ring) growIndex(n int) {
 	old := r.index
@@ -133,16 +133,17 @@ func (r *Ring) growBytes(n int) {
 			*e = entry{}
 			continue
 		}
-		at := e.at % uint64(len(old.bytes))
-		// What was held fits: the new run is at least twice the old one, and what is left free at its end is less.
+		at := e.offset % uint64(len(old.bytes))
+		// The old content fits: the new buffer is at least twice as large, and the gap at its end is smaller than the
+		// old one.
 		copy(r.bytes[r.written:], old.bytes[at:at+uint64(e.length)])
-		e.at = r.written
+		e.offset = r.written
 		r.written += uint64(e.length)
 	}
 }
 
-// Reset forgets every packet and gives the memory back.
+// Reset drops all packets and releases the memory.
 func (r *Ring) Reset() { *r = Ring{limits: r.limits} }
 
-// Size returns how many bytes the ring takes.
+// Size returns the memory use of the ring in bytes.
 func (r *Ring) Size() int { return len(r.bytes) + 24*len(r.index) }

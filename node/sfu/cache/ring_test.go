@@ -20,7 +20,8 @@ func content(seq uint16, n int) []byte {
 	return b
 }
 
-// TestRing compares with a map: what is found is what was put last under the number, and what fits easily is found.
+// TestRing compares the ring with a map: Get returns the last packet stored under a number, and finds a packet that was
+// just stored.
 func TestRing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := Limits{Packets: rapid.IntRange(1, 128).Draw(t, "packets"), Bytes: rapid.IntRange(16, 20000).Draw(t, "bytes")}
@@ -34,9 +35,9 @@ func TestRing(t *testing.T) {
 			p := content(at, rapid.IntRange(1, 1500).Draw(t, "length"))
 			now = now.Add(time.Duration(rapid.IntRange(0, 30).Draw(t, "ms")) * time.Millisecond)
 			r.Put(at, p, uint64(at)+7, now)
-			if len(p) <= power(l.Bytes) {
+			if len(p) <= ceilPowerOfTwo(l.Bytes) {
 				put[at] = p
-				if got, note, ok := r.Get(at); !ok || !bytes.Equal(got, p) || note != uint64(at)+7 {
+				if got, meta, ok := r.Get(at); !ok || !bytes.Equal(got, p) || meta != uint64(at)+7 {
 					t.Fatalf("packet %d not found right after it was put", at)
 				}
 			}
@@ -49,14 +50,14 @@ func TestRing(t *testing.T) {
 		if _, _, ok := r.Get(seq + 1); ok {
 			t.Fatal("found a packet that was never put")
 		}
-		if limit := power(l.Bytes) + 24*power(l.Packets); r.Size() > limit {
+		if limit := ceilPowerOfTwo(l.Bytes) + 24*ceilPowerOfTwo(l.Packets); r.Size() > limit {
 			t.Fatalf("takes %d bytes of %d", r.Size(), limit)
 		}
 	})
 }
 
-// TestKeepsHalfASecondAtLeast holds for every rate below the limits, from the first packet on.
-func TestKeepsHalfASecondAtLeast(t *testing.T) {
+// This holds from the first packet on, for every packet rate below the limits.
+func TestKeepsAtLeastHalfASecond(t *testing.T) {
 	for _, perSecond := range []int{10, 50, 100, 300, 400} {
 		r := New(Video)
 		now := time.UnixMilli(1e12)
@@ -74,7 +75,7 @@ func TestKeepsHalfASecondAtLeast(t *testing.T) {
 	}
 }
 
-func TestIdleRingTakesNothing(t *testing.T) {
+func TestIdleRingUsesNoMemory(t *testing.T) {
 	r := New(Video)
 	if r.Size() != 0 {
 		t.Errorf("empty ring takes %d bytes", r.Size())

@@ -1,4 +1,4 @@
-// Package clocktest makes times as they are after somebody set the machine's clock.
+// Package clocktest simulates steps of the system clock in tests.
 package clocktest
 
 import (
@@ -7,12 +7,12 @@ import (
 	"unsafe"
 )
 
-// Step returns t as time.Now would have returned it after the machine's clock was set ahead by whole seconds: only the monotonic
-// reading knows nothing of it.
+// Step returns at as time.Now would have returned it after the system clock was stepped forward by whole seconds. The
+// monotonic reading is unchanged.
 func Step(t testing.TB, at time.Time, seconds int64) time.Time {
 	t.Helper()
 	stepped := at
-	*(*uint64)(unsafe.Pointer(&stepped)) += uint64(seconds) << 30 // the seconds of a time with a monotonic reading
+	*(*uint64)(unsafe.Pointer(&stepped)) += uint64(seconds) << 30 // the seconds field of a time with a monotonic reading
 	if stepped.Sub(at) != 0 || stepped.Unix()-at.Unix() != seconds {
 		t.Fatalf("%v is not %v after a step of %d s", stepped, at, seconds)
 	}

@@ -12,7 +12,7 @@ func TestParseAV1(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d.Keyframe != want {
-			t.Errorf("aggregation header %08b: key frame %v, want %v", first, d.Keyframe, want)
+			t.Errorf("aggregation header %08b: keyframe %v, want %v", first, d.Keyframe, want)
 		}
 	}
 	if err := ParseAV1([]byte{8}, 1, 1, new(Descriptor)); err == nil {
@@ -29,7 +29,8 @@ func FuzzAV1(f *testing.F) {
 		if ParseAV1(b, 0, len(b), &d) != nil {
 			return
 		}
-		if d.Patch(b, 0x7fff, 0xff); !slices.Equal(b, was) {
+		d.Patch(b, 0x7fff, 0xff)
+		if !slices.Equal(b, was) {
 			t.Fatal("an av1 payload was written to")
 		}
 	})

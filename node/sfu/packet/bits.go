@@ -1,15 +1,15 @@
 package packet
 
-// bits reads single bits. What is beyond the end is 0 and sets failed.
-type bits struct {
+// bitReader reads a bit stream. Reading beyond the end yields zeros and sets failed.
+type bitReader struct {
 	b       []byte
 	at      int  // in bits
-	escaped bool // the third byte of 0, 0, 3 is not content (ITU-T H.264 7.4.1)
+	escaped bool // skip emulation prevention bytes: the 3 of 0, 0, 3 (ITU-T H.264 7.4.1)
 	failed  bool
 }
 
 // read returns the next n bits, at most 32.
-func (r *bits) read(n int) uint32 {
+func (r *bitReader) read(n int) uint32 {
 	var v uint32
 	for range n {
 		i := r.at / 8
@@ -28,11 +28,12 @@ func (r *bits) read(n int) uint32 {
 	return v
 }
 
-// golomb returns a number in the code ue(v) of ITU-T H.264 9.1. The signed ones have the same length.
-func (r *bits) golomb() uint32 {
+// golomb reads an Exp-Golomb code, ue(v) of ITU-T H.264 9.1. Signed codes have the same length.
+func (r *bitReader) golomb() uint32 {
 	zeros := 0
 	for r.read(1) == 0 {
-		if zeros++; zeros > 31 || r.failed {
+		zeros++
+		if zeros > 31 || r.failed {
 			r.failed = true
 			return 0
 		}
@@ -40,8 +41,8 @@ func (r *bits) golomb() uint32 {
 	return 1<<zeros - 1 + r.read(zeros)
 }
 
-// below returns a number below n in the code ns(n) of the AV1 specification, 4.10.7.
-func (r *bits) below(n uint32) uint32 {
+// nonSymmetric reads a number below n in the code ns(n) of the AV1 specification, 4.10.7.
+func (r *bitReader) nonSymmetric(n uint32) uint32 {
 	w := 0
 	for x := n; x != 0; x >>= 1 {
 		w++

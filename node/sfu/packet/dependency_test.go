@@ -23,8 +23,8 @@ func (w *writer) put(v uint32, n int) {
 	}
 }
 
-// descriptor returns the dependency descriptor of the first packet of a key frame: spatial layers of one temporal layer
-// each, as many decode targets and chains, each layer half as high as the next one, 720 at most.
+// descriptor returns the dependency descriptor of the first packet of a keyframe. Each spatial layer has one temporal
+// layer, one decode target and one chain, and half the height of the next; the top layer is 720p.
 func descriptor(frame uint16, spatial int, sizes bool) []byte {
 	w := &writer{}
 	w.put(1, 1) // start of frame
@@ -34,7 +34,7 @@ func descriptor(frame uint16, spatial int, sizes bool) []byte {
 	w.put(0b11000, 5) // structure, active targets
 	w.put(5, 6)       // template id offset
 	w.put(uint32(spatial-1), 5)
-	for s := range spatial { // two templates a layer
+	for s := range spatial { // two templates per layer
 		w.put(0, 2)
 		w.put([]uint32{2, 3}[b2i(s == spatial-1)], 2)
 	}
@@ -48,7 +48,7 @@ func descriptor(frame uint16, spatial int, sizes bool) []byte {
 		}
 		w.put(0, 1)
 	}
-	below := func(v, n uint32) {
+	nonSymmetric := func(v, n uint32) {
 		bits := 0
 		for 1<<bits < int(n) {
 			bits++
@@ -59,9 +59,9 @@ func descriptor(frame uint16, spatial int, sizes bool) []byte {
 			w.put(v+m, bits)
 		}
 	}
-	below(uint32(spatial), uint32(spatial)+1)
+	nonSymmetric(uint32(spatial), uint32(spatial)+1)
 	for i := range spatial {
-		below(uint32(i), uint32(spatial))
+		nonSymmetric(uint32(i), uint32(spatial))
 	}
 	for range 2 * spatial * spatial {
 		w.put(1, 4)
@@ -84,8 +84,8 @@ func b2i(b bool) int {
 	return 0
 }
 
-// carry returns a packet with a dependency descriptor between two other extensions, and its header.
-func carry(t testing.TB, d []byte) ([]byte, Header) {
+// packetWith returns a packet with a dependency descriptor between two other extensions, and its header.
+func packetWith(t testing.TB, d []byte) ([]byte, Header) {
 	t.Helper()
 	p := &rtp.Packet{Header: rtp.Header{Version: 2, PayloadType: 41, SequenceNumber: 7, SSRC: 9}, Payload: []byte{8, 1, 2}}
 	p.Extension, p.ExtensionProfile = true, 0xbede
@@ -102,7 +102,7 @@ func carry(t testing.TB, d []byte) ([]byte, Header) {
 	}
 	b := marshal(t, p)
 	var h Header
-	if err := Parse(b, all, &h); err != nil {
+	if err := Parse(b, allExtensions, &h); err != nil {
 		t.Fatal(err)
 	}
 	return b, h
@@ -113,7 +113,7 @@ func TestDependency(t *testing.T) {
 	for name, c := range map[string]struct {
 		in      []byte
 		want    Dependency
-		heights []uint16 // of the structure that it brings
+		heights []uint16 // of the structure in the packet
 	}{
 		"mandatory fields":         {[]byte{0x85, 0x12, 0x34}, Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: all}, nil},
 		"second packet of a frame": {[]byte{0x45, 0x12, 0x34}, Dependency{FrameNumber: 0x1234, End: true, NeededLayers: all}, nil},
@@ -122,10 +122,10 @@ func TestDependency(t *testing.T) {
 		"two layers":               {descriptor(0x1234, 2, true), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 2, ActiveLayers: 2}, []uint16{360, 720}},
 		"three layers":             {descriptor(0x1234, 3, true), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 4, ActiveLayers: 4}, []uint16{180, 360, 720}},
 		"without sizes":            {descriptor(0x1234, 3, false), Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: 4, ActiveLayers: 4}, []uint16{0, 0, 0}},
-		"structure cut":            {descriptor(0x1234, 3, true)[:20], Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: all}, []uint16{}},
+		"truncated structure":      {descriptor(0x1234, 3, true)[:20], Dependency{FrameNumber: 0x1234, Start: true, NeededLayers: all}, []uint16{}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b, h := carry(t, c.in)
+			b, h := packetWith(t, c.in)
 			var d Dependency
 			h.Dependency(b, &d, nil)
 			if d.Offset == 0 || !slices.Equal(b[d.Offset:d.Offset+len(c.in)], c.in) {
@@ -135,7 +135,8 @@ func TestDependency(t *testing.T) {
 			if (s != nil) != (c.heights != nil) || s != nil && !slices.Equal(s.Heights[:s.Layers], c.heights) {
 				t.Errorf("structure %+v", s)
 			}
-			if d.Offset, d.Structure = 0, nil; d != c.want {
+			d.Offset, d.Structure = 0, nil
+			if d != c.want {
 				t.Errorf("got  %+v\nwant %+v", d, c.want)
 			}
 		})
@@ -144,25 +145,28 @@ func TestDependency(t *testing.T) {
 
 func TestNoDependency(t *testing.T) {
 	for _, in := range [][]byte{{1, 2}, {1}} {
-		b, h := carry(t, in)
+		b, h := packetWith(t, in)
 		d := Dependency{Offset: 5}
-		if h.Dependency(b, &d, nil); d != (Dependency{}) {
+		h.Dependency(b, &d, nil)
+		if d != (Dependency{}) {
 			t.Errorf("%x: %+v", in, d)
 		}
 		was := slices.Clone(b)
 		h.DropDependency(b)
-		if d.PatchFrameNumber(b, 1); !slices.Equal(b, was) {
-			t.Error("written to")
+		d.PatchFrameNumber(b, 1)
+		if !slices.Equal(b, was) {
+			t.Error("the packet was modified")
 		}
 	}
 }
 
-func TestPatchFrame(t *testing.T) {
-	b, h := carry(t, descriptor(0x1234, 3, true))
-	want, _ := carry(t, descriptor(0xabcd, 3, true))
+func TestPatchFrameNumber(t *testing.T) {
+	b, h := packetWith(t, descriptor(0x1234, 3, true))
+	want, _ := packetWith(t, descriptor(0xabcd, 3, true))
 	var d Dependency
 	h.Dependency(b, &d, nil)
-	if d.PatchFrameNumber(b, 0xabcd); !slices.Equal(b, want) {
+	d.PatchFrameNumber(b, 0xabcd)
+	if !slices.Equal(b, want) {
 		t.Errorf("got  %x\nwant %x", b, want)
 	}
 }
@@ -170,7 +174,7 @@ func TestPatchFrame(t *testing.T) {
 func TestDropDependency(t *testing.T) {
 	for name, in := range map[string][]byte{"one byte": {0x85, 0x12, 0x34}, "two byte": descriptor(1, 3, true)} {
 		t.Run(name, func(t *testing.T) {
-			b, h := carry(t, in)
+			b, h := packetWith(t, in)
 			h.DropDependency(b)
 			var p rtp.Packet
 			if err := p.Unmarshal(b); err != nil {
@@ -179,9 +183,9 @@ func TestDropDependency(t *testing.T) {
 			if p.GetExtension(11) != nil || !slices.Equal(p.GetExtension(3), []byte{7, 8, 9}) || !slices.Equal(p.GetExtension(5), []byte{0x12, 0x34}) || !slices.Equal(p.Payload, []byte{8, 1, 2}) {
 				t.Errorf("%x", b)
 			}
-			var again Header
-			if err := Parse(b, all, &again); err != nil || again.dependency != 0 || again.TransportSeq != h.TransportSeq {
-				t.Errorf("%+v, %v", again, err)
+			var reparsed Header
+			if err := Parse(b, allExtensions, &reparsed); err != nil || reparsed.dependency != 0 || reparsed.TransportSeq != h.TransportSeq {
+				t.Errorf("%+v, %v", reparsed, err)
 			}
 		})
 	}
@@ -196,22 +200,23 @@ func FuzzDependency(f *testing.F) {
 		if len(in) == 0 || len(in) > 255 {
 			return
 		}
-		b, h := carry(t, in)
-		var d, again Dependency
+		b, h := packetWith(t, in)
+		var d, reparsed Dependency
 		h.Dependency(b, &d, nil)
-		if (d.Offset != 0) != (len(in) >= shortest) {
+		if (d.Offset != 0) != (len(in) >= minDependencySize) {
 			t.Fatalf("%+v", d)
 		}
 		d.PatchFrameNumber(b, d.FrameNumber+1)
-		h.Dependency(b, &again, nil)
+		h.Dependency(b, &reparsed, nil)
 		if d.Offset != 0 {
 			d.FrameNumber++
 		}
-		if (d.Structure == nil) != (again.Structure == nil) || d.Structure != nil && *d.Structure != *again.Structure {
-			t.Fatal("another structure")
+		if (d.Structure == nil) != (reparsed.Structure == nil) || d.Structure != nil && *d.Structure != *reparsed.Structure {
+			t.Fatal("the structure changed")
 		}
-		if d.Structure = again.Structure; d != again {
-			t.Fatalf("patched %+v, was %+v", again, d)
+		d.Structure = reparsed.Structure
+		if d != reparsed {
+			t.Fatalf("patched %+v, was %+v", reparsed, d)
 		}
 	})
 }

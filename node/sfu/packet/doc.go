@@ -1,36 +1,37 @@
-// Package packet finds and patches the parts of an RTP packet that a forwarder needs: the fixed header, four header
-// extensions and the payload descriptors of the video codecs. It also walks and writes the few RTCP packets that a
-// forwarder speaks. It never allocates.
+// Package packet parses and patches the parts of an RTP packet that an SFU needs: the fixed header, four header
+// extensions and the payload descriptors of the video codecs. It also reads and writes the few RTCP packets that an SFU
+// uses. It never allocates.
 //
-// Every patch keeps the length of the packet: a forwarder copies the packet once into the buffer it is sent from and
-// writes the new numbers over the old ones. Everything else, and above all the payload, stays byte-identical, so that
-// end-to-end encrypted media passes.
+// Every patch keeps the length of the packet: the SFU copies a packet once into the send buffer and overwrites the
+// fields in place. Everything else, above all the payload, stays byte-identical, so that end-to-end encrypted media
+// passes through.
 //
 // [Parse] reads RFC 3550 5.1 headers with the one-byte and two-byte header extensions of RFC 8285. Padding is bounded
-// by the packet and not counted as payload. Offsets in [Header], [Descriptor] and [Dependency] count from the first byte of
-// the packet; 0 means absent.
+// by the packet and is not counted as payload. Offsets in [Header], [Descriptor] and [Dependency] count from the first
+// byte of the packet; 0 means absent.
 //
-// What is read of a packet of video is one [Descriptor], whatever the codec:
+// The payload of every video codec is parsed into the same [Descriptor]:
 //
-//	ParseVP8   RFC 7741 4.2: picture id, TL0PICIDX, frame start; of the payload (4.3) as much as tells a key frame and its
-//	           size: stock clients that encrypt end to end leave these first ten bytes in clear
-//	ParseVP9   RFC 9628 4.2: the same numbers; a key frame and its size by the descriptor alone
-//	ParseH264  RFC 6184 5.6 to 5.8: nothing to patch; a key frame by the types of NAL units, its size by the parameter set
-//	ParseAV1   the aggregation header: nothing to patch
+//	ParseVP8   RFC 7741 4.2: picture ID, TL0PICIDX, start of frame; from the payload header (4.3) the keyframe bit and
+//	           the size. Stock clients leave these first ten bytes in the clear when they encrypt end to end.
+//	ParseVP9   RFC 9628 4.2: the same fields; keyframe and size come from the descriptor alone.
+//	ParseH264  RFC 6184 5.6 to 5.8: nothing to patch; NAL unit types identify a keyframe, and the SPS gives its size.
+//	ParseAV1   the aggregation header: nothing to patch.
 //
-// AV1 has its numbers in a header extension, the dependency descriptor, which [Header.Dependency] reads: the frame number,
-// which is always at the same place, and of the template structure, which begins a key frame, the size.
+// AV1 carries its numbering in a header extension, the dependency descriptor. [Header.Dependency] reads its frame
+// number, which is at a fixed offset, and the size from the template structure, which starts a keyframe.
 //
-// Between nodes a packet carries one extension more, the [RelayExtension], first in its block and 8 bytes long with its padding:
+// Between nodes a packet carries one more header extension, the [RelayExtension]. It is the first in its block and
+// takes 8 bytes with padding:
 //
 //	one-byte form   0xe5, the 6 bytes, 0
 //	two-byte form   14, 6, the 6 bytes
 //
-// [AppendWithRelayExtension] writes the packet anew with it, in the form that the packet has, the one-byte form when it has none.
-// A mark that a client forged never stands first behind that.
+// [AppendWithRelayExtension] copies a packet and inserts the extension in the form that the packet uses, or in the
+// one-byte form if it has no extensions. An extension that a client forged is therefore never the first.
 //
-// RTCP (RFC 3550 6, RFC 4585, RFC 5104, RFC 4588 for retransmissions) is read with [RTCP], an iterator over a compound,
-// and written by functions that append to a buffer.
+// Compound RTCP packets (RFC 3550 6, RFC 4585, RFC 5104; RFC 4588 for retransmissions) are read packet by packet with
+// [NextRTCP], and written by functions that append to a buffer.
 //
-// Every function takes bytes from the network and returns an error for what it can't read. None panics.
+// Every function accepts untrusted bytes and returns an error for malformed input. None panics.
 package packet

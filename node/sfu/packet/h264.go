@@ -5,10 +5,10 @@ import (
 	"errors"
 )
 
-// ErrH264 says that an H264 payload has no content.
+// ErrH264 is returned for an H264 payload without content.
 var ErrH264 = errors.New("h264 payload: too short")
 
-// Types of NAL units, and of packets that are made of them (RFC 6184 5.2).
+// NAL unit and packet types (RFC 6184 5.2).
 const (
 	nalIDR   = 5
 	nalSPS   = 7
@@ -16,9 +16,9 @@ const (
 	nalFUA   = 28
 )
 
-// ParseH264 reads the H264 payload b[at:end] into d (RFC 6184 5.6 to 5.8). A key frame begins with a sequence parameter
-// set or with an IDR slice, alone, in an aggregation or in a first fragment. What an aggregation holds beyond its end is not
-// looked at.
+// ParseH264 reads the H264 payload b[at:end] into d (RFC 6184 5.6 to 5.8). A keyframe starts with a sequence parameter
+// set or an IDR slice, as a single NAL unit, in a STAP-A or in the first FU-A fragment. Units that overrun a STAP-A are
+// ignored.
 func ParseH264(b []byte, at, end int, d *Descriptor) error {
 	*d = Descriptor{}
 	if at < 0 || end > len(b) || at >= end {
@@ -33,7 +33,7 @@ func ParseH264(b []byte, at, end int, d *Descriptor) error {
 			if n == 0 || n > end-at {
 				break
 			}
-			d.unit(b[at]&0x1f, b[at+1:at+n])
+			d.parseNALUnit(b[at]&0x1f, b[at+1:at+n])
 			at += n
 		}
 	case nalFUA:
@@ -41,29 +41,29 @@ func ParseH264(b []byte, at, end int, d *Descriptor) error {
 			return ErrH264
 		}
 		if b[at+1]&0x80 != 0 {
-			d.unit(b[at+1]&0x1f, nil)
+			d.parseNALUnit(b[at+1]&0x1f, nil)
 		}
 	default:
-		d.unit(kind, b[at+1:end])
+		d.parseNALUnit(kind, b[at+1:end])
 	}
 	return nil
 }
 
-// unit takes note of a NAL unit, or of the first part of one.
-func (d *Descriptor) unit(kind uint8, content []byte) {
+// parseNALUnit examines a NAL unit or its first fragment.
+func (d *Descriptor) parseNALUnit(kind uint8, content []byte) {
 	switch {
 	case kind == nalSPS:
 		d.Keyframe, d.BareIDR = true, false
-		d.Sizes = sized(sequenceSize(content))
+		d.Sizes = singleLayer(parseSPS(content))
 	case kind == nalIDR && !d.Keyframe:
 		d.Keyframe, d.BareIDR = true, true
 	}
 }
 
-// sequenceSize returns the size of the pictures of a sequence parameter set (ITU-T H.264 7.3.2.1.1), without its NAL
-// unit's first byte; 0, 0 when it can't be read.
-func sequenceSize(content []byte) (width, height int) {
-	r := bits{b: content, escaped: true}
+// parseSPS returns the frame size from a sequence parameter set (ITU-T H.264 7.3.2.1.1) without its NAL header byte, or
+// 0, 0 if it is unreadable.
+func parseSPS(content []byte) (width, height int) {
+	r := bitReader{b: content, escaped: true}
 	profile := r.read(8)
 	r.read(16) // constraints, level
 	r.golomb() // id
@@ -78,7 +78,7 @@ func sequenceSize(content []byte) (width, height int) {
 		r.golomb()
 		r.read(1)
 		if r.read(1) != 0 {
-			return 0, 0 // scaling lists: nobody sends them in calls
+			return 0, 0 // scaling lists are not used in calls
 		}
 	}
 	r.golomb() // log2_max_frame_num
@@ -98,7 +98,7 @@ func sequenceSize(content []byte) (width, height int) {
 	width = (int(r.golomb()&0xffff) + 1) * 16
 	height = (int(r.golomb()&0xffff) + 1) * 16
 	fields := 1
-	if r.read(1) == 0 { // pictures may be pairs of fields
+	if r.read(1) == 0 { // frames may be pairs of fields
 		fields = 2
 		r.read(1)
 	}
@@ -107,7 +107,7 @@ func sequenceSize(content []byte) (width, height int) {
 	if r.read(1) != 0 {
 		x, y := 2, 2*fields
 		if chroma != 1 {
-			x, y = 1, fields // 4:2:0 is what is sent; for the others the size is a little off
+			x, y = 1, fields // calls use 4:2:0; for other formats the size is slightly off
 		}
 		width -= x * int(r.golomb()&0xffff+r.golomb()&0xffff)
 		height -= y * int(r.golomb()&0xffff+r.golomb()&0xffff)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Parameter sets as encoders make them: constrained baseline 640x360 with a cropped picture; high, with an escaped byte.
+// Sequence parameter sets from real encoders: constrained baseline 640x360 with cropping, and high profile with an
+// emulation prevention byte.
 var (
 	baseline = []byte{0x67, 0x42, 0xe0, 0x1f, 0x8c, 0x8d, 0x40, 0x50, 0x17, 0xfc, 0xb0, 0x0f, 0x08, 0x84, 0x6a}
 	high     = []byte{0x67, 0x64, 0x00, 0x1f, 0xac, 0xd9, 0x40, 0x50, 0x05, 0xbb, 0x01, 0x10, 0x00, 0x00, 0x03, 0x00, 0x10}
@@ -25,10 +26,10 @@ func TestParseH264(t *testing.T) {
 		in   []byte
 		want Descriptor
 	}{
-		"parameter set alone":           {baseline, Descriptor{Keyframe: true, Sizes: sized(640, 360)}},
-		"parameter set of high profile": {high, Descriptor{Keyframe: true, Sizes: sized(1280, 720)}},
-		"parameter sets together":       {aggregate(baseline, pps), Descriptor{Keyframe: true, Sizes: sized(640, 360)}},
-		"after something else":          {aggregate(sei, baseline, pps, idr), Descriptor{Keyframe: true, Sizes: sized(640, 360)}},
+		"parameter set alone":           {baseline, Descriptor{Keyframe: true, Sizes: singleLayer(640, 360)}},
+		"parameter set of high profile": {high, Descriptor{Keyframe: true, Sizes: singleLayer(1280, 720)}},
+		"parameter sets together":       {aggregate(baseline, pps), Descriptor{Keyframe: true, Sizes: singleLayer(640, 360)}},
+		"after something else":          {aggregate(sei, baseline, pps, idr), Descriptor{Keyframe: true, Sizes: singleLayer(640, 360)}},
 		"slice alone":                   {idr, Descriptor{Keyframe: true, BareIDR: true}},
 		"slice in an aggregation":       {aggregate(sei, idr), Descriptor{Keyframe: true, BareIDR: true}},
 		"first fragment":                {[]byte{0x7c, 0x85, 1}, Descriptor{Keyframe: true, BareIDR: true}},
@@ -38,8 +39,8 @@ func TestParseH264(t *testing.T) {
 		"fragment of another slice":     {[]byte{0x7c, 0x81, 1}, Descriptor{}},
 		"another slice":                 {slice, Descriptor{}},
 		"aggregation of others":         {aggregate(sei, slice), Descriptor{}},
-		"aggregation that lies":         {append(aggregate(sei), 0xff, 0xff, 0x65), Descriptor{}},
-		"parameter set cut":             {baseline[:5], Descriptor{Keyframe: true}},
+		"aggregation with a wrong size": {append(aggregate(sei), 0xff, 0xff, 0x65), Descriptor{}},
+		"truncated parameter set":       {baseline[:5], Descriptor{Keyframe: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var d Descriptor
@@ -72,7 +73,8 @@ func FuzzH264(f *testing.F) {
 		if d.BareIDR && !d.Keyframe || d.Height() == 0 && d.Layers > 0 {
 			t.Fatalf("%+v", d)
 		}
-		if d.Patch(b, 0x7fff, 0xff); !slices.Equal(b, was) {
+		d.Patch(b, 0x7fff, 0xff)
+		if !slices.Equal(b, was) {
 			t.Fatal("an h264 payload was written to")
 		}
 	})

@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// What can be wrong with a packet.
+// Errors of [Parse].
 var (
 	ErrShort   = errors.New("rtp packet: too short")
 	ErrVersion = errors.New("rtp packet: version is not 2")
@@ -13,14 +13,14 @@ var (
 )
 
 const (
-	fixed = 12 // length of the fixed header
+	fixedHeaderSize = 12
 
-	// Profiles of a block of header extensions (RFC 8285). Of the second, the lower four bits may be anything.
-	oneByte = 0xbede
-	twoByte = 0x1000
+	// Header extension profiles (RFC 8285). The low four bits of the two-byte profile are arbitrary.
+	oneByteProfile = 0xbede
+	twoByteProfile = 0x1000
 )
 
-// Extensions are the ids of the header extensions to look for. 0 means not negotiated.
+// Extensions are the IDs of the header extensions to look for. 0 means not negotiated.
 type Extensions struct {
 	AudioLevel   uint8 // RFC 6464
 	SendTime     uint8 // abs-send-time
@@ -28,7 +28,7 @@ type Extensions struct {
 	Dependency   uint8 // dependency descriptor, RTP Payload Format For AV1, appendix A
 }
 
-// Header is what [Parse] found.
+// Header is the result of [Parse].
 type Header struct {
 	SSRC, TS    uint32
 	Seq         uint16
@@ -43,16 +43,16 @@ type Header struct {
 	TransportSeq int // offset of its 2 bytes
 
 	dependency, dependencyEnd int // offsets of the dependency descriptor
-	dependencyHead            int // and of the id before it
+	dependencyHead            int // offset of its element header
 }
 
-// PaddingOnly reports whether the packet has no payload: padding only, as congestion control sends it to probe.
+// PaddingOnly reports whether the packet has no payload, like the probe packets of congestion control.
 func (h *Header) PaddingOnly() bool { return h.Payload == h.End }
 
 // Parse reads the header of the RTP packet b into h.
 func Parse(b []byte, x Extensions, h *Header) error {
 	*h = Header{}
-	if len(b) < fixed {
+	if len(b) < fixedHeaderSize {
 		return ErrShort
 	}
 	if b[0]>>6 != 2 {
@@ -63,7 +63,7 @@ func Parse(b []byte, x Extensions, h *Header) error {
 	h.Seq = binary.BigEndian.Uint16(b[2:])
 	h.TS = binary.BigEndian.Uint32(b[4:])
 	h.SSRC = binary.BigEndian.Uint32(b[8:])
-	at := fixed + 4*int(b[0]&0x0f)
+	at := fixedHeaderSize + 4*int(b[0]&0x0f)
 	if b[0]&0x10 != 0 {
 		if len(b) < at+4 {
 			return ErrShort
@@ -75,10 +75,10 @@ func Parse(b []byte, x Extensions, h *Header) error {
 			return ErrShort
 		}
 		switch {
-		case profile == oneByte:
-			h.oneByte(b, at, at+length, x)
-		case profile&^0xf == twoByte:
-			h.twoByte(b, at, at+length, x)
+		case profile == oneByteProfile:
+			h.parseOneByteExtensions(b, at, at+length, x)
+		case profile&^0xf == twoByteProfile:
+			h.parseTwoByteExtensions(b, at, at+length, x)
 		}
 		at += length
 	}
@@ -99,8 +99,9 @@ func Parse(b []byte, x Extensions, h *Header) error {
 	return nil
 }
 
-// oneByte walks RFC 8285 4.2. An element that leaves the block ends the walk: it is not worth losing the packet.
-func (h *Header) oneByte(b []byte, at, end int, x Extensions) {
+// parseOneByteExtensions follows RFC 8285 4.2. An element that overruns the block ends the parsing; the packet is still
+// accepted.
+func (h *Header) parseOneByteExtensions(b []byte, at, end int, x Extensions) {
 	for at < end {
 		id, n := b[at]>>4, int(b[at]&0x0f)+1
 		if b[at] == 0 {
@@ -110,13 +111,13 @@ func (h *Header) oneByte(b []byte, at, end int, x Extensions) {
 		if id == 15 || at+1+n > end {
 			return
 		}
-		h.element(id, at, at+1, n, x)
+		h.recordExtension(id, at, at+1, n, x)
 		at += 1 + n
 	}
 }
 
-// twoByte walks RFC 8285 4.3.
-func (h *Header) twoByte(b []byte, at, end int, x Extensions) {
+// parseTwoByteExtensions follows RFC 8285 4.3.
+func (h *Header) parseTwoByteExtensions(b []byte, at, end int, x Extensions) {
 	for at < end {
 		id := b[at]
 		if id == 0 {
@@ -127,22 +128,22 @@ func (h *Header) twoByte(b []byte, at, end int, x Extensions) {
 			return
 		}
 		n := int(b[at+1])
-		h.element(id, at, at+2, n, x)
+		h.recordExtension(id, at, at+2, n, x)
 		at += 2 + n
 	}
 }
 
-// element takes note of an element of n bytes at offset at, whose own head begins at offset head.
-func (h *Header) element(id uint8, head, at, n int, x Extensions) {
+// recordExtension records an element whose n data bytes start at offset at and whose header starts at offset head.
+func (h *Header) recordExtension(id uint8, head, at, n int, x Extensions) {
 	switch {
-	case id == 0: // an id of 0 with a length is ill-formed
+	case id == 0: // ID 0 with a length is malformed
 	case id == x.AudioLevel && n >= 1:
 		h.AudioLevel = at
 	case id == x.SendTime && n == 3:
 		h.SendTime = at
 	case id == x.TransportSeq && n >= 2:
 		h.TransportSeq = at
-	case id == x.Dependency && n >= shortest:
+	case id == x.Dependency && n >= minDependencySize:
 		h.dependencyHead, h.dependency, h.dependencyEnd = head, at, at+n
 	}
 }
@@ -170,7 +171,7 @@ func Patch(b []byte, seq uint16, ts, ssrc uint32) {
 	binary.BigEndian.PutUint32(b[8:], ssrc)
 }
 
-// SetMarker sets the marker of the packet b.
+// SetMarker sets the marker bit of the packet b.
 func SetMarker(b []byte) { b[1] |= 0x80 }
 
 // PatchTransportSeq writes n into the transport-wide sequence number at offset at.

@@ -7,7 +7,7 @@ import (
 	"github.com/pion/rtp"
 )
 
-var all = Extensions{AudioLevel: 1, SendTime: 3, TransportSeq: 5, Dependency: 11}
+var allExtensions = Extensions{AudioLevel: 1, SendTime: 3, TransportSeq: 5, Dependency: 11}
 
 func marshal(t testing.TB, p *rtp.Packet) []byte {
 	t.Helper()
@@ -48,7 +48,7 @@ func TestParseFindsWhatPionWrote(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := example(t, c.profile, c.padding)
 			var h Header
-			if err := Parse(b, all, &h); err != nil {
+			if err := Parse(b, allExtensions, &h); err != nil {
 				t.Fatal(err)
 			}
 			if h.SSRC != 0xdeadbeef || h.Seq != 4711 || h.TS != 90001 || h.PayloadType != 100 || !h.Marker {
@@ -70,10 +70,10 @@ func TestParseFindsWhatPionWrote(t *testing.T) {
 	}
 }
 
-func TestPatchChangesOnlyWhatItSays(t *testing.T) {
+func TestPatchLeavesOtherFields(t *testing.T) {
 	b := example(t, 0xbede, 0)
 	var h Header
-	if err := Parse(b, all, &h); err != nil {
+	if err := Parse(b, allExtensions, &h); err != nil {
 		t.Fatal(err)
 	}
 	Patch(b, 65535, 7, 8)
@@ -97,7 +97,7 @@ func TestPatchChangesOnlyWhatItSays(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsMalformedPackets(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"empty":              {},
 		"short":              make([]byte, 11),
@@ -108,7 +108,7 @@ func TestParseRefuses(t *testing.T) {
 		"padding of 0":       append([]byte{0xa0}, make([]byte, 15)...),
 	} {
 		var h Header
-		if err := Parse(b, all, &h); err == nil {
+		if err := Parse(b, allExtensions, &h); err == nil {
 			t.Errorf("%s: accepted as %+v", name, h)
 		}
 	}
@@ -121,10 +121,10 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte{0x90, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xbe, 0xde, 0, 1, 0x5f, 1, 2, 3})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var h Header
-		if Parse(b, all, &h) != nil {
+		if Parse(b, allExtensions, &h) != nil {
 			return
 		}
-		if h.Payload < fixed || h.Payload > h.End || h.End > len(b) {
+		if h.Payload < fixedHeaderSize || h.Payload > h.End || h.End > len(b) {
 			t.Fatalf("payload %d..%d of %d", h.Payload, h.End, len(b))
 		}
 		h.Level(b)
@@ -141,8 +141,8 @@ func FuzzParse(f *testing.F) {
 			v.Patch(b, 6, 7)
 		}
 		if p, ok := UnwrapRTX(b, &h, 100, 9); ok {
-			var again Header
-			if err := Parse(p, all, &again); err != nil {
+			var reparsed Header
+			if err := Parse(p, allExtensions, &reparsed); err != nil {
 				t.Fatalf("unwrapped packet: %v", err)
 			}
 		}

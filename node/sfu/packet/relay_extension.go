@@ -2,82 +2,85 @@ package packet
 
 import "encoding/binary"
 
-// RelayExtensionID is the id of the header extension that carries a [RelayExtension]. It is used between nodes only; no client is offered it.
+// RelayExtensionID is the header extension ID of a [RelayExtension]. It is used only between nodes and never offered to
+// clients.
 const RelayExtensionID = 14
 
-// RelayExtension is what the node of a packet's sender notes on the packet, once, for the nodes behind it: the six bytes of the
-// extension, first byte highest, and a bit that tells a mark from none. The zero value is no mark.
+// RelayExtension is the metadata that the sender's node adds to a packet, once, for the nodes downstream. The value
+// holds the six bytes of the header extension in big-endian order, plus a presence bit. The zero value means no
+// extension.
 //
-//	byte 0-2  the sequence number's cycle: the upper 24 bits of an extended sequence number of 40
-//	byte 3    bit 7 the first packet of a key frame or of resumed audio, bit 6 discardable, bits 5-3 spatial layer, bits 2-0 temporal layer
-//	byte 4    of sound: bit 7 there is a level, bits 6-0 the level as in RFC 6464: 0 loud, 127 silent
-//	          of video: bit 0 every encoding is numbered for itself, and any may come; bits 7-1 how many packets directly before this
-//	          one are left out, since nobody behind the link needs them
-//	byte 5    encoding of the source, 0 the lowest
+//	byte 0-2  sequence number cycle: the upper 24 bits of a 40-bit extended sequence number
+//	byte 3    bit 7: first packet of a keyframe or of resumed audio; bit 6: discardable;
+//	          bits 5-3: spatial layer; bits 2-0: temporal layer
+//	byte 4    audio: bit 7: a level is present; bits 6-0: the level as in RFC 6464 (0 loud, 127 silent)
+//	          video: bit 0: each encoding has its own sequence numbers, and any of them may arrive;
+//	          bits 7-1: packets skipped directly before this one, because no receiver behind the link needs them
+//	byte 5    encoding of the source; 0 is the lowest
 type RelayExtension uint64
 
 const (
-	marked      RelayExtension = 1 << 48
-	keyframe    RelayExtension = 1 << 23
-	discardable RelayExtension = 1 << 22
-	hasLevel    RelayExtension = 1 << 15
-	each        RelayExtension = 1 << 8
+	presentBit     RelayExtension = 1 << 48
+	keyframeBit    RelayExtension = 1 << 23
+	discardableBit RelayExtension = 1 << 22
+	levelBit       RelayExtension = 1 << 15
+	perEncodingBit RelayExtension = 1 << 8
 
-	markBytes = 6
-	markRoom  = 8 // what a mark takes in a block: its element, and padding to whole words
+	relayDataSize    = 6
+	relayElementSize = 8 // in the extension block: the element, padded to whole words
 )
 
-// NewRelayExtension returns the mark of a packet of an encoding.
-func NewRelayExtension(encoding uint8) RelayExtension { return marked | RelayExtension(encoding) }
+// NewRelayExtension returns the extension for a packet of the given encoding.
+func NewRelayExtension(encoding uint8) RelayExtension { return presentBit | RelayExtension(encoding) }
 
-// Present reports whether there is a mark at all.
-func (m RelayExtension) Present() bool { return m&marked != 0 }
+// Present reports whether the packet had the extension.
+func (m RelayExtension) Present() bool { return m&presentBit != 0 }
 
 // Cycle returns the cycle of the sequence number, 24 bits.
 func (m RelayExtension) Cycle() uint32 { return uint32(m>>24) & 0xffffff }
 
-// WithCycle returns m with the cycle c, of which the lower 24 bits count.
+// WithCycle returns m with the lower 24 bits of c as its cycle.
 func (m RelayExtension) WithCycle(c uint32) RelayExtension {
 	return m&^(0xffffff<<24) | RelayExtension(c&0xffffff)<<24
 }
 
-// PerEncoding reports whether several encodings of a video source may come at a time. Without it the origin sends one, and numbers each that
-// it goes over to above all others.
-func (m RelayExtension) PerEncoding() bool { return m&each != 0 }
+// PerEncoding reports whether several encodings of a video source may arrive at once, each with its own sequence
+// numbers. Otherwise the origin sends one encoding, and after a switch numbers the new one above all others.
+func (m RelayExtension) PerEncoding() bool { return m&perEncodingBit != 0 }
 
-// WithPerEncoding returns m with that said.
-func (m RelayExtension) WithPerEncoding() RelayExtension { return m | each }
+// WithPerEncoding returns m with the PerEncoding bit set.
+func (m RelayExtension) WithPerEncoding() RelayExtension { return m | perEncodingBit }
 
-// MaxSkipped is how many packets a mark can say were left out.
+// MaxSkipped is the largest number of skipped packets that the extension can express.
 const MaxSkipped = 127
 
-// Skipped returns how many packets directly before this one were left out.
+// Skipped returns how many packets directly before this one were skipped.
 func (m RelayExtension) Skipped() int { return int(m>>9) & MaxSkipped }
 
-// WithSkipped returns m with n packets left out, at most MostLeft.
+// WithSkipped returns m with n skipped packets, at most MaxSkipped.
 func (m RelayExtension) WithSkipped(n int) RelayExtension {
 	return m&^(MaxSkipped<<9) | RelayExtension(n)<<9
 }
 
-// Keyframe reports whether the packet is the first of a key frame.
-func (m RelayExtension) Keyframe() bool { return m&keyframe != 0 }
+// Keyframe reports whether the packet is the first of a keyframe.
+func (m RelayExtension) Keyframe() bool { return m&keyframeBit != 0 }
 
 // Resumes reports whether an audio packet is the first after silence that a link shed.
-func (m RelayExtension) Resumes() bool { return m&keyframe != 0 }
+func (m RelayExtension) Resumes() bool { return m&keyframeBit != 0 }
 
-// WithResume returns m with that said.
-func (m RelayExtension) WithResume() RelayExtension { return m | keyframe }
+// WithResume returns m with the Resumes bit set.
+func (m RelayExtension) WithResume() RelayExtension { return m | keyframeBit }
 
-// Discardable reports whether nothing refers to the packet's frame.
-func (m RelayExtension) Discardable() bool { return m&discardable != 0 }
+// Discardable reports whether no other frame references the packet's frame.
+func (m RelayExtension) Discardable() bool { return m&discardableBit != 0 }
 
-// WithVideo returns m with what d says of the packet. start says that a key frame begins.
+// WithVideo returns m with the layers and the discardable bit of d. start is true for the first packet of a keyframe.
 func (m RelayExtension) WithVideo(start bool, d *Descriptor) RelayExtension {
 	if start {
-		m |= keyframe
+		m |= keyframeBit
 	}
 	if d.Discardable {
-		m |= discardable
+		m |= discardableBit
 	}
 	return m | RelayExtension(d.SID&7)<<19 | RelayExtension(d.TID&7)<<16
 }
@@ -90,11 +93,11 @@ func (m RelayExtension) Temporal() uint8 { return uint8(m>>16) & 7 }
 
 // WithLevel returns m with the audio level v, 0 (silent) to 127 (loud).
 func (m RelayExtension) WithLevel(v uint8) RelayExtension {
-	return m | hasLevel | RelayExtension(127-min(v, 127))<<8
+	return m | levelBit | RelayExtension(127-min(v, 127))<<8
 }
 
 // Level returns the audio level as 0 (silent) to 127 (loud), and whether there is one.
-func (m RelayExtension) Level() (uint8, bool) { return 127 - uint8(m>>8)&0x7f, m&hasLevel != 0 }
+func (m RelayExtension) Level() (uint8, bool) { return 127 - uint8(m>>8)&0x7f, m&levelBit != 0 }
 
 // Encoding returns the encoding of the source.
 func (m RelayExtension) Encoding() uint8 { return uint8(m) }
@@ -102,10 +105,10 @@ func (m RelayExtension) Encoding() uint8 { return uint8(m) }
 // Extended returns the extended sequence number, 40 bits, of the packet with the sequence number seq.
 func (m RelayExtension) Extended(seq uint16) uint64 { return uint64(m.Cycle())<<16 | uint64(seq) }
 
-// ReadRelayExtension returns the mark of the RTP packet b. Whoever marks a packet puts the mark first into the block of extensions;
-// one that stands elsewhere is not ours. A packet that can't be read has none.
+// ReadRelayExtension returns the relay extension of the RTP packet b. Nodes put it first in the extension block; one in
+// any other position is ignored. A malformed packet has none.
 func ReadRelayExtension(b []byte) RelayExtension {
-	at, two := findMark(b)
+	at, two := findRelayExtension(b)
 	if at == 0 {
 		return 0
 	}
@@ -113,19 +116,19 @@ func ReadRelayExtension(b []byte) RelayExtension {
 	if two {
 		at++
 	}
-	return marked | RelayExtension(binary.BigEndian.Uint32(b[at:]))<<16 | RelayExtension(binary.BigEndian.Uint16(b[at+4:]))
+	return presentBit | RelayExtension(binary.BigEndian.Uint32(b[at:]))<<16 | RelayExtension(binary.BigEndian.Uint16(b[at+4:]))
 }
 
-// DropRelayExtension makes the mark of the RTP packet b, if it has one, into padding of its block of extensions (RFC 8285 4.1.2).
+// DropRelayExtension overwrites the relay extension of the RTP packet b, if any, with padding (RFC 8285 4.1.2).
 func DropRelayExtension(b []byte) {
-	if at, _ := findMark(b); at != 0 {
-		clear(b[at : at+markRoom])
+	if at, _ := findRelayExtension(b); at != 0 {
+		clear(b[at : at+relayElementSize])
 	}
 }
 
-// SetRelayExtension writes m over the mark of the RTP packet b, if it has one.
+// SetRelayExtension overwrites the relay extension of the RTP packet b, if any, with m.
 func SetRelayExtension(b []byte, m RelayExtension) {
-	at, two := findMark(b)
+	at, two := findRelayExtension(b)
 	if at == 0 {
 		return
 	}
@@ -137,36 +140,37 @@ func SetRelayExtension(b []byte, m RelayExtension) {
 	binary.BigEndian.PutUint16(b[at+4:], uint16(m))
 }
 
-// findMark returns the offset of the mark's element, 0 when there is none, and whether it is in the two-byte form.
-func findMark(b []byte) (at int, two bool) {
-	if len(b) < fixed || b[0]&0x10 == 0 {
+// findRelayExtension returns the offset of the extension's element, or 0 if there is none, and whether it has the
+// two-byte form.
+func findRelayExtension(b []byte) (at int, two bool) {
+	if len(b) < fixedHeaderSize || b[0]&0x10 == 0 {
 		return 0, false
 	}
-	at = fixed + 4*int(b[0]&0x0f)
-	if len(b) < at+4+markRoom || binary.BigEndian.Uint16(b[at+2:]) < markRoom/4 {
+	at = fixedHeaderSize + 4*int(b[0]&0x0f)
+	if len(b) < at+4+relayElementSize || binary.BigEndian.Uint16(b[at+2:]) < relayElementSize/4 {
 		return 0, false
 	}
 	profile := binary.BigEndian.Uint16(b[at:])
 	at += 4
 	switch {
-	case profile == oneByte && b[at] == RelayExtensionID<<4|markBytes-1 && b[at+markRoom-1] == 0:
+	case profile == oneByteProfile && b[at] == RelayExtensionID<<4|relayDataSize-1 && b[at+relayElementSize-1] == 0:
 		return at, false
-	case profile&^0xf == twoByte && b[at] == RelayExtensionID && b[at+1] == markBytes:
+	case profile&^0xf == twoByteProfile && b[at] == RelayExtensionID && b[at+1] == relayDataSize:
 		return at, true
 	}
 	return 0, false
 }
 
-// AppendWithRelayExtension appends the RTP packet b, which [Parse] takes, with the mark m as its first extension. All other extensions
-// stay, but those of a block in neither form of RFC 8285, which nobody here could read.
+// AppendWithRelayExtension appends the RTP packet b, which [Parse] must accept, with m as its first header extension.
+// All other extensions are kept, unless their block has neither form of RFC 8285 and so cannot be parsed.
 func AppendWithRelayExtension(dst, b []byte, m RelayExtension) []byte {
-	at := fixed + 4*int(b[0]&0x0f)
-	profile, words := uint16(oneByte), uint16(0)
+	at := fixedHeaderSize + 4*int(b[0]&0x0f)
+	profile, words := uint16(oneByteProfile), uint16(0)
 	rest := b[at:]
 	if b[0]&0x10 != 0 {
 		p, n := binary.BigEndian.Uint16(b[at:]), binary.BigEndian.Uint16(b[at+2:])
 		rest = rest[4:]
-		if p == oneByte || p&^0xf == twoByte {
+		if p == oneByteProfile || p&^0xf == twoByteProfile {
 			profile, words = p, n
 		} else {
 			rest = rest[4*int(n):]
@@ -176,15 +180,15 @@ func AppendWithRelayExtension(dst, b []byte, m RelayExtension) []byte {
 	dst = append(dst, b[:at]...)
 	dst[start] |= 0x10
 	dst = binary.BigEndian.AppendUint16(dst, profile)
-	dst = binary.BigEndian.AppendUint16(dst, words+markRoom/4)
-	if profile == oneByte {
-		dst = append(dst, RelayExtensionID<<4|markBytes-1)
+	dst = binary.BigEndian.AppendUint16(dst, words+relayElementSize/4)
+	if profile == oneByteProfile {
+		dst = append(dst, RelayExtensionID<<4|relayDataSize-1)
 	} else {
-		dst = append(dst, RelayExtensionID, markBytes)
+		dst = append(dst, RelayExtensionID, relayDataSize)
 	}
 	dst = binary.BigEndian.AppendUint32(dst, uint32(m>>16))
 	dst = binary.BigEndian.AppendUint16(dst, uint16(m))
-	if profile == oneByte {
+	if profile == oneByteProfile {
 		dst = append(dst, 0)
 	}
 	return append(dst, rest...)

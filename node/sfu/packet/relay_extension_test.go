@@ -18,11 +18,11 @@ func unmarshal(t testing.TB, b []byte) *rtp.Packet {
 	return &p
 }
 
-// TestLayoutOfAMark holds the six bytes: nodes of other builds read them.
-func TestLayoutOfAMark(t *testing.T) {
+// The six bytes are a wire format: nodes of other releases read them.
+func TestRelayExtensionLayout(t *testing.T) {
 	m := NewRelayExtension(2).WithCycle(0xff123456).WithVideo(true, &Descriptor{Discardable: true, SID: 5, TID: 3}).WithLevel(100)
 	if m.Cycle() != 0x123456 || !m.Keyframe() || !m.Discardable() || m.Spatial() != 5 || m.Temporal() != 3 || m.Encoding() != 2 || m.Extended(7) != 0x1234560007 {
-		t.Errorf("mark %x", uint64(m))
+		t.Errorf("extension %x", uint64(m))
 	}
 	if v, ok := m.Level(); v != 100 || !ok {
 		t.Errorf("level %d, %v", v, ok)
@@ -33,7 +33,7 @@ func TestLayoutOfAMark(t *testing.T) {
 		t.Error(diff)
 	}
 	b = example(t, 0x1000, 0)
-	b[21] = 0x03 // of a two-byte block these four bits may be anything
+	b[21] = 0x03 // these four bits of a two-byte profile are arbitrary
 	b = AppendWithRelayExtension(nil, b, m)
 	if ReadRelayExtension(b) != m || b[21] != 0x03 {
 		t.Errorf("read %x", uint64(ReadRelayExtension(b)))
@@ -43,13 +43,12 @@ func TestLayoutOfAMark(t *testing.T) {
 	}
 	plain := NewRelayExtension(1)
 	if _, ok := plain.Level(); ok || plain.Keyframe() || plain.Discardable() || plain.Cycle() != 0 {
-		t.Errorf("mark %x", uint64(plain))
+		t.Errorf("extension %x", uint64(plain))
 	}
 }
 
-// TestAMarkComesAndGoes: a marked packet is the packet with one extension more, read by an independent reader; and without
-// it when it is dropped.
-func TestAMarkComesAndGoes(t *testing.T) {
+// An independent parser sees the same packet with one more extension, and the original after the extension is dropped.
+func TestRelayExtensionAddAndDrop(t *testing.T) {
 	m := NewRelayExtension(3).WithCycle(0xabcdef).WithVideo(true, &Descriptor{TID: 1}).WithLevel(3)
 	bare := marshal(t, &rtp.Packet{Header: rtp.Header{Version: 2, SSRC: 7}, Payload: []byte{1, 2, 3}})
 	empty := marshal(t, &rtp.Packet{Header: rtp.Header{Version: 2, Extension: true, ExtensionProfile: 0xbede}, Payload: []byte{1}})
@@ -64,7 +63,7 @@ func TestAMarkComesAndGoes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if ReadRelayExtension(c.b).Present() {
-				t.Fatal("marked from the start")
+				t.Fatal("the original packet has a relay extension")
 			}
 			b := AppendWithRelayExtension([]byte("before"), c.b, m)
 			if !bytes.HasPrefix(b, []byte("before")) {
@@ -99,15 +98,15 @@ func TestAMarkComesAndGoes(t *testing.T) {
 				t.Errorf("extensions %v, were %v", gone.GetExtensionIDs(), was.GetExtensionIDs())
 			}
 			var h Header
-			if err := Parse(b, all, &h); err != nil || !bytes.HasPrefix(b[h.Payload:], was.Payload) {
+			if err := Parse(b, allExtensions, &h); err != nil || !bytes.HasPrefix(b[h.Payload:], was.Payload) {
 				t.Errorf("payload at %d: %v", h.Payload, err)
 			}
 		})
 	}
 }
 
-// TestOnlyTheFirstExtensionIsAMark: what a client put into its packets is none.
-func TestOnlyTheFirstExtensionIsAMark(t *testing.T) {
+// An extension that a client put into its packets is ignored.
+func TestRelayExtensionMustBeFirst(t *testing.T) {
 	forged := NewRelayExtension(1).WithCycle(5)
 	b := AppendWithRelayExtension(nil, AppendWithRelayExtension(nil, example(t, 0xbede, 0), forged), NewRelayExtension(0).WithCycle(6))
 	if got := ReadRelayExtension(b); got.Cycle() != 6 {
@@ -124,7 +123,7 @@ func TestOnlyTheFirstExtensionIsAMark(t *testing.T) {
 	}
 }
 
-func FuzzMark(f *testing.F) {
+func FuzzRelayExtension(f *testing.F) {
 	m := NewRelayExtension(1).WithCycle(77).WithLevel(9)
 	for _, profile := range []uint16{0xbede, 0x1000, 0x4444} {
 		b := example(f, 0xbede, 0)
@@ -136,7 +135,7 @@ func FuzzMark(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		ReadRelayExtension(b)
 		var h Header
-		if Parse(b, all, &h) != nil {
+		if Parse(b, allExtensions, &h) != nil {
 			DropRelayExtension(bytes.Clone(b))
 			return
 		}
@@ -148,19 +147,19 @@ func FuzzMark(f *testing.F) {
 		if got := ReadRelayExtension(out); got != m {
 			t.Fatalf("read %x", uint64(got))
 		}
-		var marked Header
-		if err := Parse(out, all, &marked); err != nil {
+		var relayed Header
+		if err := Parse(out, allExtensions, &relayed); err != nil {
 			t.Fatal(err)
 		}
-		if !bytes.Equal(b[h.Payload:], out[marked.Payload:]) || marked.SSRC != h.SSRC || marked.Seq != h.Seq {
-			t.Fatal("another packet")
+		if !bytes.Equal(b[h.Payload:], out[relayed.Payload:]) || relayed.SSRC != h.SSRC || relayed.Seq != h.Seq {
+			t.Fatal("the packet changed")
 		}
-		if h.AudioLevel != 0 && marked.AudioLevel != h.AudioLevel+markRoom {
+		if h.AudioLevel != 0 && relayed.AudioLevel != h.AudioLevel+relayElementSize {
 			t.Fatal("an extension is lost")
 		}
 		DropRelayExtension(out)
-		if ReadRelayExtension(out).Present() || Parse(out, all, &marked) != nil || !bytes.Equal(b[h.Payload:], out[marked.Payload:]) {
-			t.Fatal("not dropped, or more")
+		if ReadRelayExtension(out).Present() || Parse(out, allExtensions, &relayed) != nil || !bytes.Equal(b[h.Payload:], out[relayed.Payload:]) {
+			t.Fatal("the extension was not dropped, or the packet is damaged")
 		}
 	})
 }

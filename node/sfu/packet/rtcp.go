@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// ErrRTCP says that a compound RTCP packet is malformed.
+// ErrRTCP is returned for a malformed compound RTCP packet.
 var ErrRTCP = errors.New("rtcp packet: malformed")
 
-// RTCP packet types, and the feedback formats that a forwarder knows.
+// RTCP packet types, and the feedback formats that the SFU handles.
 const (
 	TypeSR        = 200
 	TypeRR        = 201
@@ -23,14 +23,14 @@ const (
 	FormatREMB        = 15 // of TypePayload
 )
 
-// RTCP is one packet of a compound. Its body is bounded; the methods that read it return false at its end.
+// RTCP is one packet of a compound packet. Its methods check bounds and return false at the end of the body.
 type RTCP struct {
 	Type  uint8
-	Count uint8  // reports, or the feedback format
+	Count uint8  // report count, or feedback format
 	Body  []byte // without header and padding
 }
 
-// NextRTCP takes the first packet from the compound b and returns the rest.
+// NextRTCP returns the first packet of the compound packet b, and the rest.
 func NextRTCP(b []byte) (RTCP, []byte, error) {
 	if len(b) < 4 || b[0]>>6 != 2 {
 		return RTCP{}, nil, ErrRTCP
@@ -53,10 +53,11 @@ func NextRTCP(b []byte) (RTCP, []byte, error) {
 	return RTCP{Type: b[1], Count: b[0] & 0x1f, Body: body}, b[length:], nil
 }
 
-// SenderInfoSize is the length of what stands before the blocks of a sender report, SSRC included.
+// SenderInfoSize is the length of a sender report's body before its report blocks, including the SSRC.
 const SenderInfoSize = 24
 
-// AppendSenderInfo appends a sender report with the sender info given, of [SenderInfoSize] bytes, as it is, and without blocks.
+// AppendSenderInfo appends a sender report without report blocks that holds the [SenderInfoSize] bytes of info
+// unchanged.
 func AppendSenderInfo(dst, info []byte) []byte {
 	dst = append(dst, 0x80, TypeSR, 0, SenderInfoSize/4)
 	return append(dst, info[:SenderInfoSize]...)
@@ -70,7 +71,7 @@ func (p *RTCP) SenderInfo() (ssrc uint32, ntp uint64, rtp uint32, ok bool) {
 	return binary.BigEndian.Uint32(p.Body), binary.BigEndian.Uint64(p.Body[4:]), binary.BigEndian.Uint32(p.Body[12:]), true
 }
 
-// Block is what a forwarder reads of a report block.
+// Block holds the fields of a received report block that the SFU needs.
 type Block struct{ SSRC, LSR, DLSR uint32 }
 
 // Block returns report block i of a sender or receiver report.
@@ -91,7 +92,7 @@ func (p *RTCP) Block(i int) (Block, bool) {
 	return Block{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[16:]), binary.BigEndian.Uint32(b[20:])}, true
 }
 
-// MediaSSRC returns the SSRC that feedback is about.
+// MediaSSRC returns the media source SSRC of a feedback packet.
 func (p *RTCP) MediaSSRC() (uint32, bool) {
 	if len(p.Body) < 8 {
 		return 0, false
@@ -99,8 +100,8 @@ func (p *RTCP) MediaSSRC() (uint32, bool) {
 	return binary.BigEndian.Uint32(p.Body[4:]), true
 }
 
-// NACKPair returns pair i of a NACK: a sequence number and a bit for each of the 16 after it.
-func (p *RTCP) NACKPair(i int) (seq, more uint16, ok bool) {
+// NACKPair returns entry i of a generic NACK: a sequence number and a bitmask of the 16 that follow it.
+func (p *RTCP) NACKPair(i int) (seq, bitmask uint16, ok bool) {
 	at := 8 + 4*i
 	if len(p.Body) < at+4 {
 		return 0, 0, false
@@ -117,10 +118,10 @@ func (p *RTCP) FIREntry(i int) (uint32, bool) {
 	return binary.BigEndian.Uint32(p.Body[at:]), true
 }
 
-// mostREMB is above every line, in bits a second.
-const mostREMB = 1 << 30
+// maxREMB caps a REMB, in bits per second. It is above the capacity of any downlink.
+const maxREMB = 1 << 30
 
-// REMB returns the bits a second of a receiver's estimate, and the SSRCs that it is about, four bytes each
+// REMB returns a receiver's estimate in bits per second, and the SSRCs that it covers, four bytes each
 // (draft-alvestrand-rmcat-remb-03 2.2).
 func (p *RTCP) REMB() (bits int, ssrcs []byte, ok bool) {
 	b := p.Body
@@ -128,7 +129,7 @@ func (p *RTCP) REMB() (bits int, ssrcs []byte, ok bool) {
 		return 0, nil, false
 	}
 	mantissa, exponent := uint64(binary.BigEndian.Uint32(b[12:])&0x3ffff), min(b[13]>>2, 30)
-	return int(min(mantissa<<exponent, mostREMB)), b[16:][:4*int(b[12])], true
+	return int(min(mantissa<<exponent, maxREMB)), b[16:][:4*int(b[12])], true
 }
 
 func appendHeader(dst []byte, count, kind uint8, words int, ssrc uint32) []byte {
@@ -136,7 +137,7 @@ func appendHeader(dst []byte, count, kind uint8, words int, ssrc uint32) []byte 
 	return binary.BigEndian.AppendUint32(dst, ssrc)
 }
 
-// ReportBlock is a report block as it is written (RFC 3550 6.4.1).
+// ReportBlock is a report block to send (RFC 3550 6.4.1).
 type ReportBlock struct {
 	SSRC         uint32
 	FractionLost uint8
@@ -180,25 +181,25 @@ func AppendSR(dst []byte, ssrc uint32, ntp uint64, rtp, packets, octets uint32, 
 	return dst
 }
 
-// AppendPLI appends a picture loss indication about media.
+// AppendPLI appends a picture loss indication, a keyframe request, for the SSRC media.
 func AppendPLI(dst []byte, ssrc, media uint32) []byte {
 	dst = appendHeader(dst, FormatPLI, TypePayload, 2, ssrc)
 	return binary.BigEndian.AppendUint32(dst, media)
 }
 
-// AppendNACK appends a generic NACK for the sequence numbers, which are not empty and in order.
+// AppendNACK appends a generic NACK for seqs, which must be sorted and not empty.
 func AppendNACK(dst []byte, ssrc, media uint32, seqs []uint16) []byte {
 	at := len(dst)
 	dst = appendHeader(dst, FormatNACK, TypeTransport, 0, ssrc)
 	dst = binary.BigEndian.AppendUint32(dst, media)
 	for len(seqs) > 0 {
-		first, more, n := seqs[0], uint16(0), 1
+		first, bitmask, n := seqs[0], uint16(0), 1
 		for n < len(seqs) && seqs[n]-first >= 1 && seqs[n]-first <= 16 {
-			more |= 1 << (seqs[n] - first - 1)
+			bitmask |= 1 << (seqs[n] - first - 1)
 			n++
 		}
 		dst = binary.BigEndian.AppendUint16(dst, first)
-		dst = binary.BigEndian.AppendUint16(dst, more)
+		dst = binary.BigEndian.AppendUint16(dst, bitmask)
 		seqs = seqs[n:]
 	}
 	binary.BigEndian.PutUint16(dst[at+2:], uint16((len(dst)-at)/4-1))
@@ -217,7 +218,7 @@ func FromNTP(n uint64) time.Time {
 	return time.Unix(int64(n>>32)-ntpEpoch, int64((n&0xffffffff)*1e9>>32))
 }
 
-// ShortNTP returns the middle 32 bits of an NTP timestamp: 1/65536 s.
+// ShortNTP returns the middle 32 bits of an NTP timestamp, in units of 1/65536 s.
 func ShortNTP(n uint64) uint32 { return uint32(n >> 16) }
 
 // SendTime returns t as an abs-send-time: 24 bits, 6.18 fixed point seconds.

@@ -131,14 +131,14 @@ func FuzzRTCP(f *testing.F) {
 }
 
 func TestREMB(t *testing.T) {
-	for said, want := range map[float32]int{0: 0, 250_000: 250_000, 4_000_000: 4_000_000, 1e24: mostREMB} {
-		b, err := rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: said, SSRCs: []uint32{1, 2}}.Marshal()
+	for sent, want := range map[float32]int{0: 0, 250_000: 250_000, 4_000_000: 4_000_000, 1e24: maxREMB} {
+		b, err := rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: sent, SSRCs: []uint32{1, 2}}.Marshal()
 		if err != nil {
 			t.Fatal(err)
 		}
 		p, _, _ := NextRTCP(b)
 		if bits, ssrcs, ok := p.REMB(); !ok || bits != want || len(ssrcs) != 8 || ssrcs[7] != 2 {
-			t.Errorf("%v: %d about %x, %v", said, bits, ssrcs, ok)
+			t.Errorf("%v: %d about %x, %v", sent, bits, ssrcs, ok)
 		}
 		for len(p.Body) > 0 {
 			p.Body = p.Body[:len(p.Body)-1]

@@ -2,12 +2,12 @@ package packet
 
 import "encoding/binary"
 
-// OSNSize is the length of the original sequence number that stands before the payload of a retransmission (RFC 4588 4).
+// OSNSize is the length of the original sequence number that precedes the payload of an RTX packet (RFC 4588 4).
 const OSNSize = 2
 
-// UnwrapRTX turns the retransmission b, whose header is h, in place into the packet that it carries: payload type and SSRC
-// become pt and ssrc, the sequence number becomes the original one. It returns the original packet, which is a part of
-// b, and false when b carries none (a probe of padding alone).
+// UnwrapRTX converts the RTX packet b, whose header is h, in place into the original packet, with the payload type pt,
+// the SSRC ssrc and the original sequence number. It returns that packet, a subslice of b, or false if b is a
+// padding-only probe.
 func UnwrapRTX(b []byte, h *Header, pt uint8, ssrc uint32) ([]byte, bool) {
 	if h.End-h.Payload < OSNSize {
 		return nil, false
@@ -21,9 +21,9 @@ func UnwrapRTX(b []byte, h *Header, pt uint8, ssrc uint32) ([]byte, bool) {
 	return b, true
 }
 
-// AppendRTX appends to dst a retransmission of the packet b, whose payload starts at offset payload: payload type pt, osn as
-// original sequence number. Sequence number, timestamp and SSRC are still those of b; what stands in the payload of b
-// stands [OSNSize] bytes later.
+// AppendRTX appends to dst an RTX packet for the packet b, whose payload starts at offset payload, with the payload
+// type pt and the original sequence number osn. Sequence number, timestamp and SSRC are still those of b; payload
+// offsets move by [OSNSize].
 func AppendRTX(dst, b []byte, payload int, pt uint8, osn uint16) []byte {
 	at := len(dst)
 	dst = append(dst, b[:payload]...)
@@ -33,18 +33,18 @@ func AppendRTX(dst, b []byte, payload int, pt uint8, osn uint16) []byte {
 	return dst
 }
 
-// PaddingSize is how long a packet of [AppendPadding] is.
+// PaddingSize is the length of a packet from [AppendPadding].
 const PaddingSize = 12 + 4 + 8 + 255
 
-// AppendPadding appends a packet that has nothing but padding, with room for a transport-wide sequence number and an abs-send-time when e has
-// ids for them. It returns their offsets.
+// AppendPadding appends a padding-only packet, with space for a transport-wide sequence number and an abs-send-time if
+// e has IDs for them. It returns their offsets.
 func AppendPadding(dst []byte, e Extensions, pt uint8, seq uint16, ts, ssrc uint32) (b []byte, transportSeq, sendTime int) {
 	at := len(dst)
 	b = append(dst, 0xb0, pt&0x7f)
 	b = binary.BigEndian.AppendUint16(b, seq)
 	b = binary.BigEndian.AppendUint32(b, ts)
 	b = binary.BigEndian.AppendUint32(b, ssrc)
-	b = binary.BigEndian.AppendUint32(b, oneByte<<16|2)
+	b = binary.BigEndian.AppendUint32(b, oneByteProfile<<16|2)
 	if e.TransportSeq != 0 {
 		b = append(b, e.TransportSeq<<4|1)
 		transportSeq = len(b) - at
@@ -60,7 +60,7 @@ func AppendPadding(dst []byte, e Extensions, pt uint8, seq uint16, ts, ssrc uint
 	return b, transportSeq, sendTime
 }
 
-// AppendMinimalPadding appends the smallest packet that has nothing but padding.
+// AppendMinimalPadding appends the smallest padding-only packet.
 func AppendMinimalPadding(dst []byte, pt uint8, seq uint16, ts, ssrc uint32) []byte {
 	b := append(dst, 0xa0, pt&0x7f)
 	b = binary.BigEndian.AppendUint16(b, seq)

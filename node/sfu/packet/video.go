@@ -2,29 +2,29 @@ package packet
 
 import "encoding/binary"
 
-// Descriptor is what a forwarder reads of the payload of a packet of video, whatever the codec. What a codec does not
-// say, or the sender left out, is zero.
+// Descriptor holds what an SFU needs from the payload of a video packet, for any codec. Fields that the codec lacks or
+// the sender omitted are zero.
 type Descriptor struct {
-	PictureIDOffset int    // offset of the picture id
-	LongPictureID   bool   // the picture id has 15 bits, else 7
-	PictureID       uint16 // picture id
-	TL0Offset       int    // offset of TL0PICIDX
+	PictureIDOffset int
+	LongPictureID   bool // the picture ID has 15 bits, not 7
+	PictureID       uint16
+	TL0Offset       int // of TL0PICIDX
 	TL0             uint8
 	TID, SID        uint8 // temporal and spatial layer
 
 	Start bool // the first packet of a frame
-	// Discardable says that no other frame refers to this one, as far as the packet tells. With VP9 this holds only for the
-	// highest temporal layer of the stream.
+	// Discardable is true if no other frame references this one, as far as the packet shows. With VP9 this holds only
+	// for the highest temporal layer of the stream.
 	Discardable bool
-	Keyframe    bool // the first packet of a key frame
-	End         bool // the last packet of the frame of its spatial layer, as far as the packet tells
-	// BareIDR says of H264 that Keyframe was told by a slice without parameter sets before it: the packet is the first of its
-	// frame only when the one before it was the last of another.
+	Keyframe    bool // the first packet of a keyframe
+	End         bool // the last packet of the frame in its spatial layer, as far as the packet shows
+	// BareIDR is true for an H264 keyframe that was recognized by an IDR slice without preceding parameter sets. Such a
+	// packet starts its frame only if the previous packet ended another frame.
 	BareIDR bool
-	Sizes   // of a key frame, when they can be read
+	Sizes   // of a keyframe, if they are readable
 }
 
-// Patch writes picture id and TL0PICIDX into the packet b, whose descriptor is d, in the widths that are there.
+// Patch writes the picture ID and TL0PICIDX into the packet b, whose descriptor is d, keeping the field widths.
 func (d *Descriptor) Patch(b []byte, picture uint16, tl0 uint8) {
 	if d.PictureIDOffset != 0 {
 		if d.LongPictureID {
@@ -38,8 +38,8 @@ func (d *Descriptor) Patch(b []byte, picture uint16, tl0 uint8) {
 	}
 }
 
-// pictureID reads the picture id at offset at, in either width, and returns the offset after it.
-func (d *Descriptor) pictureID(b []byte, at, end int) (next int, ok bool) {
+// parsePictureID reads the 7-bit or 15-bit picture ID at offset at, and returns the offset after it.
+func (d *Descriptor) parsePictureID(b []byte, at, end int) (next int, ok bool) {
 	if at >= end {
 		return 0, false
 	}

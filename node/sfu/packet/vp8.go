@@ -5,11 +5,11 @@ import (
 	"errors"
 )
 
-// ErrVP8 says that a VP8 payload descriptor ends in the middle.
+// ErrVP8 is returned for a truncated VP8 payload descriptor.
 var ErrVP8 = errors.New("vp8 descriptor: too short")
 
-// ParseVP8 reads the descriptor of the VP8 payload b[at:end] into d (RFC 7741 4.2), and of the payload header (4.3) as
-// much as tells a key frame and its size.
+// ParseVP8 reads the descriptor of the VP8 payload b[at:end] into d (RFC 7741 4.2), and the keyframe bit and frame size
+// from the payload header (4.3).
 func ParseVP8(b []byte, at, end int, d *Descriptor) error {
 	*d = Descriptor{}
 	if at < 0 || end > len(b) || at >= end {
@@ -26,7 +26,7 @@ func ParseVP8(b []byte, at, end int, d *Descriptor) error {
 		ext := b[at]
 		at++
 		if ext&0x80 != 0 {
-			next, ok := d.pictureID(b, at, end)
+			next, ok := d.parsePictureID(b, at, end)
 			if !ok {
 				return ErrVP8
 			}
@@ -55,7 +55,7 @@ func ParseVP8(b []byte, at, end int, d *Descriptor) error {
 	if d.Start && b[at]&1 == 0 {
 		d.Keyframe = true
 		if end-at >= 10 && b[at+3] == 0x9d && b[at+4] == 0x01 && b[at+5] == 0x2a {
-			d.Sizes = sized(int(binary.LittleEndian.Uint16(b[at+6:])&0x3fff), int(binary.LittleEndian.Uint16(b[at+8:])&0x3fff))
+			d.Sizes = singleLayer(int(binary.LittleEndian.Uint16(b[at+6:])&0x3fff), int(binary.LittleEndian.Uint16(b[at+8:])&0x3fff))
 		}
 	}
 	return nil

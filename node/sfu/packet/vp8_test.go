@@ -13,23 +13,23 @@ func TestParseVP8(t *testing.T) {
 		in   []byte
 		want Descriptor
 	}{
-		"no extension, key frame": {
+		"no extension, keyframe": {
 			append([]byte{0x10}, keyframe...),
-			Descriptor{Start: true, Keyframe: true, Sizes: sized(1280, 720)},
+			Descriptor{Start: true, Keyframe: true, Sizes: singleLayer(1280, 720)},
 		},
-		"wide picture id, tl0, tid": {
+		"long picture ID, tl0, tid": {
 			append([]byte{0x90, 0xe0, 0x91, 0x22, 0x33, 0x40}, keyframe...),
-			Descriptor{PictureIDOffset: 2, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, TID: 1, Start: true, Keyframe: true, Sizes: sized(1280, 720)},
+			Descriptor{PictureIDOffset: 2, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, TID: 1, Start: true, Keyframe: true, Sizes: singleLayer(1280, 720)},
 		},
-		"narrow picture id, delta frame": {
+		"short picture ID, delta frame": {
 			[]byte{0x90, 0x80, 0x55, 0x01, 0, 0},
 			Descriptor{PictureIDOffset: 2, PictureID: 0x55, Start: true},
 		},
-		"second packet of a key frame": {
+		"second packet of a keyframe": {
 			append([]byte{0x80, 0x80, 0x55}, keyframe...),
 			Descriptor{PictureIDOffset: 2, PictureID: 0x55},
 		},
-		"key frame without a readable size": {
+		"keyframe without a readable size": {
 			[]byte{0x10, 0x10},
 			Descriptor{Start: true, Keyframe: true},
 		},
@@ -50,7 +50,7 @@ func TestParseVP8(t *testing.T) {
 	}
 }
 
-func TestParseVP8RefusesEveryCut(t *testing.T) {
+func TestParseVP8RejectsTruncation(t *testing.T) {
 	whole := []byte{0x90, 0xe0, 0x91, 0x22, 0x33, 0x40, 0x10}
 	for n := range whole {
 		var v Descriptor
@@ -68,7 +68,7 @@ func TestPatchVP8KeepsWidth(t *testing.T) {
 	}
 	v.Patch(b, 0x7fff, 0xff)
 	if want := []byte{0x90, 0xe0, 0xff, 0xff, 0xff, 0x40, 0x10}; !bytes.Equal(b, want) {
-		t.Errorf("wide: %x, want %x", b, want)
+		t.Errorf("long picture ID: %x, want %x", b, want)
 	}
 	b = []byte{0x90, 0x80, 0x55, 0x01}
 	if err := ParseVP8(b, 0, len(b), &v); err != nil {
@@ -76,11 +76,11 @@ func TestPatchVP8KeepsWidth(t *testing.T) {
 	}
 	v.Patch(b, 0x1ff, 1)
 	if want := []byte{0x90, 0x80, 0x7f, 0x01}; !bytes.Equal(b, want) {
-		t.Errorf("narrow: %x, want %x", b, want)
+		t.Errorf("short picture ID: %x, want %x", b, want)
 	}
 }
 
-// FuzzVP8 compares with pion's reader wherever both accept.
+// FuzzVP8 compares with pion's parser on every input that both accept.
 func FuzzVP8(f *testing.F) {
 	f.Add([]byte{0x90, 0xe0, 0x91, 0x22, 0x33, 0x40, 0x10})
 	f.Add([]byte{0x90, 0x80, 0x55, 0x01, 0, 0})
@@ -98,9 +98,9 @@ func FuzzVP8(f *testing.F) {
 			t.Fatalf("got %+v, pion %+v", v, want)
 		}
 		v.Patch(b, v.PictureID, v.TL0)
-		var again Descriptor
-		if err := ParseVP8(b, 0, len(b), &again); err != nil || again != v {
-			t.Fatalf("patched with its own values: %+v, %v, was %+v", again, err, v)
+		var reparsed Descriptor
+		if err := ParseVP8(b, 0, len(b), &reparsed); err != nil || reparsed != v {
+			t.Fatalf("patched with its own values: %+v, %v, was %+v", reparsed, err, v)
 		}
 	})
 }

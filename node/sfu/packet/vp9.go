@@ -5,11 +5,11 @@ import (
 	"errors"
 )
 
-// ErrVP9 says that a VP9 payload descriptor ends in the middle.
+// ErrVP9 is returned for a truncated VP9 payload descriptor.
 var ErrVP9 = errors.New("vp9 descriptor: too short")
 
-// ParseVP9 reads the descriptor of the VP9 payload b[at:end] into d (RFC 9628 4.2). A key frame begins where the lowest
-// spatial layer refers to no other picture. Its size is that of the scalability structure, which senders put there.
+// ParseVP9 reads the descriptor of the VP9 payload b[at:end] into d (RFC 9628 4.2). A keyframe starts where the lowest
+// spatial layer is not inter-predicted. Its size comes from the scalability structure, which senders include there.
 func ParseVP9(b []byte, at, end int, d *Descriptor) error {
 	*d = Descriptor{}
 	if at < 0 || end > len(b) || at >= end {
@@ -22,7 +22,7 @@ func ParseVP9(b []byte, at, end int, d *Descriptor) error {
 	)
 	at++
 	if has(i) {
-		next, ok := d.pictureID(b, at, end)
+		next, ok := d.parsePictureID(b, at, end)
 		if !ok {
 			return ErrVP9
 		}
@@ -52,7 +52,8 @@ func ParseVP9(b []byte, at, end int, d *Descriptor) error {
 		}
 	}
 	if has(v) {
-		if at = d.structure(b, at, end); at < 0 {
+		at = d.parseScalabilityStructure(b, at, end)
+		if at < 0 {
 			return ErrVP9
 		}
 	}
@@ -65,8 +66,8 @@ func ParseVP9(b []byte, at, end int, d *Descriptor) error {
 	return nil
 }
 
-// structure reads a scalability structure and returns the offset after it, -1 when it ends in the middle.
-func (d *Descriptor) structure(b []byte, at, end int) int {
+// parseScalabilityStructure returns the offset after the structure, or -1 if it is truncated.
+func (d *Descriptor) parseScalabilityStructure(b []byte, at, end int) int {
 	if at >= end {
 		return -1
 	}
@@ -77,9 +78,9 @@ func (d *Descriptor) structure(b []byte, at, end int) int {
 		if end-at < 4*n {
 			return -1
 		}
-		d.Layers = min(n, mostLayers)
+		d.Layers = min(n, maxSpatialLayers)
 		for i := range n {
-			if i < mostLayers {
+			if i < maxSpatialLayers {
 				d.Heights[i] = min(binary.BigEndian.Uint16(b[at:]), binary.BigEndian.Uint16(b[at+2:]))
 			}
 			at += 4

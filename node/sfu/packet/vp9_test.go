@@ -15,15 +15,15 @@ func TestParseVP9(t *testing.T) {
 		in   []byte
 		want Descriptor
 	}{
-		"key frame, lowest layer": {
+		"keyframe, lowest layer": {
 			append(append([]byte{0xaa, 0x91, 0x22, 0x00, 0x33}, vp9Structure...), 7),
-			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, Start: true, Keyframe: true, Sizes: Sizes{Layers: 3, Heights: [mostLayers]uint16{180, 360, 720}}},
+			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, Start: true, Keyframe: true, Sizes: Sizes{Layers: 3, Heights: [maxSpatialLayers]uint16{180, 360, 720}}},
 		},
 		"the same picture, middle layer": {
 			[]byte{0xa8, 0x91, 0x22, 0x03, 0x33, 7},
 			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33, SID: 1, Start: true},
 		},
-		"second packet of a key frame": {
+		"second packet of a keyframe": {
 			[]byte{0xa0, 0x91, 0x22, 0x00, 0x33, 7},
 			Descriptor{PictureIDOffset: 1, LongPictureID: true, PictureID: 0x1122, TL0Offset: 4, TL0: 0x33},
 		},
@@ -35,7 +35,7 @@ func TestParseVP9(t *testing.T) {
 			[]byte{0xf8, 0x55, 0x00, 3, 5, 6, 7},
 			Descriptor{PictureIDOffset: 1, PictureID: 0x55, Start: true},
 		},
-		"no layers, key frame": {
+		"no layers, keyframe": {
 			[]byte{0x88, 0x55, 7},
 			Descriptor{PictureIDOffset: 1, PictureID: 0x55, Start: true, Keyframe: true},
 		},
@@ -56,7 +56,7 @@ func TestParseVP9(t *testing.T) {
 	}
 }
 
-func TestParseVP9RefusesEveryCut(t *testing.T) {
+func TestParseVP9RejectsTruncation(t *testing.T) {
 	for _, whole := range [][]byte{
 		append(append([]byte{0xaa, 0x91, 0x22, 0x00, 0x33}, vp9Structure...), 7),
 		{0xf8, 0x55, 0x00, 3, 5, 6, 7},
@@ -86,7 +86,7 @@ func TestPatchVP9(t *testing.T) {
 	}
 }
 
-// FuzzVP9 compares with pion's reader wherever both accept.
+// FuzzVP9 compares with pion's parser on every input that both accept.
 func FuzzVP9(f *testing.F) {
 	f.Add(append(append([]byte{0xaa, 0x91, 0x22, 0x00, 0x33}, vp9Structure...), 7))
 	f.Add([]byte{0xf8, 0x55, 0x00, 3, 5, 6, 7})
@@ -105,18 +105,18 @@ func FuzzVP9(f *testing.F) {
 			d.Start != want.B || d.Keyframe != (want.B && !want.P && want.SID == 0) {
 			t.Fatalf("got %+v, pion %+v", d, want)
 		}
-		for i := range min(len(want.Height), mostLayers) {
+		for i := range min(len(want.Height), maxSpatialLayers) {
 			if d.Heights[i] != min(want.Height[i], want.Width[i]) {
 				t.Fatalf("heights %v, pion %v x %v", d.Heights, want.Width, want.Height)
 			}
 		}
-		if d.Layers != min(len(want.Height), mostLayers) {
+		if d.Layers != min(len(want.Height), maxSpatialLayers) {
 			t.Fatalf("%d layers, pion %v", d.Layers, want.Height)
 		}
 		d.Patch(b, d.PictureID, d.TL0)
-		var again Descriptor
-		if err := ParseVP9(b, 0, len(b), &again); err != nil || again != d {
-			t.Fatalf("patched with its own values: %+v, %v, was %+v", again, err, d)
+		var reparsed Descriptor
+		if err := ParseVP9(b, 0, len(b), &reparsed); err != nil || reparsed != d {
+			t.Fatalf("patched with its own values: %+v, %v, was %+v", reparsed, err, d)
 		}
 	})
 }

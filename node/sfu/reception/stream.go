@@ -3,38 +3,38 @@ package reception
 import "time"
 
 const (
-	window     = 1024
-	dropout    = 3000 // RFC 3550 A.1 MAX_DROPOUT
-	sequential = 2    // packets in a row that confirm a jump
-	earlier    = 64   // packets before the first that are taken when places are known
-	stale      = 2 * time.Second
-	paused     = 200 * time.Millisecond // without newer packets makes those that are too old the first of a stream that begins anew
+	historySize            = 1024
+	maxDropout             = 3000 // RFC 3550 A.1 MAX_DROPOUT
+	minSequential          = 2    // consecutive packets that confirm a jump
+	maxReorderAtStart      = 64   // packets before the first that are accepted when extended numbers are known
+	extendedRestartTimeout = 2 * time.Second
+	restartTimeout         = 200 * time.Millisecond // after this long without a newer packet, very old numbers may be a restart
 )
 
-// Verdict says what a packet is to its stream.
+// Verdict classifies a received packet.
 type Verdict uint8
 
-// What a packet is to its stream.
+// The verdicts.
 const (
-	Newest    Verdict = iota // newer than all before
+	Newest    Verdict = iota // newer than all previous packets
 	Late                     // older than the newest, and not seen before
-	Duplicate                // seen before, or too old to know
-	Restarted                // the stream begins anew with this packet: nothing said of it before holds
-	Probation                // a jump that nothing confirms yet: not to be used
+	Duplicate                // seen before, or too old to tell
+	Restarted                // the stream restarts with this packet; earlier state is void
+	Probation                // an unconfirmed jump; the packet must not be used
 )
 
-// Stream is the statistics of one incoming stream. Use [NewStream].
+// Stream holds the statistics of one incoming stream. Use [NewStream].
 type Stream struct {
-	rate    uint32 // clock rate, Hz
-	started bool
-	highest uint64 // extended sequence number, one cycle up
-	base    uint64
-	floor   uint64 // what is before it was before the stream began
-	newest  time.Time
-	origin  time.Time // arrivals count from it, by the monotonic clock: that somebody sets the machine's clock is no jitter
-	seen    [window / 64]uint64
-	suspect uint16 // next sequence number that would confirm a jump
-	doubts  int
+	clockRate      uint32 // Hz
+	started        bool
+	highest        uint64 // extended sequence number, offset by one cycle
+	base           uint64
+	floor          uint64 // lower numbers predate the stream
+	newestAt       time.Time
+	origin         time.Time // base of the monotonic arrival times, so that a clock step is not jitter
+	seen           [historySize / 64]uint64
+	probationSeq   uint16 // the sequence number that would confirm a jump
+	probationCount int
 
 	received      uint64
 	priorExpected uint64
@@ -46,11 +46,10 @@ type Stream struct {
 	reportAt      time.Time
 }
 
-// NewStream returns the statistics of a stream whose clock ticks rate times a second.
-func NewStream(rate uint32) *Stream { return &Stream{rate: rate} }
+// NewStream returns the statistics of a stream with the given RTP clock rate in Hz.
+func NewStream(clockRate uint32) *Stream { return &Stream{clockRate: clockRate} }
 
-// Receive takes note of a packet. recovered says that it came as a retransmission, which counts neither for loss nor
-// for jitter.
+// Receive records a packet. recovered is true for a retransmission, which affects neither loss nor jitter.
 func (s *Stream) Receive(seq uint16, ts uint32, at time.Time, recovered bool) Verdict {
 	if !s.started {
 		if recovered {
@@ -60,42 +59,43 @@ func (s *Stream) Receive(seq uint16, ts uint32, at time.Time, recovered bool) Ve
 		return Newest
 	}
 	i := s.highest + uint64(int64(int16(seq-uint16(s.highest))))
-	if i > s.highest && i-s.highest > dropout || i <= s.highest && s.highest-i >= window && (s.highest-i >= dropout || at.Sub(s.newest) > paused) {
-		return s.doubt(seq, ts, at, recovered)
+	if i > s.highest && i-s.highest > maxDropout || i <= s.highest && s.highest-i >= historySize && (s.highest-i >= maxDropout || at.Sub(s.newestAt) > restartTimeout) {
+		return s.onJump(seq, ts, at, recovered)
 	}
-	return s.take(i, ts, at, recovered)
+	return s.accept(i, ts, at, recovered)
 }
 
-// ReceiveExtended takes note of a packet whose extended sequence number is known, of which the lower 40 bits count. The numbers of
-// a stream never go back, so that a jump forward confirms itself, and how far it goes does not matter; numbers from before
-// are believed only when nothing newer came for two seconds.
+// ReceiveExtended records a packet whose extended sequence number is known; the lower 40 bits are used. These numbers
+// never go back, so a forward jump of any size needs no confirmation. Much older numbers are accepted only after two
+// seconds without a newer packet.
 func (s *Stream) ReceiveExtended(extended uint64, ts uint32, at time.Time) Verdict {
 	if !s.started {
-		s.anew(extended, ts, at)
+		s.restartExtended(extended, ts, at)
 		return Newest
 	}
 	step := int64((extended-s.highest)<<24) >> 24
-	if step > dropout || step <= -window && at.Sub(s.newest) > stale {
-		s.anew(extended, ts, at)
+	if step > maxDropout || step <= -historySize && at.Sub(s.newestAt) > extendedRestartTimeout {
+		s.restartExtended(extended, ts, at)
 		return Restarted
 	}
-	if step <= -window {
+	if step <= -historySize {
 		return Duplicate
 	}
-	return s.take(s.highest+uint64(step), ts, at, false)
+	return s.accept(s.highest+uint64(step), ts, at, false)
 }
 
-// anew restarts the stream where places are known. Packets from shortly before its first are taken: they were overtaken.
-func (s *Stream) anew(extended uint64, ts uint32, at time.Time) {
+// restartExtended restarts the stream at an extended sequence number. Packets from shortly before it are still
+// accepted, because they may have been reordered.
+func (s *Stream) restartExtended(extended uint64, ts uint32, at time.Time) {
 	s.restart(uint16(extended), ts, at)
 	clear(s.seen[:])
 	s.highest = 1<<40 + extended&(1<<40-1)
-	s.base, s.floor = s.highest, s.highest-earlier
-	s.seen[s.highest/64%(window/64)] |= 1 << (s.highest % 64)
+	s.base, s.floor = s.highest, s.highest-maxReorderAtStart
+	s.seen[s.highest/64%(historySize/64)] |= 1 << (s.highest % 64)
 }
 
-// Rebase makes extended, which ends in the same 16 bits, the place of the highest packet, of which the lower 40 bits count:
-// the stream goes on with packets whose places are known.
+// Rebase sets the extended sequence number of the highest packet, so that the stream can continue with
+// [Stream.ReceiveExtended]. The lower 40 bits are used, and the lower 16 must be those of the highest packet.
 func (s *Stream) Rebase(extended uint64) {
 	shift := 1<<40 + extended&(1<<40-1) - s.highest
 	s.highest += shift
@@ -103,61 +103,63 @@ func (s *Stream) Rebase(extended uint64) {
 	s.floor += shift
 }
 
-// Resume makes a stream go on that was received elsewhere up to the place given. What is late by little is still taken.
+// Resume continues a stream that another node received up to the given extended sequence number. Slightly late packets
+// are still accepted.
 func (s *Stream) Resume(extended uint64, at time.Time) {
-	*s = Stream{rate: s.rate, started: true, highest: 1<<40 + extended&(1<<40-1), newest: at}
-	s.base, s.floor = s.highest+1, s.highest-earlier
-	s.seen[s.highest/64%(window/64)] |= 1 << (s.highest % 64)
+	*s = Stream{clockRate: s.clockRate, started: true, highest: 1<<40 + extended&(1<<40-1), newestAt: at}
+	s.base, s.floor = s.highest+1, s.highest-maxReorderAtStart
+	s.seen[s.highest/64%(historySize/64)] |= 1 << (s.highest % 64)
 }
 
-// Extended returns the place of the highest packet, 40 bits, of a stream whose places are known.
+// Extended returns the 40-bit extended sequence number of the highest packet, for a stream whose extended numbers are
+// known.
 func (s *Stream) Extended() uint64 { return s.highest & (1<<40 - 1) }
 
-// take takes note of a packet that is not far from the highest.
-func (s *Stream) take(i uint64, ts uint32, at time.Time, recovered bool) Verdict {
+// accept records a packet that is close to the highest.
+func (s *Stream) accept(i uint64, ts uint32, at time.Time, recovered bool) Verdict {
 	switch {
 	case i > s.highest:
-		for n := s.highest + 1; n < i && n-s.highest <= window; n++ {
-			s.seen[n/64%(window/64)] &^= 1 << (n % 64)
+		for n := s.highest + 1; n < i && n-s.highest <= historySize; n++ {
+			s.seen[n/64%(historySize/64)] &^= 1 << (n % 64)
 		}
-		if i-s.highest > window {
+		if i-s.highest > historySize {
 			clear(s.seen[:])
 		}
-		s.highest, s.newest = i, at
-		s.seen[i/64%(window/64)] |= 1 << (i % 64)
-		s.count(ts, at, recovered)
+		s.highest, s.newestAt = i, at
+		s.seen[i/64%(historySize/64)] |= 1 << (i % 64)
+		s.updateStats(ts, at, recovered)
 		return Newest
-	case s.highest-i >= window || i < s.floor:
+	case s.highest-i >= historySize || i < s.floor:
 		return Duplicate
 	}
-	word, bit := &s.seen[i/64%(window/64)], uint64(1)<<(i%64)
+	word, bit := &s.seen[i/64%(historySize/64)], uint64(1)<<(i%64)
 	if *word&bit != 0 {
 		return Duplicate
 	}
 	*word |= bit
-	s.count(ts, at, recovered)
+	s.updateStats(ts, at, recovered)
 	return Late
 }
 
-// Started reports whether anything came.
+// Started reports whether any packet has arrived.
 func (s *Stream) Started() bool { return s.started }
 
 // Highest returns the highest sequence number received.
 func (s *Stream) Highest() uint16 { return uint16(s.highest) }
 
-// Cycle returns the cycle of the highest sequence number, 24 bits, of a stream whose packets are placed.
+// Cycle returns the 24-bit cycle of the highest sequence number, for a stream whose extended numbers are known.
 func (s *Stream) Cycle() uint32 { return uint32(s.highest>>16) & 0xffffff }
 
-func (s *Stream) doubt(seq uint16, ts uint32, at time.Time, recovered bool) Verdict {
+func (s *Stream) onJump(seq uint16, ts uint32, at time.Time, recovered bool) Verdict {
 	if recovered {
 		return Probation
 	}
-	if s.doubts == 0 || seq != s.suspect {
-		s.doubts = 0
+	if s.probationCount == 0 || seq != s.probationSeq {
+		s.probationCount = 0
 	}
-	s.doubts++
-	s.suspect = seq + 1
-	if s.doubts < sequential {
+	s.probationCount++
+	s.probationSeq = seq + 1
+	if s.probationCount < minSequential {
 		return Probation
 	}
 	s.restart(seq, ts, at)
@@ -165,23 +167,23 @@ func (s *Stream) doubt(seq uint16, ts uint32, at time.Time, recovered bool) Verd
 }
 
 func (s *Stream) restart(seq uint16, ts uint32, at time.Time) {
-	*s = Stream{rate: s.rate, reportNTP: s.reportNTP, reportAt: s.reportAt, jitter: s.jitter}
+	*s = Stream{clockRate: s.clockRate, reportNTP: s.reportNTP, reportAt: s.reportAt, jitter: s.jitter}
 	s.started = true
 	s.highest = 1<<16 + uint64(seq)
-	s.base, s.floor, s.newest, s.origin = s.highest, s.highest, at, at
-	s.seen[s.highest/64%(window/64)] |= 1 << (s.highest % 64)
-	s.count(ts, at, false)
+	s.base, s.floor, s.newestAt, s.origin = s.highest, s.highest, at, at
+	s.seen[s.highest/64%(historySize/64)] |= 1 << (s.highest % 64)
+	s.updateStats(ts, at, false)
 }
 
-func (s *Stream) count(ts uint32, at time.Time, recovered bool) {
-	s.doubts = 0
+func (s *Stream) updateStats(ts uint32, at time.Time, recovered bool) {
+	s.probationCount = 0
 	if recovered {
 		return
 	}
 	s.received++
-	// In whole ticks modulo 2^32, as A.8 wants it: only differences matter.
+	// Times are whole ticks modulo 2^32, as in A.8: only differences matter.
 	since := at.Sub(s.origin)
-	arrival := uint32(since/time.Second)*s.rate + uint32(int64(since%time.Second)*int64(s.rate)/1e9)
+	arrival := uint32(since/time.Second)*s.clockRate + uint32(int64(since%time.Second)*int64(s.clockRate)/1e9)
 	transit := int64(int32(arrival - ts))
 	if s.haveTransit {
 		d := int64(int32(uint32(transit) - uint32(s.transit)))
@@ -193,7 +195,7 @@ func (s *Stream) count(ts uint32, at time.Time, recovered bool) {
 	s.transit, s.haveTransit = transit, true
 }
 
-// OnSenderReport takes note of a sender report of the stream: the middle 32 bits of its NTP time.
+// OnSenderReport records the middle 32 bits of the NTP time of a sender report.
 func (s *Stream) OnSenderReport(ntp uint32, at time.Time) { s.reportNTP, s.reportAt = ntp, at }
 
 // Report is a report block (RFC 3550 6.4.1) without the SSRC.
@@ -203,10 +205,10 @@ type Report struct {
 	HighestSeq   uint32
 	Jitter       uint32
 	LSR          uint32
-	DLSR         uint32 // DLSR, in 1/65536 s
+	DLSR         uint32 // in 1/65536 s
 }
 
-// Report returns the report of what came since the last one, and false when nothing ever came.
+// Report returns the report block for the time since the last one, or false if no packet has ever arrived.
 func (s *Stream) Report(now time.Time) (Report, bool) {
 	if !s.started {
 		return Report{}, false

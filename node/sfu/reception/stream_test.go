@@ -9,14 +9,14 @@ import (
 
 var begin = time.UnixMilli(1e12)
 
-func TestEveryPacketIsTakenOnce(t *testing.T) {
+func TestEveryPacketIsAcceptedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := NewStream(90000)
 		first := rapid.Uint16().Draw(t, "first")
-		taken := map[uint16]bool{}
+		accepted := map[uint16]bool{}
 		highest := first
 		s.Receive(first, 0, begin, false)
-		taken[first] = true
+		accepted[first] = true
 		for range rapid.IntRange(1, 400).Draw(t, "packets") {
 			seq := highest + rapid.Uint16Range(0, 40).Draw(t, "step") - 20
 			recovered := rapid.Bool().Draw(t, "recovered")
@@ -26,7 +26,7 @@ func TestEveryPacketIsTakenOnce(t *testing.T) {
 			switch {
 			case newer:
 				want, highest = Newest, seq
-			case taken[seq] || int16(seq-first) < 0 && highest-first < 1<<15:
+			case accepted[seq] || int16(seq-first) < 0 && highest-first < 1<<15:
 				want = Duplicate
 			default:
 				want = Late
@@ -34,7 +34,7 @@ func TestEveryPacketIsTakenOnce(t *testing.T) {
 			if verdict != want {
 				t.Fatalf("packet %d, highest %d: verdict %d, want %d", seq, highest, verdict, want)
 			}
-			taken[seq] = verdict != Duplicate || taken[seq]
+			accepted[seq] = verdict != Duplicate || accepted[seq]
 		}
 		if s.Highest() != highest {
 			t.Fatalf("highest %d, want %d", s.Highest(), highest)
@@ -57,9 +57,9 @@ func TestJumpNeedsConfirmation(t *testing.T) {
 	}
 }
 
-// TestAnewALittleBefore: a sender begins anew with numbers that are too old to be late, and too near to be a jump.
-func TestAnewALittleBefore(t *testing.T) {
-	for _, back := range []uint16{window + 50, 1500, dropout - 1, dropout, 10_000} {
+// A sender restarts with numbers that are too old to be late, and too close to be a jump.
+func TestRestartWithSlightlyOlderNumbers(t *testing.T) {
+	for _, back := range []uint16{historySize + 50, 1500, maxDropout - 1, maxDropout, 10_000} {
 		s, now := NewStream(90000), begin
 		s.Receive(20_000, 0, now, false)
 		var took time.Duration
@@ -69,19 +69,19 @@ func TestAnewALittleBefore(t *testing.T) {
 				took = now.Sub(begin)
 			}
 		}
-		if took == 0 || took > paused+30*time.Millisecond {
-			t.Errorf("back by %d: believed after %v", back, took)
+		if took == 0 || took > restartTimeout+30*time.Millisecond {
+			t.Errorf("back by %d: restarted after %v", back, took)
 		}
 	}
 }
 
-func TestRetransmissionAloneStartsNothing(t *testing.T) {
+func TestRetransmissionDoesNotStartStream(t *testing.T) {
 	s := NewStream(90000)
 	if got := s.Receive(1, 0, begin, true); got != Probation {
 		t.Errorf("verdict %d", got)
 	}
 	if _, ok := s.Report(begin); ok {
-		t.Error("report of a stream that never came")
+		t.Error("report of a stream that never started")
 	}
 }
 
@@ -95,7 +95,7 @@ func TestReport(t *testing.T) {
 		}
 		s.Receive(uint16(65500+i), uint32(i*900), now, false)
 	}
-	s.Receive(uint16(65505), 5*900, now, true) // came by retransmission: still lost on its own way
+	s.Receive(uint16(65505), 5*900, now, true) // a retransmission: the original still counts as lost
 	s.OnSenderReport(0xabcdef01, now.Add(-500*time.Millisecond))
 	got, ok := s.Report(now)
 	want := Report{FractionLost: 25, TotalLost: 10, HighestSeq: 1<<16 + 63, LSR: 0xabcdef01, DLSR: 32768}
@@ -119,7 +119,7 @@ func TestJitter(t *testing.T) {
 		s.Receive(uint16(i), uint32(i*960), at, false)
 	}
 	got, _ := s.Report(now)
-	// Every transit differs from the one before by 5 ms = 240 ticks.
+	// Each transit time differs from the previous one by 5 ms = 240 ticks.
 	if got.Jitter < 235 || got.Jitter > 240 {
 		t.Errorf("jitter %d ticks, want about 240", got.Jitter)
 	}

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// feed is one incoming stream: frames of several packets, with a key frame now and then.
+// feed is one incoming stream: frames of several packets, with an occasional keyframe.
 type feed struct {
 	id      int
 	seq     uint16
@@ -24,15 +24,15 @@ type feed struct {
 type codec uint8
 
 const (
-	vp   codec = iota // picture ids, as VP8 and VP9
-	av1               // frame numbers, another for every packet
+	vp   codec = iota // picture IDs, as in VP8 and VP9
+	av1               // frame numbers, a new one for every packet
 	h264              // none
 )
 
 type arrival struct {
 	origin int
 	p      Packet
-	key    bool // first packet of a key frame
+	key    bool // first packet of a keyframe
 	at     time.Time
 	codec  codec
 }
@@ -63,7 +63,7 @@ type sentPacket struct {
 	a     arrival
 }
 
-type piece struct {
+type segmentStart struct {
 	first uint64 // its first outgoing index
 	step  int    // when it began
 }
@@ -73,18 +73,18 @@ type incoming struct {
 	seq    uint16
 }
 
-// model runs a Stream and remembers what it did.
+// model runs a Stream and records its output.
 type model struct {
-	t       *rapid.T
-	s       *Stream[int]
-	target  int
-	step    int
-	highest uint64
-	sent    []sentPacket
-	pieces  []piece
-	given   map[uint64]bool
-	seen    map[incoming]int  // step of the first arrival
-	went    map[incoming]bool // sent, maybe in another segment than the one it would have fitted first
+	t         *rapid.T
+	s         *Stream[int]
+	target    int
+	step      int
+	highest   uint64
+	sent      []sentPacket
+	starts    []segmentStart
+	used      map[uint64]bool
+	seen      map[incoming]int  // step of the first arrival
+	forwarded map[incoming]bool // possibly in another segment than the first that it fitted
 }
 
 func (m *model) deliver(a arrival) {
@@ -105,58 +105,58 @@ func (m *model) deliver(a arrival) {
 		return
 	}
 	index := m.highest + uint64(int64(int16(out.Seq-uint16(m.highest))))
-	if m.given[index] {
-		m.t.Fatalf("sequence number %d given out twice", out.Seq)
+	if m.used[index] {
+		m.t.Fatalf("sequence number %d used twice", out.Seq)
 	}
-	m.given[index] = true
-	m.went[in] = true
+	m.used[index] = true
+	m.forwarded[in] = true
 	if begins {
 		if index != m.highest+1 {
 			m.t.Fatalf("a segment begins %d after the last", index-m.highest)
 		}
-		m.pieces = append(m.pieces, piece{index, m.step})
+		m.starts = append(m.starts, segmentStart{index, m.step})
 	}
 	m.highest = max(m.highest, index)
 	m.sent = append(m.sent, sentPacket{index, out, a})
-	place, ok := m.s.Locate(out.Seq)
-	if !ok || place.Origin != a.origin || place.Seq != a.p.Seq || place.Map(&a.p) != out {
-		m.t.Fatalf("Locate(%d) = %+v, %v, want origin %d seq %d", out.Seq, place, ok, a.origin, a.p.Seq)
+	location, ok := m.s.Locate(out.Seq)
+	if !ok || location.Origin != a.origin || location.Seq != a.p.Seq || location.Map(&a.p) != out {
+		m.t.Fatalf("Locate(%d) = %+v, %v, want origin %d seq %d", out.Seq, location, ok, a.origin, a.p.Seq)
 	}
 }
 
-// piece returns the number of the piece that the index belongs to.
-func (m *model) piece(index uint64) int {
+// segmentOf returns the number of the segment that contains index.
+func (m *model) segmentOf(index uint64) int {
 	n := 0
-	for n+1 < len(m.pieces) && m.pieces[n+1].first <= index {
+	for n+1 < len(m.starts) && m.starts[n+1].first <= index {
 		n++
 	}
 	return n
 }
 
-// hole checks that the index, which was not sent, is a packet that did not arrive, or arrived before its segment began.
-func (m *model) hole(index uint64) {
-	n := m.piece(index)
-	if len(m.pieces)-n > segments {
+// checkGap checks that an unsent index belongs to a packet that did not arrive, or arrived before its segment started.
+func (m *model) checkGap(index uint64) {
+	n := m.segmentOf(index)
+	if len(m.starts)-n > maxSegments {
 		return // forgotten
 	}
-	place, ok := m.s.Locate(uint16(index))
+	location, ok := m.s.Locate(uint16(index))
 	if !ok {
-		m.t.Fatalf("nobody knows what %d is", index)
+		m.t.Fatalf("Locate(%d) failed", index)
 	}
-	if step, ok := m.seen[incoming{place.Origin, place.Seq}]; ok && step > m.pieces[n].step && !m.went[incoming{place.Origin, place.Seq}] {
-		m.t.Fatalf("origin %d seq %d arrived and was not sent as %d", place.Origin, place.Seq, index)
+	if step, ok := m.seen[incoming{location.Origin, location.Seq}]; ok && step > m.starts[n].step && !m.forwarded[incoming{location.Origin, location.Seq}] {
+		m.t.Fatalf("origin %d seq %d arrived and was not sent as %d", location.Origin, location.Seq, index)
 	}
 }
 
-// follows checks the numbers of b, the next packet sent after a in outgoing order.
-func (m *model) follows(a, b sentPacket) {
+// checkSuccessor checks the numbers of b, the packet that follows a in outgoing order.
+func (m *model) checkSuccessor(a, b sentPacket) {
 	for i := a.index + 1; i < b.index; i++ {
-		m.hole(i)
+		m.checkGap(i)
 	}
 	if int32(b.m.TS-a.m.TS) < 0 {
 		m.t.Fatalf("timestamp goes back from %d to %d", a.m.TS, b.m.TS)
 	}
-	if m.piece(a.index) != m.piece(b.index) {
+	if m.segmentOf(a.index) != m.segmentOf(b.index) {
 		if b.m.TS == a.m.TS || b.m.PictureID != (a.m.PictureID+1)&0x7fff || b.m.TL0 != a.m.TL0+1 || b.m.FrameNumber != a.m.FrameNumber+1 {
 			m.t.Fatalf("a segment begins with %+v after %+v", b.m, a.m)
 		}
@@ -168,12 +168,12 @@ func (m *model) follows(a, b sentPacket) {
 	got := Mapped{b.m.Seq - a.m.Seq, b.m.TS - a.m.TS, (b.m.PictureID - a.m.PictureID) & 0x7fff, b.m.TL0 - a.m.TL0, b.m.FrameNumber - a.m.FrameNumber}
 	want := Mapped{b.a.p.Seq - a.a.p.Seq, b.a.p.TS - a.a.p.TS, (b.a.p.PictureID - a.a.p.PictureID) & 0x7fff, b.a.p.TL0 - a.a.p.TL0, b.a.p.FrameNumber - a.a.p.FrameNumber}
 	if got != want {
-		m.t.Fatalf("steps are %+v, came in as %+v", got, want)
+		m.t.Fatalf("outgoing steps %+v, incoming steps %+v", got, want)
 	}
 }
 
-// frames checks what receivers of AV1 insist on: frame numbers go up, also over segments of other codecs.
-func (m *model) frames() {
+// checkFrameNumbers checks what AV1 receivers require: frame numbers increase, also across segments of other codecs.
+func (m *model) checkFrameNumbers() {
 	last, any := uint16(0), false
 	for _, s := range m.sent {
 		if s.a.codec != av1 {
@@ -186,8 +186,8 @@ func (m *model) frames() {
 	}
 }
 
-// TestContinuity forwards from several streams that lose, repeat and reorder packets, switches between them at random,
-// stops and goes on, and checks everything that the package comment promises.
+// TestContinuity switches at random between streams that lose, duplicate and reorder packets, stops and resumes, and
+// checks every guarantee of the package comment.
 func TestContinuity(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.UnixMilli(1e12)
@@ -202,7 +202,7 @@ func TestContinuity(t *testing.T) {
 		first := rapid.Uint16().Draw(t, "first")
 		m := &model{
 			t: t, s: New[int](90000, first), highest: uint64(1<<16) + uint64(first) - 1,
-			given: map[uint64]bool{}, seen: map[incoming]int{}, went: map[incoming]bool{},
+			used: map[uint64]bool{}, seen: map[incoming]int{}, forwarded: map[incoming]bool{},
 		}
 		var queue []arrival
 		for range rapid.IntRange(5, 60).Draw(t, "frames") {
@@ -236,9 +236,9 @@ func TestContinuity(t *testing.T) {
 		}
 		slices.SortFunc(m.sent, func(a, b sentPacket) int { return cmp.Compare(a.index, b.index) })
 		for i := 1; i < len(m.sent); i++ {
-			m.follows(m.sent[i-1], m.sent[i])
+			m.checkSuccessor(m.sent[i-1], m.sent[i])
 		}
-		m.frames()
+		m.checkFrameNumbers()
 		if packets, octets := m.s.Counts(); int(packets) != len(m.sent) || int(octets) != 100*len(m.sent) {
 			t.Fatalf("counted %d packets, %d octets of %d packets", packets, octets, len(m.sent))
 		}

@@ -1,34 +1,34 @@
-// Package rewrite makes one continuous RTP stream out of pieces of others.
+// Package rewrite splices parts of several RTP streams into one continuous stream (RTP munging).
 //
-// A receiver sees one SSRC for as long as its slot lives. What stands behind it changes: another simulcast encoding,
-// another participant, nothing for a while. [Stream] is the engine of one such outgoing stream: it gives every packet
-// its outgoing sequence number, timestamp, picture id and TL0PICIDX (VP8, VP9), and frame number (AV1).
+// A receiver sees one SSRC for as long as its slot exists. The stream behind it changes: another simulcast encoding,
+// another participant, or nothing for a while. [Stream] is the engine of one such outgoing stream. It gives every
+// packet its outgoing sequence number, timestamp, picture ID and TL0PICIDX (VP8, VP9), and frame number (AV1).
 //
 // # Segments
 //
-// One piece of one incoming stream is a segment. Within it all these numbers are what came in plus constant offsets:
-// gaps and reordering of the incoming stream stay what they are, because nobody drops packets of a forwarded encoding,
-// and what is missing may still come. A segment begins with a packet that the caller allows to start one (the first
-// packet of a key frame; any packet of audio). There:
+// A segment is one contiguous part of one incoming stream. Within it, all these numbers are the incoming ones plus
+// constant offsets. Gaps and reordering are preserved, because packets of a forwarded encoding are not dropped and a
+// missing one may still arrive. A segment starts with a packet that the caller marks as a start (the first packet of a
+// keyframe, or any audio packet). That packet gets:
 //
 //	sequence number = highest sent + 1
 //	timestamp       = that of the highest sent + clock rate * time since it was sent, at least 1 ms
-//	picture id      = last + 1 (modulo 2^15, or 2^7 for a sender with short ones)
+//	picture ID      = last + 1 (modulo 2^15, or 2^7 for a sender with short IDs)
 //	TL0PICIDX       = last + 1
 //	frame number    = last + 1
 //
-// A segment whose packets lack some of these takes one number of each, which none of them shows, so that they go on where
-// they stood when the codec comes back. A receiver of AV1 refuses key frames whose number is not above the last. The first
-// segment of all keeps timestamps and picture ids as they come. Packets that stand before the start of their
-// segment belong to frames that nobody can decode and are dropped. Packets of an earlier segment that arrive late keep
-// the numbers that were left for them, and are dropped when there are none.
+// A segment whose codec lacks some of these fields still consumes one number of each, so that they continue from there
+// when the codec returns. An AV1 receiver rejects keyframes whose frame number is not above the last. The very first
+// segment keeps the incoming timestamps and picture IDs. Packets from before the start of their segment belong to
+// undecodable frames and are dropped. Late packets of an earlier segment get the numbers that were reserved for them,
+// and are dropped if there are none.
 //
 // # History
 //
-// The last 8 segments are remembered. [Stream.Locate] leads from an outgoing sequence number to the incoming stream and
-// its sequence number, also for packets that were never sent because they were lost on their way in: a retransmission
-// cache per incoming stream serves all receivers. No number is given out twice: a window over the last 1024 remembers
-// what was. A stream resumed from [Stream.State] gives out only numbers above those of the state.
+// The last 8 segments are remembered. [Stream.Locate] maps an outgoing sequence number back to the incoming stream and
+// its sequence number, also for packets that were lost upstream and never sent, so that one retransmission cache per
+// incoming stream serves all receivers. No number is used twice: a window tracks the last 1024. A stream resumed from
+// [Stream.State] uses only numbers above those of the state.
 //
 // A Stream is not safe for concurrent use.
 package rewrite

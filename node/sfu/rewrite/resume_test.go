@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestResume moves a stream in the middle, across a sequence wrap: the numbers go on as if nothing had happened, and
-// nothing that the first may have sent is sent again.
+// TestResume hands a running stream over, across a sequence number wrap. The numbers continue seamlessly, and nothing
+// that the first node may have sent is sent again.
 func TestResume(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seq, ts := rapid.Uint16().Draw(t, "seq"), rapid.Uint32().Draw(t, "ts")

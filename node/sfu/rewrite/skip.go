@@ -1,33 +1,33 @@
 package rewrite
 
-// mostSkips is how many places are remembered at which packets were left out: those of two seconds at 30 frames a second.
-const mostSkips = 64
+// maxSkips is the number of offset changes that are remembered: two seconds' worth at 30 frames per second.
+const maxSkips = 64
 
-// skips are the places in the outgoing numbers from which on another offset holds, because packets were left out before or a segment began.
-type skips struct {
-	at     [mostSkips]skip
-	newest int
-	left   uint16 // id of the last picture that was left out whole
-	any    bool
+// skipLog records the outgoing indices at which the offsets change, because packets were skipped or a segment started.
+type skipLog struct {
+	entries     [maxSkips]skip
+	newest      int
+	lastPicture uint16 // picture ID of the last frame that was skipped whole
+	hasPicture  bool
 }
 
-// skip holds from the outgoing index first on: what is added to sequence numbers and picture ids.
+// skip holds the sequence number and picture ID offsets that apply from the outgoing index first on.
 type skip struct {
 	first        uint64
 	seq, picture uint16
 }
 
-func (k *skips) add(first uint64, off offsets) {
-	if k.at[k.newest].first != first {
-		k.newest = (k.newest + 1) % mostSkips
+func (k *skipLog) add(first uint64, off offsets) {
+	if k.entries[k.newest].first != first {
+		k.newest = (k.newest + 1) % maxSkips
 	}
-	k.at[k.newest] = skip{first, off.seq, off.picture}
+	k.entries[k.newest] = skip{first, off.seq, off.picture}
 }
 
-// offset returns off as it was at the packet with the outgoing index i, as far as that is known.
-func (k *skips) offset(i uint64, off offsets) offsets {
-	for n := range mostSkips {
-		if s := &k.at[(k.newest+mostSkips-n)%mostSkips]; s.first != 0 && s.first <= i {
+// offset returns off as it was at the outgoing index i, as far as that is known.
+func (k *skipLog) offset(i uint64, off offsets) offsets {
+	for n := range maxSkips {
+		if s := &k.entries[(k.newest+maxSkips-n)%maxSkips]; s.first != 0 && s.first <= i {
 			off.seq, off.picture = s.seq, s.picture
 			break
 		}
@@ -35,10 +35,11 @@ func (k *skips) offset(i uint64, off offsets) offsets {
 	return off
 }
 
-// index returns the outgoing index, from first to last, that was left for the packet with the sequence number seq; 0 when there is none.
-func (k *skips) index(first, last uint64, seq uint16) uint64 {
-	for n := range mostSkips {
-		s := &k.at[(k.newest+mostSkips-n)%mostSkips]
+// index returns the outgoing index between first and last that is reserved for the sequence number seq, or 0 if there
+// is none.
+func (k *skipLog) index(first, last uint64, seq uint16) uint64 {
+	for n := range maxSkips {
+		s := &k.entries[(k.newest+maxSkips-n)%maxSkips]
 		if s.first == 0 || s.first < first {
 			break
 		}
@@ -53,40 +54,41 @@ func (k *skips) index(first, last uint64, seq uint16) uint64 {
 	return 0
 }
 
-// SkipFrame leaves out the packet p of origin with its whole picture, so that picture ids have no hole either.
+// SkipFrame skips the packet p of origin as part of a frame that is skipped whole, so that picture IDs have no gap
+// either.
 func (s *Stream[O]) SkipFrame(origin O, p *Packet) {
 	if !s.Skip(origin, p.Seq) {
 		return
 	}
 	k := s.skipped
-	if k.any && k.left == p.PictureID {
+	if k.hasPicture && k.lastPicture == p.PictureID {
 		return
 	}
-	k.left, k.any = p.PictureID, true
-	g := &s.segment[s.newest]
+	k.lastPicture, k.hasPicture = p.PictureID, true
+	g := &s.segments[s.newest]
 	g.off.picture = (g.off.picture - 1) & 0x7fff
 	k.add(g.last+1, g.off)
 }
 
-// Skip leaves out the packet of origin with the sequence number seq: what follows has no hole where it was. Numbers are kept for packets
-// before it that did not come yet. Whoever asks for one of those that turns out to be left out too is to be sent an empty packet. It reports
-// false when there was nothing to leave out.
+// Skip omits the packet of origin with the sequence number seq and leaves no gap in the outgoing numbers. Numbers stay
+// reserved for earlier packets that have not arrived yet; if one of those is then skipped too, the caller must answer a
+// NACK for it with a padding-only packet. Skip returns false if there was nothing to skip.
 func (s *Stream[O]) Skip(origin O, seq uint16) bool {
-	if s.past == nil || !s.running || s.segment[s.newest].origin != origin {
+	if s.history == nil || !s.running || s.segments[s.newest].origin != origin {
 		return false
 	}
-	g := &s.segment[s.newest]
+	g := &s.segments[s.newest]
 	i := g.index(seq)
 	if i <= g.last {
-		return false // late: its number stays a hole
+		return false // a late packet: its number stays a gap
 	}
 	if s.skipped == nil {
-		s.skipped = new(skips)
+		s.skipped = new(skipLog)
 		s.skipped.add(g.first, g.off)
 	}
 	if i > g.last+1 {
 		s.advance(i - 1)
-		s.sent[(i-1)/64%(window/64)] &^= 1 << ((i - 1) % 64)
+		s.sent[(i-1)/64%(windowSize/64)] &^= 1 << ((i - 1) % 64)
 		g.last = i - 1
 	}
 	g.off.seq--

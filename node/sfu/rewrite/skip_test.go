@@ -7,27 +7,27 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestSkip leaves packets out of streams that lose and reorder packets: no number is given out twice, what is sent stays in order, every
-// number leads back to its packet, and each hole is a packet that did not come in order. Without losses there is none.
+// TestSkip skips packets of streams with loss and reordering. No number is used twice, the order is kept, every number
+// maps back to its packet, and each gap is a lost or late packet. Without loss there is no gap.
 func TestSkip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := New[int](90000, rapid.Uint16().Draw(t, "first"))
 		start, n := rapid.Uint16().Draw(t, "seq"), rapid.IntRange(2, 400).Draw(t, "packets")
-		leave := rapid.SliceOfN(rapid.Bool(), n, n).Draw(t, "leave out")
-		leave[0] = false
+		skipped := rapid.SliceOfN(rapid.Bool(), n, n).Draw(t, "skipped")
+		skipped[0] = false
 		lossy := rapid.Bool().Draw(t, "lossy")
 		now := time.UnixMilli(1e12)
 		given := map[uint16]int{} // outgoing number -> packet
 		late := map[int]bool{}
 		deliver := func(i int) {
 			seq := start + uint16(i)
-			if leave[i] {
+			if skipped[i] {
 				s.Skip(1, seq)
 				return
 			}
 			m, v := s.Map(1, &Packet{Seq: seq, TS: uint32(i), Start: i == 0}, 100, now)
 			if v != Forward {
-				if len(late) < mostSkips && i > 0 {
+				if len(late) < maxSkips && i > 0 {
 					t.Fatalf("packet %d: verdict %d", i, v)
 				}
 				return
@@ -73,16 +73,16 @@ func TestSkip(t *testing.T) {
 			}
 		}
 		for out := first; out != last+1; out++ {
-			place, ok := s.Locate(out)
+			location, ok := s.Locate(out)
 			packet, sent := given[out]
-			old := int16(last-out) > mostSkips // what is known of it may be forgotten
+			old := int16(last-out) > maxSkips // its offsets may be forgotten
 			switch {
-			case sent && !old && (!ok || place.Seq != start+uint16(packet)):
-				t.Fatalf("number %d leads to %d, %v; it was packet %d, %d", out, place.Seq, ok, packet, start+uint16(packet))
+			case sent && !old && (!ok || location.Seq != start+uint16(packet)):
+				t.Fatalf("number %d leads to %d, %v; it was packet %d, %d", out, location.Seq, ok, packet, start+uint16(packet))
 			case !sent && !lossy:
-				t.Fatalf("number %d is a hole", out)
-			case !sent && !old && !late[int(place.Seq-start)]:
-				t.Fatalf("number %d is a hole for packet %d, which came in order", out, place.Seq-start)
+				t.Fatalf("number %d is a gap", out)
+			case !sent && !old && !late[int(location.Seq-start)]:
+				t.Fatalf("number %d is a gap for packet %d, which arrived in order", out, location.Seq-start)
 			}
 		}
 	})

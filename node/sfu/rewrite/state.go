@@ -2,11 +2,11 @@ package rewrite
 
 import "github.com/atoll-mesh/atoll/cascade/session"
 
-// State returns where the stream stands, for a participant who moves to another node. InSSRC is 1 when the newest
-// segment takes packets, else 0: the caller, who knows what its origin is, writes the SSRC.
+// State returns the state of the stream for a hand-over. InSSRC is 1 if the newest segment is running and 0 otherwise;
+// the caller, which knows the origin, fills in the real SSRC.
 func (s *Stream[O]) State() session.Rewrite {
-	if s.past == nil {
-		return session.Rewrite{LastSeq: s.seq - 1}
+	if s.history == nil {
+		return session.Rewrite{LastSeq: s.firstSeq - 1}
 	}
 	st := session.Rewrite{
 		Started: s.started,
@@ -14,18 +14,18 @@ func (s *Stream[O]) State() session.Rewrite {
 		Packets: s.packets, Octets: s.octets,
 	}
 	if s.running {
-		off := &s.segment[s.newest].off
+		off := &s.segments[s.newest].off
 		st.InSSRC, st.SeqOffset, st.TSOffset = 1, off.seq, off.ts
 		st.PictureOffset, st.TL0Offset, st.FrameOffset = off.picture, off.tl0, off.frame
 	}
 	return st
 }
 
-// Resume returns a stream that goes on where st stands. rate is the RTP clock rate in Hz. When running, the segment that
-// st describes goes on with packets of origin; else the next packet must be one that may start a segment.
+// Resume returns a stream that continues from st. rate is the RTP clock rate in Hz. If running is true, the segment
+// that st describes continues with packets of origin; otherwise the next packet must start a segment.
 func Resume[O comparable](rate uint32, st *session.Rewrite, origin O, running bool) *Stream[O] {
 	s := New[O](rate, st.LastSeq+1)
-	s.past = remember[O](s.seq)
+	s.history = newHistory[O](s.firstSeq)
 	s.highest = 1<<16 + uint64(st.LastSeq)
 	s.started = st.Started
 	s.last = Mapped{Seq: st.LastSeq, TS: st.LastTS, PictureID: st.LastPicture, TL0: st.LastTL0, FrameNumber: st.LastFrame}
@@ -36,7 +36,7 @@ func Resume[O comparable](rate uint32, st *session.Rewrite, origin O, running bo
 	}
 	if st.Started && running {
 		s.running, s.count = true, 1
-		s.segment[s.newest] = segment[O]{
+		s.segments[s.newest] = segment[O]{
 			origin: origin, first: s.highest, last: s.highest,
 			off: offsets{seq: st.SeqOffset, ts: st.TSOffset, picture: st.PictureOffset, tl0: st.TL0Offset, frame: st.FrameOffset},
 		}

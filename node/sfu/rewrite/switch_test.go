@@ -18,10 +18,10 @@ func mapped(t *testing.T, s *Stream[string], origin string, p Packet, at time.Ti
 	return m
 }
 
-func TestSwitchOfSource(t *testing.T) {
+func TestSourceSwitch(t *testing.T) {
 	s := New[string](90000, 65535)
 	if _, verdict := s.Map("a", &Packet{Seq: 9}, 1, at); verdict != Wait {
-		t.Errorf("before a key frame: verdict %d, want Wait", verdict)
+		t.Errorf("before a keyframe: verdict %d, want Wait", verdict)
 	}
 	got := []Mapped{
 		mapped(t, s, "a", Packet{Seq: 10, TS: 1000, Start: true, PictureID: 5, TL0: 6, FrameNumber: 40}, at),
@@ -46,7 +46,7 @@ func TestSwitchOfSource(t *testing.T) {
 	}
 }
 
-func TestNumbersThatACodecLacksGoOnWhereTheyStood(t *testing.T) {
+func TestNumbersContinueAcrossCodecSwitches(t *testing.T) {
 	s := New[string](90000, 1)
 	av1 := mapped(t, s, "av1", Packet{Seq: 1, Start: true, FrameNumber: 65530}, at)
 	mapped(t, s, "vp8", Packet{Seq: 1, TS: 5, Start: true, PictureID: 700, TL0: 3}, at)
@@ -61,20 +61,20 @@ func TestNumbersThatACodecLacksGoOnWhereTheyStood(t *testing.T) {
 	}
 }
 
-func TestEmptyPacketsSayNothing(t *testing.T) {
+func TestPaddingDoesNotAffectFrameNumbering(t *testing.T) {
 	s := New[string](90000, 1)
 	if _, verdict := s.Map("a", &Packet{Seq: 9, Start: true, PaddingOnly: true}, 0, at); verdict != Wait {
-		t.Errorf("an empty packet at the start: verdict %d, want Wait", verdict)
+		t.Errorf("a padding-only packet at the start: verdict %d, want Wait", verdict)
 	}
 	mapped(t, s, "a", Packet{Seq: 10, Start: true, PictureID: 700, TL0: 8, FrameNumber: 90}, at)
 	mapped(t, s, "a", Packet{Seq: 11, PaddingOnly: true}, at)
 	m := mapped(t, s, "b", Packet{Seq: 1, Start: true, PictureID: 3, TL0: 3, FrameNumber: 3}, at)
 	if m.PictureID != 701 || m.TL0 != 9 || m.FrameNumber != 91 {
-		t.Errorf("after an empty packet: %+v", m)
+		t.Errorf("after a padding-only packet: %+v", m)
 	}
 }
 
-func TestFrameNumbersThatGoBackDoNotCount(t *testing.T) {
+func TestFrameNumberNeverDecreases(t *testing.T) {
 	s := New[string](90000, 1)
 	mapped(t, s, "a", Packet{Seq: 10, Start: true, FrameNumber: 9000}, at)
 	mapped(t, s, "a", Packet{Seq: 11, FrameNumber: 1}, at)
@@ -83,7 +83,7 @@ func TestFrameNumbersThatGoBackDoNotCount(t *testing.T) {
 	}
 }
 
-func TestSwitchAtTheSameInstantMovesTime(t *testing.T) {
+func TestImmediateSwitchAdvancesTimestamp(t *testing.T) {
 	s := New[string](48000, 1)
 	a := mapped(t, s, "a", Packet{Seq: 1, TS: 7, Start: true}, at)
 	b := mapped(t, s, "b", Packet{Seq: 1, TS: 7, Start: true}, at.Add(-time.Second))

@@ -17,7 +17,7 @@ func score(v, n int, lambda float64) float64 {
 	return max(s, 1e-10)
 }
 
-// winner decides with the scores and thresholds of the paper. It returns -1 when nobody takes over.
+// winner applies the scores and thresholds of the paper. It returns -1 if the dominant speaker stays.
 func winner(all []*speaker[int], dominant int) int {
 	scores := func(s *speaker[int]) [3]float64 {
 		return [3]float64{score(int(s.immediate(0)), 13, 0.78), score(s.medium(0), 5, 24), score(s.long(), 10, 47)}
@@ -37,29 +37,29 @@ func winner(all []*speaker[int], dominant int) int {
 	return won
 }
 
-// TestIntegersDecideLikeScores compares the integer rule with the paper's on random histories that make all three
+// TestIntegerRuleMatchesPaper compares the integer rule with the paper's on random histories that make all three
 // comparisons come out both ways.
-func TestIntegersDecideLikeScores(t *testing.T) {
-	taken := 0
+func TestIntegerRuleMatchesPaper(t *testing.T) {
+	changed := 0
 	rapid.Check(t, func(t *rapid.T) {
-		for range 20 { // the short run of the race detector draws few histories, and in few of them somebody takes over
-			taken += compare(t)
+		for range 20 { // the short tier draws few histories, and few of those change the dominant speaker
+			changed += compare(t)
 		}
 	})
-	if taken == 0 {
-		t.Error("nobody ever took over: the test shows nothing")
+	if changed == 0 {
+		t.Error("the dominant speaker never changed, so the test proves nothing")
 	}
 }
 
-// compare draws one history, and returns 1 when somebody takes over in it.
+// compare draws one history, and returns 1 if the dominant speaker changes in it.
 func compare(t *rapid.T) int {
 	var d Detector[int]
 	for k := range rapid.IntRange(2, 4).Draw(t, "speakers") {
 		s := &speaker[int]{key: k}
 		s.push(1) // a floor of 1
-		// Blocks that are wholly active or not at all, then the newest levels about the thresholds.
+		// Blocks that are fully active or inactive, then the newest levels near the thresholds.
 		for _, block := range rapid.SliceOfN(rapid.SampledFrom([]uint8{20, 79, 80, 127}), 10, 10).Draw(t, "blocks") {
-			for range perBlock {
+			for range levelsPerBlock {
 				s.push(block)
 			}
 		}
@@ -71,13 +71,13 @@ func compare(t *rapid.T) int {
 	dominant := rapid.IntRange(0, len(d.speakers)-1).Draw(t, "dominant")
 	d.dominant = d.speakers[dominant]
 	want := winner(d.speakers, dominant)
-	d.compete()
-	taken := 1
+	d.elect()
+	changed := 1
 	if want < 0 {
-		want, taken = dominant, 0
+		want, changed = dominant, 0
 	}
 	if got, _ := d.Dominant(); got != want {
 		t.Fatalf("dominant %d, by the scores %d", got, want)
 	}
-	return taken
+	return changed
 }

@@ -7,64 +7,64 @@ import (
 )
 
 const (
-	levels    = 50
-	blocks    = 10
-	perBlock  = levels / blocks
-	subBand   = 10
-	fullImm   = 7 // an immediate above it counts as active
-	fullMed   = 4 // a medium above it counts as active
-	window    = 750
-	idle      = 40 * time.Millisecond
-	interval  = 300 * time.Millisecond
-	stopAfter = 15 * time.Second
-	forget    = 60 * time.Minute
+	historySize        = 50
+	blockCount         = 10
+	levelsPerBlock     = historySize / blockCount
+	subBandWidth       = 10
+	immediateThreshold = 7 // a higher immediate score counts as active
+	mediumThreshold    = 4 // a higher medium score counts as active
+	noiseWindow        = 750
+	levelTimeout       = 40 * time.Millisecond
+	electionInterval   = 300 * time.Millisecond
+	roomIdleTimeout    = 15 * time.Second
+	speakerExpiry      = 60 * time.Minute
 )
 
 type speaker[K comparable] struct {
-	key      K
-	levels   [levels]uint8 // ring; newest at newest
-	newest   int
-	heard    time.Time // of the last level that came
-	floor    uint8
-	least    uint8 // of the window, 0 when it is empty
-	inWindow int
+	key         K
+	levels      [historySize]uint8 // ring buffer
+	newest      int
+	lastLevelAt time.Time
+	noiseFloor  uint8
+	windowMin   uint8 // 0 if the window is empty
+	windowCount int
 }
 
 // level returns the i-th newest level.
-func (s *speaker[K]) level(i int) uint8 { return s.levels[(s.newest+levels-i)%levels] }
+func (s *speaker[K]) level(i int) uint8 { return s.levels[(s.newest+historySize-i)%historySize] }
 
 func (s *speaker[K]) push(level uint8) {
-	s.newest = (s.newest + 1) % levels
+	s.newest = (s.newest + 1) % historySize
 	s.levels[s.newest] = level
 	if level == 0 {
 		return
 	}
-	if s.floor == 0 || level < s.floor {
-		s.floor, s.least, s.inWindow = level, 0, 0
+	if s.noiseFloor == 0 || level < s.noiseFloor {
+		s.noiseFloor, s.windowMin, s.windowCount = level, 0, 0
 		return
 	}
-	if s.least == 0 || level < s.least {
-		s.least = level
+	if s.windowMin == 0 || level < s.windowMin {
+		s.windowMin = level
 	}
-	s.inWindow++
-	if s.inWindow >= window {
-		s.floor = uint8(math.Sqrt(float64(s.floor) * float64(s.least)))
-		s.least, s.inWindow = 0, 0
+	s.windowCount++
+	if s.windowCount >= noiseWindow {
+		s.noiseFloor = uint8(math.Sqrt(float64(s.noiseFloor) * float64(s.windowMin)))
+		s.windowMin, s.windowCount = 0, 0
 	}
 }
 
 func (s *speaker[K]) immediate(i int) uint8 {
 	l := s.level(i)
-	if l < s.floor+subBand {
+	if l < s.noiseFloor+subBandWidth {
 		return 0
 	}
-	return l / subBand
+	return l / subBandWidth
 }
 
 func (s *speaker[K]) medium(j int) int {
 	n := 0
-	for i := j * perBlock; i < (j+1)*perBlock; i++ {
-		if s.immediate(i) > fullImm {
+	for i := j * levelsPerBlock; i < (j+1)*levelsPerBlock; i++ {
+		if s.immediate(i) > immediateThreshold {
 			n++
 		}
 	}
@@ -73,41 +73,41 @@ func (s *speaker[K]) medium(j int) int {
 
 func (s *speaker[K]) long() int {
 	n := 0
-	for j := range blocks {
-		if s.medium(j) > fullMed {
+	for j := range blockCount {
+		if s.medium(j) > mediumThreshold {
 			n++
 		}
 	}
 	return n
 }
 
-// Detector is the engine of one room. K names a speaker. The zero value is ready to use.
+// Detector finds the dominant speaker of one room. K identifies a speaker. The zero value is ready to use.
 type Detector[K comparable] struct {
-	speakers []*speaker[K] // in order of their first level
-	byKey    map[K]*speaker[K]
-	dominant *speaker[K]
-	fill     time.Time // next time that missing levels are filled in
-	decide   time.Time // next decision
-	heard    time.Time // of the last level of anybody
+	speakers     []*speaker[K] // in order of their first level
+	byKey        map[K]*speaker[K]
+	dominant     *speaker[K]
+	nextFill     time.Time // when missing levels are filled in next
+	nextElection time.Time
+	lastLevelAt  time.Time // of any speaker
 }
 
-// OnLevel takes note of the level of a speaker, 0 (silent) to 127 (loud), at the time at. It decides whatever was due
-// before at.
+// OnLevel records a speaker's audio level, 0 (silent) to 127 (loud), at the given time. It first runs whatever was due
+// before that time.
 func (d *Detector[K]) OnLevel(key K, level uint8, at time.Time) {
-	if d.heard.IsZero() || at.Sub(d.heard) > stopAfter {
-		d.fill, d.decide = at.Add(idle), at.Add(interval)
+	if d.lastLevelAt.IsZero() || at.Sub(d.lastLevelAt) > roomIdleTimeout {
+		d.nextFill, d.nextElection = at.Add(levelTimeout), at.Add(electionInterval)
 	} else {
 		d.Tick(at)
 	}
-	d.heard = at
+	d.lastLevelAt = at
 	s := d.byKey[key]
 	if s == nil {
 		s = d.add(key)
 	}
-	if at.Before(s.heard) {
+	if at.Before(s.lastLevelAt) {
 		return
 	}
-	s.heard = at
+	s.lastLevelAt = at
 	s.push(min(level, 127))
 }
 
@@ -134,44 +134,44 @@ func (d *Detector[K]) Remove(key K) {
 	}
 }
 
-// Tick does what is due at now: fills in missing levels and decides.
+// Tick fills in missing levels and runs the elections that are due at now.
 func (d *Detector[K]) Tick(now time.Time) {
-	if d.heard.IsZero() {
+	if d.lastLevelAt.IsZero() {
 		return
 	}
-	for stop := d.heard.Add(stopAfter); ; {
-		next := d.fill
-		if d.decide.Before(next) {
-			next = d.decide
+	for stop := d.lastLevelAt.Add(roomIdleTimeout); ; {
+		next := d.nextFill
+		if d.nextElection.Before(next) {
+			next = d.nextElection
 		}
 		if next.After(now) || next.After(stop) {
 			break
 		}
-		if next.Equal(d.fill) {
+		if next.Equal(d.nextFill) {
 			d.fillIn(next)
-			d.fill = d.fill.Add(idle)
+			d.nextFill = d.nextFill.Add(levelTimeout)
 		}
-		if next.Equal(d.decide) {
-			d.compete()
-			d.decide = d.decide.Add(interval)
+		if next.Equal(d.nextElection) {
+			d.elect()
+			d.nextElection = d.nextElection.Add(electionInterval)
 		}
 	}
 }
 
 func (d *Detector[K]) fillIn(at time.Time) {
-	gone := func(s *speaker[K]) bool { return at.Sub(s.heard) > forget && s != d.dominant }
+	expired := func(s *speaker[K]) bool { return at.Sub(s.lastLevelAt) > speakerExpiry && s != d.dominant }
 	for _, s := range d.speakers {
 		switch {
-		case gone(s):
+		case expired(s):
 			delete(d.byKey, s.key)
-		case at.Sub(s.heard) > idle:
+		case at.Sub(s.lastLevelAt) > levelTimeout:
 			s.push(0)
 		}
 	}
-	d.speakers = slices.DeleteFunc(d.speakers, gone)
+	d.speakers = slices.DeleteFunc(d.speakers, expired)
 }
 
-func (d *Detector[K]) compete() {
+func (d *Detector[K]) elect() {
 	if len(d.speakers) == 0 {
 		return
 	}
@@ -202,7 +202,7 @@ func (d *Detector[K]) compete() {
 	}
 }
 
-// Dominant returns the dominant speaker, and false when there is none yet.
+// Dominant returns the dominant speaker, or false if there is none yet.
 func (d *Detector[K]) Dominant() (K, bool) {
 	if d.dominant == nil {
 		var none K

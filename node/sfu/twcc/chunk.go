@@ -2,8 +2,8 @@ package twcc
 
 import "encoding/binary"
 
-// appendChunks appends the packet status chunks (3.1.2 to 3.1.4 of the draft) of the symbols, which are 0 (not received),
-// 1 (small delta) or 2 (large or negative delta).
+// appendChunks appends the packet status chunks (3.1.2 to 3.1.4 of the draft) for symbols, each of which is 0 (not
+// received), 1 (small delta) or 2 (large or negative delta).
 func appendChunks(dst []byte, symbols []uint8) []byte {
 	for len(symbols) > 0 {
 		run := 1

@@ -10,17 +10,17 @@ import (
 
 var begin = time.UnixMilli(1_754_000_000_123)
 
-type fact struct {
+type status struct {
 	received bool
-	us       int64 // relative to the first reference time ever
+	us       int64 // relative to the first reference time
 }
 
-// reader decodes feedback with pion and unwraps what it says.
+// reader decodes feedback with pion and unwraps its times.
 type reader struct {
-	count uint8
-	first bool
-	ref   int64
-	facts map[uint16]fact
+	count    uint8
+	first    bool
+	ref      int64
+	statuses map[uint16]status
 }
 
 type fataler interface {
@@ -56,17 +56,17 @@ func (r *reader) read(t fataler, b []byte) rtcp.TransportLayerCC {
 			return
 		}
 		n++
-		now := fact{}
+		now := status{}
 		if symbol == rtcp.TypeTCCPacketReceivedSmallDelta || symbol == rtcp.TypeTCCPacketReceivedLargeDelta {
 			if len(deltas) == 0 {
 				t.Fatalf("fewer deltas than received packets")
 			}
 			clock += deltas[0].Delta
 			deltas = deltas[1:]
-			now = fact{true, clock}
+			now = status{true, clock}
 		}
-		if !r.facts[seq].received {
-			r.facts[seq] = now
+		if !r.statuses[seq].received {
+			r.statuses[seq] = now
 		}
 		seq++
 	}
@@ -88,19 +88,18 @@ func (r *reader) read(t fataler, b []byte) rtcp.TransportLayerCC {
 	return f
 }
 
-// TestFeedbackTellsTheTruth records packets with loss, reordering and pauses and decodes the feedback: every packet that
-// came is reported with its time, none that did not.
-func TestFeedbackTellsTheTruth(t *testing.T) {
+// With loss, reordering and pauses, the decoded feedback reports every received packet with its time, and no other.
+func TestFeedbackMatchesArrivals(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := New(7)
-		got := &reader{facts: map[uint16]fact{}}
+		got := &reader{statuses: map[uint16]status{}}
 		seq := rapid.Uint16().Draw(t, "first")
-		came := map[uint16]time.Time{}
+		arrived := map[uint16]time.Time{}
 		var late []uint16
 		now := begin
 		record := func(seq uint16) {
-			if _, ok := came[seq]; !ok {
-				came[seq] = now
+			if _, ok := arrived[seq]; !ok {
+				arrived[seq] = now
 			}
 			r.Record(seq, now)
 		}
@@ -130,7 +129,8 @@ func TestFeedbackTellsTheTruth(t *testing.T) {
 			}
 		}
 		for range 200 {
-			if buffer = r.AppendFeedback(buffer[:0], 8, now); len(buffer) == 0 {
+			buffer = r.AppendFeedback(buffer[:0], 8, now)
+			if len(buffer) == 0 {
 				break
 			}
 			got.read(t, buffer)
@@ -138,13 +138,13 @@ func TestFeedbackTellsTheTruth(t *testing.T) {
 		if r.Due(now.Add(time.Hour)) {
 			t.Fatal("feedback is due for ever")
 		}
-		if len(came) == 0 {
+		if len(arrived) == 0 {
 			return
 		}
-		for s, at := range came {
-			f, ok := got.facts[s]
+		for s, at := range arrived {
+			f, ok := got.statuses[s]
 			if !ok || !f.received {
-				t.Fatalf("packet %d came and was not reported", s)
+				t.Fatalf("packet %d arrived and was not reported", s)
 			}
 			want := at.UnixMicro() - got.ref*64000
 			want -= at.UnixMicro() / 64000 / (1 << 24) * (1 << 24) * 64000
@@ -152,49 +152,49 @@ func TestFeedbackTellsTheTruth(t *testing.T) {
 				t.Fatalf("packet %d reported %d us off", s, d)
 			}
 		}
-		for s, f := range got.facts {
-			if _, ok := came[s]; f.received && !ok {
-				t.Fatalf("packet %d did not come and was reported", s)
+		for s, f := range got.statuses {
+			if _, ok := arrived[s]; f.received && !ok {
+				t.Fatalf("packet %d did not arrive and was reported", s)
 			}
 		}
 	})
 }
 
-func TestFeedbackAfterAJump(t *testing.T) {
+func TestFeedbackAfterSequenceJump(t *testing.T) {
 	r := New(7)
 	r.Record(10, begin)
 	r.Record(30000, begin)
-	got := &reader{facts: map[uint16]fact{}}
+	got := &reader{statuses: map[uint16]status{}}
 	f := got.read(t, r.AppendFeedback(nil, 8, begin))
 	if f.BaseSequenceNumber != 30000 || f.PacketStatusCount != 1 {
 		t.Errorf("feedback %+v, want about 30000 alone", f)
 	}
 }
 
-func TestFeedbackOfFullRateInPieces(t *testing.T) {
+func TestLongFeedbackIsSplit(t *testing.T) {
 	r := New(7)
 	for i := range 900 {
 		r.Record(uint16(i), begin.Add(time.Duration(i)*time.Millisecond))
 	}
-	got := &reader{facts: map[uint16]fact{}}
+	got := &reader{statuses: map[uint16]status{}}
 	pieces := 0
-	for now := begin; r.Due(now); now = now.Add(report) {
+	for now := begin; r.Due(now); now = now.Add(feedbackInterval) {
 		got.read(t, r.AppendFeedback(nil, 8, now))
 		pieces++
 	}
-	if pieces != 3 || len(got.facts) != 900 {
-		t.Errorf("%d packets in %d pieces, want 900 in 3", len(got.facts), pieces)
+	if pieces != 3 || len(got.statuses) != 900 {
+		t.Errorf("%d packets in %d pieces, want 900 in 3", len(got.statuses), pieces)
 	}
 }
 
 func TestDue(t *testing.T) {
 	r := New(7)
 	if r.Due(begin) {
-		t.Error("due before anything came")
+		t.Error("due before any packet arrived")
 	}
 	r.Record(1, begin)
 	if !r.Due(begin) {
-		t.Error("the first feedback waits")
+		t.Error("the first feedback is not due at once")
 	}
 	r.AppendFeedback(nil, 8, begin)
 	r.Record(2, begin)
@@ -204,15 +204,15 @@ func TestDue(t *testing.T) {
 	if !r.Due(begin.Add(50 * time.Millisecond)) {
 		t.Error("not due after 50 ms")
 	}
-	for i := range uint16(urgent) {
+	for i := range uint16(maxPending) {
 		r.Record(3+i, begin)
 	}
 	if !r.Due(begin.Add(time.Millisecond)) {
-		t.Error("much is waiting and not due")
+		t.Error("not due with many pending packets")
 	}
 }
 
-func TestResumeGoesOnWithAJumpInTime(t *testing.T) {
+func TestResumeJumpsReferenceTime(t *testing.T) {
 	a := New(7)
 	if _, ok := a.State(); ok {
 		t.Error("a recorder that recorded nothing has a state")
@@ -220,14 +220,14 @@ func TestResumeGoesOnWithAJumpInTime(t *testing.T) {
 	for i := range uint16(10) {
 		a.Record(65530+i, begin)
 	}
-	before := (&reader{facts: map[uint16]fact{}}).read(t, a.AppendFeedback(nil, 8, begin))
+	before := (&reader{statuses: map[uint16]status{}}).read(t, a.AppendFeedback(nil, 8, begin))
 	st, ok := a.State()
 	if want := (State{Next: 4, Count: 1}); !ok || st != want {
 		t.Fatalf("state %+v, want %+v", st, want)
 	}
 	b := Resume(7, st)
 	b.Record(6, begin.Add(20*time.Millisecond))
-	after := (&reader{facts: map[uint16]fact{}}).read(t, b.AppendFeedback(nil, 8, begin))
+	after := (&reader{statuses: map[uint16]status{}}).read(t, b.AppendFeedback(nil, 8, begin))
 	if after.BaseSequenceNumber != 4 || after.PacketStatusCount != 3 || after.FbPktCount != before.FbPktCount+1 {
 		t.Errorf("feedback %+v, want 3 packets from 4 on", after)
 	}
@@ -255,13 +255,13 @@ func TestRecordingDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// FuzzRecord feeds any order of numbers and checks that what is written can be read.
+// FuzzRecord records sequence numbers in any order and checks that the feedback can be decoded.
 func FuzzRecord(f *testing.F) {
 	f.Add([]byte{0, 1, 0, 2, 0, 3})
 	f.Add([]byte{255, 255, 0, 0, 128, 0, 4, 0, 0, 1})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := New(7)
-		got := &reader{facts: map[uint16]fact{}}
+		got := &reader{statuses: map[uint16]status{}}
 		now := begin
 		for ; len(b) >= 3; b = b[3:] {
 			now = now.Add(time.Duration(int8(b[2])) * time.Millisecond)

@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/clocktest"
 )
 
-// TestTheClockIsSet: packets that come evenly have no jitter, whatever the machine's clock says meanwhile.
-func TestTheClockIsSet(t *testing.T) {
+// Evenly spaced packets have no jitter, even if the system clock steps.
+func TestClockStepIsNotJitter(t *testing.T) {
 	for _, seconds := range []int64{1, -1, 3600, -3600} {
 		s, now := NewStream(48000), time.Now()
 		for i := range 100 {

@@ -9,7 +9,7 @@ import (
 
 const rtt = 40 * time.Millisecond
 
-func TestAsksAtOnceThenOnceARoundTrip(t *testing.T) {
+func TestNACKsAtOnceThenEveryRoundTrip(t *testing.T) {
 	var m NACKTracker
 	m.OnNewest(65534, 2, begin)
 	got := map[time.Duration][]uint16{}
@@ -33,9 +33,9 @@ func TestAsksAtOnceThenOnceARoundTrip(t *testing.T) {
 
 func TestGivesUp(t *testing.T) {
 	for name, c := range map[string]struct {
-		rtt         time.Duration
-		tries       int
-		least, most time.Duration
+		rtt              time.Duration
+		tries            int
+		earliest, latest time.Duration
 	}{
 		"after ten tries":  {0, 10, 200 * time.Millisecond, 220 * time.Millisecond},
 		"after one second": {300 * time.Millisecond, 3, time.Second, time.Second},
@@ -48,7 +48,7 @@ func TestGivesUp(t *testing.T) {
 				due, gaveUp := m.Due(begin.Add(d), c.rtt, nil)
 				tries += len(due)
 				if gaveUp {
-					if tries != c.tries || d < c.least || d > c.most {
+					if tries != c.tries || d < c.earliest || d > c.latest {
 						t.Errorf("gave up at %v after %d tries", d, tries)
 					}
 					break
@@ -58,18 +58,18 @@ func TestGivesUp(t *testing.T) {
 				}
 			}
 			if m.HasMissing() {
-				t.Error("still waits for what it gave up")
+				t.Error("still tracks a packet that it gave up")
 			}
 		})
 	}
 }
 
-func TestTooMuchIsMissing(t *testing.T) {
+func TestLargeGapIsNotNACKed(t *testing.T) {
 	var m NACKTracker
 	if !m.OnNewest(0, 201, begin) {
-		t.Error("200 packets are not asked for")
+		t.Error("200 packets are not NACKed")
 	}
 	if m.OnNewest(201, 300, begin) || m.HasMissing() {
-		t.Error("299 packets are asked for")
+		t.Error("299 packets are NACKed")
 	}
 }

@@ -14,11 +14,11 @@ type room struct {
 	now time.Time
 }
 
-// talk lets every speaker of says send a level every 20 ms for the time given. Level 0 means no packet.
-func (r *room) talk(length time.Duration, says map[string]uint8) {
+// talk sends each speaker's level every 20 ms for the given time. Level 0 means no packet.
+func (r *room) talk(length time.Duration, levels map[string]uint8) {
 	for end := r.now.Add(length); r.now.Before(end); r.now = r.now.Add(packet) {
 		for _, who := range []string{"a", "b", "c"} {
-			if l := says[who]; l > 0 {
+			if l := levels[who]; l > 0 {
 				r.d.OnLevel(who, l, r.now)
 			}
 		}
@@ -35,7 +35,7 @@ func (r *room) want(t *testing.T, who string) {
 
 func newRoom() *room { return &room{now: time.UnixMilli(1e12)} }
 
-func TestNobodyBeforeTheFirstDecision(t *testing.T) {
+func TestNoDominantSpeakerBeforeFirstElection(t *testing.T) {
 	r := newRoom()
 	r.talk(280*time.Millisecond, map[string]uint8{"a": 90})
 	r.want(t, "")
@@ -43,13 +43,13 @@ func TestNobodyBeforeTheFirstDecision(t *testing.T) {
 	r.want(t, "a")
 }
 
-func TestTurns(t *testing.T) {
+func TestSpeakersTakeTurns(t *testing.T) {
 	r := newRoom()
 	r.talk(time.Second, map[string]uint8{"a": 20, "b": 20, "c": 20})
 	r.talk(2*time.Second, map[string]uint8{"a": 100, "b": 20, "c": 20})
 	r.want(t, "a")
 	r.talk(3*time.Second, map[string]uint8{"a": 100, "b": 127, "c": 20})
-	r.want(t, "a") // nobody talks over somebody
+	r.want(t, "a") // talking over the dominant speaker does not win
 	r.talk(time.Second, map[string]uint8{"a": 20, "b": 127, "c": 20})
 	r.want(t, "b")
 	r.talk(500*time.Millisecond, map[string]uint8{"a": 20, "b": 20, "c": 20})
@@ -67,7 +67,7 @@ func TestMissingLevelsAreSilence(t *testing.T) {
 	r.want(t, "b")
 }
 
-func TestLeavingPassesOn(t *testing.T) {
+func TestDominantSpeakerLeaves(t *testing.T) {
 	r := newRoom()
 	r.talk(time.Second, map[string]uint8{"a": 100, "b": 20})
 	r.want(t, "a")
@@ -97,8 +97,8 @@ func TestNoiseFloor(t *testing.T) {
 	for _, l := range []uint8{60, 50, 0, 55} {
 		s.push(l)
 	}
-	if s.floor != 50 {
-		t.Fatalf("floor %d, want the least level but 0", s.floor)
+	if s.noiseFloor != 50 {
+		t.Fatalf("floor %d, want the lowest level above 0", s.noiseFloor)
 	}
 	s.push(59)
 	if s.immediate(0) != 0 {
@@ -108,22 +108,22 @@ func TestNoiseFloor(t *testing.T) {
 	if s.immediate(0) != 6 {
 		t.Error("60 does not count above a floor of 50")
 	}
-	s.push(50) // equal to the floor: goes on in the window, which holds 55, 59, 60, 50
-	for range window - 5 {
+	s.push(50) // equal to the floor: the window continues, and holds 55, 59, 60, 50
+	for range noiseWindow - 5 {
 		s.push(98)
 	}
-	if s.floor != 50 {
-		t.Errorf("floor %d before the window is full", s.floor)
+	if s.noiseFloor != 50 {
+		t.Errorf("floor %d before the window is full", s.noiseFloor)
 	}
 	s.push(98)
-	if s.floor != 50 { // sqrt(50*50)
-		t.Errorf("floor %d after a window with 50", s.floor)
+	if s.noiseFloor != 50 { // sqrt(50*50)
+		t.Errorf("floor %d after a window with 50", s.noiseFloor)
 	}
-	for range window {
+	for range noiseWindow {
 		s.push(98)
 	}
-	if s.floor != 70 { // sqrt(50*98)
-		t.Errorf("floor %d after a window of 98", s.floor)
+	if s.noiseFloor != 70 { // sqrt(50*98)
+		t.Errorf("floor %d after a window of 98", s.noiseFloor)
 	}
 }
 
@@ -140,6 +140,6 @@ func TestLongSilenceIsForgotten(t *testing.T) {
 	}
 	r.talk(time.Second, map[string]uint8{"a": 20, "b": 20})
 	if len(r.d.speakers) != 2 {
-		t.Error("somebody who comes back is not known")
+		t.Error("a returning speaker is not tracked")
 	}
 }
