@@ -19,7 +19,7 @@ func openidSettings(issuer, more string) string {
 	return fmt.Sprintf("login:\n  openid:\n    name: id\n    issuer: %s\n    client-id: atoll\n    client-secret-file: /etc/atoll/openid-secret\n%s\n", issuer, more)
 }
 
-// logIn takes a browser to the first provider and back. It returns the session token, or else the page that the browser ends at.
+// logIn runs the OIDC flow with the first provider. It returns the session token, or else the final error page.
 func (d *deployment) logIn(transport http.RoundTripper) (token, page string) {
 	d.t.Helper()
 	server := httptest.NewServer(web.Public(web.Config{Domain: "localhost", Log: d.log}, web.Services{Login: d.Service, Health: func() error { return nil }}))
@@ -30,7 +30,7 @@ func (d *deployment) logIn(transport http.RoundTripper) (token, page string) {
 	if to == nil {
 		return "", page
 	}
-	return passIn(d.t, to), ""
+	return sessionTokenIn(d.t, to), ""
 }
 
 // startTLSProvider returns a provider with a private CA, the CA as PEM, and a transport for browsers that trust it.
@@ -104,7 +104,7 @@ func TestSessionsFollowRequiredClaims(t *testing.T) {
 	}
 }
 
-func TestGroupsOfProviders(t *testing.T) {
+func TestOIDCGroups(t *testing.T) {
 	p := provider.Start(t)
 	roles := object{"roles": []string{"teachers"}}
 	overage := object{"_claim_names": object{"groups": "src1"}, "_claim_sources": object{"src1": object{"endpoint": "https://graph.example/"}}}
@@ -138,7 +138,7 @@ func TestGroupsOfProviders(t *testing.T) {
 	}
 }
 
-func TestNamesOfProviders(t *testing.T) {
+func TestOIDCDisplayNames(t *testing.T) {
 	p := provider.Start(t)
 	d := deploy(t, openidSettings(p.URL, ""))
 	for want, claims := range map[string]object{
@@ -168,7 +168,7 @@ func TestPrivateCA(t *testing.T) {
 		if token, page := d.logIn(transport); d.may(token, "x") != everything {
 			t.Errorf("%.20q: %s", contents, page)
 		}
-		if keys, err := d.now.Load().issuers[0].keys.Keys(t.Context(), "one"); len(keys) != 1 {
+		if keys, err := d.active.Load().issuers[0].keys.Keys(t.Context(), "one"); len(keys) != 1 {
 			t.Errorf("%.20q: the key server: %v", contents, err)
 		}
 	}
@@ -176,7 +176,7 @@ func TestPrivateCA(t *testing.T) {
 	if token, _ := d.logIn(transport); token != "" {
 		t.Error("an emptied ca-file still trusts the provider")
 	}
-	if err := d.Set(d.now.Load().settings); err == nil || !strings.Contains(err.Error(), "no certificate") {
+	if err := d.Set(d.active.Load().settings); err == nil || !strings.Contains(err.Error(), "no certificate") {
 		t.Errorf("settings with an empty ca-file: %v", err)
 	}
 }

@@ -1,26 +1,28 @@
-// Package login finds out who people are, and says what that lets them do.
+// Package login authenticates users and authorizes them for rooms.
 //
-// # Who somebody is
+// # Authentication
 //
-// Several methods work side by side; each finds a [rights.Person]:
+// Several methods can be enabled together. Each yields a [rights.Person]:
 //
-//	tokens     Jitsi's (RFC 7519), in the address of a client's socket or as bearer: node/login/token, node/login/keys
-//	accounts   names and passwords in a file: node/login/account
-//	directory  names and passwords of OpenLDAP or Active Directory: node/login/ldapauth
-//	openid     providers of OpenID Connect, such as Keycloak: node/login/openid
+//	tokens     Jitsi's JWTs (RFC 7519), in the WebSocket URL or as a bearer token: node/login/token, node/login/keys
+//	accounts   names and passwords in a file, by SASL SCRAM or PLAIN: node/login/account
+//	directory  names and passwords in LDAP (OpenLDAP, Active Directory): node/login/ldapauth
+//	openid     OpenID Connect (OIDC) providers such as Keycloak: node/login/openid
 //	guests     everybody else
 //
-// Somebody who has given a password gets a pass ([token.Sessions]), by which every node of the cluster knows the person for a day. Jitsi's clients keep it
-// as their session-id, and show it on the stream that they are in the meeting with: so a guest becomes a host without leaving.
+// A user who logs in with a password gets a session token ([token.Sessions]), which every node of the cluster accepts
+// for a day. Jitsi's clients store it as their session-id and present it on the stream that is already in the meeting,
+// so a guest becomes a host without leaving.
 //
-// # What that means
+// # Authorization
 //
-// [rights.Rules] say it, the same for all methods. Every node decides alone, with its own settings: whoever is cut off from the others is not let in by that. When
-// settings, accounts or groups change, everybody who is in a meeting is asked for anew.
+// [rights.Rules] apply equally to all methods. Every node decides alone from its own settings, so a network partition
+// admits nobody extra. When settings, accounts or groups change, the rights of everybody in a meeting are evaluated
+// again.
 //
-// Every refusal is counted by its [rights.Reason] and logged, one line for each reason in ten seconds.
+// Every refusal is counted by its [rights.Reason] and logged, with at most one line per reason in ten seconds.
 //
-// Without settings nobody logs in, and everybody may open rooms and moderates the ones that they open.
+// Without login settings nobody logs in: everybody may open rooms, and moderates the rooms that they open.
 package login
 
 import (
@@ -43,32 +45,32 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/token"
 )
 
-// passTime is how long a pass counts: as long as a session of Jicofo.
-const passTime = 24 * time.Hour
+// sessionTTL is the lifetime of a session token. It equals that of a Jicofo session.
+const sessionTTL = 24 * time.Hour
 
-// Service is the log-in of a node. Its methods may be called from several goroutines.
+// Service is a node's login service. It is safe for concurrent use.
 type Service struct {
-	passes token.Sessions
-	key    []byte
-	log    *slog.Logger
-	now    atomic.Pointer[methods] // nil: nobody logs in
+	sessions token.Sessions
+	key      []byte
+	log      *slog.Logger
+	active   atomic.Pointer[methods] // nil while login is disabled
 
 	refusals *refusals
 
-	mu    sync.Mutex // guards
-	guard throttle.Throttle
+	mu       sync.Mutex // guards throttle
+	throttle throttle.Throttle
 
 	merged atomic.Bool // SetAccounts supplies the accounts
 }
 
-// methods are those of one version of the settings.
+// methods holds the login methods and rules of one version of the settings.
 type methods struct {
 	settings config.Login
 	issuers  []issuer
-	accounts *account.File // nil: there are none
+	accounts *account.File // nil without an accounts file
 	rules    rights.Rules
 
-	directory *ldapauth.Client // nil: there is none
+	directory *ldapauth.Client // nil without LDAP
 	providers []*openid.Provider
 }
 
@@ -77,25 +79,26 @@ type issuer struct {
 	keys keys.Source
 }
 
-// New returns the log-in of a domain. The key is the cluster's.
+// New returns the login service of a domain. All nodes of a cluster must use the same key.
 func New(domain string, key []byte, log *slog.Logger) *Service {
-	return &Service{passes: token.Sessions{Key: key, Domain: domain}, key: key, log: log, refusals: newRefusals(log)}
+	return &Service{sessions: token.Sessions{Key: key, Domain: domain}, key: key, log: log, refusals: newRefusals(log)}
 }
 
-// Set takes settings, from now on and for those who are in. When they do not work everything stays as it was.
+// Set applies settings, also to users who are already logged in. If they are unusable, the previous ones stay in
+// effect.
 func (s *Service) Set(settings config.Login) error {
 	if !settings.On {
-		s.now.Store(nil)
+		s.active.Store(nil)
 		return nil
 	}
 	m := &methods{settings: settings, rules: settings.Rules}
 	var problems []error
 	for _, one := range settings.Tokens {
-		source, err := s.source(one)
+		source, err := s.keySource(one)
 		problems = append(problems, err)
 		i := token.Issuer{Names: one.Issuers, Audiences: one.Audiences, RoomOptional: one.Roomless, Tenant: one.Tenant, Required: one.Required}
 		if one.CheckSub || one.Tenant != "" {
-			i.Domain = s.passes.Domain
+			i.Domain = s.sessions.Domain
 		}
 		m.issuers = append(m.issuers, issuer{i, source})
 	}
@@ -110,28 +113,28 @@ func (s *Service) Set(settings config.Login) error {
 		problems = append(problems, err)
 	}
 	for _, one := range settings.OpenID {
-		provider, err := s.provider(one, settings.Rules)
+		provider, err := s.newProvider(one, settings.Rules)
 		problems = append(problems, err)
 		m.providers = append(m.providers, provider)
 	}
 	if err := errors.Join(problems...); err != nil {
 		return fmt.Errorf("login: %w", err)
 	}
-	s.now.Store(m)
+	s.active.Store(m)
 	return nil
 }
 
-func (s *Service) source(t config.Tokens) (keys.Source, error) {
+func (s *Service) keySource(t config.Tokens) (keys.Source, error) {
 	switch {
 	case t.SecretFile != "":
 		return keys.OpenSecret(t.SecretFile)
 	case t.KeyFile != "":
 		return keys.OpenPublic(t.KeyFile)
 	}
-	if m := s.now.Load(); m != nil {
+	if m := s.active.Load(); m != nil {
 		for i, before := range m.settings.Tokens {
 			if before.Keys == t.Keys && before.KeyFiles == t.KeyFiles && before.CAFile == t.CAFile {
-				return m.issuers[i].keys, nil // with the keys that it knows: the server may be away
+				return m.issuers[i].keys, nil // keeps the cached keys, because the server may be down
 			}
 		}
 	}
@@ -142,12 +145,12 @@ func (s *Service) source(t config.Tokens) (keys.Source, error) {
 	return server, server.SetCAFile(t.CAFile)
 }
 
-// Active reports whether people log in.
-func (s *Service) Active() bool { return s.now.Load() != nil }
+// Active reports whether login is enabled.
+func (s *Service) Active() bool { return s.active.Load() != nil }
 
 const errWithdrawn token.Refusal = "there is no such account any more, it has a new password, or the settings no longer accept it"
 
-// refuseToken reports an error of identify.
+// refuseToken counts and logs an error of verifyToken.
 func (s *Service) refuseToken(err error) {
 	method, reason := "token", token.Reason(err)
 	if reason == rights.SessionInvalid {
@@ -156,15 +159,15 @@ func (s *Service) refuseToken(err error) {
 	s.refusals.add(method, reason, err.Error())
 }
 
-// identify returns who a token is for.
-func (m *methods) identify(ctx context.Context, passes token.Sessions, text string) (*rights.Person, error) {
+// verifyToken verifies a session token or an issuer's JWT, and returns its user.
+func (m *methods) verifyToken(ctx context.Context, sessions token.Sessions, text string) (*rights.Person, error) {
 	t, err := token.Parse(text)
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	if person, ok, err := passes.Verify(t, now); ok {
-		if err == nil && !m.honours(person) {
+	if person, ok, err := sessions.Verify(t, now); ok {
+		if err == nil && !m.acceptsSession(person) {
 			err = errWithdrawn
 		}
 		if err != nil {
@@ -179,7 +182,7 @@ func (m *methods) identify(ctx context.Context, passes token.Sessions, text stri
 		}
 		found, failed := i.keys.Keys(ctx, t.KeyID)
 		if failed != nil {
-			err = rights.TokenKey.Wrap(token.Refusal("the key of the token cannot be had: " + failed.Error()))
+			err = rights.TokenKey.Wrap(token.Refusal("cannot get the token's key: " + failed.Error()))
 			continue
 		}
 		var person *rights.Person
@@ -190,28 +193,28 @@ func (m *methods) identify(ctx context.Context, passes token.Sessions, text stri
 	return nil, err
 }
 
-// honours reports whether a pass still counts for its person.
-func (m *methods) honours(p *rights.Person) bool {
+// acceptsSession reports whether the user of a session token is still accepted, with an unchanged password.
+func (m *methods) acceptsSession(p *rights.Person) bool {
 	if p.Method == "account" && m.accounts != nil {
-		now := m.accounts.Find(p.ID)
-		return now != nil && now.Salt == p.Salt
+		current := m.accounts.Find(p.ID)
+		return current != nil && current.Salt == p.Salt
 	}
-	return m.current(p) != nil
+	return m.refresh(p) != nil
 }
 
-// current returns a person as it is known now, nil when it no longer is.
-func (m *methods) current(p *rights.Person) *rights.Person {
+// refresh returns the user's current data, or nil if the settings or accounts no longer accept the user.
+func (m *methods) refresh(p *rights.Person) *rights.Person {
 	switch {
 	case p == nil:
 	case p.Method == "account" && m.accounts != nil:
-		now := m.accounts.Find(p.ID)
-		if now != nil {
-			now.Salt, now.Since = p.Salt, p.Since
+		current := m.accounts.Find(p.ID)
+		if current != nil {
+			current.Salt, current.Since = p.Salt, p.Since
 		}
-		return now
+		return current
 	case p.Method == "token" && !slices.ContainsFunc(m.issuers, func(i issuer) bool { return i.HasName(p.Issuer) }):
 		return nil
-	case p.Method == "account", p.Method == "directory" && m.directory == nil, p.Method == "openid" && !m.provides(p):
+	case p.Method == "account", p.Method == "directory" && m.directory == nil, p.Method == "openid" && !m.providerAccepts(p):
 		return nil
 	}
 	return p

@@ -19,23 +19,23 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// TestAPassEnds a day after the log-in, however often it was traded for another.
-func TestAPassEnds(t *testing.T) {
+// A session ends one day after the login, however often its token was renewed.
+func TestSessionExpires(t *testing.T) {
 	s, _ := withDirectory(t)
 	synctest.Test(t, func(t *testing.T) {
 		person := plain(t, s, "boss", "of the file").Person
 		for _, want := range []bool{true, true, false} {
-			_, pass := s.SessionToken(person)
+			_, session := s.SessionToken(person)
 			time.Sleep(10 * time.Hour)
 			var ok bool
-			if person, ok = s.VerifySessionToken(pass); ok != want {
-				t.Fatalf("at %v the pass counts: %v", time.Now(), ok)
+			if person, ok = s.VerifySessionToken(session); ok != want {
+				t.Fatalf("at %v the session token is valid: %v", time.Now(), ok)
 			}
 		}
 	})
 }
 
-func TestANewPasswordEndsPasses(t *testing.T) {
+func TestNewPasswordEndsSessions(t *testing.T) {
 	s, settings := withDirectory(t)
 	person := plain(t, s, "boss", "of the file").Person
 	_, before := s.SessionToken(person)
@@ -48,17 +48,17 @@ func TestANewPasswordEndsPasses(t *testing.T) {
 	}
 	set(t, s, settings)
 	_, after := s.SessionToken(person)
-	for _, pass := range []string{before, after} {
-		_, err := s.Identify(t.Context(), pass)
-		if _, ok := s.VerifySessionToken(pass); ok || err == nil {
-			t.Errorf("a pass of the old password counts: as a session %v, as a token %v", ok, err == nil)
+	for _, session := range []string{before, after} {
+		_, err := s.Identify(t.Context(), session)
+		if _, ok := s.VerifySessionToken(session); ok || err == nil {
+			t.Errorf("a session token of the old password is valid: as a session %v, as a token %v", ok, err == nil)
 		}
 	}
 }
 
-// TestTokensOverChanges of settings while the key server is away: known keys go on counting, a node without them lets a session be resumed,
-// and the people of an issuer go with it.
-func TestTokensOverChanges(t *testing.T) {
+// While the key server is down, cached keys survive a settings reload, and a node without them lets a stream resume.
+// Removing an issuer removes its users' rights.
+func TestTokensAcrossSettingsChanges(t *testing.T) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public()}}})
@@ -95,7 +95,8 @@ func TestTokensOverChanges(t *testing.T) {
 		}
 	}
 	settings.Tokens = settings.Tokens[1:]
-	if set(t, s, settings); s.Rights(person, "room").Enter {
-		t.Error("the issuer is gone, and its people are not")
+	set(t, s, settings)
+	if s.Rights(person, "room").Enter {
+		t.Error("a token holder keeps rights after the issuer's removal")
 	}
 }

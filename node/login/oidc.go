@@ -11,31 +11,31 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// Providers returns those of OpenID Connect, as the settings name them.
+// Providers returns the configured OpenID Connect (OIDC) providers.
 func (s *Service) Providers() []config.OpenID {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil {
 		return nil
 	}
 	return m.settings.OpenID
 }
 
-// ServeHTTP leads to the providers and back, below [openid.Root].
+// ServeHTTP handles the login and callback URLs of all providers, below [openid.Root].
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, openid.Root), "/")
-	if m := s.now.Load(); m != nil && (rest == "" || rest == "callback") {
+	if m := s.active.Load(); m != nil && (rest == "" || rest == "callback") {
 		for _, p := range m.providers {
 			if p.Path() == name {
-				p.Serve(w, r, m.passTo(s))
+				p.Serve(w, r, m.sessionIssuer(s))
 				return
 			}
 		}
 	}
-	http.Error(w, "nobody logs in here: the settings of this node have no such provider", http.StatusNotFound)
+	http.Error(w, "this node has no such provider in its login settings", http.StatusNotFound)
 }
 
-// provider returns a provider that reports its failures.
-func (s *Service) provider(settings config.OpenID, rules rights.Rules) (*openid.Provider, error) {
+// newProvider returns a provider whose failures are counted and logged.
+func (s *Service) newProvider(settings config.OpenID, rules rights.Rules) (*openid.Provider, error) {
 	p, err := openid.New(settings, s.key, s.log)
 	p.OnRefusal = func(reason rights.Reason, detail string) { s.refusals.add("openid", reason, settings.Path+": "+detail) }
 	if rules.UseGroups() {
@@ -44,17 +44,17 @@ func (s *Service) provider(settings config.OpenID, rules rights.Rules) (*openid.
 	return p, err
 }
 
-// provides reports whether the provider that has named somebody is in the settings still, and would let them in.
-func (m *methods) provides(person *rights.Person) bool {
+// providerAccepts reports whether the user's provider is still configured and would still accept the user.
+func (m *methods) providerAccepts(person *rights.Person) bool {
 	return slices.ContainsFunc(m.providers, func(p *openid.Provider) bool { return p.Accepts(person) })
 }
 
-// passTo writes passes for people whom a provider has named.
-func (m *methods) passTo(s *Service) openid.IssueFunc {
+// sessionIssuer returns the function that issues session tokens after an OIDC login.
+func (m *methods) sessionIssuer(s *Service) openid.IssueFunc {
 	return func(p *rights.Person) (string, error) {
 		m.rules.Truncate(p)
 		now := time.Now()
 		p.Since = now.Unix()
-		return s.passes.Issue(p, now, now.Add(passTime))
+		return s.sessions.Issue(p, now, now.Add(sessionTTL))
 	}
 }

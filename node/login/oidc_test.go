@@ -24,7 +24,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
-// site is a node's public face with people who log in at a provider.
+// site is a node's public HTTP handler with an OIDC provider.
 type site struct {
 	url      string
 	service  *Service
@@ -56,7 +56,7 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-// browser returns one that remembers cookies and stops where it would come to a room, or after some steps.
+// browser returns a client that keeps cookies, and stops at the redirect to a room or after some redirects.
 func browser(t *testing.T, steps int) *http.Client {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
@@ -71,37 +71,37 @@ func browser(t *testing.T, steps int) *http.Client {
 	}}
 }
 
-// open opens an address, and returns the status, where the browser is led to, and what it reads.
+// open requests a URL, and returns the status, the redirect target and the body.
 func open(t *testing.T, b *http.Client, address string) (status int, to *url.URL, text string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := b.Do(r)
+	response, err := b.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	body, err := io.ReadAll(answer.Body)
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	to, _ = answer.Location()
-	return answer.StatusCode, to, string(body)
+	to, _ = response.Location()
+	return response.StatusCode, to, string(body)
 }
 
-// passIn returns the pass that Jitsi's clients read from an address: behind #jwt= stands JSON.
-func passIn(t *testing.T, u *url.URL) string {
+// sessionTokenIn returns the session token that Jitsi's clients read from a URL, where JSON follows #jwt=.
+func sessionTokenIn(t *testing.T, u *url.URL) string {
 	t.Helper()
-	pass := ""
-	if u == nil || u.RawQuery != "" || json.Unmarshal([]byte(strings.TrimPrefix(u.Fragment, "jwt=")), &pass) != nil {
-		t.Fatalf("led to %v", u)
+	session := ""
+	if u == nil || u.RawQuery != "" || json.Unmarshal([]byte(strings.TrimPrefix(u.Fragment, "jwt=")), &session) != nil {
+		t.Fatalf("redirected to %v", u)
 	}
-	return pass
+	return session
 }
 
-func TestLogInAtProvider(t *testing.T) {
+func TestOIDCLogin(t *testing.T) {
 	s := newSite(t)
 	s.provider.Claims = map[string]any{"name": "Änne", "email": "anne@example.org", "groups": []string{"/Teachers", "a, b"}}
 	for room, want := range map[string]string{
@@ -119,7 +119,7 @@ func TestLogInAtProvider(t *testing.T) {
 			t.Errorf("%s: %d %v %s", room, status, to, text)
 			continue
 		}
-		person, err := s.service.Identify(t.Context(), passIn(t, to))
+		person, err := s.service.Identify(t.Context(), sessionTokenIn(t, to))
 		got, _ := rights.Parse(person)
 		wanted := &rights.Person{Method: "openid", ID: "school:1234", Name: "Änne", Email: "anne@example.org", Groups: []string{"Teachers", "a b"}}
 		if got != nil && time.Since(time.Unix(got.Since, 0)) < time.Minute {
@@ -150,18 +150,18 @@ func TestLogInAtProvider(t *testing.T) {
 	}
 }
 
-// TestSettingsComeBack: whoever was muted before the log-in is muted after it.
-func TestSettingsComeBack(t *testing.T) {
+// A user who was muted before the login is muted after it.
+func TestOIDCRestoresPageSettings(t *testing.T) {
 	s := newSite(t)
 	state := `{"room":"x","roomSafe":"x","config.startWithAudioMuted":true,"config.prejoinConfig.enabled":false,"config.subject":"S","config.a&jwt":true,"config.p2p.enabled":"true"}`
 	_, to, _ := open(t, browser(t, 9), s.url+"/api/v1/login/school?room=x&state="+url.QueryEscape(state))
 	if to == nil || !strings.HasSuffix(to.Fragment, `"&config.p2p.enabled=true&config.prejoinConfig.enabled=false&config.startWithAudioMuted=true`) {
-		t.Errorf("led to %v", to)
+		t.Errorf("redirected to %v", to)
 	}
 }
 
-// TestAnotherNodeTakesTheWayBack: DNS may lead a browser to any node of the cluster.
-func TestAnotherNodeTakesTheWayBack(t *testing.T) {
+// DNS may direct a browser to any node of the cluster.
+func TestOIDCCallbackAtAnotherNode(t *testing.T) {
 	first, second, b := newSite(t), newSite(t), browser(t, 0)
 	second.settings.OpenID[0].Issuer = first.provider.URL
 	if err := second.service.Set(second.settings); err != nil {
@@ -169,16 +169,16 @@ func TestAnotherNodeTakesTheWayBack(t *testing.T) {
 	}
 	_, to, _ := open(t, b, first.url+"/api/v1/login/school?room=x")
 	_, to, _ = open(t, b, to.String())
-	_, to, text := open(t, b, second.url+to.RequestURI()) // cookies do not tell ports apart
+	_, to, text := open(t, b, second.url+to.RequestURI()) // cookies ignore the port
 	if to == nil || !strings.HasPrefix(to.String(), second.url+"/x") {
-		t.Fatalf("led to %v: %s", to, text)
+		t.Fatalf("redirected to %v: %s", to, text)
 	}
-	if _, err := first.service.Identify(t.Context(), passIn(t, to)); err != nil {
+	if _, err := first.service.Identify(t.Context(), sessionTokenIn(t, to)); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestRoomsThatLeadElsewhere(t *testing.T) {
+func TestOIDCRejectsOpenRedirects(t *testing.T) {
 	s := newSite(t)
 	for _, room := range []string{"%2F%2Fevil.example", "//evil.example", "%5C%5Cevil.example", "..", ".", "a/b", "a%0Ab", "%FF", strings.Repeat("a", 513)} {
 		if status, to, _ := open(t, browser(t, 0), s.url+"/api/v1/login/school?room="+room); status != http.StatusBadRequest || to != nil {
@@ -187,22 +187,23 @@ func TestRoomsThatLeadElsewhere(t *testing.T) {
 	}
 }
 
-// TestWayBackFails: whatever is wrong with the way back, nobody gets a pass.
-func TestWayBackFails(t *testing.T) {
+// No invalid callback yields a session token.
+func TestOIDCInvalidCallbacks(t *testing.T) {
 	begin := "/api/v1/login/school?room=standup"
-	// toCallback goes to the provider and returns where that leads back to.
+	// toCallback visits the provider and returns the URL that it redirects back to.
 	toCallback := func(t *testing.T, s *site, b *http.Client) *url.URL {
 		t.Helper()
 		s.provider.Claims = map[string]any{"name": "Ann", "groups": []string{}}
 		_, to, text := open(t, b, s.url+begin)
 		if to == nil || !strings.HasPrefix(to.String(), s.provider.URL) {
-			t.Fatalf("led to %v: %s", to, text)
+			t.Fatalf("redirected to %v: %s", to, text)
 		}
 		if strings.Contains(to.String(), "standup") {
 			t.Errorf("the provider learns the room: %s", to)
 		}
-		if _, to, text = open(t, b, to.String()); to == nil || !strings.HasPrefix(to.String(), s.url) {
-			t.Fatalf("led back to %v: %s", to, text)
+		_, to, text = open(t, b, to.String())
+		if to == nil || !strings.HasPrefix(to.String(), s.url) {
+			t.Fatalf("redirected back to %v: %s", to, text)
 		}
 		return to
 	}
@@ -270,8 +271,8 @@ func TestWayBackFails(t *testing.T) {
 	}
 }
 
-// TestProviderBelowTenantsAndProxies: the provider leads to one address for all tenants, and back to the room.
-func TestProviderBelowTenantsAndProxies(t *testing.T) {
+// All tenants share one redirect URI, and the callback still returns to the right room.
+func TestOIDCWithTenantsAndProxies(t *testing.T) {
 	s := newSite(t)
 	for _, c := range []struct{ address, prefix, callback, back string }{
 		{"/team/api/v1/login/school?room=x", "", s.url + "/api/v1/login/school/callback", "/team/x"},
@@ -296,35 +297,35 @@ func TestProviderBelowTenantsAndProxies(t *testing.T) {
 			for name, value := range jar {
 				q.AddCookie(&http.Cookie{Name: name, Value: value})
 			}
-			answer, err := http.DefaultTransport.RoundTrip(q)
+			response, err := http.DefaultTransport.RoundTrip(q)
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer func() { _ = answer.Body.Close() }()
-			for _, one := range answer.Cookies() {
+			defer func() { _ = response.Body.Close() }()
+			for _, one := range response.Cookies() {
 				if wanted, _ := url.Parse(c.callback); one.Path != wanted.Path || !one.HttpOnly || one.SameSite != http.SameSiteLaxMode || one.Secure != (c.prefix != "") {
 					t.Errorf("cookie %v", one)
 				}
 				jar[one.Name] = one.Value
 			}
-			to, err := answer.Location()
+			to, err := response.Location()
 			if err != nil {
-				t.Fatalf("%s: %s", address, answer.Status)
+				t.Fatalf("%s: %s", address, response.Status)
 			}
 			return to
 		}
 		back := step(step(s.url + c.address).String())
 		if back.Scheme+"://"+back.Host+back.Path != c.callback {
-			t.Errorf("%s: the provider leads to %s", c.address, back)
+			t.Errorf("%s: the provider redirects to %s", c.address, back)
 		}
-		if to := step(s.url + "/api/v1/login/school/callback?" + back.RawQuery); to.Path != c.back || passIn(t, to) == "" {
-			t.Errorf("%s: led to %s, want %s", c.address, to, c.back)
+		if to := step(s.url + "/api/v1/login/school/callback?" + back.RawQuery); to.Path != c.back || sessionTokenIn(t, to) == "" {
+			t.Errorf("%s: redirected to %s, want %s", c.address, to, c.back)
 		}
 	}
 }
 
-// TestMoreFromUserinfo: some providers put little into the token.
-func TestMoreFromUserinfo(t *testing.T) {
+// Some providers put few claims into the ID token.
+func TestOIDCUserinfo(t *testing.T) {
 	s := newSite(t)
 	s.settings.OpenID[0].GroupsClaim = "realm_access.roles"
 	if err := s.service.Set(s.settings); err != nil {
@@ -337,7 +338,7 @@ func TestMoreFromUserinfo(t *testing.T) {
 	} {
 		s.provider.Info["sub"] = subject
 		_, to, _ := open(t, browser(t, 9), s.url+"/api/v1/login/school?room=x")
-		person, _ := s.service.Identify(t.Context(), passIn(t, to))
+		person, _ := s.service.Identify(t.Context(), sessionTokenIn(t, to))
 		got, _ := rights.Parse(person)
 		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(rights.Person{}, "Since")); d != "" {
 			t.Errorf("userinfo of %s: %s", subject, d)
@@ -345,19 +346,19 @@ func TestMoreFromUserinfo(t *testing.T) {
 	}
 }
 
-// TestProviderAway: the node starts without it, and says so to whoever wants to log in.
-func TestProviderAway(t *testing.T) {
+// The node starts without a working provider, and tells users who try to log in.
+func TestOIDCDiscoveryFailure(t *testing.T) {
 	s := newSite(t)
-	asked := 0
-	s.provider.URL = "http://other.example" // what it says of itself is wrong, so that it is of no use
-	s.provider.Discover = func() { asked++ }
+	requests := 0
+	s.provider.URL = "http://other.example" // a wrong issuer in the metadata makes the provider unusable
+	s.provider.Discover = func() { requests++ }
 	for range 3 {
 		status, _, text := open(t, browser(t, 0), s.url+"/api/v1/login/school?room=x")
 		if status != http.StatusBadGateway || !strings.Contains(text, "école is not set up correctly") || !strings.Contains(text, `<a href="/x">`) {
 			t.Errorf("%d %s", status, text)
 		}
 	}
-	if asked != 1 {
-		t.Errorf("asked %d times at once", asked)
+	if requests != 1 {
+		t.Errorf("%d discovery requests in a row", requests)
 	}
 }

@@ -16,28 +16,29 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/openid"
 )
 
-// Probe is the result of trying one server that log-ins depend on.
+// Probe is the result of checking one server that logins depend on.
 type Probe struct {
 	Kind         string // "directory", "provider" or "key server"
 	Server       string
-	Passed       string    // what worked
-	Expires      time.Time // of a directory's certificate
-	Err          string    // "": all worked
+	Passed       string    // the steps that succeeded
+	Expires      time.Time // of an LDAP server's certificate
+	Err          string    // "" on success
 	Remedy       string
-	Inconclusive bool // log-ins may work despite Err
+	Inconclusive bool // logins may work despite Err
 }
 
-// Warnings returns what is doubtful about the settings in effect.
+// Warnings returns the warnings about the login settings in effect.
 func (s *Service) Warnings() []string {
-	if m := s.now.Load(); m != nil {
+	if m := s.active.Load(); m != nil {
 		return m.settings.Warnings
 	}
 	return nil
 }
 
-// Probe tries every directory server, provider and key server of the settings at once. It returns when ctx ends at the latest.
+// Probe checks all configured LDAP servers, OIDC providers and key servers concurrently. It returns no later than ctx
+// ends.
 func (s *Service) Probe(ctx context.Context) []Probe {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil {
 		return nil
 	}
@@ -113,7 +114,7 @@ func probeKeyServer(server *keys.Server, isSet bool, p *Probe) error {
 
 const timeoutRemedy = "check that the server runs, and that firewalls let this node reach it"
 
-// networkRemedy returns the remedy for an error on the way to any kind of server, "" for other errors.
+// networkRemedy returns the remedy for a DNS, connection or TLS error, or "" for other errors.
 func networkRemedy(err error) string {
 	var timeout net.Error
 	var invalid x509.CertificateInvalidError

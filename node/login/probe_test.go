@@ -116,7 +116,7 @@ func TestProbeNamesCauseAndRemedy(t *testing.T) {
 	}
 }
 
-func TestProbeOfSilentServers(t *testing.T) {
+func TestProbeTimesOut(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -9,10 +9,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// logInterval is the least time between two log lines of one kind. Anybody can cause a refusal.
+// logInterval is the minimum time between two log lines of one kind, because any client can cause a refusal.
 const logInterval = 10 * time.Second
 
-// refusals counts and logs refused log-ins. Its lines name no person, room or address.
+// refusals counts and logs refused logins. The log lines name no user, room or address.
 type refusals struct {
 	log *slog.Logger
 
@@ -71,16 +71,16 @@ func (r *refusals) warnMissingGroups(provider, detail string) {
 	}
 }
 
-// Refusals returns how often a log-in, or a user's entry into a room, was refused for a reason.
+// Refusals returns how often a login, or a user's entry into a room, was refused for a reason.
 func (s *Service) Refusals(reason rights.Reason) uint64 {
 	s.refusals.mu.Lock()
 	defer s.refusals.mu.Unlock()
 	return s.refusals.counts[reason]
 }
 
-// Denied implements node/conference's Login. A guest who has to log in or to wait has not failed at anything and is not counted.
+// Denied implements node/conference's Login. A guest who has to log in or wait has not failed, and is not counted.
 func (s *Service) Denied(person, room string) {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil || person == "" {
 		return
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
-// expectRefusal checks that exactly one refusal was counted and logged, and that the log names nobody.
+// expectRefusal checks that exactly one refusal was counted and logged, and that the log has no personal data.
 func (d *deployment) expectRefusal(want rights.Reason, detail string) {
 	d.t.Helper()
 	logged := d.logged.String()
@@ -40,7 +40,7 @@ func TestRefusedTokensAreReported(t *testing.T) {
 		reason rights.Reason
 		detail string
 	}{
-		{"anna", rights.TokenMalformed, "no token"},
+		{"anna", rights.TokenMalformed, "not a valid JWT"},
 		{mint(t, `"context": 7`), rights.TokenMalformed, "context"},
 		{mint(t, user+`, "iss": "else"`), rights.TokenIssuer, "else"},
 		{mint(t, user+`, "iss": "keyed"`), rights.TokenKey, "kid"},
@@ -55,13 +55,13 @@ func TestRefusedTokensAreReported(t *testing.T) {
 		byHTTP.may(c.token, "x")
 		byHTTP.expectRefusal(c.reason, c.detail)
 		for _, resumes := range []bool{true, false} { // a resumed session needs no token
-			bySASL.Begin("ANONYMOUS", stream.Visitor{Token: c.token, Resumes: resumes, Network: atHome.Network}).Next(t.Context(), nil)
+			bySASL.Begin("ANONYMOUS", stream.Visitor{Token: c.token, Resumes: resumes, Network: secureClient.Network}).Next(t.Context(), nil)
 		}
 		bySASL.expectRefusal(c.reason, c.detail)
 	}
 	d := deploy(t, "login:\n"+appTokens)
 	d.VerifySessionToken("forged")
-	d.expectRefusal(rights.SessionInvalid, "no token")
+	d.expectRefusal(rights.SessionInvalid, "not a valid JWT")
 }
 
 func TestRefusedPasswordsAreReported(t *testing.T) {
@@ -84,7 +84,7 @@ func TestRefusedPasswordsAreReported(t *testing.T) {
 
 	reset()
 	for range 20 {
-		d.guard.Charge(time.Now(), "anna", atHome.Network)
+		d.throttle.Charge(time.Now(), "anna", secureClient.Network)
 	}
 	plain(t, d.Service, "anna", "a")
 	d.expectRefusal(rights.Throttled, "too many attempts")
@@ -148,7 +148,7 @@ func TestRefusalsDoNotFloodTheLog(t *testing.T) {
 		for range 100 {
 			d.may("garbage", "x")
 		}
-		d.may(mint(t, `"exp": 1`), "x") // another reason is not held back
+		d.may(mint(t, `"exp": 1`), "x") // another reason is not suppressed
 		time.Sleep(logInterval)
 		d.may("garbage", "x")
 		logged := d.logged.String()

@@ -7,9 +7,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/keys"
 )
 
-// SetAccounts replaces the accounts by those of a text, and reports whether that may change what people may do.
+// SetAccounts replaces the accounts with those in text, and reports whether users' rights may have changed.
 func (s *Service) SetAccounts(text string) (changed bool, err error) {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil || m.accounts == nil {
 		return false, nil
 	}
@@ -22,7 +22,7 @@ func (s *Service) ExpectAccounts() { s.merged.Store(true) }
 
 // openAccounts keeps the accounts of SetAccounts in effect while their path stays the same: the file may lag behind the cluster.
 func (s *Service) openAccounts(path string) (*account.File, error) {
-	switch m, merged := s.now.Load(), s.merged.Load(); {
+	switch m, merged := s.active.Load(), s.merged.Load(); {
 	case merged && m == nil:
 		return account.Empty(s.key)
 	case merged && m.settings.Accounts == path:
@@ -50,7 +50,7 @@ func (s *Service) ReloadKeys() (changed bool, err error) {
 }
 
 func (s *Service) keyFiles() []*keys.File {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil {
 		return nil
 	}

@@ -12,19 +12,19 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// person returns who somebody is by now, nil for a guest.
+// person decodes a person and returns the current data, or nil for a guest.
 func (s *Service) person(m *methods, text string) *rights.Person {
 	p, err := rights.Parse(text)
-	if err != nil { // another node wrote it
-		s.log.Warn("a person counts as a guest", "error", err)
+	if err != nil { // another node encoded it
+		s.log.Warn("cannot decode a user's identity; treating the user as a guest", "error", err)
 		return nil
 	}
-	return m.current(p)
+	return m.refresh(p)
 }
 
 // Rights implements node/conference's Login.
 func (s *Service) Rights(person, room string) muc.Rights {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil {
 		return muc.Rights{Open: true, Enter: true}
 	}
@@ -33,7 +33,8 @@ func (s *Service) Rights(person, room string) muc.Rights {
 	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Why: r.Why, Identity: identity(p)}
 }
 
-// identity is what Jitsi's clients read of who somebody is. An address for mail is nobody's business.
+// identity returns the presence element from which Jitsi's clients read a user's identity. It omits the email address,
+// which is private.
 func identity(p *rights.Person) *stanza.Element {
 	if p == nil {
 		return nil
@@ -53,9 +54,9 @@ func identity(p *rights.Person) *stanza.Element {
 	return all
 }
 
-// SessionToken implements node/conference's Login. Who has a token needs none.
-func (s *Service) SessionToken(person string) (name, pass string) {
-	m := s.now.Load()
+// SessionToken implements node/conference's Login. The holder of an issuer's JWT needs no session token and gets none.
+func (s *Service) SessionToken(person string) (name, session string) {
+	m := s.active.Load()
 	if m == nil {
 		return "", ""
 	}
@@ -69,20 +70,20 @@ func (s *Service) SessionToken(person string) (name, pass string) {
 	if p.Method == "token" {
 		return name, ""
 	}
-	pass, err := s.passes.Issue(p, time.Now(), time.Unix(p.Since, 0).Add(passTime))
+	session, err := s.sessions.Issue(p, time.Now(), time.Unix(p.Since, 0).Add(sessionTTL))
 	if err != nil {
-		s.log.Error("no pass for somebody who has logged in", "error", err)
+		s.log.Error("cannot issue a session token", "error", err)
 	}
-	return name, pass
+	return name, session
 }
 
 // VerifySessionToken implements node/conference's Login.
-func (s *Service) VerifySessionToken(pass string) (person string, ok bool) {
-	m := s.now.Load()
+func (s *Service) VerifySessionToken(session string) (person string, ok bool) {
+	m := s.active.Load()
 	if m == nil {
 		return "", false
 	}
-	p, err := m.redeem(s.passes, pass)
+	p, err := m.verifySession(s.sessions, session)
 	if err != nil {
 		s.refusals.add("session", rights.SessionInvalid, err.Error())
 		return "", false
@@ -90,30 +91,31 @@ func (s *Service) VerifySessionToken(pass string) (person string, ok bool) {
 	return p.String(), true
 }
 
-func (m *methods) redeem(passes token.Sessions, pass string) (*rights.Person, error) {
-	t, err := token.Parse(pass)
+func (m *methods) verifySession(sessions token.Sessions, session string) (*rights.Person, error) {
+	t, err := token.Parse(session)
 	if err != nil {
 		return nil, err
 	}
-	p, ok, err := passes.Verify(t, time.Now())
+	p, ok, err := sessions.Verify(t, time.Now())
 	switch {
 	case !ok:
-		return nil, token.Refusal("this is no session token")
+		return nil, token.Refusal("the token is not a session token")
 	case err != nil:
 		return nil, err
-	case !m.honours(p):
+	case !m.acceptsSession(p):
 		return nil, errWithdrawn
 	}
 	return p, nil
 }
 
-// Identify returns who comes with a token by HTTP; without one it is a guest.
+// Identify verifies the token of an HTTP request and returns the encoded person. A request without a token is a
+// guest's.
 func (s *Service) Identify(ctx context.Context, text string) (string, error) {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil || text == "" {
 		return "", nil
 	}
-	p, err := m.identify(ctx, s.passes, text)
+	p, err := m.verifyToken(ctx, s.sessions, text)
 	if err != nil {
 		s.refuseToken(err)
 		return "", err

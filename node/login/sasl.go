@@ -20,24 +20,24 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// Passwords reports whether people may log in with a name and a password.
-func (s *Service) Passwords() bool { return s.now.Load().passwords() }
+// Passwords reports whether users can log in with a name and a password.
+func (s *Service) Passwords() bool { return s.active.Load().passwords() }
 
 func (m *methods) passwords() bool {
 	return m != nil && (m.accounts != nil || m.directory != nil)
 }
 
-// Accounts returns the path of the file of accounts, "" when there is none.
+// Accounts returns the path of the accounts file, or "" if there is none.
 func (s *Service) Accounts() string {
-	if m := s.now.Load(); m != nil {
+	if m := s.active.Load(); m != nil {
 		return m.settings.Accounts
 	}
 	return ""
 }
 
-// Mechanisms implements [stream.Login]. A directory has to be told the password, and clients prefer those by which they need not say it: beside a
-// directory they are not offered.
-func (s *Service) Mechanisms(from stream.Visitor) []string { return s.now.Load().mechanisms(from) }
+// Mechanisms implements [stream.Login]. SCRAM is not offered together with LDAP: a bind needs the clear-text password,
+// and clients would prefer SCRAM.
+func (s *Service) Mechanisms(from stream.Visitor) []string { return s.active.Load().mechanisms(from) }
 
 func (m *methods) mechanisms(from stream.Visitor) []string {
 	if m == nil {
@@ -55,62 +55,62 @@ func (m *methods) mechanisms(from stream.Visitor) []string {
 
 // Begin implements [stream.Login].
 func (s *Service) Begin(mechanism string, from stream.Visitor) stream.Exchange {
-	m := s.now.Load()
+	m := s.active.Load()
 	if mechanism == "ANONYMOUS" {
-		return &arrival{s, m, from}
+		return &anonymousExchange{s, m, from}
 	}
 	if !slices.Contains(m.mechanisms(from), mechanism) {
 		return nil
 	}
-	a := &attempt{service: s, methods: m, from: from, charged: map[string]netip.Prefix{}}
+	a := &passwordExchange{service: s, methods: m, from: from, charged: map[string]netip.Prefix{}}
 	if mechanism != "PLAIN" {
-		a.talk = m.accounts.BeginSCRAM(mechanism, a.hear)
+		a.scram = m.accounts.BeginSCRAM(mechanism, a.charge)
 	}
 	return a
 }
 
-// arrival is somebody who comes with a token, or with nothing.
-type arrival struct {
+// anonymousExchange is SASL ANONYMOUS, for a guest or for a client with a JWT in its URL.
+type anonymousExchange struct {
 	service *Service
 	methods *methods
 	from    stream.Visitor
 }
 
 // Next implements [stream.Exchange].
-func (a *arrival) Next(ctx context.Context, _ []byte) stream.Verdict {
+func (a *anonymousExchange) Next(ctx context.Context, _ []byte) stream.Verdict {
 	if a.methods == nil || a.from.Token == "" {
 		return stream.Verdict{Done: true}
 	}
-	person, err := a.methods.identify(ctx, a.service.passes, a.from.Token)
+	person, err := a.methods.verifyToken(ctx, a.service.sessions, a.from.Token)
 	switch {
 	case err == nil:
 		return stream.Verdict{Done: true, Person: person.String()}
-	case a.from.Resumes: // it may have expired, or its key may be withdrawn or out of reach
+	case a.from.Resumes: // the token may have expired, or its key may be revoked or unreachable
 		return stream.Verdict{Done: true, Late: true}
 	}
 	a.service.refuseToken(err)
 	return stream.Verdict{Refused: "not-allowed", Text: err.Error()}
 }
 
-// attempt is somebody who gives a name and a password.
-type attempt struct {
-	service *Service
-	methods *methods
-	from    stream.Visitor
-	talk    *account.SCRAMExchange // nil: PLAIN
-	name    string
-	charged map[string]netip.Prefix // what the guard takes for wrong so far
-	late    time.Duration           // to wait for
+// passwordExchange is SASL PLAIN or SCRAM.
+type passwordExchange struct {
+	service    *Service
+	methods    *methods
+	from       stream.Visitor
+	scram      *account.SCRAMExchange // nil for PLAIN
+	name       string
+	charged    map[string]netip.Prefix // attempts that the throttle currently counts as failed, by name
+	retryAfter time.Duration           // positive if the attempt is throttled
 }
 
-var errWait = errors.New("too many attempts")
+var errThrottled = errors.New("too many attempts")
 
-// hear counts the attempt against a name: the one given, and the one that a directory knows it by. The address counts once.
-// Spellings that mean the same account are one: whoever guesses should not have ten attempts for each.
-func (a *attempt) hear(name string) error {
+// charge counts the attempt against a name, which is either the typed one or the LDAP throttle key. The client's
+// address is charged only once. Names are normalized, so that different spellings of an account share one limit.
+func (a *passwordExchange) charge(name string) error {
 	name = strings.TrimSpace(cases.Fold().String(norm.NFKC.String(name)))
 	a.name = name
-	if _, twice := a.charged[name]; twice {
+	if _, charged := a.charged[name]; charged {
 		return nil
 	}
 	from := a.from.Network
@@ -119,27 +119,28 @@ func (a *attempt) hear(name string) error {
 	}
 	a.service.mu.Lock()
 	defer a.service.mu.Unlock()
-	if a.late = a.service.guard.Wait(time.Now(), name, from); a.late > 0 {
-		return errWait
+	a.retryAfter = a.service.throttle.Wait(time.Now(), name, from)
+	if a.retryAfter > 0 {
+		return errThrottled
 	}
-	a.service.guard.Charge(time.Now(), name, from)
+	a.service.throttle.Charge(time.Now(), name, from)
 	a.charged[name] = from
 	return nil
 }
 
-// forgive says that the attempt was no wrong guess so far.
-func (a *attempt) forgive() {
+// refund takes back the charges, because the attempt has not failed so far.
+func (a *passwordExchange) refund() {
 	a.service.mu.Lock()
 	defer a.service.mu.Unlock()
 	for name, from := range a.charged {
-		a.service.guard.Refund(time.Now(), name, from)
+		a.service.throttle.Refund(time.Now(), name, from)
 	}
 	clear(a.charged)
 }
 
-// prove returns who has a name and a password, nil when they do not belong together: first those of the file, then those of the directory.
-func (a *attempt) prove(ctx context.Context, name, password string) (*rights.Person, error) {
-	if err := a.hear(name); err != nil {
+// checkPassword tries the accounts file and then LDAP. It returns nil if name or password is wrong.
+func (a *passwordExchange) checkPassword(ctx context.Context, name, password string) (*rights.Person, error) {
+	if err := a.charge(name); err != nil {
 		return nil, err
 	}
 	if a.methods.accounts != nil {
@@ -150,7 +151,7 @@ func (a *attempt) prove(ctx context.Context, name, password string) (*rights.Per
 	if a.methods.directory == nil {
 		return nil, nil
 	}
-	p, err := a.methods.directory.Check(ctx, name, password, a.hear)
+	p, err := a.methods.directory.Check(ctx, name, password, a.charge)
 	if p != nil {
 		a.methods.rules.Truncate(p)
 	}
@@ -158,12 +159,12 @@ func (a *attempt) prove(ctx context.Context, name, password string) (*rights.Per
 }
 
 // Next implements [stream.Exchange].
-func (a *attempt) Next(ctx context.Context, message []byte) stream.Verdict {
-	v := a.judge(ctx, message)
+func (a *passwordExchange) Next(ctx context.Context, message []byte) stream.Verdict {
+	v := a.step(ctx, message)
 	refusals := a.service.refusals
 	switch {
 	case v.Refused == "":
-	case a.late > 0:
+	case a.retryAfter > 0:
 		refusals.add("password", rights.Throttled, v.Text)
 	case v.Refused == "malformed-request":
 		refusals.add("password", rights.WrongPassword, "the client's SASL message is malformed")
@@ -177,39 +178,39 @@ func (a *attempt) Next(ctx context.Context, message []byte) stream.Verdict {
 	return v
 }
 
-func (a *attempt) judge(ctx context.Context, message []byte) stream.Verdict {
-	var answer []byte
+func (a *passwordExchange) step(ctx context.Context, message []byte) stream.Verdict {
+	var response []byte
 	var person *rights.Person
 	var refusal *ldapauth.Refusal
 	done := true
 	switch {
-	case a.talk == nil:
+	case a.scram == nil:
 		parts := bytes.Split(message, []byte{0}) // authorization identity, name, password
 		if len(parts) != 3 {
 			return stream.Verdict{Refused: "malformed-request"}
 		}
 		var err error
-		person, err = a.prove(ctx, string(parts[1]), string(parts[2]))
+		person, err = a.checkPassword(ctx, string(parts[1]), string(parts[2]))
 		errors.As(err, &refusal)
-	case a.name == "" || a.hear(a.name) == nil: // the proof comes a message after the name
-		answer, person, done = a.talk.Next(message)
+	case a.name == "" || a.charge(a.name) == nil: // SCRAM sends the proof one message after the name
+		response, person, done = a.scram.Next(message)
 	}
 	switch {
-	case a.late > 0:
-		seconds := int(math.Ceil(a.late.Seconds()))
+	case a.retryAfter > 0:
+		seconds := int(math.Ceil(a.retryAfter.Seconds()))
 		return stream.Verdict{Refused: "temporary-auth-failure", Text: fmt.Sprintf("too many attempts; try again in %d seconds", seconds)}
 	case refusal != nil:
-		if a.methods.accounts == nil { // else it was a guess at the file
-			a.forgive()
+		if a.methods.accounts == nil { // otherwise the password was also wrong for the accounts file
+			a.refund()
 		}
 		return stream.Verdict{Refused: refusal.Condition, Text: refusal.Text}
 	case !done:
-		a.forgive()
-		return stream.Verdict{Data: answer}
+		a.refund()
+		return stream.Verdict{Data: response}
 	case person == nil:
 		return stream.Verdict{Refused: "not-authorized"}
 	}
-	a.forgive()
+	a.refund()
 	person.Since = time.Now().Unix()
-	return stream.Verdict{Done: true, Person: person.String(), Data: answer}
+	return stream.Verdict{Done: true, Person: person.String(), Data: response}
 }

@@ -18,19 +18,19 @@ import (
 	"github.com/atoll-mesh/atoll/tools/directory"
 )
 
-var atHome = stream.Visitor{Network: netip.MustParsePrefix("192.0.2.1/32"), Secure: true}
+var secureClient = stream.Visitor{Network: netip.MustParsePrefix("192.0.2.1/32"), Secure: true}
 
-// plain logs in by a name and a password.
+// plain logs in with SASL PLAIN.
 func plain(t *testing.T, s *Service, name, password string) stream.Verdict {
 	t.Helper()
-	exchange := s.Begin("PLAIN", atHome)
+	exchange := s.Begin("PLAIN", secureClient)
 	if exchange == nil {
 		t.Fatal("PLAIN is not offered")
 	}
 	return exchange.Next(t.Context(), []byte("\x00"+name+"\x00"+password))
 }
 
-// withDirectory returns a log-in with the account boss and a directory that has anna and boss.
+// withDirectory returns a service with the account boss, and an LDAP server that has anna and boss.
 func withDirectory(t *testing.T) (*Service, config.Login) {
 	t.Helper()
 	const base = "dc=example,dc=org"
@@ -64,13 +64,13 @@ func withDirectory(t *testing.T) (*Service, config.Login) {
 	return s, settings
 }
 
-func TestFileThenDirectory(t *testing.T) {
+func TestAccountsFileThenLDAP(t *testing.T) {
 	s, settings := withDirectory(t)
-	if got := s.Mechanisms(atHome); !slices.Equal(got, []string{"PLAIN"}) {
+	if got := s.Mechanisms(secureClient); !slices.Equal(got, []string{"PLAIN"}) {
 		t.Errorf("offers %q", got)
 	}
 	if got := s.Mechanisms(stream.Visitor{}); len(got) > 0 {
-		t.Errorf("offers %q to somebody whose line others read", got)
+		t.Errorf("offers %q on an unencrypted connection", got)
 	}
 	for _, c := range []struct{ name, password, method string }{
 		{"boss", "of the file", "account"}, {"boss", "b", "directory"}, {"anna", "a", "directory"}, {"anna", "b", ""}, {"anna", "", ""}, {"carl", "a", ""},
@@ -86,24 +86,24 @@ func TestFileThenDirectory(t *testing.T) {
 	if !s.Rights(anna, "room").Host {
 		t.Error("the group that a rule names is lost among others")
 	}
-	_, pass := s.SessionToken(anna)
-	if back, ok := s.VerifySessionToken(pass); !ok || back != anna || len(pass) > 4<<10 {
-		t.Errorf("a pass of %d bytes is for %s", len(pass), back)
+	_, session := s.SessionToken(anna)
+	if back, ok := s.VerifySessionToken(session); !ok || back != anna || len(session) > 4<<10 {
+		t.Errorf("a session token of %d bytes is for %s", len(session), back)
 	}
 	settings.Directory = nil
 	if err := s.Set(settings); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := s.VerifySessionToken(pass); ok {
-		t.Error("the directory is gone, and its people are not")
+	if _, ok := s.VerifySessionToken(session); ok {
+		t.Error("an LDAP user's session outlives the directory's removal")
 	}
 }
 
-func TestDirectoryAway(t *testing.T) {
+func TestLDAPOutage(t *testing.T) {
 	s, settings := withDirectory(t)
-	away := *settings.Directory
-	away.Servers = []string{"ldap://127.0.0.1:1"}
-	settings.Directory = &away
+	down := *settings.Directory
+	down.Servers = []string{"ldap://127.0.0.1:1"}
+	settings.Directory = &down
 	if err := s.Set(settings); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestDirectoryAway(t *testing.T) {
 	}
 }
 
-func TestGuessesAtDirectory(t *testing.T) {
+func TestLDAPLoginsAreThrottled(t *testing.T) {
 	s, _ := withDirectory(t)
 	for _, name := range []string{"anna", "ANNA", " anna", "Anna", "AnnA", "anNA", "anna ", "annA", "aNNa", "ANNa"} {
 		if v := plain(t, s, name, "wrong"); v.Refused != "not-authorized" {
@@ -132,11 +132,11 @@ func TestGuessesAtDirectory(t *testing.T) {
 	}
 }
 
-// TestGuessesAtTheFile count beside a directory, whether it knows the name too or does not answer.
-func TestGuessesAtTheFile(t *testing.T) {
-	for _, away := range []bool{false, true} {
+// Wrong passwords for the accounts file are throttled even if LDAP has the same name or is down.
+func TestAccountLoginsAreThrottledBesideLDAP(t *testing.T) {
+	for _, down := range []bool{false, true} {
 		s, settings := withDirectory(t)
-		if away {
+		if down {
 			settings.Directory.Servers = []string{"ldap://127.0.0.1:1"}
 			set(t, s, settings)
 		}
@@ -144,14 +144,14 @@ func TestGuessesAtTheFile(t *testing.T) {
 			plain(t, s, "boss", "wrong")
 		}
 		if v := plain(t, s, "boss", "of the file"); !strings.Contains(v.Text, "too many attempts") {
-			t.Errorf("directory away %v, after twelve guesses: %+v", away, v)
+			t.Errorf("directory down %v, after twelve guesses: %+v", down, v)
 		}
 	}
 }
 
-// TestGuessesSideBySide: of conversations that were all begun before the first one failed, no more are judged than of those in a row.
-// Right passwords are not counted.
-func TestGuessesSideBySide(t *testing.T) {
+// Exchanges that all begin before the first one fails get no more attempts than sequential ones. Right passwords are
+// not counted.
+func TestConcurrentLoginsAreThrottled(t *testing.T) {
 	for password, want := range map[string]int{"wrong": 10, "of the file": 50} {
 		s, settings := withDirectory(t)
 		settings.Directory = nil
@@ -162,20 +162,20 @@ func TestGuessesSideBySide(t *testing.T) {
 		}
 		proofs := map[stream.Exchange]string{}
 		for range 50 {
-			talk, exchange := client.NewConversation(), s.Begin("SCRAM-SHA-256", atHome)
-			first, _ := talk.Step("")
-			if proofs[exchange], err = talk.Step(string(exchange.Next(t.Context(), []byte(first)).Data)); err != nil {
+			conversation, exchange := client.NewConversation(), s.Begin("SCRAM-SHA-256", secureClient)
+			first, _ := conversation.Step("")
+			if proofs[exchange], err = conversation.Step(string(exchange.Next(t.Context(), []byte(first)).Data)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		judged := 0
+		verified := 0
 		for exchange, proof := range proofs {
 			if v := exchange.Next(t.Context(), []byte(proof)); v.Refused != "temporary-auth-failure" {
-				judged++
+				verified++
 			}
 		}
-		if judged != want {
-			t.Errorf("%s: %d judged, want %d", password, judged, want)
+		if verified != want {
+			t.Errorf("%s: %d verified, want %d", password, verified, want)
 		}
 	}
 }

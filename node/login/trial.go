@@ -12,7 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// Trial is what a log-in would yield. Trials are for the operator, who can read the settings and their secrets: they give exact reasons, and are not throttled.
+// Trial is the result of a dry-run login. Trials are for the operator, who can read the settings and their secrets, so
+// they give exact reasons and are not throttled.
 type Trial struct {
 	Person *rights.Person // with all groups, also those that do not fit into a session token
 
@@ -22,13 +23,13 @@ type Trial struct {
 
 // Access is what a user may do in a room.
 type Access struct {
-	Room string // as in an address; * stands for any letters
+	Room string // as in a URL; * is a wildcard
 	rights.Rights
 }
 
 var errNoLogin = errors.New("the settings have no section login: everybody may open rooms")
 
-// TryPassword logs a user in as a client would: by the accounts file, then by the directory.
+// TryPassword logs a user in as a client would: against the accounts file, then against LDAP.
 func (s *Service) TryPassword(ctx context.Context, name, password string) (*Trial, error) {
 	return s.tryUser(name,
 		func(m *methods) *rights.Person { return m.accounts.Check(name, password) },
@@ -43,7 +44,7 @@ func (s *Service) TryName(ctx context.Context, name string) (*Trial, error) {
 }
 
 func (s *Service) tryUser(name string, inFile func(*methods) *rights.Person, inDirectory func(*methods) (*rights.Person, error)) (*Trial, error) {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil {
 		return nil, errNoLogin
 	}
@@ -53,7 +54,7 @@ func (s *Service) tryUser(name string, inFile func(*methods) *rights.Person, inD
 	var reasons []error
 	if m.accounts != nil {
 		if p := inFile(m); p != nil {
-			return &Trial{p, m.rules, s.passes.Domain}, nil
+			return &Trial{p, m.rules, s.sessions.Domain}, nil
 		}
 		reason := "has no account of this name"
 		if m.accounts.Find(name) != nil {
@@ -64,7 +65,7 @@ func (s *Service) tryUser(name string, inFile func(*methods) *rights.Person, inD
 	if m.directory != nil {
 		p, err := inDirectory(m)
 		if err == nil {
-			return &Trial{p, m.rules, s.passes.Domain}, nil
+			return &Trial{p, m.rules, s.sessions.Domain}, nil
 		}
 		reasons = append(reasons, fmt.Errorf("directory: %w", err))
 	}
@@ -73,18 +74,19 @@ func (s *Service) tryUser(name string, inFile func(*methods) *rights.Person, inD
 
 // TryToken logs in with an issuer's token or with a session token.
 func (s *Service) TryToken(ctx context.Context, text string) (*Trial, error) {
-	m := s.now.Load()
+	m := s.active.Load()
 	if m == nil {
 		return nil, errNoLogin
 	}
-	p, err := m.identify(ctx, s.passes, text)
+	p, err := m.verifyToken(ctx, s.sessions, text)
 	if err != nil {
 		return nil, fmt.Errorf("token: %w", err)
 	}
-	if p = m.current(p); p == nil {
+	p = m.refresh(p)
+	if p == nil {
 		return nil, errors.New("token: the settings no longer accept its holder")
 	}
-	return &Trial{p, m.rules, s.passes.Domain}, nil
+	return &Trial{p, m.rules, s.sessions.Domain}, nil
 }
 
 // In returns the user's rights in a room, given as "room" or "tenant/room".
@@ -123,7 +125,7 @@ func (t *Trial) Overview() []Access {
 	return all
 }
 
-// access takes a room as rules spell it. A pattern counts as the name of a room, which that pattern matches.
+// access takes a room in the notation of rules. A pattern is evaluated as a room name, which that pattern matches.
 func (t *Trial) access(room string) Access {
 	local := room
 	if tenant, name, ok := strings.Cut(room, "/"); ok {

@@ -29,7 +29,7 @@ func TestUsers(t *testing.T) {
 		{"second\n", []string{"add", "ann"}, ""},
 		{"", []string{"list"}, "ann  staff,teachers  Ann Lee\nbob"},
 		{"", []string{"add", "eve"}, "the password is empty"},
-		{"x", []string{"add", "eve adams"}, "is no name to log in with"},
+		{"x", []string{"add", "eve adams"}, "is not a valid user name"},
 		{"", []string{"remove", "eve"}, "eve has no account"},
 		{"", []string{"remove", "Bob"}, ""},
 	} {

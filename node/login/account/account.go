@@ -1,15 +1,17 @@
-// Package account keeps people's names and passwords in a file, and logs them in (SCRAM-SHA-256 and SCRAM-SHA-1, RFC 5802 and 7677, and PLAIN, RFC 4616).
+// Package account stores user names and password verifiers in a file, and authenticates users against it with SASL
+// SCRAM-SHA-256 and SCRAM-SHA-1 (RFC 5802, RFC 7677) and PLAIN (RFC 4616).
 //
-// # The file
+// # The accounts file
 //
-// One line for each person, which `atoll user` writes:
+// The file has one line per user, which `atoll user` writes:
 //
-//	name groups SCRAM-SHA-1$10000:salt$stored:server SCRAM-SHA-256$10000:salt$stored:server Name for others
+//	name groups SCRAM-SHA-1$10000:salt$stored:server SCRAM-SHA-256$10000:salt$stored:server Display Name
 //
-// Groups are separated by commas, "-" stands for none; the verifiers are those of RFC 5803, which nobody can log in with. Empty lines and those that
-// begin with # are left alone. node/internal/store/mirror follows the file. Names are compared without regard to case.
+// Groups are separated by commas, and "-" means none. The verifiers have the format of RFC 5803 and cannot be used to
+// log in. Empty lines and lines that begin with # are preserved. node/internal/store/mirror watches and replicates the
+// file. Names are case-insensitive.
 //
-// A password that belongs to nobody takes as long as a wrong one, and the same answer.
+// An unknown name takes as long as a wrong password and gets the same response, so that accounts cannot be enumerated.
 package account
 
 import (
@@ -27,48 +29,48 @@ import (
 )
 
 const (
-	iterations = 10_000
-	saltSize   = 16
-	longest    = 256 // bytes of a name, and of a password
+	iterations         = 10_000
+	saltSize           = 16
+	maxCredentialBytes = 256 // of a name or a password
 
-	// MaxAccounts is how many accounts a file may have.
+	// MaxAccounts is the maximum number of accounts in a file.
 	MaxAccounts = 100_000
 )
 
-// hashes are those of the verifiers, in the order in which they stand in a line.
+// hashes lists the SCRAM hash functions in the order of their verifiers in a line.
 var hashes = []struct {
 	name string
 	hash scram.HashGeneratorFcn
 }{{"SCRAM-SHA-1", scram.SHA1}, {"SCRAM-SHA-256", scram.SHA256}}
 
-// Account is one person's.
+// Account is one line of the accounts file.
 type Account struct {
-	Name        string // to log in with
+	Name        string // login name
 	Groups      []string
-	DisplayName string // to others, "" for Name
+	DisplayName string // "" means Name
 
-	verifiers []scram.StoredCredentials // by the index of hashes
+	verifiers []scram.StoredCredentials // indexed like hashes
 }
 
 // New returns an account with a password.
-func New(name, password string, groups []string, shown string) (Account, error) {
-	a := Account{Groups: groups, DisplayName: strings.Join(strings.Fields(shown), " ")}
+func New(name, password string, groups []string, displayName string) (Account, error) {
+	a := Account{Groups: groups, DisplayName: strings.Join(strings.Fields(displayName), " ")}
 	var err error
-	if a.Name, err = canonical(name); err != nil {
+	if a.Name, err = normalizeName(name); err != nil {
 		return a, err
 	}
 	for _, g := range groups {
 		if g == "" || strings.ContainsFunc(g, func(r rune) bool { return r == ',' || unicode.IsSpace(r) || unicode.IsControl(r) }) {
-			return a, fmt.Errorf("%.40q is no name of a group: want one without spaces and commas", g)
+			return a, fmt.Errorf("%.40q is not a valid group name: want one without spaces and commas", g)
 		}
 	}
-	if len(password) > longest {
-		return a, fmt.Errorf("the password has more than %d bytes", longest)
+	if len(password) > maxCredentialBytes {
+		return a, fmt.Errorf("the password has more than %d bytes", maxCredentialBytes)
 	}
 	for _, h := range hashes {
 		salt := make([]byte, saltSize)
 		_, _ = rand.Read(salt) // never fails
-		v, err := verifier(h.hash, password, scram.KeyFactors{Salt: string(salt), Iters: iterations})
+		v, err := deriveVerifier(h.hash, password, scram.KeyFactors{Salt: string(salt), Iters: iterations})
 		if err != nil {
 			return a, err
 		}
@@ -77,24 +79,24 @@ func New(name, password string, groups []string, shown string) (Account, error) 
 	return a, nil
 }
 
-func verifier(hash scram.HashGeneratorFcn, password string, factors scram.KeyFactors) (scram.StoredCredentials, error) {
+func deriveVerifier(hash scram.HashGeneratorFcn, password string, factors scram.KeyFactors) (scram.StoredCredentials, error) {
 	client, err := hash.NewClient("user", password, "")
 	if err != nil || password == "" {
-		return scram.StoredCredentials{}, fmt.Errorf("the password is empty, or has letters that no password may have")
+		return scram.StoredCredentials{}, fmt.Errorf("the password is empty, or contains forbidden characters")
 	}
 	return client.GetStoredCredentialsWithError(factors)
 }
 
-// canonical returns a name as it is compared.
-func canonical(name string) (string, error) {
+// normalizeName returns the form in which names are stored and compared (PRECIS, RFC 8265).
+func normalizeName(name string) (string, error) {
 	name, err := precis.UsernameCaseMapped.String(strings.TrimSpace(name))
-	if err != nil || name == "" || len(name) > longest || strings.ContainsAny(name, "@/\"&'<>:") || strings.HasPrefix(name, "#") {
-		return "", fmt.Errorf("%.40q is no name to log in with: want letters and digits, without spaces and without @, /, :, quotes, & and brackets", name)
+	if err != nil || name == "" || len(name) > maxCredentialBytes || strings.ContainsAny(name, "@/\"&'<>:") || strings.HasPrefix(name, "#") {
+		return "", fmt.Errorf("%.40q is not a valid user name: want letters and digits, without spaces and without @, /, :, quotes, & and brackets", name)
 	}
 	return name, nil
 }
 
-// String returns the line of the file.
+// String returns the account as a line of the accounts file.
 func (a Account) String() string {
 	groups := strings.Join(a.Groups, ",")
 	if groups == "" {
@@ -115,7 +117,7 @@ func parseLine(line string) (Account, error) {
 	}
 	a := Account{DisplayName: strings.Join(parts[2+len(hashes):], " ")}
 	var err error
-	if a.Name, err = canonical(parts[0]); err != nil {
+	if a.Name, err = normalizeName(parts[0]); err != nil {
 		return a, err
 	}
 	if parts[1] != "-" {
@@ -132,16 +134,16 @@ func parseLine(line string) (Account, error) {
 }
 
 func parseVerifier(scheme, text string) (v scram.StoredCredentials, err error) {
-	wrong := fmt.Errorf("want a verifier of %s: `atoll user add` writes it", scheme) // without the text, which may be a password
+	errInvalid := fmt.Errorf("want a verifier of %s: `atoll user add` writes it", scheme) // omits the text, which may be a password
 	rest, ok := strings.CutPrefix(text, scheme+"$")
 	factors, keys, found := strings.Cut(rest, "$")
-	count, salt, whole := strings.Cut(factors, ":")
-	stored, server, both := strings.Cut(keys, ":")
-	if !ok || !found || !whole || !both {
-		return v, wrong
+	count, salt, hasSalt := strings.Cut(factors, ":")
+	stored, server, hasKeys := strings.Cut(keys, ":")
+	if !ok || !found || !hasSalt || !hasKeys {
+		return v, errInvalid
 	}
 	if v.Iters, err = strconv.Atoi(count); err != nil || v.Iters < 1 || v.Iters > 10_000_000 {
-		return v, wrong
+		return v, errInvalid
 	}
 	for _, part := range []struct {
 		text string
@@ -149,14 +151,14 @@ func parseVerifier(scheme, text string) (v scram.StoredCredentials, err error) {
 	}{{salt, func(b []byte) { v.Salt = string(b) }}, {stored, func(b []byte) { v.StoredKey = b }}, {server, func(b []byte) { v.ServerKey = b }}} {
 		b, err := base64.StdEncoding.DecodeString(part.text)
 		if err != nil || len(b) == 0 {
-			return v, wrong
+			return v, errInvalid
 		}
 		part.into(b)
 	}
 	return v, nil
 }
 
-// Parse reads a file's text. The error names the first line that is wrong.
+// Parse parses the text of an accounts file. The error names the first invalid line.
 func Parse(text string) (map[string]Account, error) {
 	all := make(map[string]Account)
 	lines := bufio.NewScanner(strings.NewReader(text))
@@ -170,8 +172,8 @@ func Parse(text string) (map[string]Account, error) {
 		if err == nil && len(all) >= MaxAccounts {
 			err = fmt.Errorf("more than %d accounts", MaxAccounts)
 		}
-		if _, twice := all[a.Name]; err == nil && twice {
-			err = fmt.Errorf("%s is there twice", a.Name)
+		if _, duplicate := all[a.Name]; err == nil && duplicate {
+			err = fmt.Errorf("duplicate account %s", a.Name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
@@ -184,10 +186,10 @@ func Parse(text string) (map[string]Account, error) {
 	return all, nil
 }
 
-// Edit returns the text with an account in it instead of the one by that name, or without that when there is none to put. found says that
-// there was one. Every other line stays as it is.
+// Edit returns the text with the named account replaced by put, or removed if put is nil. A new account is appended.
+// found reports whether the account existed. All other lines are preserved.
 func Edit(text, name string, put *Account) (edited string, found bool, err error) {
-	if name, err = canonical(name); err != nil {
+	if name, err = normalizeName(name); err != nil {
 		return "", false, err
 	}
 	var lines []string
@@ -197,7 +199,8 @@ func Edit(text, name string, put *Account) (edited string, found bool, err error
 			lines = append(lines, line)
 			continue
 		}
-		if found = true; put != nil {
+		found = true
+		if put != nil {
 			lines, put = append(lines, put.String()), nil
 		}
 	}

@@ -32,27 +32,28 @@ func write(t *testing.T, path string, lines ...string) {
 	}
 }
 
-// scramming logs in as Jitsi's client does.
-func scramming(t *testing.T, f *File, mechanism, name, password string) *rights.Person {
+// loginBySCRAM logs in as Jitsi's client does.
+func loginBySCRAM(t *testing.T, f *File, mechanism, name, password string) *rights.Person {
 	t.Helper()
 	hash := map[string]scram.HashGeneratorFcn{"SCRAM-SHA-1": scram.SHA1, "SCRAM-SHA-256": scram.SHA256}[mechanism]
 	client, err := hash.NewClient(name, password, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	talk, server := client.NewConversation(), f.BeginSCRAM(mechanism, func(string) error { return nil })
-	said := ""
+	conversation, server := client.NewConversation(), f.BeginSCRAM(mechanism, func(string) error { return nil })
+	message := ""
 	for {
-		next, err := talk.Step(said)
+		next, err := conversation.Step(message)
 		if err != nil {
 			return nil
 		}
-		if talk.Done() {
+		if conversation.Done() {
 			t.Fatal("the client is done, and the server is not")
 		}
-		answer, person, done := server.Next([]byte(next))
-		if said = string(answer); done {
-			if _, err := talk.Step(said); (err == nil) != (person != nil) {
+		response, person, done := server.Next([]byte(next))
+		message = string(response)
+		if done {
+			if _, err := conversation.Step(message); (err == nil) != (person != nil) {
 				t.Errorf("the client has %v, the server %v", err, person)
 			}
 			return person
@@ -87,7 +88,7 @@ func TestLogin(t *testing.T) {
 		{"bertha.östlich", "secret", nil},
 	} {
 		for _, mechanism := range Mechanisms() {
-			if d := cmp.Diff(c.want, scramming(t, f, mechanism, c.name, c.password)); d != "" {
+			if d := cmp.Diff(c.want, loginBySCRAM(t, f, mechanism, c.name, c.password)); d != "" {
 				t.Errorf("%s as %s: %s", mechanism, c.name, d)
 			}
 		}
@@ -96,20 +97,20 @@ func TestLogin(t *testing.T) {
 		}
 	}
 	if f.Check("ann", "") != nil || f.Check("", "") != nil {
-		t.Error("nothing is a password")
+		t.Error("an empty password is accepted")
 	}
 	if f.BeginSCRAM("SCRAM-SHA-512", nil) != nil {
-		t.Error("a mechanism that is none")
+		t.Error("an unknown mechanism is accepted")
 	}
 	if got := f.BeginSCRAM("SCRAM-SHA-1", func(string) error { return errors.New("wait") }); got != nil {
 		if _, person, done := got.Next([]byte("n,,n=ann,r=abc")); person != nil || !done {
-			t.Error("who has to wait goes on")
+			t.Error("a throttled exchange continues")
 		}
 	}
 }
 
-// TestNobodyLooksLikeSomebody: the first answer about somebody who has no account is like that about anybody, and the same every time.
-func TestNobodyLooksLikeSomebody(t *testing.T) {
+// The first SCRAM response for an unknown name looks like that for an account, and is the same every time.
+func TestUnknownNamesCannotBeEnumerated(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "accounts")
 	write(t, path, newAccount(t, "ann", "secret").String())
 	f, err := Open(path, []byte("key"))
@@ -117,24 +118,24 @@ func TestNobodyLooksLikeSomebody(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := func(name string) string {
-		answer, _, _ := f.BeginSCRAM("SCRAM-SHA-256", func(string) error { return nil }).Next([]byte("n,,n=" + name + ",r=abc"))
-		_, salt, _ := strings.Cut(string(answer), ",s=")
+		response, _, _ := f.BeginSCRAM("SCRAM-SHA-256", func(string) error { return nil }).Next([]byte("n,,n=" + name + ",r=abc"))
+		_, salt, _ := strings.Cut(string(response), ",s=")
 		return salt
 	}
 	if a, b := first("bob"), first("BOB"); a != b || len(a) != len(first("ann")) || a == first("eve") {
 		t.Errorf("%q, %q; ann has %q, eve %q", a, b, first("ann"), first("eve"))
 	}
-	if alike := func(name string) bool { return f.stored(name, 0).Salt == f.stored(name, 1).Salt }; alike("ann") != alike("bob") {
+	if alike := func(name string) bool { return f.verifierOf(name, 0).Salt == f.verifierOf(name, 1).Salt }; alike("ann") != alike("bob") {
 		t.Error("the salts of two mechanisms tell whether an account exists")
 	}
-	mac := hmac.New(sha256.New, []byte("key")) // as passes are signed
+	mac := hmac.New(sha256.New, []byte("key")) // as session tokens are signed
 	mac.Write([]byte("bob"))
 	if salt, _, _ := strings.Cut(first("bob"), ","); salt == base64.StdEncoding.EncodeToString(mac.Sum(nil)[:saltSize]) {
 		t.Error("the salt gives away a signature by the node's key")
 	}
 }
 
-func TestFileChanges(t *testing.T) {
+func TestSetReplacesAccounts(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "accounts")
 	write(t, path, newAccount(t, "ann", "secret").String())
 	f, err := Open(path, nil)
@@ -146,7 +147,7 @@ func TestFileChanges(t *testing.T) {
 		t.Errorf("%v, %v, %v, %v", changed, err, f.Find("ann"), f.Find("bob"))
 	}
 	if changed, err := f.Set(bob); changed || err != nil {
-		t.Errorf("nothing happened: %v, %v", changed, err)
+		t.Errorf("unchanged text: %v, %v", changed, err)
 	}
 	if changed, err := f.Set("half a line"); changed || err == nil || !strings.Contains(err.Error(), "line 1") || f.Find("bob") == nil {
 		t.Errorf("broken: %v, %v, %v", changed, err, f.Find("bob"))
@@ -162,9 +163,9 @@ func TestEdit(t *testing.T) {
 	if text, _, err = Edit(text, "bob", &bob); err != nil {
 		t.Fatal(err)
 	}
-	again := newAccount(t, "ann", "3", "staff")
-	text, found, err = Edit(text, "ANN", &again)
-	if want := "# people\r\n\n" + again.String() + "\n" + bob.String() + "\n"; text != want || !found || err != nil {
+	updated := newAccount(t, "ann", "3", "staff")
+	text, found, err = Edit(text, "ANN", &updated)
+	if want := "# people\r\n\n" + updated.String() + "\n" + bob.String() + "\n"; text != want || !found || err != nil {
 		t.Errorf("%v, %v:\n%s\nwant\n%s", found, err, text, want)
 	}
 	text, found, err = Edit(text, "ann", nil)
@@ -176,17 +177,17 @@ func TestEdit(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoAccount(t *testing.T) {
+func TestInvalidAccountsAreRejected(t *testing.T) {
 	for _, c := range []struct{ name, password, group string }{
 		{"", "x", ""},
 		{"ann lee", "x", ""},
 		{"ann@example.org", "x", ""},
 		{"#ann", "x", ""},
 		{"ann", "", ""},
-		{"ann", strings.Repeat("x", longest+1), ""},
+		{"ann", strings.Repeat("x", maxCredentialBytes+1), ""},
 		{"ann", "x", "a b"},
 		{"ann", "x", "a,b"},
-		{strings.Repeat("x", longest+1), "x", ""},
+		{strings.Repeat("x", maxCredentialBytes+1), "x", ""},
 		{"ann", "\x00", ""},
 	} {
 		groups := []string{c.group}
@@ -212,8 +213,8 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		all, err := Parse(text)
 		for _, a := range all {
-			if again, err := Parse(a.String()); err != nil || again[a.Name].String() != a.String() {
-				t.Errorf("%q is read as %v, %v", a, again, err)
+			if reparsed, err := Parse(a.String()); err != nil || reparsed[a.Name].String() != a.String() {
+				t.Errorf("%q is read as %v, %v", a, reparsed, err)
 			}
 		}
 		_ = err

@@ -19,34 +19,34 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-const largestFile = 64 << 20
+const maxFileBytes = 64 << 20
 
-// File is the accounts of a file.
+// File holds the accounts of one accounts file.
 type File struct {
-	key []byte // of the salts of those who do not exist
+	decoyKey []byte // derives the decoy salts of unknown names
 
-	mu     sync.Mutex // guards
-	all    map[string]Account
-	digest [sha256.Size]byte // of their text
+	mu       sync.Mutex
+	accounts map[string]Account
+	digest   [sha256.Size]byte // of the text that accounts was parsed from
 }
 
-// Empty returns a file without accounts. The key makes the answer about somebody who does not exist the same every time.
+// Empty returns a File without accounts. The key makes the response for an unknown name deterministic.
 func Empty(key []byte) (*File, error) {
-	own, err := hkdf.Key(sha256.New, key, nil, "account salt", sha256.Size) // clients see what is made with it
+	decoyKey, err := hkdf.Key(sha256.New, key, nil, "account salt", sha256.Size) // a derived key, because clients see the salts
 	if err != nil {
 		return nil, err
 	}
-	return &File{key: own}, nil
+	return &File{decoyKey: decoyKey}, nil
 }
 
-// Open reads a file. The key is that of [Empty].
+// Open reads an accounts file. The key is as for [Empty].
 func Open(path string, key []byte) (*File, error) {
 	f, err := Empty(key)
 	if err != nil {
 		return nil, err
 	}
 	text, err := Read(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // without a file nobody has an account yet
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a missing file means that there are no accounts yet
 		return f, err
 	}
 	if _, err := f.Set(text); err != nil {
@@ -55,7 +55,7 @@ func Open(path string, key []byte) (*File, error) {
 	return f, nil
 }
 
-// Set replaces the accounts by those of a text, and reports whether it is another. A wrong text changes nothing.
+// Set replaces the accounts with those in text, and reports whether the text has changed. Invalid text changes nothing.
 func (f *File) Set(text string) (changed bool, err error) {
 	all, err := Parse(text)
 	if err != nil {
@@ -65,20 +65,20 @@ func (f *File) Set(text string) (changed bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	changed = digest != f.digest
-	f.all, f.digest = all, digest
+	f.accounts, f.digest = all, digest
 	return changed, nil
 }
 
-// Read returns the text of a file of accounts.
+// Read returns the text of an accounts file.
 func Read(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = file.Close() }()
-	contents, err := io.ReadAll(io.LimitReader(file, largestFile+1))
-	if err == nil && len(contents) > largestFile {
-		err = fmt.Errorf("more than %d bytes", largestFile)
+	contents, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+	if err == nil && len(contents) > maxFileBytes {
+		err = fmt.Errorf("more than %d bytes", maxFileBytes)
 	}
 	text := ""
 	if err == nil {
@@ -90,15 +90,15 @@ func Read(path string) (string, error) {
 	return text, nil
 }
 
-// Find returns who has an account, nil when nobody has it.
+// Find returns the user with a name, or nil if there is no such account.
 func (f *File) Find(name string) *rights.Person {
-	name, err := canonical(name)
+	name, err := normalizeName(name)
 	if err != nil {
 		return nil
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	a, ok := f.all[name]
+	a, ok := f.accounts[name]
 	if !ok {
 		return nil
 	}
@@ -109,71 +109,33 @@ func (f *File) Find(name string) *rights.Person {
 	return p
 }
 
-// stored returns the verifier of an account, or one that no password fits.
-func (f *File) stored(name string, hash int) scram.StoredCredentials {
-	if key, err := canonical(name); err == nil {
+// verifierOf returns an account's verifier. For an unknown name it returns a decoy that no password matches.
+func (f *File) verifierOf(name string, hash int) scram.StoredCredentials {
+	if key, err := normalizeName(name); err == nil {
 		f.mu.Lock()
-		a, ok := f.all[key]
+		a, ok := f.accounts[key]
 		f.mu.Unlock()
 		if ok {
 			return a.verifiers[hash]
 		}
 		name = key
 	}
-	mac := hmac.New(sha256.New, f.key)
+	mac := hmac.New(sha256.New, f.decoyKey)
 	mac.Write([]byte(hashes[hash].name + " " + name))
 	salt := mac.Sum(nil)[:saltSize]
-	nothing := make([]byte, hashes[hash].hash().Size())
+	decoy := make([]byte, hashes[hash].hash().Size())
 	mac.Write([]byte("key"))
-	copy(nothing, mac.Sum(nil))
-	return scram.StoredCredentials{KeyFactors: scram.KeyFactors{Salt: string(salt), Iters: iterations}, StoredKey: nothing, ServerKey: nothing}
+	copy(decoy, mac.Sum(nil))
+	return scram.StoredCredentials{KeyFactors: scram.KeyFactors{Salt: string(salt), Iters: iterations}, StoredKey: decoy, ServerKey: decoy}
 }
 
-// Check returns who has a name and a password, nil when they do not belong together.
+// Check verifies a clear-text password (SASL PLAIN). It returns the user, or nil if name or password is wrong.
 func (f *File) Check(name, password string) *rights.Person {
 	const hash = 1
-	want := f.stored(name, hash)
-	got, err := verifier(hashes[hash].hash, password, want.KeyFactors)
-	if err != nil || len(password) > longest || subtle.ConstantTimeCompare(got.StoredKey, want.StoredKey) != 1 {
+	want := f.verifierOf(name, hash)
+	got, err := deriveVerifier(hashes[hash].hash, password, want.KeyFactors)
+	if err != nil || len(password) > maxCredentialBytes || subtle.ConstantTimeCompare(got.StoredKey, want.StoredKey) != 1 {
 		return nil
 	}
 	return f.Find(name)
-}
-
-// Mechanisms are the names of those by which a password is proven without being said, the best first.
-func Mechanisms() []string { return []string{hashes[1].name, hashes[0].name} }
-
-// SCRAMExchange is one log-in by such a mechanism.
-type SCRAMExchange struct {
-	file *File
-	talk *scram.ServerConversation
-}
-
-// BeginSCRAM begins one; nil when there is no such mechanism. heard is told the name that the client gives, and may refuse it.
-func (f *File) BeginSCRAM(mechanism string, heard func(name string) error) *SCRAMExchange {
-	for i, h := range hashes {
-		if h.name != mechanism {
-			continue
-		}
-		server, err := h.hash.NewServer(func(name string) (scram.StoredCredentials, error) {
-			if err := heard(name); err != nil {
-				return scram.StoredCredentials{}, err
-			}
-			return f.stored(name, i), nil
-		})
-		if err != nil {
-			return nil
-		}
-		return &SCRAMExchange{f, server.NewConversation()}
-	}
-	return nil
-}
-
-// Next takes what the client says. person is not nil when it has proven who it is; done says that the conversation is over.
-func (c *SCRAMExchange) Next(message []byte) (answer []byte, person *rights.Person, done bool) {
-	text, err := c.talk.Step(string(message))
-	if err == nil && c.talk.Done() && c.talk.Valid() {
-		person = c.file.Find(c.talk.Username())
-	}
-	return []byte(text), person, err != nil || c.talk.Done()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/store/ledger"
 )
 
-// Lines returns the accounts and comments of a file's text in their order. The error is that of [Parse].
+// Lines returns the accounts and comments of an accounts file in order. It fails like [Parse].
 func Lines(text string) ([]ledger.Line, error) {
 	all, err := Parse(text)
 	if err != nil {
@@ -16,27 +16,29 @@ func Lines(text string) ([]ledger.Line, error) {
 	}
 	var lines []ledger.Line
 	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
 		if name := nameOf(line); name != "" {
 			lines = append(lines, ledger.Line{Name: name, Text: all[name].String()})
-		} else if line = strings.TrimSpace(line); line != "" {
+		} else if line != "" {
 			lines = append(lines, ledger.Line{Text: line})
 		}
 	}
 	return lines, nil
 }
 
-// nameOf returns the name of a line's account, "" for a comment or an empty line.
+// nameOf returns the account name in a line, or "" for a comment or an empty line.
 func nameOf(line string) string {
 	for first := range strings.FieldsSeq(line) {
-		name, _ := canonical(first)
+		name, _ := normalizeName(first)
 		return name
 	}
 	return ""
 }
 
-// Remove returns the text with a marker in place of an account's line, by which a node tells the removal from a file that was cut off.
+// Remove returns the text with a marker in place of an account's line. The marker lets a node distinguish the removal
+// from a truncated file.
 func Remove(text, name string) (edited string, found bool, err error) {
-	if name, err = canonical(name); err != nil {
+	if name, err = normalizeName(name); err != nil {
 		return "", false, err
 	}
 	var b strings.Builder
@@ -53,7 +55,8 @@ func Remove(text, name string) (edited string, found bool, err error) {
 	return b.String(), found, nil
 }
 
-// Rewrite returns the text with exactly the given accounts, which are lines by name. Comments and order stay, markers go, new accounts come last.
+// Rewrite returns the text with exactly the given accounts, which map names to lines. It keeps comments and order,
+// drops markers, and appends new accounts.
 func Rewrite(text string, accounts map[string]string) string {
 	rest := maps.Clone(accounts)
 	var b strings.Builder

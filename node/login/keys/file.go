@@ -16,25 +16,25 @@ import (
 )
 
 const (
-	largestFile = 1 << 20
-	// minSecret is the size that RFC 7518 3.2 requires of a secret for HS256.
-	minSecret = 32
+	maxFileBytes = 1 << 20
+	// minSecretBytes is the secret size that RFC 7518 3.2 requires for HS256.
+	minSecretBytes = 32
 )
 
-// File is a file with keys, or with a secret.
+// File is a [Source] that reads public keys or a shared secret from a file.
 type File struct {
 	path   string
 	secret bool
 
-	mu   sync.Mutex // guards
+	mu   sync.Mutex
 	text string
 	keys []token.Key
 }
 
-// OpenSecret returns the source of a secret that issuer and nodes share.
+// OpenSecret reads an HMAC secret that the issuer shares with the nodes.
 func OpenSecret(path string) (*File, error) { return open(path, true) }
 
-// OpenPublic returns the source of public keys.
+// OpenPublic reads public keys.
 func OpenPublic(path string) (*File, error) { return open(path, false) }
 
 func open(path string, secret bool) (*File, error) {
@@ -53,7 +53,7 @@ func (f *File) Keys(context.Context, string) ([]token.Key, error) {
 	return f.keys, nil
 }
 
-// Reload reads the file and reports whether it has changed. When it is missing or broken, the keys stay as they were.
+// Reload reads the file and reports whether it has changed. If it is missing or invalid, the previous keys stay in use.
 func (f *File) Reload() (changed bool, err error) {
 	text, err := f.read()
 	if err != nil {
@@ -77,12 +77,12 @@ func (f *File) Reload() (changed bool, err error) {
 	return true, nil
 }
 
-// parseSecret refuses what may be the first bytes of a secret: they could be guessed.
+// parseSecret refuses a secret that looks truncated, because a short prefix could be guessed.
 func parseSecret(secret, previous string) ([]token.Key, error) {
 	switch {
 	case secret == "":
 		return nil, errors.New("it is empty; want the secret that the issuer signs with")
-	case len(secret) < min(len(previous), minSecret) && (len(previous) >= minSecret || strings.HasPrefix(previous, secret)):
+	case len(secret) < min(len(previous), minSecretBytes) && (len(previous) >= minSecretBytes || strings.HasPrefix(previous, secret)):
 		return nil, errors.New("the new secret is short and may be cut off; it takes effect at the next start of the node")
 	}
 	return []token.Key{{Algorithms: []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512}, Key: token.Secret(secret)}}, nil
@@ -94,7 +94,7 @@ func (f *File) read() (string, error) {
 		return "", err
 	}
 	defer func() { _ = file.Close() }()
-	contents, err := io.ReadAll(io.LimitReader(file, largestFile))
+	contents, err := io.ReadAll(io.LimitReader(file, maxFileBytes))
 	if err != nil {
 		return "", err
 	}

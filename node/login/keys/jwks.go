@@ -19,46 +19,47 @@ import (
 )
 
 const (
-	askTime   = 5 * time.Second  // for an answer
-	askEvery  = time.Hour        // for what has changed
-	askAgain  = 10 * time.Second // for what is not known, or after a failure
-	mostNames = 128              // keys of one file each
+	fetchTimeout    = 5 * time.Second
+	refreshInterval = time.Hour
+	retryInterval   = 10 * time.Second // for an unknown key, or after a failure
+	maxCachedKeys   = 128              // bounds the cache of a server with one file per key
 )
 
-// Server is a key server.
+// Server is a [Source] that fetches and caches keys from a key server.
 type Server struct {
-	url    string
-	single bool // one file for each key
-	client *http.Client
-	log    *slog.Logger
+	url        string
+	filePerKey bool // Jitsi's layout instead of a JWK set
+	client     *http.Client
+	log        *slog.Logger
 
-	mu   sync.Mutex // guards
-	sets map[string]*set
+	mu    sync.Mutex
+	cache map[string]*cacheEntry
 }
 
-// set is what one URL gives.
-type set struct {
-	keys  []token.Key
-	at    time.Time     // when they came
-	tried time.Time     // when it was asked last
-	err   error         // of that
-	busy  chan struct{} // closed when the answer is there, nil: nobody asks
+// cacheEntry holds the keys fetched from one URL.
+type cacheEntry struct {
+	keys      []token.Key
+	fetchedAt time.Time
+	triedAt   time.Time
+	err       error         // of the last attempt
+	fetching  chan struct{} // closed when the running fetch ends; nil if none is running
 }
 
-// NewJWKSServer returns a key server with a JWK set at its URL.
-func NewJWKSServer(url string, log *slog.Logger) *Server { return server(url, false, log) }
+// NewJWKSServer returns a key server that publishes a JWK set at its URL.
+func NewJWKSServer(url string, log *slog.Logger) *Server { return newServer(url, false, log) }
 
-// NewPEMServer returns a key server of Jitsi's kind.
+// NewPEMServer returns a key server with Jitsi's layout of one PEM file per key.
 func NewPEMServer(url string, log *slog.Logger) *Server {
-	return server(strings.TrimSuffix(url, "/"), true, log)
+	return newServer(strings.TrimSuffix(url, "/"), true, log)
 }
 
-func server(url string, single bool, log *slog.Logger) *Server {
-	client := &http.Client{Timeout: askTime, CheckRedirect: trust.SameOrigin}
-	return &Server{url: url, single: single, log: log, sets: make(map[string]*set), client: client}
+func newServer(url string, filePerKey bool, log *slog.Logger) *Server {
+	client := &http.Client{Timeout: fetchTimeout, CheckRedirect: trust.SameOrigin}
+	return &Server{url: url, filePerKey: filePerKey, log: log, cache: make(map[string]*cacheEntry), client: client}
 }
 
-// SetCAFile names the file with the server's CA certificates, "" for the system's. It must be called before the first use.
+// SetCAFile sets the file with the server's CA certificates, or "" for the system's. It must be called before the first
+// use.
 func (s *Server) SetCAFile(caFile string) error {
 	transport := trust.New(caFile)
 	s.client.Transport = transport
@@ -66,98 +67,99 @@ func (s *Server) SetCAFile(caFile string) error {
 }
 
 var (
-	errUnnamed = errors.New("the token does not name its key (kid)")
-	errNoKey   = errors.New("the key server has no key of this name")
+	errNoKeyID = errors.New("the token does not name its key (kid)")
+	errNoKey   = errors.New("the key server has no key with this ID")
 )
 
 // Keys implements [Source].
 func (s *Server) Keys(ctx context.Context, id string) ([]token.Key, error) {
-	if s.single && id == "" {
-		return nil, errUnnamed
+	if s.filePerKey && id == "" {
+		return nil, errNoKeyID
 	}
-	from := s.url
-	if s.single {
+	url := s.url
+	if s.filePerKey {
 		hash := sha256.Sum256([]byte(id))
-		from += "/" + hex.EncodeToString(hash[:]) + ".pem"
+		url += "/" + hex.EncodeToString(hash[:]) + ".pem"
 	}
 	s.mu.Lock()
-	one := s.sets[from]
-	if one == nil {
-		if len(s.sets) >= mostNames && !s.forget() {
+	entry := s.cache[url]
+	if entry == nil {
+		if len(s.cache) >= maxCachedKeys && !s.evict() {
 			s.mu.Unlock()
-			return nil, errors.New("too many keys are asked for")
+			return nil, errors.New("too many different key IDs")
 		}
-		one = &set{}
-		s.sets[from] = one
+		entry = &cacheEntry{}
+		s.cache[url] = entry
 	}
 	now := time.Now()
-	known := len(one.keys) > 0 && (id == "" || s.single || slices.ContainsFunc(one.keys, func(k token.Key) bool { return k.ID == id || k.ID == "" }))
-	old := !known || now.Sub(one.at) >= askEvery
-	if old && one.busy == nil && now.Sub(one.tried) >= askAgain {
-		one.tried, one.busy = now, make(chan struct{})
-		go s.fetch(one, from)
+	known := len(entry.keys) > 0 && (id == "" || s.filePerKey || slices.ContainsFunc(entry.keys, func(k token.Key) bool { return k.ID == id || k.ID == "" }))
+	stale := !known || now.Sub(entry.fetchedAt) >= refreshInterval
+	if stale && entry.fetching == nil && now.Sub(entry.triedAt) >= retryInterval {
+		entry.triedAt, entry.fetching = now, make(chan struct{})
+		go s.fetch(entry, url)
 	}
-	busy := one.busy
+	fetching := entry.fetching
 	s.mu.Unlock()
-	if !known && busy != nil {
+	if !known && fetching != nil {
 		select {
-		case <-busy:
+		case <-fetching:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("ask %s for keys: %w", s.url, ctx.Err())
+			return nil, fmt.Errorf("fetch keys from %s: %w", s.url, ctx.Err())
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(one.keys) == 0 && one.err != nil {
-		return nil, one.err
+	if len(entry.keys) == 0 && entry.err != nil {
+		return nil, entry.err
 	}
-	return one.keys, nil
+	return entry.keys, nil
 }
 
-// forget makes place for a key by dropping one that does not exist, and reports whether there was one.
-func (s *Server) forget() bool {
-	for name, one := range s.sets {
-		if one.busy == nil && len(one.keys) == 0 && time.Since(one.tried) >= askAgain {
-			delete(s.sets, name)
+// evict drops the entry of a nonexistent key to make room for another, and reports whether it found one.
+func (s *Server) evict() bool {
+	for name, entry := range s.cache {
+		if entry.fetching == nil && len(entry.keys) == 0 && time.Since(entry.triedAt) >= retryInterval {
+			delete(s.cache, name)
 			return true
 		}
 	}
 	return false
 }
 
-func (s *Server) fetch(one *set, from string) {
-	keys, err := s.get(from)
+func (s *Server) fetch(entry *cacheEntry, url string) {
+	keys, err := s.get(url)
 	if err != nil && !errors.Is(err, errNoKey) {
-		s.log.Warn("the key server does not answer as it should; keys that are known go on counting", "error", err)
+		s.log.Warn("cannot fetch keys from the key server; cached keys stay valid", "error", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if one.err = err; err == nil || errors.Is(err, errNoKey) {
-		one.keys, one.at = keys, time.Now()
+	entry.err = err
+	if err == nil || errors.Is(err, errNoKey) {
+		entry.keys, entry.fetchedAt = keys, time.Now()
 	}
-	close(one.busy)
-	one.busy = nil
+	close(entry.fetching)
+	entry.fetching = nil
 }
 
-func (s *Server) get(from string) ([]token.Key, error) {
-	answer, err := s.client.Get(from)
+func (s *Server) get(url string) ([]token.Key, error) {
+	response, err := s.client.Get(url)
 	if err != nil {
-		return nil, fmt.Errorf("ask for keys: %w", err)
+		return nil, fmt.Errorf("fetch keys: %w", err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	if s.single && answer.StatusCode == http.StatusNotFound { // tokens may name anything
+	defer func() { _ = response.Body.Close() }()
+	if s.filePerKey && response.StatusCode == http.StatusNotFound { // a token can name any key ID
 		return nil, errNoKey
 	}
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("ask %s for keys: %s", s.url, answer.Status)
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("fetch keys from %s: %s", s.url, response.Status)
 	}
-	text, err := io.ReadAll(io.LimitReader(answer.Body, largestFile))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxFileBytes))
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for keys: %w", s.url, err)
+		return nil, fmt.Errorf("fetch keys from %s: %w", s.url, err)
 	}
 	keys, err := parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for keys: %w", s.url, err)
+		return nil, fmt.Errorf("fetch keys from %s: %w", s.url, err)
 	}
 	return keys, nil
 }

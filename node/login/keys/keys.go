@@ -1,12 +1,13 @@
-// Package keys finds the keys that tokens are checked with: in a file, or at a key server that the operator has named.
+// Package keys provides the keys for JWT verification, from a file or from a configured key server (JWKS).
 //
-// A file holds a secret, or public keys as PEM, a certificate or a JWK set (RFC 7517), and is read again when it changes.
+// A file holds a shared secret, or public keys as PEM, a certificate or a JWK set (RFC 7517). It is reloaded when it
+// changes.
 //
-// A key server has a JWK set at its URL. It is asked when a token names a key that is not known yet, so that new keys count at once, and every hour, so
-// that old ones end. While it cannot be reached, the keys that are known go on counting. Tokens with keys that do not exist have it asked every ten
-// seconds at most.
+// A key server publishes a JWK set (JWKS) at its URL. The set is fetched when a token names an unknown key, so that new
+// keys are accepted immediately, and every hour, so that old keys expire. While the server is unreachable, cached keys
+// stay valid. Tokens with nonexistent keys cause at most one fetch every ten seconds.
 //
-// The key server of Jitsi has one file for each key instead, by the hash of its name: URL/sha256(kid).pem.
+// Jitsi's key server instead has one PEM file per key, named after the hash of the key ID: URL/sha256(kid).pem.
 package keys
 
 import (
@@ -26,19 +27,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/token"
 )
 
-// Source has the keys of an issuer.
+// Source provides the verification keys of one issuer.
 type Source interface {
-	// Keys returns those that a token may be checked with that names a key, "" when it names none.
+	// Keys returns the candidate keys for a token's key ID (kid), which is "" if the token has none.
 	Keys(ctx context.Context, id string) ([]token.Key, error)
 }
 
-// errPrivate is for those who give the wrong half.
-var errPrivate = errors.New("this is the private key, which only the issuer of the tokens should have; want the public one")
+var errPrivateKey = errors.New("this is a private key, which only the issuer should have; want the public key")
 
 // parse returns the public keys in text.
 func parse(text []byte) ([]token.Key, error) {
 	if strings.HasPrefix(strings.TrimSpace(string(text)), "{") {
-		return parseSet(text)
+		return parseJWKS(text)
 	}
 	var all []token.Key
 	for {
@@ -53,12 +53,12 @@ func parse(text []byte) ([]token.Key, error) {
 		}
 		algorithms := algorithmsOf(key)
 		if algorithms == nil {
-			return nil, fmt.Errorf("a key of type %T signs no tokens", key)
+			return nil, fmt.Errorf("a key of type %T cannot verify tokens", key)
 		}
 		all = append(all, token.Key{Algorithms: algorithms, Key: key})
 	}
 	if len(all) == 0 {
-		return nil, errors.New("there is no key in it; want -----BEGIN PUBLIC KEY-----")
+		return nil, errors.New("no key found; want -----BEGIN PUBLIC KEY-----")
 	}
 	return all, nil
 }
@@ -77,25 +77,25 @@ func parseBlock(block *pem.Block) (any, error) {
 		return certificate.PublicKey, nil
 	}
 	if strings.HasSuffix(block.Type, "PRIVATE KEY") {
-		return nil, errPrivate
+		return nil, errPrivateKey
 	}
-	return nil, fmt.Errorf("%.40q is no public key", block.Type)
+	return nil, fmt.Errorf("%.40q is not a public key", block.Type)
 }
 
-func parseSet(text []byte) ([]token.Key, error) {
+func parseJWKS(text []byte) ([]token.Key, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(text, &set); err != nil {
-		return nil, fmt.Errorf("read the set of keys: %w", err)
+		return nil, fmt.Errorf("parse JWK set: %w", err)
 	}
-	if set.Keys == nil { // one key alone
+	if set.Keys == nil { // a single JWK
 		set.Keys = []json.RawMessage{text}
 	}
 	var all []token.Key
 	for _, one := range set.Keys {
 		var key jose.JSONWebKey
-		if err := key.UnmarshalJSON(one); err != nil || key.Use == "enc" { // kinds that are not known here sign tokens for others
+		if err := key.UnmarshalJSON(one); err != nil || key.Use == "enc" { // skips unknown key types, which may be meant for other services
 			continue
 		}
 		algorithms := algorithmsOf(key.Key)
@@ -107,12 +107,13 @@ func parseSet(text []byte) ([]token.Key, error) {
 		}
 	}
 	if len(all) == 0 {
-		return nil, errors.New("the set has no public key that signs tokens")
+		return nil, errors.New("the JWK set has no public key for signatures")
 	}
 	return all, nil
 }
 
-// algorithmsOf returns what a public key may sign with. A secret is none: a set of public keys must not hold one.
+// algorithmsOf returns the signature algorithms allowed for a public key. It returns nil for a symmetric key, which
+// must not be in a public set.
 func algorithmsOf(key any) []jose.SignatureAlgorithm {
 	switch key := key.(type) {
 	case *rsa.PublicKey:

@@ -56,7 +56,7 @@ func setOf(t *testing.T, keys ...jose.JSONWebKey) []byte {
 	return text
 }
 
-func TestFiles(t *testing.T) {
+func TestKeyFiles(t *testing.T) {
 	key := newKey(t)
 	der, err := x509.MarshalECPrivateKey(key)
 	if err != nil {
@@ -74,8 +74,8 @@ func TestFiles(t *testing.T) {
 		{"one JWK", `{"kty":"EC","crv":"P-256","x":"MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4","y":"4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM"}`, 1, ""},
 		{"a secret in a set", `{"keys":[{"kty":"oct","k":"AAAA"}]}`, 0, "no public key"},
 		{"the private key", string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})), 0, "only the issuer"},
-		{"a weak key", string(publicPEM(t, weak)), 0, "signs no tokens"},
-		{"nothing", "", 0, "no key in it"},
+		{"a weak key", string(publicPEM(t, weak)), 0, "cannot verify tokens"},
+		{"nothing", "", 0, "no key found"},
 	} {
 		path := filepath.Join(t.TempDir(), "key")
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
@@ -88,7 +88,7 @@ func TestFiles(t *testing.T) {
 			}
 			continue
 		}
-		if got, again := f.Keys(context.Background(), ""); err != nil || again != nil || len(got) != c.keys {
+		if got, keysErr := f.Keys(context.Background(), ""); err != nil || keysErr != nil || len(got) != c.keys {
 			t.Errorf("%s: %d keys, %v", c.name, len(got), err)
 		}
 	}
@@ -105,28 +105,28 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// provider is a key server whose keys a test changes.
-type provider struct {
-	answer atomic.Pointer[[]byte] // nil: it is away
-	asked  atomic.Int32
+// fakeKeyServer is a key server whose keys a test changes.
+type fakeKeyServer struct {
+	body     atomic.Pointer[[]byte] // nil while the server is down
+	requests atomic.Int32
 }
 
-func (p *provider) RoundTrip(r *http.Request) (*http.Response, error) {
-	p.asked.Add(1)
-	answer := p.answer.Load()
-	if answer == nil {
+func (p *fakeKeyServer) RoundTrip(r *http.Request) (*http.Response, error) {
+	p.requests.Add(1)
+	response := p.body.Load()
+	if response == nil {
 		return nil, fmt.Errorf("%s does not answer", r.URL.Host)
 	}
 	w := httptest.NewRecorder()
-	_, _ = w.Write(*answer)
+	_, _ = w.Write(*response)
 	return w.Result(), nil
 }
 
-func TestKeysRotate(t *testing.T) {
+func TestJWKSRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old, next := newKey(t), newKey(t)
-		p := &provider{}
-		put := func(keys ...jose.JSONWebKey) { b := setOf(t, keys...); p.answer.Store(&b) }
+		p := &fakeKeyServer{}
+		put := func(keys ...jose.JSONWebKey) { b := setOf(t, keys...); p.body.Store(&b) }
 		put(jose.JSONWebKey{KeyID: "old", Key: &old.PublicKey})
 		s := NewJWKSServer("https://id.example.org/jwks", slog.New(slog.DiscardHandler))
 		s.client.Transport = p
@@ -144,41 +144,41 @@ func TestKeysRotate(t *testing.T) {
 				t.Fatal("the first key is not there")
 			}
 		}
-		if n := p.asked.Load(); n != 1 {
-			t.Errorf("asked %d times", n)
+		if n := p.requests.Load(); n != 1 {
+			t.Errorf("%d requests", n)
 		}
 		put(jose.JSONWebKey{KeyID: "old", Key: &old.PublicKey}, jose.JSONWebKey{KeyID: "next", Key: &next.PublicKey})
-		time.Sleep(askAgain)
+		time.Sleep(retryInterval)
 		if !has("next") {
-			t.Error("a new key does not count at once")
+			t.Error("a new key is not accepted immediately")
 		}
 		for range 100 { // tokens with keys that do not exist
 			has("forged")
 		}
-		if n := p.asked.Load(); n != 2 {
-			t.Errorf("asked %d times", n)
+		if n := p.requests.Load(); n != 2 {
+			t.Errorf("%d requests", n)
 		}
-		p.answer.Store(nil)
-		time.Sleep(2 * askEvery)
+		p.body.Store(nil)
+		time.Sleep(2 * refreshInterval)
 		if !has("next") || !has("old") {
-			t.Error("keys end with the server")
+			t.Error("cached keys are lost while the server is down")
 		}
 		put(jose.JSONWebKey{KeyID: "next", Key: &next.PublicKey})
-		time.Sleep(askAgain)
-		has("old") // has it asked
+		time.Sleep(retryInterval)
+		has("old") // triggers a fetch
 		synctest.Wait()
 		if has("old") {
-			t.Error("an old key counts for ever")
+			t.Error("a removed key is still accepted")
 		}
 	})
 }
 
-func TestKeyServerOfJitsi(t *testing.T) {
+func TestJitsiKeyServer(t *testing.T) {
 	key := newKey(t)
 	hash := sha256.Sum256([]byte("app/2026"))
-	var asked atomic.Int32
+	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked.Add(1)
+		requests.Add(1)
 		if r.URL.Path != "/asap/"+hex.EncodeToString(hash[:])+".pem" {
 			http.NotFound(w, r)
 			return
@@ -195,25 +195,25 @@ func TestKeyServerOfJitsi(t *testing.T) {
 			t.Errorf("a key that does not exist: %v", keys)
 		}
 	}
-	if n := asked.Load(); n != 2 {
-		t.Errorf("asked %d times", n)
+	if n := requests.Load(); n != 2 {
+		t.Errorf("%d requests", n)
 	}
 	if _, err := s.Keys(t.Context(), ""); err == nil {
 		t.Error("a token without kid has a key")
 	}
-	for i := range 2 * mostNames {
+	for i := range 2 * maxCachedKeys {
 		_, _ = s.Keys(t.Context(), fmt.Sprint(i))
 	}
-	if n := len(s.sets); n > mostNames {
-		t.Errorf("%d keys are remembered", n)
+	if n := len(s.cache); n > maxCachedKeys {
+		t.Errorf("%d keys are cached", n)
 	}
 	if keys, err := s.Keys(t.Context(), "app/2026"); err != nil || len(keys) != 1 {
 		t.Errorf("a known key among many: %v, %v", keys, err)
 	}
-	one := s.sets[server.URL+"/asap/"+hex.EncodeToString(hash[:])+".pem"]
-	one.busy = make(chan struct{})
+	one := s.cache[server.URL+"/asap/"+hex.EncodeToString(hash[:])+".pem"]
+	one.fetching = make(chan struct{})
 	s.fetch(one, server.URL+"/withdrawn")
 	if keys, err := s.Keys(t.Context(), "app/2026"); err == nil {
-		t.Errorf("a key that the server has no more: %v", keys)
+		t.Errorf("a key that the server has removed: %v", keys)
 	}
 }

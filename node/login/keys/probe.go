@@ -2,10 +2,10 @@ package keys
 
 import "errors"
 
-// Probe asks the server, whatever is cached, and returns how many signing keys it has. Jitsi's kind of server lists none: it only has to answer that a
-// key does not exist.
+// Probe bypasses the cache and returns the number of signing keys on the server. A server with one PEM file per key
+// cannot list them, so it only has to report a nonexistent key as missing.
 func (s *Server) Probe() (int, error) {
-	if !s.single {
+	if !s.filePerKey {
 		keys, err := s.get(s.url)
 		return len(keys), err
 	}
@@ -15,8 +15,8 @@ func (s *Server) Probe() (int, error) {
 	return 0, nil
 }
 
-// Count returns how many keys of a JWK set can verify a signature. It is an error if none can.
+// Count returns the number of keys in a JWK set that can verify a signature. It fails if there is none.
 func Count(set []byte) (int, error) {
-	keys, err := parseSet(set)
+	keys, err := parseJWKS(set)
 	return len(keys), err
 }

@@ -13,29 +13,29 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// attempt is one log-in, or without a password one look-up by the operator.
+// attempt is one login, or an operator's lookup without a password.
 type attempt struct {
 	name, password string
 	lookup         bool
-	explain        bool // an exact reason is worth more searches
-	heard          func(key string) error
+	explain        bool // spend extra searches on finding the exact reason for a refusal
+	charge         func(key string) error
 }
 
-// ask asks one server, which has its share of the time that is left for some.
-func (d *Client) ask(ctx context.Context, server string, servers int, a *attempt) (*rights.Person, error) {
-	if until, ok := ctx.Deadline(); ok {
+// tryServer runs an attempt against one server. The remaining time is split evenly among the remaining servers.
+func (c *Client) tryServer(ctx context.Context, server string, remaining int, a *attempt) (*rights.Person, error) {
+	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Until(until)/time.Duration(servers))
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/time.Duration(remaining))
 		defer cancel()
 	}
-	conn, err := d.connect(ctx, server)
+	conn, err := c.connect(ctx, server)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = conn.Close() }()
-	s := session{d, conn}
+	s := session{c, conn}
 	authenticate := s.searchThenBind
-	if d.direct() {
+	if c.bindsAsUser() {
 		authenticate = s.bindThenSearch
 	}
 	entry, err := authenticate(a)
@@ -45,13 +45,13 @@ func (d *Client) ask(ctx context.Context, server string, servers int, a *attempt
 	return s.person(entry, a.name)
 }
 
-// direct reports whether users bind and search themselves.
-func (d *Client) direct() bool { return strings.Contains(d.settings.Bind, "{name}") }
+// bindsAsUser reports whether users bind and search with their own credentials instead of a service account.
+func (c *Client) bindsAsUser() bool { return strings.Contains(c.settings.Bind, "{name}") }
 
 // bindsByDN reports whether bind is a template for a DN, and not for a name such as {name}@example.org.
-func (d *Client) bindsByDN() bool {
-	_, err := ldap.ParseDN(d.settings.Bind)
-	return d.direct() && err == nil
+func (c *Client) bindsByDN() bool {
+	_, err := ldap.ParseDN(c.settings.Bind)
+	return c.bindsAsUser() && err == nil
 }
 
 // searchThenBind finds a user's entry as the service account, and binds to it with the password.
@@ -72,7 +72,7 @@ func (s session) searchThenBind(a *attempt) (*ldap.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.heard(entry.DN); err != nil {
+	if err := a.charge(entry.DN); err != nil {
 		return nil, err
 	}
 	if err := s.bindUser(entry.DN, a.password); err != nil {
@@ -81,9 +81,9 @@ func (s session) searchThenBind(a *attempt) (*ldap.Entry, error) {
 	return entry, s.bindService() // for the groups
 }
 
-// locate returns the entry that a name means, if the filter admits it.
+// locate returns the entry for the typed name if it matches the filter.
 func (s session) locate(a *attempt) (*ldap.Entry, error) {
-	entry, err := s.find(fill(s.settings.Filter, a.name))
+	entry, err := s.find(expandFilter(s.settings.Filter, a.name))
 	if entry != nil || err != nil {
 		return entry, err
 	}
@@ -96,7 +96,7 @@ func (s session) locate(a *attempt) (*ldap.Entry, error) {
 		}
 	}
 	if a.explain {
-		if entry, _ := s.find(fill(config.PersonFilter, a.name)); entry != nil {
+		if entry, _ := s.find(expandFilter(config.PersonFilter, a.name)); entry != nil {
 			return nil, errFiltered
 		}
 	}
@@ -114,7 +114,7 @@ func (s session) bindThenSearch(a *attempt) (*ldap.Entry, error) {
 	if !asTyped {
 		name = strings.ReplaceAll(s.settings.Bind, "{name}", a.name)
 	}
-	if err := a.heard(throttleKey(typed.user)); err != nil {
+	if err := a.charge(throttleKey(typed.user)); err != nil {
 		return nil, err
 	}
 	if err := s.bindUser(name, a.password); err != nil {
@@ -129,7 +129,8 @@ func (s session) bindThenSearch(a *attempt) (*ldap.Entry, error) {
 			return nil, err
 		}
 	}
-	// An entry that does not bear the name, such as Guest, to which Windows may map unknown names, has to be found by what was typed.
+	// An entry with a different name, such as Guest, to which Windows may map unknown names, must match the filter
+	// under the typed name.
 	names := []string{a.name}
 	if own := namesOf(entry); slices.ContainsFunc(own, func(n string) bool { return throttleKey(n) == throttleKey(typed.user) }) {
 		names = append(names, own...)
@@ -139,7 +140,7 @@ func (s session) bindThenSearch(a *attempt) (*ldap.Entry, error) {
 
 func (s session) bindByDN(a *attempt) (*ldap.Entry, error) {
 	dn := strings.ReplaceAll(s.settings.Bind, "{name}", ldap.EscapeDN(a.name))
-	if err := a.heard(throttleKey(a.name)); err != nil {
+	if err := a.charge(throttleKey(a.name)); err != nil {
 		return nil, err
 	}
 	if err := s.bindUser(dn, a.password); err != nil {
@@ -150,8 +151,8 @@ func (s session) bindByDN(a *attempt) (*ldap.Entry, error) {
 	case err != nil:
 		return nil, err
 	case entry == nil:
-		return nil, misled("search", errors.New("a user with the right password cannot read the own entry"), "let users read their entries, or use a service account")
-	case s.settings.Filter == config.PersonFilter: // it only looks for the name, which cn={name} has found in another attribute
+		return nil, configFailure("search", errors.New("an authenticated user cannot read their own entry"), "let users read their entries, or use a service account")
+	case s.settings.Filter == config.PersonFilter: // the default filter only matches the name, which a template such as cn={name} has matched in another attribute
 		return entry, nil
 	}
 	return entry, s.checkFilter(entry, append(namesOf(entry), a.name))
@@ -161,7 +162,7 @@ func (s session) bindByDN(a *attempt) (*ldap.Entry, error) {
 func (s session) checkFilter(entry *ldap.Entry, names []string) error {
 	filter := "(|"
 	for _, name := range names {
-		filter += fill(s.settings.Filter, name)
+		filter += expandFilter(s.settings.Filter, name)
 	}
 	found, err := s.read(entry.DN, filter+")")
 	if found == nil && err == nil {
@@ -170,7 +171,8 @@ func (s session) checkFilter(entry *ldap.Entry, names []string) error {
 	return err
 }
 
-// checkDomain refuses an account that the bind template does not reach: typing a domain must not get around the one that the operator has named.
+// checkDomain refuses an account outside the domain of the bind template, so that users cannot bypass it by typing
+// another domain.
 func (s session) checkDomain(entry *ldap.Entry, typed, template logon) error {
 	if !template.qualified() || strings.EqualFold(typed.netBIOS, template.netBIOS) && strings.EqualFold(typed.suffix, template.suffix) {
 		return nil

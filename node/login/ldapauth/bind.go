@@ -6,7 +6,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// wrongCredentials are the answers to a wrong name or password: some servers tell those without an entry or a password apart.
+// wrongCredentials are the result codes for a wrong name or password. Some servers use separate codes for a missing
+// entry or an entry without a password.
 var wrongCredentials = []uint16{
 	ldap.LDAPResultInvalidCredentials, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax, ldap.LDAPResultInappropriateAuthentication,
 }
@@ -16,8 +17,9 @@ var (
 	accountLocked   = &Refusal{"account-disabled", "your account is locked for now, after too many attempts"}
 )
 
-// accountStates maps parts of a server's diagnostic message to refusals. Active Directory gives a number, and all but 775 only after the right password.
-// The texts are those of 389 Directory Server and FreeIPA, whose result codes would otherwise look like an outage.
+// accountStates maps fragments of a server's diagnostic message to refusals. Active Directory sends a code, and all
+// codes except 775 only after the right password. The texts are from 389 Directory Server and FreeIPA, whose result
+// codes would otherwise look like an outage.
 var accountStates = map[string]*Refusal{
 	"data 532,": {"credentials-expired", "your password has expired: change it, then log in again"},
 	"data 773,": {"credentials-expired", "your password has to be changed before you can log in"},
@@ -42,8 +44,8 @@ func (s session) bindUser(name, password string) error {
 	}
 	switch {
 	case !ldap.IsErrorAnyOf(err, wrongCredentials...):
-		return away("bind", err)
-	case s.direct():
+		return serverFailure("bind", err)
+	case s.bindsAsUser():
 		return errWrongNameOrPassword
 	}
 	return errWrongPassword
@@ -51,19 +53,19 @@ func (s session) bindUser(name, password string) error {
 
 // bindService binds as the service account, if there is one.
 func (s session) bindService() error {
-	if s.settings.Bind == "" || s.direct() {
+	if s.settings.Bind == "" || s.bindsAsUser() {
 		return nil
 	}
 	password, err := s.password()
 	if err != nil {
-		return misled("bind", err, "put the service account's password into password-file, readable for the node")
+		return configFailure("bind", err, "put the service account's password into password-file, readable for the node")
 	}
 	err = s.conn.Bind(s.settings.Bind, password)
 	if ldap.IsErrorAnyOf(err, wrongCredentials...) {
-		return misled("bind", err, "check that bind and password-file belong together, and that the service account is neither locked nor expired")
+		return configFailure("bind", err, "check that bind and password-file belong together, and that the service account is neither locked nor expired")
 	}
 	if err != nil {
-		return away("bind", err)
+		return serverFailure("bind", err)
 	}
 	return nil
 }

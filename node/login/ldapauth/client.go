@@ -1,33 +1,41 @@
-// Package ldapauth checks names and passwords with a directory by LDAP (RFC 4511, 4513): OpenLDAP, 389, Active Directory, Samba.
+// Package ldapauth authenticates users against an LDAP directory (RFC 4511, RFC 4513): OpenLDAP, 389 Directory Server,
+// Active Directory or Samba.
 //
 // # Search and bind
 //
-// A service account, or an anonymous connection, searches for the user's entry, and the directory is asked to bind to that entry with the password. With
-// {name} in the setting bind users bind first and search themselves. Names are escaped in filters and DNs. An empty password, which many directories take
-// for an anonymous bind (RFC 4513 5.1.2), is refused before anything is asked, and of two entries with one name none counts.
+// A service account or an anonymous connection searches for the user's entry, and then binds to that entry with the
+// user's password. If the setting bind contains {name}, users bind first and search with their own credentials. Names
+// are escaped in filters and DNs. An empty password, which many servers treat as an anonymous bind (RFC 4513 5.1.2), is
+// refused before any request is sent. If two entries have the same name, neither can log in.
 //
 // # Identity
 //
-// The user is the entry that was authenticated. After a bind by a name that is no DN, the server says which one that is: by "Who am I?" (RFC 4532), or by
-// the SIDs in the root DSE's tokenGroups. If it does neither, the entry that the filter finds has to accept the password in a second bind. With every kind
-// of bind the entry has to match the filter, under the typed name or one of its own: account name, user principal name, or the part before its @.
+// The user is the entry that was authenticated. After a bind with a name that is not a DN, the server identifies that
+// entry through "Who am I?" (RFC 4532) or through the SIDs in the root DSE's tokenGroups. If it supports neither, the
+// entry that the filter finds must accept the password in a second bind. With every kind of bind the entry must match
+// the filter, under the typed name or one of its own: the account name, the user principal name (UPN), or the UPN's
+// part before the @.
 //
-// NETBIOS\user and user@suffix mean what they mean in Windows, but reach only accounts of the domain or suffix that a bind template names.
+// NETBIOS\user and user@suffix have their Windows meaning, but are limited to accounts of the domain or suffix that a
+// bind template names.
 //
-// The ID is the sAMAccountName or uid; for an account of another domain than that of base, with @domain. An entry with neither gets the value that its DN
-// has for {name} in bind, or else a hash of its DN.
+// The user's ID is the sAMAccountName or uid, followed by @domain for an account outside the domain of base. An entry
+// with neither attribute gets the DN's value for {name} in bind, or else a hash of its DN.
 //
 // # Connections
 //
-// Nothing is asked in clear but on the same machine. Each log-in has a connection of its own, at most 16 at once; it begins with the server that answered
-// last, and while that fails goes on to the next. The files with the authority and the password are read each time, so that what changes there counts.
-// A certificate that is in ca-file itself is pinned; one that a CA in that file has issued without alternative names may name the host as its common name.
+// Clear-text connections are allowed only on the local machine. Each login uses its own connection, with at most 16
+// open at once. It starts with the server that responded last and fails over to the others in order. The CA file and
+// the password file are read for every login, so changes apply immediately. A server certificate that is itself in
+// ca-file is pinned. A certificate without subject alternative names, issued by a CA in that file, may name the host in
+// its common name.
 //
 // # Groups
 //
-// A group's name is its cn, with spaces, without commas: see [rights.Group]. They are those in the entry's memberOf, those that a search finds, and the
-// primary group (primaryGroupID, or gidNumber of a posixGroup), all below the setting group-base: it keeps groups out that others may make by the name of
-// one that a rule has. Groups that change count at the next log-in, which is due after a day: a person's pass ends then.
+// A group's name is its cn, with spaces and without commas: see [rights.Group]. A user's groups are those in the
+// entry's memberOf, those that a search finds, and the primary group (primaryGroupID, or the gidNumber of a
+// posixGroup). All must be below the setting group-base, which excludes groups that others could create with a name
+// that a rule uses. Group changes apply at the next login, which is due after a day, when the session token expires.
 package ldapauth
 
 import (
@@ -48,18 +56,19 @@ import (
 )
 
 const (
-	atOnce  = 16              // connections
-	askTime = 8 * time.Second // for all servers together
-	longest = 256             // bytes of a name, and of a password
+	maxConnections     = 16
+	loginTimeout       = 8 * time.Second // for all servers together
+	maxCredentialBytes = 256             // of a name or a password
 )
 
-// Refusal is why somebody is not let in whose password may be right: a condition of SASL (RFC 6120 6.5) and words for people.
+// Refusal rejects a user whose password may be right. It holds a SASL error condition (RFC 6120 6.5) and a text for the
+// user.
 type Refusal struct{ Condition, Text string }
 
 func (r *Refusal) Error() string { return r.Text }
 
-// Unavailable is for those who come while no server answers.
-var Unavailable = &Refusal{"temporary-auth-failure", "the directory that knows the passwords does not answer; try again in a few minutes"}
+// Unavailable is the refusal when no server responds.
+var Unavailable = &Refusal{"temporary-auth-failure", "the user directory does not answer; try again in a few minutes"}
 
 // denial is the operator's reason for a refusal. The user is only told that name or password is wrong.
 type denial string
@@ -74,91 +83,92 @@ const (
 	errAmbiguous           denial = "two entries of the directory have the same name; want a filter that tells them apart, or a base with one of them"
 	errFiltered            denial = "the user's entry does not match filter, or its attributes may not be searched"
 	errOutsideBase         denial = "the password is right, but the user's entry is not below base, or the user may not read it"
-	errOtherDomain         denial = "the password is right, but the account is of another domain or UPN suffix than the setting bind names"
+	errOtherDomain         denial = "the password is right, but the account is outside the domain or UPN suffix in the setting bind"
 )
 
-// Client is one directory with all its servers. Its methods may be called from several goroutines.
+// Client authenticates against one directory with all its servers. It is safe for concurrent use.
 type Client struct {
-	settings config.Directory
-	log      *slog.Logger
-	free     chan struct{} // holds one for each connection
-	last     atomic.Int32  // the server that answered last
+	settings  config.Directory
+	log       *slog.Logger
+	slots     chan struct{} // semaphore with one slot per connection
+	preferred atomic.Int32  // index of the server that responded last
 
-	mu   sync.Mutex // guards
-	said string     // what was logged last of servers that fail; "": they answer
+	mu           sync.Mutex
+	loggedOutage string // the outage that was logged last; "" while servers respond
 }
 
-// Open returns the directory of the settings. Nothing is asked yet.
+// Open returns a client for the settings. It checks the files that they name, but does not connect.
 func Open(settings config.Directory, log *slog.Logger) (*Client, error) {
-	d := &Client{settings: settings, log: log, free: make(chan struct{}, atOnce)}
-	_, err := d.roots()
-	_, failed := d.password()
-	return d, errors.Join(err, failed)
+	c := &Client{settings: settings, log: log, slots: make(chan struct{}, maxConnections)}
+	_, err := c.roots()
+	_, failed := c.password()
+	return c, errors.Join(err, failed)
 }
 
-// Check returns who has a name and a password, nil when they do not belong together or the settings exclude the user. The error is a [Refusal], or what
-// heard has returned: before the password is tried, heard gets a key that is the same for all spellings of the name.
-func (d *Client) Check(ctx context.Context, name, password string, heard func(key string) error) (*rights.Person, error) {
-	person, err := d.try(ctx, &attempt{name: name, password: password, heard: heard})
+// Check authenticates a user. It returns nil if name or password is wrong, or if the settings exclude the user. Before
+// the password is tried, charge receives a throttle key that is the same for all spellings of the name. The error is a
+// [Refusal] or the error of charge.
+func (c *Client) Check(ctx context.Context, name, password string, charge func(key string) error) (*rights.Person, error) {
+	person, err := c.tryServers(ctx, &attempt{name: name, password: password, charge: charge})
 	var reason denial
 	switch {
 	case errors.As(err, new(*failure)):
-		d.tell(err)
+		c.logAvailability(err)
 		return nil, Unavailable
-	case errors.Is(err, errMalformed), errors.Is(err, Unavailable): // no server was asked
+	case errors.Is(err, errMalformed), errors.Is(err, Unavailable): // no server was contacted
 	default:
-		d.tell(nil)
+		c.logAvailability(nil)
 	}
 	if !errors.As(err, &reason) {
 		return person, err
 	}
 	switch reason {
 	case errAmbiguous:
-		d.log.Warn("a user of the directory cannot log in", "reason", reason)
+		c.log.Warn("an LDAP user cannot log in", "reason", reason)
 	case errFiltered, errOutsideBase, errOtherDomain:
-		d.log.Info("the settings exclude a user of the directory", "reason", reason)
+		c.log.Info("the settings exclude an LDAP user", "reason", reason)
 	}
 	return nil, nil
 }
 
 // Explain is [Client.Check] for the operator: every refusal is an error with the exact reason.
-func (d *Client) Explain(ctx context.Context, name, password string) (*rights.Person, error) {
-	return d.try(ctx, &attempt{name: name, password: password, explain: true, heard: func(string) error { return nil }})
+func (c *Client) Explain(ctx context.Context, name, password string) (*rights.Person, error) {
+	return c.tryServers(ctx, &attempt{name: name, password: password, explain: true, charge: func(string) error { return nil }})
 }
 
-// Lookup returns who a user would be after giving the right password. It does not notice accounts that are disabled.
-func (d *Client) Lookup(ctx context.Context, name string) (*rights.Person, error) {
-	if d.direct() {
+// Lookup returns the user as a login with the right password would. It does not detect disabled accounts.
+func (c *Client) Lookup(ctx context.Context, name string) (*rights.Person, error) {
+	if c.bindsAsUser() {
 		return nil, errors.New("with {name} in bind there is no service account to look users up with: give the user's password")
 	}
-	return d.try(ctx, &attempt{name: name, lookup: true, explain: true})
+	return c.tryServers(ctx, &attempt{name: name, lookup: true, explain: true})
 }
 
-// try asks the servers in turn until one answers. If none does, the error joins their failures.
-func (d *Client) try(ctx context.Context, a *attempt) (*rights.Person, error) {
+// tryServers tries the servers in turn until one responds. If none does, the error joins their failures.
+func (c *Client) tryServers(ctx context.Context, a *attempt) (*rights.Person, error) {
 	a.name = strings.TrimSpace(a.name)
-	if a.name == "" || a.password == "" && !a.lookup || len(a.name) > longest || len(a.password) > longest || strings.ContainsFunc(a.name, unicode.IsControl) {
+	if a.name == "" || a.password == "" && !a.lookup || len(a.name) > maxCredentialBytes || len(a.password) > maxCredentialBytes || strings.ContainsFunc(a.name, unicode.IsControl) {
 		return nil, errMalformed
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	select {
-	case d.free <- struct{}{}:
-		defer func() { <-d.free }()
+	case c.slots <- struct{}{}:
+		defer func() { <-c.slots }()
 	case <-ctx.Done():
 		return nil, Unavailable
 	}
 	var problems []error
-	first, all := int(d.last.Load()), d.settings.Servers
-	for i := range all {
-		at := (first + i) % len(all)
-		person, err := d.ask(ctx, all[at], len(all)-i, a)
+	first, servers := int(c.preferred.Load()), c.settings.Servers
+	for i := range servers {
+		index := (first + i) % len(servers)
+		person, err := c.tryServer(ctx, servers[index], len(servers)-i, a)
 		failed := (*failure)(nil)
 		if !errors.As(err, &failed) {
-			d.last.Store(int32(at)) // #nosec G115 -- there are few servers
+			c.preferred.Store(int32(index)) // #nosec G115 -- there are few servers
 			return person, err
 		}
-		problems = append(problems, fmt.Errorf("%s: %w", all[at], err))
+		problems = append(problems, fmt.Errorf("%s: %w", servers[index], err))
 		if failed.final || ctx.Err() != nil {
 			break
 		}
@@ -166,22 +176,22 @@ func (d *Client) try(ctx context.Context, a *attempt) (*rights.Person, error) {
 	return nil, errors.Join(problems...)
 }
 
-// tell logs that the directory fails, and that it answers again, once each.
-func (d *Client) tell(err error) {
-	now := ""
+// logAvailability logs an outage and the recovery from it, once each.
+func (c *Client) logAvailability(err error) {
+	outage := ""
 	if err != nil {
-		now = strings.ReplaceAll(err.Error(), "\n", "; ")
+		outage = strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	d.mu.Lock()
-	before := d.said
-	d.said = now
-	d.mu.Unlock()
+	c.mu.Lock()
+	before := c.loggedOutage
+	c.loggedOutage = outage
+	c.mu.Unlock()
 	switch {
-	case now == before:
-	case now == "":
-		d.log.Info("the directory answers again")
+	case outage == before:
+	case outage == "":
+		c.log.Info("the LDAP directory is available again")
 	default:
-		d.log.Warn("nobody can log in by the directory", "error", now)
+		c.log.Warn("nobody can log in through LDAP", "error", outage)
 	}
 }
 
@@ -189,8 +199,8 @@ func (d *Client) tell(err error) {
 type failure struct {
 	step   string
 	err    error
-	remedy string // "": none is known
-	final  bool   // other servers would say the same
+	remedy string // "" if none is known
+	final  bool   // other servers would fail in the same way
 }
 
 func (f *failure) Error() string {
@@ -199,7 +209,7 @@ func (f *failure) Error() string {
 
 func (f *failure) Unwrap() error { return f.err }
 
-func away(step string, err error) error {
+func serverFailure(step string, err error) error {
 	f := &failure{step: step, err: err}
 	if ldap.IsErrorAnyOf(err, ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultStrongAuthRequired) {
 		f.remedy = "the server demands TLS: remove start-tls: no, or use ldaps://"
@@ -207,7 +217,7 @@ func away(step string, err error) error {
 	return f
 }
 
-// misled is for settings that the directory does not agree with.
-func misled(step string, err error, remedy string) error {
+// configFailure returns the failure for settings that do not match the directory.
+func configFailure(step string, err error, remedy string) error {
 	return &failure{step: step, err: err, remedy: remedy, final: true}
 }

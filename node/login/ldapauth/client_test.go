@@ -38,15 +38,16 @@ var people = []directory.Entry{
 	{DN: "cn=staff,ou=groups," + base, Attributes: map[string][]string{"cn": {"staff"}, "memberUid": {"Anna"}}},
 }
 
-// opened returns the directory of a section, in which SERVER, CA and PASSWORD stand for those of a server.
-func opened(t *testing.T, server *directory.Server, section string) (*Client, *bytes.Buffer) {
+// openSection returns the client of a directory section, in which SERVER, CA and PASSWORD are placeholders for the
+// server's.
+func openSection(t *testing.T, server *directory.Server, section string) (*Client, *bytes.Buffer) {
 	t.Helper()
 	section = strings.NewReplacer("SERVER", server.URL, "CA", "/etc/atoll/directory-ca.pem", "PASSWORD", "/etc/atoll/directory-password").Replace(section)
-	return openedFile(t, "login:\n  directory: "+section+"\n", server.Certificate)
+	return openSettings(t, "login:\n  directory: "+section+"\n", server.Certificate)
 }
 
-// openedFile returns the directory of a settings file, with a temporary folder for /etc/atoll.
-func openedFile(t *testing.T, settings string, ca []byte) (*Client, *bytes.Buffer) {
+// openSettings returns the client of a settings file, with a temporary folder for /etc/atoll.
+func openSettings(t *testing.T, settings string, ca []byte) (*Client, *bytes.Buffer) {
 	t.Helper()
 	folder := t.TempDir()
 	file := filepath.Join(folder, "atoll.yaml")
@@ -67,13 +68,13 @@ func openedFile(t *testing.T, settings string, ca []byte) (*Client, *bytes.Buffe
 	return d, &log
 }
 
-func anybody(string) error { return nil }
+func noThrottle(string) error { return nil }
 
-const usual = "{servers: SERVER, ca-file: CA, base: '" + base + "', bind: '" + reader + "', password-file: PASSWORD}"
+const serviceSection = "{servers: SERVER, ca-file: CA, base: '" + base + "', bind: '" + reader + "', password-file: PASSWORD}"
 
 func TestSearchAndBind(t *testing.T) {
 	server := directory.Start(t, people...)
-	d, log := opened(t, server, usual)
+	d, log := openSection(t, server, serviceSection)
 	anna := &rights.Person{Method: "directory", ID: "Anna", Name: "Anna", Email: "anna@example.org", Groups: []string{"Domain Users", "Sales EMEA", "staff"}}
 	for _, c := range []struct {
 		name, password string
@@ -88,7 +89,7 @@ func TestSearchAndBind(t *testing.T) {
 		{"b,o*b", "bob", &rights.Person{Method: "directory", ID: "b,o*b", Name: "Bob"}},
 		{"twin", "one", nil},
 	} {
-		got, err := d.Check(t.Context(), c.name, c.password, anybody)
+		got, err := d.Check(t.Context(), c.name, c.password, noThrottle)
 		if d := cmp.Diff(c.want, got); d != "" || err != nil {
 			t.Errorf("%s, %s: %v\n%s", c.name, c.password, err, d)
 		}
@@ -97,16 +98,16 @@ func TestSearchAndBind(t *testing.T) {
 		t.Errorf("log: %s", log)
 	}
 	if asked := server.Asked(); asked[0] != "starttls" {
-		t.Errorf("asked in clear: %q", asked[0])
+		t.Errorf("request before StartTLS: %q", asked[0])
 	}
 }
 
-// TestEmptyPassword: a directory takes it for nobody in particular, and says yes.
-func TestEmptyPassword(t *testing.T) {
+// LDAP servers accept an empty password as an anonymous bind.
+func TestEmptyPasswordIsNeverSent(t *testing.T) {
 	server := directory.Start(t, people...)
-	for _, section := range []string{usual, "{servers: SERVER, ca-file: CA, base: '" + base + "', bind: 'uid={name},ou=people," + base + "'}"} {
-		d, _ := opened(t, server, section)
-		if p, err := d.Check(t.Context(), "anna", "", anybody); p != nil || err != nil {
+	for _, section := range []string{serviceSection, "{servers: SERVER, ca-file: CA, base: '" + base + "', bind: 'uid={name},ou=people," + base + "'}"} {
+		d, _ := openSection(t, server, section)
+		if p, err := d.Check(t.Context(), "anna", "", noThrottle); p != nil || err != nil {
 			t.Errorf("%v, %v", p, err)
 		}
 	}
@@ -115,35 +116,35 @@ func TestEmptyPassword(t *testing.T) {
 	}
 }
 
-func TestPeopleSearchForThemselves(t *testing.T) {
+func TestBindAsUser(t *testing.T) {
 	server := directory.Start(t, people...)
-	d, _ := opened(t, server, "{servers: SERVER, ca-file: CA, base: '"+base+"', bind: 'uid={name},ou=people,"+base+"'}")
+	d, _ := openSection(t, server, "{servers: SERVER, ca-file: CA, base: '"+base+"', bind: 'uid={name},ou=people,"+base+"'}")
 	for name, password := range map[string]string{"anna": "sésame", "b,o*b": "bob", "twin": "one"} {
-		if p, err := d.Check(t.Context(), name, password, anybody); p == nil || err != nil {
+		if p, err := d.Check(t.Context(), name, password, noThrottle); p == nil || err != nil {
 			t.Errorf("%s: %v, %v", name, p, err)
 		}
-		if p, err := d.Check(t.Context(), name, "wrong", anybody); p != nil || err != nil {
+		if p, err := d.Check(t.Context(), name, "wrong", noThrottle); p != nil || err != nil {
 			t.Errorf("%s with a wrong password: %v, %v", name, p, err)
 		}
 	}
 	if slices.Contains(server.Asked(), "bind "+reader) {
-		t.Error("somebody else has searched")
+		t.Error("the service account was used")
 	}
 }
 
-// TestHeard: whoever guesses is stopped before the password is tried, whatever the spelling.
-func TestHeard(t *testing.T) {
+// The throttle stops an attempt before the password is tried, with the same key for every spelling.
+func TestThrottleRunsBeforeBind(t *testing.T) {
 	server := directory.Start(t, people...)
-	d, _ := opened(t, server, usual)
-	enough := errors.New("enough")
+	d, _ := openSection(t, server, serviceSection)
+	errThrottled := errors.New("enough")
 	for _, name := range []string{"anna", "Anna"} {
 		_, err := d.Check(t.Context(), name, "sésame", func(entry string) error {
 			if entry != people[1].DN {
-				t.Errorf("heard %q", entry)
+				t.Errorf("throttle key %q", entry)
 			}
-			return enough
+			return errThrottled
 		})
-		if !errors.Is(err, enough) {
+		if !errors.Is(err, errThrottled) {
 			t.Error(err)
 		}
 	}
@@ -152,53 +153,53 @@ func TestHeard(t *testing.T) {
 	}
 }
 
-func TestServersThatFail(t *testing.T) {
+func TestFailover(t *testing.T) {
 	gone, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_ = gone.Close()
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // takes connections and says nothing
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections and never responds
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = silent.Close() }()
 	server := directory.Start(t, people...)
 	list := "'ldap://" + gone.Addr().String() + ", ldap://" + silent.Addr().String() + ", SERVER'"
-	d, log := opened(t, server, strings.Replace(usual, "SERVER", list, 1))
+	d, log := openSection(t, server, strings.Replace(serviceSection, "SERVER", list, 1))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	for range 2 {
-		if p, err := d.Check(ctx, "anna", "sésame", anybody); p == nil || err != nil {
+		if p, err := d.Check(ctx, "anna", "sésame", noThrottle); p == nil || err != nil {
 			t.Fatalf("%v, %v", p, err)
 		}
 	}
-	if at := d.last.Load(); at != 2 || log.Len() > 0 {
+	if at := d.preferred.Load(); at != 2 || log.Len() > 0 {
 		t.Errorf("begins with server %d next; log: %s", at, log)
 	}
 
-	d, log = opened(t, server, strings.Replace(usual, "SERVER", "ldap://"+gone.Addr().String(), 1))
+	d, log = openSection(t, server, strings.Replace(serviceSection, "SERVER", "ldap://"+gone.Addr().String(), 1))
 	for range 2 {
-		if _, err := d.Check(t.Context(), "anna", "sésame", anybody); !errors.Is(err, Unavailable) {
+		if _, err := d.Check(t.Context(), "anna", "sésame", noThrottle); !errors.Is(err, Unavailable) {
 			t.Error(err)
 		}
 	}
 	if n := strings.Count(log.String(), "nobody can log in"); n != 1 || strings.Contains(log.String(), "anna") {
-		t.Errorf("said %d times: %s", n, log)
+		t.Errorf("logged %d times: %s", n, log)
 	}
 }
 
-// TestMisled: what the operator has to know stands in the log, and nobody's password is taken for wrong.
-func TestMisled(t *testing.T) {
+// The log explains wrong settings to the operator, and users are not told that their password is wrong.
+func TestWrongSettingsAreLogged(t *testing.T) {
 	server := directory.Start(t, people...)
 	for section, want := range map[string]string{
-		strings.Replace(usual, "ca-file: CA, ", "", 1):                                             "certificate",
-		strings.Replace(usual, reader, "cn=other,"+base, 1):                                        "belong together",
+		strings.Replace(serviceSection, "ca-file: CA, ", "", 1):                                    "certificate",
+		strings.Replace(serviceSection, reader, "cn=other,"+base, 1):                               "belong together",
 		"{servers: SERVER, ca-file: CA, base: 'dc=org', bind: 'cn={name},ou=people," + base + "'}": "",
 		"{servers: SERVER, ca-file: CA, base: '" + base + "'}":                                     "Insufficient Access",
 	} {
-		d, log := opened(t, server, section)
-		_, err := d.Check(t.Context(), "anna", "sésame", anybody)
+		d, log := openSection(t, server, section)
+		_, err := d.Check(t.Context(), "anna", "sésame", noThrottle)
 		if (want == "") != (err == nil) || !strings.Contains(log.String(), want) {
 			t.Errorf("%s: %v; log: %s", section, err, log)
 		}

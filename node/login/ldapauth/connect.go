@@ -18,19 +18,19 @@ import (
 )
 
 const (
-	largestFile   = 1 << 20
-	largestAnswer = 8 << 20 // bytes that a server may send in one log-in
+	maxFileBytes     = 1 << 20
+	maxResponseBytes = 8 << 20 // per login
 )
 
-// connect opens a connection that nobody on the way can read. It ends with ctx.
-func (d *Client) connect(ctx context.Context, server string) (*ldap.Conn, error) {
+// connect opens a connection and secures it with TLS or StartTLS as configured. The connection is closed when ctx ends.
+func (c *Client) connect(ctx context.Context, server string) (*ldap.Conn, error) {
 	u, err := url.Parse(server)
 	if err != nil {
-		return nil, away("connect", err)
+		return nil, serverFailure("connect", err)
 	}
-	roots, err := d.roots()
+	roots, err := c.roots()
 	if err != nil {
-		return nil, misled("ca-file", err, "correct the file, and make it readable for the node")
+		return nil, configFailure("ca-file", err, "correct the file, and make it readable for the node")
 	}
 	secured := u.Scheme == "ldaps"
 	port := u.Port()
@@ -42,78 +42,79 @@ func (d *Client) connect(ctx context.Context, server string) (*ldap.Conn, error)
 		port = ldap.DefaultLdapPort
 	}
 	var dialer net.Dialer
-	below, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
+	tcp, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
-		return nil, away("connect", err)
+		return nil, serverFailure("connect", err)
 	}
-	context.AfterFunc(ctx, func() { _ = below.Close() })
-	way := net.Conn(&bounded{Conn: below, left: largestAnswer})
-	var untrusted error // go-ldap turns the error of a handshake into text
-	settings := &tls.Config{
+	context.AfterFunc(ctx, func() { _ = tcp.Close() })
+	transport := net.Conn(&limitedConn{Conn: tcp, remaining: maxResponseBytes})
+	var verifyErr error // go-ldap flattens a handshake error to text
+	tlsConfig := &tls.Config{
 		ServerName: u.Hostname(), MinVersion: tls.VersionTLS12,
 		InsecureSkipVerify: true, // #nosec G402 -- VerifyConnection checks chain and name
 		VerifyConnection: func(state tls.ConnectionState) error {
-			untrusted = verifyServer(state.PeerCertificates, u.Hostname(), roots)
-			return untrusted
+			verifyErr = verifyServer(state.PeerCertificates, u.Hostname(), roots)
+			return verifyErr
 		},
 	}
 	handshakeFailed := func(step string, err error) error {
-		return cmp.Or(untrusted, error(&failure{
+		return cmp.Or(verifyErr, error(&failure{
 			step: step, err: err, remedy: "check that the server has a certificate and TLS 1.2, and that scheme and port agree: ldap:// with 389 or 3268, ldaps:// with 636 or 3269",
 		}))
 	}
 	if secured {
-		over := tls.Client(way, settings)
-		if err := over.HandshakeContext(ctx); err != nil {
+		tlsConn := tls.Client(transport, tlsConfig)
+		if err := tlsConn.HandshakeContext(ctx); err != nil {
 			return nil, handshakeFailed("TLS", err)
 		}
-		way = over
+		transport = tlsConn
 	}
-	c := ldap.NewConn(way, secured)
-	c.Start()
-	if until, ok := ctx.Deadline(); ok {
-		c.SetTimeout(time.Until(until))
+	conn := ldap.NewConn(transport, secured)
+	conn.Start()
+	if deadline, ok := ctx.Deadline(); ok {
+		conn.SetTimeout(time.Until(deadline))
 	}
-	if !secured && d.settings.StartTLS {
-		if err := c.StartTLS(settings); err != nil {
-			_ = c.Close()
+	if !secured && c.settings.StartTLS {
+		if err := conn.StartTLS(tlsConfig); err != nil {
+			_ = conn.Close()
 			return nil, handshakeFailed("StartTLS", err)
 		}
 	}
-	return c, nil
+	return conn, nil
 }
 
-// bounded is a connection by which only so much comes.
-type bounded struct {
+// limitedConn fails once a fixed number of bytes has been read.
+type limitedConn struct {
 	net.Conn
 
-	left int
+	remaining int
 }
 
-func (b *bounded) Read(into []byte) (int, error) {
-	if b.left <= 0 {
-		return 0, errors.New("the directory says too much")
+func (b *limitedConn) Read(p []byte) (int, error) {
+	if b.remaining <= 0 {
+		return 0, errors.New("the LDAP response is too large")
 	}
-	n, err := b.Conn.Read(into[:min(len(into), b.left)])
-	b.left -= n
+	n, err := b.Conn.Read(p[:min(len(p), b.remaining)])
+	b.remaining -= n
 	return n, err
 }
 
-// password returns the one of the account that searches.
-func (d *Client) password() (string, error) {
-	if d.settings.PasswordFile == "" {
+// password reads the service account's password.
+func (c *Client) password() (string, error) {
+	if c.settings.PasswordFile == "" {
 		return "", nil
 	}
-	contents, err := readFile(d.settings.PasswordFile)
+	contents, err := readFile(c.settings.PasswordFile)
 	if err != nil {
 		return "", err
 	}
 	text, err := plain.Text(contents)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", d.settings.PasswordFile, err)
+		return "", fmt.Errorf("%s: %w", c.settings.PasswordFile, err)
 	}
-	if text = plain.Value(text); text == "" {
-		return "", fmt.Errorf("%s: it is empty; want the password of %s", d.settings.PasswordFile, d.settings.Bind)
+	text = plain.Value(text)
+	if text == "" {
+		return "", fmt.Errorf("%s: it is empty; want the password of %s", c.settings.PasswordFile, c.settings.Bind)
 	}
 	return text, nil
 }
@@ -124,9 +125,9 @@ func readFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }()
-	contents, err := io.ReadAll(io.LimitReader(file, largestFile+1))
-	if len(contents) > largestFile {
-		return nil, fmt.Errorf("%s: the file is larger than %d bytes", path, largestFile)
+	contents, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+	if len(contents) > maxFileBytes {
+		return nil, fmt.Errorf("%s: the file is larger than %d bytes", path, maxFileBytes)
 	}
 	return contents, err
 }

@@ -35,7 +35,7 @@ func (s session) groups(entry *ldap.Entry, name string) ([]string, error) {
 			filter += memberOf(primary)
 		}
 	} else if gid := entry.GetEqualFoldAttributeValue("gidNumber"); gid != "" {
-		filter += fill("(&(objectClass=posixGroup)(gidNumber={name}))", gid)
+		filter += expandFilter("(&(objectClass=posixGroup)(gidNumber={name}))", gid)
 	}
 	found, _, err := s.search(s.settings.GroupBase, ldap.ScopeWholeSubtree, "(|"+filter+")", maxGroups, "cn")
 	if err != nil {
@@ -43,7 +43,7 @@ func (s session) groups(entry *ldap.Entry, name string) ([]string, error) {
 	}
 	var names []string
 	for _, dn := range dns {
-		if within(s.settings.GroupBase, dn) {
+		if inSubtree(s.settings.GroupBase, dn) {
 			names = append(names, rights.Group(rdnValue(dn, "cn")))
 		}
 	}

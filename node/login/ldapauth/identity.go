@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// boundEntry returns the entry below base that a bind by name has authenticated. A search for the name could find a namesake: one user's UPN may begin
-// with another's account name.
+// boundEntry returns the entry below base that a bind by name has authenticated. A search for the name could find a
+// different user, because one user's UPN may begin with another's account name.
 func (s session) boundEntry(a *attempt, typed logon) (*ldap.Entry, error) {
 	if entry, err := s.whoAmI(); entry != nil || err != nil {
 		return entry, err
@@ -34,10 +34,10 @@ func (s session) boundEntry(a *attempt, typed logon) (*ldap.Entry, error) {
 		return entry, err
 	}
 
-	// The server does not say who is bound, so the entry that the filter finds has to accept the password itself.
-	entry, err := s.find(fill(s.settings.Filter, a.name))
+	// The server does not identify the bound user, so the entry that the filter finds must accept the password itself.
+	entry, err := s.find(expandFilter(s.settings.Filter, a.name))
 	if entry == nil && err == nil && typed.qualified() {
-		entry, err = s.find(fill(s.settings.Filter, typed.user))
+		entry, err = s.find(expandFilter(s.settings.Filter, typed.user))
 	}
 	if entry == nil {
 		return nil, cmp.Or(err, error(errFiltered))
@@ -45,22 +45,22 @@ func (s session) boundEntry(a *attempt, typed logon) (*ldap.Entry, error) {
 	return entry, s.bindUser(entry.DN, a.password)
 }
 
-// whoAmI returns the entry that the server names as bound (RFC 4532), nil if the answer leads to none.
+// whoAmI returns the entry that the server reports as bound (RFC 4532), or nil if the response does not identify one.
 func (s session) whoAmI() (*ldap.Entry, error) {
-	answer, err := s.conn.WhoAmI(nil)
+	response, err := s.conn.WhoAmI(nil)
 	if unsupported(err) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, away("who am I", err)
+		return nil, serverFailure("who am I", err)
 	}
-	if dn, ok := strings.CutPrefix(answer.AuthzID, "dn:"); ok && strings.Contains(dn, "=") {
-		if !within(s.settings.Base, dn) {
+	if dn, ok := strings.CutPrefix(response.AuthzID, "dn:"); ok && strings.Contains(dn, "=") {
+		if !inSubtree(s.settings.Base, dn) {
 			return nil, errOutsideBase
 		}
 		return s.read(dn, anyEntry)
 	}
-	if name, ok := strings.CutPrefix(answer.AuthzID, "u:"); ok && parseLogon(name).netBIOS != "" {
+	if name, ok := strings.CutPrefix(response.AuthzID, "u:"); ok && parseLogon(name).netBIOS != "" {
 		return s.findLogon(parseLogon(name))
 	}
 	return nil, nil
@@ -75,7 +75,8 @@ func sidFilter(sid string) string {
 	return string(filter) + ")"
 }
 
-// accountName returns an entry's log-in name, "" if it has none. Of several uid values the one in the DN counts, as users may be allowed to add others.
+// accountName returns an entry's login name, or "" if it has none. Among several uid values the one in the DN takes
+// precedence, because users may be allowed to add others.
 func accountName(entry *ldap.Entry) string {
 	uids := entry.GetEqualFoldAttributeValues("uid")
 	uid := rdnValue(entry.DN, "uid")
@@ -85,26 +86,26 @@ func accountName(entry *ldap.Entry) string {
 	return cmp.Or(entry.GetEqualFoldAttributeValue("sAMAccountName"), uid)
 }
 
-// namesOf returns what may stand for {name} when an entry is checked against the filter.
+// namesOf returns the values for {name} with which an entry is checked against the filter.
 func namesOf(entry *ldap.Entry) []string {
 	upn := entry.GetEqualFoldAttributeValue("userPrincipalName")
 	return slices.DeleteFunc([]string{accountName(entry), upn, parseLogon(upn).user}, func(name string) bool { return name == "" })
 }
 
 // idOf returns an ID that depends on the entry alone, not on how its name was typed.
-func (d *Client) idOf(entry *ldap.Entry) string {
+func (c *Client) idOf(entry *ldap.Entry) string {
 	name := accountName(entry)
-	_, home := domainOf(d.settings.Base)
+	_, home := domainOf(c.settings.Base)
 	_, domain := domainOf(entry.DN)
 	if entry.GetEqualFoldAttributeValue("sAMAccountName") != "" && domain != home { // account names are unique per domain, not per forest
 		return name + "@" + domain
 	}
-	if name == "" && d.bindsByDN() {
-		if attribute, value, _ := strings.Cut(d.settings.Bind, "="); strings.HasPrefix(value, "{name},") {
+	if name == "" && c.bindsByDN() {
+		if attribute, value, _ := strings.Cut(c.settings.Bind, "="); strings.HasPrefix(value, "{name},") {
 			name = rdnValue(entry.DN, strings.TrimSpace(attribute))
 		}
 	}
-	if name == "" { // other participants see the ID, and a DN tells too much
+	if name == "" { // other participants see the ID, and a DN would reveal too much
 		sum := sha256.Sum256([]byte(strings.ToLower(entry.DN)))
 		return hex.EncodeToString(sum[:12])
 	}

@@ -16,14 +16,14 @@ type logins map[[2]string]string
 
 const service = "bind: '" + reader + "', password-file: PASSWORD"
 
-// section returns a directory section for [opened] with more keys.
+// section returns a directory section for [openSection] with more keys.
 func section(keys ...string) string {
 	return "{servers: SERVER, ca-file: CA, base: '" + base + "', " + strings.Join(keys, ", ") + "}"
 }
 
 func check(t *testing.T, server *directory.Server, section string, want logins) {
 	t.Helper()
-	d, log := opened(t, server, section)
+	d, log := openSection(t, server, section)
 	for who, want := range want {
 		if got := outcome(t, d, who); got != want {
 			t.Errorf("%s\n%q: got %q, want %q; log: %s", section, who, got, want, log)
@@ -33,7 +33,7 @@ func check(t *testing.T, server *directory.Server, section string, want logins) 
 
 func outcome(t *testing.T, d *Client, who [2]string) string {
 	t.Helper()
-	p, err := d.Check(t.Context(), who[0], who[1], anybody)
+	p, err := d.Check(t.Context(), who[0], who[1], noThrottle)
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 		return refusal.Condition
 	}
@@ -50,7 +50,7 @@ func outcome(t *testing.T, d *Client, who [2]string) string {
 // checkOneThrottle checks that guesses at all names count against the same limit.
 func checkOneThrottle(t *testing.T, server *directory.Server, section string, names ...string) {
 	t.Helper()
-	d, _ := opened(t, server, section)
+	d, _ := openSection(t, server, section)
 	var keys []string
 	for _, name := range names {
 		_, _ = d.Check(t.Context(), name, "wrong", func(key string) error {
@@ -81,7 +81,7 @@ func manualExample(t *testing.T, text string) string {
 
 func checkExample(t *testing.T, example string, ca []byte, want logins) {
 	t.Helper()
-	d, log := openedFile(t, example, ca)
+	d, log := openSettings(t, example, ca)
 	for who, want := range want {
 		if got := outcome(t, d, who); got != want {
 			t.Errorf("%s\n%q: got %q, want %q; log: %s", example, who, got, want, log)
@@ -157,8 +157,8 @@ func TestIdentityIsTheBoundEntry(t *testing.T) {
 	}
 }
 
-// TestServerDoesNotSayWhoIsBound: the entry that the filter finds has to accept the password itself.
-func TestServerDoesNotSayWhoIsBound(t *testing.T) {
+// The entry that the filter finds must accept the password itself.
+func TestServerWithoutWhoAmI(t *testing.T) {
 	s := directory.Start(t,
 		directory.Entry{DN: "uid=ann," + base, BindNames: []string{"ann@example.org"}, Attributes: attributes{"uid": {"ann"}, "userPassword": {"a"}}},
 		directory.Entry{DN: "uid=bob," + base, Attributes: attributes{"uid": {"bob"}, "userPassword": {"b"}}},
@@ -167,7 +167,7 @@ func TestServerDoesNotSayWhoIsBound(t *testing.T) {
 	check(t, s, section("bind: '{name}@example.org'"), logins{{"ann", "a"}: "ann, ann, : ", {"ann@example.org", "a"}: "ann, ann, : ", {"bob", "o"}: ""})
 }
 
-func TestFilterCountsWithEveryBind(t *testing.T) {
+func TestFilterAppliesToEveryBind(t *testing.T) {
 	s := forest(t, whoAmI["Windows"])
 	const teachers = "filter: '(&(sAMAccountName={name})(memberOf=CN=teachers,OU=School," + base + "))'"
 	for _, bind := range []string{service, "bind: '{name}@example.org'", "bind: '{name}@school.example'", `bind: 'EXAMPLE\{name}'`} {
@@ -180,7 +180,7 @@ func TestFilterCountsWithEveryBind(t *testing.T) {
 	students := "bind: 'CN={name},OU=Students," + base + "'"
 	check(t, s, section(students), logins{{"jane smith", "student"}: janeSmith})
 
-	d, log := opened(t, s, section(students, teachers))
+	d, log := openSection(t, s, section(students, teachers))
 	if got := outcome(t, d, [2]string{"jane smith", "student"}); got != "" {
 		t.Errorf("the filter excludes %s", got)
 	}
@@ -217,7 +217,7 @@ func TestPrimaryGroup(t *testing.T) {
 		directory.Entry{DN: "uid=dora," + base, Attributes: attributes{"uid": {"dora"}, "cn": {"admins"}, "gidNumber": {"200"}}},
 		directory.Entry{DN: "cn=teachers," + base, Attributes: attributes{"objectClass": {"posixGroup"}, "cn": {"teachers"}, "gidNumber": {"200"}}},
 	)
-	check(t, s, usual, logins{{"carl", "c"}: "carl, carl, : teachers"})
+	check(t, s, serviceSection, logins{{"carl", "c"}: "carl, carl, : teachers"})
 }
 
 func TestOneIdentityPerEntry(t *testing.T) {
@@ -230,9 +230,9 @@ func TestOneIdentityPerEntry(t *testing.T) {
 	byCN := section("bind: 'cn={name}," + base + "'")
 	check(t, s, byCN, logins{{"EVE adams", "e"}: "Eve Adams, Eve Adams, eve@example.org: "})
 	checkOneThrottle(t, s, byCN, "Eve Adams", "eve   adams", "Eve Ad\u00adams", "Ève Adams", "Ｅve\u00a0Adams")
-	check(t, s, usual, logins{{"finn", "f"}: "finn, finn, : "})
+	check(t, s, serviceSection, logins{{"finn", "f"}: "finn, finn, : "})
 
-	d, _ := opened(t, s, section(service, "filter: '(mail={name})'"))
+	d, _ := openSection(t, s, section(service, "filter: '(mail={name})'"))
 	id := func(name string) string {
 		id, _, _ := strings.Cut(outcome(t, d, [2]string{name, "e"}), ",")
 		return id
@@ -242,16 +242,16 @@ func TestOneIdentityPerEntry(t *testing.T) {
 	}
 }
 
-// TestAmbiguousBeyondSizeLimit: a server that returns one of two entries has not found a unique one.
+// A server that returns one of two entries has not found a unique one.
 func TestAmbiguousBeyondSizeLimit(t *testing.T) {
 	s := directory.Start(t, people...)
 	s.SizeLimit = 1
-	check(t, s, usual, logins{{"twin", "one"}: "", {"b,o*b", "bob"}: "b,o*b, Bob, : "})
+	check(t, s, serviceSection, logins{{"twin", "one"}: "", {"b,o*b", "bob"}: "b,o*b, Bob, : "})
 }
 
 func TestInactivatedAccountIsNoOutage(t *testing.T) {
 	s := directory.Start(t, people[0], directory.Entry{DN: "uid=off," + base, Inactivated: true, Attributes: attributes{"uid": {"off"}, "userPassword": {"o"}}})
-	check(t, s, usual, logins{{"off", "o"}: "account-disabled"})
+	check(t, s, serviceSection, logins{{"off", "o"}: "account-disabled"})
 }
 
 // TestManualExamples replaces only the servers; the tests against slapd and Samba replace nothing.

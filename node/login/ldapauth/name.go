@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// logon is a name in one of the forms of Windows (MS-ADTS 5.1.1.1.1): user, NETBIOS\user or user@suffix.
+// logon is a Windows logon name (MS-ADTS 5.1.1.1.1): user, NETBIOS\user or user@suffix.
 type logon struct{ user, netBIOS, suffix string }
 
 func parseLogon(name string) logon {
@@ -24,8 +24,9 @@ func parseLogon(name string) logon {
 
 func (l logon) qualified() bool { return l.netBIOS != "" || l.suffix != "" }
 
-// throttleKey is the same for all spellings that a server may take for one name: OpenLDAP ignores case and repeated spaces (RFC 4518), Active Directory
-// also accents. Two users who share a key only share a limit on wrong passwords.
+// throttleKey is the same for all spellings that a server may treat as one name: OpenLDAP ignores case and repeated
+// spaces (RFC 4518), and Active Directory also ignores accents. Two users with the same key only share a limit on wrong
+// passwords.
 func throttleKey(name string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || unicode.In(r, unicode.Mn, unicode.Cf) {
@@ -35,7 +36,7 @@ func throttleKey(name string) string {
 	}, norm.NFKD.String(cases.Fold().String(name)))
 }
 
-// domainOf returns the DN and the DNS name of the domain that the dc components at the end of a DN spell.
+// domainOf returns the DN and the DNS name of the domain formed by the trailing dc components of a DN.
 func domainOf(text string) (dn, dnsName string) {
 	parsed, err := ldap.ParseDN(text)
 	if err != nil {
@@ -59,8 +60,8 @@ func inDomain(dn, dnsName string) bool {
 	return own != "" && strings.EqualFold(own, dnsName)
 }
 
-// within reports whether a search below base reaches an entry.
-func within(base, dn string) bool {
+// inSubtree reports whether dn is base or one of its descendants.
+func inSubtree(base, dn string) bool {
 	outer, err := ldap.ParseDN(base)
 	if err != nil {
 		return false

@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/directory"
 )
 
-// host returns where the servers of a test run.
+// host returns the host on which a test's servers run.
 func host(t *testing.T, ip string) directory.Host {
 	t.Helper()
 	for _, program := range []string{"slapd", "ldapadd", "samba", "samba-tool"} {
@@ -29,7 +29,8 @@ func host(t *testing.T, ip string) directory.Host {
 	return directory.Host{IP: ip}
 }
 
-// resolveTo answers every DNS question of the test with one address, so that the manual's host names lead to the test's server.
+// resolveTo answers every DNS query of the test with one address, so that the manual's host names resolve to the test's
+// server.
 func resolveTo(t *testing.T, ip string) {
 	t.Helper()
 	socket, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -59,7 +60,7 @@ func resolveTo(t *testing.T, ip string) {
 func checkProbes(t *testing.T, server *directory.Server, want map[string]string) {
 	t.Helper()
 	for section, want := range want {
-		d, _ := opened(t, server, section)
+		d, _ := openSection(t, server, section)
 		h := d.Probe(t.Context(), d.settings.Servers[0])
 		if got := fmt.Sprintf("%s: %v -> %s", strings.Join(h.Passed, ", "), h.Err, h.Remedy); !strings.Contains(got, want) {
 			t.Errorf("%s\ngot %q, want %q", section, got, want)
@@ -67,7 +68,7 @@ func checkProbes(t *testing.T, server *directory.Server, want map[string]string)
 	}
 }
 
-// TestOpenLDAP asks Debian's slapd, with the overlay memberof and with groups of POSIX.
+// TestOpenLDAP runs against Debian's slapd, with the memberof overlay and POSIX groups.
 func TestOpenLDAP(t *testing.T) {
 	s := host(t, "127.0.0.78").OpenLDAP(t)
 	const carl, dora, byUID = "carl, Carl, : teachers", "dora, Dora, : ", "bind: 'uid={name},ou=people," + base + "'"
@@ -78,7 +79,7 @@ func TestOpenLDAP(t *testing.T) {
 			{"ANNA", "sesame"}: "", {"nobody", "x"}: "", {"anna", ""}: "", {"*", "bob"}: "",
 			{"bob", "bob"}: "bob, bob, : staff",
 		}
-		check(t, s, usual, people)
+		check(t, s, serviceSection, people)
 		check(t, s, section("bind: 'uid={name},"+base+"'"), people)
 	})
 	t.Run("filter", func(t *testing.T) {
@@ -88,7 +89,7 @@ func TestOpenLDAP(t *testing.T) {
 		}
 	})
 	t.Run("primary group", func(t *testing.T) {
-		check(t, s, usual, logins{{"carl", "carl"}: carl})
+		check(t, s, serviceSection, logins{{"carl", "carl"}: carl})
 		check(t, s, section(byUID), logins{{"carl", "carl"}: carl})
 		check(t, s, section(byUID, "group-base: 'ou=services,"+base+"'"), logins{{"carl", "carl"}: "carl, Carl, : "})
 	})
@@ -101,12 +102,12 @@ func TestOpenLDAP(t *testing.T) {
 	})
 	t.Run("probe", func(t *testing.T) {
 		checkProbes(t, s, map[string]string{
-			usual:                             "connect, TLS, bind, base, group-base, filter: <nil>",
-			section(byUID):                    "connect, TLS, naming context: <nil>",
-			section(service, "start-tls: no"): "the server demands TLS",
-			section(service, "filter: '(title={name})'"):    "finds no user",
-			strings.Replace(usual, base, "dc=other", 1):     "base: dc=other does not exist",
-			strings.Replace(usual, reader, "cn=x,"+base, 1): "belong together",
+			serviceSection:                                           "connect, TLS, bind, base, group-base, filter: <nil>",
+			section(byUID):                                           "connect, TLS, naming context: <nil>",
+			section(service, "start-tls: no"):                        "the server demands TLS",
+			section(service, "filter: '(title={name})'"):             "finds no user",
+			strings.Replace(serviceSection, base, "dc=other", 1):     "base: dc=other does not exist",
+			strings.Replace(serviceSection, reader, "cn=x,"+base, 1): "belong together",
 		})
 	})
 	t.Run("manual", func(t *testing.T) {
@@ -115,7 +116,7 @@ func TestOpenLDAP(t *testing.T) {
 	})
 }
 
-// TestActiveDirectory asks Debian's samba as the controller of a domain.
+// TestActiveDirectory runs against Debian's Samba as a domain controller.
 func TestActiveDirectory(t *testing.T) {
 	const (
 		password, studentPassword = directory.Password, directory.StudentPassword
@@ -202,12 +203,12 @@ func TestSambaCertificate(t *testing.T) {
 	s := h.ActiveDirectory(t)
 	resolveTo(t, h.IP)
 	who := [2]string{"noupn", directory.Password}
-	admitted, away := logins{who: "noupn, noupn, : Domain Users"}, logins{who: Unavailable.Condition}
+	admitted, unavailable := logins{who: "noupn, noupn, : Domain Users"}, logins{who: Unavailable.Condition}
 	byAddress := section("bind: '{name}@example.org'")
 	byName := strings.Replace(byAddress, "SERVER", "'ldaps://dc1.example.org'", 1)
 
 	check(t, s, byName, admitted)
-	check(t, s, byAddress, away)
+	check(t, s, byAddress, unavailable)
 	check(t, &directory.Server{URL: s.URL, Certificate: s.Leaf}, byAddress, admitted)
 	block, _ := pem.Decode(s.Certificate)
 	check(t, &directory.Server{Certificate: block.Bytes}, byName, admitted)

@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// maxNamesakes bounds a search for an account name, which each domain of a forest may have once.
-	maxNamesakes = 100
-	anyEntry     = "(objectClass=*)"
+	// maxSameNameEntries bounds a search for an account name, which can occur once in each domain of a forest.
+	maxSameNameEntries = 100
+	anyEntry           = "(objectClass=*)"
 )
 
-// missingBase are the answers to a search below an entry that the server does not have or does not show.
+// missingBase are the result codes for a search base that does not exist or is not visible.
 var missingBase = []uint16{ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral}
 
 // session is one connection to one server.
@@ -23,31 +23,32 @@ type session struct {
 	conn *ldap.Conn
 }
 
-// search returns the entries that a filter finds; truncated says that a size limit cut the list short.
+// search returns the entries that match a filter. truncated reports that a size limit was exceeded.
 func (s session) search(base string, scope int, filter string, limit int, attributes ...string) (entries []*ldap.Entry, truncated bool, err error) {
 	found, err := s.conn.Search(&ldap.SearchRequest{
-		BaseDN: base, Scope: scope, Filter: filter, SizeLimit: limit, TimeLimit: int(askTime.Seconds()), Attributes: attributes,
+		BaseDN: base, Scope: scope, Filter: filter, SizeLimit: limit, TimeLimit: int(loginTimeout.Seconds()), Attributes: attributes,
 	})
 	truncated = ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded)
 	switch {
 	case err == nil, truncated:
 		return found.Entries, truncated, nil
 	case ldap.IsErrorAnyOf(err, missingBase...):
-		return nil, false, misled("search", err, "correct base, group-base or bind: the entry has to exist, and whoever searches has to be allowed to read it")
+		return nil, false, configFailure("search", err, "correct base, group-base or bind: the entry has to exist, and the account that searches has to be allowed to read it")
 	case s.settings.Bind == "" && ldap.IsErrorAnyOf(err, ldap.LDAPResultOperationsError, ldap.LDAPResultInsufficientAccessRights,
 		ldap.LDAPResultInappropriateAuthentication, ldap.LDAPResultUnwillingToPerform):
 		return nil, false, &failure{step: "search", err: err, remedy: "the server allows no anonymous search: set bind and password-file"}
 	}
-	return nil, false, away("search", err)
+	return nil, false, serverFailure("search", err)
 }
 
-// unsupported reports whether the server answered with an error, as opposed to not answering. Only some servers know the operations that ask this.
+// unsupported reports whether the server responded with an error, as opposed to not responding. It is used for
+// operations that only some servers implement.
 func unsupported(err error) bool {
-	var answer *ldap.Error
-	return errors.As(err, &answer) && answer.ResultCode < ldap.ErrorNetwork && !ldap.IsErrorAnyOf(err, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable)
+	var response *ldap.Error
+	return errors.As(err, &response) && response.ResultCode < ldap.ErrorNetwork && !ldap.IsErrorAnyOf(err, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable)
 }
 
-// rootDSE returns the values of one attribute of the server itself (RFC 4512 5.1), none if the server does not show it.
+// rootDSE returns the values of one attribute of the root DSE (RFC 4512 5.1), or none if the server hides it.
 func (s session) rootDSE(attribute string) ([]string, error) {
 	entries, _, err := s.search("", ldap.ScopeBaseObject, anyEntry, 1, attribute)
 	switch {
@@ -83,13 +84,13 @@ func unique(entries []*ldap.Entry, truncated bool, err error) (*ldap.Entry, erro
 	return nil, err
 }
 
-// fill puts a name into a filter.
-func fill(filter, name string) string {
+// expandFilter substitutes an escaped name for {name} in a filter.
+func expandFilter(filter, name string) string {
 	return strings.ReplaceAll(filter, "{name}", ldap.EscapeFilter(name))
 }
 
-// findLogon returns the Active Directory account that a qualified name means, nil if there is none below base. A user principal name that an account has
-// comes before the implicit one, which is the account name at the DNS name of the domain.
+// findLogon returns the Active Directory account with a qualified name, or nil if there is none below base. An explicit
+// user principal name takes precedence over the implicit one, which is the account name at the domain's DNS name.
 func (s session) findLogon(name logon) (*ldap.Entry, error) {
 	domain := name.suffix
 	if name.netBIOS != "" {
@@ -97,10 +98,10 @@ func (s session) findLogon(name logon) (*ldap.Entry, error) {
 		if domain, err = s.dnsName(name.netBIOS); domain == "" {
 			return nil, err
 		}
-	} else if entry, err := s.find(fill("(userPrincipalName={name})", name.user+"@"+name.suffix)); entry != nil || err != nil {
+	} else if entry, err := s.find(expandFilter("(userPrincipalName={name})", name.user+"@"+name.suffix)); entry != nil || err != nil {
 		return entry, err
 	}
-	entries, truncated, err := s.search(s.settings.Base, ldap.ScopeWholeSubtree, fill("(sAMAccountName={name})", name.user), maxNamesakes, s.userAttributes()...)
+	entries, truncated, err := s.search(s.settings.Base, ldap.ScopeWholeSubtree, expandFilter("(sAMAccountName={name})", name.user), maxSameNameEntries, s.userAttributes()...)
 	return unique(slices.DeleteFunc(entries, func(e *ldap.Entry) bool { return !inDomain(e.DN, domain) }), truncated, err)
 }
 
@@ -110,7 +111,7 @@ func (s session) dnsName(netBIOS string) (string, error) {
 	if len(configuration) == 0 {
 		return "", err
 	}
-	domains, _, err := s.search("CN=Partitions,"+configuration[0], ldap.ScopeSingleLevel, fill("(nETBIOSName={name})", netBIOS), 2, "nCName")
+	domains, _, err := s.search("CN=Partitions,"+configuration[0], ldap.ScopeSingleLevel, expandFilter("(nETBIOSName={name})", netBIOS), 2, "nCName")
 	switch {
 	case len(domains) == 1:
 		_, name := domainOf(domains[0].GetEqualFoldAttributeValue("nCName"))

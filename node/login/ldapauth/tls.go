@@ -18,26 +18,27 @@ var (
 )
 
 // roots returns the certificates of ca-file, nil for the system's.
-func (d *Client) roots() (*x509.CertPool, error) {
-	if d.settings.CAFile == "" {
+func (c *Client) roots() (*x509.CertPool, error) {
+	if c.settings.CAFile == "" {
 		return nil, nil
 	}
-	contents, err := readFile(d.settings.CAFile)
+	contents, err := readFile(c.settings.CAFile)
 	if err != nil {
 		return nil, err
 	}
 	pool, err := cafile.Parse(contents)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", d.settings.CAFile, err)
+		return nil, fmt.Errorf("%s: %w", c.settings.CAFile, err)
 	}
 	return pool, nil
 }
 
-// verifyServer checks a server's chain as crypto/tls does, with two exceptions for what the operator has put into ca-file. A certificate that is there
-// itself is pinned, and needs no name. One without alternative names may name the host in its common name (RFC 4513 3.1.3), as Samba's own does.
+// verifyServer verifies a server's chain like crypto/tls, with two exceptions that apply only to ca-file. A certificate
+// that is itself in the file is pinned and needs no matching name. A certificate without subject alternative names may
+// name the host in its common name (RFC 4513 3.1.3), as Samba's generated certificate does.
 func verifyServer(presented []*x509.Certificate, host string, roots *x509.CertPool) error {
 	if len(presented) == 0 {
-		return away("TLS", errors.New("the server presents no certificate"))
+		return serverFailure("TLS", errors.New("the server presents no certificate"))
 	}
 	leaf, intermediates := presented[0], x509.NewCertPool()
 	for _, c := range presented[1:] {

@@ -23,8 +23,8 @@ import (
 )
 
 var (
-	bobAdmitted = logins{{"b,o*b", "bob"}: "b,o*b, Bob, : "}
-	bobAway     = logins{{"b,o*b", "bob"}: Unavailable.Condition}
+	bobAdmitted    = logins{{"b,o*b", "bob"}: "b,o*b, Bob, : "}
+	bobUnavailable = logins{{"b,o*b", "bob"}: Unavailable.Condition}
 )
 
 func must[T any](value T, err error) T {
@@ -41,10 +41,10 @@ func armor(label string, der []byte) []byte {
 // issue returns a CA and a server certificate with the common name 127.0.0.1 and no alternative names, as DER, and the server's key as PEM.
 func issue(change func(ca, leaf *x509.Certificate)) (caDER, leafDER, key []byte) {
 	caKey, leafKey := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)), must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	from, until := time.Now().Add(-time.Hour), time.Now().Add(365*24*time.Hour)
-	ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Test CA"}, NotBefore: from, NotAfter: until, IsCA: true, BasicConstraintsValid: true}
+	from, deadline := time.Now().Add(-time.Hour), time.Now().Add(365*24*time.Hour)
+	ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Test CA"}, NotBefore: from, NotAfter: deadline, IsCA: true, BasicConstraintsValid: true}
 	leaf := &x509.Certificate{
-		SerialNumber: big.NewInt(0x7a7b7c7d), Subject: pkix.Name{CommonName: "127.0.0.1"}, NotBefore: from, NotAfter: until,
+		SerialNumber: big.NewInt(0x7a7b7c7d), Subject: pkix.Name{CommonName: "127.0.0.1"}, NotBefore: from, NotAfter: deadline,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	change(ca, leaf)
@@ -57,37 +57,37 @@ func trusting(s *directory.Server, file []byte) *directory.Server {
 }
 
 func TestServerCertificate(t *testing.T) {
-	stranger, _, _ := issue(func(_, _ *x509.Certificate) {})
+	otherCA, _, _ := issue(func(_, _ *x509.Certificate) {})
 	for name, c := range map[string]struct {
 		change       func(ca, leaf *x509.Certificate)
 		byCA, pinned logins
 	}{
 		"common name only":         {func(_, _ *x509.Certificate) {}, bobAdmitted, bobAdmitted},
-		"another common name":      {func(_, l *x509.Certificate) { l.Subject.CommonName = "dc2" }, bobAway, bobAdmitted},
-		"another alternative name": {func(_, l *x509.Certificate) { l.DNSNames = []string{"dc2"} }, bobAway, bobAdmitted},
-		"a user's certificate":     {func(_, l *x509.Certificate) { l.EmailAddresses = []string{"a@example.org"} }, bobAway, bobAdmitted},
-		"a constrained CA":         {func(ca, _ *x509.Certificate) { ca.PermittedDNSDomains = []string{"example.org"} }, bobAway, bobAdmitted},
-		"for clients":              {func(_, l *x509.Certificate) { l.ExtKeyUsage[0] = x509.ExtKeyUsageClientAuth }, bobAway, bobAway},
-		"expired":                  {func(_, l *x509.Certificate) { l.NotAfter = time.Now().Add(-time.Minute) }, bobAway, bobAway},
+		"another common name":      {func(_, l *x509.Certificate) { l.Subject.CommonName = "dc2" }, bobUnavailable, bobAdmitted},
+		"another alternative name": {func(_, l *x509.Certificate) { l.DNSNames = []string{"dc2"} }, bobUnavailable, bobAdmitted},
+		"a user's certificate":     {func(_, l *x509.Certificate) { l.EmailAddresses = []string{"a@example.org"} }, bobUnavailable, bobAdmitted},
+		"a constrained CA":         {func(ca, _ *x509.Certificate) { ca.PermittedDNSDomains = []string{"example.org"} }, bobUnavailable, bobAdmitted},
+		"for clients":              {func(_, l *x509.Certificate) { l.ExtKeyUsage[0] = x509.ExtKeyUsageClientAuth }, bobUnavailable, bobUnavailable},
+		"expired":                  {func(_, l *x509.Certificate) { l.NotAfter = time.Now().Add(-time.Minute) }, bobUnavailable, bobUnavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ca, leaf, key := issue(c.change)
 			s := directory.StartWith(t, armor("CERTIFICATE", leaf), key, people...)
-			check(t, trusting(s, armor("CERTIFICATE", stranger)), usual, bobAway)
+			check(t, trusting(s, armor("CERTIFICATE", otherCA)), serviceSection, bobUnavailable)
 			if asked := s.Asked(); !slices.Equal(asked, []string{"starttls"}) {
 				t.Errorf("an untrusted server was asked %q", asked)
 			}
-			check(t, trusting(s, armor("CERTIFICATE", ca)), usual, c.byCA)
-			check(t, s, usual, c.pinned)
+			check(t, trusting(s, armor("CERTIFICATE", ca)), serviceSection, c.byCA)
+			check(t, s, serviceSection, c.pinned)
 		})
 	}
 }
 
-// TestNegativeSerialNumber: Samba makes the serial number of the clock's bytes, so every second installation has a negative one.
+// Samba derives the serial number from the clock's bytes, so every second installation has a negative one.
 func TestNegativeSerialNumber(t *testing.T) {
 	_, leaf, key := issue(func(_, _ *x509.Certificate) {})
-	leaf = bytes.Replace(leaf, []byte{0x7a, 0x7b, 0x7c, 0x7d}, []byte{0xfa, 0x7b, 0x7c, 0x7d}, 1) // nobody checks the signature of a pinned certificate
-	check(t, directory.StartWith(t, armor("CERTIFICATE", leaf), key, people...), usual, bobAdmitted)
+	leaf = bytes.Replace(leaf, []byte{0x7a, 0x7b, 0x7c, 0x7d}, []byte{0xfa, 0x7b, 0x7c, 0x7d}, 1) // the signature of a pinned certificate is not checked
+	check(t, directory.StartWith(t, armor("CERTIFICATE", leaf), key, people...), serviceSection, bobAdmitted)
 }
 
 // bundle returns certificates as a .p7b file: SignedData without signers (RFC 2315 9.1).
@@ -121,7 +121,7 @@ func TestCAFileFormats(t *testing.T) {
 		"UTF-16": utf16, "among others": slices.Concat([]byte("subject=Other\n"), armor("CERTIFICATE", other), key, text),
 		"indented": append([]byte("  "), bytes.ReplaceAll(text, []byte("\n"), []byte("\n  "))...),
 	} {
-		t.Run(name, func(t *testing.T) { check(t, trusting(s, file), usual, bobAdmitted) })
+		t.Run(name, func(t *testing.T) { check(t, trusting(s, file), serviceSection, bobAdmitted) })
 	}
 	for name, c := range map[string]struct {
 		file []byte

@@ -24,178 +24,181 @@ import (
 )
 
 const (
-	// Root is below which the providers' addresses are.
-	Root     = "/api/v1/login/"
-	callback = "/callback"
-	// cookie is the name of those with trips. A part of the state follows: people may log in in several tabs, and no browser keeps more than 32.
-	cookie = "atoll-login-"
+	// Root is the path prefix of all login URLs.
+	Root         = "/api/v1/login/"
+	callbackPath = "/callback"
+	// cookiePrefix is followed by the first character of the state parameter. That allows logins in several tabs, and
+	// limits a browser to 32 cookies.
+	cookiePrefix = "atoll-login-"
 
-	longestRoom = 512 // bytes
-	mostKept    = 512
-	maxQuoted   = 300 // characters of what others say
+	maxRoomBytes     = 512
+	maxRestoredBytes = 512
+	maxQuotedRunes   = 300 // of a provider's text in logs and pages
 )
 
-// IssueFunc writes the pass of somebody who has logged in.
+// IssueFunc issues a session token for a user who has logged in.
 type IssueFunc func(*rights.Person) (string, error)
 
-// Serve answers a request for one of the provider's addresses, as node/web hands them on.
-func (p *Provider) Serve(w http.ResponseWriter, r *http.Request, passes IssueFunc) {
+// Serve handles a login or callback request that node/web has routed to the provider.
+func (p *Provider) Serve(w http.ResponseWriter, r *http.Request, issue IssueFunc) {
 	header := w.Header()
 	header.Set("Cache-Control", "no-store")
 	header.Set("Referrer-Policy", "no-referrer")
 	header.Set("X-Content-Type-Options", "nosniff")
-	if strings.HasSuffix(r.URL.Path, callback) {
-		p.arrive(w, r, passes)
+	if strings.HasSuffix(r.URL.Path, callbackPath) {
+		p.handleCallback(w, r, issue)
 		return
 	}
-	p.leave(w, r)
+	p.handleLogin(w, r)
 }
 
-// leave leads to the provider.
-func (p *Provider) leave(w http.ResponseWriter, r *http.Request) {
-	below := r.Header.Get("X-Forwarded-Prefix") // node/web says there below which path the browser finds the node
+// handleLogin redirects to the provider's authorization endpoint.
+func (p *Provider) handleLogin(w http.ResponseWriter, r *http.Request) {
+	prefix := r.Header.Get("X-Forwarded-Prefix") // node/web sets it to the node's path prefix as the browser sees it
 	room, ok := roomOf(r.URL.RawQuery)
 	if !ok {
-		fail(w, http.StatusBadRequest, "there is no room by that name", "")
+		errorPage(w, http.StatusBadRequest, "there is no room by that name", "")
 		return
 	}
-	back := below + "/" + url.PathEscape(room)
-	found, err := p.discover(time.Now())
+	returnPath := prefix + "/" + url.PathEscape(room)
+	metadata, err := p.discover(time.Now())
 	if err != nil {
-		p.refuse(w, rights.ReasonOf(err, rights.ProviderUnavailable), err, back)
+		p.refuse(w, rights.ReasonOf(err, rights.ProviderUnavailable), err, returnPath)
 		return
 	}
-	t := &trip{Provider: p.settings.Path, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Back: back, Until: time.Now().Add(tripTime)}
-	t.Also = kept(r.URL.Query().Get("state"))
-	if t.Callback = p.settings.Callback; t.Callback == "" {
+	flow := &flowState{Provider: p.settings.Path, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), ReturnPath: returnPath, Expires: time.Now().Add(flowTimeout)}
+	flow.Settings = restoredSettings(r.URL.Query().Get("state"))
+	flow.Callback = p.settings.Callback
+	if flow.Callback == "" {
 		if tenant := r.PathValue("tenant"); tenant != "" {
-			below = strings.TrimSuffix(below, "/"+tenant)
+			prefix = strings.TrimSuffix(prefix, "/"+tenant)
 		}
-		t.Callback = r.URL.Scheme + "://" + r.Host + below + Root + p.settings.Path + callback
+		flow.Callback = r.URL.Scheme + "://" + r.Host + prefix + Root + p.settings.Path + callbackPath
 	}
-	client, err := p.clientOf(found, t.Callback)
+	client, err := p.oauthConfig(metadata, flow.Callback)
 	if err == nil {
-		err = p.give(w, r, t)
+		err = p.setStateCookie(w, r, flow)
 	}
 	if err != nil {
 		p.OnRefusal(rights.ProviderSettings, err.Error())
-		fail(w, http.StatusInternalServerError, "this does not work now; the log of the node says why", back)
+		errorPage(w, http.StatusInternalServerError, "login is not possible now; the node's log has the cause", returnPath)
 		return
 	}
-	to := client.AuthCodeURL(t.State, oidc.Nonce(t.Nonce), oauth2.S256ChallengeOption(t.Verifier))
+	to := client.AuthCodeURL(flow.State, oidc.Nonce(flow.Nonce), oauth2.S256ChallengeOption(flow.Verifier))
 	w.Header().Set("Location", to)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// give gives the browser the trip.
-func (p *Provider) give(w http.ResponseWriter, r *http.Request, t *trip) error {
-	sealed, err := t.seal(p.key)
+// setStateCookie stores the encrypted flow state in the browser.
+func (p *Provider) setStateCookie(w http.ResponseWriter, r *http.Request, flow *flowState) error {
+	encrypted, err := flow.encrypt(p.key)
 	if err != nil {
 		return err
 	}
-	c, err := crumb(r, t.Callback, t.State)
+	c, err := stateCookie(r, flow.Callback, flow.State)
 	if err != nil {
 		return err
 	}
-	c.Value, c.MaxAge = sealed, int(tripTime.Seconds())
+	c.Value, c.MaxAge = encrypted, int(flowTimeout.Seconds())
 	http.SetCookie(w, c)
 	return nil
 }
 
-// crumb returns the cookie of a trip, without the trip.
-func crumb(r *http.Request, callback, state string) (*http.Cookie, error) {
+// stateCookie returns the cookie of a login flow, without its value.
+func stateCookie(r *http.Request, callback, state string) (*http.Cookie, error) {
 	u, err := url.Parse(callback)
 	if err != nil {
 		return nil, err
 	}
-	return &http.Cookie{Name: cookie + state[:1], Path: u.EscapedPath(), HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.URL.Scheme == "https"}, nil
+	return &http.Cookie{Name: cookiePrefix + state[:1], Path: u.EscapedPath(), HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.URL.Scheme == "https"}, nil
 }
 
-// arrive takes what the provider says, and leads on to the room.
-func (p *Provider) arrive(w http.ResponseWriter, r *http.Request, passes IssueFunc) {
+// handleCallback handles the provider's authorization response and redirects to the room.
+func (p *Provider) handleCallback(w http.ResponseWriter, r *http.Request, issue IssueFunc) {
 	query := r.URL.Query()
 	state := query.Get("state")
-	sealed, err := r.Cookie(cookie + first(state))
+	encrypted, err := r.Cookie(cookiePrefix + firstChar(state))
 	if err != nil {
-		p.refuse(w, rights.ProviderState, errTrip, "")
+		p.refuse(w, rights.ProviderState, errInvalidState, "")
 		return
 	}
-	t, err := openTrip(p.key, sealed.Value, p.settings.Path, state, time.Now())
+	flow, err := decryptState(p.key, encrypted.Value, p.settings.Path, state, time.Now())
 	if err != nil {
 		p.refuse(w, rights.ProviderState, err, "")
 		return
 	}
-	if gone, err := crumb(r, t.Callback, state); err == nil {
-		gone.MaxAge = -1
-		http.SetCookie(w, gone)
+	if expired, err := stateCookie(r, flow.Callback, state); err == nil {
+		expired.MaxAge = -1
+		http.SetCookie(w, expired)
 	}
-	if said := query.Get("error"); said != "" { // RFC 6749 4.1.2.1
-		p.OnRefusal(rights.ProviderDenied, short(said)) // the description may name the person
-		fail(w, http.StatusForbidden, p.settings.Name+" says: "+short(said+" "+query.Get("error_description")), t.Back)
+	if errorCode := query.Get("error"); errorCode != "" { // RFC 6749 4.1.2.1
+		p.OnRefusal(rights.ProviderDenied, oneLine(errorCode)) // omits the description, which may name the user
+		errorPage(w, http.StatusForbidden, p.settings.Name+" says: "+oneLine(errorCode+" "+query.Get("error_description")), flow.ReturnPath)
 		return
 	}
-	pass, err := p.pass(r.Context(), t, query.Get("code"), passes)
+	session, err := p.completeLogin(r.Context(), flow, query.Get("code"), issue)
 	if err != nil {
-		p.refuse(w, rights.ReasonOf(err, rights.ProviderResponse), err, t.Back)
+		p.refuse(w, rights.ReasonOf(err, rights.ProviderResponse), err, flow.ReturnPath)
 		return
 	}
-	w.Header().Set("Location", t.Back+"#jwt=%22"+pass+"%22"+t.Also)
+	w.Header().Set("Location", flow.ReturnPath+"#jwt=%22"+session+"%22"+flow.Settings)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-func (p *Provider) pass(ctx context.Context, t *trip, code string, passes IssueFunc) (string, error) {
-	found, err := p.discover(time.Now())
+func (p *Provider) completeLogin(ctx context.Context, flow *flowState, code string, issue IssueFunc) (string, error) {
+	metadata, err := p.discover(time.Now())
 	if err != nil {
 		return "", rights.ReasonOf(err, rights.ProviderUnavailable).Wrap(err)
 	}
-	person, err := p.redeem(ctx, found, t, code)
+	person, err := p.exchangeCode(ctx, metadata, flow, code)
 	if err != nil {
 		return "", err
 	}
-	return passes(person)
+	return issue(person)
 }
 
-// refuse reports a log-in that failed, and tells the browser what can be done about it.
-func (p *Provider) refuse(w http.ResponseWriter, reason rights.Reason, err error, back string) {
-	p.OnRefusal(reason, without(err))
+// refuse reports a failed login and tells the user what to do.
+func (p *Provider) refuse(w http.ResponseWriter, reason rights.Reason, err error, returnPath string) {
+	p.OnRefusal(reason, redact(err))
 	name := p.settings.Name
 	switch reason {
 	case rights.ProviderState:
-		fail(w, http.StatusBadRequest, err.Error()+"; open the meeting again", back)
+		errorPage(w, http.StatusBadRequest, err.Error()+"; open the meeting again", returnPath)
 	case rights.RequiredClaim:
-		fail(w, http.StatusForbidden, "this account at "+name+" may not log in here; use the one of your organisation", back)
+		errorPage(w, http.StatusForbidden, "this account at "+name+" may not log in here; use the one of your organisation", returnPath)
 	case rights.ProviderUnavailable:
-		fail(w, http.StatusBadGateway, name+" does not answer; try again in a few minutes", back)
+		errorPage(w, http.StatusBadGateway, name+" does not answer; try again in a few minutes", returnPath)
 	case rights.ProviderSettings:
-		fail(w, http.StatusBadGateway, "the log-in at "+name+" is not set up correctly; the operator finds the cause in the log of the node", back)
+		errorPage(w, http.StatusBadGateway, "the login at "+name+" is not set up correctly; the operator finds the cause in the node's log", returnPath)
 	default:
-		fail(w, http.StatusBadGateway, "the log-in at "+name+" did not work; try again", back)
+		errorPage(w, http.StatusBadGateway, "the login at "+name+" did not work; try again", returnPath)
 	}
 }
 
-func first(text string) string { return text[:min(len(text), 1)] }
+func firstChar(text string) string { return text[:min(len(text), 1)] }
 
-// without returns an error without the address that was asked and without the answer, which may have secrets in them.
-func without(err error) string {
+// redact returns an error's text without the request URL and the response body, which may contain secrets.
+func redact(err error) string {
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
-		return "the provider refuses the code: " + short(refused.ErrorCode+" "+refused.ErrorDescription)
+		return "the provider refuses the code: " + oneLine(refused.ErrorCode+" "+refused.ErrorDescription)
 	}
-	if asked := (*url.Error)(nil); errors.As(err, &asked) {
-		err = asked.Err
+	if urlErr := (*url.Error)(nil); errors.As(err, &urlErr) {
+		err = urlErr.Err
 	}
-	return short(err.Error()) // go-oidc quotes whole bodies
+	return oneLine(err.Error()) // go-oidc quotes whole bodies
 }
 
-// short returns what others say as one line.
-func short(text string) string {
+// oneLine returns untrusted text as one line of bounded length.
+func oneLine(text string) string {
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
-	if letters := []rune(text); len(letters) > maxQuoted {
-		return string(letters[:maxQuoted]) + "..."
+	if runes := []rune(text); len(runes) > maxQuotedRunes {
+		return string(runes[:maxQuotedRunes]) + "..."
 	}
 	return text
 }
 
-// roomOf returns the room that a query names, "" for none. Jitsi's clients put it there as it stands in their address, where + is a letter.
+// roomOf returns the room in a query, or "" for none, and whether it is valid. Jitsi's clients copy it from their URL
+// path, so + is a literal plus.
 func roomOf(query string) (string, bool) {
 	for part := range strings.SplitSeq(query, "&") {
 		name, found := strings.CutPrefix(part, "room=")
@@ -208,14 +211,14 @@ func roomOf(query string) (string, bool) {
 		bad := func(r rune) bool {
 			return r == '/' || r == '\\' || unicode.IsControl(r) || r == unicode.ReplacementChar
 		}
-		return name, len(name) <= longestRoom && name != "." && name != ".." && !strings.ContainsFunc(name, bad)
+		return name, len(name) <= maxRoomBytes && name != "." && name != ".." && !strings.ContainsFunc(name, bad)
 	}
 	return "", true
 }
 
-// kept returns what of the state that Jitsi's clients give is to be there again after the log-in, as they read it behind the #: whether the microphone is off,
-// the room is entered at once, and what else is true or false.
-func kept(state string) string {
+// restoredSettings returns the boolean settings in a Jitsi client's state parameter, formatted for the URL fragment.
+// They restore choices such as a muted microphone or joining immediately after the login.
+func restoredSettings(state string) string {
 	var all map[string]any
 	if json.Unmarshal([]byte(state), &all) != nil {
 		return ""
@@ -223,27 +226,27 @@ func kept(state string) string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		value := fmt.Sprint(all[name])
-		if setting.MatchString(name) && (value == "true" || value == "false") && text.Len() < mostKept {
+		if settingName.MatchString(name) && (value == "true" || value == "false") && text.Len() < maxRestoredBytes {
 			text.WriteString("&" + name + "=" + value)
 		}
 	}
 	return text.String()
 }
 
-var setting = regexp.MustCompile(`^config\.[\w.]{1,60}$`)
+var settingName = regexp.MustCompile(`^config\.[\w.]{1,60}$`)
 
-var page = template.Must(template.New("").Parse(`<!doctype html><meta charset=utf-8><meta name=viewport content="width=device-width">
+var errorTemplate = template.Must(template.New("").Parse(`<!doctype html><meta charset=utf-8><meta name=viewport content="width=device-width">
 <title>Log in</title>
 <p>{{.Why}}.</p>{{if .Back}}
 <p><a href="{{.Back}}">Back to the meeting</a></p>{{end}}
 `))
 
-// fail says why a log-in ends here.
-func fail(w http.ResponseWriter, status int, why, back string) {
+// errorPage responds with a page that explains why the login failed.
+func errorPage(w http.ResponseWriter, status int, why, returnPath string) {
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'self'")
 	w.WriteHeader(status)
-	letter, size := utf8.DecodeRuneInString(why)
-	_ = page.Execute(w, struct{ Why, Back string }{string(unicode.ToUpper(letter)) + why[size:], back}) // a browser that went away needs no page
+	r, size := utf8.DecodeRuneInString(why)
+	_ = errorTemplate.Execute(w, struct{ Why, Back string }{string(unicode.ToUpper(r)) + why[size:], returnPath}) // a write error means that the browser is gone
 }

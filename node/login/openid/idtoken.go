@@ -18,18 +18,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/token"
 )
 
-// redeem returns who has come back with a code.
-func (p *Provider) redeem(ctx context.Context, found *oidc.Provider, t *trip, code string) (*rights.Person, error) {
+// exchangeCode exchanges an authorization code for tokens, verifies the ID token, and returns the user.
+func (p *Provider) exchangeCode(ctx context.Context, metadata *oidc.Provider, flow *flowState, code string) (*rights.Person, error) {
 	ctx = oidc.ClientContext(ctx, p.client)
-	client, err := p.clientOf(found, t.Callback)
+	client, err := p.oauthConfig(metadata, flow.Callback)
 	if err != nil {
 		return nil, rights.ProviderSettings.Wrap(err)
 	}
-	tokens, err := client.Exchange(ctx, code, oauth2.VerifierOption(t.Verifier))
+	tokens, err := client.Exchange(ctx, code, oauth2.VerifierOption(flow.Verifier))
 	if err != nil {
 		return nil, classifyExchange(err)
 	}
-	token, err := p.verify(ctx, found, tokens, t.Nonce)
+	token, err := p.verifyIDToken(ctx, metadata, tokens, flow.Nonce)
 	if err != nil {
 		return nil, err
 	}
@@ -37,10 +37,10 @@ func (p *Provider) redeem(ctx context.Context, found *oidc.Provider, t *trip, co
 	if err != nil {
 		return nil, err
 	}
-	if p.needsUserinfo(claims) && found.UserInfoEndpoint() != "" {
-		more, err := userinfo(ctx, found, tokens, token.Subject)
+	if p.needsUserinfo(claims) && metadata.UserInfoEndpoint() != "" {
+		more, err := userinfo(ctx, metadata, tokens, token.Subject)
 		if err != nil {
-			p.log.Warn("the provider does not say more about people than their tokens do", "error", without(err))
+			p.log.Warn("cannot fetch userinfo; using only the ID token's claims", "error", redact(err))
 		} else {
 			maps.Copy(more, claims)
 			claims = more
@@ -58,34 +58,34 @@ func (p *Provider) redeem(ctx context.Context, found *oidc.Provider, t *trip, co
 	return person, nil
 }
 
-// classifyExchange gives an error of the token endpoint its reason.
+// classifyExchange attaches a reason to an error of the token endpoint.
 func classifyExchange(err error) error {
 	var refused *oauth2.RetrieveError
 	switch {
 	case errors.As(err, new(*url.Error)):
 		return rights.ProviderUnavailable.Wrap(err)
 	case errors.As(err, &refused) && (refused.ErrorCode == "invalid_client" || refused.ErrorCode == "unauthorized_client"): // RFC 6749 5.2
-		return rights.ProviderSettings.Wrap(errors.New(without(err) + "; want the client-id and the secret that the provider has given"))
+		return rights.ProviderSettings.Wrap(errors.New(redact(err) + "; want the client-id and the secret that the provider has given"))
 	}
 	return err
 }
 
-// verify returns the ID token of a token response.
-func (p *Provider) verify(ctx context.Context, found *oidc.Provider, tokens *oauth2.Token, nonce string) (*oidc.IDToken, error) {
+// verifyIDToken verifies and returns the ID token of a token response.
+func (p *Provider) verifyIDToken(ctx context.Context, metadata *oidc.Provider, tokens *oauth2.Token, nonce string) (*oidc.IDToken, error) {
 	text, ok := tokens.Extra("id_token").(string)
 	if !ok {
-		return nil, errors.New("the provider gives no id_token")
+		return nil, errors.New("the provider's response has no id_token")
 	}
-	token, err := found.Verifier(&oidc.Config{ClientID: p.settings.ClientID}).Verify(ctx, text)
+	token, err := metadata.Verifier(&oidc.Config{ClientID: p.settings.ClientID}).Verify(ctx, text)
 	switch {
 	case err != nil && signedWithSecret(text):
 		return nil, rights.ProviderSettings.Wrap(errors.New("the provider signs ID tokens with the client secret (HS256); want a key pair: in Authentik, select a Signing Key for the provider"))
 	case err != nil:
 		return nil, err
 	case token.Nonce != nonce:
-		return nil, errors.New("the provider's token is for another log-in (nonce)")
+		return nil, errors.New("the provider's token is for another login (nonce)")
 	case strings.TrimSpace(token.Subject) == "":
-		return nil, errors.New("the provider's token does not say who logged in (sub)")
+		return nil, errors.New("the provider's token has no subject (sub)")
 	}
 	return token, nil
 }
@@ -104,18 +104,18 @@ func (p *Provider) needsUserinfo(claims rights.Claims) bool {
 	return claims["name"] == nil || claims.Find(p.settings.GroupsClaim) == nil
 }
 
-func userinfo(ctx context.Context, found *oidc.Provider, tokens *oauth2.Token, subject string) (rights.Claims, error) {
-	info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
+func userinfo(ctx context.Context, metadata *oidc.Provider, tokens *oauth2.Token, subject string) (rights.Claims, error) {
+	info, err := metadata.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
 	if err != nil {
 		return nil, err
 	}
 	if info.Subject != subject { // OpenID Connect Core 5.3.2
-		return nil, errors.New("it speaks of somebody else")
+		return nil, errors.New("userinfo has a different subject than the ID token")
 	}
 	return decodeClaims(info)
 }
 
-// decodeClaims keeps numbers as they are written: a long ID does not survive as a float.
+// decodeClaims keeps numbers as text, because a float would round a long ID.
 func decodeClaims(source interface{ Claims(any) error }) (rights.Claims, error) {
 	var raw json.RawMessage
 	if err := source.Claims(&raw); err != nil {
@@ -142,16 +142,16 @@ func explainMissingGroups(name string, claims rights.Claims) string {
 func (p *Provider) person(subject string, claims rights.Claims) *rights.Person {
 	text := func(name string) string { s, _ := claims[name].(string); return strings.TrimSpace(s) }
 	fullName := strings.TrimSpace(text("given_name") + " " + text("family_name"))
-	one := &rights.Person{
+	person := &rights.Person{
 		Method: "openid", ID: p.settings.Path + ":" + subject, Email: text("email"),
 		// AD FS has only upn and unique_name (MS-OIDCE 2.2.3.1).
 		Name: cmp.Or(text("name"), text("preferred_username"), fullName, text("email"), text("upn"), text("unique_name")),
 	}
 	if p.settings.GroupsClaim == "" {
-		return one
+		return person
 	}
 	for _, group := range claims.Values(p.settings.GroupsClaim) {
-		one.Groups = append(one.Groups, rights.Group(strings.TrimPrefix(group, "/")))
+		person.Groups = append(person.Groups, rights.Group(strings.TrimPrefix(group, "/")))
 	}
-	return one
+	return person
 }

@@ -1,30 +1,38 @@
-// Package openid logs people in at providers of OpenID Connect (Core and Discovery 1.0): Keycloak, Entra, Google, Authentik and others.
+// Package openid logs users in through OpenID Connect (OIDC Core and Discovery 1.0) providers such as Keycloak, Entra,
+// Google and Authentik.
 //
-// # The way
+// # Flow
 //
-//	GET /api/v1/login/<provider>?room=<room>   leads to the provider
-//	GET /api/v1/login/<provider>/callback      is where it leads back to, and leads on to the room, with a pass as #jwt="..."
+//	GET /api/v1/login/<provider>?room=<room>   redirects to the provider
+//	GET /api/v1/login/<provider>/callback      is the redirect URI; it redirects to the room, with a session token as #jwt="..."
 //
-// It is the flow with a code, with PKCE (RFC 7636) and a nonce. What the way back needs is in a cookie, sealed with a key of the cluster: any node may get
-// it, nobody can read or make it, and it counts for ten minutes and in one browser. The address that goes to the provider has only a random number of it, so
-// nobody there learns the name of the room. The pass is behind the #, which browsers tell no server.
+// This is the authorization code flow with PKCE (RFC 7636) and a nonce. The state that the callback needs is in a
+// cookie, encrypted with a cluster key: any node can handle the callback, nobody else can read or forge the state, and
+// it is valid for ten minutes in one browser. The provider's URL carries only a random value from it, so the provider
+// does not learn the room name. The session token is in the URL fragment, which browsers do not send to servers.
 //
-// The query may have a state too, as Jitsi Meet makes it: JSON, of which the settings of the page that are true or false come back beside the pass.
+// The query may also have a state parameter as Jitsi Meet creates it. That is JSON, whose boolean page settings are
+// restored next to the session token.
 //
-// The room is one part of a path, percent-encoded or not. Below a tenant's path the way back leads to the tenant's room; the provider leads to one address
-// for all tenants, and for all nodes: node/web has those begin there who are at a node's own. Whose proxy passes paths on as they are names the address in the setting callback.
+// The room is one path segment, percent-encoded or not. Below a tenant's path the callback redirects to the tenant's
+// room. The provider needs only one redirect URI for all tenants and all nodes, because node/web starts the flow there
+// for browsers that use a node's own address. Behind a proxy that forwards paths unchanged, the setting callback names
+// that URI.
 //
-// # The provider
+// # Discovery
 //
-// It is asked for its addresses when somebody logs in, not at the start of the node, and again every hour; while it does not answer, what is known counts.
+// The provider's metadata is fetched at the first login, not when the node starts, and refreshed every hour. While the
+// provider is unreachable, the cached metadata stays in use.
 //
-// # People
+// # Users
 //
-// Who somebody is, is the provider's name and the claim sub. Groups come from the claim that the settings name: in the token, or else from the provider's
-// userinfo. It may be a list, one text, or a table whose keys count, and be inside of others: realm_access.roles. A slash before the name of a group, as
-// Keycloak has it, is left out; else names are those of [rights.Group]. They count until the next log-in.
+// A user's identity is the provider's name and the claim sub. Groups come from the configured claim, in the ID token or
+// else in the provider's userinfo. The claim may be a list, a string or an object whose keys are the groups, and it may
+// be nested: realm_access.roles. A leading slash, as in Keycloak's group names, is removed; otherwise names follow
+// [rights.Group]. Groups stay fixed until the next login.
 //
-// Required claims come from the same two places. The pass records which values matched, so that it ends when the settings no longer accept them.
+// Required claims come from the same two sources. The session token records which values matched, so that it becomes
+// invalid when the settings no longer accept them.
 package openid
 
 import (
@@ -53,16 +61,16 @@ import (
 )
 
 const (
-	askTime       = 8 * time.Second // for one answer of the provider
-	askEvery      = time.Hour       // for its addresses
-	askAgain      = 5 * time.Second // after it did not answer
-	largestAnswer = 1 << 20
+	requestTimeout   = 8 * time.Second
+	refreshInterval  = time.Hour       // of the provider's metadata
+	retryInterval    = 5 * time.Second // after a failed discovery
+	maxResponseBytes = 1 << 20
 )
 
-// Provider is one of the settings. Its methods may be called from several goroutines.
+// Provider is one configured OIDC provider. It is safe for concurrent use.
 type Provider struct {
-	// OnRefusal hears of each log-in that fails, and OnMissingGroups of each without the groups claim. The details name no person.
-	// Both may be set before the first use.
+	// OnRefusal is called for each failed login, and OnMissingGroups for each login without the groups claim. The
+	// details contain no personal data. Both may be set before the first use.
 	OnRefusal       func(reason rights.Reason, detail string)
 	OnMissingGroups func(detail string)
 
@@ -71,19 +79,19 @@ type Provider struct {
 	log      *slog.Logger
 	client   *http.Client
 
-	mu    sync.Mutex // guards, and is held while the provider is asked for the first time
-	known *oidc.Provider
-	tried time.Time // when it was asked last
-	err   error     // of that
+	mu       sync.Mutex // guards the fields below, and is held during the first discovery
+	metadata *oidc.Provider
+	triedAt  time.Time
+	err      error // of the last attempt
 }
 
-// New returns a provider. The key is the cluster's. Nobody is asked yet.
+// New returns a provider without contacting it. All nodes of a cluster must use the same key.
 func New(settings config.OpenID, key []byte, log *slog.Logger) (*Provider, error) {
 	transport := trust.New(settings.CAFile)
 	p := &Provider{
 		OnRefusal: func(rights.Reason, string) {}, OnMissingGroups: func(string) {},
 		settings: settings, key: key, log: log.With("provider", settings.Path),
-		client: &http.Client{Timeout: askTime, Transport: bounded{transport}, CheckRedirect: trust.SameOrigin},
+		client: &http.Client{Timeout: requestTimeout, Transport: limitedTransport{transport}, CheckRedirect: trust.SameOrigin},
 	}
 	_, err := p.secret()
 	return p, errors.Join(err, transport.Check())
@@ -94,24 +102,24 @@ func (p *Provider) Accepts(person *rights.Person) bool {
 	return strings.HasPrefix(person.ID, p.settings.Path+":") && p.settings.Required.MetBy(person)
 }
 
-// Path is the provider's part of addresses.
+// Path returns the provider's segment in login URLs.
 func (p *Provider) Path() string { return p.settings.Path }
 
-// bounded lets only so much of an answer through.
-type bounded struct{ way http.RoundTripper }
+// limitedTransport limits the size of response bodies.
+type limitedTransport struct{ next http.RoundTripper }
 
-func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := b.way.RoundTrip(r)
+func (b limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := b.next.RoundTrip(r)
 	if err == nil {
-		answer.Body = struct {
+		response.Body = struct {
 			io.Reader
 			io.Closer
-		}{io.LimitReader(answer.Body, largestAnswer), answer.Body}
+		}{io.LimitReader(response.Body, maxResponseBytes), response.Body}
 	}
-	return answer, err
+	return response, err
 }
 
-// secret returns the one that the provider has given the client, "" for none.
+// secret reads the client secret. It returns "" for a public client.
 func (p *Provider) secret() (string, error) {
 	if p.settings.SecretFile == "" {
 		return "", nil
@@ -130,47 +138,47 @@ func (p *Provider) secret() (string, error) {
 	return plain.Value(text), nil
 }
 
-// discover returns the provider with its addresses.
+// discover returns the provider's metadata, from the cache if possible.
 func (p *Provider) discover(now time.Time) (*oidc.Provider, error) {
 	start := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case p.known != nil && now.Sub(p.tried) >= askEvery:
-		p.tried = now
-		go p.renew()
-	case p.known == nil && now.Sub(p.tried) >= askAgain:
-		p.known, p.err = p.ask()
-		p.tried = now.Add(time.Since(start))
+	case p.metadata != nil && now.Sub(p.triedAt) >= refreshInterval:
+		p.triedAt = now
+		go p.refresh()
+	case p.metadata == nil && now.Sub(p.triedAt) >= retryInterval:
+		p.metadata, p.err = p.fetchAndLog()
+		p.triedAt = now.Add(time.Since(start))
 	}
-	if p.known == nil {
+	if p.metadata == nil {
 		return nil, p.err
 	}
-	return p.known, nil
+	return p.metadata, nil
 }
 
-func (p *Provider) renew() {
-	if found, err := p.ask(); err == nil {
+func (p *Provider) refresh() {
+	if metadata, err := p.fetchAndLog(); err == nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.known = found
+		p.metadata = metadata
 	}
 }
 
-// ask asks the provider for its addresses.
-func (p *Provider) ask() (*oidc.Provider, error) {
-	found, err := p.find()
+// fetchAndLog is fetchMetadata with a warning on failure.
+func (p *Provider) fetchAndLog() (*oidc.Provider, error) {
+	metadata, err := p.fetchMetadata()
 	if err != nil {
-		p.log.Warn("the provider does not say how people log in there", "error", without(err))
+		p.log.Warn("OIDC discovery failed", "error", redact(err))
 	}
-	return found, err
+	return metadata, err
 }
 
-func (p *Provider) find() (*oidc.Provider, error) {
-	ctx := oidc.ClientContext(context.Background(), p.client) // which is for its keys too, later on
-	found, err := oidc.NewProvider(ctx, p.settings.Issuer)
+func (p *Provider) fetchMetadata() (*oidc.Provider, error) {
+	ctx := oidc.ClientContext(context.Background(), p.client) // go-oidc also uses this client to fetch the JWKS later
+	metadata, err := oidc.NewProvider(ctx, p.settings.Issuer)
 	if other := (*oidc.IssuerMismatchError)(nil); errors.As(err, &other) && strings.TrimSuffix(other.Discovered, "/") == strings.TrimSuffix(p.settings.Issuer, "/") {
-		found, err = oidc.NewProvider(ctx, other.Discovered)
+		metadata, err = oidc.NewProvider(ctx, other.Discovered)
 	}
 	if err != nil {
 		return nil, explainDiscovery(err)
@@ -178,25 +186,25 @@ func (p *Provider) find() (*oidc.Provider, error) {
 	var keys struct {
 		URL string `json:"jwks_uri"`
 	}
-	if err := found.Claims(&keys); err != nil {
+	if err := metadata.Claims(&keys); err != nil {
 		return nil, err
 	}
-	for _, address := range []string{found.Endpoint().AuthURL, found.Endpoint().TokenURL, keys.URL, cmp.Or(found.UserInfoEndpoint(), keys.URL)} {
+	for _, address := range []string{metadata.Endpoint().AuthURL, metadata.Endpoint().TokenURL, keys.URL, cmp.Or(metadata.UserInfoEndpoint(), keys.URL)} {
 		if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "https" && !strings.HasPrefix(p.settings.Issuer, "http:") {
-			return nil, rights.ProviderSettings.Wrap(fmt.Errorf("%.100q is no address with https that a provider may have", address))
+			return nil, rights.ProviderSettings.Wrap(fmt.Errorf("the provider's endpoint %.100q is not a valid HTTPS URL", address))
 		}
 	}
-	return found, nil
+	return metadata, nil
 }
 
-// explainDiscovery marks the errors of discovery that waiting does not cure, and adds the remedy.
+// explainDiscovery marks discovery errors that a retry cannot fix, and adds the remedy.
 func explainDiscovery(err error) error {
 	var mismatch *oidc.IssuerMismatchError
 	switch {
 	case errors.As(err, &mismatch) && strings.Contains(mismatch.Discovered, "{tenantid}"):
-		err = errors.New("the issuer stands for many tenants of Entra; want https://login.microsoftonline.com/<tenant ID>/v2.0")
+		err = errors.New("the issuer is Entra's multi-tenant endpoint; want https://login.microsoftonline.com/<tenant ID>/v2.0")
 	case mismatch != nil:
-		err = fmt.Errorf("the provider calls itself %.150q; want that as issuer", mismatch.Discovered)
+		err = fmt.Errorf("the provider's metadata has the issuer %.150q; want that as issuer", mismatch.Discovered)
 	case strings.HasPrefix(err.Error(), "404"): // go-oidc has no type for a status
 		err = errors.New("there is no /.well-known/openid-configuration below the issuer (404); want the issuer that the provider shows")
 	case !errors.As(err, new(*tls.CertificateVerificationError)):
@@ -205,19 +213,19 @@ func explainDiscovery(err error) error {
 	return rights.ProviderSettings.Wrap(err)
 }
 
-// clientOf returns what is to be said to the provider.
-func (p *Provider) clientOf(found *oidc.Provider, callback string) (*oauth2.Config, error) {
+// oauthConfig returns the OAuth 2.0 client configuration for the provider.
+func (p *Provider) oauthConfig(metadata *oidc.Provider, callback string) (*oauth2.Config, error) {
 	secret, err := p.secret()
 	if err != nil {
 		return nil, err
 	}
-	var says struct {
+	var supported struct {
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
 	}
-	end := found.Endpoint()
-	end.AuthStyle = oauth2.AuthStyleInHeader // what counts when the provider names none
-	if err := found.Claims(&says); secret == "" || err != nil || len(says.Methods) > 0 && !slices.Contains(says.Methods, "client_secret_basic") {
-		end.AuthStyle = oauth2.AuthStyleInParams
+	endpoint := metadata.Endpoint()
+	endpoint.AuthStyle = oauth2.AuthStyleInHeader // the default if the provider lists no methods
+	if err := metadata.Claims(&supported); secret == "" || err != nil || len(supported.Methods) > 0 && !slices.Contains(supported.Methods, "client_secret_basic") {
+		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
-	return &oauth2.Config{ClientID: p.settings.ClientID, ClientSecret: secret, Endpoint: end, RedirectURL: callback, Scopes: p.settings.Scopes}, nil
+	return &oauth2.Config{ClientID: p.settings.ClientID, ClientSecret: secret, Endpoint: endpoint, RedirectURL: callback, Scopes: p.settings.Scopes}, nil
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
-// TestAskedAgain: a provider that was away counts as soon as it is there, and one that was there goes on counting.
-func TestAskedAgain(t *testing.T) {
-	there := provider.Start(t)
+// A provider is usable as soon as a retry succeeds, and cached metadata outlives later failures.
+func TestDiscoveryIsRetriedAndCached(t *testing.T) {
+	server := provider.Start(t)
 	asked := make(chan bool, 9)
-	there.Discover = func() { asked <- true }
-	p, err := New(config.OpenID{Path: "a", Issuer: there.URL}, make([]byte, 32), slog.New(slog.DiscardHandler))
+	server.Discover = func() { asked <- true }
+	p, err := New(config.OpenID{Path: "a", Issuer: server.URL}, make([]byte, 32), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := there.URL
-	there.URL = "http://other.example"
+	url := server.URL
+	server.URL = "http://other.example"
 	now := time.Now()
 	for _, c := range []struct {
 		after time.Duration
@@ -30,13 +30,13 @@ func TestAskedAgain(t *testing.T) {
 	}{
 		{0, "http://other.example", false, 1},
 		{time.Second, url, false, 0},
-		{askAgain + time.Second, url, true, 1},
+		{retryInterval + time.Second, url, true, 1},
 		{time.Minute, "http://other.example", true, 0},
-		{2 * askEvery, "http://other.example", true, 1},
-		{2*askEvery + askAgain, "http://other.example", true, 0},
+		{2 * refreshInterval, "http://other.example", true, 1},
+		{2*refreshInterval + retryInterval, "http://other.example", true, 0},
 	} {
-		if there.URL != c.url { // it may be read still
-			there.URL = c.url
+		if server.URL != c.url { // a background refresh may still be reading it
+			server.URL = c.url
 		}
 		if found, err := p.discover(now.Add(c.after)); (found != nil) != c.good || (err == nil) != c.good {
 			t.Errorf("after %v: %v, %v", c.after, found, err)
@@ -45,29 +45,29 @@ func TestAskedAgain(t *testing.T) {
 			<-asked
 		}
 		if len(asked) > 0 {
-			t.Errorf("after %v it is asked", c.after)
+			t.Errorf("after %v: unexpected discovery request", c.after)
 		}
 	}
 }
 
-func TestTripEnds(t *testing.T) {
+func TestFlowStateValidation(t *testing.T) {
 	key, now := make([]byte, 32), time.Now()
-	sealed, err := (&trip{Provider: "a", State: "s", Back: "/room", Until: now.Add(tripTime)}).seal(key)
+	encrypted, err := (&flowState{Provider: "a", State: "s", ReturnPath: "/room", Expires: now.Add(flowTimeout)}).encrypt(key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := openTrip(key, sealed, "a", "s", now.Add(tripTime)); err != nil || got.Back != "/room" {
+	if got, err := decryptState(key, encrypted, "a", "s", now.Add(flowTimeout)); err != nil || got.ReturnPath != "/room" {
 		t.Errorf("%v, %v", got, err)
 	}
-	if _, err := openTrip(key, sealed, "a", "s", now.Add(tripTime+time.Second)); !errors.Is(err, errTrip) {
+	if _, err := decryptState(key, encrypted, "a", "s", now.Add(flowTimeout+time.Second)); !errors.Is(err, errInvalidState) {
 		t.Errorf("too late: %v", err)
 	}
-	if _, err := openTrip(key, sealed, "b", "s", now); !errors.Is(err, errTrip) {
+	if _, err := decryptState(key, encrypted, "b", "s", now); !errors.Is(err, errInvalidState) {
 		t.Errorf("at another provider: %v", err)
 	}
-	for i := range sealed {
-		if _, err := openTrip(key, sealed[:i]+"x"+sealed[i+1:], "a", "s", now); sealed[i] != 'x' && err == nil && i < len(sealed)-1 {
-			t.Fatalf("letter %d can be changed", i)
+	for i := range encrypted {
+		if _, err := decryptState(key, encrypted[:i]+"x"+encrypted[i+1:], "a", "s", now); encrypted[i] != 'x' && err == nil && i < len(encrypted)-1 {
+			t.Fatalf("character %d can be changed", i)
 		}
 	}
 }

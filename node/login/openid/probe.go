@@ -19,12 +19,12 @@ var (
 	ErrKeys      = errors.New("keys")
 )
 
-// Probe fetches the provider's metadata and keys, whatever is cached, and returns how many signing keys there are.
+// Probe fetches the provider's metadata and JWKS, bypassing the cache, and returns the number of signing keys.
 func (p *Provider) Probe(ctx context.Context) (int, error) {
 	if _, err := p.secret(); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrSecret, err)
 	}
-	found, err := p.find()
+	found, err := p.fetchMetadata()
 	var metadata struct {
 		KeysURL    string   `json:"jwks_uri"`
 		Algorithms []string `json:"id_token_signing_alg_values_supported"`

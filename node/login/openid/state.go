@@ -12,65 +12,66 @@ import (
 	"time"
 )
 
-// tripTime is how long somebody may take to log in at a provider.
-const tripTime = 10 * time.Minute
+// flowTimeout is how long a user may take to log in at the provider.
+const flowTimeout = 10 * time.Minute
 
-// trip is what the way back from a provider needs. It travels in a cookie.
-type trip struct {
-	Provider string    `json:"p"`
-	State    string    `json:"s"` // that the provider gives back
-	Nonce    string    `json:"n"` // that the token has to have
-	Verifier string    `json:"v"` // of PKCE
-	Callback string    `json:"c"`
-	Back     string    `json:"b"` // path of the room
-	Also     string    `json:"a"` // settings of the page that go with the pass
-	Until    time.Time `json:"u"`
+// flowState is what the callback needs to complete a login. It is stored in an encrypted cookie.
+type flowState struct {
+	Provider   string    `json:"p"`
+	State      string    `json:"s"` // the state parameter, which the provider echoes
+	Nonce      string    `json:"n"` // expected in the ID token
+	Verifier   string    `json:"v"` // PKCE code verifier
+	Callback   string    `json:"c"`
+	ReturnPath string    `json:"b"` // path of the room
+	Settings   string    `json:"a"` // page settings to append to the session token
+	Expires    time.Time `json:"u"`
 }
 
-var errTrip = errors.New("this log-in began in another browser, or too long ago")
+var errInvalidState = errors.New("this login began in another browser, or too long ago")
 
-// sealer returns what seals with a key of its own: others sign with the cluster's.
-func sealer(key []byte) (cipher.AEAD, error) {
-	own, err := hkdf.Key(sha256.New, key, nil, "openid trip", sha256.Size)
+// newStateCipher returns the cookie's cipher. It uses a derived key, because the cluster key also signs session tokens.
+func newStateCipher(key []byte) (cipher.AEAD, error) {
+	derived, err := hkdf.Key(sha256.New, key, nil, "openid trip", sha256.Size)
 	if err != nil {
 		return nil, err
 	}
-	block, err := aes.NewCipher(own)
+	block, err := aes.NewCipher(derived)
 	if err != nil {
 		return nil, err
 	}
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-func (t *trip) seal(key []byte) (string, error) {
-	text, err := json.Marshal(t)
+func (flow *flowState) encrypt(key []byte) (string, error) {
+	text, err := json.Marshal(flow)
 	if err != nil {
 		return "", err
 	}
-	s, err := sealer(key)
+	s, err := newStateCipher(key)
 	if err != nil {
-		return "", fmt.Errorf("seal: %w", err)
+		return "", fmt.Errorf("encrypt login state: %w", err)
 	}
 	return base64.RawURLEncoding.EncodeToString(s.Seal(nil, nil, text, nil)), nil
 }
 
-// openTrip returns the trip that a cookie has, if it is the one with that state to that provider.
-func openTrip(key []byte, sealed, provider, state string, now time.Time) (*trip, error) {
-	s, err := sealer(key)
+// decryptState returns the flow state in a cookie if it belongs to the provider and the state parameter, and has not
+// expired.
+func decryptState(key []byte, encrypted, provider, state string, now time.Time) (*flowState, error) {
+	s, err := newStateCipher(key)
 	if err != nil {
-		return nil, fmt.Errorf("open: %w", err)
+		return nil, fmt.Errorf("decrypt login state: %w", err)
 	}
-	bytes, err := base64.RawURLEncoding.DecodeString(sealed)
+	bytes, err := base64.RawURLEncoding.DecodeString(encrypted)
 	if err != nil {
-		return nil, errTrip
+		return nil, errInvalidState
 	}
 	text, err := s.Open(nil, nil, bytes, nil)
 	if err != nil {
-		return nil, errTrip
+		return nil, errInvalidState
 	}
-	var t trip
-	if json.Unmarshal(text, &t) != nil || t.Provider != provider || t.State != state || now.After(t.Until) {
-		return nil, errTrip
+	var flow flowState
+	if json.Unmarshal(text, &flow) != nil || flow.Provider != provider || flow.State != state || now.After(flow.Expires) {
+		return nil, errInvalidState
 	}
-	return &t, nil
+	return &flow, nil
 }

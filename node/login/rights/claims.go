@@ -10,7 +10,8 @@ import (
 // Claims are the claims of a token or of a provider's userinfo, decoded with numbers as [json.Number].
 type Claims map[string]any
 
-// Find returns a claim, or nil. Dots lead into objects (realm_access.roles); keys may contain dots themselves, as client IDs do.
+// Find returns a claim, or nil. Dots descend into objects (realm_access.roles); keys may contain dots themselves, as
+// client IDs do.
 func (c Claims) Find(name string) any {
 	if value, ok := c[name]; ok {
 		return value
@@ -80,7 +81,7 @@ func (r Required) Match(claims Claims) (matched map[string]string, unmet string,
 	return matched, "", true
 }
 
-// MetBy reports whether the claims that a person matched at log-in satisfy r, which may have changed since.
+// MetBy reports whether the claims that a user matched at login satisfy r, which may have changed since.
 func (r Required) MetBy(p *Person) bool {
 	for name, accepted := range r {
 		value, ok := p.Matched[name]

@@ -1,19 +1,21 @@
-// Package rights says what people may do: who somebody is, and what follows from it, are apart.
+// Package rights implements authorization: it decides what a user may do in a room, independently of how the user was
+// authenticated.
 //
-// Who somebody is, a [Person], a method of node/login finds out: a token, an account, a directory. What follows stands in [Rules], the same whatever
-// the method. The first rule whose rooms fit counts, and says who may do what:
+// A login method of node/login (a token, an account, LDAP) yields a [Person]. [Rules] map a person to rights, in the
+// same way for all methods. The first rule that matches the room applies, and says who may:
 //
-//	open      enter while nobody is there
-//	moderate  be an owner of the room, whoever came first
-//	enter     enter while somebody is there
+//	open      enter an empty room
+//	moderate  be an owner of the room, regardless of who joined first
+//	enter     enter an occupied room
 //
-// Each is a list of "everybody", "users", which is whoever has logged in, and names of groups, in any case. What a rule leaves out is for users. Who may open a room
-// may enter it. With "moderate: everybody" a room has the moderator that it has without a log-in, whoever came first; else a room without anybody who
-// may moderate has no moderator. A group written as teachers/* stands for all groups below teachers.
+// Each is a list of "everybody", "users" (anybody who has logged in) and case-insensitive group names. A right that a
+// rule omits defaults to users. The right to open a room includes the right to enter it. With "moderate: everybody" the
+// first participant moderates, as without login; otherwise a room in which nobody may moderate has no moderator. The
+// entry teachers/* matches all groups below teachers.
 //
-// A rule that was left half-written grants nothing: an empty list is [Nobody], and see [Rule.Incomplete].
+// An incomplete rule grants nothing: an empty list is [Nobody], and see [Rule.Incomplete].
 //
-// What a token says of its holder limits the rules: the rooms that it is for, and whether it is a moderator's.
+// A token's claims limit the rules: they name the rooms that it is valid for, and whether its holder moderates.
 package rights
 
 import (
@@ -24,32 +26,32 @@ import (
 	"unicode"
 )
 
-// Person is who somebody is. What is not known is empty.
+// Person is an authenticated user. Unknown fields are empty.
 type Person struct {
-	Method string   `json:"method"` // by which it was found out: "token", "account", "directory", "openid"
-	ID     string   `json:"id"`     // that stays the same
+	Method string   `json:"method"` // login method: "token", "account", "directory" or "openid"
+	ID     string   `json:"id"`     // stable across logins
 	Name   string   `json:"name,omitempty"`
 	Email  string   `json:"email,omitempty"`
 	Avatar string   `json:"avatar,omitempty"` // URL
 	Groups []string `json:"groups,omitempty"`
 
 	Issuer string `json:"issuer,omitempty"` // of a token
-	Salt   string `json:"salt,omitempty"`   // of an account's password: no secret, and new with every password
-	Since  int64  `json:"since,omitempty"`  // Unix time of the log-in that passes are written for
+	Salt   string `json:"salt,omitempty"`   // of an account's password: not secret, and changes with the password
+	Since  int64  `json:"since,omitempty"`  // Unix time of the login, from which session tokens expire
 
-	// PublicGroup is the one of Groups that the issuer of a token wants others to see.
+	// PublicGroup is the member of Groups that a token's issuer wants other participants to see.
 	PublicGroup string `json:"publicGroup,omitempty"`
-	// Matched is the result of [Required.Match] at log-in.
+	// Matched is the result of [Required.Match] at login.
 	Matched map[string]string `json:"matched,omitempty"`
 
-	// Moderates is what the method says of it beyond the rules, nil when it says nothing.
+	// Moderates overrides the rules on moderation. It is nil if the login method has no such claim.
 	Moderates *bool `json:"moderates,omitempty"`
-	// Scope is where it may go, nil for everywhere.
+	// Scope limits the rooms that the user may enter. It is nil for no limit.
 	Scope *Scope `json:"scope,omitempty"`
 }
 
-// largestPerson is more than any method tells of anybody, in bytes.
-const largestPerson = 8 << 10
+// maxPersonBytes exceeds the encoded size of any person that a login method yields.
+const maxPersonBytes = 8 << 10
 
 // String returns the person as text for [Parse].
 func (p *Person) String() string {
@@ -57,20 +59,20 @@ func (p *Person) String() string {
 		return ""
 	}
 	text, err := json.Marshal(p)
-	if err != nil { // strings and booleans always can be
+	if err != nil { // strings and booleans always marshal
 		return ""
 	}
 	return string(text)
 }
 
-// Parse returns the person that text stands for; "" stands for a guest, who is nil.
+// Parse decodes the result of [Person.String]. "" is a guest, for whom it returns nil.
 func Parse(text string) (*Person, error) {
 	if text == "" {
 		return nil, nil
 	}
 	var p Person
-	if len(text) > largestPerson {
-		return nil, fmt.Errorf("a person of %d bytes, at most %d", len(text), largestPerson)
+	if len(text) > maxPersonBytes {
+		return nil, fmt.Errorf("encoded person has %d bytes, want at most %d", len(text), maxPersonBytes)
 	}
 	if err := json.Unmarshal([]byte(text), &p); err != nil {
 		return nil, fmt.Errorf("read person: %w", err)
@@ -78,8 +80,8 @@ func Parse(text string) (*Person, error) {
 	return &p, nil
 }
 
-// in reports whether one of the groups is the person's.
-func (p *Person) in(groups []string) bool {
+// inAny reports whether the person is in one of the groups.
+func (p *Person) inAny(groups []string) bool {
 	return p != nil && slices.ContainsFunc(groups, func(g string) bool {
 		return g == Users || slices.ContainsFunc(p.Groups, func(own string) bool { return p.groupMatches(own, g) })
 	})
@@ -90,7 +92,7 @@ func (p *Person) groupMatches(group, entry string) bool {
 	if entry == Nobody || entry == Everybody {
 		return false
 	}
-	if p.Method == "openid" { // the groups of a provider have lost their leading slash
+	if p.Method == "openid" { // openid strips the leading slash from a provider's groups
 		entry = strings.TrimPrefix(entry, "/")
 	}
 	if parent, ok := strings.CutSuffix(entry, "/*"); ok {
@@ -99,8 +101,8 @@ func (p *Person) groupMatches(group, entry string) bool {
 	return strings.EqualFold(group, entry)
 }
 
-// Public returns the ID and the name that others may see. Issuers and providers put mail addresses into both: such an ID is left out, and such a name loses
-// its domain.
+// Public returns the ID and the name that other participants may see. Issuers and providers put email addresses into
+// both: such an ID is omitted, and such a name loses its domain.
 func (p *Person) Public() (id, name string) {
 	id, name = p.ID, p.Name
 	if p.isMailAddress(id) {
@@ -117,7 +119,8 @@ func (p *Person) isMailAddress(text string) bool {
 	return strings.EqualFold(text, p.Email) || local != "" && strings.Contains(domain, ".") && !strings.ContainsFunc(text, unicode.IsSpace)
 }
 
-// Group returns the name of a group as a rule can name it: commas, which part names there, are spaces, and between words is one.
+// Group normalizes a group name so that a rule can refer to it. Commas, which separate names in rules, become spaces,
+// and runs of spaces collapse to one.
 func Group(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r == ',' || unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
 }

@@ -43,7 +43,7 @@ func Reasons() []Reason {
 	}
 }
 
-// AfterLogin reports whether the reason keeps somebody out of a room whose log-in has succeeded.
+// AfterLogin reports whether the reason denies a room to a user who has logged in successfully.
 func (r Reason) AfterLogin() bool { return r == RoomScope || r == RoomEnter || r == RoomOpen }
 
 // Wrap attaches the reason to an error and leaves its text as it is.

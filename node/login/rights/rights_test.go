@@ -91,7 +91,8 @@ func TestPatterns(t *testing.T) {
 	}
 }
 
-// TestScopes holds what Jitsi's Prosody says of the claims room and sub, with and without its option enable_domain_verification.
+// TestScopes follows how Jitsi's Prosody treats the claims room and sub, with and without its option
+// enable_domain_verification.
 func TestScopes(t *testing.T) {
 	for _, c := range []struct {
 		scope        Scope
@@ -122,13 +123,13 @@ func TestScopes(t *testing.T) {
 		{Scope{Room: "*", Tenant: "*", Domain: "meet.test"}, "team", "a", true},
 		{Scope{Room: "a", Domain: "meet.test"}, "", "a", false},
 	} {
-		if why := c.scope.refuses(c.tenant, c.room); (why == "") != c.fits {
+		if why := c.scope.denial(c.tenant, c.room); (why == "") != c.fits {
 			t.Errorf("%+v, [%s]%s: %q", c.scope, c.tenant, c.room, why)
 		}
 	}
 }
 
-func TestPersonIsText(t *testing.T) {
+func TestPersonRoundTrip(t *testing.T) {
 	want := &Person{Method: "token", ID: "1", Groups: []string{"a"}, Moderates: &yes, Scope: &Scope{Room: "r"}}
 	got, err := Parse(want.String())
 	if d := cmp.Diff(want, got); d != "" || err != nil {
@@ -137,7 +138,7 @@ func TestPersonIsText(t *testing.T) {
 	if guest, err := Parse((*Person)(nil).String()); guest != nil || err != nil {
 		t.Errorf("a guest is %+v, %v", guest, err)
 	}
-	for _, text := range []string{"{", "[]", strings.Repeat(" ", largestPerson+1)} {
+	for _, text := range []string{"{", "[]", strings.Repeat(" ", maxPersonBytes+1)} {
 		if _, err := Parse(text); err == nil {
 			t.Errorf("%.10q is a person", text)
 		}

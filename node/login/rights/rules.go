@@ -11,51 +11,53 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// Who a rule may name beside groups.
+// Keywords that a rule can use besides group names.
 const (
 	Everybody = "everybody"
 	Users     = "users"
-	// Nobody stands in a list that was written empty, which must not count as one that was left out.
+	// Nobody represents a list that was written empty, which must not be treated like an omitted one.
 	Nobody = ""
 )
 
 // Rule says who may do what in some rooms.
 type Rule struct {
-	// Rooms are names as they stand in addresses: standup, school/lesson; * stands for any letters. None: every room.
+	// Rooms are names as they appear in URLs, such as standup or school/lesson; * is a wildcard. An empty list matches
+	// every room.
 	Rooms                 []string
 	Open, Moderate, Enter []string
-	// Incomplete marks a rule whose rooms or rights were left blank. Applying it and skipping it could each admit the wrong people, so it only restricts:
-	// the next rule that fits has to agree.
+	// Incomplete marks a rule whose rooms or rights were left blank. Either applying or skipping it could admit the
+	// wrong users, so it only restricts: the next matching rule must also grant the right.
 	Incomplete bool
 }
 
-// Rules are those of an organisation, the first that fits counts.
+// Rules is an ordered list in which the first matching rule applies.
 type Rules []Rule
 
-// Rights are what somebody may do in a room.
+// Rights are what a participant may do in a room.
 type Rights struct {
 	Open, Enter bool
-	Host        bool // owns the room while it is there
-	// Follower says that the person is never made the moderator that a room has while no host is there.
+	Host        bool // is an owner of the room while present
+	// Follower participants are never promoted to moderator while no host is present.
 	Follower bool
-	// Why it may not enter, in words for people.
+	// Why tells the user the reason if Enter is false.
 	Why string
 }
 
-// Of returns the rights of a person, nil for a guest, in a room by the local part of its JID as nodes know it.
+// Of returns the rights of a person, who is nil for a guest. The room is the local part of its JID, in the nodes'
+// internal form.
 func (r Rules) Of(p *Person, room string) Rights {
 	tenant, name := mapper.Split(room)
 	if p != nil && p.Scope != nil {
-		if why := p.Scope.refuses(tenant, name); why != "" {
+		if why := p.Scope.denial(tenant, name); why != "" {
 			return Rights{Follower: true, Why: why}
 		}
 	}
-	may := func(who []string) bool { return slices.Contains(who, Everybody) || p.in(who) }
+	may := func(who []string) bool { return slices.Contains(who, Everybody) || p.inAny(who) }
 	rights := Rights{Open: true, Enter: true, Host: true}
 	for _, rule := range r.applied(tenant, name) {
 		rights.Open = rights.Open && may(rule.Open)
 		rights.Enter = rights.Enter && (may(rule.Open) || may(rule.Enter))
-		rights.Host = rights.Host && p.in(rule.Moderate)
+		rights.Host = rights.Host && p.inAny(rule.Moderate)
 		rights.Follower = rights.Follower || !may(rule.Moderate)
 	}
 	if p != nil && p.Moderates != nil {
@@ -65,19 +67,19 @@ func (r Rules) Of(p *Person, room string) Rights {
 		rights.Host, rights.Follower = false, true
 		rights.Why = "log in to enter"
 		if p != nil {
-			id, name := p.Public() // the room hears why somebody is removed
+			id, name := p.Public() // the whole room sees the reason for a removal
 			rights.Why = "others may enter, not " + cmp.Or(name, id, "you")
 		}
 	}
 	return rights
 }
 
-// Explain says why a person, who is not nil, may not open a room or may not enter it, for the operator: the text names neither the person nor the room.
-// The reason is empty if the person may do both.
+// Explain tells the operator why a person, who must not be nil, may not open or enter a room. The text names neither
+// the person nor the room. The reason is empty if the person may do both.
 func (r Rules) Explain(p *Person, room string) (Reason, string) {
 	tenant, name := mapper.Split(room)
 	if p.Scope != nil {
-		if why := p.Scope.refuses(tenant, name); why != "" {
+		if why := p.Scope.denial(tenant, name); why != "" {
 			return RoomScope, why
 		}
 	}
@@ -106,12 +108,12 @@ func (r Rules) UseGroups() bool {
 }
 
 const (
-	mostGroups  = 1 << 10 // bytes of their names
-	longestText = 256     // bytes of a name, and of an address
+	maxGroupsBytes = 1 << 10 // of all group names together
+	maxTextBytes   = 256     // of a name or an email address
 )
 
-// Truncate shortens what a method has found out until it has place in a pass, which goes through the headers of proxies. Of many groups those come first that
-// a rule names.
+// Truncate shortens a person's data to fit into a session token, which must pass through the header limits of proxies.
+// Groups that a rule names are kept first.
 func (r Rules) Truncate(p *Person) {
 	named := func(group string) bool {
 		return slices.ContainsFunc(r, func(one Rule) bool {
@@ -132,13 +134,14 @@ func (r Rules) Truncate(p *Person) {
 	p.Groups = nil
 	size := 0
 	for _, group := range append(first, rest...) {
-		if size += len(group); size <= mostGroups {
+		size += len(group)
+		if size <= maxGroupsBytes {
 			p.Groups = append(p.Groups, group)
 		}
 	}
 	for _, text := range []*string{&p.Name, &p.Email} {
-		if len(*text) > longestText {
-			*text = strings.ToValidUTF8((*text)[:longestText], "")
+		if len(*text) > maxTextBytes {
+			*text = strings.ToValidUTF8((*text)[:maxTextBytes], "")
 		}
 	}
 }
@@ -150,8 +153,8 @@ func (r Rules) applied(tenant, name string) iter.Seq2[int, Rule] {
 	}
 	return func(yield func(int, Rule) bool) {
 		for i, rule := range r {
-			fits := len(rule.Rooms) == 0 || slices.ContainsFunc(rule.Rooms, func(pattern string) bool { return Matches(pattern, name) })
-			if fits && (!yield(i, rule.withDefaults()) || !rule.Incomplete) {
+			matches := len(rule.Rooms) == 0 || slices.ContainsFunc(rule.Rooms, func(pattern string) bool { return Matches(pattern, name) })
+			if matches && (!yield(i, rule.withDefaults()) || !rule.Incomplete) {
 				return
 			}
 		}
@@ -161,7 +164,7 @@ func (r Rules) applied(tenant, name string) iter.Seq2[int, Rule] {
 
 func (rule Rule) withDefaults() Rule {
 	if len(rule.Open) == 0 && !slices.Contains(rule.Enter, Everybody) {
-		rule.Open = rule.Enter // else users would get into an empty room that is for others
+		rule.Open = rule.Enter // otherwise any user could enter a restricted room while it is empty
 	}
 	for _, who := range []*[]string{&rule.Open, &rule.Moderate, &rule.Enter} {
 		if len(*who) == 0 {
@@ -171,7 +174,7 @@ func (rule Rule) withDefaults() Rule {
 	return rule
 }
 
-// Pattern returns a pattern for names of rooms as addresses have them: in lower case, and percent-encoded.
+// Pattern converts a room pattern to the form of room names in URLs: lower case and percent-encoded.
 func Pattern(typed string) string {
 	parts := strings.Split(strings.Trim(strings.TrimSpace(typed), "/"), "/")
 	for i, part := range parts {
@@ -188,7 +191,7 @@ func Pattern(typed string) string {
 	return strings.Join(parts, "/")
 }
 
-// Matches reports whether a pattern is that of a name. It takes as many steps as both are long together, for each * in the worst case.
+// Matches reports whether a name matches a pattern. In the worst case each * costs time linear in the length of both.
 func Matches(pattern, name string) bool {
 	pieces := strings.Split(pattern, "*")
 	if len(pieces) == 1 {

@@ -6,38 +6,38 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-// Scope is where the holder of a token may go, by its claims room and sub.
+// Scope is the set of rooms that a token is valid for, according to its claims room and sub.
 type Scope struct {
 	Room string `json:"room,omitempty"` // a name, or "*"
-	// Pattern: one .* in Room stands for any letters, as Jitsi has it.
+	// Pattern makes a single .* in Room a wildcard, as in Jitsi.
 	Pattern bool `json:"pattern,omitempty"`
-	// Tenant is whose rooms they are: a tenant, "*", or the domain for rooms of none.
+	// Tenant owns the rooms: a tenant's name, "*", or the domain for rooms without a tenant.
 	Tenant string `json:"tenant,omitempty"`
-	// Domain is the domain where Tenant counts for every room, "" where it counts only for a room that Room names.
+	// Domain is set if Tenant is checked for every room. If it is "", Tenant is checked only when Room names a room.
 	Domain string `json:"domain,omitempty"`
 }
 
-// special are the letters that a pattern of Jitsi may not have beside its one .*
-const special = "^$()%.[]*+-?"
+// patternSpecials are the characters that Jitsi forbids in a room pattern, apart from its single .*
+const patternSpecials = "^$()%.[]*+-?"
 
-// refuses says why a room is none of the scope's, "" when it is.
-func (s *Scope) refuses(tenant, name string) string {
+// denial returns why a room is outside the scope, or "" if it is inside.
+func (s *Scope) denial(tenant, name string) string {
 	const other = "the token is for another room"
 	room, sub := strings.ToLower(s.Room), strings.ToLower(s.Tenant)
-	whose := tenant
+	owner := tenant
 	if tenant == "" {
-		whose = s.Domain
+		owner = s.Domain
 	}
-	if s.Domain != "" && sub != "*" && sub != whose {
-		return "the token is for the rooms of somebody else (sub)"
+	if s.Domain != "" && sub != "*" && sub != owner {
+		return "the token is for another tenant or domain (sub)"
 	}
 	switch {
 	case s.Pattern:
-		prefix, suffix, any := strings.Cut(room, ".*")
-		if strings.ContainsAny(prefix+suffix, special) {
-			return "the room's pattern in the token has more than one .* or a letter that patterns may not have"
+		prefix, suffix, wildcard := strings.Cut(room, ".*")
+		if strings.ContainsAny(prefix+suffix, patternSpecials) {
+			return "the token's room pattern has more than one .* or a forbidden character"
 		}
-		if !any && name != room || len(name) < len(prefix)+len(suffix) || !strings.HasPrefix(name, prefix) || !strings.HasSuffix(name, suffix) {
+		if !wildcard && name != room || len(name) < len(prefix)+len(suffix) || !strings.HasPrefix(name, prefix) || !strings.HasSuffix(name, suffix) {
 			return other
 		}
 	case room != "" && room != "*" && name != room && name != mapper.Name(s.Room):

@@ -1,8 +1,10 @@
-// Package throttle slows down those who guess passwords, by account and by address. It is an engine package.
+// Package throttle rate-limits failed logins per account and per address, against brute-force password guessing. It is
+// an engine package.
 //
-// Somebody who fails now and then is not hindered: an account has ten attempts and then one every ten seconds, an address thirty and then one every
-// two seconds, behind which there may be a school. An attempt that was right costs nothing. While an account is guessed from elsewhere its owner may
-// have to wait for those ten seconds, and no longer. An address that is not known, as behind a proxy on the same machine, does not count.
+// Occasional failures are not delayed. An account has a burst of ten attempts and then one every ten seconds. An
+// address, which a whole school may share, has thirty and then one every two seconds. Successful attempts are free.
+// While an account is under attack, its owner may have to wait for those ten seconds, but no longer. An unknown
+// address, as behind a proxy on the same machine, is not limited.
 package throttle
 
 import (
@@ -11,58 +13,59 @@ import (
 )
 
 const (
-	accountBurst, accountEvery = 10, 10 * time.Second
-	addressBurst, addressEvery = 30, 2 * time.Second
+	accountBurst, accountInterval = 10, 10 * time.Second
+	addressBurst, addressInterval = 30, 2 * time.Second
 
-	// most bounds how many of each are remembered. Beyond it all share one.
-	most = 1 << 16
+	// maxEntries bounds the tracked accounts, and the tracked addresses. All further ones share one entry.
+	maxEntries = 1 << 16
 )
 
-// Throttle remembers who failed. The zero value is ready.
+// Throttle tracks failed logins. The zero value is ready to use.
 type Throttle struct {
 	accounts, addresses failures
 }
 
-// Wait returns how long somebody has to wait before the next attempt, 0 for not at all.
-func (g *Throttle) Wait(now time.Time, account string, from netip.Prefix) time.Duration {
-	wait := g.accounts.wait(now, account, accountBurst, accountEvery)
+// Wait returns the time until the next attempt is allowed, or 0 if it is allowed now.
+func (t *Throttle) Wait(now time.Time, account string, from netip.Prefix) time.Duration {
+	wait := t.accounts.wait(now, account, accountBurst, accountInterval)
 	if from.IsValid() {
-		wait = max(wait, g.addresses.wait(now, from.String(), addressBurst, addressEvery))
+		wait = max(wait, t.addresses.wait(now, from.String(), addressBurst, addressInterval))
 	}
 	return wait
 }
 
-// Charge notes an attempt as wrong. The caller does so before it knows, so that attempts side by side count as those in a row do.
-func (g *Throttle) Charge(now time.Time, account string, from netip.Prefix) {
-	g.accounts.add(now, account, accountEvery)
+// Charge counts an attempt as failed. Callers charge before they know the result, so that concurrent attempts are
+// limited like sequential ones.
+func (t *Throttle) Charge(now time.Time, account string, from netip.Prefix) {
+	t.accounts.add(now, account, accountInterval)
 	if from.IsValid() {
-		g.addresses.add(now, from.String(), addressEvery)
+		t.addresses.add(now, from.String(), addressInterval)
 	}
 }
 
-// Refund takes [Throttle.Charge] back.
-func (g *Throttle) Refund(now time.Time, account string, from netip.Prefix) {
-	g.accounts.add(now, account, -accountEvery)
+// Refund undoes [Throttle.Charge].
+func (t *Throttle) Refund(now time.Time, account string, from netip.Prefix) {
+	t.accounts.add(now, account, -accountInterval)
 	if from.IsValid() {
-		g.addresses.add(now, from.String(), -addressEvery)
+		t.addresses.add(now, from.String(), -addressInterval)
 	}
 }
 
-// failures say by name until when the attempts so far are made up for.
+// failures is a leaky bucket per key. until holds the time at which each bucket is empty again.
 type failures struct {
 	until map[string]time.Time
 	swept time.Time
 }
 
-func (f *failures) wait(now time.Time, who string, burst int, every time.Duration) time.Duration {
-	until, ok := f.until[who]
-	if !ok && len(f.until) >= most {
+func (f *failures) wait(now time.Time, key string, burst int, interval time.Duration) time.Duration {
+	until, ok := f.until[key]
+	if !ok && len(f.until) >= maxEntries {
 		until = f.until[""]
 	}
-	return max(0, until.Add(-time.Duration(burst-1)*every).Sub(now))
+	return max(0, until.Add(-time.Duration(burst-1)*interval).Sub(now))
 }
 
-func (f *failures) add(now time.Time, who string, every time.Duration) {
+func (f *failures) add(now time.Time, key string, interval time.Duration) {
 	if f.until == nil {
 		f.until = make(map[string]time.Time)
 	}
@@ -74,14 +77,15 @@ func (f *failures) add(now time.Time, who string, every time.Duration) {
 			}
 		}
 	}
-	if _, ok := f.until[who]; !ok && len(f.until) >= most {
-		who = ""
+	if _, ok := f.until[key]; !ok && len(f.until) >= maxEntries {
+		key = ""
 	}
-	until := f.until[who]
+	until := f.until[key]
 	if until.Before(now) {
 		until = now
 	}
-	if f.until[who] = until.Add(every); !f.until[who].After(now) {
-		delete(f.until, who)
+	f.until[key] = until.Add(interval)
+	if !f.until[key].After(now) {
+		delete(f.until, key)
 	}
 }

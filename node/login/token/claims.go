@@ -16,50 +16,50 @@ import (
 
 type claims struct {
 	jwt.Claims
-	Room      word                `json:"room"`
-	UserID    word                `json:"user_id"`
-	Groups    words               `json:"groups"`
-	Moderator literal             `json:"moderator"`
-	Context   optional[contextOf] `json:"context"`
-	Person    *rights.Person      `json:"person"` // of a pass
+	Room      lenientString          `json:"room"`
+	UserID    lenientString          `json:"user_id"`
+	Groups    lenientStrings         `json:"groups"`
+	Moderator literal                `json:"moderator"`
+	Context   optional[contextClaim] `json:"context"`
+	Person    *rights.Person         `json:"person"` // only in session tokens
 
 	all untyped
 }
 
-type contextOf struct {
-	User      optional[userOf] `json:"user"`
-	Group     word             `json:"group"`
-	Moderator literal          `json:"moderator"`
+type contextClaim struct {
+	User      optional[userClaim] `json:"user"`
+	Group     lenientString       `json:"group"`
+	Moderator literal             `json:"moderator"`
 	Room      optional[struct {
 		Regex literal `json:"regex"`
 	}] `json:"room"`
 }
 
-type userOf struct {
-	ID          word    `json:"id"`
-	Name        word    `json:"name"`
-	Email       word    `json:"email"`
-	Avatar      word    `json:"avatar"`
-	Affiliation literal `json:"affiliation"`
-	Moderator   literal `json:"moderator"`
+type userClaim struct {
+	ID          lenientString `json:"id"`
+	Name        lenientString `json:"name"`
+	Email       lenientString `json:"email"`
+	Avatar      lenientString `json:"avatar"`
+	Affiliation literal       `json:"affiliation"`
+	Moderator   literal       `json:"moderator"`
 }
 
-// verify checks the signature of a token and decodes its claims.
-func (t *Token) verify(key any) (*claims, error) {
+// verifySignature checks the token's signature and decodes its claims.
+func (t *Token) verifySignature(key any) (*claims, error) {
 	var c claims
 	return &c, t.signed.Claims(key, &c, &c.all)
 }
 
-func (c *claims) check(now time.Time, i *Issuer) (*rights.Person, error) {
+func (c *claims) validate(now time.Time, i *Issuer) (*rights.Person, error) {
 	switch {
 	case c.has("exp") && c.Expiry == nil, c.has("nbf") && c.NotBefore == nil:
 		return nil, refuse(rights.TokenMalformed, "the token's exp or nbf is null; want a number")
 	case c.NotBefore != nil && now.Add(leeway).Before(c.NotBefore.Time()):
-		return nil, refuse(rights.TokenNotYet, "the token does not count yet (nbf)")
+		return nil, refuse(rights.TokenNotYet, "the token is not valid yet (nbf)")
 	case len(i.Audiences) > 0 && !slices.Contains(i.Audiences, "*") && !slices.ContainsFunc(i.Audiences, c.Audience.Contains):
 		return nil, refuse(rights.TokenAudience, "the token is for another service (aud is %.64q)", strings.Join(c.Audience, ", "))
 	case c.Room == "" && (c.has("room") || !i.RoomOptional):
-		return nil, refuse(rights.TokenMalformed, "the token does not say for which room it is (room)")
+		return nil, refuse(rights.TokenMalformed, "the token does not name a room (room)")
 	}
 	if _, unmet, ok := i.Required.Match(rights.Claims(c.all)); !ok {
 		return nil, refuse(rights.RequiredClaim, "the token's claim %q is missing, or its value is not accepted", unmet)
@@ -83,7 +83,7 @@ func (c *claims) person(i *Issuer) *rights.Person {
 		Method: "token", Issuer: c.Issuer, Name: string(u.Name), Email: string(u.Email), Avatar: string(u.Avatar),
 		Groups: c.Groups, PublicGroup: string(context.Group), Moderates: c.moderates(),
 	}
-	for _, id := range []word{u.ID, c.UserID, u.Email, u.Name} {
+	for _, id := range []lenientString{u.ID, c.UserID, u.Email, u.Name} {
 		if p.ID == "" {
 			p.ID = string(id)
 		}
@@ -129,7 +129,7 @@ func (u *untyped) UnmarshalJSON(b []byte) error {
 	return decoder.Decode((*map[string]any)(u))
 }
 
-var errNoObject = errors.New("no object")
+var errNoObject = errors.New("not an object")
 
 // optional is an object that may be empty the way Rocket.Chat ("") and PHP ([]) write it.
 type optional[T any] struct{ value T }
@@ -163,29 +163,29 @@ func (l *literal) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// word is text as issuers write it: a number is taken as it stands, null and anything else as nothing.
-type word string
+// lenientString is a string claim as issuers write it: a number is kept as text, and null or any other type is empty.
+type lenientString string
 
 // UnmarshalJSON never fails.
-func (w *word) UnmarshalJSON(b []byte) error {
+func (w *lenientString) UnmarshalJSON(b []byte) error {
 	var text string
 	var number json.Number
 	if json.Unmarshal(b, &text) == nil {
-		*w = word(text)
+		*w = lenientString(text)
 	} else if json.Unmarshal(b, &number) == nil {
-		*w = word(number)
+		*w = lenientString(number)
 	}
 	return nil
 }
 
-// words are a list of text, or one.
-type words []string
+// lenientStrings is a list of strings, or a single string.
+type lenientStrings []string
 
 // UnmarshalJSON never fails.
-func (w *words) UnmarshalJSON(b []byte) error {
-	var all []word
+func (w *lenientStrings) UnmarshalJSON(b []byte) error {
+	var all []lenientString
 	if json.Unmarshal(b, &all) != nil {
-		all = make([]word, 1)
+		all = make([]lenientString, 1)
 		_ = all[0].UnmarshalJSON(b)
 	}
 	for _, one := range all {

@@ -10,8 +10,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// Secret is what an issuer signs with and shares with the nodes. One that is shorter than RFC 7518 3.2 wants counts all the same: there are many
-// in use, and the settings warn of it.
+// Secret is an HMAC key that an issuer shares with the nodes. A secret shorter than RFC 7518 3.2 requires is accepted,
+// because many are in use; the settings warn about it.
 type Secret []byte
 
 // VerifyPayload implements [jose.OpaqueVerifier].

@@ -1,29 +1,32 @@
-// Package token reads tokens (RFC 7519) as Jitsi's Prosody does, and writes the passes by which somebody who has logged in goes on elsewhere.
+// Package token implements token verification for JWTs (RFC 7519), compatible with Jitsi's Prosody, and issues the
+// session tokens with which a logged-in user moves between streams and nodes.
 //
-// # Who signs
+// # Issuers and keys
 //
-// An [Issuer] is trusted for its names (claim iss). It signs with a secret (HS256, HS384, HS512) or with private keys (RS, PS, ES, EdDSA); which of
-// them a key may be used for follows from the key and from the settings, never from the token. A key is found by the token's kid, or tried when
-// neither has one.
+// An [Issuer] is trusted for its names (claim iss). It signs with a shared secret (HS256, HS384, HS512) or with private
+// keys (RS, PS, ES, EdDSA). The algorithms allowed for a key follow from the key and the settings, never from the
+// token. A key is selected by the token's kid, or simply tried if the token or the key has no ID.
 //
 // # Claims
 //
 //	iss       one of the issuer's names
-//	aud       one of the issuer's audiences; text or a list. Where the settings name none it may be missing
-//	exp, nbf  seconds since 1970, with a minute for clocks that differ; exp may be missing
-//	room      the name of a room, "*" for all, or with context.room.regex a pattern with one ".*"
-//	sub       the tenant or the domain whose rooms it is for; see [rights.Scope]
+//	aud       one of the issuer's audiences, as a string or a list; may be missing if the settings name none
+//	exp, nbf  seconds since 1970, with one minute of leeway for clock skew; exp may be missing
+//	room      a room name, "*" for all rooms, or with context.room.regex a pattern with one ".*"
+//	sub       the tenant or domain whose rooms the token is valid for; see [rights.Scope]
 //	context   user: id, name, email, avatar, moderator, affiliation (owner, moderator and teacher moderate); group
-//	groups    more groups, text or a list
-//	moderator true or 1, also as text; at the top level, in context or in context.user
+//	groups    more groups, as a string or a list
+//	moderator true or 1, also as a string; at the top level, in context or in context.user
 //
-// A claim that is present but empty or unreadable never counts as a missing one where that would grant more: such a room, exp or nbf is refused, and
-// such a moderator or affiliation does not moderate. Neither does a token whose claims contradict each other.
+// A claim that is present but empty or unreadable is never treated as missing where that would grant more. Such a room,
+// exp or nbf is refused, and such a moderator or affiliation does not grant moderation. Contradictory claims do not
+// grant it either.
 //
-// # Where Jitsi answers otherwise
+// # Differences from Jitsi
 //
-// Jitsi refuses a token that is a second too old or too new, a list as aud, and a header without typ. It takes the claim nbf away from nobody, and
-// lets everybody moderate whose token does not say. Here the rules of the organisation say so.
+// Jitsi refuses a token that is one second too old or too new, a list as aud, and a header without typ. It exempts no
+// token from the claim nbf, and makes everybody a moderator whose token has no claim about it. Here the organisation's
+// rules decide that.
 package token
 
 import (
@@ -40,33 +43,33 @@ import (
 )
 
 const (
-	// MaxSize is how long a token may be, in bytes: more does not fit into an address that all proxies pass.
+	// MaxSize is the maximum length of a token in bytes. A longer one does not fit into a URL that all proxies forward.
 	MaxSize = 8 << 10
-	// leeway is how far the clocks of issuer and node may differ.
+	// leeway is the tolerated clock skew between issuer and node.
 	leeway = time.Minute
 )
 
-// Key is what signatures are checked with.
+// Key is a signature verification key.
 type Key struct {
-	ID         string // "": it has none
+	ID         string // kid; "" if it has none
 	Algorithms []jose.SignatureAlgorithm
 	Key        any // a [Secret], or a public key of the standard library
 }
 
-// Issuer is somebody whose tokens count.
+// Issuer is a trusted token issuer.
 type Issuer struct {
-	Names     []string // of claim iss; "*" for any
-	Audiences []string // of claim aud; none: it is not looked at
-	// Domain is the one whose name in sub stands for rooms of no tenant, where sub is to count for every room.
+	Names     []string // accepted iss claims; "*" for any
+	Audiences []string // accepted aud claims; if empty, aud is not checked
+	// Domain, if set, enables the check of sub for every room. In sub it denotes the rooms without a tenant.
 	Domain string
-	// Roomless: a token without a claim room counts for all rooms.
+	// RoomOptional makes a token without a room claim valid for all rooms.
 	RoomOptional bool
 	// Tenant replaces the claim sub of its tokens, if it is set.
 	Tenant   string
 	Required rights.Required
 }
 
-// Refusal is why a token does not count, in words for people. Clients show it.
+// Refusal says why a token is invalid. Clients show it to the user.
 type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
@@ -84,15 +87,15 @@ func Reason(err error) rights.Reason {
 	return rights.ReasonOf(err, fallback)
 }
 
-// Expired is the refusal of a token that was good until lately. Who is in a meeting may stay.
+// Expired is the refusal of an otherwise valid token. A holder who is already in a meeting may stay.
 const Expired Refusal = "the token has expired"
 
-// Token is a token whose signature has not been checked yet.
+// Token is a parsed JWT whose signature has not been verified yet.
 type Token struct {
-	signed *jwt.JSONWebToken
-	issuer string
-	isPass bool
-	// KeyID and Algorithm are what its header says.
+	signed    *jwt.JSONWebToken
+	issuer    string
+	isSession bool
+	// KeyID and Algorithm are the kid and alg of the header.
 	KeyID, Algorithm string
 }
 
@@ -101,59 +104,60 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// Parse takes a token apart.
+// Parse decodes a JWT without verifying it.
 func Parse(text string) (*Token, error) {
 	if len(text) > MaxSize {
 		return nil, Refusal(fmt.Sprintf("the token has more than %d bytes", MaxSize))
 	}
 	signed, err := jwt.ParseSigned(strings.TrimSpace(text), algorithms)
 	if unsigned := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &unsigned) {
-		return nil, Refusal("the token is not signed, or in a way that does not count")
+		return nil, Refusal("the token is unsigned, or its signature algorithm is not supported")
 	}
 	var claims struct {
 		Issuer string `json:"iss"`
 		Person any    `json:"person"`
 	}
 	if err != nil || len(signed.Headers) != 1 || signed.UnsafeClaimsWithoutVerification(&claims) != nil {
-		return nil, Refusal("this is no token")
+		return nil, Refusal("the token is not a valid JWT")
 	}
 	if claims.Issuer == "" {
-		return nil, refuse(rights.TokenIssuer, "the token does not say who issued it (iss)")
+		return nil, refuse(rights.TokenIssuer, "the token has no issuer (iss)")
 	}
 	return &Token{
-		signed: signed, issuer: claims.Issuer, isPass: claims.Issuer == passIssuer && claims.Person != nil,
+		signed: signed, issuer: claims.Issuer, isSession: claims.Issuer == sessionIssuer && claims.Person != nil,
 		KeyID: signed.Headers[0].KeyID, Algorithm: signed.Headers[0].Algorithm,
 	}, nil
 }
 
-// IssuedBy reports whether a token says that the issuer made it.
+// IssuedBy reports whether the token's unverified iss claim names the issuer.
 func (t *Token) IssuedBy(i *Issuer) bool { return i.HasName(t.issuer) }
 
-// HasName reports whether a claim iss means the issuer.
+// HasName reports whether name is an accepted iss claim of the issuer.
 func (i *Issuer) HasName(name string) bool {
 	return slices.Contains(i.Names, "*") || slices.Contains(i.Names, name)
 }
 
-// UnknownIssuer is what to say of a token that is nobody's.
+// UnknownIssuer returns the refusal for a token that matches no configured issuer.
 func (t *Token) UnknownIssuer() error {
-	return refuse(rights.TokenIssuer, "nobody here knows the token's issuer %.64q (iss)", t.issuer)
+	return refuse(rights.TokenIssuer, "the token's issuer %.64q is unknown (iss)", t.issuer)
 }
 
-// Verify returns who the token is for, when the issuer signed it with one of the keys and it counts now. With [Expired] comes who it was for.
+// Verify checks the token's signature against the issuer's keys, validates its claims at the given time, and returns
+// its user. It also returns the user together with [Expired].
 func (t *Token) Verify(now time.Time, i *Issuer, keys []Key) (*rights.Person, error) {
 	refusal := refuse(rights.TokenKey, "the token's key is not known, or not for this kind of signature")
 	for _, key := range keys {
 		if key.ID != "" && t.KeyID != "" && key.ID != t.KeyID || !slices.Contains(key.Algorithms, jose.SignatureAlgorithm(t.Algorithm)) {
 			continue
 		}
-		c, err := t.verify(key.Key)
+		c, err := t.verifySignature(key.Key)
 		switch {
 		case err == nil:
-			return c.check(now, i)
+			return c.validate(now, i)
 		case errors.Is(err, errNoObject):
-			return nil, refuse(rights.TokenMalformed, "the token's context, or user or room in it, is no object or has a key twice")
+			return nil, refuse(rights.TokenMalformed, "the token's context, or user or room in it, is not an object or has a duplicate key")
 		case !errors.Is(err, jose.ErrCryptoFailure):
-			return nil, refuse(rights.TokenMalformed, "a claim of the token has the wrong form: exp, nbf and iat are numbers, iss, sub, aud and jti are text")
+			return nil, refuse(rights.TokenMalformed, "a claim of the token has the wrong type: exp, nbf and iat must be numbers; iss, sub, aud and jti must be strings")
 		}
 		refusal = refuse(rights.TokenSignature, "the token's signature is wrong")
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// at is the time of the tests.
-var at = time.Unix(1_800_000_000, 0)
+// testTime is the current time in all tests.
+var testTime = time.Unix(1_800_000_000, 0)
 
 var secret = []byte("the secret of the app, long enough for every kind of signature in use")
 
@@ -58,22 +58,23 @@ func sign(t *testing.T, algorithm jose.SignatureAlgorithm, key any, header objec
 	return compact
 }
 
-// with returns the claims of an ordinary token with some changed; nil takes one away.
+// with returns the claims of an ordinary token with some changed; nil removes a claim.
 func with(change object) object {
 	all := object{
-		"iss": "my_app", "aud": "jitsi", "sub": "meet.test", "room": "standup", "exp": at.Unix() + 600,
+		"iss": "my_app", "aud": "jitsi", "sub": "meet.test", "room": "standup", "exp": testTime.Unix() + 600,
 		"context": object{"user": object{"id": "7", "name": "Ann", "email": "ann@example.org"}},
 	}
 	for name, value := range change {
-		if all[name] = value; value == nil {
+		all[name] = value
+		if value == nil {
 			delete(all, name)
 		}
 	}
 	return all
 }
 
-// prosody answers as Jitsi's Prosody does with app_id my_app, accepted audience jitsi and HS256 (luajwtjitsi.lib.lua, token/util.lib.lua,
-// token/room_pattern.lib.lua): whether somebody with this token may join the room standup.
+// prosody reports whether Jitsi's Prosody lets the token's holder join the room standup, given app_id my_app, accepted
+// audience jitsi and HS256 (luajwtjitsi.lib.lua, token/util.lib.lua, token/room_pattern.lib.lua).
 func prosody(header, claims object, signed bool) bool {
 	number := func(name string) (float64, bool) {
 		n, ok := claims[name].(float64)
@@ -81,7 +82,7 @@ func prosody(header, claims object, signed bool) bool {
 	}
 	exp, expOK := number("exp")
 	nbf, nbfOK := number("nbf")
-	now := float64(at.Unix())
+	now := float64(testTime.Unix())
 	switch {
 	case header["typ"] != "JWT", header["alg"] != "HS256", !signed, !expOK, !nbfOK:
 		return false
@@ -103,8 +104,8 @@ func prosody(header, claims object, signed bool) bool {
 	return room == "*" || strings.ToLower(room) == "standup"
 }
 
-// TestTokensAsIssuersWriteThem: the answer is that of Jitsi's Prosody, or there is a reason why it is another.
-func TestTokensAsIssuersWriteThem(t *testing.T) {
+// Every verdict equals that of Jitsi's Prosody, unless the case gives a reason for the difference.
+func TestVerificationMatchesProsody(t *testing.T) {
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -118,19 +119,19 @@ func TestTokensAsIssuersWriteThem(t *testing.T) {
 	pattern := func(room string, regex any) object {
 		return with(object{"room": room, "context": object{"room": object{"regex": regex}}})
 	}
-	now := at.Unix()
+	now := testTime.Unix()
 	const (
 		clocks = "clocks differ: a minute is allowed (RFC 7519 4.1.4)"
 		list   = "aud may be a list (RFC 7519 4.1.3)"
 		typ    = "typ is optional (RFC 7519 5.1)"
-		text   = "a number written as text is one"
-		lax    = "a boolean written as text is one"
+		text   = "a number may be written as a string"
+		lax    = "a boolean may be written as a string"
 	)
 	for _, c := range []struct {
 		name    string
 		claims  any
 		header  object
-		because string // the answer is another than Prosody's
+		because string // why the verdict differs from Prosody's
 	}{
 		{name: "as in the handbook", claims: with(nil)},
 		{name: "all rooms", claims: inRoom("*")},
@@ -144,27 +145,27 @@ func TestTokensAsIssuersWriteThem(t *testing.T) {
 		{name: "a pattern", claims: pattern("stand.*", true)},
 		{name: "a pattern in capitals", claims: pattern("Stand.*", true)},
 		{name: "a pattern with an end", claims: pattern("s.*up", true)},
-		{name: "a pattern that is all", claims: pattern(".*", true)},
+		{name: "a pattern for all rooms", claims: pattern(".*", true)},
 		{name: "a pattern of another room", claims: pattern("team.*", true)},
 		{name: "a pattern without .*", claims: pattern("standup", true)},
 		{name: "two .*", claims: pattern("s.*d.*", true)},
-		{name: "a class of letters", claims: pattern("standu[p]", true)},
-		{name: "a pattern that is none", claims: pattern("stand.*", false)},
+		{name: "a character class", claims: pattern("standu[p]", true)},
+		{name: "a pattern without regex", claims: pattern("stand.*", false)},
 		{name: "a pattern as text", claims: pattern("stand.*", "true"), because: lax},
 		{name: "the star as a pattern", claims: pattern("*", true)},
 		{name: "expired", claims: with(object{"exp": now - 3600})},
 		{name: "expired a second ago", claims: with(object{"exp": now}), because: clocks},
 		{name: "expired 59 s ago", claims: with(object{"exp": now - 59}), because: clocks},
 		{name: "expired a minute ago", claims: with(object{"exp": now - 60})},
-		{name: "never ends", claims: with(object{"exp": nil})},
-		{name: "ends in a fraction", claims: with(object{"exp": float64(now) + 600.5})},
-		{name: "ends in milliseconds", claims: with(object{"exp": (now + 600) * 1000})},
-		{name: "ends in words", claims: with(object{"exp": "tomorrow"})},
-		{name: "ends in text", claims: with(object{"exp": "1800000600"})},
-		{name: "counts since", claims: with(object{"nbf": now - 10})},
-		{name: "counts from the next hour on", claims: with(object{"nbf": now + 3600})},
-		{name: "counts in half a minute", claims: with(object{"nbf": now + 30}), because: clocks},
-		{name: "counts since a text", claims: with(object{"nbf": "1800000000"})},
+		{name: "no exp", claims: with(object{"exp": nil})},
+		{name: "fractional exp", claims: with(object{"exp": float64(now) + 600.5})},
+		{name: "exp in milliseconds", claims: with(object{"exp": (now + 600) * 1000})},
+		{name: "exp in words", claims: with(object{"exp": "tomorrow"})},
+		{name: "exp as a string", claims: with(object{"exp": "1800000600"})},
+		{name: "valid already", claims: with(object{"nbf": now - 10})},
+		{name: "valid in an hour", claims: with(object{"nbf": now + 3600})},
+		{name: "valid in half a minute", claims: with(object{"nbf": now + 30}), because: clocks},
+		{name: "nbf as a string", claims: with(object{"nbf": "1800000000"})},
 		{name: "issued tomorrow", claims: with(object{"iat": now + 86400})},
 		{name: "another issuer", claims: with(object{"iss": "your_app"})},
 		{name: "the issuer in capitals", claims: with(object{"iss": "MY_APP"})},
@@ -188,10 +189,10 @@ func TestTokensAsIssuersWriteThem(t *testing.T) {
 		{name: "an affiliation", claims: user(object{"name": "Ann", "affiliation": "owner"})},
 		{name: "features", claims: with(object{"context": object{"features": object{"recording": "false", "livestreaming": true}}})},
 		{name: "claims of Keycloak", claims: with(object{"azp": "jitsi", "realm_access": object{"roles": []string{"user"}}, "email_verified": true, "jti": "a"})},
-		{name: "a claim twice", claims: `{"iss":"your_app","iss":"my_app","aud":"jitsi","sub":"x","room":"*","exp":1800000600}`, because: "nobody knows which of the two counts"},
+		{name: "a claim twice", claims: `{"iss":"your_app","iss":"my_app","aud":"jitsi","sub":"x","room":"*","exp":1800000600}`, because: "duplicate claims are ambiguous"},
 		{name: "no typ", claims: with(nil), header: object{"typ": nil}, because: typ},
 		{name: "typ at+jwt", claims: with(nil), header: object{"typ": "at+jwt"}, because: typ},
-		{name: "a kid that nobody needs", claims: with(nil), header: object{"kid": "2026-12"}},
+		{name: "an unused kid", claims: with(nil), header: object{"kid": "2026-12"}},
 		{name: "the wrong secret", claims: with(nil), header: object{"key": "another secret that is as long as the one that the node knows, or longer"}},
 		{name: "the public key as a secret", claims: with(nil), header: object{"key": string(public)}},
 		{name: "HS512", claims: with(nil), header: object{"alg": "HS512"}, because: "a secret fits every HS"},
@@ -240,17 +241,17 @@ func TestTokensAsIssuersWriteThem(t *testing.T) {
 }
 
 func check(text string, i *Issuer, keys ...Key) (*rights.Person, error) {
-	read, err := Parse(text)
+	parsed, err := Parse(text)
 	if err != nil {
 		return nil, err
 	}
-	if !read.IssuedBy(i) {
-		return nil, read.UnknownIssuer()
+	if !parsed.IssuedBy(i) {
+		return nil, parsed.UnknownIssuer()
 	}
-	return read.Verify(at, i, keys)
+	return parsed.Verify(testTime, i, keys)
 }
 
-func TestKeysCountForTheirOwnSignatures(t *testing.T) {
+func TestKeysVerifyOnlyTheirAlgorithms(t *testing.T) {
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -295,7 +296,7 @@ func TestKeysCountForTheirOwnSignatures(t *testing.T) {
 	}
 }
 
-func TestNoTokens(t *testing.T) {
+func TestMalformedTokensAreRefused(t *testing.T) {
 	good := sign(t, jose.HS256, secret, nil, with(nil))
 	parts := strings.Split(good, ".")
 	none := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none","typ":"JWT"}`))
@@ -321,7 +322,7 @@ func TestPersonOfToken(t *testing.T) {
 		{with(object{"groups": "a", "context": object{"user": object{"email": "e", "affiliation": "Teacher"}}}), rights.Person{
 			ID: "e", Email: "e", Groups: []string{"a"}, Moderates: &yes, Scope: &rights.Scope{Room: "standup", Tenant: "meet.test"},
 		}},
-		// Only a pass of the cluster says who somebody is in our own words.
+		// The claim person is honoured only in the cluster's session tokens.
 		{with(object{"context": nil, "person": object{"id": "root", "groups": []string{"admins"}}}), rights.Person{Scope: &rights.Scope{Room: "standup", Tenant: "meet.test"}}},
 	} {
 		c.want.Method, c.want.Issuer = "token", "my_app"
@@ -332,42 +333,42 @@ func TestPersonOfToken(t *testing.T) {
 	}
 }
 
-func TestExpiredTokenSaysWhoseItWas(t *testing.T) {
-	person, err := check(sign(t, jose.HS256, secret, nil, with(object{"exp": at.Unix() - 100})), &Issuer{Names: []string{"*"}}, Key{Algorithms: algorithms, Key: Secret(secret)})
+func TestExpiredTokenReturnsItsUser(t *testing.T) {
+	person, err := check(sign(t, jose.HS256, secret, nil, with(object{"exp": testTime.Unix() - 100})), &Issuer{Names: []string{"*"}}, Key{Algorithms: algorithms, Key: Secret(secret)})
 	if !errors.Is(err, Expired) || person == nil || person.Name != "Ann" {
 		t.Errorf("%+v, %v", person, err)
 	}
 }
 
-func TestPasses(t *testing.T) {
-	passes := Sessions{Key: make([]byte, 32), Domain: "meet.test"}
+func TestSessionTokens(t *testing.T) {
+	sessions := Sessions{Key: make([]byte, 32), Domain: "meet.test"}
 	want := &rights.Person{Method: "account", ID: "ann", Name: "Ann", Groups: []string{"staff"}}
-	pass, err := passes.Issue(want, at, at.Add(time.Hour))
+	session, err := sessions.Issue(want, testTime, testTime.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := Parse(pass)
+	parsed, err := Parse(session)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, ok, err := passes.Verify(read, at)
+	got, ok, err := sessions.Verify(parsed, testTime)
 	if d := cmp.Diff(want, got); d != "" || !ok || err != nil {
 		t.Error(ok, err, d)
 	}
-	if _, ok, err := passes.Verify(read, at.Add(2*time.Hour)); !ok || !errors.Is(err, Expired) {
-		t.Errorf("an old pass: %v, %v", ok, err)
+	if _, ok, err := sessions.Verify(parsed, testTime.Add(2*time.Hour)); !ok || !errors.Is(err, Expired) {
+		t.Errorf("an expired session token: %v, %v", ok, err)
 	}
-	for _, other := range []Sessions{{Key: secret, Domain: "meet.test"}, {Key: passes.Key, Domain: "other.test"}} {
-		if _, ok, err := other.Verify(read, at); !ok || err == nil {
-			t.Errorf("a pass of another cluster: %v, %v", ok, err)
+	for _, other := range []Sessions{{Key: secret, Domain: "meet.test"}, {Key: sessions.Key, Domain: "other.test"}} {
+		if _, ok, err := other.Verify(parsed, testTime); !ok || err == nil {
+			t.Errorf("a session token of another cluster: %v, %v", ok, err)
 		}
 	}
 	foreign, err := Parse(sign(t, jose.HS256, secret, nil, with(nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok, _ := passes.Verify(foreign, at); ok {
-		t.Error("a token of an app is a pass")
+	if _, ok, _ := sessions.Verify(foreign, testTime); ok {
+		t.Error("an application's token is taken for a session token")
 	}
 }
 

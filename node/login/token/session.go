@@ -10,48 +10,51 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// passIssuer is the issuer of passes. An application may have the same name; its tokens lack the claim person.
-const passIssuer = "atoll"
+// sessionIssuer is the iss claim of session tokens. An application may use the same name, but its tokens lack the claim
+// person.
+const sessionIssuer = "atoll"
 
-// Sessions are written and read by every node of a cluster: they prove that somebody has logged in at one of them.
+// Sessions issues and verifies session tokens, which prove to every node of a cluster that a user has logged in at one
+// of them.
 type Sessions struct {
-	Key    []byte // of the cluster
+	Key    []byte // shared by the cluster
 	Domain string
 }
 
 func (p Sessions) issuer() *Issuer {
-	return &Issuer{Names: []string{passIssuer}, Audiences: []string{p.Domain}, RoomOptional: true}
+	return &Issuer{Names: []string{sessionIssuer}, Audiences: []string{p.Domain}, RoomOptional: true}
 }
 
-// Issue returns a pass that counts until some time. It is a token, so that Jitsi's clients can read the name in it.
+// Issue returns a session token that expires at until. It is a JWT, so that Jitsi's clients can read the user's name
+// from it.
 func (p Sessions) Issue(person *rights.Person, now, until time.Time) (string, error) {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: p.Key}, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
-		return "", fmt.Errorf("write pass: %w", err)
+		return "", fmt.Errorf("issue session token: %w", err)
 	}
-	_, name := person.Public() // Jitsi's clients take it as the display name
+	_, name := person.Public() // Jitsi's clients use it as the display name
 	user := map[string]string{"id": person.ID, "name": name, "email": person.Email, "avatar": person.Avatar}
 	for key, value := range user {
-		if value == "" { // Jitsi's clients show what is there
+		if value == "" { // Jitsi's clients display every key that is present
 			delete(user, key)
 		}
 	}
 	return jwt.Signed(signer).Claims(map[string]any{
-		"iss": passIssuer, "aud": p.Domain, "sub": "*", "room": "*", "iat": now.Unix(), "exp": until.Unix(),
+		"iss": sessionIssuer, "aud": p.Domain, "sub": "*", "room": "*", "iat": now.Unix(), "exp": until.Unix(),
 		"context": map[string]any{"user": user}, "person": person,
 	}).Serialize()
 }
 
-// Verify returns who a pass is for. ok is false for a token that is none.
+// Verify returns the user of a session token. ok is false if t is not a session token.
 func (p Sessions) Verify(t *Token, now time.Time) (person *rights.Person, ok bool, err error) {
-	if !t.isPass {
+	if !t.isSession {
 		return nil, false, nil
 	}
-	c, err := t.verify(p.Key)
+	c, err := t.verifySignature(p.Key)
 	if t.Algorithm != string(jose.HS256) || err != nil || c.Person == nil {
-		return nil, true, refuse(rights.SessionInvalid, "this log-in is of another cluster; log in again")
+		return nil, true, refuse(rights.SessionInvalid, "this login is from another cluster; log in again")
 	}
-	if _, err := c.check(now, p.issuer()); err != nil {
+	if _, err := c.validate(now, p.issuer()); err != nil {
 		return c.Person, true, err
 	}
 	return c.Person, true, nil

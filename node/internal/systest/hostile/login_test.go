@@ -156,7 +156,7 @@ func TestConferenceRequestByHTTP(t *testing.T) {
 		{"x", tokenOf(t, "x", time.Hour), `"authentication":"true"`, http.StatusOK},
 		{"y", tokenOf(t, "x", time.Hour), "for another room", http.StatusForbidden},
 		{"x", tokenOf(t, "x", -time.Hour), "expired", http.StatusForbidden},
-		{"x", "no token", "this is no token", http.StatusForbidden},
+		{"x", "no token", "not a valid JWT", http.StatusForbidden},
 	} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+n.http+"/conference-request/v1", strings.NewReader(`{"room":"`+at(c.room, "")+`","properties":{}}`))
 		if err != nil {

@@ -1,7 +1,7 @@
-// Package trust is the HTTP transport to providers and key servers, which may have a private CA.
+// Package trust provides the HTTP transport for OIDC providers and key servers, which may use a private CA.
 //
-// With a CA file only its certificates are trusted, and only for that server. The file is read for each request, which are rare, so
-// a replaced file counts at once and an empty one trusts nobody.
+// With a CA file, only its certificates are trusted, and only for that server. Requests are rare, so the file is read
+// for each of them: a replaced file applies immediately, and an empty one trusts no server.
 package trust
 
 import (
@@ -29,14 +29,14 @@ type Transport struct {
 	caFile string
 
 	mu       sync.Mutex
-	contents []byte // of caFile when current was made
+	contents []byte // of caFile when current was created
 	current  *http.Transport
 }
 
 // New returns a transport that trusts the certificates in caFile, or the system's if caFile is "".
 func New(caFile string) *Transport { return &Transport{caFile: caFile} }
 
-// Check reports a CA file that cannot be used.
+// Check returns an error if the CA file is unusable.
 func (t *Transport) Check() error {
 	_, err := t.load()
 	return err
@@ -51,11 +51,11 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
-	answer, err := transport.RoundTrip(r)
+	response, err := transport.RoundTrip(r)
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
 		err = fmt.Errorf("%w; want ca-file with the certificate of the server's CA", err)
 	}
-	return answer, err
+	return response, err
 }
 
 func (t *Transport) load() (*http.Transport, error) {
@@ -96,7 +96,7 @@ func (t *Transport) read() ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, maxFileBytes))
 }
 
-// SameOrigin is a CheckRedirect for [http.Client]. It stays with the server that the operator named, and with TLS.
+// SameOrigin is a CheckRedirect for [http.Client]. It refuses redirects to another server and from HTTPS to HTTP.
 func SameOrigin(next *http.Request, via []*http.Request) error {
 	first := via[0].URL
 	if len(via) > maxRedirects || next.URL.Host != first.Host || first.Scheme == "https" && next.URL.Scheme != "https" {

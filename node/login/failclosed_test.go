@@ -24,7 +24,7 @@ const (
 type deployment struct {
 	*Service
 	t        *testing.T
-	folder   string // stands for /etc/atoll and /var/lib/atoll
+	folder   string // replaces /etc/atoll and /var/lib/atoll
 	warnings string
 	logged   bytes.Buffer
 }
@@ -172,7 +172,7 @@ func TestModeratorClaim(t *testing.T) {
 	d := deploy(t, "login:\n"+appTokens+"  rooms: {name: class, moderate: teachers}\n")
 	check := func(claims string, want bool) {
 		t.Helper()
-		for _, room := range []string{"class", "other"} { // the rules say no in one and yes in the other
+		for _, room := range []string{"class", "other"} { // the rules deny moderation in one and grant it in the other
 			if got := d.may(mint(t, claims), room); got != map[bool]string{true: everything, false: "open enter"}[want] {
 				t.Errorf("%s in %s: %q", claims, room, got)
 			}
@@ -204,7 +204,7 @@ func TestModeratorClaim(t *testing.T) {
 	}
 }
 
-func TestTokensOfApplications(t *testing.T) {
+func TestApplicationTokens(t *testing.T) {
 	d := deploy(t, "login: {tokens: {issuer: [app, atoll], secret-file: /etc/atoll/token-secret}}")
 	for _, claims := range []string{`"context": ""`, `"context": []`, `"context": {"user": []}`, `"context": {"user": "", "room": [ ]}`, `"iss": "atoll"`} {
 		if got := d.may(mint(t, claims), "x"); got != everything {
@@ -216,7 +216,7 @@ func TestTokensOfApplications(t *testing.T) {
 	}
 }
 
-func TestOthersSeeNoMailAddress(t *testing.T) {
+func TestEmailAddressesStayPrivate(t *testing.T) {
 	d := deploy(t, "login:\n"+appTokens+"  openid: {name: id, issuer: 'https://id.example.org', client-id: a}\n  rooms: {name: board, enter: board}\n")
 	people := map[string]string{
 		`{"method": "openid", "id": "id:ann@example.org", "name": "ann@example.org"}`: "<user><name>ann</name></user>",
@@ -237,7 +237,7 @@ func TestOthersSeeNoMailAddress(t *testing.T) {
 		people[person] = want
 	}
 	for person, want := range people {
-		r := d.Rights(person, "board")    // the room hears Why when somebody is removed
+		r := d.Rights(person, "board")    // the whole room sees Why on a removal
 		name, _ := d.SessionToken(person) // clients offer it as the display name
 		shown := strings.ReplaceAll(string(r.Identity.Bytes()), ` xmlns="jabber:client"`, "")
 		if shown != "<identity>"+want+"</identity>" || strings.Contains(r.Why+name, "example.org") {
