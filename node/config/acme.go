@@ -3,7 +3,9 @@ package config
 import (
 	"crypto/x509"
 	"encoding/base64"
+	"fmt"
 	"net/mail"
+	"net/url"
 	"strings"
 	"unicode"
 
@@ -11,18 +13,50 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/cafile"
 )
 
-// ACMEOptions are what some authorities want beside --acme.
+// LetsEncrypt is the ACME directory URL that --acme letsencrypt selects.
+const LetsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
+
+// parseACMEDirectory returns the ACME directory URL of a CA, or "" for none.
+func parseACMEDirectory(text string) (string, error) {
+	if isOff(text) {
+		return "", nil
+	}
+	switch strings.ToLower(text) {
+	case "letsencrypt", "on", "yes", "true":
+		return LetsEncrypt, nil
+	}
+	if u, err := url.Parse(text); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return "", invalid(fmt.Sprintf("%q is no authority", text), "off, letsencrypt, or the URL of another one's directory, such as https://ca.example.org/acme/directory")
+	}
+	return text, nil
+}
+
+// checkACME validates --acme against the settings that it depends on.
+func (c *Config) checkACME(bad map[string]bool, report report) {
+	c.checkACMEOptions(bad, report)
+	switch {
+	case c.ACME == "":
+	case c.Domain == localhost && len(c.Join) == 0 && !bad["domain"]:
+		report("acme", "no authority gives a certificate for localhost", "--domain NAME beside it")
+	case c.TLSCert != "":
+		report("acme", "there is a --tls-cert too", "one of them")
+	case c.HTTPS.Off && !bad["https"]:
+		c.Warnings = append(c.Warnings, c.where("acme")+": --https is off, so only the other nodes show the certificate")
+	}
+}
+
+// ACMEOptions are the settings that some CAs require in addition to --acme.
 type ACMEOptions struct {
 	Email   string
 	Profile string
 	EABID   string         // key identifier for External Account Binding; "": none
 	EABKey  HMACKey        // of EABID
-	Roots   *x509.CertPool // that vouch for the directory; nil: those of the system
+	Roots   *x509.CertPool // verify the ACME directory's TLS certificate; nil: the system's
 
 	eabKeyFile, caFile string
 }
 
-// HMACKey is a secret that does not show when it is printed.
+// HMACKey is a secret that is hidden when printed.
 type HMACKey []byte
 
 // String hides the key.
@@ -34,20 +68,20 @@ func (k HMACKey) MarshalText() ([]byte, error) { return []byte(k.String()), nil 
 func parseEmail(text string) (string, error) {
 	address, err := mail.ParseAddress(strings.TrimPrefix(text, "mailto:"))
 	if err != nil || strings.ContainsAny(address.Address, "?, ") { // RFC 8555 7.3: one address, no header fields
-		return "", wrong(quote(text)+" is no mail address", "one such as admin@example.org")
+		return "", invalid(quote(text)+" is no mail address", "one such as admin@example.org")
 	}
 	return address.Address, nil
 }
 
-// parseIdentifier takes a name that the authority has given.
+// parseIdentifier parses an identifier that the CA has assigned.
 func parseIdentifier(text string) (string, error) {
 	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r >= unicode.MaxASCII }) {
-		return "", wrong("it is empty, or has spaces or letters that are not ASCII", "the value as the authority shows it")
+		return "", invalid("it is empty, or has spaces or letters that are not ASCII", "the value as the authority shows it")
 	}
 	return text, nil
 }
 
-// checkACMEOptions compares the options with --acme and reads their files.
+// checkACMEOptions validates the options against --acme and reads their files.
 func (c *Config) checkACMEOptions(bad map[string]bool, report report) {
 	for _, name := range []string{"acme-email", "acme-profile", "acme-eab-id", "acme-eab-key-file", "acme-ca-file"} {
 		if c.Given(name) && c.ACME == "" && !bad["acme"] {
@@ -62,8 +96,9 @@ func (c *Config) checkACMEOptions(bad map[string]bool, report report) {
 		report("acme-eab-key-file", "the key has no identifier", "--acme-eab-id beside it")
 	}
 	if contents, ok := c.readable("acme-eab-key-file", o.eabKeyFile, report); ok {
-		c.warnIfOpen(c.where("acme-eab-key-file"), o.eabKeyFile)
-		if o.EABKey = parseHMACKey(contents); len(o.EABKey) == 0 {
+		c.warnIfWorldReadable(c.where("acme-eab-key-file"), o.eabKeyFile)
+		o.EABKey = parseHMACKey(contents)
+		if len(o.EABKey) == 0 {
 			report("acme-eab-key-file", o.eabKeyFile+" holds no HMAC key, or more than the key", "the key alone on one line, in base64 as the authority shows it")
 		}
 	}
@@ -75,10 +110,12 @@ func (c *Config) checkACMEOptions(bad map[string]bool, report report) {
 	}
 }
 
-// parseHMACKey takes base64 in either alphabet, with or without padding: authorities differ. It returns nil for anything else.
+// parseHMACKey accepts base64 in either alphabet, with or without padding, because CAs differ. It returns nil for
+// anything else.
 func parseHMACKey(contents []byte) HMACKey {
 	text, err := plain.Text(contents)
-	if text = plain.Value(text); err != nil || strings.Contains(text, "\n") { // the decoder would join the lines
+	text = plain.Value(text)
+	if err != nil || strings.Contains(text, "\n") { // the decoder would join the lines
 		return nil
 	}
 	key, err := base64.RawURLEncoding.DecodeString(strings.NewReplacer("+", "-", "/", "_").Replace(strings.TrimRight(text, "=")))

@@ -9,20 +9,20 @@ import (
 	"strings"
 )
 
-// Addr is where a listener listens: a host and a port, or nowhere. The zero value is ":0": every address, a port of the
-// system's choice.
+// Addr is a listen address: a host and a port, or off. The zero value is ":0", a port chosen by the system on all
+// addresses.
 type Addr struct {
-	Host string // IP address or name; "": every address
+	Host string // IP address or name; "": all addresses
 	Port uint16
 	Off  bool // no listener
 }
 
-// Off is no listener.
+// Off disables a listener.
 var Off = Addr{Off: true}
 
 const wantAddr = "host:port, :port or off"
 
-// isOff takes what YAML means by off, too.
+// isOff also accepts YAML's other spellings of off.
 func isOff(text string) bool {
 	switch strings.ToLower(text) {
 	case "off", "false", "no":
@@ -31,30 +31,30 @@ func isOff(text string) bool {
 	return false
 }
 
-// ParseAddr returns the address that text stands for: "host:port", ":port", "[v6]:port" or "off".
+// ParseAddr parses "host:port", ":port", "[v6]:port" or "off".
 func ParseAddr(text string) (Addr, error) {
 	if isOff(text) {
 		return Off, nil
 	}
 	host, digits, err := net.SplitHostPort(text)
 	if err != nil {
-		return Addr{}, wrong(fmt.Sprintf("%q is no address", text), wantAddr)
+		return Addr{}, invalid(fmt.Sprintf("%q is no address", text), wantAddr)
 	}
 	port, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil {
-		return Addr{}, wrong(fmt.Sprintf("the port of %q is no number from 0 to 65535", text), wantAddr)
+		return Addr{}, invalid(fmt.Sprintf("the port of %q is no number from 0 to 65535", text), wantAddr)
 	}
 	if host != "" {
-		if _, err := netip.ParseAddr(host); err != nil && !isName(host) {
-			return Addr{}, wrong(fmt.Sprintf("the host of %q is neither an IP address nor a name", text), wantAddr)
+		if _, err := netip.ParseAddr(host); err != nil && !isHostname(host) {
+			return Addr{}, invalid(fmt.Sprintf("the host of %q is neither an IP address nor a name", text), wantAddr)
 		}
 	}
 	return Addr{Host: host, Port: uint16(port)}, nil
 }
 
-// addrs is a setting with several listeners, or off.
-func addrs(field func(*Config) *[]Addr) access {
-	all := many(field, ParseAddr)
+// addrList returns the accessor of a setting with several listen addresses, or off.
+func addrList(field func(*Config) *[]Addr) accessor {
+	all := list(field, ParseAddr)
 	set := func(c *Config, values []string) []error {
 		if errs := all.set(c, values); errs != nil {
 			return errs
@@ -63,7 +63,7 @@ func addrs(field func(*Config) *[]Addr) access {
 		switch {
 		case !slices.Contains(*list, Off):
 		case len(*list) > 1:
-			return []error{wrong("off, and addresses beside it", "one of them")}
+			return []error{invalid("off, and addresses beside it", "one of them")}
 		default:
 			*list = nil
 		}
@@ -75,7 +75,7 @@ func addrs(field func(*Config) *[]Addr) access {
 		}
 		return all.get(c)
 	}
-	return access{set: set, get: get}
+	return accessor{set: set, get: get}
 }
 
 // String returns the text form.
@@ -89,22 +89,22 @@ func (a Addr) String() string {
 // MarshalText returns the text form.
 func (a Addr) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
-// everywhere reports whether the listener takes every address of the machine.
-func (a Addr) everywhere() bool {
+// isWildcard reports whether the listener binds all addresses of the machine.
+func (a Addr) isWildcard() bool {
 	ip, err := netip.ParseAddr(a.Host)
 	return a.Host == "" || err == nil && ip.IsUnspecified()
 }
 
-// loopback reports whether only this machine can reach the listener.
-func (a Addr) loopback() bool {
+// isLoopback reports whether only this machine can reach the listener.
+func (a Addr) isLoopback() bool {
 	ip, err := netip.ParseAddr(a.Host)
 	return a.Host == localhost || err == nil && ip.IsLoopback()
 }
 
-// meets reports whether two listeners of one protocol would take the same port.
-func (a Addr) meets(b Addr) bool {
+// conflictsWith reports whether two listeners of one protocol would bind the same port.
+func (a Addr) conflictsWith(b Addr) bool {
 	if a.Off || b.Off || a.Port == 0 || a.Port != b.Port {
 		return false
 	}
-	return a.everywhere() || b.everywhere() || strings.EqualFold(a.Host, b.Host)
+	return a.isWildcard() || b.isWildcard() || strings.EqualFold(a.Host, b.Host)
 }

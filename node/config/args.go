@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// readArgs takes a command line apart: --name value or --name=value.
+// readArgs parses a command line of --name value and --name=value flags.
 func readArgs(args []string) (assignments, Problems) {
 	flags := assignments{}
 	var problems Problems
@@ -19,13 +19,13 @@ func readArgs(args []string) (assignments, Problems) {
 		if !known(name) {
 			problems = append(problems, Problem{Where: "--" + name, What: "there is no such flag", Want: suggestion("--", name, "one of `atoll run --help`")})
 			if !hasValue && i+1 < len(args) && !strings.HasPrefix(args[i+1], "--") {
-				i++ // its value, most likely
+				i++ // skips what is most likely its value
 			}
 			continue
 		}
 		if !hasValue {
 			if i+1 == len(args) || strings.HasPrefix(args[i+1], "--") {
-				problems = append(problems, Problem{Where: "--" + name, What: "the value is missing", Want: "--" + name + " " + form(name)})
+				problems = append(problems, Problem{Where: "--" + name, What: "the value is missing", Want: "--" + name + " " + placeholder(name)})
 				continue
 			}
 			i++
@@ -42,14 +42,14 @@ func known(name string) bool {
 	return ok || name == "config"
 }
 
-func form(name string) string {
+func placeholder(name string) string {
 	if s, ok := find(name); ok {
-		return s.form
+		return s.placeholder
 	}
 	return formFile
 }
 
-// quote returns s as text of bounded length.
+// quote returns s quoted and truncated.
 func quote(s string) string {
 	if len(s) > 64 {
 		s = s[:64] + "..."
@@ -57,12 +57,12 @@ func quote(s string) string {
 	return `"` + strings.ToValidUTF8(s, "?") + `"`
 }
 
-// suggestion returns the known name that an unknown one was most likely meant to be, or otherwise.
+// suggestion returns the setting that an unknown name most likely means, or otherwise.
 func suggestion(prefix, unknown, otherwise string) string {
-	best, least := "", 3
+	best, minDistance := "", 3
 	for _, s := range settings {
-		if d := distance(unknown, s.name); d < least && 2*d <= len(unknown) { // of three letters that differ in two, nobody meant the other
-			best, least = s.name, d
+		if d := editDistance(unknown, s.name); d < minDistance && 2*d <= len(unknown) { // two edits in a three-letter name are not a typo
+			best, minDistance = s.name, d
 		}
 	}
 	if best == "" {
@@ -71,8 +71,8 @@ func suggestion(prefix, unknown, otherwise string) string {
 	return prefix + best
 }
 
-// distance returns how many letters must be changed, put in or left out to make b of a.
-func distance(a, b string) int {
+// editDistance returns the Levenshtein distance between a and b.
+func editDistance(a, b string) int {
 	if len(a) > 32 {
 		return len(a)
 	}

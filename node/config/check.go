@@ -28,19 +28,19 @@ func (c *Config) derive(root bool, environ []string) {
 	}
 }
 
-// check compares values with each other and with the machine. Settings in bad have been complained of.
-func (c *Config) check(bad map[string]bool, outside bool) Problems {
+// check validates values against each other and against the machine. Settings in bad already have a problem.
+func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	var problems Problems
 	report := func(name, what, want string) {
 		problem := Problem{Where: c.where(name), What: what, Want: want}
-		if !bad[name] && !slices.Contains(problems, problem) { // of a port, TCP and UDP have the same to say
+		if !bad[name] && !slices.Contains(problems, problem) { // a port conflict is found for both TCP and UDP
 			problems = append(problems, problem)
 		}
 	}
 	c.checkListeners(bad, report)
 	c.checkTLS(report)
-	c.checkAuthority(bad, report)
-	c.checkSecret(outside, report)
+	c.checkACME(bad, report)
+	c.checkSecret(inspecting, report)
 	c.checkLogin(report)
 	c.checkRegions(report)
 	c.checkLogo(report)
@@ -54,8 +54,8 @@ func (c *Config) check(bad map[string]bool, outside bool) Problems {
 
 type report func(name, what, want string)
 
-// listened is a port by the setting that asks for it.
-type listened struct {
+// listener is a listen address with the name of its setting.
+type listener struct {
 	name string
 	addr Addr
 }
@@ -87,15 +87,15 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 	if c.Media.Off {
 		report("media", "a node without media serves nobody", "host:port or :port")
 	}
-	tcp := []listened{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}}
-	udp := []listened{{"media", c.Media}, {"mesh", c.Mesh}, {"turn", c.TURN}}
+	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}}
+	udp := []listener{{"media", c.Media}, {"mesh", c.Mesh}, {"turn", c.TURN}}
 	for _, a := range c.DNS {
-		tcp, udp = append(tcp, listened{"dns", a}), append(udp, listened{"dns", a})
+		tcp, udp = append(tcp, listener{"dns", a}), append(udp, listener{"dns", a})
 	}
-	for _, ports := range [][]listened{tcp, udp} {
+	for _, ports := range [][]listener{tcp, udp} {
 		for i, a := range ports {
 			for _, b := range ports[i+1:] {
-				if a.addr.meets(b.addr) && !bad[a.name] {
+				if a.addr.conflictsWith(b.addr) && !bad[a.name] {
 					report(b.name, fmt.Sprintf("%s is taken by --%s", b.addr, a.name), "another port")
 				}
 			}
@@ -104,7 +104,7 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 	if len(c.TURNPeers) > 0 && c.TURN.Off {
 		c.Warnings = append(c.Warnings, c.where("turn-peers")+": not used, --turn is off")
 	}
-	if !c.Admin.Off && !c.Admin.loopback() && !bad["admin"] {
+	if !c.Admin.Off && !c.Admin.isLoopback() && !bad["admin"] {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: %s can be reached from other machines; the admin API has no password", c.where("admin"), c.Admin))
 	}
 }
@@ -118,16 +118,16 @@ func (c *Config) checkTLS(report report) {
 	}
 	c.readable("tls-cert", c.TLSCert, report)
 	c.readable("tls-key", c.TLSKey, report)
-	c.warnIfOpen(c.where("tls-key"), c.TLSKey)
+	c.warnIfWorldReadable(c.where("tls-key"), c.TLSKey)
 	if c.TLSCert != "" && c.HTTPS.Off {
 		c.Warnings = append(c.Warnings, c.where("tls-cert")+": not used, --https is off")
 	}
 }
 
-func (c *Config) checkSecret(outside bool, report report) {
+func (c *Config) checkSecret(inspecting bool, report report) {
 	if c.Given("join") && !c.Given("secret") && !c.Given("secret-file") {
 		where := c.where("join")
-		if inFile := where != "--join" && where != variable("join"); outside && inFile {
+		if inFile := where != "--join" && where != variable("join"); inspecting && inFile {
 			c.Notes = append(c.Notes, fmt.Sprintf("%s: no secret is given here, so it was not checked; the service needs one, by %s in its unit", where, variable("secret-file")))
 		} else {
 			report("join", "a cluster is joined with its secret", "--secret-file FILE beside it")
@@ -144,7 +144,7 @@ func (c *Config) checkSecret(outside bool, report report) {
 		}
 	}
 	if c.secretFile != "" {
-		c.warnIfOpen(c.where("secret-file"), c.secretFile)
+		c.warnIfWorldReadable(c.where("secret-file"), c.secretFile)
 		if contents, ok := c.readable("secret-file", c.secretFile, report); ok {
 			text, err := plain.Text(contents)
 			if err != nil {
@@ -156,8 +156,8 @@ func (c *Config) checkSecret(outside bool, report report) {
 	}
 }
 
-// warnIfOpen warns of a file with a secret that is not kept.
-func (c *Config) warnIfOpen(where, file string) {
+// warnIfWorldReadable warns of a secret file that all users can read.
+func (c *Config) warnIfWorldReadable(where, file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o007 != 0 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: everybody on this machine can read %s", where, file))
 	}
@@ -172,7 +172,7 @@ func (c *Config) takeSecret(name, text string, report report) {
 	c.Secret, c.secretText = secret, ""
 }
 
-// readable reports a file that is named and cannot be read, and returns the beginning of one that can.
+// readable reports a configured file that cannot be read, and otherwise returns its first 64 KB.
 func (c *Config) readable(name, path string, report report) ([]byte, bool) {
 	if path == "" {
 		return nil, false
@@ -183,7 +183,7 @@ func (c *Config) readable(name, path string, report report) ([]byte, bool) {
 		return nil, false
 	}
 	defer func() { _ = file.Close() }()
-	c.warnIfClosed(name, file)
+	c.warnIfServiceCannotRead(name, file)
 	contents, err := io.ReadAll(io.LimitReader(file, 1<<16))
 	if err != nil {
 		report(name, err.Error(), "a file that can be read")

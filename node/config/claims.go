@@ -10,14 +10,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// requiredClaims reads the key require. Commas do not separate values here: a part of a value could be somebody else's.
+// requiredClaims reads the key require. Commas do not separate values here, because a part of a value could match
+// another organisation's users.
 func (s *section) requiredClaims() rights.Required {
 	claims, _ := s.take("require").(map[string]any)
 	if !s.has("require") {
 		return nil
 	}
 	if len(claims) == 0 {
-		s.wrong("require", wrong("it names no claim", "claims with their values below it, such as hd: example.org"))
+		s.fail("require", invalid("it names no claim", "claims with their values below it, such as hd: example.org"))
 	}
 	required := rights.Required{}
 	for _, name := range slices.Sorted(maps.Keys(claims)) {
@@ -35,14 +36,14 @@ func (s *section) requiredClaims() rights.Required {
 			}
 		}
 		if name == "" || len(accepted) == 0 || slices.Contains(accepted, "") {
-			s.wrong("require: "+name, wrong("a value is empty or no text", `a value, a list of values, or "*" for any; text that begins with # needs quotes`))
+			s.fail("require: "+name, invalid("a value is empty or no text", `a value, a list of values, or "*" for any; text that begins with # needs quotes`))
 		}
 		required[name] = accepted
 	}
 	return required
 }
 
-// warnIfPublic warns of Google as an issuer unless a required claim tells the organisation's accounts from everybody else's.
+// warnIfPublic warns of Google as an issuer unless a required claim restricts it to the organisation's accounts.
 func (s *section) warnIfPublic(issuer string, required rights.Required) {
 	if strings.Trim(strings.TrimPrefix(strings.ToLower(issuer), "https://"), "/") != "accounts.google.com" {
 		return

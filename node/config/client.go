@@ -15,41 +15,42 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// Client is how an organisation wants the page, and what else clients are told. In the file it is a section, elsewhere JSON.
+// Client holds the page's branding and extra keys for config.js. It is a section in the file, and JSON elsewhere.
 type Client struct {
 	Title              string
 	Logo               Image
-	Accent, Background string         // colours as #rrggbb; "": the page's own
+	Accent, Background string         // colours as #rrggbb; "": the page's default
 	Imprint, Privacy   string         // URLs
 	Extra              map[string]any // keys of config.js
 
 	text string // as JSON
 }
 
-// Image is a file that browsers show.
+// Image is an image file that is served to browsers.
 type Image struct {
 	File, Type string
 	Contents   []byte
-	flaw       error // why browsers will not show it
+	displayErr error // why browsers will not display it
 }
 
 // String returns the section as JSON.
 func (c Client) String() string { return c.text }
 
 const (
-	longestTitle   = 100
-	largestPicture = 512 << 10
-	largestSection = 64 << 10
+	maxTitleRunes   = 100
+	maxImageBytes   = 512 << 10
+	maxSectionBytes = 64 << 10
 )
 
-// said are the keys of config.js that a node says itself, and "bosh", by which clients would ask for what is not there.
-var said = []string{
+// reservedClientKeys are the keys of config.js that the node sets itself, and "bosh", which would send clients to a
+// missing endpoint.
+var reservedClientKeys = []string{
 	"hosts", "websocket", "websocketKeepAliveUrl", "enableWebsocketResume", "conferenceRequestUrl", "bosh", "p2p", "bridgeChannel", "flags",
 	"deploymentInfo", "enableIceRestart", "tenant", "nearest", "branding", "login",
 }
 
-// clientSetting takes the section apart and reads the logo.
-var clientSetting = access{
+// clientSetting parses the section and reads the logo.
+var clientSetting = accessor{
 	get: func(c *Config) []string { return []string{c.Client.text} },
 	set: func(c *Config, values []string) []error {
 		text := values[len(values)-1]
@@ -57,10 +58,10 @@ var clientSetting = access{
 		decoder := json.NewDecoder(strings.NewReader(text))
 		decoder.UseNumber()
 		if err := decoder.Decode(&section); err != nil || section == nil {
-			return []error{wrong("no section", `lines such as title: Our meetings below it, or JSON: {"title": "Our meetings"}`)}
+			return []error{invalid("no section", `lines such as title: Our meetings below it, or JSON: {"title": "Our meetings"}`)}
 		}
-		if len(text) > largestSection {
-			return []error{wrong("the section is too large", fmt.Sprintf("at most %d bytes", largestSection))}
+		if len(text) > maxSectionBytes {
+			return []error{invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))}
 		}
 		var errs []error
 		c.Client, errs = readClient(section, c.home)
@@ -72,17 +73,17 @@ var clientSetting = access{
 func readClient(section map[string]any, home string) (c Client, errs []error) {
 	c.Extra = map[string]any{}
 	take := func(into *string, key string, value any, parse func(string) (string, error)) {
-		text, err := "", wrong("no text", "text")
+		text, err := "", invalid("no text", "text")
 		switch v := value.(type) {
 		case string:
 			text, err = parse(strings.TrimSpace(v))
 		case json.Number:
 			text, err = parse(v.String())
 		case nil:
-			err = wrong("nothing is there", "text; what begins with # needs quotes")
+			err = invalid("nothing is there", "text; what begins with # needs quotes")
 		}
 		if err != nil {
-			errs = append(errs, within(key, err))
+			errs = append(errs, withKey(key, err))
 		}
 		*into = text
 	}
@@ -95,7 +96,7 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 			take(&c.Logo.File, key, value, func(text string) (string, error) { return parsePath(text, home) })
 			if c.Logo.File != "" {
 				if err := c.Logo.read(); err != nil {
-					errs = append(errs, within(key, err))
+					errs = append(errs, withKey(key, err))
 				}
 			}
 		case "imprint":
@@ -105,21 +106,21 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 		case "colours", "colors":
 			colours, ok := value.(map[string]any)
 			if !ok {
-				errs = append(errs, within(key, wrong("no colours", "accent and background below it")))
+				errs = append(errs, withKey(key, invalid("no colours", "accent and background below it")))
 			}
 			for _, of := range slices.Sorted(maps.Keys(colours)) {
 				into := map[string]*string{"accent": &c.Accent, "background": &c.Background}[of]
 				if into == nil {
-					errs = append(errs, within(key, wrong("there is no colour "+quote(of), "accent or background")))
+					errs = append(errs, withKey(key, invalid("there is no colour "+quote(of), "accent or background")))
 					continue
 				}
 				take(into, key+": "+of, colours[of], parseColour)
 			}
 		default:
-			if slices.Contains(said, key) {
-				errs = append(errs, within(key, wrong("the node says that itself", "a key of config.js that is not about the connection")))
+			if slices.Contains(reservedClientKeys, key) {
+				errs = append(errs, withKey(key, invalid("the node says that itself", "a key of config.js that is not about the connection")))
 			} else if near := misspelt(key); near != "" {
-				errs = append(errs, within(key, wrong("there is no such key", near)))
+				errs = append(errs, withKey(key, invalid("there is no such key", near)))
 			}
 			c.Extra[key] = typedOption(key, value)
 		}
@@ -127,18 +128,18 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 	return c, errs
 }
 
-// misspelt returns the name that a key nearly is. Any other key may be one of Jitsi's.
+// misspelt returns the branding key that key is a likely typo of. Any other key may be one of Jitsi's.
 func misspelt(key string) string {
 	for _, name := range []string{"title", "logo", "colours", "colors", "imprint", "privacy"} {
-		if d := distance(strings.ToLower(key), name); d <= 2 && 2*d <= len(key) {
+		if d := editDistance(strings.ToLower(key), name); d <= 2 && 2*d <= len(key) {
 			return name
 		}
 	}
 	return ""
 }
 
-// within names the key of a section in front of what is wrong with it.
-func within(key string, err error) error {
+// withKey prefixes a problem with the key of a section.
+func withKey(key string, err error) error {
 	var p Problem
 	if !errors.As(err, &p) {
 		p.What = err.Error()
@@ -148,17 +149,17 @@ func within(key string, err error) error {
 }
 
 func parseTitle(text string) (string, error) {
-	if text == "" || utf8.RuneCountInString(text) > longestTitle || strings.ContainsFunc(text, unicode.IsControl) {
-		return "", wrong(fmt.Sprintf("%.64q is no title", text), fmt.Sprintf("one line of at most %d letters", longestTitle))
+	if text == "" || utf8.RuneCountInString(text) > maxTitleRunes || strings.ContainsFunc(text, unicode.IsControl) {
+		return "", invalid(fmt.Sprintf("%.64q is no title", text), fmt.Sprintf("one line of at most %d letters", maxTitleRunes))
 	}
 	return text, nil
 }
 
-// parseLink returns where a link of the page leads. Schemes that would run something are none.
+// parseLink parses the target of a link on the page. It refuses schemes that could run code.
 func parseLink(text string) (string, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
-		return "", wrong(quote(text)+" is no address of a page", "one such as https://example.org/imprint")
+		return "", invalid(quote(text)+" is no address of a page", "one such as https://example.org/imprint")
 	}
 	return u.String(), nil
 }
@@ -168,7 +169,7 @@ var hexColour = regexp.MustCompile(`^#?([0-9a-f]{3}|[0-9a-f]{6})$`)
 func parseColour(text string) (string, error) {
 	found := hexColour.FindStringSubmatch(strings.ToLower(text))
 	if found == nil {
-		return "", wrong(quote(text)+" is no colour", "'#rrggbb', with the quotes")
+		return "", invalid(quote(text)+" is no colour", "'#rrggbb', with the quotes")
 	}
 	digits := found[1]
 	if len(digits) == 3 {
@@ -177,7 +178,7 @@ func parseColour(text string) (string, error) {
 	return "#" + digits, nil
 }
 
-// sectionJSON returns a section of the file as JSON. What stands for something else, such as an alias, is refused.
+// sectionJSON converts a section of the file to JSON. It refuses indirect values such as aliases.
 func sectionJSON(file string, node ast.Node) (string, error) {
 	value, err := plainValue(file, node, 0)
 	if err != nil {
@@ -188,14 +189,14 @@ func sectionJSON(file string, node ast.Node) (string, error) {
 }
 
 func plainValue(file string, node ast.Node, depth int) (any, error) {
-	if depth > deepest {
-		return nil, Problem{Where: position(file, node), What: "sections inside of sections", Want: fmt.Sprintf("at most %d", deepest)}
+	if depth > maxDepth {
+		return nil, Problem{Where: position(file, node), What: "sections inside of sections", Want: fmt.Sprintf("at most %d", maxDepth)}
 	}
 	if body, ok := pairs(node); ok {
 		all := map[string]any{}
 		for _, pair := range body {
 			key, ok := scalar(pair.Key)
-			if _, twice := all[key]; !ok || twice {
+			if _, duplicate := all[key]; !ok || duplicate {
 				return nil, Problem{Where: position(file, pair.Key), What: "the key is no name, or there twice", Want: "each name once"}
 			}
 			value, err := plainValue(file, pair.Value, depth+1)

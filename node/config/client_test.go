@@ -45,7 +45,7 @@ func TestClientSection(t *testing.T) {
 		t.Error(d)
 	}
 
-	// What check --print says is a settings file again, and the environment takes the same.
+	// The output of check --print is a valid settings file, and the environment accepts the same JSON.
 	var printed strings.Builder
 	if err := c.Print(&printed); err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestClientSection(t *testing.T) {
 	}
 }
 
-// plainNumbers makes text of numbers, as they were written.
+// plainNumbers converts numbers to the text that they were written as.
 func plainNumbers(value map[string]any) map[string]any {
 	all := map[string]any{}
 	for k, v := range value {
@@ -76,7 +76,7 @@ func plainNumbers(value map[string]any) map[string]any {
 	return all
 }
 
-func TestClientSectionAsPeopleWriteIt(t *testing.T) {
+func TestClientSectionVariants(t *testing.T) {
 	for section, title := range map[string]string{
 		"client:\n  title: 2026\n":           "2026",
 		"client:\n  title: '  Reef  '\n":     "Reef",
@@ -93,28 +93,28 @@ func TestClientSectionAsPeopleWriteIt(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongInTheClientSection(t *testing.T) {
-	text, large := write(t, "logo.svg", "no picture", 0o600), write(t, "large.png", strings.Repeat("a", largestPicture+1), 0o600)
+func TestClientSectionErrors(t *testing.T) {
+	text, large := write(t, "logo.svg", "no picture", 0o600), write(t, "large.png", strings.Repeat("a", maxImageBytes+1), 0o600)
 	for section, want := range map[string]string{
 		"client: Reef": "a.yaml:1: client: no section; want lines such as title: Our meetings",
 		"client: [a]":  "a.yaml:1: client: a list",
-		"client:\n  colours:\n    accent: #0a7\n":                  "colours: accent: nothing is there; want text; what begins with # needs quotes",
-		"client:\n  colours: {accent: teal}\n":                     `colours: accent: "teal" is no colour; want '#rrggbb'`,
-		"client:\n  colours: {text: '#000'}\n":                     `there is no colour "text"; want accent or background`,
-		"client:\n  colours: '#0a7'\n":                             "colours: no colours; want accent and background below it",
-		"client:\n  imprint: javascript:alert(1)":                  "imprint: \"javascript:alert(1)\" is no address of a page",
-		"client:\n  privacy: example.org/privacy":                  "privacy: \"example.org/privacy\" is no address of a page",
-		"client:\n  title: \"a\\nb\"":                              "is no title; want one line",
-		"client:\n  title: " + strings.Repeat("a", longestTitle+1): "is no title; want one line of at most 100 letters",
-		"client:\n  title: {a: b}":                                 "title: no text",
-		"client:\n  titel: Reef":                                   "titel: there is no such key; want title",
-		"client:\n  Logo: a.svg":                                   "Logo: there is no such key; want logo",
-		"client:\n  websocket: wss://example.org/":                 "websocket: the node says that itself",
-		"client:\n  logo: /nowhere/logo.svg":                       "logo: stat /nowhere/logo.svg",
-		"client:\n  logo: " + text:                                 "logo: " + text + " is no picture that browsers know; want a picture as SVG",
-		"client:\n  logo: " + large:                                "at most 512 KB",
-		"client:\n  a: &x {b: c}\n  d: *x\n":                       "a.yaml:2: no plain value",
-		"client:\n  a: " + strings.Repeat("x", largestSection):     "the section is too large; want at most 65536 bytes",
+		"client:\n  colours:\n    accent: #0a7\n":                   "colours: accent: nothing is there; want text; what begins with # needs quotes",
+		"client:\n  colours: {accent: teal}\n":                      `colours: accent: "teal" is no colour; want '#rrggbb'`,
+		"client:\n  colours: {text: '#000'}\n":                      `there is no colour "text"; want accent or background`,
+		"client:\n  colours: '#0a7'\n":                              "colours: no colours; want accent and background below it",
+		"client:\n  imprint: javascript:alert(1)":                   "imprint: \"javascript:alert(1)\" is no address of a page",
+		"client:\n  privacy: example.org/privacy":                   "privacy: \"example.org/privacy\" is no address of a page",
+		"client:\n  title: \"a\\nb\"":                               "is no title; want one line",
+		"client:\n  title: " + strings.Repeat("a", maxTitleRunes+1): "is no title; want one line of at most 100 letters",
+		"client:\n  title: {a: b}":                                  "title: no text",
+		"client:\n  titel: Reef":                                    "titel: there is no such key; want title",
+		"client:\n  Logo: a.svg":                                    "Logo: there is no such key; want logo",
+		"client:\n  websocket: wss://example.org/":                  "websocket: the node says that itself",
+		"client:\n  logo: /nowhere/logo.svg":                        "logo: stat /nowhere/logo.svg",
+		"client:\n  logo: " + text:                                  "logo: " + text + " is no picture that browsers know; want a picture as SVG",
+		"client:\n  logo: " + large:                                 "at most 512 KB",
+		"client:\n  a: &x {b: c}\n  d: *x\n":                        "a.yaml:2: no plain value",
+		"client:\n  a: " + strings.Repeat("x", maxSectionBytes):     "the section is too large; want at most 65536 bytes",
 	} {
 		if _, err := client(t, section); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%.80q: %v; want %s", section, err, want)

@@ -1,32 +1,33 @@
-// Package config is what an operator can set: one typed [Config], where each value comes from, and what can be wrong
-// with it.
+// Package config loads and validates a node's settings into one typed [Config], and records where each value came from.
+// deploy/settings.md is generated from its settings table.
 //
 // # Sources
 //
-// A setting has one name. It is a flag (--tls-cert), an environment variable (ATOLL_TLS_CERT) and a key of the YAML file
-// that --config names (tls-cert). A flag counts more than the environment, the environment more than the file, the file
-// more than the default; a list is replaced as a whole. An empty environment variable is one that is not set. Lists are
-// written with commas in all three, as repeated flags, or as YAML sequences. What has names below it, such as "client", is a section of the file
-// and JSON elsewhere. Of a flag that is given twice and is no
-// list the last counts. A path may begin with ~/ or $HOME/ in all three.
+// Each setting has one name. It is a flag (--tls-cert), an environment variable (ATOLL_TLS_CERT) and a key of the YAML
+// file that --config names (tls-cert). A flag overrides the environment, the environment overrides the file, and the
+// file overrides the default; a list is replaced as a whole. An empty environment variable is treated as unset. Lists
+// are written with commas in all three sources, as repeated flags, or as YAML sequences. A setting with nested keys,
+// such as "client", is a section in the file and JSON elsewhere. If a flag that is not a list is repeated, the last one
+// wins. In all three sources a path may begin with ~/ or $HOME/.
 //
-// Files are read as editors save them: with a byte-order mark, as UTF-16, with any line ends, with no-break spaces where
-// YAML wants plain ones. Quotes and spaces around a value are dropped, and of the secret letter case does not matter.
+// Files are accepted as editors save them: with a byte-order mark, as UTF-16, with any line endings, and with no-break
+// spaces where YAML requires plain ones. Quotes and spaces around a value are removed, and the cluster secret is
+// case-insensitive.
 //
 // # Problems
 //
-// [Load] reports every [Problem] at once: where the value was given, what is wrong, what would be right. Problems are
-// found in three steps, and a later step leaves out what an earlier one has named: reading the sources, reading the
-// values, and comparing values with each other and with the machine.
+// [Load] reports every [Problem] at once: where the value was given, what is wrong, and what would be valid. It finds
+// problems in three steps: reading the sources, parsing the values, and validating the values against each other and
+// against the machine. A later step skips settings that an earlier one has reported.
 //
-// # Parts that are not built yet
+// # Unimplemented features
 //
-// Their settings are read and checked. Asking for one of their listeners stops the start; their defaults are off.
+// Their settings are parsed and validated, and default to off. Enabling one of their listeners prevents the start.
 //
-// # Choices
+// # Derived defaults
 //
-// --https is :443 by itself only for a --domain other than localhost: giving a default explicitly changes nothing.
-// --advertise without a port means the port of --media.
+// --https defaults to :443 only for a --domain other than localhost, so giving a default explicitly changes nothing.
+// --advertise without a port uses the port of --media.
 package config
 
 import (
@@ -40,29 +41,29 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 )
 
-// Config is a complete, checked configuration. The zero value is not: start from Load or Default.
+// Config is a complete, validated configuration. The zero value is not valid: start from Load or Default.
 type Config struct {
-	HTTP      Addr       // page and sockets in clear
+	HTTP      Addr       // page and WebSockets without TLS
 	HTTPS     Addr       // the same with TLS
 	TLSCert   string     // PEM files; both or none
 	TLSKey    string     //
-	ACME      string     // directory of the authority that gives certificates; "": none is asked
+	ACME      string     // ACME directory URL of the CA; "": ACME is off
 	Domain    string     // public name and XMPP domain, lower case
 	NodeURL   *url.URL   // this node's own address; nil: https://<node>.<domain>
 	Media     Addr       // UDP for ICE, DTLS, SRTP
 	GeoIP     string     // mmdb file; "": the embedded table
-	Origins   []Origin   // web origins that may open sockets; none: the domain and its nodes
-	Proxies   []Prefix   // that are believed like loopback
+	Origins   []Origin   // web origins that may open WebSockets; none: the domain and its nodes
+	Proxies   []Prefix   // trusted proxies, in addition to loopback
 	TURN      Addr       // TURN and STUN on UDP and TCP
-	TURNPeers []Prefix   // what TURN relays to beside the media of live nodes
+	TURNPeers []Prefix   // allowed TURN peers, in addition to the media addresses of live nodes
 	XMPP      Addr       // XMPP over TCP
 	Mesh      Addr       // gossip; QUIC links on the next port
 	DNS       []Addr     // authoritative DNS; none: off
 	Records   string     // zone file of the organisation's own records; "": none
 	Admin     Addr       // metrics, health, profiles, admin API
-	Advertise []Endpoint // public addresses; none: found out
-	Region    string     // "": from the address
-	Location  *Location  // nil: from the address
+	Advertise []Endpoint // public addresses; none: discovered
+	Region    string     // "": derived from the address
+	Location  *Location  // nil: derived from the address
 	Join      []string   // addresses or names of nodes
 	Secret    identity.Secret
 	Handover  Handover
@@ -75,68 +76,68 @@ type Config struct {
 
 	ACMEOptions ACMEOptions
 
-	// Warnings are what an operator should know and what does not stop the start.
+	// Warnings are problems that do not prevent the start.
 	Warnings []string
-	// Notes are what Inspect could not see.
+	// Notes list what Inspect could not check.
 	Notes []string
 
-	home                   string   // of the user who runs us; "": none
-	service                *service // that cannot read all that root can; nil: nobody else runs the node
+	home                   string   // of the current user; "": none
+	service                *service // the service user, who cannot read all that root can; nil: the current user runs the node
 	secretFile, secretText string
 	fileContents           []byte
 	given                  map[string]string // by setting: where it was given, "" for a default
 }
 
-// Endpoint is a public address of the node. Port 0 stands for the port of --media.
+// Endpoint is a public address of the node. Port 0 means the port of --media.
 type Endpoint = netip.AddrPort
 
 // Prefix is a range of addresses.
 type Prefix = netip.Prefix
 
-// Given reports whether a setting was given, or stands at its default.
+// Given reports whether a setting was set explicitly.
 func (c *Config) Given(name string) bool { return c.given[name] != "" }
 
-// Default returns the configuration of a node that was told nothing: the defaults, without a data folder.
+// Default returns the default configuration, without a data folder.
 func Default() Config {
 	c := Config{given: map[string]string{}}
 	for _, s := range settings {
-		if s.value != "" {
-			if problems := s.set(&c, []string{s.value}); problems != nil {
-				panic("config: default of " + s.name + ": " + problems[0].Error()) // the table below is wrong
+		if s.defaultValue != "" {
+			if problems := s.set(&c, []string{s.defaultValue}); problems != nil {
+				panic("config: default of " + s.name + ": " + problems[0].Error()) // the settings table is wrong
 			}
 		}
 	}
 	return c
 }
 
-// Load returns the configuration that the command line (without the command) and the environment ("NAME=value") ask for.
-// The error is [Problems].
+// Load returns the configuration from the command line (without the command) and the environment ("NAME=value"). The
+// error is [Problems].
 func Load(args, environ []string) (Config, error) {
 	return load(args, environ, os.Geteuid() == 0)
 }
 
 func load(args, environ []string, root bool) (Config, error) {
-	return reader{root: root}.read(args, environ)
+	return loader{root: root}.read(args, environ)
 }
 
-// Inspect is Load for somebody who looks at a service's settings file from outside. The secret may be missing beside it:
-// the unit gives it to the service alone.
+// Inspect is Load for a tool that examines a service's settings file. The secret may be missing, because the systemd
+// unit passes it only to the service.
 func Inspect(args, environ []string) (Config, error) {
-	r := reader{root: os.Geteuid() == 0, outside: true}
+	r := loader{root: os.Geteuid() == 0, inspecting: true}
 	if r.root {
-		r.service = installed()
+		r.service = installedService()
 	}
 	return r.read(args, environ)
 }
 
-// reader is who wants to know a configuration.
-type reader struct {
-	root    bool
-	outside bool // see Inspect
-	service *service
+// loader describes the process that loads a configuration.
+type loader struct {
+	root       bool
+	inspecting bool // see Inspect
+	service    *service
 }
 
-func (r reader) read(args, environ []string) (Config, error) {
+func (r loader) read(args, environ []string) (Config, error) {
 	flags, problems := readArgs(args)
 	variables := readEnviron(environ)
 	var file assignments
@@ -146,16 +147,17 @@ func (r reader) read(args, environ []string) (Config, error) {
 	if a, ok := pick("config", flags, variables); ok {
 		name, err := parsePath(plain.Value(a.values[len(a.values)-1]), c.home)
 		if err != nil {
-			problems = append(problems, place(err, a.where))
+			problems = append(problems, locate(err, a.where))
 		} else {
 			var more Problems
 			c.File = name
-			if c.fileContents, more = readFile(name); more == nil {
+			c.fileContents, more = readFile(name)
+			if more == nil {
 				file, more = readYAML(filepath.Base(name), c.fileContents)
 			}
 			problems = append(problems, more...)
 			if secret, ok := file["secret"]; ok {
-				c.warnIfOpen(secret.where, name)
+				c.warnIfWorldReadable(secret.where, name)
 			}
 		}
 	}
@@ -167,20 +169,20 @@ func (r reader) read(args, environ []string) (Config, error) {
 		}
 		c.given[s.name] = a.where
 		for _, err := range s.set(&c, s.split(a.values)) {
-			problems = append(problems, place(err, a.where))
+			problems = append(problems, locate(err, a.where))
 			bad[s.name] = true
 		}
 	}
 	c.derive(r.root, environ)
 	c.warnIfLoginIsBlank(environ)
-	problems = append(problems, c.check(bad, r.outside)...)
+	problems = append(problems, c.check(bad, r.inspecting)...)
 	if len(problems) > 0 {
 		return Config{}, problems
 	}
 	return c, nil
 }
 
-// pick returns the first source's assignment of a setting.
+// pick returns a setting's assignment from the first source that has one.
 func pick(name string, sources ...assignments) (assignment, bool) {
 	for _, source := range sources {
 		if a, ok := source[name]; ok {
@@ -190,11 +192,11 @@ func pick(name string, sources ...assignments) (assignment, bool) {
 	return assignment{}, false
 }
 
-// assignment is what one source says about a setting.
+// assignment is the value of a setting in one source.
 type assignment struct {
 	where  string
 	values []string
 }
 
-// assignments are by the name of the setting.
+// assignments are keyed by setting name.
 type assignments map[string]assignment

@@ -147,7 +147,7 @@ func TestFlagOverEnvironmentOverFileOverDefault(t *testing.T) {
 	}
 }
 
-func TestSeveralAddressesOfDNS(t *testing.T) {
+func TestSeveralDNSAddresses(t *testing.T) {
 	file := write(t, "atoll.yaml", "domain: a.example\ndns: ['192.0.2.1:53', '[2001:db8::1]:53']\n", 0o600)
 	for name, c := range map[string]struct {
 		args []string
@@ -200,7 +200,7 @@ func TestSecretSources(t *testing.T) {
 	}
 }
 
-func TestSecretsThatEverybodyCanRead(t *testing.T) {
+func TestWorldReadableSecretsWarn(t *testing.T) {
 	text := "secret: " + identity.NewSecret().Reveal() + "\n"
 	pem := write(t, "c.pem", "x", 0o644) // a certificate is public
 	for name, c := range map[string]struct {

@@ -8,12 +8,12 @@ import (
 
 const (
 	localhost = "localhost"
-	// longestDomain leaves room for "conference." and for a node's name within the 253 characters of a DNS name.
-	longestDomain = 230
+	// maxDomainLength leaves room for "conference." and for a node's name within the 253 characters of a DNS name.
+	maxDomainLength = 230
 )
 
-// Adopt takes the domain of the cluster that the node joins, with what depends on it. A different one that the operator gave is a
-// Problem.
+// Adopt sets the domain of the cluster that the node joins, and the defaults that depend on it. It returns a Problem if
+// the operator configured a different domain.
 func (c *Config) Adopt(domain string) error {
 	domain, err := ParseDomain(domain)
 	switch {
@@ -31,27 +31,27 @@ func (c *Config) Adopt(domain string) error {
 	return nil
 }
 
-// ParseDomain returns a public name in lower case, without a dot at its end.
+// ParseDomain returns a DNS name in lower case, without a trailing dot.
 func ParseDomain(text string) (string, error) {
 	name := strings.ToLower(strings.TrimSuffix(text, "."))
 	if _, err := netip.ParseAddr(name); err == nil {
-		return "", wrong(fmt.Sprintf("%q is an address", text), "a DNS name; a node without one needs no --domain and is reached by its address all the same")
+		return "", invalid(fmt.Sprintf("%q is an address", text), "a DNS name; a node without one needs no --domain and is reached by its address all the same")
 	}
 	if strings.Contains(name, "://") {
-		return "", wrong(fmt.Sprintf("%q is a URL", text), "a DNS name such as meet.example.org")
+		return "", invalid(fmt.Sprintf("%q is a URL", text), "a DNS name such as meet.example.org")
 	}
-	if len(name) > longestDomain {
-		return "", wrong(fmt.Sprintf("the name has %d characters", len(name)), fmt.Sprintf("at most %d", longestDomain))
+	if len(name) > maxDomainLength {
+		return "", invalid(fmt.Sprintf("the name has %d characters", len(name)), fmt.Sprintf("at most %d", maxDomainLength))
 	}
-	if !isName(name) {
-		return "", wrong(fmt.Sprintf("%q is no DNS name", text), "a name such as meet.example.org; international names in their xn-- form")
+	if !isHostname(name) {
+		return "", invalid(fmt.Sprintf("%q is no DNS name", text), "a name such as meet.example.org; international names in their xn-- form")
 	}
 	return name, nil
 }
 
-// isName reports whether s is a host name: labels of letters, digits and hyphens (RFC 1123 2.1), not all digits at the
-// end, so that no broken IPv4 address passes.
-func isName(s string) bool {
+// isHostname reports whether s is a host name: labels of letters, digits and hyphens (RFC 1123 2.1). The last label
+// must not be all digits, so that a malformed IPv4 address is refused.
+func isHostname(s string) bool {
 	if s == "" || len(s) > 253 {
 		return false
 	}

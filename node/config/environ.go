@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// readEnviron picks the variables of settings out of an environment.
+// readEnviron extracts the settings from an environment.
 func readEnviron(environ []string) assignments {
 	variables := assignments{}
 	names := map[string]string{variable("config"): "config"}
@@ -21,8 +21,8 @@ func readEnviron(environ []string) assignments {
 	return variables
 }
 
-// unknownVariables warns of variables that look like mistyped settings. Others that begin with ATOLL_ are none of our
-// business: Kubernetes makes some for a service called atoll.
+// unknownVariables warns of variables that look like mistyped settings. It ignores others that begin with ATOLL_,
+// because Kubernetes creates some for a service called atoll.
 func unknownVariables(environ []string) []string {
 	var warnings []string
 	for _, entry := range environ {

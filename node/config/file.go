@@ -19,19 +19,20 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 )
 
-// largestFile is far more than all settings together need.
-const largestFile = 1 << 20
+// maxFileBytes is far more than all settings together need.
+const maxFileBytes = 1 << 20
 
 const space = `[\p{Zs}\x{200B}\x{2060}\x{FEFF}]`
 
 var (
-	// structure is where YAML wants plain spaces: before and after the dash and the key of a line, and after a quoted value.
-	structure = regexp.MustCompile(`(?m)^` + space + `*(-` + space + `+)?(["']?[\w-]+["']?` + space + `*:(` + space + `+|$))?|["']` + space + `+(#.*)?$`)
-	// swallowed is a comment that YAML takes for a part of the value.
-	swallowed = regexp.MustCompile(space + `#`)
+	// structuralSpace matches where YAML requires plain spaces: around the dash and the key of a line, and after a
+	// quoted value.
+	structuralSpace = regexp.MustCompile(`(?m)^` + space + `*(-` + space + `+)?(["']?[\w-]+["']?` + space + `*:(` + space + `+|$))?|["']` + space + `+(#.*)?$`)
+	// swallowedComment matches a comment that YAML has read as part of the value.
+	swallowedComment = regexp.MustCompile(space + `#`)
 )
 
-// plainSpaces makes plain spaces of no-break and other ones.
+// plainSpaces converts no-break and other Unicode spaces to plain ones, and drops invisible characters.
 func plainSpaces(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -51,17 +52,18 @@ func readFile(path string) ([]byte, Problems) {
 		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a YAML file that can be read"}}
 	}
 	defer func() { _ = file.Close() }()
-	text, err := io.ReadAll(io.LimitReader(file, largestFile+1))
+	text, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
 	if err != nil {
 		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a YAML file that can be read"}}
 	}
 	return text, nil
 }
 
-// deepest is more than settings ever need: a list in a list of settings is two. The parser takes the square of it.
-const deepest = 8
+// maxDepth is more nesting than settings need: a list in a list of settings has depth two. The parser's time is
+// quadratic in the depth.
+const maxDepth = 8
 
-// tooDeep returns the line that is nested deeper than that, or 0.
+// tooDeep returns the first line that is nested deeper than maxDepth, or 0.
 func tooDeep(tokens token.Tokens) int {
 	brackets, dashes, line := 0, 0, 0
 	for _, t := range tokens {
@@ -76,23 +78,23 @@ func tooDeep(tokens token.Tokens) int {
 		case token.SequenceEntryType:
 			dashes++
 		}
-		if brackets+dashes > deepest {
+		if brackets+dashes > maxDepth {
 			return line
 		}
 	}
 	return 0
 }
 
-// readYAML takes a configuration file apart: one mapping from settings to scalars or sequences of scalars.
+// readYAML parses a settings file: one mapping from settings to scalars, sequences of scalars, or sections.
 func readYAML(file string, text []byte) (assignments, Problems) {
-	if len(text) > largestFile {
-		return nil, Problems{{Where: file, What: "the file is too large", Want: fmt.Sprintf("at most %d bytes", largestFile)}}
+	if len(text) > maxFileBytes {
+		return nil, Problems{{Where: file, What: "the file is too large", Want: fmt.Sprintf("at most %d bytes", maxFileBytes)}}
 	}
 	lines, err := plain.Text(text)
 	if err != nil {
 		return nil, Problems{{Where: file, What: err.Error()}}
 	}
-	tokens := lexer.Tokenize(structure.ReplaceAllStringFunc(lines, plainSpaces))
+	tokens := lexer.Tokenize(structuralSpace.ReplaceAllStringFunc(lines, plainSpaces))
 	if line := tooDeep(tokens); line > 0 {
 		return nil, Problems{{Where: fmt.Sprintf("%s:%d", file, line), What: "lists inside of lists", Want: "lines such as http: :8080"}}
 	}
@@ -122,7 +124,7 @@ func readYAML(file string, text []byte) (assignments, Problems) {
 	return keys, problems
 }
 
-// read takes one key of the file.
+// read parses one key of the file.
 func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 	where := position(file, pair.Key)
 	key, ok := scalar(pair.Key)
@@ -134,10 +136,10 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 		return Problems{{Where: where, What: "there is no setting " + quote(key), Want: suggestion("", key, "the name of a flag without its --")}}
 	}
 	where += ": " + key
-	if _, twice := a[key]; twice {
+	if _, duplicate := a[key]; duplicate {
 		return Problems{{Where: where, What: "given twice", Want: "one of them"}}
 	}
-	if _, ok := pairs(pair.Value); ok && setting.section {
+	if _, ok := pairs(pair.Value); ok && setting.isSection {
 		text, err := sectionJSON(file, pair.Value)
 		if err != nil {
 			var p Problem
@@ -152,13 +154,13 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 	nodes := []ast.Node{pair.Value}
 	switch value := pair.Value.(type) {
 	case nil, *ast.NullNode:
-		if setting.section { // as an empty one: whoever took all ways to log in out does not want everybody in
+		if setting.isSection { // an empty section, so that removing all login methods does not admit everybody
 			a[key] = assignment{where: where, values: []string{"{}"}}
 		}
-		return nil // "http:" alone says nothing
+		return nil // "http:" alone is unset
 	case *ast.SequenceNode:
-		if !setting.list {
-			return Problems{{Where: where, What: "a list", Want: "one value: " + setting.form}}
+		if !setting.isList {
+			return Problems{{Where: where, What: "a list", Want: "one value: " + setting.placeholder}}
 		}
 		nodes = value.Values
 	}
@@ -171,10 +173,10 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 		text, ok := scalar(node)
 		switch {
 		case !ok:
-			return Problems{{Where: at, What: what + " is no text", Want: setting.form}}
+			return Problems{{Where: at, What: what + " is no text", Want: setting.placeholder}}
 		case strings.ContainsRune(text, utf8.RuneError):
 			return Problems{{Where: at, What: what + " has a letter that is not UTF-8", Want: "the file saved as UTF-8"}}
-		case node.GetToken().Type == token.StringType && swallowed.MatchString(text):
+		case node.GetToken().Type == token.StringType && swallowedComment.MatchString(text):
 			return Problems{{Where: at, What: "the space before # is a special one, so that what follows is no comment", Want: "a plain space, or quotes around the value"}}
 		}
 		values = append(values, text)
@@ -195,7 +197,7 @@ func pairs(body ast.Node) ([]*ast.MappingValueNode, bool) {
 	return nil, false
 }
 
-// scalar returns a plain value as it is written, so that "off" and "10000" mean what they mean elsewhere.
+// scalar returns a plain value as it is written, so that "off" and "10000" mean the same as in a flag.
 func scalar(node ast.Node) (string, bool) {
 	switch node.(type) {
 	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode:

@@ -46,7 +46,7 @@ func TestYAMLProblemsHaveALine(t *testing.T) {
 	}
 }
 
-func TestYAMLScalarsMeanWhatTheySay(t *testing.T) {
+func TestYAMLScalarsStayText(t *testing.T) {
 	keys, problems := readYAML("f", []byte("http: off\nmedia: \":1\" # why\nregion: 'eu'\nlog: 5\nlocation: 1.5,2\nadmin: [::1]\njoin: [a, 'b:1']\n"))
 	if len(problems) != 1 || !strings.Contains(problems[0].Error(), "f:6: admin: a list") {
 		t.Errorf("problems %v", problems)
@@ -61,7 +61,7 @@ func TestYAMLScalarsMeanWhatTheySay(t *testing.T) {
 	}
 }
 
-// TestDeepNestingIsRefused: the parser alone takes the square of it, a minute for 200 KB.
+// The parser's time is quadratic in the depth: a minute for 200 KB.
 func TestDeepNestingIsRefused(t *testing.T) {
 	for _, one := range []string{"[", "{a: ", "[a, ", "- ", "[\n"} {
 		text := "http: :80\n" + strings.Repeat(one, 20_000/len(one))
@@ -76,7 +76,7 @@ func TestDeepNestingIsRefused(t *testing.T) {
 }
 
 func TestALargeFileIsRefused(t *testing.T) {
-	if _, problems := readYAML("f", make([]byte, largestFile+1)); len(problems) != 1 {
+	if _, problems := readYAML("f", make([]byte, maxFileBytes+1)); len(problems) != 1 {
 		t.Errorf("problems %v", problems)
 	}
 }

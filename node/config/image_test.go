@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestLogosAsPeopleGetThem(t *testing.T) {
+func TestLogoFormats(t *testing.T) {
 	const (
 		root        = `<svg xmlns="http://www.w3.org/2000/svg"/>`
 		declaration = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
@@ -74,7 +74,7 @@ func TestLogosAsPeopleGetThem(t *testing.T) {
 	}
 }
 
-// TestFolderThatTheServiceCannotEnter: certbot keeps readable files behind links into a folder of root alone.
+// Certbot keeps readable files behind symbolic links into a folder that only root can enter.
 func TestFolderThatTheServiceCannotEnter(t *testing.T) {
 	logo := write(t, "logo.svg", svg, 0o644)
 	link := filepath.Join(t.TempDir(), "link")
@@ -82,7 +82,7 @@ func TestFolderThatTheServiceCannotEnter(t *testing.T) {
 		t.Fatal(err)
 	}
 	openFolders(t, link)
-	r := reader{outside: true, service: &service{"atoll", uint32(os.Getuid() + 1), uint32(os.Getgid() + 1)}}
+	r := loader{inspecting: true, service: &service{"atoll", uint32(os.Getuid() + 1), uint32(os.Getgid() + 1)}}
 	for mode, want := range map[os.FileMode]int{0o700: 1, 0o711: 0} {
 		if err := os.Chmod(filepath.Dir(logo), mode); err != nil {
 			t.Fatal(err)

@@ -9,22 +9,23 @@ import (
 
 var ruleKey = regexp.MustCompile(`"(rooms|open|moderate|enter)"`)
 
-// checkDropped reports what encoding/json silently drops from the login section: text after a brace that closes too early, and the first of two equal
-// keys. A dropped rule admits the people whom it excludes, so that stops the start.
+// checkDropped reports what encoding/json silently drops from the login section: text after a brace that closes too
+// early, and the first of two equal keys. Dropping a rule would admit the users that it excludes, so that prevents the
+// start.
 func (s *section) checkDropped(text string) {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	for _, path := range duplicateKeys(decoder, nil) {
 		key := strings.Join(path, ": ")
 		if path[0] == "rooms" {
-			s.wrong(key, wrong("the key is there twice", "each key once"))
+			s.fail(key, invalid("the key is there twice", "each key once"))
 		} else {
 			s.warn(key, "the key is there twice, and the last one counts")
 		}
 	}
 	switch rest := strings.TrimSpace(text[decoder.InputOffset():]); {
 	case ruleKey.MatchString(rest):
-		s.wrong("rooms", wrong("rules follow after the brace that closes the section", "one JSON object"))
+		s.fail("rooms", invalid("rules follow after the brace that closes the section", "one JSON object"))
 	case rest != "":
 		s.warn("", "the text after the brace that closes the section is ignored")
 	}

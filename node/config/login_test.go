@@ -80,13 +80,13 @@ func TestLoginSectionIsWrong(t *testing.T) {
 	}
 }
 
-// TestFilesOfTheService has root look at the settings of a service that runs as another user.
-func TestFilesOfTheService(t *testing.T) {
+// Root inspects the settings of a service that runs as another user.
+func TestFilesTheServiceCannotRead(t *testing.T) {
 	mine, all := write(t, "mine", "a secret that is long enough for HS256", 0o600), write(t, "all", "", 0o644)
 	file := write(t, "atoll.yaml", "login: {accounts: "+all+", tokens: {issuer: a, secret-file: "+mine+"}}\n", 0o644)
 	openFolders(t, mine, all)
 	for uid, want := range map[int]int{os.Getuid(): 0, os.Getuid() + 1: 1} {
-		c, err := reader{outside: true, service: &service{"atoll", uint32(uid), uint32(os.Getgid() + 1)}}.read([]string{"--config", file, "--data", "/nowhere"}, nil)
+		c, err := loader{inspecting: true, service: &service{"atoll", uint32(uid), uint32(os.Getgid() + 1)}}.read([]string{"--config", file, "--data", "/nowhere"}, nil)
 		if err != nil || len(c.Warnings) != want || want > 0 && !strings.Contains(c.Warnings[0], "chown atoll "+mine) {
 			t.Errorf("%v, warnings %q, want %d", err, c.Warnings, want)
 		}

@@ -16,8 +16,8 @@ var (
 	decimal = regexp.MustCompile(`^-?(0|[1-9]\d*)(\.\d+)?$`)
 )
 
-// typedOption gives a value for config.js the type that its key has there. YAML 1.2 reads no and off as text, templates quote everything, and in
-// JavaScript every such text is true. Text in lists stays text.
+// typedOption converts a value for config.js to the type that its key has there. YAML 1.2 reads no and off as strings,
+// templates quote everything, and in JavaScript every such string is truthy. Strings in lists stay strings.
 func typedOption(key string, value any) any {
 	switch value := value.(type) {
 	case map[string]any:

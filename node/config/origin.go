@@ -8,39 +8,39 @@ import (
 	"strings"
 )
 
-// Origin is a web origin (RFC 6454), or a pattern of some: "https://meet.example.org", "https://*.example.org" for one
-// label more, or "*" for all.
+// Origin is a web origin (RFC 6454) or a pattern: "https://meet.example.org", "https://*.example.org" for one more
+// label, or "*" for all.
 type Origin struct {
-	all    bool
-	scheme string
-	wild   bool // one label before host
-	host   string
-	port   string // "" for the scheme's own
+	all      bool
+	scheme   string
+	wildcard bool // one label before host
+	host     string
+	port     string // "" for the scheme's default
 }
 
 const wantOrigin = "an origin such as https://meet.example.org, https://*.example.org or *"
 
-// ParseOrigin returns the origin or the pattern that text stands for.
+// ParseOrigin parses an origin or a pattern.
 func ParseOrigin(text string) (Origin, error) {
 	if text == "*" {
 		return Origin{all: true}, nil
 	}
 	o, ok := splitOrigin(text)
 	if !ok {
-		return Origin{}, wrong(fmt.Sprintf("%q is no origin", text), wantOrigin)
+		return Origin{}, invalid(fmt.Sprintf("%q is no origin", text), wantOrigin)
 	}
 	if host, found := strings.CutPrefix(o.host, "*."); found {
-		o.wild, o.host = true, host
+		o.wildcard, o.host = true, host
 	}
-	if !isName(o.host) && (o.wild || net.ParseIP(strings.Trim(o.host, "[]")) == nil) {
-		return Origin{}, wrong(fmt.Sprintf("the host of %q is neither a name nor an IP address", text), wantOrigin)
+	if !isHostname(o.host) && (o.wildcard || net.ParseIP(strings.Trim(o.host, "[]")) == nil) {
+		return Origin{}, invalid(fmt.Sprintf("the host of %q is neither a name nor an IP address", text), wantOrigin)
 	}
 	return o, nil
 }
 
 // DomainOrigins are the origins of a domain and of the nodes below it.
 func DomainOrigins(domain string) []Origin {
-	return []Origin{{scheme: "https", host: domain}, {scheme: "https", host: domain, wild: true}}
+	return []Origin{{scheme: "https", host: domain}, {scheme: "https", host: domain, wildcard: true}}
 }
 
 // Matches reports whether an Origin header has this origin.
@@ -55,7 +55,7 @@ func (o Origin) Matches(header string) bool {
 	if h.scheme != o.scheme || h.port != o.port {
 		return false
 	}
-	if !o.wild {
+	if !o.wildcard {
 		return h.host == o.host
 	}
 	label, rest, found := strings.Cut(h.host, ".")
@@ -68,7 +68,7 @@ func (o Origin) String() string {
 		return "*"
 	}
 	host := o.host
-	if o.wild {
+	if o.wildcard {
 		host = "*." + host
 	}
 	if o.port != "" {

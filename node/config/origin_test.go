@@ -58,7 +58,7 @@ func TestDomainOrigins(t *testing.T) {
 	}
 }
 
-func TestTextFormsAreReadAgain(t *testing.T) {
+func TestTextFormsRoundTrip(t *testing.T) {
 	for _, text := range []string{"off", ":0", ":8080", "127.0.0.1:80", "[::1]:80", "localhost:80"} {
 		a, err := ParseAddr(text)
 		if err != nil || a.String() != text {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheHomeFolder(t *testing.T) {
+func TestHomeFolderExpansion(t *testing.T) {
 	home := t.TempDir()
 	environ := []string{"HOME=" + home}
 	for text, want := range map[string]string{
@@ -34,7 +34,7 @@ func TestTheHomeFolder(t *testing.T) {
 	}
 }
 
-func TestPathsThatNobodyFillsIn(t *testing.T) {
+func TestUnexpandablePaths(t *testing.T) {
 	for _, c := range []struct {
 		text    string
 		environ []string
@@ -51,7 +51,7 @@ func TestPathsThatNobodyFillsIn(t *testing.T) {
 	}
 }
 
-func TestWhatYAMLMeansByOff(t *testing.T) {
+func TestSpellingsOfOff(t *testing.T) {
 	for _, off := range []string{"off", "Off", "OFF", "no", "false", "False"} {
 		file := write(t, "atoll.yaml", "turn: "+off+"\ndns: "+off+"\nhandover: "+off+"\nregion: EU-West\nlog: WARN\n", 0o600)
 		c, err := load([]string{"--config", file}, home, false)

@@ -27,10 +27,10 @@ func (c *Config) Print(w io.Writer) error {
 		switch {
 		case s.name == "secret" && c.Given(s.name):
 			line = "# secret: (hidden)"
-		case value == "" && s.says == "":
+		case value == "" && s.defaultHelp == "":
 			line = "# " + s.name + ":"
 		case value == "":
-			line = "# " + s.name + ": " + s.says
+			line = "# " + s.name + ": " + s.defaultHelp
 		}
 		if _, err := fmt.Fprintf(table, "%s\t# %s\n", line, from); err != nil {
 			return err
@@ -41,7 +41,7 @@ func (c *Config) Print(w io.Writer) error {
 
 var plainYAML = regexp.MustCompile(`^[\w./:]([\w./:@-]*[\w./@-])?$`)
 
-// yamlText quotes what YAML would take for something else.
+// yamlText quotes a value that YAML would otherwise misread.
 func yamlText(value string) string {
 	if plainYAML.MatchString(value) && !strings.EqualFold(value, "null") {
 		return value
@@ -49,8 +49,8 @@ func yamlText(value string) string {
 	return strconv.Quote(value)
 }
 
-// text returns a value as one writes it.
-func text(value any) string {
+// formatValue returns a value as one writes it.
+func formatValue(value any) string {
 	switch v := value.(type) {
 	case *url.URL:
 		if v == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-func TestWhatIsPrintedMeansTheSame(t *testing.T) {
+func TestPrintRoundTrip(t *testing.T) {
 	secret := write(t, "secret", identity.NewSecret().Reveal(), 0o600)
 	pem := write(t, "a: 'b' #ü.pem", "x", 0o600)
 	args := []string{
@@ -33,7 +33,7 @@ func TestWhatIsPrintedMeansTheSame(t *testing.T) {
 	}
 }
 
-// printed is what a configuration prints, whatever its sources.
+// printed returns the output of Print without the sources of the values.
 func printed(t *testing.T, c Config) string {
 	t.Helper()
 	c.given = nil
@@ -44,7 +44,7 @@ func printed(t *testing.T, c Config) string {
 	return out.String()
 }
 
-func TestPrintSaysWhereFromAndHidesTheSecret(t *testing.T) {
+func TestPrintShowsSourcesAndHidesSecret(t *testing.T) {
 	secret := identity.NewSecret().Reveal()
 	file := write(t, "atoll.yaml", "region: no\nsecret: "+secret+"\n", 0o600)
 	c, err := load([]string{"--config", file, "--http", ":80"}, append(home, "ATOLL_LOG=DEBUG"), false)

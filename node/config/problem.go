@@ -5,28 +5,28 @@ import (
 	"strings"
 )
 
-// Problem is one thing that stops the start.
+// Problem is one configuration error that prevents the start.
 type Problem struct {
-	Where string // the flag, the variable, or the file with line and key; "" when it has no place
+	Where string // the flag, the variable, or the file with line and key; "" if there is none
 	What  string // what is wrong
-	Want  string // what would be right; "" when What says it
+	Want  string // what would be valid; "" if What implies it
 }
 
 const commandLine = "command line"
 
-// Error returns the problem as one line: where: what; want ... Of a long value it has the beginning and the end.
+// Error returns the problem as one line: "where: what; want ...". Long parts are shortened in the middle.
 func (p Problem) Error() string {
-	line := cut(p.What)
+	line := shorten(p.What)
 	if p.Where != "" {
-		line = cut(p.Where) + ": " + line
+		line = shorten(p.Where) + ": " + line
 	}
 	if p.Want != "" {
-		line += "; want " + cut(p.Want)
+		line += "; want " + shorten(p.Want)
 	}
 	return line
 }
 
-func cut(text string) string {
+func shorten(text string) string {
 	const begin, end = 200, 100
 	if len(text) <= begin+end {
 		return text
@@ -34,12 +34,12 @@ func cut(text string) string {
 	return strings.ToValidUTF8(text[:begin], "") + "..." + strings.ToValidUTF8(text[len(text)-end:], "")
 }
 
-// OnCommandLine reports whether the problem is one of the command line.
+// OnCommandLine reports whether the problem is in the command line.
 func (p Problem) OnCommandLine() bool {
 	return p.Where == commandLine || strings.HasPrefix(p.Where, "--")
 }
 
-// Problems are all that stops the start, as one error.
+// Problems are all configuration errors, as one error.
 type Problems []Problem
 
 // Error returns one line per problem.
@@ -51,7 +51,7 @@ func (p Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// OnCommandLine reports whether one of the problems is one of the command line.
+// OnCommandLine reports whether any of the problems is in the command line.
 func (p Problems) OnCommandLine() bool {
 	for _, problem := range p {
 		if problem.OnCommandLine() {
@@ -61,11 +61,11 @@ func (p Problems) OnCommandLine() bool {
 	return false
 }
 
-// wrong is the error of a value that cannot be read.
-func wrong(what, want string) error { return Problem{What: what, Want: want} }
+// invalid returns the error for a value that cannot be parsed.
+func invalid(what, want string) error { return Problem{What: what, Want: want} }
 
-// place says where a value that cannot be read was given.
-func place(err error, where string) Problem {
+// locate adds the source of a value to its parse error.
+func locate(err error, where string) Problem {
 	var p Problem
 	if !errors.As(err, &p) {
 		p.What = err.Error()

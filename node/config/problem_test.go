@@ -46,7 +46,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	}
 }
 
-func TestValuesThatCannotBeRead(t *testing.T) {
+func TestInvalidValues(t *testing.T) {
 	cases := []struct{ flag, value, want string }{
 		{"http", "", "is no address"},
 		{"http", "localhost", "is no address"},
@@ -124,7 +124,7 @@ func TestLongValuesAreCutInMessages(t *testing.T) {
 	}
 }
 
-func TestPartsThatAreNotBuilt(t *testing.T) {
+func TestUnimplementedListeners(t *testing.T) {
 	for flag, value := range map[string]string{"xmpp": ":5222"} {
 		got := problems(t, []string{"--" + flag, value}, home)
 		if diff := cmp.Diff([]string{"--" + flag + ": not built yet; want off"}, got); diff != "" {
@@ -157,7 +157,7 @@ func TestJoining(t *testing.T) {
 	}
 }
 
-func TestValuesThatDoNotFitTogether(t *testing.T) {
+func TestConflictingValues(t *testing.T) {
 	cert := write(t, "c.pem", "x", 0o600)
 	secret := identity.NewSecret().Reveal()
 	cases := map[string]struct {

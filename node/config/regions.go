@@ -9,14 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 )
 
-// Regions binds rooms to regions. In the file it is a section, elsewhere JSON.
+// Regions binds rooms to regions. It is a section in the file, and JSON elsewhere.
 type Regions struct {
 	Rules binding.Rules
 
 	text string // as JSON
 }
 
-var regionsSetting = access{
+var regionsSetting = accessor{
 	get: func(c *Config) []string { return []string{c.Regions.text} },
 	set: func(c *Config, values []string) []error {
 		text := values[len(values)-1]
@@ -32,23 +32,23 @@ var regionsSetting = access{
 
 func readBindings(s *section) binding.Rules {
 	var rules binding.Rules
-	for _, one := range s.below("rooms") {
+	for _, one := range s.subsections("rooms") {
 		patterns, regions := readPatterns(one), readRegions(one)
-		one.rest()
+		one.rejectUnknown()
 		if len(rules)+len(patterns) > wire.MaxBindings {
-			s.wrong("rooms", wrong("too many names and tenants", fmt.Sprintf("at most %d in all", wire.MaxBindings)))
+			s.fail("rooms", invalid("too many names and tenants", fmt.Sprintf("at most %d in all", wire.MaxBindings)))
 			break
 		}
 		for _, pattern := range patterns {
 			if earlier, ok := rules.Match(pattern); ok && regions != nil && !slices.Equal(earlier.Regions, regions) {
-				one.wrong("region", wrong(fmt.Sprintf("it never applies to %s: %s matches first", quote(pattern), quote(earlier.Pattern)), "the narrower rule first"))
+				one.fail("region", invalid(fmt.Sprintf("it never applies to %s: %s matches first", quote(pattern), quote(earlier.Pattern)), "the narrower rule first"))
 			}
 			rules = append(rules, wire.Binding{Pattern: pattern, Regions: regions})
 		}
 	}
-	s.rest()
+	s.rejectUnknown()
 	if len(rules) == 0 && len(*s.errs) == 0 {
-		s.wrong("rooms", wrong("no room is bound", "rules with name or tenant, and region"))
+		s.fail("rooms", invalid("no room is bound", "rules with name or tenant, and region"))
 	}
 	return rules
 }
@@ -57,9 +57,9 @@ func readPatterns(s *section) []string {
 	names, tenants := s.texts("name"), s.texts("tenant")
 	switch {
 	case len(names) == 0 && len(tenants) == 0:
-		s.wrong("name", wrong("it is missing", `name or tenant; name: "*" for every room`))
+		s.fail("name", invalid("it is missing", `name or tenant; name: "*" for every room`))
 	case len(names) > 0 && len(tenants) > 0:
-		s.wrong("tenant", wrong("there is a name too", "one of them; name: tenant/room for some rooms of a tenant"))
+		s.fail("tenant", invalid("there is a name too", "one of them; name: tenant/room for some rooms of a tenant"))
 	}
 	var patterns []string
 	add := func(key, typed, path, want string) {
@@ -69,9 +69,9 @@ func readPatterns(s *section) []string {
 		}
 		switch pattern := binding.Pattern(tenant, name); {
 		case len(pattern) > wire.MaxRoom:
-			s.wrong(key, wrong("it is too long", fmt.Sprintf("at most %d bytes when percent-encoded", wire.MaxRoom)))
+			s.fail(key, invalid("it is too long", fmt.Sprintf("at most %d bytes when percent-encoded", wire.MaxRoom)))
 		case strings.Contains(name, "/"), strings.ContainsAny(path, "@[]?^$"), found && tenant == "", slices.Contains(strings.Split(pattern, "/"), ""):
-			s.wrong(key, wrong(quote(typed)+" matches no link", want))
+			s.fail(key, invalid(quote(typed)+" matches no link", want))
 		default:
 			patterns = append(patterns, pattern)
 		}
@@ -88,14 +88,14 @@ func readPatterns(s *section) []string {
 func readRegions(s *section) []string {
 	typed := s.texts("region")
 	if len(typed) == 0 || len(typed) > wire.MaxBindingRegions {
-		s.wrong("region", wrong(fmt.Sprintf("%d regions", len(typed)), fmt.Sprintf("1 to %d of the names that nodes have as --region", wire.MaxBindingRegions)))
+		s.fail("region", invalid(fmt.Sprintf("%d regions", len(typed)), fmt.Sprintf("1 to %d of the names that nodes have as --region", wire.MaxBindingRegions)))
 		return nil
 	}
 	var regions []string
 	for _, text := range typed {
 		region, err := parseRegion(text)
 		if err != nil {
-			s.wrong("region", err)
+			s.fail("region", err)
 			continue
 		}
 		regions = append(regions, region)

@@ -8,10 +8,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// readRule reads one entry of login.rooms. What is written but empty grants nothing.
+// readRule reads one entry of login.rooms. A key that is present but empty grants nothing.
 func readRule(s *section) rights.Rule {
 	r := rights.Rule{Open: readGrantees(s, "open"), Moderate: readGrantees(s, "moderate"), Enter: readGrantees(s, "enter"), Rooms: readRoomNames(s)}
-	s.rest()
+	s.rejectUnknown()
 	switch {
 	case s.has("name") && len(r.Rooms) == 0:
 		s.warnEmpty("name", "the rule restricts every room and grants nothing")
@@ -28,13 +28,14 @@ func readRule(s *section) rights.Rule {
 	return r
 }
 
-// keywordLookalikes maps what people write for a keyword to the keyword. They stay names of groups: Active Directory has Users, and Okta has Everyone.
+// keywordLookalikes maps likely misspellings of a keyword to the keyword. They remain group names, because Active
+// Directory has Users and Okta has Everyone.
 var keywordLookalikes = map[string]string{
 	"everybody": rights.Everybody, "everyone": rights.Everybody, "anybody": rights.Everybody, "anyone": rights.Everybody, "all": rights.Everybody, "*": rights.Everybody,
 	"users": rights.Users, "user": rights.Users, "authenticated": rights.Users,
 }
 
-// readGrantees returns who has a right, or nil if the rule leaves it out.
+// readGrantees returns who has a right, or nil if the rule omits it.
 func readGrantees(s *section, key string) []string {
 	grantees := s.texts(key)
 	if s.has(key) && len(grantees) == 0 {
@@ -49,7 +50,8 @@ func readGrantees(s *section, key string) []string {
 	return grantees
 }
 
-// readRoomNames returns the patterns of a rule. A name that fits no room leaves the room to later rules, which may be more generous.
+// readRoomNames returns the patterns of a rule. It warns of names that match no room, because a later rule may then
+// grant more.
 func readRoomNames(s *section) (patterns []string) {
 	for _, name := range s.texts("name") {
 		if strings.Contains(name, "://") || strings.Contains(name, "#") {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestDoubtfulLoginSettingsStart: earlier releases accepted them.
+// Earlier releases accepted these settings.
 func TestDoubtfulLoginSettingsStart(t *testing.T) {
 	const google = "openid: {name: g, client-id: a, issuer: 'https://accounts.google.com/'"
 	accounts := write(t, "accounts", "", 0o600)
@@ -38,7 +38,7 @@ func TestDoubtfulLoginSettingsStart(t *testing.T) {
 	}
 }
 
-func TestEmptyFiltersCloseTheDirectory(t *testing.T) {
+func TestEmptyFiltersDisableLDAP(t *testing.T) {
 	for _, key := range []string{"filter", "group-base", "group-filter"} {
 		c, err := client(t, "login:\n  directory:\n    servers: ldap://localhost\n    base: dc=example\n    "+key+": # to do\n")
 		if err != nil || !c.Login.On || c.Login.Directory != nil || !strings.Contains(strings.Join(c.Warnings, "\n"), key+": the value is empty") {
@@ -47,7 +47,7 @@ func TestEmptyFiltersCloseTheDirectory(t *testing.T) {
 	}
 }
 
-// TestEmptyRestrictionsStopTheStart: no earlier release had these keys.
+// No earlier release had these keys.
 func TestEmptyRestrictionsStopTheStart(t *testing.T) {
 	for keys, want := range map[string]string{
 		"require: null":              "names no claim",

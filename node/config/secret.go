@@ -10,15 +10,16 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 )
 
-// hyphens are what word processors and chats make of one.
+// hyphens undoes what word processors and chat apps substitute for a hyphen.
 var hyphens = strings.NewReplacer("‐", "-", "‑", "-", "‒", "-", "–", "-", "—", "-", "−", "-")
 
-// parseSecret returns the secret that a file or a setting holds. It has a checksum, so that letter case and what editors
-// put around it can be overlooked. The error never repeats the text.
+// parseSecret parses the secret in a file or a setting. The secret has a checksum, so it is safe to ignore letter case
+// and what editors add around it. The error never repeats the text.
 func parseSecret(text string) (identity.Secret, error) {
 	var found []string
 	for line := range strings.Lines(text) {
-		if line = plain.Value(line); line != "" && !strings.HasPrefix(line, "#") {
+		line = plain.Value(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
 			found = append(found, strings.Fields(line)...)
 		}
 	}

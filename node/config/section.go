@@ -9,37 +9,37 @@ import (
 	"strings"
 )
 
-// section is a part of the settings with keys below it. Each method takes the value of one key and notes what is wrong with it; rest complains of the
-// keys that nobody took.
+// section is a setting with nested keys. Each getter consumes one key and records its errors; rejectUnknown then
+// reports the remaining keys.
 type section struct {
-	name   string // "" for the first level
-	values map[string]any
-	taken  []string
-	home   string // of the user who runs us
-	errs   *[]error
-	// warnings are about values that earlier releases accepted, so that they cannot stop the start.
+	name     string // "" at the top level
+	values   map[string]any
+	consumed []string
+	home     string // of the current user
+	errs     *[]error
+	// warnings are for values that earlier releases accepted, which therefore must not prevent the start.
 	warnings *[]string
 }
 
-// sectionFields decodes the JSON of a section. Want describes a correct one.
+// sectionFields decodes the JSON of a section. want describes a valid one.
 func sectionFields(text, want string) (map[string]any, error) {
 	var fields map[string]any
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	if err := decoder.Decode(&fields); err != nil || fields == nil {
-		return nil, wrong("no section", want)
+		return nil, invalid("no section", want)
 	}
-	if len(text) > largestSection {
-		return nil, wrong("the section is too large", fmt.Sprintf("at most %d bytes", largestSection))
+	if len(text) > maxSectionBytes {
+		return nil, invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))
 	}
 	return fields, nil
 }
 
-func (s *section) wrong(key string, err error) {
+func (s *section) fail(key string, err error) {
 	if s.name != "" {
 		key = s.name + ": " + key
 	}
-	*s.errs = append(*s.errs, within(key, err))
+	*s.errs = append(*s.errs, withKey(key, err))
 }
 
 func (s *section) warn(key, format string, args ...any) {
@@ -56,17 +56,17 @@ func (s *section) has(key string) bool {
 // null reports whether a key is written without a value.
 func (s *section) null(key string) bool { return s.has(key) && s.values[key] == nil }
 
-// warnEmpty says how an empty value is read.
+// warnEmpty explains how an empty value is interpreted.
 func (s *section) warnEmpty(key, consequence string) {
 	s.warn(key, "the value is empty (text that begins with # needs quotes), so %s; write a value or remove the key", consequence)
 }
 
 func (s *section) take(key string) any {
-	s.taken = append(s.taken, key)
+	s.consumed = append(s.consumed, key)
 	return s.values[key]
 }
 
-// texts returns a list of text, or one.
+// texts returns a list of strings, which may also be written as one string with commas.
 func (s *section) texts(key string) []string {
 	values, ok := s.take(key).([]any)
 	if !ok {
@@ -80,45 +80,47 @@ func (s *section) texts(key string) []string {
 		switch v := v.(type) {
 		case string:
 			for part := range strings.SplitSeq(v, ",") {
-				if part = strings.TrimSpace(part); part != "" {
+				part = strings.TrimSpace(part)
+				if part != "" {
 					all = append(all, part)
 				}
 			}
 		case json.Number:
 			all = append(all, v.String())
 		default:
-			s.wrong(key, wrong("no text", "text, or a list of text"))
+			s.fail(key, invalid("no text", "text, or a list of text"))
 			return nil
 		}
 	}
 	return all
 }
 
-// text returns one text as it stands, without what editors put around it.
+// text returns one string without surrounding spaces.
 func (s *section) text(key, otherwise string) string {
 	switch v := s.take(key).(type) {
 	case nil:
 		return otherwise
 	case string:
-		if v = strings.TrimSpace(v); v != "" {
+		v = strings.TrimSpace(v)
+		if v != "" {
 			return v
 		}
 	case json.Number:
 		return v.String()
 	}
-	s.wrong(key, wrong("no text", "text on one line"))
+	s.fail(key, invalid("no text", "text on one line"))
 	return ""
 }
 
-// noSecret complains of a secret that stands in the settings themselves.
-func (s *section) noSecret(key, instead string) {
+// rejectInlineSecret reports a secret that is written in the settings instead of a file of its own.
+func (s *section) rejectInlineSecret(key, instead string) {
 	if s.values[key] != nil {
-		s.taken = append(s.taken, key)
-		s.wrong(key, wrong("a secret does not belong into this file", instead+", with the path of a file that only the node can read"))
+		s.consumed = append(s.consumed, key)
+		s.fail(key, invalid("a secret does not belong into this file", instead+", with the path of a file that only the node can read"))
 	}
 }
 
-func (s *section) flag(key string) bool {
+func (s *section) boolean(key string) bool {
 	switch v := s.take(key).(type) {
 	case nil:
 		return false
@@ -132,7 +134,7 @@ func (s *section) flag(key string) bool {
 			return false
 		}
 	}
-	s.wrong(key, wrong("neither true nor false", "one of them"))
+	s.fail(key, invalid("neither true nor false", "one of them"))
 	return false
 }
 
@@ -143,7 +145,7 @@ func (s *section) file(key string) string {
 	}
 	path, err := parsePath(strings.TrimSpace(text), s.home)
 	if !ok || err != nil {
-		s.wrong(key, wrong("no path", "the path of a file"))
+		s.fail(key, invalid("no path", "the path of a file"))
 	}
 	return path
 }
@@ -151,27 +153,28 @@ func (s *section) file(key string) string {
 // caFile returns the file with a server's CA certificates. An empty value must not fall back to the system's.
 func (s *section) caFile() string {
 	if s.null("ca-file") {
-		s.wrong("ca-file", wrong("the value is empty", "the path of a file"))
+		s.fail("ca-file", invalid("the value is empty", "the path of a file"))
 	}
 	return s.file("ca-file")
 }
 
-// link returns the address of a server. In clear it has to be on this machine: somebody on the way could say anything.
-func (s *section) link(key string) string {
+// serverURL returns the URL of a server. Plain HTTP is allowed only to this machine, because responses could be forged
+// on the network.
+func (s *section) serverURL(key string) string {
 	text, ok := s.take(key).(string)
 	if s.values[key] == nil {
 		return ""
 	}
 	u, err := url.Parse(strings.TrimSpace(text))
-	if !ok || err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !(Addr{Host: u.Hostname()}).loopback()) {
-		s.wrong(key, wrong(quote(text)+" is no address of a server", "https://..., or http://localhost..."))
+	if !ok || err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !(Addr{Host: u.Hostname()}).isLoopback()) {
+		s.fail(key, invalid(quote(text)+" is no address of a server", "https://..., or http://localhost..."))
 		return ""
 	}
 	return u.String()
 }
 
-// below returns the sections of a list, or one.
-func (s *section) below(key string) []*section {
+// subsections returns a list of sections, which may also be written as a single section.
+func (s *section) subsections(key string) []*section {
 	values, ok := s.take(key).([]any)
 	if !ok && s.values[key] != nil {
 		values = []any{s.values[key]}
@@ -187,7 +190,7 @@ func (s *section) below(key string) []*section {
 		}
 		fields, ok := v.(map[string]any)
 		if !ok {
-			s.wrong(key, wrong("no section", "keys below it, or a list of such"))
+			s.fail(key, invalid("no section", "keys below it, or a list of such"))
 			continue
 		}
 		all = append(all, &section{name: name, values: fields, home: s.home, errs: s.errs, warnings: s.warnings})
@@ -195,17 +198,17 @@ func (s *section) below(key string) []*section {
 	return all
 }
 
-func (s *section) rest() {
+func (s *section) rejectUnknown() {
 	for _, key := range slices.Sorted(maps.Keys(s.values)) {
-		if slices.Contains(s.taken, key) {
+		if slices.Contains(s.consumed, key) {
 			continue
 		}
-		near, least := "one of "+strings.Join(s.taken, ", "), 3
-		for _, name := range s.taken {
-			if d := distance(strings.ToLower(key), name); d < least && 2*d <= len(key) {
-				near, least = name, d
+		near, minDistance := "one of "+strings.Join(s.consumed, ", "), 3
+		for _, name := range s.consumed {
+			if d := editDistance(strings.ToLower(key), name); d < minDistance && 2*d <= len(key) {
+				near, minDistance = name, d
 			}
 		}
-		s.wrong(key, wrong("there is no such key", near))
+		s.fail(key, invalid("there is no such key", near))
 	}
 }

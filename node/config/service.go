@@ -9,14 +9,14 @@ import (
 	"syscall"
 )
 
-// service is whoever runs the node whose settings root looks at.
+// service is the user that runs the node whose settings root inspects.
 type service struct {
 	name     string
 	uid, gid uint32
 }
 
-// installed returns the user of Debian's package and of the unit, nil when there is none.
-func installed() *service {
+// installedService returns the user of the Debian package and the systemd unit, or nil if it does not exist.
+func installedService() *service {
 	found, err := user.Lookup("atoll")
 	if err != nil {
 		return nil
@@ -29,12 +29,12 @@ func installed() *service {
 	return &service{found.Username, uint32(uid), uint32(gid)}
 }
 
-// warnIfClosed warns root, who can read everything, of a file that the service cannot.
-func (c *Config) warnIfClosed(name string, file *os.File) {
-	if c.service == nil || name == "secret-file" { // the unit hands that one on
+// warnIfServiceCannotRead warns root, who can read everything, of a file that the service cannot read.
+func (c *Config) warnIfServiceCannotRead(name string, file *os.File) {
+	if c.service == nil || name == "secret-file" { // the unit passes this one as a credential
 		return
 	}
-	if folder := c.service.closedFolder(file.Name()); folder != "" {
+	if folder := c.service.blockedFolder(file.Name()); folder != "" {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the service cannot read %s, because it may not enter %s: install -o %s -m 600 %[2]s /etc/atoll/",
 			c.where(name), file.Name(), folder, c.service.name))
 	} else if !c.service.may(file.Name(), mayRead) {
@@ -48,12 +48,12 @@ const (
 	mayEnter os.FileMode = 0o1
 )
 
-// closedFolder returns a folder on the way to a file that the service cannot enter, "" for none.
-func (s *service) closedFolder(path string) string {
+// blockedFolder returns an ancestor folder of a file that the service cannot enter, or "" for none.
+func (s *service) blockedFolder(path string) string {
 	path, _ = filepath.Abs(path)
-	target, _ := filepath.EvalSymlinks(path) // "" when it fails, which has no folders
-	for _, way := range []string{path, target} {
-		for folder := filepath.Dir(way); folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
+	target, _ := filepath.EvalSymlinks(path) // "" on failure, which has no ancestors
+	for _, candidate := range []string{path, target} {
+		for folder := filepath.Dir(candidate); folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
 			if folder == "/home" || !s.may(folder, mayEnter) { // the unit has ProtectHome
 				return folder
 			}
@@ -62,7 +62,7 @@ func (s *service) closedFolder(path string) string {
 	return ""
 }
 
-// may goes by the mode alone, and says yes when it cannot tell.
+// may checks only the permission bits, and returns true if it cannot tell.
 func (s *service) may(path string, needed os.FileMode) bool {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 const svgNamespace = "http://www.w3.org/2000/svg"
 
 var (
-	// svgProlog is all that may stand before the attributes of the root: declarations, comments and a DOCTYPE with its internal subset.
+	// svgProlog matches all that may precede the root's attributes: declarations, comments and a DOCTYPE with its
+	// internal subset.
 	svgProlog     = regexp.MustCompile(`(?s)^(?:\s|<\?.*?\?>|<!--.*?-->|<!DOCTYPE[^>\[]*(?:\[.*?\]\s*)?>)*<svg`)
 	defaultPrefix = regexp.MustCompile(`^[^>]*\sxmlns\s*=`)
 	utf16Encoding = regexp.MustCompile(`(?i)^(<\?xml[^>]*encoding\s*=\s*["'])utf-16`)
@@ -28,7 +29,7 @@ var (
 // space before the XML declaration, and declares the namespaces that SVG copied out of an HTML page lacks.
 func standaloneSVG(file []byte) ([]byte, bool) {
 	if r, err := gzip.NewReader(bytes.NewReader(file)); err == nil {
-		if file, err = io.ReadAll(io.LimitReader(r, largestPicture+1)); err != nil || len(file) > largestPicture {
+		if file, err = io.ReadAll(io.LimitReader(r, maxImageBytes+1)); err != nil || len(file) > maxImageBytes {
 			return nil, false
 		}
 	}
@@ -61,7 +62,7 @@ func checkSVG(svg []byte) error {
 	decoder := xml.NewDecoder(bytes.NewReader(svg))
 	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 	decoder.Entity = map[string]string{}
-	for _, entity := range xmlEntity.FindAllSubmatch(svg, -1) { // Illustrator names its namespaces so
+	for _, entity := range xmlEntity.FindAllSubmatch(svg, -1) { // Illustrator declares its namespaces as entities
 		decoder.Entity[string(entity[1])] = string(entity[2])
 	}
 	for rooted := false; ; {

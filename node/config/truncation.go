@@ -9,13 +9,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-// harmlessKeys are keys of a log-in method without which nobody more gets in.
+// harmlessKeys are the keys of a login method whose absence admits nobody extra.
 var harmlessKeys = []string{
 	"secret-file", "key-file", "keys", "key-files", "without-room", "password-file", "start-tls", "name", "mail", "client-secret-file", "scopes", "callback",
 }
 
-// markWhole is the remedy for a change that looks like a file that was cut off.
-const markWhole = `; if the file is whole, end it with the line "..."`
+// endMarkerHint is the remedy for a change that looks like a truncated file.
+const endMarkerHint = `; if the file is whole, end it with the line "..."`
 
 // FileText returns the text of the settings file as it was loaded.
 func (c *Config) FileText() string {
@@ -23,45 +23,47 @@ func (c *Config) FileText() string {
 	return text
 }
 
-// DeferredChanges returns the settings that a running node must not take from next, each with the reason. YAML that is cut off is mostly still valid,
-// and what it lacks falls back to a default that admits more. So next may not turn log-in off, and it may widen access by leaving something out
-// only if its file is known to be whole: it is closed, or still ends as the earlier text did.
+// DeferredChanges returns the settings that a running node must not take from next, each with the reason. Truncated
+// YAML is usually still valid, and missing keys fall back to defaults that admit more users. So next may never turn
+// login off, and it may widen access by omitting something only if its file is known to be complete: it has an end
+// marker, or still ends like the earlier text.
 func (c *Config) DeferredChanges(next *Config, earlier string) map[string]string {
-	held := map[string]string{}
+	deferred := map[string]string{}
 	switch text := next.FileText(); {
-	case closed(text):
+	case hasEndMarker(text):
 	case endsInMidLine(earlier, text):
-		held["login"] = "the last line is incomplete" + markWhole
-		held["regions"] = held["login"]
+		deferred["login"] = "the last line is incomplete" + endMarkerHint
+		deferred["regions"] = deferred["login"]
 	case !sameEnding(earlier, text):
 		if why := c.Login.loosenedBy(next.Login); why != "" {
-			held["login"] = why + markWhole
+			deferred["login"] = why + endMarkerHint
 		}
 		for _, rule := range c.Regions.Rules {
 			if _, bound := next.Regions.Rules.Match(rule.Pattern); !bound {
-				held["regions"] = quote(rule.Pattern) + " is bound to no region" + markWhole
+				deferred["regions"] = quote(rule.Pattern) + " is bound to no region" + endMarkerHint
 			}
 		}
 	}
 	if c.Login.On && !next.Login.On {
-		held["login"] = "log-in is turned off"
+		deferred["login"] = "log-in is turned off"
 	}
-	return held
+	return deferred
 }
 
 // settingLines returns the lines of a file that are neither empty nor comments.
 func settingLines(text string) []string {
 	var lines []string
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' {
 			lines = append(lines, line)
 		}
 	}
 	return lines
 }
 
-// closed reports whether a text is JSON or has YAML's end marker. Neither is left when it is cut off.
-func closed(text string) bool {
+// hasEndMarker reports whether a text is JSON or has YAML's document end marker. Neither survives truncation.
+func hasEndMarker(text string) bool {
 	lines := settingLines(text)
 	return len(lines) > 0 && (lines[0][0] == '{' || lines[len(lines)-1] == "...")
 }
@@ -109,7 +111,7 @@ func (l Login) loosenedBy(next Login) string {
 	return ""
 }
 
-// sections returns the sections of a list, or the one that value is.
+// sections returns the sections in a list, or value itself if it is a section.
 func sections(value any) []map[string]any {
 	list, ok := value.([]any)
 	if !ok {
@@ -149,8 +151,9 @@ func countKeys(counts map[string]int, prefix string, value any, step int) {
 	}
 }
 
-// widenedRule names rooms in which somebody gains a right, or returns "". It tries a room of every earlier rule with those whom a default
-// can admit: a guest, a user without groups, and the groups of the last rule, which may be incomplete.
+// widenedRule names rooms in which somebody gains a right, or returns "". It evaluates a room of every earlier rule for
+// those whom a default can admit: a guest, a user without groups, and the groups of the last rule, which may be
+// incomplete.
 func widenedRule(before, after rights.Rules) string {
 	people := []*rights.Person{nil, {}}
 	if len(after) > 0 {

@@ -16,15 +16,15 @@ func WriteUsage(w io.Writer) error {
 	}
 	for _, s := range settings {
 		star, initial := "", ""
-		if s.list {
+		if s.isList {
 			star = " *"
 		}
-		if s.says != "" {
-			initial = " (" + s.says + ")"
-		} else if s.value != "" {
-			initial = " (" + s.value + ")"
+		if s.defaultHelp != "" {
+			initial = " (" + s.defaultHelp + ")"
+		} else if s.defaultValue != "" {
+			initial = " (" + s.defaultValue + ")"
 		}
-		if _, err := fmt.Fprintf(w, "  %s %s%s\n        %s%s\n", s.flag(), s.form, star, s.help, initial); err != nil {
+		if _, err := fmt.Fprintf(w, "  %s %s%s\n        %s%s\n", s.flag(), s.placeholder, star, s.help, initial); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,7 @@ func TestUsageNamesEverySetting(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range settings {
-		if !strings.Contains(out.String(), "  --"+s.name+" "+s.form) {
+		if !strings.Contains(out.String(), "  --"+s.name+" "+s.placeholder) {
 			t.Errorf("--%s is missing", s.name)
 		}
 	}

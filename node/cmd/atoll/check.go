@@ -16,14 +16,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 )
 
-// printFlag has check show the settings as they were understood. All its other flags are those of run.
+// printFlag makes check print the effective settings. All its other flags are those of run.
 const printFlag = "--print"
 
 type checkCommand struct {
 	Args []string `arg:"" optional:""`
 }
 
-// Run checks a configuration and the files it names.
+// Run validates a configuration and the files that it names.
 func (c checkCommand) Run(s streams) error {
 	if wantsHelp(c.Args) {
 		return usage(s, "check")
@@ -40,7 +40,7 @@ func (c checkCommand) Run(s streams) error {
 		}
 		prefix = "# " // what is printed can be saved as a settings file
 	}
-	refused, remarks, err := refusals(cfg)
+	refused, remarks, err := checkCertificate(cfg)
 	if err != nil {
 		return fmt.Errorf("--tls-cert: %w", err)
 	}
@@ -55,7 +55,7 @@ func (c checkCommand) Run(s streams) error {
 	if cfg.Records != "" {
 		domain := cfg.Domain
 		if !cfg.Given("domain") {
-			domain = "" // the cluster says it
+			domain = "" // the node learns it from the cluster
 		}
 		_, doubts, err := node.ReadRecords(cfg.Records, domain)
 		if err != nil {
@@ -85,9 +85,9 @@ func (c checkCommand) Run(s streams) error {
 	return err
 }
 
-// refusals are why browsers would not take the certificate, remarks what else is to be known of it. A node that was told no domain learns it from
-// the cluster.
-func refusals(cfg config.Config) (refused error, remarks []string, err error) {
+// checkCertificate returns why browsers would reject the certificate, and warnings about it. Without --domain the names
+// are not checked, because the node learns its domain from the cluster.
+func checkCertificate(cfg config.Config) (refused error, remarks []string, err error) {
 	if cfg.TLSCert == "" {
 		return nil, nil, nil
 	}

@@ -38,8 +38,8 @@ func selfSigned(t *testing.T, ends time.Time, names ...string) string {
 	return file
 }
 
-// TestCheckSeesWhatComes: a certificate that browsers still take.
-func TestCheckSeesWhatComes(t *testing.T) {
+// Browsers still accept these certificates, so check only warns.
+func TestCheckWarnsAboutCertificates(t *testing.T) {
 	later, soon := time.Now().Add(60*24*time.Hour), time.Now().Add(3*24*time.Hour)
 	for name, c := range map[string]struct {
 		ends  time.Time
@@ -62,7 +62,7 @@ func TestCheckSeesWhatComes(t *testing.T) {
 	}
 }
 
-// TestCheckReadsRecords: zone files as they are saved, and what is no record for the domain.
+// Zone files are accepted as editors save them, and records that do not belong to the domain are refused.
 func TestCheckReadsRecords(t *testing.T) {
 	for text, want := range map[string]string{
 		"@ MX 10 mail\n":                        "",
@@ -77,13 +77,13 @@ func TestCheckReadsRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, out, errs := atoll(t, "check", "--domain", "a.example", "--records", file)
-		if want == "" && (code != 0 || errs != "") || want != "" && (code != failed || !strings.HasPrefix(errs, "atoll: --records: "+file) || !strings.Contains(errs, want)) {
+		if want == "" && (code != 0 || errs != "") || want != "" && (code != exitFailure || !strings.HasPrefix(errs, "atoll: --records: "+file) || !strings.Contains(errs, want)) {
 			t.Errorf("%.30q: code %d, out %q, err %q", text, code, out, errs)
 		}
 	}
 }
 
-func TestCheckRemarksOnRecords(t *testing.T) {
+func TestCheckWarnsAboutRecords(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "zone")
 	if err := os.WriteFile(file, []byte("@ NS ns.example.\n@ MX 10 mail.example\n"), 0o600); err != nil {
 		t.Fatal(err)

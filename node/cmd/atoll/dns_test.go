@@ -23,15 +23,15 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-const served = "meet.example"
+const testDomain = "meet.example"
 
-// lenience is how long something expected may take when others have the machine.
-const lenience = time.Minute
+// waitTimeout bounds the wait for an expected event on a busy machine.
+const waitTimeout = time.Minute
 
-// promised is how long something may take that operators count on. Only the long tier holds a node to it.
-func promised(d time.Duration) time.Duration {
+// promisedTimeout returns the timeout for a duration that operators rely on. Only the long tier enforces it.
+func promisedTimeout(d time.Duration) time.Duration {
 	if !tier.Long() {
-		return lenience
+		return waitTimeout
 	}
 	return d
 }
@@ -44,28 +44,28 @@ type process struct {
 	mesh   string
 	secret string // file
 	cmd    *exec.Cmd
-	log    journal
+	log    syncBuffer
 }
 
-// journal is the log of a process that runs.
-type journal struct {
+// syncBuffer collects the log of a running process.
+type syncBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (j *journal) Write(b []byte) (int, error) {
+func (j *syncBuffer) Write(b []byte) (int, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.b.Write(b)
 }
 
-func (j *journal) String() string {
+func (j *syncBuffer) String() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.b.String()
 }
 
-// processes starts n nodes of one cluster on 127.0.0.2 and what follows, the later ones by the first.
+// processes starts a cluster of n nodes on 127.0.0.2 and up. The later ones join through the first.
 func processes(t *testing.T, n int, more ...string) []*process {
 	t.Helper()
 	secret := filepath.Join(t.TempDir(), "secret")
@@ -78,14 +78,14 @@ func processes(t *testing.T, n int, more ...string) []*process {
 		p := &process{ip: ip, dns: netip.MustParseAddrPort(freeport.At(t, ip)), admin: freeport.Get(t), mesh: freeport.At(t, ip), secret: secret}
 		args := []string{
 			"run", "--http", freeport.At(t, ip), "--https", "off", "--turn", freeport.At(t, ip), "--admin", p.admin, "--media", freeport.At(t, ip), "--data", t.TempDir(), "--secret-file", secret,
-			"--domain", served, "--dns", p.dns.String(), "--mesh", p.mesh,
+			"--domain", testDomain, "--dns", p.dns.String(), "--mesh", p.mesh,
 		}
 		if i > 0 {
 			args = append(args, "--join", all[0].mesh)
 		}
 		p.start(t, append(args, more...)...)
 		all = append(all, p)
-		within(t, lenience, "it serves DNS", func() bool { return len(p.answers(t)) > 0 })
+		waitFor(t, waitTimeout, "it serves DNS", func() bool { return len(p.answers(t)) > 0 })
 	}
 	return all
 }
@@ -112,14 +112,14 @@ func (p *process) answers(t *testing.T) []netip.Addr {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	reply, err := dns.Ask(ctx, "udp", p.dns, served, zone.TypeA)
+	reply, err := dns.Ask(ctx, "udp", p.dns, testDomain, zone.TypeA)
 	if err != nil {
 		return nil
 	}
 	return reply.Addresses
 }
 
-func within(t *testing.T, d time.Duration, what string, holds func() bool) time.Duration {
+func waitFor(t *testing.T, d time.Duration, what string, holds func() bool) time.Duration {
 	t.Helper()
 	for start := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		took := time.Since(start)
@@ -132,11 +132,11 @@ func within(t *testing.T, d time.Duration, what string, holds func() bool) time.
 	}
 }
 
-// TestAKilledNodeLeavesEveryAnswer is the promise of the zone with three real processes.
-func TestAKilledNodeLeavesEveryAnswer(t *testing.T) {
+// This tests the zone's guarantee with three real processes.
+func TestKilledNodeLeavesDNSAnswers(t *testing.T) {
 	all := processes(t, 3)
 	for i, p := range all {
-		within(t, lenience, "node "+strconv.Itoa(i)+" gives all three", func() bool { return len(p.answers(t)) == 3 })
+		waitFor(t, waitTimeout, "node "+strconv.Itoa(i)+" gives all three", func() bool { return len(p.answers(t)) == 3 })
 	}
 	victim := all[1]
 	if err := victim.cmd.Process.Kill(); err != nil {
@@ -144,21 +144,21 @@ func TestAKilledNodeLeavesEveryAnswer(t *testing.T) {
 	}
 	_ = victim.cmd.Wait()
 	for _, p := range []*process{all[0], all[2]} {
-		took := within(t, promised(5*time.Second), "the killed node is in no answer", func() bool {
+		took := waitFor(t, promisedTimeout(5*time.Second), "the killed node is in no answer", func() bool {
 			got := p.answers(t)
 			return len(got) == 2 && !slices.Contains(got, victim.ip)
 		})
 		t.Logf("%v after %v", p.ip, took)
 	}
-	// One that stops leaves at once.
+	// A node that stops cleanly is removed immediately.
 	if err := all[2].cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	took := within(t, promised(4*time.Second), "the stopped node is in no answer", func() bool { return slices.Equal(all[0].answers(t), []netip.Addr{all[0].ip}) })
+	took := waitFor(t, promisedTimeout(4*time.Second), "the stopped node is in no answer", func() bool { return slices.Equal(all[0].answers(t), []netip.Addr{all[0].ip}) })
 	t.Logf("stopped: after %v", took)
 }
 
-func TestOneLinePerPortSaysWhetherAnotherNodeReachesIt(t *testing.T) {
+func TestReachabilityIsLoggedPerPort(t *testing.T) {
 	for _, p := range processes(t, 2) {
 		want := []string{"http TCP", "media UDP", "turn UDP", "turn TCP", "dns UDP", "dns TCP", "mesh TCP", "mesh UDP", "mesh links UDP"}
 		lines := func() (found []string) {
@@ -171,24 +171,24 @@ func TestOneLinePerPortSaysWhetherAnotherNodeReachesIt(t *testing.T) {
 			}
 			return found
 		}
-		within(t, lenience, "each port has its line", func() bool { return len(lines()) >= len(want) })
+		waitFor(t, waitTimeout, "each port has its line", func() bool { return len(lines()) >= len(want) })
 		if got := lines(); !slices.Equal(got, want) || strings.Contains(p.log.String(), "cannot reach this port") {
 			t.Errorf("%q", got)
 		}
 	}
 }
 
-// TestDoctor asks one of two nodes whose domain nobody delegates: that is its only trouble.
+// TestDoctor queries one of two nodes whose only problem is that the domain is not delegated.
 func TestDoctor(t *testing.T) {
 	all := processes(t, 2)
-	within(t, lenience, "they know each other", func() bool { return len(all[0].answers(t)) == 2 })
+	waitFor(t, waitTimeout, "they know each other", func() bool { return len(all[0].answers(t)) == 2 })
 	var code int
 	var out, errs string
-	within(t, lenience, "heartbeats go both ways", func() bool {
+	waitFor(t, waitTimeout, "heartbeats go both ways", func() bool {
 		code, out, errs = atoll(t, "doctor", "--admin", all[0].admin)
 		return strings.Contains(out, "ok    ports        mesh links")
 	})
-	if code != failed || !strings.Contains(errs, "something does not work") {
+	if code != exitFailure || !strings.Contains(errs, "something does not work") {
 		t.Errorf("code %d, err %q", code, errs)
 	}
 	for _, want := range []string{
@@ -203,13 +203,13 @@ func TestDoctor(t *testing.T) {
 	t.Logf("\n%s", out)
 	code, out, _ = atoll(t, "doctor", "--admin", all[0].admin, "--json")
 	var report doctor.Report
-	if err := json.Unmarshal([]byte(out), &report); code != failed || err != nil || report.Status != doctor.Fail || len(report.Checks) < 10 {
+	if err := json.Unmarshal([]byte(out), &report); code != exitFailure || err != nil || report.Status != doctor.Fail || len(report.Checks) < 10 {
 		t.Errorf("code %d, %v, %s", code, err, out)
 	}
 }
 
-// TestAJoinerLearnsTheDomain starts a node that is told nothing but whom to join, and one that is told another domain.
-func TestAJoinerLearnsTheDomain(t *testing.T) {
+// One joining node has no --domain, and another has a different one.
+func TestJoiningNodeLearnsDomain(t *testing.T) {
 	first := processes(t, 1)[0]
 	ip := netip.MustParseAddr("127.0.0.9")
 	joiner := &process{ip: ip, dns: netip.MustParseAddrPort(freeport.At(t, ip)), admin: freeport.Get(t)}
@@ -220,21 +220,21 @@ func TestAJoinerLearnsTheDomain(t *testing.T) {
 		}, more...)
 	}
 	joiner.start(t, args("--admin", joiner.admin, "--dns", joiner.dns.String())...)
-	within(t, lenience, "it answers for a domain that it was not told", func() bool { return len(joiner.answers(t)) == 2 })
+	waitFor(t, waitTimeout, "it answers for a domain that it was not told", func() bool { return len(joiner.answers(t)) == 2 })
 
 	code, _, errs := atoll(t, args("--admin", freeport.Get(t), "--domain", "other.example")...)
-	if code != failed || errs != "atoll: --domain: other.example is not the cluster's domain; want meet.example\n" {
+	if code != exitFailure || errs != "atoll: --domain: other.example is not the cluster's domain; want meet.example\n" {
 		t.Errorf("another domain: code %d, err %q", code, errs)
 	}
 }
 
-// TestANameThatIsNothingIsJoinedForEver starts a node whose seeds are nowhere: it serves, and says so.
-func TestANameThatIsNothingIsJoinedForEver(t *testing.T) {
+// A node whose seeds do not resolve still serves, and logs that once.
+func TestUnresolvableSeedIsLoggedOnce(t *testing.T) {
 	p := processes(t, 1, "--join", "nobody.invalid")[0]
-	within(t, lenience, "it says what it misses", func() bool { return strings.Contains(p.log.String(), `"seed":"nobody.invalid"`) })
+	waitFor(t, waitTimeout, "it says what it misses", func() bool { return strings.Contains(p.log.String(), `"seed":"nobody.invalid"`) })
 	time.Sleep(3 * time.Second) // half a dozen tries
 	if got := strings.Count(p.log.String(), `"seed":"nobody.invalid"`); got != 1 {
 		t.Errorf("%d lines", got)
 	}
-	within(t, lenience, "it serves", func() bool { return len(p.answers(t)) == 1 })
+	waitFor(t, waitTimeout, "it serves", func() bool { return len(p.answers(t)) == 1 })
 }

@@ -15,18 +15,18 @@ type doctorCommand struct {
 	JSON  bool   `name:"json" help:"For machines."`
 }
 
-// errSick makes the command fail; the report has said why.
-var errSick = errors.New("something does not work, see above")
+// errChecksFailed makes the command fail after the report has shown why.
+var errChecksFailed = errors.New("something does not work, see above")
 
-// Run lets a node examine itself with the help of the others, and shows what it found.
+// Run has a node diagnose itself with the help of its peers, and prints the report.
 func (c doctorCommand) Run(s streams) error {
 	base, err := adminURL(c.Admin)
 	if err != nil {
 		return fmt.Errorf("--admin: %w", err)
 	}
 	var report doctor.Report
-	if err := getWithin(examinationTime, base+"/api/v1/doctor", &report); err != nil {
-		return unanswered(c.Admin, err)
+	if err := getWithTimeout(doctorTimeout, base+"/api/v1/doctor", &report); err != nil {
+		return explainNoResponse(c.Admin, err)
 	}
 	if c.JSON {
 		encoder := json.NewEncoder(s.out)
@@ -36,13 +36,14 @@ func (c doctorCommand) Run(s streams) error {
 		err = showReport(s, report)
 	}
 	if err == nil && report.Status == doctor.Fail {
-		err = errSick
+		err = errChecksFailed
 	}
 	return err
 }
 
-// unanswered says why nobody may have answered at admin. The system takes connections for a node that has no file descriptor for them.
-func unanswered(admin string, err error) error {
+// explainNoResponse adds the likely cause to a failed admin request. The kernel accepts connections even for a node
+// that is out of file descriptors.
+func explainNoResponse(admin string, err error) error {
 	var op *net.OpError
 	if errors.Is(err, context.DeadlineExceeded) && !(errors.As(err, &op) && op.Op == "dial") {
 		return fmt.Errorf("%s takes connections and does not answer; if the node's log says that no file descriptors are left, raise its LimitNOFILE: %w", admin, err)
@@ -50,7 +51,7 @@ func unanswered(admin string, err error) error {
 	return fmt.Errorf("no node answers at %s; is it running, and is this its --admin? %w", admin, err)
 }
 
-// showReport writes one line for each check, and under it what to do.
+// showReport writes one line per check, followed by its remedy.
 func showReport(s streams, report doctor.Report) error {
 	for _, c := range report.Checks {
 		line := fmt.Sprintf("%-4s  %-11s  %s\n", c.Status, c.Area, printable(c.Text))

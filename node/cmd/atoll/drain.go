@@ -19,7 +19,8 @@ type drainCommand struct {
 	Deadline time.Duration `default:"60s" help:"When to stop whether or not everybody has moved."`
 }
 
-// Run has a node move everybody to other nodes and stop, and returns when nobody is left or the deadline is over.
+// Run has a node move its participants to other nodes and stop. It returns when none is left or the deadline has
+// passed.
 func (c drainCommand) Run(s streams) error {
 	base, err := adminURL(c.Admin)
 	if err != nil {
@@ -28,7 +29,7 @@ func (c drainCommand) Run(s streams) error {
 	if c.Deadline < 0 {
 		return fmt.Errorf("--deadline: %v is in the past", c.Deadline)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), c.Deadline+answerTime)
+	ctx, cancel := context.WithTimeout(context.Background(), c.Deadline+adminTimeout)
 	defer cancel()
 	query := url.Values{"deadline": {c.Deadline.String()}}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, base+"/api/v1/drain?"+query.Encode(), nil)
@@ -41,7 +42,7 @@ func (c drainCommand) Run(s streams) error {
 		return fmt.Errorf("no node answers at %s: %w", c.Admin, err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	body := io.LimitReader(response.Body, largestAnswer)
+	body := io.LimitReader(response.Body, maxResponseBytes)
 	if response.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(body, 200))
 		return fmt.Errorf("drain: %s: %s", response.Status, strings.TrimSpace(string(text)))

@@ -42,7 +42,7 @@ func TestFullDisk(t *testing.T) {
 		var p process
 		p.start(t, "run", "--data", dir, "--domain", domain, "--http", "off", "--https", anyPort, "--media", anyPort, "--mesh", "off", "--turn", "off",
 			"--admin", "off", "--login", `{"accounts": "`+accounts+`"}`)
-		within(t, lenience, until, func() bool { return strings.Contains(p.log.String(), until) })
+		waitFor(t, waitTimeout, until, func() bool { return strings.Contains(p.log.String(), until) })
 		if err := errors.Join(p.cmd.Process.Signal(os.Interrupt), p.cmd.Wait()); err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestDurationsHaveAUnit: nobody reads -101000000000 as a minute and a half.
+// A duration in nanoseconds, such as -101000000000, is unreadable.
 func TestDurationsHaveAUnit(t *testing.T) {
 	var out bytes.Buffer
 	newLog(&out, slog.LevelInfo).Info("x", "ahead", -101*time.Second, "n", 5)

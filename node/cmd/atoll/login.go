@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	// unitSettingsFile is where the systemd unit has its settings.
+	// unitSettingsFile is the settings file of the systemd unit.
 	unitSettingsFile  = "/etc/atoll/atoll.yaml"
 	maxCredentialSize = 64 << 10
 )
@@ -35,7 +35,8 @@ type loginCommand struct {
 	Test loginTest `cmd:"" help:"Show the identity, groups and rights of a user or token, or its refusal."`
 }
 
-// loginTest reads the settings itself instead of asking a node: the admin API has no password, so it must not check passwords or tell groups.
+// loginTest reads the settings itself instead of querying a node: the admin API is unauthenticated, so it must not
+// check passwords or reveal groups.
 type loginTest struct {
 	Name       string `arg:"" optional:"" help:"User of the accounts file or the directory. The password comes from the terminal or from standard input."`
 	Token      bool   `help:"Try a token in place of a user. It comes from the terminal or from standard input."`
@@ -85,7 +86,7 @@ type roomRights struct {
 	Why      string `json:"why,omitempty"`
 }
 
-// Run tries one log-in with the settings as they are on disk.
+// Run tries one login with the settings as they are on disk.
 func (c loginTest) Run(s streams) error {
 	service, err := c.service(s)
 	if err != nil {
@@ -171,7 +172,7 @@ func (c loginTest) try(s streams, service *login.Service) (trial *login.Trial, e
 	return nil, errors.Join(reasons...)
 }
 
-// tokenIn returns the token of what was copied from a browser's address, where it follows jwt= and may stand in quotes.
+// tokenIn extracts the token from a pasted URL, where it follows jwt= and may be quoted.
 func tokenIn(text string) string {
 	text = plain.Value(text)
 	if _, rest, ok := strings.Cut(text, "jwt="); ok {
@@ -183,7 +184,7 @@ func tokenIn(text string) string {
 	return strings.NewReplacer("%22", "", `"`, "").Replace(text)
 }
 
-// readCredential asks on a terminal without echo, and elsewhere takes the first line of standard input.
+// readCredential prompts on a terminal without echo, and otherwise reads the first line of standard input.
 func readCredential(prompt io.Writer, what string) (string, error) {
 	var input []byte
 	var err error
@@ -193,7 +194,7 @@ func readCredential(prompt io.Writer, what string) (string, error) {
 		_, _ = fmt.Fprintln(prompt)
 	} else {
 		input, err = bufio.NewReader(io.LimitReader(os.Stdin, maxCredentialSize)).ReadBytes('\n')
-		if len(input)%2 == 1 && strings.HasPrefix(string(input), "\xff\xfe") { // the line ends in the middle of UTF-16's line feed
+		if len(input)%2 == 1 && strings.HasPrefix(string(input), "\xff\xfe") { // the read stopped in the middle of a UTF-16 line feed
 			input = input[:len(input)-1]
 		}
 	}
@@ -204,7 +205,8 @@ func readCredential(prompt io.Writer, what string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the %s: %w", what, err)
 	}
-	if text = strings.TrimRight(text, "\n"); text == "" {
+	text = strings.TrimRight(text, "\n")
+	if text == "" {
 		return "", fmt.Errorf("the %s is empty; want it on the terminal or in the first line of standard input", what)
 	}
 	return text, nil

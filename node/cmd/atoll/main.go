@@ -1,17 +1,17 @@
-// Command atoll is a node of an Atoll cluster and the tools beside it.
+// Command atoll runs a node of an Atoll cluster and provides the operator's tools.
 //
 //	atoll run [flags]                  run a node until SIGINT or SIGTERM
-//	atoll check [flags]                check the configuration that run would use
-//	atoll secret                       make a cluster secret
+//	atoll check [flags]                validate the configuration that run would use
+//	atoll secret                       generate a cluster secret
 //	atoll status [--admin A] [--json]  show a running node, its cluster and its rooms
-//	atoll drain [--deadline D]         move everybody to other nodes and stop
-//	atoll doctor                       find out why calls fail
-//	atoll user add|remove|list [NAME]  keep the file of accounts
-//	atoll login test NAME|--token      show what a user or a token gets, or why it is refused
-//	atoll version [--json|--notices]   show the version, or whose data is inside
+//	atoll drain [--deadline D]         move all participants to other nodes and stop
+//	atoll doctor                       diagnose why calls fail
+//	atoll user add|remove|list [NAME]  manage the accounts file
+//	atoll login test NAME|--token      show the rights of a user or token, or why it is refused
+//	atoll version [--json|--notices]   show the version, or the notices of embedded data
 //
-// Standard output carries what was asked for; problems and logs go to standard error, one line each. The exit code is 0,
-// 1 when something failed, and 2 when the command line is at fault.
+// Results go to standard output; errors and logs go to standard error, one line each. The exit code is 0 on success, 1
+// on failure, and 2 for an invalid command line.
 package main
 
 import (
@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	_ "golang.org/x/crypto/x509roots/fallback" // authorities for a container that has none
+	_ "golang.org/x/crypto/x509roots/fallback" // root CAs for a container that has none
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
@@ -35,12 +35,12 @@ import (
 
 // Exit codes.
 const (
-	failed = 1
-	misuse = 2
+	exitFailure = 1
+	exitUsage   = 2
 )
 
-// commands are the commands with their flags. Those of run and check are the table of settings in node/config, which
-// names every problem at once; the others are read here.
+// commands lists the commands with their flags. The flags of run and check are parsed by node/config, which reports all
+// problems at once; kong parses the others.
 type commands struct {
 	Run     runCommand     `cmd:"" passthrough:"" help:"Run a node. Its flags: atoll run --help."`
 	Check   checkCommand   `cmd:"" passthrough:"" help:"Check the configuration that run would use."`
@@ -53,22 +53,22 @@ type commands struct {
 	Version versionCommand `cmd:"" help:"Show the version."`
 }
 
-// streams is what a command writes to.
+// streams are a command's standard output and standard error.
 type streams struct {
 	out, err io.Writer
 }
 
 func main() {
-	if collects() {
-		debug.SetGCPercent(garbage)
+	if tunesGC() {
+		debug.SetGCPercent(gcPercent)
 	}
 	info, _ := debug.ReadBuildInfo()
 	node.Version = versionOf(node.Version, info)
 	os.Exit(execute(os.Args[1:], streams{os.Stdout, os.Stderr}))
 }
 
-// usual takes what other programs understand: --version, -v and help.
-func usual(args []string) []string {
+// expandAliases translates the conventional --version, -v and help into commands and flags.
+func expandAliases(args []string) []string {
 	switch {
 	case len(args) == 1 && (args[0] == "--version" || args[0] == "-v"):
 		return []string{"version"}
@@ -78,7 +78,7 @@ func usual(args []string) []string {
 	return args
 }
 
-// readDuration reads a duration flag, and names the unit when it is missing.
+// readDuration parses a duration flag, and suggests a unit when it is missing.
 func readDuration(c *kong.DecodeContext, target reflect.Value) error {
 	var text string
 	if err := c.Scan.PopValueInto("duration", &text); err != nil {
@@ -102,32 +102,32 @@ func execute(args []string, s streams) int {
 	if err != nil {
 		panic("atoll: " + err.Error()) // the struct above is wrong
 	}
-	command, err := parser.Parse(usual(args))
+	command, err := parser.Parse(expandAliases(args))
 	if err != nil {
 		report(s.err, err)
 		_, _ = fmt.Fprintln(s.err, "atoll: see atoll --help")
-		return misuse
+		return exitUsage
 	}
 	if err := command.Run(); err != nil {
 		report(s.err, err)
 		var problems config.Problems
 		if errors.As(err, &problems) && problems.OnCommandLine() {
-			return misuse
+			return exitUsage
 		}
-		return failed
+		return exitFailure
 	}
 	return 0
 }
 
 // report writes one line per problem.
 func report(w io.Writer, err error) {
-	for _, line := range lines(err) {
+	for _, line := range errorLines(err) {
 		_, _ = fmt.Fprintln(w, "atoll: "+line)
 	}
 }
 
-// lines takes an error apart into those that it joins.
-func lines(err error) []string {
+// errorLines splits a joined error into its parts.
+func errorLines(err error) []string {
 	var problems config.Problems
 	if errors.As(err, &problems) && err.Error() == problems.Error() {
 		var all []string
@@ -136,13 +136,13 @@ func lines(err error) []string {
 		}
 		return all
 	}
-	joined, ok := err.(interface{ Unwrap() []error }) // the outermost only: an inner one has words around it
+	joined, ok := err.(interface{ Unwrap() []error }) // only the outermost error, because an inner one has context around it
 	if !ok {
 		return []string{err.Error()}
 	}
 	var all []string
 	for _, e := range joined.Unwrap() {
-		all = append(all, lines(e)...)
+		all = append(all, errorLines(e)...)
 	}
 	return all
 }

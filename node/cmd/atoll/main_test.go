@@ -42,7 +42,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return c
 }
 
-// atoll runs atoll to its end.
+// atoll runs the command to completion.
 func atoll(t *testing.T, args ...string) (code int, out, errors string) {
 	t.Helper()
 	c := command(t, args...)
@@ -60,31 +60,31 @@ func TestCommandLine(t *testing.T) {
 		code     int
 		out, err string
 	}{
-		"nothing":            {nil, misuse, "", "atoll: "},
+		"nothing":            {nil, exitUsage, "", "atoll: "},
 		"help":               {[]string{"--help"}, 0, "status", ""},
 		"help of run":        {[]string{"run", "--help"}, 0, "--tls-cert FILE", ""},
 		"help of check":      {[]string{"check", "-h"}, 0, "--tls-cert FILE", ""},
 		"help of status":     {[]string{"status", "--help"}, 0, "127.0.0.1:9090", ""},
-		"no such command":    {[]string{"fly"}, misuse, "", "fly"},
-		"no such flag":       {[]string{"status", "--nope"}, misuse, "", "--nope"},
+		"no such command":    {[]string{"fly"}, exitUsage, "", "fly"},
+		"no such flag":       {[]string{"status", "--nope"}, exitUsage, "", "--nope"},
 		"version":            {[]string{"version"}, 0, "atoll dev\n", ""},
 		"--version":          {[]string{"--version"}, 0, "atoll dev\n", ""},
 		"-v":                 {[]string{"-v"}, 0, "atoll dev\n", ""},
 		"help in words":      {[]string{"help"}, 0, "status", ""},
 		"help of one":        {[]string{"help", "run"}, 0, "--tls-cert FILE", ""},
-		"a bare number":      {[]string{"drain", "--deadline", "5"}, misuse, "", "5: want a unit, such as 5s"},
-		"no duration":        {[]string{"drain", "--deadline=soon"}, misuse, "", "\"soon\" is no duration; want one such as 90s or 2m"},
+		"a bare number":      {[]string{"drain", "--deadline", "5"}, exitUsage, "", "5: want a unit, such as 5s"},
+		"no duration":        {[]string{"drain", "--deadline=soon"}, exitUsage, "", "\"soon\" is no duration; want one such as 90s or 2m"},
 		"notices":            {[]string{"version", "--notices"}, 0, country.Attribution, ""},
-		"drain of nobody":    {[]string{"drain", "--admin", "127.0.0.1:1", "--deadline", "5s"}, failed, "", "atoll: no node answers at 127.0.0.1:1: "},
-		"doctor of nobody":   {[]string{"doctor", "--admin", "127.0.0.1:1"}, failed, "", "atoll: no node answers at 127.0.0.1:1; is it running, and is this its --admin? "},
-		"doctor, bad flag":   {[]string{"doctor", "--nope"}, misuse, "", "--nope"},
+		"drain of nobody":    {[]string{"drain", "--admin", "127.0.0.1:1", "--deadline", "5s"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
+		"doctor of nobody":   {[]string{"doctor", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1; is it running, and is this its --admin? "},
+		"doctor, bad flag":   {[]string{"doctor", "--nope"}, exitUsage, "", "--nope"},
 		"check":              {[]string{"check"}, 0, "the configuration is right\n", ""},
 		"check warns":        {[]string{"check", "--admin", ":9090"}, 0, "see the warnings", "atoll: warning: --admin: :9090 can be reached"},
-		"check of bad flags": {[]string{"check", "--http", "x", "--nope"}, misuse, "", "atoll: --nope: there is no such flag; want one of `atoll run --help`\natoll: --http: \"x\" is no address; want host:port, :port or off\n"},
-		"run with bad flags": {[]string{"run", "--http", "x", "--log=loud"}, misuse, "", "atoll: --http: \"x\" is no address; want host:port, :port or off\natoll: --log: \"loud\" is no level; want debug, info, warn or error\n"},
-		"run, not built":     {[]string{"run", "--xmpp=:5222"}, misuse, "", "atoll: --xmpp: not built yet; want off\n"},
-		"status of nobody":   {[]string{"status", "--admin", "127.0.0.1:1"}, failed, "", "atoll: no node answers at 127.0.0.1:1: "},
-		"status of nowhere":  {[]string{"status", "--admin", "off"}, failed, "", "no address to connect to"},
+		"check of bad flags": {[]string{"check", "--http", "x", "--nope"}, exitUsage, "", "atoll: --nope: there is no such flag; want one of `atoll run --help`\natoll: --http: \"x\" is no address; want host:port, :port or off\n"},
+		"run with bad flags": {[]string{"run", "--http", "x", "--log=loud"}, exitUsage, "", "atoll: --http: \"x\" is no address; want host:port, :port or off\natoll: --log: \"loud\" is no level; want debug, info, warn or error\n"},
+		"run, not built":     {[]string{"run", "--xmpp=:5222"}, exitUsage, "", "atoll: --xmpp: not built yet; want off\n"},
+		"status of nobody":   {[]string{"status", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
+		"status of nowhere":  {[]string{"status", "--admin", "off"}, exitFailure, "", "no address to connect to"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -99,27 +99,27 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-func TestCheckBlamesTheFile(t *testing.T) {
+func TestCheckNamesFileAndLine(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "atoll.yaml")
 	if err := os.WriteFile(file, []byte("http: x\nnope: 1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	code, _, errs := atoll(t, "check", "--config", file)
 	want := "atoll: atoll.yaml:2: there is no setting \"nope\"; want the name of a flag without its --\natoll: atoll.yaml:1: http: \"x\" is no address; want host:port, :port or off\n"
-	if code != failed || errs != want {
+	if code != exitFailure || errs != want {
 		t.Errorf("code %d, err %q; want %q", code, errs, want)
 	}
 	garbage := filepath.Join(t.TempDir(), "x.pem")
 	if err := os.WriteFile(garbage, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errs := atoll(t, "check", "--https", ":8443", "--tls-cert", garbage, "--tls-key", garbage); code != failed || !strings.Contains(errs, "atoll: --tls-cert: certificate "+garbage) {
+	if code, _, errs := atoll(t, "check", "--https", ":8443", "--tls-cert", garbage, "--tls-key", garbage); code != exitFailure || !strings.Contains(errs, "atoll: --tls-cert: certificate "+garbage) {
 		t.Errorf("code %d, err %q", code, errs)
 	}
 }
 
-// TestCheckOfAServicesFile: the unit in deploy/ gives the secret to the service alone.
-func TestCheckOfAServicesFile(t *testing.T) {
+// The systemd unit in deploy/ passes the secret only to the service.
+func TestCheckOfServiceSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "atoll.yaml")
 	if err := os.WriteFile(file, []byte("region: EU\njoin: [198.51.100.7]\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestCheckOfAServicesFile(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "\nregion: eu ") || !strings.HasSuffix(out, "\n# the configuration is right\n") {
 		t.Errorf("code %d, out %q", code, out)
 	}
-	if code, _, _ := atoll(t, "run", "--config", file); code != failed {
+	if code, _, _ := atoll(t, "run", "--config", file); code != exitFailure {
 		t.Errorf("run without a secret: code %d", code)
 	}
 }
@@ -154,20 +154,20 @@ func TestCheckRefusesWhatBrowsersRefuse(t *testing.T) {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
 	}
 	code, out, errs := atoll(t, "check", "--domain", "example.org", "--tls-cert", file, "--tls-key", file)
-	if code != failed || out != "" || !strings.HasPrefix(errs, "atoll: --tls-cert: clients refuse "+file+": it is for other names: example.com") {
+	if code != exitFailure || out != "" || !strings.HasPrefix(errs, "atoll: --tls-cert: clients refuse "+file+": it is for other names: example.com") {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
 	}
 }
 
-func TestSecretIsOne(t *testing.T) {
+func TestSecretIsValid(t *testing.T) {
 	code, out, _ := atoll(t, "secret")
 	if _, err := identity.ParseSecret(out); code != 0 || err != nil || strings.Count(out, "\n") != 1 {
 		t.Errorf("code %d, %v", code, err)
 	}
 }
 
-// operator serves answers by path until the test ends and returns its address.
-func operator(t *testing.T, answers map[string]string) string {
+// fakeAdmin serves responses by path until the test ends, and returns its address.
+func fakeAdmin(t *testing.T, answers map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = fmt.Fprint(w, answers[r.URL.Path])
@@ -181,7 +181,7 @@ func TestStatus(t *testing.T) {
 		"/api/v1/cluster": `{"self":"ubiig7mfa4","members":[{"name":"ubiig7mfa4","region":"","state":"alive","address":"192.0.2.7:7946","version":"v1"}],"links":[{"to":"abcdefghij","up":true,"rtt_ms":12.34,"loss":0.015},{"to":"klmnopqrst","up":true,"rtt_ms":99,"carrier":{"estimate_bps":1000000,"loss_before_repair":0.02,"loss_after_repair":0.001,"shed_layers":9,"shed_sources":1,"shed_bps":8500000}}]}`,
 		"/api/v1/rooms":   `{"rooms":[{"name":"demo\u001b[2J@conference.localhost","nodes":["ubiig7mfa4"],"participants":[{"id":"478dfae7","node":"ubiig7mfa4"}],"sources":[]}]}`,
 	}
-	address := operator(t, answers)
+	address := fakeAdmin(t, answers)
 
 	code, out, errs := atoll(t, "status", "--admin", address)
 	want := `0 participants and 1 room at this node
@@ -212,13 +212,13 @@ demo?[2J@conference.localhost  1             0        ubiig7mfa4
 		t.Errorf("code %d, %v, %+v", code, err, got)
 	}
 
-	other := operator(t, map[string]string{"/api/v1/cluster": answers["/api/v1/cluster"], "/api/v1/rooms": "<html>"})
-	if code, _, errs := atoll(t, "status", "--admin", other); code != failed || !strings.Contains(errs, "not the answer of a node") {
+	other := fakeAdmin(t, map[string]string{"/api/v1/cluster": answers["/api/v1/cluster"], "/api/v1/rooms": "<html>"})
+	if code, _, errs := atoll(t, "status", "--admin", other); code != exitFailure || !strings.Contains(errs, "not the answer of a node") {
 		t.Errorf("code %d, err %q", code, errs)
 	}
 }
 
-func TestStatusAsksLoopbackForEverywhere(t *testing.T) {
+func TestWildcardAdminUsesLoopback(t *testing.T) {
 	for text, want := range map[string]string{":9090": "http://127.0.0.1:9090", "0.0.0.0:1": "http://127.0.0.1:1", "[::]:1": "http://[::1]:1", "10.0.0.1:1": "http://10.0.0.1:1"} {
 		if got, err := adminURL(text); err != nil || got != want {
 			t.Errorf("%s: %s, %v; want %s", text, got, err, want)
@@ -295,7 +295,7 @@ func TestRunServesAndStops(t *testing.T) {
 	}
 }
 
-func TestRunNamesEveryProblemOfTheMachine(t *testing.T) {
+func TestRunReportsAllStartupErrors(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -311,7 +311,7 @@ func TestRunNamesEveryProblemOfTheMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, _, errs := atoll(t, "run", "--http", taken.Addr().String(), "--admin", freeport.Get(t), "--mesh", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--media", media.LocalAddr().String(), "--data", inTheWay)
-	if code != failed {
+	if code != exitFailure {
 		t.Errorf("code %d", code)
 	}
 	for _, want := range []string{"--http: ", "--media: ", "--data: "} {

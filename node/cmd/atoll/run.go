@@ -20,15 +20,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// patience is how long a node may take to stop.
-const patience = 10 * time.Second
+// stopTimeout is how long a node may take to stop.
+const stopTimeout = 10 * time.Second
 
 type runCommand struct {
 	Args []string `arg:"" optional:""`
 }
 
-// Run runs a node until a signal or a failure ends it. SIGTERM drains it first, SIGINT ends it. A second signal ends it at once.
-// SIGHUP reloads its files.
+// Run runs a node until a signal or a failure ends it. SIGTERM drains it first, SIGINT stops it without draining, and a
+// second signal kills it. SIGHUP reloads its files.
 func (c runCommand) Run(s streams) error {
 	if wantsHelp(c.Args) {
 		return usage(s, "run")
@@ -44,7 +44,7 @@ func (c runCommand) Run(s streams) error {
 	log := newLog(s.err, level)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT)
 	defer stop()
-	settings := newFollower(cfg, log, func() (config.Config, error) { return config.Load(c.Args, os.Environ()) })
+	settings := newReloader(cfg, log, func() (config.Config, error) { return config.Load(c.Args, os.Environ()) })
 	n, err := node.Start(cfg, log)
 	if err != nil {
 		return err
@@ -52,12 +52,12 @@ func (c runCommand) Run(s streams) error {
 	if !web.HasPage() {
 		log.Warn(noPage)
 	}
-	tidying, stopTidying := context.WithCancel(context.Background())
-	defer stopTidying()
-	go tidy(tidying)
-	go relax(tidying, n.Crowded)
-	settings.follow(n, level)
-	go reloadOn(tidying, hangup, n, log)
+	background, stopBackground := context.WithCancel(context.Background())
+	defer stopBackground()
+	go scavenge(background)
+	go tuneGC(background, n.Crowded)
+	settings.watch(n, level)
+	go reloadOn(background, hangup, n, log)
 	for _, url := range urls(cfg) {
 		_, _ = fmt.Fprintln(s.out, "open "+url)
 	}
@@ -76,7 +76,7 @@ func (c runCommand) Run(s streams) error {
 	}()
 	failure := n.Wait(ctx)
 	stop()
-	deadline, cancel := context.WithTimeout(context.Background(), patience)
+	deadline, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if err := n.Stop(deadline); err != nil && !errors.Is(err, conference.ErrPanicked) { // that was logged when it happened
 		return errors.Join(failure, fmt.Errorf("stop: %w", err))
@@ -97,7 +97,7 @@ func reloadOn(ctx context.Context, signals <-chan os.Signal, n *node.Node, log *
 	}
 }
 
-// newLog returns a log for people on a terminal, and for machines elsewhere.
+// newLog returns a logger that writes text to a terminal, and JSON otherwise.
 func newLog(w io.Writer, level slog.Leveler) *slog.Logger {
 	options := &slog.HandlerOptions{Level: level}
 	if file, ok := w.(*os.File); ok {
@@ -106,7 +106,7 @@ func newLog(w io.Writer, level slog.Leveler) *slog.Logger {
 		}
 	}
 	options.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
-		if a.Value.Kind() == slog.KindDuration { // a bare number of nanoseconds else
+		if a.Value.Kind() == slog.KindDuration { // JSON would show bare nanoseconds
 			a.Value = slog.StringValue(a.Value.Duration().String())
 		}
 		return a
@@ -114,8 +114,8 @@ func newLog(w io.Writer, level slog.Leveler) *slog.Logger {
 	return slog.New(slog.NewJSONHandler(w, options))
 }
 
-// urls returns what to open to see the page. A browser hands cameras and microphones only to pages of localhost or by
-// TLS, so a listener for everybody is named as localhost.
+// urls returns the URLs of the page. Browsers allow camera and microphone only on localhost or over TLS, so a wildcard
+// HTTP listener is shown as localhost.
 func urls(cfg config.Config) []string {
 	var all []string
 	for _, l := range []struct {

@@ -11,10 +11,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
-// longestName is how much of a room's name is shown: a table that wraps can't be read.
-const longestName = 60
+// maxNameRunes truncates room names, because a table that wraps is unreadable.
+const maxNameRunes = 60
 
-// show writes for people: what is wrong first, then tables.
+// show prints the status as text: problems first, then tables.
 func show(w io.Writer, s status) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	row := func(cells ...any) {
@@ -26,7 +26,7 @@ func show(w io.Writer, s status) error {
 		}
 		_, _ = fmt.Fprintln(t)
 	}
-	for _, wrong := range troubles(s.Cluster) {
+	for _, wrong := range problems(s.Cluster) {
 		row("! " + wrong)
 	}
 	row(fmt.Sprintf("%s and %s at this node", count(s.Cluster.Here.Participants, "participant"), count(len(s.Rooms), "room")))
@@ -55,7 +55,7 @@ func show(w io.Writer, s status) error {
 		row("ROOM", "PARTICIPANTS", "SOURCES", "NODES")
 	}
 	for _, r := range s.Rooms {
-		row(short(r.Name), len(r.Participants), len(r.Sources), strings.Join(r.Nodes, " "))
+		row(truncateName(r.Name), len(r.Participants), len(r.Sources), strings.Join(r.Nodes, " "))
 	}
 	return t.Flush()
 }
@@ -81,8 +81,8 @@ func linkCells(l admin.Link) []any {
 	return []any{l.To, rtt, percent(max(l.Loss, c.LossBeforeRepair)), percent(c.LossAfterRepair), estimate, shed}
 }
 
-// troubles are what an operator should know before anything else.
-func troubles(c admin.Cluster) (all []string) {
+// problems returns what an operator should see first.
+func problems(c admin.Cluster) (all []string) {
 	if n := c.Here.WithoutMedia; n > 0 {
 		all = append(all, fmt.Sprintf("%d of %s here without sound and pictures: see atoll doctor", n, count(c.Here.Participants, "participant")))
 	}
@@ -117,9 +117,9 @@ func count(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-func short(name string) string {
-	if letters := []rune(name); len(letters) > longestName {
-		return string(letters[:longestName-1]) + "…"
+func truncateName(name string) string {
+	if runes := []rune(name); len(runes) > maxNameRunes {
+		return string(runes[:maxNameRunes-1]) + "…"
 	}
 	return name
 }
@@ -131,7 +131,7 @@ func or(text, otherwise string) string {
 	return text
 }
 
-// printable keeps what others chose, such as the names of rooms, from steering the terminal.
+// printable replaces control characters, so that untrusted text such as a room name cannot control the terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || 0x80 <= r && r < 0xa0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
-// TestTroublesComeFirst: what is wrong, and on which machine, is seen without reading tables.
-func TestTroublesComeFirst(t *testing.T) {
+// The operator sees what is wrong, and on which machine, without reading the tables.
+func TestProblemsComeFirst(t *testing.T) {
 	var out strings.Builder
 	err := show(&out, status{
 		Cluster: admin.Cluster{

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// answerTime is how long a node may take to answer.
-	answerTime = 5 * time.Second
-	// examinationTime is how long it may take to examine itself: it asks others.
-	examinationTime = 20 * time.Second
-	// largestAnswer bounds an answer: some thousand rooms take a few megabytes.
-	largestAnswer = 64 << 20
+	// adminTimeout bounds a request to the admin API.
+	adminTimeout = 5 * time.Second
+	// doctorTimeout is longer, because the node queries its peers.
+	doctorTimeout = 20 * time.Second
+	// maxResponseBytes bounds a response. A few thousand rooms take a few megabytes.
+	maxResponseBytes = 64 << 20
 )
 
 type statusCommand struct {
@@ -30,13 +30,13 @@ type statusCommand struct {
 	JSON  bool   `name:"json" help:"For machines."`
 }
 
-// status is what --json prints: the answers of the admin API together.
+// status is what --json prints: the combined responses of the admin API.
 type status struct {
 	Cluster admin.Cluster `json:"cluster"`
 	Rooms   []admin.Room  `json:"rooms"`
 }
 
-// Run asks a node and shows what it says.
+// Run queries a node and prints its status.
 func (c statusCommand) Run(s streams) error {
 	base, err := adminURL(c.Admin)
 	if err != nil {
@@ -45,7 +45,7 @@ func (c statusCommand) Run(s streams) error {
 	var all status
 	var rooms admin.Rooms
 	if err := errors.Join(get(base+"/api/v1/cluster", &all.Cluster), get(base+"/api/v1/rooms", &rooms)); err != nil {
-		return fmt.Errorf("no node answers at %s: %w", c.Admin, first(err))
+		return fmt.Errorf("no node answers at %s: %w", c.Admin, firstError(err))
 	}
 	all.Rooms = rooms.Rooms
 	if c.JSON {
@@ -56,15 +56,15 @@ func (c statusCommand) Run(s streams) error {
 	return show(s.out, all)
 }
 
-// first returns the first of joined errors: the second one says the same.
-func first(err error) error {
+// firstError returns the first of joined errors, because the second one repeats it.
+func firstError(err error) error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return joined.Unwrap()[0]
 	}
 	return err
 }
 
-// adminURL returns where to ask: a listener for every address is asked on loopback.
+// adminURL returns the admin API's base URL. A wildcard address is reached through loopback.
 func adminURL(text string) (string, error) {
 	addr, err := config.ParseAddr(text)
 	if err != nil {
@@ -82,11 +82,11 @@ func adminURL(text string) (string, error) {
 	return "http://" + addr.String(), nil
 }
 
-// get asks for JSON, directly: an HTTP proxy of the environment has no business between a node and its operator.
-func get(url string, to any) error { return getWithin(answerTime, url, to) }
+// get fetches JSON. It ignores the environment's HTTP proxy, which must not come between a node and its operator.
+func get(url string, to any) error { return getWithTimeout(adminTimeout, url, to) }
 
-func getWithin(patience time.Duration, url string, to any) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func getWithTimeout(timeout time.Duration, url string, to any) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -98,7 +98,7 @@ func getWithin(patience time.Duration, url string, to any) error {
 		return err
 	}
 	defer func() { _ = response.Body.Close() }()
-	body := io.LimitReader(response.Body, largestAnswer)
+	body := io.LimitReader(response.Body, maxResponseBytes)
 	if response.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(body, 200))
 		return fmt.Errorf("%s: %s: %s", url, response.Status, strings.TrimSpace(string(text)))

@@ -50,7 +50,7 @@ const (
 	lockRetry   = 20 * time.Millisecond
 )
 
-// accountsFile is what the setting accounts of the section login names.
+// accountsFile holds the flags that locate the accounts file.
 type accountsFile struct {
 	File   string `placeholder:"FILE" help:"File of accounts (the one that the settings name, else /var/lib/atoll/accounts)."`
 	Config string `placeholder:"FILE" help:"Settings file (ATOLL_CONFIG, else /etc/atoll/atoll.yaml)."`
@@ -69,12 +69,12 @@ func (f *accountsFile) locate() error {
 	return nil
 }
 
-// Run adds an account. What is not given of one that is there stays.
+// Run adds or updates an account. An existing account keeps its groups and display name unless they are given.
 func (c userAdd) Run(s streams) error {
 	if err := c.locate(); err != nil {
 		return err
 	}
-	if _, _, err := c.read(); err != nil { // these two fail before a password is asked for
+	if _, _, err := c.read(); err != nil { // this check and the next fail before the password prompt
 		return err
 	}
 	named, err := account.New(c.Name, "x", c.Groups, c.Shown)
@@ -129,7 +129,7 @@ func (c userList) Run(s streams) error {
 	return table.Flush()
 }
 
-// read returns the file's text and the accounts in it. One that is not there yet is empty.
+// read returns the file's text and the accounts in it. A missing file is empty.
 func (f accountsFile) read() (string, map[string]account.Account, error) {
 	text, err := account.Read(f.File)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -170,13 +170,13 @@ func (f accountsFile) edit(change func(text string, all map[string]account.Accou
 	if err := data.Replace(f.File, []byte(text), serviceOwner()); err != nil {
 		return err
 	}
-	if later.After(time.Now()) { // a file whose time goes back looks like a backup
+	if later.After(time.Now()) { // a file whose modification time goes back looks like a restored backup
 		return os.Chtimes(f.File, later, later)
 	}
 	return nil
 }
 
-// serviceOwner returns the user of the service if root runs the command and there is one.
+// serviceOwner returns the service's user if it exists and root runs the command.
 func serviceOwner() *data.Owner {
 	service, err := user.Lookup("atoll")
 	if err != nil || os.Geteuid() != 0 {
@@ -187,7 +187,7 @@ func serviceOwner() *data.Owner {
 	return &data.Owner{UID: uid, GID: gid}
 }
 
-// readPassword asks for a password twice on a terminal, and elsewhere takes the first line.
+// readPassword prompts twice on a terminal, and otherwise reads the first line of standard input.
 func readPassword(prompt io.Writer) (string, error) {
 	in := int(os.Stdin.Fd())
 	if !term.IsTerminal(in) {

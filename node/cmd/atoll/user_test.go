@@ -68,7 +68,7 @@ func TestUsers(t *testing.T) {
 	if err := os.WriteFile(file, []byte("ann\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errs := atoll(t, "check", "--login", `{"accounts": "`+file+`"}`); code != failed || !strings.Contains(errs, "line 1") {
+	if code, _, errs := atoll(t, "check", "--login", `{"accounts": "`+file+`"}`); code != exitFailure || !strings.Contains(errs, "line 1") {
 		t.Errorf("check of a broken file: %d, %s", code, errs)
 	}
 }

@@ -23,20 +23,20 @@ type versionCommand struct {
 // version is what --json prints.
 type version struct {
 	Version string    `json:"version"`
-	Date    time.Time `json:"date,omitzero"` // of the commit that was built; none: not known
+	Date    time.Time `json:"date,omitzero"` // of the commit that was built; zero if unknown
 	Go      string    `json:"go"`
-	Page    bool      `json:"page"` // the binary holds the page
+	Page    bool      `json:"page"` // the binary embeds the page
 }
 
-// versionOf returns the version that make gave the program, else that of its module: `go install` gives no other.
+// versionOf returns the version that make set, or else the module version, which is all that `go install` records.
 func versionOf(given string, info *debug.BuildInfo) string {
 	if given == "dev" && info != nil && strings.HasPrefix(info.Main.Version, "v") {
-		return info.Main.Version[:min(len(info.Main.Version), 48)] // other nodes are told no more
+		return info.Main.Version[:min(len(info.Main.Version), 48)] // the limit of the version that is gossiped
 	}
 	return given
 }
 
-// built returns what is known of a binary by what the compiler noted in it.
+// built returns the version information from a binary's build info.
 func built(info *debug.BuildInfo) version {
 	v := version{Version: node.Version, Page: web.HasPage()}
 	if info == nil {
@@ -45,7 +45,7 @@ func built(info *debug.BuildInfo) version {
 	v.Go = info.GoVersion
 	for _, s := range info.Settings {
 		if s.Key == "vcs.time" {
-			v.Date, _ = time.Parse(time.RFC3339, s.Value) // what is no time is not shown
+			v.Date, _ = time.Parse(time.RFC3339, s.Value) // an invalid time is not shown
 		}
 	}
 	return v

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestABinaryWithoutAPageSaysSo(t *testing.T) {
+func TestVersionReportsMissingPage(t *testing.T) {
 	_, err := fs.Stat(os.DirFS("../../web/client/dist"), "index.html") // what this test binary was built with
 	if _, out, _ := atoll(t, "version"); strings.Contains(out, noPage) != (err != nil) {
 		t.Errorf("page: %v, version says %q", err, out)

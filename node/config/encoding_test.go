@@ -13,8 +13,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// wide writes text as UTF-16 with its mark.
-func wide(order binary.AppendByteOrder, text string) string {
+// encodeUTF16 encodes text as UTF-16 with a byte-order mark.
+func encodeUTF16(order binary.AppendByteOrder, text string) string {
 	var out []byte
 	for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
 		out = order.AppendUint16(out, unit)
@@ -24,17 +24,17 @@ func wide(order binary.AppendByteOrder, text string) string {
 
 func replace(pairs ...string) func(string) string { return strings.NewReplacer(pairs...).Replace }
 
-// forms are what editors of all kinds make of any text file; "" after one means that it is read like the clean one, else
-// the refusal has these words.
+// forms are the ways in which editors save a text file. An empty refusal means that the file is read like the clean
+// one; otherwise the error must contain it.
 var forms = map[string]struct {
 	save    func(string) string
 	refusal string
 }{
 	"clean":                 {replace(), ""},
 	"byte-order mark":       {func(s string) string { return "\ufeff" + s }, ""},
-	"UTF-16, little":        {func(s string) string { return wide(binary.LittleEndian, s) }, ""},
-	"UTF-16, big":           {func(s string) string { return wide(binary.BigEndian, s) }, ""},
-	"UTF-16 and CRLF":       {func(s string) string { return wide(binary.LittleEndian, replace("\n", "\r\n")(s)) }, ""},
+	"UTF-16, little":        {func(s string) string { return encodeUTF16(binary.LittleEndian, s) }, ""},
+	"UTF-16, big":           {func(s string) string { return encodeUTF16(binary.BigEndian, s) }, ""},
+	"UTF-16 and CRLF":       {func(s string) string { return encodeUTF16(binary.LittleEndian, replace("\n", "\r\n")(s)) }, ""},
 	"CRLF":                  {replace("\n", "\r\n"), ""},
 	"CR":                    {replace("\n", "\r"), ""},
 	"no last line end":      {strings.TrimSpace, ""},
@@ -43,13 +43,13 @@ var forms = map[string]struct {
 	"odd spaces at the end": {replace("\n", "\u00a0\u2009\n"), ""},
 	"zero width at the end": {replace("\n", "\u200b\n"), ""},
 	"comments":              {func(s string) string { return "# Für uns\n" + s + "# Ende\n" }, ""},
-	"UTF-16 without mark":   {func(s string) string { return wide(binary.LittleEndian, s)[2:] }, "UTF-16 without a byte-order mark"},
-	"UTF-16, cut":           {func(s string) string { return wide(binary.LittleEndian, s) + "x" }, "broken UTF-16"},
+	"UTF-16 without mark":   {func(s string) string { return encodeUTF16(binary.LittleEndian, s)[2:] }, "UTF-16 without a byte-order mark"},
+	"UTF-16, cut":           {func(s string) string { return encodeUTF16(binary.LittleEndian, s) + "x" }, "broken UTF-16"},
 	"UTF-32":                {func(s string) string { return "\xff\xfe\x00\x00" + s }, "UTF-32"},
 	"rich text":             {func(s string) string { return `{\rtf1\ansi ` + s + "}" }, "rich text"},
 }
 
-func TestASettingsFileIsReadAsItIsSaved(t *testing.T) {
+func TestSettingsFileEncodings(t *testing.T) {
 	clean := "region: eu\ndata: /srv/a\u00a0ö # ü\nnode-url: 'https://a.example'\norigins:\n- https://b.example\n- \"https://c.example\"\n"
 	all := map[string]struct {
 		save    func(string) string
@@ -85,7 +85,7 @@ func TestASettingsFileIsReadAsItIsSaved(t *testing.T) {
 	}
 }
 
-func TestASecretFileIsReadAsItIsSaved(t *testing.T) {
+func TestSecretFileEncodings(t *testing.T) {
 	secret := identity.NewSecret()
 	letters := strings.TrimPrefix(secret.Reveal(), "atoll1-")
 	around := func(before, after string) func(string) string {
