@@ -11,7 +11,7 @@ const (
 	maxLossWithoutRepair = 0.001
 )
 
-// Link is what this node has with another that is alive and shares a room with it.
+// Link is the state of the link to a live peer that either node wants to be connected to, with or without shared rooms.
 type Link struct {
 	Node       string
 	Up         bool     // frames and media can be sent
@@ -49,7 +49,7 @@ func links(_ time.Time, f Facts) []Check {
 }
 
 func linkQuality(l Link) Check {
-	up, c := l.Node+" shares rooms with this node, the link is up", l.Carrier
+	up, c := "the link to "+l.Node+" is up", l.Carrier
 	switch {
 	case c == nil && l.Loss > maxLossWithoutRepair:
 		return Check{
