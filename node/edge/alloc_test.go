@@ -58,14 +58,14 @@ func receiveWithoutAllocating(t *testing.T, rtcp bool) {
 			time.Sleep(50 * time.Microsecond)
 		}
 	}
-	// AllocsPerRun runs once more than it is told, and rounds down.
+	// AllocsPerRun makes one extra warm-up run, and rounds down.
 	if n := allocations(10, hundred); n != 0 {
 		t.Errorf("RTCP %v: %v allocations in 100 packets", rtcp, n)
 	}
 }
 
-// allocations is testing.AllocsPerRun, the least of some: the collector takes pooled buffers away now and then, and what earlier tests
-// left may still be at work.
+// allocations returns the minimum of several testing.AllocsPerRun results, because the garbage collector sometimes
+// empties the buffer pool, and goroutines of earlier tests may still be running.
 func allocations(runs int, f func()) float64 {
 	least := testing.AllocsPerRun(runs, f)
 	for i := 0; i < 4 && least > 0; i++ {

@@ -2,12 +2,13 @@ package edge
 
 import "time"
 
-// oldest bounds how long a datagram is taken to have waited in the socket: the clock may have been set meanwhile.
+// maxSocketDelay bounds how long a datagram is assumed to have waited in the socket, since the wall clock may have been
+// stepped meanwhile.
 const oldest = time.Second
 
-// arrived returns when a datagram came that the system stamped at, as a time that compares with now, the time at which it
-// was read. A node that gets no processor for a while reads many datagrams at once; a sender that is told they came at
-// once takes it for jitter, and its probes for bandwidth fail.
+// arrivalTime converts the kernel timestamp at of a datagram to the monotonic clock of now, the time it was read. A
+// node that is starved of CPU reads many datagrams at once; if it reported one arrival time for them all, the sender
+// would see jitter and its bandwidth probes would fail.
 func arrived(now, at time.Time) time.Time {
 	if at.IsZero() {
 		return now

@@ -18,18 +18,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
-// flightInterval is how long pion waits before it repeats a flight; it doubles each time.
+// flightInterval is pion's initial retransmission timeout for a handshake flight; it doubles each time.
 const flightInterval = 200 * time.Millisecond
 
-// profiles are the SRTP protection profiles in the order of preference: GCM costs a sixth of what counter mode with
-// HMAC does.
+// srtpProfiles are the SRTP protection profiles in order of preference: AES-GCM costs a sixth of counter mode with
+// HMAC.
 var profiles = []dtls.SRTPProtectionProfile{
 	dtls.SRTP_AEAD_AES_128_GCM,
 	dtls.SRTP_AEAD_AES_256_GCM,
 	dtls.SRTP_AES128_CM_HMAC_SHA1_80,
 }
 
-// associationOptions are the same for a new association and one that was moved here.
+// associationOptions returns the options shared by new and imported associations.
 func associationOptions(cert tls.Certificate) []dtls.Option {
 	return []dtls.Option{
 		dtls.WithCertificates(cert),
@@ -41,45 +41,48 @@ func associationOptions(cert tls.Certificate) []dtls.Option {
 	}
 }
 
-// association is the DTLS association of a leg, as server. Its goroutines start with the first record.
+// association is the server side of a transport's DTLS association (RFC 5764). Its goroutines start with the first
+// record.
 //
-// When the handshake is through nothing but a farewell is to come: the association then sleeps as its state, without goroutines and
-// buffers, until a record comes or it is closed. Our last flight may have been lost. The client repeats its own then, and gets ours
-// again as it was: no pion is needed for that. Once media comes, the client has it, and it is forgotten. An association that was resumed,
-// because a record came or because it was begun at another node, has no flight; it sleeps after a while without records.
+// After the handshake only a close_notify is expected, so the association is suspended: it is kept as serialized state,
+// without goroutines or buffers, until a record arrives or it is closed. If our last flight was lost, the client
+// retransmits its own and we resend the saved flight without involving pion. The saved flight is dropped once media
+// arrives, which proves that the client has it. An association that was resumed, because a record arrived or because it
+// was imported from another node, has no saved flight; it is suspended after an idle timeout.
 type association struct {
 	leg *Transport
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	wire   *records
-	conn   *dtls.Conn // nil before the first record and while it sleeps
-	state  []byte     // while it sleeps
-	flight [][]byte   // while it sleeps: what the client may not have got
-	again  int        // how often that was repeated
+	conn   *dtls.Conn // nil before the first record and while suspended
+	state  []byte     // set while suspended
+	flight [][]byte   // set while suspended: the client may have missed it
+	again  int        // of lastFlight
 	begun  bool
 	closed bool
-	// through: the handshake of conn is done, and so is pion's of one that was resumed. Before, its state is not to be read,
-	// and pion says no farewell.
+	// handshakeDone is set once HandshakeContext of conn has returned, which a resumed conn needs too. Until then its
+	// state must not be read, and pion sends no close_notify.
 	through bool
-	from    []byte // the state that conn is resumed from, until it is through
+	from    []byte // the state that conn is resumed from, until handshakeDone
 
-	since atomic.Int64 // instant at which a record came last; 0: none since it sleeps
+	since atomic.Int64 // instant of the last record; 0 if none arrived since suspension
 }
 
-// How long an association without records stays awake that was resumed, when media came and when none did.
+// A resumed association is suspended after this long without records, depending on whether media has arrived.
 const (
 	restTime = 2 * time.Second
 	muteTime = 10 * time.Second
-	lookTime = time.Second // how often that is looked at
+	lookTime = time.Second
 )
 
-// mostAgain bounds how often a last flight is repeated. Clients wait twice as long each time, so that it is minutes.
+// maxFlightRetransmits bounds the retransmissions of the last flight. Clients back off exponentially, so it lasts for
+// minutes.
 const mostAgain = 12
 
-// farewellTime bounds how long an association that was woken for its farewell may take.
+// closeNotifyTimeout bounds how long it may take to resume an association in order to send close_notify.
 const farewellTime = 5 * time.Second
 
-// Ends of an association.
+// Reasons why an association ends.
 var (
 	errPeerClosed = errors.New("the client closed the DTLS association")
 )
@@ -88,13 +91,13 @@ func newAssociation(l *Transport) *association {
 	return &association{leg: l, wire: newRecords(l.sendRecord)}
 }
 
-// feed takes a datagram of DTLS records.
+// handleDatagram processes a datagram of DTLS records.
 func (a *association) feed(b []byte) {
 	if !acceptable(b) {
 		a.leg.edge.stats.dtlsDropped.Add(1)
 		return
 	}
-	for range 2 { // it may fall asleep meanwhile
+	for range 2 { // the association may be suspended meanwhile
 		if repeats(b) && a.repeat() {
 			return
 		}
@@ -111,7 +114,7 @@ func (a *association) feed(b []byte) {
 	a.leg.edge.stats.dtlsDropped.Add(1)
 }
 
-// repeat sends the last flight again, and reports false when there is none.
+// retransmitFlight resends the last flight. It reports false if none is saved.
 func (a *association) repeat() bool {
 	a.mu.Lock()
 	flight := a.flight
@@ -131,7 +134,7 @@ func (a *association) repeat() bool {
 	return true
 }
 
-// rest lets an association sleep that has nothing to do. begun says that media came.
+// suspendIfIdle suspends the association if its idle timeout has passed.
 func (a *association) rest(now time.Time, begun bool) {
 	after := muteTime
 	if begun {
@@ -144,7 +147,7 @@ func (a *association) rest(now time.Time, begun bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.conn != nil {
-		return // it is to be asked again
+		return // not suspended yet: try again at the next check
 	}
 	a.since.Store(0)
 	if begun {
@@ -152,7 +155,7 @@ func (a *association) rest(now time.Time, begun bool) {
 	}
 }
 
-// sleep ends everything but the state, when pion is through with it.
+// suspend releases everything but the serialized state, provided that pion has finished the handshake.
 func (a *association) sleep() {
 	a.mu.Lock()
 	conn := a.conn
@@ -162,7 +165,7 @@ func (a *association) sleep() {
 	}
 	state, err := stateOf(conn)
 	if err != nil {
-		a.since.Store(0) // it will not be able to in a moment either
+		a.since.Store(0) // a retry would fail too
 		a.mu.Unlock()
 		a.leg.edge.log.Warn("DTLS cannot rest", "err", err)
 		return
@@ -177,10 +180,10 @@ func (a *association) sleep() {
 	}
 }
 
-// wake goes on with a sleeping association.
+// wake resumes a suspended association.
 func (a *association) wake() {
 	a.mu.Lock()
-	defer a.mu.Unlock() // not before it is under way: the state would be nowhere meanwhile
+	defer a.mu.Unlock() // hold the lock until resumed, or others would find neither state nor conn
 	state := a.state
 	if state == nil || a.closed {
 		return
@@ -190,7 +193,8 @@ func (a *association) wake() {
 	a.goOn(state)
 }
 
-// stateOf returns the state of an association whose wire is dead already: what it says from then on is not heard.
+// marshalState serializes conn. Its recordConn must be disconnected already, so that nothing it writes afterwards
+// reaches the client.
 func stateOf(conn *dtls.Conn) ([]byte, error) {
 	state, ok := conn.ConnectionState()
 	if !ok {
@@ -199,14 +203,14 @@ func stateOf(conn *dtls.Conn) ([]byte, error) {
 	return state.MarshalBinary()
 }
 
-// begin starts the handshake when nothing was begun.
+// startHandshake starts the handshake unless the association has been started.
 func (a *association) begin() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.start(func() (*dtls.Conn, error) {
 		options := []dtls.ServerOption{
 			dtls.WithClientAuth(dtls.RequireAnyClientCert),
-			// Only who knows our ICE password gets here; a cookie would cost another round trip.
+			// Only a peer that knows our ICE password gets here; a cookie would cost another round trip.
 			dtls.WithInsecureSkipVerifyHello(true),
 		}
 		for _, o := range a.leg.edge.common {
@@ -216,7 +220,8 @@ func (a *association) begin() {
 	}, nil, a.established)
 }
 
-// resume goes on with an association that was begun at another node. Without its state, which no snapshot has, there is none.
+// resume continues an association that was established at another node. With an empty state, as in every snapshot, the
+// transport has no association.
 func (a *association) resume(state []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -227,14 +232,14 @@ func (a *association) resume(state []byte) {
 	a.goOn(state)
 }
 
-// goOn resumes from a state, with mu held.
+// resumeLocked resumes from a serialized state. The caller holds a.mu.
 func (a *association) goOn(state []byte) {
 	a.start(func() (*dtls.Conn, error) {
 		return resume(state, a.wire, a.leg.edge.common)
 	}, state, nil)
 }
 
-// start lets a connection run, with mu held, when nothing was begun.
+// startLocked opens and runs a connection unless the association has been started. The caller holds a.mu.
 func (a *association) start(open func() (*dtls.Conn, error), from []byte, then func(*dtls.Conn) error) {
 	if a.begun || a.closed {
 		return
@@ -250,7 +255,8 @@ func (a *association) start(open func() (*dtls.Conn, error), from []byte, then f
 	a.leg.edge.work.Go(func() { a.run(conn, then) })
 }
 
-// resume restores an association. The state comes from another node; pion panics on some states that it never wrote.
+// resumeConn restores a connection. The state comes from another node, and pion panics on some states that it did not
+// write.
 func resume(state []byte, wire net.PacketConn, options []dtls.Option) (conn *dtls.Conn, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -281,7 +287,7 @@ func (a *association) run(conn *dtls.Conn, then func(*dtls.Conn) error) {
 	case err != nil && then != nil:
 		err = fmt.Errorf("DTLS handshake: %w", err)
 	case err != nil:
-		err = errPeerClosed // a farewell that waited while the association was resumed
+		err = errPeerClosed // a close_notify was queued while the association was being resumed
 	}
 	if err != nil {
 		a.lost(conn, err)
@@ -290,7 +296,7 @@ func (a *association) run(conn *dtls.Conn, then func(*dtls.Conn) error) {
 	if then != nil {
 		a.sleep()
 	}
-	// Nothing of use comes as application data; reading finds the end.
+	// Application data is of no use; reading only detects the close.
 	b := make([]byte, socket.MaxDatagramSize)
 	for {
 		_, err := conn.Read(b)
@@ -301,7 +307,7 @@ func (a *association) run(conn *dtls.Conn, then func(*dtls.Conn) error) {
 	}
 }
 
-// lost ends the leg when conn is what it has.
+// fail ends the transport if conn is still the current connection.
 func (a *association) lost(conn *dtls.Conn, err error) {
 	a.mu.Lock()
 	asleep := a.conn != conn
@@ -311,7 +317,7 @@ func (a *association) lost(conn *dtls.Conn, err error) {
 	}
 }
 
-// established hands the keys of a handshake to the leg.
+// onHandshakeDone exports the SRTP keys and gives them to the transport.
 func (a *association) established(conn *dtls.Conn) error {
 	state, ok := conn.ConnectionState()
 	profile, agreed := conn.SelectedSRTPProtectionProfile()
@@ -325,7 +331,8 @@ func (a *association) established(conn *dtls.Conn) error {
 	return a.leg.keyed(config, state.PeerCertificates[0])
 }
 
-// freeze ends the association here without a word to the client and returns its state, to be resumed elsewhere.
+// export ends the association at this node without notifying the client, and returns its state for resumption
+// elsewhere.
 func (a *association) freeze() ([]byte, error) {
 	a.mu.Lock()
 	a.wire.kill()
@@ -346,7 +353,7 @@ func (a *association) freeze() ([]byte, error) {
 	return from, nil
 }
 
-// close ends the association; the client is told.
+// close ends the association and sends close_notify.
 func (a *association) close() {
 	a.mu.Lock()
 	conn, state, from, wire := a.conn, a.state, a.from, a.wire
@@ -364,7 +371,7 @@ func (a *association) close() {
 	_ = wire.Close()
 }
 
-// farewell says good-bye for an association that slept.
+// closeSuspended resumes a suspended association to send close_notify.
 func (a *association) farewell(state []byte) {
 	wire := newRecords(a.leg.sendRecord)
 	conn, err := resume(state, wire, a.leg.edge.common)
@@ -374,11 +381,11 @@ func (a *association) farewell(state []byte) {
 	}
 }
 
-// sayFarewell closes a connection that is being resumed.
+// sendCloseNotify closes a connection that is still being resumed.
 func sayFarewell(conn *dtls.Conn, wire *records) {
 	ctx, cancel := context.WithTimeout(context.Background(), farewellTime)
 	defer cancel()
-	_ = conn.HandshakeContext(ctx) // there is nothing to shake: this starts what Close talks to
+	_ = conn.HandshakeContext(ctx) // no handshake takes place; this starts the goroutines that Close needs
 	_ = conn.Close()
 	_ = wire.Close()
 }

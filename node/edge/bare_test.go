@@ -9,8 +9,8 @@ import (
 	"github.com/pion/stun/v4"
 )
 
-// bare is the ICE part of a client that does just what the test says, on a socket that can be changed. Read returns what is
-// not STUN.
+// manualICE is a client's ICE agent that does only what the test tells it to, on a socket that can be rebound. Read
+// returns the packets that are not STUN.
 type bare struct {
 	t          testing.TB
 	to         *net.UDPAddr
@@ -22,8 +22,8 @@ type bare struct {
 	packets   chan []byte
 	done      chan struct{}
 	news      chan struct{}
-	answers   int // to our checks
-	checks    int // of the server
+	answers   int // responses to our checks
+	checks    int // checks from the server
 	nominated bool
 	mute      bool // checks are not answered
 }
@@ -115,7 +115,7 @@ func (b *bare) request(pwd string) []byte {
 	return m.Raw
 }
 
-// check sends one check to the server.
+// check sends one connectivity check to the server.
 func (b *bare) check() { b.Write(b.request(b.local.Pwd)) }
 
 func (b *bare) Write(p []byte) (int, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
-// Packets of all sizes for several clients, sent in one batch, arrive whole, in order and apart: with and without
-// segmentation offload.
+// Packets of all sizes for several clients, sent in one batch, arrive intact, in order and as separate datagrams, with
+// and without GSO.
 func TestABatchArrivesApart(t *testing.T) {
 	for _, segmentation := range []bool{true, false} {
 		e := listen(t)
@@ -108,8 +108,8 @@ func TestPacketsWaitOnlyForABatch(t *testing.T) {
 	}
 }
 
-// One packet up becomes fifty down, each rewritten and sealed. The clients do not read. CPU is that of the process, the
-// kernel's part included.
+// BenchmarkForward fans one incoming packet out to fifty clients, rewriting and protecting each copy. The clients do
+// not read. CPU time is that of the process, including the kernel's share.
 func BenchmarkForward(b *testing.B) {
 	for name, burst := range map[string]int{"audio": 1, "video": 4} {
 		b.Run(name, func(b *testing.B) {

@@ -2,7 +2,8 @@ package edge
 
 import "testing"
 
-// A client whose credentials or fingerprint make no sense, as another node may tell them, leaves neither leg nor path behind.
+// Invalid credentials or an invalid fingerprint, as another node may pass on, leave neither a transport nor an ICE
+// session behind.
 func TestWhoIsRefusedLeavesNothing(t *testing.T) {
 	e := listen(t)
 	for name, c := range map[string]struct {

@@ -13,7 +13,7 @@ type Candidate struct {
 	Foundation string
 }
 
-// candidates returns those for the advertised addresses, or else the one at which the socket is.
+// hostCandidates returns a candidate for each advertised address or, if there is none, for the socket's address.
 func candidates(local netip.AddrPort, advertise []string) ([]Candidate, error) {
 	addrs, err := advertised(advertise, local.Port())
 	if err != nil {
@@ -30,7 +30,8 @@ func candidates(local netip.AddrPort, advertise []string) ([]Candidate, error) {
 	for i, a := range addrs {
 		list[i] = Candidate{
 			Addr: a,
-			// Host candidates have type preference 126; the first address is the one most liked (RFC 8445 5.1.2).
+			// Host candidates have type preference 126; the first address gets the highest local preference (RFC 8445
+			// 5.1.2).
 			Priority:   126<<24 | uint32(65535-i)<<8 | 255,
 			Foundation: strconv.Itoa(i + 1),
 		}

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// NewCertificate makes a self-signed ECDSA P-256 certificate for DTLS. It says nothing about the node: clients trust its
-// fingerprint, which comes to them by signalling.
+// NewCertificate generates a self-signed ECDSA P-256 certificate for DTLS. It does not identify the node: clients trust
+// its fingerprint, which they receive by signalling.
 func NewCertificate() (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -59,7 +59,7 @@ type fingerprint struct {
 
 var fingerprintHashes = map[string]crypto.Hash{"sha-256": crypto.SHA256, "sha-384": crypto.SHA384, "sha-512": crypto.SHA512}
 
-// parseFingerprint reads "sha-256 AB:CD:..."; without a name it is SHA-256.
+// parseFingerprint parses "sha-256 AB:CD:...". The hash name defaults to SHA-256.
 func parseFingerprint(s string) (fingerprint, error) {
 	name, value, ok := strings.Cut(strings.TrimSpace(s), " ")
 	if !ok {
@@ -90,7 +90,7 @@ func (f fingerprint) String() string {
 	return name + " " + strings.Join(parts, ":")
 }
 
-// matches reports whether the certificate is the one that f is the hash of.
+// matches reports whether f is the fingerprint of the certificate.
 func (f fingerprint) matches(der []byte) bool {
 	return f.hash != 0 && subtle.ConstantTimeCompare(digest(f.hash, der), f.sum) == 1
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/counter"
 )
 
-// How many SSRCs a leg knows in each direction. A client that uses more than that loses the newest.
+// Limits on the SSRCs that a transport tracks in each direction. Packets of further SSRCs are dropped.
 const (
 	maxReceived = 1024
 	maxSent     = 4096
@@ -19,11 +19,12 @@ const (
 
 var errShort = errors.New("packet is too short")
 
-// sealer protects what a leg sends. The counters are the truth; the context is told where it stands before each packet.
+// protector protects outgoing SRTP and SRTCP. Its counters are authoritative: a pion context is given the rollover
+// counter or index before each packet.
 type sealer struct {
-	gcm     *gcm          // for RTP
-	control *gcm          // for RTCP
-	context *srtp.Context // where the profile is another; else nil
+	gcm     *gcm
+	control *gcm
+	context *srtp.Context // for profiles other than AES-GCM; otherwise nil
 	rtp     *counter.RTP
 	rtcp    *counter.SentRTCP
 	header  rtp.Header
@@ -39,7 +40,8 @@ func newSealer(key, salt []byte, profile srtp.ProtectionProfile) (*sealer, error
 	return s, nil
 }
 
-// ciphers returns those of one direction: of AES-GCM our own for RTP and RTCP, else pion's.
+// newCiphers returns the ciphers of one direction: our own for RTP and RTCP with AES-GCM, and a pion context with any
+// other profile.
 func ciphers(key, salt []byte, profile srtp.ProtectionProfile) (media, control *gcm, context *srtp.Context, err error) {
 	if media, err = newGCM(key, salt, profile, labelRTP); err != nil {
 		return nil, nil, nil, err
@@ -52,7 +54,8 @@ func ciphers(key, salt []byte, profile srtp.ProtectionProfile) (media, control *
 	return nil, nil, context, err
 }
 
-// number uses up the index of a packet and returns it. Whatever becomes of the packet, no other is sealed with that index.
+// reserveIndex marks the packet's index as used and returns it. No other packet is protected with that index, even if
+// this one is never sent.
 func (s *sealer) number(b []byte) (uint64, error) {
 	if headerLength(b) == 0 {
 		return 0, errShort
@@ -65,7 +68,7 @@ func (s *sealer) number(b []byte) (uint64, error) {
 	return p.Index, nil
 }
 
-// sealRTP seals a packet, in place when there is room for the tag behind it.
+// protectRTP protects a packet, in place if the buffer has room for the tag.
 func (s *sealer) sealRTP(b []byte) ([]byte, error) {
 	index, err := s.number(b)
 	if err != nil {
@@ -82,7 +85,7 @@ func (s *sealer) sealRTP(b []byte) ([]byte, error) {
 	return sealed, nil
 }
 
-// sealRTCP seals a compound packet, in place when there is room behind it.
+// protectRTCP protects a compound packet, in place if the buffer has room for the trailer.
 func (s *sealer) sealRTCP(b []byte) ([]byte, error) {
 	if len(b) < 8 {
 		return nil, errShort
@@ -95,7 +98,7 @@ func (s *sealer) sealRTCP(b []byte) ([]byte, error) {
 	if s.control != nil {
 		return s.control.sealRTCP(&s.nonce, b, index), nil
 	}
-	s.context.SetIndex(ssrc, index-1) // it counts before it seals
+	s.context.SetIndex(ssrc, index-1) // pion increments the index before it encrypts
 	sealed, err := s.context.EncryptRTCP(b, b, nil)
 	if err != nil {
 		return nil, fmt.Errorf("seal RTCP: %w", err)
@@ -103,16 +106,16 @@ func (s *sealer) sealRTCP(b []byte) ([]byte, error) {
 	return sealed, nil
 }
 
-// opener opens what a leg receives.
+// unprotector authenticates and decrypts incoming SRTP and SRTCP, and rejects replays.
 type opener struct {
-	gcm     *gcm          // for RTP
-	control *gcm          // for RTCP
-	context *srtp.Context // where the profile is another; else nil
+	gcm     *gcm
+	control *gcm
+	context *srtp.Context // for profiles other than AES-GCM; otherwise nil
 	rtp     *counter.RTP
 	rtcp    *counter.ReceivedRTCP
 	header  rtp.Header
 	nonce   nonce
-	trailer int // bytes behind the SRTCP index
+	trailer int // bytes after the SRTCP index
 }
 
 func newOpener(key, salt []byte, profile srtp.ProtectionProfile) (*opener, error) {
@@ -127,7 +130,7 @@ func newOpener(key, salt []byte, profile srtp.ProtectionProfile) (*opener, error
 	return o, nil
 }
 
-// openRTP opens a packet in place.
+// unprotectRTP unprotects a packet in place.
 func (o *opener) openRTP(b []byte) ([]byte, error) {
 	if len(b) < 12 {
 		return nil, errShort
@@ -144,7 +147,7 @@ func (o *opener) openRTP(b []byte) ([]byte, error) {
 		return plain, err
 	}
 	if p.Known() {
-		// A context makes room for every SSRC it is told of; one that has not proven itself has ROC 0 anyway.
+		// SetROC allocates state for the SSRC, so skip it for one that has not authenticated yet: its ROC is 0 anyway.
 		o.context.SetROC(p.SSRC, p.ROC())
 	}
 	plain, err := o.context.DecryptRTP(b, b, &o.header)
@@ -155,7 +158,7 @@ func (o *opener) openRTP(b []byte) ([]byte, error) {
 	return plain, nil
 }
 
-// openRTCP opens a compound packet in place.
+// unprotectRTCP unprotects a compound packet in place.
 func (o *opener) openRTCP(b []byte) ([]byte, error) {
 	if len(b) < 8+4+o.trailer {
 		return nil, errShort

@@ -20,7 +20,7 @@ const patience = 10 * time.Second
 
 var quiet = &logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled}
 
-// client is a client made of pion's own ICE agent, DTLS and SRTP.
+// client is a WebRTC client built from pion's ICE agent, DTLS and SRTP.
 type client struct {
 	t           testing.TB
 	agent       *ice.Agent
@@ -36,10 +36,10 @@ type client struct {
 	send, receive *srtp.Context
 	sending       sync.Mutex
 
-	lose func(record []byte) bool // before dial; nil for nothing
+	lose func(record []byte) bool // set before dial; nil drops nothing
 
 	mu     sync.Mutex
-	sealed map[uint64][]byte // SSRC and index of everything received, to find nonces used twice
+	sealed map[uint64][]byte // everything received, by SSRC and index, to detect nonce reuse
 	rtp    map[uint32][]uint16
 	rtcp   map[uint32]int
 	bad    []error
@@ -88,7 +88,7 @@ func (c *client) close() {
 	}
 }
 
-// dial connects to a leg: ICE as controlled agent, then DTLS as client.
+// dial connects to a transport: ICE as the controlled agent, then DTLS as the client.
 func (c *client) dial(l *Transport, candidates []Candidate) error {
 	if err := c.check(l, candidates); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (c *client) check(l *Transport, candidates []Candidate) error {
 			return err
 		}
 	}
-	// The agent takes them later, and one that it has when it has chosen another it never checks.
+	// The agent adds candidates asynchronously, and never checks one that arrives after it has selected another.
 	eventually(c.t, "the candidates", func() bool {
 		known, err := c.agent.GetRemoteCandidates()
 		return err != nil || len(known) == len(candidates)
@@ -168,7 +168,7 @@ func (c *client) handshake(fingerprint string) error {
 	if c.send, err = srtp.CreateContext(k.LocalMasterKey, k.LocalMasterSalt, config.Profile); err != nil {
 		return err
 	}
-	// The client's own replay protection is on, as in a browser.
+	// The client's replay protection is on, as in a browser.
 	c.receive, err = srtp.CreateContext(k.RemoteMasterKey, k.RemoteMasterSalt, config.Profile,
 		srtp.SRTPReplayProtection(1024), srtp.SRTCPReplayProtection(64))
 	return err
@@ -227,7 +227,7 @@ func (c *client) take(b []byte) {
 	c.rtp[ssrc] = append(c.rtp[ssrc], seq)
 }
 
-// wait waits until done, which is called with the lock held.
+// wait blocks until done, which is called with the lock held, returns true.
 func (c *client) wait(what string, done func() bool) {
 	c.t.Helper()
 	timeout := time.After(patience)
@@ -269,7 +269,7 @@ func (c *client) sendRTCP(ssrc uint32) {
 	c.conn.Write(b)
 }
 
-// packet is an RTP packet with 100 bytes of payload.
+// packet appends an RTP packet with 100 bytes of payload to b.
 func packet(b []byte, ssrc uint32, seq uint16) []byte {
 	b = append(b, 0x80, 100)
 	b = binary.BigEndian.AppendUint16(b, seq)
@@ -281,10 +281,10 @@ func packet(b []byte, ssrc uint32, seq uint16) []byte {
 	return b
 }
 
-// report is an empty receiver report.
+// report returns an empty receiver report.
 func report(ssrc uint32) []byte { return binary.BigEndian.AppendUint32([]byte{0x80, 201, 0, 1}, ssrc) }
 
-// recorder is a Receiver that keeps what it hears.
+// recorder is a Receiver that records its calls.
 type recorder struct {
 	t         testing.TB
 	mu        sync.Mutex
@@ -375,7 +375,7 @@ func listen(t testing.TB) *Edge {
 	return e
 }
 
-// join connects a new client to a new leg.
+// join connects a new client to a new transport.
 func join(t testing.TB, e *Edge) (*Transport, *recorder, *client) {
 	t.Helper()
 	r, c := newRecorder(t), newClient(t)

@@ -85,7 +85,7 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 	c.wait("down", func() bool { return len(c.rtp[2]) == 1 })
 }
 
-// Media that comes before session-accept is kept within bounds and in nobody's way.
+// Media that arrives before session-accept is buffered up to a limit and does not block DTLS.
 func TestEarlyMediaIsBounded(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
-// keyed returns both ends of a key.
+// cipherPair returns a protector and an unprotector with the same key.
 func keyed(t testing.TB) (*sealer, *opener) {
 	t.Helper()
 	const profile = srtp.ProtectionProfileAeadAes128Gcm
@@ -30,7 +30,7 @@ func keyed(t testing.TB) (*sealer, *opener) {
 	return seal, open
 }
 
-// BenchmarkSealInPlace is numbering and sealing of 1100 bytes without anything around it.
+// BenchmarkProtectInPlace measures index reservation and protection of 1100 bytes, and nothing else.
 func BenchmarkSealInPlace(b *testing.B) {
 	seal, _ := keyed(b)
 	buf := make([]byte, 1100, bufferSize)
@@ -46,7 +46,8 @@ func BenchmarkSealInPlace(b *testing.B) {
 	}
 }
 
-// BenchmarkOpen is the replay check and opening of 1100 bytes; half of it is making the next one.
+// BenchmarkUnprotect measures the replay check and unprotection of 1100 bytes. Half of the time goes to protecting the
+// next packet.
 func BenchmarkOpen(b *testing.B) {
 	seal, open := keyed(b)
 	buf := make([]byte, 1100, bufferSize)
@@ -88,7 +89,7 @@ func TestOpeningDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// BenchmarkSendRun sends packets that are sealed already to 50 clients that do not read: singly, and in runs that the kernel cuts up.
+// BenchmarkSendRun sends protected packets to 50 clients that do not read, singly and in GSO runs.
 func BenchmarkSendRun(b *testing.B) {
 	for _, length := range []int{1, 3, 6, 10} {
 		b.Run(fmt.Sprintf("length=%d", length), func(b *testing.B) {
@@ -131,7 +132,7 @@ func BenchmarkSendRun(b *testing.B) {
 	}
 }
 
-// A frame to many clients in one batch: numbered, levelled, sealed and sent without allocating.
+// A frame for many clients in one batch is indexed, padded, protected and sent without allocating.
 func TestSendingFramesDoesNotAllocate(t *testing.T) {
 	e := listen(t)
 	var legs []*Transport
@@ -157,7 +158,7 @@ func TestSendingFramesDoesNotAllocate(t *testing.T) {
 		e.out.release()
 	}
 	for range 50 {
-		frame() // the lists grow to their size
+		frame() // lets the lists grow to their final size
 	}
 	if n := allocations(200, frame); n != 0 {
 		t.Errorf("%v allocations in 60 packets", n)

@@ -6,29 +6,31 @@ import (
 )
 
 const (
-	// crowdSize is how many legs that wait for their client are a crowd.
+	// joinBurstSize is how many connecting transports make a join burst.
 	crowdSize = 2
-	// comingTime is how long a client is taken to be on its way: who has not come after that does not come.
+	// connectWindow is how long a new transport counts as connecting; a client that takes longer is assumed not to
+	// come.
 	comingTime = 5 * time.Second
-	// crowdStays is how long a crowd, or somebody, is taken to be there after it was seen: there is work for who came, too.
+	// joinBurstHold is how long a burst stays active after it was last seen, since clients that have just connected
+	// cause work too.
 	crowdStays = time.Second
 )
 
-// crowd tells when many join at once. Its functions are the reader's.
+// joinBurst detects that many clients join at once. Only the read loop calls its methods.
 type crowd struct {
-	coming int // legs seen in this round
+	coming int // transports counted in this round
 	seen   time.Time
 	here   atomic.Bool
 }
 
-// count looks at a leg, at most once a round.
+// count considers a transport. It is called at most once per transport and round.
 func (c *crowd) count(l *Transport, now time.Time) {
 	if !l.open.Load() && now.Sub(l.born) < comingTime {
 		c.coming++
 	}
 }
 
-// judge ends a round.
+// endRound updates active from the round's count.
 func (c *crowd) judge(now time.Time) {
 	if c.coming >= crowdSize {
 		c.seen = now
@@ -39,5 +41,5 @@ func (c *crowd) judge(now time.Time) {
 	}
 }
 
-// InJoinBurst says that many join at once.
+// InJoinBurst reports whether many clients are joining at once.
 func (e *Edge) InJoinBurst() bool { return e.crowd.here.Load() }

@@ -43,7 +43,7 @@ func TestACrowdIsSeveralWhoAreComing(t *testing.T) {
 	}
 }
 
-// While two are awaited a third gets in and is heard.
+// While two transports are still connecting, a third client connects and its media arrives.
 func TestMediaFlowsInACrowd(t *testing.T) {
 	e := listen(t)
 	awaited := make([]*Transport, crowdSize)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// kept is a Pipe that keeps what it is sent.
+// recordingPipe is a Pipe that records what it is sent.
 type kept struct{ packets [][]byte }
 
 func (k *kept) Send(b []byte) error {
@@ -14,7 +14,7 @@ func (k *kept) Send(b []byte) error {
 	return nil
 }
 
-// While a client changes its path it gets the same sealed packets over both ways.
+// During an ICE restart the client gets identical protected packets on both routes.
 func TestBothWaysCarryTheSamePackets(t *testing.T) {
 	e := listen(t)
 	l, conn, _ := rigged(t, e, forwarder{})

@@ -1,68 +1,79 @@
-// Package edge is the transport towards clients: one UDP port on which every client of the node is reached by ICE, DTLS
-// and SRTP.
+// Package edge is the WebRTC transport towards clients: one UDP port that carries ICE, DTLS and SRTP for every client
+// of the node.
 //
-// It is a driver: it owns the socket, its goroutines and the clock. What decides is in the engines below it: node/edge/ice
-// (which pair of addresses) and node/edge/counter (which packet index). DTLS handshakes are pion/dtls, the cipher is
-// pion/srtp, the socket is node/edge/socket.
+// It is a driver: it owns the socket, its goroutines and the clock. Decisions are made by the engines below it:
+// node/edge/ice (the ICE agent, which selects the candidate pair) and node/edge/counter (packet indices, rollover
+// counters and replay windows). DTLS handshakes use pion/dtls. SRTP with AES-GCM is implemented in gcm.go, and the
+// other profile uses pion/srtp. The socket is node/edge/socket.
 //
-// # Paths and legs
+// # ICE sessions and transports
 //
-// A [ICESession] is one ICE session: a pipe for sealed packets to and from one client. A [Transport] is one client's media: keys,
-// counters, replay windows, the DTLS association. A leg made by [Edge.NewTransport] has a path of its own. When the leg moves
-// to another node ([Transport.Export], [Edge.Import]) the path may stay where it is: it is redirected ([ICESession.Redirect]) to
-// whatever carries sealed packets to the leg's new node and sends what comes back ([ICESession.Send], [Transport.SetPipe],
-// [Transport.Deliver]). A standby has a path without a leg ([Edge.NewICESession]) with the credentials of the owner's path.
+// An [ICESession] carries protected packets to and from one client. A [Transport] is one client's media state: SRTP
+// keys, counters, replay windows and the DTLS association. A transport made by [Edge.NewTransport] owns an ICE session.
+// When the transport moves to another node ([Transport.Export], [Edge.Import]), the session may stay behind: it is
+// redirected ([ICESession.Redirect]) to whatever carries protected packets to the new node, and sends what comes back
+// ([ICESession.Send], [Transport.SetPipe], [Transport.Deliver]). A standby has an ICE session without a transport
+// ([Edge.NewICESession]), with the same credentials as the owner's session.
 //
-// # Packets
+// # Receiving
 //
-// In: the first byte says what a datagram is (RFC 7983). A binding request belongs to the path that its USERNAME names.
-// Everything else belongs to the path that its addresses belong to, and addresses belong to a path only after a binding
-// request with that path's password came from them. DTLS and SRTP from anywhere else, and whatever is neither, is counted
-// ([Edge.Stats]) and dropped. Records that an attacker could use to end an association from outside are dropped before
-// pion sees them (see records.go).
+// The first byte demultiplexes a datagram (RFC 7983). A STUN binding request goes to the ICE session that its USERNAME
+// names. Everything else goes to the session that owns its candidate pair, and a session owns a pair only after a
+// binding request with the session's password arrived on it. DTLS and SRTP from any other address, and datagrams of any
+// other protocol, are counted ([Edge.Stats]) and dropped. DTLS records that an outside attacker could use to end an
+// association are dropped before pion sees them (see dtls_records.go).
 //
-// A datagram is opened in the buffer it was read into and handed to the leg's [Receiver]. What comes before a leg is
-// ready is kept, at most 128 packets a path: before the handshake is through and verified, and between export and
-// redirection.
+// A packet is unprotected in the buffer it was read into and passed to the transport's [Receiver]. Up to 128 packets
+// per session are buffered while the transport is not ready: until the handshake is complete and verified, and between
+// export and redirection.
 //
-// Out: [Transport.SendRTP] numbers a packet under the leg's own lock and takes the buffer over. Packets gather per path, in the
-// shard that sends for the path, and leave at the end of the batch that the reader is working on, at once
-// when neither is. Then they are sealed in place (AES-GCM; other profiles in SendRTP) and sent with one system call per 64
-// clients. Packets of equal size for the same client leave as one datagram that the kernel or the network card cuts up
-// (UDP segmentation offload), where that works. Packets leave from the address that the client reached. The machine may get other
-// addresses: the socket hears at all of them, and new clients are told those of [Edge.SetAdvertised].
+// RTCP arrives on a second socket of the same port, to which the kernel steers it, and wakes no goroutine: the read
+// loop polls it after it has read and sent media, at most every 4 ms, and with every tick. Where the kernel cannot
+// steer, RTCP arrives with the rest. So a transport receives RTP in order and RTCP in order, but the two are not
+// ordered against each other.
 //
-// There is a shard for every processor. Who ends a batch seals and sends it; of a large batch, all but the first shard's
-// part is sealed and sent by those shards' own goroutines, at the same time.
+// A receive batch ends when the socket is empty and no frame is incomplete: the first packets of a frame wait up to 2
+// ms for its last one. A subscriber cannot use part of a frame, and a whole frame leaves as one datagram per client. A
+// batch with STUN in it does not wait.
 //
-// RTCP comes to a second socket of the same port, which the kernel sorts it into, and wakes nobody: it is read when the reader
-// has read and sent media, at most every 4 ms, and with every tick. Where the kernel does not do that it comes with
-// the rest. So what a leg receives is in order for RTP and for RTCP, but not between them.
+// # Sending
 //
-// The reader's batch ends when the socket is empty and no frame is open: of a frame whose last packet was not read yet the
-// first ones wait for the others, at most 2 ms. Who receives can do nothing with a part of it, and it leaves as one datagram
-// per client. A batch with STUN in it does not wait.
+// [Transport.SendRTP] reserves the packet's index under the transport's lock and takes ownership of the buffer. Packets
+// are queued per ICE session, in the shard that sends for it, and leave at the end of the read loop's current batch, or
+// at once if no batch is in progress. Then they are protected in place (AES-GCM; other profiles are protected in
+// SendRTP) and sent with one system call per 64 clients. Packets of equal size for the same client leave as one
+// datagram that the kernel or the network interface splits (UDP segmentation offload, GSO), where that works. Packets
+// leave from the address that the client sent to. If the machine's addresses change, the socket receives on all of
+// them, and new clients are offered those of [Edge.SetAdvertised].
 //
-// The same SSRC and index are never sealed twice: [Transport.SendRTP] refuses. An index counts as used from the number on, also
-// when the packet is then not sent. [Transport.Repeat] sends what was sealed once several times.
+// There is one shard per processor. The goroutine that ends a batch protects and sends it; in a large batch, every
+// shard but the first does its own part in parallel, on its own goroutine.
 //
-// # Order of a leg
+// The same SSRC and index are never protected twice: [Transport.SendRTP] refuses. An index is used from the moment it
+// is reserved, even if the packet is then not sent. For redundant audio, [Transport.Repeat] protects a packet once and
+// sends it several times.
 //
-// NewLeg, SetRemote, Receiver.Connected once the handshake is done, the client's certificate has the signalled fingerprint
-// and a pair is valid; then RTP and RTCP one at a time, each in the order of arrival, and Tick beside them; at last Closed, once,
-// unless the owner called Close or Export before. After Closed the owner still calls Close.
+// # Life cycle of a transport
 //
-// The handshake is answered as soon as an authenticated check came in, also before the client's credentials are known
-// here: its first flight is not held up by signalling.
+// The order is NewTransport, SetRemote, and then Receiver.Connected, once the handshake is complete, the client's
+// certificate matches the signalled fingerprint and a candidate pair is valid. RTP and RTCP calls follow one at a time,
+// each kind in order of arrival, with Tick running concurrently. Closed comes last and once, unless the owner has
+// called Close or Export before. The owner must still call Close after Closed.
+//
+// The DTLS handshake is answered as soon as an authenticated connectivity check has arrived, even before the client's
+// credentials are known here, so signalling does not delay its first flight.
 //
 // # Panics
 //
-// A panic in a receiver that is a [Supervisor] costs that call alone. The edge's own code recovers from none: its locks and batches belong to all clients.
+// A panic in a receiver that is a [Supervisor] aborts only that call. The edge does not recover from panics in its own
+// code, because its locks and batches are shared by all clients.
 //
 // # Goroutines
 //
-// One for an edge, which reads and drives the timers, and one for every processor but the first. Four for a leg from its first DTLS record until the handshake is
-// through, one of ours and three of pion/dtls, and for 2 to 10 s when another record comes; else none. None for a path. Each ends with the Close of what it belongs to.
+// An edge has one for the read loop, which also drives the timers, and one for every processor but the first. A
+// transport has four (one of ours, three of pion/dtls) from its first DTLS record until the handshake is complete, and
+// for 2 to 10 s after any later record; otherwise it has none. An ICE session has none. Each goroutine ends when its
+// owner is closed.
 package edge
 
 import (
@@ -88,46 +99,48 @@ import (
 
 const (
 	tickInterval = 20 * time.Millisecond
-	// ticksAtOnce is how many legs at least have their tick before packets that came meanwhile may be read.
+	// minTickBatch is the minimum number of transports that are ticked before the socket is read again.
 	ticksAtOnce = 64
-	// silence is how long a leg lives without a valid packet of any kind.
+	// silenceTimeout is how long a transport lives without a valid packet of any kind.
 	silence = 30 * time.Second
 )
 
-// Receiver takes what a leg receives. The calls come from the edge's goroutines and must not block. Packets are valid
-// only during the call. RTP and RTCP come one at a time; Tick may run beside them, where packets come by another way than the socket. From within Connected, RTP and RTCP
-// the owner may call the leg's Send functions and Close, but neither Export nor functions of the path.
+// Receiver consumes what a transport receives. The calls come from the edge's goroutines and must not block. Packets
+// are valid only during the call. RTP and RTCP are called one at a time; Tick may run concurrently with them when
+// packets are delivered from somewhere other than the socket. From within Connected, RTP and RTCP the owner may call
+// the transport's Send methods and Close, but not Export or methods of the ICE session.
 type Receiver interface {
-	// Connected: media flows from now on.
+	// Connected signals that media flows from now on.
 	Connected()
-	// RTP is one decrypted RTP packet. It returns whether more packets of the same frame are to come: what came of it may
-	// wait for them, but no longer than until Flush.
+	// RTP handles one decrypted RTP packet. It returns whether more packets of the same frame will follow; if so, the
+	// receiver may hold back its output for them, but only until Flush.
 	RTP(packet []byte, arrived time.Time) (more bool)
-	// Flush: what RTP made wait, waits no longer. It comes one at a time with RTP and RTCP.
+	// Flush sends what RTP has held back. It is never called concurrently with RTP or RTCP.
 	Flush()
-	// RTCP is one decrypted compound packet.
+	// RTCP handles one decrypted compound packet.
 	RTCP(compound []byte, arrived time.Time)
-	// Tick comes about every 20 ms once connected.
+	// Tick is called about every 20 ms once connected.
 	Tick(now time.Time)
-	// Closed: the client closed, fell silent or could not be verified. Nothing comes after it.
+	// Closed signals that the client closed, timed out or could not be verified. No call follows it.
 	Closed(reason error)
 }
 
-// Config is what an Edge is made of.
+// Config configures an Edge.
 type Config struct {
-	// Listen is the UDP address, "host:port" or ":port"; port 0 takes a free one.
+	// Listen is the UDP address, "host:port" or ":port"; port 0 picks a free one.
 	Listen string
-	// ListenPacket opens the socket. Nil: net.ListenPacket.
+	// ListenPacket opens the socket. It defaults to net.ListenPacket.
 	ListenPacket func(network, address string) (net.PacketConn, error)
-	// Advertise are the addresses told to clients, "ip" or "ip:port". Empty: that of Listen, or loopback if it names none.
+	// Advertise lists the addresses offered to clients, as "ip" or "ip:port". It defaults to the address of Listen, or
+	// to loopback if that is unspecified.
 	Advertise []string
-	// Certificate is the DTLS certificate. Nil: a new one is made.
+	// Certificate is the DTLS certificate. If nil, one is generated.
 	Certificate *tls.Certificate
-	// Log takes what operators should know. Nil: nothing is logged.
+	// Log receives messages for operators. If nil, nothing is logged.
 	Log *slog.Logger
 }
 
-// Edge is one UDP port and the clients on it. Safe for concurrent use.
+// Edge is one UDP port and the clients on it. It is safe for concurrent use.
 type Edge struct {
 	began       time.Time // see instant
 	log         *slog.Logger
@@ -145,30 +158,30 @@ type Edge struct {
 		*mathrand.ChaCha8
 	}
 
-	mu     sync.RWMutex // guards what follows
+	mu     sync.RWMutex // guards the fields below
 	paths  map[string]*ICESession
 	table  map[ice.CandidatePair]*source
 	legs   map[*Transport]struct{}
 	closed bool
 
-	ticking struct { // the reader's
+	ticking struct { // owned by the read loop
 		paths []*ICESession
 		legs  []*Transport
-		next  int       // of legs
-		since time.Time // when the first had its tick
+		next  int       // index into transports
+		since time.Time // when the first transport was ticked
 	}
 
 	stop chan struct{}
 	work sync.WaitGroup
 }
 
-// ErrClosed says that the edge, leg or path was closed before.
+// ErrClosed is returned when the edge, transport or ICE session is already closed.
 var ErrClosed = errors.New("closed")
 
 // Listen opens the port and serves it until Close.
 func Listen(c Config) (*Edge, error) {
 	e := &Edge{
-		began: time.Now().Add(-2 * oldest), // no packet came before
+		began: time.Now().Add(-2 * oldest), // before any possible arrival time
 		log:   c.Log,
 		paths: make(map[string]*ICESession),
 		table: make(map[ice.CandidatePair]*source),
@@ -216,7 +229,7 @@ func Listen(c Config) (*Edge, error) {
 	return e, nil
 }
 
-// Close ends every leg, without a call of Receiver.Closed, and frees the port.
+// Close ends every transport, without calling Receiver.Closed, and frees the port.
 func (e *Edge) Close() error {
 	e.mu.Lock()
 	if e.closed {
@@ -242,12 +255,12 @@ func (e *Edge) Close() error {
 	close(e.stop)
 	e.sock.Stop()
 	e.work.Wait()
-	e.out.close() // the farewells
+	e.out.close() // sends the queued close_notify alerts
 	return e.sock.Close()
 }
 
-// SetAdvertised has new clients told other addresses ([Config].Advertise), and reports whether they are others.
-// The socket stays as it is: it hears at every address of the machine, unless it is bound to one.
+// SetAdvertised replaces the addresses offered to new clients ([Config].Advertise) and reports whether they changed.
+// The socket is not touched: it receives on every address of the machine, unless it is bound to one.
 func (e *Edge) SetAdvertised(advertise []string) (changed bool, err error) {
 	all, err := candidates(e.sock.Addr(), advertise)
 	if err != nil {
@@ -257,7 +270,7 @@ func (e *Edge) SetAdvertised(advertise []string) (changed bool, err error) {
 	return before == nil || !slices.Equal(*before, all), nil
 }
 
-// Candidates returns the host candidates to tell clients.
+// Candidates returns the host candidates to offer to clients.
 func (e *Edge) Candidates() []Candidate { return slices.Clone(*e.candidates.Load()) }
 
 // Fingerprint returns the fingerprint of the DTLS certificate, "sha-256 AB:CD:...".
@@ -272,7 +285,7 @@ func (e *Edge) uint64() uint64 {
 	return e.random.Uint64()
 }
 
-// name is a random string of ICE characters (RFC 8839 5.4) with 5 bits each.
+// randomICEString returns n random ICE characters (RFC 8839 5.4), with 5 bits of entropy each.
 func (e *Edge) name(n int) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 	b := make([]byte, n)
@@ -283,7 +296,7 @@ func (e *Edge) name(n int) string {
 	return string(b)
 }
 
-// read takes datagrams in and does what is due, until the socket is closed.
+// readLoop receives datagrams and runs the timers until the socket is closed.
 func (e *Edge) read() {
 	ticked := time.Now()
 	attended := ticked
@@ -302,7 +315,7 @@ func (e *Edge) read() {
 			select {
 			case <-e.stop:
 				return
-			case <-time.After(tickInterval): // an error that stays must not spin
+			case <-time.After(tickInterval): // do not spin on a persistent error
 			}
 		}
 		now = time.Now()
@@ -323,7 +336,7 @@ func (e *Edge) read() {
 	}
 }
 
-// batch takes in n datagrams that were read at now, and what belongs to them.
+// processBatch handles n datagrams that were read at now, and waits for the rest of any frame that they begin.
 func (e *Edge) batch(n int, now time.Time) {
 	e.out.hold()
 	e.frames.begin()
@@ -343,13 +356,13 @@ func (e *Edge) batch(n int, now time.Time) {
 	e.out.release()
 }
 
-// RTCP that comes to a socket of its own waits until the reader has nothing better to do.
+// RTCP on its own socket waits until the read loop has finished with media.
 const (
-	attendAfter = 4 * time.Millisecond // at least
-	mostAttends = 16                   // batches at once
+	attendAfter = 4 * time.Millisecond // minimum
+	mostAttends = 16                   // per poll
 )
 
-// attend takes in the RTCP that came to its own socket.
+// pollRTCP handles the datagrams waiting in the RTCP socket.
 func (e *Edge) attend(now time.Time) {
 	n := e.sock.ReceiveRTCP()
 	if n == 0 {
@@ -366,7 +379,7 @@ func (e *Edge) attend(now time.Time) {
 	}
 }
 
-// take takes in the n datagrams that were read at now.
+// handleDatagrams handles n datagrams that were read at now.
 func (e *Edge) take(in socket.RecvBatch, n int, now time.Time) {
 	for i := range n {
 		if data, from, to, at, ok := in.Datagram(i); ok {
@@ -377,7 +390,7 @@ func (e *Edge) take(in socket.RecvBatch, n int, now time.Time) {
 	}
 }
 
-// input takes one datagram.
+// demux dispatches a datagram by its first byte (RFC 7983).
 func (e *Edge) input(data []byte, at ice.CandidatePair, now time.Time) {
 	if len(data) == 0 {
 		e.stats.garbage.Add(1)
@@ -432,7 +445,7 @@ func (e *Edge) source(at ice.CandidatePair) *source {
 	return e.table[at]
 }
 
-// tick drives the timers of paths and legs.
+// tick runs the timers of all ICE sessions and starts a round of transport ticks.
 func (e *Edge) tick(now time.Time) {
 	e.mu.RLock()
 	for _, p := range e.paths {
@@ -453,8 +466,8 @@ func (e *Edge) tick(now time.Time) {
 	e.tickSome(now)
 }
 
-// tickSome drives the timers of the next legs, of as many as have waited their part of an interval; when some are left, it is to be
-// called again.
+// tickTransports ticks the next transports, in proportion to the elapsed part of the interval. It must be called again
+// while any remain.
 func (e *Edge) tickSome(now time.Time) {
 	t := &e.ticking
 	due := int(int64(len(t.legs)) * int64(now.Sub(t.since)) / int64(tickInterval))

@@ -9,73 +9,74 @@ import (
 )
 
 const (
-	// flushAt bounds what waits in a shard for the end of a batch.
+	// maxQueuedPackets bounds the packets that wait in a shard for the end of a batch.
 	flushAt = 1024
-	// worthWaking is how many packets a batch must have for other processors to be woken for their part of it.
+	// minParallelBatch is the batch size from which it pays to wake the other shards' goroutines.
 	worthWaking = 256
 )
 
-// egress gathers packets and sends them together. Whoever works on a batch holds it; while anybody does, packets wait,
-// otherwise they leave at once.
+// egress collects outgoing packets and sends them in batches. A goroutine that works on a batch holds the egress;
+// packets wait while it is held and leave at once otherwise.
 type egress struct {
 	shards  []*shard
 	holders atomic.Int32
-	hasty   atomic.Bool   // a stray waits
-	next    atomic.Uint32 // shard of the next path
+	hasty   atomic.Bool   // a control datagram is queued
+	next    atomic.Uint32 // picks the shard of the next ICE session
 	stats   *counters
 	work    sync.WaitGroup
 }
 
-// shard sends for some of the paths, one processor's worth. Whoever has its packets seals and sends them, one at a time: the
-// one who ends a batch, or the shard's own goroutine when the batch is a large one.
+// shard sends for one processor's share of the ICE sessions. One goroutine at a time protects and sends its packets:
+// the one that ends a batch or, for a large batch, the shard's own.
 type shard struct {
 	egress  *egress
 	waiting atomic.Int32
 
 	mu     sync.Mutex
-	dirty  []*ICESession // with packets waiting
-	strays []stray       // likewise
-	free   [][]outgoing  // lists that paths gave back
+	dirty  []*ICESession // sessions with queued packets
+	strays []stray
+	free   [][]outgoing // packet lists for reuse
 	wake   chan struct{}
 
-	sending sync.Mutex // guards what follows
+	sending sync.Mutex // guards the fields below
 	tx      socket.Sender
 	runs    []run
 	lone    []stray
 	nonce   nonce
 }
 
-// outgoing is a packet on its way out.
+// outgoing is a queued packet.
 type outgoing struct {
 	packet []byte
-	gcm    *gcm // seals it with the index; nil: it is sealed
+	gcm    *gcm // protects the packet with index; nil if it is already protected
 	index  uint64
 }
 
-// run is what a path has to send.
+// sessionBatch holds the packets that one ICE session has to send.
 type run struct {
 	path    *ICESession
 	packets []outgoing
 }
 
-// stray is a datagram with a destination of its own: STUN, and DTLS before a path has a route.
+// controlDatagram is a STUN or DTLS datagram. It carries its own route, because its session may have another or none
+// yet.
 type stray struct {
 	to   *socket.Route
 	data []byte
 }
 
-// start makes a shard for every processor.
+// start creates one shard per processor.
 func (g *egress) start(sock socket.Socket) {
 	for i := range runtime.GOMAXPROCS(0) {
 		s := &shard{egress: g, tx: sock.Sender(), wake: make(chan struct{}, 1)}
 		g.shards = append(g.shards, s)
-		if i > 0 { // the first one's part stays with who ends the batch
+		if i > 0 { // the goroutine that ends a batch sends for the first shard
 			g.work.Go(s.serve)
 		}
 	}
 }
 
-// close sends what waits and ends the goroutines. Nothing may be queued from then on.
+// close sends what is queued and stops the goroutines. Nothing may be queued afterwards.
 func (g *egress) close() {
 	for _, s := range g.shards {
 		close(s.wake)
@@ -89,12 +90,12 @@ func (g *egress) close() {
 	}
 }
 
-// shard returns the shard of a new path.
+// nextShard returns the shard for a new ICE session.
 func (g *egress) shard() *shard { return g.shards[g.next.Add(1)%uint32(len(g.shards))] }
 
 func (g *egress) hold() { g.holders.Add(1) }
 
-// release sends all that waits.
+// release undoes hold and sends everything that is queued.
 func (g *egress) release() {
 	g.holders.Add(-1)
 	g.flush()
@@ -125,10 +126,10 @@ func (g *egress) flush() {
 	}
 }
 
-// urgent reports whether something waits that answers to the client's clock: what ICE measures.
+// urgent reports whether a control datagram is queued. It must not wait, because ICE measures the round-trip time.
 func (g *egress) urgent() bool { return g.hasty.Load() }
 
-// queue sends packets over the route of their path and takes the buffers over.
+// queue sends packets over the session's route and takes ownership of their buffers.
 func (g *egress) queue(p *ICESession, packets ...outgoing) {
 	s := p.shard
 	s.mu.Lock()
@@ -142,7 +143,7 @@ func (g *egress) queue(p *ICESession, packets ...outgoing) {
 	s.queued(len(packets))
 }
 
-// queueTo sends a datagram over a route and takes the buffer over.
+// queueControl sends a datagram over the given route and takes ownership of its buffer.
 func (g *egress) queueTo(to *socket.Route, b []byte) {
 	s := g.shards[0]
 	s.mu.Lock()
@@ -151,19 +152,19 @@ func (g *egress) queueTo(to *socket.Route, b []byte) {
 	s.queued(1)
 }
 
-// queued ends what began with the lock.
+// unlockAndFlush counts the packets just queued, releases s.mu and sends if they need not or cannot wait.
 func (s *shard) queued(packets int) {
 	n := s.waiting.Add(int32(packets))
 	s.mu.Unlock()
 	switch {
 	case n >= flushAt:
-		s.drain() // also when another is at it: who queues faster than that must wait
+		s.drain() // backpressure: blocks if another goroutine is sending
 	case s.egress.holders.Load() == 0:
 		s.flush()
 	}
 }
 
-// rouse lets the shard's own goroutine send.
+// signal wakes the shard's own goroutine.
 func (s *shard) rouse() {
 	select {
 	case s.wake <- struct{}{}:
@@ -177,7 +178,8 @@ func (s *shard) serve() {
 	}
 }
 
-// flush sends all that waits, or leaves it to who is sending just now. The packets of a path stay together and in order.
+// flush sends everything that is queued, or leaves it to the goroutine that is already sending. The packets of a
+// session stay together and in order.
 func (s *shard) flush() {
 	for s.waiting.Load() > 0 && s.sending.TryLock() {
 		for s.take() {
@@ -187,17 +189,17 @@ func (s *shard) flush() {
 	}
 }
 
-// drain sends all that waits and returns when it is sent.
+// drain sends everything that is queued and returns when it has been sent.
 func (s *shard) drain() {
 	s.sending.Lock()
 	for s.take() {
 		s.send()
 	}
 	s.sending.Unlock()
-	s.flush() // of who left it to us
+	s.flush() // for callers of flush that left their packets to us
 }
 
-// take makes what waits what is to be sent, and reports whether there is anything. The lists of the last time go back.
+// dequeue moves the queued packets to the send lists and reports whether there are any. It recycles the previous lists.
 func (s *shard) take() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -217,9 +219,9 @@ func (s *shard) take() bool {
 	return len(s.runs)+len(s.lone) > 0
 }
 
-// send seals and sends what was taken.
+// send protects and sends the dequeued packets.
 func (s *shard) send() {
-	var failed, packets, octets, lost uint64 // lost had no route
+	var failed, packets, octets, lost uint64
 	for _, o := range s.lone {
 		failed += s.push(o.to, o.data)
 		packets++
@@ -261,7 +263,7 @@ func (s *shard) send() {
 	c.sendFailed.Add(failed + lost)
 }
 
-// push hands a packet to the socket, which sends when it has enough.
+// push adds a packet to the socket's batch, sending the batch first if it is full.
 func (s *shard) push(to *socket.Route, b []byte) (failed uint64) {
 	if s.tx.Full() {
 		failed = uint64(s.tx.Send())

@@ -2,8 +2,8 @@ package edge
 
 import "testing"
 
-// A flight is the last one until another goes out, although something was read: a client that repeats itself, not for want of it, has
-// nothing to answer.
+// The saved flight survives reads until another flight is written: a client's retransmission may have another cause and
+// draw no reply.
 func TestAFlightIsTheLastUntilAnotherGoesOut(t *testing.T) {
 	r := newRecords(func([]byte) {})
 	write := func(b byte) {

@@ -5,34 +5,34 @@ import (
 	"time"
 )
 
-// frameTime bounds how long the first packets of a frame wait for the others. Senders write a frame at once, and it is of
-// use only when all of it is there: what waits here is not late.
+// maxFrameWait bounds how long the first packets of a frame wait for the rest. Senders write a frame in one burst, and
+// it is useful only when complete, so waiting here adds no latency.
 const frameTime = 2 * time.Millisecond
 
-// frames are the legs of which a frame began in the reader's batch and did not end.
+// frameTracker tracks the transports that have an incomplete frame in the current receive batch.
 type frames struct {
 	mu    sync.Mutex
-	batch bool // the reader is at one
+	batch bool
 	legs  []*Transport
-	left  int // how many of them are not finished yet
+	left  int // transports whose frame is still incomplete
 }
 
-// begin begins a batch.
+// beginBatch starts tracking frames.
 func (f *frames) begin() {
 	f.mu.Lock()
 	f.batch = true
 	f.mu.Unlock()
 }
 
-// open reports whether packets are to come.
+// pending reports whether any frame is incomplete.
 func (f *frames) open() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.left > 0
 }
 
-// note takes in what a leg's receiver said of a packet: whether more are to come. It reports whether the frame will be ended
-// if they do not: not outside a batch.
+// record notes whether a transport's receiver expects more packets of a frame. It reports whether the tracker will
+// flush the frame if they do not arrive, which it does only within a batch.
 func (f *frames) note(l *Transport, more bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -51,13 +51,13 @@ func (f *frames) note(l *Transport, more bool) bool {
 	return true
 }
 
-// end ends the batch and every frame.
+// endBatch stops tracking and flushes every incomplete frame.
 func (f *frames) end() {
 	f.mu.Lock()
 	f.batch = false
 	n := 0
 	for _, l := range f.legs {
-		if l.unfinished { // once, also when it began several frames
+		if l.unfinished { // flush once, even if the transport began several frames
 			l.unfinished = false
 			f.legs[n] = l
 			n++

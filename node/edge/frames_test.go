@@ -47,7 +47,7 @@ func TestFramesAreOpenUntilTheirLastPacket(t *testing.T) {
 	step("the end of nothing", func() { f.begin(); f.end() }, false, 1, 1)
 }
 
-// flushed is a Receiver that counts how often it was flushed.
+// flushCounter is a Receiver that counts its Flush calls.
 type flushed struct {
 	forwarder
 	times int
@@ -55,7 +55,7 @@ type flushed struct {
 
 func (f *flushed) Flush() { f.times++ }
 
-// half is a Receiver that always expects more, and sends all when no more comes.
+// bufferingReceiver is a Receiver that always expects more packets, and forwards them on Flush.
 type half struct {
 	forwarder
 	to   *Transport
@@ -72,7 +72,7 @@ func (h *half) Flush() {
 	h.kept = nil
 }
 
-// Packets of a frame whose end does not come leave all the same.
+// The packets of a frame are sent even if its last packet never arrives.
 func TestAFrameWithoutEndIsSent(t *testing.T) {
 	e := listen(t)
 	to, out, _ := rigged(t, e, forwarder{})
@@ -92,7 +92,7 @@ func TestAFrameWithoutEndIsSent(t *testing.T) {
 			t.Errorf("packet %d came as %d", i, seq)
 		}
 	}
-	// Also when it did not come over the socket.
+	// The same holds for packets that did not arrive on the socket.
 	for i := range 5 {
 		sealed, err := up.EncryptRTP(nil, packet(nil, 1, uint16(5+i)), nil)
 		if err != nil {

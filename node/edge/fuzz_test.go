@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// Whatever comes in, from strangers and from a client, the edge goes on.
+// The edge survives any datagram, from an unknown address or from a client.
 func FuzzInput(f *testing.F) {
 	e := listen(f)
 	l, _, up := rigged(f, e, forwarder{})

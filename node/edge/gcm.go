@@ -11,31 +11,31 @@ import (
 	"github.com/pion/srtp/v3"
 )
 
-// tagSize is the length of the authentication tag behind a packet.
+// tagSize is the length of the authentication tag at the end of a packet.
 const tagSize = 16
 
 var errHeader = errors.New("the packet ends within its header")
 
-// gcm protects the RTP or the RTCP of a direction with AES-GCM (RFC 7714). It keeps no state of a packet: who calls it owns
-// the indices, and the room for a nonce. Safe for concurrent use.
+// gcm is the AES-GCM cipher (RFC 7714) for the SRTP or SRTCP of one direction. It keeps no per-packet state: the caller
+// owns the indices and the nonce buffer. It is safe for concurrent use.
 type gcm struct {
 	aead cipher.AEAD
 	salt [12]byte
 }
 
-// nonce is room for a nonce and, of RTCP, for what is authenticated beside.
+// nonce is scratch space for a nonce and, for RTCP, the additional authenticated data.
 type nonce struct {
 	nonce [12]byte
 	aad   [12]byte
 }
 
-// The labels of a key (RFC 3711 4.3.2). That of the salt is two more.
+// Key derivation labels of the encryption keys (RFC 3711 4.3.2). The label of the matching salt is greater by 2.
 const (
 	labelRTP  = 0
 	labelRTCP = 3
 )
 
-// newGCM derives the session keys, nil when the profile is not AES-GCM.
+// newGCM derives the session keys. It returns nil if the profile is not AES-GCM.
 func newGCM(key, salt []byte, profile srtp.ProtectionProfile, label byte) (*gcm, error) {
 	switch profile {
 	case srtp.ProtectionProfileAeadAes128Gcm, srtp.ProtectionProfileAeadAes256Gcm:
@@ -61,7 +61,7 @@ func newGCM(key, salt []byte, profile srtp.ProtectionProfile, label byte) (*gcm,
 	return g, nil
 }
 
-// derive is the key derivation of RFC 3711 4.3.1 with a rate of zero.
+// deriveKey is the key derivation function of RFC 3711 4.3.1 with a key derivation rate of zero.
 func derive(master cipher.Block, salt []byte, label byte, n int) []byte {
 	var in [16]byte
 	copy(in[:14], salt)
@@ -75,7 +75,7 @@ func derive(master cipher.Block, salt []byte, label byte, n int) []byte {
 	return out[:n]
 }
 
-// of makes the nonce of a packet (RFC 7714 8.1).
+// rtpNonce computes the nonce of an RTP packet (RFC 7714 8.1).
 func (g *gcm) of(n *nonce, b []byte, index uint64) {
 	n.nonce = g.salt
 	for i, v := range b[8:12] { // SSRC
@@ -86,8 +86,8 @@ func (g *gcm) of(n *nonce, b []byte, index uint64) {
 	}
 }
 
-// ofRTCP makes the nonce of an RTCP compound (RFC 7714 9.1) and what is authenticated beside it. word is the index with the
-// flag that says that it is sealed.
+// rtcpNonce computes the nonce (RFC 7714 9.1) and the additional authenticated data of a compound RTCP packet. word is
+// the SRTCP index with the E flag.
 func (g *gcm) ofRTCP(n *nonce, b []byte, word uint32) {
 	n.nonce = g.salt
 	for i, v := range b[4:8] { // SSRC
@@ -100,10 +100,10 @@ func (g *gcm) ofRTCP(n *nonce, b []byte, word uint32) {
 
 const (
 	sealedFlag = 1 << 31
-	headRTCP   = 8 // what of RTCP stays in clear
+	headRTCP   = 8 // stays unencrypted
 )
 
-// sealRTCP seals the compound b, which is not shorter than its head, with its index, in place when there is room behind it.
+// protectRTCP protects the compound packet b, in place if it has room for the trailer. b must hold at least the header.
 func (g *gcm) sealRTCP(n *nonce, b []byte, index uint32) []byte {
 	b = slices.Grow(b, tagSize+4)
 	g.ofRTCP(n, b, index|sealedFlag)
@@ -111,7 +111,7 @@ func (g *gcm) sealRTCP(n *nonce, b []byte, index uint32) []byte {
 	return binary.BigEndian.AppendUint32(b[:headRTCP+len(sealed)], index|sealedFlag)
 }
 
-// openRTCP opens the compound b, which is not shorter than its head and its end, in place.
+// unprotectRTCP unprotects the compound packet b in place. b must hold at least the header and the index.
 func (g *gcm) openRTCP(n *nonce, b []byte) ([]byte, error) {
 	end := len(b) - 4
 	g.ofRTCP(n, b, binary.BigEndian.Uint32(b[end:]))
@@ -122,7 +122,7 @@ func (g *gcm) openRTCP(n *nonce, b []byte) ([]byte, error) {
 	return b[:headRTCP+len(plain)], nil
 }
 
-// seal seals the packet b with its index, in place when there is room for the tag behind it.
+// protectRTP protects the packet b, in place if it has room for the tag.
 func (g *gcm) seal(n *nonce, b []byte, index uint64) []byte {
 	at := headerLength(b)
 	b = slices.Grow(b, tagSize)
@@ -130,7 +130,7 @@ func (g *gcm) seal(n *nonce, b []byte, index uint64) []byte {
 	return b[:at+len(g.aead.Seal(b[at:at], n.nonce[:], b[at:], b[:at]))]
 }
 
-// open opens the packet b with its index in place.
+// unprotectRTP unprotects the packet b in place.
 func (g *gcm) open(n *nonce, b []byte, index uint64) ([]byte, error) {
 	at := headerLength(b)
 	if at == 0 {
@@ -144,7 +144,8 @@ func (g *gcm) open(n *nonce, b []byte, index uint64) ([]byte, error) {
 	return b[:at+len(plain)], nil
 }
 
-// headerLength is how much of an RTP packet stays in clear: the header with its extensions. 0 when the packet ends within it.
+// headerLength returns the length of the RTP header with its extensions, which stays unencrypted, or 0 if the header is
+// truncated.
 func headerLength(b []byte) int {
 	if len(b) < 12 {
 		return 0

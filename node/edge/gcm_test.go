@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/counter"
 )
 
-// ends returns the two ends of a key, and those of pion.
+// drawCiphers returns our protector and unprotector, and pion's equivalents, all with the same key.
 func ends(t *rapid.T) (seal *sealer, open *opener, sending, theirs *srtp.Context) {
 	profile := rapid.SampledFrom([]srtp.ProtectionProfile{
 		srtp.ProtectionProfileAeadAes128Gcm, srtp.ProtectionProfileAeadAes256Gcm,
@@ -31,7 +31,7 @@ func ends(t *rapid.T) (seal *sealer, open *opener, sending, theirs *srtp.Context
 	return seal, open, sending, theirs
 }
 
-// The same for RTCP, whose index is in the packet.
+// Our SRTCP interoperates with pion's in both directions. Its index is explicit in the packet.
 func TestControlIsSealedLikePion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seal, open, sending, theirs := ends(t)
@@ -80,8 +80,8 @@ func TestControlIsSealedLikePion(t *testing.T) {
 	})
 }
 
-// What we seal pion opens, and the other way round: both profiles, headers of every shape, beyond the wrap of the sequence
-// number.
+// Our SRTP interoperates with pion's in both directions: with both AES-GCM profiles, headers of every shape, and across
+// a sequence number rollover.
 func TestSealedLikePion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seal, open, sending, theirs := ends(t)

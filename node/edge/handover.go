@@ -13,18 +13,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// Hold leaves what the client sends from now on with the leg's path, at most 128 packets, for whoever goes on with the leg:
-// nothing is delivered to the receiver any more, while the leg still sends. Export and [ICESession.Redirect] follow. Not from
-// within a Receiver.
+// Hold stops delivery to the receiver, while the transport can still send. Up to 128 packets from the client are
+// buffered in the ICE session for whoever continues the transport. Export and [ICESession.Redirect] follow. It must not
+// be called from within a Receiver.
 func (l *Transport) Hold() {
 	if p := l.path.Load(); p != nil {
 		p.Redirect(nil)
 	}
 }
 
-// Export freezes a connected leg and returns its state: it seals, opens and says nothing from then on, and its receiver
-// hears nothing more. Its path stays and keeps what the client sends until it is redirected; it belongs to the caller,
-// who closes it. Not from within a Receiver.
+// Export stops a connected transport and returns its state. From then on it protects, unprotects and sends nothing, and
+// its receiver gets no more calls. Its ICE session stays open and buffers the client's packets until it is redirected;
+// the caller owns the session and must close it. Export must not be called from within a Receiver.
 func (l *Transport) Export() (session.Media, error) {
 	l.mu.Lock()
 	if l.phase != connected {
@@ -44,7 +44,7 @@ func (l *Transport) Export() (session.Media, error) {
 	}
 	state, err := l.dtls.freeze()
 	if err != nil {
-		// Media goes on without it; only a farewell is not possible.
+		// Media continues without the DTLS state; only close_notify cannot be sent.
 		l.edge.log.Warn("hand-over without DTLS", "err", err)
 	}
 	m.DTLS = state
@@ -58,9 +58,11 @@ func (l *Transport) Export() (session.Media, error) {
 	return m, nil
 }
 
-// Import makes a leg that goes on where an exported one stopped. The receiver hears no Connected. When the edge has a path
-// with the same credentials that no leg owns, a standby, the leg takes it over: it nominates and sends. What came in waits for [Transport.Resume]. Otherwise the
-// leg has no way to the client until [Transport.SetPipe]. Without a usable DTLS state the leg has no farewell. The leg copies what it needs of m.
+// Import creates a transport that continues where an exported one stopped. Its receiver gets no Connected call. If the
+// edge has an unowned ICE session with the same credentials, such as a standby, the transport takes it over and makes
+// it nominate and send; incoming packets wait for [Transport.Resume]. Otherwise the transport cannot reach the client
+// until [Transport.SetPipe]. Without a usable DTLS state it cannot send close_notify. The transport copies what it
+// needs from m.
 func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	l, err := e.restore(m, r)
 	if err != nil {
@@ -94,17 +96,19 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	return l, nil
 }
 
-// Resume has the leg take what the client sends over its own path: first what was kept since Import or [Transport.Hold].
+// Resume delivers packets from the transport's own ICE session, starting with those buffered since Import or
+// [Transport.Hold].
 func (l *Transport) Resume() {
 	if p := l.path.Load(); p != nil {
 		p.deliverTo(l.deliver)
 	}
 }
 
-// ReplaceICESession gives a leg a path over which the client has answered with the credentials: from now on the leg sends over it and nowhere else. What still
-// comes by the path that it had, if any, reaches it too, until the caller closes that one.
+// ReplaceICESession completes an ICE restart: p is a session on which the client has answered with the credentials
+// remote, and the transport now sends on it alone. Packets that arrive on the previous session, if any, are still
+// delivered until the caller closes that session.
 func (l *Transport) ReplaceICESession(p *ICESession, remote Credentials) (before *ICESession, err error) {
-	p.in.Lock() // a packet of the path may be on its way to Deliver, which must not find that it is the leg's
+	p.in.Lock() // a packet from s may be on its way to Deliver, which would lock s.in again if it found s installed
 	defer p.in.Unlock()
 	if before = l.path.Load(); before == p {
 		return nil, errors.New("take a path: it is the leg's own")
@@ -118,7 +122,7 @@ func (l *Transport) ReplaceICESession(p *ICESession, remote Credentials) (before
 	}
 	l.SetPipe(nil)
 	if before != nil {
-		before.shard.drain() // nothing of the leg is sealed there any more
+		before.shard.drain() // nothing of the transport is protected in that shard afterwards
 	}
 	p.sink = l.deliver
 	p.release()
@@ -143,8 +147,9 @@ func (l *Transport) adopt(p, before *ICESession, remote Credentials) error {
 	return nil
 }
 
-// NewTransportWithICE makes a leg for a client that begins anew on a path that was prepared for it: a handshake, and keys of its own. The client is
-// told as in [Transport.SetRemote]. The path must have no owner, and is closed when the client is refused. Resume follows.
+// NewTransportWithICE creates a transport on a prepared ICE session for a client that starts a new media session, with
+// a new handshake and new keys. The client's parameters are those of [Transport.SetRemote]. The session must have no
+// owner, and is closed if the parameters are refused. Resume must follow.
 func (e *Edge) NewTransportWithICE(p *ICESession, remote Credentials, fingerprint string, r Receiver) (*Transport, error) {
 	l := e.newLeg(r)
 	l.local = p.engine.LocalCredentials()
@@ -165,7 +170,7 @@ func (e *Edge) NewTransportWithICE(p *ICESession, remote Credentials, fingerprin
 	return l, nil
 }
 
-// restore makes a leg of its state.
+// restore builds a transport from exported state.
 func (e *Edge) restore(m session.Media, r Receiver) (*Transport, error) {
 	l := e.newLeg(r)
 	l.heard.Store(e.instant(time.Now()))

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// carried is a leg's state after its way between two nodes.
+// exportEncoded exports a transport and passes its state through the encoding used between nodes.
 func carried(t testing.TB, l *Transport) session.Media {
 	t.Helper()
 	m, err := l.Export()
@@ -27,7 +27,7 @@ func carried(t testing.TB, l *Transport) session.Media {
 	return p.Media
 }
 
-// stream sends numbered packets up until it is stopped, one every millisecond.
+// stream sends one numbered packet per millisecond from the client until it is stopped.
 func stream(c *client, ssrc uint32, from uint16) (stop func() int) {
 	quit, done := make(chan struct{}), make(chan int)
 	go func() {
@@ -48,7 +48,8 @@ func stream(c *client, ssrc uint32, from uint16) (stop func() int) {
 	return func() int { close(quit); return <-done }
 }
 
-// A live leg moves to another edge while its path stays, and back, with media running both ways across a sequence wrap.
+// A live transport moves to another edge and back while its ICE session stays, with media in both directions across a
+// sequence number rollover.
 func TestALegMovesWithoutLoss(t *testing.T) {
 	a, b := listen(t), listen(t)
 	leg, ra, c := join(t, a)
@@ -127,7 +128,7 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	if s := a.Stats(); s.MediaForged+s.MediaReplayed+s.MediaEarly != 0 {
 		t.Errorf("packets were dropped: %+v", s)
 	}
-	// The association moved along: its last node can say farewell.
+	// The association moved too, so the last node can send close_notify.
 	back.Close()
 	select {
 	case <-c.closed:
@@ -143,7 +144,7 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	}
 }
 
-// A leg moves to the edge that stood by under the same credentials, and the client follows the nomination.
+// A transport moves to the standby edge that has the same credentials, and the client follows the nomination.
 func TestAStandbyTakesOver(t *testing.T) {
 	a, b := listen(t), listen(t)
 	r, c := newRecorder(t), newClient(t)
@@ -207,7 +208,7 @@ func TestAStandbyTakesOver(t *testing.T) {
 	}
 }
 
-// What the client says between export and import is heard at the new edge, also when it is a farewell.
+// What the client sends between export and import arrives at the new edge, including close_notify.
 func TestWhatComesDuringAMoveIsKept(t *testing.T) {
 	a, b := listen(t), listen(t)
 	leg, _, c := join(t, a)
@@ -268,7 +269,7 @@ func TestABadStateIsRefused(t *testing.T) {
 			t.Errorf("%s: accepted", name)
 		}
 	}
-	// Media goes on without an association.
+	// Media continues without an association.
 	for name, state := range map[string][]byte{"none": nil, "junk": []byte("junk"), "cut": good.DTLS[:len(good.DTLS)-9]} {
 		bad := good
 		bad.DTLS = state

@@ -9,14 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/counter"
 )
 
-// TestJumpRepeatsNothing: whatever the holder sent after the record was taken, no index is used again, and a receiver who had it
-// all, some of it or nothing guesses the same roll-over counter as the sender.
+// Whatever the holder sent after the record was taken, no index is reused, and a receiver that got all, some or none of
+// those packets estimates the same rollover counter as the sender.
 func TestJumpRepeatsNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const ssrc, rtx = 7, 8
 		begun := rapid.Bool().Draw(t, "begun")
 		index := rapid.Uint64Range(0, 3<<16).Draw(t, "index")
-		first := uint16(index) // of a stream that begins
+		first := uint16(index) // for a stream that has not started
 		p := &session.Participant{Epoch: 3}
 		s := session.Slot{SSRC: ssrc, RTX: rtx, RTXSeq: rapid.Uint16().Draw(t, "rtx")}
 		if begun {
@@ -66,7 +66,7 @@ func TestJumpRepeatsNothing(t *testing.T) {
 				t.Fatal("a segment goes on behind a gap")
 			}
 			for i := range uint16(100) {
-				seq := slot.Rewrite.LastSeq + i // the first is the padding that announces the jump
+				seq := slot.Rewrite.LastSeq + i // the first is the padding packet that announces the jump
 				mine, err := sender.Check(ssrc, seq)
 				if err != nil {
 					t.Fatalf("packet %d: %v", seq, err)

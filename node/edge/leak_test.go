@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What clients leave behind is nothing: neither when they are closed nor when they vanish.
+// Clients leave nothing behind, whichever side closes.
 func TestClosingLeavesNothing(t *testing.T) {
 	e := listen(t)
 	round := func() {
@@ -19,7 +19,7 @@ func TestClosingLeavesNothing(t *testing.T) {
 			}
 			c.close()
 		}
-		l, err := e.NewTransport(newRecorder(t)) // that nobody comes to
+		l, err := e.NewTransport(newRecorder(t)) // its client never connects
 		if err != nil {
 			t.Fatal(err)
 		}

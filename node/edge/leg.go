@@ -13,16 +13,16 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// Credentials are the ICE credentials that the client must be told.
+// Credentials are an ICE username fragment and password.
 type Credentials struct{ Ufrag, Pwd string }
 
-// Why a leg does not do what it is asked, or ended.
+// Reasons why a transport refuses a call or has ended.
 var (
-	// ErrNotConnected says that the handshake is not through yet.
+	// ErrNotConnected means that the handshake is not complete yet.
 	ErrNotConnected = errors.New("the client is not connected")
-	// ErrExported says that the leg was exported: it lives elsewhere.
+	// ErrExported means that the transport has moved to another node.
 	ErrExported = errors.New("the leg has moved")
-	// ErrFingerprint says that the client's certificate is not the one that was signalled.
+	// ErrFingerprint means that the client's certificate is not the signalled one.
 	ErrFingerprint = errors.New("the client's certificate does not have the signalled fingerprint")
 
 	errConsent = errors.New("the client does not answer checks any more")
@@ -38,26 +38,26 @@ const (
 	ended
 )
 
-// Transport is one client's media: keys, counters and the DTLS association. Safe for concurrent use.
+// Transport is one client's media state: SRTP keys, counters and the DTLS association. It is safe for concurrent use.
 type Transport struct {
-	// What a tick looks at stands together: fifty times a second nothing of it is in a cache.
+	// The fields that tick reads are adjacent, because it runs 50 times a second with a cold cache.
 	edge     *Edge
 	receiver Receiver
-	path     atomic.Pointer[ICESession] // nil when the path is elsewhere
-	heard    atomic.Int64               // instant of the last valid packet; zero: not yet due
-	looked   atomic.Int64               // instant at which the association was looked at last
+	path     atomic.Pointer[ICESession] // nil if the session is at another node
+	heard    atomic.Int64               // instant of the last valid packet; 0 while none is expected
+	looked   atomic.Int64               // instant of the last idle check of the association
 	open     atomic.Bool                // packets may be delivered
-	begun    atomic.Bool                // the client's media came
+	begun    atomic.Bool
 
-	unfinished bool       // guarded by the edge's frames
-	taking     sync.Mutex // held while the receiver takes a packet: two paths may bring one at a time
+	unfinished bool       // guarded by the edge's frameTracker
+	taking     sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
 
 	out struct {
 		sync.Mutex
-		seal *sealer // nil before the handshake, and after the end
-		err  error   // why seal is nil
-		pipe Pipe    // nil: the own path
-		also Pipe    // gets the same packets; nil: nobody
+		seal *sealer // nil before the handshake and after the end
+		err  error   // why protector is nil
+		pipe Pipe    // nil to use the transport's own ICE session
+		also Pipe    // gets the same packets; may be nil
 
 		repeats []repeat
 	}
@@ -70,15 +70,15 @@ type Transport struct {
 	born  time.Time
 	local ice.Credentials
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	phase  phase
 	remote ice.Credentials
 	want   fingerprint
-	peer   []byte // the client's certificate, once the handshake is through
+	peer   []byte // set once the handshake is complete
 	config srtp.Config
 }
 
-// NewTransport makes a leg with a path of its own that waits for a client.
+// NewTransport creates a transport with its own ICE session, which waits for a client.
 func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
 	local := ice.Credentials{Ufrag: e.name(12), Pwd: e.name(32)}
 	p, err := e.newPath(local, ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
@@ -114,21 +114,21 @@ func (e *Edge) register(l *Transport) error {
 	return nil
 }
 
-// LocalCredentials returns the credentials that the client must be told.
+// LocalCredentials returns the ICE credentials to signal to the client.
 func (l *Transport) LocalCredentials() Credentials {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return Credentials(l.local)
 }
 
-// Connected reports whether media flows: the handshake is through, and the leg has not moved or ended.
+// Connected reports whether media flows: the handshake is complete, and the transport has neither moved nor ended.
 func (l *Transport) Connected() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.phase == connected
 }
 
-// Heard returns when the last packet of the client came, STUN included, the zero time while none is expected.
+// Heard returns when the client's last packet arrived, STUN included, or the zero time while none is expected.
 func (l *Transport) Heard() time.Time {
 	if at := l.heard.Load(); at != 0 {
 		return l.edge.timeOf(at)
@@ -136,11 +136,11 @@ func (l *Transport) Heard() time.Time {
 	return time.Time{}
 }
 
-// ICESession returns the leg's own path, nil when it has none at this edge.
+// ICESession returns the transport's own ICE session, or nil if it has none at this edge.
 func (l *Transport) ICESession() *ICESession { return l.path.Load() }
 
-// SetRemote sets what the client signalled: its credentials and its certificate's fingerprint, "sha-256 AB:CD:...". A
-// second call may change the credentials only.
+// SetRemote sets what the client signalled: its ICE credentials and its certificate fingerprint, "sha-256 AB:CD:...". A
+// later call may change the credentials only.
 func (l *Transport) SetRemote(ufrag, pwd, print string) error {
 	f, err := parseFingerprint(print)
 	if err != nil {
@@ -169,7 +169,7 @@ func (l *Transport) SetRemote(ufrag, pwd, print string) error {
 	return nil
 }
 
-// keyed takes the keys of a finished handshake.
+// setKeys installs the keys of a completed handshake.
 func (l *Transport) keyed(c srtp.Config, certificate []byte) error {
 	seal, err := newSealer(c.Keys.LocalMasterKey, c.Keys.LocalMasterSalt, c.Profile)
 	if err != nil {
@@ -192,13 +192,13 @@ func (l *Transport) arm(seal *sealer, open *opener) {
 	l.in.open = open
 	l.in.Unlock()
 	l.out.Lock()
-	if l.out.err == nil || errors.Is(l.out.err, ErrNotConnected) { // not ended meanwhile
+	if l.out.err == nil || errors.Is(l.out.err, ErrNotConnected) { // the transport has not ended meanwhile
 		l.out.seal = seal
 	}
 	l.out.Unlock()
 }
 
-// proceed lets media flow when everything is there: keys, the right certificate, a way to the client.
+// connectIfReady starts media once the keys are set, the certificate is verified and there is a route to the client.
 func (l *Transport) proceed(now time.Time) {
 	l.mu.Lock()
 	if l.phase != waiting || l.peer == nil || l.want.hash == 0 {
@@ -233,7 +233,7 @@ func (l *Transport) proceed(now time.Time) {
 	p.release()
 }
 
-// deliver takes a sealed packet, which it opens in place, and reports whether it did.
+// deliver unprotects a packet in place and passes it to the receiver. It reports whether it consumed the packet.
 func (l *Transport) deliver(b []byte, now time.Time) (taken bool) {
 	if isDTLS(b) {
 		l.dtls.feed(b)
@@ -272,7 +272,7 @@ func (l *Transport) deliver(b []byte, now time.Time) (taken bool) {
 	c.receivedBytes.Add(uint64(len(b)))
 	l.heard.Store(l.edge.instant(now))
 	l.taking.Lock()
-	defer func() { // not supervise: a packet pays for no call of recover
+	defer func() { // unlike recoverPanic, this does not pay for a call of recover per packet
 		l.taking.Unlock()
 		if taken {
 			return
@@ -293,17 +293,18 @@ func (l *Transport) deliver(b []byte, now time.Time) (taken bool) {
 	return true
 }
 
-// flush ends a frame of which nothing more is waited for.
+// flush ends a frame whose remaining packets are no longer awaited.
 func (l *Transport) flush() {
 	l.taking.Lock()
 	defer l.taking.Unlock()
 	l.call(l.receiver.Flush)
 }
 
-// Deliver takes a sealed packet that came for the leg over a path at another node. It is opened in place and valid
-// during the call only. It reports whether the leg took it: not when it is not connected, or has moved.
+// Deliver handles a protected packet that arrived on an ICE session at another node. The packet is unprotected in place
+// and not retained. Deliver reports whether it consumed the packet, which it does not if the transport is not connected
+// or has moved.
 func (l *Transport) Deliver(sealed []byte) bool {
-	if p := l.path.Load(); p != nil { // one packet at a time, by whichever path
+	if p := l.path.Load(); p != nil { // one packet at a time, from whichever session
 		p.in.Lock()
 		defer p.in.Unlock()
 	}
@@ -322,7 +323,7 @@ func (l *Transport) tick(now time.Time) {
 	}
 	if heard := l.heard.Load(); heard != 0 && now.Sub(l.edge.timeOf(heard)) > silence {
 		if l.end(ended) {
-			l.leave() // it may be that this node hung, and the client went to another
+			l.leave() // this node may have hung, and the client moved to another
 			l.receiver.Closed(errSilent)
 		}
 		return
@@ -340,7 +341,7 @@ func (l *Transport) tick(now time.Time) {
 	l.proceed(now)
 }
 
-// fail ends the leg from this side and tells the receiver.
+// fail ends the transport and notifies the receiver.
 func (l *Transport) fail(reason error) {
 	if l.end(ended) {
 		l.shut()
@@ -348,27 +349,29 @@ func (l *Transport) fail(reason error) {
 	}
 }
 
-// Close ends the leg and tells the client. The receiver hears nothing more. A leg that was exported is only forgotten.
+// Close ends the transport and sends close_notify. The receiver gets no more calls. It does nothing to an exported
+// transport.
 func (l *Transport) Close() {
 	if l.end(ended) {
 		l.shut()
 	}
 }
 
-// Abandon ends the leg without a word to the client, whose media another node has gone on with: a farewell would end it there too.
+// Abandon ends the transport without close_notify. Another node has taken over the client's media, which the alert
+// would end too.
 func (l *Transport) Abandon() {
 	if l.end(ended) {
 		l.leave()
 	}
 }
 
-// leave closes what an ended leg holds, without a farewell.
+// teardownSilently is teardown without close_notify.
 func (l *Transport) leave() {
-	_, _ = l.dtls.freeze() // its state is of no use any more
+	_, _ = l.dtls.freeze() // the state is no longer needed
 	l.shut()
 }
 
-// end moves a living leg to its last phase and reports whether it was living.
+// end moves a live transport to a final phase and reports whether it was live.
 func (l *Transport) end(to phase) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -379,7 +382,7 @@ func (l *Transport) end(to phase) bool {
 	return true
 }
 
-// shut closes what an ended leg holds.
+// teardown releases the resources of an ended transport.
 func (l *Transport) shut() {
 	l.open.Store(false)
 	l.dtls.close()
@@ -392,7 +395,7 @@ func (l *Transport) shut() {
 	l.wipe()
 }
 
-// disarm takes the keys away from sending and receiving. When it returns nothing is sealed or opened any more.
+// removeCiphers detaches and returns both ciphers. Nothing is protected or unprotected after it returns.
 func (l *Transport) disarm(err error) (*sealer, *opener) {
 	l.out.Lock()
 	seal := l.out.seal
@@ -414,7 +417,7 @@ func (e *Edge) forget(l *Transport) {
 	e.mu.Unlock()
 }
 
-// wipe overwrites the keys that the leg keeps for its export. The ciphers hold others that cannot be reached.
+// wipeKeys overwrites the master keys that are kept for export. The session keys inside the ciphers cannot be reached.
 func (l *Transport) wipe() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

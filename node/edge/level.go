@@ -1,13 +1,12 @@
 package edge
 
-// padShare is how much padding a packet may get, in shares of its length, beside the byte that every packet may: the price
-// of a datagram is that of several times as many bytes.
+// maxPaddingDivisor limits padding to 1/64 of a packet's length, though one byte is always allowed. A separate datagram
+// costs as much as several times that many bytes.
 const padShare = 64
 
-// level pads RTP packets that wait to be sealed to the length of the longest among neighbours of about the same length
-// (RFC 3550 5.1), so that they leave as one datagram which is cut into equal parts. Encoders cut frames into parts that
-// differ by a byte. The last of a run may be shorter than the others and stays as it is. What is behind the padding is not
-// touched.
+// padForGSO adds RTP padding (RFC 3550 5.1) to unprotected packets so that adjacent packets of similar length become
+// equal and leave as one GSO datagram. Encoders split frames into packets that differ by a byte. The last packet of a
+// run may be shorter than the others and is not padded. Headers and payloads are preserved.
 func level(packets []outgoing) {
 	for len(packets) > 1 {
 		n, longest := alike(packets)
@@ -18,7 +17,7 @@ func level(packets []outgoing) {
 	}
 }
 
-// alike returns how many packets from the first on are of about the same length, and the length of the longest.
+// similarRun returns how many leading packets have a similar length, and the length of the longest.
 func alike(packets []outgoing) (n, longest int) {
 	shortest := len(packets[0].packet)
 	for i := range packets {
@@ -27,7 +26,7 @@ func alike(packets []outgoing) (n, longest int) {
 		low, high := min(shortest, size), max(longest, size)
 		if o.gcm == nil || i > 0 && high-low > max(1, low/padShare) {
 			if i > 0 && o.gcm != nil && size < shortest {
-				return i + 1, longest // the shorter last of a run
+				return i + 1, longest // a shorter packet may end a run
 			}
 			return max(i, 1), max(longest, shortest)
 		}

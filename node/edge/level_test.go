@@ -51,7 +51,7 @@ func TestPacketsOfAFrameAreLevelled(t *testing.T) {
 	}
 }
 
-// Whatever is levelled, order, headers and payloads stay, and nothing grows by more than its share.
+// Padding preserves order, headers and payloads, and no packet grows beyond the limit.
 func TestLevellingLeavesPayloadsAlone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var packets []outgoing

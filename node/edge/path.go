@@ -12,37 +12,39 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
-// maxHeld bounds the packets that wait for a leg.
+// maxBufferedPackets bounds the packets that an ICE session buffers for a transport that is not ready.
 const maxHeld = 128
 
-// ErrNoRoute says that there is no valid way to the client yet.
+// ErrNoRoute means that there is no valid candidate pair to the client yet.
 var ErrNoRoute = errors.New("no route to the client")
 
-// ICESession is one ICE session: a pipe for sealed packets to and from one client. Safe for concurrent use.
+// ICESession drives one [ice.Agent] and carries protected packets to and from its client. It is safe for concurrent
+// use.
 type ICESession struct {
-	// What sending and ticks need stands together: it is in no cache when they come.
+	// The fields that sending and ticks read are adjacent, because both run with a cold cache.
 	edge    *Edge
-	due     atomic.Int64                 // instant from which tick has something to do
-	route   atomic.Pointer[socket.Route] // where packets go
-	shard   *shard                       // sends for the path
-	pending []outgoing                   // guarded by the shard's lock
+	due     atomic.Int64                 // instant at which tick next has work
+	route   atomic.Pointer[socket.Route] // of the pair that packets are sent on
+	shard   *shard
+	pending []outgoing // guarded by the shard's lock
 
 	fallback atomic.Pointer[socket.Route]   // where the last DTLS record came from
-	owner    atomic.Pointer[Transport]      // the leg whose own path this is
-	notify   atomic.Pointer[func(ICEEvent)] // of a path without a leg
+	owner    atomic.Pointer[Transport]      // the transport that owns the session
+	notify   atomic.Pointer[func(ICEEvent)] // called only while the session has no owner
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	engine  *ice.Agent
 	next    time.Time
 	sources []*source
 	closed  bool
 
-	in   sync.Mutex // guards what follows; held while packets are delivered
+	in   sync.Mutex // guards the fields below; held while packets are delivered
 	sink sink
 	held []held
 }
 
-// sink takes a sealed packet, which it may overwrite, and reports whether it did. What it does not take is kept.
+// sink consumes a protected packet, which it may overwrite, and reports whether it did. Packets that it declines are
+// buffered.
 type sink func(sealed []byte, arrived time.Time) bool
 
 type held struct {
@@ -50,13 +52,13 @@ type held struct {
 	arrived time.Time
 }
 
-// source is a pair from which the client's authenticated check came.
+// knownPair is a candidate pair on which an authenticated connectivity check has arrived.
 type source struct {
 	path  *ICESession
 	pair  ice.CandidatePair
 	route *socket.Route
-	heard atomic.Int64 // instant of the last DTLS or SRTP
-	told  int64        // of it to the engine; guarded by path.mu
+	heard atomic.Int64 // instant of the last DTLS or SRTP packet
+	told  int64        // value of lastReceived last passed to the agent; guarded by session.mu
 }
 
 func (e *Edge) newPath(local ice.Credentials, s ice.Mode) (*ICESession, error) {
@@ -73,10 +75,11 @@ func (e *Edge) newPath(local ice.Credentials, s ice.Mode) (*ICESession, error) {
 	return p, nil
 }
 
-// NewICESession makes a path for a client that another node serves, and tells it what becomes of it: see [ICESession.OnEvent]. Without
-// credentials it has new ones. A standby, whose client was told of both paths under the same credentials, answers and checks;
-// any other path nominates and sends as soon as it can. See [ICESession.SetMode]. What comes in goes to the sink of
-// [ICESession.Redirect], or to the leg that is imported with the same credentials.
+// NewICESession creates an ICE session without a transport, for example for a client that another node still serves;
+// [ICESession.OnEvent] reports its progress. Empty credentials are replaced by random ones. A standby, whose client was
+// offered both nodes' candidates under the same credentials, only answers and sends checks; any other session nominates
+// and sends as soon as it can (see [ICESession.SetMode]). Incoming packets go to the sink of [ICESession.Redirect], or
+// to the transport that is imported with the same credentials.
 func (e *Edge) NewICESession(local Credentials, standby bool) (*ICESession, error) {
 	if local.Ufrag == "" {
 		local = Credentials{Ufrag: e.name(12), Pwd: e.name(32)}
@@ -85,23 +88,23 @@ func (e *Edge) NewICESession(local Credentials, standby bool) (*ICESession, erro
 	return e.newPath(ice.Credentials(local), s)
 }
 
-// ICEEvent is what becomes of a path.
+// ICEEvent is a state change of an ICE session.
 type ICEEvent uint8
 
-// What can become of a path.
+// The events of an ICE session.
 const (
-	ICECheckReceived  ICEEvent = iota + 1 // the client's authenticated check came over a new pair
-	ICEPairValid                          // the client answered over a new pair
-	ICEConsentExpired                     // it has not answered for 30 s
+	ICECheckReceived  ICEEvent = iota + 1 // an authenticated check arrived on a new pair
+	ICEPairValid                          // the client answered a check on a new pair
+	ICEConsentExpired                     // the client has not answered for 30 s
 )
 
-// OnEvent has f called with what becomes of the path from now on. It is called from the edge's goroutines and must not block.
+// OnEvent sets the handler for later events. It is called from the edge's goroutines and must not block.
 func (p *ICESession) OnEvent(f func(ICEEvent)) { p.notify.Store(&f) }
 
-// LocalCredentials returns the credentials that the client must be told.
+// LocalCredentials returns the ICE credentials to signal to the client.
 func (p *ICESession) LocalCredentials() Credentials { return Credentials(p.engine.LocalCredentials()) }
 
-// SetRemote sets the client's credentials, as they were signalled.
+// SetRemote sets the credentials that the client signalled.
 func (p *ICESession) SetRemote(remote ice.Credentials) {
 	p.use(time.Now(), func(now time.Time) error {
 		p.engine.SetRemote(now, remote)
@@ -109,7 +112,7 @@ func (p *ICESession) SetRemote(remote ice.Credentials) {
 	})
 }
 
-// SetMode changes what the path does. Switched to nominate, it takes the client over.
+// SetMode changes the agent's mode. Enabling nomination takes the client over.
 func (p *ICESession) SetMode(s ice.Mode) {
 	p.use(time.Now(), func(now time.Time) error {
 		p.engine.SetMode(now, s)
@@ -117,23 +120,23 @@ func (p *ICESession) SetMode(s ice.Mode) {
 	})
 }
 
-// Ready reports whether there is a valid way to the client, whether or not the path sends.
+// Ready reports whether there is a valid candidate pair, whether or not the session sends on it.
 func (p *ICESession) Ready() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.engine.HasLivePair(time.Now())
 }
 
-// ConsentExpired reports whether the client has not answered for 30 s.
+// ConsentExpired reports whether the client has not answered for 30 s (RFC 7675).
 func (p *ICESession) ConsentExpired() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.engine.ConsentExpired()
 }
 
-// Redirect hands every sealed packet from the client to sink from now on, first those that were kept. The packet is valid
-// during the call only; the calls come one at a time from the edge's goroutines and must not block. With nil packets are
-// kept until the next call, at most 128. Not from within a Receiver.
+// Redirect passes every protected packet from the client to sink, starting with the buffered ones. The packet is valid
+// only during the call; the calls come one at a time from the edge's goroutines and must not block. With a nil sink, up
+// to 128 packets are buffered until the next Redirect. It must not be called from within a Receiver.
 func (p *ICESession) Redirect(sink func(sealed []byte)) {
 	if sink == nil {
 		p.deliverTo(nil)
@@ -152,7 +155,8 @@ func (p *ICESession) deliverTo(s sink) {
 	p.release()
 }
 
-// Send sends a sealed packet to the client. It is copied. ErrNoRoute is for the caller to count: a path may be sent to in advance.
+// Send sends a copy of a protected packet to the client. ErrNoRoute is not counted as a failure here, because callers
+// may send before the session is ready.
 func (p *ICESession) Send(sealed []byte) error {
 	if p.route.Load() == nil {
 		return ErrNoRoute
@@ -161,7 +165,7 @@ func (p *ICESession) Send(sealed []byte) error {
 	return nil
 }
 
-// Close forgets the path. The path of a leg is closed with the leg, unless the leg was exported.
+// Close removes the session from the edge. A transport closes its own session, unless the transport was exported.
 func (p *ICESession) Close() {
 	p.mu.Lock()
 	if p.closed {
@@ -184,7 +188,7 @@ func (p *ICESession) Close() {
 	e.mu.Unlock()
 }
 
-// dispatch delivers a sealed packet from the client.
+// dispatch delivers or buffers a protected packet from the client.
 func (p *ICESession) dispatch(b []byte, now time.Time) {
 	p.in.Lock()
 	defer p.in.Unlock()
@@ -192,7 +196,7 @@ func (p *ICESession) dispatch(b []byte, now time.Time) {
 		return
 	}
 	if len(p.held) > 0 && p.sink != nil && isDTLS(b) && p.sink(b, now) {
-		return // the handshake does not wait behind the media that waits for it
+		return // the handshake must not queue behind media that waits for it
 	}
 	p.keep(b, now)
 }
@@ -205,7 +209,7 @@ func (p *ICESession) keep(b []byte, now time.Time) {
 	p.held = append(p.held, held{append(newBuffer(), b...), now})
 }
 
-// release delivers what was kept. The caller holds p.in.
+// deliverBuffered delivers the buffered packets. The caller holds s.in.
 func (p *ICESession) release() {
 	for len(p.held) > 0 && p.sink != nil && p.sink(p.held[0].packet, p.held[0].arrived) {
 		recycle(p.held[0].packet)
@@ -217,7 +221,7 @@ func (p *ICESession) release() {
 	}
 }
 
-// input takes a STUN message.
+// handleSTUN passes a STUN message to the agent and counts it if it is dropped.
 func (p *ICESession) input(now time.Time, at ice.CandidatePair, raw []byte) {
 	c := &p.edge.stats
 	switch err := p.use(now, func(now time.Time) error { return p.engine.HandleSTUN(now, at, raw) }); {
@@ -236,10 +240,11 @@ func (p *ICESession) input(now time.Time, at ice.CandidatePair, raw []byte) {
 	}
 }
 
-// tellTime is how often the engine is told that packets come over the pair that it chose. Of others it is told at once.
+// mediaReportInterval is how often the agent is told of media on the pair in use. Media on other pairs is reported at
+// once.
 const tellTime = 250 * time.Millisecond
 
-// tick does what is due.
+// tick reports received media to the agent and runs its timers.
 func (p *ICESession) tick(now time.Time) {
 	if p.edge.instant(now) < p.due.Load() || p.idle(now) {
 		return
@@ -256,7 +261,7 @@ func (p *ICESession) tick(now time.Time) {
 	})
 }
 
-// idle reports whether the engine has nothing to do and nothing to be told, and looks again later.
+// idle reports whether the agent has no timer due and no media to be told of. If so, it schedules the next tick.
 func (p *ICESession) idle(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -272,7 +277,7 @@ func (p *ICESession) idle(now time.Time) bool {
 	return true
 }
 
-// rest lets the ticker leave the path alone while nothing is due.
+// scheduleTick lets tick skip the session until something is due.
 func (p *ICESession) rest(now time.Time) {
 	due := now.Add(tellTime)
 	if !p.next.IsZero() && p.next.Before(due) {
@@ -281,7 +286,7 @@ func (p *ICESession) rest(now time.Time) {
 	p.due.Store(p.edge.instant(due))
 }
 
-// use calls f with the engine and does what it then wants.
+// withAgent calls f under the session's lock, then sends the agent's datagrams and handles its events.
 func (p *ICESession) use(now time.Time, f func(now time.Time) error) error {
 	p.mu.Lock()
 	if p.closed {
@@ -361,10 +366,11 @@ func (p *ICESession) routeTo(at ice.CandidatePair) *socket.Route {
 			return s.route
 		}
 	}
-	return p.edge.sock.Route(at.Remote, at.Local) // of a datagram to a pair that was dropped in the same call
+	return p.edge.sock.Route(at.Remote, at.Local) // the pair was removed in the same call
 }
 
-// sendRecord sends a DTLS record: over the route, or to where the client's came from while there is none.
+// sendRecord sends a DTLS record on the pair in use or, while there is none, to where the client's last record came
+// from.
 func (p *ICESession) sendRecord(b []byte) {
 	to := p.route.Load()
 	if to == nil {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	maxRecords   = 64   // that wait for pion
-	dtlsMTU      = 1200 // of what we send
+	maxRecords   = 64   // queued for pion
+	dtlsMTU      = 1200 // for outgoing datagrams
 	recordHeader = 13
 )
 
@@ -23,12 +23,11 @@ const (
 	recordApplicationData  = 23
 )
 
-// acceptable reports whether every record of a datagram is one that a peer of ours sends.
+// validRecords reports whether every record of a datagram is one that a legitimate client sends.
 //
-// Records of epoch 0 are not protected. Such an alert would end an association that is long since established, and
-// application data or an unknown type make pion send a fatal alert that the client believes. So in epoch 0 only
-// handshake messages and a well-formed change of ciphers pass. A client that gives up in the middle of a handshake is
-// noticed by its silence.
+// Records of epoch 0 are not authenticated. An alert in epoch 0 would end an established association, and application
+// data or an unknown type would make pion send a fatal alert that the client obeys. So only handshake messages and a
+// well-formed ChangeCipherSpec pass in epoch 0. A client that aborts the handshake is detected by the silence timeout.
 func acceptable(b []byte) bool {
 	if len(b) == 0 {
 		return false
@@ -56,26 +55,27 @@ func acceptable(b []byte) bool {
 	return true
 }
 
-// mostFlight bounds the datagrams of a flight that are remembered. The last one of a server is one or two.
+// maxFlightDatagrams bounds the saved datagrams of a flight. A server's last flight has one or two.
 const mostFlight = 4
 
-// repeats reports whether a datagram of records is part of a handshake: to who is through with it, it says that our last flight was lost.
+// isHandshake reports whether a datagram is part of a handshake. After the handshake it means that our last flight was
+// lost.
 func repeats(b []byte) bool { return b[0] == recordHandshake || b[0] == recordChangeCipherSpec }
 
-// records is the net.PacketConn under an association: what came in waits in a bounded queue, what goes out is handed to
-// send unless the switch is off.
+// recordConn is the net.PacketConn under an association. Incoming datagrams wait in a bounded queue; outgoing ones are
+// passed to send until it is disconnected.
 type records struct {
 	send func(record []byte)
 
 	mu     sync.Mutex
 	wake   *sync.Cond
 	queue  [][]byte
-	late   bool // the read deadline has passed
+	late   bool
 	closed bool
-	dead   bool     // nothing goes out any more, and nothing in
-	alert  bool     // one was read
-	flight [][]byte // what went out last, with nothing read in between
-	over   bool     // something was read since: what goes out next is another flight
+	dead   bool // nothing is read or written any more
+	alert  bool
+	flight [][]byte // the latest run of writes without a read in between
+	over   bool     // the next write starts a new flight
 }
 
 func newRecords(send func([]byte)) *records {
@@ -84,7 +84,7 @@ func newRecords(send func([]byte)) *records {
 	return r
 }
 
-// put adds a copy of a datagram and reports whether there was room.
+// put queues a copy of a datagram and reports whether there was room.
 func (r *records) put(b []byte) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,14 +96,15 @@ func (r *records) put(b []byte) bool {
 	return true
 }
 
-// kill stops everything that goes out or in, for good.
+// disconnect permanently stops reads and writes.
 func (r *records) kill() {
 	r.mu.Lock()
 	r.dead = true
 	r.mu.Unlock()
 }
 
-// hush is kill, but not after an alert went in: the association is about to end of it. It reports whether all is still.
+// disconnectUnlessAlerted disconnects unless an alert was read, which is about to end the association. It reports
+// whether the conn is disconnected.
 func (r *records) hush() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -153,7 +154,7 @@ func (r *records) Close() error {
 	return nil
 }
 
-// end closes and returns the last flight that went out, and what nobody read.
+// closeAndDrain closes the conn and returns the last flight written and the unread datagrams.
 func (r *records) end() (flight, unread [][]byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -168,7 +169,7 @@ func (r *records) LocalAddr() net.Addr { return clientAddr{} }
 
 func (r *records) SetDeadline(t time.Time) error { return r.SetReadDeadline(t) }
 
-// SetReadDeadline knows deadlines in the past and none: pion sets no others.
+// SetReadDeadline supports only past deadlines and the zero time; pion sets no others.
 func (r *records) SetReadDeadline(t time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -179,7 +180,7 @@ func (r *records) SetReadDeadline(t time.Time) error {
 
 func (r *records) SetWriteDeadline(time.Time) error { return nil }
 
-// clientAddr is the address of the other end of an association: it does not matter, and changes.
+// clientAddr is a placeholder for the client's address, which may change and does not matter to DTLS.
 type clientAddr struct{}
 
 func (clientAddr) Network() string { return "ice" }

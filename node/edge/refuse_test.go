@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
-// eventually waits for a count that another goroutine makes.
+// eventually polls for a condition that another goroutine brings about.
 func eventually(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
@@ -62,7 +62,7 @@ func TestGarbageIsCountedAndDropped(t *testing.T) {
 	}
 }
 
-// An established association must not end, nor answer, because of records that nobody signed.
+// Unauthenticated records must neither end an established association nor draw a reply.
 func TestForgedRecordsAreDropped(t *testing.T) {
 	e := listen(t)
 	l, r, c := join(t, e)
@@ -84,7 +84,7 @@ func TestForgedRecordsAreDropped(t *testing.T) {
 		c.conn.Write(b)
 		eventually(t, name, func() bool { return e.Stats().DTLSDropped == before+1 })
 	}
-	// This one has the right form, and pion finds it forged.
+	// This record is well-formed, and fails authentication in pion.
 	c.conn.Write(record(recordAlert, 1, make([]byte, 40)...))
 	c.sendRTP(1, 1)
 	r.wait("media", func() bool { return len(r.rtp[1]) == 1 })

@@ -4,18 +4,19 @@ import "time"
 
 const (
 	mostRepeats = 64
-	staleRepeat = 200 * time.Millisecond // after it was due nobody plays it any more
+	staleRepeat = 200 * time.Millisecond // a copy later than this would not be played
 )
 
-// repeat is a sealed packet that goes again.
+// redundantCopy is a protected packet that is scheduled to be sent again.
 type repeat struct {
 	due    time.Time
 	sealed []byte
 }
 
-// Repeat is SendRTP of one packet that is sent again after each of the times given: at once, or with the next packet that comes here from then
-// on. It is sealed once: what goes again is the same, byte for byte, and a client that has it drops it. Unless keep is nil, the sealed packet
-// is appended to it, for [Transport.Resend].
+// Repeat sends one RTP packet like SendRTP, and a redundant copy after each of the given delays: at once for a zero
+// delay, otherwise with the first call after the delay has passed. The packet is protected once, so the copies are
+// identical, and a client that has the packet drops them. Unless keep is nil, the protected packet is appended to it,
+// for [Transport.Resend].
 func (l *Transport) Repeat(now time.Time, b []byte, after []time.Duration, keep *[]byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
@@ -38,7 +39,7 @@ func (l *Transport) Repeat(now time.Time, b []byte, after []time.Duration, keep 
 		case late < 0:
 			waiting = append(waiting, r)
 		case late < staleRepeat:
-			_ = l.push(way, r.sealed) // a copy
+			_ = l.push(way, r.sealed) // only a redundant copy
 		default:
 			recycle(r.sealed)
 		}
@@ -59,7 +60,7 @@ func (l *Transport) Repeat(now time.Time, b []byte, after []time.Duration, keep 
 	return l.push(way, sealed)
 }
 
-// Resend sends a packet once more that [Transport.Repeat] has sealed. The caller keeps it.
+// Resend retransmits a packet that [Transport.Repeat] has protected. The caller keeps the buffer.
 func (l *Transport) Resend(sealed []byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A packet that goes again is the same, byte for byte, comes behind later ones, and comes no more when it is stale.
+// A redundant copy is identical to the original, is sent with a later packet, and is dropped when stale.
 func TestRepeat(t *testing.T) {
 	e := listen(t)
 	l, _, _ := rigged(t, e, forwarder{})

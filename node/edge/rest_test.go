@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// asleep is a leg whose client sent something, and whose association sleeps.
+// joinSuspended returns a transport whose client has sent media and whose association is suspended.
 func asleep(t *testing.T, e *Edge) (*Transport, *recorder, *client) {
 	t.Helper()
 	l, r, c := join(t, e)
@@ -18,7 +18,7 @@ func asleep(t *testing.T, e *Edge) (*Transport, *recorder, *client) {
 		stacks := make([]byte, 1<<20)
 		stacks = stacks[:runtime.Stack(stacks, true)]
 		ours := bytes.Count(stacks, []byte("edge.(*association).run("))
-		both := bytes.Count(stacks, []byte("dtls/v3.(*handshakeFSM).Run(")) // and the client's
+		both := bytes.Count(stacks, []byte("dtls/v3.(*handshakeFSM).Run(")) // includes the client's
 		return ours == 0 && both <= 1
 	})
 	return l, r, c
@@ -30,7 +30,7 @@ func (a *association) sleeps() bool {
 	return a.conn == nil && a.state != nil
 }
 
-// awake wakes the association of a leg once it rests, and returns when pion is through with its state.
+// wakeAndWait waits until the transport's association is suspended, wakes it, and returns once pion has resumed it.
 func awake(t *testing.T, l *Transport) {
 	t.Helper()
 	eventually(t, "it rests", l.dtls.sleeps)
@@ -90,7 +90,7 @@ func TestAClientGetsALostFlightWhileTheAssociationRests(t *testing.T) {
 	}
 }
 
-// Whoever is on the client's path may make up records of a handshake.
+// An on-path attacker can forge handshake records.
 func TestALastFlightIsRepeatedSoOften(t *testing.T) {
 	e := listen(t)
 	l, _, _ := join(t, e)
@@ -99,7 +99,7 @@ func TestALastFlightIsRepeatedSoOften(t *testing.T) {
 	for range mostAgain + 5 {
 		l.dtls.feed([]byte{recordHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 9, 0, 1, 1})
 	}
-	if n := e.stats.dtlsDropped.Load() - before; n < 5 || n >= mostAgain || !l.dtls.sleeps() { // a client that is slow has repeated its own
+	if n := e.stats.dtlsDropped.Load() - before; n < 5 || n >= mostAgain || !l.dtls.sleeps() { // a slow client may have retransmitted its own flight
 		t.Errorf("%d of %d were dropped, sleeps: %v", n, mostAgain+5, l.dtls.sleeps())
 	}
 }
@@ -160,7 +160,7 @@ func TestASleepingAssociationMoves(t *testing.T) {
 	rb.wait("closed", func() bool { return rb.reason != nil })
 }
 
-// waking has a sleeping association be where pion has its state and did nothing yet.
+// halfResume puts a suspended association in the state where pion has been given its state but has not run yet.
 func waking(t *testing.T, a *association) (state []byte) {
 	t.Helper()
 	a.mu.Lock()
@@ -208,7 +208,7 @@ func TestAWakingAssociationMoves(t *testing.T) {
 	}
 }
 
-// An association that may not rest yet is asked again.
+// An association that cannot be suspended yet is tried again.
 func TestAnAssociationRestsOnceItIsThrough(t *testing.T) {
 	e := listen(t)
 	l, r, c := join(t, e)
@@ -230,13 +230,13 @@ func TestAnAssociationRestsOnceItIsThrough(t *testing.T) {
 	}
 }
 
-// A farewell that pion has is not slept through.
+// An alert that pion has read prevents suspension.
 func TestAnAssociationDoesNotRestOverAFarewell(t *testing.T) {
 	e := listen(t)
 	l, r, c := join(t, e)
 	awake(t, l)
 	wire := l.dtls.wire
-	wire.put([]byte{recordAlert}) // of which pion makes nothing
+	wire.put([]byte{recordAlert}) // pion ignores this record
 	eventually(t, "pion has it", func() bool {
 		wire.mu.Lock()
 		defer wire.mu.Unlock()
@@ -249,13 +249,13 @@ func TestAnAssociationDoesNotRestOverAFarewell(t *testing.T) {
 	r.wait("closed", func() bool { return r.reason != nil })
 }
 
-// A farewell that pion has not read when its association goes to sleep wakes it again.
+// A close_notify that pion has not read at suspension wakes the association again.
 func TestAnAssociationHearsWhatCameAsItFellAsleep(t *testing.T) {
 	e := listen(t)
 	l, r, c := join(t, e)
 	awake(t, l)
 	wire := l.dtls.wire
-	wire.kill() // so that pion reads nothing more
+	wire.kill() // pion reads nothing more
 	c.dtls.Close()
 	eventually(t, "the farewell is here", func() bool {
 		wire.mu.Lock()
@@ -266,7 +266,8 @@ func TestAnAssociationHearsWhatCameAsItFellAsleep(t *testing.T) {
 	r.wait("closed", func() bool { return errors.Is(r.reason, errPeerClosed) })
 }
 
-// TestAbandoned: the client of a leg whose media went to another node hears no farewell, whether the association sleeps or not.
+// The client of a transport whose media has moved to another node gets no close_notify, whether or not the association
+// is suspended.
 func TestAbandoned(t *testing.T) {
 	e := listen(t)
 	sleeping, _, one := asleep(t, e)

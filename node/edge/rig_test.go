@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// forwarder is a Receiver that does one thing.
+// forwarder is a Receiver that only passes RTP to a function.
 type forwarder struct{ rtp func([]byte) }
 
 func (forwarder) Connected()             {}
@@ -26,7 +26,7 @@ func (f forwarder) RTP(b []byte, _ time.Time) bool {
 	return false
 }
 
-// rigged is a leg that is connected by hand to a socket, without ICE and DTLS, and the client's side of its keys.
+// connectDirectly returns a transport that is wired to a socket without ICE or DTLS, and the client's SRTP context.
 func rigged(t testing.TB, e *Edge, r Receiver) (l *Transport, conn *net.UDPConn, up *srtp.Context) {
 	t.Helper()
 	conn, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(e.Addr()))

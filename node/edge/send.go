@@ -1,29 +1,30 @@
 package edge
 
-// Pipe is a way to the client for sealed packets. A [ICESession] is one; what carries packets to a path at another node is
-// another. The packet is valid during the call only; Send must not block.
+// Pipe carries protected packets to the client. An [ICESession] is one; a tunnel to a session at another node is
+// another. The packet is valid only during the call, and Send must not block.
 type Pipe interface{ Send(sealed []byte) error }
 
-// SetPipe makes p the way to the client; nil is the leg's own path.
+// SetPipe makes the transport send through p. Nil selects its own ICE session.
 func (l *Transport) SetPipe(p Pipe) {
 	l.out.Lock()
 	l.out.pipe = p
 	l.out.Unlock()
 }
 
-// DuplicateTo has every packet of media sent over p too: a client that changes its path hears it on either. Nil ends that.
+// DuplicateTo also sends every media packet through p, so that a client in an ICE restart receives it on either
+// session. Nil stops that.
 func (l *Transport) DuplicateTo(p Pipe) {
 	l.out.Lock()
 	l.out.also = p
 	l.out.Unlock()
 }
 
-// Buffer returns an empty buffer with room for a packet of 1500 bytes and its tag, to be filled for SendRTP.
+// Buffer returns an empty buffer for SendRTP, with room for a packet of 1500 bytes and its tag.
 func (l *Transport) Buffer() []byte { return newBuffer() }
 
-// SendRTP seals RTP packets in place and sends them, in order. The buffers belong to the edge from the call on, whatever the
-// result; the list does not. The same SSRC and index are not sealed twice: counter.ErrUsed. An error is that of the first
-// packet that is not sent; the others are.
+// SendRTP protects RTP packets in place and sends them in order. The edge takes ownership of the buffers, whatever the
+// result, but not of the slice that lists them. A packet whose SSRC and index were used before is refused with
+// counter.ErrIndexUsed. The error is that of the first packet that fails; the others are still sent.
 func (l *Transport) SendRTP(packets ...[]byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
@@ -42,7 +43,7 @@ func (l *Transport) SendRTP(packets ...[]byte) error {
 		}
 		return err
 	}
-	// They are numbered here and sealed when they leave.
+	// Reserve the indices now; the shard protects the packets when it sends them.
 	var numbered [numberedAtOnce]outgoing
 	n := 0
 	for _, b := range packets {
@@ -66,10 +67,10 @@ func (l *Transport) SendRTP(packets ...[]byte) error {
 	return err
 }
 
-// numberedAtOnce is how many packets are queued under one lock.
+// queueBatchSize is how many packets are queued per acquisition of the shard's lock.
 const numberedAtOnce = 16
 
-// SendRTCP seals a compound RTCP packet and sends it. The caller keeps compound.
+// SendRTCP protects and sends a compound RTCP packet. The caller keeps compound.
 func (l *Transport) SendRTCP(compound []byte) error {
 	l.out.Lock()
 	defer l.out.Unlock()
@@ -80,7 +81,8 @@ func (l *Transport) SendRTCP(compound []byte) error {
 	return l.send(way, append(newBuffer(), compound...), (*sealer).sealRTCP)
 }
 
-// reaches reports whether there is a way to the client: a leg whose node died has none until the client has answered here.
+// hasRoute reports whether the client can be reached. A transport restored from a dead node has no route until the
+// client answers here.
 func (l *Transport) reaches() bool {
 	if p := l.path.Load(); p != nil && p.route.Load() != nil {
 		return true
@@ -90,7 +92,7 @@ func (l *Transport) reaches() bool {
 	return l.out.pipe != nil
 }
 
-// way returns the path to send over, nil when there is a pipe. The caller holds l.out.
+// sendSession returns the ICE session to send on, or nil if a pipe is set. The caller holds t.out.
 func (l *Transport) way() (*ICESession, error) {
 	switch p := l.path.Load(); {
 	case l.out.err != nil:
@@ -105,7 +107,7 @@ func (l *Transport) way() (*ICESession, error) {
 	}
 }
 
-// send seals b at once and sends it over the path, or the pipe when that is nil. The caller holds l.out.
+// protectAndSend protects b now and passes it to sendProtected. The caller holds t.out.
 func (l *Transport) send(way *ICESession, b []byte, seal func(*sealer, []byte) ([]byte, error)) error {
 	sealed, err := seal(l.out.seal, b)
 	if err != nil {
@@ -115,10 +117,11 @@ func (l *Transport) send(way *ICESession, b []byte, seal func(*sealer, []byte) (
 	return l.push(way, sealed)
 }
 
-// push sends a sealed packet over the path, or the pipe when that is nil, and takes it over. The caller holds l.out.
+// sendProtected sends a packet on the session, or through the pipe if that is nil, and takes ownership of it. The
+// caller holds t.out.
 func (l *Transport) push(way *ICESession, sealed []byte) error {
 	if l.out.also != nil {
-		_ = l.out.also.Send(sealed) // the other way has it
+		_ = l.out.also.Send(sealed) // the primary route carries it too
 	}
 	if way != nil {
 		l.edge.out.queue(way, outgoing{packet: sealed})
@@ -135,7 +138,7 @@ func (l *Transport) sendRecord(b []byte) {
 	defer l.out.Unlock()
 	switch {
 	case l.out.pipe != nil:
-		// A record that is lost is sent again.
+		// DTLS retransmits lost records.
 		_ = l.out.pipe.Send(b)
 	default:
 		if p := l.path.Load(); p != nil {

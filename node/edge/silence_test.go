@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// afterClockSet is the time now when the time of day has been set by so many seconds: only it has changed, and not the
-// monotonic clock, which a time carries too.
+// afterClockStep returns the current time as it would read after the wall clock was stepped by the given seconds. The
+// monotonic reading is unchanged.
 func afterClockSet(t *testing.T, seconds int64) time.Time {
 	t.Helper()
 	now := time.Now()
@@ -34,7 +34,7 @@ func TestASetClockStopsNoPath(t *testing.T) {
 	e := listen(t)
 	l, _, _ := join(t, e)
 	p := l.ICESession()
-	due := e.instant(time.Now()) // as of now
+	due := e.instant(time.Now()) // due now
 	p.due.Store(due)
 	p.tick(afterClockSet(t, -3600))
 	if p.due.Load() <= due {
@@ -64,7 +64,7 @@ func TestAClientThatNeverComesIsGivenUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.tick(time.Now().Add(10 * silence)) // it was not invited yet
+	l.tick(time.Now().Add(10 * silence)) // it has not been invited yet
 	if err := l.SetRemote("ufrag", "pwd", e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}

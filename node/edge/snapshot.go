@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// Snapshot returns the state of a connected leg that goes on meanwhile: for another node that goes on with it when this one dies,
-// after [session.Participant.Jump]. The DTLS state is not in it: whoever goes on has no farewell.
+// Snapshot returns the state of a connected transport without stopping it. Another node can continue from it if this
+// one dies, after [session.Participant.Jump]. It omits the DTLS state, so that node cannot send close_notify.
 func (l *Transport) Snapshot() (session.Media, error) {
 	l.mu.Lock()
 	if l.phase != connected {
@@ -31,7 +31,7 @@ func (l *Transport) Snapshot() (session.Media, error) {
 	return m, nil
 }
 
-// media returns what of the state does not change with packets, with l.mu held.
+// staticState returns the part of the state that packets do not change. The caller holds t.mu.
 func (l *Transport) media() session.Media {
 	return session.Media{
 		Profile:    uint16(l.config.Profile),

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestOnlyABrokenDTLSStateIsLogged: a snapshot has none by design, and neither has a later export of the leg that was made of it.
+// A snapshot has no DTLS state by design, and neither has a later export of a transport restored from it.
 func TestOnlyABrokenDTLSStateIsLogged(t *testing.T) {
 	leg, _, _ := join(t, listen(t))
 	state, err := leg.Snapshot()

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/socket"
 )
 
-// On a machine with several addresses the answer comes from the one that was asked, in both address families.
+// On a multi-homed machine the reply comes from the address that the request was sent to, in both address families.
 func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 	e, err := Listen(Config{Listen: ":0"})
 	if err != nil {
@@ -104,7 +104,7 @@ func TestATakenPortIsAnError(t *testing.T) {
 	}
 }
 
-// What comes while the rest of a frame is waited for is taken at once, and when nothing comes the time passes without work.
+// A datagram that arrives during the wait for a frame is returned at once, and an empty wait lasts its full time.
 func TestTheRestOfAFrameIsReceived(t *testing.T) {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {

@@ -4,25 +4,25 @@ import "sync/atomic"
 
 // Stats counts datagrams since the edge was opened.
 type Stats struct {
-	// Received and Sent are packets that passed.
+	// Received and Sent count packets that were accepted or sent.
 	Received, ReceivedBytes uint64
 	Sent, SentBytes         uint64
-	// SendFailed are packets that the system did not take or that had no way to the client.
+	// SendFailed counts packets that the kernel refused or that had no route to the client.
 	SendFailed uint64
 
 	Garbage       uint64 // neither STUN nor DTLS nor RTP
 	Oversized     uint64 // larger than any client sends
-	STUNUnknown   uint64 // for no path
+	STUNUnknown   uint64 // for no ICE session
 	STUNMalformed uint64
-	STUNForged    uint64 // wrong user, integrity or fingerprint
+	STUNForged    uint64 // wrong username, integrity or fingerprint
 	STUNLimited   uint64 // too many from unknown addresses
 	STUNIgnored   uint64 // indications, late responses
-	DTLSRefused   uint64 // from an address without a valid check
-	DTLSDropped   uint64 // records that a handshake has no use for
-	MediaRefused  uint64 // from an address without a valid check
-	MediaForged   uint64 // did not open
+	DTLSRefused   uint64 // from an address without a valid connectivity check
+	DTLSDropped   uint64 // invalid or surplus records
+	MediaRefused  uint64 // from an address without a valid connectivity check
+	MediaForged   uint64 // could not be unprotected
 	MediaReplayed uint64
-	MediaEarly    uint64 // more than is kept for a leg that is not ready
+	MediaEarly    uint64 // overflowed the buffer of a transport that is not ready
 }
 
 type counters struct {
@@ -32,7 +32,7 @@ type counters struct {
 	dtlsRefused, dtlsDropped, mediaRefused, mediaForged, mediaReplayed, mediaEarly atomic.Uint64
 }
 
-// Stats returns the counts so far.
+// Stats returns the current counters.
 func (e *Edge) Stats() Stats {
 	c := &e.stats
 	return Stats{

@@ -16,7 +16,7 @@ func (faulty) Closed(error)           {}
 
 func (faulty) RTP(b []byte, _ time.Time) bool {
 	if b[3] == 1 {
-		return true // the frame stays open
+		return true // the frame stays incomplete
 	}
 	panic("RTP")
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A leg takes a path while a packet of that path is on its way to the leg.
+// A transport switches to an ICE session while a packet from that session is being delivered to it.
 func TestALegTakesAPathThatIsInUse(t *testing.T) {
 	a := listen(t)
 	b, err := Listen(Config{Listen: "127.0.0.1:0"})
@@ -69,7 +69,7 @@ func TestALegTakesAPathThatIsInUse(t *testing.T) {
 	}
 }
 
-// TestNothingBeginsWithoutAWay: a leg that goes on after the death of its node ticks when it has a path, not before.
+// A transport restored from a dead node ticks only once it has a route.
 func TestNothingBeginsWithoutAWay(t *testing.T) {
 	a, b := listen(t), listen(t)
 	leg, _, _ := join(t, a)

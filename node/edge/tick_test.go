@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// However many legs there are and however long the packets between take, every leg has its tick within an interval, a few at a time
-// while that is enough.
+// However many transports there are and however long the packets in between take, every transport is ticked within one
+// interval, in small batches while those suffice.
 func TestEveryLegHasItsTickWithinAnInterval(t *testing.T) {
 	e := &Edge{legs: make(map[*Transport]struct{})}
 	for range 100 * ticksAtOnce {
@@ -28,12 +28,12 @@ func TestEveryLegHasItsTickWithinAnInterval(t *testing.T) {
 	}
 }
 
-// ticked is a Receiver that counts its ticks, and sees how many are owed at once.
+// tickCounter is a Receiver that counts its ticks and records the longest tick queue.
 type ticked struct {
 	forwarder
 	edge  *Edge
 	times atomic.Int64
-	most  int // the reader's
+	most  int // owned by the read loop
 }
 
 func (r *ticked) Tick(time.Time) {
@@ -41,7 +41,7 @@ func (r *ticked) Tick(time.Time) {
 	r.times.Add(1)
 }
 
-// The reader gives every leg its tick before the next interval's.
+// The read loop finishes one round of ticks before it starts the next.
 func TestTheReaderOwesOneTickALeg(t *testing.T) {
 	e := listen(t)
 	const legs = 3 * ticksAtOnce

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// inTurn has some wait for a lock, who then get it one right behind the other.
+// inTurn queues the functions on a mutex so that they acquire it back to back, in order.
 func inTurn(mu *sync.Mutex, all ...func()) {
 	var group sync.WaitGroup
 	mu.Lock()
@@ -15,13 +15,14 @@ func inTurn(mu *sync.Mutex, all ...func()) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	mu.Unlock()
-	mu.Lock() // the first finds it taken after a long wait: from now on the lock is handed on in turn
+	mu.Lock() // the first waiter fails after a long wait, which puts the mutex in starvation mode: FIFO hand-off
 	time.Sleep(10 * time.Millisecond)
 	mu.Unlock()
 	group.Wait()
 }
 
-// Two paths bring a record each while the association sleeps: it goes on with its state, and does not begin anew.
+// Two ICE sessions each deliver a record to a suspended association: it resumes from its state and does not start a new
+// handshake.
 func TestTwoRecordsWakeAnAssociationOnce(t *testing.T) {
 	e := listen(t)
 	l, _, _ := asleep(t, e)
@@ -34,7 +35,7 @@ func TestTwoRecordsWakeAnAssociationOnce(t *testing.T) {
 	}
 }
 
-// The leg moves while a record wakes its association: the state goes with it.
+// The transport is exported while a record wakes its association: the DTLS state is exported too.
 func TestAnAssociationMovesWhileItIsWoken(t *testing.T) {
 	e := listen(t)
 	l, _, _ := asleep(t, e)
@@ -45,7 +46,7 @@ func TestAnAssociationMovesWhileItIsWoken(t *testing.T) {
 	}
 }
 
-// The leg is closed while a record wakes its association: the client is told.
+// The transport is closed while a record wakes its association: the client gets close_notify.
 func TestAnAssociationThatIsWokenSaysFarewell(t *testing.T) {
 	e := listen(t)
 	l, _, c := asleep(t, e)

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
-// arrival is a path that this node has for a participant of another, who may come here.
+// arrival is an ICE session that this node has prepared for a participant of another node, who may move here.
 type arrival struct {
 	m        *Mover
 	from     identity.Name
@@ -29,14 +29,14 @@ type arrival struct {
 
 	mu     sync.Mutex
 	opened *edge.Transport
-	leg    *edge.Transport // opened, once the participant is in its room
-	taken  bool            // Take has come: the path is the leg's, or closed
+	leg    *edge.Transport // set to opened once the participant is in its room
+	taken  bool            // Take has arrived: the ICE session belongs to the transport, or is closed
 	over   bool
-	here   bool     // it is in its room
-	held   [][]byte // sealed packets that came before the leg
+	here   bool
+	held   [][]byte // protected packets that arrived before the transport
 }
 
-// prepare makes a path for a participant of another node.
+// prepare creates an ICE session for a participant of another node.
 func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	refuse := wire.Prepared{Room: f.Room, Move: f.Move, Code: wire.CodeBusy}
 	key := arrivalKey{from, f.Move}
@@ -79,7 +79,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	}
 }
 
-// offer tells the other node of the path.
+// offer sends the session's credentials and candidates to the other node.
 func (a *arrival) offer() {
 	e, local := a.m.cfg.Edge, a.path.LocalCredentials()
 	answer := wire.Prepared{
@@ -94,7 +94,7 @@ func (a *arrival) offer() {
 	a.m.cfg.Mesh.Tell(a.from, answer)
 }
 
-// expire closes a path that nobody took.
+// expire closes a prepared session that was not taken.
 func (m *Mover) expire(key arrivalKey, a *arrival) {
 	a.mu.Lock()
 	taken := a.taken
@@ -104,7 +104,7 @@ func (m *Mover) expire(key arrivalKey, a *arrival) {
 	}
 }
 
-// up takes a sealed packet from the client before Take: its owner is the other node.
+// forwardUplink tunnels a protected packet from the client to the other node, which owns the transport until Take.
 func (a *arrival) up(sealed []byte) {
 	a.m.cfg.Mesh.Tunnel(a.from, a.move, true, true, class(sealed), sealed)
 }
@@ -118,10 +118,10 @@ func (a *arrival) answered(f wire.Answered) {
 	a.path.SetRemote(ice.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd})
 }
 
-// sealed takes a packet out of the tunnel.
+// handleTunneled handles a protected packet from the tunnel.
 func (a *arrival) sealed(packet []byte, uplink bool) {
 	if !uplink {
-		_ = a.path.Send(packet) // it goes over the other path too
+		_ = a.path.Send(packet) // the old ICE session carries it too
 		return
 	}
 	a.mu.Lock()
@@ -135,7 +135,7 @@ func (a *arrival) sealed(packet []byte, uplink bool) {
 	}
 }
 
-// take makes the participant one of this node.
+// handleTake adopts the participant and answers with Taken.
 func (a *arrival) take(f wire.Take) {
 	code := wire.CodeOK
 	if err := a.adopt(f); err != nil {
@@ -165,7 +165,7 @@ func (a *arrival) adopt(f wire.Take) error {
 	err := a.settle(f)
 	if err != nil {
 		a.mu.Lock()
-		closes := a.opened == nil // else it is a leg's
+		closes := a.opened == nil // otherwise the transport owns the session
 		a.mu.Unlock()
 		if closes {
 			a.path.Close()
@@ -174,7 +174,7 @@ func (a *arrival) adopt(f wire.Take) error {
 	return err
 }
 
-// settle makes the participant one of this node, for the one Take that counts.
+// adopt makes the participant local. It runs only for the first Take.
 func (a *arrival) settle(f wire.Take) error {
 	v, err := session.Decode(f.Value)
 	if err != nil {
@@ -184,7 +184,7 @@ func (a *arrival) settle(f wire.Take) error {
 	if f.Endpoint != a.endpoint || v.Endpoint != a.endpoint || v.Room != a.jid || v.Epoch != f.Epoch {
 		return errForeign
 	}
-	a.path.Redirect(nil) // what the client sends waits
+	a.path.Redirect(nil) // buffer the client's packets
 	stream, err := a.m.cfg.Import(v.Stream, false)
 	if err != nil {
 		return err
@@ -204,7 +204,7 @@ func (a *arrival) settle(f wire.Take) error {
 	return nil
 }
 
-// open makes the leg: of what the client had at the other node, or for a session that begins.
+// openTransport imports the transport that the client had at the other node, or creates one for a new media session.
 func (a *arrival) open(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
 	var leg *edge.Transport
 	var err error
@@ -222,14 +222,14 @@ func (a *arrival) open(media session.Media, r conference.TransportReceiver) (con
 	return leg, nil
 }
 
-// coming reports whether the participant may arrive in a moment.
+// imminent reports whether the participant may arrive at any moment.
 func (a *arrival) coming() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return !a.standby && !a.over && !a.here
 }
 
-// begin lets in what the client sends, first what waited.
+// startDelivery delivers the client's packets to the transport, starting with the buffered ones.
 func (a *arrival) begin() {
 	a.mu.Lock()
 	leg, held := a.opened, a.held
@@ -245,8 +245,8 @@ func (a *arrival) begin() {
 	leg.Resume()
 }
 
-// drop closes the tunnel, and the path unless it is taken: the other node gave the participant away with Take, and does not take it
-// back because it is not heard any more.
+// close closes the tunnel, and the ICE session unless Take has arrived: with Take the other node has given the
+// participant up, and it does not roll back merely because the link is lost.
 func (a *arrival) drop() {
 	a.mu.Lock()
 	closes := !a.taken

@@ -17,7 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 )
 
-// adopting are rooms that participants come to.
+// adoptingRooms is a Rooms that accepts arrivals.
 type adopting struct {
 	Rooms
 	adopt      func(conference.Arrival) error
@@ -37,13 +37,14 @@ func (r adopting) Adopt(_ context.Context, _ string, arrivals []conference.Arriv
 	return err
 }
 
-// away is a stream whose client is not there.
+// offlineStream is a stream whose client is not connected.
 type away struct{ Stream }
 
 func (away) Close(string) {}
 func (away) Settle()      {}
 
-// take has a participant come by a path of its own, and returns the edge and the credentials of the path.
+// take sends Prepare and Take to a new mover, and returns the mover, its rooms and the credentials of the prepared ICE
+// session.
 func take(t *testing.T, adopt func(m *Mover, r adopting, a conference.Arrival) error) (*Mover, adopting, edge.Credentials) {
 	t.Helper()
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
@@ -71,11 +72,12 @@ func take(t *testing.T, adopt func(m *Mover, r adopting, a conference.Arrival) e
 	return m, rooms, local
 }
 
-// The other node is lost while its participant is being taken in. It has given it away: the path that the client is at stays.
+// The link is lost while a participant is being adopted. The other node has given it up, so the client's ICE session
+// must stay.
 func TestAnArrivalKeepsItsPathWhenTheLinkIsLost(t *testing.T) {
 	_, rooms, _ := take(t, func(m *Mover, r adopting, a conference.Arrival) error {
 		m.Unlinked(a.From)
-		<-r.unexpected // the last thing that is done about it
+		<-r.unexpected // the last step of handling the lost link
 		leg, err := a.Open(deaf{})
 		if err != nil {
 			return err
@@ -90,7 +92,7 @@ func TestAnArrivalKeepsItsPathWhenTheLinkIsLost(t *testing.T) {
 	}
 }
 
-// The path of one whom the room does not take is closed.
+// The ICE session of a participant that the room rejects is closed.
 func TestAnArrivalThatIsNotTakenLeavesNoPath(t *testing.T) {
 	m, rooms, local := take(t, func(*Mover, adopting, conference.Arrival) error { return errors.New("no room") })
 	<-rooms.adopted

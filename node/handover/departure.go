@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 )
 
-// departure is one participant on its way from here to another node.
+// departure is one participant's move from this node to another.
 type departure struct {
 	m        *Mover
 	to       identity.Name
@@ -25,15 +25,16 @@ type departure struct {
 	move     uint32
 	events   chan any // plan.Event, wire.Prepared, conference.Answer
 	leg      atomic.Pointer[edge.Transport]
-	path     atomic.Pointer[edge.ICESession] // the leg's, once it is only a pipe
+	path     atomic.Pointer[edge.ICESession] // the transport's former session, once it only relays
 
-	// The rest belongs to the goroutine of Move.
+	// The remaining fields belong to the goroutine of Move.
 	offered  wire.Prepared
 	answer   conference.Answer
 	released conference.Released
 }
 
-// Move moves a participant to another node and returns how that ended, and why, unless all went well. It may take about 12 s.
+// Move moves a participant to another node. It returns the outcome and, if anything went wrong, the reason. It may take
+// about 12 s.
 func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, way plan.Method) (plan.Outcome, error) {
 	leg, wants, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
@@ -67,7 +68,7 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 	return p.Outcome(), err
 }
 
-// run follows the plan to its end.
+// run drives the plan until it has an outcome.
 func (d *departure) run(ctx context.Context, p *plan.Move) error {
 	timer := time.NewTimer(time.Until(p.Next()))
 	defer timer.Stop()
@@ -112,7 +113,7 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 	return why
 }
 
-// do carries out an effect and returns the event that follows from it at once.
+// apply carries out an effect and returns the event that results immediately, if any.
 func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.Event, error) {
 	rooms := d.m.cfg.Rooms
 	answered := func(a conference.Answer) { d.post(a) }
@@ -158,7 +159,7 @@ func (d *departure) hand(ctx context.Context) (plan.Event, error) {
 	}
 	if l, ok := released.Transport.(*edge.Transport); ok && l != nil && l.ICESession() != nil {
 		d.path.Store(l.ICESession())
-		if len(released.Participant.Media.LocalKey) == 0 { // it was waiting for a client that never came
+		if len(released.Participant.Media.LocalKey) == 0 { // the client never connected
 			l.Close()
 			d.path.Store(nil)
 		}
@@ -166,7 +167,7 @@ func (d *departure) hand(ctx context.Context) (plan.Event, error) {
 	return plan.Released, err
 }
 
-// giveAway sends the participant, with the credentials of the new path, and makes a pipe of the old one.
+// transfer sends the participant with the credentials of the new ICE session.
 func (d *departure) giveAway(way plan.Method) {
 	v := d.released.Participant
 	media := &v.Media
@@ -183,7 +184,7 @@ func (d *departure) giveAway(way plan.Method) {
 	d.send()
 }
 
-// send sends the participant and makes a pipe of the old path.
+// sendTake sends the participant and turns the old ICE session into a relay.
 func (d *departure) send() {
 	v := d.released.Participant
 	if d.m.cfg.PinSessions && len(v.Media.LocalKey) > 0 {
@@ -199,7 +200,7 @@ func (d *departure) send() {
 	}
 }
 
-// takeBack goes on with a participant whom the other node did not take, or has not said so.
+// rollback restores a participant that the other node rejected or did not confirm.
 func (d *departure) takeBack(ctx context.Context) error {
 	v := d.released.Participant
 	s, err := d.m.cfg.Import(v.Stream, false)
@@ -207,7 +208,7 @@ func (d *departure) takeBack(ctx context.Context) error {
 		return err
 	}
 	defer s.Settle()
-	// Its client is at a path that nobody serves: it is invited anew when it is back.
+	// The client uses an ICE session that no node serves, so it is reinvited when it is back.
 	v.Media = session.Media{}
 	if err := d.m.cfg.Rooms.Adopt(ctx, d.jid, []conference.Arrival{{Participant: v, Session: s, TakenBack: true}}); err != nil {
 		s.Close("")
@@ -216,7 +217,7 @@ func (d *departure) takeBack(ctx context.Context) error {
 	return nil
 }
 
-// duplicate has the leg send over both paths, or ends that.
+// duplicate starts or stops sending on both ICE sessions.
 func (d *departure) duplicate(on bool) {
 	l := d.leg.Load()
 	switch {
@@ -228,7 +229,7 @@ func (d *departure) duplicate(on bool) {
 	}
 }
 
-// downlink is the tunnel as a pipe to the client.
+// downlink adapts the tunnel to an edge.Pipe towards the client.
 type downlink struct{ d *departure }
 
 var errTunnel = errors.New("the tunnel does not take packets")
@@ -241,11 +242,11 @@ func (p downlink) Send(sealed []byte) error {
 	return nil
 }
 
-// sealed takes a packet out of the tunnel.
+// handleTunneled handles a protected packet from the tunnel.
 func (d *departure) sealed(packet []byte, uplink bool) {
 	if !uplink {
 		if p := d.path.Load(); p != nil {
-			_ = p.Send(packet) // the new path is the better one
+			_ = p.Send(packet) // best effort: the new session is the primary one
 		}
 		return
 	}
@@ -255,7 +256,7 @@ func (d *departure) sealed(packet []byte, uplink bool) {
 	d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, class(packet), packet)
 }
 
-// finish closes what is left of a move, the old path after its time as a pipe.
+// finish cleans up after a move. The old ICE session keeps relaying for relayDuration first.
 func (d *departure) finish(p *plan.Move) {
 	if v := d.released.Participant; v != nil {
 		v.Wipe()
@@ -274,7 +275,7 @@ func (d *departure) finish(p *plan.Move) {
 	})
 }
 
-// over forgets the departure and closes its tunnel and its path.
+// close forgets the departure and closes its tunnel and ICE session.
 func (d *departure) over() {
 	d.m.mu.Lock()
 	delete(d.m.departures, departureKey{d.to, d.move})
@@ -285,7 +286,8 @@ func (d *departure) over() {
 	}
 }
 
-// post hands an event to the goroutine of the move. There are few; one too many means that nobody is interested any more.
+// post passes an event to the goroutine of the move. A move has few events, so a full queue means that it is no longer
+// read.
 func (d *departure) post(e any) {
 	select {
 	case d.events <- e:

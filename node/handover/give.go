@@ -13,12 +13,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 )
 
-// givenPipe is how long a path stays a pipe for a participant that was given away without a path there: its client has come to the
-// other node, which makes one at once.
+// transferRelayTimeout bounds how long the old ICE session relays after Transfer. The client is already at the other
+// node, which restarts ICE at once.
 const givenPipe = 90 * time.Second
 
-// Transfer hands a participant to a node that its client has come to with its socket, and that waits for it. Its path stays here, a
-// pipe, until the other node has one of its own. When the error is nil the other node has it; otherwise it is here, or gone.
+// Transfer hands a participant to the node where its client has reconnected and is waiting. The ICE session stays here
+// as a relay until the other node has its own. With a nil error the other node has the participant; otherwise it is
+// still here, or gone.
 func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) error {
 	if m.cfg.PinSessions {
 		return errors.New("give: sessions stay here")
@@ -45,7 +46,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	if len(v.Media.LocalKey) == 0 {
 		v.Media = session.Media{}
 	}
-	m.ClientClosed(v.Stream.JID) // one whose path is not here goes on without
+	m.ClientClosed(v.Stream.JID) // a guest whose ICE session is not here moves on without one
 	d.send()
 	defer v.Wipe()
 	if err := d.awaitTaken(ctx); err != nil {
@@ -56,7 +57,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 		d.over()
 		return fmt.Errorf("give %s: %w", endpoint, err)
 	}
-	if d.path.Load() == nil { // the other node expects no pipe, and will not drop it
+	if d.path.Load() == nil { // the other node expects no relay and will not send Drop
 		d.over()
 		return nil
 	}
@@ -64,7 +65,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	return nil
 }
 
-// awaitTaken waits for the other node's word.
+// awaitTaken waits for the other node's answer to Take.
 func (d *departure) awaitTaken(ctx context.Context) error {
 	for {
 		select {
@@ -81,7 +82,7 @@ func (d *departure) awaitTaken(ctx context.Context) error {
 	}
 }
 
-// pipe lets the old path be a pipe until the other node needs it no more.
+// relay keeps the old ICE session open until the other node no longer needs it.
 func (d *departure) pipe() {
 	defer d.over()
 	timer := time.NewTimer(givenPipe)

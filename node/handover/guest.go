@@ -14,28 +14,28 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 )
 
-// guest is a participant that came here because its client did, and whose path is not here yet: it is at the node that gave it, or
-// died with that. As soon as its client's socket is here the client is told of a path of this node.
+// guest is a participant that followed its client to this node and has no ICE session here yet: the session is at the
+// previous node, or died with it. ICE is restarted as soon as the client's WebSocket is here.
 type guest struct {
 	m        *Mover
-	from     identity.Name // who has the path, "": nobody
+	from     identity.Name // the node with the ICE session; empty if there is none
 	move     uint32
-	jid      string // of the room
-	full     string // JID of the client
+	jid      string
+	full     string // full JID
 	endpoint room.EndpointID
 
 	mu   sync.Mutex
 	leg  *edge.Transport
-	held [][]byte // sealed packets that came before the leg
-	home bool     // a path of this node is being made
-	back bool     // the client's socket came meanwhile
+	held [][]byte // protected packets that arrived before the transport
+	home bool
+	back bool // the client resumed again during the restart
 	over bool
 }
 
-// mostGuests bounds the participants whose path is not here yet.
+// maxGuests bounds the participants that have no ICE session here yet.
 const mostGuests = 1024
 
-// taken takes a participant that another node gives to the client that came here.
+// handleGuestTake adopts a participant whose client has reconnected to this node, and answers with Taken.
 func (m *Mover) take(from identity.Name, f wire.Take) {
 	defer clear(f.Value)
 	code := wire.CodeOK
@@ -62,14 +62,14 @@ func (m *Mover) welcome(from identity.Name, f wire.Take) error {
 	return g.settle(ctx, v, false, f.Pulls)
 }
 
-// Restore goes on with a participant that came as a value: from the record of a dead node, whose counters have jumped, or without
-// media.
+// Restore continues a participant from serialized state: the standby record of a dead node, whose counters have been
+// advanced, or a participant without media.
 func (m *Mover) Restore(ctx context.Context, v *session.Participant, dead bool) error {
 	g := &guest{m: m, jid: v.Room, endpoint: v.Endpoint}
 	return g.settle(ctx, v, dead, nil)
 }
 
-// settle makes the participant one of this node.
+// adopt makes the participant local.
 func (g *guest) settle(ctx context.Context, v *session.Participant, dead bool, pulls []wire.Pull) error {
 	stream, err := g.m.cfg.Import(v.Stream, dead)
 	if err != nil {
@@ -96,7 +96,7 @@ func (g *guest) settle(ctx context.Context, v *session.Participant, dead bool, p
 	return nil
 }
 
-// host notes a guest until it has a path here, and reports whether there is room.
+// addGuest tracks a guest until it has an ICE session here. It reports false if the limit is reached.
 func (m *Mover) host(g *guest) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -121,7 +121,7 @@ func (g *guest) open(media session.Media, r conference.TransportReceiver) (confe
 	return leg, nil
 }
 
-// Send implements edge.Pipe: the path is at the other node.
+// Send implements edge.Pipe by tunneling to the ICE session at the other node.
 func (g *guest) Send(sealed []byte) error {
 	if !g.m.cfg.Mesh.Tunnel(g.from, g.move, true, false, class(sealed), sealed) {
 		return errTunnel
@@ -129,7 +129,7 @@ func (g *guest) Send(sealed []byte) error {
 	return nil
 }
 
-// sealed takes a packet of the client out of the tunnel.
+// handleTunneled handles a protected packet from the tunnel.
 func (g *guest) sealed(packet []byte, uplink bool) {
 	if !uplink {
 		return
@@ -148,7 +148,7 @@ func (g *guest) sealed(packet []byte, uplink bool) {
 	}
 }
 
-// begin lets in what the client sends, first what waited.
+// startDelivery delivers the client's packets to the transport, starting with the buffered ones.
 func (g *guest) begin() {
 	for {
 		g.mu.Lock()
@@ -164,7 +164,8 @@ func (g *guest) begin() {
 	}
 }
 
-// end forgets the guest and closes the tunnel. With tell the other node is told that its path is not needed any more.
+// close forgets the guest and closes the tunnel. With sendDrop it tells the other node that its ICE session is no
+// longer needed.
 func (g *guest) end(tell bool) {
 	g.mu.Lock()
 	over := g.over
@@ -187,7 +188,8 @@ func (g *guest) end(tell bool) {
 	g.m.cfg.Mesh.CloseTunnel(g.from, g.move, true)
 }
 
-// ClientResumed says that the socket of a client is here, and reports whether its path was not.
+// ClientResumed notes that a client has resumed its stream here. It reports whether the client is a guest, whose ICE is
+// then restarted.
 func (m *Mover) ClientResumed(full string) bool {
 	m.mu.Lock()
 	g := m.guests[full]
@@ -205,7 +207,7 @@ func (m *Mover) ClientResumed(full string) bool {
 	return true
 }
 
-// ClientClosed says that a client is gone.
+// ClientClosed notes that a client's session has ended.
 func (m *Mover) ClientClosed(full string) {
 	m.mu.Lock()
 	g := m.guests[full]
@@ -215,7 +217,7 @@ func (m *Mover) ClientClosed(full string) {
 	}
 }
 
-// bringHome makes a path here and has the client use it.
+// restartICE moves the client to a new ICE session at this node, or reinvites it if that fails.
 func (g *guest) bringHome() {
 	g.mu.Lock()
 	leg := g.leg
@@ -228,7 +230,7 @@ func (g *guest) bringHome() {
 	case errors.Is(err, errGone):
 		g.mu.Lock()
 		back := g.back
-		g.back, g.home = false, back // when its socket is back
+		g.back, g.home = false, back // retry when the client resumes
 		g.mu.Unlock()
 		if back {
 			g.m.spawn(g.bringHome)
@@ -244,7 +246,7 @@ func (g *guest) bringHome() {
 	g.end(true)
 }
 
-// AwaitingICERestart returns how many participants are here whose path is not yet.
+// AwaitingICERestart returns how many participants have no ICE session at this node yet.
 func (m *Mover) AwaitingICERestart() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()

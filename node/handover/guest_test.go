@@ -17,7 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// nowhere is a mesh without other nodes.
+// emptyMesh is a mesh without other nodes.
 type nowhere struct{}
 
 func (nowhere) Tell(identity.Name, wire.Frame) bool                               { return false }
@@ -26,7 +26,7 @@ func (nowhere) CloseTunnel(identity.Name, uint32, bool)                         
 func (nowhere) Tunnel(identity.Name, uint32, bool, bool, link.Class, []byte) bool { return false }
 func (nowhere) Misbehaved(identity.Name, error)                                   {}
 
-// told are rooms whose clients can be told nothing.
+// unreachableRooms is a Rooms whose clients cannot be signalled.
 type told struct {
 	Rooms
 	restart func()
@@ -37,7 +37,7 @@ func (r told) Restart(context.Context, string, room.EndpointID, identity.Name, f
 	return errors.New("its socket is lost")
 }
 
-// deaf takes no media.
+// nopReceiver discards all media.
 type deaf struct{}
 
 func (deaf) Connected()                 {}
@@ -49,7 +49,7 @@ func (deaf) SocketURL() string          { return "" }
 func (deaf) Network() netip.Prefix      { return netip.Prefix{} }
 func (deaf) Closed(error)               {}
 
-// The socket of a guest is back before it is known that the guest could not be told of its path: it is told then.
+// A guest resumes before the failure of the first offer is known: the offer is then retried.
 func TestAGuestComesBackWhileItCannotBeTold(t *testing.T) {
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
@@ -86,14 +86,15 @@ func TestAGuestComesBackWhileItCannotBeTold(t *testing.T) {
 	}
 }
 
-// left are rooms that everybody has left.
+// emptyRooms is a Rooms that everybody has left.
 type left struct{ Rooms }
 
 func (left) Restart(context.Context, string, room.EndpointID, identity.Name, focus.Transport, func(conference.Answer)) error {
 	return conference.ErrMediaEnded
 }
 
-// A guest who has left its room and keeps its stream needs no path at its former node, whose drain would wait for that.
+// A guest that has left its room but keeps its stream no longer needs the ICE session at its former node, whose drain
+// would wait for it.
 func TestAGuestLeavesBeforeItHasAPath(t *testing.T) {
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {

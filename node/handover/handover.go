@@ -1,47 +1,52 @@
-// Package handover moves live participants between nodes: their media, their place in the room and their XMPP stream. It is
-// the driver of node/handover/plan, which decides: it asks the other node over the mesh, and has the edge, the rooms and the
-// streams of this node do what the plan says.
+// Package handover moves live participants between nodes: their media, their place in the room and their XMPP stream.
+// It is the driver of node/handover/plan, which makes the decisions: it talks to the other node over the mesh, and
+// carries out the plan with this node's edge, rooms and streams.
 //
-//	 this node (serves)                                    the other node
-//	Mover.Move ── Prepare ───────────────────────────────▶ edge.Prepare, Rooms.Expect
-//	   Rooms.Restart ◀── Prepared ────────────────────────
-//	   leg.Duplicate ═ sealed packets, down ═════════════▶ path.Send
-//	   the client answers ── Answered ───────────────────▶ path.SetRemote
-//	   leg.Deliver ◀═ sealed packets, up ═════════════════ path.Redirect
-//	   Rooms.Hand ◀── PathState valid ────────────────────
-//	   path.Redirect ── Take ────────────────────────────▶ streams.Import, edge.Import, Rooms.Adopt
-//	                 ◀── Taken ──────────────────────────
-//	   3 s later: path.Close ── Drop ────────────────────▶
+//	old node (serving)                                      new node
+//	Mover.Move ── Prepare ────────────────────────────────▶ Edge.NewICESession, Rooms.Expect
+//	  Rooms.Restart ◀── Prepared ──────────────────────────
+//	  Transport.DuplicateTo ═ protected packets, down ════▶ ICESession.Send
+//	  the client answers ── Answered ─────────────────────▶ ICESession.SetRemote
+//	  Transport.Deliver ◀═ protected packets, up ══════════ ICESession.Redirect
+//	  Rooms.Hand ◀── PathState valid ──────────────────────
+//	  ICESession.Redirect ── Take ────────────────────────▶ Config.Import, Edge.Import, Rooms.Adopt
+//	                      ◀── Taken ───────────────────────
+//	  3 s later: ICESession.Close ── Drop ────────────────▶
 //
-// # Sealed packets
+// # Media during a move
 //
-// A path is a pipe. Before Take the owner's leg sends each packet over its own path and through the tunnel, and takes what
-// comes by either; a browser changes between them when it likes. After Take the old node is the pipe: what its path brings
-// goes to the new one, and what comes back through the tunnel because it crossed the Take turns round. Packets for a leg that
-// is not there yet wait, at most 128. Nothing is said to the client when the old path is closed.
+// An ICE session only carries protected packets, so it can relay for a transport at another node. Before Take, the old
+// node's transport sends each packet on its own session and through the tunnel, and accepts packets from either; the
+// browser switches whenever it likes. After Take the old node is the relay: packets from its session go to the new
+// node, and uplink packets that come through the tunnel because they crossed the Take are sent back. Up to 128 packets
+// are buffered for a transport that does not exist yet. The client is not notified when the old session is closed.
 //
-// # Who follows its client
+// # Following a client to another node
 //
-// A client whose socket is lost may come to another node, which asks for its session (node/handover/resume). Then the participant goes first and
-// its media follows: Give sends Take without a path, the old path is a pipe from then on, and the new node restarts ICE itself as soon
-// as the client has resumed ([Mover.ClientResumed]). The same is done for a participant whose node died ([Mover.Restore]), without a
-// pipe. Who does not answer in 2 s, or not over the new path in 3 s more, is invited anew.
+// A client that loses its WebSocket may reconnect to another node, which requests its session (node/handover/resume).
+// The participant then moves first and its media follows: [Mover.Transfer] sends Take without a prepared ICE session,
+// the old session relays from then on, and the new node restarts ICE as soon as the client has resumed
+// ([Mover.ClientResumed]). A participant whose node died ([Mover.Restore]) is handled in the same way, without a relay.
+// A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited.
 //
-// # Who stays and comes into another network
+// # Network changes
 //
-// ICE is restarted in place ([Mover.RestartICE]) when the client asks for it, as Jitsi's do, and when its socket comes back without its media
-// ([Mover.RestartICEIfSilent]): it may know nothing of restarts, or wait half a minute until it asks.
+// ICE is restarted in place ([Mover.RestartICE]) when the client requests it, as Jitsi clients do, and when its
+// WebSocket comes back but its media does not ([Mover.RestartICEIfSilent]): the client may not support restarts, or may
+// take half a minute to request one.
 //
 // # Trust
 //
-// Only the node that serves a participant can move it, to a node that it chose and has a link with. Take is accepted for a session
-// that a client has shown the token of here, and else from the node that asked for the path, for the endpoint and room that it asked for, with the epoch behind the one that the room knows
-// ([conference.Rooms.Adopt]). With [Config].Keeps no keys leave the node. Values are wiped when they were sent or taken in. Nothing is written anywhere.
+// Only the node that serves a participant can move it, and only to a node that it chose and has a link to. Take is
+// accepted for a session whose token a client has presented here. Otherwise it is accepted only from the node that sent
+// Prepare, for the endpoint and room named there, and with the epoch that follows the one the room knows
+// ([conference.Rooms.Adopt]). With [Config].PinSessions no keys leave the node. Serialized state is wiped once it has
+// been sent or imported, and is never stored.
 //
-// # Bounds
+// # Limits
 //
-// 256 paths are prepared for one node at most, 1024 in all; one that nobody takes is closed after 20 s, unless it was asked
-// for as a standby. Each move has one goroutine here, and each Take.
+// At most 256 ICE sessions are prepared per peer, and 1024 in total. One that is not taken is closed after 20 s, unless
+// it was requested as a standby. Each move and each Take has one goroutine.
 package handover
 
 import (
@@ -62,7 +67,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// Mesh is the way to the other node.
+// Mesh carries frames and tunnels to other nodes.
 type Mesh interface {
 	Tell(to identity.Name, f wire.Frame) bool
 	OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(sealed []byte, uplink bool))
@@ -83,41 +88,44 @@ type Rooms interface {
 	RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, leg conference.Transport) error
 }
 
-// Stream is a client's stream that was taken in. Its client is not let in before Settle.
+// Stream is an imported XMPP stream. Its client cannot resume it before Settle.
 type Stream interface {
 	conference.Session
 	Settle()
 }
 
-// Config is what a Mover needs.
+// Config configures a Mover.
 type Config struct {
 	Mesh  Mesh
 	Edge  *edge.Edge
 	Rooms Rooms
 	Self  identity.Name
-	// Import takes a stream in that another node exported, or with dead one whose node died after it was recorded.
+	// Import imports a stream that another node exported or, if dead is set, one from the standby record of a dead
+	// node.
 	Import func(value session.Stream, dead bool) (Stream, error)
-	// OnDeparture is told of a participant that is on its way to another node, before that has it. Nil: nobody wants to know.
+	// OnDeparture is called for a participant that is leaving for another node, before that node has it. It may be nil.
 	OnDeparture func(stream session.Stream, endpoint room.EndpointID, to identity.Name)
-	// IsExpected reports whether a client came here with a resume token and waits for its session. Nil: nobody does.
+	// IsExpected reports whether a client has presented this resume token here and waits for its session. Nil means
+	// that none does.
 	IsExpected func(token string) bool
-	SocketURL  func() string // scheme and host of this node's WebSockets, for clients that come here; may be nil
+	SocketURL  func() string // scheme and host of this node's WebSockets, for clients that move here; may be nil
 	Log        *slog.Logger
-	// PinSessions says that no keys leave this node: who is moved has no media, or begins it anew where it goes.
+	// PinSessions keeps all keys on this node: a moved participant has no media, or starts a new media session at its
+	// destination.
 	PinSessions bool
 }
 
-// Bounds and times.
+// Limits and timeouts.
 const (
 	mostPrepared = 1024
 	mostOfPeer   = 256
 	mostHeld     = 128
 	preparedTime = 20 * time.Second
-	pipeTime     = 3 * time.Second // that the old path stays as a pipe
+	pipeTime     = 3 * time.Second // how long the old ICE session keeps relaying
 	takeTime     = 10 * time.Second
 )
 
-// Mover moves participants from here to other nodes and from others to here. Safe for concurrent use.
+// Mover moves participants to and from other nodes. It is safe for concurrent use.
 type Mover struct {
 	cfg     Config
 	refuses atomic.Bool
@@ -154,10 +162,10 @@ func New(cfg Config) *Mover {
 	return m
 }
 
-// RefuseArrivals has the mover prepare no more paths for other nodes, or do so again.
+// RefuseArrivals sets whether the mover rejects Prepare requests from other nodes.
 func (m *Mover) RefuseArrivals(refuse bool) { m.refuses.Store(refuse) }
 
-// Close ends everything. Participants under way stay where they are, or are gone.
+// Close stops the mover. Participants in mid-move stay where they are, or are lost.
 func (m *Mover) Close() {
 	m.mu.Lock()
 	m.closed = true
@@ -171,7 +179,7 @@ func (m *Mover) Close() {
 	m.running.Wait()
 }
 
-// ExpectsArrival reports whether somebody may arrive in a moment.
+// ExpectsArrival reports whether a participant may arrive at any moment.
 func (m *Mover) ExpectsArrival() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -183,7 +191,8 @@ func (m *Mover) ExpectsArrival() bool {
 	return false
 }
 
-// WaitForDepartures returns when nobody is under way from here any more and the old paths are closed, or when ctx ends.
+// WaitForDepartures returns when all outgoing moves have finished and their old ICE sessions are closed, or when ctx
+// ends.
 func (m *Mover) WaitForDepartures(ctx context.Context) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
@@ -213,7 +222,7 @@ func (m *Mover) spawn(f func()) bool {
 	return true
 }
 
-// Moved takes a frame of another node. It does not block.
+// Moved handles a hand-over frame from another node. It does not block.
 func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 	switch f := f.(type) {
 	case wire.Prepare:
@@ -251,7 +260,7 @@ func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 	}
 }
 
-// Unlinked tells that the link to a node is gone.
+// Unlinked notes that the link to a node is lost.
 func (m *Mover) Unlinked(peer identity.Name) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -263,7 +272,7 @@ func (m *Mover) Unlinked(peer identity.Name) {
 	for key, a := range m.arrivals {
 		if key.from == peer && !a.standby {
 			delete(m.arrivals, key)
-			m.running.Go(a.drop) // not from within the mesh
+			m.running.Go(a.drop) // must not call back into the mesh from here
 		}
 	}
 }
@@ -296,7 +305,7 @@ func (m *Mover) forget(key arrivalKey) {
 	}
 }
 
-// class is the rank of a sealed packet on a link: what carries it is plain in its header.
+// linkClass returns the link priority of a protected packet, which its unencrypted header reveals.
 func class(sealed []byte) link.Class {
 	const opus = 111
 	if len(sealed) < 2 || sealed[0] < 128 || sealed[1] >= 192 && sealed[1] < 224 || sealed[1]&0x7f == opus {
@@ -305,7 +314,7 @@ func class(sealed []byte) link.Class {
 	return link.Video
 }
 
-// transport is what a client is told of a path at another node.
+// jingleTransport returns the transport to signal to a client for an ICE session at another node.
 func transport(f wire.Prepared) focus.Transport {
 	t := focus.Transport{Ufrag: f.Ufrag, Pwd: f.Pwd, Fingerprint: f.Fingerprint, Socket: f.Socket}
 	for _, c := range f.Candidates {

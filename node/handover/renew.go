@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// quiet is how long nothing may come from a client that has answers to the node's connectivity checks to send.
+	// silenceThreshold is how long a working client can stay silent, given that it answers the node's consent checks.
 	quiet = 3 * time.Second
-	// mostRenewals bounds the ICE restarts under way.
+	// maxICERestarts bounds the ICE restarts in progress.
 	mostRenewals = 1024
 )
 
-// RestartICE restarts ICE for a participant of this node, whose client asks for it or has come into another network: it gathers its addresses anew,
-// and its media goes on over the old path until there is a new one. When it does not follow, and nothing comes by the old path either, it
-// is invited anew. One restart is made at a time.
+// RestartICE restarts ICE for a local participant whose client has requested it or has changed networks. The client
+// gathers new candidates, and media continues on the old ICE session until the new one works. If the restart fails and
+// the old session is silent too, the client is reinvited. A participant has at most one restart at a time.
 func (m *Mover) RestartICE(jid string, endpoint room.EndpointID) {
 	m.mu.Lock()
 	begins := !m.renewing[endpoint] && len(m.renewing) < mostRenewals
@@ -61,7 +61,7 @@ func (m *Mover) renew(jid string, endpoint room.EndpointID) {
 	}
 }
 
-// leg returns where a participant's media is connected, nil when it is not.
+// transport returns a participant's connected transport, or nil.
 func (m *Mover) leg(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Transport {
 	found, _, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
@@ -71,7 +71,8 @@ func (m *Mover) leg(ctx context.Context, jid string, endpoint room.EndpointID) *
 	return leg
 }
 
-// RestartICEIfSilent restarts ICE for a participant whose client's socket has just come back, unless its media comes too: then its address is another.
+// RestartICEIfSilent restarts ICE for a participant whose WebSocket has just reconnected, unless its media arrives too.
+// Missing media means that its address has changed.
 func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
 	m.spawn(func() {
 		back := time.Now()
@@ -88,7 +89,7 @@ func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
 	})
 }
 
-// rest waits.
+// sleep waits for d, or until the mover is closed.
 func (m *Mover) rest(d time.Duration) {
 	select {
 	case <-time.After(d):

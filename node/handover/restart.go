@@ -16,7 +16,8 @@ import (
 
 var errGone = errors.New("the client could not be told")
 
-// restart offers the client a path here under the session that it has, and returns the path that its leg had before, which is to be closed.
+// restart offers the client a new ICE session at this node within its existing media session. It returns the
+// transport's previous ICE session, which the caller must close.
 func (m *Mover) restart(jid string, endpoint room.EndpointID, leg *edge.Transport) (before *edge.ICESession, err error) {
 	p, err := m.cfg.Edge.NewICESession(edge.Credentials{}, false)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 const maxRTCP = 1<<31 - 1
 
-// SentRTCP is the SRTCP indices of one direction as their sender keeps them: one index per sender SSRC.
+// SentRTCP holds the outgoing SRTCP indices, one per sender SSRC.
 type SentRTCP struct {
 	next  map[uint32]uint32
 	limit int
@@ -18,7 +18,7 @@ type SentRTCP struct {
 // NewSentRTCP returns counters for at most limit sender SSRCs.
 func NewSentRTCP(limit int) *SentRTCP { return &SentRTCP{next: make(map[uint32]uint32), limit: limit} }
 
-// Next uses up one index of a sender SSRC and returns it. The first is 1.
+// Next reserves and returns the next index of a sender SSRC. The first is 1.
 func (t *SentRTCP) Next(ssrc uint32) (uint32, error) {
 	index, ok := t.next[ssrc]
 	if !ok {
@@ -43,7 +43,7 @@ func (t *SentRTCP) Restore(ssrc, next uint32) error {
 	return nil
 }
 
-// All yields the next index of every sender SSRC, by rising SSRC.
+// All yields the next index of every sender SSRC, in ascending SSRC order.
 func (t *SentRTCP) All() iter.Seq2[uint32, uint32] {
 	return func(yield func(uint32, uint32) bool) {
 		for _, ssrc := range slices.Sorted(maps.Keys(t.next)) {
@@ -54,13 +54,13 @@ func (t *SentRTCP) All() iter.Seq2[uint32, uint32] {
 	}
 }
 
-// RTCPWindow is what was received from one sender SSRC: bit i of Seen is index Highest-i.
+// RTCPWindow is the replay window of one sender SSRC: bit i of Seen is index Highest-i.
 type RTCPWindow struct {
 	Highest uint32
 	Seen    uint64
 }
 
-// ReceivedRTCP is the SRTCP replay windows of one direction, one per sender SSRC.
+// ReceivedRTCP holds the SRTCP replay windows, one per sender SSRC.
 type ReceivedRTCP struct {
 	streams map[uint32]*RTCPWindow
 	limit   int
@@ -71,7 +71,7 @@ func NewReceivedRTCP(limit int) *ReceivedRTCP {
 	return &ReceivedRTCP{streams: make(map[uint32]*RTCPWindow), limit: limit}
 }
 
-// Check says whether a packet with this index may be taken. It changes nothing.
+// Check returns an error if a packet with this index must be rejected. It changes nothing.
 func (t *ReceivedRTCP) Check(ssrc, index uint32) error {
 	if index > maxRTCP {
 		return ErrExhausted
@@ -90,7 +90,7 @@ func (t *ReceivedRTCP) Check(ssrc, index uint32) error {
 	return nil
 }
 
-// Accept makes index used. Accepting what [ReceivedRTCP.Check] refuses changes nothing.
+// Accept marks index as used. It does nothing if [ReceivedRTCP.Check] rejects the index.
 func (t *ReceivedRTCP) Accept(ssrc, index uint32) {
 	if t.Check(ssrc, index) != nil {
 		return
@@ -107,7 +107,7 @@ func (t *ReceivedRTCP) Accept(ssrc, index uint32) {
 	w.Seen |= 1 << (w.Highest - index)
 }
 
-// Restore sets where a sender SSRC stands. An empty window means that everything up to the highest index was seen.
+// Restore sets the replay window of a sender SSRC. An empty window means that every index up to the highest was seen.
 func (t *ReceivedRTCP) Restore(ssrc uint32, w RTCPWindow) error {
 	if _, ok := t.streams[ssrc]; !ok && len(t.streams) >= t.limit {
 		return fmt.Errorf("restore the SRTCP window of ssrc %d: %w", ssrc, ErrFull)
@@ -121,7 +121,7 @@ func (t *ReceivedRTCP) Restore(ssrc uint32, w RTCPWindow) error {
 	return nil
 }
 
-// All yields the window of every sender SSRC, by rising SSRC.
+// All yields the replay window of every sender SSRC, in ascending SSRC order.
 func (t *ReceivedRTCP) All() iter.Seq2[uint32, RTCPWindow] {
 	return func(yield func(uint32, RTCPWindow) bool) {
 		for _, ssrc := range slices.Sorted(maps.Keys(t.streams)) {

@@ -8,25 +8,25 @@ import (
 	"slices"
 )
 
-// Why a packet is refused.
+// Reasons why a packet is rejected.
 var (
-	// ErrIndexUsed says that the index was used before, or is too old to know.
+	// ErrIndexUsed means that the index was used before, or is older than the replay window.
 	ErrIndexUsed = errors.New("packet index was used before")
-	// ErrFull says that there are as many SSRCs as the limit allows.
+	// ErrFull means that the limit on SSRCs is reached.
 	ErrFull = errors.New("too many synchronization sources")
-	// ErrExhausted says that the index space of an SSRC is used up: the keys must not be used any longer for it.
+	// ErrExhausted means that the index space of an SSRC is used up, so the keys must no longer be used for it.
 	ErrExhausted = errors.New("packet indices are exhausted")
 )
 
-// near is how many streams stand together.
+// inlineStreams is how many streams are stored inside an RTP rather than in its map.
 const near = 16
 
-// RTP is the RTP counters of one direction of a session. The streams that come first, which are the busy ones, stand in it;
-// it must not be copied.
+// RTP holds the replay windows of one direction of an SRTP session. The first streams, which are the busy ones, are
+// stored inline, so it must not be copied.
 type RTP struct {
-	latest  uint32 // was looked for last: packets of a stream come together
+	latest  uint32 // the last lookup: packets of a stream come in bursts
 	found   *ReplayWindow
-	count   int // in use of ssrcs and windows
+	count   int // used entries of ssrcs and windows
 	limit   int
 	more    map[uint32]*ReplayWindow
 	ssrcs   [near]uint32
@@ -36,7 +36,7 @@ type RTP struct {
 // NewRTP returns counters for at most limit SSRCs.
 func NewRTP(limit int) *RTP { return &RTP{limit: limit} }
 
-// find returns where a stream stands, nil when it is not known.
+// find returns the window of a stream, or nil if the stream is unknown.
 func (t *RTP) find(ssrc uint32) *ReplayWindow {
 	if t.found == nil || t.latest != ssrc {
 		t.latest, t.found = ssrc, t.look(ssrc)
@@ -55,7 +55,7 @@ func (t *RTP) look(ssrc uint32) *ReplayWindow {
 
 func (t *RTP) size() int { return t.count + len(t.more) }
 
-// add makes room for a stream that is not known.
+// add creates the window of an unknown stream.
 func (t *RTP) add(ssrc uint32) *ReplayWindow {
 	if t.count < near {
 		t.count++
@@ -70,7 +70,7 @@ func (t *RTP) add(ssrc uint32) *ReplayWindow {
 	return w
 }
 
-// Packet is the place of one packet in its stream, between [RTP.Check] and [RTP.Accept].
+// Packet is the position of one packet in its stream, passed from [RTP.Check] to [RTP.Accept].
 type Packet struct {
 	SSRC  uint32
 	Index uint64
@@ -78,14 +78,14 @@ type Packet struct {
 	window *ReplayWindow
 }
 
-// ROC is the roll-over counter of the packet.
+// ROC returns the rollover counter of the packet.
 func (p Packet) ROC() uint32 { return uint32(p.Index >> 16) }
 
-// Known reports whether the stream had a packet before.
+// Known reports whether the stream has had a packet before.
 func (p Packet) Known() bool { return p.window != nil }
 
-// Check finds the index of a packet and says whether it may be used. It changes nothing: a packet that is not
-// authenticated must leave no trace.
+// Check estimates the index of a packet and returns an error if it must not be used. It changes nothing, because an
+// unauthenticated packet must leave no trace.
 func (t *RTP) Check(ssrc uint32, seq uint16) (Packet, error) {
 	w := t.find(ssrc)
 	if w == nil {
@@ -104,7 +104,7 @@ func (t *RTP) Check(ssrc uint32, seq uint16) (Packet, error) {
 	return Packet{SSRC: ssrc, Index: index, window: w}, nil
 }
 
-// Accept makes the index of a checked packet used.
+// Accept marks the index of a checked packet as used.
 func (t *RTP) Accept(p Packet) {
 	if p.window == nil {
 		if p.window = t.find(p.SSRC); p.window == nil {
@@ -114,7 +114,7 @@ func (t *RTP) Accept(p Packet) {
 	p.window.MarkUsed(p.Index)
 }
 
-// Restore sets where a stream stands, as it was exported elsewhere.
+// Restore sets the window of a stream, as exported by another node.
 func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 	to := t.find(ssrc)
 	if to == nil {
@@ -127,7 +127,7 @@ func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 	return nil
 }
 
-// All yields where every stream stands, by rising SSRC.
+// All yields the window of every stream, in ascending SSRC order.
 func (t *RTP) All() iter.Seq2[uint32, ReplayWindow] {
 	return func(yield func(uint32, ReplayWindow) bool) {
 		all := append(slices.Collect(maps.Keys(t.more)), t.ssrcs[:t.count]...)

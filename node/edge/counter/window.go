@@ -1,20 +1,20 @@
-// Package counter holds the packet counters of an SRTP session: which index was sent or received last for every SSRC and
-// which of the indices below it are used up.
+// Package counter holds the rollover counters and replay windows of an SRTP session: the highest index sent or received
+// for every SSRC, and which indices below it are used.
 //
-// It is an engine package: pure values, no locks, no clock; whoever uses it brings the lock.
+// It is an engine package: pure values, without locks or a clock. The caller synchronizes access.
 //
-// The counters are the only truth about indices. A cryptographic context is told the roll-over counter before each
-// packet, because a context can neither export nor import where it stands, and a counter that repeats after a hand-over
-// is a repeated nonce (RFC 7714 8.1: SSRC, roll-over counter and sequence number are the nonce).
+// These counters are the only authority on indices. A cryptographic context is given the rollover counter (ROC) before
+// each packet, because a context can neither export nor import its position, and a counter that repeats after a
+// hand-over is a reused nonce (RFC 7714 8.1: the nonce is made of SSRC, ROC and sequence number).
 //
-// RTP: the index of a packet is 65536*ROC + sequence number (RFC 3711 3.3.1). The sequence number of a packet stands for
-// the index nearest to the highest one; below 32768 nothing has wrapped yet. This is what libsrtp does in the browsers,
-// and it must be the same here, bit for bit, in both directions.
+// For RTP, the index of a packet is 65536*ROC + sequence number (RFC 3711 3.3.1). A sequence number maps to the index
+// nearest to the highest one; below 32768 no rollover can have happened yet. libsrtp does the same in browsers, and
+// this package must match it bit for bit, in both directions.
 //
-// RTCP: the index is 31 bits and explicit in the packet.
+// For RTCP, the index has 31 bits and is explicit in the packet.
 package counter
 
-// WindowSize is how many RTP indices a [ReplayWindow] remembers, the highest one included.
+// WindowSize is how many RTP indices a [ReplayWindow] covers, including the highest.
 const WindowSize = 512
 
 const (
@@ -22,15 +22,16 @@ const (
 	maxIndex = 1<<48 - 1
 )
 
-// ReplayWindow is where one RTP stream stands: the highest index and, as bits, which of the [WindowSize] indices from it downward are
-// used: bit i%64 of Seen[i/64] is index Highest-i. The zero Window is a stream that has not begun.
+// ReplayWindow is the state of one RTP stream: the highest index, and a bitmap of the used ones among the [WindowSize]
+// indices from there downward. Bit i%64 of Seen[i/64] is index Highest-i. The zero value is a stream that has not
+// started.
 type ReplayWindow struct {
 	Highest uint64
 	Seen    [WindowSize / 64]uint64
 }
 
-// RestoreWindow is a Window that goes on after highest. Without a record of what was seen every index up to highest counts as
-// used.
+// RestoreWindow returns a window that continues after highest. With an empty bitmap, every index up to highest is
+// treated as used.
 func RestoreWindow(highest uint64, seen [WindowSize / 64]uint64) ReplayWindow {
 	w := ReplayWindow{Highest: highest & maxIndex, Seen: seen}
 	if seen == [WindowSize / 64]uint64{} {
@@ -45,8 +46,8 @@ func RestoreWindow(highest uint64, seen [WindowSize / 64]uint64) ReplayWindow {
 // Started reports whether the stream has had a packet.
 func (w *ReplayWindow) Started() bool { return w.Seen[0]&1 != 0 }
 
-// Index is the index that a sequence number stands for now. It is above the 48 bits that SRTP has when the stream is
-// used up.
+// Index estimates the packet index of a sequence number. The result exceeds SRTP's 48 bits when the stream is
+// exhausted.
 func (w *ReplayWindow) Index(seq uint16) uint64 {
 	if !w.Started() {
 		return uint64(seq)
@@ -63,7 +64,7 @@ func (w *ReplayWindow) Index(seq uint16) uint64 {
 	return roc<<16 | uint64(seq)
 }
 
-// Unused reports whether index was not used yet and is near enough to be sure of it.
+// Unused reports whether index has not been used and is not older than the window.
 func (w *ReplayWindow) Unused(index uint64) bool {
 	if index > maxIndex {
 		return false
@@ -75,7 +76,7 @@ func (w *ReplayWindow) Unused(index uint64) bool {
 	return back < WindowSize && w.Seen[back/64]>>(back%64)&1 == 0
 }
 
-// MarkUsed makes index used. Marking what is not [ReplayWindow.Unused] changes nothing.
+// MarkUsed marks index as used. It does nothing unless the index is [ReplayWindow.Unused].
 func (w *ReplayWindow) MarkUsed(index uint64) {
 	if !w.Unused(index) {
 		return

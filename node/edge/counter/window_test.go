@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A window must agree with a plain set of indices, whatever the order, across wraps.
+// A replay window must agree with a plain set of indices, in any order and across rollovers.
 func TestWindowAgreesWithASet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w ReplayWindow
@@ -42,14 +42,14 @@ func TestWindowAgreesWithASet(t *testing.T) {
 	})
 }
 
-// What a sender numbers is found again by a receiver that sees the packets late and out of order, also when both are
-// exported and restored in between.
+// A receiver that sees packets late and out of order estimates the sender's indices, even if both sides are exported
+// and restored in between.
 func TestIndexSurvivesWrapReorderingAndMove(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sent, received := NewRTP(4), NewRTP(4)
 		const ssrc = 7
 		next := rapid.Uint64Range(0, 2*65536).Draw(t, "start")
-		if next > 32768 { // a stream that is not new
+		if next > 32768 { // a stream that is already running
 			for _, table := range []*RTP{sent, received} {
 				if err := table.Restore(ssrc, RestoreWindow(next-1, [8]uint64{})); err != nil {
 					t.Fatal(err)

@@ -1,41 +1,46 @@
-// Package path is the ICE end of one participant: it decides over which pair of addresses sealed packets travel. It knows
-// nothing of what is in them.
+// Package ice is the ICE agent for one participant: it selects the candidate pair that carries the protected packets,
+// and knows nothing of their content.
 //
-// It is an engine package: no sockets, no clock, no goroutines, no locks. Datagrams and time come in through [Agent.HandleSTUN]
-// and [Agent.Tick]; datagrams to send and events go out through [Agent.Drain].
+// It is an engine package: no sockets, clock, goroutines or locks. Datagrams and time come in through
+// [Agent.HandleSTUN] and [Agent.Tick]; outgoing datagrams and events are collected with [Agent.Drain].
 //
-// A Path is one full, controlling ICE agent (RFC 8445, never ICE-lite) with one component and one remote peer. The
-// peer's candidates are learned from its checks alone (peer-reflexive): clients do not trickle to a server. A [CandidatePair] is
-// one such remote address together with the local address that it reached.
+// An [Agent] is a full, controlling agent (RFC 8445, never ICE-lite) with one component and one remote peer. It learns
+// the peer's candidates only from the peer's connectivity checks (peer-reflexive), because clients do not trickle to a
+// server. A [CandidatePair] is one such remote address and the local address that it sent to.
 //
-// What it does is set by five [Mode], so that the same engine serves an owner and a standby:
+// The five flags of [Mode] let the same engine serve an owner and a standby:
 //
-//	Answer    binding requests are answered
-//	Check     the pairs are checked, and their consent kept fresh (RFC 7675)
-//	Nominate  the best valid pair is nominated
-//	Send      Route names a pair
-//	Early     Route names a pair before it is valid: the one whose check came last. The peer proved that it knows our
-//	          password, and Firefox hears nothing on the old path from the moment that the new one is up
+//	Answer     binding requests are answered
+//	Check      pairs are checked, and their consent is kept fresh (RFC 7675)
+//	Nominate   the best valid pair is nominated
+//	Send       SendPair returns a pair
+//	SendEarly  SendPair returns a pair before it is valid: the one whose check arrived last. The peer has proved
+//	           that it knows our password, and Firefox stops receiving on the old session once the new one is up
 //
-// Rules
-//   - A request counts only with USERNAME "<local ufrag>:<remote ufrag>", a MESSAGE-INTEGRITY by the local password, a
-//     FINGERPRINT and a PRIORITY; it is answered and its source remembered also before the remote credentials are known.
-//     All else is dropped without an answer. Only attributes before MESSAGE-INTEGRITY count.
-//   - At most [MaxPairs] pairs. A new one pushes out the one heard from longest ago, those that never answered first.
-//     Requests from unknown addresses are limited to [MaxUnknownPerSecond] before their integrity is computed.
-//   - A pair is checked at once when the peer checks it, then every 50 ms until it answers, slower after the first ten,
-//     and is given up after about 40 s unless the peer checks again. A response counts only from the address that was
-//     asked.
-//   - The first pair that is checked is nominated by that very check, as RFC 5245 allowed and browsers do: who waits for a
-//     nomination before its handshake begins it a round trip sooner. When another pair is valid first that one is nominated. A valid pair of higher priority (the peer's PRIORITY) replaces the
-//     nominated one. Browsers follow a nomination to a higher priority at any time, Firefox to nothing else.
-//   - The nominated pair is doubted when the peer checks from a new address or media comes in on another pair (a NAT
-//     rebound): it is checked at once and replaced when it does not answer within 500 ms. It is also replaced when it
-//     has not answered for 5 s and another pair has. Otherwise it stays.
-//   - The nominated pair is checked every 2 s, the others every second, both times 0.8 to 1.2 (a standby keeps NAT
-//     bindings open so). A check without answer is followed by another 500 ms later. Each has a transaction of its own.
-//   - Lost: no pair answered for 30 s, counted from the last answer or from [Agent.SetRemote]. Nothing is sent then.
-//   - Role conflict as in RFC 8445 7.3.1.1 and 7.2.5.1. When the peer wins, it nominates.
+// # Rules
+//
+//   - A request is valid only with USERNAME "<local ufrag>:<remote ufrag>", MESSAGE-INTEGRITY keyed with the local
+//     password, FINGERPRINT and PRIORITY. It is answered, and its source remembered, even before the remote credentials
+//     are known. Any other request is dropped without a response. Attributes after MESSAGE-INTEGRITY are ignored.
+//   - There are at most [MaxPairs] pairs. A new one evicts the one that has been silent longest; pairs that never
+//     responded go first. Requests from unknown addresses are limited to [MaxUnknownPerSecond] before their integrity
+//     is computed.
+//   - A check from the peer triggers a check of that pair at once. It is repeated every 50 ms until the pair responds,
+//     more slowly after the first ten, and stops after about 40 s unless the peer checks again. A response is accepted
+//     only from the address that the request was sent to.
+//   - The first check of the first pair already nominates it (aggressive nomination, as RFC 5245 allowed and browsers
+//     do), so a client that waits for a nomination starts its DTLS handshake one round trip sooner. If another pair
+//     becomes valid first, that one is nominated. A valid pair of higher priority (the peer's PRIORITY) replaces the
+//     nominated one. Browsers follow a nomination of a higher priority at any time; Firefox follows no other.
+//   - The nominated pair becomes suspect when the peer checks from a new address or media arrives on another pair (NAT
+//     rebinding). It is then checked at once, and replaced if it does not respond within 500 ms. It is also replaced if
+//     it has not responded for 5 s and another pair has. Otherwise it stays.
+//   - Every valid pair, nominated or not, gets a consent check about once a second, with a random factor of 0.8 to 1.2;
+//     this is also how a standby keeps NAT bindings open. An unanswered check is followed by another after 500 ms. Each
+//     check is a new transaction.
+//   - Consent expires when no pair has responded for 30 s, counted from the last response or from [Agent.SetRemote].
+//     Nothing is sent after that.
+//   - Role conflicts are resolved as in RFC 8445 7.3.1.1 and 7.2.5.1. If the peer wins, it nominates.
 package ice
 
 import (
@@ -45,13 +50,13 @@ import (
 	"github.com/pion/stun/v4"
 )
 
-// Limits of a path.
+// Limits of an agent.
 const (
-	// MaxPairs is how many pairs a path remembers.
+	// MaxPairs is the size limit of the checklist.
 	MaxPairs = 16
-	// MaxUnknownPerSecond is how many requests from unknown addresses a second are looked at.
+	// MaxUnknownPerSecond is how many requests from unknown addresses are examined per second.
 	MaxUnknownPerSecond = 64
-	// ConsentTimeout is how long a path lives without an answer (RFC 7675 5.1).
+	// ConsentTimeout is how long an agent lives without a response (RFC 7675 5.1).
 	ConsentTimeout = 30 * time.Second
 )
 
@@ -64,49 +69,49 @@ const (
 	maxChecks       = 80
 	minSpacing      = 20 * time.Millisecond
 	retryInterval   = 500 * time.Millisecond
-	steadyInterval  = time.Second // the page misses checks that do not come: node/web/client/src/media/flow.ts
+	steadyInterval  = time.Second // the page detects an outage by missing checks: node/web/client/src/media/flow.ts
 	doubtTime       = 500 * time.Millisecond
 	aliveTime       = 5 * time.Second
 )
 
-// Credentials are the ICE user fragment and password of one side.
+// Credentials are the ICE username fragment and password of one side.
 type Credentials struct{ Ufrag, Pwd string }
 
-// CandidatePair is the two ends of a way to the peer.
+// CandidatePair is a remote address and the local address that it sends to.
 type CandidatePair struct {
 	Remote netip.AddrPort
-	Local  netip.Addr // our address that the peer reached; replies must leave from it
+	Local  netip.Addr // replies must leave from this address
 }
 
-// Mode say what a path does. The zero value is a path that is silent.
+// Mode selects what an agent does. With the zero value it is inactive.
 type Mode struct{ Answer, Check, Nominate, Send, SendEarly bool }
 
-// Config is what a Path is made of.
+// Config configures an Agent.
 type Config struct {
 	Local Credentials
 	Mode
-	// Random is the source of transaction ids, the tie-breaker and jitter. Transaction ids must not be guessable.
+	// Random is the source of transaction IDs, the tie-breaker and jitter. Transaction IDs must not be guessable.
 	Random func() uint64
 }
 
-// EventKind says what happened to a pair.
+// EventKind is the type of an Event.
 type EventKind uint8
 
-// What can happen.
+// The kinds of events.
 const (
-	// Opened: the peer's first authenticated check came over the pair.
+	// PairAdded means that the peer's first authenticated check arrived on the pair.
 	PairAdded EventKind = iota + 1
-	// Valid: the peer answered a check for the first time.
+	// PairValid means that the peer answered a check on the pair for the first time.
 	PairValid
-	// Selected: the pair is nominated and the peer knows.
+	// PairSelected means that the pair is nominated and the peer knows it.
 	PairSelected
-	// Dropped: the pair is forgotten.
+	// PairRemoved means that the pair has left the checklist.
 	PairRemoved
-	// Lost: the path is dead. The pair is empty.
+	// ConsentExpired means that the agent has failed for good. The event has no pair.
 	ConsentExpired
 )
 
-// Event is something that happened to a pair.
+// Event is a state change of a pair or of the agent.
 type Event struct {
 	Kind EventKind
 	Pair CandidatePair
@@ -118,10 +123,10 @@ type Datagram struct {
 	Data []byte
 }
 
-// Agent is the engine. Not safe for concurrent use.
+// Agent is an ICE agent. It is not safe for concurrent use.
 type Agent struct {
 	local, remote Credentials
-	ours, theirs  stun.MessageIntegrity // by their passwords
+	ours, theirs  stun.MessageIntegrity // keyed with each side's password
 	user          []byte                // USERNAME of our requests
 	switches      Mode
 	random        func() uint64
@@ -132,9 +137,9 @@ type Agent struct {
 	pairs      []*pair
 	selected   *pair
 	nominating *pair
-	doubted    time.Time // when the selected pair was last put in question, zero: it is not
+	doubted    time.Time // when the selected pair became suspect; zero if it is not
 
-	base time.Time // what the 30 s of consent count from; zero: the peer's password is not known yet
+	base time.Time // start of the consent timeout; zero until the peer's password is known
 	lost bool
 
 	budget   int
@@ -146,7 +151,7 @@ type Agent struct {
 	arena     []byte
 }
 
-// NewAgent returns a path that waits for the peer's checks.
+// NewAgent returns an agent that waits for the peer's checks.
 func NewAgent(c Config) *Agent {
 	return &Agent{
 		local: c.Local, ours: stun.NewShortTermIntegrity(c.Local.Pwd), switches: c.Mode, random: c.Random, tieBreaker: c.Random(),
@@ -154,11 +159,11 @@ func NewAgent(c Config) *Agent {
 	}
 }
 
-// LocalCredentials returns the credentials that the peer must know.
+// LocalCredentials returns the credentials to signal to the peer.
 func (p *Agent) LocalCredentials() Credentials { return p.local }
 
-// SetRemote sets the peer's credentials, as they were signalled. Pairs that were opened in the name of another user
-// fragment are dropped; with other credentials than before every pair must be checked again.
+// SetRemote sets the credentials that the peer signalled. Pairs created under another username fragment are removed. If
+// the credentials have changed, every pair must be checked again.
 func (p *Agent) SetRemote(now time.Time, remote Credentials) {
 	if p.remote == remote {
 		return
@@ -177,8 +182,8 @@ func (p *Agent) SetRemote(now time.Time, remote Credentials) {
 	p.run(now)
 }
 
-// SetMode changes what the path does. One that begins to nominate takes the client over: it nominates the best pair, also
-// when that was nominated in the past.
+// SetMode changes the agent's mode. Enabling nomination takes the client over: the agent nominates the best pair, even
+// if it has nominated that pair before.
 func (p *Agent) SetMode(now time.Time, s Mode) {
 	if s.Check && !p.switches.Check {
 		if !p.base.IsZero() {
@@ -199,7 +204,7 @@ func (p *Agent) SetMode(now time.Time, s Mode) {
 	p.run(now)
 }
 
-// MediaReceived tells of media that came in over a pair. Media does not keep consent alive.
+// MediaReceived records that media arrived on a pair. Media does not refresh consent.
 func (p *Agent) MediaReceived(now time.Time, at CandidatePair) {
 	q := p.find(at)
 	if q == nil {
@@ -212,8 +217,8 @@ func (p *Agent) MediaReceived(now time.Time, at CandidatePair) {
 	}
 }
 
-// SendPair names the pair that packets are to be sent over: the nominated one while it answers, else the one about to be,
-// else the best valid one.
+// SendPair returns the pair to send packets on: the selected one while it responds, else the one being nominated, else
+// the best valid one.
 func (p *Agent) SendPair(now time.Time) (CandidatePair, bool) {
 	if !p.switches.Send || p.lost {
 		return CandidatePair{}, false
@@ -240,16 +245,16 @@ func (p *Agent) SendPair(now time.Time) (CandidatePair, bool) {
 	return CandidatePair{}, false
 }
 
-// HasLivePair reports whether a pair answered lately.
+// HasLivePair reports whether any pair has responded recently.
 func (p *Agent) HasLivePair(now time.Time) bool { return !p.lost && p.best(now) != nil }
 
-// ConsentExpired reports whether the path is dead.
+// ConsentExpired reports whether the agent has failed for lack of consent.
 func (p *Agent) ConsentExpired() bool { return p.lost }
 
-// Tick does what is due. Calling it early is harmless.
+// Tick runs the timers that are due. Calling it early is harmless.
 func (p *Agent) Tick(now time.Time) { p.run(now) }
 
-// Drain returns what is to be sent and what happened since the last call. Both are valid until the next call of any
+// Drain returns the datagrams to send and the events since the last call. Both are valid until the next call of any
 // method.
 func (p *Agent) Drain() ([]Datagram, []Event) {
 	d, e := p.datagrams, p.events

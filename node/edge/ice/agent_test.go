@@ -57,7 +57,7 @@ func TestConnectsInOneRoundTrip(t *testing.T) {
 	}
 }
 
-// A pair that is checked first, and nominated so, does not stand in the way of one that answers.
+// A dead pair that is checked, and so nominated, first does not delay a pair that responds.
 func TestAPairThatNeverAnswersIsNotWaitedFor(t *testing.T) {
 	w := newWorld(t, 1)
 	dead := CandidatePair{netip.MustParseAddrPort("192.0.2.99:9"), serverAddr.Addr()}
@@ -171,7 +171,7 @@ func TestFollowsTheClientToANewAddress(t *testing.T) {
 	if !w.run(10*time.Second, func() bool { return w.selected() == rebound }) {
 		t.Fatal("the new address was not selected")
 	}
-	// The client checks every 2 s; then it is doubt, one nomination.
+	// The client checks every 2 s; the suspect timeout and one nomination follow.
 	if d := w.now.Sub(start); d > 3500*time.Millisecond {
 		t.Errorf("took %v", d)
 	}
@@ -327,7 +327,7 @@ func TestRoleConflict(t *testing.T) {
 	}
 }
 
-// request is a good check of the client.
+// request returns a valid connectivity check from the client.
 func request(t testing.TB, random *rand.Rand) []byte {
 	m, err := stun.Build(stun.NewTransactionIDSetter([12]byte{byte(random.Uint32()), byte(random.Uint32())}), stun.BindingRequest,
 		stun.NewUsername("serverufrag:clientufrag"), stun.RawAttribute{Type: stun.AttrPriority, Value: []byte{1, 2, 3, 4}},
@@ -377,7 +377,7 @@ func TestTheSelectedPairIsNeverPushedOut(t *testing.T) {
 	for _, q := range w.server.pairs {
 		q.valid = true
 	}
-	w.server.selected.heard = w.now.Add(-ConsentTimeout) // of all the longest ago
+	w.server.selected.heard = w.now.Add(-ConsentTimeout) // silent for longer than any other
 	w.server.open(w.now, CandidatePair{clientAddr2, serverAddr.Addr()}, clientCreds.Ufrag)
 	if len(w.server.pairs) != MaxPairs || w.selected() != clientAddr {
 		t.Errorf("%d pairs, selected %v", len(w.server.pairs), w.selected())

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// run does everything that is due.
+// run expires pairs and consent, nominates, and sends the checks that are due.
 func (p *Agent) run(now time.Time) {
 	if p.lost {
 		return
@@ -31,7 +31,7 @@ func (p *Agent) run(now time.Time) {
 	}
 }
 
-// choose decides whether another pair is to be nominated.
+// reconsiderNomination nominates another pair if the current one is missing, dead or of lower priority.
 func (p *Agent) choose(now time.Time) {
 	if !p.doubted.IsZero() && now.Sub(p.doubted) >= doubtTime {
 		if p.selected != nil && p.selected.answered.Before(p.doubted) {
@@ -60,7 +60,7 @@ func (p *Agent) nominate(now time.Time, q *pair) {
 	q.attempts, q.next = 0, now
 }
 
-// doubt puts the selected pair in question.
+// suspectSelected checks the selected pair at once, because it may have stopped working.
 func (p *Agent) doubt(now time.Time) {
 	if !p.doubted.IsZero() || p.selected.doubtful {
 		return
@@ -69,7 +69,7 @@ func (p *Agent) doubt(now time.Time) {
 	p.selected.next = now
 }
 
-// check sends one check and plans the next.
+// sendCheck sends one connectivity check and schedules the next.
 func (p *Agent) check(now time.Time, q *pair) {
 	if q.attempts >= maxChecks && !q.valid {
 		q.next = time.Time{}
@@ -90,7 +90,7 @@ func (p *Agent) check(now time.Time, q *pair) {
 	q.next = now.Add(q.pause(t.nominates))
 }
 
-// pause is how long to wait for an answer before the next check.
+// retryDelay returns how long to wait for a response before the next check.
 func (q *pair) pause(nominating bool) time.Duration {
 	switch {
 	case nominating && q.attempts <= fastChecks:
@@ -105,15 +105,16 @@ func (q *pair) pause(nominating bool) time.Duration {
 	return slowestInterval
 }
 
-// settle plans the check after an answered one: 0.8, 1 or 1.2 intervals later (RFC 7675 5.1), in step with those of other paths. They leave
-// together, and their answers wake the node once.
+// scheduleConsentCheck schedules the check that follows a response: 0.8, 1 or 1.2 intervals later (RFC 7675 5.1),
+// aligned with the checks of other agents. They leave together, so their responses wake the node only once.
 func (p *Agent) settle(now time.Time, q *pair) {
 	const step = steadyInterval / 5
 	q.attempts = 0
 	q.next = now.Add(step*time.Duration(4+p.random()%3) - time.Duration(now.UnixNano())%step)
 }
 
-// Next is when Tick has something to do at the latest. The zero time: never, unless something comes in.
+// Next returns the latest time at which Tick must be called, or the zero time if nothing is due until more input
+// arrives.
 func (p *Agent) Next() time.Time {
 	var next time.Time
 	sooner := func(t time.Time) {

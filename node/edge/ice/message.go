@@ -10,7 +10,7 @@ import (
 	"github.com/pion/stun/v4"
 )
 
-// Why a message was dropped without an answer.
+// Reasons why a message was dropped without a response.
 var (
 	ErrMalformed   = errors.New("malformed STUN message")
 	ErrIgnored     = errors.New("STUN message of no concern")
@@ -21,15 +21,15 @@ var (
 	ErrUnmatched   = errors.New("STUN response to nothing that was asked")
 )
 
-// maxMessage bounds what is parsed; nothing that ICE sends comes near it.
+// maxMessageSize bounds what is parsed; ICE messages are far smaller.
 const maxMessage = 1280
 
-// peerReflexive is the priority that the peer gives to a candidate of ours it learns from a check: type preference 110,
-// component 1 (RFC 8445 5.1.2.1).
+// peerReflexivePriority is the priority that the peer gives to a candidate of ours that it learns from a check: type
+// preference 110, component 1 (RFC 8445 5.1.2.1).
 const peerReflexive = 110<<24 | 65535<<8 | 255
 
-// LocalUfrag returns the user fragment that a binding request is for, without any other look at it. The result is part of
-// raw and nil when raw is no such request.
+// LocalUfrag returns the username fragment that a binding request is addressed to, without validating the request. The
+// result aliases raw, and is nil if raw is not such a request.
 func LocalUfrag(raw []byte) []byte {
 	if len(raw) < 20 || raw[0] != 0 || raw[1] != 1 {
 		return nil
@@ -53,8 +53,8 @@ func LocalUfrag(raw []byte) []byte {
 	return nil
 }
 
-// HandleSTUN takes a STUN message that came in over a pair. A message that is not the peer's is dropped, and the error says
-// why; it has no other meaning.
+// HandleSTUN processes a STUN message that arrived on a candidate pair. A message that is not from the peer is dropped;
+// the error only says why, and needs no action.
 func (p *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 	if p.lost {
 		return ErrInactive
@@ -62,7 +62,7 @@ func (p *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 	if len(raw) < 20 || len(raw) > maxMessage || len(raw) != 20+int(binary.BigEndian.Uint16(raw[2:])) {
 		return ErrMalformed
 	}
-	// The message is copied: checking its integrity writes behind its end.
+	// The message is copied, because the integrity check writes past its end.
 	if _, err := p.in.Write(raw); err != nil {
 		return ErrMalformed
 	}
@@ -76,7 +76,7 @@ func (p *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 	case stun.ClassSuccessResponse, stun.ClassErrorResponse:
 		err = p.response(now, at)
 	default:
-		return ErrIgnored // an indication keeps a NAT binding open and says nothing
+		return ErrIgnored // an indication only keeps a NAT binding open
 	}
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (p *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
 	return nil
 }
 
-// authentic checks MESSAGE-INTEGRITY and FINGERPRINT, which must be the last attribute.
+// authenticate verifies MESSAGE-INTEGRITY and FINGERPRINT, which must be the last attribute.
 func (p *Agent) authentic(by stun.MessageIntegrity) bool {
 	attrs := p.in.Attributes
 	return len(by) > 0 && len(attrs) > 0 && attrs[len(attrs)-1].Type == stun.AttrFingerprint &&
@@ -142,7 +142,7 @@ func (p *Agent) request(now time.Time, at CandidatePair) error {
 	return nil
 }
 
-// spend takes one from the budget of requests from unknown addresses.
+// allowUnknown applies the rate limit to a request from an unknown address.
 func (p *Agent) spend(now time.Time) bool {
 	if d := now.Sub(p.budgetAt); p.budgetAt.IsZero() || d >= time.Second {
 		p.budget, p.budgetAt = MaxUnknownPerSecond, now
@@ -154,8 +154,8 @@ func (p *Agent) spend(now time.Time) bool {
 	return true
 }
 
-// conflict looks at the role that the peer claims (RFC 8445 7.3.1.1). It reports whether the peer must change its role;
-// otherwise ours fits, or has been changed.
+// resolveRoleConflict examines the role that the peer claims (RFC 8445 7.3.1.1). It reports whether the peer must
+// switch its role; otherwise there is no conflict, or this agent has switched.
 func (p *Agent) conflict() (bool, error) {
 	claim := stun.AttrICEControlling
 	if p.controlled {
@@ -176,7 +176,7 @@ func (p *Agent) conflict() (bool, error) {
 	return false, nil
 }
 
-// reverse changes the role.
+// switchRole switches between controlling and controlled.
 func (p *Agent) reverse() {
 	p.controlled = !p.controlled
 	p.nominating = nil
@@ -228,7 +228,7 @@ func (p *Agent) response(now time.Time, at CandidatePair) error {
 	return nil
 }
 
-// elect makes a nominated pair the selected one.
+// selectPair makes a nominated pair the selected one.
 func (p *Agent) elect(q *pair) {
 	if p.selected == q {
 		return
@@ -259,7 +259,7 @@ func (p *Agent) sendResponse(at CandidatePair) {
 	m := p.begin(stun.ClassSuccessResponse, p.in.TransactionID)
 	mapped := stun.XORMappedAddress{IP: ip(at.Remote), Port: int(at.Remote.Port())}
 	if mapped.AddTo(m) != nil {
-		return // no address of a datagram is neither v4 nor v6
+		return // unreachable: a datagram's address is IPv4 or IPv6
 	}
 	p.finish(at, p.ours)
 }

@@ -7,42 +7,42 @@ import (
 	"github.com/pion/stun/v4"
 )
 
-// remembered is how many checks of a pair can still be answered.
+// maxTransactions is how many checks of a pair can await a response.
 const remembered = 16
 
 type transaction struct {
 	id        [stun.TransactionIDSize]byte
 	nominates bool
-	controls  bool // the role we claimed
+	controls  bool // the role that the request claimed
 }
 
 type pair struct {
 	CandidatePair
-	priority uint32 // the peer's
-	ufrag    string // in whose name it was opened
+	priority uint32 // from the peer's PRIORITY attribute
+	ufrag    string // the remote ufrag of the check that created the pair
 
 	valid    bool
-	chosen   bool      // the peer set USE-CANDIDATE (only when it controls)
-	doubtful bool      // did not answer when it was put in question
-	opened   time.Time // first check of the peer
+	chosen   bool      // the peer set USE-CANDIDATE (only when it is controlling)
+	doubtful bool      // did not respond while it was suspected
+	opened   time.Time // first check from the peer
 	heard    time.Time // last authenticated packet
-	answered time.Time // last answer to one of our checks
+	answered time.Time // last response to one of our checks
 
-	next     time.Time // when the next check is due, zero: never
-	last     time.Time // when the last one was sent
-	attempts int       // checks since the last answer
+	next     time.Time // zero if none is scheduled
+	last     time.Time
+	attempts int // checks since the last response
 	sent     [remembered]transaction
 	head     int
 }
 
-// renew makes the pair unproven again.
+// reset invalidates the pair, so that it must be checked again.
 func (q *pair) renew(now time.Time) {
 	q.valid, q.chosen, q.doubtful, q.attempts, q.next = false, false, false, 0, now
 	q.answered = time.Time{}
 	q.sent = [remembered]transaction{}
 }
 
-// alive reports whether the pair answered lately.
+// alive reports whether the pair has responded recently.
 func (q *pair) alive(now time.Time) bool {
 	return q.valid && !q.doubtful && now.Sub(q.answered) <= aliveTime
 }
@@ -56,7 +56,7 @@ func (p *Agent) find(at CandidatePair) *pair {
 	return nil
 }
 
-// open remembers a new pair and makes room for it.
+// addPair adds a pair, evicting another if the checklist is full.
 func (p *Agent) open(now time.Time, at CandidatePair, ufrag string) *pair {
 	if len(p.pairs) >= MaxPairs {
 		victim := -1
@@ -79,7 +79,7 @@ func (p *Agent) open(now time.Time, at CandidatePair, ufrag string) *pair {
 	return q
 }
 
-// older reports whether a is to go before b: those that never answered go first.
+// evictBefore reports whether a is evicted before b. Pairs that never responded go first.
 func older(a, b *pair) bool {
 	if a.valid != b.valid {
 		return b.valid
@@ -99,7 +99,7 @@ func (p *Agent) drop(i int) {
 	p.event(PairRemoved, q.CandidatePair)
 }
 
-// best is the pair of highest priority among those that answered lately, the oldest among equals.
+// bestPair returns the live pair with the highest priority, and the oldest among equals.
 func (p *Agent) best(now time.Time) *pair {
 	var best *pair
 	for _, q := range p.pairs {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// world is two paths and the network between them, in virtual time.
+// world is two agents and the network between them, in virtual time.
 type world struct {
 	t       testing.TB
 	now     time.Time
@@ -17,11 +17,11 @@ type world struct {
 	client  *Agent
 	delay   time.Duration
 	loss    float64
-	nat     func(client netip.AddrPort) netip.AddrPort // how the server sees an address, the zero value: blocked
+	nat     func(client netip.AddrPort) netip.AddrPort // maps a client address to what the server sees; the zero value blocks it
 	flying  []flight
 	events  []Event // of the server
-	nominal int     // nominating checks of the server
-	sent    int     // datagrams of the server
+	nominal int     // nominating checks from the server
+	sent    int     // datagrams from the server
 }
 
 type flight struct {
@@ -62,7 +62,7 @@ func (w *world) clientAddr(local netip.Addr) netip.AddrPort {
 	return clientAddr
 }
 
-// pump moves what the paths want to send into the network.
+// pump moves the agents' outgoing datagrams into the network.
 func (w *world) pump() {
 	datagrams, events := w.server.Drain()
 	w.events = append(w.events, events...)
@@ -92,7 +92,7 @@ func (w *world) fly(toServer bool, at CandidatePair, data []byte) {
 	w.flying = append(w.flying, flight{w.now.Add(w.delay), toServer, at, slices.Clone(data)})
 }
 
-// run lets the world go on for d, or until done.
+// run advances the simulation by d, or until done returns true.
 func (w *world) run(d time.Duration, done func() bool) bool {
 	end := w.now.Add(d)
 	for !w.now.After(end) {
@@ -153,7 +153,7 @@ func (w *world) count(k EventKind) int {
 	return n
 }
 
-// connect brings up a path over clientAddr.
+// connect runs ICE until the pair of clientAddr is selected.
 func (w *world) connect() {
 	w.t.Helper()
 	w.gather(clientAddr)

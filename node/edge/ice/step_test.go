@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestChecksLeaveTogether: whenever fifty clients answered, they are checked again about a second later, in few steps.
+// Whenever fifty clients responded, their next consent checks come about a second later, at a few shared times.
 func TestChecksLeaveTogether(t *testing.T) {
 	begun := time.Unix(1e9, 0)
 	random := rand.New(rand.NewPCG(1, 2))

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Datagrams that wait in the socket together have come at their own times each.
+// Datagrams that wait in the socket together keep their own arrival times.
 func TestTheSystemStampsArrivals(t *testing.T) {
 	for _, network := range []string{"udp4", "udp6"} {
 		conn, err := net.ListenUDP(network, nil)
@@ -28,7 +28,7 @@ func TestTheSystemStampsArrivals(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
-		// The kernel begins to stamp some time after it was asked; until then reading is stamped.
+		// The kernel starts timestamping some time after the option is set; until then it stamps the time of the read.
 		for deadline := time.Now().Add(patience); !stampedOnArrival(t, s, client); {
 			if time.Now().After(deadline) {
 				t.Fatalf("%s: datagrams bear the time of reading", network)
@@ -37,7 +37,7 @@ func TestTheSystemStampsArrivals(t *testing.T) {
 	}
 }
 
-// stampedOnArrival sends two datagrams, then reads them, and reports whether each bears a time from before the next step.
+// stampedOnArrival sends two datagrams, then reads them, and reports whether each timestamp precedes the next step.
 func stampedOnArrival(t *testing.T, s *batchSocket, client *net.UDPConn) bool {
 	t.Helper()
 	var after [2]time.Time

@@ -16,7 +16,7 @@ type basicConn interface {
 	ReadFromUDPAddrPort(b []byte) (int, netip.AddrPort, error)
 }
 
-// basicSocket reads and writes one datagram at a time. Replies leave from the address that the system chooses.
+// basicSocket reads and writes one datagram at a time. The kernel chooses the source address of replies.
 type basicSocket struct {
 	conn    basicConn
 	addr    netip.AddrPort
@@ -46,7 +46,7 @@ func (s *basicSocket) Stop() {
 func (s *basicSocket) Close() error { return s.conn.Close() }
 
 func (s *basicSocket) Receive(within time.Duration) (n int, err error) {
-	_ = s.conn.SetReadDeadline(time.Now().Add(max(within, time.Microsecond))) // the read reports a closed socket
+	_ = s.conn.SetReadDeadline(time.Now().Add(max(within, time.Microsecond))) // if the socket is closed, the read reports it
 	if s.stopped.Load() {
 		return 0, net.ErrClosed
 	}

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// batchInlet is where the datagrams of a socket are read to. It belongs to who reads.
+// recvBuffers holds the datagrams of one recvmmsg call. It is owned by the reading goroutine.
 type batchInlet struct {
 	fd       int
-	n        int // datagrams that came
+	n        int // datagrams received
 	messages [BatchSize]message
 	names    [BatchSize][unix.SizeofSockaddrInet6]byte
 	controls [BatchSize][controlSize]byte
@@ -42,7 +42,7 @@ func newInlet(fd int) *batchInlet {
 	return in
 }
 
-// receive takes what waits in the socket, EAGAIN when that is nothing.
+// receive reads the waiting datagrams. It returns EAGAIN if there are none.
 func (in *batchInlet) receive() syscall.Errno {
 	in.n = 0
 	for i := range in.messages {
@@ -51,7 +51,7 @@ func (in *batchInlet) receive() syscall.Errno {
 		h.SetControllen(controlSize)
 	}
 	for {
-		// It does not wait: the runtime need not know (it would wake its monitor every time).
+		// The call does not block, so it bypasses the scheduler, which would wake sysmon every time.
 		n, _, err := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(in.fd), uintptr(unsafe.Pointer(&in.messages[0])), BatchSize,
 			unix.MSG_DONTWAIT, 0, 0)
 		if err == unix.EINTR {
@@ -64,8 +64,8 @@ func (in *batchInlet) receive() syscall.Errno {
 	}
 }
 
-// Datagram is the i-th datagram that came, valid until the next receive, and when the system took it in. It is not ok when
-// it was cut off.
+// Datagram returns the i-th datagram, valid until the next receive, and its kernel timestamp. ok is false if it was
+// truncated.
 func (in *batchInlet) Datagram(i int) (data []byte, from netip.AddrPort, to netip.Addr, at time.Time, ok bool) {
 	m := &in.messages[i]
 	name := in.names[i][:m.header.Namelen]
@@ -84,7 +84,7 @@ func (in *batchInlet) Datagram(i int) (data []byte, from netip.AddrPort, to neti
 	return in.buffers[i][:m.len:m.len], from, to, at, true
 }
 
-// circumstances finds the address that a datagram was sent to and the time at which it came.
+// parseControl extracts a datagram's destination address and arrival time from its control messages.
 func circumstances(b []byte) (to netip.Addr, at time.Time) {
 	for len(b) >= unix.SizeofCmsghdr {
 		h := (*unix.Cmsghdr)(unsafe.Pointer(&b[0]))

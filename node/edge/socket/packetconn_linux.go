@@ -11,22 +11,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PacketConn is a socket of the standard library whose answers leave from the address that was asked. That address travels with the
-// client's: it is the Zone of the *net.UDPAddr that ReadFrom returns, and WriteTo finds it there. It may be used by several goroutines.
+// PacketConn is a standard library socket that replies from the address the client sent to. That address travels with
+// the client's: ReadFrom puts it in the Zone of the *net.UDPAddr, and WriteTo reads it from there. It is safe for
+// concurrent use.
 type PacketConn struct {
 	*net.UDPConn
 
 	v6    bool
-	asked atomic.Pointer[asked] // last: most ask the same
+	asked atomic.Pointer[asked] // cached, because most clients send to the same address
 }
 
-// asked is an address of this machine, and as text.
+// localAddr is an address of this machine and its text form.
 type asked struct {
 	ip   netip.Addr
 	text string
 }
 
-// controls are buffers for control messages.
+// controlPool holds buffers for control messages.
 var controls = sync.Pool{New: func() any { return new([controlSize]byte) }}
 
 // ListenPacket is net.ListenPacket for UDP.
@@ -40,7 +41,7 @@ func ListenPacket(network, address string) (net.PacketConn, error) {
 		return nil, errors.Join(fmt.Errorf("listen on %s: %s is not UDP", address, network), conn.Close())
 	}
 	if at, _ := netip.ParseAddrPort(udp.LocalAddr().String()); !at.Addr().IsUnspecified() {
-		return udp, nil // it has one address, and all leaves from there
+		return udp, nil // bound to one address, which is the source of every reply
 	}
 	c := &PacketConn{UDPConn: udp}
 	raw, err := udp.SyscallConn()
@@ -59,7 +60,7 @@ func ListenPacket(network, address string) (net.PacketConn, error) {
 	return c, nil
 }
 
-// ReadFrom returns the next datagram, and who sent it to which address.
+// ReadFrom returns the next datagram and its sender, with the destination address as Zone.
 func (c *PacketConn) ReadFrom(p []byte) (int, net.Addr, error) {
 	control := controls.Get().(*[controlSize]byte)
 	defer controls.Put(control)
@@ -80,7 +81,7 @@ func (c *PacketConn) ReadFrom(p []byte) (int, net.Addr, error) {
 	return n, client, nil
 }
 
-// WriteTo answers a client, or sends to somebody who did not ask.
+// WriteTo replies to an address from ReadFrom, or sends to any other UDP address.
 func (c *PacketConn) WriteTo(p []byte, to net.Addr) (int, error) {
 	client, ok := to.(*net.UDPAddr)
 	if !ok {
@@ -90,7 +91,7 @@ func (c *PacketConn) WriteTo(p []byte, to net.Addr) (int, error) {
 	if last := c.asked.Load(); last != nil && last.text == client.Zone {
 		from, err = last.ip, nil
 	}
-	if err != nil { // a zone, or none
+	if err != nil { // a real IPv6 zone, or none
 		return c.UDPConn.WriteTo(p, to)
 	}
 	ip, _ := netip.AddrFromSlice(client.IP)

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestAnswersLeaveFromTheAddressThatWasAsked asks several addresses of one machine. Whose client is connected hears nobody else.
+// The clients send to several addresses of one machine. Their sockets are connected, so they accept replies from no
+// other address.
 func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 	for network, asked := range map[string][]string{"udp": {"127.0.0.1", "127.0.0.7", "::1"}, "udp4": {"127.0.0.1", "127.0.0.7"}} {
 		conn, err := ListenPacket(network, ":0")
@@ -34,7 +35,7 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 			}
 			from = append(from, addr)
 		}
-		for i, client := range clients { // all have asked before the first is answered
+		for i, client := range clients { // all requests are read before the first reply
 			if _, err := conn.WriteTo([]byte{byte(i)}, from[i]); err != nil {
 				t.Errorf("%s, %s: %v", network, asked[i], err)
 			}

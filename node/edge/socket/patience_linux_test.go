@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestFullSocketHoldsNobodyUpForLong: a network that takes nothing any more costs its sender the patience once within twice that time,
-// however much there is to be sent, and whether or not the socket says that there is room.
+// A socket that accepts nothing blocks its sender for maxSendWait once per twice that time, however much is sent and
+// whether or not it polls as writable.
 func TestFullSocketHoldsNobodyUpForLong(t *testing.T) {
 	for name, room := range map[string]func(int, time.Duration) bool{
 		"no room":  func(_ int, most time.Duration) bool { time.Sleep(most); return false },

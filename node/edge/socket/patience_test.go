@@ -2,5 +2,5 @@ package socket
 
 import "time"
 
-// patience is how long something expected may take when others have the machine.
+// testTimeout is how long an expected event may take on a busy machine.
 const patience = 10 * time.Second

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// refusing is a kernel that does not cut datagrams up.
+// noGSOKernel is a kernel that refuses GSO.
 type refusing struct {
 	err   syscall.Errno
 	times int
@@ -36,13 +36,13 @@ func (k *refusing) send(fd int, m []message) (int, syscall.Errno) {
 	return sendMessages(fd, m)
 }
 
-// When the kernel refuses to cut datagrams up, every packet leaves by itself, and the next ones are not tried: EIO is about
-// the network card and goes for the socket, anything else for the route. On both kinds of addresses.
+// When the kernel refuses GSO, the packets leave one by one and GSO is not tried again: for the whole socket after EIO,
+// which concerns the network interface, and for the route after any other error. This holds for IPv4 and IPv6.
 func TestRefusedSegmentation(t *testing.T) {
 	for _, network := range []struct{ kind, host string }{{"udp4", "127.0.0.1"}, {"udp6", "::1"}} {
 		for _, refused := range []struct {
 			err   syscall.Errno
-			times int // it is tried: in the first batch for both routes of it, and for the third route that comes later
+			times int // GSO attempts: for both routes of the first batch, and for the third route that comes later
 		}{{unix.EIO, 2}, {unix.EINVAL, 3}, {unix.EMSGSIZE, 3}, {0, 0}} {
 			listening, err := net.ListenPacket(network.kind, net.JoinHostPort(network.host, "0"))
 			if err != nil {

@@ -4,8 +4,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// toRTCP sends RTCP (RFC 5761 4) to the second socket of a port and all else to the first. What is shorter than it looks at
-// goes to the first.
+// rtcpFilter is a BPF program that steers RTCP (RFC 5761 4) to the second socket of a port and everything else to the
+// first. A datagram too short for the filter goes to the first.
 var toRTCP = []unix.SockFilter{
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 0},
 	{Code: unix.BPF_JMP | unix.BPF_JGE | unix.BPF_K, K: 128, Jf: 5},
@@ -17,11 +17,12 @@ var toRTCP = []unix.SockFilter{
 	{Code: unix.BPF_RET | unix.BPF_K, K: 0},
 }
 
-// besides opens a second socket on the port, which RTCP comes to from now on. Nobody is woken by it: receivers report ten
-// times a second and more each, one by one, and being woken costs many times what there is to do. It returns nil where the
-// system does not do that.
+// openRTCPSocket opens a second socket on the port and steers RTCP to it. That socket wakes no goroutine: each
+// subscriber sends feedback ten or more times a second, one packet at a time, and a wake-up costs many times more than
+// handling it. It returns nil if the kernel does not support this.
 //
-// The port was taken without sharing it, so that it is nobody else's; two that share it now are this process's.
+// The port was bound without SO_REUSEPORT, so no other process has it; both sockets that now share it belong to this
+// one.
 func (s *batchSocket) besides() *batchInlet {
 	name, err := unix.Getsockname(s.fd)
 	if err != nil || unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) != nil {

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// RTCP comes to the second socket of the port, in both address families, and everything else to the first, whatever its
-// size.
+// RTCP arrives on the second socket of the port and everything else on the first, at any size and in both address
+// families.
 func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 	for _, network := range []string{"udp4", "udp6", "udp"} {
 		conn, err := net.ListenUDP(network, nil)
@@ -94,7 +94,8 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 	}
 }
 
-// Who waits for the socket is woken by what comes to it and not by what leaves, comes to the other socket, or came before.
+// The reader is woken by datagrams for its socket, and not by those that leave, arrive on the other socket or arrived
+// earlier.
 func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -129,7 +130,7 @@ func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 		if g := <-news; g.n != 1 || g.err != nil {
 			t.Fatalf("read %d, %v", g.n, g.err)
 		}
-		client.Write([]byte{0x80, 112}) // nobody reads just now
+		client.Write([]byte{0x80, 112}) // no goroutine is reading now
 		time.Sleep(time.Duration(i%3) * 100 * time.Microsecond)
 		next <- struct{}{}
 		if g := <-news; g.n != 1 || g.err != nil {
@@ -150,7 +151,7 @@ func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 	}
 }
 
-// RTCP is found behind IP options, and without a checksum.
+// RTCP is steered correctly with IP options, and without a checksum.
 func TestRTCPIsFoundBehindIPOptions(t *testing.T) {
 	nops := "\x01\x01\x01\x00"
 	for _, c := range []struct {

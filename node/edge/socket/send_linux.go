@@ -10,14 +10,16 @@ import (
 )
 
 const (
-	maxSegments  = 48 // of one datagram with segmentation offload
+	maxSegments  = 48 // per GSO datagram
 	maxSegmented = 60_000
 )
 
-// sendPatience is how long a sender waits for room in the socket within twice that time, in all: others wait for it.
+// maxSendWait bounds the total time that a sender blocks on a full socket within any period of twice that length,
+// because other goroutines wait for the sender.
 const sendPatience = 50 * time.Millisecond
 
-// batchSender writes batches (sendmmsg) to the socket without allocating. It belongs to whoever sends for its shard.
+// batchSender writes batches with sendmmsg without allocating. It is used by one goroutine at a time: the one that
+// sends for its shard.
 type batchSender struct {
 	fd int
 
@@ -25,25 +27,25 @@ type batchSender struct {
 	controls [BatchSize][controlSize]byte
 	vectors  [8 * BatchSize]unix.Iovec
 	segments [BatchSize]segments
-	n        int // messages
-	used     int // vectors
+	n        int // messages in use
+	used     int // vectors in use
 	done     int // messages sent
 	failed   int
-	waited   time.Duration // since begun
+	waited   time.Duration // since waitPeriodStart
 	begun    time.Time
 
-	segmentation bool // the kernel cuts datagrams up
+	segmentation bool // the kernel supports UDP_SEGMENT
 	kernel       func(fd int, m []message) (int, syscall.Errno)
-	room         func(fd int, most time.Duration) bool // waits for room in the socket
+	room         func(fd int, most time.Duration) bool
 }
 
-// segments says what a message to be sent is made of.
+// segments describes the packets that make up one outgoing message.
 type segments struct {
 	to    *Route
 	size  int // of every segment but the last
 	total int
 	count int
-	ended bool // nothing may follow
+	ended bool // no segment may be appended
 }
 
 func (s *batchSocket) Sender() Sender {
@@ -54,15 +56,15 @@ func (s *batchSocket) Sender() Sender {
 // Close makes every further send fail.
 func (t *batchSender) Close() { t.fd = -1 }
 
-// GSOEnabled reports whether packets of equal size leave as one.
+// GSOEnabled reports whether packets of equal size leave as one datagram.
 func (t *batchSender) GSOEnabled() bool { return t.segmentation }
 
-// DisableGSO has every packet leave by itself from now on.
+// DisableGSO makes every packet leave as its own datagram.
 func (t *batchSender) DisableGSO() { t.segmentation = false }
 
 func (t *batchSender) Full() bool { return t.n == BatchSize || t.used == len(t.vectors) }
 
-// Push adds a datagram to the next send. The data must stay as it is until then.
+// Push adds a datagram to the next Send. The data must not change until then.
 func (t *batchSender) Push(to *Route, data []byte) {
 	if len(data) == 0 {
 		return
@@ -89,7 +91,7 @@ func (t *batchSender) Push(to *Route, data []byte) {
 	t.n++
 }
 
-// Send sends what was pushed and returns how many datagrams could not be.
+// Send sends the pushed datagrams and returns how many failed.
 func (t *batchSender) Send() int {
 	if t.n == 0 {
 		return 0
@@ -117,7 +119,7 @@ func (t *batchSender) Send() int {
 	return t.failed
 }
 
-// work sends the messages.
+// sendAll sends the prepared messages.
 func (t *batchSender) work() {
 	for t.done < t.n {
 		n, err := t.kernel(t.fd, t.messages[t.done:t.n])
@@ -133,8 +135,8 @@ func (t *batchSender) work() {
 				return
 			}
 		case t.segments[t.done].count > 1:
-			// EIO comes from a driver that cannot do checksums, for every datagram; others from one route, as when its
-			// packets are larger than what fits.
+			// EIO comes from a driver without checksum offload and affects every datagram. Other errors concern one
+			// route, for example when its MTU is too small for the segments.
 			if err == unix.EIO {
 				t.DisableGSO()
 			} else {
@@ -149,7 +151,7 @@ func (t *batchSender) work() {
 	}
 }
 
-// wait waits for room in the socket and reports whether there is some.
+// wait blocks until the socket is writable, within maxSendWait, and reports whether it is.
 func (t *batchSender) wait() bool {
 	now := time.Now()
 	if now.Sub(t.begun) > 2*sendPatience {
@@ -164,13 +166,13 @@ func (t *batchSender) wait() bool {
 	return some
 }
 
-// pollRoom reports whether it is worth trying again.
+// pollWritable waits for the socket and reports whether a retry is worthwhile.
 func pollRoom(fd int, most time.Duration) bool {
 	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, int(most/time.Millisecond))
 	return err == unix.EINTR || err == nil && n > 0
 }
 
-// sendApart sends the segments of a message one by one.
+// sendUnsegmented sends the segments of a message one by one.
 func (t *batchSender) sendApart(i int) {
 	one := t.messages[i : i+1]
 	vectors := unsafe.Slice(one[0].header.Iov, t.segments[i].count)
@@ -184,7 +186,7 @@ func (t *batchSender) sendApart(i int) {
 	}
 }
 
-// sendMessages is sendmmsg(2). It does not wait: the runtime need not know (it would wake its monitor every time).
+// sendMessages is sendmmsg(2). It does not block, so it bypasses the scheduler, which would wake sysmon every time.
 func sendMessages(fd int, m []message) (int, syscall.Errno) {
 	n, _, err := unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(fd), uintptr(unsafe.Pointer(&m[0])), uintptr(len(m)), unix.MSG_DONTWAIT, 0, 0)
 	return int(n), err

@@ -1,10 +1,11 @@
-// Package socket is UDP for servers that many clients talk to, at machines with several addresses: an answer leaves from the address that
-// was asked (RFC 8489 6.3.1), else the client does not take it for one.
+// Package socket provides UDP sockets for servers with many clients on multi-homed machines. A reply leaves from the
+// address that the request was sent to (RFC 8489 6.3.1); otherwise the client would not accept it.
 //
-// [Socket] is for media. On Linux it receives batches, and its [Sender] sends them, several packets of one size as one datagram that the
-// system cuts up. Neither allocates. On other systems and on a simulated network, both take one datagram at a time.
+// [Socket] is for media. On Linux it receives in batches, and its [Sender] sends in batches, passing packets of equal
+// size as one datagram that the kernel splits (GSO). Neither allocates. On other systems and on a simulated network,
+// both handle one datagram at a time.
 //
-// [PacketConn] is the same promise for libraries that want a net.PacketConn.
+// [PacketConn] gives the same source address guarantee to libraries that need a net.PacketConn.
 package socket
 
 import (
@@ -19,27 +20,29 @@ const (
 	socketBuffer    = 4 << 20
 )
 
-// Socket is a UDP socket for media. One goroutine receives.
+// Socket is a UDP socket for media. Only one goroutine may receive.
 type Socket interface {
 	// Addr returns the address that the socket is bound to.
 	Addr() netip.AddrPort
-	// Receive waits for datagrams, for about as long as is given, and returns how many Media holds.
+	// Receive waits for datagrams for about the given time and returns how many Media holds.
 	Receive(within time.Duration) (int, error)
 	Media() RecvBatch
-	// ReceiveRTCP returns how many datagrams RTCP holds, without waiting. It is always 0 where RTCP comes with the media.
+	// ReceiveRTCP reads without waiting and returns how many datagrams RTCP holds. It is always 0 where RTCP arrives
+	// with the media.
 	ReceiveRTCP() int
 	RTCP() RecvBatch
-	// Route returns the route to a client, from the address that it asked; the zero value: from the one that the system prefers.
+	// Route returns the route to a client from the given local address. With the zero address the kernel chooses the
+	// source.
 	Route(client netip.AddrPort, asked netip.Addr) *Route
 	Sender() Sender
-	// Stop ends receiving. Senders go on until Close.
+	// Stop ends receiving. Senders keep working until Close.
 	Stop()
 	Close() error
 }
 
 // RecvBatch holds the datagrams of the last receive.
 type RecvBatch interface {
-	// Datagram returns the i-th datagram and its time of arrival. It is not ok when it was truncated.
+	// Datagram returns the i-th datagram and its arrival time. ok is false if it was truncated.
 	Datagram(i int) (data []byte, from netip.AddrPort, to netip.Addr, at time.Time, ok bool)
 }
 
@@ -47,11 +50,11 @@ type RecvBatch interface {
 type Sender interface {
 	// Push adds a datagram to the next Send. The data must not change until then.
 	Push(to *Route, data []byte)
-	// Full reports whether Send has to come before the next Push.
+	// Full reports whether Send must be called before the next Push.
 	Full() bool
-	// Send returns how many datagrams could not be sent.
+	// Send sends the pushed datagrams and returns how many failed.
 	Send() (failed int)
-	// GSOEnabled reports whether packets of equal size leave as one datagram (GSO). Apart turns that off.
+	// GSOEnabled reports whether packets of equal size leave as one datagram. DisableGSO turns that off.
 	GSOEnabled() bool
 	DisableGSO()
 	Close()
@@ -63,7 +66,7 @@ type Route struct {
 	to net.Addr // for a basicSocket
 }
 
-// Open takes conn over.
+// Open takes ownership of conn.
 func Open(conn net.PacketConn) (Socket, error) {
 	if udp, ok := conn.(*net.UDPConn); ok {
 		return openUDP(udp)

@@ -16,44 +16,44 @@ import (
 )
 
 const (
-	BatchSize   = 64 // messages in one system call
+	BatchSize   = 64 // messages per system call
 	controlSize = 96
 )
 
-// batchSocket is a UDP socket that reads batches (recvmmsg) without allocating. Reading belongs to one goroutine.
+// batchSocket is a UDP socket that reads batches with recvmmsg without allocating. Only one goroutine may read.
 //
-// It is not among what the runtime polls. There, every datagram that comes and every one that leaves would wake a thread
-// that waits for something to do, whether or not anybody waits for the socket. So it stands alone in a poll set of its own,
-// which the runtime polls, and is armed for one event when the reader goes to sleep. A timer is in the same set: one of the
-// runtime's would wake a second thread with every tick.
+// It is not registered with the runtime's network poller, where every datagram received or sent would wake an idle
+// thread, whether or not a goroutine waits for the socket. Instead it is the only socket in its own epoll set, which
+// the runtime polls, and it is armed for one event when the reader goes to sleep. A timerfd is in the same set, because
+// a runtime timer would wake a second thread on every tick.
 type batchSocket struct {
 	fd    int
 	addr  netip.AddrPort
-	v6    bool     // the socket speaks IPv6, and IPv4 as mapped addresses
-	file  *os.File // the poll set
+	v6    bool     // an IPv6 socket, which carries IPv4 as mapped addresses
+	file  *os.File // the epoll set
 	raw   syscall.RawConn
 	polls int
-	armed bool // for what comes; the timer always is
+	armed bool // the socket is armed for input; the timer always is
 	timer int
 	alarm unix.ItimerSpec
-	until time.Time // when receive ends
-	// stopped says why waiting failed.
+	until time.Time // of the current Receive
+	// stopped tells a failed wait from one that Stop ended.
 	stopped atomic.Bool
 
-	// rtcp is nil where RTCP comes with the media.
+	// rtcp is nil where RTCP arrives with the media.
 	media, rtcp *batchInlet
 
 	call func(fd uintptr) bool
 	err  syscall.Errno
 }
 
-// kernelRoute is a destination and the source address, as sendmmsg takes them.
+// kernelRoute is a destination and source address in the form that sendmmsg takes.
 type kernelRoute struct {
 	name       [unix.SizeofSockaddrInet6]byte
 	nameLen    uint32
 	control    [controlSize]byte
 	controlLen int
-	whole      atomic.Bool // datagrams for it are not to be cut up on the way
+	whole      atomic.Bool // GSO failed on this route
 }
 
 func openUDP(conn *net.UDPConn) (Socket, error) {
@@ -78,7 +78,7 @@ func openBatch(conn *net.UDPConn) (*batchSocket, error) {
 	return s, nil
 }
 
-// detach returns the descriptor of conn, which is closed: the runtime polls it no more.
+// detach closes conn and returns a duplicate of its descriptor, which the runtime does not poll.
 func detach(conn *net.UDPConn) (fd int, err error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
@@ -103,7 +103,7 @@ func (s *batchSocket) open() error {
 	if err := s.prepare(s.fd); err != nil {
 		return err
 	}
-	// What the system allows is enough; more is better. The second needs privilege.
+	// Best effort: the system's limit is enough, and more is better. The second call needs privileges.
 	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUF, socketBuffer)
 	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, socketBuffer)
 	if s.polls, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
@@ -130,18 +130,18 @@ func (s *batchSocket) open() error {
 	return nil
 }
 
-// prepare has the system say of each datagram of a socket where it was sent to, and when it came.
+// setReceiveOptions requests the destination address and arrival time of each datagram, and a large receive buffer.
 func (s *batchSocket) prepare(fd int) error {
 	if err := reveal(fd, s.v6); err != nil {
 		return fmt.Errorf("set socket options: %w", err)
 	}
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) // emulated systems can't; see batchInlet.Datagram
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) // emulators lack it; see recvBuffers.Datagram
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, socketBuffer)
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, socketBuffer)
 	return nil
 }
 
-// reveal has the system say of each datagram of a socket where it was sent to.
+// enablePktinfo requests the destination address of each datagram.
 func reveal(fd int, v6 bool) error {
 	if v6 {
 		return unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1)
@@ -149,7 +149,7 @@ func reveal(fd int, v6 bool) error {
 	return unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_PKTINFO, 1)
 }
 
-// Stop ends reading. Senders go on until close.
+// Stop ends receiving. Senders keep working until Close.
 func (s *batchSocket) Stop() {
 	s.stopped.Store(true)
 	if s.file != nil {
@@ -159,7 +159,7 @@ func (s *batchSocket) Stop() {
 	}
 }
 
-// Close frees the port. Nobody may read or send any more.
+// Close frees the port. No goroutine may read or send afterwards.
 func (s *batchSocket) Close() error {
 	var errs []error
 	if s.rtcp != nil {
@@ -171,7 +171,7 @@ func (s *batchSocket) Close() error {
 	return errors.Join(append(errs, unix.Close(s.fd))...)
 }
 
-// Receive waits for datagrams, for about as long as is given, and returns how many came.
+// Receive waits for datagrams for about the given time and returns how many arrived.
 func (s *batchSocket) Receive(within time.Duration) (int, error) {
 	s.until = time.Now().Add(within)
 	if err := s.raw.Read(s.call); err != nil {
@@ -198,9 +198,9 @@ func (s *batchSocket) receiveCall(uintptr) bool {
 		left := time.Until(s.until)
 		switch {
 		case s.armed && left > 0:
-			return false // woken for nothing
+			return false // spurious wake-up
 		case !s.armed && left > 0:
-			// Whoever is armed must look again: what came before wakes nobody.
+			// Read again after arming, because a datagram that arrived earlier causes no wake-up.
 			if s.err = s.set(left); s.err == 0 {
 				s.err = s.arm(unix.EPOLLIN)
 			}
@@ -215,19 +215,19 @@ func (s *batchSocket) receiveCall(uintptr) bool {
 		}
 	}
 	if s.armed {
-		_ = s.arm(0) // else it wakes the reader once in vain
+		_ = s.arm(0) // avoids one spurious wake-up
 	}
 	return true
 }
 
-// set sets the timer.
+// setTimer makes the timerfd expire after d.
 func (s *batchSocket) set(d time.Duration) syscall.Errno {
 	s.alarm.Value = unix.NsecToTimespec(int64(d))
 	_, _, err := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(s.timer), 0, uintptr(unsafe.Pointer(&s.alarm)), 0, 0, 0)
 	return err
 }
 
-// arm has the poll set wait for events, or for nothing.
+// arm sets the socket events that the epoll set waits for; 0 disarms it.
 func (s *batchSocket) arm(events uint32) syscall.Errno {
 	ev := unix.EpollEvent{Events: events}
 	_, _, err := unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(s.polls), unix.EPOLL_CTL_MOD, uintptr(s.fd), uintptr(unsafe.Pointer(&ev)), 0, 0)
@@ -248,7 +248,7 @@ func (s *batchSocket) ReceiveRTCP() int {
 	return s.rtcp.n
 }
 
-// control appends one control message header and returns where its data goes.
+// putControl writes a control message header at the given offset and returns the space for its data.
 func control(b []byte, at int, level, kind int32, size int) []byte {
 	h := (*unix.Cmsghdr)(unsafe.Pointer(&b[at]))
 	h.Level, h.Type = level, kind
@@ -256,7 +256,8 @@ func control(b []byte, at int, level, kind int32, size int) []byte {
 	return b[at+unix.CmsgLen(0) : at+unix.CmsgLen(size)]
 }
 
-// Route returns the route to a client, from the address that it asked; the zero value: from the one that the system prefers.
+// Route returns the route to a client from the given local address. With the zero address the kernel chooses the
+// source.
 func (s *batchSocket) Route(client netip.AddrPort, asked netip.Addr) *Route {
 	r := &Route{}
 	if asked.IsValid() && !asked.IsUnspecified() {
@@ -277,8 +278,8 @@ func (s *batchSocket) Route(client netip.AddrPort, asked netip.Addr) *Route {
 	return r
 }
 
-// leave writes the control message that has a datagram leave from an address, and returns its length. A socket of IPv6 takes IPv4 as mapped
-// addresses.
+// putSourceAddr writes the control message that sets a datagram's source address, and returns its length. An IPv6
+// socket takes IPv4 as mapped addresses.
 func leave(b []byte, from netip.Addr, v6 bool) int {
 	if v6 {
 		ip := from.As16()

@@ -4,19 +4,19 @@ package socket
 
 import "net"
 
-// Batch is how many datagrams one receive returns at most.
+// BatchSize is the maximum number of datagrams per receive.
 const Batch = 1
 
 type kernelRoute struct{}
 
 func openUDP(conn *net.UDPConn) (Socket, error) {
-	// What the system allows is enough.
+	// Best effort: the system's limit is enough.
 	_ = conn.SetReadBuffer(socketBuffer)
 	_ = conn.SetWriteBuffer(socketBuffer)
 	return openBasic(conn)
 }
 
-// ListenPacket is net.ListenPacket: answers leave from the address that the system chooses.
+// ListenPacket is net.ListenPacket: the kernel chooses the source address of replies.
 func ListenPacket(network, address string) (net.PacketConn, error) {
 	return net.ListenPacket(network, address)
 }

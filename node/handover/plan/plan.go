@@ -1,89 +1,92 @@
-// Package plan decides how one participant goes from the node that serves it to another, what follows what, and how long each
-// is waited for; and whose turn it is when all are to go ([DrainScheduler]). It is an engine package: no sockets, no clock, no goroutines; events and time come in, effects go out.
+// Package plan decides the steps and timeouts of one participant's move from its node to another ([Move]), and the
+// order of moves when a node drains ([DrainScheduler]). It is an engine package: no sockets, clock or goroutines.
+// Events and time come in; effects go out.
 //
-//	preparing ─Prepared─▶ restarting ─Answered─▶ checking ─Valid─▶ handing ─Handed─▶ taking ─Taken─▶ moved
-//	    │                     │ 2 s                 │ 3 s             ▲
-//	    │                     └────────▶ inviting ◀─┘                 │
-//	    └─without media──────────────────── │ ──Answered, or 5 s──────┘
+//	preparing ─Prepared─▶ restarting ─Answered─▶ checking ─PairValid─▶ releasing ─Released─▶ taking ─Taken─▶ moved
+//	    │                     │ 2 s                 │ 3 s                  ▲
+//	    │                     └────────▶ inviting ◀─┘                      │
+//	    └─without media──────────────────── │ ──Answered, or 5 s───────────┘
 //
-// A client is first told of another transport under the session that it has (an ICE restart: nothing is lost, nothing begins
-// anew). Who does not answer within 2 s does not know that, as only the newest clients do, or does not get through: it is
-// invited to a new session at the new node. It keeps its place in the room in any case. Who has no media moves without.
+// The client is first offered a new transport within its existing session. This is an ICE restart: nothing is lost and
+// nothing starts over. A client that does not answer within 2 s either does not support that, as only the newest
+// clients do, or cannot get through; it is invited to a new session at the new node. It keeps its place in the room in
+// either case. A participant without media moves without it.
 //
-// It is sent to over both paths from the moment that it is told: Firefox takes the new one in use, and hears nothing on the old one any
-// more, before its answer is here.
+// Media is sent on both ICE sessions from the moment of the offer, because Firefox switches to the new one, and stops
+// receiving on the old one, before its answer arrives here.
 //
-// Nothing is given away before the new node's path is valid. Once handed, the participant is not taken back unless the new node
-// says that it did not take it: a packet sealed at two nodes would give the keys away.
+// Nothing is transferred before the new node has a valid candidate pair. After the transfer the move is rolled back
+// only if the new node says that it rejected the participant: protecting a packet at two nodes would reuse a nonce and
+// compromise the keys.
 package plan
 
 import "time"
 
-// How long each step may take.
+// Timeouts of the steps.
 const (
-	PrepareTimeout = time.Second     // for the new node to make a path
+	PrepareTimeout = time.Second     // for the new node to create an ICE session
 	AnswerTimeout  = 2 * time.Second // for the client to answer an ICE restart
-	CheckTimeout   = 3 * time.Second // for its path to become valid
-	AcceptTimeout  = 5 * time.Second // for it to accept a new session
-	ReleaseTimeout = 5 * time.Second // for its streams to come to rest here
-	TakeTimeout    = 5 * time.Second // for the new node to take it
+	CheckTimeout   = 3 * time.Second // for a candidate pair to become valid
+	AcceptTimeout  = 5 * time.Second // for the client to accept a new session
+	ReleaseTimeout = 5 * time.Second // for its streams to stop at this node
+	TakeTimeout    = 5 * time.Second // for the new node to confirm Take
 )
 
-// Method is how a client comes to use the new node.
+// Method is how a client's media gets to the new node.
 type Method uint8
 
-// The ways.
+// The methods.
 const (
-	ICERestart Method = iota // its ICE is restarted
-	Reinvite                 // it is invited anew
-	NoMedia                  // it has no media
+	ICERestart Method = iota // within the existing session
+	Reinvite                 // by a new session
+	NoMedia                  // the participant has no media
 )
 
-// Event is something that happened to a move.
+// Event is an input to a move.
 type Event uint8
 
-// What can happen.
+// The events.
 const (
-	Prepared        Event = iota + 1 // the new node has a path
-	Refused                          // it does not want
-	SignalingFailed                  // the client could not be told
-	Answered                         // the client's credentials are there
-	PairValid                        // the client answers over the new path
-	ICEFailed                        // the new path is dead
-	Released                         // the participant is out of its room here
-	ReleaseFailed                    // it is not, and stays
-	Taken                            // the new node has it
-	Rejected                         // the new node did not take it
+	Prepared        Event = iota + 1 // the new node has an ICE session
+	Refused                          // the new node declines
+	SignalingFailed                  // the offer could not be sent to the client
+	Answered                         // the client's ICE credentials have arrived
+	PairValid                        // the client answers checks from the new node
+	ICEFailed                        // the new ICE session is dead
+	Released                         // the participant has left its room at this node
+	ReleaseFailed                    // the participant was not released, and stays
+	Taken                            // the new node has the participant
+	Rejected                         // the new node did not take the participant
 	LinkLost                         // the new node cannot be reached
 )
 
-// Effect is something to be done.
+// Effect is an action for the driver.
 type Effect uint8
 
-// What is to be done.
+// The effects.
 const (
-	SendICERestart Effect = iota + 1 // tell the client of the new transport
-	SendInvite                       // end its session and invite it to the new node
-	ForwardAnswer                    // tell the new node the client's credentials
-	DuplicateMedia                   // send over both paths
-	Release                          // take it out of its room
-	Transfer                         // send it to the new node
-	Rollback                         // take it into its room again
-	SendDrop                         // tell the new node that nothing comes of it
+	SendICERestart Effect = iota + 1 // offer the new transport to the client
+	SendInvite                       // end the client's session and invite it to the new node
+	ForwardAnswer                    // send the client's credentials to the new node
+	DuplicateMedia                   // send on both ICE sessions
+	Release                          // take the participant out of its room
+	Transfer                         // send the participant to the new node
+	Rollback                         // put the participant back into its room
+	SendDrop                         // tell the new node that the move is cancelled
 	Done                             // the move is over: see Outcome
 )
 
 // Outcome is how a move ended.
 type Outcome uint8
 
-// How a move can end.
+// The outcomes.
 const (
-	InProgress        Outcome = iota // it is under way
-	Moved                            // the client went over with what it had
-	Reinvited                        // it was invited anew
-	MovedWithoutMedia                // it moved without media
-	Stayed                           // it is still here
-	Unconfirmed                      // it was given away and nobody says that it arrived
+	InProgress Outcome = iota
+	Moved              // the client kept its media session
+	Reinvited          // the client started a new media session
+	MovedWithoutMedia
+	Stayed      // the participant is still here
+	Unconfirmed // the participant was transferred, but its arrival was not confirmed
 )
 
 type phase uint8
@@ -98,7 +101,7 @@ const (
 	over
 )
 
-// Move is one move. Not safe for concurrent use.
+// Move is the state machine of one move. It is not safe for concurrent use.
 type Move struct {
 	way     Method
 	phase   phase
@@ -106,21 +109,22 @@ type Move struct {
 	outcome Outcome
 }
 
-// New returns a move whose new node has just been asked for a path.
+// New returns a move whose new node has just been sent Prepare.
 func New(now time.Time, way Method) *Move {
 	return &Move{way: way, until: now.Add(PrepareTimeout)}
 }
 
-// Outcome returns how the move ended, Under before that.
+// Outcome returns how the move ended, or InProgress.
 func (m *Move) Outcome() Outcome { return m.outcome }
 
-// Method returns how the client comes to use the new node, as it stands now.
+// Method returns the current method, which changes when a step fails.
 func (m *Move) Method() Method { return m.way }
 
-// Next returns when Tick is due, the zero time for never.
+// Next returns when Tick is due, or the zero time for never.
 func (m *Move) Next() time.Time { return m.until }
 
-// Handle takes an event and returns what is to be done, in order. An event that does not fit is late, and nothing.
+// Handle processes an event and returns the effects, in order. An event that does not fit the phase is late and is
+// ignored.
 func (m *Move) Handle(now time.Time, e Event) []Effect {
 	switch m.phase {
 	case preparing:
@@ -135,7 +139,7 @@ func (m *Move) Handle(now time.Time, e Event) []Effect {
 		case Answered:
 			m.to(now, checking, CheckTimeout)
 			return []Effect{ForwardAnswer}
-		case SignalingFailed, LinkLost, ICEFailed: // it does not know of the path, or could go back
+		case SignalingFailed, LinkLost, ICEFailed: // the client does not know of the new session, or could go back
 			return m.stay()
 		}
 	case checking:
@@ -178,7 +182,7 @@ func (m *Move) Handle(now time.Time, e Event) []Effect {
 	return nil
 }
 
-// Tick does what is due.
+// Tick handles the timeout of the current phase.
 func (m *Move) Tick(now time.Time) []Effect {
 	if m.until.IsZero() || now.Before(m.until) {
 		return nil

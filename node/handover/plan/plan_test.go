@@ -10,7 +10,7 @@ import (
 
 var start = time.Unix(1_700_000_000, 0)
 
-// step is an event, or with none that time passes.
+// step is an event or, without one, the passing of time.
 type step struct {
 	event Event
 	wait  time.Duration
@@ -57,7 +57,7 @@ func TestMoves(t *testing.T) {
 		"never answered": {NoMedia, []step{
 			{Prepared, 0, []Effect{Release}},
 			{Released, 0, []Effect{Transfer}},
-			{LinkLost, 0, nil}, // it may have it
+			{LinkLost, 0, nil}, // the new node may have the participant
 			{0, TakeTimeout, []Effect{SendDrop, Done}},
 		}, Unconfirmed},
 	} {
@@ -81,8 +81,8 @@ func TestMoves(t *testing.T) {
 	}
 }
 
-// Whatever comes in whatever order: a participant is given away at most once and only when it was handed, never taken back
-// when it may be elsewhere, and every move ends.
+// For any order of events, a participant is transferred at most once and only after its release, is never rolled back
+// while it may be elsewhere, and every move ends.
 func TestAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := start

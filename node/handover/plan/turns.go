@@ -2,47 +2,47 @@ package plan
 
 import "time"
 
-// When who moves.
+// Pacing of a drain.
 const (
-	mostAtOnce     = 32                     // under way from a node
-	rounds         = 6                      // in which a room with media moves
-	turnTime       = 400 * time.Millisecond // after which it is the next one's turn in any case
-	RetryDelay     = time.Second            // after a move that did not work
-	ReconnectGrace = 3 * time.Second        // that a client whose socket is lost may take to come back
+	mostAtOnce     = 32                     // per node
+	rounds         = 6                      // a room with media moves in this many rounds
+	turnTime       = 400 * time.Millisecond // after this, the next move starts even if the last is unfinished
+	RetryDelay     = time.Second            // after a failed move
+	ReconnectGrace = 3 * time.Second        // for a client that has lost its WebSocket
 )
 
-// Participant is somebody who is to leave a node.
+// Participant is a participant that has to leave the node.
 type Participant[K comparable] struct {
 	ID           K
 	Room         string
-	HasMedia     bool // it has a media session
-	Disconnected bool // its socket is lost
+	HasMedia     bool
+	Disconnected bool // its WebSocket is lost
 }
 
-// DrainScheduler says whose turn it is to leave a node that is emptied: those of a room who have media one after the other, since each has all
-// others' pictures take another way, and the browsers of one office may share a machine. Of many in a room a sixth goes at once.
-// Who takes long holds up nobody: it waits for a client that does not know what to do. Rooms do not wait for each other. Not safe
-// for concurrent use.
+// DrainScheduler decides who moves next while a node drains. Within a room, participants with media move one after
+// another, because each move reroutes everybody else's video to that participant, and the browsers of one office may
+// share a machine. In a large room a sixth moves at once. A slow move holds up no other, since it only waits for a
+// client that does not follow. Rooms do not wait for each other. It is not safe for concurrent use.
 type DrainScheduler[K comparable] struct {
 	under  map[K]turn
-	failed map[K]time.Time // when
-	lost   map[K]time.Time // since when
+	failed map[K]time.Time
+	lost   map[K]time.Time
 }
 
-// turn is a move under way.
+// activeMove is a move in progress.
 type turn struct {
-	room  string // "": without media
+	room  string // empty for a participant without media
 	since time.Time
 }
 
-// NewDrainScheduler returns turns that nobody has.
+// NewDrainScheduler returns a scheduler with no move in progress.
 func NewDrainScheduler[K comparable]() *DrainScheduler[K] {
 	return &DrainScheduler[K]{under: make(map[K]turn), failed: make(map[K]time.Time), lost: make(map[K]time.Time)}
 }
 
-// Next returns who of all that are still here begins to move now.
+// Next returns which of the remaining participants start to move now.
 func (t *DrainScheduler[K]) Next(now time.Time, all []Participant[K]) []K {
-	room := make(map[string]int) // how many more may go at once
+	room := make(map[string]int) // by room: how many more moves may start
 	for _, l := range all {
 		if l.HasMedia {
 			room[l.Room]++
@@ -75,14 +75,14 @@ func (t *DrainScheduler[K]) Next(now time.Time, all []Participant[K]) []K {
 	return next
 }
 
-// ready reports whether somebody can be moved now.
+// ready reports whether a participant can be moved now.
 func (t *DrainScheduler[K]) ready(now time.Time, l Participant[K]) bool {
 	if _, busy := t.under[l.ID]; busy {
 		return false
 	}
 	if !l.Disconnected {
 		delete(t.lost, l.ID)
-	} else if l.HasMedia { // when its client is back in time nothing is lost
+	} else if l.HasMedia { // nothing is lost if its client reconnects in time
 		since, ok := t.lost[l.ID]
 		if !ok {
 			t.lost[l.ID] = now
@@ -95,7 +95,7 @@ func (t *DrainScheduler[K]) ready(now time.Time, l Participant[K]) bool {
 	return !ok || now.Sub(at) >= RetryDelay
 }
 
-// Finish says how somebody's move ended.
+// Finish records the outcome of a participant's move.
 func (t *DrainScheduler[K]) Finish(now time.Time, who K, outcome Outcome) {
 	delete(t.under, who)
 	delete(t.failed, who)

@@ -32,13 +32,13 @@ func TestTurns(t *testing.T) {
 	now = now.Add(turnTime)
 	next() // a has just failed
 	now = now.Add(RetryDelay - turnTime)
-	next("a") // though b is not over
+	next("a") // although b has not finished
 	now = start.Add(ReconnectGrace)
 	next("lost")
 }
 
-// TestTurnsOfMany: whatever the sizes of rooms, everybody has a turn, no room has more at once than a sixth of it and one, and who
-// never ends does not keep the others.
+// For any room sizes, everybody is moved, no room has more than a sixth plus one moving at once, and a move that never
+// ends does not hold up the others.
 func TestTurnsOfMany(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var here []Participant[string]

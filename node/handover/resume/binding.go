@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// allowed returns those of the nodes that may carry every room that a client is in.
+// allowedNodes filters nodes to those that may carry every room that a client is in.
 func (s *Service) allowed(jid string, nodes ...identity.Name) []identity.Name {
 	policy := s.cfg.Mesh.Policy()
 	if policy == nil {
@@ -18,7 +18,7 @@ func (s *Service) allowed(jid string, nodes ...identity.Name) []identity.Name {
 	return nodes
 }
 
-// mayRevive reports whether a node may be given a standby's record.
+// mayRestore reports whether a node may be given a standby record.
 func (s *Service) mayRevive(node identity.Name, record []byte) bool {
 	policy := s.cfg.Mesh.Policy()
 	if policy == nil {
@@ -32,12 +32,13 @@ func (s *Service) mayRevive(node identity.Name, record []byte) bool {
 	return policy.Area(p.Room).Has(node)
 }
 
-// mayProxy reports whether a node may proxy a bridge channel of a room. For "", a room that is not here, the peer is only pointed elsewhere.
+// mayProxy reports whether a node may proxy a bridge channel of a room. For "", a room that is not here, the peer is
+// only redirected.
 func (s *Service) mayProxy(node identity.Name, room string) bool {
 	return room == "" || s.cfg.Mesh.Policy().Area(room).Has(node)
 }
 
-// closeForbiddenChannels ends the channels that a new rule forbids their nodes to proxy.
+// closeForbiddenChannels closes the channels whose nodes may no longer proxy them under a new rule.
 func (s *Service) closeForbiddenChannels() {
 	const reason = "the room is bound to other regions"
 	s.mu.Lock()

@@ -15,19 +15,19 @@ const (
 	detours      = 3    // nodes that are asked for one channel
 )
 
-// opener is a channel of a client that came here, whose participant is at another node.
+// outboundChannel is the bridge channel of a client connected here, whose participant is at another node.
 type opener struct {
 	*pipe
-	answer chan wire.ChannelOpened // has room for the answer
+	answer chan wire.ChannelOpened // buffered for the one answer
 }
 
-// far names a channel that another node opened here.
+// inboundKey identifies a channel that another node opened here.
 type far struct {
 	peer identity.Name
 	id   uint64
 }
 
-// accepted is a channel of a participant here, whose client came to another node.
+// inboundChannel is the bridge channel of a local participant, whose client is connected to another node.
 type accepted struct {
 	*pipe
 	room string
@@ -65,7 +65,7 @@ func (p *pipe) Close(code bridge.Status, reason string) {
 	}
 }
 
-// finish ends the pipe on this side and reports whether it had not ended.
+// finish closes this end of the pipe and reports whether it was open.
 func (p *pipe) finish() bool {
 	p.mu.Lock()
 	over := p.over
@@ -83,7 +83,7 @@ func (p *pipe) finish() bool {
 	return !over
 }
 
-// text takes a message from the other node.
+// handleText handles a message from the other node.
 func (p *pipe) text(f wire.ChannelText) {
 	p.mu.Lock()
 	over := p.over
@@ -100,9 +100,9 @@ func (p *pipe) text(f wire.ChannelText) {
 	}
 }
 
-// ended takes the end from the other node, or what stands for it.
+// handleClosed handles the close of the other end, or the loss of its node.
 func (p *pipe) ended(code bridge.Status, reason string) {
-	if p.finish() && p.end != nil { // else it is being refused
+	if p.finish() && p.end != nil { // end is nil while the channel is being refused
 		p.end.Ended(code, reason)
 	}
 }
@@ -139,7 +139,7 @@ func (s *Service) Open(ctx context.Context, a bridge.Address, client bridge.End)
 	return nil, false
 }
 
-// openAt asks one node.
+// openAt asks one node to open the channel. On a refusal it returns the node to ask next, if any.
 func (s *Service) openAt(ctx context.Context, at identity.Name, f wire.ChannelOpen, client bridge.End) (*pipe, identity.Name) {
 	s.mu.Lock()
 	if s.closed || len(s.openers) >= mostChannels {
@@ -183,7 +183,7 @@ func (s *Service) channelOpened(from identity.Name, f wire.ChannelOpened) {
 	}
 }
 
-// channelOpen opens the channel of a participant here for a client at another node.
+// handleChannelOpen opens a local participant's channel for a client at another node.
 func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
 	jid := s.cfg.Rooms.RoomOf(f.Conference)
 	if !s.mayProxy(from, jid) {
@@ -202,7 +202,7 @@ func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
 		s.cfg.Mesh.Send(from, wire.ChannelOpened{ID: f.ID})
 		return
 	}
-	p.mu.Lock() // what comes next waits until the end is known
+	p.mu.Lock() // later frames wait until p.end is set
 	end, ok := s.cfg.Channels.Accept(f.Conference, string(f.Endpoint), f.Password, p)
 	if ok {
 		p.end = end
@@ -225,7 +225,7 @@ func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
 	s.cfg.Mesh.Send(from, wire.ChannelOpened{ID: f.ID, At: at})
 }
 
-// pipeOf returns this node's end of a channel, nil when there is none.
+// findPipe returns this node's end of a channel, or nil.
 func (s *Service) pipeOf(from identity.Name, id uint64, theirs bool) *pipe {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -253,7 +253,7 @@ func (s *Service) channelClosed(from identity.Name, f wire.ChannelClosed) {
 	}
 }
 
-// closeChannels ends the channels with nodes that are not heard any more.
+// closeChannels closes the channels to the nodes for which gone returns true.
 func (s *Service) closeChannels(gone func(identity.Name) bool) {
 	s.mu.Lock()
 	var over []*pipe

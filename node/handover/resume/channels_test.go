@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// page is the client's end of a channel that was opened elsewhere.
+// page is the client's end of a proxied channel.
 type page struct {
 	mu     sync.Mutex
 	got    []string
@@ -32,7 +32,7 @@ func (p *page) Ended(code bridge.Status, _ string) {
 
 const hello = `{"colibriClass":"ClientHello"}`
 
-// open opens the channel of the participant of the first node at the second.
+// open opens, at the second node, the channel of the first node's participant.
 func open(t *testing.T, c *cluster) (*page, bridge.Way) {
 	t.Helper()
 	c.nodes[0].hearer.endpoint = "00000001"
@@ -72,7 +72,7 @@ func TestChannelOverALink(t *testing.T) {
 	})
 }
 
-// TestChannelIsFound where the room says, where the URL says, and where the participant has gone since.
+// The channel is found at the node that the room names, that the URL names, or that the participant has moved to since.
 func TestChannelIsFound(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -147,7 +147,7 @@ func TestChannelEndsWithItsNode(t *testing.T) {
 	})
 }
 
-// TestChannelIsNotAnswered: the client is not left waiting, and what comes late is closed.
+// If the open request gets no answer, the client is not left waiting and the far end is closed.
 func TestChannelIsNotAnswered(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		c.nodes[0].hearer.endpoint = "00000001"

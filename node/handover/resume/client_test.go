@@ -10,7 +10,7 @@ import (
 	"github.com/coder/websocket"
 )
 
-// oneConn is a listener with one connection, in memory.
+// oneConn is an in-memory listener with one connection.
 type oneConn struct {
 	conns chan net.Conn
 }
@@ -25,14 +25,14 @@ func (l oneConn) Accept() (net.Conn, error) {
 func (oneConn) Close() error   { return nil }
 func (oneConn) Addr() net.Addr { return &net.UnixAddr{Name: "memory"} }
 
-// client is a client with a socket at a node.
+// client is an XMPP client with a WebSocket to a node.
 type client struct {
 	n   *node
 	ws  *websocket.Conn
 	jid string
 }
 
-// client opens a stream and has it managed.
+// client opens a stream and enables stream management.
 func (n *node) client() *client {
 	n.c.t.Helper()
 	l := oneConn{make(chan net.Conn)}

@@ -1,39 +1,43 @@
-// Package resume finds the sessions of clients that come to another node than before, and opens their bridge channels there. It is a
-// driver: it asks and answers other nodes, and has a clock; what is decided is in cascade/standby.
+// Package resume implements XEP-0198 stream resumption across nodes: it finds the session of a client that reconnects
+// to a different node, and proxies its bridge channel. It is a driver: it exchanges frames with other nodes and has a
+// clock; the decisions are made in cascade/standby.
 //
 //	stream ──Fetch──▶ ┌─────────┐ ◀──Seek, Sought, Keep, Wipe──▶ mesh
 //	bridge ──Open───▶ │ Service │ ◀──ChannelOpen … Closed──────▶
-//	                  └─────────┘ ──Give, Revive──▶ [Mover]   ──Snapshot──▶ rooms
+//	                  └─────────┘ ──Transfer, Restore──▶ [Mover]   ──Snapshot──▶ rooms
 //
-// # A client comes with the token of a session that is not here
+// # Resuming a session that is not here
 //
-// The search asks its holder, which proves the token and gives the session up: a participant moves with its media ([Mover.Transfer]), and
-// its path stays where it was until a new one is made; a client that is in no room comes as a value. When the holder is dead, its standby answers with the record that the
-// holder pushed last; its counters and its epoch jump, and [Mover.Restore] goes on with it. One search is made for all sockets that come with the
-// same token at once, and of two nodes that ask at once the second is pointed to the first.
+// The search asks the session's holder, which verifies the resume token and gives the session up. A participant moves
+// with its media ([Mover.Transfer]), and its ICE session stays behind until a new one is made; a client that is in no
+// room moves as serialized state. If the holder is dead, its standby answers with the last record that the holder
+// pushed; the record's counters and epoch are advanced, and [Mover.Restore] continues from it. All WebSockets that
+// present the same token at once share one search. If two nodes ask at once, the second is redirected to the first.
 //
-// A node that keeps its sessions ([Config].Keeps, --handover off) gives none up: the client is told that there is no such session, and
-// begins a new one.
+// A node that pins its sessions ([Config].PinSessions, --handover off) gives none up: the client is told that there is
+// no such session, and starts a new one.
 //
-// # Records
+// # Standby records
 //
-// With standby on, every participant that its client could resume, of every room where something has happened, is looked at once a second,
-// and at once when somebody comes ([Service.Pusher]). What has changed is pushed to its standby ([standby.Copy]), a few hundred bytes; of the
-// others the standby is told every 10 s that nothing has. The client's stanzas are acknowledged as far as the record goes that the standby says it
-// has ([stream.Session.Guard]). The standby is told when the session
-// ends or another node is the standby; what it does not hear ends there by itself.
+// With standby enabled, every resumable participant of every room that has changed is snapshotted once a second, and
+// immediately when somebody joins ([Service.Pusher]). Changes are pushed to the participant's standby ([standby.Copy]),
+// usually a few hundred bytes; unchanged records are refreshed every 10 s. The client's stanzas are acknowledged only
+// as far as the record that the standby has confirmed ([stream.Session.Guard]). The standby is told when the session
+// ends or gets another standby; if it misses that, the record expires there.
 //
 // # Bridge channels
 //
-// The channel of a participant at another node is opened where the room's replica says that it is, else where the URL says, else where it is
-// said to have moved. Each direction numbers its messages; when one is missing, or the node is no longer heard, the channel is
-// closed, and the client opens it again.
+// The channel of a participant at another node is opened at the node that the room's replica names, else at the one in
+// the URL, else at the one it is reported to have moved to. Each direction numbers its messages. If one is missing or
+// the node becomes unreachable, the channel is closed, and the client reopens it.
 //
 // # Regions
 //
-// A participant of a room that is bound to regions has its standby there. A node elsewhere is refused the session, the record and the channel.
+// A participant of a room that is bound to regions has its standby in those regions. A node outside them is refused the
+// session, the record and the channel.
 //
 // # Limits
 //
-// 256 searches, 64 sessions that are given up, 4096 channels in each direction; records as cascade/standby says.
+// There are at most 256 searches, 64 outgoing transfers and 4096 channels in each direction. cascade/standby limits the
+// records.
 package resume

@@ -11,26 +11,28 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// A link breaks when more than 8 MB wait for it, and all records of a full node are more: when it comes up they are sent one after the other.
+// A link breaks when more than 8 MB are queued for it, and the records of a full node exceed that, so they are spread
+// over several rounds when a link comes up.
 const (
-	bytesAtOnce = 2 << 20 // of whole records, between two looks
-	looksAtOnce = 500     // at participants whose record nobody has
+	bytesAtOnce = 2 << 20 // of full records
+	looksAtOnce = 500     // snapshots of participants whose record is at no standby
 )
 
-// push is the record of a session of this node, as its standby has it.
+// standbyRecord tracks what the standby has of a local session.
 type push struct {
 	jid, token string
 	session    *stream.Session
-	at         identity.Name // the standby, "": nobody
+	at         identity.Name // empty if no node has the record
 	copy       *standby.Copy
-	received   uint32 // as the copy says
+	received   uint32 // stanzas received, according to the copy
 }
 
-// pushAll tells the standbys what is new. Where nothing happens nobody is asked: what a standby has is said again when it would forget it.
+// pushAll sends the changes of one round to the standbys. Idle rooms are not snapshotted; their records are only
+// refreshed before they would expire.
 func (s *Service) pushAll(now time.Time) {
 	_, open := s.cfg.Mesh.Alive()
 	alone := s.alone(open)
-	kept := false // another node has something of this one's
+	kept := false // another node has a record of ours
 	var look, same []*push
 	homeless := 0
 	s.mu.Lock()
@@ -48,7 +50,7 @@ func (s *Service) pushAll(now time.Time) {
 			same = append(same, p)
 		}
 	}
-	if alone && !kept { // nobody could keep anything
+	if alone && !kept { // no node could store a record
 		clear(s.pushed)
 		clear(s.awaited)
 		s.open = nil
@@ -56,7 +58,7 @@ func (s *Service) pushAll(now time.Time) {
 		return
 	}
 	policy := s.cfg.Mesh.Policy()
-	all := !slices.Equal(open, s.open) || policy != s.policy // the standby may be another
+	all := !slices.Equal(open, s.open) || policy != s.policy // the standbys may have changed
 	s.open, s.policy = open, policy
 	s.mu.Unlock()
 	var also []string
@@ -74,7 +76,8 @@ func (s *Service) pushAll(now time.Time) {
 	s.cfg.Rooms.Snapshot(all, also, s.pusher(open))
 }
 
-// Pusher returns a function that sends a participant's record to its standby and wipes the value, nil when no other node could keep it.
+// Pusher returns a function that sends a participant's record to its standby and wipes the value. It returns nil if no
+// other node could store the record.
 func (s *Service) Pusher() func(*session.Participant) {
 	_, open := s.cfg.Mesh.Alive()
 	if !s.cfg.Standby || s.alone(open) {
@@ -94,7 +97,7 @@ func (s *Service) alone(open []identity.Name) bool {
 	return !slices.ContainsFunc(open, func(n identity.Name) bool { return n != s.cfg.Self })
 }
 
-// outside ends the record of a client that is in no room any more, and reports whether it did.
+// dropIfRoomless drops the record of a client that is no longer in any room, and reports whether it did.
 func (s *Service) outside(p *push) bool {
 	if len(s.cfg.Rooms.RoomsOf(p.jid)) > 0 {
 		return false
@@ -104,7 +107,7 @@ func (s *Service) outside(p *push) bool {
 	return true
 }
 
-// push tells a participant's standby what has changed.
+// push sends a participant's changes to its standby.
 func (s *Service) push(now time.Time, value *session.Participant, open []identity.Name) {
 	token := value.Stream.ResumeToken
 	t, ok := session.ParseToken(token)
@@ -130,7 +133,7 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 		s.pushed[p.jid], s.awaited[token] = p, p
 	}
 	before := p.at
-	linked = linked && (before == to || s.pushing < bytesAtOnce) // else a later look finds it
+	linked = linked && (before == to || s.pushing < bytesAtOnce) // otherwise a later round sends it
 	if before != to || !linked {
 		p.copy.Wipe()
 	}
@@ -149,7 +152,7 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 		}
 	}
 	s.mu.Unlock()
-	if whole && before == "" { // the record counts from its arrival, before the standby's answer is here
+	if whole && before == "" { // the record is valid on arrival, before the standby's answer gets here
 		sess.Guard(value.Stream.Received)
 	}
 	if before != "" && before != to {
@@ -158,7 +161,7 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 	s.deliver(now, p, to, linked, frames)
 }
 
-// repeat tells a participant's standby that nothing has changed. It notes which nodes are linked.
+// refresh tells a participant's standby that nothing has changed. It caches link states in known.
 func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
 	s.mu.Lock()
 	to := p.at
@@ -169,7 +172,7 @@ func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
 		known[to] = linked
 	}
 	s.mu.Lock()
-	if p.at != to { // it was pushed to another meanwhile
+	if p.at != to { // it was pushed to another node meanwhile
 		s.mu.Unlock()
 		return
 	}
@@ -184,7 +187,8 @@ func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
 	s.deliver(now, p, to, linked, frames)
 }
 
-// deliver sends the frames of a record. The client is told of all that has come from it when the standby cannot be waited for.
+// deliver sends the frames of a record. If the standby is unreachable or overdue, the client's stanzas are acknowledged
+// without waiting for it.
 func (s *Service) deliver(now time.Time, p *push, to identity.Name, linked bool, frames []wire.Frame) {
 	sent := linked
 	for _, f := range frames {
@@ -205,14 +209,14 @@ func (s *Service) deliver(now time.Time, p *push, to identity.Name, linked bool,
 	gone := s.pushed[p.jid] != p
 	s.mu.Unlock()
 	switch sess := s.cfg.Streams.Session(p.jid); {
-	case sent && (gone || sess == nil): // it ended meanwhile
+	case sent && (gone || sess == nil): // the session ended meanwhile
 		s.cfg.Mesh.Tell(to, wire.Wipe{Token: p.token})
 	case sess != nil && (!sent || overdue):
 		sess.Unguard()
 	}
 }
 
-// kept takes a standby's answer.
+// handleKept handles a standby's confirmation.
 func (s *Service) kept(from identity.Name, f wire.Kept) {
 	s.mu.Lock()
 	p := s.awaited[f.Token]
@@ -227,7 +231,7 @@ func (s *Service) kept(from identity.Name, f wire.Kept) {
 	}
 }
 
-// SessionEnded has the record wiped of a session that is over or elsewhere.
+// SessionEnded wipes the standby record of a session that has ended or moved.
 func (s *Service) SessionEnded(jid string) {
 	s.mu.Lock()
 	p := s.pushed[jid]

@@ -13,15 +13,15 @@ import (
 
 const meeting = "room@conference.meet.test"
 
-// TestClientIsToldOfWhatIsKept: a client hears that its stanzas have come when the standby has a record with them, and sends the others
-// again to the node that goes on.
+// A client's stanzas are acknowledged once the standby has a record that includes them. The client resends the others
+// to the node that takes over.
 func TestClientIsToldOfWhatIsKept(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		client := holder.client()
 		c.mu.Lock()
 		holder.rooms[client.jid] = meeting
-		holder.quiet = true // the room does not hear of all that counts
+		holder.quiet = true // not every counted stanza changes the room
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
 		client.say(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
@@ -35,7 +35,7 @@ func TestClientIsToldOfWhatIsKept(t *testing.T) {
 	})
 }
 
-// TestOnlyTheStandbySaysWhatItKeeps: the answer of another node, who may guess what is kept, is none.
+// A confirmation from a node other than the standby, which could guess the checksum, is ignored.
 func TestOnlyTheStandbySaysWhatItKeeps(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
@@ -68,7 +68,7 @@ func TestOnlyTheStandbySaysWhatItKeeps(t *testing.T) {
 	})
 }
 
-// TestRecordIsThin: what would be left out by who goes on with it is not sent.
+// State that the restoring node would discard is not sent.
 func TestRecordIsThin(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		c.nodes[0].session(1, meeting)
@@ -91,7 +91,7 @@ func TestRecordIsThin(t *testing.T) {
 	})
 }
 
-// TestQuietRoomsAreNotLookedAt: what is known of those in them stays with their standby, and goes to the next one when that is gone.
+// The records of an idle room stay at their standby, and move to the next standby when that one dies.
 func TestQuietRoomsAreNotLookedAt(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
@@ -101,7 +101,7 @@ func TestQuietRoomsAreNotLookedAt(t *testing.T) {
 		jid, token := holder.session(1, meeting)
 		tt, _ := session.ParseToken(token)
 		keeps := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
-		wait(45 * time.Second) // its client has a minute to come
+		wait(45 * time.Second) // its client has a minute to reconnect
 		c.mu.Lock()
 		looks, repeats := holder.looks, c.sent["Amend"]
 		c.mu.Unlock()
@@ -126,7 +126,7 @@ func TestQuietRoomsAreNotLookedAt(t *testing.T) {
 	})
 }
 
-// TestRecordsComeOneAfterTheOther: those of a full node at once are more than a link takes.
+// The records of a full node, sent at once, would overflow a link.
 func TestRecordsComeOneAfterTheOther(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder, keeper := c.nodes[0], c.nodes[1]
@@ -149,7 +149,7 @@ func TestRecordsComeOneAfterTheOther(t *testing.T) {
 	})
 }
 
-// TestRecordEndsWithTheRoom: of a client that has left its room and stays connected nothing is kept, and it is told what has come.
+// A client that leaves its room and stays connected has no record, and its stanzas are acknowledged.
 func TestRecordEndsWithTheRoom(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
@@ -173,7 +173,7 @@ func TestRecordEndsWithTheRoom(t *testing.T) {
 	})
 }
 
-// TestNothingIsLeftOfASessionThatEnded: its holder overwrites what it kept to tell changes by.
+// The holder wipes the copy that it computed changes from.
 func TestNothingIsLeftOfASessionThatEnded(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
@@ -196,7 +196,7 @@ func TestNothingIsLeftOfASessionThatEnded(t *testing.T) {
 	})
 }
 
-// TestAloneNothingIsCopied: as long as there is no other node sessions are not looked at, which thousands of idle rooms would pay for.
+// Without another node no session is snapshotted, a cost that thousands of idle rooms would otherwise pay.
 func TestAloneNothingIsCopied(t *testing.T) {
 	for _, nodes := range []int{1, 2} {
 		inCluster(t, nodes, func(t *testing.T, c *cluster) {
@@ -215,7 +215,8 @@ func TestAloneNothingIsCopied(t *testing.T) {
 	}
 }
 
-// TestFirstRecordGuardsAtOnce: the standby may have a record whose answer is still under way. The client hears of nothing beyond it.
+// The standby may hold a record whose confirmation is still in flight. Nothing beyond that record is acknowledged to
+// the client.
 func TestFirstRecordGuardsAtOnce(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]

@@ -25,13 +25,13 @@ import (
 
 const delay = 20 * time.Millisecond // one way
 
-// cluster is nodes whose frames go through their encoding and arrive later, in order.
+// cluster is a set of nodes whose frames are encoded, delayed and delivered in order.
 type cluster struct {
 	t     *testing.T
 	mu    sync.Mutex
 	nodes []*node
-	under sync.WaitGroup // frames are under way
-	// sent counts frames by type; lose says which are lost.
+	under sync.WaitGroup // frames in flight
+	// sent counts frames by type; lose selects the frames to drop.
 	sent map[string]int
 	lose func(wire.Frame) bool
 
@@ -46,10 +46,10 @@ type node struct {
 	channels *bridge.Server
 	inbox    chan func()
 	dead     bool
-	gone     bool // dead, and nobody knows yet
+	gone     bool // dead, but not detected yet
 	drains   bool
-	quiet    bool              // nothing happens in its rooms
-	looks    int               // at participants
+	quiet    bool              // its rooms do not change
+	looks    int               // participants snapshotted
 	rooms    map[string]string // full JID to room
 	serving  map[string]identity.Name
 	hearer   *hearer
@@ -111,18 +111,18 @@ func (c *cluster) node(name identity.Name) *node {
 	return nil
 }
 
-// kill ends a node without a word.
+// kill stops a node without notice.
 func (n *node) kill() {
 	n.c.mu.Lock()
 	n.dead = true
 	n.c.mu.Unlock()
 }
 
-// again starts a node that is dead. It has forgotten everything.
+// restart starts a dead node again, with no state.
 func (c *cluster) again(dead *node) *node {
 	c.mu.Lock()
 	name := dead.name
-	dead.name = "" // nobody finds it any more
+	dead.name = "" // lookups no longer find the old instance
 	c.mu.Unlock()
 	return c.start(name)
 }
@@ -130,7 +130,7 @@ func (c *cluster) again(dead *node) *node {
 // Policy implements Mesh.
 func (n *node) Policy() *binding.Policy { return n.c.policy.Load() }
 
-// RoomOf implements Rooms: a conference is named as its room.
+// RoomOf implements Rooms: a conference has the name of its room.
 func (*node) RoomOf(conference string) string { return conference }
 
 // Tell implements Mesh.
@@ -175,7 +175,7 @@ func (n *node) Want(peer identity.Name) bool {
 	return p != nil && !p.dead
 }
 
-// noticed is how long it takes until a node that is gone is known to be dead, once somebody doubts it.
+// detectionDelay is how long it takes to detect that a vanished node is dead, once it is probed.
 const noticed = 200 * time.Millisecond
 
 func (n *node) Doubt(peer identity.Name) {
@@ -246,7 +246,7 @@ func (n *node) Serving(_, endpoint string) (identity.Name, bool) {
 	return at, ok
 }
 
-// Transfer implements Mover: the participant is there after a round trip.
+// Transfer implements Mover: the participant arrives after a round trip.
 func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to identity.Name) error {
 	n.c.mu.Lock()
 	peer := n.c.node(to)
@@ -285,7 +285,7 @@ func (n *node) Restore(_ context.Context, p *session.Participant, dead bool) err
 	return nil
 }
 
-// session makes a session of a client at the node and returns its token.
+// session creates a client session at the node and returns its JID and token.
 func (n *node) session(i int, in string) (jid, token string) {
 	jid = fmt.Sprintf("%08x-0000@meet.test/r", i)
 	token = fmt.Sprintf("%s-%016d%032d", n.name, i, i)
@@ -300,7 +300,7 @@ func (n *node) session(i int, in string) (jid, token string) {
 	return jid, token
 }
 
-// fetch brings a session to the node, as a client that comes there would have it.
+// fetch brings a session to the node, as a resuming client would.
 func (n *node) fetch(token string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
@@ -324,7 +324,7 @@ func wait(d time.Duration) {
 	synctest.Wait()
 }
 
-// nobody takes what streams bring.
+// nopHandler ignores all stream events.
 type nobody struct{}
 
 func (nobody) Bound(*stream.Session)                   {}
@@ -333,7 +333,7 @@ func (nobody) Suspended(*stream.Session)               {}
 func (nobody) Resumed(*stream.Session)                 {}
 func (nobody) Closed(*stream.Session, stream.Cause)    {}
 
-// hearer is the participant of a bridge channel.
+// channelRecorder is the participant's end of a bridge channel.
 type hearer struct {
 	endpoint string
 	mu       sync.Mutex

@@ -15,34 +15,35 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// flight is one search under way, for all sockets that came with its token.
+// flight is one search in progress, shared by all WebSockets that presented its token.
 type flight struct {
 	token  session.Token
 	search *standby.Search
-	answer chan struct{} // has an element when something came
-	done   chan struct{} // closed at the end
+	answer chan struct{} // signalled when an answer arrives
+	done   chan struct{} // closed when the search ends
 	err    error
 
-	// Guarded by the service's lock, as the search is.
-	parts map[uint64][][]byte // of answers that come in parts, by id
-	value [][]byte            // of the one that ended the search
+	// The service's lock guards these fields and search.
+	parts map[uint64][][]byte // of multi-part answers, by request ID
+	value [][]byte            // of the answer that ended the search
 	code  wire.SoughtCode
 }
 
 var (
-	// ErrUnknown says that no node has the session.
+	// ErrUnknown means that no node has the session.
 	ErrUnknown = errors.New("find session: nobody has it")
 	errForged  = errors.New("find session: the token is not its own")
 	errClosed  = errors.New("find session: the node stops")
 )
 
-// patience is how long a session is looked for: two nodes may have to be asked after it was seen that its holder is dead.
+// searchTimeout bounds a search. It allows for asking two nodes after the holder has been found dead.
 const patience = 4 * time.Second
 
-// hesitation is how long it is waited for a session that could not be given to be gone.
+// transferGrace is how long to wait for a session to leave after a failed transfer, and how often a transfer checks
+// that its target is alive.
 const hesitation = 300 * time.Millisecond
 
-// again is how often a question is sent again that found no link, and a session is looked for that is on its way.
+// retryInterval is how often a request that found no link is resent, and how often a session in transit is polled for.
 const again = 50 * time.Millisecond
 
 // Fetch implements stream.Elsewhere.
@@ -61,7 +62,7 @@ func (s *Service) Fetch(ctx context.Context, token string) error {
 	}
 	s.mu.Unlock()
 	if mine {
-		// It goes on when the socket that it was begun for is lost: the client comes back.
+		// The search outlives the WebSocket that started it, because the client will reconnect.
 		if !s.spawn(func() { s.fly(token, f) }) {
 			return errClosed
 		}
@@ -99,7 +100,8 @@ func (s *Service) fly(token string, f *flight) {
 	close(f.done)
 }
 
-// awaitGift waits while this node gives the session away. The client is back, so that may fail and leave the session here.
+// awaitTransfer waits for an outgoing transfer of the session to end. The client is back here, so the transfer may fail
+// and leave the session here.
 func (s *Service) awaitGift(ctx context.Context, token string) {
 	s.mu.Lock()
 	giving := s.giving[token]
@@ -112,7 +114,7 @@ func (s *Service) awaitGift(ctx context.Context, token string) {
 	}
 }
 
-// cancelIfDead cancels a gift as soon as its receiver is not heard any more: the client is asking other nodes by then.
+// cancelIfDead cancels a transfer as soon as its target is unreachable, since the client is trying other nodes by then.
 func (s *Service) cancelIfDead(ctx context.Context, cancel context.CancelFunc, to identity.Name) {
 	ticker := time.NewTicker(hesitation)
 	defer ticker.Stop()
@@ -128,14 +130,14 @@ func (s *Service) cancelIfDead(ctx context.Context, cancel context.CancelFunc, t
 	}
 }
 
-// find asks until the session is here.
+// find queries nodes until the session is here.
 func (s *Service) find(ctx context.Context, f *flight) error {
 	var ask wire.Seek
-	var to identity.Name // who was not reached yet
+	var to identity.Name // the node that has not been reached yet
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		if s.here(f.token) { // whoever sent it: an answer may be lost
+		if s.here(f.token) { // checked directly, because an answer may be lost
 			return nil
 		}
 		now := time.Now()
@@ -156,7 +158,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		}
 		switch state {
 		case standby.Here:
-			until = now.Add(again) // it is on its way
+			until = now.Add(again) // the session is in transit
 		case standby.Found:
 			return s.take(ctx, f)
 		case standby.Refused:
@@ -178,7 +180,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			}
 		}
 		if soon := now.Add(again); soon.Before(until) {
-			until = soon // whoever is awaited may be known to be dead by then
+			until = soon // the awaited node may be known to be dead by then
 		}
 		timer.Reset(time.Until(until))
 		select {
@@ -206,7 +208,7 @@ func (s *Service) answerSelf(f *flight, ask wire.Seek) {
 	f.search.Answer(s.cfg.Self, code, at)
 }
 
-// lookup says what this node knows of a session that is not among its own.
+// lookup returns what this node knows of a session that it does not hold.
 func (s *Service) lookup(asker identity.Name, t session.Token, without []identity.Name) (wire.SoughtCode, identity.Name, []byte) {
 	alive, _ := s.cfg.Mesh.Alive()
 	s.mu.Lock()
@@ -233,7 +235,7 @@ func (s *Service) lookup(asker identity.Name, t session.Token, without []identit
 	return wire.SoughtRecord, "", value
 }
 
-// sought takes an answer.
+// handleSought handles the answer to a Seek.
 func (s *Service) sought(from identity.Name, f wire.Sought) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -262,14 +264,14 @@ func (s *Service) sought(from identity.Name, f wire.Sought) {
 	}
 }
 
-// IsExpected reports whether a client came here with a token and waits for its session.
+// IsExpected reports whether a client has presented this token here and waits for its session.
 func (s *Service) IsExpected(token string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.flights[token] != nil
 }
 
-// take makes a session that came as a value one of this node.
+// importSession imports a session that arrived as serialized state.
 func (s *Service) take(ctx context.Context, f *flight) error {
 	s.mu.Lock()
 	value := slices.Concat(f.value...)
@@ -301,11 +303,11 @@ func (s *Service) take(ctx context.Context, f *flight) error {
 	return nil
 }
 
-// seek answers a node that a client came to.
+// handleSeek answers a node that a client has reconnected to.
 func (s *Service) seek(from identity.Name, f wire.Seek) {
 	proven, known := s.cfg.Streams.Prove(f.Token)
 	s.mu.Lock()
-	before := s.giving[f.Token] // while it is under way this node has it no more, and knows not yet where it is
+	before := s.giving[f.Token] // during a transfer the session is gone, and its new holder is not recorded yet
 	s.mu.Unlock()
 	switch {
 	case proven != nil && (s.cfg.PinSessions || len(s.allowed(proven.JID(), from)) == 0):
@@ -337,7 +339,8 @@ func (s *Service) seek(from identity.Name, f wire.Seek) {
 	clear(value)
 }
 
-// queue gives a session to a node, or answers the node when it has been given to the one that asked before. It reports whether it will.
+// queueTransfer transfers a session to a node or, if a transfer is already in progress, answers the node after it. It
+// reports false if it can do neither.
 func (s *Service) queue(to identity.Name, f wire.Seek, sess *stream.Session) bool {
 	s.mu.Lock()
 	before, busy := s.giving[f.Token], s.gifts >= gifts
@@ -366,13 +369,13 @@ func (s *Service) queue(to identity.Name, f wire.Seek, sess *stream.Session) boo
 		delete(s.giving, f.Token)
 		s.mu.Unlock()
 		close(mine)
-		if sess == nil { // the gift that it was to wait for has ended
+		if sess == nil { // the transfer that it was to wait for has already ended
 			s.seek(to, f)
 		}
 	})
 }
 
-// hand sends a value in parts.
+// sendParts sends serialized state in parts.
 func (s *Service) hand(to identity.Name, id uint64, code wire.SoughtCode, value []byte) bool {
 	parts := slices.Collect(slices.Chunk(value, wire.MaxPiece))
 	for i, part := range parts {
@@ -389,7 +392,7 @@ func (s *Service) given() {
 	s.mu.Unlock()
 }
 
-// give hands a session of this node to the one that its client came to.
+// transfer hands a local session to the node that its client has reconnected to.
 func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 	ctx, cancel := context.WithTimeout(s.life, giveUp)
 	defer cancel()
@@ -420,7 +423,7 @@ func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 	}
 	if err != nil {
 		s.cfg.Log.Info("a session could not be given", "participant", sess.Endpoint(), "peer", string(to), "error", err)
-		if s.here(t) { // it may be on its way elsewhere: then it is pointed to
+		if s.here(t) { // it may be moving elsewhere; if so, redirect the peer
 			select {
 			case <-time.After(hesitation):
 			case <-s.life.Done():
@@ -437,7 +440,7 @@ func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 	s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtSent, Parts: 1})
 }
 
-// pointed says where a session has gone that was here.
+// movedTo returns the node that a formerly local session has moved to.
 func (s *Service) pointed(t session.Token) identity.Name {
 	if s.here(t) {
 		return ""
@@ -447,7 +450,7 @@ func (s *Service) pointed(t session.Token) identity.Name {
 	return s.trail.Where(t.Address)
 }
 
-// left notes that a session went to a node.
+// noteTransfer records that a session was transferred to a node.
 func (s *Service) left(address string, sess *stream.Session, to identity.Name) {
 	s.mu.Lock()
 	s.stats.Given++
@@ -457,7 +460,7 @@ func (s *Service) left(address string, sess *stream.Session, to identity.Name) {
 	s.SessionEnded(sess.JID())
 }
 
-// NoteDeparture notes that a session went to a node for another reason than that its client came there: a drain.
+// NoteDeparture records that a session moved to a node in a drain, rather than by following its client.
 func (s *Service) NoteDeparture(stream session.Stream, endpoint room.EndpointID, to identity.Name) {
 	s.mu.Lock()
 	if t, ok := session.ParseToken(stream.ResumeToken); ok {

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// TestSessionFollowsItsClient to one node after another, whoever is asked, and comes back.
+// A session follows its client from node to node and back, whichever node is asked.
 func TestSessionFollowsItsClient(t *testing.T) {
 	for _, in := range []string{"room@conference.meet.test", ""} {
 		inCluster(t, 4, func(t *testing.T, c *cluster) {
@@ -30,7 +30,7 @@ func TestSessionFollowsItsClient(t *testing.T) {
 	}
 }
 
-// TestDeadHolder: its standby's record goes on, wherever the client comes, with another epoch, and is used once.
+// The standby's record is restored wherever the client reconnects, with a new epoch, and only once.
 func TestDeadHolder(t *testing.T) {
 	for at := range 4 {
 		inCluster(t, 5, func(t *testing.T, c *cluster) {
@@ -50,7 +50,7 @@ func TestDeadHolder(t *testing.T) {
 			if len(n.revived) != 1 || n.revived[0].Epoch != 1+session.JumpEpoch || len(n.revived[0].Stream.Unacked) != 1 {
 				t.Errorf("revived %+v", n.revived)
 			}
-			// It is pushed on, and everybody finds it again.
+			// The record is pushed to a new standby, and other nodes can find the session again.
 			wait(2 * time.Second)
 			records := 0
 			for _, one := range c.nodes[:4] {
@@ -70,8 +70,8 @@ func TestDeadHolder(t *testing.T) {
 	}
 }
 
-// TestDeadHoldersInTurn: two of three nodes die in turn and start again. The third, which handed a session's record out before, says where its
-// latest holder is, or what that one left.
+// Two of three nodes die and restart in turn. The third, which has handed out a session's record before, names the
+// latest holder or returns that holder's record.
 func TestDeadHoldersInTurn(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		var tokens []string
@@ -94,7 +94,7 @@ func TestDeadHoldersInTurn(t *testing.T) {
 	})
 }
 
-// TestHolderVanishes: it is not waited for longer than until it is known to be dead.
+// A vanished holder is awaited only until it is known to be dead.
 func TestHolderVanishes(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -112,7 +112,7 @@ func TestHolderVanishes(t *testing.T) {
 	})
 }
 
-// TestHolderDiesAfterMove: its maker is alive and points to the dead one; the standby of that one is found.
+// The node that created the session is alive and points to the dead holder, whose standby is then found.
 func TestHolderDiesAfterMove(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -134,7 +134,7 @@ func TestHolderDiesAfterMove(t *testing.T) {
 	})
 }
 
-// TestAnswerIsLost: the session came all the same.
+// The session arrives even though the answer is lost.
 func TestAnswerIsLost(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -149,7 +149,7 @@ func TestAnswerIsLost(t *testing.T) {
 	})
 }
 
-// TestKeptSession: a node that gives nothing away says so at once, whoever asks, and the session stays where it is.
+// A node that pins its sessions refuses at once, whoever asks, and the session stays.
 func TestKeptSession(t *testing.T) {
 	for _, in := range []string{"room@conference.meet.test", ""} {
 		inCluster(t, 3, func(t *testing.T, c *cluster) {
@@ -172,7 +172,7 @@ func TestKeptSession(t *testing.T) {
 	}
 }
 
-// TestForgedTokens: refused at once wherever they are shown, counted, and the true session is where it was.
+// Forged tokens are refused at once at every node and counted, and the real session stays where it is.
 func TestForgedTokens(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -209,7 +209,7 @@ func TestForgedTokens(t *testing.T) {
 		if refused < 6 {
 			t.Errorf("%d counted", refused)
 		}
-		// So does who keeps the record of a dead node.
+		// The standby of a dead node refuses them too.
 		c.nodes[0].kill()
 		for _, n := range c.nodes[1:] {
 			if n.fetch(forged["the secret of another"]) == nil {
@@ -222,7 +222,7 @@ func TestForgedTokens(t *testing.T) {
 	})
 }
 
-// TestTwoNodesAtOnce: the session is in one place afterwards, whichever it is, and nowhere else.
+// After concurrent fetches the session is at exactly one node.
 func TestTwoNodesAtOnce(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		inCluster(t, 5, func(t *testing.T, c *cluster) {
@@ -245,7 +245,7 @@ func TestTwoNodesAtOnce(t *testing.T) {
 	}
 }
 
-// TestGiftUnderWay: who asks a node for a session that it is just giving to another is told where it went, and nobody goes on with a record.
+// A node that asks for a session in mid-transfer is told where it went, and no node restores a record.
 func TestGiftUnderWay(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -268,7 +268,7 @@ func TestGiftUnderWay(t *testing.T) {
 	})
 }
 
-// TestManySocketsOneSearch: sockets that come with the same token at once share a search.
+// WebSockets that present the same token at once share a search.
 func TestManySocketsOneSearch(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -287,7 +287,7 @@ func TestManySocketsOneSearch(t *testing.T) {
 	})
 }
 
-// TestRecordsEndWithTheirSession, with their standby, and with standby off there are none.
+// A record ends with its session and leaves a draining standby. With standby off there are no records.
 func TestRecordsEndWithTheirSession(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
@@ -325,7 +325,7 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 	})
 }
 
-// TestStandbyIsAskedUntilItAnswers: without an answer the record is sent again, whole, and then changes again.
+// Without a confirmation the full record is resent; once it is confirmed, only changes are sent.
 func TestStandbyIsAskedUntilItAnswers(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		jid, _ := c.nodes[0].session(1, "room@conference.meet.test")
@@ -360,7 +360,7 @@ func names(c *cluster) []identity.Name {
 	return all
 }
 
-// TestQuestionsOfARestartedNodeAreNew: a late answer to its former process would end a search with the wrong result.
+// A late answer to the node's previous process would end a search with the wrong result.
 func TestQuestionsOfARestartedNodeAreNew(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		var mu sync.Mutex

@@ -16,22 +16,22 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// Mesh is the way to the other nodes.
+// Mesh carries frames to other nodes.
 type Mesh interface {
-	// Tell sends a frame over the link to a node, never over another node. Send may take another node's way.
+	// Tell sends a frame over the direct link to a node. Send may relay it through another node.
 	Tell(to identity.Name, f wire.Frame) bool
 	Send(to identity.Name, f wire.Frame) bool
-	// Want asks for a link, and reports whether there is one.
+	// Want requests a link, and reports whether it is up.
 	Want(peer identity.Name) bool
-	// Doubt has it noticed within a moment whether a node is dead.
+	// Doubt probes a node, so that its death is noticed quickly.
 	Doubt(peer identity.Name)
-	// Alive returns the nodes that can be asked, and those of them that take new participants.
+	// Alive returns the reachable nodes, and those of them that accept new participants.
 	Alive() (alive, open []identity.Name)
 	// Policy returns the bindings of rooms to regions.
 	Policy() *binding.Policy
 }
 
-// Streams are the clients of this node.
+// Streams are the XMPP streams of this node.
 type Streams interface {
 	Prove(token string) (s *stream.Session, known bool)
 	Session(jid string) *stream.Session
@@ -40,13 +40,14 @@ type Streams interface {
 
 // Rooms are the rooms of this node.
 type Rooms interface {
-	// Snapshot gives the participants of all rooms, or of those where something has happened since the last call or a client of also is.
+	// Snapshot calls each for the participants of all rooms or, unless all is set, of the rooms that changed since the
+	// last call or contain a client listed in also.
 	Snapshot(all bool, also []string, each func(*session.Participant))
 	// RoomsOf returns the rooms that a client is in.
 	RoomsOf(jid string) []string
 	// RoomOf returns the room with a conference id, "" when it is not here.
 	RoomOf(conference string) string
-	// Serving returns the node that the participant of a conference is at, as far as this node knows.
+	// Serving returns the node that serves a participant of a conference, as far as this node knows.
 	Serving(conference, endpoint string) (identity.Name, bool)
 }
 
@@ -57,17 +58,19 @@ type Channels interface {
 
 // Mover moves participants.
 type Mover interface {
-	// Transfer moves a participant to a node that its client has come to. When it has returned without an error, it is there.
+	// Transfer moves a participant to the node that its client has reconnected to. With a nil error the participant is
+	// there.
 	Transfer(ctx context.Context, room string, endpoint room.EndpointID, to identity.Name) error
-	// Restore goes on here with a participant whose node is dead, or who has no media. It waits for its client's socket.
+	// Restore continues a participant whose node is dead, or who has no media. The participant then waits for its
+	// client to resume.
 	Restore(ctx context.Context, p *session.Participant, dead bool) error
 }
 
-// Config is what a Service is made of.
+// Config configures a Service.
 type Config struct {
 	Self        identity.Name
-	Standby     bool // push records
-	PinSessions bool // give no session to another node
+	Standby     bool // push records to standbys
+	PinSessions bool // transfer no session to another node
 	Limits      standby.Limits
 	Mesh        Mesh
 	Streams     Streams
@@ -78,12 +81,12 @@ type Config struct {
 }
 
 const (
-	every  = time.Second // between looks at the participants
-	gifts  = 64          // sessions that are given up at once
+	every  = time.Second // between rounds of snapshots
+	gifts  = 64          // outgoing, at once
 	giveUp = 2500 * time.Millisecond
 )
 
-// Service is this node's part in finding sessions. Close ends it.
+// Service is this node's part in resuming sessions across nodes. It runs until Close.
 type Service struct {
 	cfg  Config
 	life context.Context
@@ -93,33 +96,33 @@ type Service struct {
 	mu       sync.Mutex
 	closed   bool
 	keeper   *standby.Keeper
-	trail    *standby.Trail // by address of the token
+	trail    *standby.Trail // by the address part of the token
 	moved    *standby.Trail // by endpoint
 	flights  map[string]*flight
-	asked    map[uint64]*flight // by id of the Seek
+	asked    map[uint64]*flight // by ID of the Seek
 	lastID   uint64
 	gifts    int
-	giving   map[string]chan struct{} // by token; closed when the session has gone, or stays
+	giving   map[string]chan struct{} // by token; closed when the transfer has ended
 	pushed   map[string]*push         // by full JID
-	awaited  map[string]*push         // the same, by token
-	open     []identity.Name          // that standbys were chosen of
-	policy   *binding.Policy          // that standbys were chosen by
-	pushing  int                      // bytes of whole records since the last look
+	awaited  map[string]*push         // the same records, by token
+	open     []identity.Name          // the nodes that the standbys were chosen from
+	policy   *binding.Policy          // the policy that the standbys were chosen by
+	pushing  int                      // of full records in this round
 	openers  map[uint64]*opener
 	accepted map[far]*accepted
 	stats    Stats
 }
 
-// Stats counts since the start; the first three are as of now.
+// Stats holds three gauges, followed by counters since the start.
 type Stats struct {
-	Records, RecordBytes int // that other nodes keep here
-	Channels             int // that are passed on, at both ends
+	Records, RecordBytes int // stored here for other nodes
+	Channels             int // proxied, counted at both ends
 
 	Searches, Found uint64
-	Given           uint64 // sessions that left for the node that their client came to
-	Revived         uint64 // participants of dead nodes
-	Refused         uint64 // questions with a wrong token
-	Full            uint64 // records that were refused
+	Given           uint64 // sessions transferred to the node that their client reconnected to
+	Revived         uint64 // participants restored from dead nodes
+	Refused         uint64 // requests with a wrong token
+	Full            uint64 // records that were rejected
 }
 
 // New returns a service that runs until Close.
@@ -130,13 +133,13 @@ func New(cfg Config) *Service {
 		giving:  make(map[string]chan struct{}),
 		openers: make(map[uint64]*opener), accepted: make(map[far]*accepted),
 	}
-	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's former process must match no question
+	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
 	s.life, s.end = context.WithCancel(context.Background())
 	s.done.Go(s.run)
 	return s
 }
 
-// Close ends everything and wipes all records.
+// Close stops the service and wipes all records.
 func (s *Service) Close() {
 	s.mu.Lock()
 	s.closed = true
@@ -213,7 +216,7 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		s.mu.Lock()
 		answer, due, err := s.keeper.Keep(time.Now(), from, f)
 		if t, ok := session.ParseToken(f.Token); ok && err == nil {
-			s.trail.Back(t.Address) // whose record it is counts, not who came for it before
+			s.trail.Back(t.Address) // the record's holder takes precedence over a node that fetched the session earlier
 		}
 		s.mu.Unlock()
 		if due {
@@ -241,7 +244,7 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 	}
 }
 
-// answer tells a holder what is kept of its session.
+// confirmRecord tells a holder what is stored of its session.
 func (s *Service) answer(to identity.Name, kept wire.Kept, err error) {
 	if err != nil {
 		s.mu.Lock()
