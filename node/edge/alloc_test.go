@@ -9,11 +9,11 @@ import (
 
 func TestSendingDoesNotAllocate(t *testing.T) {
 	e := listen(t)
-	l, _, _ := rigged(t, e, forwarder{})
+	tr, _, _ := connectDirectly(t, e, forwarder{})
 	seq := uint16(0)
 	once := func() {
 		seq++
-		if err := l.SendRTP(packet(l.Buffer(), 1, seq)); err != nil {
+		if err := tr.SendRTP(packet(tr.Buffer(), 1, seq)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -22,7 +22,7 @@ func TestSendingDoesNotAllocate(t *testing.T) {
 		t.Errorf("%v allocations a packet", n)
 	}
 	compound := report(1)
-	if n := allocations(1000, func() { l.SendRTCP(compound) }); n != 0 {
+	if n := allocations(1000, func() { tr.SendRTCP(compound) }); n != 0 {
 		t.Errorf("%v allocations a report", n)
 	}
 }
@@ -36,8 +36,8 @@ func TestReceivingDoesNotAllocate(t *testing.T) {
 func receiveWithoutAllocating(t *testing.T, rtcp bool) {
 	t.Helper()
 	e := listen(t)
-	_, conn, up := rigged(t, e, forwarder{})
-	var sealed [][]byte
+	_, conn, up := connectDirectly(t, e, forwarder{})
+	var protected [][]byte
 	for i := range 1100 {
 		b, err := up.EncryptRTP(nil, packet(nil, 1, uint16(i)), nil)
 		if rtcp {
@@ -46,12 +46,12 @@ func receiveWithoutAllocating(t *testing.T, rtcp bool) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sealed = append(sealed, b)
+		protected = append(protected, b)
 	}
 	i := 0
 	hundred := func() {
 		for range 100 {
-			conn.Write(sealed[i])
+			conn.Write(protected[i])
 			i++
 		}
 		for e.stats.received.Load() < uint64(i) {
@@ -67,9 +67,9 @@ func receiveWithoutAllocating(t *testing.T, rtcp bool) {
 // allocations returns the minimum of several testing.AllocsPerRun results, because the garbage collector sometimes
 // empties the buffer pool, and goroutines of earlier tests may still be running.
 func allocations(runs int, f func()) float64 {
-	least := testing.AllocsPerRun(runs, f)
-	for i := 0; i < 4 && least > 0; i++ {
-		least = min(least, testing.AllocsPerRun(runs, f))
+	fewest := testing.AllocsPerRun(runs, f)
+	for i := 0; i < 4 && fewest > 0; i++ {
+		fewest = min(fewest, testing.AllocsPerRun(runs, f))
 	}
-	return least
+	return fewest
 }

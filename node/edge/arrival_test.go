@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestArrivedComparesWithTheTimeOfReading(t *testing.T) {
+func TestArrivalTimeIsRelativeToReadTime(t *testing.T) {
 	now := time.Now()
 	wall := now.Round(0)
 	for name, x := range map[string]struct {
@@ -15,9 +15,9 @@ func TestArrivedComparesWithTheTimeOfReading(t *testing.T) {
 		"no stamp":             {time.Time{}, 0},
 		"waited":               {wall.Add(-30 * time.Millisecond), 30 * time.Millisecond},
 		"clock was set back":   {wall.Add(time.Hour), 0},
-		"clock was set onward": {wall.Add(-time.Hour), oldest},
+		"clock was set onward": {wall.Add(-time.Hour), maxSocketDelay},
 	} {
-		if got := now.Sub(arrived(now, x.at)); got != x.want {
+		if got := now.Sub(arrivalTime(now, x.at)); got != x.want {
 			t.Errorf("%s: %v before it was read, want %v", name, got, x.want)
 		}
 	}

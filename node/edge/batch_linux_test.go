@@ -14,10 +14,10 @@ import (
 
 // Packets of all sizes for several clients, sent in one batch, arrive intact, in order and as separate datagrams, with
 // and without GSO.
-func TestABatchArrivesApart(t *testing.T) {
+func TestBatchArrivesAsSeparateDatagrams(t *testing.T) {
 	for _, segmentation := range []bool{true, false} {
 		e := listen(t)
-		for _, s := range e.out.shards {
+		for _, s := range e.egress.shards {
 			s.sending.Lock()
 			if !s.tx.GSOEnabled() {
 				t.Error("the kernel does not cut datagrams up")
@@ -28,28 +28,28 @@ func TestABatchArrivesApart(t *testing.T) {
 			s.sending.Unlock()
 		}
 		const clients, packets = 3, 60
-		var paths []*ICESession
+		var sessions []*ICESession
 		var conns []*net.UDPConn
 		for range clients {
-			l, conn, _ := rigged(t, e, forwarder{})
-			paths, conns = append(paths, l.ICESession()), append(conns, conn)
+			tr, conn, _ := connectDirectly(t, e, forwarder{})
+			sessions, conns = append(sessions, tr.ICESession()), append(conns, conn)
 		}
 		body := func(client, i int) []byte {
 			b := bytes.Repeat([]byte{byte(client)}, []int{1100, 1100, 1099, 1100, 1, 1200}[i%6])
 			return append(b, byte(i))
 		}
-		e.out.hold()
+		e.egress.hold()
 		for i := range packets {
-			for c, p := range paths {
+			for c, p := range sessions {
 				if err := p.Send(body(c, i)); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
-		e.out.release()
+		e.egress.release()
 		for c, conn := range conns {
 			b := make([]byte, 65536)
-			conn.SetReadDeadline(time.Now().Add(patience))
+			conn.SetReadDeadline(time.Now().Add(testTimeout))
 			for i := range packets {
 				n, err := conn.Read(b)
 				if err != nil {
@@ -94,15 +94,15 @@ func TestPacketsWaitOnlyForABatch(t *testing.T) {
 	step("at the end of one of two", 3, g.release)
 	step("in the other", 3, send)
 	step("at its end", 4, g.release)
-	step("a batch without end", 4+flushAt, func() {
+	step("a batch without end", 4+maxQueuedPackets, func() {
 		g.hold()
-		for range flushAt + 1 {
+		for range maxQueuedPackets + 1 {
 			send()
 		}
 	})
 	p.route.Store(nil)
-	step("without a route", 4+flushAt, g.release)
-	step("without a route", 4+flushAt, send)
+	step("without a route", 4+maxQueuedPackets, g.release)
+	step("without a route", 4+maxQueuedPackets, send)
 	if failed := g.stats.sendFailed.Load(); failed != 2 {
 		t.Errorf("%d failed, want 2", failed)
 	}
@@ -117,15 +117,15 @@ func BenchmarkForward(b *testing.B) {
 			const receivers = 50
 			var out []*Transport
 			for range receivers {
-				l, conn, _ := rigged(b, e, forwarder{})
+				tr, conn, _ := connectDirectly(b, e, forwarder{})
 				conn.SetReadBuffer(4096)
-				out = append(out, l)
+				out = append(out, tr)
 			}
-			_, conn, up := rigged(b, e, forwarder{func(packet []byte) {
-				for i, l := range out {
-					p := append(l.Buffer(), packet...)
+			_, conn, up := connectDirectly(b, e, forwarder{func(packet []byte) {
+				for i, tr := range out {
+					p := append(tr.Buffer(), packet...)
 					binary.BigEndian.PutUint32(p[8:], uint32(i))
-					if err := l.SendRTP(p); err != nil {
+					if err := tr.SendRTP(p); err != nil {
 						b.Error(err)
 					}
 				}
@@ -133,7 +133,7 @@ func BenchmarkForward(b *testing.B) {
 			plain := make([]byte, 1100)
 			plain[0], plain[1] = 0x80, 100
 			seq := uint16(0)
-			sealed := make([]byte, 0, 1200)
+			protected := make([]byte, 0, 1200)
 			var before syscall.Rusage
 			syscall.Getrusage(syscall.RUSAGE_SELF, &before)
 			b.ResetTimer()
@@ -142,7 +142,7 @@ func BenchmarkForward(b *testing.B) {
 				for range burst {
 					binary.BigEndian.PutUint16(plain[2:], seq)
 					seq++
-					s, err := up.EncryptRTP(sealed, plain, nil)
+					s, err := up.EncryptRTP(protected, plain, nil)
 					if err != nil {
 						b.Fatal(err)
 					}
@@ -164,15 +164,15 @@ func BenchmarkForward(b *testing.B) {
 	}
 }
 
-func BenchmarkSeal(b *testing.B) {
+func BenchmarkProtect(b *testing.B) {
 	e := listen(b)
-	l, _, _ := rigged(b, e, forwarder{})
-	l.SetPipe(discard{})
+	tr, _, _ := connectDirectly(b, e, forwarder{})
+	tr.SetPipe(discard{})
 	plain := make([]byte, 1100)
 	plain[0], plain[1] = 0x80, 100
 	for i := range b.N {
 		binary.BigEndian.PutUint16(plain[2:], uint16(i))
-		if err := l.SendRTP(append(l.Buffer(), plain...)); err != nil {
+		if err := tr.SendRTP(append(tr.Buffer(), plain...)); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -14,8 +14,8 @@ type Candidate struct {
 }
 
 // hostCandidates returns a candidate for each advertised address or, if there is none, for the socket's address.
-func candidates(local netip.AddrPort, advertise []string) ([]Candidate, error) {
-	addrs, err := advertised(advertise, local.Port())
+func hostCandidates(local netip.AddrPort, advertise []string) ([]Candidate, error) {
+	addrs, err := parseAdvertised(advertise, local.Port())
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func candidates(local netip.AddrPort, advertise []string) ([]Candidate, error) {
 	return list, nil
 }
 
-func advertised(list []string, port uint16) ([]netip.AddrPort, error) {
+func parseAdvertised(list []string, port uint16) ([]netip.AddrPort, error) {
 	var addrs []netip.AddrPort
 	for _, s := range list {
 		if ip, err := netip.ParseAddr(s); err == nil {

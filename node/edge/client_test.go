@@ -16,9 +16,9 @@ import (
 	"github.com/pion/srtp/v3"
 )
 
-const patience = 10 * time.Second
+const testTimeout = 10 * time.Second
 
-var quiet = &logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled}
+var silentLogger = &logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled}
 
 // client is a WebRTC client built from pion's ICE agent, DTLS and SRTP.
 type client struct {
@@ -28,32 +28,32 @@ type client struct {
 	fingerprint string
 	profiles    []dtls.SRTPProtectionProfile
 
-	conn  io.ReadWriter
-	wire  *records
-	dtls  *dtls.Conn
-	state dtls.State
+	conn    io.ReadWriter
+	records *recordConn
+	dtls    *dtls.Conn
+	state   dtls.State
 
 	send, receive *srtp.Context
 	sending       sync.Mutex
 
-	lose func(record []byte) bool // set before dial; nil drops nothing
+	dropRecord func(record []byte) bool // set before dial; nil drops nothing
 
-	mu     sync.Mutex
-	sealed map[uint64][]byte // everything received, by SSRC and index, to detect nonce reuse
-	rtp    map[uint32][]uint16
-	rtcp   map[uint32]int
-	bad    []error
-	roc    map[uint32]uint32
-	last   map[uint32]uint16
-	news   chan struct{}
-	closed chan struct{}
+	mu        sync.Mutex
+	protected map[uint64][]byte // everything received, by SSRC and index, to detect nonce reuse
+	rtp       map[uint32][]uint16
+	rtcp      map[uint32]int
+	bad       []error
+	roc       map[uint32]uint32
+	last      map[uint32]uint16
+	changed   chan struct{}
+	closed    chan struct{}
 }
 
 func newClient(t testing.TB) *client {
 	t.Helper()
 	agent, err := ice.NewAgentWithOptions(
 		ice.WithNetworkTypes([]ice.NetworkType{ice.NetworkTypeUDP4}), ice.WithIncludeLoopback(),
-		ice.WithMulticastDNSMode(ice.MulticastDNSModeDisabled), ice.WithLoggerFactory(quiet),
+		ice.WithMulticastDNSMode(ice.MulticastDNSModeDisabled), ice.WithLoggerFactory(silentLogger),
 		ice.WithInterfaceFilter(func(name string) bool { return name == "lo" }),
 	)
 	if err != nil {
@@ -64,10 +64,10 @@ func newClient(t testing.TB) *client {
 		t.Fatal(err)
 	}
 	c := &client{
-		t: t, agent: agent, cert: cert, profiles: profiles,
-		sealed: map[uint64][]byte{}, rtp: map[uint32][]uint16{}, rtcp: map[uint32]int{},
+		t: t, agent: agent, cert: cert, profiles: srtpProfiles,
+		protected: map[uint64][]byte{}, rtp: map[uint32][]uint16{}, rtcp: map[uint32]int{},
 		roc: map[uint32]uint32{}, last: map[uint32]uint16{},
-		news: make(chan struct{}, 1), closed: make(chan struct{}),
+		changed: make(chan struct{}, 1), closed: make(chan struct{}),
 	}
 	c.fingerprint, _ = certificateFingerprint(&cert)
 	if err := agent.OnCandidate(func(ice.Candidate) {}); err != nil {
@@ -82,21 +82,21 @@ func newClient(t testing.TB) *client {
 
 func (c *client) close() {
 	c.agent.Close()
-	if c.wire != nil {
-		c.wire.kill()
+	if c.records != nil {
+		c.records.disconnect()
 		c.dtls.Close()
 	}
 }
 
 // dial connects to a transport: ICE as the controlled agent, then DTLS as the client.
-func (c *client) dial(l *Transport, candidates []Candidate) error {
-	if err := c.check(l, candidates); err != nil {
+func (c *client) dial(tr *Transport, candidates []Candidate) error {
+	if err := c.check(tr, candidates); err != nil {
 		return err
 	}
-	return c.handshake(l.edge.Fingerprint())
+	return c.handshake(tr.edge.Fingerprint())
 }
 
-func (c *client) check(l *Transport, candidates []Candidate) error {
+func (c *client) check(tr *Transport, candidates []Candidate) error {
 	for _, k := range candidates {
 		host, err := ice.NewCandidateHost(&ice.CandidateHostConfig{
 			Network: "udp", Address: k.Addr.Addr().String(), Port: int(k.Addr.Port()), Component: 1,
@@ -114,9 +114,9 @@ func (c *client) check(l *Transport, candidates []Candidate) error {
 		known, err := c.agent.GetRemoteCandidates()
 		return err != nil || len(known) == len(candidates)
 	})
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
-	local := l.LocalCredentials()
+	local := tr.LocalCredentials()
 	conn, err := c.agent.Accept(ctx, local.Ufrag, local.Pwd)
 	if err != nil {
 		return fmt.Errorf("ICE: %w", err)
@@ -126,8 +126,8 @@ func (c *client) check(l *Transport, candidates []Candidate) error {
 }
 
 func (c *client) handshake(fingerprint string) error {
-	c.wire = newRecords(func(b []byte) { c.conn.Write(b) })
-	conn, err := dtls.ClientWithOptions(c.wire, clientAddr{}, dtls.WithCertificates(c.cert), dtls.WithLoggerFactory(quiet),
+	c.records = newRecordConn(func(b []byte) { c.conn.Write(b) })
+	conn, err := dtls.ClientWithOptions(c.records, clientAddr{}, dtls.WithCertificates(c.cert), dtls.WithLoggerFactory(silentLogger),
 		dtls.WithSRTPProtectionProfiles(c.profiles...), dtls.WithInsecureSkipVerify(true),
 		dtls.WithFlightInterval(100*time.Millisecond), dtls.WithExtendedMasterSecret(dtls.RequireExtendedMasterSecret))
 	if err != nil {
@@ -135,7 +135,7 @@ func (c *client) handshake(fingerprint string) error {
 	}
 	c.dtls = conn
 	go c.read()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("DTLS: %w", err)
@@ -182,22 +182,22 @@ func (c *client) read() {
 			return
 		}
 		if isDTLS(b[:n]) {
-			if c.lose == nil || !c.lose(b[:n]) {
-				c.wire.put(b[:n])
+			if c.dropRecord == nil || !c.dropRecord(b[:n]) {
+				c.records.put(b[:n])
 			}
 			continue
 		}
 		c.mu.Lock()
-		c.take(append([]byte(nil), b[:n]...))
+		c.handleMedia(append([]byte(nil), b[:n]...))
 		c.mu.Unlock()
 		select {
-		case c.news <- struct{}{}:
+		case c.changed <- struct{}{}:
 		default:
 		}
 	}
 }
 
-func (c *client) take(b []byte) {
+func (c *client) handleMedia(b []byte) {
 	if c.receive == nil {
 		return
 	}
@@ -216,10 +216,10 @@ func (c *client) take(b []byte) {
 	}
 	c.last[ssrc] = seq
 	key := uint64(ssrc)<<48 ^ uint64(c.roc[ssrc])<<16 ^ uint64(seq)
-	if c.sealed[key] != nil {
+	if c.protected[key] != nil {
 		c.bad = append(c.bad, fmt.Errorf("ssrc %d seq %d was sealed twice", ssrc, seq))
 	}
-	c.sealed[key] = b
+	c.protected[key] = b
 	if _, err := c.receive.DecryptRTP(nil, b, nil); err != nil {
 		c.bad = append(c.bad, err)
 		return
@@ -230,7 +230,7 @@ func (c *client) take(b []byte) {
 // wait blocks until done, which is called with the lock held, returns true.
 func (c *client) wait(what string, done func() bool) {
 	c.t.Helper()
-	timeout := time.After(patience)
+	timeout := time.After(testTimeout)
 	for {
 		c.mu.Lock()
 		ok, bad := done(), c.bad
@@ -242,9 +242,9 @@ func (c *client) wait(what string, done func() bool) {
 			return
 		}
 		select {
-		case <-c.news:
+		case <-c.changed:
 		case <-timeout:
-			c.t.Fatalf("%s: did not happen in %v", what, patience)
+			c.t.Fatalf("%s: did not happen in %v", what, testTimeout)
 		}
 	}
 }
@@ -293,11 +293,11 @@ type recorder struct {
 	ticks     int
 	connected bool
 	reason    error
-	news      chan struct{}
+	changed   chan struct{}
 }
 
 func newRecorder(t testing.TB) *recorder {
-	return &recorder{t: t, rtp: map[uint32][]uint16{}, rtcp: map[uint32]int{}, news: make(chan struct{}, 1)}
+	return &recorder{t: t, rtp: map[uint32][]uint16{}, rtcp: map[uint32]int{}, changed: make(chan struct{}, 1)}
 }
 
 func (r *recorder) note(f func()) {
@@ -305,7 +305,7 @@ func (r *recorder) note(f func()) {
 	f()
 	r.mu.Unlock()
 	select {
-	case r.news <- struct{}{}:
+	case r.changed <- struct{}{}:
 	default:
 	}
 }
@@ -349,7 +349,7 @@ func (r *recorder) Closed(reason error) {
 
 func (r *recorder) wait(what string, done func() bool) {
 	r.t.Helper()
-	timeout := time.After(patience)
+	timeout := time.After(testTimeout)
 	for {
 		r.mu.Lock()
 		ok := done()
@@ -358,9 +358,9 @@ func (r *recorder) wait(what string, done func() bool) {
 			return
 		}
 		select {
-		case <-r.news:
+		case <-r.changed:
 		case <-timeout:
-			r.t.Fatalf("%s: did not happen in %v", what, patience)
+			r.t.Fatalf("%s: did not happen in %v", what, testTimeout)
 		}
 	}
 }
@@ -379,25 +379,25 @@ func listen(t testing.TB) *Edge {
 func join(t testing.TB, e *Edge) (*Transport, *recorder, *client) {
 	t.Helper()
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewTransport(r)
+	tr, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	invite(t, l, c)
-	if err := c.dial(l, e.Candidates()); err != nil {
+	invite(t, tr, c)
+	if err := c.dial(tr, e.Candidates()); err != nil {
 		t.Fatal(err)
 	}
 	r.wait("connected", func() bool { return r.connected })
-	return l, r, c
+	return tr, r, c
 }
 
-func invite(t testing.TB, l *Transport, c *client) {
+func invite(t testing.TB, tr *Transport, c *client) {
 	t.Helper()
 	ufrag, pwd, err := c.agent.GetLocalUserCredentials()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := l.SetRemote(ufrag, pwd, c.fingerprint); err != nil {
+	if err := tr.SetRemote(ufrag, pwd, c.fingerprint); err != nil {
 		t.Fatal(err)
 	}
 }

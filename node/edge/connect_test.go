@@ -24,26 +24,26 @@ func TestMediaFlowsBothWays(t *testing.T) {
 			e := listen(t)
 			r, k := newRecorder(t), newClient(t)
 			k.profiles = c.offered
-			l, err := e.NewTransport(r)
+			tr, err := e.NewTransport(r)
 			if err != nil {
 				t.Fatal(err)
 			}
-			invite(t, l, k)
-			if err := k.dial(l, e.Candidates()); err != nil {
+			invite(t, tr, k)
+			if err := k.dial(tr, e.Candidates()); err != nil {
 				t.Fatal(err)
 			}
 			r.wait("connected", func() bool { return r.connected })
-			if l.config.Profile != c.want {
-				t.Errorf("profile %v, want %v", l.config.Profile, c.want)
+			if tr.config.Profile != c.want {
+				t.Errorf("profile %v, want %v", tr.config.Profile, c.want)
 			}
 			for i := range uint16(100) {
 				k.sendRTP(1, 65500+i)
-				if err := l.SendRTP(packet(l.Buffer(), 2, 65500+i)); err != nil {
+				if err := tr.SendRTP(packet(tr.Buffer(), 2, 65500+i)); err != nil {
 					t.Fatal(err)
 				}
 			}
 			k.sendRTCP(1)
-			if err := l.SendRTCP(report(2)); err != nil {
+			if err := tr.SendRTCP(report(2)); err != nil {
 				t.Fatal(err)
 			}
 			r.wait("RTP up", func() bool { return len(r.rtp[1]) == 100 && r.rtcp[1] == 1 && r.ticks > 0 })
@@ -55,19 +55,19 @@ func TestMediaFlowsBothWays(t *testing.T) {
 func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewTransport(r)
+	tr, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := newBare(t, e, l)
+	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()
-	b.wait("an answer", func() bool { return b.answers > 0 })
+	b.wait("an answer", func() bool { return b.responses > 0 })
 	if err := c.handshake(e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
 	c.sendRTP(1, 1)
-	if err := l.SendRTP(packet(l.Buffer(), 2, 1)); !errors.Is(err, ErrNotConnected) {
+	if err := tr.SendRTP(packet(tr.Buffer(), 2, 1)); !errors.Is(err, ErrNotConnected) {
 		t.Errorf("send before session-accept: %v", err)
 	}
 	r.mu.Lock()
@@ -75,11 +75,11 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 		t.Error("media before session-accept")
 	}
 	r.mu.Unlock()
-	if err := l.SetRemote(b.ufrag, b.pwd, c.fingerprint); err != nil {
+	if err := tr.SetRemote(b.ufrag, b.pwd, c.fingerprint); err != nil {
 		t.Fatal(err)
 	}
 	r.wait("the packet that waited", func() bool { return r.connected && len(r.rtp[1]) == 1 })
-	if err := l.SendRTP(packet(l.Buffer(), 2, 1)); err != nil {
+	if err := tr.SendRTP(packet(tr.Buffer(), 2, 1)); err != nil {
 		t.Error(err)
 	}
 	c.wait("down", func() bool { return len(c.rtp[2]) == 1 })
@@ -89,18 +89,18 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 func TestEarlyMediaIsBounded(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewTransport(r)
+	tr, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := newBare(t, e, l)
+	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()
-	b.wait("an answer", func() bool { return b.answers > 0 })
+	b.wait("an answer", func() bool { return b.responses > 0 })
 	if err := c.handshake(e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
-	for i := range uint16(maxHeld + 10) {
+	for i := range uint16(maxBufferedPackets + 10) {
 		c.sendRTP(1, i)
 	}
 	eventually(t, "too much", func() bool { return e.Stats().MediaEarly == 10 })
@@ -111,34 +111,34 @@ func TestEarlyMediaIsBounded(t *testing.T) {
 	}
 }
 
-func TestAnotherCertificateIsRefused(t *testing.T) {
+func TestWrongCertificateIsRefused(t *testing.T) {
 	e := listen(t)
 	r, c := newRecorder(t), newClient(t)
-	l, err := e.NewTransport(r)
+	tr, err := e.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ufrag, pwd, _ := c.agent.GetLocalUserCredentials()
-	if err := l.SetRemote(ufrag, pwd, e.Fingerprint()); err != nil {
+	if err := tr.SetRemote(ufrag, pwd, e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
-	c.dial(l, e.Candidates())
+	c.dial(tr, e.Candidates())
 	r.wait("closed", func() bool { return r.reason != nil })
 	if !errors.Is(r.reason, ErrFingerprint) || r.connected {
 		t.Errorf("closed with %v, connected %v", r.reason, r.connected)
 	}
-	if err := l.SendRTP(packet(l.Buffer(), 1, 1)); !errors.Is(err, ErrClosed) {
+	if err := tr.SendRTP(packet(tr.Buffer(), 1, 1)); !errors.Is(err, ErrClosed) {
 		t.Errorf("send: %v", err)
 	}
 }
 
-func TestCloseTellsTheClient(t *testing.T) {
+func TestCloseSendsCloseNotify(t *testing.T) {
 	e := listen(t)
-	l, r, c := join(t, e)
-	l.Close()
+	tr, r, c := join(t, e)
+	tr.Close()
 	select {
 	case <-c.closed:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the client was not told")
 	}
 	r.mu.Lock()
@@ -148,7 +148,7 @@ func TestCloseTellsTheClient(t *testing.T) {
 	}
 }
 
-func TestTheClientsCloseIsNoticed(t *testing.T) {
+func TestClientCloseNotifyEndsTransport(t *testing.T) {
 	e := listen(t)
 	_, r, c := join(t, e)
 	c.dtls.Close()
@@ -158,23 +158,23 @@ func TestTheClientsCloseIsNoticed(t *testing.T) {
 	}
 }
 
-func TestNothingIsSealedTwice(t *testing.T) {
+func TestIndexIsNeverProtectedTwice(t *testing.T) {
 	e := listen(t)
-	l, _, _ := join(t, e)
-	if err := l.SendRTP(packet(l.Buffer(), 2, 7)); err != nil {
+	tr, _, _ := join(t, e)
+	if err := tr.SendRTP(packet(tr.Buffer(), 2, 7)); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.SendRTP(packet(l.Buffer(), 2, 7)); !errors.Is(err, counter.ErrIndexUsed) {
+	if err := tr.SendRTP(packet(tr.Buffer(), 2, 7)); !errors.Is(err, counter.ErrIndexUsed) {
 		t.Errorf("same packet again: %v", err)
 	}
-	if err := l.SendRTP(append(l.Buffer(), 0x80)); !errors.Is(err, errShort) {
+	if err := tr.SendRTP(append(tr.Buffer(), 0x80)); !errors.Is(err, errShortPacket) {
 		t.Errorf("short packet: %v", err)
 	}
 }
 
 func TestBadSignallingIsRefused(t *testing.T) {
 	e := listen(t)
-	l, err := e.NewTransport(newRecorder(t))
+	tr, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,15 +186,15 @@ func TestBadSignallingIsRefused(t *testing.T) {
 		{"ufrag", "pwd", "sha-256 00:11"},
 		{"ufrag", "pwd", "sha-256 " + string(make([]byte, 95))},
 	} {
-		if err := l.SetRemote(c[0], c[1], c[2]); err == nil {
+		if err := tr.SetRemote(c[0], c[1], c[2]); err == nil {
 			t.Errorf("%q was accepted", c)
 		}
 	}
-	if err := l.SetRemote("ufrag", "pwd", e.Fingerprint()); err != nil {
+	if err := tr.SetRemote("ufrag", "pwd", e.Fingerprint()); err != nil {
 		t.Error(err)
 	}
 	other := "sha-256 00" + e.Fingerprint()[len("sha-256 00"):]
-	if err := l.SetRemote("ufrag", "pwd", other); err == nil && other != e.Fingerprint() {
+	if err := tr.SetRemote("ufrag", "pwd", other); err == nil && other != e.Fingerprint() {
 		t.Error("the fingerprint was changed")
 	}
 }

@@ -15,24 +15,24 @@ import (
 )
 
 // cipherPair returns a protector and an unprotector with the same key.
-func keyed(t testing.TB) (*sealer, *opener) {
+func cipherPair(t testing.TB) (*protector, *unprotector) {
 	t.Helper()
 	const profile = srtp.ProtectionProfileAeadAes128Gcm
 	key, salt := make([]byte, 16), make([]byte, 12)
-	seal, err := newSealer(key, salt, profile)
+	protect, err := newProtector(key, salt, profile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	open, err := newOpener(key, salt, profile)
+	unprotect, err := newUnprotector(key, salt, profile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return seal, open
+	return protect, unprotect
 }
 
 // BenchmarkProtectInPlace measures index reservation and protection of 1100 bytes, and nothing else.
-func BenchmarkSealInPlace(b *testing.B) {
-	seal, _ := keyed(b)
+func BenchmarkProtectInPlace(b *testing.B) {
+	protect, _ := cipherPair(b)
 	buf := make([]byte, 1100, bufferSize)
 	buf[0], buf[1] = 0x80, 100
 	seq := uint16(0)
@@ -40,7 +40,7 @@ func BenchmarkSealInPlace(b *testing.B) {
 	for b.Loop() {
 		seq++
 		binary.BigEndian.PutUint16(buf[2:], seq)
-		if _, err := seal.sealRTP(buf); err != nil {
+		if _, err := protect.protectRTP(buf); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -48,8 +48,8 @@ func BenchmarkSealInPlace(b *testing.B) {
 
 // BenchmarkUnprotect measures the replay check and unprotection of 1100 bytes. Half of the time goes to protecting the
 // next packet.
-func BenchmarkOpen(b *testing.B) {
-	seal, open := keyed(b)
+func BenchmarkUnprotect(b *testing.B) {
+	protect, unprotect := cipherPair(b)
 	buf := make([]byte, 1100, bufferSize)
 	seq := uint16(0)
 	b.ReportAllocs()
@@ -57,29 +57,29 @@ func BenchmarkOpen(b *testing.B) {
 		seq++
 		buf[0], buf[1] = 0x80, 100
 		binary.BigEndian.PutUint16(buf[2:], seq)
-		sealed, err := seal.sealRTP(buf)
+		protected, err := protect.protectRTP(buf)
 		if err != nil {
 			b.Fatal(err)
 		}
-		if _, err := open.openRTP(sealed); err != nil {
+		if _, err := unprotect.unprotectRTP(protected); err != nil {
 			b.Fatal(err)
 		}
 	}
 }
 
-func TestOpeningDoesNotAllocate(t *testing.T) {
-	seal, open := keyed(t)
+func TestUnprotectDoesNotAllocate(t *testing.T) {
+	protect, unprotect := cipherPair(t)
 	buf := make([]byte, 1100, bufferSize)
 	seq := uint16(0)
 	once := func() {
 		seq++
 		buf[0], buf[1] = 0x80, 100
 		binary.BigEndian.PutUint16(buf[2:], seq)
-		sealed, err := seal.sealRTP(buf)
+		protected, err := protect.protectRTP(buf)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := open.openRTP(sealed); err != nil {
+		if _, err := unprotect.unprotectRTP(protected); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -135,27 +135,27 @@ func BenchmarkSendRun(b *testing.B) {
 // A frame for many clients in one batch is indexed, padded, protected and sent without allocating.
 func TestSendingFramesDoesNotAllocate(t *testing.T) {
 	e := listen(t)
-	var legs []*Transport
+	var transports []*Transport
 	for range 10 {
-		l, conn, _ := rigged(t, e, forwarder{})
+		tr, conn, _ := connectDirectly(t, e, forwarder{})
 		conn.SetReadBuffer(4096)
-		legs = append(legs, l)
+		transports = append(transports, tr)
 	}
 	seq := uint16(0)
 	frame := func() {
-		e.out.hold()
+		e.egress.hold()
 		for range 6 {
 			seq++
-			for _, l := range legs {
-				b := append(l.Buffer(), make([]byte, 1000+seq%2)...)
+			for _, tr := range transports {
+				b := append(tr.Buffer(), make([]byte, 1000+seq%2)...)
 				b[0], b[1], b[11] = 0x80, 100, 1
 				binary.BigEndian.PutUint16(b[2:], seq)
-				if err := l.SendRTP(b); err != nil {
+				if err := tr.SendRTP(b); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
-		e.out.release()
+		e.egress.release()
 	}
 	for range 50 {
 		frame() // lets the lists grow to their final size

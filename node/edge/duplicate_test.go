@@ -7,29 +7,29 @@ import (
 )
 
 // recordingPipe is a Pipe that records what it is sent.
-type kept struct{ packets [][]byte }
+type recordingPipe struct{ packets [][]byte }
 
-func (k *kept) Send(b []byte) error {
+func (k *recordingPipe) Send(b []byte) error {
 	k.packets = append(k.packets, bytes.Clone(b))
 	return nil
 }
 
 // During an ICE restart the client gets identical protected packets on both routes.
-func TestBothWaysCarryTheSamePackets(t *testing.T) {
+func TestDuplicateToSendsIdenticalPackets(t *testing.T) {
 	e := listen(t)
-	l, conn, _ := rigged(t, e, forwarder{})
-	other := &kept{}
-	l.DuplicateTo(other)
+	tr, conn, _ := connectDirectly(t, e, forwarder{})
+	other := &recordingPipe{}
+	tr.DuplicateTo(other)
 	send := func(seq uint16) {
-		if err := l.SendRTP(packet(l.Buffer(), 1, seq)); err != nil {
+		if err := tr.SendRTP(packet(tr.Buffer(), 1, seq)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	send(1)
 	send(2)
-	l.DuplicateTo(nil)
+	tr.DuplicateTo(nil)
 	send(3)
-	conn.SetReadDeadline(time.Now().Add(patience))
+	conn.SetReadDeadline(time.Now().Add(testTimeout))
 	b := make([]byte, 2000)
 	for i := range 3 {
 		n, err := conn.Read(b)

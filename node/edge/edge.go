@@ -100,9 +100,9 @@ import (
 const (
 	tickInterval = 20 * time.Millisecond
 	// minTickBatch is the minimum number of transports that are ticked before the socket is read again.
-	ticksAtOnce = 64
+	minTickBatch = 64
 	// silenceTimeout is how long a transport lives without a valid packet of any kind.
-	silence = 30 * time.Second
+	silenceTimeout = 30 * time.Second
 )
 
 // Receiver consumes what a transport receives. The calls come from the edge's goroutines and must not block. Packets
@@ -142,15 +142,15 @@ type Config struct {
 
 // Edge is one UDP port and the clients on it. It is safe for concurrent use.
 type Edge struct {
-	began       time.Time // see instant
+	started     time.Time // see instant
 	log         *slog.Logger
 	sock        socket.Socket
-	out         egress
-	frames      frames
-	crowd       crowd
+	egress      egress
+	frames      frameTracker
+	joinBurst   joinBurst
 	candidates  atomic.Pointer[[]Candidate]
 	fingerprint string
-	common      []dtls.Option
+	dtlsOptions []dtls.Option
 	stats       counters
 
 	random struct {
@@ -158,17 +158,17 @@ type Edge struct {
 		*mathrand.ChaCha8
 	}
 
-	mu     sync.RWMutex // guards the fields below
-	paths  map[string]*ICESession
-	table  map[ice.CandidatePair]*source
-	legs   map[*Transport]struct{}
-	closed bool
+	mu         sync.RWMutex // guards the fields below
+	sessions   map[string]*ICESession
+	pairs      map[ice.CandidatePair]*knownPair
+	transports map[*Transport]struct{}
+	closed     bool
 
 	ticking struct { // owned by the read loop
-		paths []*ICESession
-		legs  []*Transport
-		next  int       // index into transports
-		since time.Time // when the first transport was ticked
+		sessions   []*ICESession
+		transports []*Transport
+		next       int       // index into transports
+		since      time.Time // when the first transport was ticked
 	}
 
 	stop chan struct{}
@@ -181,12 +181,12 @@ var ErrClosed = errors.New("closed")
 // Listen opens the port and serves it until Close.
 func Listen(c Config) (*Edge, error) {
 	e := &Edge{
-		began: time.Now().Add(-2 * oldest), // before any possible arrival time
-		log:   c.Log,
-		paths: make(map[string]*ICESession),
-		table: make(map[ice.CandidatePair]*source),
-		legs:  make(map[*Transport]struct{}),
-		stop:  make(chan struct{}),
+		started:    time.Now().Add(-2 * maxSocketDelay), // before any possible arrival time
+		log:        c.Log,
+		sessions:   make(map[string]*ICESession),
+		pairs:      make(map[ice.CandidatePair]*knownPair),
+		transports: make(map[*Transport]struct{}),
+		stop:       make(chan struct{}),
 	}
 	if e.log == nil {
 		e.log = slog.New(slog.DiscardHandler)
@@ -207,7 +207,7 @@ func Listen(c Config) (*Edge, error) {
 	if e.fingerprint, err = certificateFingerprint(cert); err != nil {
 		return nil, err
 	}
-	e.common = associationOptions(*cert)
+	e.dtlsOptions = associationOptions(*cert)
 
 	if c.ListenPacket == nil {
 		c.ListenPacket = net.ListenPacket
@@ -223,9 +223,9 @@ func Listen(c Config) (*Edge, error) {
 		e.sock.Stop()
 		return nil, errors.Join(err, e.sock.Close())
 	}
-	e.out.stats = &e.stats
-	e.out.start(e.sock)
-	e.work.Go(e.read)
+	e.egress.stats = &e.stats
+	e.egress.start(e.sock)
+	e.work.Go(e.readLoop)
 	return e, nil
 }
 
@@ -237,32 +237,32 @@ func (e *Edge) Close() error {
 		return nil
 	}
 	e.closed = true
-	var legs []*Transport
-	for l := range e.legs {
-		legs = append(legs, l)
+	var transports []*Transport
+	for t := range e.transports {
+		transports = append(transports, t)
 	}
-	var paths []*ICESession
-	for _, p := range e.paths {
-		paths = append(paths, p)
+	var sessions []*ICESession
+	for _, s := range e.sessions {
+		sessions = append(sessions, s)
 	}
 	e.mu.Unlock()
-	for _, l := range legs {
-		l.Close()
+	for _, t := range transports {
+		t.Close()
 	}
-	for _, p := range paths {
-		p.Close()
+	for _, s := range sessions {
+		s.Close()
 	}
 	close(e.stop)
 	e.sock.Stop()
 	e.work.Wait()
-	e.out.close() // sends the queued close_notify alerts
+	e.egress.close() // sends the queued close_notify alerts
 	return e.sock.Close()
 }
 
 // SetAdvertised replaces the addresses offered to new clients ([Config].Advertise) and reports whether they changed.
 // The socket is not touched: it receives on every address of the machine, unless it is bound to one.
 func (e *Edge) SetAdvertised(advertise []string) (changed bool, err error) {
-	all, err := candidates(e.sock.Addr(), advertise)
+	all, err := hostCandidates(e.sock.Addr(), advertise)
 	if err != nil {
 		return false, err
 	}
@@ -279,14 +279,14 @@ func (e *Edge) Fingerprint() string { return e.fingerprint }
 // Addr returns the address of the socket.
 func (e *Edge) Addr() netip.AddrPort { return e.sock.Addr() }
 
-func (e *Edge) uint64() uint64 {
+func (e *Edge) randomUint64() uint64 {
 	e.random.Lock()
 	defer e.random.Unlock()
 	return e.random.Uint64()
 }
 
 // randomICEString returns n random ICE characters (RFC 8839 5.4), with 5 bits of entropy each.
-func (e *Edge) name(n int) string {
+func (e *Edge) randomICEString(n int) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 	b := make([]byte, n)
 	rand.Read(b)
@@ -297,13 +297,13 @@ func (e *Edge) name(n int) string {
 }
 
 // readLoop receives datagrams and runs the timers until the socket is closed.
-func (e *Edge) read() {
-	ticked := time.Now()
-	attended := ticked
+func (e *Edge) readLoop() {
+	lastTick := time.Now()
+	lastRTCPPoll := lastTick
 	for {
 		now := time.Now()
-		due := ticked.Add(tickInterval).Sub(now)
-		if len(e.ticking.legs) > 0 {
+		due := lastTick.Add(tickInterval).Sub(now)
+		if len(e.ticking.transports) > 0 {
 			due = 0
 		}
 		n, err := e.sock.Receive(due)
@@ -320,28 +320,28 @@ func (e *Edge) read() {
 		}
 		now = time.Now()
 		if n > 0 {
-			e.batch(n, now)
+			e.processBatch(n, now)
 		}
-		if now.Sub(attended) >= attendAfter {
-			attended = now
-			e.attend(now)
+		if now.Sub(lastRTCPPoll) >= rtcpPollInterval {
+			lastRTCPPoll = now
+			e.pollRTCP(now)
 		}
 		switch {
-		case len(e.ticking.legs) > 0:
-			e.tickSome(now)
-		case now.Sub(ticked) >= tickInterval:
-			ticked = now
+		case len(e.ticking.transports) > 0:
+			e.tickTransports(now)
+		case now.Sub(lastTick) >= tickInterval:
+			lastTick = now
 			e.tick(now)
 		}
 	}
 }
 
 // processBatch handles n datagrams that were read at now, and waits for the rest of any frame that they begin.
-func (e *Edge) batch(n int, now time.Time) {
-	e.out.hold()
-	e.frames.begin()
-	e.take(e.sock.Media(), n, now)
-	for until := now.Add(frameTime); e.frames.open() && !e.out.urgent(); {
+func (e *Edge) processBatch(n int, now time.Time) {
+	e.egress.hold()
+	e.frames.beginBatch()
+	e.handleDatagrams(e.sock.Media(), n, now)
+	for until := now.Add(maxFrameWait); e.frames.pending() && !e.egress.urgent(); {
 		left := time.Until(until)
 		if left <= 0 {
 			break
@@ -350,28 +350,28 @@ func (e *Edge) batch(n int, now time.Time) {
 		if err != nil {
 			break
 		}
-		e.take(e.sock.Media(), n, time.Now())
+		e.handleDatagrams(e.sock.Media(), n, time.Now())
 	}
-	e.frames.end()
-	e.out.release()
+	e.frames.endBatch()
+	e.egress.release()
 }
 
 // RTCP on its own socket waits until the read loop has finished with media.
 const (
-	attendAfter = 4 * time.Millisecond // minimum
-	mostAttends = 16                   // per poll
+	rtcpPollInterval = 4 * time.Millisecond // minimum
+	maxRTCPBatches   = 16                   // per poll
 )
 
 // pollRTCP handles the datagrams waiting in the RTCP socket.
-func (e *Edge) attend(now time.Time) {
+func (e *Edge) pollRTCP(now time.Time) {
 	n := e.sock.ReceiveRTCP()
 	if n == 0 {
 		return
 	}
-	e.out.hold()
-	defer e.out.release()
-	for range mostAttends {
-		e.take(e.sock.RTCP(), n, now)
+	e.egress.hold()
+	defer e.egress.release()
+	for range maxRTCPBatches {
+		e.handleDatagrams(e.sock.RTCP(), n, now)
 		if n < socket.BatchSize {
 			return
 		}
@@ -380,10 +380,10 @@ func (e *Edge) attend(now time.Time) {
 }
 
 // handleDatagrams handles n datagrams that were read at now.
-func (e *Edge) take(in socket.RecvBatch, n int, now time.Time) {
+func (e *Edge) handleDatagrams(in socket.RecvBatch, n int, now time.Time) {
 	for i := range n {
 		if data, from, to, at, ok := in.Datagram(i); ok {
-			e.input(data, ice.CandidatePair{Remote: from, Local: to}, arrived(now, at))
+			e.demux(data, ice.CandidatePair{Remote: from, Local: to}, arrivalTime(now, at))
 		} else {
 			e.stats.oversized.Add(1)
 		}
@@ -391,17 +391,17 @@ func (e *Edge) take(in socket.RecvBatch, n int, now time.Time) {
 }
 
 // demux dispatches a datagram by its first byte (RFC 7983).
-func (e *Edge) input(data []byte, at ice.CandidatePair, now time.Time) {
+func (e *Edge) demux(data []byte, at ice.CandidatePair, now time.Time) {
 	if len(data) == 0 {
 		e.stats.garbage.Add(1)
 		return
 	}
 	switch first := data[0]; {
 	case first < 4:
-		e.inputSTUN(data, at, now)
+		e.demuxSTUN(data, at, now)
 	case first >= 20 && first < 64, first >= 128 && first < 192:
-		src := e.source(at)
-		if src == nil {
+		pair := e.findPair(at)
+		if pair == nil {
 			if first < 64 {
 				e.stats.dtlsRefused.Add(1)
 			} else {
@@ -409,78 +409,78 @@ func (e *Edge) input(data []byte, at ice.CandidatePair, now time.Time) {
 			}
 			return
 		}
-		src.heard.Store(e.instant(now))
-		if src.route != src.path.route.Load() {
-			src.path.due.Store(0)
+		pair.lastReceived.Store(e.instant(now))
+		if pair.route != pair.session.route.Load() {
+			pair.session.due.Store(0)
 		}
 		if first < 64 {
-			src.path.fallback.Store(src.route)
+			pair.session.fallback.Store(pair.route)
 		}
-		src.path.dispatch(data, now)
+		pair.session.dispatch(data, now)
 	default:
 		e.stats.garbage.Add(1)
 	}
 }
 
-func (e *Edge) inputSTUN(data []byte, at ice.CandidatePair, now time.Time) {
-	var p *ICESession
+func (e *Edge) demuxSTUN(data []byte, at ice.CandidatePair, now time.Time) {
+	var s *ICESession
 	if len(data) >= 20 && binary.BigEndian.Uint16(data) == 1 {
 		ufrag := ice.LocalUfrag(data)
 		e.mu.RLock()
-		p = e.paths[string(ufrag)]
+		s = e.sessions[string(ufrag)]
 		e.mu.RUnlock()
-	} else if src := e.source(at); src != nil {
-		p = src.path
+	} else if pair := e.findPair(at); pair != nil {
+		s = pair.session
 	}
-	if p == nil {
+	if s == nil {
 		e.stats.stunUnknown.Add(1)
 		return
 	}
-	p.input(now, at, data)
+	s.handleSTUN(now, at, data)
 }
 
-func (e *Edge) source(at ice.CandidatePair) *source {
+func (e *Edge) findPair(at ice.CandidatePair) *knownPair {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	return e.table[at]
+	return e.pairs[at]
 }
 
 // tick runs the timers of all ICE sessions and starts a round of transport ticks.
 func (e *Edge) tick(now time.Time) {
 	e.mu.RLock()
-	for _, p := range e.paths {
-		e.ticking.paths = append(e.ticking.paths, p)
+	for _, s := range e.sessions {
+		e.ticking.sessions = append(e.ticking.sessions, s)
 	}
-	for l := range e.legs {
-		e.ticking.legs = append(e.ticking.legs, l)
+	for t := range e.transports {
+		e.ticking.transports = append(e.ticking.transports, t)
 	}
 	e.mu.RUnlock()
-	e.out.hold()
-	for _, p := range e.ticking.paths {
-		p.tick(now)
+	e.egress.hold()
+	for _, s := range e.ticking.sessions {
+		s.tick(now)
 	}
-	e.out.release()
-	clear(e.ticking.paths)
-	e.ticking.paths = e.ticking.paths[:0]
+	e.egress.release()
+	clear(e.ticking.sessions)
+	e.ticking.sessions = e.ticking.sessions[:0]
 	e.ticking.since = now
-	e.tickSome(now)
+	e.tickTransports(now)
 }
 
 // tickTransports ticks the next transports, in proportion to the elapsed part of the interval. It must be called again
 // while any remain.
-func (e *Edge) tickSome(now time.Time) {
-	t := &e.ticking
-	due := int(int64(len(t.legs)) * int64(now.Sub(t.since)) / int64(tickInterval))
-	some := t.legs[t.next:min(max(t.next+ticksAtOnce, due), len(t.legs))]
-	e.out.hold()
-	for i, l := range some {
-		l.tick(now)
-		e.crowd.count(l, now)
-		some[i] = nil
+func (e *Edge) tickTransports(now time.Time) {
+	round := &e.ticking
+	due := int(int64(len(round.transports)) * int64(now.Sub(round.since)) / int64(tickInterval))
+	batch := round.transports[round.next:min(max(round.next+minTickBatch, due), len(round.transports))]
+	e.egress.hold()
+	for i, t := range batch {
+		t.tick(now)
+		e.joinBurst.count(t, now)
+		batch[i] = nil
 	}
-	e.out.release()
-	if t.next += len(some); t.next == len(t.legs) {
-		t.legs, t.next = t.legs[:0], 0
-		e.crowd.judge(now)
+	e.egress.release()
+	if round.next += len(batch); round.next == len(round.transports) {
+		round.transports, round.next = round.transports[:0], 0
+		e.joinBurst.endRound(now)
 	}
 }

@@ -7,68 +7,68 @@ import (
 
 // maxFrameWait bounds how long the first packets of a frame wait for the rest. Senders write a frame in one burst, and
 // it is useful only when complete, so waiting here adds no latency.
-const frameTime = 2 * time.Millisecond
+const maxFrameWait = 2 * time.Millisecond
 
 // frameTracker tracks the transports that have an incomplete frame in the current receive batch.
-type frames struct {
-	mu    sync.Mutex
-	batch bool
-	legs  []*Transport
-	left  int // transports whose frame is still incomplete
+type frameTracker struct {
+	mu         sync.Mutex
+	inBatch    bool
+	transports []*Transport
+	incomplete int // transports whose frame is still incomplete
 }
 
 // beginBatch starts tracking frames.
-func (f *frames) begin() {
+func (f *frameTracker) beginBatch() {
 	f.mu.Lock()
-	f.batch = true
+	f.inBatch = true
 	f.mu.Unlock()
 }
 
 // pending reports whether any frame is incomplete.
-func (f *frames) open() bool {
+func (f *frameTracker) pending() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.left > 0
+	return f.incomplete > 0
 }
 
 // record notes whether a transport's receiver expects more packets of a frame. It reports whether the tracker will
 // flush the frame if they do not arrive, which it does only within a batch.
-func (f *frames) note(l *Transport, more bool) bool {
+func (f *frameTracker) record(t *Transport, more bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.batch {
+	if !f.inBatch {
 		return false
 	}
-	if more == l.unfinished {
+	if more == t.frameIncomplete {
 		return true
 	}
-	if l.unfinished = more; more {
-		f.legs = append(f.legs, l)
-		f.left++
+	if t.frameIncomplete = more; more {
+		f.transports = append(f.transports, t)
+		f.incomplete++
 	} else {
-		f.left--
+		f.incomplete--
 	}
 	return true
 }
 
 // endBatch stops tracking and flushes every incomplete frame.
-func (f *frames) end() {
+func (f *frameTracker) endBatch() {
 	f.mu.Lock()
-	f.batch = false
+	f.inBatch = false
 	n := 0
-	for _, l := range f.legs {
-		if l.unfinished { // flush once, even if the transport began several frames
-			l.unfinished = false
-			f.legs[n] = l
+	for _, t := range f.transports {
+		if t.frameIncomplete { // flush once, even if the transport began several frames
+			t.frameIncomplete = false
+			f.transports[n] = t
 			n++
 		}
 	}
-	f.left = 0
-	legs := f.legs[:n]
+	f.incomplete = 0
+	transports := f.transports[:n]
 	f.mu.Unlock()
-	for _, l := range legs {
-		l.flush()
+	for _, t := range transports {
+		t.flush()
 	}
-	clear(f.legs)
-	f.legs = f.legs[:0]
+	clear(f.transports)
+	f.transports = f.transports[:0]
 }

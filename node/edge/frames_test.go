@@ -6,85 +6,85 @@ import (
 	"time"
 )
 
-func TestFramesAreOpenUntilTheirLastPacket(t *testing.T) {
-	var f frames
-	a, b := &flushed{}, &flushed{}
-	la, lb := &Transport{receiver: a}, &Transport{receiver: b}
+func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
+	var f frameTracker
+	a, b := &flushCounter{}, &flushCounter{}
+	ta, tb := &Transport{receiver: a}, &Transport{receiver: b}
 	step := func(what string, do func(), open bool, times ...int) {
 		t.Helper()
 		do()
-		if f.open() != open {
+		if f.pending() != open {
 			t.Errorf("%s: open %v", what, !open)
 		}
 		if a.times != times[0] || b.times != times[1] {
 			t.Errorf("%s: flushed %d and %d times, want %v", what, a.times, b.times, times)
 		}
 	}
-	note := func(l *Transport, more, ends bool) func() {
+	note := func(tr *Transport, more, ends bool) func() {
 		return func() {
 			t.Helper()
-			if f.note(l, more) != ends {
+			if f.record(tr, more) != ends {
 				t.Errorf("it is said that the frame will be ended: %v", !ends)
 			}
 		}
 	}
-	step("outside a batch", note(la, true, false), false, 0, 0)
-	step("at first", f.begin, false, 0, 0)
-	step("a packet of its own", note(la, false, true), false, 0, 0)
-	step("the first of a frame", note(la, true, true), true, 0, 0)
-	step("the second", note(la, true, true), true, 0, 0)
-	step("another's first", note(lb, true, true), true, 0, 0)
-	step("the last", note(la, false, true), true, 0, 0)
-	step("the other's last", note(lb, false, true), false, 0, 0)
-	step("the first of a frame", note(la, true, true), true, 0, 0)
-	step("its last", note(la, false, true), false, 0, 0)
-	step("the first of a frame", note(la, true, true), true, 0, 0)
-	step("the end", f.end, false, 1, 0)
-	step("another batch", f.begin, false, 1, 0)
-	step("the last of the frame from before", note(la, false, true), false, 1, 0)
-	step("the first of another", note(lb, true, true), true, 1, 0)
-	step("the end", f.end, false, 1, 1)
-	step("the end of nothing", func() { f.begin(); f.end() }, false, 1, 1)
+	step("outside a batch", note(ta, true, false), false, 0, 0)
+	step("at first", f.beginBatch, false, 0, 0)
+	step("a packet of its own", note(ta, false, true), false, 0, 0)
+	step("the first of a frame", note(ta, true, true), true, 0, 0)
+	step("the second", note(ta, true, true), true, 0, 0)
+	step("another's first", note(tb, true, true), true, 0, 0)
+	step("the last", note(ta, false, true), true, 0, 0)
+	step("the other's last", note(tb, false, true), false, 0, 0)
+	step("the first of a frame", note(ta, true, true), true, 0, 0)
+	step("its last", note(ta, false, true), false, 0, 0)
+	step("the first of a frame", note(ta, true, true), true, 0, 0)
+	step("the end", f.endBatch, false, 1, 0)
+	step("another batch", f.beginBatch, false, 1, 0)
+	step("the last of the frame from before", note(ta, false, true), false, 1, 0)
+	step("the first of another", note(tb, true, true), true, 1, 0)
+	step("the end", f.endBatch, false, 1, 1)
+	step("the end of nothing", func() { f.beginBatch(); f.endBatch() }, false, 1, 1)
 }
 
 // flushCounter is a Receiver that counts its Flush calls.
-type flushed struct {
+type flushCounter struct {
 	forwarder
 	times int
 }
 
-func (f *flushed) Flush() { f.times++ }
+func (f *flushCounter) Flush() { f.times++ }
 
 // bufferingReceiver is a Receiver that always expects more packets, and forwards them on Flush.
-type half struct {
+type bufferingReceiver struct {
 	forwarder
-	to   *Transport
-	kept [][]byte
+	to       *Transport
+	buffered [][]byte
 }
 
-func (h *half) RTP(b []byte, _ time.Time) bool {
-	h.kept = append(h.kept, append(h.to.Buffer(), b...))
+func (h *bufferingReceiver) RTP(b []byte, _ time.Time) bool {
+	h.buffered = append(h.buffered, append(h.to.Buffer(), b...))
 	return true
 }
 
-func (h *half) Flush() {
-	_ = h.to.SendRTP(h.kept...)
-	h.kept = nil
+func (h *bufferingReceiver) Flush() {
+	_ = h.to.SendRTP(h.buffered...)
+	h.buffered = nil
 }
 
 // The packets of a frame are sent even if its last packet never arrives.
-func TestAFrameWithoutEndIsSent(t *testing.T) {
+func TestIncompleteFrameIsFlushed(t *testing.T) {
 	e := listen(t)
-	to, out, _ := rigged(t, e, forwarder{})
-	from, in, up := rigged(t, e, &half{to: to})
-	out.SetReadDeadline(time.Now().Add(patience))
+	to, out, _ := connectDirectly(t, e, forwarder{})
+	from, in, up := connectDirectly(t, e, &bufferingReceiver{to: to})
+	out.SetReadDeadline(time.Now().Add(testTimeout))
 	b := make([]byte, 2000)
 	for i := range 5 {
-		sealed, err := up.EncryptRTP(nil, packet(nil, 1, uint16(i)), nil)
+		protected, err := up.EncryptRTP(nil, packet(nil, 1, uint16(i)), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		in.Write(sealed)
+		in.Write(protected)
 		if _, err := out.Read(b); err != nil {
 			t.Fatal(err)
 		}
@@ -94,11 +94,11 @@ func TestAFrameWithoutEndIsSent(t *testing.T) {
 	}
 	// The same holds for packets that did not arrive on the socket.
 	for i := range 5 {
-		sealed, err := up.EncryptRTP(nil, packet(nil, 1, uint16(5+i)), nil)
+		protected, err := up.EncryptRTP(nil, packet(nil, 1, uint16(5+i)), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !from.Deliver(sealed) {
+		if !from.Deliver(protected) {
 			t.Fatal("not taken")
 		}
 		if _, err := out.Read(b); err != nil {

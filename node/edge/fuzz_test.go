@@ -13,10 +13,10 @@ import (
 // The edge survives any datagram, from an unknown address or from a client.
 func FuzzInput(f *testing.F) {
 	e := listen(f)
-	l, _, up := rigged(f, e, forwarder{})
-	known := l.ICESession().sources[0].pair
-	stranger := ice.CandidatePair{Remote: netip.MustParseAddrPort("192.0.2.9:9"), Local: known.Local}
-	sealed, err := up.EncryptRTP(nil, packet(nil, 1, 1), nil)
+	tr, _, up := connectDirectly(f, e, forwarder{})
+	known := tr.ICESession().pairs[0].pair
+	unknown := ice.CandidatePair{Remote: netip.MustParseAddrPort("192.0.2.9:9"), Local: known.Local}
+	protected, err := up.EncryptRTP(nil, packet(nil, 1, 1), nil)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -24,13 +24,13 @@ func FuzzInput(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	check, err := stun.Build(stun.TransactionID, stun.BindingRequest, stun.NewUsername(l.LocalCredentials().Ufrag+":x"),
-		stun.NewShortTermIntegrity(l.LocalCredentials().Pwd), stun.Fingerprint)
+	check, err := stun.Build(stun.TransactionID, stun.BindingRequest, stun.NewUsername(tr.LocalCredentials().Ufrag+":x"),
+		stun.NewShortTermIntegrity(tr.LocalCredentials().Pwd), stun.Fingerprint)
 	if err != nil {
 		f.Fatal(err)
 	}
 	for _, b := range [][]byte{
-		sealed, control, check.Raw,
+		protected, control, check.Raw,
 		{},
 		{0},
 		{0x80},
@@ -41,10 +41,10 @@ func FuzzInput(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, at := range []ice.CandidatePair{stranger, known} {
-			e.input(append([]byte(nil), b...), at, time.Unix(1, 0))
+		for _, at := range []ice.CandidatePair{unknown, known} {
+			e.demux(append([]byte(nil), b...), at, time.Unix(1, 0))
 		}
-		if e.source(stranger) != nil {
+		if e.findPair(unknown) != nil {
 			t.Error("a stranger was let in")
 		}
 	})

@@ -13,9 +13,9 @@ import (
 )
 
 // exportEncoded exports a transport and passes its state through the encoding used between nodes.
-func carried(t testing.TB, l *Transport) session.Media {
+func exportEncoded(t testing.TB, tr *Transport) session.Media {
 	t.Helper()
-	m, err := l.Export()
+	m, err := tr.Export()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,31 +50,31 @@ func stream(c *client, ssrc uint32, from uint16) (stop func() int) {
 
 // A live transport moves to another edge and back while its ICE session stays, with media in both directions across a
 // sequence number rollover.
-func TestALegMovesWithoutLoss(t *testing.T) {
+func TestTransportMovesWithoutLoss(t *testing.T) {
 	a, b := listen(t), listen(t)
-	leg, ra, c := join(t, a)
-	way := leg.ICESession()
+	transport, ra, c := join(t, a)
+	session := transport.ICESession()
 	const up, down, sender = 1, 2, 3
 	const first = 65536 - 150
 	stop := stream(c, up, first)
 	sent := 0
-	send := func(l *Transport, n int) {
+	send := func(tr *Transport, n int) {
 		for range n {
-			if err := l.SendRTP(packet(l.Buffer(), down, first+uint16(sent))); err != nil {
+			if err := tr.SendRTP(packet(tr.Buffer(), down, first+uint16(sent))); err != nil {
 				t.Fatal(err)
 			}
 			sent++
 			time.Sleep(time.Millisecond / 2)
 		}
-		if err := l.SendRTCP(report(sender)); err != nil {
+		if err := tr.SendRTCP(report(sender)); err != nil {
 			t.Fatal(err)
 		}
 		c.sendRTCP(up)
 	}
-	send(leg, 100)
+	send(transport, 100)
 
-	m := carried(t, leg)
-	if err := leg.SendRTP(packet(leg.Buffer(), down, 1)); !errors.Is(err, ErrExported) {
+	m := exportEncoded(t, transport)
+	if err := transport.SendRTP(packet(transport.Buffer(), down, 1)); !errors.Is(err, ErrExported) {
 		t.Errorf("a leg that moved sends: %v", err)
 	}
 	rb := newRecorder(t)
@@ -82,18 +82,18 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.SetPipe(way)
-	way.Redirect(func(sealed []byte) { moved.Deliver(sealed) })
+	moved.SetPipe(session)
+	session.Redirect(func(protected []byte) { moved.Deliver(protected) })
 	send(moved, 100)
 	rb.wait("media at the new edge", func() bool { return len(rb.rtp[up]) > 20 && rb.rtcp[up] > 0 })
 
-	way.Redirect(nil)
+	session.Redirect(nil)
 	rc := newRecorder(t)
-	back, err := a.Import(carried(t, moved), rc)
+	back, err := a.Import(exportEncoded(t, moved), rc)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if back.ICESession() != way {
+	if back.ICESession() != session {
 		t.Fatal("the leg did not find its path")
 	}
 	back.Resume()
@@ -132,7 +132,7 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 	back.Close()
 	select {
 	case <-c.closed:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the client was not told")
 	}
 	for _, r := range []*recorder{ra, rb, rc} {
@@ -148,23 +148,23 @@ func TestALegMovesWithoutLoss(t *testing.T) {
 func TestAStandbyTakesOver(t *testing.T) {
 	a, b := listen(t), listen(t)
 	r, c := newRecorder(t), newClient(t)
-	leg, err := a.NewTransport(r)
+	transport, err := a.NewTransport(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	invite(t, leg, c)
-	standby, err := b.NewICESession(leg.LocalCredentials(), true)
+	invite(t, transport, c)
+	standby, err := b.NewICESession(transport.LocalCredentials(), true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	standby.Redirect(func(sealed []byte) { leg.Deliver(sealed) })
+	standby.Redirect(func(protected []byte) { transport.Deliver(protected) })
 	ufrag, pwd, _ := c.agent.GetLocalUserCredentials()
 	standby.SetRemote(ice.Credentials{Ufrag: ufrag, Pwd: pwd})
 	active, other := a.Candidates()[0], b.Candidates()[0]
 	active.Priority -= 256
 	selected := make(chan int, 10)
 	c.agent.OnSelectedCandidatePairChange(func(_, remote pionice.Candidate) { selected <- remote.Port() })
-	if err := c.dial(leg, []Candidate{active, other}); err != nil {
+	if err := c.dial(transport, []Candidate{active, other}); err != nil {
 		t.Fatal(err)
 	}
 	r.wait("connected", func() bool { return r.connected })
@@ -175,13 +175,13 @@ func TestAStandbyTakesOver(t *testing.T) {
 	if err := standby.Send([]byte{0x80}); !errors.Is(err, ErrNoRoute) {
 		t.Errorf("a standby sends: %v", err)
 	}
-	if err := leg.SendRTP(packet(leg.Buffer(), 2, 65535)); err != nil {
+	if err := transport.SendRTP(packet(transport.Buffer(), 2, 65535)); err != nil {
 		t.Fatal(err)
 	}
 	c.wait("down", func() bool { return len(c.rtp[2]) == 1 })
 
-	old := leg.ICESession()
-	moved, err := b.Import(carried(t, leg), newRecorder(t))
+	old := transport.ICESession()
+	moved, err := b.Import(exportEncoded(t, transport), newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,61 +203,61 @@ func TestAStandbyTakesOver(t *testing.T) {
 	moved.Close()
 	select {
 	case <-c.closed:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the client was not told")
 	}
 }
 
 // What the client sends between export and import arrives at the new edge, including close_notify.
-func TestWhatComesDuringAMoveIsKept(t *testing.T) {
+func TestPacketsDuringMoveAreBuffered(t *testing.T) {
 	a, b := listen(t), listen(t)
-	leg, _, c := join(t, a)
-	m := carried(t, leg)
+	transport, _, c := join(t, a)
+	m := exportEncoded(t, transport)
 	c.sendRTP(1, 1)
 	c.dtls.Close()
-	way := leg.ICESession()
+	session := transport.ICESession()
 	eventually(t, "both are kept", func() bool {
-		way.in.Lock()
-		defer way.in.Unlock()
-		return len(way.held) == 2
+		session.in.Lock()
+		defer session.in.Unlock()
+		return len(session.buffered) == 2
 	})
 	r := newRecorder(t)
 	moved, err := b.Import(m, r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved.SetPipe(way)
-	way.Redirect(func(sealed []byte) { moved.Deliver(sealed) })
+	moved.SetPipe(session)
+	session.Redirect(func(protected []byte) { moved.Deliver(protected) })
 	r.wait("both", func() bool { return len(r.rtp[1]) == 1 && errors.Is(r.reason, errPeerClosed) })
 }
 
-func TestOnlyAConnectedLegMoves(t *testing.T) {
+func TestExportRequiresConnectedTransport(t *testing.T) {
 	e := listen(t)
-	l, err := e.NewTransport(newRecorder(t))
+	tr, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := l.Export(); !errors.Is(err, ErrNotConnected) {
+	if _, err := tr.Export(); !errors.Is(err, ErrNotConnected) {
 		t.Errorf("export before the handshake: %v", err)
 	}
-	l.Close()
-	if _, err := l.Export(); !errors.Is(err, ErrClosed) {
+	tr.Close()
+	if _, err := tr.Export(); !errors.Is(err, ErrClosed) {
 		t.Errorf("export after the end: %v", err)
 	}
 }
 
-func TestABadStateIsRefused(t *testing.T) {
+func TestImportRefusesInvalidState(t *testing.T) {
 	e := listen(t)
-	leg, _, _ := join(t, e)
-	good := carried(t, leg)
-	leg.ICESession().Close()
+	transport, _, _ := join(t, e)
+	good := exportEncoded(t, transport)
+	transport.ICESession().Close()
 	for name, spoil := range map[string]func(*session.Media){
 		"profile":     func(m *session.Media) { m.Profile = 99 },
 		"key":         func(m *session.Media) { m.LocalKey = m.LocalKey[1:] },
 		"salt":        func(m *session.Media) { m.RemoteSalt = nil },
 		"fingerprint": func(m *session.Media) { m.RemoteFingerprint = "none" },
 		"counters": func(m *session.Media) {
-			for i := range uint32(maxSent + 1) {
+			for i := range uint32(maxSentSSRCs + 1) {
 				m.Sent = append(m.Sent, session.SentRTP{SSRC: i})
 			}
 		},
@@ -273,16 +273,16 @@ func TestABadStateIsRefused(t *testing.T) {
 	for name, state := range map[string][]byte{"none": nil, "junk": []byte("junk"), "cut": good.DTLS[:len(good.DTLS)-9]} {
 		bad := good
 		bad.DTLS = state
-		l, err := e.Import(bad, newRecorder(t))
+		tr, err := e.Import(bad, newRecorder(t))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		l.SetPipe(discard{})
-		if err := l.SendRTP(packet(l.Buffer(), 1, 1)); err != nil {
+		tr.SetPipe(discard{})
+		if err := tr.SendRTP(packet(tr.Buffer(), 1, 1)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		l.Close()
+		tr.Close()
 	}
 }
 

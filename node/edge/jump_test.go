@@ -11,7 +11,7 @@ import (
 
 // Whatever the holder sent after the record was taken, no index is reused, and a receiver that got all, some or none of
 // those packets estimates the same rollover counter as the sender.
-func TestJumpRepeatsNothing(t *testing.T) {
+func TestJumpReusesNoIndex(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const ssrc, rtx = 7, 8
 		begun := rapid.Bool().Draw(t, "begun")

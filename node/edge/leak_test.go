@@ -10,20 +10,20 @@ func TestClosingLeavesNothing(t *testing.T) {
 	e := listen(t)
 	round := func() {
 		for i := range 5 {
-			l, r, c := join(t, e)
+			tr, r, c := join(t, e)
 			if i%2 == 0 {
-				l.Close()
+				tr.Close()
 			} else {
 				c.dtls.Close()
 				r.wait("closed", func() bool { return r.reason != nil })
 			}
 			c.close()
 		}
-		l, err := e.NewTransport(newRecorder(t)) // its client never connects
+		tr, err := e.NewTransport(newRecorder(t)) // its client never connects
 		if err != nil {
 			t.Fatal(err)
 		}
-		l.Close()
+		tr.Close()
 	}
 	round()
 	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() < 20 })
@@ -32,8 +32,8 @@ func TestClosingLeavesNothing(t *testing.T) {
 	round()
 	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() <= before })
 	e.mu.RLock()
-	if len(e.paths)+len(e.table)+len(e.legs) != 0 {
-		t.Errorf("%d paths, %d addresses, %d legs are left", len(e.paths), len(e.table), len(e.legs))
+	if len(e.sessions)+len(e.pairs)+len(e.transports) != 0 {
+		t.Errorf("%d paths, %d addresses, %d legs are left", len(e.sessions), len(e.pairs), len(e.transports))
 	}
 	e.mu.RUnlock()
 	join(t, e)

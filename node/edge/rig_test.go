@@ -27,23 +27,23 @@ func (f forwarder) RTP(b []byte, _ time.Time) bool {
 }
 
 // connectDirectly returns a transport that is wired to a socket without ICE or DTLS, and the client's SRTP context.
-func rigged(t testing.TB, e *Edge, r Receiver) (l *Transport, conn *net.UDPConn, up *srtp.Context) {
+func connectDirectly(t testing.TB, e *Edge, r Receiver) (tr *Transport, conn *net.UDPConn, up *srtp.Context) {
 	t.Helper()
 	conn, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(e.Addr()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	if l, err = e.NewTransport(r); err != nil {
+	if tr, err = e.NewTransport(r); err != nil {
 		t.Fatal(err)
 	}
 	const profile = srtp.ProtectionProfileAeadAes128Gcm
 	key, salt := make([]byte, 16), make([]byte, 12)
-	seal, err := newSealer(key, salt, profile)
+	protect, err := newProtector(key, salt, profile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	open, err := newOpener(key, salt, profile)
+	unprotect, err := newUnprotector(key, salt, profile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,20 +51,20 @@ func rigged(t testing.TB, e *Edge, r Receiver) (l *Transport, conn *net.UDPConn,
 		t.Fatal(err)
 	}
 	at := ice.CandidatePair{Remote: conn.LocalAddr().(*net.UDPAddr).AddrPort(), Local: netip.MustParseAddr("127.0.0.1")}
-	l.ICESession().mu.Lock()
-	l.ICESession().engine.SetMode(time.Now(), ice.Mode{})
-	l.ICESession().open(at)
-	l.ICESession().mu.Unlock()
-	l.mu.Lock()
-	l.phase = connected
-	l.mu.Unlock()
-	l.out.Lock()
-	l.out.seal, l.out.err = seal, nil
-	l.out.Unlock()
-	l.in.Lock()
-	l.in.open = open
-	l.in.Unlock()
-	l.open.Store(true)
-	l.ICESession().route.Store(e.sock.Route(at.Remote, at.Local))
-	return l, conn, up
+	tr.ICESession().mu.Lock()
+	tr.ICESession().agent.SetMode(time.Now(), ice.Mode{})
+	tr.ICESession().addPair(at)
+	tr.ICESession().mu.Unlock()
+	tr.mu.Lock()
+	tr.phase = connected
+	tr.mu.Unlock()
+	tr.out.Lock()
+	tr.out.protector, tr.out.err = protect, nil
+	tr.out.Unlock()
+	tr.in.Lock()
+	tr.in.delivering = unprotect
+	tr.in.Unlock()
+	tr.delivering.Store(true)
+	tr.ICESession().route.Store(e.sock.Route(at.Remote, at.Local))
+	return tr, conn, up
 }

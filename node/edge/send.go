@@ -2,52 +2,52 @@ package edge
 
 // Pipe carries protected packets to the client. An [ICESession] is one; a tunnel to a session at another node is
 // another. The packet is valid only during the call, and Send must not block.
-type Pipe interface{ Send(sealed []byte) error }
+type Pipe interface{ Send(protected []byte) error }
 
 // SetPipe makes the transport send through p. Nil selects its own ICE session.
-func (l *Transport) SetPipe(p Pipe) {
-	l.out.Lock()
-	l.out.pipe = p
-	l.out.Unlock()
+func (t *Transport) SetPipe(p Pipe) {
+	t.out.Lock()
+	t.out.pipe = p
+	t.out.Unlock()
 }
 
 // DuplicateTo also sends every media packet through p, so that a client in an ICE restart receives it on either
 // session. Nil stops that.
-func (l *Transport) DuplicateTo(p Pipe) {
-	l.out.Lock()
-	l.out.also = p
-	l.out.Unlock()
+func (t *Transport) DuplicateTo(p Pipe) {
+	t.out.Lock()
+	t.out.duplicate = p
+	t.out.Unlock()
 }
 
 // Buffer returns an empty buffer for SendRTP, with room for a packet of 1500 bytes and its tag.
-func (l *Transport) Buffer() []byte { return newBuffer() }
+func (t *Transport) Buffer() []byte { return newBuffer() }
 
 // SendRTP protects RTP packets in place and sends them in order. The edge takes ownership of the buffers, whatever the
 // result, but not of the slice that lists them. A packet whose SSRC and index were used before is refused with
 // counter.ErrIndexUsed. The error is that of the first packet that fails; the others are still sent.
-func (l *Transport) SendRTP(packets ...[]byte) error {
-	l.out.Lock()
-	defer l.out.Unlock()
-	way, err := l.way()
+func (t *Transport) SendRTP(packets ...[]byte) error {
+	t.out.Lock()
+	defer t.out.Unlock()
+	session, err := t.sendSession()
 	if err != nil {
 		for _, b := range packets {
 			recycle(b)
 		}
 		return err
 	}
-	if way == nil || l.out.also != nil || l.out.seal.gcm == nil {
+	if session == nil || t.out.duplicate != nil || t.out.protector.rtpCipher == nil {
 		for _, b := range packets {
-			if failed := l.send(way, b, (*sealer).sealRTP); err == nil {
+			if failed := t.protectAndSend(session, b, (*protector).protectRTP); err == nil {
 				err = failed
 			}
 		}
 		return err
 	}
 	// Reserve the indices now; the shard protects the packets when it sends them.
-	var numbered [numberedAtOnce]outgoing
+	var batch [queueBatchSize]outgoing
 	n := 0
 	for _, b := range packets {
-		index, failed := l.out.seal.number(b)
+		index, failed := t.out.protector.reserveIndex(b)
 		if failed != nil {
 			recycle(b)
 			if err == nil {
@@ -55,94 +55,94 @@ func (l *Transport) SendRTP(packets ...[]byte) error {
 			}
 			continue
 		}
-		numbered[n] = outgoing{b, l.out.seal.gcm, index}
-		if n++; n == len(numbered) {
-			l.edge.out.queue(way, numbered[:n]...)
+		batch[n] = outgoing{b, t.out.protector.rtpCipher, index}
+		if n++; n == len(batch) {
+			t.edge.egress.queue(session, batch[:n]...)
 			n = 0
 		}
 	}
 	if n > 0 {
-		l.edge.out.queue(way, numbered[:n]...)
+		t.edge.egress.queue(session, batch[:n]...)
 	}
 	return err
 }
 
 // queueBatchSize is how many packets are queued per acquisition of the shard's lock.
-const numberedAtOnce = 16
+const queueBatchSize = 16
 
 // SendRTCP protects and sends a compound RTCP packet. The caller keeps compound.
-func (l *Transport) SendRTCP(compound []byte) error {
-	l.out.Lock()
-	defer l.out.Unlock()
-	way, err := l.way()
+func (t *Transport) SendRTCP(compound []byte) error {
+	t.out.Lock()
+	defer t.out.Unlock()
+	session, err := t.sendSession()
 	if err != nil {
 		return err
 	}
-	return l.send(way, append(newBuffer(), compound...), (*sealer).sealRTCP)
+	return t.protectAndSend(session, append(newBuffer(), compound...), (*protector).protectRTCP)
 }
 
 // hasRoute reports whether the client can be reached. A transport restored from a dead node has no route until the
 // client answers here.
-func (l *Transport) reaches() bool {
-	if p := l.path.Load(); p != nil && p.route.Load() != nil {
+func (t *Transport) hasRoute() bool {
+	if s := t.session.Load(); s != nil && s.route.Load() != nil {
 		return true
 	}
-	l.out.Lock()
-	defer l.out.Unlock()
-	return l.out.pipe != nil
+	t.out.Lock()
+	defer t.out.Unlock()
+	return t.out.pipe != nil
 }
 
 // sendSession returns the ICE session to send on, or nil if a pipe is set. The caller holds t.out.
-func (l *Transport) way() (*ICESession, error) {
-	switch p := l.path.Load(); {
-	case l.out.err != nil:
-		return nil, l.out.err
-	case l.out.pipe != nil:
+func (t *Transport) sendSession() (*ICESession, error) {
+	switch s := t.session.Load(); {
+	case t.out.err != nil:
+		return nil, t.out.err
+	case t.out.pipe != nil:
 		return nil, nil
-	case p == nil || p.route.Load() == nil:
-		l.edge.stats.sendFailed.Add(1)
+	case s == nil || s.route.Load() == nil:
+		t.edge.stats.sendFailed.Add(1)
 		return nil, ErrNoRoute
 	default:
-		return p, nil
+		return s, nil
 	}
 }
 
 // protectAndSend protects b now and passes it to sendProtected. The caller holds t.out.
-func (l *Transport) send(way *ICESession, b []byte, seal func(*sealer, []byte) ([]byte, error)) error {
-	sealed, err := seal(l.out.seal, b)
+func (t *Transport) protectAndSend(session *ICESession, b []byte, protect func(*protector, []byte) ([]byte, error)) error {
+	protected, err := protect(t.out.protector, b)
 	if err != nil {
 		recycle(b)
 		return err
 	}
-	return l.push(way, sealed)
+	return t.sendProtected(session, protected)
 }
 
 // sendProtected sends a packet on the session, or through the pipe if that is nil, and takes ownership of it. The
 // caller holds t.out.
-func (l *Transport) push(way *ICESession, sealed []byte) error {
-	if l.out.also != nil {
-		_ = l.out.also.Send(sealed) // the primary route carries it too
+func (t *Transport) sendProtected(session *ICESession, protected []byte) error {
+	if t.out.duplicate != nil {
+		_ = t.out.duplicate.Send(protected) // the primary route carries it too
 	}
-	if way != nil {
-		l.edge.out.queue(way, outgoing{packet: sealed})
+	if session != nil {
+		t.edge.egress.queue(session, outgoing{packet: protected})
 		return nil
 	}
-	err := l.out.pipe.Send(sealed)
-	recycle(sealed)
+	err := t.out.pipe.Send(protected)
+	recycle(protected)
 	return err
 }
 
 // sendRecord sends a DTLS record.
-func (l *Transport) sendRecord(b []byte) {
-	l.out.Lock()
-	defer l.out.Unlock()
+func (t *Transport) sendRecord(b []byte) {
+	t.out.Lock()
+	defer t.out.Unlock()
 	switch {
-	case l.out.pipe != nil:
+	case t.out.pipe != nil:
 		// DTLS retransmits lost records.
-		_ = l.out.pipe.Send(b)
+		_ = t.out.pipe.Send(b)
 	default:
-		if p := l.path.Load(); p != nil {
-			p.sendRecord(b)
+		if s := t.session.Load(); s != nil {
+			s.sendRecord(b)
 		}
 	}
 }

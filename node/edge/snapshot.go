@@ -9,57 +9,57 @@ import (
 
 // Snapshot returns the state of a connected transport without stopping it. Another node can continue from it if this
 // one dies, after [session.Participant.Jump]. It omits the DTLS state, so that node cannot send close_notify.
-func (l *Transport) Snapshot() (session.Media, error) {
-	l.mu.Lock()
-	if l.phase != connected {
-		l.mu.Unlock()
+func (t *Transport) Snapshot() (session.Media, error) {
+	t.mu.Lock()
+	if t.phase != connected {
+		t.mu.Unlock()
 		return session.Media{}, fmt.Errorf("snapshot of a leg: %w", ErrNotConnected)
 	}
-	m := l.media()
-	l.mu.Unlock()
+	m := t.staticState()
+	t.mu.Unlock()
 
-	l.out.Lock()
-	if s := l.out.seal; s != nil {
-		m.Sent, m.SentRTCP = sent(s)
+	t.out.Lock()
+	if p := t.out.protector; p != nil {
+		m.Sent, m.SentRTCP = exportSent(p)
 	}
-	l.out.Unlock()
-	l.in.Lock()
-	if o := l.in.open; o != nil {
-		m.Received, m.ReceivedRTCP = received(o)
+	t.out.Unlock()
+	t.in.Lock()
+	if u := t.in.delivering; u != nil {
+		m.Received, m.ReceivedRTCP = exportReceived(u)
 	}
-	l.in.Unlock()
+	t.in.Unlock()
 	return m, nil
 }
 
 // staticState returns the part of the state that packets do not change. The caller holds t.mu.
-func (l *Transport) media() session.Media {
+func (t *Transport) staticState() session.Media {
 	return session.Media{
-		Profile:    uint16(l.config.Profile),
-		LocalKey:   slices.Clone(l.config.Keys.LocalMasterKey),
-		LocalSalt:  slices.Clone(l.config.Keys.LocalMasterSalt),
-		RemoteKey:  slices.Clone(l.config.Keys.RemoteMasterKey),
-		RemoteSalt: slices.Clone(l.config.Keys.RemoteMasterSalt),
-		LocalUfrag: l.local.Ufrag, LocalPwd: l.local.Pwd,
-		RemoteUfrag: l.remote.Ufrag, RemotePwd: l.remote.Pwd,
-		RemoteFingerprint: l.want.String(),
+		Profile:    uint16(t.config.Profile),
+		LocalKey:   slices.Clone(t.config.Keys.LocalMasterKey),
+		LocalSalt:  slices.Clone(t.config.Keys.LocalMasterSalt),
+		RemoteKey:  slices.Clone(t.config.Keys.RemoteMasterKey),
+		RemoteSalt: slices.Clone(t.config.Keys.RemoteMasterSalt),
+		LocalUfrag: t.local.Ufrag, LocalPwd: t.local.Pwd,
+		RemoteUfrag: t.remote.Ufrag, RemotePwd: t.remote.Pwd,
+		RemoteFingerprint: t.remoteFingerprint.String(),
 	}
 }
 
-func sent(seal *sealer) (rtp []session.SentRTP, rtcp []session.SentRTCP) {
-	for ssrc, w := range seal.rtp.All() {
+func exportSent(protect *protector) (rtp []session.SentRTP, rtcp []session.SentRTCP) {
+	for ssrc, w := range protect.rtp.All() {
 		rtp = append(rtp, session.SentRTP{SSRC: ssrc, Index: w.Highest, Window: w.Seen})
 	}
-	for ssrc, next := range seal.rtcp.All() {
+	for ssrc, next := range protect.rtcp.All() {
 		rtcp = append(rtcp, session.SentRTCP{SSRC: ssrc, Next: next})
 	}
 	return rtp, rtcp
 }
 
-func received(open *opener) (rtp []session.ReceivedRTP, rtcp []session.ReceivedRTCP) {
-	for ssrc, w := range open.rtp.All() {
+func exportReceived(unprotect *unprotector) (rtp []session.ReceivedRTP, rtcp []session.ReceivedRTCP) {
+	for ssrc, w := range unprotect.rtp.All() {
 		rtp = append(rtp, session.ReceivedRTP{SSRC: ssrc, Index: w.Highest, Window: w.Seen})
 	}
-	for ssrc, w := range open.rtcp.All() {
+	for ssrc, w := range unprotect.rtcp.All() {
 		rtcp = append(rtcp, session.ReceivedRTCP{SSRC: ssrc, Index: w.Highest, Window: w.Seen})
 	}
 	return rtp, rtcp

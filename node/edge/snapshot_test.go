@@ -9,8 +9,8 @@ import (
 
 // A snapshot has no DTLS state by design, and neither has a later export of a transport restored from it.
 func TestOnlyABrokenDTLSStateIsLogged(t *testing.T) {
-	leg, _, _ := join(t, listen(t))
-	state, err := leg.Snapshot()
+	transport, _, _ := join(t, listen(t))
+	state, err := transport.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,13 +15,13 @@ import (
 )
 
 // On a multi-homed machine the reply comes from the address that the request was sent to, in both address families.
-func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
+func TestReplySourceIsRequestDestination(t *testing.T) {
 	e, err := Listen(Config{Listen: ":0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	l, err := e.NewTransport(newRecorder(t))
+	tr, err := e.NewTransport(newRecorder(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		b := &bare{t: t, local: l.LocalCredentials(), ufrag: "u", pwd: "p"}
+		b := &manualICE{t: t, local: tr.LocalCredentials(), ufrag: "u", pwd: "p"}
 		addr := netip.AddrPortFrom(netip.MustParseAddr(to), e.Addr().Port())
 		if _, err := conn.WriteToUDPAddrPort(b.request(b.local.Pwd), addr); err != nil {
 			if addr.Addr().Is6() {
@@ -40,7 +40,7 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 			}
 			t.Fatal(err)
 		}
-		conn.SetReadDeadline(time.Now().Add(patience))
+		conn.SetReadDeadline(time.Now().Add(testTimeout))
 		_, from, err := conn.ReadFromUDPAddrPort(make([]byte, 2000))
 		if err != nil {
 			t.Fatalf("%s: %v", to, err)
@@ -71,7 +71,7 @@ func TestAdvertisedAddressesAreTheCandidates(t *testing.T) {
 	}
 }
 
-func TestNewAddressesAreCandidates(t *testing.T) {
+func TestSetAdvertisedChangesCandidates(t *testing.T) {
 	e := listen(t)
 	before := e.Candidates()
 	if changed, err := e.SetAdvertised(nil); changed || err != nil {
@@ -89,14 +89,14 @@ func TestNewAddressesAreCandidates(t *testing.T) {
 	}
 }
 
-func TestTheEdgeFindsNoAddressesItself(t *testing.T) {
-	list, err := candidates(netip.MustParseAddrPort("[::]:5"), nil)
+func TestUnspecifiedAddressAdvertisesLoopback(t *testing.T) {
+	list, err := hostCandidates(netip.MustParseAddrPort("[::]:5"), nil)
 	if err != nil || len(list) != 1 || list[0].Addr != netip.MustParseAddrPort("127.0.0.1:5") {
 		t.Errorf("%v, %v", list, err)
 	}
 }
 
-func TestATakenPortIsAnError(t *testing.T) {
+func TestPortInUseIsAnError(t *testing.T) {
 	e := listen(t)
 	_, err := Listen(Config{Listen: e.Addr().String()})
 	if err == nil || !strings.Contains(err.Error(), e.Addr().String()) {
@@ -105,7 +105,7 @@ func TestATakenPortIsAnError(t *testing.T) {
 }
 
 // A datagram that arrives during the wait for a frame is returned at once, and an empty wait lasts its full time.
-func TestTheRestOfAFrameIsReceived(t *testing.T) {
+func TestReceiveWaitsForRestOfFrame(t *testing.T) {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
@@ -124,11 +124,11 @@ func TestTheRestOfAFrameIsReceived(t *testing.T) {
 	if _, err := client.Write([]byte{0x80, 111}); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := s.Receive(patience); n != 1 || err != nil {
+	if n, err := s.Receive(testTimeout); n != 1 || err != nil {
 		t.Errorf("received %d, %v", n, err)
 	}
 	begin := time.Now()
-	if n, err := s.Receive(frameTime); n != 0 || err != nil || time.Since(begin) < frameTime {
+	if n, err := s.Receive(maxFrameWait); n != 0 || err != nil || time.Since(begin) < maxFrameWait {
 		t.Errorf("received %d within %v, %v", n, time.Since(begin), err)
 	}
 }

@@ -9,14 +9,14 @@ type Supervisor interface {
 }
 
 // recoverPanic is deferred around a call to the receiver.
-func (l *Transport) supervise() {
+func (t *Transport) recoverPanic() {
 	if v := recover(); v != nil {
-		l.panicked(v)
+		t.reportPanic(v)
 	}
 }
 
-func (l *Transport) panicked(v any) {
-	s, ok := l.receiver.(Supervisor)
+func (t *Transport) reportPanic(v any) {
+	s, ok := t.receiver.(Supervisor)
 	if !ok {
 		panic(v)
 	}
@@ -24,7 +24,7 @@ func (l *Transport) panicked(v any) {
 }
 
 // callReceiver calls f and reports a panic to the Supervisor.
-func (l *Transport) call(f func()) {
-	defer l.supervise()
+func (t *Transport) callReceiver(f func()) {
+	defer t.recoverPanic()
 	f()
 }

@@ -28,16 +28,16 @@ func (f faulty) Panicked(v any) {
 	}
 }
 
-func TestAPanicInASupervisorCostsOneCall(t *testing.T) {
+func TestSupervisorPanicAbortsOneCall(t *testing.T) {
 	e := listen(t)
 	_, r, healthy := join(t, e)
 	f, c := faulty{make(chan any, 1024)}, newClient(t)
-	l, err := e.NewTransport(f)
+	tr, err := e.NewTransport(f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	invite(t, l, c)
-	if err := c.dial(l, e.Candidates()); err != nil {
+	invite(t, tr, c)
+	if err := c.dial(tr, e.Candidates()); err != nil {
 		t.Fatal(err)
 	}
 	seen, timeout := map[any]bool{}, time.After(10*time.Second)
@@ -64,12 +64,12 @@ func TestAPanicInASupervisorCostsOneCall(t *testing.T) {
 	c.sendRTCP(1)
 	await("RTCP")
 	r.wait("the other leg's packets", func() bool { return len(r.rtp[1]) == 50 })
-	l.Close()
+	tr.Close()
 }
 
-func TestAPanicInAnotherReceiverGoesOn(t *testing.T) {
-	l, _, up := rigged(t, listen(t), forwarder{func([]byte) { panic("injected") }})
-	sealed, err := up.EncryptRTP(nil, packet(nil, 1, 1), nil)
+func TestPlainReceiverPanicPropagates(t *testing.T) {
+	tr, _, up := connectDirectly(t, listen(t), forwarder{func([]byte) { panic("injected") }})
+	protected, err := up.EncryptRTP(nil, packet(nil, 1, 1), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,5 +78,5 @@ func TestAPanicInAnotherReceiverGoesOn(t *testing.T) {
 			t.Errorf("recovered %v", v)
 		}
 	}()
-	l.Deliver(sealed)
+	tr.Deliver(protected)
 }

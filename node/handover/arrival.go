@@ -24,16 +24,16 @@ type arrival struct {
 	endpoint room.EndpointID
 	move     uint32
 	standby  bool
-	path     *edge.ICESession
+	session  *edge.ICESession
 	timer    *time.Timer
 
-	mu     sync.Mutex
-	opened *edge.Transport
-	leg    *edge.Transport // set to opened once the participant is in its room
-	taken  bool            // Take has arrived: the ICE session belongs to the transport, or is closed
-	over   bool
-	here   bool
-	held   [][]byte // protected packets that arrived before the transport
+	mu        sync.Mutex
+	opened    *edge.Transport
+	transport *edge.Transport // set to opened once the participant is in its room
+	taken     bool            // Take has arrived: the ICE session belongs to the transport, or is closed
+	closed    bool
+	inRoom    bool
+	buffered  [][]byte // protected packets that arrived before the transport
 }
 
 // prepare creates an ICE session for a participant of another node.
@@ -41,15 +41,15 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	refuse := wire.Prepared{Room: f.Room, Move: f.Move, Code: wire.CodeBusy}
 	key := arrivalKey{from, f.Move}
 	m.mu.Lock()
-	ofPeer := 0
+	fromPeer := 0
 	for k := range m.arrivals {
 		if k.from == from {
-			ofPeer++
+			fromPeer++
 		}
 	}
-	full := m.closed || m.arrivals[key] != nil || len(m.arrivals) >= mostPrepared || ofPeer >= mostOfPeer
+	busy := m.closed || m.arrivals[key] != nil || len(m.arrivals) >= maxPrepared || fromPeer >= maxPreparedPerPeer
 	m.mu.Unlock()
-	if full || m.refuses.Load() {
+	if busy || m.refusing.Load() {
 		m.cfg.Mesh.Tell(from, refuse)
 		return
 	}
@@ -59,21 +59,21 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 		m.cfg.Mesh.Tell(from, refuse)
 		return
 	}
-	a := &arrival{m: m, from: from, jid: f.Room, endpoint: f.Endpoint, move: f.Move, standby: f.Standby, path: p}
+	a := &arrival{m: m, from: from, jid: f.Room, endpoint: f.Endpoint, move: f.Move, standby: f.Standby, session: p}
 	m.mu.Lock()
 	m.arrivals[key] = a
 	if !f.Standby {
-		a.timer = time.AfterFunc(preparedTime, func() { m.spawn(func() { m.expire(key, a) }) })
+		a.timer = time.AfterFunc(preparedTimeout, func() { m.spawn(func() { m.expire(key, a) }) })
 	}
 	m.mu.Unlock()
-	p.Redirect(a.up)
-	p.OnEvent(a.notify)
-	m.cfg.Mesh.OpenTunnel(from, f.Move, true, a.sealed)
+	p.Redirect(a.forwardUplink)
+	p.OnEvent(a.reportICEEvent)
+	m.cfg.Mesh.OpenTunnel(from, f.Move, true, a.handleTunneled)
 	if f.Standby {
 		a.offer()
 		return
 	}
-	if err := m.cfg.Rooms.Expect(f.Room, f.Endpoint, f.Wants, time.Now().Add(preparedTime), a.offer); err != nil {
+	if err := m.cfg.Rooms.Expect(f.Room, f.Endpoint, f.Wants, time.Now().Add(preparedTimeout), a.offer); err != nil {
 		m.forget(key)
 		m.cfg.Mesh.Tell(from, refuse)
 	}
@@ -81,7 +81,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 
 // offer sends the session's credentials and candidates to the other node.
 func (a *arrival) offer() {
-	e, local := a.m.cfg.Edge, a.path.LocalCredentials()
+	e, local := a.m.cfg.Edge, a.session.LocalCredentials()
 	answer := wire.Prepared{
 		Room: a.jid, Move: a.move, Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: e.Fingerprint(),
 	}
@@ -105,43 +105,43 @@ func (m *Mover) expire(key arrivalKey, a *arrival) {
 }
 
 // forwardUplink tunnels a protected packet from the client to the other node, which owns the transport until Take.
-func (a *arrival) up(sealed []byte) {
-	a.m.cfg.Mesh.Tunnel(a.from, a.move, true, true, class(sealed), sealed)
+func (a *arrival) forwardUplink(protected []byte) {
+	a.m.cfg.Mesh.Tunnel(a.from, a.move, true, true, linkClass(protected), protected)
 }
 
-func (a *arrival) notify(e edge.ICEEvent) {
+func (a *arrival) reportICEEvent(e edge.ICEEvent) {
 	state := map[edge.ICEEvent]wire.State{edge.ICECheckReceived: wire.PathHeard, edge.ICEPairValid: wire.PathValid, edge.ICEConsentExpired: wire.PathLost}[e]
 	a.m.cfg.Mesh.Tell(a.from, wire.PathState{Room: a.jid, Move: a.move, State: state})
 }
 
-func (a *arrival) answered(f wire.Answered) {
-	a.path.SetRemote(ice.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd})
+func (a *arrival) handleAnswered(f wire.Answered) {
+	a.session.SetRemote(ice.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd})
 }
 
 // handleTunneled handles a protected packet from the tunnel.
-func (a *arrival) sealed(packet []byte, uplink bool) {
+func (a *arrival) handleTunneled(packet []byte, uplink bool) {
 	if !uplink {
-		_ = a.path.Send(packet) // the old ICE session carries it too
+		_ = a.session.Send(packet) // the old ICE session carries it too
 		return
 	}
 	a.mu.Lock()
-	leg := a.leg
-	if leg == nil && !a.over && len(a.held) < mostHeld {
-		a.held = append(a.held, append([]byte(nil), packet...))
+	transport := a.transport
+	if transport == nil && !a.closed && len(a.buffered) < maxBufferedPackets {
+		a.buffered = append(a.buffered, append([]byte(nil), packet...))
 	}
 	a.mu.Unlock()
-	if leg != nil {
-		leg.Deliver(packet)
+	if transport != nil {
+		transport.Deliver(packet)
 	}
 }
 
 // handleTake adopts the participant and answers with Taken.
-func (a *arrival) take(f wire.Take) {
+func (a *arrival) handleTake(f wire.Take) {
 	code := wire.CodeOK
-	if err := a.adopt(f); err != nil {
+	if err := a.adoptOnce(f); err != nil {
 		code = wire.CodeBusy
 		a.m.cfg.Log.Warn("a participant of another node is not taken", "peer", string(a.from), "participant", a.endpoint, "error", err)
-		if errors.Is(err, errForeign) {
+		if errors.Is(err, errUnexpectedTake) {
 			a.m.cfg.Mesh.Misbehaved(a.from, err)
 		}
 	}
@@ -152,39 +152,39 @@ func (a *arrival) take(f wire.Take) {
 	}
 }
 
-var errForeign = errors.New("it is not the one that a path was asked for")
+var errUnexpectedTake = errors.New("it is not the one that a path was asked for")
 
-func (a *arrival) adopt(f wire.Take) error {
+func (a *arrival) adoptOnce(f wire.Take) error {
 	a.mu.Lock()
-	twice := a.taken || a.over
+	twice := a.taken || a.closed
 	a.taken = true
 	a.mu.Unlock()
 	if twice {
 		return errors.New("it was taken before")
 	}
-	err := a.settle(f)
+	err := a.adopt(f)
 	if err != nil {
 		a.mu.Lock()
-		closes := a.opened == nil // otherwise the transport owns the session
+		mustClose := a.opened == nil // otherwise the transport owns the session
 		a.mu.Unlock()
-		if closes {
-			a.path.Close()
+		if mustClose {
+			a.session.Close()
 		}
 	}
 	return err
 }
 
 // adopt makes the participant local. It runs only for the first Take.
-func (a *arrival) settle(f wire.Take) error {
+func (a *arrival) adopt(f wire.Take) error {
 	v, err := session.Decode(f.Value)
 	if err != nil {
 		return err
 	}
 	defer v.Wipe()
 	if f.Endpoint != a.endpoint || v.Endpoint != a.endpoint || v.Room != a.jid || v.Epoch != f.Epoch {
-		return errForeign
+		return errUnexpectedTake
 	}
-	a.path.Redirect(nil) // buffer the client's packets
+	a.session.Redirect(nil) // buffer the client's packets
 	stream, err := a.m.cfg.Import(v.Stream, false)
 	if err != nil {
 		return err
@@ -192,72 +192,72 @@ func (a *arrival) settle(f wire.Take) error {
 	defer stream.Settle()
 	arrival := conference.Arrival{Participant: v, Session: stream, From: a.from, Subscriptions: f.Pulls}
 	if v.Media.LocalUfrag != "" {
-		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return a.open(v.Media, r) }
+		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return a.openTransport(v.Media, r) }
 	}
-	ctx, cancel := context.WithTimeout(a.m.life, takeTime)
+	ctx, cancel := context.WithTimeout(a.m.ctx, operationTimeout)
 	defer cancel()
 	if err := a.m.cfg.Rooms.Adopt(ctx, a.jid, []conference.Arrival{arrival}); err != nil {
 		stream.Close("")
 		return err
 	}
-	a.begin()
+	a.startDelivery()
 	return nil
 }
 
 // openTransport imports the transport that the client had at the other node, or creates one for a new media session.
-func (a *arrival) open(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
-	var leg *edge.Transport
+func (a *arrival) openTransport(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
+	var transport *edge.Transport
 	var err error
 	if len(media.LocalKey) > 0 {
-		leg, err = a.m.cfg.Edge.Import(media, r)
+		transport, err = a.m.cfg.Edge.Import(media, r)
 	} else {
-		leg, err = a.m.cfg.Edge.NewTransportWithICE(a.path, edge.Credentials{Ufrag: media.RemoteUfrag, Pwd: media.RemotePwd}, media.RemoteFingerprint, r)
+		transport, err = a.m.cfg.Edge.NewTransportWithICE(a.session, edge.Credentials{Ufrag: media.RemoteUfrag, Pwd: media.RemotePwd}, media.RemoteFingerprint, r)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open the leg of an arrival: %w", err)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.opened = leg
-	return leg, nil
+	a.opened = transport
+	return transport, nil
 }
 
 // imminent reports whether the participant may arrive at any moment.
-func (a *arrival) coming() bool {
+func (a *arrival) imminent() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return !a.standby && !a.over && !a.here
+	return !a.standby && !a.closed && !a.inRoom
 }
 
 // startDelivery delivers the client's packets to the transport, starting with the buffered ones.
-func (a *arrival) begin() {
+func (a *arrival) startDelivery() {
 	a.mu.Lock()
-	leg, held := a.opened, a.held
-	a.leg, a.held, a.here = leg, nil, true
+	transport, buffered := a.opened, a.buffered
+	a.transport, a.buffered, a.inRoom = transport, nil, true
 	a.mu.Unlock()
-	if leg == nil {
-		a.path.Close()
+	if transport == nil {
+		a.session.Close()
 		return
 	}
-	for _, packet := range held {
-		leg.Deliver(packet)
+	for _, packet := range buffered {
+		transport.Deliver(packet)
 	}
-	leg.Resume()
+	transport.Resume()
 }
 
 // close closes the tunnel, and the ICE session unless Take has arrived: with Take the other node has given the
 // participant up, and it does not roll back merely because the link is lost.
-func (a *arrival) drop() {
+func (a *arrival) close() {
 	a.mu.Lock()
-	closes := !a.taken
-	a.over, a.held = true, nil
+	mustClose := !a.taken
+	a.closed, a.buffered = true, nil
 	a.mu.Unlock()
 	if a.timer != nil {
 		a.timer.Stop()
 	}
 	a.m.cfg.Mesh.CloseTunnel(a.from, a.move, true)
-	if closes {
-		a.path.Close()
+	if mustClose {
+		a.session.Close()
 	}
 	if !a.standby {
 		a.m.cfg.Rooms.Unexpect(a.jid, a.endpoint)

@@ -18,34 +18,34 @@ import (
 )
 
 // adoptingRooms is a Rooms that accepts arrivals.
-type adopting struct {
+type adoptingRooms struct {
 	Rooms
 	adopt      func(conference.Arrival) error
 	adopted    chan error
 	unexpected chan struct{}
 }
 
-func (r adopting) Expect(_ string, _ room.EndpointID, _ []wire.Want, _ time.Time, ready func()) error {
+func (r adoptingRooms) Expect(_ string, _ room.EndpointID, _ []wire.Want, _ time.Time, ready func()) error {
 	ready()
 	return nil
 }
-func (r adopting) Unexpect(string, room.EndpointID) { r.unexpected <- struct{}{} }
+func (r adoptingRooms) Unexpect(string, room.EndpointID) { r.unexpected <- struct{}{} }
 
-func (r adopting) Adopt(_ context.Context, _ string, arrivals []conference.Arrival) error {
+func (r adoptingRooms) Adopt(_ context.Context, _ string, arrivals []conference.Arrival) error {
 	err := r.adopt(arrivals[0])
 	r.adopted <- err
 	return err
 }
 
 // offlineStream is a stream whose client is not connected.
-type away struct{ Stream }
+type offlineStream struct{ Stream }
 
-func (away) Close(string) {}
-func (away) Settle()      {}
+func (offlineStream) Close(string) {}
+func (offlineStream) Settle()      {}
 
 // take sends Prepare and Take to a new mover, and returns the mover, its rooms and the credentials of the prepared ICE
 // session.
-func take(t *testing.T, adopt func(m *Mover, r adopting, a conference.Arrival) error) (*Mover, adopting, edge.Credentials) {
+func take(t *testing.T, adopt func(m *Mover, r adoptingRooms, a conference.Arrival) error) (*Mover, adoptingRooms, edge.Credentials) {
 	t.Helper()
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
@@ -53,16 +53,16 @@ func take(t *testing.T, adopt func(m *Mover, r adopting, a conference.Arrival) e
 	}
 	t.Cleanup(func() { _ = e.Close() })
 	var m *Mover
-	rooms := adopting{adopted: make(chan error, 1), unexpected: make(chan struct{}, 8)}
+	rooms := adoptingRooms{adopted: make(chan error, 1), unexpected: make(chan struct{}, 8)}
 	rooms.adopt = func(a conference.Arrival) error { return adopt(m, rooms, a) }
 	m = New(Config{
-		Mesh: nowhere{}, Edge: e, Rooms: rooms, Log: slog.New(slog.DiscardHandler),
-		Import: func(session.Stream, bool) (Stream, error) { return away{}, nil },
+		Mesh: emptyMesh{}, Edge: e, Rooms: rooms, Log: slog.New(slog.DiscardHandler),
+		Import: func(session.Stream, bool) (Stream, error) { return offlineStream{}, nil },
 	})
 	t.Cleanup(m.Close)
 	const from, jid, endpoint = identity.Name("peer"), "room@conference.meet.test", room.EndpointID("0123abcd")
 	m.Moved(from, wire.Prepare{Room: jid, Endpoint: endpoint, Move: 1})
-	local := m.arrival(from, 1, jid).path.LocalCredentials()
+	local := m.arrival(from, 1, jid).session.LocalCredentials()
 	key, salt := bytes.Repeat([]byte{1}, 16), bytes.Repeat([]byte{2}, 12)
 	value := session.Encode(&session.Participant{Room: jid, Endpoint: endpoint, Epoch: 2, Media: session.Media{
 		Profile: 7, LocalKey: key, LocalSalt: salt, RemoteKey: key, RemoteSalt: salt, LocalUfrag: local.Ufrag, LocalPwd: local.Pwd,
@@ -74,15 +74,15 @@ func take(t *testing.T, adopt func(m *Mover, r adopting, a conference.Arrival) e
 
 // The link is lost while a participant is being adopted. The other node has given it up, so the client's ICE session
 // must stay.
-func TestAnArrivalKeepsItsPathWhenTheLinkIsLost(t *testing.T) {
-	_, rooms, _ := take(t, func(m *Mover, r adopting, a conference.Arrival) error {
+func TestArrivalKeepsICESessionWhenLinkIsLost(t *testing.T) {
+	_, rooms, _ := take(t, func(m *Mover, r adoptingRooms, a conference.Arrival) error {
 		m.Unlinked(a.From)
 		<-r.unexpected // the last step of handling the lost link
-		leg, err := a.Open(deaf{})
+		transport, err := a.Open(nopReceiver{})
 		if err != nil {
 			return err
 		}
-		if leg.(*edge.Transport).ICESession() == nil {
+		if transport.(*edge.Transport).ICESession() == nil {
 			return errors.New("it has no way to its client")
 		}
 		return nil
@@ -93,8 +93,8 @@ func TestAnArrivalKeepsItsPathWhenTheLinkIsLost(t *testing.T) {
 }
 
 // The ICE session of a participant that the room rejects is closed.
-func TestAnArrivalThatIsNotTakenLeavesNoPath(t *testing.T) {
-	m, rooms, local := take(t, func(*Mover, adopting, conference.Arrival) error { return errors.New("no room") })
+func TestRejectedArrivalClosesICESession(t *testing.T) {
+	m, rooms, local := take(t, func(*Mover, adoptingRooms, conference.Arrival) error { return errors.New("no room") })
 	<-rooms.adopted
 	m.Close()
 	if p, err := m.cfg.Edge.NewICESession(local, false); err != nil {

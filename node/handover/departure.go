@@ -18,14 +18,14 @@ import (
 
 // departure is one participant's move from this node to another.
 type departure struct {
-	m        *Mover
-	to       identity.Name
-	jid      string
-	endpoint room.EndpointID
-	move     uint32
-	events   chan any // plan.Event, wire.Prepared, conference.Answer
-	leg      atomic.Pointer[edge.Transport]
-	path     atomic.Pointer[edge.ICESession] // the transport's former session, once it only relays
+	m         *Mover
+	to        identity.Name
+	jid       string
+	endpoint  room.EndpointID
+	move      uint32
+	events    chan any // plan.Event, wire.Prepared, conference.Answer
+	transport atomic.Pointer[edge.Transport]
+	session   atomic.Pointer[edge.ICESession] // the transport's former session, once it only relays
 
 	// The remaining fields belong to the goroutine of Move.
 	offered  wire.Prepared
@@ -35,31 +35,31 @@ type departure struct {
 
 // Move moves a participant to another node. It returns the outcome and, if anything went wrong, the reason. It may take
 // about 12 s.
-func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, way plan.Method) (plan.Outcome, error) {
-	leg, wants, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
+func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name, method plan.Method) (plan.Outcome, error) {
+	transport, wants, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
 	if err != nil {
 		return plan.Stayed, fmt.Errorf("move %s: %w", endpoint, err)
 	}
 	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
-	if l, ok := leg.(*edge.Transport); ok && l != nil {
-		d.leg.Store(l)
+	if t, ok := transport.(*edge.Transport); ok && t != nil {
+		d.transport.Store(t)
 	} else {
-		way = plan.NoMedia
+		method = plan.NoMedia
 	}
 	m.mu.Lock()
 	if m.closed {
 		m.mu.Unlock()
 		return plan.Stayed, errors.New("move: closed")
 	}
-	m.last = m.last%(wire.FirstTunnel-1) + 1
-	d.move = m.last
+	m.lastMove = m.lastMove%(wire.FirstTunnel-1) + 1
+	d.move = m.lastMove
 	m.departures[departureKey{to, d.move}] = d
 	m.running.Add(1)
 	m.mu.Unlock()
 	defer m.running.Done()
 
-	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.sealed)
-	p := plan.New(time.Now(), way)
+	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.handleTunneled)
+	p := plan.New(time.Now(), method)
 	if !m.cfg.Mesh.Tell(to, wire.Prepare{Room: jid, Endpoint: endpoint, Move: d.move, Wants: wants}) {
 		d.post(plan.LinkLost)
 	}
@@ -72,13 +72,13 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 func (d *departure) run(ctx context.Context, p *plan.Move) error {
 	timer := time.NewTimer(time.Until(p.Next()))
 	defer timer.Stop()
-	var why error
+	var reason error
 	todo := []plan.Effect(nil)
 	for p.Outcome() == plan.InProgress || len(todo) > 0 {
 		if len(todo) > 0 {
-			next, err := d.do(ctx, p, todo[0])
+			next, err := d.apply(ctx, p, todo[0])
 			if todo = todo[1:]; err != nil {
-				why = err
+				reason = err
 			}
 			if next != 0 {
 				todo = append(todo, p.Handle(time.Now(), next)...)
@@ -103,29 +103,29 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 			todo = p.Handle(time.Now(), event)
 		case <-timer.C:
 			todo = p.Tick(time.Now())
-		case <-d.m.life.Done():
+		case <-d.m.ctx.Done():
 			return errors.New("the node stops")
 		}
 	}
-	if why == nil && (p.Outcome() == plan.Stayed || p.Outcome() == plan.Unconfirmed) {
-		why = errors.New("the other node did not answer, or its path did not work")
+	if reason == nil && (p.Outcome() == plan.Stayed || p.Outcome() == plan.Unconfirmed) {
+		reason = errors.New("the other node did not answer, or its path did not work")
 	}
-	return why
+	return reason
 }
 
 // apply carries out an effect and returns the event that results immediately, if any.
-func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.Event, error) {
+func (d *departure) apply(ctx context.Context, p *plan.Move, e plan.Effect) (plan.Event, error) {
 	rooms := d.m.cfg.Rooms
 	answered := func(a conference.Answer) { d.post(a) }
 	switch e {
 	case plan.SendICERestart:
-		if err := rooms.Restart(ctx, d.jid, d.endpoint, d.to, transport(d.offered), answered); err != nil {
+		if err := rooms.Restart(ctx, d.jid, d.endpoint, d.to, jingleTransport(d.offered), answered); err != nil {
 			return plan.SignalingFailed, err
 		}
 	case plan.SendInvite:
 		d.duplicate(false)
-		d.leg.Store(nil)
-		if err := rooms.Reinvite(ctx, d.jid, d.endpoint, d.to, transport(d.offered), answered); err != nil {
+		d.transport.Store(nil)
+		if err := rooms.Reinvite(ctx, d.jid, d.endpoint, d.to, jingleTransport(d.offered), answered); err != nil {
 			return plan.SignalingFailed, err
 		}
 	case plan.ForwardAnswer:
@@ -133,11 +133,11 @@ func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.E
 	case plan.DuplicateMedia:
 		d.duplicate(true)
 	case plan.Release:
-		return d.hand(ctx)
+		return d.release(ctx)
 	case plan.Transfer:
-		d.giveAway(p.Method())
+		d.transfer(p.Method())
 	case plan.Rollback:
-		return 0, d.takeBack(ctx)
+		return 0, d.rollback(ctx)
 	case plan.SendDrop:
 		d.duplicate(false)
 		d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
@@ -146,7 +146,7 @@ func (d *departure) do(ctx context.Context, p *plan.Move, e plan.Effect) (plan.E
 	return 0, nil
 }
 
-func (d *departure) hand(ctx context.Context) (plan.Event, error) {
+func (d *departure) release(ctx context.Context) (plan.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, plan.ReleaseTimeout)
 	defer cancel()
 	released, err := d.m.cfg.Rooms.HandOver(ctx, d.jid, d.endpoint, d.to)
@@ -157,21 +157,21 @@ func (d *departure) hand(ctx context.Context) (plan.Event, error) {
 	if d.m.cfg.OnDeparture != nil {
 		d.m.cfg.OnDeparture(released.Participant.Stream, d.endpoint, d.to)
 	}
-	if l, ok := released.Transport.(*edge.Transport); ok && l != nil && l.ICESession() != nil {
-		d.path.Store(l.ICESession())
+	if t, ok := released.Transport.(*edge.Transport); ok && t != nil && t.ICESession() != nil {
+		d.session.Store(t.ICESession())
 		if len(released.Participant.Media.LocalKey) == 0 { // the client never connected
-			l.Close()
-			d.path.Store(nil)
+			t.Close()
+			d.session.Store(nil)
 		}
 	}
 	return plan.Released, err
 }
 
 // transfer sends the participant with the credentials of the new ICE session.
-func (d *departure) giveAway(way plan.Method) {
+func (d *departure) transfer(method plan.Method) {
 	v := d.released.Participant
 	media := &v.Media
-	switch way {
+	switch method {
 	case plan.NoMedia:
 		media.Wipe()
 	default:
@@ -181,11 +181,11 @@ func (d *departure) giveAway(way plan.Method) {
 			media.RemoteFingerprint = d.answer.Fingerprint
 		}
 	}
-	d.send()
+	d.sendTake()
 }
 
 // sendTake sends the participant and turns the old ICE session into a relay.
-func (d *departure) send() {
+func (d *departure) sendTake() {
 	v := d.released.Participant
 	if d.m.cfg.PinSessions && len(v.Media.LocalKey) > 0 {
 		v.Media.Wipe()
@@ -195,13 +195,15 @@ func (d *departure) send() {
 		Room: d.jid, Endpoint: d.endpoint, Move: d.move, Epoch: v.Epoch, Value: encoded, Pulls: d.released.Subscriptions,
 	})
 	clear(encoded)
-	if p := d.path.Load(); p != nil {
-		p.Redirect(func(sealed []byte) { d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, class(sealed), sealed) })
+	if p := d.session.Load(); p != nil {
+		p.Redirect(func(protected []byte) {
+			d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, linkClass(protected), protected)
+		})
 	}
 }
 
 // rollback restores a participant that the other node rejected or did not confirm.
-func (d *departure) takeBack(ctx context.Context) error {
+func (d *departure) rollback(ctx context.Context) error {
 	v := d.released.Participant
 	s, err := d.m.cfg.Import(v.Stream, false)
 	if err != nil {
@@ -219,13 +221,13 @@ func (d *departure) takeBack(ctx context.Context) error {
 
 // duplicate starts or stops sending on both ICE sessions.
 func (d *departure) duplicate(on bool) {
-	l := d.leg.Load()
+	t := d.transport.Load()
 	switch {
-	case l == nil:
+	case t == nil:
 	case on:
-		l.DuplicateTo(downlink{d})
+		t.DuplicateTo(downlink{d})
 	default:
-		l.DuplicateTo(nil)
+		t.DuplicateTo(nil)
 	}
 }
 
@@ -235,25 +237,25 @@ type downlink struct{ d *departure }
 var errTunnel = errors.New("the tunnel does not take packets")
 
 // Send implements edge.Pipe.
-func (p downlink) Send(sealed []byte) error {
-	if !p.d.m.cfg.Mesh.Tunnel(p.d.to, p.d.move, false, false, class(sealed), sealed) {
+func (p downlink) Send(protected []byte) error {
+	if !p.d.m.cfg.Mesh.Tunnel(p.d.to, p.d.move, false, false, linkClass(protected), protected) {
 		return errTunnel
 	}
 	return nil
 }
 
 // handleTunneled handles a protected packet from the tunnel.
-func (d *departure) sealed(packet []byte, uplink bool) {
+func (d *departure) handleTunneled(packet []byte, uplink bool) {
 	if !uplink {
-		if p := d.path.Load(); p != nil {
+		if p := d.session.Load(); p != nil {
 			_ = p.Send(packet) // best effort: the new session is the primary one
 		}
 		return
 	}
-	if l := d.leg.Load(); l != nil && l.Deliver(packet) {
+	if t := d.transport.Load(); t != nil && t.Deliver(packet) {
 		return
 	}
-	d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, class(packet), packet)
+	d.m.cfg.Mesh.Tunnel(d.to, d.move, false, true, linkClass(packet), packet)
 }
 
 // finish cleans up after a move. The old ICE session keeps relaying for relayDuration first.
@@ -261,28 +263,28 @@ func (d *departure) finish(p *plan.Move) {
 	if v := d.released.Participant; v != nil {
 		v.Wipe()
 	}
-	if d.path.Load() == nil || p.Outcome() == plan.Stayed {
-		d.over()
+	if d.session.Load() == nil || p.Outcome() == plan.Stayed {
+		d.close()
 		return
 	}
 	d.m.running.Go(func() {
 		select {
-		case <-time.After(pipeTime):
-		case <-d.m.life.Done():
+		case <-time.After(relayDuration):
+		case <-d.m.ctx.Done():
 		}
 		d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
-		d.over()
+		d.close()
 	})
 }
 
 // close forgets the departure and closes its tunnel and ICE session.
-func (d *departure) over() {
+func (d *departure) close() {
 	d.m.mu.Lock()
 	delete(d.m.departures, departureKey{d.to, d.move})
 	d.m.mu.Unlock()
 	d.m.cfg.Mesh.CloseTunnel(d.to, d.move, false)
-	if path := d.path.Load(); path != nil {
-		path.Close()
+	if session := d.session.Load(); session != nil {
+		session.Close()
 	}
 }
 

@@ -17,233 +17,233 @@ import (
 // guest is a participant that followed its client to this node and has no ICE session here yet: the session is at the
 // previous node, or died with it. ICE is restarted as soon as the client's WebSocket is here.
 type guest struct {
-	m        *Mover
-	from     identity.Name // the node with the ICE session; empty if there is none
-	move     uint32
-	jid      string
-	full     string // full JID
-	endpoint room.EndpointID
+	m         *Mover
+	from      identity.Name // the node with the ICE session; empty if there is none
+	move      uint32
+	roomJID   string
+	clientJID string // full JID
+	endpoint  room.EndpointID
 
-	mu   sync.Mutex
-	leg  *edge.Transport
-	held [][]byte // protected packets that arrived before the transport
-	home bool
-	back bool // the client resumed again during the restart
-	over bool
+	mu           sync.Mutex
+	transport    *edge.Transport
+	buffered     [][]byte // protected packets that arrived before the transport
+	restarting   bool
+	resumedAgain bool // the client resumed again during the restart
+	closed       bool
 }
 
 // maxGuests bounds the participants that have no ICE session here yet.
-const mostGuests = 1024
+const maxGuests = 1024
 
 // handleGuestTake adopts a participant whose client has reconnected to this node, and answers with Taken.
-func (m *Mover) take(from identity.Name, f wire.Take) {
+func (m *Mover) handleGuestTake(from identity.Name, f wire.Take) {
 	defer clear(f.Value)
 	code := wire.CodeOK
-	if err := m.welcome(from, f); err != nil {
+	if err := m.adoptGuest(from, f); err != nil {
 		code = wire.CodeBusy
 		m.cfg.Log.Warn("a participant of another node is not taken", "peer", string(from), "participant", f.Endpoint, "error", err)
 	}
 	m.cfg.Mesh.Tell(from, wire.Taken{Room: f.Room, Move: f.Move, Code: code})
 }
 
-func (m *Mover) welcome(from identity.Name, f wire.Take) error {
+func (m *Mover) adoptGuest(from identity.Name, f wire.Take) error {
 	v, err := session.Decode(f.Value)
 	if err != nil {
 		return err
 	}
 	defer v.Wipe()
 	if v.Endpoint != f.Endpoint || v.Room != f.Room || v.Epoch != f.Epoch || m.cfg.IsExpected == nil || !m.cfg.IsExpected(v.Stream.ResumeToken) {
-		return errForeign
+		return errUnexpectedTake
 	}
-	g := &guest{m: m, from: from, move: f.Move, jid: f.Room, endpoint: f.Endpoint}
-	m.cfg.Mesh.OpenTunnel(from, f.Move, true, g.sealed)
-	ctx, cancel := context.WithTimeout(m.life, takeTime)
+	g := &guest{m: m, from: from, move: f.Move, roomJID: f.Room, endpoint: f.Endpoint}
+	m.cfg.Mesh.OpenTunnel(from, f.Move, true, g.handleTunneled)
+	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
 	defer cancel()
-	return g.settle(ctx, v, false, f.Pulls)
+	return g.adopt(ctx, v, false, f.Pulls)
 }
 
 // Restore continues a participant from serialized state: the standby record of a dead node, whose counters have been
 // advanced, or a participant without media.
 func (m *Mover) Restore(ctx context.Context, v *session.Participant, dead bool) error {
-	g := &guest{m: m, jid: v.Room, endpoint: v.Endpoint}
-	return g.settle(ctx, v, dead, nil)
+	g := &guest{m: m, roomJID: v.Room, endpoint: v.Endpoint}
+	return g.adopt(ctx, v, dead, nil)
 }
 
 // adopt makes the participant local.
-func (g *guest) settle(ctx context.Context, v *session.Participant, dead bool, pulls []wire.Pull) error {
+func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pulls []wire.Pull) error {
 	stream, err := g.m.cfg.Import(v.Stream, dead)
 	if err != nil {
-		g.end(false)
+		g.close(false)
 		return err
 	}
 	defer stream.Settle()
-	g.full = stream.JID()
+	g.clientJID = stream.JID()
 	arrival := conference.Arrival{Participant: v, Session: stream, From: g.from, Subscriptions: pulls, AfterCrash: dead}
 	if len(v.Media.LocalKey) > 0 {
-		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return g.open(v.Media, r) }
-		if !g.m.host(g) {
-			g.end(false)
+		arrival.Open = func(r conference.TransportReceiver) (conference.Transport, error) { return g.openTransport(v.Media, r) }
+		if !g.m.addGuest(g) {
+			g.close(false)
 			stream.Close("")
 			return errors.New("there are too many whose path is not here")
 		}
 	}
-	if err := g.m.cfg.Rooms.Adopt(ctx, g.jid, []conference.Arrival{arrival}); err != nil {
-		g.end(false)
+	if err := g.m.cfg.Rooms.Adopt(ctx, g.roomJID, []conference.Arrival{arrival}); err != nil {
+		g.close(false)
 		stream.Close("")
 		return err
 	}
-	g.begin()
+	g.startDelivery()
 	return nil
 }
 
 // addGuest tracks a guest until it has an ICE session here. It reports false if the limit is reached.
-func (m *Mover) host(g *guest) bool {
+func (m *Mover) addGuest(g *guest) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.closed || len(m.guests) >= mostGuests {
+	if m.closed || len(m.guests) >= maxGuests {
 		return false
 	}
-	m.guests[g.full] = g
+	m.guests[g.clientJID] = g
 	return true
 }
 
-func (g *guest) open(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
-	leg, err := g.m.cfg.Edge.Import(media, r)
+func (g *guest) openTransport(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
+	transport, err := g.m.cfg.Edge.Import(media, r)
 	if err != nil {
 		return nil, fmt.Errorf("open the leg of a guest: %w", err)
 	}
 	if g.from != "" {
-		leg.SetPipe(g)
+		transport.SetPipe(g)
 	}
 	g.mu.Lock()
-	g.leg = leg
+	g.transport = transport
 	g.mu.Unlock()
-	return leg, nil
+	return transport, nil
 }
 
 // Send implements edge.Pipe by tunneling to the ICE session at the other node.
-func (g *guest) Send(sealed []byte) error {
-	if !g.m.cfg.Mesh.Tunnel(g.from, g.move, true, false, class(sealed), sealed) {
+func (g *guest) Send(protected []byte) error {
+	if !g.m.cfg.Mesh.Tunnel(g.from, g.move, true, false, linkClass(protected), protected) {
 		return errTunnel
 	}
 	return nil
 }
 
 // handleTunneled handles a protected packet from the tunnel.
-func (g *guest) sealed(packet []byte, uplink bool) {
+func (g *guest) handleTunneled(packet []byte, uplink bool) {
 	if !uplink {
 		return
 	}
 	g.mu.Lock()
-	leg := g.leg
-	if g.held != nil || leg == nil {
-		if !g.over && len(g.held) < mostHeld {
-			g.held = append(g.held, append([]byte(nil), packet...))
+	transport := g.transport
+	if g.buffered != nil || transport == nil {
+		if !g.closed && len(g.buffered) < maxBufferedPackets {
+			g.buffered = append(g.buffered, append([]byte(nil), packet...))
 		}
-		leg = nil
+		transport = nil
 	}
 	g.mu.Unlock()
-	if leg != nil {
-		leg.Deliver(packet)
+	if transport != nil {
+		transport.Deliver(packet)
 	}
 }
 
 // startDelivery delivers the client's packets to the transport, starting with the buffered ones.
-func (g *guest) begin() {
+func (g *guest) startDelivery() {
 	for {
 		g.mu.Lock()
-		held, leg := g.held, g.leg
-		g.held = nil
+		buffered, transport := g.buffered, g.transport
+		g.buffered = nil
 		g.mu.Unlock()
-		if len(held) == 0 || leg == nil {
+		if len(buffered) == 0 || transport == nil {
 			return
 		}
-		for _, packet := range held {
-			leg.Deliver(packet)
+		for _, packet := range buffered {
+			transport.Deliver(packet)
 		}
 	}
 }
 
 // close forgets the guest and closes the tunnel. With sendDrop it tells the other node that its ICE session is no
 // longer needed.
-func (g *guest) end(tell bool) {
+func (g *guest) close(sendDrop bool) {
 	g.mu.Lock()
-	over := g.over
-	g.over, g.held = true, nil
+	closed := g.closed
+	g.closed, g.buffered = true, nil
 	g.mu.Unlock()
-	if over {
+	if closed {
 		return
 	}
 	g.m.mu.Lock()
-	if g.m.guests[g.full] == g {
-		delete(g.m.guests, g.full)
+	if g.m.guests[g.clientJID] == g {
+		delete(g.m.guests, g.clientJID)
 	}
 	g.m.mu.Unlock()
 	if g.from == "" {
 		return
 	}
-	if tell {
-		g.m.cfg.Mesh.Tell(g.from, wire.Drop{Room: g.jid, Move: g.move})
+	if sendDrop {
+		g.m.cfg.Mesh.Tell(g.from, wire.Drop{Room: g.roomJID, Move: g.move})
 	}
 	g.m.cfg.Mesh.CloseTunnel(g.from, g.move, true)
 }
 
 // ClientResumed notes that a client has resumed its stream here. It reports whether the client is a guest, whose ICE is
 // then restarted.
-func (m *Mover) ClientResumed(full string) bool {
+func (m *Mover) ClientResumed(fullJID string) bool {
 	m.mu.Lock()
-	g := m.guests[full]
+	g := m.guests[fullJID]
 	m.mu.Unlock()
 	if g == nil {
 		return false
 	}
 	g.mu.Lock()
-	busy := g.home || g.over || g.leg == nil
-	g.back, g.home = g.home, true
+	busy := g.restarting || g.closed || g.transport == nil
+	g.resumedAgain, g.restarting = g.restarting, true
 	g.mu.Unlock()
 	if !busy {
-		m.spawn(g.bringHome)
+		m.spawn(g.restartICE)
 	}
 	return true
 }
 
 // ClientClosed notes that a client's session has ended.
-func (m *Mover) ClientClosed(full string) {
+func (m *Mover) ClientClosed(fullJID string) {
 	m.mu.Lock()
-	g := m.guests[full]
+	g := m.guests[fullJID]
 	m.mu.Unlock()
 	if g != nil {
-		g.end(true)
+		g.close(true)
 	}
 }
 
 // restartICE moves the client to a new ICE session at this node, or reinvites it if that fails.
-func (g *guest) bringHome() {
+func (g *guest) restartICE() {
 	g.mu.Lock()
-	leg := g.leg
+	transport := g.transport
 	g.mu.Unlock()
-	_, err := g.m.restart(g.jid, g.endpoint, leg)
+	_, err := g.m.restart(g.roomJID, g.endpoint, transport)
 	switch {
 	case err == nil, errors.Is(err, conference.ErrMediaEnded):
-		g.end(true)
+		g.close(true)
 		return
-	case errors.Is(err, errGone):
+	case errors.Is(err, errClientUnreachable):
 		g.mu.Lock()
-		back := g.back
-		g.back, g.home = false, back // retry when the client resumes
+		retry := g.resumedAgain
+		g.resumedAgain, g.restarting = false, retry // retry when the client resumes
 		g.mu.Unlock()
-		if back {
-			g.m.spawn(g.bringHome)
+		if retry {
+			g.m.spawn(g.restartICE)
 		}
 		return
 	}
 	g.m.cfg.Log.Info("a participant is invited anew where its client came", "participant", g.endpoint, "reason", err)
-	ctx, cancel := context.WithTimeout(g.m.life, takeTime)
+	ctx, cancel := context.WithTimeout(g.m.ctx, operationTimeout)
 	defer cancel()
-	if err := g.m.cfg.Rooms.RestartMedia(ctx, g.jid, g.endpoint, leg); err != nil {
+	if err := g.m.cfg.Rooms.RestartMedia(ctx, g.roomJID, g.endpoint, transport); err != nil {
 		g.m.cfg.Log.Warn("invite anew", "participant", g.endpoint, "error", err)
 	}
-	g.end(true)
+	g.close(true)
 }
 
 // AwaitingICERestart returns how many participants have no ICE session at this node yet.

@@ -18,58 +18,58 @@ import (
 )
 
 // emptyMesh is a mesh without other nodes.
-type nowhere struct{}
+type emptyMesh struct{}
 
-func (nowhere) Tell(identity.Name, wire.Frame) bool                               { return false }
-func (nowhere) OpenTunnel(identity.Name, uint32, bool, func([]byte, bool))        {}
-func (nowhere) CloseTunnel(identity.Name, uint32, bool)                           {}
-func (nowhere) Tunnel(identity.Name, uint32, bool, bool, link.Class, []byte) bool { return false }
-func (nowhere) Misbehaved(identity.Name, error)                                   {}
+func (emptyMesh) Tell(identity.Name, wire.Frame) bool                               { return false }
+func (emptyMesh) OpenTunnel(identity.Name, uint32, bool, func([]byte, bool))        {}
+func (emptyMesh) CloseTunnel(identity.Name, uint32, bool)                           {}
+func (emptyMesh) Tunnel(identity.Name, uint32, bool, bool, link.Class, []byte) bool { return false }
+func (emptyMesh) Misbehaved(identity.Name, error)                                   {}
 
 // unreachableRooms is a Rooms whose clients cannot be signalled.
-type told struct {
+type unreachableRooms struct {
 	Rooms
 	restart func()
 }
 
-func (r told) Restart(context.Context, string, room.EndpointID, identity.Name, focus.Transport, func(conference.Answer)) error {
+func (r unreachableRooms) Restart(context.Context, string, room.EndpointID, identity.Name, focus.Transport, func(conference.Answer)) error {
 	r.restart()
 	return errors.New("its socket is lost")
 }
 
 // nopReceiver discards all media.
-type deaf struct{}
+type nopReceiver struct{}
 
-func (deaf) Connected()                 {}
-func (deaf) RTP([]byte, time.Time) bool { return false }
-func (deaf) Flush()                     {}
-func (deaf) RTCP([]byte, time.Time)     {}
-func (deaf) Tick(time.Time)             {}
-func (deaf) SocketURL() string          { return "" }
-func (deaf) Network() netip.Prefix      { return netip.Prefix{} }
-func (deaf) Closed(error)               {}
+func (nopReceiver) Connected()                 {}
+func (nopReceiver) RTP([]byte, time.Time) bool { return false }
+func (nopReceiver) Flush()                     {}
+func (nopReceiver) RTCP([]byte, time.Time)     {}
+func (nopReceiver) Tick(time.Time)             {}
+func (nopReceiver) SocketURL() string          { return "" }
+func (nopReceiver) Network() netip.Prefix      { return netip.Prefix{} }
+func (nopReceiver) Closed(error)               {}
 
 // A guest resumes before the failure of the first offer is known: the offer is then retried.
-func TestAGuestComesBackWhileItCannotBeTold(t *testing.T) {
+func TestICERestartIsRetriedAfterConcurrentResume(t *testing.T) {
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = e.Close() }()
-	leg, err := e.NewTransport(deaf{})
+	transport, err := e.NewTransport(nopReceiver{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	tries, once := make(chan struct{}, 3), true
 	var m *Mover
-	m = New(Config{Mesh: nowhere{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: told{restart: func() {
+	m = New(Config{Mesh: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: unreachableRooms{restart: func() {
 		tries <- struct{}{}
 		if once {
 			once = false
 			m.ClientResumed("a@meet.test/1")
 		}
 	}}})
-	if !m.host(&guest{m: m, full: "a@meet.test/1", leg: leg}) {
+	if !m.addGuest(&guest{m: m, clientJID: "a@meet.test/1", transport: transport}) {
 		t.Fatal("there is no room")
 	}
 	m.ClientResumed("a@meet.test/1")
@@ -87,29 +87,29 @@ func TestAGuestComesBackWhileItCannotBeTold(t *testing.T) {
 }
 
 // emptyRooms is a Rooms that everybody has left.
-type left struct{ Rooms }
+type emptyRooms struct{ Rooms }
 
-func (left) Restart(context.Context, string, room.EndpointID, identity.Name, focus.Transport, func(conference.Answer)) error {
+func (emptyRooms) Restart(context.Context, string, room.EndpointID, identity.Name, focus.Transport, func(conference.Answer)) error {
 	return conference.ErrMediaEnded
 }
 
 // A guest that has left its room but keeps its stream no longer needs the ICE session at its former node, whose drain
 // would wait for it.
-func TestAGuestLeavesBeforeItHasAPath(t *testing.T) {
+func TestGuestLeavesBeforeICERestart(t *testing.T) {
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = e.Close() }()
-	leg, err := e.NewTransport(deaf{})
+	transport, err := e.NewTransport(nopReceiver{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := New(Config{Mesh: nowhere{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: left{}})
+	m := New(Config{Mesh: emptyMesh{}, Edge: e, Log: slog.New(slog.DiscardHandler), Rooms: emptyRooms{}})
 	defer m.Close()
-	g := &guest{m: m, full: "a@meet.test/1", leg: leg}
-	m.host(g)
-	g.bringHome()
+	g := &guest{m: m, clientJID: "a@meet.test/1", transport: transport}
+	m.addGuest(g)
+	g.restartICE()
 	if n := m.AwaitingICERestart(); n != 0 {
 		t.Errorf("%d guests wait for a path", n)
 	}

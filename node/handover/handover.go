@@ -70,9 +70,9 @@ import (
 // Mesh carries frames and tunnels to other nodes.
 type Mesh interface {
 	Tell(to identity.Name, f wire.Frame) bool
-	OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(sealed []byte, uplink bool))
+	OpenTunnel(peer identity.Name, move uint32, theirs bool, to func(protected []byte, uplink bool))
 	CloseTunnel(peer identity.Name, move uint32, theirs bool)
-	Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, sealed []byte) bool
+	Tunnel(peer identity.Name, move uint32, theirs, uplink bool, class link.Class, protected []byte) bool
 	Misbehaved(node identity.Name, what error)
 }
 
@@ -85,7 +85,7 @@ type Rooms interface {
 	Adopt(ctx context.Context, jid string, arrivals []conference.Arrival) error
 	Expect(jid string, endpoint room.EndpointID, wants []wire.Want, until time.Time, ready func()) error
 	Unexpect(jid string, endpoint room.EndpointID)
-	RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, leg conference.Transport) error
+	RestartMedia(ctx context.Context, jid string, endpoint room.EndpointID, transport conference.Transport) error
 }
 
 // Stream is an imported XMPP stream. Its client cannot resume it before Settle.
@@ -117,29 +117,29 @@ type Config struct {
 
 // Limits and timeouts.
 const (
-	mostPrepared = 1024
-	mostOfPeer   = 256
-	mostHeld     = 128
-	preparedTime = 20 * time.Second
-	pipeTime     = 3 * time.Second // how long the old ICE session keeps relaying
-	takeTime     = 10 * time.Second
+	maxPrepared        = 1024
+	maxPreparedPerPeer = 256
+	maxBufferedPackets = 128
+	preparedTimeout    = 20 * time.Second
+	relayDuration      = 3 * time.Second // how long the old ICE session keeps relaying
+	operationTimeout   = 10 * time.Second
 )
 
 // Mover moves participants to and from other nodes. It is safe for concurrent use.
 type Mover struct {
-	cfg     Config
-	refuses atomic.Bool
-	life    context.Context
-	end     context.CancelFunc
-	running sync.WaitGroup
+	cfg      Config
+	refusing atomic.Bool
+	ctx      context.Context
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
 
 	mu         sync.Mutex
 	closed     bool
-	last       uint32
+	lastMove   uint32
 	departures map[departureKey]*departure
 	arrivals   map[arrivalKey]*arrival
 	guests     map[string]*guest // by full JID
-	renewing   map[room.EndpointID]bool
+	restarting map[room.EndpointID]bool
 }
 
 type departureKey struct {
@@ -156,14 +156,14 @@ type arrivalKey struct {
 func New(cfg Config) *Mover {
 	m := &Mover{
 		cfg: cfg, departures: make(map[departureKey]*departure), arrivals: make(map[arrivalKey]*arrival),
-		guests: make(map[string]*guest), renewing: make(map[room.EndpointID]bool),
+		guests: make(map[string]*guest), restarting: make(map[room.EndpointID]bool),
 	}
-	m.life, m.end = context.WithCancel(context.Background())
+	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
 }
 
 // RefuseArrivals sets whether the mover rejects Prepare requests from other nodes.
-func (m *Mover) RefuseArrivals(refuse bool) { m.refuses.Store(refuse) }
+func (m *Mover) RefuseArrivals(refuse bool) { m.refusing.Store(refuse) }
 
 // Close stops the mover. Participants in mid-move stay where they are, or are lost.
 func (m *Mover) Close() {
@@ -172,9 +172,9 @@ func (m *Mover) Close() {
 	all := m.arrivals
 	m.arrivals = make(map[arrivalKey]*arrival)
 	m.mu.Unlock()
-	m.end()
+	m.cancel()
 	for _, a := range all {
-		a.drop()
+		a.close()
 	}
 	m.running.Wait()
 }
@@ -184,7 +184,7 @@ func (m *Mover) ExpectsArrival() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, a := range m.arrivals {
-		if a.coming() {
+		if a.imminent() {
 			return true
 		}
 	}
@@ -229,14 +229,14 @@ func (m *Mover) Moved(from identity.Name, f wire.Frame) {
 		m.prepare(from, f)
 	case wire.Answered:
 		if a := m.arrival(from, f.Move, f.Room); a != nil {
-			a.answered(f)
+			a.handleAnswered(f)
 		}
 	case wire.Take:
 		a := m.arrival(from, f.Move, f.Room)
-		if a == nil && m.spawn(func() { m.take(from, f) }) {
+		if a == nil && m.spawn(func() { m.handleGuestTake(from, f) }) {
 			return
 		}
-		if a == nil || !m.spawn(func() { a.take(f) }) {
+		if a == nil || !m.spawn(func() { a.handleTake(f) }) {
 			m.cfg.Mesh.Tell(from, wire.Taken{Room: f.Room, Move: f.Move, Code: wire.CodeUnknownSource})
 		}
 	case wire.Prepared:
@@ -272,7 +272,7 @@ func (m *Mover) Unlinked(peer identity.Name) {
 	for key, a := range m.arrivals {
 		if key.from == peer && !a.standby {
 			delete(m.arrivals, key)
-			m.running.Go(a.drop) // must not call back into the mesh from here
+			m.running.Go(a.close) // must not call back into the mesh from here
 		}
 	}
 }
@@ -301,21 +301,21 @@ func (m *Mover) forget(key arrivalKey) {
 	delete(m.arrivals, key)
 	m.mu.Unlock()
 	if a != nil {
-		a.drop()
+		a.close()
 	}
 }
 
 // linkClass returns the link priority of a protected packet, which its unencrypted header reveals.
-func class(sealed []byte) link.Class {
+func linkClass(protected []byte) link.Class {
 	const opus = 111
-	if len(sealed) < 2 || sealed[0] < 128 || sealed[1] >= 192 && sealed[1] < 224 || sealed[1]&0x7f == opus {
+	if len(protected) < 2 || protected[0] < 128 || protected[1] >= 192 && protected[1] < 224 || protected[1]&0x7f == opus {
 		return link.Audio
 	}
 	return link.Video
 }
 
 // jingleTransport returns the transport to signal to a client for an ICE session at another node.
-func transport(f wire.Prepared) focus.Transport {
+func jingleTransport(f wire.Prepared) focus.Transport {
 	t := focus.Transport{Ufrag: f.Ufrag, Pwd: f.Pwd, Fingerprint: f.Fingerprint, Socket: f.Socket}
 	for _, c := range f.Candidates {
 		t.Candidates = append(t.Candidates, focus.Candidate{

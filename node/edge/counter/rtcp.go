@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-const maxRTCP = 1<<31 - 1
+const maxRTCPIndex = 1<<31 - 1
 
 // SentRTCP holds the outgoing SRTCP indices, one per sender SSRC.
 type SentRTCP struct {
@@ -27,7 +27,7 @@ func (t *SentRTCP) Next(ssrc uint32) (uint32, error) {
 		}
 		index = 1
 	}
-	if index > maxRTCP {
+	if index > maxRTCPIndex {
 		return 0, ErrExhausted
 	}
 	t.next[ssrc] = index + 1
@@ -73,7 +73,7 @@ func NewReceivedRTCP(limit int) *ReceivedRTCP {
 
 // Check returns an error if a packet with this index must be rejected. It changes nothing.
 func (t *ReceivedRTCP) Check(ssrc, index uint32) error {
-	if index > maxRTCP {
+	if index > maxRTCPIndex {
 		return ErrExhausted
 	}
 	w := t.streams[ssrc]
@@ -116,7 +116,7 @@ func (t *ReceivedRTCP) Restore(ssrc uint32, w RTCPWindow) error {
 		w.Seen = ^uint64(0)
 	}
 	w.Seen |= 1
-	w.Highest &= maxRTCP
+	w.Highest &= maxRTCPIndex
 	t.streams[ssrc] = &w
 	return nil
 }

@@ -24,7 +24,7 @@ func TestSentRTCPNeverRepeats(t *testing.T) {
 			sent = to
 		}
 	}
-	sent.Restore(5, maxRTCP+1)
+	sent.Restore(5, maxRTCPIndex+1)
 	if _, err := sent.Next(5); !errors.Is(err, ErrExhausted) {
 		t.Errorf("after the last index: %v", err)
 	}

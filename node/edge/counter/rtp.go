@@ -19,18 +19,18 @@ var (
 )
 
 // inlineStreams is how many streams are stored inside an RTP rather than in its map.
-const near = 16
+const inlineStreams = 16
 
 // RTP holds the replay windows of one direction of an SRTP session. The first streams, which are the busy ones, are
 // stored inline, so it must not be copied.
 type RTP struct {
-	latest  uint32 // the last lookup: packets of a stream come in bursts
-	found   *ReplayWindow
-	count   int // used entries of ssrcs and windows
-	limit   int
-	more    map[uint32]*ReplayWindow
-	ssrcs   [near]uint32
-	windows [near]ReplayWindow
+	cachedSSRC   uint32 // the last lookup: packets of a stream come in bursts
+	cachedWindow *ReplayWindow
+	count        int // used entries of ssrcs and windows
+	limit        int
+	overflow     map[uint32]*ReplayWindow
+	ssrcs        [inlineStreams]uint32
+	windows      [inlineStreams]ReplayWindow
 }
 
 // NewRTP returns counters for at most limit SSRCs.
@@ -38,35 +38,35 @@ func NewRTP(limit int) *RTP { return &RTP{limit: limit} }
 
 // find returns the window of a stream, or nil if the stream is unknown.
 func (t *RTP) find(ssrc uint32) *ReplayWindow {
-	if t.found == nil || t.latest != ssrc {
-		t.latest, t.found = ssrc, t.look(ssrc)
+	if t.cachedWindow == nil || t.cachedSSRC != ssrc {
+		t.cachedSSRC, t.cachedWindow = ssrc, t.lookup(ssrc)
 	}
-	return t.found
+	return t.cachedWindow
 }
 
-func (t *RTP) look(ssrc uint32) *ReplayWindow {
+func (t *RTP) lookup(ssrc uint32) *ReplayWindow {
 	for i := range t.count {
 		if t.ssrcs[i] == ssrc {
 			return &t.windows[i]
 		}
 	}
-	return t.more[ssrc]
+	return t.overflow[ssrc]
 }
 
-func (t *RTP) size() int { return t.count + len(t.more) }
+func (t *RTP) size() int { return t.count + len(t.overflow) }
 
 // add creates the window of an unknown stream.
 func (t *RTP) add(ssrc uint32) *ReplayWindow {
-	if t.count < near {
+	if t.count < inlineStreams {
 		t.count++
 		t.ssrcs[t.count-1] = ssrc
 		return &t.windows[t.count-1]
 	}
-	if t.more == nil {
-		t.more = make(map[uint32]*ReplayWindow)
+	if t.overflow == nil {
+		t.overflow = make(map[uint32]*ReplayWindow)
 	}
 	w := &ReplayWindow{}
-	t.more[ssrc] = w
+	t.overflow[ssrc] = w
 	return w
 }
 
@@ -130,7 +130,7 @@ func (t *RTP) Restore(ssrc uint32, w ReplayWindow) error {
 // All yields the window of every stream, in ascending SSRC order.
 func (t *RTP) All() iter.Seq2[uint32, ReplayWindow] {
 	return func(yield func(uint32, ReplayWindow) bool) {
-		all := append(slices.Collect(maps.Keys(t.more)), t.ssrcs[:t.count]...)
+		all := append(slices.Collect(maps.Keys(t.overflow)), t.ssrcs[:t.count]...)
 		slices.Sort(all)
 		for _, ssrc := range all {
 			if !yield(ssrc, *t.find(ssrc)) {

@@ -18,8 +18,8 @@ package counter
 const WindowSize = 512
 
 const (
-	half     = 1 << 15
-	maxIndex = 1<<48 - 1
+	halfSeqSpace = 1 << 15
+	maxIndex     = 1<<48 - 1
 )
 
 // ReplayWindow is the state of one RTP stream: the highest index, and a bitmap of the used ones among the [WindowSize]
@@ -53,11 +53,11 @@ func (w *ReplayWindow) Index(seq uint16) uint64 {
 		return uint64(seq)
 	}
 	roc := w.Highest >> 16
-	if w.Highest > half {
+	if w.Highest > halfSeqSpace {
 		switch s, last := int32(seq), int32(uint16(w.Highest)); {
-		case last < half && s-last > half:
+		case last < halfSeqSpace && s-last > halfSeqSpace:
 			roc--
-		case last >= half && last-half > s:
+		case last >= halfSeqSpace && last-halfSeqSpace > s:
 			roc++
 		}
 	}

@@ -44,7 +44,7 @@ func TestWindowAgreesWithASet(t *testing.T) {
 
 // A receiver that sees packets late and out of order estimates the sender's indices, even if both sides are exported
 // and restored in between.
-func TestIndexSurvivesWrapReorderingAndMove(t *testing.T) {
+func TestIndexSurvivesRolloverReorderingAndMove(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sent, received := NewRTP(4), NewRTP(4)
 		const ssrc = 7
@@ -60,7 +60,7 @@ func TestIndexSurvivesWrapReorderingAndMove(t *testing.T) {
 			seq   uint16
 			index uint64
 		}
-		var flying []packet
+		var inFlight []packet
 		for range rapid.IntRange(10, 300).Draw(t, "packets") {
 			next += rapid.Uint64Range(1, 300).Draw(t, "step")
 			p, err := sent.Check(ssrc, uint16(next))
@@ -72,29 +72,29 @@ func TestIndexSurvivesWrapReorderingAndMove(t *testing.T) {
 			}
 			next = p.Index
 			sent.Accept(p)
-			flying = append(flying, packet{uint16(next), next})
-			if len(flying) > 1 {
-				i := rapid.IntRange(0, len(flying)-1).Draw(t, "which")
-				got, err := received.Check(ssrc, flying[i].seq)
+			inFlight = append(inFlight, packet{uint16(next), next})
+			if len(inFlight) > 1 {
+				i := rapid.IntRange(0, len(inFlight)-1).Draw(t, "which")
+				got, err := received.Check(ssrc, inFlight[i].seq)
 				if err == nil {
-					if got.Index != flying[i].index && got.Known() {
-						t.Fatalf("received index %d, want %d", got.Index, flying[i].index)
+					if got.Index != inFlight[i].index && got.Known() {
+						t.Fatalf("received index %d, want %d", got.Index, inFlight[i].index)
 					}
 					received.Accept(got)
 				}
-				flying = append(flying[:i], flying[i+1:]...)
-				if len(flying) > 3 {
-					flying = flying[1:]
+				inFlight = append(inFlight[:i], inFlight[i+1:]...)
+				if len(inFlight) > 3 {
+					inFlight = inFlight[1:]
 				}
 			}
 			if rapid.IntRange(0, 20).Draw(t, "move") == 0 {
-				sent, received = moved(t, sent), moved(t, received)
+				sent, received = exportAndRestore(t, sent), exportAndRestore(t, received)
 			}
 		}
 	})
 }
 
-func moved(t *rapid.T, from *RTP) *RTP {
+func exportAndRestore(t *rapid.T, from *RTP) *RTP {
 	to := NewRTP(4)
 	for ssrc, w := range from.All() {
 		if err := to.Restore(ssrc, RestoreWindow(w.Highest, w.Seen)); err != nil {
@@ -104,7 +104,7 @@ func moved(t *rapid.T, from *RTP) *RTP {
 	return to
 }
 
-func TestIndexAtTheFirstWrap(t *testing.T) {
+func TestIndexAtFirstRollover(t *testing.T) {
 	w := RestoreWindow(65534, [8]uint64{1})
 	for _, c := range []struct {
 		seq  uint16
@@ -120,7 +120,7 @@ func TestIndexAtTheFirstWrap(t *testing.T) {
 	}
 }
 
-func TestNothingIsUsedTwice(t *testing.T) {
+func TestIndexIsNeverReused(t *testing.T) {
 	table := NewRTP(1)
 	p, err := table.Check(1, 10)
 	if err != nil {

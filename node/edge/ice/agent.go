@@ -67,11 +67,11 @@ const (
 	slowChecks      = 50
 	slowestInterval = time.Second
 	maxChecks       = 80
-	minSpacing      = 20 * time.Millisecond
+	minCheckSpacing = 20 * time.Millisecond
 	retryInterval   = 500 * time.Millisecond
-	steadyInterval  = time.Second // the page detects an outage by missing checks: node/web/client/src/media/flow.ts
-	doubtTime       = 500 * time.Millisecond
-	aliveTime       = 5 * time.Second
+	consentInterval = time.Second // the page detects an outage by missing checks: node/web/client/src/media/flow.ts
+	suspectTimeout  = 500 * time.Millisecond
+	aliveTimeout    = 5 * time.Second
 )
 
 // Credentials are the ICE username fragment and password of one side.
@@ -125,25 +125,25 @@ type Datagram struct {
 
 // Agent is an ICE agent. It is not safe for concurrent use.
 type Agent struct {
-	local, remote Credentials
-	ours, theirs  stun.MessageIntegrity // keyed with each side's password
-	user          []byte                // USERNAME of our requests
-	switches      Mode
-	random        func() uint64
+	local, remote                   Credentials
+	localIntegrity, remoteIntegrity stun.MessageIntegrity // keyed with each side's password
+	username                        []byte                // USERNAME of our requests
+	mode                            Mode
+	random                          func() uint64
 
 	controlled bool
 	tieBreaker uint64
 
-	pairs      []*pair
-	selected   *pair
-	nominating *pair
-	doubted    time.Time // when the selected pair became suspect; zero if it is not
+	pairs        []*pair
+	selected     *pair
+	nominating   *pair
+	suspectSince time.Time // when the selected pair became suspect; zero if it is not
 
-	base time.Time // start of the consent timeout; zero until the peer's password is known
-	lost bool
+	consentSince time.Time // start of the consent timeout; zero until the peer's password is known
+	expired      bool
 
-	budget   int
-	budgetAt time.Time
+	unknownBudget   int
+	unknownBudgetAt time.Time
 
 	in, out   *stun.Message
 	datagrams []Datagram
@@ -154,88 +154,88 @@ type Agent struct {
 // NewAgent returns an agent that waits for the peer's checks.
 func NewAgent(c Config) *Agent {
 	return &Agent{
-		local: c.Local, ours: stun.NewShortTermIntegrity(c.Local.Pwd), switches: c.Mode, random: c.Random, tieBreaker: c.Random(),
+		local: c.Local, localIntegrity: stun.NewShortTermIntegrity(c.Local.Pwd), mode: c.Mode, random: c.Random, tieBreaker: c.Random(),
 		in: stun.New(), out: stun.New(),
 	}
 }
 
 // LocalCredentials returns the credentials to signal to the peer.
-func (p *Agent) LocalCredentials() Credentials { return p.local }
+func (a *Agent) LocalCredentials() Credentials { return a.local }
 
 // SetRemote sets the credentials that the peer signalled. Pairs created under another username fragment are removed. If
 // the credentials have changed, every pair must be checked again.
-func (p *Agent) SetRemote(now time.Time, remote Credentials) {
-	if p.remote == remote {
+func (a *Agent) SetRemote(now time.Time, remote Credentials) {
+	if a.remote == remote {
 		return
 	}
-	p.remote, p.theirs, p.user = remote, stun.NewShortTermIntegrity(remote.Pwd), []byte(remote.Ufrag+":"+p.local.Ufrag)
-	p.base = now
-	for i := len(p.pairs) - 1; i >= 0; i-- {
-		q := p.pairs[i]
-		if q.ufrag != remote.Ufrag {
-			p.drop(i)
+	a.remote, a.remoteIntegrity, a.username = remote, stun.NewShortTermIntegrity(remote.Pwd), []byte(remote.Ufrag+":"+a.local.Ufrag)
+	a.consentSince = now
+	for i := len(a.pairs) - 1; i >= 0; i-- {
+		p := a.pairs[i]
+		if p.ufrag != remote.Ufrag {
+			a.removePair(i)
 			continue
 		}
-		q.renew(now)
+		p.reset(now)
 	}
-	p.selected, p.nominating = nil, nil
-	p.run(now)
+	a.selected, a.nominating = nil, nil
+	a.run(now)
 }
 
 // SetMode changes the agent's mode. Enabling nomination takes the client over: the agent nominates the best pair, even
 // if it has nominated that pair before.
-func (p *Agent) SetMode(now time.Time, s Mode) {
-	if s.Check && !p.switches.Check {
-		if !p.base.IsZero() {
-			p.base = now
+func (a *Agent) SetMode(now time.Time, mode Mode) {
+	if mode.Check && !a.mode.Check {
+		if !a.consentSince.IsZero() {
+			a.consentSince = now
 		}
-		for _, q := range p.pairs {
-			q.next = now
+		for _, p := range a.pairs {
+			p.nextCheck = now
 		}
 	}
-	takeover := s.Nominate && !p.switches.Nominate
-	p.switches = s
-	if best := p.best(now); best != nil && takeover && !p.controlled {
-		p.nominate(now, best)
+	takeover := mode.Nominate && !a.mode.Nominate
+	a.mode = mode
+	if best := a.bestPair(now); best != nil && takeover && !a.controlled {
+		a.nominate(now, best)
 	}
-	if !s.Nominate {
-		p.nominating = nil
+	if !mode.Nominate {
+		a.nominating = nil
 	}
-	p.run(now)
+	a.run(now)
 }
 
 // MediaReceived records that media arrived on a pair. Media does not refresh consent.
-func (p *Agent) MediaReceived(now time.Time, at CandidatePair) {
-	q := p.find(at)
-	if q == nil {
+func (a *Agent) MediaReceived(now time.Time, at CandidatePair) {
+	p := a.findPair(at)
+	if p == nil {
 		return
 	}
-	q.heard = now
-	if s := p.selected; s != nil && q != s && q.valid && now.Sub(s.heard) > doubtTime {
-		p.doubt(now)
-		p.run(now)
+	p.lastReceived = now
+	if s := a.selected; s != nil && p != s && p.valid && now.Sub(s.lastReceived) > suspectTimeout {
+		a.suspectSelected(now)
+		a.run(now)
 	}
 }
 
 // SendPair returns the pair to send packets on: the selected one while it responds, else the one being nominated, else
 // the best valid one.
-func (p *Agent) SendPair(now time.Time) (CandidatePair, bool) {
-	if !p.switches.Send || p.lost {
+func (a *Agent) SendPair(now time.Time) (CandidatePair, bool) {
+	if !a.mode.Send || a.expired {
 		return CandidatePair{}, false
 	}
-	if p.selected != nil && p.selected.alive(now) {
-		return p.selected.CandidatePair, true
+	if a.selected != nil && a.selected.alive(now) {
+		return a.selected.CandidatePair, true
 	}
-	for _, q := range []*pair{p.nominating, p.best(now), p.selected} {
-		if q != nil && q.valid {
-			return q.CandidatePair, true
+	for _, p := range []*pair{a.nominating, a.bestPair(now), a.selected} {
+		if p != nil && p.valid {
+			return p.CandidatePair, true
 		}
 	}
-	if p.switches.SendEarly {
+	if a.mode.SendEarly {
 		var last *pair
-		for _, q := range p.pairs {
-			if last == nil || q.heard.After(last.heard) {
-				last = q
+		for _, p := range a.pairs {
+			if last == nil || p.lastReceived.After(last.lastReceived) {
+				last = p
 			}
 		}
 		if last != nil {
@@ -246,20 +246,20 @@ func (p *Agent) SendPair(now time.Time) (CandidatePair, bool) {
 }
 
 // HasLivePair reports whether any pair has responded recently.
-func (p *Agent) HasLivePair(now time.Time) bool { return !p.lost && p.best(now) != nil }
+func (a *Agent) HasLivePair(now time.Time) bool { return !a.expired && a.bestPair(now) != nil }
 
 // ConsentExpired reports whether the agent has failed for lack of consent.
-func (p *Agent) ConsentExpired() bool { return p.lost }
+func (a *Agent) ConsentExpired() bool { return a.expired }
 
 // Tick runs the timers that are due. Calling it early is harmless.
-func (p *Agent) Tick(now time.Time) { p.run(now) }
+func (a *Agent) Tick(now time.Time) { a.run(now) }
 
 // Drain returns the datagrams to send and the events since the last call. Both are valid until the next call of any
 // method.
-func (p *Agent) Drain() ([]Datagram, []Event) {
-	d, e := p.datagrams, p.events
-	p.datagrams, p.events, p.arena = p.datagrams[:0], p.events[:0], p.arena[:0]
+func (a *Agent) Drain() ([]Datagram, []Event) {
+	d, e := a.datagrams, a.events
+	a.datagrams, a.events, a.arena = a.datagrams[:0], a.events[:0], a.arena[:0]
 	return d, e
 }
 
-func (p *Agent) event(k EventKind, at CandidatePair) { p.events = append(p.events, Event{k, at}) }
+func (a *Agent) emit(k EventKind, at CandidatePair) { a.events = append(a.events, Event{k, at}) }

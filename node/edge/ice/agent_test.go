@@ -52,16 +52,16 @@ func TestConnectsInOneRoundTrip(t *testing.T) {
 	if d := w.now.Sub(start); d != 2*w.delay {
 		t.Errorf("selected after %v, want %v", d, 2*w.delay)
 	}
-	if w.nominal != 1 {
-		t.Errorf("%d nominations", w.nominal)
+	if w.nominations != 1 {
+		t.Errorf("%d nominations", w.nominations)
 	}
 }
 
 // A dead pair that is checked, and so nominated, first does not delay a pair that responds.
-func TestAPairThatNeverAnswersIsNotWaitedFor(t *testing.T) {
+func TestDeadPairDoesNotDelayNomination(t *testing.T) {
 	w := newWorld(t, 1)
 	dead := CandidatePair{netip.MustParseAddrPort("192.0.2.99:9"), serverAddr.Addr()}
-	w.server.open(w.now, dead, clientCreds.Ufrag)
+	w.server.addPair(w.now, dead, clientCreds.Ufrag)
 	w.gather(clientAddr)
 	w.run(time.Second, nil)
 	w.server.SetRemote(w.now, clientCreds)
@@ -80,7 +80,7 @@ func TestAnswersBeforeTheRemotePasswordIsKnown(t *testing.T) {
 	w := newWorld(t, 1)
 	w.gather(clientAddr)
 	w.run(time.Second, nil)
-	if w.server.find(CandidatePair{clientAddr, serverAddr.Addr()}) == nil || len(w.client.pairs) != 1 || !w.client.pairs[0].valid {
+	if w.server.findPair(CandidatePair{clientAddr, serverAddr.Addr()}) == nil || len(w.client.pairs) != 1 || !w.client.pairs[0].valid {
 		t.Error("the client's checks were not answered")
 	}
 	if _, ok := w.server.SendPair(w.now); ok {
@@ -117,8 +117,8 @@ func TestForgedRequestsAreDropped(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 		datagrams, _ := w.server.Drain()
-		if (len(datagrams) > 0) != (c.want == nil) || (w.server.find(at) != nil) != (c.want == nil) {
-			t.Errorf("%s: %d datagrams, known %v", name, len(datagrams), w.server.find(at) != nil)
+		if (len(datagrams) > 0) != (c.want == nil) || (w.server.findPair(at) != nil) != (c.want == nil) {
+			t.Errorf("%s: %d datagrams, known %v", name, len(datagrams), w.server.findPair(at) != nil)
 		}
 	}
 }
@@ -128,8 +128,8 @@ func TestForgedResponsesAreDropped(t *testing.T) {
 	w.gather(clientAddr)
 	w.server.SetRemote(w.now, clientCreds)
 	w.run(30*time.Millisecond, nil)
-	q := w.server.pairs[0]
-	id := q.sent[0].id
+	p := w.server.pairs[0]
+	id := p.transactions[0].id
 	answer := func(pwd string, id [12]byte) []byte {
 		m, err := stun.Build(stun.NewTransactionIDSetter(id), stun.BindingSuccess, stun.NewShortTermIntegrity(pwd), stun.Fingerprint)
 		if err != nil {
@@ -142,17 +142,17 @@ func TestForgedResponsesAreDropped(t *testing.T) {
 		at   CandidatePair
 		want error
 	}{
-		"wrong password":    {answer("x", id), q.CandidatePair, ErrIntegrity},
-		"wrong transaction": {answer(clientCreds.Pwd, [12]byte{1}), q.CandidatePair, ErrUnmatched},
-		"zero transaction":  {answer(clientCreds.Pwd, [12]byte{}), q.CandidatePair, ErrUnmatched},
-		"wrong address":     {answer(clientCreds.Pwd, id), CandidatePair{clientAddr2, q.Local}, ErrUnmatched},
+		"wrong password":    {answer("x", id), p.CandidatePair, ErrIntegrity},
+		"wrong transaction": {answer(clientCreds.Pwd, [12]byte{1}), p.CandidatePair, ErrUnmatched},
+		"zero transaction":  {answer(clientCreds.Pwd, [12]byte{}), p.CandidatePair, ErrUnmatched},
+		"wrong address":     {answer(clientCreds.Pwd, id), CandidatePair{clientAddr2, p.Local}, ErrUnmatched},
 	} {
-		if err := w.server.HandleSTUN(w.now, c.at, c.raw); !errors.Is(err, c.want) || q.valid {
-			t.Errorf("%s: %v, valid %v", name, err, q.valid)
+		if err := w.server.HandleSTUN(w.now, c.at, c.raw); !errors.Is(err, c.want) || p.valid {
+			t.Errorf("%s: %v, valid %v", name, err, p.valid)
 		}
 	}
-	if err := w.server.HandleSTUN(w.now, q.CandidatePair, answer(clientCreds.Pwd, id)); err != nil || !q.valid {
-		t.Errorf("the true answer: %v, valid %v", err, q.valid)
+	if err := w.server.HandleSTUN(w.now, p.CandidatePair, answer(clientCreds.Pwd, id)); err != nil || !p.valid {
+		t.Errorf("the true answer: %v, valid %v", err, p.valid)
 	}
 }
 
@@ -221,9 +221,9 @@ func TestAHigherPriorityReplacesALower(t *testing.T) {
 	w.connect()
 	w.gather(clientAddr2)
 	w.run(100*time.Millisecond, nil)
-	for _, q := range w.server.pairs {
-		if q.Remote == clientAddr2 {
-			q.priority++
+	for _, p := range w.server.pairs {
+		if p.Remote == clientAddr2 {
+			p.priority++
 		}
 	}
 	w.run(3*time.Second, func() bool { return w.selected() == clientAddr2 })
@@ -232,11 +232,11 @@ func TestAHigherPriorityReplacesALower(t *testing.T) {
 	}
 }
 
-func TestConsentIsLostAfter30Seconds(t *testing.T) {
+func TestConsentExpiresAfter30Seconds(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
 	w.run(time.Minute, nil)
-	last := w.server.base
+	last := w.server.consentSince
 	w.loss = 1
 	if !w.run(time.Minute, w.server.ConsentExpired) {
 		t.Fatal("not lost")
@@ -260,8 +260,8 @@ func TestAStandbyChecksButNeverNominates(t *testing.T) {
 	w.gather(clientAddr)
 	w.server.SetRemote(w.now, clientCreds)
 	w.run(2*time.Minute, nil)
-	if w.nominal != 0 || w.server.ConsentExpired() || w.count(PairValid) != 1 {
-		t.Fatalf("%d nominations, lost %v, %d valid", w.nominal, w.server.ConsentExpired(), w.count(PairValid))
+	if w.nominations != 0 || w.server.ConsentExpired() || w.count(PairValid) != 1 {
+		t.Fatalf("%d nominations, lost %v, %d valid", w.nominations, w.server.ConsentExpired(), w.count(PairValid))
 	}
 	if w.sent < 90 {
 		t.Errorf("%d checks in 2 minutes do not keep a NAT binding", w.sent)
@@ -280,25 +280,25 @@ func TestAStandbyChecksButNeverNominates(t *testing.T) {
 	}
 }
 
-func TestAnOwnerThatTakesBackNominatesAgain(t *testing.T) {
+func TestReturningOwnerRenominates(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
 	w.server.SetMode(w.now, Mode{Answer: true, Check: true})
 	w.run(10*time.Second, nil)
-	before := w.nominal
+	before := w.nominations
 	w.server.SetMode(w.now, Mode{true, true, true, true, false})
 	w.run(time.Second, nil)
-	if w.nominal == before {
+	if w.nominations == before {
 		t.Error("the client was not told")
 	}
-	before = w.nominal
+	before = w.nominations
 	w.run(time.Minute, nil)
-	if w.nominal != before {
-		t.Errorf("%d nominations too many", w.nominal-before)
+	if w.nominations != before {
+		t.Errorf("%d nominations too many", w.nominations-before)
 	}
 }
 
-func TestASilentPathIsSilent(t *testing.T) {
+func TestInactiveAgentSendsNothing(t *testing.T) {
 	w := newWorld(t, 1)
 	w.server.SetMode(w.now, Mode{})
 	w.gather(clientAddr)
@@ -314,7 +314,7 @@ func TestRoleConflict(t *testing.T) {
 		w := newWorld(t, 1)
 		w.server.tieBreaker, w.client.tieBreaker = tie, 5
 		w.client.controlled = false
-		w.client.switches.Nominate = true
+		w.client.mode.Nominate = true
 		w.gather(clientAddr)
 		w.server.SetRemote(w.now, clientCreds)
 		w.run(3*time.Second, nil)
@@ -368,23 +368,23 @@ func TestPairsAreBounded(t *testing.T) {
 	}
 }
 
-func TestTheSelectedPairIsNeverPushedOut(t *testing.T) {
+func TestSelectedPairIsNeverEvicted(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
 	for i := range MaxPairs - 1 {
-		w.server.open(w.now, CandidatePair{netip.AddrPortFrom(clientAddr2.Addr(), uint16(i)), serverAddr.Addr()}, clientCreds.Ufrag)
+		w.server.addPair(w.now, CandidatePair{netip.AddrPortFrom(clientAddr2.Addr(), uint16(i)), serverAddr.Addr()}, clientCreds.Ufrag)
 	}
-	for _, q := range w.server.pairs {
-		q.valid = true
+	for _, p := range w.server.pairs {
+		p.valid = true
 	}
-	w.server.selected.heard = w.now.Add(-ConsentTimeout) // silent for longer than any other
-	w.server.open(w.now, CandidatePair{clientAddr2, serverAddr.Addr()}, clientCreds.Ufrag)
+	w.server.selected.lastReceived = w.now.Add(-ConsentTimeout) // silent for longer than any other
+	w.server.addPair(w.now, CandidatePair{clientAddr2, serverAddr.Addr()}, clientCreds.Ufrag)
 	if len(w.server.pairs) != MaxPairs || w.selected() != clientAddr {
 		t.Errorf("%d pairs, selected %v", len(w.server.pairs), w.selected())
 	}
 }
 
-func TestNewCredentialsMustBeProven(t *testing.T) {
+func TestNewCredentialsInvalidatePairs(t *testing.T) {
 	w := newWorld(t, 1)
 	w.connect()
 	w.server.SetRemote(w.now, Credentials{clientCreds.Ufrag, "anotherpasswordanotherpassword"})

@@ -6,100 +6,100 @@ import (
 )
 
 // run expires pairs and consent, nominates, and sends the checks that are due.
-func (p *Agent) run(now time.Time) {
-	if p.lost {
+func (a *Agent) run(now time.Time) {
+	if a.expired {
 		return
 	}
-	for i := len(p.pairs) - 1; i >= 0; i-- {
-		if q := p.pairs[i]; q != p.selected && q != p.nominating && now.Sub(q.heard) > ConsentTimeout {
-			p.drop(i)
+	for i := len(a.pairs) - 1; i >= 0; i-- {
+		if p := a.pairs[i]; p != a.selected && p != a.nominating && now.Sub(p.lastReceived) > ConsentTimeout {
+			a.removePair(i)
 		}
 	}
-	if !p.switches.Check || p.base.IsZero() {
+	if !a.mode.Check || a.consentSince.IsZero() {
 		return
 	}
-	if now.Sub(p.base) >= ConsentTimeout {
-		p.lost = true
-		p.event(ConsentExpired, CandidatePair{})
+	if now.Sub(a.consentSince) >= ConsentTimeout {
+		a.expired = true
+		a.emit(ConsentExpired, CandidatePair{})
 		return
 	}
-	p.choose(now)
-	for _, q := range p.pairs {
-		if !q.next.IsZero() && !now.Before(q.next) {
-			p.check(now, q)
+	a.reconsiderNomination(now)
+	for _, p := range a.pairs {
+		if !p.nextCheck.IsZero() && !now.Before(p.nextCheck) {
+			a.sendCheck(now, p)
 		}
 	}
 }
 
 // reconsiderNomination nominates another pair if the current one is missing, dead or of lower priority.
-func (p *Agent) choose(now time.Time) {
-	if !p.doubted.IsZero() && now.Sub(p.doubted) >= doubtTime {
-		if p.selected != nil && p.selected.answered.Before(p.doubted) {
-			p.selected.doubtful = true
+func (a *Agent) reconsiderNomination(now time.Time) {
+	if !a.suspectSince.IsZero() && now.Sub(a.suspectSince) >= suspectTimeout {
+		if a.selected != nil && a.selected.lastResponse.Before(a.suspectSince) {
+			a.selected.unresponsive = true
 		}
-		p.doubted = time.Time{}
+		a.suspectSince = time.Time{}
 	}
-	if !p.switches.Nominate || p.controlled {
+	if !a.mode.Nominate || a.controlled {
 		return
 	}
-	best := p.best(now)
+	best := a.bestPair(now)
 	if best == nil {
 		return
 	}
-	current := p.nominating
+	current := a.nominating
 	if current == nil {
-		current = p.selected
+		current = a.selected
 	}
 	if current == nil || best != current && (best.priority > current.priority || !current.alive(now)) {
-		p.nominate(now, best)
+		a.nominate(now, best)
 	}
 }
 
-func (p *Agent) nominate(now time.Time, q *pair) {
-	p.nominating = q
-	q.attempts, q.next = 0, now
+func (a *Agent) nominate(now time.Time, p *pair) {
+	a.nominating = p
+	p.attempts, p.nextCheck = 0, now
 }
 
 // suspectSelected checks the selected pair at once, because it may have stopped working.
-func (p *Agent) doubt(now time.Time) {
-	if !p.doubted.IsZero() || p.selected.doubtful {
+func (a *Agent) suspectSelected(now time.Time) {
+	if !a.suspectSince.IsZero() || a.selected.unresponsive {
 		return
 	}
-	p.doubted = now
-	p.selected.next = now
+	a.suspectSince = now
+	a.selected.nextCheck = now
 }
 
 // sendCheck sends one connectivity check and schedules the next.
-func (p *Agent) check(now time.Time, q *pair) {
-	if q.attempts >= maxChecks && !q.valid {
-		q.next = time.Time{}
+func (a *Agent) sendCheck(now time.Time, p *pair) {
+	if p.attempts >= maxChecks && !p.valid {
+		p.nextCheck = time.Time{}
 		return
 	}
-	if p.switches.Nominate && !p.controlled && p.selected == nil && p.nominating == nil {
-		p.nominating = q
+	if a.mode.Nominate && !a.controlled && a.selected == nil && a.nominating == nil {
+		a.nominating = p
 	}
-	t := &q.sent[q.head]
-	q.head = (q.head + 1) % remembered
-	binary.BigEndian.PutUint64(t.id[:], p.random())
-	binary.BigEndian.PutUint32(t.id[8:], uint32(p.random()))
-	t.nominates = q == p.nominating
-	t.controls = !p.controlled
-	p.sendRequest(q, t)
-	q.attempts++
-	q.last = now
-	q.next = now.Add(q.pause(t.nominates))
+	t := &p.transactions[p.head]
+	p.head = (p.head + 1) % maxTransactions
+	binary.BigEndian.PutUint64(t.id[:], a.random())
+	binary.BigEndian.PutUint32(t.id[8:], uint32(a.random()))
+	t.nominates = p == a.nominating
+	t.controlling = !a.controlled
+	a.sendRequest(p, t)
+	p.attempts++
+	p.lastCheck = now
+	p.nextCheck = now.Add(p.retryDelay(t.nominates))
 }
 
 // retryDelay returns how long to wait for a response before the next check.
-func (q *pair) pause(nominating bool) time.Duration {
+func (p *pair) retryDelay(nominating bool) time.Duration {
 	switch {
-	case nominating && q.attempts <= fastChecks:
+	case nominating && p.attempts <= fastChecks:
 		return fastInterval
-	case q.valid:
+	case p.valid:
 		return retryInterval
-	case q.attempts < fastChecks:
+	case p.attempts < fastChecks:
 		return fastInterval
-	case q.attempts < slowChecks:
+	case p.attempts < slowChecks:
 		return slowInterval
 	}
 	return slowestInterval
@@ -107,40 +107,40 @@ func (q *pair) pause(nominating bool) time.Duration {
 
 // scheduleConsentCheck schedules the check that follows a response: 0.8, 1 or 1.2 intervals later (RFC 7675 5.1),
 // aligned with the checks of other agents. They leave together, so their responses wake the node only once.
-func (p *Agent) settle(now time.Time, q *pair) {
-	const step = steadyInterval / 5
-	q.attempts = 0
-	q.next = now.Add(step*time.Duration(4+p.random()%3) - time.Duration(now.UnixNano())%step)
+func (a *Agent) scheduleConsentCheck(now time.Time, p *pair) {
+	const step = consentInterval / 5
+	p.attempts = 0
+	p.nextCheck = now.Add(step*time.Duration(4+a.random()%3) - time.Duration(now.UnixNano())%step)
 }
 
 // Next returns the latest time at which Tick must be called, or the zero time if nothing is due until more input
 // arrives.
-func (p *Agent) Next() time.Time {
+func (a *Agent) Next() time.Time {
 	var next time.Time
 	sooner := func(t time.Time) {
 		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
 			next = t
 		}
 	}
-	if p.lost {
+	if a.expired {
 		return next
 	}
-	checking := p.switches.Check && !p.base.IsZero()
-	for _, q := range p.pairs {
+	checking := a.mode.Check && !a.consentSince.IsZero()
+	for _, p := range a.pairs {
 		if checking {
-			sooner(q.next)
+			sooner(p.nextCheck)
 		}
-		if q != p.selected && q != p.nominating {
-			sooner(q.heard.Add(ConsentTimeout + 1))
+		if p != a.selected && p != a.nominating {
+			sooner(p.lastReceived.Add(ConsentTimeout + 1))
 		}
 	}
 	if checking {
-		sooner(p.base.Add(ConsentTimeout))
-		if !p.doubted.IsZero() {
-			sooner(p.doubted.Add(doubtTime))
+		sooner(a.consentSince.Add(ConsentTimeout))
+		if !a.suspectSince.IsZero() {
+			sooner(a.suspectSince.Add(suspectTimeout))
 		}
-		if p.selected != nil && len(p.pairs) > 1 && p.selected.valid && !p.selected.doubtful {
-			sooner(p.selected.answered.Add(aliveTime + 1))
+		if a.selected != nil && len(a.pairs) > 1 && a.selected.valid && !a.selected.unresponsive {
+			sooner(a.selected.lastResponse.Add(aliveTimeout + 1))
 		}
 	}
 	return next

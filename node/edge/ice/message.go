@@ -22,11 +22,11 @@ var (
 )
 
 // maxMessageSize bounds what is parsed; ICE messages are far smaller.
-const maxMessage = 1280
+const maxMessageSize = 1280
 
 // peerReflexivePriority is the priority that the peer gives to a candidate of ours that it learns from a check: type
 // preference 110, component 1 (RFC 8445 5.1.2.1).
-const peerReflexive = 110<<24 | 65535<<8 | 255
+const peerReflexivePriority = 110<<24 | 65535<<8 | 255
 
 // LocalUfrag returns the username fragment that a binding request is addressed to, without validating the request. The
 // result aliases raw, and is nil if raw is not such a request.
@@ -55,113 +55,113 @@ func LocalUfrag(raw []byte) []byte {
 
 // HandleSTUN processes a STUN message that arrived on a candidate pair. A message that is not from the peer is dropped;
 // the error only says why, and needs no action.
-func (p *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
-	if p.lost {
+func (a *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {
+	if a.expired {
 		return ErrInactive
 	}
-	if len(raw) < 20 || len(raw) > maxMessage || len(raw) != 20+int(binary.BigEndian.Uint16(raw[2:])) {
+	if len(raw) < 20 || len(raw) > maxMessageSize || len(raw) != 20+int(binary.BigEndian.Uint16(raw[2:])) {
 		return ErrMalformed
 	}
 	// The message is copied, because the integrity check writes past its end.
-	if _, err := p.in.Write(raw); err != nil {
+	if _, err := a.in.Write(raw); err != nil {
 		return ErrMalformed
 	}
-	if p.in.Type.Method != stun.MethodBinding {
+	if a.in.Type.Method != stun.MethodBinding {
 		return ErrIgnored
 	}
 	var err error
-	switch p.in.Type.Class {
+	switch a.in.Type.Class {
 	case stun.ClassRequest:
-		err = p.request(now, at)
+		err = a.handleRequest(now, at)
 	case stun.ClassSuccessResponse, stun.ClassErrorResponse:
-		err = p.response(now, at)
+		err = a.handleResponse(now, at)
 	default:
 		return ErrIgnored // an indication only keeps a NAT binding open
 	}
 	if err != nil {
 		return err
 	}
-	p.run(now)
+	a.run(now)
 	return nil
 }
 
 // authenticate verifies MESSAGE-INTEGRITY and FINGERPRINT, which must be the last attribute.
-func (p *Agent) authentic(by stun.MessageIntegrity) bool {
-	attrs := p.in.Attributes
-	return len(by) > 0 && len(attrs) > 0 && attrs[len(attrs)-1].Type == stun.AttrFingerprint &&
-		stun.Fingerprint.Check(p.in) == nil && by.Check(p.in) == nil
+func (a *Agent) authenticate(key stun.MessageIntegrity) bool {
+	attrs := a.in.Attributes
+	return len(key) > 0 && len(attrs) > 0 && attrs[len(attrs)-1].Type == stun.AttrFingerprint &&
+		stun.Fingerprint.Check(a.in) == nil && key.Check(a.in) == nil
 }
 
-func (p *Agent) request(now time.Time, at CandidatePair) error {
-	if !p.switches.Answer {
+func (a *Agent) handleRequest(now time.Time, at CandidatePair) error {
+	if !a.mode.Answer {
 		return ErrInactive
 	}
-	user, err := p.in.Get(stun.AttrUsername)
+	user, err := a.in.Get(stun.AttrUsername)
 	if err != nil {
 		return ErrMalformed
 	}
 	local, remote, ok := strings.Cut(string(user), ":")
-	if !ok || local != p.local.Ufrag || p.remote.Ufrag != "" && remote != p.remote.Ufrag {
+	if !ok || local != a.local.Ufrag || a.remote.Ufrag != "" && remote != a.remote.Ufrag {
 		return ErrUsername
 	}
-	q := p.find(at)
-	if q == nil && !p.spend(now) {
+	p := a.findPair(at)
+	if p == nil && !a.allowUnknown(now) {
 		return ErrRateLimited
 	}
-	if !p.authentic(p.ours) {
+	if !a.authenticate(a.localIntegrity) {
 		return ErrIntegrity
 	}
-	priority, err := p.in.Get(stun.AttrPriority)
+	priority, err := a.in.Get(stun.AttrPriority)
 	if err != nil || len(priority) != 4 {
 		return ErrMalformed
 	}
-	if conflict, err := p.conflict(); err != nil {
+	if conflict, err := a.resolveRoleConflict(); err != nil {
 		return err
 	} else if conflict {
-		p.sendConflict(at)
+		a.sendConflict(at)
 		return nil
 	}
-	if q == nil {
-		q = p.open(now, at, remote)
+	if p == nil {
+		p = a.addPair(now, at, remote)
 	}
-	q.priority = binary.BigEndian.Uint32(priority)
-	q.heard = now
-	if p.controlled && p.in.Contains(stun.AttrUseCandidate) {
-		q.chosen = true
-		if q.valid {
-			p.elect(q)
+	p.priority = binary.BigEndian.Uint32(priority)
+	p.lastReceived = now
+	if a.controlled && a.in.Contains(stun.AttrUseCandidate) {
+		p.peerNominated = true
+		if p.valid {
+			a.selectPair(p)
 		}
 	}
-	p.sendResponse(at)
-	if !q.valid && now.Sub(q.last) >= minSpacing {
-		if q.attempts >= maxChecks {
-			q.attempts = 0
+	a.sendResponse(at)
+	if !p.valid && now.Sub(p.lastCheck) >= minCheckSpacing {
+		if p.attempts >= maxChecks {
+			p.attempts = 0
 		}
-		q.next = now // a triggered check
+		p.nextCheck = now // a triggered check
 	}
 	return nil
 }
 
 // allowUnknown applies the rate limit to a request from an unknown address.
-func (p *Agent) spend(now time.Time) bool {
-	if d := now.Sub(p.budgetAt); p.budgetAt.IsZero() || d >= time.Second {
-		p.budget, p.budgetAt = MaxUnknownPerSecond, now
+func (a *Agent) allowUnknown(now time.Time) bool {
+	if d := now.Sub(a.unknownBudgetAt); a.unknownBudgetAt.IsZero() || d >= time.Second {
+		a.unknownBudget, a.unknownBudgetAt = MaxUnknownPerSecond, now
 	}
-	if p.budget == 0 {
+	if a.unknownBudget == 0 {
 		return false
 	}
-	p.budget--
+	a.unknownBudget--
 	return true
 }
 
 // resolveRoleConflict examines the role that the peer claims (RFC 8445 7.3.1.1). It reports whether the peer must
 // switch its role; otherwise there is no conflict, or this agent has switched.
-func (p *Agent) conflict() (bool, error) {
+func (a *Agent) resolveRoleConflict() (bool, error) {
 	claim := stun.AttrICEControlling
-	if p.controlled {
+	if a.controlled {
 		claim = stun.AttrICEControlled
 	}
-	v, err := p.in.Get(claim)
+	v, err := a.in.Get(claim)
 	if err != nil {
 		return false, nil
 	}
@@ -169,111 +169,111 @@ func (p *Agent) conflict() (bool, error) {
 		return false, ErrMalformed
 	}
 	theirs := binary.BigEndian.Uint64(v)
-	if ours := p.tieBreaker >= theirs; ours != p.controlled {
+	if ours := a.tieBreaker >= theirs; ours != a.controlled {
 		return true, nil
 	}
-	p.reverse()
+	a.switchRole()
 	return false, nil
 }
 
 // switchRole switches between controlling and controlled.
-func (p *Agent) reverse() {
-	p.controlled = !p.controlled
-	p.nominating = nil
+func (a *Agent) switchRole() {
+	a.controlled = !a.controlled
+	a.nominating = nil
 }
 
-func (p *Agent) response(now time.Time, at CandidatePair) error {
-	q := p.find(at)
-	if q == nil {
+func (a *Agent) handleResponse(now time.Time, at CandidatePair) error {
+	p := a.findPair(at)
+	if p == nil {
 		return ErrUnmatched
 	}
 	var t *transaction
-	for i := range q.sent {
-		if q.sent[i].id == p.in.TransactionID && q.sent[i].id != [stun.TransactionIDSize]byte{} {
-			t = &q.sent[i]
+	for i := range p.transactions {
+		if p.transactions[i].id == a.in.TransactionID && p.transactions[i].id != [stun.TransactionIDSize]byte{} {
+			t = &p.transactions[i]
 		}
 	}
 	if t == nil {
 		return ErrUnmatched
 	}
-	if !p.authentic(p.theirs) {
+	if !a.authenticate(a.remoteIntegrity) {
 		return ErrIntegrity
 	}
 	done := *t
 	*t = transaction{}
-	q.heard = now
-	if p.in.Type.Class == stun.ClassErrorResponse {
+	p.lastReceived = now
+	if a.in.Type.Class == stun.ClassErrorResponse {
 		var code stun.ErrorCodeAttribute
-		if code.GetFrom(p.in) == nil && code.Code == stun.CodeRoleConflict && done.controls != p.controlled {
-			p.reverse()
-			q.next = now
+		if code.GetFrom(a.in) == nil && code.Code == stun.CodeRoleConflict && done.controlling != a.controlled {
+			a.switchRole()
+			p.nextCheck = now
 		}
 		return nil
 	}
-	q.answered, q.doubtful, p.base = now, false, now
-	if !q.valid {
-		q.valid = true
-		p.event(PairValid, q.CandidatePair)
+	p.lastResponse, p.unresponsive, a.consentSince = now, false, now
+	if !p.valid {
+		p.valid = true
+		a.emit(PairValid, p.CandidatePair)
 	}
 	switch {
-	case done.nominates && q == p.nominating:
-		p.nominating = nil
-		p.elect(q)
-	case p.controlled && q.chosen:
-		p.elect(q)
+	case done.nominates && p == a.nominating:
+		a.nominating = nil
+		a.selectPair(p)
+	case a.controlled && p.peerNominated:
+		a.selectPair(p)
 	}
-	if q != p.nominating {
-		p.settle(now, q)
+	if p != a.nominating {
+		a.scheduleConsentCheck(now, p)
 	}
 	return nil
 }
 
 // selectPair makes a nominated pair the selected one.
-func (p *Agent) elect(q *pair) {
-	if p.selected == q {
+func (a *Agent) selectPair(p *pair) {
+	if a.selected == p {
 		return
 	}
-	for _, other := range p.pairs {
-		other.chosen = other.chosen && other == q
+	for _, other := range a.pairs {
+		other.peerNominated = other.peerNominated && other == p
 	}
-	p.selected, p.doubted = q, time.Time{}
-	p.event(PairSelected, q.CandidatePair)
+	a.selected, a.suspectSince = p, time.Time{}
+	a.emit(PairSelected, p.CandidatePair)
 }
 
-func (p *Agent) sendRequest(q *pair, t *transaction) {
-	m := p.begin(stun.ClassRequest, t.id)
-	m.Add(stun.AttrUsername, p.user)
+func (a *Agent) sendRequest(p *pair, t *transaction) {
+	m := a.beginMessage(stun.ClassRequest, t.id)
+	m.Add(stun.AttrUsername, a.username)
 	role := stun.AttrICEControlling
-	if p.controlled {
+	if a.controlled {
 		role = stun.AttrICEControlled
 	}
-	m.Add(role, binary.BigEndian.AppendUint64(nil, p.tieBreaker))
-	m.Add(stun.AttrPriority, binary.BigEndian.AppendUint32(nil, peerReflexive))
+	m.Add(role, binary.BigEndian.AppendUint64(nil, a.tieBreaker))
+	m.Add(stun.AttrPriority, binary.BigEndian.AppendUint32(nil, peerReflexivePriority))
 	if t.nominates {
 		m.Add(stun.AttrUseCandidate, nil)
 	}
-	p.finish(q.CandidatePair, p.theirs)
+	a.finishMessage(p.CandidatePair, a.remoteIntegrity)
 }
 
-func (p *Agent) sendResponse(at CandidatePair) {
-	m := p.begin(stun.ClassSuccessResponse, p.in.TransactionID)
+func (a *Agent) sendResponse(at CandidatePair) {
+	m := a.beginMessage(stun.ClassSuccessResponse, a.in.TransactionID)
 	mapped := stun.XORMappedAddress{IP: ip(at.Remote), Port: int(at.Remote.Port())}
 	if mapped.AddTo(m) != nil {
 		return // unreachable: a datagram's address is IPv4 or IPv6
 	}
-	p.finish(at, p.ours)
+	a.finishMessage(at, a.localIntegrity)
 }
 
-func (p *Agent) sendConflict(at CandidatePair) {
-	m := p.begin(stun.ClassErrorResponse, p.in.TransactionID)
+func (a *Agent) sendConflict(at CandidatePair) {
+	m := a.beginMessage(stun.ClassErrorResponse, a.in.TransactionID)
 	if stun.CodeRoleConflict.AddTo(m) != nil {
 		return
 	}
-	p.finish(at, p.ours)
+	a.finishMessage(at, a.localIntegrity)
 }
 
-func (p *Agent) begin(class stun.MessageClass, id [stun.TransactionIDSize]byte) *stun.Message {
-	m := p.out
+func (a *Agent) beginMessage(class stun.MessageClass, id [stun.TransactionIDSize]byte) *stun.Message {
+	m := a.out
 	m.Reset()
 	m.SetType(stun.NewType(stun.MethodBinding, class))
 	m.TransactionID = id
@@ -281,13 +281,13 @@ func (p *Agent) begin(class stun.MessageClass, id [stun.TransactionIDSize]byte) 
 	return m
 }
 
-func (p *Agent) finish(at CandidatePair, by stun.MessageIntegrity) {
-	if by.AddTo(p.out) != nil || stun.Fingerprint.AddTo(p.out) != nil {
+func (a *Agent) finishMessage(at CandidatePair, key stun.MessageIntegrity) {
+	if key.AddTo(a.out) != nil || stun.Fingerprint.AddTo(a.out) != nil {
 		return
 	}
-	start := len(p.arena)
-	p.arena = append(p.arena, p.out.Raw...)
-	p.datagrams = append(p.datagrams, Datagram{at, p.arena[start:len(p.arena):len(p.arena)]})
+	start := len(a.arena)
+	a.arena = append(a.arena, a.out.Raw...)
+	a.datagrams = append(a.datagrams, Datagram{at, a.arena[start:len(a.arena):len(a.arena)]})
 }
 
 func ip(a netip.AddrPort) []byte { return a.Addr().Unmap().AsSlice() }

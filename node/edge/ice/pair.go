@@ -8,12 +8,12 @@ import (
 )
 
 // maxTransactions is how many checks of a pair can await a response.
-const remembered = 16
+const maxTransactions = 16
 
 type transaction struct {
-	id        [stun.TransactionIDSize]byte
-	nominates bool
-	controls  bool // the role that the request claimed
+	id          [stun.TransactionIDSize]byte
+	nominates   bool
+	controlling bool // the role that the request claimed
 }
 
 type pair struct {
@@ -21,90 +21,90 @@ type pair struct {
 	priority uint32 // from the peer's PRIORITY attribute
 	ufrag    string // the remote ufrag of the check that created the pair
 
-	valid    bool
-	chosen   bool      // the peer set USE-CANDIDATE (only when it is controlling)
-	doubtful bool      // did not respond while it was suspected
-	opened   time.Time // first check from the peer
-	heard    time.Time // last authenticated packet
-	answered time.Time // last response to one of our checks
+	valid         bool
+	peerNominated bool      // the peer set USE-CANDIDATE (only when it is controlling)
+	unresponsive  bool      // did not respond while it was suspected
+	created       time.Time // first check from the peer
+	lastReceived  time.Time // last authenticated packet
+	lastResponse  time.Time // last response to one of our checks
 
-	next     time.Time // zero if none is scheduled
-	last     time.Time
-	attempts int // checks since the last response
-	sent     [remembered]transaction
-	head     int
+	nextCheck    time.Time // zero if none is scheduled
+	lastCheck    time.Time
+	attempts     int // checks since the last response
+	transactions [maxTransactions]transaction
+	head         int
 }
 
 // reset invalidates the pair, so that it must be checked again.
-func (q *pair) renew(now time.Time) {
-	q.valid, q.chosen, q.doubtful, q.attempts, q.next = false, false, false, 0, now
-	q.answered = time.Time{}
-	q.sent = [remembered]transaction{}
+func (p *pair) reset(now time.Time) {
+	p.valid, p.peerNominated, p.unresponsive, p.attempts, p.nextCheck = false, false, false, 0, now
+	p.lastResponse = time.Time{}
+	p.transactions = [maxTransactions]transaction{}
 }
 
 // alive reports whether the pair has responded recently.
-func (q *pair) alive(now time.Time) bool {
-	return q.valid && !q.doubtful && now.Sub(q.answered) <= aliveTime
+func (p *pair) alive(now time.Time) bool {
+	return p.valid && !p.unresponsive && now.Sub(p.lastResponse) <= aliveTimeout
 }
 
-func (p *Agent) find(at CandidatePair) *pair {
-	for _, q := range p.pairs {
-		if q.CandidatePair == at {
-			return q
+func (a *Agent) findPair(at CandidatePair) *pair {
+	for _, p := range a.pairs {
+		if p.CandidatePair == at {
+			return p
 		}
 	}
 	return nil
 }
 
 // addPair adds a pair, evicting another if the checklist is full.
-func (p *Agent) open(now time.Time, at CandidatePair, ufrag string) *pair {
-	if len(p.pairs) >= MaxPairs {
+func (a *Agent) addPair(now time.Time, at CandidatePair, ufrag string) *pair {
+	if len(a.pairs) >= MaxPairs {
 		victim := -1
-		for i, q := range p.pairs {
-			if q == p.selected || q == p.nominating {
+		for i, p := range a.pairs {
+			if p == a.selected || p == a.nominating {
 				continue
 			}
-			if victim < 0 || older(q, p.pairs[victim]) {
+			if victim < 0 || evictBefore(p, a.pairs[victim]) {
 				victim = i
 			}
 		}
-		p.drop(victim)
+		a.removePair(victim)
 	}
-	q := &pair{CandidatePair: at, ufrag: ufrag, opened: now, heard: now, next: now}
-	p.pairs = append(p.pairs, q)
-	p.event(PairAdded, at)
-	if p.selected != nil {
-		p.doubt(now)
+	p := &pair{CandidatePair: at, ufrag: ufrag, created: now, lastReceived: now, nextCheck: now}
+	a.pairs = append(a.pairs, p)
+	a.emit(PairAdded, at)
+	if a.selected != nil {
+		a.suspectSelected(now)
 	}
-	return q
+	return p
 }
 
 // evictBefore reports whether a is evicted before b. Pairs that never responded go first.
-func older(a, b *pair) bool {
+func evictBefore(a, b *pair) bool {
 	if a.valid != b.valid {
 		return b.valid
 	}
-	return a.heard.Before(b.heard)
+	return a.lastReceived.Before(b.lastReceived)
 }
 
-func (p *Agent) drop(i int) {
-	q := p.pairs[i]
-	p.pairs = slices.Delete(p.pairs, i, i+1)
-	if q == p.selected {
-		p.selected = nil
+func (a *Agent) removePair(i int) {
+	p := a.pairs[i]
+	a.pairs = slices.Delete(a.pairs, i, i+1)
+	if p == a.selected {
+		a.selected = nil
 	}
-	if q == p.nominating {
-		p.nominating = nil
+	if p == a.nominating {
+		a.nominating = nil
 	}
-	p.event(PairRemoved, q.CandidatePair)
+	a.emit(PairRemoved, p.CandidatePair)
 }
 
 // bestPair returns the live pair with the highest priority, and the oldest among equals.
-func (p *Agent) best(now time.Time) *pair {
+func (a *Agent) bestPair(now time.Time) *pair {
 	var best *pair
-	for _, q := range p.pairs {
-		if q.alive(now) && (best == nil || q.priority > best.priority) {
-			best = q
+	for _, p := range a.pairs {
+		if p.alive(now) && (best == nil || p.priority > best.priority) {
+			best = p
 		}
 	}
 	return best

@@ -10,21 +10,21 @@ import (
 
 // world is two agents and the network between them, in virtual time.
 type world struct {
-	t       testing.TB
-	now     time.Time
-	random  *rand.Rand
-	server  *Agent
-	client  *Agent
-	delay   time.Duration
-	loss    float64
-	nat     func(client netip.AddrPort) netip.AddrPort // maps a client address to what the server sees; the zero value blocks it
-	flying  []flight
-	events  []Event // of the server
-	nominal int     // nominating checks from the server
-	sent    int     // datagrams from the server
+	t           testing.TB
+	now         time.Time
+	random      *rand.Rand
+	server      *Agent
+	client      *Agent
+	delay       time.Duration
+	loss        float64
+	nat         func(client netip.AddrPort) netip.AddrPort // maps a client address to what the server sees; the zero value blocks it
+	inFlight    []delayedDatagram
+	events      []Event // of the server
+	nominations int     // nominating checks from the server
+	sent        int     // datagrams from the server
 }
 
-type flight struct {
+type delayedDatagram struct {
 	at       time.Time
 	toServer bool
 	pair     CandidatePair // as the receiver sees it
@@ -51,7 +51,7 @@ func newWorld(t testing.TB, seed uint64) *world {
 
 // gather makes the client check the server from one of its addresses.
 func (w *world) gather(from netip.AddrPort) {
-	w.client.open(w.now, CandidatePair{serverAddr, from.Addr()}, serverCreds.Ufrag)
+	w.client.addPair(w.now, CandidatePair{serverAddr, from.Addr()}, serverCreds.Ufrag)
 	w.client.Drain()
 }
 
@@ -69,27 +69,27 @@ func (w *world) pump() {
 	for _, d := range datagrams {
 		w.sent++
 		if d.Data[1] == 1 && nominates(d.Data) {
-			w.nominal++
+			w.nominations++
 		}
 		for _, a := range []netip.AddrPort{clientAddr, clientAddr2} {
 			if w.nat(a) == d.Pair.Remote {
-				w.fly(false, CandidatePair{serverAddr, a.Addr()}, d.Data)
+				w.transmit(false, CandidatePair{serverAddr, a.Addr()}, d.Data)
 			}
 		}
 	}
 	datagrams, _ = w.client.Drain()
 	for _, d := range datagrams {
 		if seen := w.nat(w.clientAddr(d.Pair.Local)); seen.IsValid() {
-			w.fly(true, CandidatePair{seen, serverAddr.Addr()}, d.Data)
+			w.transmit(true, CandidatePair{seen, serverAddr.Addr()}, d.Data)
 		}
 	}
 }
 
-func (w *world) fly(toServer bool, at CandidatePair, data []byte) {
+func (w *world) transmit(toServer bool, at CandidatePair, data []byte) {
 	if w.random.Float64() < w.loss {
 		return
 	}
-	w.flying = append(w.flying, flight{w.now.Add(w.delay), toServer, at, slices.Clone(data)})
+	w.inFlight = append(w.inFlight, delayedDatagram{w.now.Add(w.delay), toServer, at, slices.Clone(data)})
 }
 
 // run advances the simulation by d, or until done returns true.
@@ -106,7 +106,7 @@ func (w *world) run(d time.Duration, done func() bool) bool {
 				next = t
 			}
 		}
-		for _, f := range w.flying {
+		for _, f := range w.inFlight {
 			if f.at.Before(next) {
 				next = f.at
 			}
@@ -115,8 +115,8 @@ func (w *world) run(d time.Duration, done func() bool) bool {
 			next = w.now.Add(time.Millisecond)
 		}
 		w.now = next
-		var due []flight
-		w.flying = slices.DeleteFunc(w.flying, func(f flight) bool {
+		var due []delayedDatagram
+		w.inFlight = slices.DeleteFunc(w.inFlight, func(f delayedDatagram) bool {
 			if f.at.After(w.now) {
 				return false
 			}

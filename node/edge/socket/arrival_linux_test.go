@@ -7,7 +7,7 @@ import (
 )
 
 // Datagrams that wait in the socket together keep their own arrival times.
-func TestTheSystemStampsArrivals(t *testing.T) {
+func TestKernelTimestampsArrivals(t *testing.T) {
 	for _, network := range []string{"udp4", "udp6"} {
 		conn, err := net.ListenUDP(network, nil)
 		if err != nil {
@@ -29,7 +29,7 @@ func TestTheSystemStampsArrivals(t *testing.T) {
 		}
 		defer client.Close()
 		// The kernel starts timestamping some time after the option is set; until then it stamps the time of the read.
-		for deadline := time.Now().Add(patience); !stampedOnArrival(t, s, client); {
+		for deadline := time.Now().Add(testTimeout); !stampedOnArrival(t, s, client); {
 			if time.Now().After(deadline) {
 				t.Fatalf("%s: datagrams bear the time of reading", network)
 			}
@@ -50,7 +50,7 @@ func stampedOnArrival(t *testing.T, s *batchSocket, client *net.UDPConn) bool {
 	}
 	on := true
 	for read := 0; read < 2; {
-		n, err := s.Receive(patience)
+		n, err := s.Receive(testTimeout)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -45,8 +45,8 @@ func (s *basicSocket) Stop() {
 
 func (s *basicSocket) Close() error { return s.conn.Close() }
 
-func (s *basicSocket) Receive(within time.Duration) (n int, err error) {
-	_ = s.conn.SetReadDeadline(time.Now().Add(max(within, time.Microsecond))) // if the socket is closed, the read reports it
+func (s *basicSocket) Receive(timeout time.Duration) (n int, err error) {
+	_ = s.conn.SetReadDeadline(time.Now().Add(max(timeout, time.Microsecond))) // if the socket is closed, the read reports it
 	if s.stopped.Load() {
 		return 0, net.ErrClosed
 	}

@@ -17,18 +17,18 @@ import (
 type PacketConn struct {
 	*net.UDPConn
 
-	v6    bool
-	asked atomic.Pointer[asked] // cached, because most clients send to the same address
+	v6        bool
+	lastLocal atomic.Pointer[localAddr] // cached, because most clients send to the same address
 }
 
 // localAddr is an address of this machine and its text form.
-type asked struct {
+type localAddr struct {
 	ip   netip.Addr
 	text string
 }
 
 // controlPool holds buffers for control messages.
-var controls = sync.Pool{New: func() any { return new([controlSize]byte) }}
+var controlPool = sync.Pool{New: func() any { return new([controlSize]byte) }}
 
 // ListenPacket is net.ListenPacket for UDP.
 func ListenPacket(network, address string) (net.PacketConn, error) {
@@ -50,7 +50,7 @@ func ListenPacket(network, address string) (net.PacketConn, error) {
 		err = raw.Control(func(fd uintptr) {
 			domain, err := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DOMAIN)
 			c.v6 = domain == unix.AF_INET6
-			failed = errors.Join(err, reveal(int(fd), c.v6))
+			failed = errors.Join(err, enablePktinfo(int(fd), c.v6))
 		})
 		err = errors.Join(err, failed)
 	}
@@ -62,19 +62,19 @@ func ListenPacket(network, address string) (net.PacketConn, error) {
 
 // ReadFrom returns the next datagram and its sender, with the destination address as Zone.
 func (c *PacketConn) ReadFrom(p []byte) (int, net.Addr, error) {
-	control := controls.Get().(*[controlSize]byte)
-	defer controls.Put(control)
+	control := controlPool.Get().(*[controlSize]byte)
+	defer controlPool.Put(control)
 	n, size, _, from, err := c.ReadMsgUDPAddrPort(p, control[:])
 	if err != nil {
 		return n, nil, err
 	}
 	ip := from.Addr().Unmap()
 	client := &net.UDPAddr{IP: ip.AsSlice(), Port: int(from.Port()), Zone: ip.Zone()}
-	if to, _ := circumstances(control[:size]); to.IsValid() && client.Zone == "" {
-		last := c.asked.Load()
+	if to, _ := parseControl(control[:size]); to.IsValid() && client.Zone == "" {
+		last := c.lastLocal.Load()
 		if last == nil || last.ip != to {
-			last = &asked{to, to.String()}
-			c.asked.Store(last)
+			last = &localAddr{to, to.String()}
+			c.lastLocal.Store(last)
 		}
 		client.Zone = last.text
 	}
@@ -88,16 +88,16 @@ func (c *PacketConn) WriteTo(p []byte, to net.Addr) (int, error) {
 		return 0, fmt.Errorf("send to %v: no UDP address", to)
 	}
 	from, err := netip.ParseAddr(client.Zone)
-	if last := c.asked.Load(); last != nil && last.text == client.Zone {
+	if last := c.lastLocal.Load(); last != nil && last.text == client.Zone {
 		from, err = last.ip, nil
 	}
 	if err != nil { // a real IPv6 zone, or none
 		return c.UDPConn.WriteTo(p, to)
 	}
 	ip, _ := netip.AddrFromSlice(client.IP)
-	control := controls.Get().(*[controlSize]byte)
-	defer controls.Put(control)
+	control := controlPool.Get().(*[controlSize]byte)
+	defer controlPool.Put(control)
 	clear(control[:])
-	n, _, err := c.WriteMsgUDPAddrPort(p, control[:leave(control[:], from, c.v6)], netip.AddrPortFrom(ip.Unmap(), uint16(client.Port)))
+	n, _, err := c.WriteMsgUDPAddrPort(p, control[:putSourceAddr(control[:], from, c.v6)], netip.AddrPortFrom(ip.Unmap(), uint16(client.Port)))
 	return n, err
 }

@@ -8,15 +8,15 @@ import (
 
 // The clients send to several addresses of one machine. Their sockets are connected, so they accept replies from no
 // other address.
-func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
-	for network, asked := range map[string][]string{"udp": {"127.0.0.1", "127.0.0.7", "::1"}, "udp4": {"127.0.0.1", "127.0.0.7"}} {
+func TestReplySourceIsRequestDestination(t *testing.T) {
+	for network, destinations := range map[string][]string{"udp": {"127.0.0.1", "127.0.0.7", "::1"}, "udp4": {"127.0.0.1", "127.0.0.7"}} {
 		conn, err := ListenPacket(network, ":0")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer conn.Close()
 		var clients []net.Conn
-		for _, ip := range asked {
+		for _, ip := range destinations {
 			client, err := net.DialUDP("udp", nil, &net.UDPAddr{IP: net.ParseIP(ip), Port: conn.LocalAddr().(*net.UDPAddr).Port})
 			if err != nil {
 				t.Fatal(err)
@@ -25,7 +25,7 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 			clients = append(clients, client)
 		}
 		b := make([]byte, 100)
-		conn.SetReadDeadline(time.Now().Add(patience))
+		conn.SetReadDeadline(time.Now().Add(testTimeout))
 		var from []net.Addr
 		for i, client := range clients {
 			client.Write([]byte{byte(i)})
@@ -37,11 +37,11 @@ func TestAnswersLeaveFromTheAddressThatWasAsked(t *testing.T) {
 		}
 		for i, client := range clients { // all requests are read before the first reply
 			if _, err := conn.WriteTo([]byte{byte(i)}, from[i]); err != nil {
-				t.Errorf("%s, %s: %v", network, asked[i], err)
+				t.Errorf("%s, %s: %v", network, destinations[i], err)
 			}
-			client.SetReadDeadline(time.Now().Add(patience))
+			client.SetReadDeadline(time.Now().Add(testTimeout))
 			if n, err := client.Read(b); n != 1 || b[0] != byte(i) || err != nil {
-				t.Errorf("%s, %s: %d bytes, %v", network, asked[i], n, err)
+				t.Errorf("%s, %s: %d bytes, %v", network, destinations[i], n, err)
 			}
 		}
 		plain := clients[0].LocalAddr()

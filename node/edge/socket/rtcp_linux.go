@@ -6,7 +6,7 @@ import (
 
 // rtcpFilter is a BPF program that steers RTCP (RFC 5761 4) to the second socket of a port and everything else to the
 // first. A datagram too short for the filter goes to the first.
-var toRTCP = []unix.SockFilter{
+var rtcpFilter = []unix.SockFilter{
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 0},
 	{Code: unix.BPF_JMP | unix.BPF_JGE | unix.BPF_K, K: 128, Jf: 5},
 	{Code: unix.BPF_JMP | unix.BPF_JGE | unix.BPF_K, K: 192, Jt: 4},
@@ -23,7 +23,7 @@ var toRTCP = []unix.SockFilter{
 //
 // The port was bound without SO_REUSEPORT, so no other process has it; both sockets that now share it belong to this
 // one.
-func (s *batchSocket) besides() *batchInlet {
+func (s *batchSocket) openRTCPSocket() *recvBuffers {
 	name, err := unix.Getsockname(s.fd)
 	if err != nil || unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) != nil {
 		return nil
@@ -36,17 +36,17 @@ func (s *batchSocket) besides() *batchInlet {
 	if err != nil {
 		return nil
 	}
-	ok := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) == nil && s.prepare(fd) == nil
+	ok := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) == nil && s.setReceiveOptions(fd) == nil
 	if ok && s.v6 {
 		only, err := unix.GetsockoptInt(s.fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY)
 		ok = err == nil && unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, only) == nil
 	}
 	ok = ok && unix.Bind(fd, name) == nil
 	ok = ok && unix.SetsockoptSockFprog(s.fd, unix.SOL_SOCKET, unix.SO_ATTACH_REUSEPORT_CBPF,
-		&unix.SockFprog{Len: uint16(len(toRTCP)), Filter: &toRTCP[0]}) == nil
+		&unix.SockFprog{Len: uint16(len(rtcpFilter)), Filter: &rtcpFilter[0]}) == nil
 	if !ok {
 		_ = unix.Close(fd)
 		return nil
 	}
-	return newInlet(fd)
+	return newRecvBuffers(fd)
 }

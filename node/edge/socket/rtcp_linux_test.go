@@ -12,7 +12,7 @@ import (
 
 // RTCP arrives on the second socket of the port and everything else on the first, at any size and in both address
 // families.
-func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
+func TestRTCPIsSteeredToSecondSocket(t *testing.T) {
 	for _, network := range []string{"udp4", "udp6", "udp"} {
 		conn, err := net.ListenUDP(network, nil)
 		if err != nil {
@@ -64,7 +64,7 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 			}
 			client.Close()
 			var got [2][]byte
-			take := func(i int, in *batchInlet) {
+			take := func(i int, in *recvBuffers) {
 				for j := range in.n {
 					data, _, to, at, ok := in.Datagram(j)
 					if !ok || at.IsZero() || to.String() != from {
@@ -73,7 +73,7 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 					got[i] = append(got[i], data...)
 				}
 			}
-			for end := time.Now().Add(patience); len(got[0])+len(got[1]) < len(want[0])+len(want[1]) && time.Now().Before(end); {
+			for end := time.Now().Add(testTimeout); len(got[0])+len(got[1]) < len(want[0])+len(want[1]) && time.Now().Before(end); {
 				if n, err := s.Receive(time.Millisecond); err != nil {
 					t.Fatal(err)
 				} else if n > 0 {
@@ -96,7 +96,7 @@ func TestRTCPComesToASocketOfItsOwn(t *testing.T) {
 
 // The reader is woken by datagrams for its socket, and not by those that leave, arrive on the other socket or arrived
 // earlier.
-func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
+func TestReaderWakesOnlyForItsSocket(t *testing.T) {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
@@ -115,11 +115,11 @@ func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 		n   int
 		err error
 	}
-	news, next := make(chan got), make(chan struct{})
+	results, next := make(chan got), make(chan struct{})
 	go func() {
 		for range next {
-			n, err := s.Receive(patience)
-			news <- got{n, err}
+			n, err := s.Receive(testTimeout)
+			results <- got{n, err}
 		}
 	}()
 	defer close(next)
@@ -127,13 +127,13 @@ func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 		next <- struct{}{}
 		client.Write([]byte{0x80, 205})
 		client.Write([]byte{0x80, 111})
-		if g := <-news; g.n != 1 || g.err != nil {
+		if g := <-results; g.n != 1 || g.err != nil {
 			t.Fatalf("read %d, %v", g.n, g.err)
 		}
 		client.Write([]byte{0x80, 112}) // no goroutine is reading now
 		time.Sleep(time.Duration(i%3) * 100 * time.Microsecond)
 		next <- struct{}{}
-		if g := <-news; g.n != 1 || g.err != nil {
+		if g := <-results; g.n != 1 || g.err != nil {
 			t.Fatalf("read %d, %v", g.n, g.err)
 		}
 	}
@@ -146,7 +146,7 @@ func TestTheReaderIsWokenByWhatItReads(t *testing.T) {
 	}
 	next <- struct{}{}
 	s.Stop()
-	if g := <-news; !errors.Is(g.err, net.ErrClosed) {
+	if g := <-results; !errors.Is(g.err, net.ErrClosed) {
 		t.Errorf("after the end: %v", g.err)
 	}
 }
@@ -186,7 +186,7 @@ func TestRTCPIsFoundBehindIPOptions(t *testing.T) {
 			}
 		}
 		var media, rtcp int
-		for end := time.Now().Add(patience); media+rtcp < 5 && time.Now().Before(end); {
+		for end := time.Now().Add(testTimeout); media+rtcp < 5 && time.Now().Before(end); {
 			n, err := s.Receive(time.Millisecond)
 			if err != nil {
 				t.Fatal(err)

@@ -10,33 +10,33 @@ import (
 )
 
 const (
-	maxSegments  = 48 // per GSO datagram
-	maxSegmented = 60_000
+	maxSegments = 48 // per GSO datagram
+	maxGSOBytes = 60_000
 )
 
 // maxSendWait bounds the total time that a sender blocks on a full socket within any period of twice that length,
 // because other goroutines wait for the sender.
-const sendPatience = 50 * time.Millisecond
+const maxSendWait = 50 * time.Millisecond
 
 // batchSender writes batches with sendmmsg without allocating. It is used by one goroutine at a time: the one that
 // sends for its shard.
 type batchSender struct {
 	fd int
 
-	messages [BatchSize]message
-	controls [BatchSize][controlSize]byte
-	vectors  [8 * BatchSize]unix.Iovec
-	segments [BatchSize]segments
-	n        int // messages in use
-	used     int // vectors in use
-	done     int // messages sent
-	failed   int
-	waited   time.Duration // since waitPeriodStart
-	begun    time.Time
+	messages        [BatchSize]message
+	controls        [BatchSize][controlSize]byte
+	vectors         [8 * BatchSize]unix.Iovec
+	segments        [BatchSize]segments
+	n               int // messages in use
+	used            int // vectors in use
+	done            int // messages sent
+	failed          int
+	waited          time.Duration // since waitPeriodStart
+	waitPeriodStart time.Time
 
-	segmentation bool // the kernel supports UDP_SEGMENT
-	kernel       func(fd int, m []message) (int, syscall.Errno)
-	room         func(fd int, most time.Duration) bool
+	gso          bool // the kernel supports UDP_SEGMENT
+	sendmmsg     func(fd int, m []message) (int, syscall.Errno)
+	waitWritable func(fd int, timeout time.Duration) bool
 }
 
 // segments describes the packets that make up one outgoing message.
@@ -50,17 +50,17 @@ type segments struct {
 
 func (s *batchSocket) Sender() Sender {
 	_, err := unix.GetsockoptInt(s.fd, unix.SOL_UDP, unix.UDP_SEGMENT)
-	return &batchSender{fd: s.fd, kernel: sendMessages, room: pollRoom, segmentation: err == nil}
+	return &batchSender{fd: s.fd, sendmmsg: sendMessages, waitWritable: pollWritable, gso: err == nil}
 }
 
 // Close makes every further send fail.
 func (t *batchSender) Close() { t.fd = -1 }
 
 // GSOEnabled reports whether packets of equal size leave as one datagram.
-func (t *batchSender) GSOEnabled() bool { return t.segmentation }
+func (t *batchSender) GSOEnabled() bool { return t.gso }
 
 // DisableGSO makes every packet leave as its own datagram.
-func (t *batchSender) DisableGSO() { t.segmentation = false }
+func (t *batchSender) DisableGSO() { t.gso = false }
 
 func (t *batchSender) Full() bool { return t.n == BatchSize || t.used == len(t.vectors) }
 
@@ -73,9 +73,9 @@ func (t *batchSender) Push(to *Route, data []byte) {
 	v.Base = &data[0]
 	v.SetLen(len(data))
 	t.used++
-	if t.segmentation && t.n > 0 && !to.whole.Load() {
+	if t.gso && t.n > 0 && !to.noGSO.Load() {
 		g := &t.segments[t.n-1]
-		if g.to == to && !g.ended && len(data) <= g.size && g.count < maxSegments && g.total+len(data) <= maxSegmented {
+		if g.to == to && !g.ended && len(data) <= g.size && g.count < maxSegments && g.total+len(data) <= maxGSOBytes {
 			g.count++
 			g.total += len(data)
 			g.ended = len(data) < g.size
@@ -102,14 +102,14 @@ func (t *batchSender) Send() int {
 		copy(c[:], g.to.control[:g.to.controlLen])
 		size := g.to.controlLen
 		if g.count > 1 {
-			binary.NativeEndian.PutUint16(control(c[:], size, unix.SOL_UDP, unix.UDP_SEGMENT, 2), uint16(g.size))
+			binary.NativeEndian.PutUint16(putControl(c[:], size, unix.SOL_UDP, unix.UDP_SEGMENT, 2), uint16(g.size))
 			size += unix.CmsgSpace(2)
 		}
 		h.Control = &c[0]
 		h.SetControllen(size)
 	}
 	t.done, t.failed = 0, 0
-	t.work()
+	t.sendAll()
 	for i := range t.n {
 		t.segments[i].to = nil
 		t.messages[i].header.Name, t.messages[i].header.Iov = nil, nil
@@ -120,9 +120,9 @@ func (t *batchSender) Send() int {
 }
 
 // sendAll sends the prepared messages.
-func (t *batchSender) work() {
+func (t *batchSender) sendAll() {
 	for t.done < t.n {
-		n, err := t.kernel(t.fd, t.messages[t.done:t.n])
+		n, err := t.sendmmsg(t.fd, t.messages[t.done:t.n])
 		switch {
 		case err == 0:
 			t.done += n
@@ -140,9 +140,9 @@ func (t *batchSender) work() {
 			if err == unix.EIO {
 				t.DisableGSO()
 			} else {
-				t.segments[t.done].to.whole.Store(true)
+				t.segments[t.done].to.noGSO.Store(true)
 			}
-			t.sendApart(t.done)
+			t.sendUnsegmented(t.done)
 			t.done++
 		default:
 			t.failed++
@@ -154,33 +154,33 @@ func (t *batchSender) work() {
 // wait blocks until the socket is writable, within maxSendWait, and reports whether it is.
 func (t *batchSender) wait() bool {
 	now := time.Now()
-	if now.Sub(t.begun) > 2*sendPatience {
-		t.begun, t.waited = now, 0
+	if now.Sub(t.waitPeriodStart) > 2*maxSendWait {
+		t.waitPeriodStart, t.waited = now, 0
 	}
-	left := sendPatience - t.waited
+	left := maxSendWait - t.waited
 	if left < time.Millisecond {
 		return false
 	}
-	some := t.room(t.fd, left)
+	writable := t.waitWritable(t.fd, left)
 	t.waited += time.Since(now)
-	return some
+	return writable
 }
 
 // pollWritable waits for the socket and reports whether a retry is worthwhile.
-func pollRoom(fd int, most time.Duration) bool {
-	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, int(most/time.Millisecond))
+func pollWritable(fd int, timeout time.Duration) bool {
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, int(timeout/time.Millisecond))
 	return err == unix.EINTR || err == nil && n > 0
 }
 
 // sendUnsegmented sends the segments of a message one by one.
-func (t *batchSender) sendApart(i int) {
+func (t *batchSender) sendUnsegmented(i int) {
 	one := t.messages[i : i+1]
 	vectors := unsafe.Slice(one[0].header.Iov, t.segments[i].count)
 	one[0].header.SetControllen(t.segments[i].to.controlLen)
 	one[0].header.SetIovlen(1)
 	for j := range vectors {
 		one[0].header.Iov = &vectors[j]
-		if n, err := t.kernel(t.fd, one); err != 0 || n != 1 {
+		if n, err := t.sendmmsg(t.fd, one); err != 0 || n != 1 {
 			t.failed++
 		}
 	}

@@ -16,8 +16,8 @@ import (
 
 const (
 	// MaxDatagramSize is the size of the receive buffer for one datagram.
-	MaxDatagramSize = 2048
-	socketBuffer    = 4 << 20
+	MaxDatagramSize  = 2048
+	socketBufferSize = 4 << 20
 )
 
 // Socket is a UDP socket for media. Only one goroutine may receive.
@@ -25,7 +25,7 @@ type Socket interface {
 	// Addr returns the address that the socket is bound to.
 	Addr() netip.AddrPort
 	// Receive waits for datagrams for about the given time and returns how many Media holds.
-	Receive(within time.Duration) (int, error)
+	Receive(timeout time.Duration) (int, error)
 	Media() RecvBatch
 	// ReceiveRTCP reads without waiting and returns how many datagrams RTCP holds. It is always 0 where RTCP arrives
 	// with the media.
@@ -33,7 +33,7 @@ type Socket interface {
 	RTCP() RecvBatch
 	// Route returns the route to a client from the given local address. With the zero address the kernel chooses the
 	// source.
-	Route(client netip.AddrPort, asked netip.Addr) *Route
+	Route(client netip.AddrPort, local netip.Addr) *Route
 	Sender() Sender
 	// Stop ends receiving. Senders keep working until Close.
 	Stop()

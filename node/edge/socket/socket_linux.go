@@ -27,21 +27,21 @@ const (
 // the runtime polls, and it is armed for one event when the reader goes to sleep. A timerfd is in the same set, because
 // a runtime timer would wake a second thread on every tick.
 type batchSocket struct {
-	fd    int
-	addr  netip.AddrPort
-	v6    bool     // an IPv6 socket, which carries IPv4 as mapped addresses
-	file  *os.File // the epoll set
-	raw   syscall.RawConn
-	polls int
-	armed bool // the socket is armed for input; the timer always is
-	timer int
-	alarm unix.ItimerSpec
-	until time.Time // of the current Receive
+	fd        int
+	addr      netip.AddrPort
+	v6        bool     // an IPv6 socket, which carries IPv4 as mapped addresses
+	file      *os.File // the epoll set
+	raw       syscall.RawConn
+	epollFD   int
+	armed     bool // the socket is armed for input; the timer always is
+	timerFD   int
+	timerSpec unix.ItimerSpec
+	deadline  time.Time // of the current Receive
 	// stopped tells a failed wait from one that Stop ended.
 	stopped atomic.Bool
 
 	// rtcp is nil where RTCP arrives with the media.
-	media, rtcp *batchInlet
+	media, rtcp *recvBuffers
 
 	call func(fd uintptr) bool
 	err  syscall.Errno
@@ -53,7 +53,7 @@ type kernelRoute struct {
 	nameLen    uint32
 	control    [controlSize]byte
 	controlLen int
-	whole      atomic.Bool // GSO failed on this route
+	noGSO      atomic.Bool // GSO failed on this route
 }
 
 func openUDP(conn *net.UDPConn) (Socket, error) {
@@ -69,7 +69,7 @@ func openBatch(conn *net.UDPConn) (*batchSocket, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &batchSocket{fd: fd, polls: -1, timer: -1, addr: conn.LocalAddr().(*net.UDPAddr).AddrPort(), media: newInlet(fd)}
+	s := &batchSocket{fd: fd, epollFD: -1, timerFD: -1, addr: conn.LocalAddr().(*net.UDPAddr).AddrPort(), media: newRecvBuffers(fd)}
 	if err := s.open(); err != nil {
 		s.Stop()
 		_ = s.Close()
@@ -100,49 +100,49 @@ func (s *batchSocket) open() error {
 		return fmt.Errorf("get socket options: %w", err)
 	}
 	s.v6 = domain == unix.AF_INET6
-	if err := s.prepare(s.fd); err != nil {
+	if err := s.setReceiveOptions(s.fd); err != nil {
 		return err
 	}
 	// Best effort: the system's limit is enough, and more is better. The second call needs privileges.
-	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUF, socketBuffer)
-	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, socketBuffer)
-	if s.polls, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUF, socketBufferSize)
+	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, socketBufferSize)
+	if s.epollFD, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
 		return fmt.Errorf("make a poll set: %w", err)
 	}
-	if err := unix.EpollCtl(s.polls, unix.EPOLL_CTL_ADD, s.fd, &unix.EpollEvent{}); err != nil {
+	if err := unix.EpollCtl(s.epollFD, unix.EPOLL_CTL_ADD, s.fd, &unix.EpollEvent{}); err != nil {
 		return fmt.Errorf("fill the poll set: %w", err)
 	}
-	if s.timer, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK); err != nil {
+	if s.timerFD, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK); err != nil {
 		return fmt.Errorf("make a timer: %w", err)
 	}
-	if err := unix.EpollCtl(s.polls, unix.EPOLL_CTL_ADD, s.timer, &unix.EpollEvent{Events: unix.EPOLLIN}); err != nil {
+	if err := unix.EpollCtl(s.epollFD, unix.EPOLL_CTL_ADD, s.timerFD, &unix.EpollEvent{Events: unix.EPOLLIN}); err != nil {
 		return fmt.Errorf("fill the poll set: %w", err)
 	}
-	if err := unix.SetNonblock(s.polls, true); err != nil {
+	if err := unix.SetNonblock(s.epollFD, true); err != nil {
 		return fmt.Errorf("make a poll set: %w", err)
 	}
-	s.file = os.NewFile(uintptr(s.polls), "media")
+	s.file = os.NewFile(uintptr(s.epollFD), "media")
 	if s.raw, err = s.file.SyscallConn(); err != nil {
 		return fmt.Errorf("make a poll set: %w", err)
 	}
 	s.call = s.receiveCall
-	s.rtcp = s.besides()
+	s.rtcp = s.openRTCPSocket()
 	return nil
 }
 
 // setReceiveOptions requests the destination address and arrival time of each datagram, and a large receive buffer.
-func (s *batchSocket) prepare(fd int) error {
-	if err := reveal(fd, s.v6); err != nil {
+func (s *batchSocket) setReceiveOptions(fd int) error {
+	if err := enablePktinfo(fd, s.v6); err != nil {
 		return fmt.Errorf("set socket options: %w", err)
 	}
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) // emulators lack it; see recvBuffers.Datagram
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, socketBuffer)
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, socketBuffer)
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, socketBufferSize)
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, socketBufferSize)
 	return nil
 }
 
 // enablePktinfo requests the destination address of each datagram.
-func reveal(fd int, v6 bool) error {
+func enablePktinfo(fd int, v6 bool) error {
 	if v6 {
 		return unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1)
 	}
@@ -154,8 +154,8 @@ func (s *batchSocket) Stop() {
 	s.stopped.Store(true)
 	if s.file != nil {
 		_ = s.file.Close()
-	} else if s.polls >= 0 {
-		_ = unix.Close(s.polls)
+	} else if s.epollFD >= 0 {
+		_ = unix.Close(s.epollFD)
 	}
 }
 
@@ -165,15 +165,15 @@ func (s *batchSocket) Close() error {
 	if s.rtcp != nil {
 		errs = append(errs, unix.Close(s.rtcp.fd))
 	}
-	if s.timer >= 0 {
-		errs = append(errs, unix.Close(s.timer))
+	if s.timerFD >= 0 {
+		errs = append(errs, unix.Close(s.timerFD))
 	}
 	return errors.Join(append(errs, unix.Close(s.fd))...)
 }
 
 // Receive waits for datagrams for about the given time and returns how many arrived.
-func (s *batchSocket) Receive(within time.Duration) (int, error) {
-	s.until = time.Now().Add(within)
+func (s *batchSocket) Receive(timeout time.Duration) (int, error) {
+	s.deadline = time.Now().Add(timeout)
 	if err := s.raw.Read(s.call); err != nil {
 		if s.stopped.Load() {
 			return 0, net.ErrClosed
@@ -195,13 +195,13 @@ func (s *batchSocket) receiveCall(uintptr) bool {
 		s.err = s.media.receive()
 	}
 	if s.err == unix.EAGAIN {
-		left := time.Until(s.until)
+		left := time.Until(s.deadline)
 		switch {
 		case s.armed && left > 0:
 			return false // spurious wake-up
 		case !s.armed && left > 0:
 			// Read again after arming, because a datagram that arrived earlier causes no wake-up.
-			if s.err = s.set(left); s.err == 0 {
+			if s.err = s.setTimer(left); s.err == 0 {
 				s.err = s.arm(unix.EPOLLIN)
 			}
 			if s.err == 0 {
@@ -221,16 +221,16 @@ func (s *batchSocket) receiveCall(uintptr) bool {
 }
 
 // setTimer makes the timerfd expire after d.
-func (s *batchSocket) set(d time.Duration) syscall.Errno {
-	s.alarm.Value = unix.NsecToTimespec(int64(d))
-	_, _, err := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(s.timer), 0, uintptr(unsafe.Pointer(&s.alarm)), 0, 0, 0)
+func (s *batchSocket) setTimer(d time.Duration) syscall.Errno {
+	s.timerSpec.Value = unix.NsecToTimespec(int64(d))
+	_, _, err := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(s.timerFD), 0, uintptr(unsafe.Pointer(&s.timerSpec)), 0, 0, 0)
 	return err
 }
 
 // arm sets the socket events that the epoll set waits for; 0 disarms it.
 func (s *batchSocket) arm(events uint32) syscall.Errno {
 	ev := unix.EpollEvent{Events: events}
-	_, _, err := unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(s.polls), unix.EPOLL_CTL_MOD, uintptr(s.fd), uintptr(unsafe.Pointer(&ev)), 0, 0)
+	_, _, err := unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(s.epollFD), unix.EPOLL_CTL_MOD, uintptr(s.fd), uintptr(unsafe.Pointer(&ev)), 0, 0)
 	s.armed = err == 0 && events != 0
 	return err
 }
@@ -249,7 +249,7 @@ func (s *batchSocket) ReceiveRTCP() int {
 }
 
 // putControl writes a control message header at the given offset and returns the space for its data.
-func control(b []byte, at int, level, kind int32, size int) []byte {
+func putControl(b []byte, at int, level, kind int32, size int) []byte {
 	h := (*unix.Cmsghdr)(unsafe.Pointer(&b[at]))
 	h.Level, h.Type = level, kind
 	h.SetLen(unix.CmsgLen(size))
@@ -258,10 +258,10 @@ func control(b []byte, at int, level, kind int32, size int) []byte {
 
 // Route returns the route to a client from the given local address. With the zero address the kernel chooses the
 // source.
-func (s *batchSocket) Route(client netip.AddrPort, asked netip.Addr) *Route {
+func (s *batchSocket) Route(client netip.AddrPort, local netip.Addr) *Route {
 	r := &Route{}
-	if asked.IsValid() && !asked.IsUnspecified() {
-		r.controlLen = leave(r.control[:], asked, s.v6)
+	if local.IsValid() && !local.IsUnspecified() {
+		r.controlLen = putSourceAddr(r.control[:], local, s.v6)
 	}
 	binary.BigEndian.PutUint16(r.name[2:], client.Port())
 	if s.v6 {
@@ -280,13 +280,13 @@ func (s *batchSocket) Route(client netip.AddrPort, asked netip.Addr) *Route {
 
 // putSourceAddr writes the control message that sets a datagram's source address, and returns its length. An IPv6
 // socket takes IPv4 as mapped addresses.
-func leave(b []byte, from netip.Addr, v6 bool) int {
+func putSourceAddr(b []byte, from netip.Addr, v6 bool) int {
 	if v6 {
 		ip := from.As16()
-		copy(control(b, 0, unix.IPPROTO_IPV6, unix.IPV6_PKTINFO, unix.SizeofInet6Pktinfo), ip[:])
+		copy(putControl(b, 0, unix.IPPROTO_IPV6, unix.IPV6_PKTINFO, unix.SizeofInet6Pktinfo), ip[:])
 		return unix.CmsgSpace(unix.SizeofInet6Pktinfo)
 	}
 	ip := from.As4()
-	copy(control(b, 0, unix.IPPROTO_IP, unix.IP_PKTINFO, unix.SizeofInet4Pktinfo)[4:], ip[:])
+	copy(putControl(b, 0, unix.IPPROTO_IP, unix.IP_PKTINFO, unix.SizeofInet4Pktinfo)[4:], ip[:])
 	return unix.CmsgSpace(unix.SizeofInet4Pktinfo)
 }

@@ -96,32 +96,32 @@ const (
 	restarting
 	checking
 	inviting
-	handing
+	releasing
 	taking
-	over
+	finished
 )
 
 // Move is the state machine of one move. It is not safe for concurrent use.
 type Move struct {
-	way     Method
-	phase   phase
-	until   time.Time
-	outcome Outcome
+	method   Method
+	phase    phase
+	deadline time.Time
+	outcome  Outcome
 }
 
 // New returns a move whose new node has just been sent Prepare.
-func New(now time.Time, way Method) *Move {
-	return &Move{way: way, until: now.Add(PrepareTimeout)}
+func New(now time.Time, method Method) *Move {
+	return &Move{method: method, deadline: now.Add(PrepareTimeout)}
 }
 
 // Outcome returns how the move ended, or InProgress.
 func (m *Move) Outcome() Outcome { return m.outcome }
 
 // Method returns the current method, which changes when a step fails.
-func (m *Move) Method() Method { return m.way }
+func (m *Move) Method() Method { return m.method }
 
 // Next returns when Tick is due, or the zero time for never.
-func (m *Move) Next() time.Time { return m.until }
+func (m *Move) Next() time.Time { return m.deadline }
 
 // Handle processes an event and returns the effects, in order. An event that does not fit the phase is late and is
 // ignored.
@@ -132,47 +132,47 @@ func (m *Move) Handle(now time.Time, e Event) []Effect {
 		case Prepared:
 			return m.begin(now)
 		case Refused, LinkLost, ICEFailed:
-			return m.stay()
+			return m.abort()
 		}
 	case restarting:
 		switch e {
 		case Answered:
-			m.to(now, checking, CheckTimeout)
+			m.enter(now, checking, CheckTimeout)
 			return []Effect{ForwardAnswer}
 		case SignalingFailed, LinkLost, ICEFailed: // the client does not know of the new session, or could go back
-			return m.stay()
+			return m.abort()
 		}
 	case checking:
 		switch e {
 		case PairValid:
-			return m.hand(now)
+			return m.release(now)
 		case ICEFailed:
 			return m.invite(now)
 		case LinkLost:
-			return m.stay()
+			return m.abort()
 		}
 	case inviting:
 		switch e {
 		case Answered:
-			return append([]Effect{ForwardAnswer}, m.hand(now)...)
+			return append([]Effect{ForwardAnswer}, m.release(now)...)
 		case SignalingFailed:
-			m.way = NoMedia
-			return m.hand(now)
+			m.method = NoMedia
+			return m.release(now)
 		case LinkLost:
-			return m.stay()
+			return m.abort()
 		}
-	case handing:
+	case releasing:
 		switch e {
 		case Released:
-			m.to(now, taking, TakeTimeout)
+			m.enter(now, taking, TakeTimeout)
 			return []Effect{Transfer}
 		case ReleaseFailed:
-			return m.stay()
+			return m.abort()
 		}
 	case taking:
 		switch e {
 		case Taken:
-			m.end([...]Outcome{ICERestart: Moved, Reinvite: Reinvited, NoMedia: MovedWithoutMedia}[m.way])
+			m.end([...]Outcome{ICERestart: Moved, Reinvite: Reinvited, NoMedia: MovedWithoutMedia}[m.method])
 			return []Effect{Done}
 		case Rejected:
 			m.end(Stayed)
@@ -184,51 +184,51 @@ func (m *Move) Handle(now time.Time, e Event) []Effect {
 
 // Tick handles the timeout of the current phase.
 func (m *Move) Tick(now time.Time) []Effect {
-	if m.until.IsZero() || now.Before(m.until) {
+	if m.deadline.IsZero() || now.Before(m.deadline) {
 		return nil
 	}
 	switch m.phase {
 	case restarting, checking:
 		return m.invite(now)
 	case inviting:
-		m.way = NoMedia
-		return m.hand(now)
+		m.method = NoMedia
+		return m.release(now)
 	case taking:
 		m.end(Unconfirmed)
 		return []Effect{SendDrop, Done}
 	}
-	return m.stay()
+	return m.abort()
 }
 
 func (m *Move) begin(now time.Time) []Effect {
-	switch m.way {
+	switch m.method {
 	case ICERestart:
-		m.to(now, restarting, AnswerTimeout)
+		m.enter(now, restarting, AnswerTimeout)
 		return []Effect{DuplicateMedia, SendICERestart}
 	case Reinvite:
 		return m.invite(now)
 	}
-	return m.hand(now)
+	return m.release(now)
 }
 
 func (m *Move) invite(now time.Time) []Effect {
-	m.way = Reinvite
-	m.to(now, inviting, AcceptTimeout)
+	m.method = Reinvite
+	m.enter(now, inviting, AcceptTimeout)
 	return []Effect{SendInvite}
 }
 
-func (m *Move) hand(now time.Time) []Effect {
-	m.to(now, handing, ReleaseTimeout)
+func (m *Move) release(now time.Time) []Effect {
+	m.enter(now, releasing, ReleaseTimeout)
 	return []Effect{Release}
 }
 
-func (m *Move) stay() []Effect {
+func (m *Move) abort() []Effect {
 	m.end(Stayed)
 	return []Effect{SendDrop, Done}
 }
 
-func (m *Move) to(now time.Time, p phase, within time.Duration) {
-	m.phase, m.until = p, now.Add(within)
+func (m *Move) enter(now time.Time, p phase, timeout time.Duration) {
+	m.phase, m.deadline = p, now.Add(timeout)
 }
 
-func (m *Move) end(o Outcome) { m.phase, m.until, m.outcome = over, time.Time{}, o }
+func (m *Move) end(o Outcome) { m.phase, m.deadline, m.outcome = finished, time.Time{}, o }

@@ -19,7 +19,7 @@ type step struct {
 
 func TestMoves(t *testing.T) {
 	for name, c := range map[string]struct {
-		way     Method
+		method  Method
 		steps   []step
 		outcome Outcome
 	}{
@@ -62,7 +62,7 @@ func TestMoves(t *testing.T) {
 		}, Unconfirmed},
 	} {
 		now := start
-		m := New(now, c.way)
+		m := New(now, c.method)
 		for i, s := range c.steps {
 			now = now.Add(s.wait)
 			var got []Effect
@@ -83,11 +83,11 @@ func TestMoves(t *testing.T) {
 
 // For any order of events, a participant is transferred at most once and only after its release, is never rolled back
 // while it may be elsewhere, and every move ends.
-func TestAnyOrder(t *testing.T) {
+func TestInvariantsHoldForAnyEventOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := start
 		m := New(now, Method(rapid.IntRange(0, 2).Draw(t, "way")))
-		hands, given, back, done := 0, 0, 0, 0
+		releases, transfers, rollbacks, done := 0, 0, 0, 0
 		for i := range 60 {
 			var effects []Effect
 			if e := Event(rapid.IntRange(0, int(LinkLost)).Draw(t, "event")); e > 0 && i < 40 {
@@ -105,18 +105,18 @@ func TestAnyOrder(t *testing.T) {
 				}
 				switch f {
 				case Release:
-					hands++
+					releases++
 				case Transfer:
-					given++
+					transfers++
 				case Rollback:
-					back++
+					rollbacks++
 				case Done:
 					done++
 				}
 			}
 		}
-		if given > hands || given > 1 || back > given {
-			t.Fatalf("handed %d, given %d, back %d", hands, given, back)
+		if transfers > releases || transfers > 1 || rollbacks > transfers {
+			t.Fatalf("handed %d, given %d, back %d", releases, transfers, rollbacks)
 		}
 		for range 10 {
 			now = now.Add(10 * time.Second)

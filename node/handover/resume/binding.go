@@ -7,7 +7,7 @@ import (
 )
 
 // allowedNodes filters nodes to those that may carry every room that a client is in.
-func (s *Service) allowed(jid string, nodes ...identity.Name) []identity.Name {
+func (s *Service) allowedNodes(jid string, nodes ...identity.Name) []identity.Name {
 	policy := s.cfg.Mesh.Policy()
 	if policy == nil {
 		return nodes
@@ -19,7 +19,7 @@ func (s *Service) allowed(jid string, nodes ...identity.Name) []identity.Name {
 }
 
 // mayRestore reports whether a node may be given a standby record.
-func (s *Service) mayRevive(node identity.Name, record []byte) bool {
+func (s *Service) mayRestore(node identity.Name, record []byte) bool {
 	policy := s.cfg.Mesh.Policy()
 	if policy == nil {
 		return true
@@ -43,7 +43,7 @@ func (s *Service) closeForbiddenChannels() {
 	const reason = "the room is bound to other regions"
 	s.mu.Lock()
 	var forbidden []*pipe
-	for _, a := range s.accepted {
+	for _, a := range s.inbound {
 		if !s.mayProxy(a.peer, a.room) {
 			forbidden = append(forbidden, a.pipe)
 		}

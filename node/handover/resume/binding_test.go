@@ -30,7 +30,7 @@ func recordsAt(nodes []*node) (sum int) {
 func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 	inCluster(t, 12, func(t *testing.T, c *cluster) {
 		inside, outside := c.nodes[:6], c.nodes[6:]
-		inside[0].quiet = true
+		inside[0].idle = true
 		var tokens []string
 		for i := range 30 {
 			_, token := inside[0].session(i+1, "board@conference.meet.test")
@@ -82,7 +82,7 @@ func TestLastAllowedNodeHasNoStandby(t *testing.T) {
 
 func TestBoundChannelIsNotProxiedOutside(t *testing.T) {
 	inCluster(t, 7, func(t *testing.T, c *cluster) {
-		c.nodes[0].hearer.endpoint = "00000001"
+		c.nodes[0].recorder.endpoint = "00000001"
 		opens := func(at int, room string, p *page) bool {
 			_, ok := c.nodes[at].service.Open(t.Context(), bridge.Address{Node: string(c.nodes[0].name), Conference: room, Endpoint: "00000001", Password: "secret"}, p)
 			return ok

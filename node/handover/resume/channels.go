@@ -11,24 +11,24 @@ import (
 )
 
 const (
-	mostChannels = 4096 // in each direction
-	detours      = 3    // nodes that are asked for one channel
+	maxChannels     = 4096 // in each direction
+	maxOpenAttempts = 3    // nodes that are asked for one channel
 )
 
 // outboundChannel is the bridge channel of a client connected here, whose participant is at another node.
-type opener struct {
+type outboundChannel struct {
 	*pipe
 	answer chan wire.ChannelOpened // buffered for the one answer
 }
 
 // inboundKey identifies a channel that another node opened here.
-type far struct {
+type inboundKey struct {
 	peer identity.Name
 	id   uint64
 }
 
 // inboundChannel is the bridge channel of a local participant, whose client is connected to another node.
-type accepted struct {
+type inboundChannel struct {
 	*pipe
 	room string
 }
@@ -44,14 +44,14 @@ type pipe struct {
 	mu       sync.Mutex
 	sent     uint64
 	received uint64
-	over     bool
+	closed   bool
 }
 
 // Send implements bridge.Way.
 func (p *pipe) Send(text []byte) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.over {
+	if p.closed {
 		return false
 	}
 	p.sent++
@@ -68,30 +68,30 @@ func (p *pipe) Close(code bridge.Status, reason string) {
 // finish closes this end of the pipe and reports whether it was open.
 func (p *pipe) finish() bool {
 	p.mu.Lock()
-	over := p.over
-	p.over = true
+	closed := p.closed
+	p.closed = true
 	p.mu.Unlock()
 	p.s.mu.Lock()
 	if p.opener {
-		if o := p.s.openers[p.id]; o != nil && o.pipe == p {
-			delete(p.s.openers, p.id)
+		if o := p.s.outbound[p.id]; o != nil && o.pipe == p {
+			delete(p.s.outbound, p.id)
 		}
-	} else if a := p.s.accepted[far{p.peer, p.id}]; a != nil && a.pipe == p {
-		delete(p.s.accepted, far{p.peer, p.id})
+	} else if a := p.s.inbound[inboundKey{p.peer, p.id}]; a != nil && a.pipe == p {
+		delete(p.s.inbound, inboundKey{p.peer, p.id})
 	}
 	p.s.mu.Unlock()
-	return !over
+	return !closed
 }
 
 // handleText handles a message from the other node.
-func (p *pipe) text(f wire.ChannelText) {
+func (p *pipe) handleText(f wire.ChannelText) {
 	p.mu.Lock()
-	over := p.over
+	closed := p.closed
 	p.received++
 	gap := f.Seq != p.received
 	p.mu.Unlock()
 	switch {
-	case over:
+	case closed:
 	case gap:
 		p.Close(bridge.StatusTryAgainLater, "messages were lost")
 		p.end.Ended(bridge.StatusTryAgainLater, "messages were lost")
@@ -101,7 +101,7 @@ func (p *pipe) text(f wire.ChannelText) {
 }
 
 // handleClosed handles the close of the other end, or the loss of its node.
-func (p *pipe) ended(code bridge.Status, reason string) {
+func (p *pipe) handleClosed(code bridge.Status, reason string) {
 	if p.finish() && p.end != nil { // end is nil while the channel is being refused
 		p.end.Ended(code, reason)
 	}
@@ -120,7 +120,7 @@ func (s *Service) Open(ctx context.Context, a bridge.Address, client bridge.End)
 		}
 	}
 	asked := make(map[identity.Name]bool)
-	for range detours {
+	for range maxOpenAttempts {
 		if at == s.cfg.Self {
 			s.mu.Lock()
 			at = s.moved.Where(a.Endpoint)
@@ -142,14 +142,14 @@ func (s *Service) Open(ctx context.Context, a bridge.Address, client bridge.End)
 // openAt asks one node to open the channel. On a refusal it returns the node to ask next, if any.
 func (s *Service) openAt(ctx context.Context, at identity.Name, f wire.ChannelOpen, client bridge.End) (*pipe, identity.Name) {
 	s.mu.Lock()
-	if s.closed || len(s.openers) >= mostChannels {
+	if s.closed || len(s.outbound) >= maxChannels {
 		s.mu.Unlock()
 		return nil, ""
 	}
 	s.lastID++
 	f.ID = s.lastID
-	o := &opener{&pipe{s: s, peer: at, id: f.ID, opener: true, end: client}, make(chan wire.ChannelOpened, 1)}
-	s.openers[f.ID] = o
+	o := &outboundChannel{&pipe{s: s, peer: at, id: f.ID, opener: true, end: client}, make(chan wire.ChannelOpened, 1)}
+	s.outbound[f.ID] = o
 	s.mu.Unlock()
 	s.cfg.Mesh.Want(at)
 	if !s.cfg.Mesh.Send(at, f) {
@@ -164,15 +164,15 @@ func (s *Service) openAt(ctx context.Context, at identity.Name, f wire.ChannelOp
 		o.finish()
 		return nil, answer.At
 	case <-ctx.Done():
-	case <-s.life.Done():
+	case <-s.ctx.Done():
 	}
 	o.Close(bridge.StatusGoingAway, "the client is gone")
 	return nil, ""
 }
 
-func (s *Service) channelOpened(from identity.Name, f wire.ChannelOpened) {
+func (s *Service) handleChannelOpened(from identity.Name, f wire.ChannelOpened) {
 	s.mu.Lock()
-	o := s.openers[f.ID]
+	o := s.outbound[f.ID]
 	s.mu.Unlock()
 	if o == nil || o.peer != from {
 		return
@@ -184,7 +184,7 @@ func (s *Service) channelOpened(from identity.Name, f wire.ChannelOpened) {
 }
 
 // handleChannelOpen opens a local participant's channel for a client at another node.
-func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
+func (s *Service) handleChannelOpen(from identity.Name, f wire.ChannelOpen) {
 	jid := s.cfg.Rooms.RoomOf(f.Conference)
 	if !s.mayProxy(from, jid) {
 		s.cfg.Mesh.Send(from, wire.ChannelOpened{ID: f.ID})
@@ -192,10 +192,10 @@ func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
 	}
 	p := &pipe{s: s, peer: from, id: f.ID}
 	s.mu.Lock()
-	_, twice := s.accepted[far{from, f.ID}]
-	full := s.closed || twice || len(s.accepted) >= mostChannels
+	_, twice := s.inbound[inboundKey{from, f.ID}]
+	full := s.closed || twice || len(s.inbound) >= maxChannels
 	if !full {
-		s.accepted[far{from, f.ID}] = &accepted{p, jid}
+		s.inbound[inboundKey{from, f.ID}] = &inboundChannel{p, jid}
 	}
 	s.mu.Unlock()
 	if full {
@@ -226,49 +226,49 @@ func (s *Service) channelOpen(from identity.Name, f wire.ChannelOpen) {
 }
 
 // findPipe returns this node's end of a channel, or nil.
-func (s *Service) pipeOf(from identity.Name, id uint64, theirs bool) *pipe {
+func (s *Service) findPipe(from identity.Name, id uint64, theirs bool) *pipe {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if theirs {
-		if a := s.accepted[far{from, id}]; a != nil {
+		if a := s.inbound[inboundKey{from, id}]; a != nil {
 			return a.pipe
 		}
 		return nil
 	}
-	if o := s.openers[id]; o != nil && o.peer == from {
+	if o := s.outbound[id]; o != nil && o.peer == from {
 		return o.pipe
 	}
 	return nil
 }
 
-func (s *Service) channelText(from identity.Name, f wire.ChannelText) {
-	if p := s.pipeOf(from, f.ID, f.Opener); p != nil {
-		p.text(f)
+func (s *Service) handleChannelText(from identity.Name, f wire.ChannelText) {
+	if p := s.findPipe(from, f.ID, f.Opener); p != nil {
+		p.handleText(f)
 	}
 }
 
-func (s *Service) channelClosed(from identity.Name, f wire.ChannelClosed) {
-	if p := s.pipeOf(from, f.ID, f.Opener); p != nil {
-		p.ended(bridge.Status(f.Status), f.Reason)
+func (s *Service) handleChannelClosed(from identity.Name, f wire.ChannelClosed) {
+	if p := s.findPipe(from, f.ID, f.Opener); p != nil {
+		p.handleClosed(bridge.Status(f.Status), f.Reason)
 	}
 }
 
 // closeChannels closes the channels to the nodes for which gone returns true.
 func (s *Service) closeChannels(gone func(identity.Name) bool) {
 	s.mu.Lock()
-	var over []*pipe
-	for _, o := range s.openers {
+	var broken []*pipe
+	for _, o := range s.outbound {
 		if gone(o.peer) {
-			over = append(over, o.pipe)
+			broken = append(broken, o.pipe)
 		}
 	}
-	for _, a := range s.accepted {
+	for _, a := range s.inbound {
 		if gone(a.peer) {
-			over = append(over, a.pipe)
+			broken = append(broken, a.pipe)
 		}
 	}
 	s.mu.Unlock()
-	for _, p := range over {
-		p.ended(bridge.StatusTryAgainLater, "the other node is not heard any more")
+	for _, p := range broken {
+		p.handleClosed(bridge.StatusTryAgainLater, "the other node is not heard any more")
 	}
 }

@@ -35,7 +35,7 @@ const hello = `{"colibriClass":"ClientHello"}`
 // open opens, at the second node, the channel of the first node's participant.
 func open(t *testing.T, c *cluster) (*page, bridge.Way) {
 	t.Helper()
-	c.nodes[0].hearer.endpoint = "00000001"
+	c.nodes[0].recorder.endpoint = "00000001"
 	p := &page{}
 	w, ok := c.nodes[1].service.Open(t.Context(), bridge.Address{Node: string(c.nodes[0].name), Conference: "c", Endpoint: "00000001", Password: "secret"}, p)
 	if !ok {
@@ -53,11 +53,11 @@ func TestChannelOverALink(t *testing.T) {
 			}
 		}
 		wait(time.Second)
-		h := c.nodes[0].hearer
+		h := c.nodes[0].recorder
 		h.channel.Send(bridge.ServerHello{Version: "again"})
 		wait(time.Second)
-		if len(h.heard) != 3 || len(p.got) != 2 {
-			t.Errorf("heard %v, got %v", h.heard, p.got)
+		if len(h.messages) != 3 || len(p.got) != 2 {
+			t.Errorf("heard %v, got %v", h.messages, p.got)
 		}
 		w.Close(bridge.StatusGoingAway, "")
 		wait(time.Second)
@@ -76,7 +76,7 @@ func TestChannelOverALink(t *testing.T) {
 func TestChannelIsFound(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
-		c.nodes[2].hearer.endpoint = "00000001"
+		c.nodes[2].recorder.endpoint = "00000001"
 		if err := c.nodes[2].fetch(token); err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestChannelIsFound(t *testing.T) {
 	})
 }
 
-func TestChannelWithAHoleIsClosed(t *testing.T) {
+func TestChannelWithSequenceGapIsClosed(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		p, w := open(t, c)
 		n := 0
@@ -118,8 +118,8 @@ func TestChannelWithAHoleIsClosed(t *testing.T) {
 		w.Send([]byte(hello))
 		w.Send([]byte(hello))
 		wait(time.Second)
-		if h := c.nodes[0].hearer; h.closed != 1 || len(h.heard) != 0 {
-			t.Errorf("closed %d times, heard %v", h.closed, h.heard)
+		if h := c.nodes[0].recorder; h.closed != 1 || len(h.messages) != 0 {
+			t.Errorf("closed %d times, heard %v", h.closed, h.messages)
 		}
 		if len(p.closed) != 1 || p.closed[0] != bridge.StatusTryAgainLater {
 			t.Errorf("the client: %v", p.closed)
@@ -141,7 +141,7 @@ func TestChannelEndsWithItsNode(t *testing.T) {
 		open(t, c)
 		c.nodes[1].kill()
 		wait(2 * time.Second)
-		if h := c.nodes[0].hearer; h.closed != 1 {
+		if h := c.nodes[0].recorder; h.closed != 1 {
 			t.Errorf("closed %d times", h.closed)
 		}
 	})
@@ -150,7 +150,7 @@ func TestChannelEndsWithItsNode(t *testing.T) {
 // If the open request gets no answer, the client is not left waiting and the far end is closed.
 func TestChannelIsNotAnswered(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
-		c.nodes[0].hearer.endpoint = "00000001"
+		c.nodes[0].recorder.endpoint = "00000001"
 		c.lose = func(f wire.Frame) bool { _, ok := f.(wire.ChannelOpened); return ok }
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -158,7 +158,7 @@ func TestChannelIsNotAnswered(t *testing.T) {
 			t.Error("opened")
 		}
 		wait(time.Second)
-		if h := c.nodes[0].hearer; h.closed != 1 {
+		if h := c.nodes[0].recorder; h.closed != 1 {
 			t.Errorf("closed %d times", h.closed)
 		}
 	})

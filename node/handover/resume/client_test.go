@@ -55,8 +55,8 @@ func (n *node) client() *client {
 	n.c.t.Cleanup(func() { _ = c.ws.CloseNow() })
 	const open = `<open to="meet.test" version="1.0" xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>`
 	for _, step := range []struct {
-		say   string
-		hears int
+		send    string
+		replies int
 	}{
 		{open, 2},
 		{`<auth mechanism="ANONYMOUS" xmlns="urn:ietf:params:xml:ns:xmpp-sasl"/>`, 1},
@@ -64,9 +64,9 @@ func (n *node) client() *client {
 		{`<iq id="b" type="set" xmlns="jabber:client"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"/></iq>`, 1},
 		{`<enable resume="true" xmlns="urn:xmpp:sm:3"/>`, 1},
 	} {
-		c.say(step.say)
-		for range step.hears {
-			if _, rest, ok := strings.Cut(c.hear(), `<jid xmlns="urn:ietf:params:xml:ns:xmpp-bind">`); ok {
+		c.send(step.send)
+		for range step.replies {
+			if _, rest, ok := strings.Cut(c.read(), `<jid xmlns="urn:ietf:params:xml:ns:xmpp-bind">`); ok {
 				c.jid, _, _ = strings.Cut(rest, "<")
 			}
 		}
@@ -74,7 +74,7 @@ func (n *node) client() *client {
 	return c
 }
 
-func (c *client) say(messages ...string) {
+func (c *client) send(messages ...string) {
 	c.n.c.t.Helper()
 	for _, m := range messages {
 		if err := c.ws.Write(c.n.c.t.Context(), websocket.MessageText, []byte(m)); err != nil {
@@ -83,7 +83,7 @@ func (c *client) say(messages ...string) {
 	}
 }
 
-func (c *client) hear() string {
+func (c *client) read() string {
 	c.n.c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.n.c.t.Context(), 10*time.Second)
 	defer cancel()

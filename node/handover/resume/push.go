@@ -14,15 +14,15 @@ import (
 // A link breaks when more than 8 MB are queued for it, and the records of a full node exceed that, so they are spread
 // over several rounds when a link comes up.
 const (
-	bytesAtOnce = 2 << 20 // of full records
-	looksAtOnce = 500     // snapshots of participants whose record is at no standby
+	maxBytesPerRound    = 2 << 20 // of full records
+	maxUnplacedPerRound = 500     // snapshots of participants whose record is at no standby
 )
 
 // standbyRecord tracks what the standby has of a local session.
-type push struct {
+type standbyRecord struct {
 	jid, token string
 	session    *stream.Session
-	at         identity.Name // empty if no node has the record
+	standby    identity.Name // empty if no node has the record
 	copy       *standby.Copy
 	received   uint32 // stanzas received, according to the copy
 }
@@ -32,27 +32,27 @@ type push struct {
 func (s *Service) pushAll(now time.Time) {
 	_, open := s.cfg.Mesh.Alive()
 	alone := s.alone(open)
-	kept := false // another node has a record of ours
-	var look, same []*push
-	homeless := 0
+	stored := false // another node has a record of ours
+	var stale, unchanged []*standbyRecord
+	unplaced := 0
 	s.mu.Lock()
-	s.pushing = 0
-	for _, p := range s.pushed {
-		kept = kept || p.at != ""
+	s.bytesThisRound = 0
+	for _, p := range s.records {
+		stored = stored || p.standby != ""
 		switch {
 		case alone || p.session.Owes():
-			look = append(look, p)
-		case p.at == "":
-			if homeless++; homeless <= looksAtOnce {
-				look = append(look, p)
+			stale = append(stale, p)
+		case p.standby == "":
+			if unplaced++; unplaced <= maxUnplacedPerRound {
+				stale = append(stale, p)
 			}
 		case p.copy.Due(now):
-			same = append(same, p)
+			unchanged = append(unchanged, p)
 		}
 	}
-	if alone && !kept { // no node could store a record
-		clear(s.pushed)
-		clear(s.awaited)
+	if alone && !stored { // no node could store a record
+		clear(s.records)
+		clear(s.recordsByToken)
 		s.open = nil
 		s.mu.Unlock()
 		return
@@ -62,15 +62,15 @@ func (s *Service) pushAll(now time.Time) {
 	s.open, s.policy = open, policy
 	s.mu.Unlock()
 	var also []string
-	for _, p := range look {
-		if !s.outside(p) {
+	for _, p := range stale {
+		if !s.dropIfRoomless(p) {
 			also = append(also, p.jid)
 		}
 	}
 	linked := make(map[identity.Name]bool)
-	for _, p := range same {
-		if !s.outside(p) && !all {
-			s.repeat(now, p, linked)
+	for _, p := range unchanged {
+		if !s.dropIfRoomless(p) && !all {
+			s.refresh(now, p, linked)
 		}
 	}
 	s.cfg.Rooms.Snapshot(all, also, s.pusher(open))
@@ -98,7 +98,7 @@ func (s *Service) alone(open []identity.Name) bool {
 }
 
 // dropIfRoomless drops the record of a client that is no longer in any room, and reports whether it did.
-func (s *Service) outside(p *push) bool {
+func (s *Service) dropIfRoomless(p *standbyRecord) bool {
 	if len(s.cfg.Rooms.RoomsOf(p.jid)) > 0 {
 		return false
 	}
@@ -116,43 +116,43 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 		return
 	}
 	var to identity.Name
-	if likely := standby.Choose(t.Address, s.allowed(value.Stream.JID, open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
+	if likely := standby.Choose(t.Address, s.allowedNodes(value.Stream.JID, open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
 		to = likely[0]
 	}
 	linked := to != "" && s.cfg.Mesh.Want(to)
 	value.Thin()
 	s.mu.Lock()
-	p := s.pushed[value.Stream.JID]
+	p := s.records[value.Stream.JID]
 	if p != nil && p.token != token {
 		p.copy.Wipe()
-		delete(s.awaited, p.token)
+		delete(s.recordsByToken, p.token)
 		p = nil
 	}
 	if p == nil {
-		p = &push{jid: value.Stream.JID, token: token, session: sess, copy: standby.NewCopy(token)}
-		s.pushed[p.jid], s.awaited[token] = p, p
+		p = &standbyRecord{jid: value.Stream.JID, token: token, session: sess, copy: standby.NewCopy(token)}
+		s.records[p.jid], s.recordsByToken[token] = p, p
 	}
-	before := p.at
-	linked = linked && (before == to || s.pushing < bytesAtOnce) // otherwise a later round sends it
+	before := p.standby
+	linked = linked && (before == to || s.bytesThisRound < maxBytesPerRound) // otherwise a later round sends it
 	if before != to || !linked {
 		p.copy.Wipe()
 	}
-	p.at = ""
+	p.standby = ""
 	var frames []wire.Frame
-	whole := false
+	full := false
 	if linked {
-		p.at = to
+		p.standby = to
 		encoded := session.Encode(value)
 		size := len(encoded)
 		if frames = p.copy.Push(now, encoded); len(frames) > 0 {
 			p.received = value.Stream.Received
-			if _, whole = frames[0].(wire.Keep); whole {
-				s.pushing += size
+			if _, full = frames[0].(wire.Keep); full {
+				s.bytesThisRound += size
 			}
 		}
 	}
 	s.mu.Unlock()
-	if whole && before == "" { // the record is valid on arrival, before the standby's answer gets here
+	if full && before == "" { // the record is valid on arrival, before the standby's answer gets here
 		sess.Guard(value.Stream.Received)
 	}
 	if before != "" && before != to {
@@ -162,9 +162,9 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 }
 
 // refresh tells a participant's standby that nothing has changed. It caches link states in known.
-func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
+func (s *Service) refresh(now time.Time, p *standbyRecord, known map[identity.Name]bool) {
 	s.mu.Lock()
-	to := p.at
+	to := p.standby
 	s.mu.Unlock()
 	linked, asked := known[to]
 	if !asked {
@@ -172,7 +172,7 @@ func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
 		known[to] = linked
 	}
 	s.mu.Lock()
-	if p.at != to { // it was pushed to another node meanwhile
+	if p.standby != to { // it was pushed to another node meanwhile
 		s.mu.Unlock()
 		return
 	}
@@ -181,7 +181,7 @@ func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
 		frames = p.copy.Again(now)
 	} else {
 		p.copy.Wipe()
-		p.at = ""
+		p.standby = ""
 	}
 	s.mu.Unlock()
 	s.deliver(now, p, to, linked, frames)
@@ -189,7 +189,7 @@ func (s *Service) repeat(now time.Time, p *push, known map[identity.Name]bool) {
 
 // deliver sends the frames of a record. If the standby is unreachable or overdue, the client's stanzas are acknowledged
 // without waiting for it.
-func (s *Service) deliver(now time.Time, p *push, to identity.Name, linked bool, frames []wire.Frame) {
+func (s *Service) deliver(now time.Time, p *standbyRecord, to identity.Name, linked bool, frames []wire.Frame) {
 	sent := linked
 	for _, f := range frames {
 		sent = sent && s.cfg.Mesh.Tell(to, f)
@@ -204,9 +204,9 @@ func (s *Service) deliver(now time.Time, p *push, to identity.Name, linked bool,
 	overdue := p.copy.Overdue(now)
 	if !sent {
 		p.copy.Wipe()
-		p.at = ""
+		p.standby = ""
 	}
-	gone := s.pushed[p.jid] != p
+	gone := s.records[p.jid] != p
 	s.mu.Unlock()
 	switch sess := s.cfg.Streams.Session(p.jid); {
 	case sent && (gone || sess == nil): // the session ended meanwhile
@@ -217,10 +217,10 @@ func (s *Service) deliver(now time.Time, p *push, to identity.Name, linked bool,
 }
 
 // handleKept handles a standby's confirmation.
-func (s *Service) kept(from identity.Name, f wire.Kept) {
+func (s *Service) handleKept(from identity.Name, f wire.Kept) {
 	s.mu.Lock()
-	p := s.awaited[f.Token]
-	if p == nil || p.at != from || !p.copy.Kept(f.Sum) {
+	p := s.recordsByToken[f.Token]
+	if p == nil || p.standby != from || !p.copy.Kept(f.Sum) {
 		s.mu.Unlock()
 		return
 	}
@@ -234,13 +234,13 @@ func (s *Service) kept(from identity.Name, f wire.Kept) {
 // SessionEnded wipes the standby record of a session that has ended or moved.
 func (s *Service) SessionEnded(jid string) {
 	s.mu.Lock()
-	p := s.pushed[jid]
+	p := s.records[jid]
 	var at identity.Name
 	if p != nil {
-		at = p.at
+		at = p.standby
 		p.copy.Wipe()
-		delete(s.pushed, jid)
-		delete(s.awaited, p.token)
+		delete(s.records, jid)
+		delete(s.recordsByToken, p.token)
 	}
 	s.mu.Unlock()
 	if at != "" {

@@ -15,28 +15,28 @@ const meeting = "room@conference.meet.test"
 
 // A client's stanzas are acknowledged once the standby has a record that includes them. The client resends the others
 // to the node that takes over.
-func TestClientIsToldOfWhatIsKept(t *testing.T) {
+func TestAcksFollowStandbyRecord(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		client := holder.client()
 		c.mu.Lock()
 		holder.rooms[client.jid] = meeting
-		holder.quiet = true // not every counted stanza changes the room
+		holder.idle = true // not every counted stanza changes the room
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		client.say(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		if got := client.hear(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
 			t.Errorf("answered with %s before the record has the stanza", got)
 		}
 		began := time.Now()
-		if got := client.hear(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` || time.Since(began) > every {
+		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` || time.Since(began) > pushInterval {
 			t.Errorf("told %s after %v", got, time.Since(began))
 		}
 	})
 }
 
 // A confirmation from a node other than the standby, which could guess the checksum, is ignored.
-func TestOnlyTheStandbySaysWhatItKeeps(t *testing.T) {
+func TestOnlyStandbyConfirmsRecord(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		jid, token := holder.session(1, meeting)
@@ -52,14 +52,14 @@ func TestOnlyTheStandbySaysWhatItKeeps(t *testing.T) {
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
 		tt, _ := session.ParseToken(token)
-		keeps := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
-		holder.service.Session(keeps[1], <-answer)
+		standbys := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
+		holder.service.Session(standbys[1], <-answer)
 		holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 		wait(time.Second)
 		if c.sent["Keep"] != 2 || c.sent["Amend"] != 0 {
 			t.Errorf("%d records and %d changes, want the record twice", c.sent["Keep"], c.sent["Amend"])
 		}
-		holder.service.Session(keeps[0], <-answer)
+		holder.service.Session(standbys[0], <-answer)
 		holder.streams.Session(jid).Send([]byte(`<message xmlns="jabber:client"/>`))
 		wait(time.Second)
 		if c.sent["Keep"] != 2 || c.sent["Amend"] != 1 {
@@ -69,7 +69,7 @@ func TestOnlyTheStandbySaysWhatItKeeps(t *testing.T) {
 }
 
 // State that the restoring node would discard is not sent.
-func TestRecordIsThin(t *testing.T) {
+func TestRecordOmitsUnusedState(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		c.nodes[0].session(1, meeting)
 		var kept *session.Participant
@@ -92,23 +92,23 @@ func TestRecordIsThin(t *testing.T) {
 }
 
 // The records of an idle room stay at their standby, and move to the next standby when that one dies.
-func TestQuietRoomsAreNotLookedAt(t *testing.T) {
+func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		c.mu.Lock()
-		holder.quiet = true
+		holder.idle = true
 		c.mu.Unlock()
 		jid, token := holder.session(1, meeting)
 		tt, _ := session.ParseToken(token)
-		keeps := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
+		standbys := standby.Choose(tt.Address, names(c), []identity.Name{holder.name})
 		wait(45 * time.Second) // its client has a minute to reconnect
 		c.mu.Lock()
-		looks, repeats := holder.looks, c.sent["Amend"]
+		snapshots, refreshes := holder.snapshots, c.sent["Amend"]
 		c.mu.Unlock()
-		if looks > 1 || repeats != 4 {
-			t.Errorf("%d looks and %d repeats in 45 s, want one and one every 10 s", looks, repeats)
+		if snapshots > 1 || refreshes != 4 {
+			t.Errorf("%d looks and %d repeats in 45 s, want one and one every 10 s", snapshots, refreshes)
 		}
-		for i, keeper := range keeps {
+		for i, keeper := range standbys {
 			if got := c.node(keeper).service.Stats().Records; got != 1 {
 				t.Errorf("standby %d has %d records", i+1, got)
 			}
@@ -120,14 +120,14 @@ func TestQuietRoomsAreNotLookedAt(t *testing.T) {
 		c.mu.Unlock()
 		c.start("dddddddddd")
 		wait(3 * time.Second)
-		if got := len(holder.service.pushed); got != 0 {
+		if got := len(holder.service.records); got != 0 {
 			t.Errorf("%d records of a client that is in no room", got)
 		}
 	})
 }
 
 // The records of a full node, sent at once, would overflow a link.
-func TestRecordsComeOneAfterTheOther(t *testing.T) {
+func TestFullRecordsArePaced(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder, keeper := c.nodes[0], c.nodes[1]
 		const sessions, size = 200, 40 << 10
@@ -136,10 +136,10 @@ func TestRecordsComeOneAfterTheOther(t *testing.T) {
 			holder.streams.Session(jid).Send(make([]byte, size))
 		}
 		c.mu.Lock()
-		holder.quiet = true
+		holder.idle = true
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
-		if got := keeper.service.Stats().RecordBytes; got == 0 || got > bytesAtOnce+2*size {
+		if got := keeper.service.Stats().RecordBytes; got == 0 || got > maxBytesPerRound+2*size {
 			t.Errorf("%d bytes in the first second", got)
 		}
 		wait(5 * time.Second)
@@ -161,9 +161,9 @@ func TestRecordEndsWithTheRoom(t *testing.T) {
 		c.mu.Lock()
 		delete(holder.rooms, client.jid)
 		c.mu.Unlock()
-		client.say(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		client.hear()
-		if got := client.hear(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` {
+		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		client.read()
+		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` {
 			t.Errorf("told %s", got)
 		}
 		wait(time.Second)
@@ -174,7 +174,7 @@ func TestRecordEndsWithTheRoom(t *testing.T) {
 }
 
 // The holder wipes the copy that it computed changes from.
-func TestNothingIsLeftOfASessionThatEnded(t *testing.T) {
+func TestEndedSessionIsWiped(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		jid, _ := holder.session(1, meeting)
@@ -183,7 +183,7 @@ func TestNothingIsLeftOfASessionThatEnded(t *testing.T) {
 		c.mu.Unlock()
 		wait(1500 * time.Millisecond)
 		holder.service.mu.Lock()
-		p := holder.service.pushed[jid]
+		p := holder.service.records[jid]
 		holder.service.mu.Unlock()
 		later := time.Now().Add(time.Minute)
 		if p == nil || !p.copy.Overdue(later) {
@@ -197,7 +197,7 @@ func TestNothingIsLeftOfASessionThatEnded(t *testing.T) {
 }
 
 // Without another node no session is snapshotted, a cost that thousands of idle rooms would otherwise pay.
-func TestAloneNothingIsCopied(t *testing.T) {
+func TestSingleNodeTakesNoSnapshots(t *testing.T) {
 	for _, nodes := range []int{1, 2} {
 		inCluster(t, nodes, func(t *testing.T, c *cluster) {
 			first := c.nodes[0]
@@ -208,7 +208,7 @@ func TestAloneNothingIsCopied(t *testing.T) {
 			wait(5 * time.Second)
 			first.service.mu.Lock()
 			defer first.service.mu.Unlock()
-			if got := len(first.service.pushed); got != nodes-1 {
+			if got := len(first.service.records); got != nodes-1 {
 				t.Errorf("%d sessions are copied by one of %d nodes, want %d", got, nodes, nodes-1)
 			}
 		})
@@ -217,7 +217,7 @@ func TestAloneNothingIsCopied(t *testing.T) {
 
 // The standby may hold a record whose confirmation is still in flight. Nothing beyond that record is acknowledged to
 // the client.
-func TestFirstRecordGuardsAtOnce(t *testing.T) {
+func TestFirstRecordLimitsAcksAtOnce(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		holder := c.nodes[0]
 		client := holder.client()
@@ -226,8 +226,8 @@ func TestFirstRecordGuardsAtOnce(t *testing.T) {
 		c.lose = func(f wire.Frame) bool { _, answer := f.(wire.Kept); return answer }
 		c.mu.Unlock()
 		wait(1100 * time.Millisecond)
-		client.say(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
-		if got := client.hear(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
+		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
+		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="0"/>` {
 			t.Errorf("answered with %s, which the record lacks", got)
 		}
 	})

@@ -27,10 +27,10 @@ const delay = 20 * time.Millisecond // one way
 
 // cluster is a set of nodes whose frames are encoded, delayed and delivered in order.
 type cluster struct {
-	t     *testing.T
-	mu    sync.Mutex
-	nodes []*node
-	under sync.WaitGroup // frames in flight
+	t        *testing.T
+	mu       sync.Mutex
+	nodes    []*node
+	inFlight sync.WaitGroup // frames in flight
 	// sent counts frames by type; lose selects the frames to drop.
 	sent map[string]int
 	lose func(wire.Frame) bool
@@ -39,22 +39,22 @@ type cluster struct {
 }
 
 type node struct {
-	c        *cluster
-	name     identity.Name
-	service  *Service
-	streams  *stream.Server
-	channels *bridge.Server
-	inbox    chan func()
-	dead     bool
-	gone     bool // dead, but not detected yet
-	drains   bool
-	quiet    bool              // its rooms do not change
-	looks    int               // participants snapshotted
-	rooms    map[string]string // full JID to room
-	serving  map[string]identity.Name
-	hearer   *hearer
-	given    int
-	revived  []*session.Participant
+	c         *cluster
+	name      identity.Name
+	service   *Service
+	streams   *stream.Server
+	channels  *bridge.Server
+	inbox     chan func()
+	dead      bool
+	vanished  bool // dead, but not detected yet
+	drains    bool
+	idle      bool              // its rooms do not change
+	snapshots int               // participants snapshotted
+	rooms     map[string]string // full JID to room
+	serving   map[string]identity.Name
+	recorder  *channelRecorder
+	transfers int
+	restored  []*session.Participant
 }
 
 // inCluster runs a test with nodes in virtual time.
@@ -76,22 +76,22 @@ func inCluster(t *testing.T, n int, test func(t *testing.T, c *cluster)) {
 			for _, n := range c.nodes {
 				close(n.inbox)
 			}
-			c.under.Wait()
+			c.inFlight.Wait()
 		}()
 		test(t, c)
 	})
 }
 
 func (c *cluster) start(name identity.Name) *node {
-	n := &node{c: c, name: name, inbox: make(chan func(), 10_000), rooms: make(map[string]string), serving: make(map[string]identity.Name), hearer: &hearer{}}
-	n.streams = stream.NewServer(stream.Config{Domain: "meet.test", Node: string(name), Handler: nobody{}})
+	n := &node{c: c, name: name, inbox: make(chan func(), 10_000), rooms: make(map[string]string), serving: make(map[string]identity.Name), recorder: &channelRecorder{}}
+	n.streams = stream.NewServer(stream.Config{Domain: "meet.test", Node: string(name), Handler: nopHandler{}})
 	n.channels = bridge.NewServer(bridge.Config{Version: string(name), Lookup: func(_, endpoint, password string) (bridge.Handler, bool) {
-		return n.hearer, endpoint == n.hearer.endpoint && password == "secret"
+		return n.recorder, endpoint == n.recorder.endpoint && password == "secret"
 	}})
 	n.service = New(Config{
 		Self: name, Standby: true, Mesh: n, Streams: n.streams, Rooms: n, Channels: n.channels, Mover: n, Log: slog.New(slog.DiscardHandler),
 	})
-	c.under.Go(func() {
+	c.inFlight.Go(func() {
 		for f := range n.inbox {
 			f()
 		}
@@ -119,7 +119,7 @@ func (n *node) kill() {
 }
 
 // restart starts a dead node again, with no state.
-func (c *cluster) again(dead *node) *node {
+func (c *cluster) restart(dead *node) *node {
 	c.mu.Lock()
 	name := dead.name
 	dead.name = "" // lookups no longer find the old instance
@@ -142,7 +142,7 @@ func (n *node) Tell(to identity.Name, f wire.Frame) bool {
 	if peer == nil || peer.dead || n.dead || to == n.name {
 		return false
 	}
-	if peer.gone || n.c.lose != nil && n.c.lose(f) {
+	if peer.vanished || n.c.lose != nil && n.c.lose(f) {
 		return true
 	}
 	b := wire.Append(nil, f, wire.Version)
@@ -176,14 +176,14 @@ func (n *node) Want(peer identity.Name) bool {
 }
 
 // detectionDelay is how long it takes to detect that a vanished node is dead, once it is probed.
-const noticed = 200 * time.Millisecond
+const detectionDelay = 200 * time.Millisecond
 
 func (n *node) Doubt(peer identity.Name) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
-	if p := n.c.node(peer); p != nil && p.gone {
-		n.c.under.Go(func() {
-			time.Sleep(noticed)
+	if p := n.c.node(peer); p != nil && p.vanished {
+		n.c.inFlight.Go(func() {
+			time.Sleep(detectionDelay)
 			p.kill()
 		})
 	}
@@ -212,10 +212,10 @@ func (n *node) Snapshot(every bool, also []string, each func(*session.Participan
 	}
 	var all []*session.Participant
 	for jid, in := range n.rooms {
-		if n.quiet && !every && !slices.Contains(also, jid) {
+		if n.idle && !every && !slices.Contains(also, jid) {
 			continue
 		}
-		n.looks++
+		n.snapshots++
 		if s := n.streams.Session(jid); s != nil {
 			if v, ok := s.Snapshot(); ok {
 				all = append(all, &session.Participant{Room: in, Endpoint: s.Endpoint(), Epoch: 1, Stream: v, Media: session.Media{
@@ -257,7 +257,7 @@ func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to i
 		}
 	}
 	delete(n.rooms, jid)
-	n.given++
+	n.transfers++
 	n.c.mu.Unlock()
 	s := n.streams.Session(jid)
 	if s == nil {
@@ -281,7 +281,7 @@ func (n *node) Restore(_ context.Context, p *session.Participant, dead bool) err
 	defer n.c.mu.Unlock()
 	n.rooms[s.JID()] = p.Room
 	copied := *p
-	n.revived = append(n.revived, &copied)
+	n.restored = append(n.restored, &copied)
 	return nil
 }
 
@@ -325,36 +325,36 @@ func wait(d time.Duration) {
 }
 
 // nopHandler ignores all stream events.
-type nobody struct{}
+type nopHandler struct{}
 
-func (nobody) Bound(*stream.Session)                   {}
-func (nobody) Stanza(*stream.Session, *stanza.Element) {}
-func (nobody) Suspended(*stream.Session)               {}
-func (nobody) Resumed(*stream.Session)                 {}
-func (nobody) Closed(*stream.Session, stream.Cause)    {}
+func (nopHandler) Bound(*stream.Session)                   {}
+func (nopHandler) Stanza(*stream.Session, *stanza.Element) {}
+func (nopHandler) Suspended(*stream.Session)               {}
+func (nopHandler) Resumed(*stream.Session)                 {}
+func (nopHandler) Closed(*stream.Session, stream.Cause)    {}
 
 // channelRecorder is the participant's end of a bridge channel.
-type hearer struct {
+type channelRecorder struct {
 	endpoint string
 	mu       sync.Mutex
 	channel  *bridge.Channel
-	heard    []string
+	messages []string
 	closed   int
 }
 
-func (h *hearer) Opened(c *bridge.Channel) {
+func (h *channelRecorder) Opened(c *bridge.Channel) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.channel = c
 }
 
-func (h *hearer) Message(_ *bridge.Channel, m bridge.Message) {
+func (h *channelRecorder) Message(_ *bridge.Channel, m bridge.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.heard = append(h.heard, fmt.Sprintf("%T", m))
+	h.messages = append(h.messages, fmt.Sprintf("%T", m))
 }
 
-func (h *hearer) Closed(*bridge.Channel, error) {
+func (h *channelRecorder) Closed(*bridge.Channel, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.closed++

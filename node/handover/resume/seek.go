@@ -37,14 +37,14 @@ var (
 )
 
 // searchTimeout bounds a search. It allows for asking two nodes after the holder has been found dead.
-const patience = 4 * time.Second
+const searchTimeout = 4 * time.Second
 
 // transferGrace is how long to wait for a session to leave after a failed transfer, and how often a transfer checks
 // that its target is alive.
-const hesitation = 300 * time.Millisecond
+const transferGrace = 300 * time.Millisecond
 
 // retryInterval is how often a request that found no link is resent, and how often a session in transit is polled for.
-const again = 50 * time.Millisecond
+const retryInterval = 50 * time.Millisecond
 
 // Fetch implements stream.Elsewhere.
 func (s *Service) Fetch(ctx context.Context, token string) error {
@@ -54,16 +54,16 @@ func (s *Service) Fetch(ctx context.Context, token string) error {
 	}
 	s.mu.Lock()
 	f := s.flights[token]
-	mine := f == nil
-	if mine {
+	first := f == nil
+	if first {
 		s.stats.Searches++
 		f = &flight{token: t, search: standby.NewSearch(s.cfg.Self, t), answer: make(chan struct{}, 1), done: make(chan struct{}), parts: make(map[uint64][][]byte)}
 		s.flights[token] = f
 	}
 	s.mu.Unlock()
-	if mine {
+	if first {
 		// The search outlives the WebSocket that started it, because the client will reconnect.
-		if !s.spawn(func() { s.fly(token, f) }) {
+		if !s.spawn(func() { s.runSearch(token, f) }) {
 			return errClosed
 		}
 	}
@@ -75,16 +75,16 @@ func (s *Service) Fetch(ctx context.Context, token string) error {
 	}
 }
 
-func (s *Service) fly(token string, f *flight) {
-	ctx, cancel := context.WithTimeout(s.life, patience)
+func (s *Service) runSearch(token string, f *flight) {
+	ctx, cancel := context.WithTimeout(s.ctx, searchTimeout)
 	defer cancel()
-	s.awaitGift(ctx, token)
+	s.awaitTransfer(ctx, token)
 	f.err = s.find(ctx, f)
 	s.mu.Lock()
 	delete(s.flights, token)
-	for id, other := range s.asked {
+	for id, other := range s.requests {
 		if other == f {
-			delete(s.asked, id)
+			delete(s.requests, id)
 		}
 	}
 	if f.err == nil {
@@ -102,13 +102,13 @@ func (s *Service) fly(token string, f *flight) {
 
 // awaitTransfer waits for an outgoing transfer of the session to end. The client is back here, so the transfer may fail
 // and leave the session here.
-func (s *Service) awaitGift(ctx context.Context, token string) {
+func (s *Service) awaitTransfer(ctx context.Context, token string) {
 	s.mu.Lock()
-	giving := s.giving[token]
+	done := s.transferring[token]
 	s.mu.Unlock()
-	if giving != nil {
+	if done != nil {
 		select {
-		case <-giving:
+		case <-done:
 		case <-ctx.Done():
 		}
 	}
@@ -116,7 +116,7 @@ func (s *Service) awaitGift(ctx context.Context, token string) {
 
 // cancelIfDead cancels a transfer as soon as its target is unreachable, since the client is trying other nodes by then.
 func (s *Service) cancelIfDead(ctx context.Context, cancel context.CancelFunc, to identity.Name) {
-	ticker := time.NewTicker(hesitation)
+	ticker := time.NewTicker(transferGrace)
 	defer ticker.Stop()
 	for {
 		select {
@@ -137,7 +137,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		if s.here(f.token) { // checked directly, because an answer may be lost
+		if s.isLocal(f.token) { // checked directly, because an answer may be lost
 			return nil
 		}
 		now := time.Now()
@@ -150,7 +150,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		if next != "" {
 			s.lastID++
 			ask, to = wire.Seek{ID: s.lastID, Token: f.token.String(), Without: without}, next
-			s.asked[ask.ID] = f
+			s.requests[ask.ID] = f
 		}
 		s.mu.Unlock()
 		if next != "" && next != s.cfg.Self {
@@ -158,9 +158,9 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		}
 		switch state {
 		case standby.Here:
-			until = now.Add(again) // the session is in transit
+			until = now.Add(retryInterval) // the session is in transit
 		case standby.Found:
-			return s.take(ctx, f)
+			return s.importSession(ctx, f)
 		case standby.Refused:
 			return errForged
 		case standby.Unknown:
@@ -175,11 +175,11 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		case next != "" || to != "":
 			if s.cfg.Mesh.Want(to) && s.cfg.Mesh.Tell(to, ask) {
 				to = ""
-			} else if next == "" || until.After(now.Add(again)) {
-				until = now.Add(again)
+			} else if next == "" || until.After(now.Add(retryInterval)) {
+				until = now.Add(retryInterval)
 			}
 		}
-		if soon := now.Add(again); soon.Before(until) {
+		if soon := now.Add(retryInterval); soon.Before(until) {
 			until = soon // the awaited node may be known to be dead by then
 		}
 		timer.Reset(time.Until(until))
@@ -192,7 +192,7 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 	}
 }
 
-func (s *Service) here(t session.Token) bool {
+func (s *Service) isLocal(t session.Token) bool {
 	found, _ := s.cfg.Streams.Prove(t.String())
 	return found != nil
 }
@@ -225,7 +225,7 @@ func (s *Service) lookup(asker identity.Name, t session.Token, without []identit
 		return wire.SoughtRefused, "", nil
 	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(without, holder):
 		return wire.SoughtAt, holder, nil
-	case !s.mayRevive(asker, s.keeper.Peek(t)):
+	case !s.mayRestore(asker, s.keeper.Peek(t)):
 		return wire.SoughtFailed, "", nil
 	}
 	value := s.keeper.Take(t)
@@ -236,10 +236,10 @@ func (s *Service) lookup(asker identity.Name, t session.Token, without []identit
 }
 
 // handleSought handles the answer to a Seek.
-func (s *Service) sought(from identity.Name, f wire.Sought) {
+func (s *Service) handleSought(from identity.Name, f wire.Sought) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	flight := s.asked[f.ID]
+	flight := s.requests[f.ID]
 	if flight == nil {
 		clear(f.Value)
 		return // too late
@@ -257,7 +257,7 @@ func (s *Service) sought(from identity.Name, f wire.Sought) {
 		}
 	}
 	flight.search.Answer(from, f.Code, f.At)
-	delete(s.asked, f.ID)
+	delete(s.requests, f.ID)
 	select {
 	case flight.answer <- struct{}{}:
 	default:
@@ -272,7 +272,7 @@ func (s *Service) IsExpected(token string) bool {
 }
 
 // importSession imports a session that arrived as serialized state.
-func (s *Service) take(ctx context.Context, f *flight) error {
+func (s *Service) importSession(ctx context.Context, f *flight) error {
 	s.mu.Lock()
 	value := slices.Concat(f.value...)
 	code := f.code
@@ -304,17 +304,17 @@ func (s *Service) take(ctx context.Context, f *flight) error {
 }
 
 // handleSeek answers a node that a client has reconnected to.
-func (s *Service) seek(from identity.Name, f wire.Seek) {
+func (s *Service) handleSeek(from identity.Name, f wire.Seek) {
 	proven, known := s.cfg.Streams.Prove(f.Token)
 	s.mu.Lock()
-	before := s.giving[f.Token] // during a transfer the session is gone, and its new holder is not recorded yet
+	inProgress := s.transferring[f.Token] // during a transfer the session is gone, and its new holder is not recorded yet
 	s.mu.Unlock()
 	switch {
-	case proven != nil && (s.cfg.PinSessions || len(s.allowed(proven.JID(), from)) == 0):
+	case proven != nil && (s.cfg.PinSessions || len(s.allowedNodes(proven.JID(), from)) == 0):
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
 		return
-	case proven != nil || before != nil:
-		if !s.queue(from, f, proven) {
+	case proven != nil || inProgress != nil:
+		if !s.queueTransfer(from, f, proven) {
 			s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
 		}
 		return
@@ -335,48 +335,48 @@ func (s *Service) seek(from identity.Name, f wire.Seek) {
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: code, At: at, Parts: 1})
 		return
 	}
-	s.hand(from, f.ID, code, value)
+	s.sendParts(from, f.ID, code, value)
 	clear(value)
 }
 
 // queueTransfer transfers a session to a node or, if a transfer is already in progress, answers the node after it. It
 // reports false if it can do neither.
-func (s *Service) queue(to identity.Name, f wire.Seek, sess *stream.Session) bool {
+func (s *Service) queueTransfer(to identity.Name, f wire.Seek, sess *stream.Session) bool {
 	s.mu.Lock()
-	before, busy := s.giving[f.Token], s.gifts >= gifts
-	mine := make(chan struct{})
+	inProgress, busy := s.transferring[f.Token], s.transfers >= maxTransfers
+	done := make(chan struct{})
 	if !busy {
-		s.gifts++
-		if before == nil {
-			s.giving[f.Token] = mine
+		s.transfers++
+		if inProgress == nil {
+			s.transferring[f.Token] = done
 		}
 	}
 	s.mu.Unlock()
 	return !busy && s.spawn(func() {
-		defer s.given()
-		if before != nil {
+		defer s.transferDone()
+		if inProgress != nil {
 			select {
-			case <-before:
-				s.seek(to, f)
-			case <-s.life.Done():
+			case <-inProgress:
+				s.handleSeek(to, f)
+			case <-s.ctx.Done():
 			}
 			return
 		}
 		if sess != nil {
-			s.give(to, f, sess)
+			s.transfer(to, f, sess)
 		}
 		s.mu.Lock()
-		delete(s.giving, f.Token)
+		delete(s.transferring, f.Token)
 		s.mu.Unlock()
-		close(mine)
+		close(done)
 		if sess == nil { // the transfer that it was to wait for has already ended
-			s.seek(to, f)
+			s.handleSeek(to, f)
 		}
 	})
 }
 
 // sendParts sends serialized state in parts.
-func (s *Service) hand(to identity.Name, id uint64, code wire.SoughtCode, value []byte) bool {
+func (s *Service) sendParts(to identity.Name, id uint64, code wire.SoughtCode, value []byte) bool {
 	parts := slices.Collect(slices.Chunk(value, wire.MaxPiece))
 	for i, part := range parts {
 		if !s.cfg.Mesh.Tell(to, wire.Sought{ID: id, Code: code, Part: uint16(i), Parts: uint16(len(parts)), Value: part}) {
@@ -386,15 +386,15 @@ func (s *Service) hand(to identity.Name, id uint64, code wire.SoughtCode, value 
 	return true
 }
 
-func (s *Service) given() {
+func (s *Service) transferDone() {
 	s.mu.Lock()
-	s.gifts--
+	s.transfers--
 	s.mu.Unlock()
 }
 
 // transfer hands a local session to the node that its client has reconnected to.
-func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
-	ctx, cancel := context.WithTimeout(s.life, giveUp)
+func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) {
+	ctx, cancel := context.WithTimeout(s.ctx, transferTimeout)
 	defer cancel()
 	t, _ := session.ParseToken(f.Token)
 	rooms := s.cfg.Rooms.RoomsOf(sess.JID())
@@ -407,13 +407,13 @@ func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 			break
 		}
 		b := session.Encode(value)
-		if !s.hand(to, f.ID, wire.SoughtWhole, b) {
+		if !s.sendParts(to, f.ID, wire.SoughtWhole, b) {
 			_, err = s.cfg.Streams.Import(value.Stream)
 			s.cfg.Log.Info("a session could not be given", "peer", string(to), "error", err)
 			return
 		}
 		clear(b)
-		s.left(t.Address, sess, to)
+		s.noteTransfer(t.Address, sess, to)
 		return
 	case 1:
 		s.spawn(func() { s.cancelIfDead(ctx, cancel, to) })
@@ -423,26 +423,26 @@ func (s *Service) give(to identity.Name, f wire.Seek, sess *stream.Session) {
 	}
 	if err != nil {
 		s.cfg.Log.Info("a session could not be given", "participant", sess.Endpoint(), "peer", string(to), "error", err)
-		if s.here(t) { // it may be moving elsewhere; if so, redirect the peer
+		if s.isLocal(t) { // it may be moving elsewhere; if so, redirect the peer
 			select {
-			case <-time.After(hesitation):
-			case <-s.life.Done():
+			case <-time.After(transferGrace):
+			case <-s.ctx.Done():
 			}
 		}
-		if at := s.pointed(t); at != "" {
+		if at := s.movedTo(t); at != "" {
 			s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtAt, At: at, Parts: 1})
 			return
 		}
 		s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
 		return
 	}
-	s.left(t.Address, sess, to)
+	s.noteTransfer(t.Address, sess, to)
 	s.cfg.Mesh.Tell(to, wire.Sought{ID: f.ID, Code: wire.SoughtSent, Parts: 1})
 }
 
 // movedTo returns the node that a formerly local session has moved to.
-func (s *Service) pointed(t session.Token) identity.Name {
-	if s.here(t) {
+func (s *Service) movedTo(t session.Token) identity.Name {
+	if s.isLocal(t) {
 		return ""
 	}
 	s.mu.Lock()
@@ -451,7 +451,7 @@ func (s *Service) pointed(t session.Token) identity.Name {
 }
 
 // noteTransfer records that a session was transferred to a node.
-func (s *Service) left(address string, sess *stream.Session, to identity.Name) {
+func (s *Service) noteTransfer(address string, sess *stream.Session, to identity.Name) {
 	s.mu.Lock()
 	s.stats.Given++
 	s.trail.Left(address, to)

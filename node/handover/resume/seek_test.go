@@ -47,8 +47,8 @@ func TestDeadHolder(t *testing.T) {
 				t.Fatal(err)
 			}
 			n := c.nodes[at]
-			if len(n.revived) != 1 || n.revived[0].Epoch != 1+session.JumpEpoch || len(n.revived[0].Stream.Unacked) != 1 {
-				t.Errorf("revived %+v", n.revived)
+			if len(n.restored) != 1 || n.restored[0].Epoch != 1+session.JumpEpoch || len(n.restored[0].Stream.Unacked) != 1 {
+				t.Errorf("revived %+v", n.restored)
 			}
 			// The record is pushed to a new standby, and other nodes can find the session again.
 			wait(2 * time.Second)
@@ -89,7 +89,7 @@ func TestDeadHoldersInTurn(t *testing.T) {
 					t.Errorf("round %d, session %d: %v after %v", round+1, i+1, err, time.Since(began))
 				}
 			}
-			holder, other = other, c.again(holder)
+			holder, other = other, c.restart(holder)
 		}
 	})
 }
@@ -100,14 +100,14 @@ func TestHolderVanishes(t *testing.T) {
 		_, token := c.nodes[0].session(1, "room@conference.meet.test")
 		wait(2 * time.Second)
 		c.mu.Lock()
-		c.nodes[0].gone = true
+		c.nodes[0].vanished = true
 		c.mu.Unlock()
 		began := time.Now()
 		if err := c.nodes[1].fetch(token); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(began); took > noticed+again+4*delay {
-			t.Errorf("found after %v, %v after it is known that the holder is dead", took, took-noticed)
+		if took := time.Since(began); took > detectionDelay+retryInterval+4*delay {
+			t.Errorf("found after %v, %v after it is known that the holder is dead", took, took-detectionDelay)
 		}
 	})
 }
@@ -150,7 +150,7 @@ func TestAnswerIsLost(t *testing.T) {
 }
 
 // A node that pins its sessions refuses at once, whoever asks, and the session stays.
-func TestKeptSession(t *testing.T) {
+func TestPinnedSessionIsNotTransferred(t *testing.T) {
 	for _, in := range []string{"room@conference.meet.test", ""} {
 		inCluster(t, 3, func(t *testing.T, c *cluster) {
 			holder := c.nodes[0]
@@ -165,8 +165,8 @@ func TestKeptSession(t *testing.T) {
 					t.Errorf("refused after %v", took)
 				}
 			}
-			if got := c.has(jid); len(got) != 1 || got[0] != holder.name || holder.given != 0 {
-				t.Errorf("the session is at %v, given %d times", got, holder.given)
+			if got := c.has(jid); len(got) != 1 || got[0] != holder.name || holder.transfers != 0 {
+				t.Errorf("the session is at %v, given %d times", got, holder.transfers)
 			}
 		})
 	}
@@ -199,8 +199,8 @@ func TestForgedTokens(t *testing.T) {
 				}
 			}
 		}
-		if got := c.has(jid); len(got) != 1 || got[0] != c.nodes[0].name || c.nodes[0].given != 0 {
-			t.Errorf("the session is at %v, given %d times", got, c.nodes[0].given)
+		if got := c.has(jid); len(got) != 1 || got[0] != c.nodes[0].name || c.nodes[0].transfers != 0 {
+			t.Errorf("the session is at %v, given %d times", got, c.nodes[0].transfers)
 		}
 		refused := uint64(0)
 		for _, n := range c.nodes {
@@ -246,7 +246,7 @@ func TestTwoNodesAtOnce(t *testing.T) {
 }
 
 // A node that asks for a session in mid-transfer is told where it went, and no node restores a record.
-func TestGiftUnderWay(t *testing.T) {
+func TestFetchDuringTransfer(t *testing.T) {
 	inCluster(t, 4, func(t *testing.T, c *cluster) {
 		jid, token := c.nodes[0].session(1, "room@conference.meet.test")
 		wait(2500 * time.Millisecond)
@@ -281,8 +281,8 @@ func TestManySocketsOneSearch(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if got := c.nodes[1].service.Stats(); got.Searches != 1 || got.Found != 1 || c.nodes[0].given != 1 {
-			t.Errorf("%+v, given %d times", got, c.nodes[0].given)
+		if got := c.nodes[1].service.Stats(); got.Searches != 1 || got.Found != 1 || c.nodes[0].transfers != 1 {
+			t.Errorf("%+v, given %d times", got, c.nodes[0].transfers)
 		}
 	})
 }
@@ -326,7 +326,7 @@ func TestRecordsEndWithTheirSession(t *testing.T) {
 }
 
 // Without a confirmation the full record is resent; once it is confirmed, only changes are sent.
-func TestStandbyIsAskedUntilItAnswers(t *testing.T) {
+func TestRecordIsResentUntilConfirmed(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		jid, _ := c.nodes[0].session(1, "room@conference.meet.test")
 		silent := true
@@ -361,7 +361,7 @@ func names(c *cluster) []identity.Name {
 }
 
 // A late answer to the node's previous process would end a search with the wrong result.
-func TestQuestionsOfARestartedNodeAreNew(t *testing.T) {
+func TestRestartedNodeUsesNewRequestIDs(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, c *cluster) {
 		var mu sync.Mutex
 		asked := map[uint64]int{}
@@ -383,7 +383,7 @@ func TestQuestionsOfARestartedNodeAreNew(t *testing.T) {
 			}
 			asker.kill()
 			wait(time.Second)
-			asker = c.again(asker)
+			asker = c.restart(asker)
 			wait(time.Second)
 		}
 		mu.Lock()

@@ -81,36 +81,36 @@ type Config struct {
 }
 
 const (
-	every  = time.Second // between rounds of snapshots
-	gifts  = 64          // outgoing, at once
-	giveUp = 2500 * time.Millisecond
+	pushInterval    = time.Second // between rounds of snapshots
+	maxTransfers    = 64          // outgoing, at once
+	transferTimeout = 2500 * time.Millisecond
 )
 
 // Service is this node's part in resuming sessions across nodes. It runs until Close.
 type Service struct {
-	cfg  Config
-	life context.Context
-	end  context.CancelFunc
-	done sync.WaitGroup
+	cfg    Config
+	ctx    context.Context
+	cancel context.CancelFunc
+	done   sync.WaitGroup
 
-	mu       sync.Mutex
-	closed   bool
-	keeper   *standby.Keeper
-	trail    *standby.Trail // by the address part of the token
-	moved    *standby.Trail // by endpoint
-	flights  map[string]*flight
-	asked    map[uint64]*flight // by ID of the Seek
-	lastID   uint64
-	gifts    int
-	giving   map[string]chan struct{} // by token; closed when the transfer has ended
-	pushed   map[string]*push         // by full JID
-	awaited  map[string]*push         // the same records, by token
-	open     []identity.Name          // the nodes that the standbys were chosen from
-	policy   *binding.Policy          // the policy that the standbys were chosen by
-	pushing  int                      // of full records in this round
-	openers  map[uint64]*opener
-	accepted map[far]*accepted
-	stats    Stats
+	mu             sync.Mutex
+	closed         bool
+	keeper         *standby.Keeper
+	trail          *standby.Trail // by the address part of the token
+	moved          *standby.Trail // by endpoint
+	flights        map[string]*flight
+	requests       map[uint64]*flight // by ID of the Seek
+	lastID         uint64
+	transfers      int
+	transferring   map[string]chan struct{}  // by token; closed when the transfer has ended
+	records        map[string]*standbyRecord // by full JID
+	recordsByToken map[string]*standbyRecord // the same records, by token
+	open           []identity.Name           // the nodes that the standbys were chosen from
+	policy         *binding.Policy           // the policy that the standbys were chosen by
+	bytesThisRound int                       // of full records in this round
+	outbound       map[uint64]*outboundChannel
+	inbound        map[inboundKey]*inboundChannel
+	stats          Stats
 }
 
 // Stats holds three gauges, followed by counters since the start.
@@ -129,12 +129,12 @@ type Stats struct {
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, keeper: standby.NewKeeper(cfg.Limits), trail: standby.NewTrail(), moved: standby.NewTrail(),
-		flights: make(map[string]*flight), asked: make(map[uint64]*flight), pushed: make(map[string]*push), awaited: make(map[string]*push),
-		giving:  make(map[string]chan struct{}),
-		openers: make(map[uint64]*opener), accepted: make(map[far]*accepted),
+		flights: make(map[string]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
+		transferring: make(map[string]chan struct{}),
+		outbound:     make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
 	}
 	s.lastID = uint64(max(time.Now().UnixMicro(), 0)) // a late answer to this node's previous process must match no request
-	s.life, s.end = context.WithCancel(context.Background())
+	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.done.Go(s.run)
 	return s
 }
@@ -144,11 +144,11 @@ func (s *Service) Close() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
-	s.end()
+	s.cancel()
 	s.done.Wait()
 	s.mu.Lock()
 	s.keeper.Close()
-	for _, p := range s.pushed {
+	for _, p := range s.records {
 		p.copy.Wipe()
 	}
 	s.mu.Unlock()
@@ -161,18 +161,18 @@ func (s *Service) Stats() Stats {
 	defer s.mu.Unlock()
 	out := s.stats
 	out.Records, out.RecordBytes = s.keeper.Len()
-	out.Channels = len(s.openers) + len(s.accepted)
+	out.Channels = len(s.outbound) + len(s.inbound)
 	return out
 }
 
 func (s *Service) run() {
-	ticker := time.NewTicker(every)
+	ticker := time.NewTicker(pushInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
 			s.tick(time.Now())
-		case <-s.life.Done():
+		case <-s.ctx.Done():
 			return
 		}
 	}
@@ -180,14 +180,14 @@ func (s *Service) run() {
 
 func (s *Service) tick(now time.Time) {
 	alive, _ := s.cfg.Mesh.Alive()
-	heard := make(map[identity.Name]bool, len(alive))
+	reachable := make(map[identity.Name]bool, len(alive))
 	for _, n := range alive {
-		heard[n] = true
+		reachable[n] = true
 	}
 	s.mu.Lock()
-	s.keeper.Tick(now, func(holder identity.Name) bool { return heard[holder] })
+	s.keeper.Tick(now, func(holder identity.Name) bool { return reachable[holder] })
 	s.mu.Unlock()
-	s.closeChannels(func(n identity.Name) bool { return !heard[n] })
+	s.closeChannels(func(n identity.Name) bool { return !reachable[n] })
 	s.closeForbiddenChannels()
 	if s.cfg.Standby {
 		s.pushAll(now)
@@ -209,9 +209,9 @@ func (s *Service) spawn(f func()) bool {
 func (s *Service) Session(from identity.Name, f wire.Frame) {
 	switch f := f.(type) {
 	case wire.Seek:
-		s.seek(from, f)
+		s.handleSeek(from, f)
 	case wire.Sought:
-		s.sought(from, f)
+		s.handleSought(from, f)
 	case wire.Keep:
 		s.mu.Lock()
 		answer, due, err := s.keeper.Keep(time.Now(), from, f)
@@ -220,32 +220,32 @@ func (s *Service) Session(from identity.Name, f wire.Frame) {
 		}
 		s.mu.Unlock()
 		if due {
-			s.answer(from, answer, err)
+			s.confirmRecord(from, answer, err)
 		}
 	case wire.Amend:
 		s.mu.Lock()
 		answer, err := s.keeper.Amend(time.Now(), from, f)
 		s.mu.Unlock()
-		s.answer(from, answer, err)
+		s.confirmRecord(from, answer, err)
 	case wire.Kept:
-		s.kept(from, f)
+		s.handleKept(from, f)
 	case wire.Wipe:
 		s.mu.Lock()
 		s.keeper.Wipe(from, f)
 		s.mu.Unlock()
 	case wire.ChannelOpen:
-		s.channelOpen(from, f)
+		s.handleChannelOpen(from, f)
 	case wire.ChannelOpened:
-		s.channelOpened(from, f)
+		s.handleChannelOpened(from, f)
 	case wire.ChannelText:
-		s.channelText(from, f)
+		s.handleChannelText(from, f)
 	case wire.ChannelClosed:
-		s.channelClosed(from, f)
+		s.handleChannelClosed(from, f)
 	}
 }
 
 // confirmRecord tells a holder what is stored of its session.
-func (s *Service) answer(to identity.Name, kept wire.Kept, err error) {
+func (s *Service) confirmRecord(to identity.Name, kept wire.Kept, err error) {
 	if err != nil {
 		s.mu.Lock()
 		s.stats.Full++

@@ -1,0 +1,49 @@
+package edge
+
+import (
+	"bytes"
+	"testing"
+	"time"
+)
+
+// A redundant copy is identical to the original, is sent with a later packet, and is dropped when stale.
+func TestRedundantCopies(t *testing.T) {
+	e := listen(t)
+	tr, _, _ := connectDirectly(t, e, forwarder{})
+	got := &recordingPipe{}
+	tr.SetPipe(got)
+	now := time.Now()
+	var last []byte
+	send := func(wait time.Duration, seq uint16, after ...time.Duration) {
+		t.Helper()
+		now, last = now.Add(wait), nil
+		if err := tr.Repeat(now, packet(tr.Buffer(), 1, seq), after, &last); err != nil {
+			t.Fatal(err)
+		}
+	}
+	numbers := func() (all []byte) {
+		for _, b := range got.packets {
+			all = append(all, b[3])
+		}
+		return all
+	}
+	send(0, 1, 15*time.Millisecond, 30*time.Millisecond)
+	send(20*time.Millisecond, 2, 15*time.Millisecond)
+	send(20*time.Millisecond, 3, 0, 15*time.Millisecond)
+	send(time.Second, 4)
+	if want := []byte{1, 1, 2, 1, 2, 3, 3, 4}; !bytes.Equal(numbers(), want) {
+		t.Fatalf("sent %v, want %v", numbers(), want)
+	}
+	if !bytes.Equal(got.packets[0], got.packets[1]) || !bytes.Equal(got.packets[0], got.packets[3]) {
+		t.Error("it was sealed twice")
+	}
+	if err := tr.Resend(last); err != nil || !bytes.Equal(got.packets[7], got.packets[8]) {
+		t.Errorf("what was kept is not what was sent: %v", err)
+	}
+	for range 100 {
+		send(0, uint16(5+len(got.packets)), time.Second, time.Second)
+	}
+	if n := len(tr.out.copies); n > maxRedundantCopies {
+		t.Errorf("%d wait", n)
+	}
+}

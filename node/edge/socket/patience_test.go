@@ -1,6 +1,0 @@
-package socket
-
-import "time"
-
-// testTimeout is how long an expected event may take on a busy machine.
-const patience = 10 * time.Second

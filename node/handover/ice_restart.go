@@ -1,0 +1,98 @@
+package handover
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/edge"
+)
+
+const (
+	// silenceThreshold is how long a working client can stay silent, given that it answers the node's consent checks.
+	silenceThreshold = 3 * time.Second
+	// maxICERestarts bounds the ICE restarts in progress.
+	maxICERestarts = 1024
+)
+
+// RestartICE restarts ICE for a local participant whose client has requested it or has changed networks. The client
+// gathers new candidates, and media continues on the old ICE session until the new one works. If the restart fails and
+// the old session is silent too, the client is reinvited. A participant has at most one restart at a time.
+func (m *Mover) RestartICE(jid string, endpoint room.EndpointID) {
+	m.mu.Lock()
+	start := !m.restarting[endpoint] && len(m.restarting) < maxICERestarts
+	if start {
+		m.restarting[endpoint] = true
+	}
+	m.mu.Unlock()
+	if !start {
+		return
+	}
+	m.spawn(func() {
+		m.restartOrReinvite(jid, endpoint)
+		m.mu.Lock()
+		delete(m.restarting, endpoint)
+		m.mu.Unlock()
+	})
+}
+
+func (m *Mover) restartOrReinvite(jid string, endpoint room.EndpointID) {
+	ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
+	defer cancel()
+	transport := m.transport(ctx, jid, endpoint)
+	if transport == nil {
+		return
+	}
+	previous, err := m.restart(jid, endpoint, transport)
+	switch {
+	case err == nil:
+		if previous != nil {
+			m.sleep(relayDuration)
+			previous.Close()
+		}
+	case errors.Is(err, errClientUnreachable) || time.Since(transport.Heard()) < silenceThreshold:
+		m.cfg.Log.Debug("ice was not restarted", "participant", endpoint, "reason", err)
+	default:
+		m.cfg.Log.Info("a participant is invited anew", "participant", endpoint, "reason", err)
+		if err := m.cfg.Rooms.RestartMedia(ctx, jid, endpoint, transport); err != nil {
+			m.cfg.Log.Warn("invite anew", "participant", endpoint, "error", err)
+		}
+	}
+}
+
+// transport returns a participant's connected transport, or nil.
+func (m *Mover) transport(ctx context.Context, jid string, endpoint room.EndpointID) *edge.Transport {
+	found, _, err := m.cfg.Rooms.Media(ctx, jid, endpoint)
+	if err != nil {
+		return nil
+	}
+	transport, _ := found.(*edge.Transport)
+	return transport
+}
+
+// RestartICEIfSilent restarts ICE for a participant whose WebSocket has just reconnected, unless its media arrives too.
+// Missing media means that its address has changed.
+func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
+	m.spawn(func() {
+		reconnected := time.Now()
+		ctx, cancel := context.WithTimeout(m.ctx, operationTimeout)
+		defer cancel()
+		transport := m.transport(ctx, jid, endpoint)
+		if transport == nil {
+			return
+		}
+		m.sleep(time.Until(transport.Heard().Add(silenceThreshold)))
+		if transport.Heard().Before(reconnected) && m.transport(ctx, jid, endpoint) == transport {
+			m.RestartICE(jid, endpoint)
+		}
+	})
+}
+
+// sleep waits for d, or until the mover is closed.
+func (m *Mover) sleep(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-m.ctx.Done():
+	}
+}

@@ -1,0 +1,103 @@
+package handover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/handover/plan"
+)
+
+// transferRelayTimeout bounds how long the old ICE session relays after Transfer. The client is already at the other
+// node, which restarts ICE at once.
+const transferRelayTimeout = 90 * time.Second
+
+// Transfer hands a participant to the node where its client has reconnected and is waiting. The ICE session stays here
+// as a relay until the other node has its own. With a nil error the other node has the participant; otherwise it is
+// still here, or gone.
+func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) error {
+	if m.cfg.PinSessions {
+		return errors.New("give: sessions stay here")
+	}
+	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
+	m.mu.Lock()
+	if m.closed {
+		m.mu.Unlock()
+		return errors.New("give: closed")
+	}
+	m.lastMove = m.lastMove%(wire.FirstTunnel-1) + 1
+	d.move = m.lastMove
+	m.departures[departureKey{to, d.move}] = d
+	m.running.Add(1)
+	m.mu.Unlock()
+	defer m.running.Done()
+	m.cfg.Mesh.OpenTunnel(to, d.move, false, d.handleTunneled)
+	event, err := d.release(ctx)
+	if event != plan.Released {
+		d.close()
+		return fmt.Errorf("give %s: %w", endpoint, errors.Join(err, errors.New("it was not let go")))
+	}
+	v := d.released.Participant
+	if len(v.Media.LocalKey) == 0 {
+		v.Media = session.Media{}
+	}
+	m.ClientClosed(v.Stream.JID) // a guest whose ICE session is not here moves on without one
+	d.sendTake()
+	defer v.Wipe()
+	if err := d.awaitTaken(ctx); err != nil {
+		if rollbackErr := d.rollback(m.ctx); rollbackErr != nil {
+			err = errors.Join(err, rollbackErr)
+		}
+		m.cfg.Mesh.Tell(to, wire.Drop{Room: jid, Move: d.move, Ours: true})
+		d.close()
+		return fmt.Errorf("give %s: %w", endpoint, err)
+	}
+	if d.session.Load() == nil { // the other node expects no relay and will not send Drop
+		d.close()
+		return nil
+	}
+	m.running.Go(d.relay)
+	return nil
+}
+
+// awaitTaken waits for the other node's answer to Take.
+func (d *departure) awaitTaken(ctx context.Context) error {
+	for {
+		select {
+		case e := <-d.events:
+			switch e {
+			case plan.Taken:
+				return nil
+			case plan.Rejected, plan.LinkLost:
+				return errors.New("the other node did not take it")
+			}
+		case <-ctx.Done():
+			return fmt.Errorf("wait for the other node: %w", ctx.Err())
+		}
+	}
+}
+
+// relay keeps the old ICE session open until the other node no longer needs it.
+func (d *departure) relay() {
+	defer d.close()
+	timer := time.NewTimer(transferRelayTimeout)
+	defer timer.Stop()
+	for {
+		select {
+		case e := <-d.events:
+			if e == plan.ICEFailed || e == plan.LinkLost {
+				return
+			}
+		case <-timer.C:
+			d.m.cfg.Mesh.Tell(d.to, wire.Drop{Room: d.jid, Move: d.move, Ours: true})
+			return
+		case <-d.m.ctx.Done():
+			return
+		}
+	}
+}
