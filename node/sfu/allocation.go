@@ -10,22 +10,22 @@ import (
 
 const (
 	allocationInterval = 200 * time.Millisecond
-	upgradeInterval    = time.Second     // between two that give a receiver more
-	upgradeProbation   = 5 * time.Second // after which it is known to fit
-	upgradeHeadroom    = 0.05            // of what a line carries must be left over by what is added, twice as much after each that did not fit
+	upgradeInterval    = time.Second     // minimum time from a layer change to the next upgrade
+	upgradeProbation   = 5 * time.Second // an upgrade that lasts this long has succeeded
+	upgradeHeadroom    = 0.05            // share of the limit that an upgrade must leave free; doubles with each failed one
 	maxFailedUpgrades  = 3
-	primaryOvershoot   = 0.15 // of the limit is left below what a line carries: the first picture takes it rather than fall below half its frame rate
+	primaryOvershoot   = 0.15 // primaryOvershoot is the share by which the most important video may exceed the estimate, which is that far below the real capacity, rather than fall below half its frame rate.
 )
 
-// setAssumedBitrate sets how many bits a second the receiver takes at most, 0 for no limit.
+// setAssumedBitrate sets the receiver's own bitrate limit. 0 means no limit.
 func (d *downlink) setAssumedBitrate(bitrate int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.assumedBitrate = bitrate
 }
 
-// availableBitrate returns how many bits a second there are to share, 0 when there is no limit. An assumed bandwidth only ever lowers it: more
-// than the line carries would break the sound.
+// availableBitrate returns the bitrate to allocate, or 0 if there is no limit. The assumed bitrate can only lower it,
+// because sending more than the bandwidth estimate would damage audio.
 func (d *downlink) availableBitrate() int {
 	if estimate := int(d.estimator.Estimate()); d.assumedBitrate == 0 || estimate > 0 && estimate < d.assumedBitrate {
 		return estimate
@@ -33,8 +33,9 @@ func (d *downlink) availableBitrate() int {
 	return d.assumedBitrate
 }
 
-// allocate shares what a thin line carries among the pictures: each gets its lowest rung as long as there is room, the most important first, with
-// fewer pictures a second if it must be; one that does not fit stands in nobody's way; what is left goes to the most important ones. It is called under d.mu.
+// allocate divides the available bitrate among the receiver's videos. In order of importance, each video gets its
+// lowest layer if that fits, with fewer temporal layers if necessary. A video that does not fit is suspended and does
+// not block the others. The remainder upgrades the most important videos. The caller holds d.mu.
 func (d *downlink) allocate(now time.Time) {
 	if now.Sub(d.allocatedAt) < allocationInterval {
 		return
@@ -76,7 +77,7 @@ func (d *downlink) allocate(now time.Time) {
 			if caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining - margin); overshoot > 0 && (caps[i] == none || s.droppedTemporal > 1) {
 				caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining + overshoot)
 			}
-			if s.source.layerSet.Load().isStaticScreen() { // it costs nothing, and a cap would keep its keyframe from being requested
+			if s.source.layerSet.Load().isStaticScreen() { // it costs nothing, and a cap would block its keyframe request
 				caps[i] = int(s.maxLayer.Load())
 			}
 			if remaining -= cost; i == 0 {
@@ -105,7 +106,7 @@ func (d *downlink) allocate(now time.Time) {
 	}
 }
 
-// uncap lifts the caps of all slots, closed ones included: plan does not run again until there is another limit.
+// uncap lifts the layer caps of all slots, including closed ones, because allocation stops until there is a new limit.
 func (d *downlink) uncap() {
 	for _, s := range d.slots {
 		s.maxLayer.Store(maxEncodings)
@@ -114,7 +115,7 @@ func (d *downlink) uncap() {
 	d.p.allocationChanged.Store(true)
 }
 
-// audioBitrate returns how many bits a second all sound takes when it goes once.
+// audioBitrate returns the bitrate of all forwarded audio, without redundancy.
 func (d *downlink) audioBitrate() (total int) {
 	for _, s := range d.slots {
 		if s.open && s.kind == room.Audio {
@@ -124,7 +125,8 @@ func (d *downlink) audioBitrate() (total int) {
 	return total
 }
 
-// applyCaps gives pictures their highest rungs: less at once, more only when the last change was some time ago.
+// applyCaps sets each video's highest layer. Downgrades apply at once, upgrades only upgradeInterval after the last
+// change.
 func (d *downlink) applyCaps(videos []*slot, caps []int, now time.Time) {
 	upgrade := false
 	for i, s := range videos {
@@ -152,8 +154,9 @@ func (d *downlink) applyCaps(videos []*slot, caps []int, now time.Time) {
 	d.p.allocationChanged.Store(true)
 }
 
-// downgrade makes s, which has got a lower highest rung, go there. While packets stand before the line, none of the pictures that it shows comes
-// whole: what waits of them would only keep back the key frame that it begins anew with, which is let through at once.
+// downgrade moves s to its lowered cap. While the downlink is overusing, no frame of the current layer would arrive
+// complete, and its queued packets would only delay the new layer's keyframe. They are dropped, and the keyframe is
+// forwarded as soon as it arrives.
 func (d *downlink) downgrade(s *slot, maxLayer int, now time.Time) {
 	if maxLayer == none {
 		s.resync()
@@ -168,19 +171,19 @@ func (d *downlink) downgrade(s *slot, maxLayer int, now time.Time) {
 	d.p.downlinkIdle.wake()
 }
 
-// layerUnderCap returns the rung that s would have with the highest one given.
+// layerUnderCap returns the layer that s would get with the given cap.
 func (s *slot) layerUnderCap(maxLayer int) int {
 	return min(s.source.layerSet.Load().selectLayer(int(s.height.Load())), maxLayer)
 }
 
-// lowestLayer returns the lowest layer that can be had, none when nothing arrives.
+// lowestLayer returns the lowest available layer, or none if no layer is active.
 func (s *slot) lowestLayer() int {
 	l := s.source.availableLayers()
 	return l.selectLayer(1)
 }
 
-// fitLowestLayer returns the lowest rung of s, with as few temporal layers less as fit into so much room, and what they cost; none when not even the
-// lowest fits.
+// fitLowestLayer returns the lowest layer of s, the fewest temporal layers to drop so that it fits the budget, and the
+// resulting bitrate. The layer is none if nothing fits.
 func (s *slot) fitLowestLayer(budget int) (layer int, droppedTemporal uint8, cost int) {
 	layer = s.lowestLayer()
 	for full, temporal := s.layerBitrate(layer), s.source.layerSet.Load().maxTemporal; droppedTemporal <= temporal && int(droppedTemporal) < len(temporalShare); droppedTemporal++ {
@@ -191,17 +194,18 @@ func (s *slot) fitLowestLayer(budget int) (layer int, droppedTemporal uint8, cos
 	return none, 0, 0
 }
 
-// temporalShare is what is left of the rate of an encoding without some of its temporal layers, as browsers share it among them.
+// temporalShare is the share of an encoding's bitrate that remains after dropping 0, 1 or 2 temporal layers, as
+// browsers divide it.
 var temporalShare = [...]float64{1, 0.6, 0.4}
 
-// upgradeCost returns what the rung above another one costs beside it: half as much again at least, since what was measured may be of a moment in which
-// an encoder changed over.
+// upgradeCost returns the extra bitrate of the next higher layer. It is at least half the current bitrate, because a
+// measurement may date from a moment when the encoder was switching.
 func (s *slot) upgradeCost(layer int) int {
 	cost := s.layerBitrate(layer)
 	return max(s.layerBitrate(layer+1)-cost, cost/2)
 }
 
-// layerBitrate returns how many bits a second a rung takes: as measured, or what its size usually takes.
+// layerBitrate returns the measured or typical bitrate of a layer, and 0 for none.
 func (s *slot) layerBitrate(layer int) int {
 	if layer == none {
 		return 0

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestGrant: what is less counts at once, what is more a second after the last change.
+// A lower cap applies at once, and a higher one a second after the last change.
 func TestDowngradeIsImmediateUpgradeIsDelayed(t *testing.T) {
 	r := newRig(t)
 	r.join(1, 3).sendFrames(true, 0, 1, 2)
@@ -41,7 +41,7 @@ func TestDowngradeIsImmediateUpgradeIsDelayed(t *testing.T) {
 	}
 }
 
-// TestHeightsAreFew: however many heights are wanted, another node is told eight, the greatest and the least among them.
+// However many heights are wanted, a subscription lists eight, including the greatest and the smallest.
 func TestSubscribedHeightsAreBounded(t *testing.T) {
 	var s source
 	for h := 90; h <= 2160; h += 30 {
@@ -55,7 +55,7 @@ func TestSubscribedHeightsAreBounded(t *testing.T) {
 	}
 }
 
-// testAssumedBandwidth: a receiver gets no more than it says that it takes, nor more than its line carries, and always sound.
+// A receiver gets no more than its assumed bandwidth or its downlink's capacity, and always gets audio.
 func testAssumedBandwidth(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, c := r.joinSender(1, 3), r.join(3, 1)
@@ -76,7 +76,7 @@ func testAssumedBandwidth(t *testing.T, where placement) {
 	}
 }
 
-// forwardedBitrate films for a while, and returns how many bits a second the viewer is sent the first time.
+// forwardedBitrate runs the cameras for a while and returns the bitrate sent to the viewer, without retransmissions.
 func (r *rig) forwardedBitrate(v *viewer, cameras ...*client) int {
 	const seconds = 2
 	before := v.Counters().ForwardedOctets
@@ -84,7 +84,7 @@ func (r *rig) forwardedBitrate(v *viewer, cameras ...*client) int {
 	return int(8 * (v.Counters().ForwardedOctets - before) / seconds)
 }
 
-// testStallingCamera for a moment is given no rung that does not fit.
+// A camera that stalls briefly is not allocated a layer that does not fit.
 func testStallingCamera(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, c := r.joinSender(1, 3), r.join(3, 1)

@@ -8,20 +8,20 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
-// A large room is settled as a whole no more often than that: two hundred who come or go at once would cost two hundred times what
-// all of them cost. What is put off is done by Tick.
+// A large room is reassigned as a whole at most once per assignInterval. Otherwise 200 simultaneous joins or leaves
+// would cost 200 full passes. Tick performs a deferred pass.
 const (
 	largeRoom      = 50 // participants
 	assignInterval = 100 * time.Millisecond
 )
 
-// assign makes forwarding follow what is wanted: of one participant, or of all when only is nil.
+// assign brings the slots in line with what receivers want. It handles one receiver, or all if only is nil.
 func (r *Room) assign(now time.Time, only *Participant) []Effect {
 	var fx []Effect
 	r.sortSources()
 	if only == nil {
 		if r.assignmentDeferred = len(r.list) > largeRoom && now.Sub(r.assignedAt) < assignInterval; r.assignmentDeferred {
-			r.publish() // who is gone is sent nothing
+			r.publish() // stop sending to those who left
 			return nil
 		}
 		r.assignedAt = now
@@ -37,7 +37,7 @@ func (r *Room) assign(now time.Time, only *Participant) []Effect {
 	return fx
 }
 
-// sortSources puts the sources in the order in which they are given out: those of the latest dominant speakers first.
+// sortSources orders the sources for assignment, those of the latest dominant speakers first.
 func (r *Room) sortSources() {
 	ranked := slices.Clone(r.list)
 	slices.SortStableFunc(ranked, func(a, b *Participant) int { return b.dominantAt.Compare(a.dominantAt) })
@@ -93,7 +93,7 @@ func (r *Room) assignAudio(fx []Effect, p *Participant) []Effect {
 	return r.assignSlots(fx, p, room.Audio, names, maxSlots)
 }
 
-// assignSlots gives p's sources of a kind their slots, opens those that are named and closes the others.
+// assignSlots gives the named sources slots at p, enables those slots and disables the others of that kind.
 func (r *Room) assignSlots(fx []Effect, p *Participant, k room.Kind, names []room.SourceName, limit int) []Effect {
 	if p.plain {
 		fx = r.assignPlainSlots(fx, p, k)
@@ -118,7 +118,7 @@ func (r *Room) assignSlots(fx []Effect, p *Participant, k room.Kind, names []roo
 			r.enableSlot(p, s)
 		}
 	}
-	for _, s := range p.down.slots { // only the control side adds to it
+	for _, s := range p.down.slots { // needs no lock: only the control side modifies the list
 		if s.kind == k && s.enabled && s.assignedRound != r.round {
 			r.disableSlot(s.source, s)
 		}
@@ -126,7 +126,7 @@ func (r *Room) assignSlots(fx []Effect, p *Participant, k room.Kind, names []roo
 	return fx
 }
 
-// assignPlainSlots gives every source of others a slot of its own.
+// assignPlainSlots gives every source of the other participants its own slot.
 func (r *Room) assignPlainSlots(fx []Effect, p *Participant, k room.Kind) []Effect {
 	list := r.videoSources
 	if k == room.Audio {
@@ -149,7 +149,7 @@ func withoutEncodings(d room.Source) room.Source {
 	return d
 }
 
-// setSlotSource makes src what s holds, and closes it until it is turned on.
+// setSlotSource puts src into s, which stays closed until it is enabled.
 func (r *Room) setSlotSource(p *Participant, s *slot, src *source) {
 	if s.source != nil {
 		r.disableSlot(s.source, s)
@@ -162,7 +162,7 @@ func (r *Room) setSlotSource(p *Participant, s *slot, src *source) {
 	p.down.setSlotSource(s, src)
 }
 
-// enableSlot opens s at the next Open.
+// enableSlot schedules s for the next Open.
 func (r *Room) enableSlot(p *Participant, s *slot) {
 	if s.enabled {
 		return
@@ -175,7 +175,7 @@ func (r *Room) enableSlot(p *Participant, s *slot) {
 	}
 }
 
-// disableSlot stops what goes from src through s.
+// disableSlot stops forwarding src through s.
 func (r *Room) disableSlot(src *source, s *slot) {
 	if s.enabled && s.source != nil {
 		s.source.listeners--
@@ -189,7 +189,7 @@ func (r *Room) disableSlot(src *source, s *slot) {
 	s.down.closeSlot(s)
 }
 
-// removeSource takes a source out of the room.
+// removeSource removes a source from the room.
 func (r *Room) removeSource(fx []Effect, src *source) []Effect {
 	for _, p := range r.list {
 		s := p.slot(src.name)
@@ -216,7 +216,7 @@ func (r *Room) removeSource(fx []Effect, src *source) []Effect {
 	return fx
 }
 
-// withdraw ends the slot that a participant in plain mode has for a source.
+// withdraw removes the slot that a participant in plain mode has for a source.
 func (r *Room) withdraw(fx []Effect, p *Participant, name room.SourceName) []Effect {
 	s, desc := p.plainSlots[name], room.Source{Name: name}
 	if s.source != nil {
@@ -229,7 +229,7 @@ func (r *Room) withdraw(fx []Effect, p *Participant, name room.SourceName) []Eff
 	return append(fx, Withdraw{p.id, desc, s.ssrc, s.rtx})
 }
 
-// updateDescription takes the description d of s; receivers are told when it shows something else.
+// updateDescription stores a source's new description. Receivers get a new map if its video type changed.
 func (r *Room) updateDescription(now time.Time, s *source, d room.Source) {
 	if s.desc.VideoType != d.VideoType {
 		for _, p := range r.list {
@@ -245,7 +245,7 @@ func (r *Room) updateDescription(now time.Time, s *source, d room.Source) {
 	s.desc = d
 }
 
-// markUnpublished has the table of s published at the next publish.
+// markUnpublished schedules the forwarding table of s for the next publish.
 func (r *Room) markUnpublished(s *source) { r.unpublished = append(r.unpublished, s) }
 
 func (r *Room) publish() {
@@ -255,7 +255,7 @@ func (r *Room) publish() {
 	r.unpublished = r.unpublished[:0]
 }
 
-// setStreams tells the packet side what the SSRCs of the participant mean.
+// setStreams gives the packet side the mapping from the participant's SSRCs to encodings.
 func (p *Participant) setStreams() {
 	streams := map[uint32]incomingStream{}
 	for _, s := range p.sources {

@@ -8,29 +8,30 @@ import (
 )
 
 const (
-	audioCacheSize      = 128         // packets: half a second of five speakers
-	maxAudioAge         = time.Second // after which no jitter buffer waits for one
-	maxAudioRetransmits = 3           // times that one packet goes again
-	audioCacheTimeout   = time.Minute // after the last NACK of sound
+	audioCacheSize      = 128         // packets; half a second of five speakers
+	maxAudioAge         = time.Second // no jitter buffer waits longer
+	maxAudioRetransmits = 3           // per packet
+	audioCacheTimeout   = time.Minute // since the last audio NACK
 )
 
-// audioCache is the last sound that went to a receiver who asks for some again. Sound has no RTX stream, and an SRTP index is sealed only
-// once, so the sealed packets are kept.
+// audioCache holds the latest audio packets sent to a receiver that sends NACKs for audio. Audio has no RTX stream and
+// an SRTP index must be protected only once, so the cache stores protected packets.
 type audioCache struct {
 	ring     [audioCacheSize]sentAudio
 	next     int
 	lastNACK instant
-	searches int // since the last packet was kept: one RTCP packet can ask for thousands
+	searches int // since the last insertion; bounded because one RTCP packet can NACK thousands
 }
 
 type sentAudio struct {
 	protected               []byte
-	twccOffset              int // offset of its transport-wide sequence number, which is in clear
+	twccOffset              int // of the TWCC sequence number, which is not encrypted
 	sentAt, retransmittedAt instant
 	retransmits             int
 }
 
-// nextAudioCacheEntry returns where the next packet of sound is to be kept, nil when the receiver has not asked for any lately.
+// nextAudioCacheEntry returns the buffer in which to keep the next audio packet, or nil if the receiver has sent no
+// audio NACK recently.
 func (d *downlink) nextAudioCacheEntry(h *packet.Header, now time.Time) *[]byte {
 	c := d.audioCache
 	if c == nil || c.lastNACK.age(now) > audioCacheTimeout {
@@ -43,7 +44,7 @@ func (d *downlink) nextAudioCacheEntry(h *packet.Header, now time.Time) *[]byte 
 	return &e.protected
 }
 
-// find returns a packet, nil when it is not kept.
+// find returns a cached packet, or nil.
 func (c *audioCache) find(ssrc uint32, seq uint16) *sentAudio {
 	if c.searches++; c.searches > audioCacheSize {
 		return nil
@@ -56,7 +57,7 @@ func (c *audioCache) find(ssrc uint32, seq uint16) *sentAudio {
 	return nil
 }
 
-// retransmitAudio answers a NACK of sound. The first one begins the cache: most receivers never need one.
+// retransmitAudio answers an audio NACK. The first one creates the cache, because most receivers never need it.
 func (d *downlink) retransmitAudio(s *slot, seq uint16, now time.Time) {
 	if d.audioCache == nil {
 		d.audioCache = new(audioCache)

@@ -8,7 +8,8 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestAudioRetransmission as it was, once in a round trip and while it can be played. Only receivers who ask have a cache.
+// Audio is retransmitted unchanged, once per round trip and only while it can still be played. Only receivers that send
+// NACKs have a cache.
 func TestAudioRetransmission(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestSounds: a receiver gets the audio that it asks for, of a Remote too, and nobody sends what nobody hears.
+// A receiver gets exactly the audio that it subscribes to, without affecting other receivers.
 func TestAudioSubscription(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)

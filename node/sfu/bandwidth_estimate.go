@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
-// handleTWCC takes transport-wide feedback.
+// handleTWCC feeds transport-wide congestion control feedback to the bandwidth estimator (BWE).
 func (d *downlink) handleTWCC(body []byte, now time.Time) {
 	rtt := d.p.rttOrDefault()
 	d.mu.Lock()
@@ -26,7 +26,8 @@ func (d *downlink) handleTWCC(body []byte, now time.Time) {
 	d.redundancy.update(d.estimator.Loss())
 }
 
-// handleREMB takes a REMB. Browsers estimate what is left for pictures, and name no SSRC of sound.
+// handleREMB feeds a REMB to the bandwidth estimator. Browsers estimate only what is left for video and list no audio
+// SSRC, so the audio bitrate is added unless one is listed.
 func (d *downlink) handleREMB(remb int, ssrcs []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -41,7 +42,7 @@ func (d *downlink) handleREMB(remb int, ssrcs []byte, now time.Time) {
 	d.reallocateOnDecrease(before, now)
 }
 
-// reallocateOnDecrease plans at once when the line carries less than before.
+// reallocateOnDecrease runs the allocation at once if the bandwidth estimate is new or has dropped.
 func (d *downlink) reallocateOnDecrease(before int, now time.Time) {
 	if estimate := int(d.estimator.Estimate()); estimate > 0 && (before == 0 || estimate < before) {
 		d.allocatedAt = time.Time{}

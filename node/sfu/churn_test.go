@@ -8,8 +8,8 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestFeedbackCrossesEveryChange: while people come, go and look at others, receivers on thin and lossy lines ask for what they got
-// before. Every request is answered or refused, whatever has become of the slot.
+// Receivers on congested and lossy downlinks NACK earlier packets while participants join, leave and change
+// constraints. Every NACK is answered or refused, whatever has happened to the slot.
 func TestNACKsDuringChurn(t *testing.T) {
 	for seed := range uint64(30) {
 		r, rnd := newRig(t), rand.New(rand.NewPCG(seed, 0))

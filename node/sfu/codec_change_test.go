@@ -7,8 +7,8 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestASenderChangesItsCodec: on the same SSRC, without a word. The new codec begins with its key frame, which is asked
-// for; what comes of the old one afterwards is left out.
+// A sender changes codec on the same SSRC without signaling. The new codec starts at a keyframe, which is requested,
+// and late packets of the old codec are dropped.
 func TestCodecChangeOnSameSSRC(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)

@@ -8,11 +8,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// videoCodecs by name.
 var videoCodecs = map[string]Codec{"VP8": VP8, "VP9": VP9, "H264": H264, "AV1": AV1}
 
-// TestOneSlotFollowsSourcesOfAnyCodec: what a slot carries changes twenty times, between senders of the same codec and of
-// different ones. The receiver sees one stream in which every sender begins with a key frame and whose numbers go on.
+// A slot switches twenty times between senders of the same or different codecs. The receiver sees one continuously
+// numbered stream in which every sender starts with a keyframe.
 func TestOneSlotFollowsSourcesOfAnyCodec(t *testing.T) {
 	for _, pair := range [][2]Codec{{VP9, VP9}, {AV1, AV1}, {H264, H264}, {VP8, AV1}, {VP9, AV1}, {H264, VP8}} {
 		r := newRig(t)
@@ -45,13 +44,13 @@ func TestOneSlotFollowsSourcesOfAnyCodec(t *testing.T) {
 	}
 }
 
-// failer is a test, or one run of a property.
+// failer is a test or one run of a property.
 type failer interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// startsKeyframe reports whether m is the first packet of a key frame.
+// startsKeyframe reports whether m is the first packet of a keyframe.
 func startsKeyframe(m *receivedPacket) bool {
 	switch m.codec {
 	case VP8:
@@ -66,8 +65,9 @@ func startsKeyframe(m *receivedPacket) bool {
 	return false
 }
 
-// checkStream checks what decoders need of one outgoing SSRC, in order of sequence numbers without holes at switches: what
-// changes begins with a key frame, time and the numbers of the codecs go on, also when another codec was there meanwhile.
+// checkStream checks what a decoder needs from one outgoing SSRC, given its packets in sequence order. Every switch
+// starts with a keyframe and leaves no gap. Timestamps and codec numbering continue, even after another codec was in
+// the slot.
 func checkStream(t failer, got []receivedPacket) {
 	t.Helper()
 	var last *receivedPacket
@@ -98,7 +98,8 @@ func checkStream(t failer, got []receivedPacket) {
 	}
 }
 
-// checkNumbers checks the numbers of a codec in m, which comes after was. next: directly after, at a switch.
+// checkNumbers checks the codec-specific numbering of m, which follows was. next means that it follows directly, at a
+// switch.
 func checkNumbers(t failer, was, m *receivedPacket, next bool) {
 	t.Helper()
 	var step int
@@ -124,8 +125,8 @@ func checkNumbers(t failer, was, m *receivedPacket, next bool) {
 	}
 }
 
-// TestContinuousOverSources: senders of any codecs lose and reorder packets, let encodings come and go and change their
-// codec, and the receiver changes its mind.
+// Senders of any codec lose and reorder packets, start and stop encodings and change codec, while the receiver changes
+// its constraints.
 func TestStreamIsContinuousAcrossSources(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// Codec is what a payload type means.
+// Codec identifies a media codec.
 type Codec uint8
 
 // The codecs that are forwarded.
@@ -27,35 +27,36 @@ func (c Codec) kind() room.Kind {
 	return room.Video
 }
 
-// Format is one payload type that was offered.
+// Format is one offered payload type.
 type Format struct {
 	PayloadType uint8
 	Codec       Codec
-	RTX         uint8 // payload type of its retransmissions (RFC 4588), 0 when there are none
+	RTX         uint8 // payload type of its retransmissions (RFC 4588), 0 if there is none
 }
 
-// Config is what a room needs to know. The zero value is the offer of stock clients.
+// Config configures a room. The zero value matches what stock clients are offered.
 type Config struct {
-	// Formats are the payload types offered. nil: Opus 111; VP8 100, VP9 101, H264 107, AV1 41 with retransmissions 96, 97,
-	// 99, 42.
+	// Formats lists the offered payload types. The default is Opus 111, and VP8 100, VP9 101, H264 107 and AV1 41 with
+	// RTX on 96, 97, 99 and 42.
 	Formats []Format
-	// Extensions are the ids of the header extensions offered. All 0: audio level 1, abs-send-time 3, transport-cc 5,
-	// dependency descriptor 11.
+	// Extensions holds the IDs of the offered header extensions. If all are 0, the defaults are audio level 1,
+	// abs-send-time 3, transport-cc 5 and dependency descriptor 11.
 	Extensions packet.Extensions
-	// Rand returns random numbers, for SSRCs and first sequence numbers. nil: crypto/rand, and first sequence numbers in
-	// the lower half of their range (RFC 3711 3.3.1: a receiver that loses the packets around an early wrap is lost).
+	// Rand generates SSRCs and initial sequence numbers. The default uses crypto/rand and keeps initial sequence
+	// numbers in the lower half of their range, because a receiver that loses the packets around an early wrap cannot
+	// recover (RFC 3711 3.3.1).
 	Rand func() uint32
 }
 
-// format is what is known of one payload type.
+// format describes one payload type.
 type format struct {
 	codec      Codec
-	rtx        uint8 // payload type of its retransmissions
-	originalPT uint8 // of a retransmission: payload type that it carries
+	rtx        uint8 // associated RTX payload type
+	originalPT uint8 // for RTX: the payload type that it carries
 	isRTX      bool
 }
 
-// settings is a Config made ready.
+// settings is a Config with its defaults applied.
 type settings struct {
 	*payloadTypes
 	extensions packet.Extensions
@@ -63,14 +64,14 @@ type settings struct {
 	firstSeq   func() uint16
 }
 
-// payloadTypes is what the payload types mean.
+// payloadTypes is a lookup table by payload type.
 type payloadTypes struct {
 	formats [128]format
-	padding uint8 // payload type that padding goes with, of retransmissions; 0: there is none
-	audio   uint8 // payload type of Opus
+	padding uint8 // RTX payload type used for padding, 0 if there is none
+	audio   uint8 // Opus payload type
 }
 
-// defaultPayloadTypes is the offer of stock clients. All their rooms share it.
+// defaultPayloadTypes is the offer to stock clients. All rooms that use it share this table.
 var defaultPayloadTypes = newPayloadTypes([]Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}})
 
 func newPayloadTypes(offered []Format) *payloadTypes {
@@ -113,7 +114,6 @@ func secureRand() uint32 {
 	return binary.BigEndian.Uint32(b[:])
 }
 
-// clockRate returns the RTP clock rate of a kind.
 func clockRate(k room.Kind) uint32 {
 	if k == room.Audio {
 		return 48000

@@ -11,23 +11,24 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// simDownlink is the line to one receiver: what is sent to it waits, is lost when too much does, and is reported when it comes.
+// simDownlink simulates the bottleneck in front of one receiver. Packets queue, are dropped when the queue is full, and
+// are reported by TWCC on arrival.
 type simDownlink struct {
 	*client
-	rate, queue   int           // bits a second with all headers; bytes
-	delay         time.Duration // that packets take more, each way
-	jitter        time.Duration // and at most beside that; none overtakes another
-	loss          float64       // at random
+	rate, queue   int           // bits per second including headers; bytes
+	delay         time.Duration // extra delay in each direction
+	jitter        time.Duration // maximum random delay on top; packets are not reordered
+	loss          float64       // random loss rate
 	busyUntil     time.Time
-	stalledUntil  time.Time // until when nothing passes
+	stalledUntil  time.Time
 	recorder      *twcc.Recorder
-	noTWCC        bool // the receiver sends no transport-wide feedback
+	noTWCC        bool // the receiver sends no TWCC feedback
 	inFlight      []timedPacket
-	feedback      []timedPacket // on the way back
+	feedback      []timedPacket // RTCP on its way to the node
 	rnd           *rand.Rand
 	got           []receivedPacket
 	lost          int
-	maxAudioDelay time.Duration // of sound, the longest
+	maxAudioDelay time.Duration
 }
 
 type timedPacket struct {
@@ -41,19 +42,18 @@ func newSimDownlink(p *client, rate, queue int) *simDownlink {
 	return &simDownlink{client: p, rate: rate, queue: queue, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
 }
 
-// sendRTCPToNode sends RTCP from the receiver to the node.
 func (l *simDownlink) sendRTCPToNode(b []byte, now time.Time) {
 	l.feedback = append(l.feedback, timedPacket{now.Add(l.delay), b})
 }
 
-// advance moves what was sent to the receiver at now.
+// advance moves packets along the downlink up to now.
 func (l *simDownlink) advance(t testing.TB, now time.Time) {
 	l.egress.mu.Lock()
 	sent := l.egress.rtp
 	l.egress.rtp = nil
 	l.egress.mu.Unlock()
 	for _, b := range sent {
-		start := now // of what waits
+		start := now // when the queue starts to drain
 		if start.Before(l.stalledUntil) {
 			start = l.stalledUntil
 		}
@@ -99,10 +99,10 @@ func (l *simDownlink) advance(t testing.TB, now time.Time) {
 	}
 }
 
-// temporalPattern are the layers of pictures that follow each other, as browsers make them of VP8.
+// temporalPattern lists the temporal layers of consecutive frames, as browsers encode VP8.
 var temporalPattern = [4]byte{0, 2, 1, 2}
 
-// sendCameraFrames sends a picture of every encoding of p, of the sizes that cameras make, and sound.
+// sendCameraFrames sends one frame of realistic size for each encoding, and audio.
 func (p *client) sendCameraFrames(k int) {
 	asked := p.egress.takePLIs(p.r.t)
 	for l, size := range []int{200, 650, 1900} {
@@ -119,8 +119,8 @@ func (p *client) sendCameraFrames(k int) {
 	}
 }
 
-// testAThinLine: the line to one of three falls to 340 kbit/s. Sound goes on, pictures come in a lower encoding, nobody else notices; when the
-// line is back, so are the pictures.
+// One receiver's downlink drops to 340 kbit/s. Its audio continues, its video switches to a lower layer and other
+// receivers are unaffected. The video recovers with the downlink.
 func testCongestedDownlink(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
@@ -182,7 +182,7 @@ func testCongestedDownlink(t *testing.T, where placement) {
 	}
 }
 
-// TestNothingFollowsAnExport: what waited for a thin line is not sent any more, nor is padding.
+// Neither the pacer's queue nor padding is sent after an export.
 func TestNothingIsSentAfterExport(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
@@ -213,7 +213,7 @@ func TestNothingIsSentAfterExport(t *testing.T) {
 	}
 }
 
-// TestPacerDropsQueueAfterMaxDelay is dropped, and the picture begins anew.
+// Packets that wait too long in the pacer are dropped, and the video resyncs.
 func TestPacerDropsQueueAfterMaxDelay(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)
@@ -244,8 +244,8 @@ func TestPacerDropsQueueAfterMaxDelay(t *testing.T) {
 	}
 }
 
-// testAfterAnOutage: a receiver's line is dead for a while, as when a phone changes networks. Pictures begin anew as soon as it is back, what got
-// lost is not sent any more, and the line is not taken for a thin one.
+// A receiver's downlink is dead for a while, as when a phone changes networks. Video resyncs as soon as it is back, the
+// lost packets are not retransmitted, and the outage is not mistaken for congestion.
 func testDownlinkOutage(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, c := r.joinSender(1, 3), r.join(3, 1)
@@ -283,7 +283,7 @@ func testDownlinkOutage(t *testing.T, where placement) {
 	}
 }
 
-// TestAThinLineForLong: what is lost is sent again, however many packets ago the last key frame was.
+// On a congested downlink, a lost packet is retransmitted however many packets ago the last keyframe was.
 func TestRTXLongAfterLastKeyframe(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, 3), r.join(3, 1)

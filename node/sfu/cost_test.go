@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// nullEgress is an Egress that gives out the same buffer again.
+// nullEgress is an Egress that discards packets and reuses one buffer.
 type nullEgress struct{ buffer [1500]byte }
 
 func (s *nullEgress) Buffer() []byte          { return s.buffer[:0] }
@@ -20,7 +20,7 @@ func (s *nullEgress) SendRTCP([]byte) error   { return nil }
 func (s *nullEgress) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
 func (s *nullEgress) Resend([]byte) error                                      { return nil }
 
-// fanOut returns a function that delivers one packet of about 1100 bytes from a sender of the codec to n receivers.
+// fanOut returns a function that forwards one packet of about 1100 bytes of the codec to n receivers.
 func fanOut(t testing.TB, n int, codec Codec) (send func(), receivers []*Participant) {
 	r := newRig(t)
 	a := r.join(1, 1)
@@ -59,7 +59,7 @@ func TestForwardingDoesNotAllocate(t *testing.T) {
 	for name, codec := range videoCodecs {
 		send, receivers := fanOut(t, 5, codec)
 		for range 2000 {
-			send() // the cache grows to its size
+			send() // let the cache reach its full size
 		}
 		if n := testing.AllocsPerRun(2000, send); n != 0 {
 			t.Errorf("%s: %v allocations a packet", name, n)
@@ -85,7 +85,7 @@ func TestTicksDoNotAllocate(t *testing.T) {
 	}
 }
 
-// Fifty whose cameras are not muted and send nothing wait for each other: nobody is to wake up for that every 20 ms.
+// A receiver that waits for fifty unmuted cameras which send nothing must not wake up every 20 ms.
 func TestReceiverOfIdleCamerasStaysIdle(t *testing.T) {
 	r := newRig(t)
 	for n := range 50 {
@@ -115,7 +115,7 @@ func TestReceiverOfIdleCamerasStaysIdle(t *testing.T) {
 	}
 }
 
-// TestWhoSendsIsNotLookedAtForWhatItGets: what comes of a client twenty times in a tick is no reason to look at all that others send it.
+// Packets from a client, which may arrive twenty times per tick, must not cause a tick of its downlink.
 func TestUplinkTrafficDoesNotWakeDownlink(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
@@ -135,7 +135,7 @@ func TestUplinkTrafficDoesNotWakeDownlink(t *testing.T) {
 	}
 }
 
-// A large room has a hundred slots for each who is in it, and as many receivers for each source.
+// In a large room every participant has a hundred slots, and every source as many receivers.
 func TestPerReceiverStructSizes(t *testing.T) {
 	for what, size := range map[string]struct{ got, limit uintptr }{
 		"slot":   {unsafe.Sizeof(slot{}), 128},
@@ -148,7 +148,7 @@ func TestPerReceiverStructSizes(t *testing.T) {
 	}
 }
 
-// BenchmarkJoin is what the conference's loop does when one more joins a room of n.
+// BenchmarkJoin measures the work in the conference's loop when a participant joins a room of n.
 func BenchmarkJoin(b *testing.B) {
 	for _, n := range []int{20, 100, 200} {
 		b.Run(fmt.Sprintf("people=%d", n), func(b *testing.B) {

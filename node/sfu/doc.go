@@ -1,194 +1,238 @@
-// Package sfu forwards media selectively: it decides who in a room gets which encoding of which source, and rewrites the
-// packets on their way. It is made of engines: no sockets, no goroutines, no clocks.
+// Package sfu is the selective forwarding unit. It decides which receiver in a room gets which layer of which source,
+// and rewrites the packets on their way. It is an engine: it has no sockets, goroutines or clocks.
 //
-// # Two sides
+// # Control side and packet side
 //
-// [Room] is the control side. The conference's loop alone calls it, and every call that changes something returns
-// effects: what the bridge channels of the participants are to be told. [Participant] is the packet side. The edge's
-// goroutines call its RTP, RTCP and Tick at any time, also several at once.
+// [Room] is the control side. Only the conference's loop calls it, and every call that changes something returns
+// effects, which are mostly messages for the participants' bridge channels. [Participant] is the packet side. The
+// edge's goroutines call its RTP, RTCP and Tick methods at any time, and concurrently.
 //
-// The two meet at each source's forwarding table, an immutable list of receiving slots that the control side publishes
-// by atomic swap. Locks are short and per participant: one for what it sends, one for what it receives, and one per
-// encoding for what receivers read of it (retransmission cache, sender report). Another node has one for each source that
-// it pulls. None is held while another participant's is taken, except the last, which is always the innermost. An
-// [Egress], a [RelayEgress] and an [Upstream] are called under the lock of their own participant or node and must not call
-// back. Every lock is released by defer: the caller may recover from a panic, and gives the room up then.
+// The two sides meet at each source's forwarding table, an immutable list of receiving slots that the control side
+// publishes by an atomic swap.
 //
-// What a participant sends comes by one path, whatever its supply: local, from the client that this node serves, or remote, over links
-// from the node that does. Only how what is missing is asked for, and who is told how packets came, differ.
+// A participant's packets take the same path whatever their ingest: local, from a client that this node serves, or
+// remote, over links from the node that does. The two differ only in how repair is requested and who gets feedback.
 //
-// # Everybody gets the size they look at
+// All input from the network is bounded. Packets with unknown SSRCs or payload types, malformed packets and duplicates
+// are counted ([Counters]) and dropped.
 //
-// A camera comes in several encodings. Each receiver gets the highest that comes and is not above the height that it wants, or else the
-// lowest above, by the heights of the last key frames or else the convention of stock clients. What is known of the encodings is the
-// source's ladder, which the packet side replaces when one begins, ends, or changes its height. A slot changes over at the first packet of a
-// key frame of the encoding that it should get; while it has a picture, one is asked for after 40 ms. Which encodings go to whom stands in
-// the forwarding table: a packet that nobody takes costs no more than its reading. A source that nobody wants is told so
-// (SenderConstraints 0), a new one only when nobody wanted it for 3 s: receivers need a moment to open their channels. Who wants fewer frames
-// a second gets fewer temporal layers, each of which doubles those below; 30 are taken to be all.
+// # Locks
 //
-// Here and between nodes encodings are numbered smallest first. When keyframes show that a sender lists them otherwise, its node sorts them
-// ([Reorder]), and the source begins anew with a keyframe.
+// A participant has one lock for its frame batch, one for its uplink and one for its downlink. Each encoding has a lock
+// for the state that receivers read: the retransmission cache and the last sender report. A [Relay] has one lock of its
+// own and one per subscription. They nest as follows:
 //
-// # Thin lines
+//   - The sender's batch lock is the outermost. It is held for the whole fan-out, while the lock of each receiver's
+//     downlink and of each subscription is taken in turn. All other locks are held only briefly.
+//   - An uplink or downlink lock is never held while another participant's uplink or downlink lock is taken. Within one
+//     participant, the uplink's comes first.
+//   - A subscription's lock comes before its relay's.
+//   - An encoding's lock is the innermost. Any participant or subscription may take it.
 //
-// What the line to a receiver carries is estimated from its feedback (node/sfu/bwe). Nothing changes until it shows a limit. From then on
-// each picture gets its lowest rung as long as there is room, the most important first, if need be with fewer temporal layers, and what is
-// left goes to the most important ones; one that does not fit stands in nobody's way and stops. While much stands before the line, pictures
-// that get a lower rung stop until its key frame comes: nothing else would get through whole. Sound goes at once, pictures wait until there
-// is room for them, a second at most; the most important one keeps its room while a queue drains, which then takes some seconds. What still
-// waits when a picture begins anew is dropped, and at most a quarter of the line is for what is asked for again. Padding finds out whether
-// there is more room when somebody has less than they want. Nobody else gets other pictures for it.
-// The receiver is told which pictures come smaller and which not at all (Condition); the latter do not count as forwarded.
-// A receiver may name a limit itself (the assumed bandwidth of stock clients); the lower of the two counts.
+// An [Egress], a [RelayEgress] and an [Upstream] are called under the lock of their own participant or subscription,
+// and during fan-out also under the sender's batch lock, so they must not call back. Every lock is released by defer,
+// because the caller may recover from a panic, after which it abandons the room.
+//
+// # Layer selection
+//
+// A camera arrives as several simulcast encodings. Each receiver gets the highest active one that does not exceed the
+// height it wants, or else the lowest one above that height. Heights come from the latest keyframes, or else from the
+// convention of stock clients. The source's layer set holds what is known of its encodings; the packet side replaces it
+// when an encoding starts, stops or changes height.
+//
+// A slot switches at the first packet of a keyframe of its target layer. If the slot already has video, that keyframe is
+// requested after 40 ms. The forwarding table records which layers go to whom, so a packet that nobody needs costs only
+// its parsing. The sender of an unwanted source is told so ([SenderConstraints] with height 0). A new source gets 3 s
+// of grace, because receivers need a moment to open their channels. A receiver that wants a lower frame rate gets fewer
+// temporal layers. Each temporal layer doubles the rate of those below it, and all together are assumed to make 30 fps.
+//
+// Here and between nodes, encodings are numbered smallest first. If keyframes show that a sender lists them in another
+// order, its node sorts them ([Reorder]) and the source resyncs on a keyframe.
+//
+// # Bandwidth estimation, allocation and pacing
+//
+// The bandwidth of each downlink is estimated (BWE, node/sfu/bwe) from the receiver's TWCC feedback or REMB. Nothing
+// changes until the downlink shows a limit. A receiver may also set a limit itself (the assumed bandwidth of stock
+// clients); the lower of the two applies.
+//
+// Under a limit, the allocation gives each video its lowest layer while bandwidth remains, the most important first and
+// with fewer temporal layers if necessary. The remainder upgrades the most important videos. A video that does not fit
+// is suspended and does not block the others. While queuing delay is high, a downgraded video pauses until the keyframe
+// of its new layer arrives, because nothing else would get through complete.
+//
+// The pacer sends audio at once and queues video for at most a second. The most important video keeps its bitrate while
+// a queue in the network drains, which therefore takes a few seconds. Packets that are still queued when a video resyncs
+// are dropped. Retransmissions get at most a quarter of the bandwidth. While a receiver gets less than it wants, padding
+// probes for more bandwidth. None of this changes the video that other receivers get.
+//
+// The receiver is told which videos are reduced and which are suspended ([DownlinkStatus]). Suspended videos do not
+// count as forwarded.
 //
 // # Outages
 //
-// Pictures begin anew with a key frame when nothing came through for half a second, to a receiver or from a sender. What got lost meanwhile is
-// neither asked for nor sent again, nor forwarded when a sender's browser fills its probes with it: who saw old pictures come late would show
-// all others as late. An outage does not make a line a thin one.
+// Video resyncs on a keyframe when nothing has got through for half a second, either to a receiver or from a sender.
+// Packets lost in that time are not NACKed or retransmitted. Nor are they forwarded when the sender's browser uses them
+// as probes, because a receiver that played old frames late would play all later ones late too. An outage is not
+// treated as congestion.
 //
-// # Lossy lines
+// # Lossy downlinks
 //
-// A receiver that loses more than 3 % is sent each packet of sound three times, until hardly anything gets lost any more: at once where
-// single packets get lost, so far apart as losses last where they come together. On a thin line that has to leave a sixth of the room to
-// pictures. Pictures are sent again when they are asked for, twice then: one lost once more would be asked for a round trip later.
-// Copies take the place of RED (RFC 2198): they conceal no more, need no longer jitter buffer, and work for sound that is encrypted from end
-// to end and in clients without RED. They cost a header each.
-// From its first NACK of sound on, the last 128 packets of sound to a receiver are kept, and each is sent again up to three times.
+// A receiver that loses more than 3 % of its packets is sent each audio packet three times, until the loss has almost
+// stopped. The copies are sent at once if losses are isolated, and spaced by the burst duration if they come in bursts.
+// On a congested downlink the copies must leave a sixth of the bandwidth for video. Video is retransmitted on request,
+// and to such a receiver twice, because a second loss would cost another round trip.
+//
+// The copies take the place of RED (RFC 2198). They leave no more loss to conceal, need no longer jitter buffer, and
+// also work with end-to-end encryption and in clients without RED. Each copy costs a packet header.
+//
+// After a receiver's first audio NACK, the last 128 audio packets sent to it are cached, and each can be retransmitted
+// up to three times.
 //
 // # Codecs
 //
-// The temporal layers of VP8 stand in its payload descriptor, or else in the dependency descriptor, which is for AV1 alone on the way to receivers.
+// VP8, VP9, H264 and AV1 are forwarded as their senders produce them: as encodings on separate SSRCs (simulcast), or as
+// spatial layers on one SSRC (SVC). Of an SVC stream, a receiver gets the layer of its size and the layers which that
+// depends on. The template structure of the dependency descriptor gives the dependencies of every frame; for VP9 they
+// are all lower layers. Omitted packets leave no gap in the sequence numbers, and the marker bit is set on the last
+// packet of the frame as the receiver gets it. If a number was reserved for a packet that is then omitted, a NACK for it
+// is answered with an empty packet.
 //
-// VP8, VP9, H264 and AV1 come as their senders send them: encodings on SSRCs of their own (simulcast), or the spatial layers of one picture
-// on one SSRC (SVC). Of these a receiver gets the layer of its size and what that is made of: by the template structure of the dependency
-// descriptor, which says it of every frame, and of VP9 all layers below. What is left out leaves no hole in the numbers, and the marker
-// stands at the last packet of the picture as the receiver gets it. A number that was kept for a packet which then turned out to be left
-// out is made up for by an empty one when somebody asks. A key frame begins
+// A keyframe starts
 //
-//	VP8   with the start of a frame whose payload header says so
-//	VP9   with the start of the lowest spatial layer of a picture that refers to no other
-//	H264  with a sequence parameter set, or with an IDR slice directly behind the end of another frame
-//	AV1   with the template structure of a dependency descriptor, or without one with the bit N
+//	VP8   at the start of a frame whose payload header says so
+//	VP9   at the start of the lowest spatial layer of a picture that references no other
+//	H264  at a sequence parameter set, or at an IDR slice directly after the end of another frame
+//	AV1   at the template structure of a dependency descriptor or, without a descriptor, at the N bit
 //
-// None of this is behind what clients who encrypt end to end leave in clear. Beside sequence number and timestamp, picture id
-// and TL0PICIDX of VP8 and VP9 and the frame number of AV1 go on over every switch, also when other codecs were in the slot
-// meanwhile. Template ids stay as they come: every key frame brings the structure that they are read by.
+// All of this lies in the bytes that clients leave unencrypted under end-to-end encryption. Besides the sequence number
+// and timestamp, the picture ID and TL0PICIDX of VP8 and VP9 and the frame number of AV1 stay continuous across every
+// switch, even if the slot carried other codecs in between. Template IDs are not rewritten, because every keyframe
+// carries the structure that defines them.
 //
-// Browsers put dependency descriptors on every codec once it is agreed on, others on none. On packets of another codec than
-// AV1 they are blanked: a decoder that went by them for one source in a slot and by the picture ids of the next would see
-// the numbers jump.
+// The temporal layer of VP8 is read from its payload descriptor, or else from the dependency descriptor. Once that
+// extension is negotiated, browsers attach it to every codec, while other clients attach it to none. It reaches
+// receivers only for AV1 and is blanked for other codecs. Otherwise a decoder that followed it for one source in a slot,
+// and the picture IDs for the next, would see the numbers jump.
 //
-// A sender may change its codec on the same SSRC: the new one begins with a key frame and as a segment of its own.
+// A sender may change codec on the same SSRC. The new codec starts with a keyframe, as a new segment.
 //
 // # What a receiver sees
 //
-// Every SSRC that a receiver sees belongs to its leg: random, unique within the leg, never 0, and none of those that the
-// receiver itself sends. In rewriting mode they are slots that hold one source after another (node/sfu/allocate);
-// [VideoMap] and [AudioMap] say which. In plain mode every source has an SSRC of its own, which is announced, withdrawn
-// and never used again. How numbers go on over switches is said in node/sfu/rewrite.
+// Every SSRC that a receiver sees belongs to its transport. It is random, unique within the transport, never 0 and never
+// one that the receiver sends itself. In rewriting mode the SSRCs are slots that carry one source after another
+// (node/sfu/allocate); [VideoMap] and [AudioMap] say which. In plain mode every source has its own SSRC, which is
+// announced, withdrawn and never reused. Package node/sfu/rewrite describes how numbering continues across switches.
 //
-// Effects come before media: a slot that got a source forwards nothing until [Room.Open], which the caller calls when it
-// has sent the effects of the calls before. [Room.Tick] does it for those that were forgotten, and a call that has nothing
-// to tell opens by itself. Video then starts at the next key frame, which Open asks for. Nothing is forwarded to a participant before its first Tick or Connected: that is
-// when its transport is up.
+// Effects precede media. A slot with a new source forwards nothing until [Room.Open], which the caller calls once it has
+// sent the effects of the earlier calls. [Room.Tick] opens any slots that were missed, and a call without effects opens
+// them itself. Video then starts at the next keyframe, which Open requests. Nothing is forwarded to a participant before
+// its first Tick or Connected, that is, before its transport is up.
 //
-// # Repair
+// The TWCC sequence number and abs-send-time of an outgoing packet are the transport's own, where the packet has those
+// extensions. Only the header and the numbers named above are rewritten; all other bytes stay as they arrived.
 //
-// Toward senders of video: generic NACKs for gaps (node/sfu/reception), receiver reports every second, transport-wide
-// feedback (node/sfu/twcc), picture loss indications at least 200 ms apart per encoding, sent again after 500 ms
-// while somebody waits. A camera that sends nothing is not asked; a screen is, since many send nothing while they do not change.
-// Toward receivers: NACKs are answered with retransmissions (RFC 4588) from the encoding's cache,
-// each packet at most once in three quarters of a round trip (20 to 200 ms), since both ends measure it, at most 256 KB a second and half of
-// what is sent the first time, and 128 KB at once, per receiver.
-// Requests for key frames count at most three times in ten seconds per receiver and SSRC and are merged at the sender. A
-// sender report per outgoing SSRC and second maps its timestamps to our clock with the offset that all streams of its
-// sender share, so that lips stay in sync.
+// # NACK, RTX, keyframe requests and reports
 //
-// Transport-wide sequence numbers and abs-send-time in outgoing packets are the leg's own, where the packet has room for
-// them. All other bytes of a packet stay as they came: nothing but the header and the numbers named above is written to.
+// Senders of video get generic NACKs for gaps (node/sfu/reception), a receiver report every second, TWCC feedback
+// (node/sfu/twcc) and picture loss indications (PLI). PLIs are at least 200 ms apart per encoding and are repeated after
+// 500 ms while a receiver waits. An idle camera gets no PLI. An idle screen does, because many send nothing while their
+// content is static.
+//
+// A receiver's NACKs are answered with RTX (RFC 4588) from the encoding's cache. A packet is retransmitted at most once
+// in three quarters of a round trip (20 to 200 ms), since both ends measure the round trip separately. Each receiver has
+// a budget of 256 KB per second plus half of its first transmissions, with bursts of 128 KB. Its keyframe requests are
+// honored once per second and SSRC, and are merged with those of other receivers.
+//
+// Every second, a sender report for each outgoing SSRC maps its timestamps to this node's clock. All streams of one
+// sender use the same clock offset, which preserves lip sync.
 //
 // # Other nodes
 //
-// A link is one more receiver, and at the far node one more source. [Relay] is another node that pulls sources from here
-// ([Room.Subscribe]); [Remote] is a participant that another node serves. A node may be both for one source: the path from
-// origin to leaf is chosen elsewhere (cascade/route).
+// A link is one more receiver here and one more source at the far node. A [Relay] is another node that subscribes to
+// sources here ([Room.Subscribe]). A [Remote] is a participant that another node serves. A node may relay a source that
+// is remote to it; the route from origin to leaf is chosen elsewhere (cascade/route).
 //
-// To a relay go the packets of the forwarding table as they are: SSRC, sequence number and timestamp are the sender's all
-// the way, and only the leg of a receiver writes others. The origin adds the mark (node/sfu/packet, [packet.RelayExtension]): what
-// nobody behind it needs to read payloads for. Its cycle makes the sequence number one of 40 bits that never goes back for an encoding:
-// it begins with the clock's seconds, goes on over wraps, and jumps by two when the sender's stream begins anew. A Remote's packets go on
-// to relays with the mark that they came with. Before a packet goes to a participant the mark is blanked.
+// Relays get packets without rewriting. SSRC, sequence number and timestamp remain the sender's along the whole route,
+// and only a receiver's downlink replaces them. The origin adds the relay header extension ([packet.RelayExtension]),
+// so that no later node has to read payloads. Its cycle extends the sequence number to 40 bits, which never go backwards
+// for an encoding: the cycle starts from the clock's seconds, advances at each wrap, and jumps by two when the sender's
+// stream restarts. A Remote's packets are relayed with the extension that they arrived with. The extension is blanked
+// before a packet goes to a participant.
 //
-// A link carries every encoding that somebody behind it needs, once. [UpstreamSubscription] says in which heights a Remote's sources are wanted here,
-// pulls included, since the caller makes pulls of it. When a node is to get other encodings it gets those of before for a second more:
-// receivers behind it change over at a key frame. Packets that come twice, by two ways during a change of route, are taken once, by their
-// 40 bits over the last 1024; a jump of more than 3000 is a stream that begins anew, at once. What comes up to 64 packets too late to be
-// the first is still taken. Without a mark a packet is taken by what it shows itself.
+// A link carries one copy of every encoding that is needed behind it. [UpstreamSubscription] lists the heights at which
+// a Remote's source is wanted here, including by subscribing nodes, and the caller subscribes accordingly. When a node's
+// encodings change, it gets the old ones for another second, so that the receivers behind it can switch at a keyframe.
+// Packets that arrive twice, over two routes during a route change, are deduplicated by their 40-bit numbers over the
+// last 1024 packets. A jump of more than 3000 restarts the stream at once. A packet up to 64 numbers older than the first
+// one received is still accepted. A packet without the extension is judged by its own header and payload.
 //
-// Of a scalable stream a link carries the layers that are needed behind it. Numbers stay what they are; the mark says how many packets
-// directly before one are left out.
+// Of an SVC stream, a link carries the layers that are needed behind it. Sequence numbers are unchanged; the extension
+// says how many packets directly before each one were omitted.
 //
-// Nodes that speak a version before 4 (cascade/wire) know one encoding at a time, chosen by the origin for all. They are sent the one for the
-// greatest height that they ask for, and one that they go over to has numbers above those of all others ([Room.SubscribeSingleEncoding]). What they send
-// goes to everybody here: its marks do not say that others may come beside it.
+// Nodes with a wire version below 4 (cascade/wire) handle one encoding at a time, which the origin chooses for all
+// receivers. They get the encoding for the greatest height that they request, and an encoding that they switch to is
+// numbered above all the others ([Room.SubscribeSingleEncoding]). What they send goes to every receiver here, because
+// their extensions do not indicate that other encodings may arrive in parallel.
 //
-// Repair ends at each hop. A Remote asks the node that it pulls from ([Upstream]): NACKs for gaps as toward senders, and
-// picture loss indications, one for everybody until a key frame could have come, that is a round trip and 200 ms. There
-// are no receiver reports and no transport-wide feedback between nodes. A Relay answers NACKs with the same packet
-// from the cache, each at most once in a round trip, 256 KB a second and at once for a source and 4 MB for
-// all; what is missing here too goes out when it comes. It passes on requests for key frames, ten at once and one a second
-// for a source, but not those that crossed a key frame on the link. Sound is not cached and not repaired: the carrier does
-// that, or nobody. Sender reports go on as they are, without blocks, once a second and encoding.
+// Repair is hop by hop. A Remote sends its upstream node ([Upstream]) NACKs for gaps, as it would a sender, and one PLI
+// on behalf of all receivers until a keyframe could have arrived, which is a round trip plus 200 ms. Nodes exchange no
+// receiver reports and no TWCC feedback. A Relay answers a NACK with the unchanged packet from the cache, at most once
+// per round trip. Its budget, per second and as a burst, is 256 KB per source and 4 MB in total. A packet that is
+// missing here too is forwarded when it arrives. If the carrier retransmits ([Relay.SetCarrierRetransmits]), the first
+// NACK for a packet that was handed to the link is ignored. Audio is neither cached nor repaired between nodes; only the
+// carrier may repair it.
 //
-// Where the carrier retransmits ([Relay.SetCarrierRetransmits]), the first NACK for a packet that the link was given is ignored.
+// A Relay passes keyframe requests on, per source in bursts of ten and then one per second, except those that crossed a
+// keyframe on the link. Sender reports are relayed unchanged but without report blocks, once per second and encoding.
 //
-// A remote source offers what a local one does. Once a receiver's downlink has capped it, and until that limit ends, the node subscribes to
-// all layers below the wanted height too. For 1.5 s it counts on them before they arrive.
+// A remote source offers the same layers as a local one. From the time that a receiver's downlink caps it until that
+// limit ends, the node also subscribes to all layers below the wanted height. It counts on them for 1.5 s before they
+// arrive.
 //
-// A receiver gets the 50 microphones that were active last, and a node subscribes to no others. In a larger room each node therefore names
-// its active microphones, at once and then every second ([Speaking]). Those of an older node are subscribed to instead ([Room.Monitor]).
+// A receiver gets the 50 most recently active microphones, and a node subscribes to no others. In a larger room each
+// node therefore announces its active microphones, at once and then every second ([Speaking]). The microphones of an
+// older node are subscribed to instead ([Room.Monitor]).
 //
 // # Congested links
 //
-// [Room.Demand] lists what a link would carry, node/internal/shed divides the link's budget among the rooms, and [Room.Grant] applies
-// the result. A link sheds in this order:
+// [Room.Demand] lists what a link would carry, node/internal/shed divides the link's budget among the rooms, and
+// [Room.Grant] applies the result. A link sheds in this order:
 //
-//  1. higher layers of cameras, the highest first; of each layer the speaker's last
+//  1. higher layers of cameras, the highest first, and within each layer the speaker's last
 //  2. higher layers of screens
 //  3. silent microphones beyond the first eight
 //  4. the lowest layers of other cameras
 //  5. the other silent microphones
 //  6. the lowest layers of screens and of the speaker, who is the latest dominant speaker with a camera on this link
 //
-// Speech and the dominant speaker's microphone are never shed. A microphone is silent after 2 s below -50 dBov; its first louder packet
-// passes, and receivers see no gap in the numbers. Layers are simulcast encodings or spatial layers: temporal layers are not shed.
+// Speech and the dominant speaker's microphone are never shed. A microphone is silent after 2 s below -50 dBov. Its
+// first louder packet passes, and receivers see no gap in the sequence numbers. The layers above are simulcast encodings
+// or spatial layers; temporal layers are not shed.
 //
-// The highest layer that is left replaces a shed one, whatever heights were subscribed to; a relay subscribes to it upstream. A
-// [packet.ShedNotice] tells the nodes behind the link, which then send no NACK or PLI for shed encodings and report the source to their
-// receivers as reduced or suspended ([DownlinkStatus]). The notice is repeated every second and expires after 3.5 s. While a room sheds, its
-// retransmissions are limited to a quarter of its share. What still does not fit the link drops by [Class], the highest first.
+// The highest remaining layer replaces a shed one, whatever heights were subscribed to, and a relay subscribes to it
+// upstream. A [packet.ShedNotice] informs the nodes behind the link. They then send no NACK or PLI for shed encodings,
+// and report the source to their receivers as reduced or suspended ([DownlinkStatus]). The notice is repeated every
+// second and expires after 3.5 s. While a room sheds, its retransmissions are limited to a quarter of its share. The
+// link drops whatever still does not fit by [Class], the highest first.
 //
 // # Dominant speaker
 //
-// Every node guesses from the levels that it hears, those of Remotes included ([DetectedSpeaker]). The guess counts until somebody
-// who knows better speaks ([Room.SetDominant]), and again when that is taken back.
+// Every node detects a dominant speaker from the audio levels that it receives, including those of Remotes
+// ([DetectedSpeaker]). That result applies until [Room.SetDominant] overrides it, and again once the override is
+// withdrawn.
 //
-// # Moving
+// # Hand-over
 //
-// [Participant.Export] stops all sending to the participant and returns where its streams stand; [Room.Import] goes on
-// at another node without a gap in the numbers. A stream whose encoding is unknown there waits for a key frame.
-// After a crash the numbers jump, and every stream sends padding once so that its receiver follows ([Participant.MarkJumped]).
-// A receiver in plain mode then gets new SSRCs for all sources ([Room.Reannounce]). Those that it was told of after the last record
-// stay with it, unused: nobody knows them.
+// [Participant.Export] stops all sending to a participant and returns the state of its streams. [Room.Import] continues
+// them at another node without a gap in the numbering. A stream whose encoding is unknown there waits for a keyframe.
 //
-// Nobody else notices. At the old node [Room.Depart] makes a Remote of the participant, in place, at the new one Import makes
-// a participant of the Remote: the sources stay what they are, with their caches and all who get them, and their numbers of
-// 40 bits go on, so that packets are taken once, by whichever way, and what is missing is asked for. [Room.Prefetch] has the
-// new node pull and keep, for some moments sound too, what the participant gets, before it comes: what arrives between its
-// last packet there and its first one here goes out when it is here.
+// After a crash the numbers jump, and every stream sends one padding packet so that its receiver follows
+// ([Participant.MarkJumped]). A receiver in plain mode then gets new SSRCs for all sources ([Room.Reannounce]). SSRCs
+// that were announced to it after the last record remain with it, unused, because no node knows them.
 //
-// Whatever comes from the network is bounded: unknown SSRCs and payload types, malformed packets, duplicates are counted
-// ([Counters]) and dropped.
+// Other participants notice nothing. At the old node, [Room.Depart] turns the participant into a Remote in place; at the
+// new node, Import turns the Remote into a participant. The sources keep their caches and receivers, and their 40-bit
+// numbers continue, so each packet is accepted once whichever route it takes, and missing ones are NACKed.
+// [Room.Prefetch] makes the new node subscribe to and cache what the participant receives before it arrives, including a
+// short stretch of audio. The packets between its last one at the old node and its first one here are sent on arrival.
 package sfu

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	maxPreviousSpeakers = 10 // previous dominant speakers that are told
-	voiceActivityLevel  = 60 // a level from which on somebody is taken to speak
+	maxPreviousSpeakers = 10 // previous dominant speakers listed in a Dominant
+	voiceActivityLevel  = 60 // minimum audio level that counts as voice activity
 )
 
-// SetDominant says who the dominant speaker is, and who was before, latest first: from now on that counts, and what this
-// node hears is only a [DetectedSpeaker]. With an empty id the node's own guess counts again.
+// SetDominant sets the dominant speaker and the previous ones, latest first. It takes precedence over this node's own
+// detection, which is then only reported as [DetectedSpeaker]. An empty id hands the decision back to this node.
 func (r *Room) SetDominant(now time.Time, id room.EndpointID, previous []room.EndpointID) []Effect {
 	r.sequencerSpeaker = id
 	if id == "" {
@@ -43,7 +43,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// previousSpeakers returns who was dominant before when id becomes it.
+// previousSpeakers returns the list of previous dominant speakers for the moment when id becomes dominant.
 func (r *Room) previousSpeakers(id room.EndpointID) []room.EndpointID {
 	var list []room.EndpointID
 	if r.dominant != "" {
@@ -57,7 +57,6 @@ func (r *Room) previousSpeakers(id room.EndpointID) []room.EndpointID {
 	return list[:min(len(list), maxPreviousSpeakers)]
 }
 
-// changeDominant makes id the dominant speaker.
 func (r *Room) changeDominant(now time.Time, id room.EndpointID, previous []room.EndpointID) []Effect {
 	changed := id != r.dominant
 	if p := r.participants[r.dominant]; p != nil && changed {
@@ -75,7 +74,8 @@ func (r *Room) changeDominant(now time.Time, id room.EndpointID, previous []room
 	return append(fx, r.assign(now, nil)...)
 }
 
-// detectSpeaker feeds the levels that came since the last tick to the detector and tells when the dominant speaker changes.
+// detectSpeaker feeds the audio levels received since the last tick to the detector and reports a change of dominant
+// speaker.
 func (r *Room) detectSpeaker(now time.Time) []Effect {
 	r.levels = r.levels[:0]
 	becameActive := false

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// sendSpeech has everybody send audio for d, the one named loud.
+// sendSpeech makes every client send audio for d, with client number loud speaking.
 func (r *rig) sendSpeech(d time.Duration, loud byte) {
 	for end := r.now.Add(d); r.now.Before(end); {
 		for _, n := range r.clientNumbers() {

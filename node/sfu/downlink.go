@@ -11,44 +11,45 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
 
-// downlink is what one participant is sent.
+// downlink holds the state of everything that is sent to one participant.
 type downlink struct {
-	// What every packet needs stands together: it is in no cache when one comes.
+	// The fields that every packet needs come first, so that they share CPU cache lines: they are cold when a packet
+	// arrives.
 	p           *Participant
 	mu          sync.Mutex
 	connected   bool
-	frozen      bool   // moved to another node: nothing is sent any more
-	limited     bool   // the line has a limit, by which pictures are chosen and wait
-	jumped      bool   // see Participant.Jumped
-	nextTWCCSeq uint16 // next transport-wide sequence number
-	packets     uint64 // that were forwarded
-	octets      uint64 // of them
+	frozen      bool // the participant left or moved to another node; nothing more is sent
+	limited     bool // a bandwidth limit applies, so video is allocated and paced
+	jumped      bool // see Participant.MarkJumped
+	nextTWCCSeq uint16
+	packets     uint64 // forwarded packets
+	octets      uint64 // forwarded bytes
 	estimator   bwe.Estimator
 
 	slots           []*slot
 	bySSRC          map[uint32]*slot
-	assumedBitrate  int // bits a second that the receiver takes at most, 0 for no limit
+	assumedBitrate  int // limit set by the receiver, 0 for none
 	allocatedAt     time.Time
-	minPacingRate   int     // bits a second of sound and the most important picture, which go on while a queue drains
-	paddingBytesDue int     // bytes that are due to probe with
-	bytesSinceProbe int     // bytes that were sent since that was looked at
-	layersChangedAt instant // when pictures got other rungs for the line's sake, last
-	upgradedAt      instant // when they got higher ones, unless that did not fit
-	failedUpgrades  uint8   // how often that was so
+	minPacingRate   int     // audio plus the most important video, which continue while a queue drains
+	paddingBytesDue int     // probe padding that is still to be sent
+	bytesSinceProbe int     // bytes sent since padding was last computed
+	layersChangedAt instant // when the allocator last changed a layer cap
+	upgradedAt      instant // when it last raised one; 0 if that upgrade failed
+	failedUpgrades  uint8   // consecutive upgrades that had to be taken back
 	pacerQueue      []pacedPacket
-	pacerTokens     float64 // bytes that may go just now
+	pacerTokens     float64 // bytes that the pacer may send now
 	pacedAt         time.Time
 	rtxBudget       rtxBudget
 	redundancy      redundancy
-	audioCache      *audioCache // nil while the receiver asks for none again
+	audioCache      *audioCache // nil unless the receiver sends NACKs for audio
 	counters        Counters
 
-	ntpBase time.Time // by the clock of the day; sender reports count on from it by the monotonic one
+	ntpBase time.Time // wall-clock base of sender reports, which advance by the monotonic clock
 	rtcp    []byte
-	single  [1][]byte // a packet that is sent alone
+	single  [1][]byte // scratch space for sendOne
 }
 
-// connect opens the downlink when the transport is up.
+// connect starts the downlink once the transport is up.
 func (d *downlink) connect(now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -64,7 +65,7 @@ func (d *downlink) connect(now time.Time) {
 	}
 }
 
-// forward sends packets of the source in s, of the encodings that go there. The list, which it may grow, is for its own use.
+// forward sends the packets that match mask through s. out is scratch space, which is returned for reuse.
 func (d *downlink) forward(s *slot, mask layerMask, packets []inbound, out [][]byte) [][]byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -88,7 +89,7 @@ func (d *downlink) forward(s *slot, mask layerMask, packets []inbound, out [][]b
 	return out
 }
 
-// rewritePacket returns a packet of the source in s as it is to be sent, nil when it is not.
+// rewritePacket returns a copy of in with the slot's SSRC and numbering, or nil if the packet is not forwarded.
 func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 	if !d.connected || d.frozen || !s.open || s.source != in.origin.encoding.source {
 		return nil
@@ -99,7 +100,7 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 		return nil
 	}
 	if in.layers&svcPacket != 0 && !in.late {
-		skipped := in.mark.Skipped() // those that a node before this one left out
+		skipped := in.mark.Skipped() // by an upstream node
 		if !needed {
 			skipped++
 		}
@@ -137,14 +138,14 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 	return b
 }
 
-// fixMarker sets the marker in b, the packet in as a receiver at the rung of from gets it, when it is the last of a picture there.
+// fixMarker sets the marker bit in b, the rewritten copy of in, if it ends the frame at the receiver's spatial layer.
 func (in *inbound) fixMarker(b []byte, from origin) {
 	if in.layers&svcPacket != 0 && in.video.End && int32(in.video.SID) == from.layer {
 		packet.SetMarker(b)
 	}
 }
 
-// awaitKeyframe takes note that in needs a key frame before it.
+// awaitKeyframe records that in cannot be forwarded until a keyframe arrives.
 func (d *downlink) awaitKeyframe(s *slot, in *inbound) {
 	if current := int(s.currentLayer.Load()); !in.late && !s.needsKeyframe && (current == none || current == int(in.origin.layer) || in.layers&svcPacket != 0) {
 		s.needsKeyframe = true
@@ -152,7 +153,8 @@ func (d *downlink) awaitKeyframe(s *slot, in *inbound) {
 	}
 }
 
-// stampExtensions writes the leg's own extensions into b, where they are, and takes note that it is sent, at sent, an abs-send-time.
+// stampExtensions writes the TWCC sequence number and abs-send-time at the given offsets, where 0 means absent. It also
+// reports the packet to the bandwidth estimator and the pacer.
 func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, absSendTime uint32) {
 	if twccOffset != 0 {
 		packet.PatchTransportSeq(b, twccOffset, d.nextTWCCSeq)
@@ -165,7 +167,7 @@ func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, abs
 	}
 }
 
-// send sends packets that are finished.
+// send hands finished packets to the transport.
 func (d *downlink) send(packets ...[]byte) {
 	if len(packets) == 0 {
 		return
@@ -175,15 +177,15 @@ func (d *downlink) send(packets ...[]byte) {
 	}
 }
 
-// sendOne is send of one packet.
 func (d *downlink) sendOne(b []byte) {
 	d.single[0] = b
 	d.send(d.single[:]...)
 	d.single[0] = nil
 }
 
-// tick sends sender reports and asks for the key frames that slots wait for. It reports whether any do. Of who sends nothing none is
-// waited for: the first packet stirs.
+// tick runs the pacer, allocation and probing, sends sender reports and requests the keyframes that slots wait for. It
+// reports whether the next tick has work to do. No keyframe is requested from an idle source; its first packet wakes
+// the tick.
 func (d *downlink) tick(now time.Time) (waiting bool) {
 	var buf [maxSlots]keyframeNeed
 	requests, waiting := d.tickLocked(buf[:0], now)
@@ -195,7 +197,7 @@ func (d *downlink) tick(now time.Time) (waiting bool) {
 	return waiting || len(requests) > 0
 }
 
-// tickLocked is the part of tick under the lock. It appends to needs, and reports whether the downlink has a limit.
+// tickLocked is the part of tick that takes d.mu. It appends to requests and reports whether a bandwidth limit applies.
 func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyframeNeed, limited bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -215,7 +217,7 @@ func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyfr
 				requests = append(requests, n)
 			}
 		}
-		if s.reportedAt.age(now) >= time.Second { // first: the stream is in no cache
+		if s.reportedAt.age(now) >= time.Second { // checked first because the stream is not in the CPU cache
 			if _, running := s.stream.Running(); running {
 				d.sendSenderReport(s, now)
 			}
@@ -224,7 +226,8 @@ func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyfr
 	return requests, d.limited
 }
 
-// resyncVideo has all pictures begin anew at once, rather than when the receiver has found out that what an outage took does not come any more.
+// resyncVideo restarts all video at a keyframe after an outage, instead of waiting for the receiver to give up on the
+// lost packets.
 func (d *downlink) resyncVideo(now time.Time) {
 	for _, s := range d.slots {
 		if s.open && s.kind == room.Video && s.currentLayer.Load() != none {
@@ -236,7 +239,7 @@ func (d *downlink) resyncVideo(now time.Time) {
 	d.p.downlinkIdle.wake()
 }
 
-// sendSenderReport sends a sender report of s: our time now, and the timestamp that a packet taken now would have.
+// sendSenderReport sends an RTCP SR for s with the current time and the RTP timestamp of a sample captured now.
 func (d *downlink) sendSenderReport(s *slot, now time.Time) {
 	from, _ := s.stream.Running()
 	offset, last := s.stream.TimestampOffset()
@@ -255,7 +258,7 @@ func (d *downlink) sendSenderReport(s *slot, now time.Time) {
 	}
 }
 
-// ntp returns the time in sender reports. When somebody sets the machine's clock, sound and picture stay together.
+// ntp returns the NTP time for sender reports. It ignores steps of the system clock, which would break lip sync.
 func (d *downlink) ntp(now time.Time) uint64 {
 	if d.ntpBase.IsZero() {
 		d.ntpBase = now
@@ -263,12 +266,12 @@ func (d *downlink) ntp(now time.Time) uint64 {
 	return packet.NTP(d.ntpBase.Add(now.Sub(d.ntpBase)))
 }
 
-// rtpTicks returns d in ticks of an RTP clock.
+// rtpTicks converts d to ticks of an RTP clock.
 func rtpTicks(d time.Duration, rate uint32) uint32 {
 	return uint32(int64(d/time.Microsecond) * int64(rate) / 1e6)
 }
 
-// addSlot makes s known to the packet side.
+// addSlot registers s with the packet side.
 func (d *downlink) addSlot(s *slot) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -276,7 +279,7 @@ func (d *downlink) addSlot(s *slot) {
 	d.bySSRC[s.ssrc] = s
 }
 
-// setSlotSource makes source, which may be nil, what s holds. s is closed and its next packet begins a segment.
+// setSlotSource puts src, which may be nil, into s. The slot is closed and its next packet starts a new segment.
 func (d *downlink) setSlotSource(s *slot, src *source) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -284,7 +287,7 @@ func (d *downlink) setSlotSource(s *slot, src *source) {
 	s.resync()
 }
 
-// closeSlot lets no more packets through s; its next packet begins a segment.
+// closeSlot stops forwarding through s. Its next packet starts a new segment.
 func (d *downlink) closeSlot(s *slot) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -292,7 +295,8 @@ func (d *downlink) closeSlot(s *slot) {
 	s.resync()
 }
 
-// openSlot lets packets through s, which is in its source's table, and reports whether it goes on within the stream that it was in.
+// openSlot starts forwarding through s, which must be in its source's forwarding table. It reports whether the slot
+// continues its current segment.
 func (d *downlink) openSlot(s *slot, now time.Time) (continues bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -306,7 +310,7 @@ func (d *downlink) openSlot(s *slot, now time.Time) (continues bool) {
 	return continues
 }
 
-// removeSlot takes s, which is closed, away from the packet side.
+// removeSlot unregisters a closed slot from the packet side.
 func (d *downlink) removeSlot(s *slot) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -314,7 +318,6 @@ func (d *downlink) removeSlot(s *slot) {
 	delete(d.bySSRC, s.ssrc)
 }
 
-// canSend reports whether the participant can be sent to.
 func (d *downlink) canSend() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

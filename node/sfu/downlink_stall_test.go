@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// testStallingDownlink for up to 0.3 s every second, as radio links do, carries as much as before when it goes on: pictures do too.
+// A downlink that stalls for up to 0.3 s every second, as radio links do, has its full capacity afterwards. Video must
+// not be reduced.
 func testStallingDownlink(t *testing.T, where placement) {
 	taken, shown, freezes := 0, 0, 0
 	for seed := range uint64(6) {

@@ -7,18 +7,19 @@ import (
 
 const (
 	statusInterval              = 10 * time.Second
-	unconstrainedStatusInterval = 30 * time.Second // the same, while a line has room for all that is wanted: clients keep what they were told
-	statusCheckInterval         = time.Second      // while a line has no room for all that is wanted
+	unconstrainedStatusInterval = 30 * time.Second // while nothing is reduced or suspended; clients keep the last status
+	statusCheckInterval         = time.Second      // while the downlink is constrained
 )
 
-// statusState is what a receiver was told of its line.
+// statusState tracks the [DownlinkStatus] that a receiver was last sent.
 type statusState struct {
-	lastSent  *DownlinkStatus // nil while the line has room for all that is wanted
-	sentAt    instant         // when it was told last, 0 never
-	nextCheck instant         // when to look again
+	lastSent  *DownlinkStatus // nil while the downlink is unconstrained
+	sentAt    instant         // 0 if none was sent yet
+	nextCheck instant
 }
 
-// sendDownlinkStatuses tells receivers how their lines do: when other pictures suffer from it than before, and every now and then.
+// sendDownlinkStatuses emits a receiver's status periodically, and whenever the set of reduced or suspended sources
+// changes.
 func (r *Room) sendDownlinkStatuses(fx []Effect, now time.Time) []Effect {
 	for _, p := range r.list {
 		state := &p.status
@@ -48,10 +49,10 @@ func (r *Room) sendDownlinkStatuses(fx []Effect, now time.Time) []Effect {
 	return fx
 }
 
-// unconstrained reports whether the line has room for all that is wanted.
+// unconstrained reports whether the receiver gets all the video that it wants.
 func (c *DownlinkStatus) unconstrained() bool { return len(c.Reduced)+len(c.Suspended) == 0 }
 
-// sameSources reports whether the same pictures suffer as in told, none when that is nil.
+// sameSources reports whether the same sources are reduced and suspended as in last. A nil last has none.
 func (c *DownlinkStatus) sameSources(last *DownlinkStatus) bool {
 	if last == nil {
 		return c.unconstrained()
@@ -59,7 +60,6 @@ func (c *DownlinkStatus) sameSources(last *DownlinkStatus) bool {
 	return slices.Equal(c.Reduced, last.Reduced) && slices.Equal(c.Suspended, last.Suspended)
 }
 
-// downlinkStatus returns how the line to p does.
 func (p *Participant) downlinkStatus() DownlinkStatus {
 	c := DownlinkStatus{To: p.id}
 	withLock(&p.down.mu, func() { c.Estimate = int(p.down.estimator.Estimate()) })
@@ -78,18 +78,18 @@ func (p *Participant) downlinkStatus() DownlinkStatus {
 	return c
 }
 
-// suspended reports whether the downlink, or a link on the way, has no room for any layer of what s holds.
+// suspended reports whether the downlink, or an upstream link, has no bandwidth for any layer of the slot's source.
 func (s *slot) suspended() bool {
 	return s.maxLayer.Load() == none && s.lowestLayer() != none || s.source.layerSet.Load().shed.has(0)
 }
 
-// reduced reports whether one of them has no room for the layer that is wanted.
+// reduced reports whether the downlink, or an upstream link, has no bandwidth for the wanted layer.
 func (s *slot) reduced() bool {
 	l := s.source.layerSet.Load()
 	return s.targetLayer() < s.layerUnderCap(maxEncodings) || l.shed.has(l.ceiling(int(s.height.Load())))
 }
 
-// updateForwarded tells p the video sources that it gets, when they are others than before.
+// updateForwarded emits [Forwarded] when the set of video sources that p receives has changed.
 func (r *Room) updateForwarded(fx []Effect, p *Participant) []Effect {
 	names := r.names[:0]
 	for _, w := range p.wanted {
@@ -99,7 +99,7 @@ func (r *Room) updateForwarded(fx []Effect, p *Participant) []Effect {
 	}
 	slices.Sort(names)
 	if r.names = names; !slices.Equal(names, p.forwarded) {
-		p.forwarded = slices.Clone(names) // never written to again
+		p.forwarded = slices.Clone(names) // the effect shares it, so it is never modified
 		fx = append(fx, Forwarded{p.id, p.forwarded})
 	}
 	return fx

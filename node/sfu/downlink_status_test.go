@@ -10,8 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// testAReceiverIsToldOfItsLine: the line to one of three carries less and less. It is told that pictures are smaller, then that the less
-// important one is left out, then that all is well; the others hear of no limit.
+// The downlink of one of three participants loses bandwidth in steps. The receiver is told that videos are reduced,
+// then that the less important one is suspended, then that all is restored. The others are told of no limit.
 func testDownlinkStatus(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)

@@ -2,10 +2,10 @@ package sfu
 
 import "github.com/atoll-mesh/atoll/cascade/room"
 
-// Effect is something that a participant must be told: one of the types below.
+// Effect is a result that the caller must deliver or act on. It is one of the types below.
 type Effect interface{ effect() }
 
-// Mapping says which source stands behind an SSRC. RTX is 0 for audio.
+// Mapping names the source behind an outgoing SSRC. RTX is 0 for audio.
 type Mapping struct {
 	Source    room.SourceName
 	Owner     room.EndpointID
@@ -13,52 +13,53 @@ type Mapping struct {
 	VideoType room.VideoType
 }
 
-// VideoMap is the whole list of video slots that hold a source, for a receiver in rewriting mode.
+// VideoMap lists all occupied video slots of a receiver in rewriting mode.
 type VideoMap struct {
 	To     room.EndpointID
 	Mapped []Mapping
 }
 
-// AudioMap is the same for audio.
+// AudioMap lists all occupied audio slots of a receiver in rewriting mode.
 type AudioMap struct {
 	To     room.EndpointID
 	Mapped []Mapping
 }
 
-// Forwarded is the list of video sources that are forwarded to a receiver, in order of names.
+// Forwarded lists the video sources that are forwarded to a receiver, sorted by name.
 type Forwarded struct {
 	To      room.EndpointID
 	Sources []room.SourceName
 }
 
-// DownlinkStatus tells a receiver how its line does, in order of names: which pictures it gets smaller than it wants for the sake of its downlink or of a link, and
-// which not at all.
+// DownlinkStatus tells a receiver which videos it gets at a lower layer than it wants (Reduced) or not at all
+// (Suspended), because its downlink or a link between nodes is congested. Both lists are sorted by name.
 type DownlinkStatus struct {
 	To                 room.EndpointID
-	Estimate           int // bits a second, 0 when the line has shown no limit
+	Estimate           int // bandwidth estimate, 0 while the downlink has shown no limit
 	Reduced, Suspended []room.SourceName
 }
 
-// SenderConstraints tells the owner of a source, who is served here, the greatest height that anybody wants of it; 0: nobody wants it.
+// SenderConstraints tells the local owner of a source the greatest height that any receiver wants. 0 means that nobody
+// wants it.
 type SenderConstraints struct {
 	Source    room.SourceName
 	MaxHeight int
 }
 
-// UpstreamSubscription says how high a source of a Remote is wanted here, or by a node that pulls it from here: all heights, the greatest first, none
-// when nobody wants it. Audio has one.
+// UpstreamSubscription lists the heights at which a Remote's source is wanted by local receivers and by subscribing
+// nodes, the greatest first. The list is empty if nobody wants the source, and has one entry for wanted audio.
 type UpstreamSubscription struct {
 	Source  room.SourceName
 	Heights []int
 }
 
-// DetectedSpeaker says who is the dominant speaker by what this node hears.
+// DetectedSpeaker names the dominant speaker according to the audio levels that this node receives.
 type DetectedSpeaker struct{ Endpoint room.EndpointID }
 
-// Speaking names local microphones that are active. Other nodes may not be subscribed to them: see [Room.SetSpeaking].
+// Speaking names active local microphones, to which other nodes may not be subscribed. See [Room.SetSpeaking].
 type Speaking struct{ Sources []room.SourceName }
 
-// Dominant says who is the dominant speaker now, and who was before, latest first.
+// Dominant names the current dominant speaker and the previous ones, latest first.
 type Dominant struct {
 	Endpoint room.EndpointID
 	Previous []room.EndpointID
@@ -67,19 +68,19 @@ type Dominant struct {
 // Announce tells a receiver in plain mode the SSRCs of a source.
 type Announce struct {
 	To        room.EndpointID
-	Source    room.Source // as its sender announced it, without encodings
+	Source    room.Source // as signaled by its sender, without encodings
 	SSRC, RTX uint32
 }
 
-// Withdraw takes an Announce back.
+// Withdraw revokes an Announce.
 type Withdraw struct {
 	To        room.EndpointID
 	Source    room.Source
 	SSRC, RTX uint32
 }
 
-// Reorder lists the encodings of a local source smallest first, which its sender did not. The caller sets the source anew with them, at
-// every node.
+// Reorder lists the encodings of a local source smallest first, when its sender signaled another order. The caller sets
+// the source again with this list, at every node.
 type Reorder struct {
 	Source    room.SourceName
 	Encodings []room.Encoding

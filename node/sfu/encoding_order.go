@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// reorderDelay is how long encodings must be out of order. When a camera's resolution changes, their keyframes come one after the other.
+// reorderDelay is how long encodings must be out of order before they are sorted. When a camera's resolution changes,
+// their keyframes arrive one after another.
 const reorderDelay = 200 * time.Millisecond
 
 // checkOrder adds a [Reorder] when the keyframes of a local source show that its encodings are not listed smallest first.
@@ -35,7 +36,7 @@ func (s *source) checkOrder(fx []Effect, now time.Time) []Effect {
 	s.ordered = true
 	encodings := slices.Clone(s.desc.Encodings)
 	if slices.IsSortedFunc(known, func(a, b int) int { return byHeight(b, a) }) {
-		slices.Reverse(encodings) // those that are not sent just now too
+		slices.Reverse(encodings) // this also places the inactive encodings
 	} else {
 		sorted := slices.Clone(known)
 		slices.SortStableFunc(sorted, byHeight)

@@ -19,7 +19,7 @@ func TestForwardsAudioAndVideo(t *testing.T) {
 		t.Errorf("map: %s", diff)
 	}
 	a.sendAudio(100)
-	a.sendFrames(false, 2) // no key frame yet
+	a.sendFrames(false, 2) // no keyframe yet
 	a.sendFrames(true, 2)
 	a.sendFrames(false, 2)
 	got := b.egress.takeRTP(t)
@@ -96,7 +96,7 @@ func TestEffectsComeBeforeMedia(t *testing.T) {
 	if len(effectsOf[VideoMap](fx)) != 1 || len(effectsOf[AudioMap](fx)) != 1 {
 		t.Fatalf("effects %+v, want a map of each kind", fx)
 	}
-	// A call that has nothing to tell does not open what the one before told of.
+	// A call without effects must not open the slots that the previous call announced.
 	if fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720}); len(fx) != 0 {
 		t.Fatalf("the same again: %+v", fx)
 	}
@@ -126,7 +126,7 @@ func TestWithdrawnBeforeOpen(t *testing.T) {
 	}
 }
 
-// TestAnOldTableDoesNoHarm: a packet that is on its way while the control side gives its slot to somebody else.
+// A packet is being forwarded while the control side gives its slot to another source.
 func TestStaleForwardingTableIsHarmless(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)

@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whoever reads a table sees it as it was published, whatever becomes of the receivers, and the last one holds who is a receiver.
+// A reader sees a table as it was published, whatever happens to the receivers, and the latest table lists the current
+// receivers.
 func TestPublishedTableIsImmutable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := new(source)
@@ -54,7 +55,7 @@ func TestPublishedTableIsImmutable(t *testing.T) {
 	})
 }
 
-// While many join, every source gets one receiver more with each of them.
+// During a wave of joins, every source gains one receiver per join.
 func TestAddingTargetsReusesTableMemory(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})
@@ -80,7 +81,7 @@ func TestAddingTargetsReusesTableMemory(t *testing.T) {
 	}
 }
 
-// What tables share keeps nobody who is no receiver any more.
+// Memory shared between tables must not keep removed receivers alive.
 func TestTableReleasesRemovedTargets(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})
@@ -103,7 +104,7 @@ func TestTableReleasesRemovedTargets(t *testing.T) {
 	runtime.KeepAlive(s)
 }
 
-// For the race detector: packets go by a table while receivers come behind it in the same memory.
+// This test is for the race detector: packets are routed by a table while receivers are appended to the same memory.
 func TestTablesAreReadWhileTheyGrow(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})

@@ -6,39 +6,40 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// maxBatchPackets bounds what waits for the rest of its frame.
+// maxBatchPackets bounds the packets that wait for the rest of their frame.
 const maxBatchPackets = 64
 
-// frameBatch is the packets of a frame that is not whole yet. Who gets one packet of it soon gets the next: receiver by receiver
-// costs less than packet by packet, since what is known of a receiver is seldom in a cache.
+// frameBatch collects a sender's packets until their frame is complete. Fanning out receiver by receiver is cheaper
+// than packet by packet, because a receiver's state is rarely in the CPU cache.
 //
-// Its lock is taken before any other and nowhere else.
+// mu is the outermost lock. It is held for the whole fan-out, during which the lock of each receiver's downlink and of
+// each subscription is taken in turn.
 type frameBatch struct {
 	mu         sync.Mutex
 	packets    []inbound
-	incomplete layerMask  // of which a frame is not whole
-	single     [1]inbound // one that waits for nothing
-	out        [][]byte   // what goes to one receiver
+	incomplete layerMask  // encodings with an unfinished frame
+	single     [1]inbound // scratch space for a packet that is not batched
+	out        [][]byte   // scratch space for the packets to one receiver
 }
 
-// packetPool are where packets wait.
+// packetPool holds the buffers of batched packets.
 var packetPool = sync.Pool{New: func() any { return new([2048]byte) }}
 
-// endsFrame reports whether nothing of the frame of in is to come.
+// endsFrame reports whether no more packets of this frame will follow.
 func (in *inbound) endsFrame() bool {
 	return in.header.Marker || in.header.PaddingOnly() || in.origin.encoding.source.kind != room.Video
 }
 
-// add sends what was kept and in when the frames that were begun are whole, or keeps in, of which the bytes are copied. Senders mix the
-// packets of their encodings. It reports whether something is kept.
+// add copies in into the batch, or forwards the batch and in once all started frames are complete. Senders interleave
+// the packets of their encodings. It reports whether packets remain batched.
 func (batch *frameBatch) add(in *inbound) (more bool) {
 	batch.mu.Lock()
 	defer batch.mu.Unlock()
 	if len(batch.packets) > 0 && in.table != batch.packets[0].table && in.origin.encoding.source == batch.packets[0].origin.encoding.source {
-		batch.flush() // its receivers are others now: what they get of the rest comes after
+		batch.flush() // the receivers changed; keep the frame's packets in order
 	}
 	if in.late || len(batch.packets) > 0 && in.table != batch.packets[0].table {
-		batch.deliverOne(in) // another source's must not wait
+		batch.deliverOne(in) // late packets and other sources must not wait
 		return len(batch.packets) > 0
 	}
 	if bit := layerMask(0).with(in.origin.encoding.index); in.endsFrame() {
@@ -60,14 +61,13 @@ func (batch *frameBatch) add(in *inbound) (more bool) {
 	return len(batch.packets) > 0
 }
 
-// hasPending reports whether something is kept.
 func (batch *frameBatch) hasPending() bool {
 	batch.mu.Lock()
 	defer batch.mu.Unlock()
 	return len(batch.packets) > 0
 }
 
-// forwardNow sends in at once.
+// forwardNow forwards in without batching it.
 func (batch *frameBatch) forwardNow(in *inbound) {
 	batch.mu.Lock()
 	defer batch.mu.Unlock()
@@ -80,7 +80,7 @@ func (batch *frameBatch) deliverOne(in *inbound) {
 	batch.single[0] = inbound{}
 }
 
-// flush sends what was kept.
+// flush forwards the batched packets.
 func (batch *frameBatch) flush() {
 	batch.deliver(batch.packets)
 	for i := range batch.packets {
@@ -92,7 +92,7 @@ func (batch *frameBatch) flush() {
 	batch.packets, batch.incomplete = batch.packets[:0], 0
 }
 
-// deliver sends packets that go the same way.
+// deliver fans out packets that share a forwarding table.
 func (batch *frameBatch) deliver(packets []inbound) {
 	if len(packets) == 0 {
 		return

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// frameOf returns a frame of n packets, of which only the last has the marker.
+// frameOf returns a frame of n packets, the last of which has the marker bit.
 func frameOf(p *client, n int, key bool) (frame [][]byte) {
 	p.ts[0] += 3000
 	p.pictureID[0]++
@@ -15,8 +15,8 @@ func frameOf(p *client, n int, key bool) (frame [][]byte) {
 	return frame
 }
 
-// A frame goes to a receiver as one, in order, when its last packet came; with what came of it when no more comes; and in parts
-// when it is too large to be kept. What else its sender sends does not wait for it.
+// A frame is forwarded in order when its last packet arrives, partially on Flush, and in parts if it is too large for a
+// batch. The sender's other sources do not wait for it.
 func TestFrameIsForwardedAsOneBatch(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
@@ -26,7 +26,7 @@ func TestFrameIsForwardedAsOneBatch(t *testing.T) {
 		for _, p := range packets {
 			kept := slices.Clone(p)
 			more = a.Participant.RTP(kept, r.now)
-			clear(kept) // it was only lent
+			clear(kept) // the buffer is only valid during the call
 			sent++
 		}
 		return more
@@ -76,8 +76,7 @@ func TestFrameIsForwardedAsOneBatch(t *testing.T) {
 	expect("its rest", 10)
 }
 
-// TestAFrameStaysInOrderWhenItsReceiversChange: somebody joins between two packets of a frame, and whoever was there gets them
-// in order all the same.
+// An existing receiver gets a frame's packets in order when another participant joins between two of them.
 func TestBatchKeepsOrderWhenReceiversChange(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)

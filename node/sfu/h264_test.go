@@ -6,15 +6,15 @@ import (
 	"github.com/pion/rtp"
 )
 
-// h264 builds a packet of a's camera with the payload given.
+// h264 builds a camera packet with the given payload.
 func (p *client) h264(marker bool, payload ...byte) []byte {
 	h := rtp.Header{Version: 2, PayloadType: 107, SSRC: cameraSSRC(0), SequenceNumber: p.seq[0], Timestamp: p.ts[0], Marker: marker}
 	p.seq[0]++
 	return p.marshal(h, payload)
 }
 
-// TestASliceStartsNothingInTheMiddleOfAFrame: an H264 decoder needs the parameter sets before the slices. When the packet
-// before an IDR slice is missing, it may have held them.
+// An H264 decoder needs the parameter sets before the slices. If the packet before an IDR slice is missing, it may have
+// held them.
 func TestIDRSliceAfterGapIsNoKeyframeStart(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)

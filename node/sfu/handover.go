@@ -12,14 +12,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// Export stops all sending to the participant and returns where everything stands, for [Room.Import] at another node. It
+// Export stops all sending to the participant and returns its forwarding state for [Room.Import] at another node. It
 // belongs to the control side.
 func (p *Participant) Export() session.Forwarding {
 	p.freeze()
 	return p.Snapshot()
 }
 
-// Snapshot returns where everything stands while it goes on. It belongs to the control side.
+// Snapshot returns the forwarding state without stopping anything. It belongs to the control side.
 func (p *Participant) Snapshot() session.Forwarding {
 	f := session.Forwarding{Constraints: slices.Clone(p.constraints.Raw)}
 	var st twcc.State
@@ -46,7 +46,6 @@ func (p *Participant) Snapshot() session.Forwarding {
 	return f
 }
 
-// export returns where s stands.
 func (s *slot) export(name room.SourceName) session.Slot {
 	out := session.Slot{Kind: s.kind, SSRC: s.ssrc, RTX: s.rtx, RTXSeq: s.rtxSeq, Source: name}
 	if s.restored != nil {
@@ -63,7 +62,7 @@ func (s *slot) export(name room.SourceName) session.Slot {
 	return out
 }
 
-// freeze ends all sending to the participant.
+// freeze stops all sending to the participant.
 func (p *Participant) freeze() {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
@@ -72,10 +71,10 @@ func (p *Participant) freeze() {
 	p.down.pacerQueue = p.down.pacerQueue[:0]
 }
 
-// Import adds a participant who comes from another node, with what [Participant.Export] returned there. Its streams go on
-// where they stood, with what the caches have that came since ([Room.Prefetch]); its sources and constraints are set as for
-// anybody. Who was a Remote stays in place: its sources go on, for those who get them too. The reference time of its
-// feedback jumps.
+// Import adds a participant from another node, with the state that [Participant.Export] returned there. Its outgoing
+// streams continue where they stopped, starting with the packets cached since then ([Room.Prefetch]). The caller sets
+// its sources and constraints as for any participant. A Remote is converted in place, so its sources continue for their
+// receivers too. The reference time of its TWCC feedback jumps.
 func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool, f *session.Forwarding) *Participant {
 	p := r.makeLocal(now, id, out, plain)
 	p.importedLayers = f.Layers
@@ -104,17 +103,17 @@ func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool,
 	return p
 }
 
-// MarkJumped says that the participant was imported after [session.Participant.Jump]. When its transport is up, every stream sends one
-// packet of padding. A stream that stayed idle over two jumps would be half the sequence space ahead of its receiver, which would then
-// guess the wrong rollover counter for good (RFC 3711 3.3.1).
+// MarkJumped records that the participant was imported after [session.Participant.Jump]. Once its transport is up,
+// every stream sends one padding packet. Otherwise a stream that stayed idle across two jumps would be half the
+// sequence space ahead of its receiver, which would then guess the wrong rollover counter permanently (RFC 3711 3.3.1).
 func (p *Participant) MarkJumped() {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	p.down.jumped = true
 }
 
-// Reannounce withdraws all SSRCs of a participant in plain mode and announces new ones. It is for one who was imported from a record
-// that may be out of date: any of its SSRCs may have been withdrawn since.
+// Reannounce withdraws all SSRCs of a participant in plain mode and announces new ones. It is for a participant
+// imported from a possibly stale record, any of whose SSRCs may have been withdrawn since.
 func (r *Room) Reannounce(now time.Time, id room.EndpointID) []Effect {
 	p := r.participants[id]
 	if p == nil || !p.plain {
@@ -127,10 +126,10 @@ func (r *Room) Reannounce(now time.Time, id room.EndpointID) []Effect {
 	return r.flushEffects(now, append(fx, r.assign(now, p)...))
 }
 
-// orphanTimeout is how long an imported slot in plain mode waits for its source, which this node may not know of yet.
+// orphanTimeout is how long an imported slot in plain mode waits for its source, which this node may not know yet.
 const orphanTimeout = 2 * time.Second
 
-// withdrawOrphans withdraws the SSRCs of sources that ended while their receiver moved.
+// withdrawOrphans withdraws the SSRCs of sources that ended during their receiver's hand-over.
 func (r *Room) withdrawOrphans(fx []Effect, now time.Time) []Effect {
 	for _, p := range r.list {
 		if p.importedAt.IsZero() || now.Sub(p.importedAt) < orphanTimeout {
@@ -146,7 +145,7 @@ func (r *Room) withdrawOrphans(fx []Effect, now time.Time) []Effect {
 	return fx
 }
 
-// sendJumpPadding sends the padding that [Participant.MarkJumped] promises.
+// sendJumpPadding sends the padding described at [Participant.MarkJumped].
 func (d *downlink) sendJumpPadding() {
 	set := d.p.settings
 	for _, s := range d.slots {
@@ -164,7 +163,7 @@ func (d *downlink) sendJumpPadding() {
 	}
 }
 
-// restoreSlot makes a slot that the participant knows from another node.
+// restoreSlot recreates a slot that the participant knows from another node.
 func (p *Participant) restoreSlot(in *session.Slot) {
 	if in.Kind != room.Audio && in.Kind != room.Video || in.SSRC == 0 || p.down.bySSRC[in.SSRC] != nil {
 		return
@@ -193,7 +192,7 @@ func (p *Participant) restoreSlot(in *session.Slot) {
 	p.down.addSlot(s)
 }
 
-// bindRestoredSlots gives a new source to the restored slots that wait for it.
+// bindRestoredSlots attaches a new source to the restored slots that wait for it.
 func (r *Room) bindRestoredSlots(src *source) {
 	for _, p := range r.list {
 		r.bindRestoredSlot(p, src)
@@ -206,8 +205,8 @@ func (r *Room) bindRestoredSlot(p *Participant, src *source) {
 	}
 }
 
-// resumeSlot lets the restored slot s go on with src: within the segment that it was in, when src is the same as there and
-// has the encoding, else with the next packet that may start one.
+// resumeSlot attaches src to the restored slot s. The slot continues its segment if src is the same source as before
+// and still has the encoding. Otherwise it waits for a packet that can start a segment.
 func (r *Room) resumeSlot(p *Participant, s *slot, src *source, same bool) {
 	st := s.restored
 	s.restored = nil
@@ -230,6 +229,6 @@ func (r *Room) resumeSlot(p *Participant, s *slot, src *source, same bool) {
 	defer p.down.mu.Unlock()
 	s.source, s.stream, s.open, s.needsReplay = src, *stream, false, from.encoding != nil
 	if s.currentLayer.Store(none); from.encoding != nil {
-		s.currentLayer.Store(from.layer) // what the sender sends there needs no key frame
+		s.currentLayer.Store(from.layer) // continuing the same layer needs no keyframe
 	}
 }

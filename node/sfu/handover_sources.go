@@ -10,13 +10,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// maxHandoverGap is how far the places of a stream at two nodes may be apart to be one stream without a hole that cannot be
-// filled.
+// maxHandoverGap is the largest distance, in packets, between a stream's positions at two nodes that can still be
+// repaired.
 const maxHandoverGap = 512
 
-// Depart makes a Remote of a participant that was exported: another node serves it from now on. Its sources stay, and whoever
-// gets them goes on with what comes by the Remote. Layers say where the sources stand; they belong into what was exported.
-// The effects say among others what is wanted of the sources here.
+// Depart turns an exported participant into a Remote, because another node serves it from now on. Its sources stay, and
+// their receivers continue with the packets that the Remote delivers. The returned layers hold the position of each
+// encoding and belong in the exported state. The effects include the upstream subscriptions to its sources.
 func (r *Room) Depart(now time.Time, id room.EndpointID, up Upstream) (*Remote, []session.Layer, []Effect) {
 	p := r.participants[id]
 	if p == nil || p.isRemote() {
@@ -56,7 +56,7 @@ func (r *Room) Depart(now time.Time, id room.EndpointID, up Upstream) (*Remote, 
 	return &Remote{p}, layers, r.flushEffects(now, fx)
 }
 
-// makeLocal makes a participant of this node of one that is a Remote, or makes a new one.
+// makeLocal turns a Remote into a local participant, or creates the participant if there is no such Remote.
 func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bool) *Participant {
 	p := r.participants[id]
 	if p == nil || !p.isRemote() {
@@ -71,7 +71,7 @@ func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bo
 	withLock(&p.down.mu, func() {
 		p.out = out
 		p.down.connected, p.down.frozen, p.down.bySSRC = false, false, map[uint32]*slot{}
-		p.down.estimator, p.down.audioCache = bwe.Estimator{}, nil // of an earlier stay here
+		p.down.estimator, p.down.audioCache = bwe.Estimator{}, nil // left over from an earlier stay on this node
 	})
 	for _, s := range p.sources {
 		s.singleEncoding, s.signaledHeight, s.notice = false, none, receivedNotice{}
@@ -86,7 +86,7 @@ func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bo
 	return p
 }
 
-// resumeSource lets a source of a participant who arrived go on where it stood.
+// resumeSource continues a source of an imported participant from its exported position.
 func (p *Participant) resumeSource(s *source, now time.Time) {
 	if len(p.importedLayers) == 0 {
 		return
@@ -116,20 +116,21 @@ func (p *Participant) resumeSource(s *source, now time.Time) {
 	}
 }
 
-// addPrefetchers counts participants who are on their way here and get s: what they missed is kept for them.
+// addPrefetchers adjusts the count of arriving participants that receive s. While there are any, its audio is cached
+// too.
 func (s *source) addPrefetchers(n int) {
 	s.owner.up.mu.Lock()
 	defer s.owner.up.mu.Unlock()
 	s.prefetchers += n
 }
 
-// Subscription is a source and how high it is wanted, 1 for audio.
+// Subscription names a source and the wanted height, which is 1 for audio.
 type Subscription struct {
 	Source room.SourceName
 	Height int
 }
 
-// Subscriptions returns what a participant is sent, or will be in a moment.
+// Subscriptions returns the sources that a participant receives or is about to receive.
 func (r *Room) Subscriptions(id room.EndpointID) []Subscription {
 	p := r.participants[id]
 	if p == nil || p.isRemote() {
@@ -149,7 +150,8 @@ func (r *Room) Subscriptions(id room.EndpointID) []Subscription {
 	return all
 }
 
-// Prefetch pulls and keeps what a participant gets who is about to arrive, until it is called with nothing.
+// Prefetch subscribes to and caches the sources of a participant that is about to arrive. A call with an empty list
+// ends that.
 func (r *Room) Prefetch(now time.Time, id room.EndpointID, wants []Subscription) []Effect {
 	name := "expected: " + string(id)
 	if len(wants) == 0 {
@@ -166,7 +168,7 @@ func (r *Room) Prefetch(now time.Time, id room.EndpointID, wants []Subscription)
 	return fx
 }
 
-// replayCache sends what the cache has of the source in s behind the last packet that was sent at another node.
+// replayCache sends the cached packets of the slot's source that follow the last packet sent by the previous node.
 func (d *downlink) replayCache(s *slot, now time.Time) {
 	from, _ := s.stream.Running()
 	last, running := s.stream.LastSourceSeq()

@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// importAtNewNode is a room at another node with the same people, into which b is imported. The others are new there; what they
-// send goes to both.
+// importAtNewNode creates a room at another node with the same participants and imports b into it. The others join
+// there as new participants; the test sends their packets to both rooms.
 func importAtNewNode(r *rig, f *session.Forwarding, b *client, early bool) (*rig, *client, *client) {
 	to := newRig(r.t)
 	to.now = r.now
@@ -78,7 +78,7 @@ func TestHandoverIsSeamless(t *testing.T) {
 			if len(video) != 3 {
 				t.Fatalf("%d packets of video without a key frame, want 3", len(video))
 			}
-			// The frame between the nodes is lost here: three packets.
+			// The three packets of the frame sent during the hand-over are lost in this test.
 			if got, want := video[0].SequenceNumber, was[5].SequenceNumber+4; got != want {
 				t.Errorf("sequence number %d, want %d", got, want)
 			}
@@ -97,8 +97,8 @@ func TestHandoverIsSeamless(t *testing.T) {
 	}
 }
 
-// TestMovingKeepsFrameNumbers: a stream of AV1 that is not the first in its slot goes on at the other node, and so does what
-// comes after it there.
+// An AV1 stream that is not the first in its slot continues its frame numbers at the new node, as does the stream that
+// follows it.
 func TestHandoverKeepsFrameNumbers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
@@ -150,7 +150,7 @@ func TestUnknownEncodingWaitsForKeyframe(t *testing.T) {
 	f := b.Export()
 	for i := range f.Slots {
 		if f.Slots[i].SSRC == ssrc {
-			f.Slots[i].Rewrite.InSSRC = 4711 // an encoding that nobody there sends
+			f.Slots[i].Rewrite.InSSRC = 4711 // an encoding that the new node does not know
 		}
 	}
 	to, a2, b2 := importAtNewNode(r, &f, b, true)
@@ -166,8 +166,8 @@ func TestUnknownEncodingWaitsForKeyframe(t *testing.T) {
 	}
 }
 
-// TestARestoredSlotForSomebodyElse: the source that it held is not there; another, whose encoding has the same SSRC,
-// begins with a key frame.
+// The slot's previous source does not exist at the new node. Another source whose encoding has the same SSRC must start
+// with a keyframe.
 func TestRestoredSlotIsReassigned(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
@@ -247,7 +247,7 @@ func TestImportExportRoundTrip(t *testing.T) {
 	}
 }
 
-// TestMovingKeepsNumbersAndLayers: transport-wide numbers go on, and a picture of a higher temporal layer may be the first at the new node.
+// TWCC sequence numbers continue, and the first frame at the new node may belong to a higher temporal layer.
 func TestHandoverKeepsTWCCSequenceAndTemporalLayers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
@@ -266,7 +266,7 @@ func TestHandoverKeepsTWCCSequenceAndTemporalLayers(t *testing.T) {
 	}
 }
 
-// TestIdleStreamsFollowJumps: however often its node dies, a receiver's last packet on every SSRC is within one jump of the next.
+// However often its node crashes, a receiver's last packet on every SSRC is within one jump of the next.
 func TestIdleStreamsFollowJumps(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)

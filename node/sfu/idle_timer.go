@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// idleTimer is since when one side of a participant has had nothing to do.
-type idleTimer struct{ since atomic.Int64 } // a stamp
+// idleTimer lets an idle uplink or downlink skip ticks.
+type idleTimer struct{ since atomic.Int64 } // an instant; 0 when woken
 
-// due reports whether a tick is needed at now, after so long a rest at most. Then the next begins: what stirs meanwhile counts.
+// due reports whether a tick is needed, because the timer was woken or maxIdle has passed. If so it restarts the timer,
+// so that a wake during the tick is not lost.
 func (r *idleTimer) due(now time.Time, maxIdle time.Duration) bool {
 	if instant(r.since.Load()).age(now) < maxIdle {
 		return false
@@ -17,7 +18,7 @@ func (r *idleTimer) due(now time.Time, maxIdle time.Duration) bool {
 	return true
 }
 
-// wake says that the next tick may have something to do.
+// wake makes the next tick due.
 func (r *idleTimer) wake() {
 	if r.since.Load() != 0 {
 		r.since.Store(0)

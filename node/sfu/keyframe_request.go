@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	minPLIInterval      = 200 * time.Millisecond // between requests for key frames of an encoding
-	pliRetryInterval    = 500 * time.Millisecond // after which a request is sent again while somebody waits
-	receiverPLIInterval = time.Second            // in which one request of a receiver for an SSRC counts
+	minPLIInterval      = 200 * time.Millisecond // between two PLIs for one encoding
+	pliRetryInterval    = 500 * time.Millisecond // an unanswered PLI is repeated while a receiver waits
+	receiverPLIInterval = time.Second            // a receiver's requests are honored this often per SSRC
 )
 
-// sendRepairRequests does what is due about missing packets and key frames.
+// sendRepairRequests sends the NACKs and keyframe requests that are due.
 func (u *uplink) sendRepairRequests(now time.Time) {
 	rtt := u.p.rttOrDefault()
 	for _, s := range u.sources {
@@ -38,7 +38,7 @@ func (u *uplink) sendRepairRequests(now time.Time) {
 	}
 }
 
-// sendNACK asks for what is missing of l.
+// sendNACK requests the missing packets of enc. Giving up on one schedules a keyframe request.
 func (u *uplink) sendNACK(enc *encodingState, rtt time.Duration, now time.Time) {
 	due, gaveUp := enc.missing.Due(now, rtt, u.lost[:0])
 	u.lost = due
@@ -54,8 +54,8 @@ func (u *uplink) sendNACK(enc *encodingState, rtt time.Duration, now time.Time) 
 	u.sendFeedback(enc)
 }
 
-// requestKeyframe asks the sender for a key frame of l, which somebody needs since the time given. Only the sender's node knows which encodings
-// of a still screen would answer: it asks those in place of l.
+// requestKeyframe asks the sender for a keyframe of enc, which a receiver has needed since the given time. For a static
+// screen, the sender's node asks the encodings that would answer instead, because only that node knows them.
 func (u *uplink) requestKeyframe(enc *encodingState, since, now time.Time) {
 	static := enc.source.staticEncodings(now)
 	switch {
@@ -70,8 +70,8 @@ func (u *uplink) requestKeyframe(enc *encodingState, since, now time.Time) {
 	}
 }
 
-// sendPLI sends a request at once when nobody asked since, again when no keyframe comes, and never more often than the limit. It
-// reports whether it did.
+// sendPLI sends a picture loss indication and reports whether it did. It sends at once if there was no PLI after since,
+// repeats one that stays unanswered, and never exceeds the rate limit.
 func (u *uplink) sendPLI(enc *encodingState, since, now time.Time) bool {
 	age := now.Sub(enc.lastPLI)
 	minInterval, retryInterval := u.ingest.pliIntervals()
@@ -86,8 +86,8 @@ func (u *uplink) sendPLI(enc *encodingState, since, now time.Time) bool {
 	return true
 }
 
-// requestKeyframe asks for a key frame of l for a receiver who needs one since the time given. remember says that the receiver does
-// not ask again by itself: it is asked for as soon as the limit allows.
+// requestKeyframe requests a keyframe of enc for a receiver that has needed one since the given time. Set remember if
+// the receiver will not ask again; the request then stays pending until the rate limit allows it.
 func (enc *encodingState) requestKeyframe(since, now time.Time, remember bool) {
 	u := &enc.source.owner.up
 	u.mu.Lock()

@@ -39,7 +39,7 @@ func TestKeyframeRequestsAreMerged(t *testing.T) {
 			times = append(times, r.now.Sub(from))
 		}
 	}
-	if len(times) < 3 || len(times) > 6 { // each request that is not answered is sent again once
+	if len(times) < 3 || len(times) > 6 { // each unanswered request is repeated once
 		t.Errorf("asked at %v in 2.5 s", times)
 	}
 }
@@ -128,7 +128,7 @@ func TestNoPLIToIdleSender(t *testing.T) {
 	if n := len(b.egress.takeRTP(t)); n != 3 {
 		t.Errorf("%d packets of the first frame", n)
 	}
-	r.wait(2 * time.Second) // falls silent
+	r.wait(2 * time.Second) // the camera goes idle
 	a.egress.takeRTCP(t)
 	c := r.join(3, 1)
 	_ = c

@@ -6,17 +6,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
-// fallbackTimeout is how long lower layers may take to arrive before the sender is taken not to send them.
+// fallbackTimeout is how long to wait for lower layers before assuming that the sender does not produce them.
 const fallbackTimeout = 1500 * time.Millisecond
 
 // fallback is the subscription to the lower layers of a remote source. It belongs to the control side.
 type fallback struct {
 	needed bool
 	since  instant
-	layers *layerSet // that the heights were taken from
+	layers *layerSet // the layer set that the heights were derived from
 }
 
-// wantLowerLayers subscribes to all layers below a height, so that a congested downlink or link can choose as it would from a local source.
+// wantLowerLayers subscribes to all layers below a height, so that a congested downlink or link has the same choice as
+// with a local source.
 func (s *source) wantLowerLayers(height int) {
 	if !s.owner.isRemote() {
 		return
@@ -39,7 +40,8 @@ func (s *source) tickFallback(now time.Time) (stale bool) {
 	return f.needed && f.layers != l
 }
 
-// availableLayers returns the ladder of s with the layers that can be had, whether or not they are subscribed to.
+// availableLayers returns the layer set of s with every obtainable layer marked active, whether or not it is subscribed
+// to.
 func (s *source) availableLayers() layerSet {
 	l := *s.layerSet.Load()
 	if s.lowerOnRequest.Load() {
@@ -50,7 +52,8 @@ func (s *source) availableLayers() layerSet {
 	return l
 }
 
-// height returns the height of a layer. One that does not arrive is taken to have half that of the next, which encoders round.
+// height returns the height of a layer. A layer that does not arrive is assumed to be half as high as the next one,
+// rounded up because encoders round.
 func (l *layerSet) height(layer int) int {
 	for i := layer; i < l.count; i++ {
 		e := l.encodings[i]
@@ -64,13 +67,13 @@ func (l *layerSet) height(layer int) int {
 	return allocate.NominalHeight(layer, l.count)
 }
 
-// typicalBitrate returns what a layer of that height usually takes.
+// typicalBitrate estimates a layer's bitrate from its height.
 func (l *layerSet) typicalBitrate(layer int) int {
 	h := l.height(layer)
 	return h * h * 7 / 2
 }
 
-// bitrate returns how many bits a second a video layer takes: as measured, or else as is usual.
+// bitrate returns the measured bitrate of a video layer, or the typical one if there is no measurement.
 func (s *source) bitrate(layer int) int {
 	if bits := int(s.bitrates[layer].Load()); bits > 0 {
 		return bits
@@ -78,14 +81,14 @@ func (s *source) bitrate(layer int) int {
 	return s.layerSet.Load().typicalBitrate(layer)
 }
 
-// subscribe notes the heights that the slot needs of its source, which its receiver wants in the height given.
+// subscribe records the heights that the slot needs from its source, given the height that its receiver wants.
 func (s *slot) subscribe(height int) {
 	l, maxLayer := s.source.layerSet.Load(), int(s.maxLayer.Load())
 	switch {
 	case maxLayer == maxEncodings:
 	case !l.singleEncoding:
 		s.source.wantLowerLayers(height)
-	case maxLayer < l.ceiling(height): // the upstream sends the greatest height only
+	case maxLayer < l.ceiling(height): // the upstream node sends only the greatest height
 		height = min(height, l.height(max(maxLayer, 0)))
 	}
 	s.source.wantHeight(height)

@@ -7,10 +7,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 )
 
-// maxEarlySilent is how many silent microphones rank above the cameras of those who do not speak.
+// maxEarlySilent is the number of silent microphones that rank above the cameras of non-speakers.
 const maxEarlySilent = 8
 
-// The order of a room's steps, the most important first.
+// Tiers order a room's steps, the most important first.
 const (
 	tierSpeech = iota
 	tierPrimaryBase
@@ -18,13 +18,13 @@ const (
 	tierBase
 	tierSilent
 	tierScreenHigh
-	tierHigh // two for each layer: the speaker's, then the others'
+	tierHigh // two per layer: the speaker's, then everyone else's
 	tiers    = tierHigh + 2*maxEncodings
 )
 
 type demand [tiers][]shed.Step
 
-// Demand returns what the room would send to a node if nothing were shed, the most important first.
+// Demand returns what the room would send to a node if nothing were shed, the most important step first.
 func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 	var d demand
 	var microphones []*source
@@ -37,7 +37,7 @@ func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 	for _, s := range microphones {
 		d.addAudio(s, rl.sheddableSubscription(s).speaking(now))
 	}
-	speaker := true // the camera of the latest dominant speaker among those on this link
+	speaker := true // true until the camera of the latest dominant speaker on this link is found
 	for _, s := range r.videoSources {
 		sub := rl.sheddableSubscription(s)
 		if sub == nil {
@@ -49,18 +49,18 @@ func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 		d.addVideo(sub, &l, primary)
 		speaker = speaker && (l.desktop || s.muted || l.selectLayer(1) == none)
 	}
-	for tier := tierBase; tier < tiers; tier++ { // among equals, what is sent keeps its place
+	for tier := tierBase; tier < tiers; tier++ { // within a tier, layers that are being sent go first
 		slices.SortStableFunc(d[tier], func(a, b shed.Step) int { return rl.shedBit(a) - rl.shedBit(b) })
 	}
 	return slices.Concat(d[:]...)
 }
 
-// shedBit returns 1 for a layer that is shed now, else 0.
+// shedBit returns 1 if the layer is currently shed, otherwise 0.
 func (rl *Relay) shedBit(step shed.Step) int {
 	return int(rl.subscriptions[step.Source].shed >> step.Layer & 1)
 }
 
-// sheddableSubscription returns the node's subscription to s, if it has one that can be shed.
+// sheddableSubscription returns the node's subscription to s, or nil if it has none that can be shed.
 func (rl *Relay) sheddableSubscription(s *source) *subscription {
 	if sub := rl.subscriptions[s.name]; sub != nil && sub.source == s && sub.single == nil {
 		return sub
@@ -102,9 +102,9 @@ func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {
 	}
 }
 
-// bitrate returns what the subscription takes when no layer above maxLayer is sent.
+// bitrate returns the subscription's bitrate when no layer above maxLayer is sent.
 func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total int) {
-	if l.scalable && sub.source.encodings[0].structure.Load() == nil { // a layer of VP9 includes those below
+	if l.scalable && sub.source.encodings[0].structure.Load() == nil { // a VP9 layer includes the layers below it
 		return sub.source.bitrate(maxLayer)
 	}
 	var counted layerMask

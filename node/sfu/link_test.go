@@ -34,8 +34,8 @@ func TestMediaCrossesLink(t *testing.T) {
 	}
 }
 
-// TestLossIsRepairedAtTheHop: what a link loses, doubles and reorders reaches every client complete and once, and the
-// sender is asked for nothing.
+// Packets that a link loses, duplicates and reorders reach every client exactly once, and the sender gets no NACK or
+// PLI.
 func TestLossIsRepairedPerHop(t *testing.T) {
 	m, a, c, bs := twoNodes(t, 1, 2)
 	m.play(a, time.Second, 0)
@@ -64,7 +64,7 @@ func TestLossIsRepairedPerHop(t *testing.T) {
 	}
 }
 
-// TestACut: a link is gone for 300 ms, as long as a switch to another way takes.
+// A link is down for 300 ms, which is as long as a route change takes.
 func TestShortLinkOutage(t *testing.T) {
 	m, a, c, bs := twoNodes(t, 1, 1)
 	m.play(a, 2*time.Second, 0)
@@ -83,8 +83,7 @@ func TestShortLinkOutage(t *testing.T) {
 	}
 }
 
-// TestLipsStayInSyncAcrossALink: a leaf's client sees sound and picture of the same time at the same time, by the sender's
-// own reports.
+// By the sender reports, a client at the leaf plays audio and video that were captured together at the same time.
 func TestLipSyncAcrossLink(t *testing.T) {
 	m, a, _, bs := twoNodes(t, 1, 1)
 	const videoBase, audioBase = 77_000, 990_000

@@ -7,12 +7,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// localIngest is the supply of a participant that this node serves: its client is told how packets came, so that it finds out what its line
-// carries.
+// localIngest is the ingest of a participant that this node serves. It sends the TWCC feedback and receiver reports
+// from which the client estimates its uplink bandwidth.
 type localIngest struct {
 	up         *uplink
 	recorder   *twcc.Recorder
-	mediaSSRC  uint32 // an SSRC of the client, for feedback
+	mediaSSRC  uint32 // one of the client's SSRCs, named in feedback
 	reportedAt time.Time
 	rtcp       []byte
 	blocks     []packet.ReportBlock
@@ -41,14 +41,14 @@ func (o *localIngest) tick(now time.Time) (waiting bool) {
 	return o.recorder.HasPending()
 }
 
-// send sends the compound in o.rtcp.
+// send sends the compound packet in o.rtcp.
 func (o *localIngest) send() {
 	if err := o.up.p.out.SendRTCP(o.rtcp); err != nil {
 		o.up.counters.SendErrors++
 	}
 }
 
-// sendTWCC sends what the client's congestion control needs.
+// sendTWCC sends transport-wide feedback for the client's congestion control.
 func (o *localIngest) sendTWCC(now time.Time) {
 	for range 4 {
 		if !o.recorder.Due(now) {
@@ -60,7 +60,6 @@ func (o *localIngest) sendTWCC(now time.Time) {
 	}
 }
 
-// sendReceiverReports sends receiver reports.
 func (o *localIngest) sendReceiverReports(now time.Time) {
 	o.blocks = o.blocks[:0]
 	for _, s := range o.up.sources {
@@ -84,7 +83,7 @@ func (o *localIngest) sendReceiverReports(now time.Time) {
 	}
 }
 
-// receive takes a packet in that the participant sent here, and reports whether it goes anywhere.
+// receive parses an RTP packet from a local participant into in, and reports whether it is to be forwarded.
 func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
 	set := u.p.settings
 	h := &in.header
@@ -93,7 +92,7 @@ func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
 	defer u.mu.Unlock()
 	local, ok := u.ingest.(*localIngest)
 	if !ok {
-		return false // it has gone to another node
+		return false // the participant has moved to another node
 	}
 	if err != nil {
 		u.counters.Malformed++
@@ -115,7 +114,7 @@ func (u *uplink) receive(b []byte, now time.Time, in *inbound) bool {
 	local.mediaSSRC = enc.ssrc
 	if s.rtx {
 		if b, ok = packet.UnwrapRTX(b, h, f.originalPT, enc.ssrc); !ok {
-			return false // a probe
+			return false // a padding-only probe
 		}
 		if packet.Parse(b, set.extensions, h) != nil {
 			u.counters.Malformed++

@@ -2,7 +2,7 @@ package sfu
 
 import "sync"
 
-// withLock runs f under mu, which is released when f panics too.
+// withLock runs f with mu held and releases it even if f panics.
 func withLock(mu *sync.Mutex, f func()) {
 	mu.Lock()
 	defer mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestLocksAreReleasedByDefer: the node recovers from a panic in a room, and goroutines that serve all rooms take these locks next.
+// The node recovers from a panic in a room, after which goroutines that serve all rooms take these locks.
 func TestLocksAreReleasedByDefer(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) == 0 {
@@ -32,7 +32,7 @@ func TestLocksAreReleasedByDefer(t *testing.T) {
 	}
 }
 
-// faultyEgress panics after it has taken its second packet.
+// faultyEgress panics after it has taken ownership of its second packet.
 type faultyEgress struct {
 	recordingEgress
 	taken map[*byte]int
@@ -48,14 +48,14 @@ func (e *faultyEgress) SendRTP(packets ...[]byte) error {
 	return nil
 }
 
-// TestNoBufferIsSentTwiceAfterAPanic: a buffer that was sent is in the edge's pool again, where it may hold a packet of another room.
+// A sent buffer returns to the edge's pool, where it may be reused for a packet of another room.
 func TestNoBufferIsSentTwiceAfterAPanic(t *testing.T) {
 	r := newRig(t)
 	a, viewer, egress := r.join(1, 1), r.newClient(2), &faultyEgress{taken: map[*byte]int{}}
 	viewer.Participant = r.room.Join(r.now, viewer.id, egress)
 	r.apply(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 5_000_000}))
 	r.wait(time.Second)
-	a.sendFrames(true, 0) // waits in the pacer
+	a.sendFrames(true, 0) // queued in the pacer
 	func() {
 		defer func() {
 			if recover() == nil {

@@ -7,7 +7,7 @@ import (
 )
 
 func TestMalformedDescriptorsAreCounted(t *testing.T) {
-	for codec, bad := range map[Codec][]byte{VP8: {0x90}, VP9: {0xf8, 0x55}, H264: {0x7c}} { // any byte is AV1
+	for codec, bad := range map[Codec][]byte{VP8: {0x90}, VP9: {0xf8, 0x55}, H264: {0x7c}} { // every byte is valid AV1
 		r := newRig(t)
 		a, b := r.join(1, 1), r.join(2, 1)
 		a.codec = codec

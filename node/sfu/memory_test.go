@@ -7,7 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Everybody in a large room has up to a hundred slots and as many receivers. What one more takes then is what a node's memory goes into.
+// Every participant of a large room has up to a hundred slots and as many receivers, which dominates a node's memory
+// use.
 func TestMemoryPerParticipantInLargeRoom(t *testing.T) {
 	const clients, maxBytes = 50, 44 << 10
 	r := newRig(t)
@@ -33,7 +34,6 @@ func TestMemoryPerParticipantInLargeRoom(t *testing.T) {
 	}
 }
 
-// liveHeapBytes returns the bytes that are in use.
 func liveHeapBytes() int {
 	runtime.GC()
 	runtime.GC()

@@ -10,13 +10,13 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// countingRelayEgress is a RelayEgress that keeps nothing.
+// countingRelayEgress is a RelayEgress that counts and discards packets.
 type countingRelayEgress struct{ packets int }
 
 func (d *countingRelayEgress) Send(room.SourceName, int, Class, []byte) { d.packets++ }
 
-// relayFanOut returns a function that has one packet come in, from a participant here or from another node, and go to n nodes
-// and as many participants.
+// relayFanOut returns a function that forwards one packet, from a local or a remote participant, to n nodes and n
+// participants.
 func relayFanOut(t testing.TB, n int, codec Codec, remote bool) (send func(), out *countingRelayEgress) {
 	r := newRig(t)
 	a := r.newClient(1)
@@ -59,7 +59,7 @@ func relayFanOut(t testing.TB, n int, codec Codec, remote bool) (send func(), ou
 		copy(work, other)
 		binary.BigEndian.PutUint16(work[2:], uint16(seq))
 		if remote {
-			binary.BigEndian.PutUint16(work[18:], uint16(seq>>16)) // the lower bytes of the cycle
+			binary.BigEndian.PutUint16(work[18:], uint16(seq>>16)) // the low bytes of the cycle
 		}
 		r.now = r.now.Add(4 * time.Millisecond)
 		deliver(work)
@@ -71,7 +71,7 @@ func TestRelayingDoesNotAllocate(t *testing.T) {
 		for _, remote := range []bool{false, true} {
 			send, out := relayFanOut(t, 3, codec, remote)
 			for range 2000 {
-				send() // the cache grows to its size
+				send() // let the cache reach its full size
 			}
 			before := out.packets
 			if n := testing.AllocsPerRun(2000, send); n != 0 {
@@ -84,7 +84,7 @@ func TestRelayingDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// TestRepairDoesNotAllocate: a NACK of another node, answered again and again.
+// Another node's NACK is answered repeatedly.
 func TestRelayRetransmissionDoesNotAllocate(t *testing.T) {
 	r, a, y, _ := newSubscribedSender(t, 1)
 	y.out = &countingRelayEgress{}

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// concurrentCounter is a RelayEgress and an Upstream for goroutines.
+// concurrentCounter is a RelayEgress and an Upstream that is safe for concurrent use.
 type concurrentCounter struct {
 	mu   sync.Mutex
 	sent int
@@ -36,8 +36,8 @@ func (c *concurrentCounter) bytes() int {
 
 func (c *concurrentCounter) Feedback(_ room.SourceName, _ int, b []byte) { c.Send("", 0, 0, b) }
 
-// TestConcurrentRelaying has packets come in from clients and from other nodes, and feedback from other nodes, while the
-// control side changes everything.
+// Packets arrive from clients and other nodes, along with feedback from other nodes, while the control side changes
+// everything.
 func TestConcurrentRelaying(t *testing.T) {
 	r := newRig(t)
 	r.room = NewRoom(Config{})

@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// mesh is several rooms, one at each site, that have one clock.
+// mesh simulates one room on several nodes that share a clock.
 type mesh struct {
 	t     testing.TB
 	now   time.Time
@@ -22,7 +22,7 @@ type mesh struct {
 	rnd   *rand.Rand
 }
 
-// event is something on its way.
+// event is a scheduled action, such as a packet's arrival.
 type event struct {
 	at time.Time
 	do func()
@@ -34,11 +34,11 @@ type simNode struct {
 	m          *mesh
 	name       string
 	remotes    map[byte]*Remote
-	upstreams  []*simLink // where its sources are pulled from
+	upstreams  []*simLink // links over which it subscribes
 	subscribed map[room.SourceName][]int
 }
 
-// simLink carries what one site pulls from another, and its feedback.
+// simLink carries one node's subscriptions at another, and the feedback for them.
 type simLink struct {
 	m          *mesh
 	from, to   *simNode
@@ -47,16 +47,16 @@ type simLink struct {
 
 	delay, jitter     time.Duration
 	loss, duplication float64
-	late              float64 // share of packets that the carrier repairs, a round trip later
+	late              float64 // share of packets that the carrier retransmits a round trip later
 	cut               bool
-	single            bool // one of both nodes knows only one encoding at a time
+	single            bool // one of the two nodes handles only one encoding at a time
 
 	sent, dropped int
 	octets        int
-	recording     bool // packets, for the test to look at
+	recording     bool // keep packets for the test to inspect
 	packets       [][]byte
 	classes       map[Class]int
-	encodings     [3]int // packets of video by encoding
+	encodings     [3]int // video packets per encoding
 	last          map[room.SourceName][]byte
 	nacks, plis   int
 }
@@ -72,7 +72,7 @@ func newMesh(t testing.TB, names ...string) *mesh {
 	return m
 }
 
-// link lets to pull from from over a way that takes d.
+// link lets node to subscribe at node from, with a one-way delay of d.
 func (m *mesh) link(from, to *simNode, d time.Duration) *simLink {
 	c := &simLink{m: m, from: from, to: to, delay: d, subscribed: map[room.SourceName]bool{}, classes: map[Class]int{}, last: map[room.SourceName][]byte{}}
 	c.relay = from.room.JoinRelay(m.now, to.name, c)
@@ -80,7 +80,7 @@ func (m *mesh) link(from, to *simNode, d time.Duration) *simLink {
 	return c
 }
 
-// known makes p, who is at another site, known at s.
+// addRemote adds p, a client of another node, to s.
 func (s *simNode) addRemote(p *client, encodings int) *Remote {
 	r := s.room.JoinRemote(s.now, p.id, s)
 	s.remotes[p.n] = r
@@ -88,7 +88,7 @@ func (s *simNode) addRemote(p *client, encodings int) *Remote {
 	return r
 }
 
-// Feedback implements Upstream: it goes to wherever the source is pulled from first.
+// Feedback implements Upstream. It uses the first upstream link.
 func (s *simNode) Feedback(source room.SourceName, encoding int, compound []byte) {
 	if len(s.upstreams) > 0 {
 		s.upstreams[0].sendFeedback(source, encoding, slices.Clone(compound))
@@ -164,19 +164,19 @@ func (c *simLink) Send(source room.SourceName, encoding int, class Class, b []by
 	}
 }
 
-// after has f done in d.
+// after schedules f to run after d.
 func (m *mesh) after(d time.Duration, f func()) {
 	at := m.now.Add(d)
 	i, _ := slices.BinarySearchFunc(m.queue, at, func(e event, at time.Time) int {
 		if e.at.After(at) {
 			return 1
 		}
-		return -1 // those of the same time stay in order
+		return -1 // simultaneous events keep their order
 	})
 	m.queue = slices.Insert(m.queue, i, event{at, f})
 }
 
-// wait moves time, and ticks everything every 20 ms.
+// wait advances time and ticks everything every 20 ms.
 func (m *mesh) wait(d time.Duration) {
 	for end := m.now.Add(d); m.now.Before(end); {
 		next := m.now.Truncate(20 * time.Millisecond).Add(20 * time.Millisecond)
@@ -229,7 +229,7 @@ func (m *mesh) tick() {
 	m.applySubscriptions()
 }
 
-// applySubscriptions turns what the sites want of remote sources into pulls.
+// applySubscriptions turns the nodes' UpstreamSubscription effects into subscriptions.
 func (m *mesh) applySubscriptions() {
 	for _, s := range m.nodes {
 		if s.observe != nil {
@@ -268,7 +268,7 @@ func (c *simLink) subscribe(name room.SourceName, heights []int) {
 	})
 }
 
-// use makes c one of the ways that its site pulls from, the first that feedback goes to.
+// use adds c to its node's upstream links, as the one that carries feedback.
 func (c *simLink) use() {
 	c.to.upstreams = slices.Insert(c.to.upstreams, 0, c)
 	for _, r := range c.to.remotes {
@@ -279,7 +279,7 @@ func (c *simLink) use() {
 	}
 }
 
-// stopUsing ends that.
+// stopUsing removes c from its node's upstream links.
 func (c *simLink) stopUsing() {
 	c.to.upstreams = slices.DeleteFunc(c.to.upstreams, func(o *simLink) bool { return o == c })
 	for name := range c.to.subscribed {
@@ -287,12 +287,12 @@ func (c *simLink) stopUsing() {
 	}
 }
 
-// twoNodes is a sender at one site, who has the given number of encodings, and receivers at another.
+// twoNodes sets up a sender with the given number of encodings at one node, and receivers at another.
 func twoNodes(t testing.TB, encodings, receivers int) (m *mesh, a *client, c *simLink, bs []*client) {
 	return twoNodesWithMode(t, encodings, receivers, false)
 }
 
-// twoNodesWithMode is two whose link may be one that carries one encoding at a time.
+// twoNodesWithMode is twoNodes with a link that optionally carries one encoding at a time.
 func twoNodesWithMode(t testing.TB, encodings, receivers int, single bool) (m *mesh, a *client, c *simLink, bs []*client) {
 	m = newMesh(t, "origin", "leaf")
 	a = m.nodes[0].join(1, encodings)
@@ -307,8 +307,7 @@ func twoNodesWithMode(t testing.TB, encodings, receivers int, single bool) (m *m
 	return m, a, c, bs
 }
 
-// play has a film of the layers for d, one frame every 40 ms, with key frames where they are asked for, and a packet of
-// sound every 20 ms.
+// play sends the given layers for d, one frame every 40 ms with keyframes on request, and an audio packet every 20 ms.
 func (m *mesh) play(a *client, d time.Duration, layers ...int) {
 	for end := m.now.Add(d); m.now.Before(end); {
 		asked := a.egress.takePLIs(m.t)
@@ -322,14 +321,15 @@ func (m *mesh) play(a *client, d time.Duration, layers ...int) {
 	}
 }
 
-// fataler is a test, or one try of a rapid one.
+// fataler is a test or one run of a property.
 type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// checkReceived checks what a receiver got on an SSRC: each number once, no timestamp that goes back, another encoding only with
-// the start of a key frame, nothing missing but as many packets as holes says. It returns the packets in order.
+// checkReceived checks the packets received on an SSRC: sequence numbers are unique, timestamps never go backwards, the
+// encoding changes only at the start of a keyframe, and at most holes packets are missing. It returns the packets in
+// order.
 func checkReceived(t fataler, got []receivedPacket, ssrc uint32, holes int) []receivedPacket {
 	t.Helper()
 	got = withSSRC(got, ssrc)
@@ -358,7 +358,7 @@ func checkReceived(t fataler, got []receivedPacket, ssrc uint32, holes int) []re
 	return got
 }
 
-// checkNoRelayExtension checks that nothing of a node's own stands in a packet for a client.
+// checkNoRelayExtension checks that the relay header extension did not reach a client.
 func checkNoRelayExtension(t fataler, got []receivedPacket) {
 	t.Helper()
 	for _, m := range got {
@@ -368,7 +368,7 @@ func checkNoRelayExtension(t fataler, got []receivedPacket) {
 	}
 }
 
-// unmarshal reads RTP.
+// unmarshal parses an RTP packet.
 func unmarshal(t testing.TB, b []byte) *rtp.Packet {
 	t.Helper()
 	var p rtp.Packet

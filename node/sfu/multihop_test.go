@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// threeNodes is a sender at an origin, a node between that has a receiver of its own or none, and a receiver at a leaf.
+// threeNodes sets up a sender at an origin, a relay node with or without its own receiver, and a receiver at a leaf.
 func threeNodes(t testing.TB, encodings int, relayHasClient bool) (m *mesh, a *client, first, second *simLink, b *client) {
 	m = newMesh(t, "origin", "relay", "leaf")
 	a = m.nodes[0].join(1, encodings)
@@ -60,7 +60,7 @@ func TestTwoHops(t *testing.T) {
 	}
 }
 
-// headerVariant changes how a packet's extensions are written.
+// headerVariant changes the form of a packet's header.
 type headerVariant func(t testing.TB, b []byte) []byte
 
 func withExtensionProfile(t testing.TB, b []byte, profile uint16) []byte {
@@ -117,8 +117,8 @@ var headerVariants = map[string]headerVariant{
 	},
 }
 
-// TestPayloadsCrossTheMeshAsTheyCome: over three nodes, for every codec and every form of a header, what stands behind the
-// descriptor comes out as it went in, and of the descriptor only the numbers change.
+// Across three nodes, for every codec and header form, the payload after the descriptor is unchanged, and only the
+// descriptor's numbers are rewritten.
 func TestPayloadsCrossMeshUnchanged(t *testing.T) {
 	for name, form := range headerVariants {
 		for codecName, codec := range videoCodecs {
@@ -126,7 +126,7 @@ func TestPayloadsCrossMeshUnchanged(t *testing.T) {
 				m, a, _, second, b := threeNodes(t, 1, true)
 				a.codec = codec
 				if codec == AV1 && name != "one-byte extensions" && name != "two-byte extensions" {
-					return // its numbers are in an extension
+					return // AV1's frame numbers need a header extension
 				}
 				noise := rand.New(rand.NewPCG(1, uint64(codec)))
 				var in [][]byte
@@ -168,7 +168,7 @@ func TestPayloadsCrossMeshUnchanged(t *testing.T) {
 						t.Fatalf("packet %d: the leg's own numbers are missing: %+v", i, p.Header)
 					}
 				}
-				// On the way nothing of it is changed at all.
+				// Between nodes, nothing is rewritten.
 				last, was := second.last[a.camera()], unmarshal(t, in[len(in)-1])
 				on := unmarshal(t, last)
 				if on.SSRC != was.SSRC || on.SequenceNumber != was.SequenceNumber || on.Timestamp != was.Timestamp ||
@@ -180,8 +180,8 @@ func TestPayloadsCrossMeshUnchanged(t *testing.T) {
 	}
 }
 
-// TestUnreadablePayloads: behind the origin the mark alone says where key frames begin. What stands behind the descriptor
-// is noise, also where a key frame could be told by it.
+// After the origin, only the relay header extension marks keyframe starts. The payload after the descriptor is noise,
+// including the bytes that would identify a keyframe.
 func TestUnreadablePayloads(t *testing.T) {
 	m, a, c, bs := twoNodes(t, 2, 1)
 	noise := rand.New(rand.NewPCG(3, 4))
@@ -191,7 +191,7 @@ func TestUnreadablePayloads(t *testing.T) {
 		layer := i / 30
 		for j, b := range a.frame(layer, i%30 == 0) {
 			p := unmarshal(t, b)
-			for k := 6; k < len(p.Payload); k++ { // the descriptor of VP8 has 6 bytes here
+			for k := 6; k < len(p.Payload); k++ { // the VP8 descriptor has 6 bytes here
 				p.Payload[k] = byte(noise.Uint32())
 			}
 			p.Payload[7], p.Payload[8] = a.n, byte(layer)
@@ -213,8 +213,8 @@ func TestUnreadablePayloads(t *testing.T) {
 	}
 }
 
-// TestAnotherWay: the leaf's upstream goes from direct to relayed and back, each time with both for a while. No packet is
-// lost, none comes twice, and nobody is asked for a key frame that the client would wait for.
+// The leaf's route changes from direct to relayed and back, with an overlap each time. No packet is lost or duplicated,
+// and the client never has to wait for a keyframe.
 func TestRouteChange(t *testing.T) {
 	m := newMesh(t, "origin", "relay", "leaf")
 	a := m.nodes[0].join(1, 1)
@@ -253,7 +253,7 @@ func TestRouteChange(t *testing.T) {
 	}
 }
 
-// TestKeyframeRequestsAreMerged: whoever asks within a round trip, the sender is asked once.
+// However many receivers request a keyframe within a round trip, the sender gets one PLI.
 func TestKeyframeRequestsAreMergedAcrossHops(t *testing.T) {
 	m, a, first, second, b := threeNodes(t, 1, true)
 	clients := []*client{b}

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// TestSenderReportsByASetClock: a second stays one, or sound and picture of everybody would part.
+// A step of the system clock must not show in sender reports, or every participant would lose lip sync.
 func TestSenderReportsIgnoreClockSteps(t *testing.T) {
 	for _, seconds := range []int64{1, -1, 3600, -3600} {
 		var d downlink

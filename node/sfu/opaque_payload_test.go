@@ -9,8 +9,8 @@ import (
 	"github.com/pion/rtp"
 )
 
-// rewrittenOffsets returns the offsets of the bytes of a payload that a forwarder may write to: picture id and TL0PICIDX in the
-// descriptors of VP8 and VP9 as the tests send them.
+// rewrittenOffsets returns the payload offsets that the SFU may rewrite: picture ID and TL0PICIDX in the VP8 and VP9
+// descriptors that the tests send.
 func rewrittenOffsets(c Codec) map[int]bool {
 	switch c {
 	case VP8:
@@ -21,8 +21,8 @@ func rewrittenOffsets(c Codec) map[int]bool {
 	return nil
 }
 
-// TestPayloadsStayAsTheyCome: behind the descriptor everything is somebody's secret. Every byte of it comes out as it went
-// in, also in retransmissions, and of the descriptor only the numbers change.
+// The payload after the descriptor may be encrypted end to end. It is forwarded byte for byte, also in retransmissions,
+// and only the descriptor's numbers are rewritten.
 func TestPayloadsAreUnchanged(t *testing.T) {
 	for name, codec := range videoCodecs {
 		t.Run(name, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestPayloadsAreUnchanged(t *testing.T) {
 	}
 }
 
-// equalExcept reports whether a and b are equal but for the bytes at the offsets given.
+// equalExcept reports whether a and b are equal apart from the bytes at the given offsets.
 func equalExcept(a, b []byte, except map[int]bool) bool {
 	a, b = bytes.Clone(a), bytes.Clone(b)
 	for i := range except {

@@ -8,23 +8,25 @@ import (
 )
 
 const (
-	pacingFactor        = 1.3         // of what a line carries may be sent in a moment
-	maxQueueDelay       = time.Second // that pictures wait; then they begin anew with a key frame
+	pacingFactor        = 1.3         // pacing rate relative to the target bitrate
+	maxQueueDelay       = time.Second // older video is dropped and resyncs on a keyframe
 	pacerBurstInterval  = 20 * time.Millisecond
-	maxPacerDebt        = 100 * time.Millisecond // that pictures wait because more than the line carries was sent at once
-	packetOverheadBytes = 44                     // bytes of IPv4, UDP and SRTP that a packet has on the line: of sound they are a third
+	maxPacerDebt        = 100 * time.Millisecond // longest that video waits to make up for unpaced packets
+	packetOverheadBytes = 44                     // IPv4, UDP and SRTP; a third of an audio packet
 )
 
-// pacedPacket is a packet that waits until a thin line has room for it. Sound never does.
+// pacedPacket is a video packet in the pacer's queue. The pacer is a token bucket that is drained on each tick and only
+// while a bandwidth limit applies. Audio is never queued.
 type pacedPacket struct {
 	b              []byte
-	twccOffset     int // offsets of what is written when it goes
+	twccOffset     int // of the extensions that are written at send time
 	sendTimeOffset int
 	queuedAt       time.Time
 	slot           *slot
 }
 
-// enqueue keeps b, a packet for s, and reports whether it did: on a line without a limit nothing waits.
+// enqueue queues b, a packet for s, in the pacer and reports whether it did. Nothing is queued without a bandwidth
+// limit.
 func (d *downlink) enqueue(s *slot, b []byte, h *packet.Header, now time.Time) bool {
 	if !d.limited || s.kind == room.Audio {
 		return false
@@ -34,7 +36,7 @@ func (d *downlink) enqueue(s *slot, b []byte, h *packet.Header, now time.Time) b
 	return true
 }
 
-// chargePacer takes note that a packet of so many bytes is sent: pictures wait for its room.
+// chargePacer deducts a sent packet from the pacer's tokens, which delays queued video.
 func (d *downlink) chargePacer(size int) {
 	if d.limited {
 		d.pacerTokens -= float64(size + packetOverheadBytes)
@@ -42,13 +44,14 @@ func (d *downlink) chargePacer(size int) {
 	}
 }
 
-// discardBefore drops what still waits of s, whose pictures begin anew with the number first: nobody needs it any more, nor asks for it in vain.
+// discardBefore drops the queued packets of s when it resyncs at sequence number first. The receiver no longer needs
+// them, and NACKs for them are refused.
 func (d *downlink) discardBefore(s *slot, first uint16) {
 	s.stream.ExpireBefore(first)
 	d.dropQueued(s)
 }
 
-// dropQueued drops what waits of s.
+// dropQueued removes the packets of s from the pacer's queue.
 func (d *downlink) dropQueued(s *slot) {
 	kept := d.pacerQueue[:0]
 	for _, q := range d.pacerQueue {
@@ -60,7 +63,7 @@ func (d *downlink) dropQueued(s *slot) {
 	d.pacerQueue = kept
 }
 
-// rtxLimit returns how many bytes a second, and at once, may be sent again.
+// rtxLimit returns the retransmission budget in bytes per second and its burst size in bytes.
 func (d *downlink) rtxLimit() (rate, burst int) {
 	target, known := d.estimator.TargetBitrate()
 	limit := int(target)
@@ -70,7 +73,7 @@ func (d *downlink) rtxLimit() (rate, burst int) {
 	return min(limit/8/4, downlinkRTXRate), min(limit/8/8, downlinkRTXBurst)
 }
 
-// drainPacer sends what the line has room for at now.
+// drainPacer sends as many queued packets as the pacing rate allows.
 func (d *downlink) drainPacer(now time.Time) {
 	target, known := d.estimator.TargetBitrate()
 	limit := int(target)
@@ -86,7 +89,7 @@ func (d *downlink) drainPacer(now time.Time) {
 	for ; sent < len(d.pacerQueue) && (!known || d.pacerTokens > 0); sent++ {
 		q := &d.pacerQueue[sent]
 		if b := q.b; b != nil {
-			q.b = nil // after a panic in this loop the next tick must not send a buffer that the egress has reused
+			q.b = nil // after a panic in this loop, the next tick must not send a buffer that the egress has reused
 			d.stampExtensions(b, q.twccOffset, q.sendTimeOffset, packet.SendTime(now))
 			d.sendOne(b)
 		}

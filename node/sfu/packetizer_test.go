@@ -2,7 +2,7 @@ package sfu
 
 import "github.com/pion/rtp"
 
-// offered are the payload types of every room of the tests.
+// offered lists the payload types of every test room.
 var offered = []Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}}
 
 func payloadType(c Codec) uint8 {
@@ -14,7 +14,7 @@ func payloadType(c Codec) uint8 {
 	return 0
 }
 
-// codecPacket builds packet i of the three of a frame of another codec than VP8.
+// codecPacket builds packet i of a three-packet frame for a codec other than VP8.
 func (p *client) codecPacket(layer, i int, key bool) []byte {
 	h := rtp.Header{
 		Version: 2, PayloadType: payloadType(p.codec), SSRC: cameraSSRC(layer),
@@ -29,7 +29,7 @@ func (p *client) codecPacket(layer, i int, key bool) []byte {
 		body = p.payloadH264(layer, i, key)
 	case AV1:
 		body = p.payloadAV1(layer, i, key)
-		d := []byte{0xc0, byte(p.frameNum[layer] >> 8), byte(p.frameNum[layer])} // a frame of one packet
+		d := []byte{0xc0, byte(p.frameNum[layer] >> 8), byte(p.frameNum[layer])} // a one-packet frame
 		p.frameNum[layer]++
 		if key && i == 0 {
 			d = append(d, 0x80, 0x00, 0x3a, 0x8e, 0x10, 0x49, 0xfc)
@@ -41,7 +41,8 @@ func (p *client) codecPacket(layer, i int, key bool) []byte {
 	return p.marshal(h, append(body, p.tail...))
 }
 
-// payloadVP9 is the packet of spatial layer i: on key frames the upper ones refer to the lower ones alone, as in L3T3_KEY.
+// payloadVP9 returns the payload of spatial layer i. In keyframes the upper layers reference only the lower ones, as in
+// L3T3_KEY.
 func (p *client) payloadVP9(layer, i int, key bool) []byte {
 	pic := p.pictureID[layer] & 0x7fff
 	first, above := byte(0xac), byte(0) // I, L, B, E
@@ -62,7 +63,7 @@ func (p *client) payloadVP9(layer, i int, key bool) []byte {
 	return append(head, byte(i), p.n, byte(layer))
 }
 
-// payloadH264 is a parameter set and two slices of a key frame, or three slices of another one.
+// payloadH264 returns part i of a frame: a parameter set and two slices for a keyframe, otherwise three slices.
 func (p *client) payloadH264(layer, i int, key bool) []byte {
 	unit := byte(0x41)
 	if key {

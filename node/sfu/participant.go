@@ -9,65 +9,65 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
-// Egress is where packets to a participant go. It is called from several goroutines at once and must neither block nor
-// call back into the participant.
+// Egress sends packets to a participant. It is called from several goroutines at once and must neither block nor call
+// back into the participant.
 type Egress interface {
-	// Buffer returns an empty buffer with room for a packet of the path's MTU.
+	// Buffer returns an empty buffer that can hold a packet of the path MTU.
 	Buffer() []byte
-	// SendRTP sends packets that were built in a Buffer each, and takes them over. It does not keep the list. An error is
-	// about at least one of them; the others are sent.
+	// SendRTP sends packets, each built in its own Buffer, and takes ownership of them. It does not retain the list. An
+	// error applies to at least one packet; the others are still sent.
 	SendRTP(packets ...[]byte) error
-	// Repeat is SendRTP of one packet, which is sent again after each of the times given. It does not keep the list. Unless keep
-	// is nil, the packet is appended to it as it was sealed.
+	// Repeat sends one packet like SendRTP, and a duplicate after each of the given delays. It does not retain the
+	// delays. If keep is not nil, the SRTP-protected packet is appended to it.
 	Repeat(now time.Time, packet []byte, after []time.Duration, keep *[]byte) error
-	// Resend sends such a packet once more. It does not keep it.
+	// Resend retransmits a protected packet that Repeat kept. It does not retain the packet.
 	Resend(protected []byte) error
-	// SendRTCP sends a compound. It does not keep it.
+	// SendRTCP sends a compound packet. It does not retain it.
 	SendRTCP(compound []byte) error
 }
 
-// defaultRTT stands for the round trip time of a participant that nothing is known of yet.
+// defaultRTT is assumed until the round-trip time has been measured.
 const defaultRTT = 100 * time.Millisecond
 
-// Participant is the packet side of one participant: what its transport delivers goes in here.
+// Participant is the packet side of one participant. Its transport delivers RTP and RTCP here.
 type Participant struct {
-	// What every tick looks at stands together: it is in no cache when one comes.
-	uplinkIdle, downlinkIdle idleTimer // of what it sends, and of what it is sent
+	// The fields that every tick reads come first, so that they share a CPU cache line: they are cold when a tick
+	// starts.
+	uplinkIdle, downlinkIdle idleTimer
 
 	id              room.EndpointID
-	ssrc            uint32 // sender of the RTCP that is about what the participant sends
-	audioReportSSRC uint32 // stands beside it: one SSRC cannot be announced for both kinds
+	ssrc            uint32 // sender SSRC of the RTCP about the participant's streams
+	audioReportSSRC uint32 // signaled for audio, because one SSRC cannot be signaled for both kinds
 	out             Egress // nil for a Remote
 	settings        *settings
 	rtt             atomic.Int64
-	remote          atomic.Bool // another node serves it
-	// allocationChanged says that the line has room for other pictures than before.
+	remote          atomic.Bool // another node serves the participant
+	// allocationChanged tells the control side that the layers available to this receiver have changed.
 	allocationChanged atomic.Bool
 
-	up   uplink
-	down downlink
-	// batch is what waits for the rest of its frame.
+	up    uplink
+	down  downlink
 	batch frameBatch
 
-	// The rest belongs to the control side.
+	// The remaining fields belong to the control side.
 	plain             bool
 	constrained       bool
 	constraints       allocate.Constraints
 	audioSubscription AudioSubscription
 	sources           []*source
-	usedSSRCs         map[uint32]bool // SSRCs that the participant ever saw or sends
+	usedSSRCs         map[uint32]bool // every SSRC that the participant sends or has ever been sent
 	video, audio      slotTable
 	plainSlots        map[room.SourceName]*slot // in plain mode
 	wanted            []wantedSource
 	forwarded         []room.SourceName
 	status            statusState
-	dominantAt        time.Time       // when it was last made the dominant speaker
+	dominantAt        time.Time       // when it last became the dominant speaker
 	dominant          atomic.Bool     // read by the packet side
-	importedAt        time.Time       // in plain mode, while slots may wait for their sources
-	importedLayers    []session.Layer // where its sources stood at another node, until they are set
+	importedAt        time.Time       // in plain mode, set while slots may wait for their sources
+	importedLayers    []session.Layer // positions of its encodings at the previous node, until its sources are set
 }
 
-// wantedSource is what a participant wants of a source.
+// wantedSource is what a receiver wants of one video source.
 type wantedSource struct {
 	source       *source
 	height       int16
@@ -78,8 +78,9 @@ type wantedSource struct {
 // isRemote reports whether another node serves the participant.
 func (p *Participant) isRemote() bool { return p.remote.Load() }
 
-// release ends all sending to the participant and lets go of what it was sent. The streams of others remember a while where their packets
-// came from, and so the participant: through its own slots they would hold everybody who was ever there.
+// release stops all sending to the participant and drops its slots. Other receivers' streams keep a reference to a
+// packet's origin, and thus to this participant, for a while. Through its slots they would keep every past participant
+// in memory.
 func (p *Participant) release() {
 	p.video, p.audio, p.plainSlots, p.wanted, p.forwarded = slotTable{}, slotTable{}, nil, nil, nil
 	p.up.mu.Lock()
@@ -90,7 +91,7 @@ func (p *Participant) release() {
 	p.out = discardEgress{}
 }
 
-// discardEgress is the Egress of a participant who is gone.
+// discardEgress is the Egress of a participant that has left.
 type discardEgress struct{}
 
 func (discardEgress) Buffer() []byte          { return nil }
@@ -100,16 +101,16 @@ func (discardEgress) SendRTCP([]byte) error   { return nil }
 func (discardEgress) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
 func (discardEgress) Resend([]byte) error                                      { return nil }
 
-// ID returns the participant's endpoint id.
+// ID returns the participant's endpoint ID.
 func (p *Participant) ID() room.EndpointID { return p.id }
 
-// ReportSSRCs returns the SSRCs that the participant is to be told the node reports from, one for each kind. No media is
-// sent on them.
+// ReportSSRCs returns the node's own SSRCs for RTCP, one per media kind, which must be signaled to the participant. No
+// media is sent on them.
 func (p *Participant) ReportSSRCs() (audio, video uint32) { return p.audioReportSSRC, p.ssrc }
 
-// RTP takes a packet that the participant sent. It is valid only during the call, and may be written to. It returns whether
-// packets are kept that wait for others of their frame: without them they are of no use to anybody. They go on with the
-// last packet of the frame, or with Flush.
+// RTP handles a packet from the participant. b is only used during the call and may be modified. The result reports
+// whether packets are batched until the rest of their frame arrives, without which no receiver can use them. They are
+// forwarded with the frame's last packet, or by Flush.
 func (p *Participant) RTP(b []byte, arrived time.Time) (more bool) {
 	var in inbound
 	if !p.up.receive(b, arrived, &in) {
@@ -118,18 +119,18 @@ func (p *Participant) RTP(b []byte, arrived time.Time) (more bool) {
 	return p.batch.add(&in)
 }
 
-// Flush sends on what is kept.
+// Flush forwards the batched packets.
 func (p *Participant) Flush() {
 	p.batch.mu.Lock()
 	defer p.batch.mu.Unlock()
 	p.batch.flush()
 }
 
-// Connected says that the participant's transport is up: from now on it is sent media.
+// Connected reports that the participant's transport is up, which starts media to it.
 func (p *Participant) Connected(now time.Time) { p.down.connect(now) }
 
-// Tick does what is due at now. It is called about every 20 ms while the participant's transport is up, and returns at once
-// when neither side has anything to do.
+// Tick runs the participant's timers. It is called about every 20 ms while the transport is up, and returns at once if
+// both uplink and downlink are idle.
 func (p *Participant) Tick(now time.Time) {
 	if p.downlinkIdle.due(now, 100*time.Millisecond) {
 		p.down.connect(now)
@@ -142,10 +143,9 @@ func (p *Participant) Tick(now time.Time) {
 	}
 }
 
-// RTT returns the round trip time to the participant, 0 as long as it is not known.
+// RTT returns the round-trip time to the participant, or 0 if it is not known yet.
 func (p *Participant) RTT() time.Duration { return time.Duration(p.rtt.Load()) }
 
-// rttOrDefault returns the round trip time to the participant, or what it usually is.
 func (p *Participant) rttOrDefault() time.Duration {
 	if d := time.Duration(p.rtt.Load()); d > 0 {
 		return d
@@ -153,25 +153,25 @@ func (p *Participant) rttOrDefault() time.Duration {
 	return defaultRTT
 }
 
-// Counters count what a participant sent and was sent.
+// Counters holds a participant's packet statistics.
 type Counters struct {
 	Packets, Octets    uint64 // RTP received
-	Malformed          uint64 // RTP that could not be read
-	Unknown            uint64 // RTP of SSRCs that were not announced, or of another payload type
-	Duplicates         uint64 // RTP received before, or too old
-	Recovered          uint64 // RTP that came by retransmission
-	NACKsSent          uint64 // sequence numbers asked for
-	PLIsSent           uint64 // picture loss indications sent to the participant
+	Malformed          uint64 // RTP that could not be parsed
+	Unknown            uint64 // RTP with an unsignaled SSRC or an unexpected payload type
+	Duplicates         uint64 // RTP that was already received, or is too old
+	Recovered          uint64 // RTP received by retransmission
+	NACKsSent          uint64 // sequence numbers requested
+	PLIsSent           uint64 // keyframe requests sent to the participant
 	MalformedRTCP      uint64
-	Feedback           uint64 // feedback packets received: transport-cc, REMB
+	Feedback           uint64 // TWCC and REMB packets received
 	ForwardedPackets   uint64 // RTP sent to the participant
 	ForwardedOctets    uint64
-	Retransmitted      uint64 // packets sent again
-	RetransmitsRefused uint64 // NACKed packets that were not sent again: too often, too much, too old
+	Retransmitted      uint64 // retransmissions and redundant copies
+	RetransmitsRefused uint64 // NACKed packets not retransmitted: too frequent, over budget or too old
 	SendErrors         uint64
 }
 
-// Counters returns what was counted so far.
+// Counters returns the current statistics.
 func (p *Participant) Counters() Counters {
 	var c Counters
 	withLock(&p.up.mu, func() { c = p.up.counters })
@@ -184,7 +184,7 @@ func (p *Participant) Counters() Counters {
 	return c
 }
 
-// newSSRC returns an SSRC that the participant never saw.
+// newSSRC returns an SSRC that the participant has never seen.
 func (p *Participant) newSSRC() uint32 {
 	for {
 		if n := p.settings.rand(); n != 0 && !p.usedSSRCs[n] {

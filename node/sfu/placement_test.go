@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// placement says how many links lie between the senders and the receivers of a scenario.
+// placement is the number of links between the senders and the receivers of a scenario.
 type placement struct {
 	name  string
 	links int
@@ -18,7 +18,7 @@ var (
 	threeLinks = placement{"relayed", 3}
 )
 
-// TestScenarios holds a remote source to the expectations of a local one.
+// TestScenarios holds remote sources to the same expectations as local ones.
 func TestScenarios(t *testing.T) {
 	both, all := []placement{sameNode, oneLink}, []placement{sameNode, oneLink, threeLinks}
 	for _, scenario := range []struct {
@@ -57,7 +57,7 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// chain is the nodes from the senders' to that of a rig, which is the last.
+// chain is the row of nodes from the senders' node to the rig's, which is the last.
 type chain struct {
 	*mesh
 	links  []*simLink
@@ -65,7 +65,7 @@ type chain struct {
 	limits []*bottleneck
 }
 
-// rig returns the node of the receivers. The round trip to that of the senders takes 60 ms.
+// rig returns the receivers' node. The round trip to the senders' node takes 60 ms.
 func (p placement) rig(t testing.TB) *rig {
 	if p.links == 0 {
 		return newRig(t)
@@ -88,7 +88,7 @@ func (p placement) rig(t testing.TB) *rig {
 	return r
 }
 
-// route does with an effect what a conference does.
+// route handles an effect as a conference does.
 func (c *chain) route(at *simNode, e Effect) {
 	switch e := e.(type) {
 	case UpstreamSubscription:
@@ -102,7 +102,7 @@ func (c *chain) route(at *simNode, e Effect) {
 	}
 }
 
-// advance brings the other nodes, if there are any, to the time of the rig.
+// advance brings the other nodes, if any, up to the rig's time.
 func (c *chain) advance(now time.Time) {
 	if c == nil {
 		return
@@ -117,7 +117,7 @@ func (c *chain) advance(now time.Time) {
 	}
 }
 
-// joinSender is join at the node of the senders.
+// joinSender is join at the senders' node.
 func (r *rig) joinSender(n byte, encodings int) *client {
 	c := r.upstream
 	if c == nil {
@@ -132,7 +132,8 @@ func (r *rig) joinSender(n byte, encodings int) *client {
 	return p
 }
 
-// slowDownlink: the only viewer wants 720p. It gets the layer that fits, is told so, and gets 720p back.
+// The only viewer wants 720p. It gets the layer that fits and is told so, and gets 720p again after the downlink
+// recovers.
 func testSlowDownlink(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, c := r.joinSender(1, 3), r.join(3, 1)
@@ -154,7 +155,7 @@ func testSlowDownlink(t *testing.T, where placement) {
 	}
 }
 
-// recoveryWhileMuted: a limit that ends while the camera is off leaves no cap behind.
+// A limit that ends while the camera is muted leaves no cap behind.
 func testRecoveryWhileMuted(t *testing.T, where placement) {
 	for _, limit := range []int{1, 300_000} {
 		r := where.rig(t)
@@ -174,7 +175,7 @@ func testRecoveryWhileMuted(t *testing.T, where placement) {
 	}
 }
 
-// lateSpeaker: the last of 120 microphones is heard within half a second, and the silent ones do not all cross the links.
+// The last of 120 microphones is heard within half a second, and the silent ones do not all cross the links.
 func testLateSpeaker(t *testing.T, where placement) {
 	r := where.rig(t)
 	listener := r.join(1, 1)

@@ -6,8 +6,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestPlainMode: every source has SSRCs of its own, announced once, kept over everything, withdrawn with the source and
-// never used again.
+// Every source has its own SSRCs, which are announced once, kept through all changes, withdrawn with the source and
+// never reused.
 func TestPlainMode(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 1)

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// interleavingEgress is a wire over whose first packet of an SSRC something else happens, elsewhere, at the same time.
+// interleavingEgress runs a function concurrently while it sends the first packet of an SSRC.
 type interleavingEgress struct {
 	recordingEgress
 	ssrc         uint32
@@ -23,7 +23,7 @@ func (w *interleavingEgress) SendRTP(run ...[]byte) error {
 			f()
 			close(w.done)
 		}()
-		select { // it may have to wait for what happens here
+		select { // the function may block until this call returns
 		case <-w.done:
 		case <-time.After(50 * time.Millisecond):
 		}
@@ -31,8 +31,8 @@ func (w *interleavingEgress) SendRTP(run ...[]byte) error {
 	return w.recordingEgress.SendRTP(run...)
 }
 
-// TestWhatComesWhileAnArrivalCatchesUp: a sound that comes while somebody who arrived is sent what was missed of another is not
-// missed too. Nobody is asked for a key frame.
+// An audio packet that arrives while another source's cache is replayed to an imported participant is not lost, and no
+// keyframe is requested.
 func TestPacketDuringCacheReplayIsNotLost(t *testing.T) {
 	r := newRig(t)
 	a, c, b := r.join(1, 1), r.join(3, 1), r.join(2, 1)
@@ -57,7 +57,7 @@ func TestPacketDuringCacheReplayIsNotLost(t *testing.T) {
 		p.egress.takePLIs(t)
 	}
 
-	send(false, a2, c2) // between the nodes
+	send(false, a2, c2) // during the hand-over
 	last, _ := b.ssrc(c.mic())
 	w := &interleavingEgress{ssrc: last, concurrently: func() { a2.sendAudio(9) }, done: make(chan struct{})}
 	b2 := to.newClient(2)

@@ -7,14 +7,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-const maxProbeBitrate = 5_000_000 // bits a second, whatever a receiver says of its line
+const maxProbeBitrate = 5_000_000 // regardless of what the receiver reports
 
-// probe sends padding, as much as tells whether the line carries more, when somebody has less than they want.
+// probe sends padding to find out whether the downlink has more bandwidth, while the receiver gets less than it wants.
 func (d *downlink) probe(now time.Time, elapsed time.Duration) {
-	if !d.limited || d.availableBitrate() == d.assumedBitrate || d.p.settings.padding == 0 || d.layersChangedAt.age(now) < upgradeInterval { // other pictures tell as much
+	if !d.limited || d.availableBitrate() == d.assumedBitrate || d.p.settings.padding == 0 || d.layersChangedAt.age(now) < upgradeInterval { // a recent layer change is a probe in itself
 		return
 	}
-	if len(d.pacerQueue) > 0 && now.Sub(d.pacerQueue[0].queuedAt) > maxPacerDebt { // padding would hold them back further
+	if len(d.pacerQueue) > 0 && now.Sub(d.pacerQueue[0].queuedAt) > maxPacerDebt { // padding would delay the queued video further
 		return
 	}
 	var carrier *slot
@@ -40,7 +40,7 @@ func (d *downlink) probe(now time.Time, elapsed time.Duration) {
 	}
 }
 
-// paddingDue returns how many packets of padding are to go now, so long after the last time.
+// paddingDue returns the number of padding packets to send, given the time since the last call.
 func (d *downlink) paddingDue(now time.Time, elapsed time.Duration) int {
 	bytes := func(rate int, in time.Duration) int {
 		return int(float64(min(rate, maxProbeBitrate)) * in.Seconds() / 8)
@@ -52,6 +52,6 @@ func (d *downlink) paddingDue(now time.Time, elapsed time.Duration) int {
 	}
 	n := max(d.paddingBytesDue+packet.PaddingSize-1, 0) / packet.PaddingSize
 	d.paddingBytesDue -= n * packet.PaddingSize
-	d.bytesSinceProbe = -n * packet.PaddingSize // they are paid for
+	d.bytesSinceProbe = -n * packet.PaddingSize // cancels what chargePacer adds for these packets
 	return n
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestConcurrentUse has the control side change everything while packets come from a goroutine for each participant. It
-// is for the race detector, and shows that no call waits for another for ever.
+// The control side changes everything while goroutines deliver each participant's packets. The test is for the race
+// detector, and also shows that no call deadlocks.
 func TestConcurrentUse(t *testing.T) {
 	const clients = 5
 	r := newRig(t)
@@ -23,7 +23,7 @@ func TestConcurrentUse(t *testing.T) {
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	for _, p := range all {
-		// The rig is not for goroutines: packets are built before.
+		// The rig is not safe for concurrent use, so the packets are built in advance.
 		var packets [][]byte
 		for i := range 400 {
 			for l := range 3 {
@@ -85,7 +85,7 @@ func TestConcurrentUse(t *testing.T) {
 	wg.Wait()
 }
 
-// TestTableGrowsWhileThePacketSideWrites is for the race detector: both sides touch what a target takes.
+// This test is for the race detector: both sides access a target's mask.
 func TestTableGrowsWhileThePacketSideWrites(t *testing.T) {
 	s := new(source)
 	s.table.Store(&forwardingTable{})

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// SetConstraints says what a receiver wants: the whole state of it. Before the first it gets no video.
+// SetConstraints replaces a receiver's video constraints. A receiver gets no video before the first call.
 func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) []Effect {
 	p := r.participants[id]
 	if p == nil {
@@ -18,9 +18,9 @@ func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) 
 	return r.flushEffects(now, r.assign(now, p))
 }
 
-// AudioSubscription are the audio sources that a receiver does not want, or the only ones that it does. The zero value is all.
+// AudioSubscription selects the audio sources that a receiver gets. The zero value selects all.
 type AudioSubscription struct {
-	IncludeOnly      bool // only those of Include
+	IncludeOnly      bool // only the sources in Include
 	Include, Exclude []room.SourceName
 }
 
@@ -28,7 +28,7 @@ func (s *AudioSubscription) wants(name room.SourceName) bool {
 	return !slices.Contains(s.Exclude, name) && (!s.IncludeOnly || slices.Contains(s.Include, name))
 }
 
-// SetAudioSubscription says which audio a receiver wants.
+// SetAudioSubscription replaces a receiver's audio subscription.
 func (r *Room) SetAudioSubscription(now time.Time, id room.EndpointID, s AudioSubscription) []Effect {
 	p := r.participants[id]
 	if p == nil {
@@ -38,8 +38,8 @@ func (r *Room) SetAudioSubscription(now time.Time, id room.EndpointID, s AudioSu
 	return r.flushEffects(now, r.assign(now, p))
 }
 
-// Describe returns everything that a participant was told so far and everything it should be told by now: for a bridge
-// channel that just opened.
+// Describe returns the effects that convey a participant's complete current state, for a bridge channel that has just
+// opened.
 func (r *Room) Describe(id room.EndpointID) []Effect {
 	p := r.participants[id]
 	if p == nil {
@@ -64,7 +64,7 @@ func (r *Room) Describe(id room.EndpointID) []Effect {
 	return fx
 }
 
-// applyAllocations follows receivers whose lines have room for other pictures than before.
+// applyAllocations updates the control side for receivers whose bandwidth allocation has changed.
 func (r *Room) applyAllocations(now time.Time) []Effect {
 	var fx []Effect
 	changed := r.trackUpstreamShedding(now)

@@ -7,27 +7,28 @@ import (
 )
 
 const (
-	redundancyOnLoss  = 0.03  // of the packets: sound goes three times
-	redundancyOffLoss = 0.005 // once again
+	redundancyOnLoss  = 0.03  // above this loss rate, audio is sent three times
+	redundancyOffLoss = 0.005 // below this loss rate, it is sent once
 
 	audioPacketInterval = 20 * time.Millisecond
 	maxLossBurst        = 100 * time.Millisecond
 
-	minRedundantLevel  = 57 // -70 dBov: nobody misses what is less
-	lossSampleInterval = 50 // every so many packets of sound one goes once, to see whether any still get lost
+	minRedundantLevel  = 57 // -70 dBov; the loss of quieter packets is inaudible
+	lossSampleInterval = 50 // every nth audio packet is sent once, to measure loss
 )
 
-// redundancy is how often sound goes to a receiver who loses some of it, and how long after one another. The same packets go again: that mends
-// sound of any codec, encrypted from end to end or not, in every client, and an SRTP receiver drops what it has.
+// redundancy controls how many duplicates of each audio packet a lossy receiver is sent, and how far apart. Exact
+// duplicates work for any codec and client, with or without end-to-end encryption, because an SRTP receiver discards
+// replays.
 type redundancy struct {
-	copies   int8 // beside the first
-	withheld int8 // so many fewer, for want of room
+	copies   int8 // in addition to the original
+	withheld int8 // copies omitted for lack of bandwidth
 	count    uint8
 	delays   [2]time.Duration
 }
 
-// update follows what the line loses, and for how long when it does: a packet that goes again meanwhile is lost too. Where single ones get lost
-// one goes again at once, and the receiver need not wait for it.
+// update adapts to the loss rate and the duration of loss bursts. A copy sent within a burst would be lost too. If
+// losses are isolated, copies are sent at once, so that the receiver need not wait for them.
 func (r *redundancy) update(loss float64, burst time.Duration) {
 	switch {
 	case loss > redundancyOnLoss:
@@ -37,12 +38,13 @@ func (r *redundancy) update(loss float64, burst time.Duration) {
 	}
 	r.copies = min(r.copies, 2-r.withheld)
 	if burst > 0 {
-		burst = min(max(burst, audioPacketInterval), maxLossBurst) - audioPacketInterval/4 // sound doesn't come by the clock
+		burst = min(max(burst, audioPacketInterval), maxLossBurst) - audioPacketInterval/4 // allow for jitter in audio arrival
 	}
 	r.delays = [2]time.Duration{burst, 2 * burst}
 }
 
-// fit leaves a sixth of what the line carries, 0 when it has no limit, to pictures. sound is what goes once.
+// fit limits the copies so that a sixth of the limit remains for video. audio is the bitrate without redundancy, and a
+// limit of 0 means none.
 func (r *redundancy) fit(audio, limit int) {
 	r.withheld = 0
 	for limit > 0 && r.withheld < 2 && audio*int(3-r.withheld) > 5*limit/6 {
@@ -51,7 +53,8 @@ func (r *redundancy) fit(audio, limit int) {
 	r.copies = min(r.copies, 2-r.withheld)
 }
 
-// sendRedundantAudio sends b, a packet of sound that is stamped, when it is to go more than once or to be kept, and reports whether it did.
+// sendRedundantAudio sends the stamped audio packet b if it needs to be duplicated or cached, and reports whether it
+// did.
 func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time) bool {
 	if d.redundancy.copies == 0 && d.audioCache == nil {
 		return false
@@ -67,7 +70,7 @@ func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time)
 	return true
 }
 
-// sendWithCopies sends b, a packet that is stamped, and the same so many times more.
+// sendWithCopies sends the stamped packet b and the given number of duplicates.
 func (d *downlink) sendWithCopies(b []byte, h *packet.Header, copies int, keep *[]byte, now time.Time) {
 	if copies > 0 && h.TransportSeq != 0 {
 		d.estimator.OnDuplicatesSent(d.nextTWCCSeq-1, copies)

@@ -11,14 +11,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// TestSoundOverALossyLine: who loses a tenth gets each sound again, but for silence, and nobody else does. It ends with the loss.
+// Only the receiver with 10 % loss gets redundant audio, silence is not duplicated, and redundancy ends with the loss.
 func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
 	rnd := rand.New(rand.NewPCG(1, 2))
 	recorder := twcc.New(9)
 	loss := 0.1
-	// play returns which part of the sounds b never had, and how often the others went to b and to c.
+	// play returns the share of audio packets that b never got, and how often each packet was sent to b and to c.
 	play := func(d time.Duration, level uint8) (lost, toB, toC float64) {
 		sent, came, packets, others := 0, map[uint32]bool{}, 0, 0
 		for end := r.now.Add(d); r.now.Before(end); r.wait(20 * time.Millisecond) {
@@ -55,7 +55,7 @@ func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 	}
 }
 
-// TestRepeatsFit: what goes again leaves a sixth of a thin line to pictures.
+// Redundant audio leaves a sixth of a congested downlink for video.
 func TestRedundancyLeavesBandwidthForVideo(t *testing.T) {
 	for _, c := range []struct {
 		audio, limit int
@@ -70,7 +70,7 @@ func TestRedundancyLeavesBandwidthForVideo(t *testing.T) {
 	}
 }
 
-// TestRedundantAudioWithoutTWCC is repeated as any other: not every sender has the extension on sound.
+// Audio without the TWCC extension, which not every sender adds, is duplicated like any other.
 func TestRedundantAudioWithoutTWCC(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
@@ -85,7 +85,8 @@ func TestRedundantAudioWithoutTWCC(t *testing.T) {
 	}
 }
 
-// TestSoundWhenALossyLineGetsLonger, which looks like a queue for a moment: sound has a copy all the time, and two but for a second.
+// A rise in delay on a lossy downlink briefly looks like a queue. Audio keeps at least one copy throughout, and two for
+// all but a second.
 func TestRedundancySurvivesDelayIncrease(t *testing.T) {
 	for seed := range uint64(10) {
 		r := newRig(t)

@@ -9,35 +9,35 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// Class says what a link that is too thin drops first: the highest.
+// Class is a packet's drop priority. A congested link drops the highest class first.
 type Class uint8
 
-// The classes of packets.
+// Packet classes.
 const (
-	ClassAudio       Class = iota // and sender reports
+	ClassAudio       Class = iota // audio and sender reports
 	ClassSpeaker                  // video of the dominant speaker
 	ClassVideo                    // other video
-	ClassDiscardable              // video that no other frame refers to
+	ClassDiscardable              // video that no other frame references
 )
 
-// RelayEgress is where packets to another node go. It is called from several goroutines at once, must neither block nor
-// call back, and does not keep the packet.
+// RelayEgress sends packets to another node. It is called from several goroutines at once, must neither block nor call
+// back, and must not retain the packet.
 type RelayEgress interface {
-	// Send sends RTP of an encoding of a source, or a sender report about it.
+	// Send sends an RTP packet or a sender report for one encoding of a source.
 	Send(source room.SourceName, encoding int, class Class, packet []byte)
 }
 
 const (
-	maxSubscriptions        = 4096 // of a relay
-	maxKeyframeRequestBurst = 10   // requests for key frames that count at once, per source; one more each second
+	maxSubscriptions        = 4096 // per relay
+	maxKeyframeRequestBurst = 10   // per source; one request is added back each second
 
-	subscriptionRTXRate  = 256 << 10 // bytes of retransmissions a second, per source
+	subscriptionRTXRate  = 256 << 10 // bytes per second, per source
 	subscriptionRTXBurst = 256 << 10
-	relayRTXRate         = 4 << 20 // and of all of a relay
+	relayRTXRate         = 4 << 20 // bytes per second, for all sources of a relay
 	relayRTXBurst        = 4 << 20
 )
 
-// Relay is the packet side of another node that pulls sources from here.
+// Relay is the packet side of another node that subscribes to sources here.
 type Relay struct {
 	node               string
 	settings           *settings
@@ -49,38 +49,38 @@ type Relay struct {
 	subscriptions map[room.SourceName]*subscription // written by the control side
 	rtxBudget     rtxBudget
 	counters      RelayCounters
-	congested     bool // the link sheds something of this room; written by the control side
-	granted       int  // bits a second that the room has of it then
+	congested     bool // the link sheds some of this room's media; written by the control side
+	granted       int  // the room's share of the link while it is congested
 }
 
-// RelayCounters count what another node was sent again or not.
+// RelayCounters holds a relay's statistics.
 type RelayCounters struct {
-	Retransmitted        uint64 // packets sent again
-	RetransmitsRefused   uint64 // NACKed packets that were not sent again: too often, too much, not there
-	KeyframeRequests     uint64 // requests for key frames that were passed on
-	Malformed            uint64 // feedback that could not be read
-	SubscriptionsRefused uint64 // pulls that were one too many
+	Retransmitted        uint64 // retransmitted packets
+	RetransmitsRefused   uint64 // NACKed packets not retransmitted: too frequent, over budget or not cached
+	KeyframeRequests     uint64 // keyframe requests passed on towards the sender
+	Malformed            uint64 // feedback that could not be parsed
+	SubscriptionsRefused uint64 // subscriptions beyond the limit
 }
 
-// subscription is one source that a relay pulls.
+// subscription is a relay's subscription to one source.
 type subscription struct {
 	relay *Relay
 	name  room.SourceName
 
-	heights     []int     // that are wanted, the greatest first; belongs to the control side, as the next
-	switchStart time.Time // since when the other node gets more than it is to: it changes over at a key frame
+	heights     []int     // wanted heights, greatest first; control side only
+	switchStart time.Time // when the overlap of a layer switch began; control side only
 	forwardMask atomic.Uint32
-	// single is set of a node that takes one encoding at a time.
+	// single is set for a node that receives one encoding at a time.
 	single *singleEncoding
 
-	shed    layerMask   // layers that the link has no room for; the control side writes it under mu, as the next
-	blocked layerMask   // those, and the ones that would have to be granted first
+	shed    layerMask   // layers that the link has no bandwidth for; the control side writes it under mu
+	blocked layerMask   // shed layers and those that need a grant first; written like shed
 	notice  sentNotice  // guarded by mu
 	primary atomic.Bool // the link sheds this video last
 	gate    silenceGate
 
 	mu             sync.Mutex
-	source         *source // nil: not there, or not any more. Written by the control side
+	source         *source // nil while the source does not exist; written by the control side
 	buffer         []byte
 	streams        []relayStream // by encoding
 	rtxBudget      rtxBudget
@@ -88,7 +88,7 @@ type subscription struct {
 	refilledAt     time.Time
 }
 
-// forward sends a packet.
+// forward sends a packet to the subscriber if it needs it.
 func (sub *subscription) forward(in *inbound) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -99,7 +99,7 @@ func (sub *subscription) forward(in *inbound) {
 	m, b := in.mark, in.bytes
 	var ok bool
 	switch {
-	case in.from == sub.relay.node: // after a hand-over two nodes subscribe at each other for a moment
+	case in.from == sub.relay.node: // after a hand-over, two nodes briefly subscribe to each other
 	case enc.source.kind == room.Audio:
 		m, ok = sub.gate.filter(m, in.at)
 	case sub.single != nil:
@@ -130,7 +130,6 @@ func (sub *subscription) forward(in *inbound) {
 	sub.relay.out.Send(sub.name, enc.index, sub.class(m), b)
 }
 
-// class returns the class of a packet.
 func (sub *subscription) class(m packet.RelayExtension) Class {
 	switch s := sub.source; {
 	case s.kind == room.Audio:
@@ -145,7 +144,7 @@ func (sub *subscription) class(m packet.RelayExtension) Class {
 	return ClassVideo
 }
 
-// forwardSenderReport passes on a sender report of l with the info given.
+// forwardSenderReport relays a sender report of enc with the given sender info.
 func (sub *subscription) forwardSenderReport(enc *encodingState, info []byte, ntp uint64, now time.Time) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -158,7 +157,8 @@ func (sub *subscription) forwardSenderReport(enc *encodingState, info []byte, nt
 	sub.relay.out.Send(sub.name, enc.index, ClassAudio, sub.buffer)
 }
 
-// Feedback takes a compound that the other node sent about an encoding of a source. It is valid only during the call.
+// Feedback handles a compound RTCP packet from the other node about one encoding of a source. The packet is only used
+// during the call.
 func (rl *Relay) Feedback(source room.SourceName, encoding int, compound []byte, arrived time.Time) {
 	var sub *subscription
 	withLock(&rl.mu, func() { sub = rl.subscriptions[source] })
@@ -176,13 +176,13 @@ func (rl *Relay) Feedback(source room.SourceName, encoding int, compound []byte,
 	}
 }
 
-// SetRTT says how long a packet takes to the other node and back.
+// SetRTT sets the round-trip time to the other node.
 func (rl *Relay) SetRTT(d time.Duration) { rl.rtt.Store(int64(d)) }
 
-// SetCarrierRetransmits says whether the carrier to the other node retransmits lost packets itself.
+// SetCarrierRetransmits sets whether the carrier to the other node retransmits lost packets itself.
 func (rl *Relay) SetCarrierRetransmits(on bool) { rl.carrierRetransmits.Store(on) }
 
-// Counters returns what was counted so far.
+// Counters returns the current statistics.
 func (rl *Relay) Counters() RelayCounters {
 	rl.mu.Lock()
 	defer rl.mu.Unlock()
@@ -196,7 +196,7 @@ func (rl *Relay) rttOrDefault() time.Duration {
 	return defaultRTT
 }
 
-// handleRTCP takes one packet of a compound.
+// handleRTCP handles one packet of a compound.
 func (sub *subscription) handleRTCP(encoding int, r *packet.RTCP, now time.Time) {
 	switch {
 	case r.Type == packet.TypeSR || r.Type == packet.TypeRR:
@@ -222,7 +222,7 @@ func (sub *subscription) handleRTCP(encoding int, r *packet.RTCP, now time.Time)
 	}
 }
 
-// handleReportBlock takes the round trip time from a report about an encoding.
+// handleReportBlock derives the round-trip time from a report block about an encoding.
 func (sub *subscription) handleReportBlock(encoding int, b *packet.Block, now time.Time) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -238,7 +238,7 @@ func (sub *subscription) handleReportBlock(encoding int, b *packet.Block, now ti
 	sub.relay.SetRTT(max(rtt, time.Millisecond))
 }
 
-// handleNACK answers one pair of a NACK about an encoding.
+// handleNACK answers one NACK pair (packet ID and bitmask) for an encoding.
 func (sub *subscription) handleNACK(encoding int, first, bitmask uint16, now time.Time) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -253,8 +253,7 @@ func (sub *subscription) handleNACK(encoding int, first, bitmask uint16, now tim
 	}
 }
 
-// retransmit sends the packet with the sequence number seq again, if it is still there. If it is missing here too, it is
-// sent when it comes.
+// retransmit resends packet seq if it is cached. A packet that is missing here too is forwarded when it arrives.
 func (sub *subscription) retransmit(encoding int, seq uint16, now time.Time) {
 	s := sub.source
 	enc := s.encodings[encoding]
@@ -265,7 +264,7 @@ func (sub *subscription) retransmit(encoding int, seq uint16, now time.Time) {
 	e := &h.rtxHistory[seq%rtxHistorySize]
 	tooSoon := !e.at.IsZero() && e.seq == seq && now.Sub(e.at) < max(sub.relay.rttOrDefault(), 20*time.Millisecond)
 	if first := e.at.IsZero() || e.seq != seq; first && sub.relay.carrierRetransmits.Load() && h.forwarded(seq) {
-		*e = rtxRecord{now.Add(-sub.relay.rttOrDefault() / 2), seq} // the carrier's copy is on its way; the next NACK counts
+		*e = rtxRecord{now.Add(-sub.relay.rttOrDefault() / 2), seq} // the carrier's copy is in flight; the next NACK is answered
 		return
 	}
 	m, ok := packet.RelayExtension(0), false
@@ -289,7 +288,7 @@ func (sub *subscription) retransmit(encoding int, seq uint16, now time.Time) {
 	}
 }
 
-// loadCached puts the packet seq of l as it goes to other nodes into the buffer.
+// loadCached copies packet seq of enc into sub.buffer, in the form in which it is relayed.
 func (sub *subscription) loadCached(enc *encodingState, seq uint16) (packet.RelayExtension, bool) {
 	enc.mu.Lock()
 	defer enc.mu.Unlock()
@@ -305,15 +304,15 @@ func (sub *subscription) loadCached(enc *encodingState, seq uint16) (packet.Rela
 		return m, true
 	}
 	if !m.Present() {
-		return 0, false // from before the first pull
+		return 0, false // cached before the first subscription
 	}
 	m = sub.single.offsetCycle(enc, m.WithCycle(cycleOf(enc.cachedSeq, seq)))
 	sub.buffer = packet.AppendWithRelayExtension(sub.buffer[:0], stored, m)
 	return m, true
 }
 
-// admitKeyframeRequest returns the encoding of which a key frame is to be asked for because the other node asked for one; nil when there is no
-// need, or it asks too often.
+// admitKeyframeRequest returns the encoding to request a keyframe of on behalf of the other node. It returns nil if the
+// request is unnecessary or exceeds the rate limit.
 func (sub *subscription) admitKeyframeRequest(encoding int, now time.Time) *encodingState {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -321,7 +320,7 @@ func (sub *subscription) admitKeyframeRequest(encoding int, now time.Time) *enco
 		return nil
 	}
 	if h := &sub.streams[encoding]; !h.keyframeAt.IsZero() && now.Sub(h.keyframeAt) < sub.relay.rttOrDefault() {
-		return nil // it crossed the key frame
+		return nil // the request crossed a keyframe in flight
 	}
 	if since := int(now.Sub(sub.refilledAt) / time.Second); since > 0 {
 		sub.keyframeTokens, sub.refilledAt = min(sub.keyframeTokens+min(since, maxKeyframeRequestBurst), maxKeyframeRequestBurst), now

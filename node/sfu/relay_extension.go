@@ -7,15 +7,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// advanceExtendedSeq keeps the extended sequence number of l, which is that of a participant of this node, in step with stats: by
-// step, or from a new cycle when the stream begins.
+// advanceExtendedSeq keeps the extended sequence number of a local encoding in step with stats. It adds step if the
+// stream continues, and otherwise starts a new cycle.
 func (enc *encodingState) advanceExtendedSeq(continues bool, step uint16, now time.Time) {
 	if continues {
 		enc.extendedSeq += uint64(step)
 		return
 	}
-	// By the clock, so that a sender's numbers never go back, also when all that was known of it is forgotten: no stream
-	// runs through a cycle in a second.
+	// The cycle comes from the clock, so that a sender's numbers never go backwards even if all its state is lost. No
+	// stream uses up a cycle within a second.
 	cycle := uint32(now.Unix())
 	if minCycle := uint32(enc.extendedSeq>>16) + 2; enc.extendedSeq != 0 && cycleAfter(minCycle, cycle) {
 		cycle = minCycle
@@ -23,10 +23,10 @@ func (enc *encodingState) advanceExtendedSeq(continues bool, step uint16, now ti
 	enc.extendedSeq = uint64(cycle&0xffffff)<<16 | uint64(enc.stats.Highest())
 }
 
-// cycleAfter reports whether the cycle a is later than b.
+// cycleAfter reports whether cycle a is later than cycle b.
 func cycleAfter(a, b uint32) bool { return int32((a-b)<<8) > 0 }
 
-// relayMark returns what the nodes behind are told of the packet seq of l.
+// relayMark returns the relay header extension for packet seq of enc.
 func (enc *encodingState) relayMark(seq uint16, key bool, d *packet.Descriptor) packet.RelayExtension {
 	if key {
 		enc.maxTemporal = 0
@@ -40,14 +40,14 @@ func (enc *encodingState) relayMark(seq uint16, key bool, d *packet.Descriptor) 
 	return m
 }
 
-// cycleOf returns the cycle of seq, which is near to the extended sequence number e.
+// cycleOf returns the cycle of seq, which must be close to the extended sequence number e.
 func cycleOf(e uint64, seq uint16) uint32 {
 	return uint32((e + uint64(int64(int16(seq-uint16(e))))) >> 16)
 }
 
-// trackChosenEncoding takes note of a packet of l with the mark m, of a Remote's source. A node of before encodings were forwarded each by itself
-// sends one at a time, and has the numbers of each that it goes over to begin above those of all others: so it is known which it chose
-// last, in whatever order packets come.
+// trackChosenEncoding follows which encoding the upstream node sends of a remote source. A node of wire version 3 or
+// below sends one at a time, and numbers each encoding it switches to above all the others. Its latest choice is
+// therefore known regardless of packet order.
 func (s *source) trackChosenEncoding(enc *encodingState, m packet.RelayExtension, now time.Time) {
 	switch {
 	case !m.Present():

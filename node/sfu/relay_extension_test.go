@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// relayRecorder is a RelayEgress that keeps what it is sent.
+// relayRecorder is a RelayEgress that records what it is sent.
 type relayRecorder struct {
 	rtp       [][]byte
 	reports   [][]byte
@@ -30,7 +30,7 @@ func (l *relayRecorder) Send(_ room.SourceName, encoding int, class Class, b []b
 	l.rtp, l.classes, l.encodings = append(l.rtp, b), append(l.classes, class), append(l.encodings, encoding)
 }
 
-// newSubscribedSender is a sender whose camera and microphone another node pulls.
+// newSubscribedSender returns a sender whose camera and microphone another node subscribes to.
 func newSubscribedSender(t testing.TB, encodings int) (*rig, *client, *Relay, *relayRecorder) {
 	r := newRig(t)
 	a := r.join(1, encodings)
@@ -41,7 +41,7 @@ func newSubscribedSender(t testing.TB, encodings int) (*rig, *client, *Relay, *r
 	return r, a, y, out
 }
 
-// marks returns the extended sequence numbers, and the marks, of what was sent.
+// marks returns the extended sequence numbers and relay header extensions of the recorded packets.
 func (l *relayRecorder) marks() (numbers []uint64, ms []packet.RelayExtension) {
 	for _, b := range l.rtp {
 		m := packet.ReadRelayExtension(b)
@@ -95,8 +95,8 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 		{101, []byte{0xa8, 0x80, 1, 0x00, 1, 7, 7}, want{ClassVideo, 0, 0, false}},
 		{101, []byte{0xe9, 0x80, 1, 2<<5 | 1<<1, 1, 7, 7}, want{ClassDiscardable, 2, 1, true}},
 		{101, []byte{0xe8, 0x80, 1, 2<<5 | 0<<1, 1, 7, 7}, want{ClassVideo, 2, 0, false}},
-		{101, []byte{0xe9, 0x80, 1, 1<<5 | 1<<1, 1, 7, 7}, want{ClassVideo, 1, 1, false}}, // temporal layer 2 refers to it
-		{101, []byte{0xe9, 0x80, 1, 0<<5 | 1<<1, 1, 7, 7}, want{ClassVideo, 0, 1, false}}, // the next picture does
+		{101, []byte{0xe9, 0x80, 1, 1<<5 | 1<<1, 1, 7, 7}, want{ClassVideo, 1, 1, false}}, // temporal layer 2 references it
+		{101, []byte{0xe9, 0x80, 1, 0<<5 | 1<<1, 1, 7, 7}, want{ClassVideo, 0, 1, false}}, // the next picture references it
 		{107, []byte{0x67, 1, 2}, want{ClassVideo, 0, 0, false}},
 		{107, []byte{0x01, 1, 2}, want{ClassDiscardable, 0, 0, true}},
 		{107, []byte{0x41, 1, 2}, want{ClassVideo, 0, 0, false}},
@@ -128,7 +128,7 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 	}
 }
 
-// TestExtendedNumbersGrow: over wraps, restarts of the sender's stream, switches, and when the participant comes anew.
+// Extended sequence numbers increase across wraps, stream restarts, layer switches and a rejoin.
 func TestExtendedSequenceNumbersIncrease(t *testing.T) {
 	r, a, _, out := newSubscribedSender(t, 2)
 	a.seq[1] = 65_530
@@ -183,7 +183,7 @@ func TestExtendedSequenceNumbersIncrease(t *testing.T) {
 	r.apply(r.room.SetSources(r.now, a.id, a.sources(2)))
 	a.seq[1] = 5
 	grows("joined again", step(func() { a.sendFrames(true, 1) }), 1<<40)
-	// A packet that comes late has its own place.
+	// A late packet keeps its own number.
 	out.clear()
 	late := a.frame(1, false)
 	a.send(late[0], late[2], late[1])
@@ -193,7 +193,7 @@ func TestExtendedSequenceNumbersIncrease(t *testing.T) {
 	}
 }
 
-// TestRecoveredPacketsGoOn: what the sender's own link lost and repaired is passed on when it comes.
+// A packet that the sender's uplink lost is relayed when its retransmission arrives.
 func TestRecoveredPacketsAreRelayed(t *testing.T) {
 	_, a, _, out := newSubscribedSender(t, 1)
 	a.sendFrames(true, 0)
@@ -217,8 +217,8 @@ func TestRecoveredPacketsAreRelayed(t *testing.T) {
 	}
 }
 
-// TestSenderReportsGoOn: once a second and encoding, the sender's time untouched, and the leaf's clients see the lips move
-// when the voice is heard.
+// Sender reports are relayed once per second and encoding with the sender's time unchanged, which preserves lip sync at
+// the leaf.
 func TestSenderReportsAreRelayed(t *testing.T) {
 	r, a, y, out := newSubscribedSender(t, 2)
 	theirs := packet.NTP(r.now.Add(-77 * time.Hour))

@@ -24,7 +24,7 @@ func nackOf(seqs ...uint16) rtcp.Packet {
 	return &rtcp.TransportLayerNack{MediaSSRC: cameraSSRC(0), Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)}
 }
 
-// TestTheSamePacketAgain: what another node asks for comes again as it was, at most once in a round trip.
+// A packet that another node NACKs is retransmitted unchanged, at most once per round trip.
 func TestRelayRetransmitsOncePerRTT(t *testing.T) {
 	r, a, y, out := newSubscribedSender(t, 1)
 	y.SetRTT(80 * time.Millisecond)
@@ -55,8 +55,8 @@ func TestRelayRetransmitsOncePerRTT(t *testing.T) {
 	}
 }
 
-// TestTheOvertakenStartOfASwitch: a node that takes one encoding at a time asks for packets that came before the beginning of the key
-// frame that it was switched with by the numbers of after the switch, and gets them with these.
+// A single-encoding node NACKs a packet that overtook the start of the keyframe at which it switched. The
+// retransmission carries the numbering in effect after the switch.
 func TestRetransmitUsesCycleAfterSwitch(t *testing.T) {
 	r, a, y, out := newSubscribedSender(t, 2)
 	r.apply(r.room.Subscribe(r.now, "far", a.camera(), nil))
@@ -79,7 +79,7 @@ func TestRetransmitUsesCycleAfterSwitch(t *testing.T) {
 	}
 }
 
-// TestRetransmissionsAreBudgeted: the rate and the burst of one source.
+// The retransmission rate and burst of one source are limited.
 func TestRelayRTXBudget(t *testing.T) {
 	r, a, y, _ := newSubscribedSender(t, 1)
 	y.SetRTT(time.Millisecond)
@@ -106,7 +106,7 @@ func TestRelayRTXBudget(t *testing.T) {
 	}
 }
 
-// TestRefreshesAreLimited: a node that asks for key frames all the time gets some.
+// Only some of a node's continuous keyframe requests are passed on.
 func TestRelayKeyframeRequestsAreRateLimited(t *testing.T) {
 	r, a, y, _ := newSubscribedSender(t, 1)
 	y.SetRTT(20 * time.Millisecond)
@@ -128,7 +128,7 @@ func TestRelayKeyframeRequestsAreRateLimited(t *testing.T) {
 	}
 }
 
-// TestPLIThatCrossesKeyframeIsIgnored is answered by it.
+// A PLI that crosses a keyframe in flight is answered by that keyframe.
 func TestPLIThatCrossesKeyframeIsIgnored(t *testing.T) {
 	r, a, y, _ := newSubscribedSender(t, 1)
 	y.SetRTT(100 * time.Millisecond)
@@ -148,7 +148,7 @@ func TestPLIThatCrossesKeyframeIsIgnored(t *testing.T) {
 	}
 }
 
-// TestFeedbackAboutNothing: sources that are not pulled, encodings that are not there, what is not RTCP.
+// Feedback names sources without a subscription or encodings that do not exist, or is not RTCP at all.
 func TestInvalidRelayFeedbackIsIgnored(t *testing.T) {
 	r, a, y, out := newSubscribedSender(t, 1)
 	b := r.join(2, 1)
@@ -174,7 +174,7 @@ func TestInvalidRelayFeedbackIsIgnored(t *testing.T) {
 	}
 }
 
-// FuzzBetweenNodes: whatever another node sends harms nobody.
+// Nothing that another node sends may cause a panic or leak the relay header extension to a client.
 func FuzzBetweenNodes(f *testing.F) {
 	r := newRig(f)
 	sender := r.newClient(1)
@@ -187,7 +187,7 @@ func FuzzBetweenNodes(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte, encoding int) {
 		r := newRig(t)
 		a := r.newClient(1)
-		delete(r.clients, 1) // it is elsewhere
+		delete(r.clients, 1) // it is at another node
 		m := r.room.JoinRemote(r.now, a.id, nullUpstream{})
 		r.apply(r.room.SetSources(r.now, a.id, a.sources(2)))
 		c := r.join(2, 1)
@@ -206,7 +206,7 @@ func FuzzBetweenNodes(f *testing.F) {
 		for _, b := range c.egress.rtp {
 			var p rtp.Packet
 			if p.Unmarshal(b) != nil {
-				continue // came so
+				continue // it was malformed on arrival
 			}
 			if packet.ReadRelayExtension(b).Present() {
 				t.Fatalf("a client got the mark of %x", b)

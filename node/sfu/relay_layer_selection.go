@@ -6,16 +6,17 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// singleEncoding is what a node of before encodings were forwarded each by itself (wire version 3 and below) is sent of a video source: one
-// encoding at a time. Such a node takes the encoding for chosen whose numbers are in the latest cycle.
+// singleEncoding is the state of a video subscription from a node that receives one encoding at a time (wire version 3
+// and below). Such a node treats the encoding with the latest sequence number cycle as the chosen one. The
+// subscription's lock guards all fields.
 type singleEncoding struct {
-	target       int // encoding that it should get; set by the control side under the lock of the pull, as all here
-	current      int // that it gets, none when nothing came
+	target       int // encoding that the node should get; set by the control side
+	current      int // encoding that it gets, or none before the first keyframe
 	cycle        uint32
-	cycleOffsets [maxEncodings]uint32 // what is added to the cycles of an encoding
+	cycleOffsets [maxEncodings]uint32 // added to each encoding's cycle
 }
 
-// filter returns the mark that a packet of l goes on with, if it does.
+// filter reports whether a packet of enc is forwarded, and returns its relay header extension.
 func (f *singleEncoding) filter(enc *encodingState, m packet.RelayExtension) (packet.RelayExtension, bool) {
 	if enc.index != f.current {
 		if !m.Keyframe() || enc.index != f.target {
@@ -33,7 +34,7 @@ func (f *singleEncoding) filter(enc *encodingState, m packet.RelayExtension) (pa
 	return m, true
 }
 
-// offsetCycle returns the mark that a packet of l has for the other node, which may be one that needs nothing of this.
+// offsetCycle returns m with the cycle that the other node sees for enc. A nil f leaves m unchanged.
 func (f *singleEncoding) offsetCycle(enc *encodingState, m packet.RelayExtension) packet.RelayExtension {
 	if f == nil || f.cycleOffsets[enc.index] == 0 {
 		return m
@@ -41,13 +42,14 @@ func (f *singleEncoding) offsetCycle(enc *encodingState, m packet.RelayExtension
 	return m.WithCycle(m.Cycle() + f.cycleOffsets[enc.index])
 }
 
-// layerMask returns the encodings that the other node gets.
+// layerMask returns the layers that the subscriber receives.
 func (sub *subscription) layerMask() layerMask { return layerMask(sub.forwardMask.Load()) }
 
-// switchOverlap is how long a node that is to get other encodings gets the ones of before too.
+// switchOverlap is how long a subscriber keeps receiving its old layers after a switch.
 const switchOverlap = time.Second
 
-// selectLayers says which encodings the other node gets. It reports whether that is all and only what it should.
+// selectLayers updates the layers that the subscriber receives. It reports whether they are exactly the wanted ones, so
+// that no switch is in progress.
 func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady bool) {
 	allowed := full.without(sub.blocked)
 	l := &allowed
@@ -64,7 +66,7 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 		switch targetLayer := l.selectLayer(h); {
 		case !l.scalable:
 			set |= l.forwardMask(h, targetLayer, current)
-		case targetLayer == none && sub.layerMask()&^sub.blocked != 0: // nothing comes just now
+		case targetLayer == none && sub.layerMask()&^sub.blocked != 0: // no layer is active at the moment
 			set |= sub.layerMask()
 		case targetLayer == none:
 			set = ^layerMask(0)
@@ -73,7 +75,7 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 		}
 	}
 	set &= allLayers &^ sub.blocked
-	old := sub.layerMask() &^ sub.blocked // a congested link has no room for an overlap
+	old := sub.layerMask() &^ sub.blocked // a congested link has no bandwidth for an overlap
 	sub.forwardMask.Store(uint32(old))
 	if steady = set == old && current == targetLayer; steady {
 		sub.switchStart = time.Time{}
@@ -94,7 +96,7 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 	return false
 }
 
-// requestKeyframes asks for key frames of encodings that the other node needs them of.
+// requestKeyframes requests a keyframe for each layer in needed.
 func (sub *subscription) requestKeyframes(l *layerSet, needed layerMask, now time.Time) {
 	static := l.isStaticScreen()
 	for i := range l.count {

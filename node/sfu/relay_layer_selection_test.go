@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestEverybodyGetsTheirSizeAcrossALink: a link carries each encoding that somebody behind it wants. To a node that knows one at a time
-// goes the greatest, whatever is wanted at the origin.
+// A link carries each encoding that a receiver behind it wants. A node that handles one encoding at a time gets the
+// highest of them, regardless of what is wanted at the origin.
 func TestLayerSelectionAcrossLink(t *testing.T) {
 	for name, single := range map[string]bool{"each for itself": false, "one at a time": true} {
 		t.Run(name, func(t *testing.T) {
@@ -26,7 +26,7 @@ func TestLayerSelectionAcrossLink(t *testing.T) {
 			for i, step := range []struct {
 				local, one, other int
 				want              [3]int
-				together          int // of the two behind the link, when they get the same
+				together          int // layer of both receivers behind the link if it carries only one
 			}{
 				{180, 720, 180, [3]int{0, 2, 0}, 2},
 				{720, 180, 180, [3]int{2, 0, 0}, 0},
@@ -64,8 +64,8 @@ func TestLayerSelectionAcrossLink(t *testing.T) {
 	}
 }
 
-// TestALostStartOfASwitch: the packet that the origin switched with never reaches the leaf, which asks for another key
-// frame.
+// The first packet of the keyframe at which the origin switched never reaches the leaf, which requests another
+// keyframe.
 func TestLostKeyframeStartDuringSwitch(t *testing.T) {
 	m, a, c, bs := twoNodes(t, 3, 1)
 	bs[0].setConstraints(-1, 180)
@@ -78,7 +78,7 @@ func TestLostKeyframeStartDuringSwitch(t *testing.T) {
 	a.send(key[0])
 	c.cut = false
 	a.send(key[1:]...)
-	a.egress.takePLIs(t) // what was asked for was sent
+	a.egress.takePLIs(t) // the keyframe above answered these
 	start := m.now
 	var took time.Duration
 	for took == 0 && m.now.Sub(start) < 2*time.Second {
@@ -89,14 +89,14 @@ func TestLostKeyframeStartDuringSwitch(t *testing.T) {
 			}
 		}
 	}
-	// 40 ms there, 40 ms until it is clear, 40 ms back, a frame, 40 ms there, and ticks.
+	// 40 ms to the leaf, 40 ms of switch delay, 40 ms back, one frame, 40 ms to the leaf, plus ticks.
 	if took == 0 || took > 300*time.Millisecond {
 		t.Errorf("took %v", took)
 	}
 }
 
-// TestStartsOutOfOrder: the beginnings of key frames of all encodings arrive in any order; the receiver ends at the encoding that it is
-// to get, and no key frame is asked for because of the order.
+// The keyframe starts of all encodings arrive in any order. The receiver ends up on its target layer, and the
+// reordering causes no keyframe request.
 func TestReorderedKeyframeStarts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
@@ -128,8 +128,8 @@ func TestReorderedKeyframeStarts(t *testing.T) {
 	})
 }
 
-// TestStreamIsContinuousAcrossLink is TestContinuousOverEverything for a client behind a link that loses, doubles, delays and
-// breaks.
+// This is TestSimulcastStreamIsContinuous for a client behind a link that loses, duplicates and delays packets and has
+// outages.
 func TestStreamIsContinuousAcrossLink(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m, a, c, bs := twoNodesWithMode(t, 3, 1, rapid.Bool().Draw(rt, "single"))
@@ -155,13 +155,13 @@ func TestStreamIsContinuousAcrossLink(t *testing.T) {
 		}
 		c.cut, c.loss = false, 0
 		bs[0].setConstraints(-1, 720)
-		m.play(a, 4*time.Second, 0, 1, 2) // numbers that went back are believed after two
+		m.play(a, 4*time.Second, 0, 1, 2) // a backward jump in sequence numbers is accepted after 2 s
 		m.wait(300 * time.Millisecond)
 		got := bs[0].egress.takeRTP(t)
 		checkNoRelayExtension(rt, got)
 		ssrc, _ := bs[0].ssrc(a.camera())
 		all := checkReceived(rt, got, ssrc, 1<<16)
-		// The last second is whole.
+		// The last second has no gaps.
 		tail := all[len(all)-60:]
 		checkReceived(rt, tail, ssrc, 0)
 		if tail[0].layer != 2 {

@@ -6,21 +6,21 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// relayStream is what was sent of one encoding.
+// relayStream tracks what was sent of one encoding to a subscribing node.
 type relayStream struct {
-	keyframeAt time.Time // the last beginning of a key frame
-	lastSR     uint32    // middle 32 bits of the last sender report, and when it was sent
+	keyframeAt time.Time // when the last keyframe started
+	lastSR     uint32    // middle 32 bits of the NTP time in the last sender report
 	lastSRAt   time.Time
 	rtxHistory *[rtxHistorySize]rtxRecord
 
-	nextSeq uint16 // after the newest packet of a scalable stream
-	skipped int    // how many directly before that were left out
+	nextSeq uint16 // SVC: the sequence number after the newest packet
+	skipped int    // SVC: packets skipped directly before nextSeq
 
-	newestSeq uint16 // sequence number
-	span      int    // how many numbers up to newest the link was given without a break
+	newestSeq uint16
+	span      int // length of the unbroken run of sent packets that ends at newestSeq
 }
 
-// track notes whether a packet was given to the link.
+// track records whether a packet was sent over the link.
 func (rs *relayStream) track(in *inbound, sent bool) {
 	step := int(in.header.Seq - rs.newestSeq)
 	switch {
@@ -36,17 +36,18 @@ func (rs *relayStream) track(in *inbound, sent bool) {
 	rs.newestSeq = in.header.Seq
 }
 
-// forwarded reports whether the link was given a packet lately, or will be when the packet arrives.
+// forwarded reports whether a packet was recently sent over the link, or will be when it arrives.
 func (rs *relayStream) forwarded(seq uint16) bool { return int(rs.newestSeq-seq) < rs.span }
 
-// filterSVC decides whether the packet in of a scalable stream goes to a node that takes some rungs, and returns its mark: numbers stay what they
-// are, and the mark says how many packets directly before it are left out.
+// filterSVC reports whether a packet of an SVC stream goes to a node that receives the layers in mask, and returns its
+// relay header extension. Sequence numbers are not rewritten; the extension counts the packets skipped directly before
+// this one.
 func (rs *relayStream) filterSVC(in *inbound, mask layerMask) (packet.RelayExtension, bool) {
 	needed := in.layers&mask&^svcPacket != 0
 	if in.late {
 		return in.mark.WithSkipped(0), needed
 	}
-	skipped := in.mark.Skipped() // by the node before this one
+	skipped := in.mark.Skipped() // by an upstream node
 	if in.header.Seq-uint16(skipped) == rs.nextSeq {
 		skipped += rs.skipped
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// testREMB counts from the first one that falls, and only of a receiver without transport-wide feedback.
+// REMB applies from the first one that decreases, and only for a receiver without TWCC feedback.
 func testREMB(t *testing.T, where placement) {
 	for _, alone := range []bool{true, false} {
 		r := where.rig(t)

@@ -7,14 +7,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// Upstream is where a Remote's sources are pulled from. It is called under the lock of the Remote, from several goroutines
-// at once, must neither block nor call back, and does not keep the compound.
+// Upstream sends feedback towards the origin of a Remote's sources. It is called under the Remote's lock and from
+// several goroutines at once. It must neither block nor call back, and must not retain the packet.
 type Upstream interface {
-	// Feedback sends a NACK or a request for a key frame of an encoding to the node that it is pulled from.
+	// Feedback sends a NACK or keyframe request for an encoding to the node that delivers it.
 	Feedback(source room.SourceName, encoding int, compound []byte)
 }
 
-// remoteIngest is the supply of a participant that another node serves: what is missing is asked of the node that the source is pulled from.
+// remoteIngest is the ingest of a participant that another node serves. NACKs and PLIs go to the upstream node.
 type remoteIngest struct {
 	p        *Participant
 	upstream Upstream
@@ -24,10 +24,10 @@ func (o *remoteIngest) observeMark(enc *encodingState, m packet.RelayExtension, 
 	enc.source.trackChosenEncoding(enc, m, now)
 }
 
-// A node may leave out what nobody here wanted.
+// deliversAllLayers is false because the upstream node may omit layers that are not subscribed to.
 func (o *remoteIngest) deliversAllLayers() bool { return false }
 
-// A key frame that is on its way answers everybody.
+// pliIntervals adds a round trip, because a keyframe in flight answers all receivers.
 func (o *remoteIngest) pliIntervals() (time.Duration, time.Duration) {
 	minInterval := minPLIInterval + o.p.rttOrDefault()
 	return minInterval, max(pliRetryInterval, minInterval)
@@ -40,11 +40,11 @@ func (o *remoteIngest) sendFeedback(enc *encodingState, compound []byte) error {
 
 func (o *remoteIngest) tick(time.Time) bool { return false }
 
-// Remote is the packet side of a participant that another node serves: what the links bring of its sources goes in here.
+// Remote is the packet side of a participant that another node serves. Links deliver its sources here.
 type Remote struct{ p *Participant }
 
-// JoinRemote adds a participant that another node serves. It sends and gets nothing. One with the same id leaves first;
-// what follows from that is returned by the next call.
+// JoinRemote adds a participant that another node serves. It has no sources yet and is sent nothing. An existing
+// participant with the same ID leaves first; the next call returns the resulting effects.
 func (r *Room) JoinRemote(now time.Time, id room.EndpointID, up Upstream) *Remote {
 	p := r.register(now, id)
 	p.remote.Store(true)
@@ -53,11 +53,11 @@ func (r *Room) JoinRemote(now time.Time, id room.EndpointID, up Upstream) *Remot
 	return &Remote{p}
 }
 
-// ID returns the participant's endpoint id.
+// ID returns the participant's endpoint ID.
 func (m *Remote) ID() room.EndpointID { return m.p.id }
 
-// RTP takes a packet of an encoding of a source. It is valid only during the call, and may be written to. The same packet
-// may come several times by several ways. It is never forwarded to the node that it comes from.
+// RTP handles a packet of one encoding of a source. b is only used during the call and may be modified. The same packet
+// may arrive more than once over different routes. It is never forwarded back to the node it came from.
 func (m *Remote) RTP(from string, source room.SourceName, encoding int, b []byte, arrived time.Time) {
 	var in inbound
 	if m.p.up.receiveRelayed(source, encoding, b, arrived, &in) {
@@ -66,7 +66,8 @@ func (m *Remote) RTP(from string, source room.SourceName, encoding int, b []byte
 	}
 }
 
-// RTCP takes a compound with sender reports or a shed notice of an encoding of a source. It is valid only during the call.
+// RTCP handles a compound packet with sender reports or a shed notice for one encoding of a source. The packet is only
+// used during the call.
 func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arrived time.Time) {
 	for len(compound) > 0 {
 		r, rest, err := packet.NextRTCP(compound)
@@ -87,16 +88,16 @@ func (m *Remote) RTCP(source room.SourceName, encoding int, compound []byte, arr
 	}
 }
 
-// SetRTT says how long a NACK takes to the node that the sources are pulled from, and its answer back.
+// SetRTT sets the round-trip time to the upstream node.
 func (m *Remote) SetRTT(d time.Duration) { m.p.rtt.Store(int64(d)) }
 
-// Tick does what is due at now. It is called about every 20 ms.
+// Tick runs the Remote's timers. It is called about every 20 ms.
 func (m *Remote) Tick(now time.Time) { m.p.up.tick(now) }
 
-// Counters returns what was counted so far. What is about sending to a participant stays 0.
+// Counters returns the current statistics. The downlink counters stay 0.
 func (m *Remote) Counters() Counters { return m.p.Counters() }
 
-// findEncoding returns an encoding of a source.
+// findEncoding returns an encoding of a source, or nil.
 func (u *uplink) findEncoding(name room.SourceName, encoding int) *encodingState {
 	s := u.byName[name]
 	if s == nil || encoding < 0 || encoding >= len(s.encodings) {
@@ -105,7 +106,7 @@ func (u *uplink) findEncoding(name room.SourceName, encoding int) *encodingState
 	return s.encodings[encoding]
 }
 
-// hasSSRC reports whether an encoding of a source has the SSRC.
+// hasSSRC reports whether an encoding of a source has the given SSRC.
 func (u *uplink) hasSSRC(name room.SourceName, encoding int, ssrc uint32) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -113,7 +114,7 @@ func (u *uplink) hasSSRC(name room.SourceName, encoding int, ssrc uint32) bool {
 	return enc != nil && enc.ssrc == ssrc
 }
 
-// receiveRelayed takes a packet in that came from another node, and reports whether it goes anywhere.
+// receiveRelayed parses an RTP packet from another node into in, and reports whether it is to be forwarded.
 func (u *uplink) receiveRelayed(name room.SourceName, encoding int, b []byte, now time.Time, in *inbound) bool {
 	set := u.p.settings
 	h := &in.header

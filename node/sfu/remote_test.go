@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// upstreamRecorder is an Upstream that keeps what is asked for.
+// upstreamRecorder is an Upstream that records NACKs and PLIs.
 type upstreamRecorder struct {
 	lost      []uint16
 	keyframes int
@@ -36,7 +36,7 @@ func (u *upstreamRecorder) Feedback(_ room.SourceName, encoding int, b []byte) {
 	}
 }
 
-// remoteRig is a participant of another node, whose packets the test makes, and one receiver here.
+// remoteRig has one remote participant, whose packets the test builds, and one local receiver.
 type remoteRig struct {
 	*rig
 	a  *client
@@ -48,14 +48,14 @@ type remoteRig struct {
 func newRemoteRig(t testing.TB, encodings int) *remoteRig {
 	f := &remoteRig{rig: newRig(t), up: &upstreamRecorder{}}
 	f.a = f.newClient(1)
-	delete(f.clients, 1) // it is elsewhere
+	delete(f.clients, 1) // it is at another node
 	f.m = f.room.JoinRemote(f.now, f.a.id, f.up)
 	f.apply(f.room.SetSources(f.now, f.a.id, f.a.sources(encodings)))
 	f.b = f.join(2, 1)
 	return f
 }
 
-// deliver delivers packets with the cycle given.
+// deliver injects packets with the given cycle.
 func (f *remoteRig) deliver(layer int, cycle uint32, key bool, packets ...[]byte) {
 	for i, b := range packets {
 		m := packet.NewRelayExtension(uint8(layer)).WithCycle(cycle).WithVideo(key && i == 0, &packet.Descriptor{})
@@ -75,8 +75,8 @@ func (f *remoteRig) takeVideo(t testing.TB) []receivedPacket {
 	return withSSRC(f.b.egress.takeRTP(t), ssrc)
 }
 
-// TestAGapLongerThanACycle: so much was lost that the sequence number alone leads astray. The numbers that the origin gave
-// tell; the client sees the next key frame follow.
+// So many packets are lost that the 16-bit sequence number is misleading. The origin's extended numbers reveal the gap,
+// and the client sees the next keyframe follow without one.
 func TestGapLongerThanSequenceCycle(t *testing.T) {
 	for name, gap := range map[string]uint32{"a little more than half": 33_000, "almost a cycle": 65_000, "a cycle and a little": 65_540, "many": 3*65_536 + 20_000} {
 		t.Run(name, func(t *testing.T) {
@@ -101,8 +101,8 @@ func TestGapLongerThanSequenceCycle(t *testing.T) {
 	}
 }
 
-// TestTwoWaysOfDifferentLength: of packets that come by a quick way and again, up to half a second later, by a slow one,
-// each is taken once, over a wrap.
+// Packets arrive over a fast route and again, up to half a second later, over a slow one. Each is accepted once, also
+// across a wrap.
 func TestDuplicatesFromTwoRoutes(t *testing.T) {
 	f := newRemoteRig(t, 1)
 	f.a.seq[0] = 65_400
@@ -117,7 +117,7 @@ func TestDuplicatesFromTwoRoutes(t *testing.T) {
 		before := f.a.seq[0]
 		c := copied{cycle, f.a.frame(0, false)}
 		if f.a.seq[0] < before {
-			c.packets, cycle = c.packets[:0], cycle+1 // the frame of the wrap is made anew, so that it has one cycle
+			c.packets, cycle = c.packets[:0], cycle+1 // rebuild the frame at the wrap, so that it lies in one cycle
 			f.a.seq[0] = 0
 			for range 3 {
 				c.packets = append(c.packets, f.a.packet(0, false, false, false))
@@ -145,7 +145,7 @@ func TestDuplicatesFromTwoRoutes(t *testing.T) {
 	}
 }
 
-// TestABeginningOutOfOrder: the first packet of all comes after others.
+// The very first packet of a stream arrives after later ones.
 func TestFirstPacketIsReordered(t *testing.T) {
 	f := newRemoteRig(t, 1)
 	p := f.a.frame(0, true)
@@ -166,7 +166,7 @@ func TestFirstPacketIsReordered(t *testing.T) {
 	}
 }
 
-// TestAnOlderKeyFrameIsNoSwitch: beginnings of encodings that the origin left before arrive after the last one.
+// Keyframe starts of encodings that the origin has already left arrive after that of the current one.
 func TestStaleKeyframeDoesNotSwitch(t *testing.T) {
 	f := newRemoteRig(t, 3)
 	low, middle, old := f.a.frame(0, true), f.a.frame(1, true), f.a.frame(2, true)
@@ -187,7 +187,7 @@ func TestStaleKeyframeDoesNotSwitch(t *testing.T) {
 	}
 }
 
-// TestUnannouncedStreamsAreDropped of a remote participant is taken.
+// Only the signaled streams of a remote participant are accepted.
 func TestUnannouncedStreamsAreDropped(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	key := f.a.frame(0, true)[0]
@@ -201,7 +201,7 @@ func TestUnannouncedStreamsAreDropped(t *testing.T) {
 	f.m.RTP("upstream", f.a.mic(), 0, marked(0), f.now)
 	f.m.RTP("upstream", f.a.camera(), 2, marked(2), f.now)
 	f.m.RTP("upstream", f.a.camera(), -1, key, f.now)
-	f.m.RTP("upstream", f.a.camera(), 1, marked(1), f.now) // another's SSRC
+	f.m.RTP("upstream", f.a.camera(), 1, marked(1), f.now) // another encoding's SSRC
 	f.m.RTP("upstream", f.a.camera(), 0, rtx, f.now)
 	f.m.RTP("upstream", f.a.camera(), 0, marked(1), f.now)
 	f.m.RTP("upstream", f.a.camera(), 0, marked(0)[:20], f.now)
@@ -217,7 +217,7 @@ func TestUnannouncedStreamsAreDropped(t *testing.T) {
 	f.m.Tick(f.now)
 }
 
-// TestWithoutMarks: packets that nobody marked are taken by what they show themselves.
+// Packets without the relay header extension are judged by their own contents.
 func TestPacketsWithoutRelayExtension(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	plain := func(layer int, packets ...[]byte) {
@@ -241,7 +241,8 @@ func TestPacketsWithoutRelayExtension(t *testing.T) {
 	}
 }
 
-// TestWhatIsAskedOfTheOrigin: gaps once a round trip, key frames not before one could have come, nothing else.
+// The upstream node gets a NACK for a gap once per round trip, no second PLI before a keyframe could have arrived, and
+// nothing else.
 func TestNACKAndPLIToUpstream(t *testing.T) {
 	f := newRemoteRig(t, 1)
 	f.m.SetRTT(400 * time.Millisecond)
@@ -270,7 +271,7 @@ func TestNACKAndPLIToUpstream(t *testing.T) {
 	}
 }
 
-// TestAMoveAmongRemotes: a participant that moves to another node goes on there with what the links bring.
+// A participant that moves to another node continues there with the packets that the links deliver.
 func TestHandoverWithRemoteSources(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	f.deliver(0, 1, true, f.a.frame(0, true)...)
@@ -295,7 +296,7 @@ func TestHandoverWithRemoteSources(t *testing.T) {
 	}
 }
 
-// TestSomebodyComesHere: a participant that was at another node is here now, and the reverse.
+// A participant of another node joins this one, and then the reverse happens.
 func TestRemoteBecomesLocalAndBack(t *testing.T) {
 	f := newRemoteRig(t, 1)
 	f.deliver(0, 1, true, f.a.frame(0, true)...)
@@ -320,8 +321,8 @@ func TestRemoteBecomesLocalAndBack(t *testing.T) {
 	}
 }
 
-// TestTheStartOfTheNewerEncodingIsMissing: packets of an encoding that the origin went over to come without the beginning
-// of its key frame. It may be on its way for a moment; then another is asked for, of that encoding.
+// Packets of an encoding that the origin switched to arrive without the start of their keyframe. The node waits briefly
+// in case it is in flight, and then requests a keyframe of that encoding.
 func TestMissingKeyframeStartOfNewEncoding(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	f.deliver(0, 4, true, f.a.frame(0, true)...)
@@ -343,8 +344,7 @@ func TestMissingKeyframeStartOfNewEncoding(t *testing.T) {
 	}
 }
 
-// TestFallsSilentWhileAnotherComes: the encoding that the source is at comes no more, and nothing tells that another is the
-// newer one.
+// The chosen encoding stops arriving, and nothing indicates that the other one is newer.
 func TestChosenEncodingStops(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	f.deliver(1, 5, true, f.a.frame(1, true)...)
@@ -358,7 +358,7 @@ func TestChosenEncodingStops(t *testing.T) {
 	}
 }
 
-// TestARelayPassesOnBeforeItHasAPicture: another node that changes its way in the middle of a stream needs no key frame.
+// A node that changes its route in mid-stream needs no keyframe.
 func TestRelayForwardsBeforeFirstKeyframe(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	out := &relayRecorder{}

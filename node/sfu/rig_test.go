@@ -17,7 +17,7 @@ import (
 
 var startTime = time.UnixMilli(1_754_000_000_000)
 
-// recordingEgress is a fake Egress that keeps what it is sent.
+// recordingEgress is an Egress that records what it is sent.
 type recordingEgress struct {
 	mu   sync.Mutex
 	rtp  [][]byte
@@ -33,7 +33,7 @@ func (w *recordingEgress) SendRTP(packets ...[]byte) error {
 	return nil
 }
 
-// Repeat sends the packet as often as it is to go, all at once.
+// Repeat sends the packet and all its duplicates at once.
 func (w *recordingEgress) Repeat(_ time.Time, b []byte, after []time.Duration, keep *[]byte) error {
 	if keep != nil {
 		*keep = append(*keep, b...)
@@ -53,21 +53,21 @@ func (w *recordingEgress) SendRTCP(b []byte) error {
 	return nil
 }
 
-// receivedPacket is what one SSRC brought.
+// receivedPacket is a parsed RTP packet that a client received.
 type receivedPacket struct {
 	rtp.Packet
 	codec     Codec
-	isRTX     bool // a retransmission
+	isRTX     bool
 	vp8       codecs.VP8Packet
 	vp9       codecs.VP9Packet
-	frame     uint16 // frame number of AV1
-	structure bool   // it brings a template structure
-	body      []byte // behind what is read of the payload
-	sender    byte   // second byte of the body: who sent it
-	layer     byte   // third byte: which encoding
+	frame     uint16 // AV1 frame number
+	structure bool   // it carries a template structure
+	body      []byte // the payload after the descriptor
+	sender    byte   // second byte of body: the sender's number
+	layer     byte   // third byte of body: the encoding
 }
 
-// takeRTP returns the RTP that was sent since the last call.
+// takeRTP returns the RTP packets sent since the last call.
 func (w *recordingEgress) takeRTP(t testing.TB) []receivedPacket {
 	t.Helper()
 	w.mu.Lock()
@@ -85,7 +85,6 @@ func (w *recordingEgress) takeRTP(t testing.TB) []receivedPacket {
 	return out
 }
 
-// parsePayload reads the payload.
 func (m *receivedPacket) parsePayload(t testing.TB) {
 	t.Helper()
 	m.body = m.Payload
@@ -119,7 +118,7 @@ func (m *receivedPacket) parsePayload(t testing.TB) {
 	}
 }
 
-// takeRTCP returns the RTCP that was sent since the last call.
+// takeRTCP returns the RTCP packets sent since the last call.
 func (w *recordingEgress) takeRTCP(t testing.TB) []rtcp.Packet {
 	t.Helper()
 	w.mu.Lock()
@@ -136,7 +135,7 @@ func (w *recordingEgress) takeRTCP(t testing.TB) []rtcp.Packet {
 	return out
 }
 
-// takePLIs returns the SSRCs that key frames were asked of since the last call.
+// takePLIs returns the SSRCs of the PLIs sent since the last call.
 func (w *recordingEgress) takePLIs(t testing.TB) []uint32 {
 	t.Helper()
 	var out []uint32
@@ -148,7 +147,7 @@ func (w *recordingEgress) takePLIs(t testing.TB) []uint32 {
 	return out
 }
 
-// rig is a room whose time the test moves.
+// rig is a room in virtual time.
 type rig struct {
 	t       testing.TB
 	now     time.Time
@@ -160,7 +159,7 @@ type rig struct {
 	observe  func(Effect) // set in a chain
 }
 
-// client is a participant with a camera of three encodings and a microphone.
+// client is a participant with a microphone and a camera of up to three encodings.
 type client struct {
 	*Participant
 	r                *rig
@@ -170,16 +169,16 @@ type client struct {
 	seq              [4]uint16 // by encoding; 3 is audio
 	ts               [4]uint32
 	pictureID        [4]uint16
-	frameNum         [4]uint16 // frame numbers
+	frameNum         [4]uint16
 	tcc              uint16
-	tid              byte // temporal layer of VP8
-	noTemporalLayers bool // there are no others
+	tid              byte // VP8 temporal layer
+	noTemporalLayers bool
 
-	codec Codec  // 0: VP8
-	tail  []byte // what the payloads of other codecs than VP8 end with
+	codec Codec  // 0 means VP8
+	tail  []byte // appended to the payloads of codecs other than VP8
 }
 
-// RTP takes a packet in that no other of its frame comes after in time.
+// RTP delivers a packet and flushes it, as if the rest of its frame did not arrive in time.
 func (p *client) RTP(b []byte, arrived time.Time) bool {
 	more := p.Participant.RTP(b, arrived)
 	p.Participant.Flush()
@@ -191,7 +190,7 @@ func endpoint(n byte) room.EndpointID { return room.EndpointID(fmt.Sprintf("%08x
 func (p *client) camera() room.SourceName { return room.SourceName(p.id + "-v0") }
 func (p *client) mic() room.SourceName    { return room.SourceName(p.id + "-a0") }
 
-// Everybody sends the same SSRCs: they are scoped to their sender.
+// All clients send the same SSRCs, since SSRCs are scoped to their sender.
 func cameraSSRC(layer int) uint32 { return uint32(1000 + layer) }
 func cameraRTX(layer int) uint32  { return uint32(2000 + layer) }
 
@@ -213,7 +212,7 @@ func newRig(t testing.TB) *rig {
 	}})}
 }
 
-// apply keeps the effects and lets media through.
+// apply records the effects and opens the slots.
 func (r *rig) apply(fx []Effect) {
 	r.fx = append(r.fx, fx...)
 	if r.observe != nil {
@@ -231,7 +230,7 @@ func (r *rig) effects() []Effect {
 	return fx
 }
 
-// effectsOf returns the effects of a type among fx.
+// effectsOf returns the effects of one type.
 func effectsOf[E Effect](fx []Effect) []E {
 	var out []E
 	for _, e := range fx {
@@ -251,7 +250,7 @@ func (r *rig) newClient(n byte) *client {
 	return p
 }
 
-// join brings person n, connected, with a camera of the given number of encodings, who wants everything at 720p.
+// join adds connected client n, whose camera has the given number of encodings and who wants all video at 720p.
 func (r *rig) join(n byte, encodings int) *client {
 	p := r.newClient(n)
 	p.Participant = r.room.Join(r.now, p.id, p.egress)
@@ -265,7 +264,7 @@ func (p *client) setConstraints(lastN, height int) {
 	p.r.apply(p.r.room.SetConstraints(p.r.now, p.id, Constraints{LastN: lastN, DefaultHeight: height}))
 }
 
-// wait moves time and ticks everything every 20 ms.
+// wait advances time and ticks everything every 20 ms.
 func (r *rig) wait(d time.Duration) {
 	for end := r.now.Add(d); r.now.Before(end); {
 		step := min(20*time.Millisecond, end.Sub(r.now))
@@ -287,7 +286,7 @@ func (r *rig) clientNumbers() []byte {
 	return ns
 }
 
-// headerSize is the length of the headers and extensions of a packet of video.
+// headerSize is the length of a video packet's header, including extensions.
 const headerSize = 12 + 4 + 8
 
 // packet builds the next packet of an encoding without sending it.
@@ -325,7 +324,7 @@ func (p *client) marshal(h rtp.Header, body []byte) []byte {
 	return b
 }
 
-// frame builds a frame of three packets, each a spatial layer of its own when the codec has some.
+// frame builds a frame of three packets, each its own spatial layer if the codec has those.
 func (p *client) frame(layer int, key bool) [][]byte {
 	p.ts[layer] += 3000
 	p.pictureID[layer]++
@@ -335,24 +334,24 @@ func (p *client) frame(layer int, key bool) [][]byte {
 	return [][]byte{p.packet(layer, true, key, false), p.packet(layer, false, key, false), p.packet(layer, false, key, true)}
 }
 
-// send delivers packets as p's.
+// send delivers packets from p.
 func (p *client) send(packets ...[]byte) {
 	for _, b := range packets {
 		p.RTP(slices.Clone(b), p.r.now)
 	}
 }
 
-// sendFrames sends one frame of each encoding named, all key frames or none.
+// sendFrames sends one frame of each given encoding.
 func (p *client) sendFrames(key bool, layers ...int) {
 	for _, l := range layers {
 		p.send(p.frame(l, key)...)
 	}
 }
 
-// sendAudio sends one packet of audio with the level given, 0 to 127.
+// sendAudio sends one audio packet with the given level, from 0 to 127.
 func (p *client) sendAudio(level uint8) { p.send(p.audioPacket(level)) }
 
-// audioPacket builds the next packet of audio.
+// audioPacket builds the next audio packet.
 func (p *client) audioPacket(level uint8) []byte {
 	p.ts[3] += 960
 	h := rtp.Header{Version: 2, PayloadType: 111, SSRC: micSSRC, SequenceNumber: p.seq[3], Timestamp: p.ts[3]}
@@ -363,7 +362,7 @@ func (p *client) audioPacket(level uint8) []byte {
 	return p.marshal(h, []byte{0, p.n, 9, 1, 2, 3})
 }
 
-// sendRTCP delivers RTCP as p's.
+// sendRTCP delivers RTCP from p.
 func (p *client) sendRTCP(ps ...rtcp.Packet) {
 	b, err := rtcp.Marshal(ps)
 	if err != nil {
@@ -372,7 +371,7 @@ func (p *client) sendRTCP(ps ...rtcp.Packet) {
 	p.RTCP(b, p.r.now)
 }
 
-// ssrc returns the SSRC that p receives a source with, by the last map.
+// ssrc returns the SSRCs on which p currently receives a source.
 func (p *client) ssrc(name room.SourceName) (ssrc, rtx uint32) {
 	if s := p.slot(name); s != nil {
 		return s.ssrc, s.rtx
@@ -380,7 +379,7 @@ func (p *client) ssrc(name room.SourceName) (ssrc, rtx uint32) {
 	return 0, 0
 }
 
-// withSSRC returns the packets with an SSRC.
+// withSSRC returns the packets that have the given SSRC.
 func withSSRC(ms []receivedPacket, ssrc uint32) []receivedPacket {
 	return slices.DeleteFunc(slices.Clone(ms), func(m receivedPacket) bool { return m.SSRC != ssrc })
 }

@@ -12,34 +12,34 @@ import (
 // maxSources bounds the sources of a participant.
 const maxSources = 32
 
-// Constraints are what a receiver asks for.
+// Constraints describe the video that a receiver wants.
 type Constraints = allocate.Constraints
 
 // Room is the control side of one room. It is not safe for concurrent use.
 type Room struct {
 	settings           *settings
 	participants       map[room.EndpointID]*Participant
-	list               []*Participant // in order of joining
+	list               []*Participant // in join order
 	sources            map[room.SourceName]*source
-	videoCandidates    []allocate.Source // in order of dominance; order are the same
+	videoCandidates    []allocate.Source // parallel to videoSources; latest dominant speaker first
 	videoSources       []*source
-	audioSources       []*source // audio, in order of voice
-	unpublished        []*source // to be published
+	audioSources       []*source // by voice activity if there are more than maxSlots
+	unpublished        []*source // sources whose forwarding table is out of date
 	opening            []opening
 	relays             map[string]*Relay
-	relayList          []*Relay // the same, in order of joining
+	relayList          []*Relay // the values of relays, in join order
 	detector           speaker.Detector[room.EndpointID]
-	detectedSpeaker    room.EndpointID // dominant speaker by the detector
-	sequencerSpeaker   room.EndpointID // by SetDominant
+	detectedSpeaker    room.EndpointID
+	sequencerSpeaker   room.EndpointID // set by SetDominant
 	dominant           room.EndpointID
-	previous           []room.EndpointID // who was dominant, latest first, dominant left out
+	previous           []room.EndpointID // previous dominant speakers, latest first
 	levels             []participantLevel
-	names              []room.SourceName       // while sources are placed
-	wants              []allocate.Subscription // the same
-	round              uint64                  // of placing the sources of one participant
-	pending            []Effect                // made by a call that returns none
-	assignedAt         time.Time               // when everybody was, last
-	assignmentDeferred bool                    // it was put off since
+	names              []room.SourceName       // scratch space for slot assignment
+	wants              []allocate.Subscription // scratch space for slot assignment
+	round              uint64                  // counts calls of assignSlots
+	pending            []Effect                // from calls that return no effects
+	assignedAt         time.Time               // last assignment for the whole room
+	assignmentDeferred bool                    // the next Tick has to assign
 	effectsUnsent      bool                    // effects were returned since the last Open
 }
 
@@ -49,7 +49,6 @@ type opening struct {
 	slot *slot
 }
 
-// participantLevel is a level of an endpoint.
 type participantLevel struct {
 	levelSample
 	p *Participant
@@ -65,13 +64,13 @@ func NewRoom(c Config) *Room {
 	}
 }
 
-// Join adds a participant in rewriting mode, who is sent packets through out. One with the same id leaves first; what
-// follows from that is returned by the next call.
+// Join adds a participant in rewriting mode, which is sent packets through out. An existing participant with the same
+// ID leaves first; the next call returns the resulting effects.
 func (r *Room) Join(now time.Time, id room.EndpointID, out Egress) *Participant {
 	return r.join(now, id, out, false)
 }
 
-// JoinPlain adds a participant in plain mode: every source has SSRCs of its own.
+// JoinPlain adds a participant in plain mode, in which every source has its own SSRCs.
 func (r *Room) JoinPlain(now time.Time, id room.EndpointID, out Egress) *Participant {
 	return r.join(now, id, out, true)
 }
@@ -82,7 +81,7 @@ func (r *Room) join(now time.Time, id room.EndpointID, out Egress, plain bool) *
 	return p
 }
 
-// add makes a participant known that gets nothing yet.
+// add creates a local participant that has no slots yet.
 func (r *Room) add(now time.Time, id room.EndpointID, out Egress, plain bool) *Participant {
 	p := r.register(now, id)
 	p.out, p.plain, p.plainSlots = out, plain, map[room.SourceName]*slot{}
@@ -93,7 +92,7 @@ func (r *Room) add(now time.Time, id room.EndpointID, out Egress, plain bool) *P
 	return p
 }
 
-// register makes a participant known, in place of one with the same id.
+// register creates a participant, replacing any with the same ID.
 func (r *Room) register(now time.Time, id room.EndpointID) *Participant {
 	if r.participants[id] != nil {
 		r.pending = r.Leave(now, id)
@@ -142,7 +141,8 @@ func (r *Room) Leave(now time.Time, id room.EndpointID) []Effect {
 	return r.flushEffects(now, append(fx, r.assign(now, nil)...))
 }
 
-// SetSources says what a participant sends: all of it, muted or not. Sources that are not its own by name are ignored.
+// SetSources replaces the list of a participant's sources, including muted ones. Sources whose name belongs to another
+// endpoint are ignored.
 func (r *Room) SetSources(now time.Time, id room.EndpointID, descs []room.Source) []Effect {
 	p := r.participants[id]
 	if p == nil {
@@ -197,8 +197,8 @@ func (r *Room) SetSources(now time.Time, id room.EndpointID, descs []room.Source
 	return r.flushEffects(now, append(fx, r.assign(now, nil)...))
 }
 
-// SetVideoType says what a video source shows now, and whether it is muted. Muted sources are not forwarded and take no
-// place in last-N.
+// SetVideoType sets a video source's type and whether it is muted. Muted sources are not forwarded and do not count
+// towards last-N.
 func (r *Room) SetVideoType(now time.Time, name room.SourceName, t room.VideoType, muted bool) []Effect {
 	s := r.sources[name]
 	if s == nil || s.kind != room.Video || s.muted == muted && s.desc.VideoType == t {
@@ -211,8 +211,8 @@ func (r *Room) SetVideoType(now time.Time, name room.SourceName, t room.VideoTyp
 	return r.flushEffects(now, r.assign(now, nil))
 }
 
-// Open lets media through for everything that the effects returned so far tell. The caller calls it when it has sent
-// them.
+// Open starts media on the slots announced by the effects returned so far. The caller calls it after sending those
+// effects.
 func (r *Room) Open(now time.Time) {
 	r.effectsUnsent = false
 	var opened []opening
@@ -227,7 +227,7 @@ func (r *Room) Open(now time.Time) {
 	r.opening = r.opening[:0]
 	r.publish()
 	for _, o := range opened {
-		// What went by the table before is in the cache now, where a slot that goes on looks for it.
+		// Packets routed by the old table must reach the cache first, where a resumed slot looks for them.
 		o.slot.source.owner.up.barrier()
 		continues := o.p.down.openSlot(o.slot, now)
 		if !continues && o.slot.kind == room.Video && o.p.down.canSend() {
@@ -238,7 +238,7 @@ func (r *Room) Open(now time.Time) {
 	}
 }
 
-// Tick does what is due at now, first of all [Room.Open]. It is called about every 100 ms.
+// Tick calls [Room.Open] and runs the room's timers. It is called about every 100 ms.
 func (r *Room) Tick(now time.Time) []Effect {
 	r.Open(now)
 	fx := r.announceSpeaking(r.detectSpeaker(now), now)
@@ -259,7 +259,8 @@ func (r *Room) Tick(now time.Time) []Effect {
 	return r.flushEffects(now, fx)
 }
 
-// flushEffects returns what calls without a result left, and fx. When there is nothing to tell, media waits for nothing.
+// flushEffects returns the pending effects followed by fx. If no effects are waiting to be sent, it opens the slots at
+// once.
 func (r *Room) flushEffects(now time.Time, fx []Effect) []Effect {
 	fx = append(r.pending, fx...)
 	r.pending = nil

@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// RTCP takes a compound that the participant sent. It is valid only during the call.
+// RTCP handles a compound packet from the participant. The packet is only used during the call.
 func (p *Participant) RTCP(compound []byte, arrived time.Time) {
 	for len(compound) > 0 {
 		r, rest, err := packet.NextRTCP(compound)
@@ -19,7 +19,7 @@ func (p *Participant) RTCP(compound []byte, arrived time.Time) {
 	}
 }
 
-// handleRTCP takes one packet of a compound.
+// handleRTCP handles one packet of a compound.
 func (p *Participant) handleRTCP(r *packet.RTCP, now time.Time) {
 	switch r.Type {
 	case packet.TypeSR:
@@ -42,7 +42,7 @@ func (p *Participant) handleRTCP(r *packet.RTCP, now time.Time) {
 	}
 }
 
-// handleSenderReport takes a sender report, and passes it on to the nodes that pull what it is about.
+// handleSenderReport records a sender report and relays it to the nodes that subscribe to its source.
 func (p *Participant) handleSenderReport(r *packet.RTCP, ssrc uint32, ntp uint64, rtp uint32, now time.Time) {
 	enc, t := p.up.recordSenderReport(ssrc, ntp, rtp, now)
 	if enc == nil {
@@ -53,7 +53,7 @@ func (p *Participant) handleSenderReport(r *packet.RTCP, ssrc uint32, ntp uint64
 	}
 }
 
-// handleFeedback takes feedback about an SSRC that the participant is sent.
+// handleFeedback dispatches NACK, TWCC, PLI, FIR and REMB messages about the participant's downlink.
 func (p *Participant) handleFeedback(r *packet.RTCP, media uint32, now time.Time) {
 	if r.Type == packet.TypeTransport {
 		switch r.Count {
@@ -88,7 +88,7 @@ func (p *Participant) handleFeedback(r *packet.RTCP, media uint32, now time.Time
 	}
 }
 
-// handlePLI passes a request for a key frame on to the sender of what stands behind the SSRC.
+// handlePLI passes a receiver's keyframe request, PLI or FIR, on to the sender behind the outgoing SSRC.
 func (p *Participant) handlePLI(ssrc uint32, now time.Time) {
 	d := &p.down
 	var enc *encodingState
@@ -104,7 +104,7 @@ func (p *Participant) handlePLI(ssrc uint32, now time.Time) {
 	}
 }
 
-// handleReportBlocks takes the round trip time from report blocks about what the participant is sent.
+// handleReportBlocks derives the round-trip time from report blocks about the outgoing streams.
 func (p *Participant) handleReportBlocks(r *packet.RTCP, now time.Time) {
 	for i := 0; ; i++ {
 		b, ok := r.Block(i)
@@ -117,7 +117,7 @@ func (p *Participant) handleReportBlocks(r *packet.RTCP, now time.Time) {
 		}
 		units := packet.ShortNTP(sent) - b.LSR - b.DLSR
 		if units > 10<<16 {
-			continue // before its cause, or absurd
+			continue // negative or implausibly large
 		}
 		rtt := max(time.Duration(units)*time.Second>>16, time.Millisecond)
 		if old := time.Duration(p.rtt.Load()); old > 0 {
@@ -133,7 +133,7 @@ func (d *downlink) countMalformedRTCP() {
 	d.counters.MalformedRTCP++
 }
 
-// reportClock reports whether ssrc is of a stream that the participant is sent, and the time now as its sender reports tell it.
+// reportClock returns the current time on the clock of sender reports, and whether ssrc is an outgoing stream.
 func (d *downlink) reportClock(ssrc uint32, now time.Time) (ntp uint64, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

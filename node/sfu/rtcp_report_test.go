@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// TestLipSync lets a sender whose clock is a day off report both of its streams. At the receiver, by its sender
-// reports, a sound and a picture that were taken at the same time are at the same time.
+// A sender whose clock is off by a day sends reports for both its streams. By the sender reports that the receiver
+// gets, audio and video that were captured together have the same time.
 func TestLipSync(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 1)
@@ -22,7 +22,7 @@ func TestLipSync(t *testing.T) {
 	}
 	sendVideo(0, true)
 	r.wait(time.Second)
-	sendVideo(1, true) // a switch: the offsets are not 0
+	sendVideo(1, true) // a switch makes the offsets non-zero
 	a.ts[3] = audioBase + rtpTicks(r.now.Sub(startTime), 48000) - 960
 	a.sendAudio(10)
 	got := b.egress.takeRTP(t)
@@ -34,7 +34,7 @@ func TestLipSync(t *testing.T) {
 		t.Fatalf("%d packets of sound, %d of picture", len(audio), len(video))
 	}
 	a.sendRTCP(&rtcp.SenderReport{SSRC: cameraSSRC(1), NTPTime: theirs(r.now), RTPTime: videoBase + 10_000 + rtpTicks(r.now.Sub(startTime), 90000)})
-	r.now = r.now.Add(30 * time.Millisecond) // the other report takes longer
+	r.now = r.now.Add(30 * time.Millisecond) // the second report is slower
 	a.sendRTCP(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: theirs(r.now.Add(-30 * time.Millisecond)), RTPTime: audioBase + rtpTicks(taken.Sub(startTime), 48000)})
 	b.egress.takeRTCP(t)
 	r.wait(100 * time.Millisecond)
@@ -76,7 +76,7 @@ func TestFastestReportSetsClockOffset(t *testing.T) {
 			t.Errorf("a report %v late puts the clock %v off", delay*time.Millisecond, d)
 		}
 	}
-	now := theirs.Add(time.Minute) // their clock was set
+	now := theirs.Add(time.Minute) // the sender's clock was stepped
 	if got := c.toLocal(theirs, now); !got.Equal(now) {
 		t.Errorf("after their clock was set: %v, want %v", got, now)
 	}
@@ -156,7 +156,7 @@ func TestRoundTripTime(t *testing.T) {
 	}
 }
 
-// TestReportsComeFromTheSSRCThatWasTold: what is told of the node's own SSRCs holds, and no slot takes one of them.
+// The node reports from the SSRC that it signaled, and no slot uses one of the node's own SSRCs.
 func TestReportsUseSignaledSSRC(t *testing.T) {
 	r := newRig(t)
 	r.join(1, 3)

@@ -9,24 +9,25 @@ import (
 
 const (
 	rtxHistorySize   = 256
-	downlinkRTXRate  = 256 << 10 // bytes of retransmissions a second
+	downlinkRTXRate  = 256 << 10 // bytes per second
 	downlinkRTXBurst = 128 << 10
 )
 
-// rtxRecord says when a packet was last retransmitted.
+// rtxRecord records when a packet was last retransmitted.
 type rtxRecord struct {
 	at  time.Time
 	seq uint16
 }
 
-// rtxBudget bounds the retransmissions to one receiver: a bucket of bytes that fills with time, and with what is sent the first time.
+// rtxBudget is a token bucket that bounds the retransmissions to one receiver. It refills with time and with first
+// transmissions.
 type rtxBudget struct {
 	bytes          int
 	refilledAt     time.Time
-	creditedOctets uint32 // octets the first time that are in it
+	creditedOctets uint32 // first-transmission bytes already credited
 }
 
-// credit puts half of what was sent the first time in: so much is sent again to who loses a third.
+// credit adds half of the newly sent bytes, which is what a receiver with one-third loss needs retransmitted.
 func (b *rtxBudget) credit(sent uint32, burst int) {
 	if !b.refilledAt.IsZero() {
 		b.bytes = min(b.bytes+int((sent-b.creditedOctets)/2), burst)
@@ -34,7 +35,8 @@ func (b *rtxBudget) credit(sent uint32, burst int) {
 	b.creditedOctets = sent
 }
 
-// take takes n bytes out and reports whether they were there. rate bytes come in a second, and burst are held at most.
+// take removes n bytes from the bucket and reports whether they were available. The bucket refills at rate bytes per
+// second, up to burst.
 func (b *rtxBudget) take(n, rate, burst int, now time.Time) bool {
 	if b.refilledAt.IsZero() {
 		b.bytes, b.refilledAt = burst, now
@@ -50,7 +52,7 @@ func (b *rtxBudget) take(n, rate, burst int, now time.Time) bool {
 	return true
 }
 
-// handleNACK answers one pair of a NACK about the SSRC media.
+// handleNACK answers one NACK pair (packet ID and bitmask) for the outgoing SSRC media.
 func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -69,7 +71,8 @@ func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time
 	}
 }
 
-// retransmit sends the packet with the outgoing sequence number seq again, if it is still known.
+// retransmit resends the packet with outgoing sequence number seq if it is still cached. Video is sent as RTX (RFC
+// 4588).
 func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	if s.kind == room.Audio {
 		d.retransmitAudio(s, seq, now)
@@ -112,7 +115,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	m := place.Map(&in.rtp)
 	in.video.patch(b, &m)
 	if in.layers = from.encoding.source.layerSet.Load().layersNeeding(from.encoding, &h, &in.video); in.layers&svcPacket != 0 && !in.layers.has(int(from.layer)) || in.video.TID > s.maxTemporal {
-		b = b[:h.Payload+packet.OSNSize] // its number was kept, and it turned out to be left out
+		b = b[:h.Payload+packet.OSNSize] // its number was reserved, but the packet is not in the receiver's layers
 	}
 	in.fixMarker(b, from)
 	packet.Patch(b, s.rtxSeq, m.TS, s.rtx)
@@ -124,23 +127,24 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	}
 	d.stampExtensions(b, h.TransportSeq, h.SendTime, packet.SendTime(now))
 	if d.redundancy.copies > 0 && d.rtxBudget.bytes > burst/2 && d.rtxBudget.take(len(b), rate, burst, now) {
-		d.sendWithCopies(b, &h, 1, nil, now) // lost once more, it would be asked for a round trip later
+		d.sendWithCopies(b, &h, 1, nil, now) // a second loss would cost another round trip
 		return
 	}
 	d.sendOne(b)
 }
 
-// minRetransmitInterval returns the least time between two retransmissions of a packet. A receiver asks once in a round trip, but measures it itself.
+// minRetransmitInterval returns the minimum time between two retransmissions of a packet. It is below the RTT because a
+// receiver NACKs once per RTT as measured on its own side.
 func (d *downlink) minRetransmitInterval() time.Duration {
 	return min(max(3*d.p.rttOrDefault()/4, 20*time.Millisecond), 200*time.Millisecond)
 }
 
-// resyncing reports whether the pictures of s are about to begin anew: nothing of before is needed then.
+// resyncing reports whether s waits for a keyframe, which makes earlier packets useless.
 func (d *downlink) resyncing(s *slot) bool {
 	return s.open && s.kind == room.Video && s.currentLayer.Load() == none
 }
 
-// mayRetransmit reports whether seq was not sent again within the time given.
+// mayRetransmit reports whether seq was not retransmitted within minInterval.
 func (s *slot) mayRetransmit(seq uint16, minInterval time.Duration, now time.Time) bool {
 	if s.rtxHistory == nil {
 		return true
@@ -149,7 +153,6 @@ func (s *slot) mayRetransmit(seq uint16, minInterval time.Duration, now time.Tim
 	return e.at.IsZero() || e.seq != seq || now.Sub(e.at) >= minInterval
 }
 
-// recordRetransmit takes note that seq was sent again.
 func (s *slot) recordRetransmit(seq uint16, now time.Time) {
 	if s.rtxHistory == nil {
 		s.rtxHistory = new([rtxHistorySize]rtxRecord)

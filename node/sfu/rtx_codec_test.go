@@ -7,8 +7,7 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestRetransmissionsAreOfTheirCodec: a slot changes from one codec to another and back; what was lost is sent again as what
-// it was, with the numbers that it had.
+// A slot switches between codecs. Each lost packet is retransmitted with its original codec and numbering.
 func TestRTXAcrossCodecChanges(t *testing.T) {
 	r := newRig(t)
 	clients := []*client{r.join(1, 1), r.join(2, 1), r.join(3, 1), r.join(4, 1), r.join(5, 1)}

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// unwrapRTX returns what a retransmission carries: the sequence number and the packet without it.
+// unwrapRTX returns the original sequence number and payload of an RTX packet.
 func unwrapRTX(m receivedPacket) (uint16, []byte) {
 	return uint16(m.Payload[0])<<8 | uint16(m.Payload[1]), m.Payload[2:]
 }
@@ -162,7 +162,7 @@ func TestUplinkLossIsRepairedForAllReceivers(t *testing.T) {
 	}
 }
 
-// wrapRTX wraps a packet of camera encoding layer as its sender would.
+// wrapRTX wraps a packet of a camera encoding as its sender would.
 func wrapRTX(b []byte, layer int, seq uint16) []byte {
 	out := append([]byte{}, b[:headerSize]...)
 	out[1] = out[1]&0x80 | 96
@@ -207,8 +207,8 @@ func TestUnrecoveredLossRequestsKeyframe(t *testing.T) {
 	}
 }
 
-// TestUplinkOutage begins with what got lost, to find out what its line carries. Nobody gets these pictures so late: all begin anew with a key
-// frame, and the receivers miss nothing.
+// After an outage a sender probes its uplink with the packets that were lost. Those stale frames are not forwarded:
+// receivers resync on a keyframe and see no gap.
 func TestUplinkOutage(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 0)
@@ -240,7 +240,7 @@ func TestUplinkOutage(t *testing.T) {
 	}
 }
 
-// TestLateEndOfStaticFrameIsForwarded that got lost is forwarded when it comes, however late: nothing newer is there.
+// The lost end of a static frame is forwarded however late it arrives, because nothing newer exists.
 func TestLateEndOfStaticFrameIsForwarded(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 0)
@@ -258,7 +258,7 @@ func TestLateEndOfStaticFrameIsForwarded(t *testing.T) {
 	}
 }
 
-// TestANACKForAnEmptySlot: a receiver asks for a packet of the last speaker but one, and the last speaker has left meanwhile.
+// A receiver NACKs a packet of the last speaker but one, after the last speaker has left.
 func TestNACKForEmptySlot(t *testing.T) {
 	r := newRig(t)
 	c := r.join(3, 1)

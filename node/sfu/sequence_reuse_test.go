@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestNoNumberIsUsedTwice: whatever happens in a room, a receiver never gets two packets with the same SSRC and
-// sequence number. With AES-GCM that would give its key away. Sequence numbers are far from a cycle here, so that equal
-// numbers mean equal indices.
+// Whatever happens in a room, a receiver never gets two packets with the same SSRC and sequence number, which with
+// AES-GCM would reveal its key. Sequence numbers stay far from a full cycle here, so equal numbers mean equal SRTP
+// indices.
 func TestSequenceNumbersAreNeverReused(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
@@ -37,12 +37,12 @@ func TestSequenceNumbersAreNeverReused(t *testing.T) {
 			switch rapid.IntRange(0, 11).Draw(rt, "what") {
 			case 0:
 				p.setConstraints(rapid.IntRange(-1, 2).Draw(rt, "lastN"), rapid.SampledFrom([]int{0, 180, 360, 720}).Draw(rt, "height"))
-			case 1: // leaves and comes back
+			case 1: // leave and rejoin
 				r.apply(r.room.Leave(r.now, p.id))
 				check(p)
 				for k := range seen {
 					if k[:2] == fmt.Sprintf("%d ", p.n) {
-						delete(seen, k) // new keys
+						delete(seen, k) // new SRTP keys
 					}
 				}
 				p.Participant = r.room.Join(r.now, p.id, p.egress)
@@ -55,11 +55,11 @@ func TestSequenceNumbersAreNeverReused(t *testing.T) {
 				packets := p.frame(layer, rapid.Bool().Draw(rt, "key"))
 				kept = append(kept, packets...)
 				p.send(packets...)
-			case 6: // something old again, as itself or from another participant
+			case 6: // replay an old packet, possibly another participant's
 				if len(kept) > 0 {
 					p.send(kept[rapid.IntRange(0, len(kept)-1).Draw(rt, "old")])
 				}
-			case 7: // reordered
+			case 7: // reorder
 				packets := p.frame(layer, rapid.Bool().Draw(rt, "key"))
 				p.send(packets[2], packets[0], packets[1])
 			case 8:
@@ -75,7 +75,7 @@ func TestSequenceNumbersAreNeverReused(t *testing.T) {
 				}
 			case 10:
 				r.wait(time.Duration(rapid.IntRange(1, 400).Draw(rt, "ms")) * time.Millisecond)
-			case 11: // moves to another node and back
+			case 11: // hand-over to another node and back
 				f := p.Export()
 				r.apply(r.room.Leave(r.now, p.id))
 				p.Participant = r.room.Import(r.now, p.id, p.egress, false, &f)

@@ -10,7 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// TestTheWordOfTheSequencer: it counts from when it comes until it is taken back. What this node hears is a guess.
+// The sequencer's choice of dominant speaker takes precedence until it is withdrawn. This node's own detection is only
+// reported.
 func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
@@ -48,7 +49,7 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 	if diff := cmp.Diff([]Dominant{{b.id, list(a.id, c.id, d.id)}}, effectsOf[Dominant](fx)); diff != "" || len(effectsOf[DetectedSpeaker](fx)) != 1 {
 		t.Error(diff)
 	}
-	// Somebody who is not here yet.
+	// The speaker has not joined this node yet.
 	if diff := cmp.Diff([]Dominant{{endpoint(5), nil}}, setDominant(endpoint(5))); diff != "" {
 		t.Error(diff)
 	}
@@ -63,7 +64,7 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 	}
 }
 
-// TestVoicesFromOtherNodes: the detector hears them by the level in the mark, and by the client's own without a mark.
+// The detector uses the audio level in the relay header extension, or the client's own if that extension is absent.
 func TestRemoteAudioLevelsAreDetected(t *testing.T) {
 	for name, marked := range map[string]bool{"marked": true, "not marked": false} {
 		t.Run(name, func(t *testing.T) {

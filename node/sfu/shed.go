@@ -15,14 +15,14 @@ const (
 	speechLevel    = 77 // -50 dBov
 	speechHangover = 2 * time.Second
 
-	// While a link sheds, a room's retransmissions get this fraction of what it is granted.
+	// While a link sheds, a room's retransmissions are limited to its grant divided by retransmitDivisor.
 	retransmitDivisor = 4
 )
 
-// layersAbove returns the layers above one.
 func layersAbove(layer int) layerMask { return allLayers &^ (1<<(layer+1) - 1) }
 
-// Grant applies what the link's allocator made of [Room.Demand]. Without steps nothing is shed. The caller calls it every 100 ms.
+// Grant applies the link allocator's decision on [Room.Demand]. Without steps, nothing is shed. The caller calls it
+// every 100 ms.
 func (r *Room) Grant(now time.Time, rl *Relay, steps []shed.Step) []Effect {
 	grants, bitrate, congested := summarize(steps)
 	withLock(&rl.mu, func() { rl.congested, rl.granted = congested, bitrate })
@@ -43,7 +43,7 @@ func (r *Room) Grant(now time.Time, rl *Relay, steps []shed.Step) []Effect {
 			blocked, denied = layersAbove(g.maxLayer), layersAbove(g.maxLayer)
 		case congested && active:
 			blocked = layersAbove(g.maxLayer)
-		case congested: // an idle source comes back as it left
+		case congested: // an idle source keeps its previous state
 			blocked, denied = sub.shed, sub.shed
 		}
 		if blocked != sub.blocked || denied != sub.shed {
@@ -88,7 +88,7 @@ func summarize(steps []shed.Step) (grants map[room.SourceName]grant, bitrate int
 	return grants, bitrate, congested
 }
 
-// without returns the ladder as it is when some layers do not arrive.
+// without returns a copy of the layer set in which the given layers are inactive.
 func (l *layerSet) without(layers layerMask) layerSet {
 	rest := *l
 	for i := range rest.count {
@@ -97,7 +97,8 @@ func (l *layerSet) without(layers layerMask) layerSet {
 	return rest
 }
 
-// retransmitLimit returns how many bytes a second, and at once, the node may be sent again. It is called under y.mu.
+// retransmitLimit returns the relay's retransmission budget in bytes per second and its burst size in bytes. The caller
+// holds rl.mu.
 func (rl *Relay) retransmitLimit() (rate, burst int) {
 	if !rl.congested {
 		return relayRTXRate, relayRTXBurst
@@ -106,21 +107,21 @@ func (rl *Relay) retransmitLimit() (rate, burst int) {
 	return rate, rate
 }
 
-// speaking reports whether a microphone carried speech lately.
+// speaking reports whether the microphone carried speech recently.
 func (sub *subscription) speaking(now time.Time) bool {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
 	return now.Sub(sub.gate.lastSpeech) < speechHangover
 }
 
-// silenceGate holds back the silence of a shed microphone. Speech opens it with its first packet.
+// silenceGate drops the silence of a shed microphone. The first packet of speech passes.
 type silenceGate struct {
 	enabled    atomic.Bool
-	dropped    bool // guarded by the pull's lock, as is speech
+	dropped    bool // the subscription's lock guards this and lastSpeech
 	lastSpeech time.Time
 }
 
-// filter returns the mark that an audio packet goes on with, if it does.
+// filter reports whether an audio packet is forwarded, and returns its relay header extension.
 func (g *silenceGate) filter(m packet.RelayExtension, now time.Time) (packet.RelayExtension, bool) {
 	if level, known := m.Level(); !known || level >= speechLevel {
 		g.lastSpeech = now

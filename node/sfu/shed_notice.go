@@ -8,25 +8,26 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// Shed notices are datagrams, so they are soft state.
+// Shed notices are datagrams, so they are soft state: they are repeated and expire.
 const (
-	noticeCopies   = 2 // of a change
+	noticeCopies   = 2 // sent after each change
 	noticeInterval = time.Second
 	noticeTimeout  = 3500 * time.Millisecond
 )
 
-// minPause is the silence after which an encoding that replaces a shed one resyncs on a keyframe: its gap is no loss.
+// minPause is the pause after which an encoding that replaces a shed one resyncs on a keyframe, because its gap is not
+// loss.
 const minPause = 100 * time.Millisecond
 
-// sentNotice is what a node was last told of a subscription.
+// sentNotice is the last shed notice sent for a subscription.
 type sentNotice struct {
 	layers layerMask
 	copies int
 	at     time.Time
 }
 
-// sendShedNotice tells the node what this link and those before it shed. A new subscription is told even that nothing is: it may replace
-// one over a congested link.
+// sendShedNotice tells the subscriber which layers this link and the upstream links shed. A new subscription gets a
+// notice even if nothing is shed, because it may replace one over a congested link.
 func (sub *subscription) sendShedNotice(now time.Time) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -45,7 +46,7 @@ func (sub *subscription) sendShedNotice(now time.Time) {
 	sub.relay.out.Send(sub.name, 0, ClassAudio, sub.buffer)
 }
 
-// receivedNotice is the upstream's latest notice about a source.
+// receivedNotice is the upstream node's latest shed notice for a source.
 type receivedNotice struct {
 	packet.ShedNotice
 	at time.Time
@@ -58,7 +59,8 @@ func (n *receivedNotice) shed(now time.Time) layerMask {
 	return layerMask(n.Layers)
 }
 
-// handleShedNotice takes a notice from the upstream. It returns the subscriptions of other nodes when they have news.
+// handleShedNotice applies a notice from the upstream node. If the shed layers changed, it returns the subscriptions to
+// pass it on to.
 func (u *uplink) handleShedNotice(name room.SourceName, n packet.ShedNotice, now time.Time) []*subscription {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -79,7 +81,7 @@ func (u *uplink) handleShedNotice(name room.SourceName, n packet.ShedNotice, now
 		enc := s.encodings[i]
 		enc.interrupted = enc.interrupted || enc.codec != 0 && now.Sub(enc.lastPacket) > minPause
 	}
-	// The keyframe of the new layer may arrive before the control side has looked.
+	// The keyframe of the new layer may arrive before the control side updates the forward masks.
 	targets := s.table.Load().targets
 	for i := range targets {
 		targets[i].setMask(^layerMask(0))
@@ -88,7 +90,7 @@ func (u *uplink) handleShedNotice(name room.SourceName, n packet.ShedNotice, now
 	return s.table.Load().subscriptions
 }
 
-// fallBack lets the highest layer that is left through, in place of those that the upstream sheds.
+// fallBack forwards the highest remaining layer in place of those that the upstream node sheds.
 func (sub *subscription) fallBack(shed layerMask) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -99,10 +101,11 @@ func (sub *subscription) fallBack(shed layerMask) {
 	}
 }
 
-// isShed reports whether nothing of the encoding arrives, so that asking for it is in vain.
+// isShed reports whether an upstream link sheds the encoding, which makes NACKs and PLIs for it pointless.
 func (enc *encodingState) isShed() bool { return enc.source.layerSet.Load().shed.has(enc.index) }
 
-// trackUpstreamShedding has the receivers of sources whose shed layers changed told. It reports whether subscriptions need another look.
+// trackUpstreamShedding flags the receivers of sources whose shed layers changed, so that they are notified. It reports
+// whether the upstream subscriptions need updating.
 func (r *Room) trackUpstreamShedding(now time.Time) (stale bool) {
 	for _, s := range r.videoSources {
 		stale = s.tickFallback(now) || stale

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// bottleneck sheds on a cable as a conference and its mesh do.
+// bottleneck sheds on a link as a conference and its mesh do.
 type bottleneck struct {
 	*simLink
 	budget    int // 0: no limit
@@ -46,7 +46,7 @@ func (c *chain) setDominant(p *client) {
 	}
 }
 
-// lastStatus returns the last Condition that p was sent.
+// lastStatus returns the last DownlinkStatus that p was sent.
 func (p *client) lastStatus() (last DownlinkStatus) {
 	for _, c := range effectsOf[DownlinkStatus](p.r.fx) {
 		if c.To == p.id {
@@ -56,7 +56,7 @@ func (p *client) lastStatus() (last DownlinkStatus) {
 	return last
 }
 
-// TestShedSimulcast: a viewer who subscribed to 720p only follows the budget of any link on the path, down and up.
+// A viewer that subscribed only to 720p follows the budget of any link on the route, down and up.
 func TestShedSimulcast(t *testing.T) {
 	for link := range threeLinks.links {
 		t.Run(fmt.Sprint("link", link), func(t *testing.T) {
@@ -96,7 +96,7 @@ func TestShedSimulcast(t *testing.T) {
 	}
 }
 
-// TestShedTwiceInARow: the packets that a layer skipped while it was off for a moment are not asked for.
+// The packets that a layer skipped during a brief pause are not NACKed.
 func TestShedTwiceInARow(t *testing.T) {
 	r := oneLink.rig(t)
 	a, c := r.joinSender(1, 3), r.join(2, 1)
@@ -165,7 +165,7 @@ func TestShedSVC(t *testing.T) {
 	}
 }
 
-// TestShedFollowsTheSpeaker: a link with room for two videos carries the screen and the current speaker.
+// A link with bandwidth for two videos carries the screen and the current speaker.
 func TestShedFollowsTheSpeaker(t *testing.T) {
 	r := oneLink.rig(t)
 	first, second, screen, c := r.joinSender(1, 3), r.joinSender(2, 3), r.joinSender(3, 3), r.join(4, 1)
@@ -186,7 +186,8 @@ func TestShedFollowsTheSpeaker(t *testing.T) {
 	}
 }
 
-// TestShedSilence: 40 silent microphones leave the speaker's video alone, and each is heard from its first word, without a gap in the numbers.
+// Forty silent microphones do not displace the speaker's video, and each is heard from its first word, without a
+// sequence number gap.
 func TestShedSilence(t *testing.T) {
 	r := oneLink.rig(t)
 	speaker, c := r.joinSender(1, 3), r.join(2, 1)
@@ -250,7 +251,8 @@ func TestShedNoticesAreSoftState(t *testing.T) {
 	}
 }
 
-// TestCarrierRepair: at 250 ms RTT, what the carrier repairs is not sent again by the hop, and what it gives up still is.
+// At 250 ms RTT, the relay does not retransmit what the carrier repairs, but still retransmits what the carrier gives
+// up on.
 func TestCarrierRepair(t *testing.T) {
 	for _, tc := range []struct {
 		repairs     bool
@@ -279,7 +281,7 @@ func TestCarrierRepair(t *testing.T) {
 	}
 }
 
-// TestShedEndsRepair: what a link lost of a layer before it shed the layer is neither asked for nor sent any more.
+// Packets that a link lost before it shed their layer are no longer NACKed or retransmitted.
 func TestShedEndsRepair(t *testing.T) {
 	r := oneLink.rig(t)
 	a, c := r.joinSender(1, 3), r.join(2, 1)
@@ -299,7 +301,7 @@ func TestShedEndsRepair(t *testing.T) {
 	}
 }
 
-// TestLateKeyframeAfterAPause: the packets that overtook the start of a keyframe were discarded, so video resumes with the next one.
+// The packets that overtook the start of a keyframe were discarded, so video resumes with the next keyframe.
 func TestLateKeyframeAfterAPause(t *testing.T) {
 	r := oneLink.rig(t)
 	a, c := r.joinSender(1, 1), r.join(2, 1)

@@ -8,35 +8,36 @@ import (
 )
 
 const (
-	inactiveTimeout   = time.Second            // an encoding without packets for so long is not active
-	upperLayerTimeout = 500 * time.Millisecond // nor is one without packets for so long, while
-	lowerLayerWindow  = 250 * time.Millisecond // a lower one sent within this
-	idleTimeout       = 5 * time.Second        // an encoding without packets for so long gives its cache back
+	inactiveTimeout   = time.Second            // a layer without packets for this long is inactive
+	upperLayerTimeout = 500 * time.Millisecond // this much is enough while a lower layer is still sending,
+	lowerLayerWindow  = 250 * time.Millisecond // which means that the lower layer sent within this window
+	idleTimeout       = 5 * time.Second        // an encoding without packets for this long frees its cache
 	none              = -1
 
 	// maxEncodings bounds the encodings of a source.
 	maxEncodings = 8
 )
 
-// layerActivity is what a receiver of a video source can get: an encoding, or the spatial layers of a scalable one up to one of them.
+// layerActivity tracks one layer of a video source. A layer is a simulcast encoding, or a spatial layer of an SVC
+// stream together with the layers it depends on.
 type layerActivity struct {
-	lastPacket  time.Time // when something of it came
-	activeSince instant   // when it became active
-	height      int       // 0 not known
+	lastPacket  time.Time
+	activeSince instant
+	height      int // 0 if unknown
 }
 
-// layerSet is what is known of the rungs of a video source. It never changes: the source gets another one.
+// layerSet is an immutable snapshot of the layers of a video source. The source replaces it on every change.
 type layerSet struct {
-	encodings      [maxEncodings]allocate.Encoding // the lowest first
+	encodings      [maxEncodings]allocate.Encoding // lowest first
 	count          int
-	shed           layerMask // by a link upstream; not active
+	shed           layerMask // shed by an upstream link, and so inactive
 	maxTemporal    uint8     // highest temporal layer
-	scalable       bool      // rungs are spatial layers of the only encoding
-	desktop        bool      // senders of a screen choose one encoding themselves
-	singleEncoding bool      // another node chooses one, and sends no other
+	scalable       bool      // SVC: the layers are spatial layers of the only encoding
+	desktop        bool      // screen share: the sender chooses the encoding itself
+	singleEncoding bool      // the upstream node chooses one encoding and sends no other
 }
 
-// selectLayer returns the encoding for a receiver that wants a height, none when nothing comes.
+// selectLayer returns the layer for a receiver that wants the given height, or none if no layer is active.
 func (l *layerSet) selectLayer(height int) int {
 	all := l.encodings[:l.count]
 	return allocate.SelectLayer(all, l.ceiling(height))
@@ -49,7 +50,7 @@ func (l *layerSet) ceiling(height int) int {
 	return allocate.MaxLayer(l.encodings[:l.count], height)
 }
 
-// layerMask is a set of encodings or other rungs: bit i stands for rung i.
+// layerMask is a set of layers, with bit i for layer i.
 type layerMask uint32
 
 func (s layerMask) has(i int) bool { return i != none && s>>i&1 != 0 }
@@ -61,10 +62,10 @@ func (s layerMask) with(i int) layerMask {
 	return s | 1<<i
 }
 
-// forwardMask returns the encodings whose packets go to a receiver that wants a height, should get goal and is at the encoding at: that one, the one
-// that it should get, and better ones that may begin at any time, since their first packet is that of a key frame.
+// forwardMask returns the layers whose packets must reach a receiver's slot: the current layer, the target layer, and
+// better layers that are inactive. Those can start at any time, and their first packet starts a keyframe.
 func (l *layerSet) forwardMask(height, targetLayer, current int) layerMask {
-	if l.singleEncoding || l.scalable || l.count == 1 { // it may turn out to be scalable
+	if l.singleEncoding || l.scalable || l.count == 1 { // a single encoding may turn out to be SVC
 		return ^layerMask(0)
 	}
 	ceiling := l.ceiling(height)
@@ -86,10 +87,11 @@ func (l *layerSet) inactiveBelow(layer int) (set layerMask) {
 	return set
 }
 
-// svcPacket stands beside the rungs that need a packet of a scalable encoding: all others must know of it too, since it takes a number.
+// svcPacket is set in the layer mask of an SVC packet. Receivers that do not need the packet must still see it, because
+// it uses up a sequence number.
 const svcPacket layerMask = 1 << 31
 
-// layersNeeding returns the rungs that need a packet of an encoding.
+// layersNeeding returns the layers that need a packet of the given encoding.
 func (l *layerSet) layersNeeding(from *encodingState, h *packet.Header, v *videoInfo) layerMask {
 	if !l.scalable {
 		return layerMask(0).with(from.index)
@@ -104,7 +106,7 @@ func (l *layerSet) layersNeeding(from *encodingState, h *packet.Header, v *video
 	return svcPacket | all&^(1<<v.SID-1)
 }
 
-// encodingIndex returns the encoding that a rung is of.
+// encodingIndex returns the index of the encoding that carries a layer.
 func (l *layerSet) encodingIndex(layer int) int {
 	if l.scalable {
 		return min(layer, 0)
@@ -112,12 +114,12 @@ func (l *layerSet) encodingIndex(layer int) int {
 	return layer
 }
 
-// encodingOf returns the encoding that a rung of s is of.
+// encodingOf returns the encoding that carries a layer.
 func (s *source) encodingOf(layer int) *encodingState {
 	return s.encodings[min(layer, len(s.encodings)-1)]
 }
 
-// observePacket takes note of a packet of l, with which a key frame may begin.
+// observePacket updates layer activity with a packet of enc. key is true if the packet starts a keyframe.
 func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now time.Time) {
 	index := enc.index
 	switch {
@@ -151,8 +153,9 @@ func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now t
 	}
 }
 
-// setSpatialLayers takes the spatial layers from the beginning of a key frame. All are taken to come; of another node only at first, since it may leave
-// out those that nobody wanted here.
+// setSpatialLayers takes the spatial layers from the start of a keyframe and assumes that all are active. For a remote
+// source it assumes so only when their number changes, because the upstream node may omit layers that are not
+// subscribed to.
 func (s *source) setSpatialLayers(sizes *packet.Sizes, now time.Time) {
 	fresh := s.spatialLayers != sizes.Layers
 	if s.spatialLayers = 0; sizes.Layers > 1 {
@@ -166,7 +169,7 @@ func (s *source) setSpatialLayers(sizes *packet.Sizes, now time.Time) {
 	}
 }
 
-// updateLayerSet makes the ladder of s what it is at now.
+// updateLayerSet publishes a new layer set if anything has changed.
 func (s *source) updateLayerSet(now time.Time) {
 	next := layerSet{count: len(s.encodings), maxTemporal: s.maxTemporal, desktop: s.desktop, singleEncoding: s.singleEncoding, shed: s.notice.shed(now)}
 	if s.spatialLayers > 0 {
@@ -181,12 +184,12 @@ func (s *source) updateLayerSet(now time.Time) {
 	}
 }
 
-// layerActive reports whether there is something of a rung to be forwarded.
+// layerActive reports whether layer i has packets to forward.
 func (s *source) layerActive(i int, now time.Time) bool {
 	last := s.activity[i].lastPacket
 	if s.spatialLayers > 0 {
 		known := s.encodings[0].structure.Load()
-		if known == nil { // VP9: who gets a layer gets all below too, and needs no other when it ends
+		if known == nil { // VP9: a layer includes all lower ones, so its receivers need no switch when it stops
 			return s.encodings[0].active(now)
 		} else if !known.HasSpatialLayer(i) {
 			return false
@@ -213,7 +216,7 @@ func (enc *encodingState) active(now time.Time) bool {
 	return !enc.lastPacket.IsZero() && now.Sub(enc.lastPacket) < inactiveTimeout
 }
 
-// updateForwardMasks says which encodings go to whom. It belongs to the control side.
+// updateForwardMasks decides which layers go to each slot and subscription. It belongs to the control side.
 func (s *source) updateForwardMasks(now time.Time) {
 	l := s.layerSet.Load()
 	if s.steady && s.maskedLayerSet == l {
@@ -226,7 +229,7 @@ func (s *source) updateForwardMasks(now time.Time) {
 		height, current := int(to.height.Load()), int(to.currentLayer.Load())
 		targetLayer := to.targetLayer()
 		to.forwardMask = l.forwardMask(height, targetLayer, current)
-		if s.owner.isRemote() { // the upstream may switch down first, and starts with the keyframe
+		if s.owner.isRemote() { // the upstream node may switch down first, starting with the keyframe
 			to.forwardMask |= l.inactiveBelow(targetLayer)
 		}
 		if current != targetLayer {
@@ -245,13 +248,13 @@ func (s *source) updateForwardMasks(now time.Time) {
 	s.forwardMask.Store(uint32(combined))
 }
 
-// forwardsAny reports whether anybody must know of a packet that some rungs need.
+// forwardsAny reports whether any receiver must see a packet with the given layer mask.
 func (s *source) forwardsAny(layers layerMask) bool {
 	taken := layerMask(s.forwardMask.Load())
 	return taken&layers != 0 || taken != 0 && layers&svcPacket != 0
 }
 
-// forwardsEncoding reports whether anybody gets something of l.
+// forwardsEncoding reports whether any receiver gets packets of enc.
 func (s *source) forwardsEncoding(enc *encodingState) bool {
 	return len(s.encodings) == 1 && s.forwardMask.Load() != 0 || s.forwardsAny(layerMask(0).with(enc.index))
 }

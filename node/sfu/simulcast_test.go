@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// streamVideo has a film of every layer for d, one frame every 40 ms, with key frames where they are asked for, and returns
-// what w got.
+// streamVideo sends the given layers for d, one frame every 40 ms with keyframes on request, and returns what w
+// received.
 func (p *client) streamVideo(d time.Duration, w *recordingEgress, layers ...int) []receivedPacket {
 	var got []receivedPacket
 	for end := p.r.now.Add(d); p.r.now.Before(end); {
@@ -25,7 +25,7 @@ func (p *client) streamVideo(d time.Duration, w *recordingEgress, layers ...int)
 	return got
 }
 
-// TestEverybodyGetsTheirSize, whatever others want; the sender is told the greatest.
+// Each receiver gets the height it wants regardless of the others, and the sender is told the greatest.
 func TestLayerSelectionPerReceiver(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 3)
@@ -102,7 +102,7 @@ func testOnlyHighestEncodingIsSent(t *testing.T, where placement) {
 
 func testHeightsComeFromKeyframes(t *testing.T, where placement) {
 	r := where.rig(t)
-	a, b := r.joinSender(1, 2), r.join(2, 1) // two encodings: 180 and 360 by their key frames, 360 and 720 by convention
+	a, b := r.joinSender(1, 2), r.join(2, 1) // two encodings: 180 and 360 by their keyframes, 360 and 720 by convention
 	a.sendFrames(true, 0, 1)
 	b.egress.takeRTP(t)
 	b.setConstraints(-1, 360)
@@ -154,7 +154,7 @@ func TestLateKeyframeOfOldEncodingDoesNotSwitch(t *testing.T) {
 	}
 }
 
-// TestASenderStartsAnew: the numbers of an encoding jump, as when its encoder is made anew.
+// An encoding's sequence numbers jump, as they do when its encoder is recreated.
 func TestSenderRestartsSequenceNumbers(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
@@ -196,7 +196,7 @@ func TestSenderRestartsSequenceNumbers(t *testing.T) {
 	if len(got) != 6 || got[0].SequenceNumber != last.SequenceNumber+1 || int32(got[0].Timestamp-last.Timestamp) <= 0 {
 		t.Fatalf("%d packets, the first %+v after %+v", len(got), got[0].Header, last.Header)
 	}
-	// And again, to where it was: what the cache holds now is something else.
+	// Jump back to the old numbers, for which the cache now holds different packets.
 	a.seq[0] = old
 	a.sendFrames(false, 0)
 	a.sendFrames(false, 0)
@@ -208,8 +208,8 @@ func TestSenderRestartsSequenceNumbers(t *testing.T) {
 	}
 }
 
-// TestSimulcastStreamIsContinuous changes what is wanted, loses packets and lets encodings come and go at random: what the
-// receiver gets is one stream without holes but for what was lost, in which every switch begins with a key frame.
+// Constraints change, packets are lost and encodings start and stop at random. The receiver gets one stream whose only
+// gaps are the lost packets and in which every switch starts with a keyframe.
 func TestSimulcastStreamIsContinuous(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)

@@ -9,51 +9,52 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
 
-// slot is one outgoing SSRC of a participant. There are up to a hundred for each: what is rare in it is a pointer.
+// slot is one outgoing SSRC of a participant. Each participant has up to a hundred, so rarely used state is behind
+// pointers.
 type slot struct {
 	down *downlink
 
-	// Guarded by down.mu; source is written by the control side only, which may read it without.
-	source       *source // what it holds
+	// Guarded by down.mu. Only the control side writes source, so it may read it without the lock.
+	source       *source
 	stream       rewrite.Stream[origin]
 	rtxHistory   *[rtxHistorySize]rtxRecord
 	waitingSince instant
 	reportedAt   instant
-	lastPLI      instant // when a request for a key frame counted, last
+	lastPLI      instant // when the receiver's last keyframe request was honored
 
-	// The control side's.
+	// Control side only.
 	restored      *session.Rewrite
-	assignedRound uint64 // the last round of placing in which its source was to be forwarded
+	assignedRound uint64 // the last assignment round that selected its source
 
 	ssrc, rtx       uint32
-	height          atomic.Int32 // that is wanted of its source
-	maxLayer        atomic.Int32 // highest rung that the line has room for
-	rank            atomic.Int32 // the lower the more important
-	maxFrameRate    atomic.Int32 // most frames a second, 0 no limit
-	currentLayer    atomic.Int32 // rung that is forwarded, none when nothing is
-	lastTarget      int8         // rung that it should get, when the last tick looked; guarded by down.mu, as the next six
-	maxTemporal     uint8        // temporal layer that is forwarded
-	droppedTemporal uint8        // so many temporal layers fewer, for want of room
+	height          atomic.Int32 // wanted height
+	maxLayer        atomic.Int32 // cap set by the bandwidth allocation
+	rank            atomic.Int32 // lower is more important
+	maxFrameRate    atomic.Int32 // 0 for no limit
+	currentLayer    atomic.Int32 // layer being forwarded, or none
+	lastTarget      int8         // target layer at the last tick; down.mu guards this and the next six
+	maxTemporal     uint8        // highest temporal layer being forwarded
+	droppedTemporal uint8        // temporal layers dropped for lack of bandwidth
 	rtxSeq          uint16
 	kind            room.Kind
-	open            bool // packets of source go through
-	needsKeyframe   bool // packets come that need a key frame first
-	needsReplay     bool // packets of its source came since it stood still
-	enabled         bool // to be forwarded; the control side's, as what follows
+	open            bool // packets are forwarded
+	needsKeyframe   bool // packets arrive that cannot be forwarded without a keyframe
+	needsReplay     bool // packets arrived during the hand-over
+	enabled         bool // selected for forwarding; this and the rest are control side only
 	opening         bool // waits for Open
 	forwardMask     layerMask
 }
 
-// targetLayer returns the rung that s should get.
+// targetLayer returns the layer that s should get.
 func (s *slot) targetLayer() int { return s.layerUnderCap(int(s.maxLayer.Load())) }
 
-// resync has the next packet of s begin a segment.
+// resync makes the next forwarded packet start a new segment. For video that is a keyframe.
 func (s *slot) resync() {
 	s.stream.Stop()
 	s.currentLayer.Store(none)
 }
 
-// skip leaves numbers out of the stream of s: those of n packets before in, or that end with it.
+// skip removes n sequence numbers from the outgoing stream: those directly before in, or those that end with in.
 func (s *slot) skip(in *inbound, n int, before bool) {
 	from, running := s.stream.Running()
 	if !running || n == 0 || from.encoding != in.origin.encoding || from.generation != in.origin.generation {
@@ -68,8 +69,9 @@ func (s *slot) skip(in *inbound, n int, before bool) {
 	}
 }
 
-// classify finds out what in is for s: the stream that it is of, whether it may begin a segment, and whether s needs it at all. Any packet of
-// sound begins one, and of video a key frame of what s should get, or gets.
+// classify returns the stream that in belongs to for this slot, whether it may start a segment, and whether the slot
+// needs it. Any audio packet that is not late starts a segment. For video it takes a keyframe of the target or current
+// layer.
 func (s *slot) classify(in *inbound) (from origin, startsSegment, needed bool) {
 	from = in.origin
 	if s.kind == room.Audio {
@@ -86,11 +88,11 @@ func (s *slot) classify(in *inbound) (from origin, startsSegment, needed bool) {
 	return from, false, in.layers.has(int(current))
 }
 
-// fullFrameRate is what a camera is taken to make, in frames a second. Each temporal layer doubles what those below it have.
+// fullFrameRate is the frame rate assumed for a camera. Each temporal layer doubles the rate of the layers below it.
 const fullFrameRate = 30
 
-// dropsTemporalLayer reports whether in is of a temporal layer above the frame rate that s wants, or its line has room for. More layers begin with a picture of the lowest: those
-// above refer to what came since.
+// dropsTemporalLayer reports whether in belongs to a temporal layer above the wanted frame rate or the allocated
+// bandwidth. The limit changes only at a base-layer frame, because higher layers reference the frames since then.
 func (s *slot) dropsTemporalLayer(in *inbound) bool {
 	if s.kind != room.Video || in.header.PaddingOnly() {
 		return false
@@ -110,14 +112,15 @@ func (s *slot) dropsTemporalLayer(in *inbound) bool {
 	return tid > s.maxTemporal
 }
 
-// allTemporalLayers is above every temporal layer.
+// allTemporalLayers is a limit that lets every temporal layer pass.
 const allTemporalLayers = 7
 
-// switchKeyframeDelay is how long a receiver that has a picture waits for the key frame of another encoding before one is asked for: it may
-// be on its way.
+// switchKeyframeDelay is how long a receiver that has video waits before it requests the keyframe for a layer switch,
+// since one may already be in flight.
 const switchKeyframeDelay = 40 * time.Millisecond
 
-// neededKeyframe returns the encoding that s needs a key frame of, if it does.
+// neededKeyframe reports whether s needs a keyframe, and of which encoding. The encoding is nil during
+// switchKeyframeDelay.
 func (s *slot) neededKeyframe(now time.Time) (keyframeNeed, bool) {
 	current, targetLayer := int(s.currentLayer.Load()), s.targetLayer()
 	if targetLayer != int(s.lastTarget) {
@@ -139,13 +142,13 @@ func (s *slot) neededKeyframe(now time.Time) (keyframeNeed, bool) {
 	return n, true
 }
 
-// keyframeNeed is an encoding that a slot needs a key frame of.
+// keyframeNeed names the encoding that a slot needs a keyframe of, and since when.
 type keyframeNeed struct {
 	encoding *encodingState
 	since    time.Time
 }
 
-// currentEncoding returns the encoding that s gets, or will in a moment; nil when nothing comes of its source.
+// currentEncoding returns the encoding that s forwards or is about to forward, or nil if its source is inactive.
 func (s *slot) currentEncoding() *encodingState {
 	i := int(s.currentLayer.Load())
 	if i == none {

@@ -6,17 +6,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
 
-// maxSlots is the greatest number of slots of a kind.
+// maxSlots is the maximum number of slots of one media kind per receiver.
 const maxSlots = 50
 
-// slotTable is the slots of one kind of a receiver in rewriting mode: who is where, and the SSRCs of the places.
+// slotTable holds a receiver's slots of one media kind in rewriting mode: which source is in which slot, and the slots'
+// SSRCs.
 type slotTable struct {
 	assignment allocate.Slots
 	slots      []*slot
-	dirty      bool // the map changed in a way that the places do not show
+	dirty      bool // the mapping changed in a way that assignment does not show
 }
 
-// slot returns the slot that holds the source, nil when it has none.
+// slot returns the slot that holds the source, or nil.
 func (b *slotTable) slot(name room.SourceName) *slot {
 	if i, ok := b.assignment.Index(name); ok {
 		return b.slots[i]
@@ -24,7 +25,7 @@ func (b *slotTable) slot(name room.SourceName) *slot {
 	return nil
 }
 
-// newSlot makes a slot of a kind and tells the packet side.
+// newSlot creates a slot and registers it with the packet side.
 func (p *Participant) newSlot(k room.Kind) *slot {
 	s := &slot{down: &p.down, kind: k, ssrc: p.newSSRC(), rtxSeq: p.settings.firstSeq()}
 	if k == room.Video {
@@ -37,7 +38,7 @@ func (p *Participant) newSlot(k room.Kind) *slot {
 	return s
 }
 
-// slot returns the slot that holds a source.
+// slot returns the slot that holds the source, or nil.
 func (p *Participant) slot(name room.SourceName) *slot {
 	if p.plain {
 		return p.plainSlots[name]
@@ -52,7 +53,7 @@ func (p *Participant) slotTable(k room.Kind) *slotTable {
 	return &p.video
 }
 
-// mappings describes the slots of a board that hold a source.
+// mappings describes the occupied slots of a table.
 func (r *Room) mappings(b *slotTable) []Mapping {
 	list := []Mapping{}
 	for i, s := range b.slots {
@@ -69,7 +70,7 @@ func (r *Room) mappings(b *slotTable) []Mapping {
 	return list
 }
 
-// mapEffect tells p what its slots of a kind hold.
+// mapEffect returns the effect that tells p which sources its slots of one kind hold.
 func (r *Room) mapEffect(p *Participant, k room.Kind) Effect {
 	if k == room.Audio {
 		return AudioMap{p.id, r.mappings(&p.audio)}

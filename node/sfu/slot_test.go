@@ -147,7 +147,7 @@ func TestAudioSlotsFollowVoiceActivity(t *testing.T) {
 	}
 }
 
-// Many who come and go at once are placed together, and nobody is forgotten.
+// Simultaneous joins and leaves are handled in one assignment, and none is missed.
 func TestLargeRoomCoalescesAssignments(t *testing.T) {
 	r := newRig(t)
 	for n := byte(1); n <= 60; n++ {
@@ -275,8 +275,8 @@ func TestNewSourceGracePeriod(t *testing.T) {
 	}
 }
 
-// TestNothingToTellOpensAtOnce: the source of a restored slot comes. The receiver knows its SSRC, so that nobody is told
-// anything, and the caller has no reason to call Open.
+// The source of a restored slot appears. The receiver already knows its SSRC, so there are no effects and the caller
+// has no reason to call Open.
 func TestSlotOpensAtOnceWithoutEffects(t *testing.T) {
 	r := newRig(t)
 	r.join(1, 1)

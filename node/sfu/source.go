@@ -12,15 +12,15 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/reception"
 )
 
-// newSourceGrace is how long a new source that nobody wants is not told so.
+// newSourceGrace is how long a new source may be unwanted before its sender is told to stop.
 const newSourceGrace = 3 * time.Second
 
-// target is one place that a source's packets go to.
+// target is one receiving slot in a forwarding table.
 type target struct {
 	down *downlink
 	slot *slot
-	// mask is the encodingSet that goes there. It is what a table has that changes, atomically: while somebody joins every
-	// receiver changes over some times.
+	// mask is the layerMask forwarded to the slot. It is the only mutable part of a table and is accessed atomically,
+	// because every receiver switches layers several times during a join.
 	mask uint32
 }
 
@@ -28,13 +28,12 @@ func (t *target) setMask(s layerMask) { atomic.StoreUint32(&t.mask, uint32(s)) }
 
 func (t *target) layerMask() layerMask { return layerMask(atomic.LoadUint32(&t.mask)) }
 
-// forwardingTable is where the packets of a source go. It never changes but for which encodings.
+// forwardingTable lists the destinations of a source's packets. It is immutable except for the targets' masks.
 type forwardingTable struct {
 	targets       []target
 	subscriptions []*subscription
 }
 
-// empty reports whether nobody gets the packets.
 func (t *forwardingTable) empty() bool { return len(t.targets)+len(t.subscriptions) == 0 }
 
 // source is one microphone, camera or screen in the room.
@@ -44,88 +43,89 @@ type source struct {
 	owner       *Participant
 	encodings   []*encodingState
 	table       atomic.Pointer[forwardingTable]
-	layerSet    atomic.Pointer[layerSet]   // of video
-	forwardMask atomic.Uint32              // the encodingSet that goes anywhere
-	bitrates    [maxEncodings]atomic.Int32 // bits a second that each rung takes, of late
-	// lowerOnRequest says that layers below those that arrive can be had by subscribing to them.
+	layerSet    atomic.Pointer[layerSet]   // video only
+	forwardMask atomic.Uint32              // union of all destinations' masks
+	bitrates    [maxEncodings]atomic.Int32 // recently measured, per layer, in bits per second
+	// lowerOnRequest is set if layers below those that arrive can be obtained by subscribing to them.
 	lowerOnRequest atomic.Bool
 
 	// Guarded by owner.up.mu.
 	desktop       bool
 	activity      [maxEncodings]layerActivity
-	octets        [maxEncodings]int // since the rates were taken
-	spatialLayers int               // layers of the only encoding, 0 for one
-	maxTemporal   uint8             // highest temporal layer that came
-	prefetchers   int               // participants who are on their way here and get it
-	// singleEncoding says that another node sends one encoding at a time: chosen.
+	octets        [maxEncodings]int // since the bitrates were last measured
+	spatialLayers int               // of the only encoding; 0 without SVC
+	maxTemporal   uint8             // highest temporal layer seen
+	prefetchers   int               // arriving participants that receive this source
+	// singleEncoding is set if the upstream node sends one encoding at a time, namely chosenEncoding.
 	singleEncoding bool
 	chosenEncoding int
 	notice         receivedNotice
 
-	// The rest belongs to the control side.
+	// The remaining fields belong to the control side.
 	desc             room.Source
 	muted            bool
 	createdAt        time.Time
-	maxHeight        int   // height that anybody wants
-	heights          []int // all that are wanted, the greatest first
-	signaledHeight   int   // height that the owner was told
-	upstreamHeights  []int // heights that other nodes were told, of a source of a Remote
+	maxHeight        int   // greatest wanted height
+	heights          []int // all wanted heights, greatest first
+	signaledHeight   int   // last height sent in a SenderConstraints
+	upstreamHeights  []int // last heights sent in an UpstreamSubscription
 	lastVoice        time.Time
-	announcedAt      instant // in a Speaking
+	announcedAt      instant // last listed in a Speaking
 	monitored        bool
-	ordered          bool    // the order of the encodings needs no further look
-	misorderedSince  instant // since when their heights contradict it
+	ordered          bool    // the order of the encodings needs no further check
+	misorderedSince  instant // since when their heights contradict that order
 	fallback         fallback
-	signaledShed     layerMask // what receivers were told is shed upstream
+	signaledShed     layerMask // upstream shedding that receivers were told about
 	targets          []*slot
 	subscriptions    []*subscription
-	listeners        int // slots that are turned on
+	listeners        int // enabled slots
 	published        bool
-	publishedTargets int       // the first of targets that the table has in the same places
-	steady           bool      // everybody gets the encoding that they should by offered
-	maskedLayerSet   *layerSet // when offer looked last
+	publishedTargets int       // leading targets that the table holds at the same index
+	steady           bool      // every destination gets its target layer of maskedLayerSet
+	maskedLayerSet   *layerSet // the layer set at the last updateForwardMasks
 }
 
-// encodingState is one encoding of a source.
+// encodingState is the receive state of one encoding of a source, that is, of one incoming SSRC.
 type encodingState struct {
 	source    *source
 	index     int
 	ssrc, rtx uint32
-	structure atomic.Pointer[packet.Structure] // of AV1, and of VP8 with a dependency descriptor
+	structure atomic.Pointer[packet.Structure] // for AV1, and for VP8 with a dependency descriptor
 
 	// Guarded by the owner's up.mu.
-	generation      uint32 // counts restarts: of the sequence, and with another codec
+	generation      uint32 // incremented when the sequence restarts or the codec changes
 	codec           Codec  // of the last packet, 0 before the first
-	hasFrameEnd     bool   // the last packet of a frame came, and its sequence number
+	hasFrameEnd     bool   // frameEndSeq is valid
 	frameEndSeq     uint16
 	stats           *reception.Stream
 	missing         reception.NACKTracker
-	lastPacket      time.Time // of the last packet
-	lastOriginal    time.Time // of the last that was none sent again
+	lastPacket      time.Time
+	lastOriginal    time.Time // last packet that was not a retransmission
 	height          int
-	lastPLI         time.Time // last request for a key frame
-	keyframePending bool      // a receiver asked and no key frame came since
-	interrupted     bool      // by an outage: no key frame came since
-	// extendedSeq is what the other nodes are told of stats.Highest, 40 bits, of a participant that this node serves.
+	lastPLI         time.Time
+	keyframePending bool // a keyframe was requested and has not arrived
+	interrupted     bool // an outage occurred and no keyframe has arrived since
+	// extendedSeq is the 40-bit form of stats.HighestSeq that other nodes see. It is maintained for local participants.
 	extendedSeq     uint64
 	maxTemporal     uint8     // highest temporal layer since the last key frame
-	reportRelayedAt time.Time // last sender report passed on to other nodes
+	reportRelayedAt time.Time // when a sender report was last relayed to other nodes
 
 	mu              sync.Mutex
 	cache           *cache.Ring
-	cacheGeneration uint32 // run whose packets the ring holds
-	cachedSeq       uint64 // extended when the last packet was put into it
+	cacheGeneration uint32 // generation of the cached packets
+	cachedSeq       uint64 // extendedSeq when the last packet was cached
 	report          senderReport
 }
 
-// senderReport maps RTP timestamps of a layer to our clock.
+// senderReport maps an encoding's RTP timestamps to the local clock.
 type senderReport struct {
 	at    time.Time
 	rtp   uint32
 	valid bool
 }
 
-// origin identifies one sequence number space: a layer until its sender starts anew, of a scalable one what a rung needs of it.
+// origin identifies one sequence number space: an encoding until its sender restarts it, or for SVC the packets that
+// one layer needs.
 type origin struct {
 	encoding   *encodingState
 	generation uint32
@@ -148,12 +148,12 @@ func newSource(owner *Participant, desc room.Source, now time.Time) *source {
 	return s
 }
 
-// measureBitrates takes the rates of the rungs from what came in so much time. That of a picture falls slowly: after a second in which a camera
-// stalled, a rung would be given room that it overflows in the next.
+// measureBitrates computes each layer's bitrate from the bytes received during elapsed. A video bitrate decays slowly.
+// Otherwise, after a camera stalls for a second, a layer would be allocated bandwidth that it exceeds in the next.
 func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
 	for i, n := range s.octets {
 		rate := int32(min(8*float64(n)/elapsed.Seconds(), 1e9))
-		if flowed := s.activity[i].activeSince.age(now); n > 0 && flowed < elapsed { // too short to tell, and mostly a keyframe
+		if flowed := s.activity[i].activeSince.age(now); n > 0 && flowed < elapsed { // the sample is too short, and mostly a keyframe
 			extrapolated := 8 * float64(n) / max(flowed, time.Millisecond).Seconds()
 			rate = max(rate, int32(min(extrapolated, float64(s.layerSet.Load().typicalBitrate(i)), 1e9)))
 		}
@@ -165,7 +165,7 @@ func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
 	}
 }
 
-// caches reports whether the packets of l are kept for retransmission.
+// caches reports whether the packets of enc are kept for retransmission.
 func (s *source) caches(enc *encodingState) bool {
 	if s.kind == room.Audio {
 		return s.prefetchers > 0
@@ -173,7 +173,7 @@ func (s *source) caches(enc *encodingState) bool {
 	return s.forwardsEncoding(enc)
 }
 
-// startsKeyframe reports whether the packet with the header h is the first of a key frame.
+// startsKeyframe reports whether the packet with header h is the first of a keyframe.
 func (enc *encodingState) startsKeyframe(h *packet.Header, v *videoInfo) bool {
 	first := !v.BareIDR || enc.hasFrameEnd && h.Seq == enc.frameEndSeq+1
 	if h.Marker {
@@ -182,8 +182,9 @@ func (enc *encodingState) startsKeyframe(h *packet.Header, v *videoInfo) bool {
 	return v.Keyframe && first
 }
 
-// acceptCodec reports whether a packet of the codec goes on with l. Senders change their codec as they like; the new one begins
-// with a key frame, as everything does after an outage. What comes of it before that, or of the old one late, is of no use to anybody.
+// acceptCodec reports whether a packet of codec c continues the encoding. Senders may change codec at any time. The new
+// codec starts with a keyframe, as does any stream after an outage. Packets before that keyframe, and late packets of
+// the old codec, cannot be decoded.
 func (enc *encodingState) acceptCodec(c Codec, seq uint16, key bool) bool {
 	switch {
 	case c == enc.codec && !enc.interrupted:
@@ -202,13 +203,13 @@ func (enc *encodingState) acceptCodec(c Codec, seq uint16, key bool) bool {
 	return true
 }
 
-// restart makes room for a stream that begins anew.
+// restart begins a new generation of the stream.
 func (enc *encodingState) restart() {
 	enc.generation++
 	enc.missing.Reset()
 }
 
-// markInPacket is set in the note of a packet in a cache that has the mark in its bytes.
+// markInPacket is set in a cached packet's metadata if its bytes contain the relay header extension.
 const markInPacket = 1 << 63
 
 // cachePacket keeps a packet for retransmission.
@@ -227,14 +228,14 @@ func (enc *encodingState) cachePacket(seq uint16, b []byte, m packet.RelayExtens
 	enc.cachedSeq = enc.extendedSeq
 }
 
-// releaseCache gives the cache's memory back.
+// releaseCache frees the cache's memory.
 func (enc *encodingState) releaseCache() {
 	enc.mu.Lock()
 	defer enc.mu.Unlock()
 	enc.cache.Reset()
 }
 
-// addTarget makes t a receiver of s at the next publish.
+// addTarget makes t a destination of s at the next publish.
 func (s *source) addTarget(t *slot) {
 	t.forwardMask = ^layerMask(0)
 	if s.kind == room.Video {
@@ -245,7 +246,7 @@ func (s *source) addTarget(t *slot) {
 	s.published, s.steady = false, false
 }
 
-// removeTarget takes the slot out of the receivers of s at the next publish.
+// removeTarget removes the slot from the destinations of s at the next publish.
 func (s *source) removeTarget(sl *slot) {
 	if i := slices.Index(s.targets, sl); i >= 0 {
 		s.targets = slices.Delete(s.targets, i, i+1)
@@ -254,7 +255,8 @@ func (s *source) removeTarget(sl *slot) {
 	}
 }
 
-// forwardLayerNow has packets of a rung go to the slot at once, before the control side says so: the key frame that it waits for may be the next packet.
+// forwardLayerNow adds a layer to the slot's mask without waiting for the control side, because the next packet may be
+// the keyframe that the slot needs.
 func (s *source) forwardLayerNow(to *slot, layer int) {
 	set := uint32(layerMask(0).with(layer))
 	for list, i := s.table.Load().targets, 0; i < len(list); i++ {
@@ -265,21 +267,22 @@ func (s *source) forwardLayerNow(to *slot, layer int) {
 	}
 }
 
-// publish makes the receivers of s what the packet side sees. Who was added only stands behind the others in the same memory: while
-// many join, every source gets one more with each of them, and tables made anew would be a quarter of what they leave to collect.
+// publish makes the current destinations of s visible to the packet side. New targets are appended in place. During a
+// wave of joins every source gains a target per join, and copying the tables would account for a quarter of the
+// garbage.
 func (s *source) publish() {
 	if s.published {
 		return
 	}
 	list := s.table.Load().targets
 	if s.publishedTargets < len(list) {
-		list = nil // who reads the table that was goes on with it
+		list = nil // readers of the old table keep using it
 		s.publishedTargets = 0
 	}
 	if n := len(s.targets); n > cap(list) {
 		old := list
 		list = make([]target, len(old), n+n/8)
-		for i := range old { // the packet side may write taken meanwhile
+		for i := range old { // the packet side may write mask concurrently
 			list[i] = target{down: old[i].down, slot: old[i].slot, mask: uint32(old[i].layerMask())}
 		}
 	}

@@ -8,18 +8,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// SourceReport is one source as operators see it.
+// SourceReport describes one source to operators.
 type SourceReport struct {
 	Name      room.SourceName
 	VideoType room.VideoType
-	Layers    []int // encodings that packets came for within the last second, 0 the lowest
-	Forwarded int   // the highest encoding that goes to anybody, -1 for none
-	Height    int   // of its last key frame, 0 not known
+	Layers    []int // encodings received within the last second; 0 is the lowest
+	Forwarded int   // highest encoding that is forwarded, -1 for none
+	Height    int   // of that encoding's last keyframe, 0 if unknown
 	Receivers int
-	Relays    []string // nodes that pull it from here
+	Relays    []string // nodes that subscribe to it here
 }
 
-// Report describes every source of the room, by name.
+// Report describes every source in the room, sorted by name.
 func (r *Room) Report(now time.Time) []SourceReport {
 	out := make([]SourceReport, 0, len(r.sources))
 	for _, s := range r.sources {

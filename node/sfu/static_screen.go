@@ -2,8 +2,9 @@ package sfu
 
 import "time"
 
-// staticEncodings returns the encodings that a screen sent last before it stopped changing, all when it has sent nothing here. A camera has none,
-// and neither has a screen that is sending. It is called under the owner's up.mu.
+// staticEncodings returns the encodings that a screen share sent last before it stopped changing, or all of them if it
+// has sent nothing to this node. The result is empty for a camera and for a screen that is sending. The caller holds
+// the owner's up.mu.
 func (s *source) staticEncodings(now time.Time) (set layerMask) {
 	if !s.desktop {
 		return 0
@@ -24,10 +25,10 @@ func (s *source) staticEncodings(now time.Time) (set layerMask) {
 	return set
 }
 
-// isStaticScreen reports whether the ladder is that of a screen of which nothing arrives.
+// isStaticScreen reports whether the source is a screen share with no active layer.
 func (l *layerSet) isStaticScreen() bool { return l.desktop && l.selectLayer(1) == none }
 
-// staticScreenLayer returns the rung to request a keyframe of when the source of s is a still screen, else none.
+// staticScreenLayer returns the layer to request a keyframe of if the slot's source is a static screen, otherwise none.
 func (s *slot) staticScreenLayer() int {
 	l := s.source.layerSet.Load()
 	if !l.isStaticScreen() || s.maxLayer.Load() == none {

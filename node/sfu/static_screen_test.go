@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// shareScreen makes the sender's video source a screen at every node.
+// shareScreen makes the sender's video source a screen share at every node.
 func (r *rig) shareScreen(p *client) {
 	nodes := []*rig{r}
 	if r.upstream != nil {
@@ -24,7 +24,8 @@ func (r *rig) shareScreen(p *client) {
 	}
 }
 
-// holdStatic lets time pass while the sender sends nothing but a keyframe for each PLI of one encoding. It returns the number of all PLIs.
+// holdStatic advances time while the sender sends only a keyframe for each PLI of one encoding. It returns the total
+// number of PLIs.
 func (r *rig) holdStatic(d time.Duration, p *client, encoding int) (requests int) {
 	for range d / (20 * time.Millisecond) {
 		r.wait(20 * time.Millisecond)
@@ -36,7 +37,7 @@ func (r *rig) holdStatic(d time.Duration, p *client, encoding int) (requests int
 	return requests
 }
 
-// stillScreen: a screen that sends nothing while it does not change is asked for a keyframe while a viewer waits, and only then.
+// A screen that sends nothing while it is static gets a keyframe request while a viewer waits, and only then.
 func testStaticScreen(t *testing.T, where placement) {
 	for _, c := range []struct{ encodings, sent int }{{1, 0}, {3, 2}, {3, 0}} {
 		r := where.rig(t)
@@ -78,7 +79,7 @@ func testStaticScreen(t *testing.T, where placement) {
 	}
 }
 
-// stillScreenOnAThinDownlink: a screen that costs nothing just now is not suspended.
+// A static screen costs no bandwidth and is therefore not suspended.
 func testStaticScreenOnCongestedDownlink(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b, viewer := r.joinSender(1, 1), r.joinSender(2, 1), r.join(3, 1)
@@ -89,7 +90,7 @@ func testStaticScreenOnCongestedDownlink(t *testing.T, where placement) {
 	limit(0, 0)
 	a.sendFrames(true, 0)
 	r.wait(3 * time.Second)
-	for _, bitrate := range []int{1, 2_000_000} { // the camera is suspended and comes back; all requests are lost meanwhile
+	for _, bitrate := range []int{1, 2_000_000} { // the camera is suspended and resumes; all PLIs are lost meanwhile
 		limit(-1, bitrate)
 		for range 40 {
 			b.sendFrames(true, 0)
@@ -104,7 +105,7 @@ func testStaticScreenOnCongestedDownlink(t *testing.T, where placement) {
 	}
 }
 
-// TestStaticScreenWithoutPriorPackets is what a node has that took its sender over after a crash.
+// A node is in this state after it has taken over the sender following a crash.
 func TestStaticScreenWithoutPriorPackets(t *testing.T) {
 	r := newRig(t)
 	a, viewer := r.join(1, 3), r.join(2, 1)

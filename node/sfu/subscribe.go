@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
-// JoinRelay adds a node that pulls sources from here, which is sent packets through out. One with the same name leaves
-// first; what follows from that is returned by the next call.
+// JoinRelay adds a node that subscribes to sources here and is sent packets through out. An existing relay of the same
+// name leaves first; the next call returns the resulting effects.
 func (r *Room) JoinRelay(now time.Time, node string, out RelayEgress) *Relay {
 	if r.relays[node] != nil {
 		r.pending = r.LeaveRelay(now, node)
@@ -21,7 +21,7 @@ func (r *Room) JoinRelay(now time.Time, node string, out RelayEgress) *Relay {
 	return rl
 }
 
-// LeaveRelay ends everything that a node pulls.
+// LeaveRelay ends all subscriptions of a node.
 func (r *Room) LeaveRelay(now time.Time, node string) []Effect {
 	rl := r.relays[node]
 	if rl == nil {
@@ -37,13 +37,13 @@ func (r *Room) LeaveRelay(now time.Time, node string) []Effect {
 	return r.flushEffects(now, fx)
 }
 
-// Subscribe says that a node wants a source in the heights given, or no more when there are none; of audio any height will do. It gets every
-// encoding that one of them needs. A source that is not there yet is sent when it appears.
+// Subscribe sets the heights at which a node wants a source; an empty list unsubscribes. For audio any height will do.
+// The node gets every encoding that one of the heights needs. A source that does not exist yet is sent once it appears.
 func (r *Room) Subscribe(now time.Time, node string, name room.SourceName, heights []int) []Effect {
 	return r.subscribe(now, node, name, heights, nil)
 }
 
-// SubscribeSingleEncoding is Pull for a node that takes one encoding at a time.
+// SubscribeSingleEncoding is Subscribe for a node that receives one encoding at a time.
 func (r *Room) SubscribeSingleEncoding(now time.Time, node string, name room.SourceName, height int) []Effect {
 	if height <= 0 {
 		return r.subscribe(now, node, name, nil, nil)
@@ -84,7 +84,7 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 	return r.flushEffects(now, fx)
 }
 
-// addSubscription makes a pull and reports whether there is room for it.
+// addSubscription creates a subscription. It returns false if the relay has too many.
 func (rl *Relay) addSubscription(name room.SourceName, single *singleEncoding) bool {
 	rl.mu.Lock()
 	defer rl.mu.Unlock()
@@ -102,7 +102,7 @@ func (rl *Relay) removeSubscription(name room.SourceName) {
 	delete(rl.subscriptions, name)
 }
 
-// attach lets a pull have what it is about.
+// attach connects a subscription to its source.
 func (r *Room) attach(sub *subscription, s *source) {
 	withLock(&sub.mu, func() {
 		sub.source, sub.streams = s, make([]relayStream, len(s.encodings))
@@ -121,7 +121,7 @@ func (r *Room) attach(sub *subscription, s *source) {
 	r.markUnpublished(s)
 }
 
-// detach ends that.
+// detach disconnects a subscription from its source.
 func (r *Room) detach(sub *subscription) {
 	s := sub.source // only the control side writes it
 	withLock(&sub.mu, func() { sub.source, sub.streams = nil, nil })
@@ -135,7 +135,7 @@ func (r *Room) detach(sub *subscription) {
 	}
 }
 
-// attachAll gives a new source to the pulls that wait for it.
+// attachAll connects a new source to the subscriptions that wait for it.
 func (r *Room) attachAll(s *source) {
 	for _, rl := range r.relayList {
 		if sub := rl.subscriptions[s.name]; sub != nil {

@@ -13,12 +13,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// nullUpstream is an Upstream.
+// nullUpstream is an Upstream that discards feedback.
 type nullUpstream struct{}
 
 func (nullUpstream) Feedback(room.SourceName, int, []byte) {}
 
-// heights returns the list of one height, none of 0.
+// heights returns a list of one height, or an empty list for 0.
 func heights(h int) []int {
 	if h == 0 {
 		return nil
@@ -43,7 +43,7 @@ func TestSubscriptionsAffectSenderConstraints(t *testing.T) {
 	subscribe("one", 360)
 	subscribe("two", 720)
 	subscribe("two", 90)
-	subscribe("three", 720) // nobody
+	subscribe("three", 720) // an unknown node
 	subscribe("one", 1<<30)
 	r.apply(r.room.LeaveRelay(r.now, "one"))
 	r.apply(r.room.LeaveRelay(r.now, "one"))
@@ -62,8 +62,8 @@ func TestSubscriptionsAffectSenderConstraints(t *testing.T) {
 	}
 }
 
-// TestPullsWaitForTheirSource: a pull of a source that is not there is remembered, also over its going and coming and over
-// other encodings; media goes when it is there.
+// A subscription persists while its source is absent, is removed and re-added, or changes encodings. Media flows
+// whenever the source exists.
 func TestSubscriptionWaitsForSource(t *testing.T) {
 	r := newRig(t)
 	out := &relayRecorder{}
@@ -124,7 +124,7 @@ func TestSubscriptionsAreBounded(t *testing.T) {
 	}
 }
 
-// TestAPullAsksForAKeyFrame: whoever begins to pull gets a picture at once.
+// A new subscriber gets video at once.
 func TestNewSubscriptionRequestsKeyframe(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 1)
@@ -144,11 +144,11 @@ func TestNewSubscriptionRequestsKeyframe(t *testing.T) {
 	}
 }
 
-// TestWhatIsWantedOfRemotes: video by height as for local senders, audio by whether anybody listens, a relay included.
+// Video is subscribed to by height, as for local senders. Audio is subscribed to while any receiver or relay wants it.
 func TestUpstreamSubscriptions(t *testing.T) {
 	r := newRig(t)
 	a := r.newClient(1)
-	delete(r.clients, 1) // it is elsewhere
+	delete(r.clients, 1) // it is at another node
 	r.room.JoinRemote(r.now, a.id, nullUpstream{})
 	r.apply(r.room.SetSources(r.now, a.id, a.sources(3)))
 	r.wait(newSourceGrace - 20*time.Millisecond)
@@ -213,7 +213,7 @@ func TestReportNamesRelays(t *testing.T) {
 	}
 }
 
-// TestNothingAfterTheEnd: a packet that is on its way while a pull ends is not sent.
+// A packet that is being forwarded while its subscription ends is not sent.
 func TestNothingIsSentAfterUnsubscribe(t *testing.T) {
 	r, a, _, out := newSubscribedSender(t, 1)
 	a.sendFrames(true, 0)

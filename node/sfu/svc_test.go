@@ -29,8 +29,8 @@ func (w *bitWriter) put(n int, values ...uint32) {
 	}
 }
 
-// keySVC is the template structure of three spatial layers that refer to each other in key frames alone, as L3T1_KEY. Template 2i is that of
-// layer i in a key frame, 2i+1 in another one.
+// keySVC returns the template structure of three spatial layers that reference each other only in keyframes, as in
+// L3T1_KEY. Template 2i describes layer i in a keyframe, and 2i+1 in other frames.
 func keySVC() []byte {
 	w := &bitWriter{}
 	w.put(1, 1, 0, 0, 0, 0) // structure
@@ -50,7 +50,7 @@ func keySVC() []byte {
 	return w.b
 }
 
-// svcFrame is one picture of a scalable AV1 stream: two packets for each of the layers named.
+// svcFrame builds one frame of an AV1 SVC stream, with two packets for each given layer.
 func (p *client) svcFrame(key bool, layers ...int) [][]byte {
 	p.ts[0] += 3000
 	var out [][]byte
@@ -82,8 +82,8 @@ func (p *client) svcFrame(key bool, layers ...int) [][]byte {
 	return out
 }
 
-// checkDecodable checks what a receiver gets: pictures that it can decode, each with its marker, in numbers without holes. It returns the layer of
-// the last one.
+// checkDecodable checks that a receiver's frames are decodable, have their marker bit and, unless holes is set, have no
+// gaps. It returns the layer of the last frame.
 func checkDecodable(t fataler, got []receivedPacket, holes bool) int {
 	t.Helper()
 	slices.SortStableFunc(got, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
@@ -116,7 +116,7 @@ func checkDecodable(t fataler, got []receivedPacket, holes bool) int {
 	return at
 }
 
-// streamSVC plays scenes for d, one every 40 ms, with key frames where they are asked for.
+// streamSVC sends SVC frames for d, one every 40 ms with keyframes on request.
 func (p *client) streamSVC(d time.Duration, layers ...int) {
 	for end := p.r.now.Add(d); p.r.now.Before(end); {
 		p.send(p.svcFrame(len(p.egress.takePLIs(p.r.t)) > 0, layers...)...)
@@ -124,7 +124,7 @@ func (p *client) streamSVC(d time.Duration, layers ...int) {
 	}
 }
 
-// testLayersOfAScalableStream: each receiver gets the spatial layer of the size that it looks at, and of others only what that is made of.
+// Each receiver gets the spatial layer of the height it wants, and of other layers only what that one depends on.
 func testSVCLayerSelection(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b, c := r.joinSender(1, 1), r.join(2, 1), r.join(3, 1)
@@ -145,7 +145,7 @@ func testSVCLayerSelection(t *testing.T, where placement) {
 	}
 }
 
-// streamSVC plays scenes as a person's does, over the mesh.
+// streamSVC is client.streamSVC on the mesh's clock.
 func (m *mesh) streamSVC(a *client, d time.Duration, layers ...int) {
 	for end := m.now.Add(d); m.now.Before(end); {
 		a.send(a.svcFrame(len(a.egress.takePLIs(m.t)) > 0, layers...)...)
@@ -153,7 +153,7 @@ func (m *mesh) streamSVC(a *client, d time.Duration, layers ...int) {
 	}
 }
 
-// layers returns how many packets of each spatial layer went over the cable since the last call, key frames left out.
+// layers returns how many packets of each spatial layer crossed the link since the last call, excluding keyframes.
 func (c *simLink) layers() (n [3]int) {
 	for _, b := range c.packets {
 		if p := unmarshal(c.m.t, b); p.PayloadType == payloadType(AV1) && p.Payload[2]&0x80 == 0 {
@@ -164,7 +164,7 @@ func (c *simLink) layers() (n [3]int) {
 	return n
 }
 
-// TestALinkCarriesTheLayersThatAreNeeded, over one hop and over two, also when it loses packets.
+// Only the needed layers cross the first and the second hop, with and without loss.
 func TestLinkCarriesOnlyNeededSpatialLayers(t *testing.T) {
 	m, a, first, second, b := threeNodes(t, 1, false)
 	c := m.nodes[2].join(11, 1)
@@ -197,7 +197,7 @@ func TestLinkCarriesOnlyNeededSpatialLayers(t *testing.T) {
 				if want == none {
 					continue
 				}
-				got = checkReceived(t, got, ssrc, int(5000*loss)) // a client asks for numbers that were kept, and gets empty packets
+				got = checkReceived(t, got, ssrc, int(5000*loss)) // a client would NACK the reserved numbers and get empty packets
 				if last := got[len(got)-1]; int(last.layer&0x7f) != want || len(got) < 95 {
 					t.Errorf("%+v, loss %v: layer %d in %d packets, want %d", step, loss, last.layer, len(got), want)
 				}
@@ -206,7 +206,7 @@ func TestLinkCarriesOnlyNeededSpatialLayers(t *testing.T) {
 	}
 }
 
-// testALayerThatEnds: the sender has no room for the highest layer any more, and then it has.
+// The sender stops its upper layers for lack of bandwidth, and later resumes them.
 func testSpatialLayerStops(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b := r.joinSender(1, 1), r.join(2, 1)
@@ -221,8 +221,8 @@ func testSpatialLayerStops(t *testing.T, where placement) {
 	}
 }
 
-// TestLayersOfVP9: each receiver gets the layer of its size and all below it. That the highest ends, as when a sender has little room, is no
-// reason to ask for key frames.
+// Each receiver gets the layer of its height and all below it. No keyframe is requested when the highest layer stops,
+// as it does when the sender is short of bandwidth.
 func TestVP9SpatialLayers(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 1), r.join(2, 1), r.join(3, 1)
@@ -262,8 +262,8 @@ func TestVP9SpatialLayers(t *testing.T) {
 	}
 }
 
-// TestSVCStreamIsRepairable changes what is wanted, loses and reorders packets: what arrives can be decoded but for what was lost, and who
-// asks for a number that stands for nothing gets an empty packet.
+// Constraints change and packets are lost and reordered. Apart from the lost packets the stream is decodable, and a
+// NACK for an unused number is answered with an empty packet.
 func TestSVCStreamIsRepairable(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
@@ -295,7 +295,7 @@ func TestSVCStreamIsRepairable(t *testing.T) {
 			}
 			for _, packet := range a.svcFrame(len(a.egress.takePLIs(t)) > 0 || rapid.IntRange(0, 9).Draw(rt, "key") == 0, 0, 1, 2) {
 				if rapid.IntRange(0, 9).Draw(rt, "fate") == 0 {
-					held = append(held, packet) // it comes by retransmission
+					held = append(held, packet) // it arrives by retransmission
 				} else {
 					a.send(packet)
 				}
@@ -330,7 +330,7 @@ func TestSVCStreamIsRepairable(t *testing.T) {
 	})
 }
 
-// temporalVP8 is the template structure of three temporal layers.
+// temporalVP8 returns the template structure of three temporal layers.
 func temporalVP8() []byte {
 	w := &bitWriter{}
 	w.put(1, 1, 0, 0, 0, 0) // structure
@@ -347,7 +347,8 @@ func temporalVP8() []byte {
 	return w.b
 }
 
-// vp8WithDependencyDescriptor is a picture of one packet as Chromium sends it beside a dependency descriptor: VP8's own says nothing of its layer.
+// vp8WithDependencyDescriptor builds a one-packet frame as Chromium sends it with a dependency descriptor: the VP8
+// descriptor omits the temporal layer.
 func (p *client) vp8WithDependencyDescriptor(n int) []byte {
 	p.ts[0] += 3000
 	tid, first := temporalPattern[n%4], byte(1)
@@ -363,7 +364,7 @@ func (p *client) vp8WithDependencyDescriptor(n int) []byte {
 	return p.marshal(h, []byte{0x10, first, p.n, 0, 0x9d, 1, 0x2a, 64, 1, 180, 0, tid})
 }
 
-// TestLayersOfVP8InItsDependencyDescriptor: a receiver gets as many pictures a second as it wants, at another node too.
+// A receiver gets the frame rate it wants, also at another node.
 func TestVP8TemporalLayersFromDependencyDescriptor(t *testing.T) {
 	m, a, _, bs := twoNodes(t, 1, 2)
 	all, few := bs[0], bs[1]

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestFrameRate: who wants fewer frames gets fewer temporal layers, and more again from a picture of the lowest on; numbers and picture ids
-// go on without holes.
+// A receiver that wants a lower frame rate gets fewer temporal layers, and gets more again from the next base-layer
+// frame. Sequence numbers and picture IDs have no gaps.
 func TestFrameRate(t *testing.T) {
 	r := newRig(t)
 	a, b, c := r.join(1, 3), r.join(2, 1), r.join(3, 1)

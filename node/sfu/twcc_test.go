@@ -7,8 +7,8 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// TestFeedbackToTheSender: every transport-wide number of every stream, also of probes and unknown SSRCs, is reported
-// within 100 ms, about an SSRC of the sender.
+// Every TWCC sequence number of every stream, including probes and unknown SSRCs, is reported within 100 ms, in
+// feedback that names one of the sender's SSRCs.
 func TestTWCCFeedbackToSender(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, 3)

@@ -12,33 +12,33 @@ import (
 )
 
 const (
-	maxLevels             = 64                     // audio levels kept between two ticks of the room
-	relayedReportInterval = 900 * time.Millisecond // between two sender reports of an encoding that are passed on to other nodes
+	maxLevels             = 64                     // audio levels buffered between two ticks of the room
+	relayedReportInterval = 900 * time.Millisecond // minimum between relayed sender reports of one encoding
 )
 
-// incomingStream is what an SSRC of a sender means.
+// incomingStream is what one of a sender's SSRCs carries.
 type incomingStream struct {
 	encoding *encodingState
 	rtx      bool
 }
 
-// levelSample is one audio level.
+// levelSample is one audio level and its arrival time.
 type levelSample struct {
 	at    time.Time
 	level uint8
 }
 
-// uplink is what one participant sends.
+// uplink holds the state of everything that one participant sends.
 type uplink struct {
 	p  *Participant
 	mu sync.Mutex
 
 	streams     map[uint32]incomingStream
-	byName      map[room.SourceName]*source // of a Remote
+	byName      map[room.SourceName]*source // used for a Remote
 	sources     []*source
 	ingest      ingest
 	offset      clockOffset
-	levels      []levelSample // of who speaks: grows to mostLevels once
+	levels      []levelSample // grows once, up to maxLevels
 	voiceSource *source
 	measuredAt  time.Time
 	counters    Counters
@@ -47,46 +47,49 @@ type uplink struct {
 	lost []uint16
 }
 
-// ingest is where the packets of a participant come from: local or remote. Its methods are called under the lock of the uplink.
+// ingest is where a participant's packets come from: its client or an upstream node. Its methods are called under the
+// uplink's lock.
 type ingest interface {
-	// observeMark takes note of the mark of a packet of a video encoding.
+	// observeMark is given the relay header extension of each video packet.
 	observeMark(enc *encodingState, m packet.RelayExtension, now time.Time)
-	// deliversAllLayers reports whether every layer of a scalable stream comes that the sender makes.
+	// deliversAllLayers reports whether every SVC layer that the sender produces arrives here.
 	deliversAllLayers() bool
-	// pliIntervals returns the least time between two requests for key frames, and after which one is sent again while somebody waits.
+	// pliIntervals returns the minimum time between two keyframe requests, and the time after which one is repeated
+	// while a receiver waits.
 	pliIntervals() (minInterval, retryInterval time.Duration)
-	// sendFeedback sends a compound that is about an encoding to where it comes from.
+	// sendFeedback sends a compound RTCP packet about an encoding to where the encoding comes from.
 	sendFeedback(enc *encodingState, compound []byte) error
-	// tick tells how the packets came. It reports whether something waits for the next.
+	// tick sends periodic feedback. It reports whether the next tick has work to do.
 	tick(now time.Time) (waiting bool)
 }
 
-// inbound is a packet on its way to the receivers.
+// inbound is a received packet on its way to the receivers.
 type inbound struct {
 	bytes       []byte
-	copy        *[2048]byte // where bytes are, when they are a copy
-	from        string      // the node that sent it; "" for a participant
+	copy        *[2048]byte // backs bytes while the packet is batched
+	from        string      // the node that sent it, or "" for a client
 	table       *forwardingTable
 	header      packet.Header
 	video       videoInfo
 	mark        packet.RelayExtension
-	marked      bool      // bytes may have the mark in them, which is not for participants
-	keyframe    bool      // a key frame begins
-	late        bool      // others that were sent after it came before
-	layers      layerMask // that need it
+	marked      bool      // bytes may contain the relay header extension, which clients must not get
+	keyframe    bool      // the packet starts a keyframe
+	late        bool      // later packets arrived before it
+	layers      layerMask // layers that need it
 	origin      origin
 	rtp         rewrite.Packet
 	at          time.Time
-	absSendTime uint32 // at, as an abs-send-time
+	absSendTime uint32 // at, in abs-send-time format
 }
 
-// barrier returns when every packet that was being taken in has been.
+// barrier returns once every packet that was being received has been cached.
 func (u *uplink) barrier() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 }
 
-// accept takes in the packet b of l, whose header and, from another node, mark are in in, and reports whether it goes anywhere.
+// accept processes packet b of enc and reports whether it is to be forwarded. in already holds the header and, for a
+// relayed packet, the relay header extension.
 func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in *inbound, recovered bool) bool {
 	h := &in.header
 	verdict := u.recordArrival(enc, h, in.mark, now, recovered)
@@ -98,7 +101,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	if src.kind == room.Video && !h.PaddingOnly() {
 		var dependency packet.Dependency
 		if c != AV1 {
-			if c == VP8 { // browsers that send one leave the layers out of VP8's own descriptor
+			if c == VP8 { // browsers that send a dependency descriptor omit the layers from the VP8 descriptor
 				h.Dependency(b, &dependency, enc.structure.Load())
 			}
 			h.DropDependency(b)
@@ -117,7 +120,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		default:
 			key = enc.startsKeyframe(h, &in.video)
 		}
-		if enc.interrupted && verdict == reception.Late { // the packets that overtook a late keyframe are gone
+		if enc.interrupted && verdict == reception.Late { // the packets that overtook a late keyframe were discarded
 			return false
 		}
 		if !enc.acceptCodec(c, h.Seq, key) {
@@ -170,7 +173,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	return true
 }
 
-// recordArrival counts the packet and says whether it was seen before.
+// recordArrival updates the reception statistics and classifies the packet as new, late, duplicate or a restart.
 func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.RelayExtension, now time.Time, recovered bool) reception.Verdict {
 	started, before, skipped := enc.stats.Started(), enc.stats.Highest(), 0
 	if enc.source.kind == room.Video {
@@ -186,7 +189,7 @@ func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.Re
 	case reception.Newest:
 		enc.advanceExtendedSeq(started, h.Seq-before, now)
 		if enc.source.kind == room.Audio && m.Resumes() {
-			enc.restart() // receivers would take the gap for loss
+			enc.restart() // receivers would mistake the gap for loss
 		}
 		if started && enc.source.kind == room.Video && enc.source.caches(enc) && !enc.interrupted && !enc.trackGap(before, h.Seq-uint16(skipped), recovered, now) {
 			enc.keyframePending = true
@@ -209,16 +212,17 @@ func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.Re
 	return verdict
 }
 
-// An outage takes so many packets at least, and lasts so long.
+// A gap counts as an outage if it reaches both of these limits.
 const (
 	outageMinPackets  = 8
 	outageMinDuration = 500 * time.Millisecond
 )
 
-// trackGap takes note that seq came after before, and reports whether asking for what is missing between them makes sense. After an outage it does not,
-// and clients begin with old packets, to find out what the line carries. Who saw these pictures so late would see all others late.
+// trackGap records that seq followed before, and reports whether the packets in between are worth a NACK. After an
+// outage they are not. Clients then probe their uplink with old packets, and a receiver that played those frames late
+// would play all later ones late too.
 func (enc *encodingState) trackGap(before, seq uint16, recovered bool, now time.Time) bool {
-	staleProbe := recovered && enc.hasFrameEnd && enc.frameEndSeq == before // what completes a picture is welcome
+	staleProbe := recovered && enc.hasFrameEnd && enc.frameEndSeq == before // a packet that completes a frame is still useful
 	if gap := int16(seq-before) - 1; now.Sub(enc.lastOriginal) >= outageMinDuration && (gap >= outageMinPackets || staleProbe) {
 		enc.interrupted = true
 		return false
@@ -226,7 +230,7 @@ func (enc *encodingState) trackGap(before, seq uint16, recovered bool, now time.
 	return enc.missing.OnNewest(before, seq, now)
 }
 
-// observeKeyframe takes note of the first packet of a key frame of l.
+// observeKeyframe handles the first packet of a keyframe.
 func (enc *encodingState) observeKeyframe(v *videoInfo, structure *packet.Structure) {
 	if h := v.Height(); h > 0 {
 		enc.height = h
@@ -237,7 +241,7 @@ func (enc *encodingState) observeKeyframe(v *videoInfo, structure *packet.Struct
 	enc.keyframePending = false
 }
 
-// recordLevel keeps a level for the room's next tick.
+// recordLevel buffers an audio level for the room's next tick.
 func (u *uplink) recordLevel(s *source, v uint8, now time.Time) {
 	u.voiceSource = s
 	if len(u.levels) == maxLevels {
@@ -247,7 +251,8 @@ func (u *uplink) recordLevel(s *source, v uint8, now time.Time) {
 	u.levels = append(u.levels, levelSample{now, v})
 }
 
-// tick asks for what is missing, tells how packets came, and lets go of what is old. It reports whether something is left to do.
+// tick sends repair requests and feedback, measures bitrates and frees idle caches. It reports whether the next tick
+// has work to do.
 func (u *uplink) tick(now time.Time) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -272,15 +277,15 @@ func (u *uplink) tick(now time.Time) bool {
 	return waiting
 }
 
-// sendFeedback sends the compound in u.rtcp, which is about l.
+// sendFeedback sends the compound packet in u.rtcp, which is about enc.
 func (u *uplink) sendFeedback(enc *encodingState) {
 	if err := u.ingest.sendFeedback(enc, u.rtcp); err != nil {
 		u.counters.SendErrors++
 	}
 }
 
-// recordSenderReport takes the sender's clock from one of its reports. It returns the encoding that the report is about, when
-// it is one that other nodes are to get it of.
+// recordSenderReport learns the sender's clock from a sender report. If the report is to be relayed, it returns the
+// encoding and its forwarding table.
 func (u *uplink) recordSenderReport(ssrc uint32, ntp uint64, rtp uint32, now time.Time) (*encodingState, *forwardingTable) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -299,14 +304,14 @@ func (u *uplink) recordSenderReport(ssrc uint32, ntp uint64, rtp uint32, now tim
 	return s.encoding, t
 }
 
-// clockOffset is what must be added to a sender's clock to get ours. All streams of a sender share it.
+// clockOffset is the difference between the local clock and a sender's. All streams of a sender share it.
 type clockOffset struct {
 	offset time.Duration
 	known  bool
 }
 
-// toLocal returns the time that the sender's time theirs was at, of a report that arrived at now. The report that was the
-// quickest counts; slower ones pull only slowly, for clocks that drift.
+// toLocal converts senderTime, from a report that arrived at now, to the local clock. The fastest report sets the
+// offset. Slower ones move it gradually, to follow clock drift.
 func (c *clockOffset) toLocal(senderTime, now time.Time) time.Time {
 	sample := now.Sub(senderTime)
 	switch d := sample - c.offset; {

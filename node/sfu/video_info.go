@@ -5,14 +5,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 )
 
-// videoInfo is what is known of a packet of video beyond its header. The zero value is that of other packets.
+// videoInfo holds the payload descriptor and dependency descriptor of a video packet. It is zero for other packets.
 type videoInfo struct {
 	packet.Descriptor
 	dependency packet.Dependency
 }
 
-// parse reads the packet b of the codec, whose header is h and whose payload begins at the offset at. known is the template structure of the
-// stream, nil as long as there is none.
+// parse reads packet b, whose header is h and whose payload starts at offset. structure is the stream's template
+// structure, or nil if none is known yet.
 func (v *videoInfo) parse(c Codec, b []byte, h *packet.Header, offset int, structure *packet.Structure) error {
 	end := h.End + offset - h.Payload
 	switch c {
@@ -38,12 +38,12 @@ func (v *videoInfo) parse(c Codec, b []byte, h *packet.Header, offset int, struc
 	return nil
 }
 
-// rewriteInput returns what the rewriting reads of a packet.
+// rewriteInput returns the fields of a packet that the rewriter needs.
 func (v *videoInfo) rewriteInput(h *packet.Header) rewrite.Packet {
 	return rewrite.Packet{Seq: h.Seq, TS: h.TS, PictureID: v.PictureID, TL0: v.TL0, FrameNumber: v.dependency.FrameNumber, PaddingOnly: h.PaddingOnly()}
 }
 
-// patch writes the outgoing numbers into b.
+// patch writes the rewritten picture ID, TL0PICIDX and frame number into b.
 func (v *videoInfo) patch(b []byte, m *rewrite.Mapped) {
 	v.Patch(b, m.PictureID, m.TL0)
 	v.dependency.PatchFrameNumber(b, m.FrameNumber)

@@ -9,24 +9,23 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-// viewer shows the cameras that come over a line as browsers do: it asks again for packets that are missing, and for a key frame when that is
-// of no use.
+// viewer models a browser behind a simDownlink. It NACKs missing packets and sends a PLI when that does not help.
 type viewer struct {
 	*simDownlink
 	decoders []*decoder
 }
 
-// decoder is what one SSRC shows.
+// decoder assembles the frames of one SSRC.
 type decoder struct {
 	slot        *slot
-	packets     map[uint16]receivedPacket // that no picture was made of yet
+	packets     map[uint16]receivedPacket // not yet part of a decoded frame
 	highest     uint16
-	next        uint16 // first packet of the next picture
+	next        uint16 // first packet of the next frame
 	missing     map[uint16]*nackState
 	shown       int
-	lastFrameAt time.Time     // when the last picture was
-	lastPLI     time.Time     // for a key frame
-	maxFreeze   time.Duration // the longest time without a new one
+	lastFrameAt time.Time
+	lastPLI     time.Time
+	maxFreeze   time.Duration // longest time without a new frame
 }
 
 type nackState struct {
@@ -35,13 +34,13 @@ type nackState struct {
 }
 
 const (
-	maxNACKs        = 10                     // times that a packet is
-	keyframeTimeout = 500 * time.Millisecond // before a key frame is asked for
+	maxNACKs        = 10                     // per packet
+	keyframeTimeout = 500 * time.Millisecond // freeze after which a PLI is sent
 )
 
 func newViewer(l *simDownlink) *viewer { return &viewer{simDownlink: l} }
 
-// process takes what came since the last time, shows what it can, and asks for what is missing.
+// process consumes the received packets, decodes what it can and requests what is missing.
 func (v *viewer) process(now time.Time) {
 	for _, m := range v.got {
 		if m.codec != VP8 || len(m.Payload) == 0 {
@@ -60,7 +59,7 @@ func (v *viewer) process(now time.Time) {
 	}
 }
 
-// decoderFor returns what shows the packet m with the number seq.
+// decoderFor returns the decoder for packet m, whose original sequence number is seq.
 func (v *viewer) decoderFor(m *receivedPacket, seq uint16, now time.Time) *decoder {
 	for _, s := range v.decoders {
 		if s.slot.ssrc == m.SSRC || s.slot.rtx == m.SSRC {
@@ -82,7 +81,7 @@ func (s *decoder) insert(seq uint16, m receivedPacket) {
 	}
 }
 
-// completeFrame returns the number behind the picture that begins with seq, when all of it came.
+// completeFrame returns the sequence number after the frame that starts at seq, if all its packets have arrived.
 func (s *decoder) completeFrame(seq uint16) (end uint16, ok bool) {
 	for first := seq; ; seq++ {
 		m, came := s.packets[seq]
@@ -95,7 +94,7 @@ func (s *decoder) completeFrame(seq uint16) (end uint16, ok bool) {
 	}
 }
 
-// decode shows the next pictures, or the next key frame when that is there before them.
+// decode shows the next complete frames, or skips to a keyframe that is complete before them.
 func (s *decoder) decode(now time.Time) {
 	for {
 		end, ok := s.completeFrame(s.next)
@@ -116,7 +115,7 @@ func (s *decoder) decode(now time.Time) {
 	}
 }
 
-// sendFeedback sends what s needs to the node.
+// sendFeedback sends the NACKs and PLIs that s needs.
 func (v *viewer) sendFeedback(s *decoder, now time.Time) {
 	var lost []uint16
 	for seq, m := range s.missing {
@@ -136,7 +135,8 @@ func (v *viewer) sendFeedback(s *decoder, now time.Time) {
 	}
 }
 
-// sendPacedFrames sends a picture of each encoding of p, in 150, 500 and 1500 kbit/s at 30 a second. Key frames are four times as large.
+// sendPacedFrames sends one frame of each encoding, sized for 150, 500 and 1500 kbit/s at 30 fps. Keyframes are four
+// times as large.
 func (p *client) sendPacedFrames(first bool) {
 	asked := p.egress.takePLIs(p.r.t)
 	for l, rate := range []int{150_000, 500_000, 1_500_000} {
@@ -157,8 +157,8 @@ func (p *client) sendPacedFrames(first bool) {
 	}
 }
 
-// testBandwidthDrop from 4 to 1 Mbit/s after 5 of 15 seconds: of the pictures that two cameras take meanwhile at most a twentieth is not
-// shown.
+// The downlink drops from 4 to 1 Mbit/s after 5 of 15 seconds. At most 5 % of the frames that two cameras capture in
+// that time are not shown.
 func testBandwidthDrop(t *testing.T, where placement) {
 	falls := 4
 	if testing.Short() {
@@ -193,8 +193,8 @@ func testBandwidthDrop(t *testing.T, where placement) {
 	}
 }
 
-// testBandwidthForOneVideo at most: two sounds and the lowest encoding of a camera take 305 of 350 kbit/s, which is more than is dared at first. So
-// it has fewer pictures a second when it can, but always some.
+// Two audio streams and one camera's lowest encoding take 305 of 350 kbit/s, which is more than the initial estimate
+// allows. The video drops temporal layers if it has any, but never stops.
 func testBandwidthForOneVideo(t *testing.T, where placement) {
 	for _, flat := range []bool{false, true} {
 		r := where.rig(t)
@@ -219,7 +219,7 @@ func testBandwidthForOneVideo(t *testing.T, where placement) {
 	}
 }
 
-// testVideoOverLossyDownlink come nearly all, and hardly any has to be asked for twice: 160 ms away that takes 0.3 s.
+// Almost all frames arrive, and hardly any needs a second NACK, which takes 0.3 s at 160 ms RTT.
 func testVideoOverLossyDownlink(t *testing.T, where placement) {
 	for _, loss := range []float64{0.1, 0.2} {
 		r := where.rig(t)
@@ -246,7 +246,8 @@ func testVideoOverLossyDownlink(t *testing.T, where placement) {
 	}
 }
 
-// runWithViewer has cameras send for d, in the time that nodes and browsers take, and returns how many pictures they took.
+// runWithViewer runs the cameras for d, at the tick rates of real nodes and browsers, and returns the number of frames
+// captured.
 func (r *rig) runWithViewer(v *viewer, d time.Duration, cameras ...*client) (taken int) {
 	const step = 5 * time.Millisecond
 	for k := range int(d / step) {
@@ -275,7 +276,7 @@ func (r *rig) runWithViewer(v *viewer, d time.Duration, cameras ...*client) (tak
 	return taken
 }
 
-// takeStats returns how many pictures were shown since the last time, and the longest time without a new one.
+// takeStats returns the number of frames shown and the longest freeze since the last call.
 func (v *viewer) takeStats() (shown int, frozen time.Duration) {
 	for _, s := range v.decoders {
 		shown, frozen = shown+s.shown, max(frozen, s.maxFreeze)
@@ -284,7 +285,8 @@ func (v *viewer) takeStats() (shown int, frozen time.Duration) {
 	return shown, frozen
 }
 
-// testAPictureWhileAQueueDrains: the most important one has ten a second within 2 s of a fall, although the queue of before still stands.
+// The most important video reaches 10 fps within 2 s of a bandwidth drop, although the earlier queue has not drained
+// yet.
 func testVideoWhileQueueDrains(t *testing.T, where placement) {
 	r := where.rig(t)
 	a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)

@@ -6,10 +6,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// speakingInterval is how often other nodes are told of a microphone that stays active.
+// speakingInterval is how often other nodes are told about a microphone that stays active.
 const speakingInterval = time.Second
 
-// announceSpeaking reports the active local microphones of a room that has more microphones than a receiver has slots.
+// announceSpeaking reports the active local microphones if the room has more microphones than a receiver has slots.
 func (r *Room) announceSpeaking(fx []Effect, now time.Time) []Effect {
 	if len(r.audioSources) <= maxSlots {
 		return fx
@@ -27,7 +27,7 @@ func (r *Room) announceSpeaking(fx []Effect, now time.Time) []Effect {
 	return append(fx, Speaking{active})
 }
 
-// SetSpeaking takes another node's [Speaking]: the microphones get slots as if their levels had arrived.
+// SetSpeaking applies another node's [Speaking]. The microphones get slots as if their audio levels had arrived.
 func (r *Room) SetSpeaking(now time.Time, names []room.SourceName) []Effect {
 	for _, name := range names {
 		if s := r.sources[name]; s != nil && s.kind == room.Audio && s.owner.isRemote() {
@@ -41,8 +41,8 @@ func (r *Room) SetSpeaking(now time.Time, names []room.SourceName) []Effect {
 	return r.flushEffects(now, r.assign(now, nil))
 }
 
-// Monitor says whether a remote microphone is subscribed to for its level even when it is crowded out of all slots. That is for
-// nodes that send no [Speaking]. It takes effect at the next Tick.
+// Monitor sets whether a remote microphone stays subscribed to for its audio level even when it has no slot. This is
+// for nodes that do not send [Speaking]. It takes effect at the next Tick.
 func (r *Room) Monitor(name room.SourceName, on bool) {
 	if s := r.sources[name]; s != nil && s.monitored != on {
 		s.monitored, r.assignmentDeferred = on, true

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// updateWantedHeights finds the heights that are wanted of each source, tells the senders, and says which encodings go to whom.
+// updateWantedHeights collects the wanted heights of every source, signals them to senders and upstream nodes, and
+// updates the forward masks.
 func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 	for _, s := range r.videoSources {
 		s.heights, s.fallback.needed = s.heights[:0], false
@@ -64,10 +65,10 @@ func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 	return fx
 }
 
-// audioHeights is what Wanted says of audio.
+// audioHeights is the Heights of an UpstreamSubscription to audio.
 var audioHeights = []int{1}
 
-// subscribeUpstream tells what is wanted of a source of a Remote, when that is something else than before.
+// subscribeUpstream emits an [UpstreamSubscription] if the wanted heights of a remote source have changed.
 func (s *source) subscribeUpstream(fx []Effect, heights []int) []Effect {
 	if slices.Equal(heights, s.upstreamHeights) {
 		return fx
@@ -76,10 +77,11 @@ func (s *source) subscribeUpstream(fx []Effect, heights []int) []Effect {
 	return append(fx, UpstreamSubscription{s.name, s.upstreamHeights})
 }
 
-// maxHeights bounds the heights that another node is told. Between two that are near to each other there is hardly an encoding.
+// maxHeights bounds the heights in a subscription. Two heights that are close together rarely select different
+// encodings.
 const maxHeights = 8
 
-// wantHeight takes note that somebody wants s in the height h.
+// wantHeight adds h to the wanted heights of s. Beyond maxHeights, it drops the lower of the two closest heights.
 func (s *source) wantHeight(h int) {
 	i, found := slices.BinarySearchFunc(s.heights, h, func(have, h int) int { return h - have })
 	if found {
