@@ -44,7 +44,7 @@ func TestNearest(t *testing.T) {
 	}
 	said := m.says(v, "arrived")
 	var is, was float64
-	if _, err := fmt.Sscanf(said, "You were brought to eu, %f ms away; ap is %f ms away.", &is, &was); err != nil || is < 2 || was < 222 || is > was/2 {
+	if _, err := fmt.Sscanf(said, "You were redirected to eu, %f ms away; ap is %f ms away.", &is, &was); err != nil || is < 2 || was < 222 || is > was/2 {
 		t.Errorf("the page says %q, want 2 ms and 222 ms or somewhat more", said)
 	}
 

@@ -35,7 +35,7 @@ test('a guest waits until the host has logged in; a token in a link says who com
   const room = newRoom();
   const site = node.origin;
   const bob = await Guest.at('Bob', { site, room: `${room}?jwt=${token({ exp: 1 })}`, look: { ...LOOKS[1]!, lines: 180 } });
-  await bob.page.waitForSelector('text=does not count: the token has expired.');
+  await bob.page.waitForSelector('text=is not valid: the token has expired.');
   expect(await bob.violations()).toEqual([]);
   await bob.click('join');
   await bob.page.waitForSelector('text=Waiting for the host.');
@@ -46,7 +46,7 @@ test('a guest waits until the host has logged in; a token in a link says who com
   await ann.click('join');
   await ann.click('log-in');
   await ann.page.keyboard.type('Ann');
-  for (const [password, then] of [['coral', 'text=The name or the password is wrong.'], ['coral & sand', '[data-phase=joined]']] as const) {
+  for (const [password, then] of [['coral', 'text=The username or password is incorrect.'], ['coral & sand', '[data-phase=joined]']] as const) {
     await ann.page.fill('[data-testid=log-in-password]', password);
     await ann.page.keyboard.press('Enter');
     await ann.page.waitForSelector(then);

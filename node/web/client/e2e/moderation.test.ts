@@ -10,7 +10,7 @@ test('a moderator mutes, makes moderators and removes; others are not offered it
   await Promise.all([ann.sees('Bob', LOOKS[1]!.hue), bob.sees('Ann', LOOKS[0]!.hue)]);
   await bob.page.focus(`${bob.tile('Ann')} [data-testid=menu]`);
   await bob.page.keyboard.press('Enter');
-  expect(await bob.page.locator('.menu:popover-open [role=menuitem]').allInnerTexts()).toEqual(['Write privately', 'Pin']);
+  expect(await bob.page.locator('.menu:popover-open [role=menuitem]').allInnerTexts()).toEqual(['Send a private message', 'Pin']);
   await bob.page.keyboard.press('Escape');
 
   await ann.act('Bob', 'mute');

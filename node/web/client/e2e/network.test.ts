@@ -48,7 +48,7 @@ test.each(sizes)('the network panel tells nodes, links and ways at $width x $hei
   const asked = (): Promise<string[]> => ann.page.evaluate(() => (window as unknown as { asked: string[] }).asked);
 
   await ann.more('network');
-  await ann.page.waitForSelector('text=Asking your node');
+  await ann.page.waitForSelector('text=Loading network details');
   await expect.poll(asked).toEqual(['{"colibriClass":"AtollTopologyRequest"}']);
   await ann.page.evaluate(
     ([own, other]) => {
@@ -90,6 +90,6 @@ test.each(sizes)('the network panel tells nodes, links and ways at $width x $hei
   await expect.poll(asked).toEqual(['{"colibriClass":"AtollTopologyRequest"}', '{"colibriClass":"AtollTopologyRequest","active":false}']);
   expect(await ann.page.evaluate(() => document.activeElement?.getAttribute('data-testid'))).toBe('more');
   await ann.more('network');
-  await ann.page.waitForSelector('text=Asking your node');
+  await ann.page.waitForSelector('text=Loading network details');
   await ann.click('network-done');
 });

@@ -15,7 +15,7 @@ test('a moderator sets a password, which others need to come in, and removes it'
 
   const bob = await Guest.at('Bob', { room });
   await bob.click('join');
-  for (const [password, then] of [['coral', 'text=That was not the right password.'], ['coral & sand', '[data-phase=joined]']] as const) {
+  for (const [password, then] of [['coral', 'text=The password is incorrect.'], ['coral & sand', '[data-phase=joined]']] as const) {
     await bob.page.fill('[data-testid=password]', password);
     await bob.click('enter');
     await bob.page.waitForSelector(then);

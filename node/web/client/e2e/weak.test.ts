@@ -13,10 +13,10 @@ test('a weak line is told in words above the pictures, and a picture that is lef
   await ann.told({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 200_000, suspendedSources: [`${endpoint}-v0`] });
   await ann.page.waitForSelector(`${ann.tile('Bob Ray')} .avatar`);
   expect(await ann.page.isVisible(`${ann.tile('Bob Ray')} video`)).toBe(false);
-  expect(await ann.page.textContent(`${ann.tile('Bob Ray')} .caption`)).toContain('Picture left out');
+  expect(await ann.page.textContent(`${ann.tile('Bob Ray')} .caption`)).toContain('Video paused');
   const words = ann.page.locator('[data-testid=weak] p');
   await words.waitFor();
-  expect(await words.textContent()).toBe('Your connection is weak: pictures are smaller or left out, sound goes on');
+  expect(await words.textContent()).toBe('Your connection is weak: video is reduced or paused, audio continues');
   await ann.hears('Bob Ray', LOOKS[1]!.tone);
   const [below, tiles] = [await words.boundingBox(), await ann.page.locator('.tile').evaluateAll((all) => all.map((tile) => tile.getBoundingClientRect().top))];
   expect(below!.y + below!.height).toBeLessThanOrEqual(Math.min(...tiles));

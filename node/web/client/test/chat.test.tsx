@@ -9,7 +9,7 @@ const shown = (meeting: Meeting) =>
 
 test('the field takes text of any length, and a word beside it says when that is too much', () => {
   expect(shown(joined()).toLowerCase()).not.toContain('maxlength');
-  expect(renderToString(<TooLong text={'x'.repeat(4_012)} />)).toContain('Too long by 12 letters: send it in parts.');
+  expect(renderToString(<TooLong text={'x'.repeat(4_012)} />)).toContain('Too long by 12 characters: send it in parts.');
   expect(renderToString(<TooLong text={'x'.repeat(4_000)} />)).not.toContain('Too long');
 });
 

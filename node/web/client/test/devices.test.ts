@@ -24,7 +24,7 @@ test('a microphone and a camera that are missing or refused are both named, with
     ['NotFoundError', 'Camera and microphone: not found. Nobody can see or hear you. Connect one, then turn it on.'],
     [
       'NotAllowedError',
-      "Camera and microphone: not allowed by the browser. Nobody can see or hear you. Allow it at the sign beside the page's address, then turn it on.",
+      "Camera and microphone: not allowed by the browser. Nobody can see or hear you. Allow it with the icon in the browser's address bar, then turn it on.",
     ],
   ] as const) {
     browser({ audio: name, video: name });

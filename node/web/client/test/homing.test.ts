@@ -171,9 +171,9 @@ describe('the way to another node', () => {
     }
   });
   it('is told', () => {
-    expect(explain({ from: 'ap', was: 220.4, is: 2.1, name: '' }, 'eu')).toBe('You were brought to eu, 2.1 ms away; ap is 220 ms away.');
-    expect(explain({ from: 'ap', was: 0, is: 0, name: '' }, 'eu')).toBe('You were brought to eu, which is nearer.');
-    expect(explain({ from: '', was: 0, is: 3, name: '' }, 'eu')).toBe('You were brought to eu, 3.0 ms away.');
+    expect(explain({ from: 'ap', was: 220.4, is: 2.1, name: '' }, 'eu')).toBe('You were redirected to eu, 2.1 ms away; ap is 220 ms away.');
+    expect(explain({ from: 'ap', was: 0, is: 0, name: '' }, 'eu')).toBe('You were redirected to eu, which is closer.');
+    expect(explain({ from: '', was: 0, is: 3, name: '' }, 'eu')).toBe('You were redirected to eu, 3.0 ms away.');
   });
 });
 

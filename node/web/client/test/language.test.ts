@@ -42,6 +42,6 @@ test('what people type stays text', () => {
 
 test('a guest whom changed rules send out is told what to do, in the same language', async () => {
   await speak(['de']);
-  expect(explain('kicked', 'log in to enter')).toBe('Sie wurden aus der Besprechung entfernt. Melden Sie sich an, um in diese Besprechung zu kommen.');
+  expect(explain('kicked', 'log in to enter')).toBe('Sie wurden aus der Besprechung entfernt. Melden Sie sich an, um an dieser Besprechung teilzunehmen.');
   expect(explain('kicked', 'noise')).toBe('Sie wurden aus der Besprechung entfernt. (noise)');
 });

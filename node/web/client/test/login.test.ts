@@ -59,12 +59,12 @@ test('a name and a password give a session, by a stream that ends then', async (
 test('a password is said to nobody who does not ask for it', async () => {
   const result = words(begin());
   expect(socket.say(offer('SCRAM-SHA-256', 'ANONYMOUS'))).toEqual(['close']);
-  expect(await result).toBe('Passwords are taken over https only.');
+  expect(await result).toBe('Logging in with a password requires HTTPS.');
 });
 
 test('why nobody is logged in is said in words', async () => {
   for (const [answer, said] of [
-    ['<not-authorized/>', 'The name or the password is wrong.'],
+    ['<not-authorized/>', 'The username or password is incorrect.'],
     ['<temporary-auth-failure/><text>too many attempts; try again in 7 seconds</text>', 'Too many attempts. Try again in 7 seconds.'],
     ['<temporary-auth-failure/>', 'Too many attempts. Try again later.'],
     ['<account-disabled/><text>gone</text>', 'That was not possible. (gone)'],
@@ -76,7 +76,7 @@ test('why nobody is logged in is said in words', async () => {
   }
   const result = words(begin());
   socket.onclose!();
-  expect(await result).toBe('The server does not answer. Try again.');
+  expect(await result).toBe('The server is not responding. Try again.');
 });
 
 test('a provider leads back to the room', () => {

@@ -71,7 +71,7 @@ test('everybody has a node, and their pictures a way', () => {
     { endpoint: 'own', node: 'us', picture: 'from you', screen: '' },
     { endpoint: 'ann', node: 'eu', picture: 'eu → ap → us', screen: 'eu → us' },
     { endpoint: 'bob', node: 'us', picture: 'your node', screen: '' },
-    { endpoint: 'cid', node: 'ap', picture: 'not asked for', screen: '' },
-    { endpoint: 'dee', node: '', picture: 'not asked for', screen: '' },
+    { endpoint: 'cid', node: 'ap', picture: 'not requested', screen: '' },
+    { endpoint: 'dee', node: '', picture: 'not requested', screen: '' },
   ]);
 });

@@ -26,7 +26,7 @@ test('whose line is weak is said where it is read out', () => {
   const said = (): string => /data-testid="weak">(.*?)<\/div>/.exec(renderToString(<Room meeting={meeting} title="Reef" measured="" />))![1]!;
   expect(said()).toBe('');
   meeting.state.weak.value = new Set(['aaaaaaaa', 'bbbbbbb1']);
-  expect(said().replace(/<[^>]*>/g, '|')).toMatch(/Your connection is weak: [^|]*sound goes on\|+Cid has a weak connection/);
+  expect(said().replace(/<[^>]*>/g, '|')).toMatch(/Your connection is weak: [^|]*audio continues\|+Cid has a weak connection/);
 });
 
 test('whose link has a log-in that does not count may join without it, or log in', () => {
@@ -35,7 +35,7 @@ test('whose link has a log-in that does not count may join without it, or log in
   expect(page()).not.toMatch(/data-testid="(refused|log-in)"/);
   meeting.config.login = { passwords: true, openid: [] };
   meeting.person.refuse('the token has expired');
-  expect(page()).toMatch(/does not count: the token has expired\..*Join without it.*data-testid="log-in"/s);
+  expect(page()).toMatch(/is not valid: the token has expired\..*Join without it.*data-testid="log-in"/s);
 });
 
 test('a meeting offers to log in where one can, and to log out whoever has', () => {
@@ -56,6 +56,6 @@ test('who waits reads for what, and who logs in is the host only where one is mi
     return /data-testid="waiting">(.*?)<\/button>/s.exec(renderToString(<Waiting meeting={meeting} title="Reef" />))![1]!.replace(/<[^>]*>/g, '|');
   };
   expect(read('the host is not here yet')).toMatch(/^Waiting for the host\..*\|I am the host: log in$/);
-  expect(read('log in to enter')).toMatch(/^Log in to come into this meeting\.\|+Log in$/);
-  expect(read('the token is for another <b>')).toMatch(/^You are not allowed into this meeting\. \(the token is for another &lt;b>\)\|+Log in$/);
+  expect(read('log in to enter')).toMatch(/^Log in to join this meeting\.\|+Log in$/);
+  expect(read('the token is for another <b>')).toMatch(/^You are not allowed to join this meeting\. \(the token is for another &lt;b>\)\|+Log in$/);
 });

@@ -48,5 +48,5 @@ test('a server without relays says so', () => {
 test('what is said when nothing comes through', () => {
   expect(explainUnreachable(false, false)).toContain('block UDP, and this server offers no relay');
   expect(explainUnreachable(true, false)).toContain('none of the server');
-  expect(explainUnreachable(true, true)).toContain('not even over');
+  expect(explainUnreachable(true, true)).toContain('fails even through');
 });

@@ -28,7 +28,7 @@ test('a picture that our line has no room for gives way to initials, and to word
   const tile = renderToString(<Tile endpoint="aa" name="Bob Ray" video={{} as MediaStreamTrack} suspended />);
   expect(tile).toContain('>BR</div>');
   expect(tile).toMatch(/<video[^>]* hidden/);
-  expect(caption(tile)).toContain('Picture left out');
+  expect(caption(tile)).toContain('Video paused');
 });
 
 test('a weak line is marked, and said once, until the connection is lost', () => {

@@ -58,9 +58,9 @@ function readMark(text: string): Arrival {
 export function explain({ from, was, is }: Arrival, here: string): string {
   const near = milliseconds(is);
   if (is > 0 && was > 0 && from !== '') {
-    return t('You were brought to {here}, {near} away; {from} is {far} away.', { here, near, from, far: milliseconds(was) });
+    return t('You were redirected to {here}, {near} away; {from} is {far} away.', { here, near, from, far: milliseconds(was) });
   }
-  return is > 0 ? t('You were brought to {here}, {near} away.', { here, near }) : t('You were brought to {here}, which is nearer.', { here });
+  return is > 0 ? t('You were redirected to {here}, {near} away.', { here, near }) : t('You were redirected to {here}, which is closer.', { here });
 }
 
 /** Remembers for this tab that nobody is to be sent on, and returns what was remembered. */

@@ -11,10 +11,10 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   SecurityError: 'insecure',
 };
 export const WORDS: Readonly<Record<Cause, string>> = {
-  refused: "{devices}: not allowed by the browser. {so} Allow it at the sign beside the page's address, then turn it on.",
+  refused: "{devices}: not allowed by the browser. {so} Allow it with the icon in the browser's address bar, then turn it on.",
   missing: '{devices}: not found. {so} Connect one, then turn it on.',
   busy: '{devices}: in use by another program. {so} Close that program, then turn it on.',
-  insecure: '{devices}: allowed over https or on localhost only. {so} Open this page by an address that begins with https://.',
+  insecure: '{devices}: allowed over https or on localhost only. {so} Open this page at an address that starts with https://.',
   disconnected: '{devices}: disconnected. {so} Connect it again, then turn it on.',
   failed: '{devices}: could not be started. {so} Choose another one, or turn it on to try again.',
 };

@@ -5,17 +5,17 @@ export const WORDS: Readonly<Record<string, string>> = {
   'connection-lost': 'The connection was lost. Trying again …',
   conflict: 'This meeting was joined from somewhere else with the same identity.',
   destroyed: 'The meeting was ended.',
-  forbidden: 'You are not allowed into this meeting.',
+  forbidden: 'You are not allowed to join this meeting.',
   kicked: 'You were removed from the meeting.',
-  'locked-out': 'This meeting is locked. You came in while the server had lost the lock.',
-  'not-allowed': 'You are not allowed into this meeting.',
-  'not-authorized': 'This server does not let guests in.',
+  'locked-out': 'This meeting is locked. You joined while the lock was temporarily not in effect.',
+  'not-allowed': 'You are not allowed to join this meeting.',
+  'not-authorized': 'This server does not allow guests.',
   'registration-required': 'This meeting is for members only.',
-  'resource-constraint': 'This server has no room for another meeting now. Please try again later.',
+  'resource-constraint': 'This server cannot host another meeting right now. Please try again later.',
   removed: 'You are no longer in the meeting.',
   restart: 'The server is restarting. The meeting continues in a moment …',
   'service-unavailable': 'The meeting is full.',
-  'wrong-password': 'That was not the right password.',
+  'wrong-password': 'The password is incorrect.',
   'wrong-region': 'This meeting may not be held on this server. Join again to be taken to one in its region.',
 };
 
@@ -26,8 +26,8 @@ const NO_GUESTS = 'log in to enter';
 
 /** @param why what the node says to those who may not come in yet */
 export function explainWait(why: string): string {
-  if (why === NO_HOST) return t('Waiting for the host. You come in as soon as the host is here.');
-  if (why === NO_GUESTS) return t('Log in to come into this meeting.');
+  if (why === NO_HOST) return t('Waiting for the host. You will join as soon as the host arrives.');
+  if (why === NO_GUESTS) return t('Log in to join this meeting.');
   return explain('forbidden', why);
 }
 
@@ -35,6 +35,6 @@ export function explainWait(why: string): string {
 export function explain(condition: string, reason = ''): string {
   const known = WORDS[condition];
   const words = known === undefined ? t('The meeting could not be joined ({condition}).', { condition }) : t(known);
-  if (reason === NO_GUESTS) return `${words} ${t('Log in to come into this meeting.')}`;
+  if (reason === NO_GUESTS) return `${words} ${t('Log in to join this meeting.')}`;
   return reason === '' ? words : `${words} (${reason})`;
 }

@@ -70,7 +70,7 @@ export function overview(topology: Topology, people: readonly string[]): Overvie
 }
 
 function wayOf(path: readonly string[], label: (node: string) => string): string {
-  if (path.length === 0) return t('not asked for');
+  if (path.length === 0) return t('not requested');
   if (path.length === 1) return t('your node');
   return path.map(label).join(' → ');
 }

@@ -107,16 +107,16 @@ export function explainLogin({ condition, stanza }: RequestError): string {
   const said = errorText(stanza);
   switch (condition) {
     case 'not-authorized':
-      return t('The name or the password is wrong.');
+      return t('The username or password is incorrect.');
     case 'temporary-auth-failure': {
       const [, seconds] = /(\d+) seconds/.exec(said) ?? [];
       return seconds === undefined ? t('Too many attempts. Try again later.') : t('Too many attempts. Try again in {seconds} seconds.', { seconds });
     }
     case 'encryption-required':
-      return t('Passwords are taken over https only.');
+      return t('Logging in with a password requires HTTPS.');
     case 'closed':
     case 'timeout':
-      return t('The server does not answer. Try again.');
+      return t('The server is not responding. Try again.');
   }
   return `${t('That was not possible.')} (${said || condition})`;
 }

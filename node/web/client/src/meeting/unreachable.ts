@@ -5,8 +5,8 @@
  */
 import { t } from '../settings/language';
 export function explainUnreachable(offered: boolean, reached: boolean): string {
-  if (reached) return t("No sound or picture comes through, not even over the server's relay (TURN).");
+  if (reached) return t("No audio or video: the connection fails even through the server's relay (TURN).");
   return offered
-    ? t("No sound or picture comes through: your network seems to block UDP, and none of the server's relays (TURN) can be reached.")
-    : t('No sound or picture comes through: your network seems to block UDP, and this server offers no relay (TURN).');
+    ? t("No audio or video: your network seems to block UDP, and none of the server's relays (TURN) can be reached.")
+    : t('No audio or video: your network seems to block UDP, and this server offers no relay (TURN).');
 }

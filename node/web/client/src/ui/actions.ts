@@ -9,7 +9,7 @@ import { t } from '../settings/language';
 export function actionsFor(meeting: Meeting, participant: Participant, onWrite: (endpoint: string) => void): Action[] {
   const { id, audioMuted, videoMuted, sharing, moderator } = participant;
   const { moderation, state } = meeting;
-  const actions: Action[] = [{ name: 'write', label: t('Write privately'), act: () => onWrite(id) }, pinning(meeting, cameraOf(id))];
+  const actions: Action[] = [{ name: 'write', label: t('Send a private message'), act: () => onWrite(id) }, pinning(meeting, cameraOf(id))];
   if (!state.moderator.value) return actions;
   if (!audioMuted) actions.push({ name: 'mute', label: t('Mute'), act: () => moderation.mute(id, 'audio') });
   if (!videoMuted) actions.push({ name: 'camera-off', label: t('Turn camera off'), act: () => moderation.mute(id, 'video') });

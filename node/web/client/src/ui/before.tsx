@@ -14,7 +14,7 @@ export function Before({ meeting, children }: { meeting: Meeting; children: Comp
   return (
     <main class="card before">
       <div class="frame">
-        <Media kind="video" track={camera} mirrored label={t('Your picture')} />
+        <Media kind="video" track={camera} mirrored label={t('Your video')} />
         {camera === null && <p>{devices.cameraOn.value ? t('Starting the camera …') : t('Your camera is off.')}</p>}
         <div class="row">
           <MicrophoneButton meeting={meeting} />

@@ -48,7 +48,7 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
   return (
     <Panel title={t('Chat')} name="chat" onClose={onClose}>
       <div class="chat-log" role="log" aria-label={t('Messages')} tabIndex={0} ref={log}>
-        {lines.length === 0 && <p class="hint">{t('Nobody has written yet.')}</p>}
+        {lines.length === 0 && <p class="hint">{t('No messages yet.')}</p>}
         {lines.map((line) => (
           <Line key={line.key} line={line} />
         ))}
@@ -62,7 +62,7 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
               {t('{name}, privately', { name: callName(name, id) })}
             </option>
           ))}
-          {gone && <option value={to}>{t('Somebody who has left')}</option>}
+          {gone && <option value={to}>{t('Participant who has left')}</option>}
         </select>
         <label class="hidden" for="chat-input">
           {t('Message')}
@@ -90,8 +90,8 @@ export function TooLong({ text }: { text: string }) {
   const excess = text.length - LONGEST;
   return (
     <p role="status" data-testid="chat-long">
-      {excess === 1 && t('Too long by 1 letter: send it in parts.')}
-      {excess > 1 && t('Too long by {excess} letters: send it in parts.', { excess })}
+      {excess === 1 && t('Too long by 1 character: send it in parts.')}
+      {excess > 1 && t('Too long by {excess} characters: send it in parts.', { excess })}
     </p>
   );
 }

@@ -20,11 +20,11 @@ export function InviteLink() {
   const copy = async (): Promise<void> => {
     if (!link.current) return;
     link.current.select();
-    setResult((await copied(link.current.value)) ? t('Copied.') : t('The browser does not let this page copy: the link is selected.'));
+    setResult((await copied(link.current.value)) ? t('Copied.') : t('The browser blocked copying. The link is selected, so you can copy it yourself.'));
   };
   return (
     <div class="invite-link">
-      <label for={id}>{t('Whoever opens this link is in the same meeting:')}</label>
+      <label for={id}>{t('Share this link to invite others:')}</label>
       <input id={id} data-testid="invite-link" ref={link} readOnly value={meetingLink(location)} />
       <button type="button" class="primary" data-testid="invite-copy" onClick={() => void copy()}>
         {t('Copy link')}

@@ -16,7 +16,7 @@ export function Lock({ meeting, onClose }: { meeting: Meeting; onClose(): void }
         setKnown(password);
         setTyped(password);
       },
-      () => setProblem(t('The meeting does not tell whether it has a password.')),
+      () => setProblem(t('The password setting could not be loaded.')),
     );
   }, [meeting]);
   const lock = async (password: string): Promise<void> => {
@@ -24,7 +24,7 @@ export function Lock({ meeting, onClose }: { meeting: Meeting; onClose(): void }
       await meeting.lock(password);
       onClose();
     } catch {
-      setProblem(t('The meeting did not take this password. Try a shorter one.'));
+      setProblem(t('The password was not accepted. Try a shorter one.'));
     }
   };
   const submit = (event: Event): void => {
@@ -34,9 +34,9 @@ export function Lock({ meeting, onClose }: { meeting: Meeting; onClose(): void }
 
   return (
     <Dialog title={t('Password')} onClose={onClose}>
-      <p>{known ? t('Whoever comes in needs this password. Tell it to those whom you invite.') : t('Whoever has the link comes in. With a password, they need that too.')}</p>
+      <p>{known ? t('Participants need this password to join. Share it with the people you invite.') : t('Anyone with the link can join. If you set a password, they also need the password.')}</p>
       <form onSubmit={submit}>
-        <label for="lock-password">{t('Password of the meeting')}</label>
+        <label for="lock-password">{t('Meeting password')}</label>
         <input
           id="lock-password"
           data-testid="lock-password"

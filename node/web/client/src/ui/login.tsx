@@ -70,7 +70,7 @@ function ByPassword({ meeting, onDone }: { meeting: Meeting; onDone(): void }) {
   };
   return (
     <form onSubmit={(event) => void submit(event)}>
-      <label for="log-in-name">{t('Name to log in with')}</label>
+      <label for="log-in-name">{t('Username')}</label>
       <input
         id="log-in-name"
         data-testid="log-in-name"

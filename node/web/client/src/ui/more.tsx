@@ -42,7 +42,7 @@ function DevicesDialog({ meeting: { devices }, onClose }: { meeting: Meeting; on
         <Level devices={devices} />
         <label class="check">
           <input type="checkbox" data-testid="keys" checked={keysOn.value} onChange={({ currentTarget }) => setKeys(currentTarget.checked)} />
-          {t('Keys: M for the microphone, V for the camera, W for the speaker view, 1 to 9 to pin somebody, space to talk')}
+          {t('Keyboard shortcuts: M for the microphone, V for the camera, W for the speaker view, 1 to 9 to pin a participant, space to talk')}
         </label>
         <button type="submit" class="primary" data-testid="devices-done">
           {t('Done')}

@@ -28,7 +28,7 @@ export function Network({ meeting, measured, onClose }: { meeting: Meeting; meas
 
 function Body({ meeting: { state } }: { meeting: Meeting }) {
   const topology = state.topology.value;
-  if (!topology) return <p>{t('Asking your node …')}</p>;
+  if (!topology) return <p>{t('Loading network details …')}</p>;
   const ids = [state.endpoint.value, ...state.participants.value.map(({ id }) => id)];
   const { nodes, links, people } = overview(topology, ids);
   return (
@@ -39,13 +39,13 @@ function Body({ meeting: { state } }: { meeting: Meeting }) {
         ))}
       </Table>
       {links.length > 0 && (
-        <Table caption={t('Links')} heads={[t('Between'), t('Round trip'), t('Loss')]}>
+        <Table caption={t('Links')} heads={[t('Between'), t('Round-trip time'), t('Packet loss')]}>
           {links.map((link) => (
             <LinkRow key={link.key} link={link} />
           ))}
         </Table>
       )}
-      <Table caption={t('People')} heads={[t('Name'), t('Node'), t('Picture comes by')]}>
+      <Table caption={t('People')} heads={[t('Name'), t('Node'), t('Video route')]}>
         {people.map((person) => (
           <PersonRow key={person.endpoint} person={person} name={state.name(person.endpoint)} own={person.endpoint === state.endpoint.value} />
         ))}

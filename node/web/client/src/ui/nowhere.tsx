@@ -6,7 +6,7 @@ export function Nowhere() {
   return (
     <main class="card">
       <h1>{t('There is no meeting here')}</h1>
-      <p>{t('Look at the link again, or begin on the start page.')}</p>
+      <p>{t('Check the link, or go to the start page.')}</p>
       <a class="primary" data-testid="start" href={base().href}>
         {t('Start page')}
       </a>

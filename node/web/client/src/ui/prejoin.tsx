@@ -31,7 +31,7 @@ export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; t
         {arrived !== '' && <p data-testid="arrived">{arrived}</p>}
         {refused !== '' && (
           <p role="alert" class="problem" data-testid="refused">
-            {t('The log-in in this link does not count: {why}.', { why: refused })}
+            {t('The login in this link is not valid: {why}.', { why: refused })}
           </p>
         )}
         <form onSubmit={join}>

@@ -130,8 +130,8 @@ function Notices({ meeting }: { meeting: Meeting }) {
   const notices = [
     state.unreachable.value,
     state.channelBlocked.value && !reconnecting ? t('No audio or video: the connection to /colibri-ws does not open. A proxy may be blocking WebSockets. Please tell the operator.') : '',
-    state.mediaLost.value && !reconnecting && state.unreachable.value === '' ? t('Sound and picture are interrupted …') : '',
-    state.late.value && state.unreachable.value === '' ? t('No sound and picture yet. Reconnecting …') : '',
+    state.mediaLost.value && !reconnecting && state.unreachable.value === '' ? t('Audio and video are interrupted …') : '',
+    state.late.value && state.unreachable.value === '' ? t('No audio or video yet. Reconnecting …') : '',
     state.phase.value === 'joining' && !reconnecting ? t('Joining …') : '',
     state.notice.value,
   ].filter((notice) => notice !== '');
@@ -157,7 +157,7 @@ function Notices({ meeting }: { meeting: Meeting }) {
       )}
       {soundBlocked.value && (
         <button type="button" class="primary" data-testid="sound" onClick={playRefused}>
-          {t('Turn on sound')}
+          {t('Turn on audio')}
         </button>
       )}
     </div>

@@ -19,7 +19,7 @@ export function Start() {
     <main class="card">
       <Logo />
       <h1>{own.title}</h1>
-      <p>{t('Type a name and share the address: whoever opens it is in the same meeting. A link to a meeting opens that one.')}</p>
+      <p>{t('Enter a meeting name and share the link: anyone who opens it joins the same meeting. You can also paste a meeting link.')}</p>
       <form onSubmit={open}>
         <label for="room">{t('Meeting')}</label>
         <input

@@ -94,10 +94,10 @@ export function Tile({
       {...identity}
       onDblClick={doubled}
     >
-      <Media kind="video" track={suspended ? null : video} mirrored={local && !screen} label={t('Picture of {label}', { label })}>
+      <Media kind="video" track={suspended ? null : video} mirrored={local && !screen} label={t('Video of {label}', { label })}>
         <Avatar name={name} endpoint={endpoint} />
       </Media>
-      {!local && !screen && <Media kind="audio" track={audio} label={t('Voice of {label}', { label })} speaker={speaker} />}
+      {!local && !screen && <Media kind="audio" track={audio} label={t('Audio of {label}', { label })} speaker={speaker} />}
       {hand > 0 && (
         <div class="hand" role="img" aria-label={t('Hand raised, number {hand}', { hand })}>
           <Icon name="hand" />
@@ -123,7 +123,7 @@ export function Tile({
         )}
         <Name name={name} mark={[local ? t('you') : '', screen ? t('screen') : ''].filter(Boolean).join(', ')} />
         {lost && <span class="lost">{t('Connection lost')}</span>}
-        {suspended && !lost && <span class="lost">{t('Picture left out')}</span>}
+        {suspended && !lost && <span class="lost">{t('Video paused')}</span>}
         {weak && !lost && (
           <span class="weak">
             <Icon name="weak" off />

@@ -11,7 +11,7 @@ export function Weak({ meeting: { state } }: { meeting: Meeting }) {
       {weak.has(state.endpoint.value) && (
         <p key="own">
           <Icon name="weak" off />
-          {t('Your connection is weak: pictures are smaller or left out, sound goes on')}
+          {t('Your connection is weak: video is reduced or paused, audio continues')}
         </p>
       )}
       {state.participants.value.filter(({ id }) => weak.has(id)).map(({ id, name }) => (
