@@ -19,11 +19,11 @@ func TestSendingDoesNotAllocate(t *testing.T) {
 	}
 	once()
 	if n := allocations(1000, once); n != 0 {
-		t.Errorf("%v allocations a packet", n)
+		t.Errorf("%v allocations per packet", n)
 	}
 	compound := report(1)
 	if n := allocations(1000, func() { tr.SendRTCP(compound) }); n != 0 {
-		t.Errorf("%v allocations a report", n)
+		t.Errorf("%v allocations per report", n)
 	}
 }
 

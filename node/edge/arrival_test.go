@@ -12,10 +12,10 @@ func TestArrivalTimeIsRelativeToReadTime(t *testing.T) {
 		at   time.Time
 		want time.Duration // before now
 	}{
-		"no stamp":             {time.Time{}, 0},
-		"waited":               {wall.Add(-30 * time.Millisecond), 30 * time.Millisecond},
-		"clock was set back":   {wall.Add(time.Hour), 0},
-		"clock was set onward": {wall.Add(-time.Hour), maxSocketDelay},
+		"no timestamp":          {time.Time{}, 0},
+		"waited":                {wall.Add(-30 * time.Millisecond), 30 * time.Millisecond},
+		"clock stepped back":    {wall.Add(time.Hour), 0},
+		"clock stepped forward": {wall.Add(-time.Hour), maxSocketDelay},
 	} {
 		if got := now.Sub(arrivalTime(now, x.at)); got != x.want {
 			t.Errorf("%s: %v before it was read, want %v", name, got, x.want)

@@ -20,7 +20,7 @@ func TestBatchArrivesAsSeparateDatagrams(t *testing.T) {
 		for _, s := range e.egress.shards {
 			s.sending.Lock()
 			if !s.tx.GSOEnabled() {
-				t.Error("the kernel does not cut datagrams up")
+				t.Error("the kernel does not support GSO")
 			}
 			if !segmentation {
 				s.tx.DisableGSO()

@@ -24,11 +24,11 @@ import (
 func NewCertificate() (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("make the key of the media certificate: %w", err)
+		return tls.Certificate{}, fmt.Errorf("generate the key of the media certificate: %w", err)
 	}
 	serial, err := rand.Int(rand.Reader, big.NewInt(1<<62))
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("make the media certificate: %w", err)
+		return tls.Certificate{}, fmt.Errorf("generate the media certificate: %w", err)
 	}
 	now := time.Now()
 	template := &x509.Certificate{
@@ -39,7 +39,7 @@ func NewCertificate() (tls.Certificate, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("make the media certificate: %w", err)
+		return tls.Certificate{}, fmt.Errorf("generate the media certificate: %w", err)
 	}
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 }

@@ -155,7 +155,7 @@ func (c *client) handshake(fingerprint string) error {
 		return err
 	}
 	if !want.matches(c.state.PeerCertificates[0]) {
-		return fmt.Errorf("the server's certificate is another")
+		return fmt.Errorf("the server's certificate does not match its fingerprint")
 	}
 	profile, _ := conn.SelectedSRTPProtectionProfile()
 	config := srtp.Config{Profile: srtp.ProtectionProfile(profile)}
@@ -217,7 +217,7 @@ func (c *client) handleMedia(b []byte) {
 	c.last[ssrc] = seq
 	key := uint64(ssrc)<<48 ^ uint64(c.roc[ssrc])<<16 ^ uint64(seq)
 	if c.protected[key] != nil {
-		c.bad = append(c.bad, fmt.Errorf("ssrc %d seq %d was sealed twice", ssrc, seq))
+		c.bad = append(c.bad, fmt.Errorf("ssrc %d seq %d was protected twice", ssrc, seq))
 	}
 	c.protected[key] = b
 	if _, err := c.receive.DecryptRTP(nil, b, nil); err != nil {

@@ -62,7 +62,7 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()
-	b.wait("an answer", func() bool { return b.responses > 0 })
+	b.wait("a STUN response", func() bool { return b.responses > 0 })
 	if err := c.handshake(e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestTheHandshakeMayEndBeforeSessionAccept(t *testing.T) {
 	if err := tr.SetRemote(b.ufrag, b.pwd, c.fingerprint); err != nil {
 		t.Fatal(err)
 	}
-	r.wait("the packet that waited", func() bool { return r.connected && len(r.rtp[1]) == 1 })
+	r.wait("the buffered packet", func() bool { return r.connected && len(r.rtp[1]) == 1 })
 	if err := tr.SendRTP(packet(tr.Buffer(), 2, 1)); err != nil {
 		t.Error(err)
 	}
@@ -96,14 +96,14 @@ func TestEarlyMediaIsBounded(t *testing.T) {
 	b := newManualICE(t, e, tr)
 	c.conn = b
 	b.check()
-	b.wait("an answer", func() bool { return b.responses > 0 })
+	b.wait("a STUN response", func() bool { return b.responses > 0 })
 	if err := c.handshake(e.Fingerprint()); err != nil {
 		t.Fatal(err)
 	}
 	for i := range uint16(maxBufferedPackets + 10) {
 		c.sendRTP(1, i)
 	}
-	eventually(t, "too much", func() bool { return e.Stats().MediaEarly == 10 })
+	eventually(t, "buffer overflow", func() bool { return e.Stats().MediaEarly == 10 })
 	c.dtls.Close()
 	r.wait("closed", func() bool { return r.reason != nil })
 	if !errors.Is(r.reason, errPeerClosed) || len(r.rtp) > 0 {
@@ -139,12 +139,12 @@ func TestCloseSendsCloseNotify(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reason != nil {
-		t.Errorf("the receiver was told: %v", r.reason)
+		t.Errorf("Closed was called: %v", r.reason)
 	}
 }
 

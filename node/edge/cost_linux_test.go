@@ -85,7 +85,7 @@ func TestUnprotectDoesNotAllocate(t *testing.T) {
 	}
 	once()
 	if n := allocations(1000, once); n != 0 {
-		t.Errorf("%v allocations to seal and open a packet", n)
+		t.Errorf("%v allocations to protect and unprotect a packet", n)
 	}
 }
 

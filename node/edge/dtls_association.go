@@ -167,7 +167,7 @@ func (a *association) suspend() {
 	if err != nil {
 		a.lastRecord.Store(0) // a retry would fail too
 		a.mu.Unlock()
-		a.transport.edge.log.Warn("DTLS cannot rest", "err", err)
+		a.transport.edge.log.Warn("cannot suspend the DTLS association", "err", err)
 		return
 	}
 	a.conn, a.savedState, a.retransmits = nil, state, 0

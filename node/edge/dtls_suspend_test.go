@@ -33,9 +33,9 @@ func (a *association) suspended() bool {
 // wakeAndWait waits until the transport's association is suspended, wakes it, and returns once pion has resumed it.
 func wakeAndWait(t *testing.T, tr *Transport) {
 	t.Helper()
-	eventually(t, "it rests", tr.dtls.suspended)
+	eventually(t, "the association is suspended", tr.dtls.suspended)
 	tr.dtls.wake()
-	eventually(t, "it is awake", func() bool {
+	eventually(t, "the association is resumed", func() bool {
 		tr.dtls.mu.Lock()
 		defer tr.dtls.mu.Unlock()
 		return tr.dtls.handshakeDone
@@ -45,13 +45,13 @@ func wakeAndWait(t *testing.T, tr *Transport) {
 func TestAssociationIsSuspendedAfterHandshake(t *testing.T) {
 	e := listen(t)
 	tr, r, c := join(t, e)
-	eventually(t, "it rests", tr.dtls.suspended)
+	eventually(t, "the association is suspended", tr.dtls.suspended)
 	c.sendRTP(1, 1)
-	r.wait("media while it rests", func() bool { return len(r.rtp[1]) > 0 })
+	r.wait("media while suspended", func() bool { return len(r.rtp[1]) > 0 })
 	tr.tick(time.Now().Add(2 * idleTimeout))
 	tr.dtls.mu.Lock()
 	if tr.dtls.lastFlight != nil {
-		t.Error("it keeps what the client must have got")
+		t.Error("the last flight is kept after media arrived")
 	}
 	tr.dtls.mu.Unlock()
 	c.dtls.Close()
@@ -71,7 +71,7 @@ func TestSuspendedAssociationRetransmitsLostFlight(t *testing.T) {
 		if record[0] != recordChangeCipherSpec || lost == 3 {
 			return false
 		}
-		eventually(t, "it rests", tr.dtls.suspended)
+		eventually(t, "the association is suspended", tr.dtls.suspended)
 		lost++
 		return true
 	}
@@ -79,7 +79,7 @@ func TestSuspendedAssociationRetransmitsLostFlight(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lost != 3 || !tr.dtls.suspended() {
-		t.Errorf("%d flights were lost, sleeps: %v", lost, tr.dtls.suspended())
+		t.Errorf("%d flights were lost, suspended: %v", lost, tr.dtls.suspended())
 	}
 	c.sendRTP(1, 1)
 	r.wait("media", func() bool { return len(r.rtp[1]) > 0 })
@@ -94,13 +94,13 @@ func TestSuspendedAssociationRetransmitsLostFlight(t *testing.T) {
 func TestFlightRetransmissionsAreLimited(t *testing.T) {
 	e := listen(t)
 	tr, _, _ := join(t, e)
-	eventually(t, "it rests", tr.dtls.suspended)
+	eventually(t, "the association is suspended", tr.dtls.suspended)
 	before := e.stats.dtlsDropped.Load()
 	for range maxFlightRetransmits + 5 {
 		tr.dtls.handleDatagram([]byte{recordHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 9, 0, 1, 1})
 	}
 	if n := e.stats.dtlsDropped.Load() - before; n < 5 || n >= maxFlightRetransmits || !tr.dtls.suspended() { // a slow client may have retransmitted its own flight
-		t.Errorf("%d of %d were dropped, sleeps: %v", n, maxFlightRetransmits+5, tr.dtls.suspended())
+		t.Errorf("%d of %d were dropped, suspended: %v", n, maxFlightRetransmits+5, tr.dtls.suspended())
 	}
 }
 
@@ -110,10 +110,10 @@ func TestResumedAssociationWithoutMediaIsSuspendedWhenIdle(t *testing.T) {
 	wakeAndWait(t, tr)
 	tr.dtls.lastRecord.Store(e.instant(time.Now()))
 	if tr.tick(time.Now().Add(idleTimeoutNoMedia / 2)); tr.dtls.suspended() {
-		t.Error("it rests at once")
+		t.Error("the association was suspended too early")
 	}
 	if tr.tick(time.Now().Add(2 * idleTimeoutNoMedia)); !tr.dtls.suspended() {
-		t.Error("it does not rest")
+		t.Error("the association was not suspended")
 	}
 	c.sendRTP(1, 1)
 	r.wait("media", func() bool { return len(r.rtp[1]) > 0 })
@@ -138,7 +138,7 @@ func TestSuspendedAssociationSendsCloseNotify(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 }
 
@@ -155,7 +155,7 @@ func TestSuspendedAssociationMoves(t *testing.T) {
 	session.Redirect(func(protected []byte) { moved.Deliver(protected) })
 	c.sendRTP(1, 2)
 	rb.wait("media", func() bool { return len(rb.rtp[1]) > 0 })
-	eventually(t, "it sleeps", func() bool { moved.dtls.suspend(); return moved.dtls.suspended() })
+	eventually(t, "the association is suspended", func() bool { moved.dtls.suspend(); return moved.dtls.suspended() })
 	c.dtls.Close()
 	rb.wait("closed", func() bool { return rb.reason != nil })
 }
@@ -182,7 +182,7 @@ func TestResumingAssociationSendsCloseNotify(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 }
 
@@ -193,7 +193,7 @@ func TestResumingAssociationMoves(t *testing.T) {
 	session := tr.ICESession()
 	m := exportEncoded(t, tr)
 	if !bytes.Equal(m.DTLS, state) {
-		t.Errorf("its state became %d other bytes", len(m.DTLS))
+		t.Errorf("the exported state differs: %d bytes", len(m.DTLS))
 	}
 	moved, err := b.Import(m, newRecorder(t))
 	if err != nil {
@@ -204,7 +204,7 @@ func TestResumingAssociationMoves(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 }
 
@@ -222,11 +222,11 @@ func TestSuspensionWaitsForHandshake(t *testing.T) {
 	}
 	through(false)
 	if tr.tick(time.Now().Add(2 * idleTimeout)); tr.dtls.suspended() {
-		t.Error("it rests while pion is at its state")
+		t.Error("the association was suspended while pion was resuming it")
 	}
 	through(true)
 	if tr.tick(time.Now().Add(2*idleTimeout + idleCheckInterval)); !tr.dtls.suspended() {
-		t.Error("it does not rest")
+		t.Error("the association was not suspended")
 	}
 }
 
@@ -237,13 +237,13 @@ func TestAlertPreventsSuspension(t *testing.T) {
 	wakeAndWait(t, tr)
 	records := tr.dtls.records
 	records.put([]byte{recordAlert}) // pion ignores this record
-	eventually(t, "pion has it", func() bool {
+	eventually(t, "pion reads the alert", func() bool {
 		records.mu.Lock()
 		defer records.mu.Unlock()
 		return records.alertRead
 	})
 	if tr.dtls.suspend(); tr.dtls.suspended() {
-		t.Error("it rests")
+		t.Error("the association was suspended after an alert")
 	}
 	c.dtls.Close()
 	r.wait("closed", func() bool { return r.reason != nil })
@@ -257,7 +257,7 @@ func TestUnreadRecordWakesAssociation(t *testing.T) {
 	records := tr.dtls.records
 	records.disconnect() // pion reads nothing more
 	c.dtls.Close()
-	eventually(t, "the farewell is here", func() bool {
+	eventually(t, "close_notify is queued", func() bool {
 		records.mu.Lock()
 		defer records.mu.Unlock()
 		return len(records.queue) > 0
@@ -282,12 +282,12 @@ func TestAbandonSendsNoCloseNotify(t *testing.T) {
 	select {
 	case <-other.closed:
 	case <-time.After(testTimeout):
-		t.Fatal("a client whose leg was closed is not told")
+		t.Fatal("the client of a closed transport got no close_notify")
 	}
 	for i, c := range []*client{one, two, three} {
 		select {
 		case <-c.closed:
-			t.Errorf("client %d was told", i+1)
+			t.Errorf("client %d got close_notify", i+1)
 		default:
 		}
 	}

@@ -31,7 +31,7 @@ func TestTwoRecordsWakeAnAssociationOnce(t *testing.T) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.resumingFrom == nil && !a.handshakeDone {
-		t.Error("it waits for a handshake that is long over")
+		t.Error("the association started a second handshake")
 	}
 }
 
@@ -42,7 +42,7 @@ func TestExportDuringWakeKeepsDTLSState(t *testing.T) {
 	var state []byte
 	inTurn(&tr.dtls.mu, tr.dtls.wake, func() { state, _ = tr.dtls.export() })
 	if len(state) == 0 {
-		t.Error("there is nothing to go on with")
+		t.Error("no DTLS state was exported")
 	}
 }
 
@@ -54,6 +54,6 @@ func TestCloseDuringWakeSendsCloseNotify(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 }

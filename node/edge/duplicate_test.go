@@ -37,7 +37,7 @@ func TestDuplicateToSendsIdenticalPackets(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i < 2 && (len(other.packets) != 2 || !bytes.Equal(b[:n], other.packets[i])) {
-			t.Errorf("packet %d: %d went the other way, or another", i, len(other.packets))
+			t.Errorf("packet %d differs on the second route, which got %d packets", i, len(other.packets))
 		}
 	}
 }

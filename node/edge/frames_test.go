@@ -14,7 +14,7 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 		t.Helper()
 		do()
 		if f.pending() != open {
-			t.Errorf("%s: open %v", what, !open)
+			t.Errorf("%s: pending %v", what, !open)
 		}
 		if a.times != times[0] || b.times != times[1] {
 			t.Errorf("%s: flushed %d and %d times, want %v", what, a.times, b.times, times)
@@ -24,13 +24,13 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 		return func() {
 			t.Helper()
 			if f.record(tr, more) != ends {
-				t.Errorf("it is said that the frame will be ended: %v", !ends)
+				t.Errorf("record returned %v", !ends)
 			}
 		}
 	}
 	step("outside a batch", note(ta, true, false), false, 0, 0)
 	step("at first", f.beginBatch, false, 0, 0)
-	step("a packet of its own", note(ta, false, true), false, 0, 0)
+	step("a single-packet frame", note(ta, false, true), false, 0, 0)
 	step("the first of a frame", note(ta, true, true), true, 0, 0)
 	step("the second", note(ta, true, true), true, 0, 0)
 	step("another's first", note(tb, true, true), true, 0, 0)
@@ -44,7 +44,7 @@ func TestFrameIsIncompleteUntilLastPacket(t *testing.T) {
 	step("the last of the frame from before", note(ta, false, true), false, 1, 0)
 	step("the first of another", note(tb, true, true), true, 1, 0)
 	step("the end", f.endBatch, false, 1, 1)
-	step("the end of nothing", func() { f.beginBatch(); f.endBatch() }, false, 1, 1)
+	step("an empty batch", func() { f.beginBatch(); f.endBatch() }, false, 1, 1)
 }
 
 // flushCounter is a Receiver that counts its Flush calls.
@@ -99,7 +99,7 @@ func TestIncompleteFrameIsFlushed(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !from.Deliver(protected) {
-			t.Fatal("not taken")
+			t.Fatal("Deliver did not consume the packet")
 		}
 		if _, err := out.Read(b); err != nil {
 			t.Fatal(err)

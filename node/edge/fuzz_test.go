@@ -45,7 +45,7 @@ func FuzzInput(f *testing.F) {
 			e.demux(append([]byte(nil), b...), at, time.Unix(1, 0))
 		}
 		if e.findPair(unknown) != nil {
-			t.Error("a stranger was let in")
+			t.Error("an unauthenticated address got a candidate pair")
 		}
 	})
 }

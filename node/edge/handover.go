@@ -30,9 +30,9 @@ func (t *Transport) Export() (session.Media, error) {
 	if t.phase != connected {
 		defer t.mu.Unlock()
 		if t.phase == connecting {
-			return session.Media{}, fmt.Errorf("export leg: %w", ErrNotConnected)
+			return session.Media{}, fmt.Errorf("export transport: %w", ErrNotConnected)
 		}
-		return session.Media{}, fmt.Errorf("export leg: %w", ErrClosed)
+		return session.Media{}, fmt.Errorf("export transport: %w", ErrClosed)
 	}
 	t.phase = exported
 	m := t.staticState()
@@ -66,7 +66,7 @@ func (t *Transport) Export() (session.Media, error) {
 func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 	t, err := e.restore(m, r)
 	if err != nil {
-		return nil, fmt.Errorf("import leg: %w", err)
+		return nil, fmt.Errorf("import transport: %w", err)
 	}
 	e.mu.RLock()
 	s := e.sessions[m.LocalUfrag]
@@ -85,7 +85,7 @@ func (e *Edge) Import(m session.Media, r Receiver) (*Transport, error) {
 		}
 		t.removeCiphers(ErrClosed)
 		t.wipeKeys()
-		return nil, fmt.Errorf("import leg: %w", err)
+		return nil, fmt.Errorf("import transport: %w", err)
 	}
 	t.dtls.resume(slices.Clone(m.DTLS))
 	if s != nil {
@@ -111,14 +111,14 @@ func (t *Transport) ReplaceICESession(s *ICESession, remote Credentials) (previo
 	s.in.Lock() // a packet from s may be on its way to Deliver, which would lock s.in again if it found s installed
 	defer s.in.Unlock()
 	if previous = t.session.Load(); previous == s {
-		return nil, errors.New("take a path: it is the leg's own")
+		return nil, errors.New("replace ICE session: the transport already owns it")
 	}
 	if previous != nil {
 		previous.in.Lock()
 		defer previous.in.Unlock()
 	}
 	if err := t.installSession(s, previous, remote); err != nil {
-		return nil, fmt.Errorf("take a path: %w", err)
+		return nil, fmt.Errorf("replace ICE session: %w", err)
 	}
 	t.SetPipe(nil)
 	if previous != nil {
@@ -136,7 +136,7 @@ func (t *Transport) installSession(s, previous *ICESession, remote Credentials) 
 		return ErrClosed
 	}
 	if !s.owner.CompareAndSwap(nil, t) {
-		return errors.New("it has an owner")
+		return errors.New("the session has an owner")
 	}
 	t.local, t.remote = s.agent.LocalCredentials(), ice.Credentials(remote)
 	t.session.Store(s)
@@ -154,17 +154,17 @@ func (e *Edge) NewTransportWithICE(s *ICESession, remote Credentials, fingerprin
 	t := e.newTransport(r)
 	t.local = s.agent.LocalCredentials()
 	if !s.owner.CompareAndSwap(nil, t) {
-		return nil, errors.New("begin leg: the path has an owner")
+		return nil, errors.New("new transport: the ICE session has an owner")
 	}
 	t.session.Store(s)
 	s.setSink(nil)
 	if err := e.register(t); err != nil {
 		s.owner.Store(nil)
-		return nil, fmt.Errorf("begin leg: %w", err)
+		return nil, fmt.Errorf("new transport: %w", err)
 	}
 	if err := t.SetRemote(remote.Ufrag, remote.Pwd, fingerprint); err != nil {
 		t.Close()
-		return nil, fmt.Errorf("begin leg: %w", err)
+		return nil, fmt.Errorf("new transport: %w", err)
 	}
 	s.SetMode(ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	return t, nil

@@ -75,7 +75,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 
 	m := exportEncoded(t, transport)
 	if err := transport.SendRTP(packet(transport.Buffer(), down, 1)); !errors.Is(err, ErrExported) {
-		t.Errorf("a leg that moved sends: %v", err)
+		t.Errorf("send on an exported transport: %v", err)
 	}
 	rb := newRecorder(t)
 	moved, err := b.Import(m, rb)
@@ -94,7 +94,7 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 		t.Fatal(err)
 	}
 	if back.ICESession() != session {
-		t.Fatal("the leg did not find its path")
+		t.Fatal("the transport did not take over its ICE session")
 	}
 	back.Resume()
 	send(back, 100)
@@ -133,12 +133,12 @@ func TestTransportMovesWithoutLoss(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 	for _, r := range []*recorder{ra, rb, rc} {
 		r.mu.Lock()
 		if r.reason != nil {
-			t.Errorf("a receiver was told of an end: %v", r.reason)
+			t.Errorf("Closed was called: %v", r.reason)
 		}
 		r.mu.Unlock()
 	}
@@ -186,7 +186,7 @@ func TestAStandbyTakesOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	if moved.ICESession() != standby {
-		t.Fatal("the leg did not take the standby")
+		t.Fatal("the transport did not take over the standby session")
 	}
 	moved.Resume()
 	if err := moved.SendRTP(packet(moved.Buffer(), 2, 0)); err != nil {
@@ -204,7 +204,7 @@ func TestAStandbyTakesOver(t *testing.T) {
 	select {
 	case <-c.closed:
 	case <-time.After(testTimeout):
-		t.Error("the client was not told")
+		t.Error("the client got no close_notify")
 	}
 }
 
@@ -216,7 +216,7 @@ func TestPacketsDuringMoveAreBuffered(t *testing.T) {
 	c.sendRTP(1, 1)
 	c.dtls.Close()
 	session := transport.ICESession()
-	eventually(t, "both are kept", func() bool {
+	eventually(t, "both packets are buffered", func() bool {
 		session.in.Lock()
 		defer session.in.Unlock()
 		return len(session.buffered) == 2

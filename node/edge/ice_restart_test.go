@@ -56,13 +56,13 @@ func TestReplaceICESessionDuringDelivery(t *testing.T) {
 				t.Error(err)
 			}
 		case <-time.After(testTimeout):
-			t.Fatal("the packet and who takes the path wait for each other")
+			t.Fatal("deadlock between packet delivery and ReplaceICESession")
 		}
 	}
 	arrive(2)
 	rb.wait("both packets", func() bool { return len(rb.rtp[1]) == 2 })
 	if _, err := moved.ReplaceICESession(p, Credentials{}); err == nil {
-		t.Error("it is taken twice")
+		t.Error("the same ICE session was installed twice")
 	}
 	if err := b.Close(); err != nil {
 		t.Error(err)
@@ -80,10 +80,10 @@ func TestImportedTransportHasNoRouteUntilPipeIsSet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if moved.hasRoute() {
-		t.Error("a leg without a path says that it reaches its client")
+		t.Error("a transport without an ICE session has a route")
 	}
 	moved.SetPipe(session)
 	if !moved.hasRoute() {
-		t.Error("a leg with a pipe says that it does not reach its client")
+		t.Error("a transport with a pipe has no route")
 	}
 }

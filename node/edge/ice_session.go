@@ -66,10 +66,10 @@ func (e *Edge) newSession(local ice.Credentials, mode ice.Mode) (*ICESession, er
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
-		return nil, fmt.Errorf("new path: edge: %w", ErrClosed)
+		return nil, fmt.Errorf("new ICE session: edge: %w", ErrClosed)
 	}
 	if _, ok := e.sessions[local.Ufrag]; ok {
-		return nil, fmt.Errorf("new path: the user fragment %q is in use", local.Ufrag)
+		return nil, fmt.Errorf("new ICE session: the username fragment %q is in use", local.Ufrag)
 	}
 	e.sessions[local.Ufrag] = s
 	return s, nil

@@ -44,7 +44,7 @@ func TestGarbageIsCountedAndDropped(t *testing.T) {
 		{"TURN channel", []byte{0x40, 0, 0, 0}, func(s Stats) uint64 { return s.Garbage }},
 		{"text", []byte("~hello"), func(s Stats) uint64 { return s.Garbage }},
 		{"too large", make([]byte, socket.MaxDatagramSize+1), func(s Stats) uint64 { return s.Oversized }},
-		{"STUN for nobody", unknown, func(s Stats) uint64 { return s.STUNUnknown }},
+		{"STUN for an unknown ufrag", unknown, func(s Stats) uint64 { return s.STUNUnknown }},
 		{"STUN without a user", []byte{0, 1, 0, 0}, func(s Stats) uint64 { return s.STUNUnknown }},
 		{"STUN response", []byte{1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}, func(s Stats) uint64 { return s.STUNUnknown }},
 		{"STUN with a wrong length", broken, func(s Stats) uint64 { return s.STUNMalformed }},
@@ -94,7 +94,7 @@ func TestForgedRecordsAreDropped(t *testing.T) {
 	c.wait("media", func() bool { return len(c.rtp[2]) == 1 })
 	select {
 	case <-c.closed:
-		t.Error("the client was told to close")
+		t.Error("the client got close_notify")
 	default:
 	}
 }
@@ -122,7 +122,7 @@ func TestForgedAndReplayedMediaIsDropped(t *testing.T) {
 	eventually(t, "replayed RTCP", func() bool { return e.Stats().MediaReplayed == 2 })
 	control[len(control)-4] &^= 0x80
 	c.conn.Write(control)
-	eventually(t, "RTCP in clear", func() bool { return e.Stats().MediaForged == 2 })
+	eventually(t, "unencrypted RTCP", func() bool { return e.Stats().MediaForged == 2 })
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.rtp[1]) != 1 || r.rtcp[1] != 1 {

@@ -30,15 +30,15 @@ func TestJoinBurstDetection(t *testing.T) {
 		{"nobody", 0, nil, false},
 		{"one", 0, []*Transport{a}, false},
 		{"one in another round", 20 * time.Millisecond, []*Transport{b}, false},
-		{"one, and many who are in", 40 * time.Millisecond, []*Transport{a, transport(0, true), transport(0, true), transport(0, true)}, false},
+		{"one, and many connected", 40 * time.Millisecond, []*Transport{a, transport(0, true), transport(0, true), transport(0, true)}, false},
 		{"two", 60 * time.Millisecond, []*Transport{a, b}, true},
-		{"just now", 60*time.Millisecond + joinBurstHold - 1, nil, true},
-		{"no more", 60*time.Millisecond + joinBurstHold, nil, false},
+		{"within the hold time", 60*time.Millisecond + joinBurstHold - 1, nil, true},
+		{"after the hold time", 60*time.Millisecond + joinBurstHold, nil, false},
 		{"again", 2 * time.Second, []*Transport{a, b, d}, true},
-		{"who do not come", 2*time.Second + connectWindow, []*Transport{a, b, d}, false},
+		{"clients that never connect", 2*time.Second + connectWindow, []*Transport{a, b, d}, false},
 	} {
 		if got := round(s.at, s.legs...); got != s.want {
-			t.Errorf("%s: a crowd %v, want %v", s.name, got, s.want)
+			t.Errorf("%s: join burst %v, want %v", s.name, got, s.want)
 		}
 	}
 }
@@ -53,14 +53,14 @@ func TestMediaFlowsDuringJoinBurst(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "there is a crowd", e.InJoinBurst)
+	eventually(t, "the join burst begins", e.InJoinBurst)
 	_, r, c := join(t, e)
 	c.sendRTP(1, 1)
 	r.wait("media", func() bool { return len(r.rtp[1]) > 0 })
 	for _, tr := range awaited {
 		tr.Close()
 	}
-	eventually(t, "the crowd is gone", func() bool { return !e.InJoinBurst() })
+	eventually(t, "the join burst ends", func() bool { return !e.InJoinBurst() })
 	c.sendRTP(1, 2)
-	r.wait("media without a crowd", func() bool { return len(r.rtp[1]) > 1 })
+	r.wait("media after the join burst", func() bool { return len(r.rtp[1]) > 1 })
 }

@@ -63,7 +63,7 @@ func TestJumpReusesNoIndex(t *testing.T) {
 		}
 		for _, slot := range p.Forwarding.Slots {
 			if slot.Rewrite.InSSRC != 0 {
-				t.Fatal("a segment goes on behind a gap")
+				t.Fatal("a rewrite segment continues across the jump")
 			}
 			for i := range uint16(100) {
 				seq := slot.Rewrite.LastSeq + i // the first is the padding packet that announces the jump
@@ -76,19 +76,19 @@ func TestJumpReusesNoIndex(t *testing.T) {
 				}
 				theirs, err := receiver.Check(ssrc, seq)
 				if err != nil || theirs.Index != mine.Index {
-					t.Fatalf("packet %d: sent as %d, taken for %d: %v", seq, mine.Index, theirs.Index, err)
+					t.Fatalf("packet %d: sent with index %d, estimated as %d: %v", seq, mine.Index, theirs.Index, err)
 				}
 				sender.Accept(mine)
 				receiver.Accept(theirs)
 			}
 		}
 		if begun && len(p.Forwarding.Slots) != 1 {
-			t.Fatal("a stream that goes on was dropped")
+			t.Fatal("a running stream was dropped")
 		}
 
 		for _, c := range p.Media.SentRTCP {
 			if c.Next < session.JumpRTCP {
-				t.Fatalf("reports of %d go on with %d", c.SSRC, c.Next)
+				t.Fatalf("SRTCP of ssrc %d continues at index %d", c.SSRC, c.Next)
 			}
 		}
 		if f := p.Forwarding; f.NextTransportSeq != 0 || f.FeedbackMoves != 2 || p.Epoch != 3+session.JumpEpoch {

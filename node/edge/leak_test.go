@@ -33,13 +33,13 @@ func TestClosingLeavesNothing(t *testing.T) {
 	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() <= before })
 	e.mu.RLock()
 	if len(e.sessions)+len(e.pairs)+len(e.transports) != 0 {
-		t.Errorf("%d paths, %d addresses, %d legs are left", len(e.sessions), len(e.pairs), len(e.transports))
+		t.Errorf("%d ICE sessions, %d pairs, %d transports are left", len(e.sessions), len(e.pairs), len(e.transports))
 	}
 	e.mu.RUnlock()
 	join(t, e)
 	e.Close()
 	if _, err := e.NewTransport(newRecorder(t)); err == nil {
-		t.Error("a closed edge makes legs")
+		t.Error("a closed edge creates transports")
 	}
 	eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() <= before+20 })
 }

@@ -80,12 +80,12 @@ func (b *manualICE) serve(conn *net.UDPConn) {
 		switch {
 		case m.Type == stun.BindingSuccess:
 			if err := stun.NewShortTermIntegrity(b.local.Pwd).Check(m); err != nil {
-				b.t.Errorf("answer of the server: %v", err)
+				b.t.Errorf("response from the server: %v", err)
 			}
 			b.responses++
 		case m.Type == stun.BindingRequest && !b.mute:
 			if err := stun.NewShortTermIntegrity(b.pwd).Check(m); err != nil {
-				b.t.Errorf("check of the server: %v", err)
+				b.t.Errorf("check from the server: %v", err)
 			}
 			b.checks++
 			b.nominated = b.nominated || m.Contains(stun.AttrUseCandidate)

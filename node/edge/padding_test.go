@@ -47,7 +47,7 @@ func TestPadForGSOEqualizesLengths(t *testing.T) {
 	protected[1].gcm = nil
 	padForGSO(protected)
 	if len(protected[1].packet) != 1099 {
-		t.Error("a sealed packet was padded")
+		t.Error("a protected packet was padded")
 	}
 }
 
@@ -71,7 +71,7 @@ func TestPadForGSOPreservesPayloads(t *testing.T) {
 				t.Fatal(err)
 			}
 			o := outgoing{packet: append(newBuffer(), b...), gcm: &gcm{}}
-			if rapid.IntRange(0, 5).Draw(t, "sealed") == 0 {
+			if rapid.IntRange(0, 5).Draw(t, "protected") == 0 {
 				o.gcm = nil
 			}
 			packets, want = append(packets, o), append(want, p)
@@ -81,7 +81,7 @@ func TestPadForGSOPreservesPayloads(t *testing.T) {
 		for i, o := range packets {
 			was := before[i].packet
 			if o.gcm == nil && !bytes.Equal(o.packet, was) {
-				t.Fatal("a sealed packet was changed")
+				t.Fatal("a protected packet was changed")
 			}
 			if grown := len(o.packet) - len(was); grown < 0 || grown > max(1, len(was)/maxPaddingDivisor) {
 				t.Fatalf("%d bytes became %d", len(was), len(o.packet))

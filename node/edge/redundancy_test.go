@@ -35,15 +35,15 @@ func TestRedundantCopies(t *testing.T) {
 		t.Fatalf("sent %v, want %v", numbers(), want)
 	}
 	if !bytes.Equal(got.packets[0], got.packets[1]) || !bytes.Equal(got.packets[0], got.packets[3]) {
-		t.Error("it was sealed twice")
+		t.Error("the copies differ from the original")
 	}
 	if err := tr.Resend(last); err != nil || !bytes.Equal(got.packets[7], got.packets[8]) {
-		t.Errorf("what was kept is not what was sent: %v", err)
+		t.Errorf("the retransmission differs from the original: %v", err)
 	}
 	for range 100 {
 		send(0, uint16(5+len(got.packets)), time.Second, time.Second)
 	}
 	if n := len(tr.out.copies); n > maxRedundantCopies {
-		t.Errorf("%d wait", n)
+		t.Errorf("%d copies are queued", n)
 	}
 }

@@ -19,12 +19,12 @@ func TestRefusedTransportLeavesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := e.NewTransportWithICE(p, c.remote, c.fingerprint, newRecorder(t)); err == nil {
-				t.Fatal("it is taken")
+				t.Fatal("the invalid parameters were accepted")
 			}
 			e.mu.Lock()
 			defer e.mu.Unlock()
 			if len(e.transports)+len(e.sessions) > 0 {
-				t.Errorf("%d legs and %d paths are left", len(e.transports), len(e.sessions))
+				t.Errorf("%d transports and %d ICE sessions are left", len(e.transports), len(e.sessions))
 			}
 		})
 	}

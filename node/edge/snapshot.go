@@ -13,7 +13,7 @@ func (t *Transport) Snapshot() (session.Media, error) {
 	t.mu.Lock()
 	if t.phase != connected {
 		t.mu.Unlock()
-		return session.Media{}, fmt.Errorf("snapshot of a leg: %w", ErrNotConnected)
+		return session.Media{}, fmt.Errorf("snapshot transport: %w", ErrNotConnected)
 	}
 	m := t.staticState()
 	t.mu.Unlock()

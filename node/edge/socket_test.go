@@ -46,7 +46,7 @@ func TestReplySourceIsRequestDestination(t *testing.T) {
 			t.Fatalf("%s: %v", to, err)
 		}
 		if got := netip.AddrPortFrom(from.Addr().Unmap(), from.Port()); got != addr {
-			t.Errorf("asked %v, answered by %v", addr, got)
+			t.Errorf("sent to %v, reply from %v", addr, got)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestAdvertisedAddressesAreTheCandidates(t *testing.T) {
 		t.Error(diff)
 	}
 	if _, err := Listen(Config{Listen: "127.0.0.1:0", Advertise: []string{"example.org"}}); err == nil {
-		t.Error("a name was taken for an address")
+		t.Error("a host name was accepted as an address")
 	}
 }
 

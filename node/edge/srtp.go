@@ -80,7 +80,7 @@ func (p *protector) protectRTP(b []byte) ([]byte, error) {
 	p.context.SetROC(binary.BigEndian.Uint32(b[8:]), uint32(index>>16))
 	protected, err := p.context.EncryptRTP(b, b, &p.header)
 	if err != nil {
-		return nil, fmt.Errorf("seal RTP: %w", err)
+		return nil, fmt.Errorf("protect RTP: %w", err)
 	}
 	return protected, nil
 }
@@ -101,7 +101,7 @@ func (p *protector) protectRTCP(b []byte) ([]byte, error) {
 	p.context.SetIndex(ssrc, index-1) // pion increments the index before it encrypts
 	protected, err := p.context.EncryptRTCP(b, b, nil)
 	if err != nil {
-		return nil, fmt.Errorf("seal RTCP: %w", err)
+		return nil, fmt.Errorf("protect RTCP: %w", err)
 	}
 	return protected, nil
 }
@@ -152,7 +152,7 @@ func (u *unprotector) unprotectRTP(b []byte) ([]byte, error) {
 	}
 	plain, err := u.context.DecryptRTP(b, b, &u.header)
 	if err != nil {
-		return nil, fmt.Errorf("open RTP: %w", err)
+		return nil, fmt.Errorf("unprotect RTP: %w", err)
 	}
 	u.rtp.Accept(p)
 	return plain, nil
@@ -180,7 +180,7 @@ func (u *unprotector) unprotectRTCP(b []byte) ([]byte, error) {
 	}
 	plain, err := u.context.DecryptRTCP(b, b, nil)
 	if err != nil {
-		return nil, fmt.Errorf("open RTCP: %w", err)
+		return nil, fmt.Errorf("unprotect RTCP: %w", err)
 	}
 	u.rtcp.Accept(ssrc, index)
 	return plain, nil

@@ -14,7 +14,7 @@ import (
 // tagSize is the length of the authentication tag at the end of a packet.
 const tagSize = 16
 
-var errTruncatedHeader = errors.New("the packet ends within its header")
+var errTruncatedHeader = errors.New("the RTP header is truncated")
 
 // gcm is the AES-GCM cipher (RFC 7714) for the SRTP or SRTCP of one direction. It keeps no per-packet state: the caller
 // owns the indices and the nonce buffer. It is safe for concurrent use.
@@ -117,7 +117,7 @@ func (g *gcm) unprotectRTCP(n *nonce, b []byte) ([]byte, error) {
 	g.rtcpNonce(n, b, binary.BigEndian.Uint32(b[end:]))
 	plain, err := g.aead.Open(b[rtcpHeaderLen:rtcpHeaderLen], n.nonce[:], b[rtcpHeaderLen:end], n.aad[:])
 	if err != nil {
-		return nil, fmt.Errorf("open RTCP: %w", err)
+		return nil, fmt.Errorf("unprotect RTCP: %w", err)
 	}
 	return b[:rtcpHeaderLen+len(plain)], nil
 }
@@ -139,7 +139,7 @@ func (g *gcm) unprotectRTP(n *nonce, b []byte, index uint64) ([]byte, error) {
 	g.rtpNonce(n, b, index)
 	plain, err := g.aead.Open(b[at:at], n.nonce[:], b[at:], b[:at])
 	if err != nil {
-		return nil, fmt.Errorf("open RTP: %w", err)
+		return nil, fmt.Errorf("unprotect RTP: %w", err)
 	}
 	return b[:at+len(plain)], nil
 }

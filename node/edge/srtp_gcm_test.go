@@ -52,29 +52,29 @@ func TestSRTCPMatchesPion(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := theirs.DecryptRTCP(nil, protected, nil); err != nil || !bytes.Equal(got, plain) {
-				t.Fatalf("pion opens %x as %x, %v", protected, got, err)
+				t.Fatalf("pion unprotects %x as %x, %v", protected, got, err)
 			}
 			foreign, err := sending.EncryptRTCP(nil, plain, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if !bytes.Equal(foreign, protected) {
-				t.Fatalf("pion seals as %x, we as %x", foreign, protected)
+				t.Fatalf("pion protects as %x, we as %x", foreign, protected)
 			}
 			broken := bytes.Clone(foreign)
 			broken[rapid.IntRange(0, len(broken)-1).Draw(t, "where")] ^= 1
 			if _, err := unprotect.unprotectRTCP(broken); err == nil {
-				t.Fatal("a changed packet was opened")
+				t.Fatal("a modified packet was accepted")
 			}
 			if _, err := unprotect.unprotectRTCP(bytes.Clone(foreign[:rapid.IntRange(0, len(foreign)-1).Draw(t, "length")])); err == nil {
-				t.Fatal("a part of a packet was opened")
+				t.Fatal("a truncated packet was accepted")
 			}
 			again := bytes.Clone(foreign)
 			if got, err := unprotect.unprotectRTCP(foreign); err != nil || !bytes.Equal(got, plain) {
-				t.Fatalf("we open pion's as %x, %v", got, err)
+				t.Fatalf("we unprotect pion's packet as %x, %v", got, err)
 			}
 			if _, err := unprotect.unprotectRTCP(again); !errors.Is(err, counter.ErrIndexUsed) {
-				t.Fatalf("opened twice: %v", err)
+				t.Fatalf("replayed packet: %v", err)
 			}
 		}
 	})
@@ -107,22 +107,22 @@ func TestSRTPMatchesPion(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := theirs.DecryptRTP(nil, protected, nil); err != nil || !bytes.Equal(got, want) {
-				t.Fatalf("pion opens %x as %x, %v", protected, got, err)
+				t.Fatalf("pion unprotects %x as %x, %v", protected, got, err)
 			}
 			foreign, err := sending.EncryptRTP(nil, plain, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if !bytes.Equal(foreign, protected) {
-				t.Fatalf("pion seals as %x, we as %x", foreign, protected)
+				t.Fatalf("pion protects as %x, we as %x", foreign, protected)
 			}
 			broken := bytes.Clone(foreign)
 			broken[rapid.IntRange(12, len(broken)-1).Draw(t, "where")] ^= 1
 			if _, err := unprotect.unprotectRTP(broken); err == nil {
-				t.Fatal("a changed packet was opened")
+				t.Fatal("a modified packet was accepted")
 			}
 			if got, err := unprotect.unprotectRTP(foreign); err != nil || !bytes.Equal(got, want) {
-				t.Fatalf("we open pion's as %x, %v", got, err)
+				t.Fatalf("we unprotect pion's packet as %x, %v", got, err)
 			}
 		}
 	})

@@ -63,7 +63,7 @@ func TestSupervisorPanicAbortsOneCall(t *testing.T) {
 	await("RTP")
 	c.sendRTCP(1)
 	await("RTCP")
-	r.wait("the other leg's packets", func() bool { return len(r.rtp[1]) == 50 })
+	r.wait("the other transport's packets", func() bool { return len(r.rtp[1]) == 50 })
 	tr.Close()
 }
 

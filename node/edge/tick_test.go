@@ -59,7 +59,7 @@ func TestTickRoundsDoNotOverlap(t *testing.T) {
 	}
 	for _, r := range all {
 		if r.maxQueue > transports {
-			t.Fatalf("%d ticks are owed to %d legs", r.maxQueue, transports)
+			t.Fatalf("%d ticks are queued for %d transports", r.maxQueue, transports)
 		}
 	}
 }

@@ -15,7 +15,7 @@ func afterClockStep(t *testing.T, seconds int64) time.Time {
 	set := now
 	*(*uint64)(unsafe.Pointer(&set)) += uint64(seconds << 30) // the first word of a time.Time with a monotonic reading
 	if set.UnixNano()-now.UnixNano() != seconds*int64(time.Second) || set.Sub(now) != 0 {
-		t.Fatalf("%v is not %v with the time of day set", set, now)
+		t.Fatalf("%v is not %v with the wall clock stepped", set, now)
 	}
 	return set
 }
@@ -26,7 +26,7 @@ func TestClockStepDoesNotTimeOutClients(t *testing.T) {
 	tr.tick(afterClockStep(t, 3600))
 	r.wait("a tick", func() bool { return r.ticks > 0 })
 	if r.reason != nil || !tr.Connected() {
-		t.Errorf("the clock was set forward by an hour, and the client is taken for silent: %v", r.reason)
+		t.Errorf("a clock step of one hour forward timed the client out: %v", r.reason)
 	}
 }
 
@@ -38,7 +38,7 @@ func TestClockStepDoesNotStallICE(t *testing.T) {
 	p.due.Store(due)
 	p.tick(afterClockStep(t, -3600))
 	if p.due.Load() <= due {
-		t.Error("the clock was set back by an hour, and what is due waits for it")
+		t.Error("a clock step of one hour back delayed the ICE timers")
 	}
 }
 

@@ -21,11 +21,11 @@ var (
 	// ErrNotConnected means that the handshake is not complete yet.
 	ErrNotConnected = errors.New("the client is not connected")
 	// ErrExported means that the transport has moved to another node.
-	ErrExported = errors.New("the leg has moved")
+	ErrExported = errors.New("the transport has moved to another node")
 	// ErrFingerprint means that the client's certificate is not the signalled one.
 	ErrFingerprint = errors.New("the client's certificate does not have the signalled fingerprint")
 
-	errConsentExpired = errors.New("the client does not answer checks any more")
+	errConsentExpired = errors.New("ICE consent expired: the client no longer answers connectivity checks")
 	errSilenceTimeout = errors.New("the client has been silent for 30 s")
 )
 
@@ -83,7 +83,7 @@ func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
 	local := ice.Credentials{Ufrag: e.randomICEString(12), Pwd: e.randomICEString(32)}
 	s, err := e.newSession(local, ice.Mode{Answer: true, Check: true, Nominate: true, Send: true})
 	if err != nil {
-		return nil, fmt.Errorf("new leg: %w", err)
+		return nil, fmt.Errorf("new transport: %w", err)
 	}
 	t := e.newTransport(r)
 	t.local = local
@@ -92,7 +92,7 @@ func (e *Edge) NewTransport(r Receiver) (*Transport, error) {
 	s.setSink(t.deliver)
 	if err := e.register(t); err != nil {
 		s.Close()
-		return nil, fmt.Errorf("new leg: %w", err)
+		return nil, fmt.Errorf("new transport: %w", err)
 	}
 	return t, nil
 }
@@ -153,7 +153,7 @@ func (t *Transport) SetRemote(ufrag, pwd, fingerprint string) error {
 	switch {
 	case t.phase == exported || t.phase == ended:
 		t.mu.Unlock()
-		return fmt.Errorf("set the client's credentials: leg: %w", ErrClosed)
+		return fmt.Errorf("set the client's credentials: transport: %w", ErrClosed)
 	case t.remoteFingerprint.hash != 0 && t.remoteFingerprint.String() != f.String():
 		t.mu.Unlock()
 		return errors.New("the client's certificate fingerprint cannot change")

@@ -55,7 +55,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 	}
 	p, err := m.cfg.Edge.NewICESession(edge.Credentials{Ufrag: f.Ufrag, Pwd: f.Pwd}, f.Standby)
 	if err != nil {
-		m.cfg.Log.Warn("no path for a participant of another node", "peer", string(from), "error", err)
+		m.cfg.Log.Warn("cannot prepare an ICE session for a participant of another node", "peer", string(from), "error", err)
 		m.cfg.Mesh.Tell(from, refuse)
 		return
 	}
@@ -140,7 +140,7 @@ func (a *arrival) handleTake(f wire.Take) {
 	code := wire.CodeOK
 	if err := a.adoptOnce(f); err != nil {
 		code = wire.CodeBusy
-		a.m.cfg.Log.Warn("a participant of another node is not taken", "peer", string(a.from), "participant", a.endpoint, "error", err)
+		a.m.cfg.Log.Warn("cannot adopt a participant from another node", "peer", string(a.from), "participant", a.endpoint, "error", err)
 		if errors.Is(err, errUnexpectedTake) {
 			a.m.cfg.Mesh.Misbehaved(a.from, err)
 		}
@@ -152,7 +152,7 @@ func (a *arrival) handleTake(f wire.Take) {
 	}
 }
 
-var errUnexpectedTake = errors.New("it is not the one that a path was asked for")
+var errUnexpectedTake = errors.New("the participant is not the expected one")
 
 func (a *arrival) adoptOnce(f wire.Take) error {
 	a.mu.Lock()
@@ -160,7 +160,7 @@ func (a *arrival) adoptOnce(f wire.Take) error {
 	a.taken = true
 	a.mu.Unlock()
 	if twice {
-		return errors.New("it was taken before")
+		return errors.New("the participant was already taken")
 	}
 	err := a.adopt(f)
 	if err != nil {
@@ -214,7 +214,7 @@ func (a *arrival) openTransport(media session.Media, r conference.TransportRecei
 		transport, err = a.m.cfg.Edge.NewTransportWithICE(a.session, edge.Credentials{Ufrag: media.RemoteUfrag, Pwd: media.RemotePwd}, media.RemoteFingerprint, r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the leg of an arrival: %w", err)
+		return nil, fmt.Errorf("open the transport of an arriving participant: %w", err)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

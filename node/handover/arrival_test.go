@@ -83,7 +83,7 @@ func TestArrivalKeepsICESessionWhenLinkIsLost(t *testing.T) {
 			return err
 		}
 		if transport.(*edge.Transport).ICESession() == nil {
-			return errors.New("it has no way to its client")
+			return errors.New("the transport has no ICE session")
 		}
 		return nil
 	})
@@ -94,7 +94,7 @@ func TestArrivalKeepsICESessionWhenLinkIsLost(t *testing.T) {
 
 // The ICE session of a participant that the room rejects is closed.
 func TestRejectedArrivalClosesICESession(t *testing.T) {
-	m, rooms, local := take(t, func(*Mover, adoptingRooms, conference.Arrival) error { return errors.New("no room") })
+	m, rooms, local := take(t, func(*Mover, adoptingRooms, conference.Arrival) error { return errors.New("never writable") })
 	<-rooms.adopted
 	m.Close()
 	if p, err := m.cfg.Edge.NewICESession(local, false); err != nil {

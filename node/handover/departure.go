@@ -104,11 +104,11 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 		case <-timer.C:
 			todo = p.Tick(time.Now())
 		case <-d.m.ctx.Done():
-			return errors.New("the node stops")
+			return errors.New("the node is stopping")
 		}
 	}
 	if reason == nil && (p.Outcome() == plan.Stayed || p.Outcome() == plan.Unconfirmed) {
-		reason = errors.New("the other node did not answer, or its path did not work")
+		reason = errors.New("the other node did not answer, or ICE to it failed")
 	}
 	return reason
 }
@@ -234,7 +234,7 @@ func (d *departure) duplicate(on bool) {
 // downlink adapts the tunnel to an edge.Pipe towards the client.
 type downlink struct{ d *departure }
 
-var errTunnel = errors.New("the tunnel does not take packets")
+var errTunnel = errors.New("the tunnel does not accept packets")
 
 // Send implements edge.Pipe.
 func (p downlink) Send(protected []byte) error {

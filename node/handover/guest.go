@@ -41,7 +41,7 @@ func (m *Mover) handleGuestTake(from identity.Name, f wire.Take) {
 	code := wire.CodeOK
 	if err := m.adoptGuest(from, f); err != nil {
 		code = wire.CodeBusy
-		m.cfg.Log.Warn("a participant of another node is not taken", "peer", string(from), "participant", f.Endpoint, "error", err)
+		m.cfg.Log.Warn("cannot adopt a participant from another node", "peer", string(from), "participant", f.Endpoint, "error", err)
 	}
 	m.cfg.Mesh.Tell(from, wire.Taken{Room: f.Room, Move: f.Move, Code: code})
 }
@@ -84,7 +84,7 @@ func (g *guest) adopt(ctx context.Context, v *session.Participant, dead bool, pu
 		if !g.m.addGuest(g) {
 			g.close(false)
 			stream.Close("")
-			return errors.New("there are too many whose path is not here")
+			return errors.New("too many participants are waiting for an ICE restart")
 		}
 	}
 	if err := g.m.cfg.Rooms.Adopt(ctx, g.roomJID, []conference.Arrival{arrival}); err != nil {
@@ -110,7 +110,7 @@ func (m *Mover) addGuest(g *guest) bool {
 func (g *guest) openTransport(media session.Media, r conference.TransportReceiver) (conference.Transport, error) {
 	transport, err := g.m.cfg.Edge.Import(media, r)
 	if err != nil {
-		return nil, fmt.Errorf("open the leg of a guest: %w", err)
+		return nil, fmt.Errorf("open the transport of a guest: %w", err)
 	}
 	if g.from != "" {
 		transport.SetPipe(g)
@@ -237,11 +237,11 @@ func (g *guest) restartICE() {
 		}
 		return
 	}
-	g.m.cfg.Log.Info("a participant is invited anew where its client came", "participant", g.endpoint, "reason", err)
+	g.m.cfg.Log.Info("reinviting a participant whose ICE restart failed after it resumed here", "participant", g.endpoint, "reason", err)
 	ctx, cancel := context.WithTimeout(g.m.ctx, operationTimeout)
 	defer cancel()
 	if err := g.m.cfg.Rooms.RestartMedia(ctx, g.roomJID, g.endpoint, transport); err != nil {
-		g.m.cfg.Log.Warn("invite anew", "participant", g.endpoint, "error", err)
+		g.m.cfg.Log.Warn("cannot reinvite a participant", "participant", g.endpoint, "error", err)
 	}
 	g.close(true)
 }

@@ -34,7 +34,7 @@ type unreachableRooms struct {
 
 func (r unreachableRooms) Restart(context.Context, string, room.EndpointID, identity.Name, focus.Transport, func(conference.Answer)) error {
 	r.restart()
-	return errors.New("its socket is lost")
+	return errors.New("the client's WebSocket is lost")
 }
 
 // nopReceiver discards all media.
@@ -70,19 +70,19 @@ func TestICERestartIsRetriedAfterConcurrentResume(t *testing.T) {
 		}
 	}}})
 	if !m.addGuest(&guest{m: m, clientJID: "a@meet.test/1", transport: transport}) {
-		t.Fatal("there is no room")
+		t.Fatal("the guest was not added")
 	}
 	m.ClientResumed("a@meet.test/1")
 	for i := range 2 {
 		select {
 		case <-tries:
 		case <-time.After(5 * time.Second):
-			t.Fatalf("it was tried %d times, want twice", i)
+			t.Fatalf("%d ICE restart attempts, want 2", i)
 		}
 	}
 	m.Close()
 	if len(tries) > 0 {
-		t.Error("it was tried once more than it came back")
+		t.Error("more ICE restart attempts than resumptions")
 	}
 }
 
@@ -111,6 +111,6 @@ func TestGuestLeavesBeforeICERestart(t *testing.T) {
 	m.addGuest(g)
 	g.restartICE()
 	if n := m.AwaitingICERestart(); n != 0 {
-		t.Errorf("%d guests wait for a path", n)
+		t.Errorf("%d guests are waiting for an ICE restart", n)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-var errClientUnreachable = errors.New("the client could not be told")
+var errClientUnreachable = errors.New("the offer could not be sent to the client")
 
 // restart offers the client a new ICE session at this node within its existing media session. It returns the
 // transport's previous ICE session, which the caller must close.
@@ -67,7 +67,7 @@ func (m *Mover) restart(jid string, endpoint room.EndpointID, transport *edge.Tr
 		case <-valid:
 			return transport.ReplaceICESession(p, edge.Credentials{Ufrag: answer.Ufrag, Pwd: answer.Pwd})
 		case <-timer.C:
-			return nil, errors.New("it did not answer, or not over the path here")
+			return nil, errors.New("the client did not answer the ICE restart, or no candidate pair became valid")
 		case <-m.ctx.Done():
 			return nil, errClientUnreachable
 		}

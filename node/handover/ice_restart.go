@@ -52,11 +52,11 @@ func (m *Mover) restartOrReinvite(jid string, endpoint room.EndpointID) {
 			previous.Close()
 		}
 	case errors.Is(err, errClientUnreachable) || time.Since(transport.Heard()) < silenceThreshold:
-		m.cfg.Log.Debug("ice was not restarted", "participant", endpoint, "reason", err)
+		m.cfg.Log.Debug("ICE was not restarted", "participant", endpoint, "reason", err)
 	default:
-		m.cfg.Log.Info("a participant is invited anew", "participant", endpoint, "reason", err)
+		m.cfg.Log.Info("reinviting a participant whose ICE restart failed", "participant", endpoint, "reason", err)
 		if err := m.cfg.Rooms.RestartMedia(ctx, jid, endpoint, transport); err != nil {
-			m.cfg.Log.Warn("invite anew", "participant", endpoint, "error", err)
+			m.cfg.Log.Warn("cannot reinvite a participant", "participant", endpoint, "error", err)
 		}
 	}
 }

@@ -22,13 +22,13 @@ const transferRelayTimeout = 90 * time.Second
 // still here, or gone.
 func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) error {
 	if m.cfg.PinSessions {
-		return errors.New("give: sessions stay here")
+		return errors.New("transfer: sessions are pinned to this node")
 	}
 	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
 	m.mu.Lock()
 	if m.closed {
 		m.mu.Unlock()
-		return errors.New("give: closed")
+		return errors.New("transfer: closed")
 	}
 	m.lastMove = m.lastMove%(wire.FirstTunnel-1) + 1
 	d.move = m.lastMove
@@ -40,7 +40,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 	event, err := d.release(ctx)
 	if event != plan.Released {
 		d.close()
-		return fmt.Errorf("give %s: %w", endpoint, errors.Join(err, errors.New("it was not let go")))
+		return fmt.Errorf("transfer %s: %w", endpoint, errors.Join(err, errors.New("the room did not release the participant")))
 	}
 	v := d.released.Participant
 	if len(v.Media.LocalKey) == 0 {
@@ -55,7 +55,7 @@ func (m *Mover) Transfer(ctx context.Context, jid string, endpoint room.Endpoint
 		}
 		m.cfg.Mesh.Tell(to, wire.Drop{Room: jid, Move: d.move, Ours: true})
 		d.close()
-		return fmt.Errorf("give %s: %w", endpoint, err)
+		return fmt.Errorf("transfer %s: %w", endpoint, err)
 	}
 	if d.session.Load() == nil { // the other node expects no relay and will not send Drop
 		d.close()
@@ -74,7 +74,7 @@ func (d *departure) awaitTaken(ctx context.Context) error {
 			case plan.Taken:
 				return nil
 			case plan.Rejected, plan.LinkLost:
-				return errors.New("the other node did not take it")
+				return errors.New("the other node did not take the participant")
 			}
 		case <-ctx.Done():
 			return fmt.Errorf("wait for the other node: %w", ctx.Err())

@@ -26,7 +26,7 @@ func TestWindowAgreesWithASet(t *testing.T) {
 				want = true
 			}
 			if got := w.Unused(index); got != want {
-				t.Fatalf("index %d, highest %d: fresh %v, want %v", index, highest, got, want)
+				t.Fatalf("index %d, highest %d: unused %v, want %v", index, highest, got, want)
 			}
 			if want {
 				w.MarkUsed(index)
@@ -116,7 +116,7 @@ func TestIndexAtFirstRollover(t *testing.T) {
 	}
 	w.MarkUsed(65537)
 	if got := w.Index(65535); got != 65535 {
-		t.Errorf("a packet from before the wrap: index %d, want 65535", got)
+		t.Errorf("a packet from before the rollover: index %d, want 65535", got)
 	}
 }
 

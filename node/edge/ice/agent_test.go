@@ -30,14 +30,14 @@ func TestConnectsDespiteLossAndDelay(t *testing.T) {
 		}
 		w.run(3*time.Second, nil)
 		if w.client.selected == nil {
-			t.Fatal("the client was not told")
+			t.Fatal("the client saw no nomination")
 		}
 		if at, ok := w.server.SendPair(w.now); !ok || at != (CandidatePair{clientAddr, serverAddr.Addr()}) {
 			t.Fatalf("route %v %v", at, ok)
 		}
 		w.run(5*time.Minute, nil)
 		if w.server.ConsentExpired() && w.loss < 0.3 {
-			t.Fatal("lost")
+			t.Fatal("consent expired")
 		}
 	})
 }
@@ -152,7 +152,7 @@ func TestForgedResponsesAreDropped(t *testing.T) {
 		}
 	}
 	if err := w.server.HandleSTUN(w.now, p.CandidatePair, answer(clientCreds.Pwd, id)); err != nil || !p.valid {
-		t.Errorf("the true answer: %v, valid %v", err, p.valid)
+		t.Errorf("the genuine response: %v, valid %v", err, p.valid)
 	}
 }
 
@@ -239,18 +239,18 @@ func TestConsentExpiresAfter30Seconds(t *testing.T) {
 	last := w.server.consentSince
 	w.loss = 1
 	if !w.run(time.Minute, w.server.ConsentExpired) {
-		t.Fatal("not lost")
+		t.Fatal("consent did not expire")
 	}
 	if d := w.now.Sub(last); d < ConsentTimeout || d > ConsentTimeout+time.Second {
-		t.Errorf("lost %v after the last answer", d)
+		t.Errorf("consent expired %v after the last response", d)
 	}
 	if w.count(ConsentExpired) != 1 {
-		t.Errorf("%d Lost events", w.count(ConsentExpired))
+		t.Errorf("%d ConsentExpired events", w.count(ConsentExpired))
 	}
 	sent := w.sent
 	w.run(time.Minute, nil)
 	if w.sent != sent {
-		t.Error("a lost path still sends")
+		t.Error("the agent still sends after consent expired")
 	}
 }
 
@@ -261,7 +261,7 @@ func TestAStandbyChecksButNeverNominates(t *testing.T) {
 	w.server.SetRemote(w.now, clientCreds)
 	w.run(2*time.Minute, nil)
 	if w.nominations != 0 || w.server.ConsentExpired() || w.count(PairValid) != 1 {
-		t.Fatalf("%d nominations, lost %v, %d valid", w.nominations, w.server.ConsentExpired(), w.count(PairValid))
+		t.Fatalf("%d nominations, consent expired %v, %d valid", w.nominations, w.server.ConsentExpired(), w.count(PairValid))
 	}
 	if w.sent < 90 {
 		t.Errorf("%d checks in 2 minutes do not keep a NAT binding", w.sent)
@@ -289,7 +289,7 @@ func TestReturningOwnerRenominates(t *testing.T) {
 	w.server.SetMode(w.now, Mode{true, true, true, true, false})
 	w.run(time.Second, nil)
 	if w.nominations == before {
-		t.Error("the client was not told")
+		t.Error("the client saw no nomination")
 	}
 	before = w.nominations
 	w.run(time.Minute, nil)
@@ -352,11 +352,11 @@ func TestPairsAreBounded(t *testing.T) {
 		}
 	}
 	if want := 1000 - MaxUnknownPerSecond; limited < want {
-		t.Errorf("%d requests were turned away unseen, want %d", limited, want)
+		t.Errorf("%d requests were rate-limited, want %d", limited, want)
 	}
 	w.pump()
 	if opened, dropped := w.count(PairAdded), w.count(PairRemoved); opened-dropped != len(w.server.pairs) {
-		t.Errorf("%d opened, %d dropped, %d there", opened, dropped, len(w.server.pairs))
+		t.Errorf("%d pairs added, %d removed, %d present", opened, dropped, len(w.server.pairs))
 	}
 	w.run(3*time.Second, nil)
 	if w.selected() != clientAddr {
@@ -393,7 +393,7 @@ func TestNewCredentialsInvalidatePairs(t *testing.T) {
 	}
 	w.server.SetRemote(w.now, Credentials{"another", clientCreds.Pwd})
 	if len(w.server.pairs) != 0 {
-		t.Error("pairs of another user fragment are kept")
+		t.Error("pairs of another username fragment are kept")
 	}
 }
 

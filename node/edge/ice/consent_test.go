@@ -23,6 +23,6 @@ func TestConsentChecksAreAligned(t *testing.T) {
 		after[p.nextCheck.Sub(now).Round(100*time.Millisecond)] = true
 	}
 	if len(times) > 8 || len(after) < 3 {
-		t.Errorf("at %d times, after %d different pauses", len(times), len(after))
+		t.Errorf("%d distinct check times, %d distinct delays", len(times), len(after))
 	}
 }

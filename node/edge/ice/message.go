@@ -13,12 +13,12 @@ import (
 // Reasons why a message was dropped without a response.
 var (
 	ErrMalformed   = errors.New("malformed STUN message")
-	ErrIgnored     = errors.New("STUN message of no concern")
-	ErrInactive    = errors.New("the path does not answer")
-	ErrUsername    = errors.New("STUN request for another user")
+	ErrIgnored     = errors.New("STUN message is not a binding request or response")
+	ErrInactive    = errors.New("the ICE agent is inactive")
+	ErrUsername    = errors.New("STUN request for another username")
 	ErrIntegrity   = errors.New("STUN integrity or fingerprint is wrong")
 	ErrRateLimited = errors.New("too many requests from unknown addresses")
-	ErrUnmatched   = errors.New("STUN response to nothing that was asked")
+	ErrUnmatched   = errors.New("STUN response matches no transaction")
 )
 
 // maxMessageSize bounds what is parsed; ICE messages are far smaller.

@@ -31,7 +31,7 @@ func TestKernelTimestampsArrivals(t *testing.T) {
 		// The kernel starts timestamping some time after the option is set; until then it stamps the time of the read.
 		for deadline := time.Now().Add(testTimeout); !stampedOnArrival(t, s, client); {
 			if time.Now().After(deadline) {
-				t.Fatalf("%s: datagrams bear the time of reading", network)
+				t.Fatalf("%s: datagrams are stamped with the time of the read", network)
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func stampedOnArrival(t *testing.T, s *batchSocket, client *net.UDPConn) bool {
 		for i := range n {
 			_, _, _, at, ok := s.media.Datagram(i)
 			if !ok || at.IsZero() {
-				t.Fatalf("no stamp, read %v", ok)
+				t.Fatalf("no timestamp, ok %v", ok)
 			}
 			on = on && !at.Before(begin.Round(0)) && !at.After(after[read].Round(0))
 			read++

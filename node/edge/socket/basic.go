@@ -31,7 +31,7 @@ func openBasic(conn net.PacketConn) (Socket, error) {
 	basic, ok := conn.(basicConn)
 	local, udp := conn.LocalAddr().(*net.UDPAddr)
 	if !ok || !udp {
-		return nil, errors.Join(fmt.Errorf("%T is no UDP socket", conn), conn.Close())
+		return nil, errors.Join(fmt.Errorf("%T is not a UDP socket", conn), conn.Close())
 	}
 	return &basicSocket{conn: basic, addr: local.AddrPort()}, nil
 }

@@ -85,7 +85,7 @@ func (c *PacketConn) ReadFrom(p []byte) (int, net.Addr, error) {
 func (c *PacketConn) WriteTo(p []byte, to net.Addr) (int, error) {
 	client, ok := to.(*net.UDPAddr)
 	if !ok {
-		return 0, fmt.Errorf("send to %v: no UDP address", to)
+		return 0, fmt.Errorf("send to %v: not a UDP address", to)
 	}
 	from, err := netip.ParseAddr(client.Zone)
 	if last := c.lastLocal.Load(); last != nil && last.text == client.Zone {

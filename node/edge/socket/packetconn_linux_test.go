@@ -46,10 +46,10 @@ func TestReplySourceIsRequestDestination(t *testing.T) {
 		}
 		plain := clients[0].LocalAddr()
 		if _, err := conn.WriteTo([]byte{9}, plain); err != nil {
-			t.Errorf("%s: to somebody who did not ask: %v", network, err)
+			t.Errorf("%s: send to an address without a zone: %v", network, err)
 		}
 		if _, err := conn.WriteTo(nil, &net.TCPAddr{}); err == nil {
-			t.Errorf("%s: TCP is taken", network)
+			t.Errorf("%s: a TCP address was accepted", network)
 		}
 	}
 }

@@ -147,7 +147,7 @@ func TestReaderWakesOnlyForItsSocket(t *testing.T) {
 	next <- struct{}{}
 	s.Stop()
 	if g := <-results; !errors.Is(g.err, net.ErrClosed) {
-		t.Errorf("after the end: %v", g.err)
+		t.Errorf("after Stop: %v", g.err)
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 // whether or not it polls as writable.
 func TestFullSocketBlocksForLimitedTime(t *testing.T) {
 	for name, waitWritable := range map[string]func(int, time.Duration) bool{
-		"no room":  func(_ int, timeout time.Duration) bool { time.Sleep(timeout); return false },
-		"they say": func(int, time.Duration) bool { time.Sleep(time.Millisecond); return true },
+		"never writable":    func(_ int, timeout time.Duration) bool { time.Sleep(timeout); return false },
+		"polls as writable": func(int, time.Duration) bool { time.Sleep(time.Millisecond); return true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -39,7 +39,7 @@ func TestFullSocketBlocksForLimitedTime(t *testing.T) {
 						}
 					}
 					if calls < before+batches {
-						t.Errorf("the kernel was asked %d times for %d batches", calls-before, batches)
+						t.Errorf("%d sendmmsg calls for %d batches", calls-before, batches)
 					}
 				}
 				waited := func(want time.Duration) {

@@ -82,14 +82,14 @@ func openBatch(conn *net.UDPConn) (*batchSocket, error) {
 func detach(conn *net.UDPConn) (fd int, err error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
-		return -1, fmt.Errorf("get at the socket: %w", err)
+		return -1, fmt.Errorf("duplicate the socket descriptor: %w", err)
 	}
 	var failure error
 	err = raw.Control(func(old uintptr) {
 		fd, failure = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0)
 	})
 	if err = errors.Join(err, failure, conn.Close()); err != nil {
-		return -1, fmt.Errorf("get at the socket: %w", err)
+		return -1, fmt.Errorf("duplicate the socket descriptor: %w", err)
 	}
 	return fd, nil
 }
@@ -107,23 +107,23 @@ func (s *batchSocket) open() error {
 	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUF, socketBufferSize)
 	_ = unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, socketBufferSize)
 	if s.epollFD, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
-		return fmt.Errorf("make a poll set: %w", err)
+		return fmt.Errorf("create an epoll set: %w", err)
 	}
 	if err := unix.EpollCtl(s.epollFD, unix.EPOLL_CTL_ADD, s.fd, &unix.EpollEvent{}); err != nil {
-		return fmt.Errorf("fill the poll set: %w", err)
+		return fmt.Errorf("add to the epoll set: %w", err)
 	}
 	if s.timerFD, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK); err != nil {
-		return fmt.Errorf("make a timer: %w", err)
+		return fmt.Errorf("create a timerfd: %w", err)
 	}
 	if err := unix.EpollCtl(s.epollFD, unix.EPOLL_CTL_ADD, s.timerFD, &unix.EpollEvent{Events: unix.EPOLLIN}); err != nil {
-		return fmt.Errorf("fill the poll set: %w", err)
+		return fmt.Errorf("add to the epoll set: %w", err)
 	}
 	if err := unix.SetNonblock(s.epollFD, true); err != nil {
-		return fmt.Errorf("make a poll set: %w", err)
+		return fmt.Errorf("create an epoll set: %w", err)
 	}
 	s.file = os.NewFile(uintptr(s.epollFD), "media")
 	if s.raw, err = s.file.SyscallConn(); err != nil {
-		return fmt.Errorf("make a poll set: %w", err)
+		return fmt.Errorf("create an epoll set: %w", err)
 	}
 	s.call = s.receiveCall
 	s.rtcp = s.openRTCPSocket()

@@ -22,6 +22,6 @@ func TestReceiveFailsAfterStop(t *testing.T) {
 	}
 	s.Stop()
 	if _, err := s.Receive(time.Millisecond); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("%v, want that it is closed", err)
+		t.Errorf("%v, want net.ErrClosed", err)
 	}
 }

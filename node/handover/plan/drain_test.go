@@ -56,7 +56,7 @@ func TestDrainOfLargeRooms(t *testing.T) {
 				active[id] = now.Add(rapid.SampledFrom([]time.Duration{50, 200, 350}).Draw(t, "takes") * time.Millisecond)
 			}
 			if len(active) > maxConcurrentMoves {
-				t.Fatalf("%d under way", len(active))
+				t.Fatalf("%d moves in progress", len(active))
 			}
 			atOnce := map[string]int{}
 			for id, until := range active {

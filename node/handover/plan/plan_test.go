@@ -32,14 +32,14 @@ func TestMoves(t *testing.T) {
 			{Released, 0, []Effect{Transfer}},
 			{Taken, 0, []Effect{Done}},
 		}, Moved},
-		"a client that does not know": {ICERestart, []step{
+		"a client without ICE restart": {ICERestart, []step{
 			{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}},
 			{0, AnswerTimeout, []Effect{SendInvite}},
 			{Answered, 0, []Effect{ForwardAnswer, Release}},
 			{Released, 0, []Effect{Transfer}},
 			{Taken, 0, []Effect{Done}},
 		}, Reinvited},
-		"a client that does not get through": {ICERestart, []step{
+		"a client that cannot reach the new node": {ICERestart, []step{
 			{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}},
 			{Answered, 0, []Effect{ForwardAnswer}},
 			{0, CheckTimeout, []Effect{SendInvite}},
@@ -53,7 +53,7 @@ func TestMoves(t *testing.T) {
 		"refused":            {ICERestart, []step{{Refused, 0, []Effect{SendDrop, Done}}}, Stayed},
 		"socket lost":        {ICERestart, []step{{Prepared, 0, []Effect{DuplicateMedia, SendICERestart}}, {SignalingFailed, 0, []Effect{SendDrop, Done}}}, Stayed},
 		"left meanwhile":     {NoMedia, []step{{Prepared, 0, []Effect{Release}}, {ReleaseFailed, 0, []Effect{SendDrop, Done}}}, Stayed},
-		"returned":           {NoMedia, []step{{Prepared, 0, []Effect{Release}}, {Released, 0, []Effect{Transfer}}, {Rejected, 0, []Effect{Rollback, SendDrop, Done}}}, Stayed},
+		"rejected":           {NoMedia, []step{{Prepared, 0, []Effect{Release}}, {Released, 0, []Effect{Transfer}}, {Rejected, 0, []Effect{Rollback, SendDrop, Done}}}, Stayed},
 		"never answered": {NoMedia, []step{
 			{Prepared, 0, []Effect{Release}},
 			{Released, 0, []Effect{Transfer}},
@@ -86,14 +86,14 @@ func TestMoves(t *testing.T) {
 func TestInvariantsHoldForAnyEventOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := start
-		m := New(now, Method(rapid.IntRange(0, 2).Draw(t, "way")))
+		m := New(now, Method(rapid.IntRange(0, 2).Draw(t, "method")))
 		releases, transfers, rollbacks, done := 0, 0, 0, 0
 		for i := range 60 {
 			var effects []Effect
 			if e := Event(rapid.IntRange(0, int(LinkLost)).Draw(t, "event")); e > 0 && i < 40 {
 				effects = m.Handle(now, e)
 				if slices.Contains(effects, Rollback) && e != Rejected {
-					t.Fatalf("taken back on %v", e)
+					t.Fatalf("rolled back on %v", e)
 				}
 			} else {
 				now = now.Add(rapid.SampledFrom([]time.Duration{time.Millisecond, time.Second, 6 * time.Second}).Draw(t, "wait"))
@@ -116,7 +116,7 @@ func TestInvariantsHoldForAnyEventOrder(t *testing.T) {
 			}
 		}
 		if transfers > releases || transfers > 1 || rollbacks > transfers {
-			t.Fatalf("handed %d, given %d, back %d", releases, transfers, rollbacks)
+			t.Fatalf("%d releases, %d transfers, %d rollbacks", releases, transfers, rollbacks)
 		}
 		for range 10 {
 			now = now.Add(10 * time.Second)
@@ -124,7 +124,7 @@ func TestInvariantsHoldForAnyEventOrder(t *testing.T) {
 			m.Handle(now, Released)
 		}
 		if m.Outcome() == InProgress {
-			t.Fatal("no end")
+			t.Fatal("the move never ends")
 		}
 	})
 }

@@ -46,7 +46,7 @@ func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 			t.Fatalf("%d records inside, %d outside", in, out)
 		}
 		if outside[0].fetch(tokens[0]) == nil {
-			t.Error("the holder gave a session away")
+			t.Error("the holder transferred a bound session outside")
 		}
 		_, control := inside[1].session(99, "open@conference.meet.test")
 		if err := outside[0].fetch(control); err != nil {
@@ -55,7 +55,7 @@ func TestBoundSessionsStayInTheirRegions(t *testing.T) {
 		inside[0].kill()
 		for i, token := range tokens {
 			if outside[i%6].fetch(token) == nil {
-				t.Errorf("the standby gave session %d away", i)
+				t.Errorf("the standby handed out bound session %d", i)
 			}
 			if err := inside[1+i%5].fetch(token); err != nil {
 				t.Errorf("session %d is not found inside: %v", i, err)

@@ -269,6 +269,6 @@ func (s *Service) closeChannels(gone func(identity.Name) bool) {
 	}
 	s.mu.Unlock()
 	for _, p := range broken {
-		p.handleClosed(bridge.StatusTryAgainLater, "the other node is not heard any more")
+		p.handleClosed(bridge.StatusTryAgainLater, "the other node is unreachable")
 	}
 }

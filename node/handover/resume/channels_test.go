@@ -57,12 +57,12 @@ func TestChannelOverALink(t *testing.T) {
 		h.channel.Send(bridge.ServerHello{Version: "again"})
 		wait(time.Second)
 		if len(h.messages) != 3 || len(p.got) != 2 {
-			t.Errorf("heard %v, got %v", h.messages, p.got)
+			t.Errorf("the participant got %v, the client %v", h.messages, p.got)
 		}
 		w.Close(bridge.StatusGoingAway, "")
 		wait(time.Second)
 		if h.closed != 1 || w.Send([]byte(hello)) {
-			t.Error("it is open")
+			t.Error("the channel is still open")
 		}
 		for _, n := range c.nodes {
 			if s := n.service.Stats(); s.Channels != 0 {
@@ -119,7 +119,7 @@ func TestChannelWithSequenceGapIsClosed(t *testing.T) {
 		w.Send([]byte(hello))
 		wait(time.Second)
 		if h := c.nodes[0].recorder; h.closed != 1 || len(h.messages) != 0 {
-			t.Errorf("closed %d times, heard %v", h.closed, h.messages)
+			t.Errorf("closed %d times, received %v", h.closed, h.messages)
 		}
 		if len(p.closed) != 1 || p.closed[0] != bridge.StatusTryAgainLater {
 			t.Errorf("the client: %v", p.closed)

@@ -30,7 +30,7 @@ func TestAcksFollowStandbyRecord(t *testing.T) {
 		}
 		began := time.Now()
 		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` || time.Since(began) > pushInterval {
-			t.Errorf("told %s after %v", got, time.Since(began))
+			t.Errorf("acknowledged %s after %v", got, time.Since(began))
 		}
 	})
 }
@@ -106,7 +106,7 @@ func TestIdleRoomsAreNotSnapshotted(t *testing.T) {
 		snapshots, refreshes := holder.snapshots, c.sent["Amend"]
 		c.mu.Unlock()
 		if snapshots > 1 || refreshes != 4 {
-			t.Errorf("%d looks and %d repeats in 45 s, want one and one every 10 s", snapshots, refreshes)
+			t.Errorf("%d snapshots and %d refreshes in 45 s, want one snapshot and a refresh every 10 s", snapshots, refreshes)
 		}
 		for i, keeper := range standbys {
 			if got := c.node(keeper).service.Stats().Records; got != 1 {
@@ -164,7 +164,7 @@ func TestRecordEndsWithTheRoom(t *testing.T) {
 		client.send(`<message xmlns="jabber:client"/>`, `<r xmlns="urn:xmpp:sm:3"/>`)
 		client.read()
 		if got := client.read(); got != `<a xmlns="urn:xmpp:sm:3" h="1"/>` {
-			t.Errorf("told %s", got)
+			t.Errorf("acknowledged %s", got)
 		}
 		wait(time.Second)
 		if got := c.nodes[1].service.Stats().Records; got != 0 {
@@ -187,11 +187,11 @@ func TestEndedSessionIsWiped(t *testing.T) {
 		holder.service.mu.Unlock()
 		later := time.Now().Add(time.Minute)
 		if p == nil || !p.copy.Overdue(later) {
-			t.Fatal("no copy that waits for an answer")
+			t.Fatal("no copy is awaiting confirmation")
 		}
 		holder.service.SessionEnded(jid)
 		if p.copy.Overdue(later) {
-			t.Error("the copy is as it was")
+			t.Error("the copy was not wiped")
 		}
 	})
 }

@@ -261,7 +261,7 @@ func (n *node) Transfer(ctx context.Context, in string, id room.EndpointID, to i
 	n.c.mu.Unlock()
 	s := n.streams.Session(jid)
 	if s == nil {
-		return errors.New("it is gone")
+		return errors.New("the session is gone")
 	}
 	value := s.Export()
 	time.Sleep(2 * delay)

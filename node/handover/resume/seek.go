@@ -31,9 +31,9 @@ type flight struct {
 
 var (
 	// ErrUnknown means that no node has the session.
-	ErrUnknown = errors.New("find session: nobody has it")
-	errForged  = errors.New("find session: the token is not its own")
-	errClosed  = errors.New("find session: the node stops")
+	ErrUnknown = errors.New("find session: no node has it")
+	errForged  = errors.New("find session: wrong resume token")
+	errClosed  = errors.New("find session: the node is stopping")
 )
 
 // searchTimeout bounds a search. It allows for asking two nodes after the holder has been found dead.
@@ -403,13 +403,13 @@ func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) 
 	case 0:
 		value := &session.Participant{Endpoint: sess.Endpoint(), Stream: sess.Export()}
 		if value.Stream.ResumeToken == "" {
-			err = errors.New("it has just ended")
+			err = errors.New("the session has just ended")
 			break
 		}
 		b := session.Encode(value)
 		if !s.sendParts(to, f.ID, wire.SoughtWhole, b) {
 			_, err = s.cfg.Streams.Import(value.Stream)
-			s.cfg.Log.Info("a session could not be given", "peer", string(to), "error", err)
+			s.cfg.Log.Info("cannot transfer a session", "peer", string(to), "error", err)
 			return
 		}
 		clear(b)
@@ -419,10 +419,10 @@ func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) 
 		s.spawn(func() { s.cancelIfDead(ctx, cancel, to) })
 		err = s.cfg.Mover.Transfer(ctx, rooms[0], sess.Endpoint(), to)
 	default:
-		err = errors.New("it is in several rooms")
+		err = errors.New("the client is in several rooms")
 	}
 	if err != nil {
-		s.cfg.Log.Info("a session could not be given", "participant", sess.Endpoint(), "peer", string(to), "error", err)
+		s.cfg.Log.Info("cannot transfer a session", "participant", sess.Endpoint(), "peer", string(to), "error", err)
 		if s.isLocal(t) { // it may be moving elsewhere; if so, redirect the peer
 			select {
 			case <-time.After(transferGrace):

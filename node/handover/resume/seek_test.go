@@ -48,7 +48,7 @@ func TestDeadHolder(t *testing.T) {
 			}
 			n := c.nodes[at]
 			if len(n.restored) != 1 || n.restored[0].Epoch != 1+session.JumpEpoch || len(n.restored[0].Stream.Unacked) != 1 {
-				t.Errorf("revived %+v", n.restored)
+				t.Errorf("restored %+v", n.restored)
 			}
 			// The record is pushed to a new standby, and other nodes can find the session again.
 			wait(2 * time.Second)
@@ -159,14 +159,14 @@ func TestPinnedSessionIsNotTransferred(t *testing.T) {
 			for _, n := range c.nodes[1:] {
 				began := time.Now()
 				if n.fetch(token) == nil {
-					t.Error("it was given")
+					t.Error("a pinned session was transferred")
 				}
 				if took := time.Since(began); took > time.Second {
 					t.Errorf("refused after %v", took)
 				}
 			}
 			if got := c.has(jid); len(got) != 1 || got[0] != holder.name || holder.transfers != 0 {
-				t.Errorf("the session is at %v, given %d times", got, holder.transfers)
+				t.Errorf("the session is at %v, transferred %d times", got, holder.transfers)
 			}
 		})
 	}
@@ -181,12 +181,12 @@ func TestForgedTokens(t *testing.T) {
 		tt, _ := session.ParseToken(token)
 		ot, _ := session.ParseToken(others)
 		forged := map[string]string{
-			"a secret made up":       tt.Address + strings.Repeat("x", session.SecretLength),
-			"the secret of another":  tt.Address + ot.Secret,
-			"a session made up":      string(c.nodes[0].name) + "-" + strings.Repeat("y", session.AddressLength) + tt.Secret,
-			"a node made up":         "zzzzzzzzzz-" + strings.Repeat("y", session.AddressLength) + tt.Secret,
-			"no token":               "none",
-			"one character too much": token + "0",
+			"a made-up secret":      tt.Address + strings.Repeat("x", session.SecretLength),
+			"the secret of another": tt.Address + ot.Secret,
+			"a made-up session":     string(c.nodes[0].name) + "-" + strings.Repeat("y", session.AddressLength) + tt.Secret,
+			"a made-up node":        "zzzzzzzzzz-" + strings.Repeat("y", session.AddressLength) + tt.Secret,
+			"no token":              "none",
+			"one extra character":   token + "0",
 		}
 		for name, f := range forged {
 			for _, n := range c.nodes[1:] {
@@ -200,7 +200,7 @@ func TestForgedTokens(t *testing.T) {
 			}
 		}
 		if got := c.has(jid); len(got) != 1 || got[0] != c.nodes[0].name || c.nodes[0].transfers != 0 {
-			t.Errorf("the session is at %v, given %d times", got, c.nodes[0].transfers)
+			t.Errorf("the session is at %v, transferred %d times", got, c.nodes[0].transfers)
 		}
 		refused := uint64(0)
 		for _, n := range c.nodes {
@@ -213,11 +213,11 @@ func TestForgedTokens(t *testing.T) {
 		c.nodes[0].kill()
 		for _, n := range c.nodes[1:] {
 			if n.fetch(forged["the secret of another"]) == nil {
-				t.Error("a forged token brings a record")
+				t.Error("a forged token fetched a record")
 			}
 		}
 		if err := c.nodes[1].fetch(token); err != nil {
-			t.Errorf("the true token: %v", err)
+			t.Errorf("the real token: %v", err)
 		}
 	})
 }
@@ -282,7 +282,7 @@ func TestManySocketsOneSearch(t *testing.T) {
 		}
 		all.Wait()
 		if got := c.nodes[1].service.Stats(); got.Searches != 1 || got.Found != 1 || c.nodes[0].transfers != 1 {
-			t.Errorf("%+v, given %d times", got, c.nodes[0].transfers)
+			t.Errorf("%+v, transferred %d times", got, c.nodes[0].transfers)
 		}
 	})
 }
@@ -389,7 +389,7 @@ func TestRestartedNodeUsesNewRequestIDs(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		if len(asked) != 2 {
-			t.Errorf("questions by number: %v", asked)
+			t.Errorf("requests by ID: %v", asked)
 		}
 	})
 }
