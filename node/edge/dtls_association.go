@@ -276,7 +276,8 @@ func resumeConn(state []byte, records net.PacketConn, options []dtls.Option) (co
 func (a *association) run(conn *dtls.Conn, onHandshake func(*dtls.Conn) error) {
 	err := conn.HandshakeContext(context.Background())
 	a.mu.Lock()
-	if a.handshakeDone = err == nil && a.conn == conn; a.handshakeDone {
+	a.handshakeDone = err == nil && a.conn == conn
+	if a.handshakeDone {
 		a.resumingFrom = nil
 	}
 	a.mu.Unlock()

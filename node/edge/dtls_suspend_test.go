@@ -109,10 +109,12 @@ func TestResumedAssociationWithoutMediaIsSuspendedWhenIdle(t *testing.T) {
 	tr, r, c := join(t, e)
 	wakeAndWait(t, tr)
 	tr.dtls.lastRecord.Store(e.instant(time.Now()))
-	if tr.tick(time.Now().Add(idleTimeoutNoMedia / 2)); tr.dtls.suspended() {
+	tr.tick(time.Now().Add(idleTimeoutNoMedia / 2))
+	if tr.dtls.suspended() {
 		t.Error("the association was suspended too early")
 	}
-	if tr.tick(time.Now().Add(2 * idleTimeoutNoMedia)); !tr.dtls.suspended() {
+	tr.tick(time.Now().Add(2 * idleTimeoutNoMedia))
+	if !tr.dtls.suspended() {
 		t.Error("the association was not suspended")
 	}
 	c.sendRTP(1, 1)
@@ -221,11 +223,13 @@ func TestSuspensionWaitsForHandshake(t *testing.T) {
 		tr.dtls.handshakeDone = yes
 	}
 	through(false)
-	if tr.tick(time.Now().Add(2 * idleTimeout)); tr.dtls.suspended() {
+	tr.tick(time.Now().Add(2 * idleTimeout))
+	if tr.dtls.suspended() {
 		t.Error("the association was suspended while pion was resuming it")
 	}
 	through(true)
-	if tr.tick(time.Now().Add(2*idleTimeout + idleCheckInterval)); !tr.dtls.suspended() {
+	tr.tick(time.Now().Add(2*idleTimeout + idleCheckInterval))
+	if !tr.dtls.suspended() {
 		t.Error("the association was not suspended")
 	}
 }
@@ -242,7 +246,8 @@ func TestAlertPreventsSuspension(t *testing.T) {
 		defer records.mu.Unlock()
 		return records.alertRead
 	})
-	if tr.dtls.suspend(); tr.dtls.suspended() {
+	tr.dtls.suspend()
+	if tr.dtls.suspended() {
 		t.Error("the association was suspended after an alert")
 	}
 	c.dtls.Close()

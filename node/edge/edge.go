@@ -479,7 +479,8 @@ func (e *Edge) tickTransports(now time.Time) {
 		batch[i] = nil
 	}
 	e.egress.release()
-	if round.next += len(batch); round.next == len(round.transports) {
+	round.next += len(batch)
+	if round.next == len(round.transports) {
 		round.transports, round.next = round.transports[:0], 0
 		e.joinBurst.endRound(now)
 	}

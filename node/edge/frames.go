@@ -42,7 +42,8 @@ func (f *frameTracker) record(t *Transport, more bool) bool {
 	if more == t.frameIncomplete {
 		return true
 	}
-	if t.frameIncomplete = more; more {
+	t.frameIncomplete = more
+	if more {
 		f.transports = append(f.transports, t)
 		f.incomplete++
 	} else {

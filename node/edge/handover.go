@@ -110,7 +110,8 @@ func (t *Transport) Resume() {
 func (t *Transport) ReplaceICESession(s *ICESession, remote Credentials) (previous *ICESession, err error) {
 	s.in.Lock() // a packet from s may be on its way to Deliver, which would lock s.in again if it found s installed
 	defer s.in.Unlock()
-	if previous = t.session.Load(); previous == s {
+	previous = t.session.Load()
+	if previous == s {
 		return nil, errors.New("replace ICE session: the transport already owns it")
 	}
 	if previous != nil {

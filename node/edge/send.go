@@ -56,7 +56,8 @@ func (t *Transport) SendRTP(packets ...[]byte) error {
 			continue
 		}
 		batch[n] = outgoing{b, t.out.protector.rtpCipher, index}
-		if n++; n == len(batch) {
+		n++
+		if n == len(batch) {
 			t.edge.egress.queue(session, batch[:n]...)
 			n = 0
 		}

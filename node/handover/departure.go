@@ -77,7 +77,8 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 	for p.Outcome() == plan.InProgress || len(todo) > 0 {
 		if len(todo) > 0 {
 			next, err := d.apply(ctx, p, todo[0])
-			if todo = todo[1:]; err != nil {
+			todo = todo[1:]
+			if err != nil {
 				reason = err
 			}
 			if next != 0 {
@@ -93,7 +94,8 @@ func (d *departure) run(ctx context.Context, p *plan.Move) error {
 			case plan.Event:
 				event = e
 			case wire.Prepared:
-				if event = plan.Prepared; e.Code != wire.CodeOK {
+				event = plan.Prepared
+				if e.Code != wire.CodeOK {
 					event = plan.Refused
 				}
 				d.offered = e

@@ -107,7 +107,8 @@ func (t *RTP) Check(ssrc uint32, seq uint16) (Packet, error) {
 // Accept marks the index of a checked packet as used.
 func (t *RTP) Accept(p Packet) {
 	if p.window == nil {
-		if p.window = t.find(p.SSRC); p.window == nil {
+		p.window = t.find(p.SSRC)
+		if p.window == nil {
 			p.window = t.add(p.SSRC)
 		}
 	}

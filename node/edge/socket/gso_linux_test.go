@@ -86,7 +86,8 @@ func TestFallbackWhenGSOIsRefused(t *testing.T) {
 				conn.SetReadDeadline(time.Now().Add(testTimeout))
 				for i := range (rounds - c/2) * packets {
 					n, _, err := conn.ReadFrom(b)
-					if i %= packets; err != nil || n != 1000-i/4 || b[0] != byte(i) {
+					i %= packets
+					if err != nil || n != 1000-i/4 || b[0] != byte(i) {
 						t.Fatalf("%v, %s: packet %d: %d bytes, number %d, %v", refused.err, network.kind, i, n, b[0], err)
 					}
 				}

@@ -78,7 +78,8 @@ func (in *recvBuffers) Datagram(i int) (data []byte, from netip.AddrPort, to net
 	} else {
 		from = netip.AddrPortFrom(netip.AddrFrom4([4]byte(name[4:8])), port)
 	}
-	if to, at = parseControl(in.controls[i][:m.header.Controllen]); at.IsZero() {
+	to, at = parseControl(in.controls[i][:m.header.Controllen])
+	if at.IsZero() {
 		at = time.Now()
 	}
 	return in.buffers[i][:m.len:m.len], from, to, at, true

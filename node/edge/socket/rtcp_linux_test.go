@@ -177,7 +177,8 @@ func TestRTCPIsFoundBehindIPOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if raw.Control(func(fd uintptr) { err = c.set(int(fd)) }); err != nil {
+		raw.Control(func(fd uintptr) { err = c.set(int(fd)) })
+		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
 		for _, b := range [][]byte{{0x80, 205, 1}, {0x80, 111, 2}, {0x80, 201, 3}, {0, 1, 4}, {22, 254, 5}} {

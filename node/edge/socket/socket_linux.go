@@ -201,7 +201,8 @@ func (s *batchSocket) receiveCall(uintptr) bool {
 			return false // spurious wake-up
 		case !s.armed && left > 0:
 			// Read again after arming, because a datagram that arrived earlier causes no wake-up.
-			if s.err = s.setTimer(left); s.err == 0 {
+			s.err = s.setTimer(left)
+			if s.err == 0 {
 				s.err = s.arm(unix.EPOLLIN)
 			}
 			if s.err == 0 {

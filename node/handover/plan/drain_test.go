@@ -61,7 +61,8 @@ func TestDrainOfLargeRooms(t *testing.T) {
 			atOnce := map[string]int{}
 			for id, until := range active {
 				name, _, _ := strings.Cut(id, "/")
-				if atOnce[name]++; atOnce[name] > sizes[name]/roundsPerRoom+1 {
+				atOnce[name]++
+				if atOnce[name] > sizes[name]/roundsPerRoom+1 {
 					t.Fatalf("%d of %d at once", atOnce[name], sizes[name])
 				}
 				if !now.Before(until) {

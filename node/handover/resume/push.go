@@ -43,7 +43,8 @@ func (s *Service) pushAll(now time.Time) {
 		case alone || p.session.Owes():
 			stale = append(stale, p)
 		case p.standby == "":
-			if unplaced++; unplaced <= maxUnplacedPerRound {
+			unplaced++
+			if unplaced <= maxUnplacedPerRound {
 				stale = append(stale, p)
 			}
 		case p.copy.Due(now):
@@ -144,9 +145,11 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 		p.standby = to
 		encoded := session.Encode(value)
 		size := len(encoded)
-		if frames = p.copy.Push(now, encoded); len(frames) > 0 {
+		frames = p.copy.Push(now, encoded)
+		if len(frames) > 0 {
 			p.received = value.Stream.Received
-			if _, full = frames[0].(wire.Keep); full {
+			_, full = frames[0].(wire.Keep)
+			if full {
 				s.bytesThisRound += size
 			}
 		}

@@ -249,7 +249,8 @@ func (s *Service) handleSought(from identity.Name, f wire.Sought) {
 			clear(f.Value)
 			return
 		}
-		if flight.parts[f.ID] = append(flight.parts[f.ID], f.Value); f.Part+1 < f.Parts {
+		flight.parts[f.ID] = append(flight.parts[f.ID], f.Value)
+		if f.Part+1 < f.Parts {
 			return
 		}
 		if flight.value == nil {
