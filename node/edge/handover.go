@@ -208,6 +208,6 @@ func (e *Edge) restore(m session.Media, r Receiver) (*Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.out.protector, t.in.delivering = protect, unprotect
+	t.out.protector, t.in.unprotector = protect, unprotect
 	return t, nil
 }

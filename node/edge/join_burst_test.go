@@ -22,10 +22,10 @@ func TestJoinBurstDetection(t *testing.T) {
 	}
 	a, b, d := transport(0, false), transport(0, false), transport(0, false)
 	for _, s := range []struct {
-		name string
-		at   time.Duration
-		legs []*Transport
-		want bool
+		name       string
+		at         time.Duration
+		transports []*Transport
+		want       bool
 	}{
 		{"nobody", 0, nil, false},
 		{"one", 0, []*Transport{a}, false},
@@ -37,7 +37,7 @@ func TestJoinBurstDetection(t *testing.T) {
 		{"again", 2 * time.Second, []*Transport{a, b, d}, true},
 		{"clients that never connect", 2*time.Second + connectWindow, []*Transport{a, b, d}, false},
 	} {
-		if got := round(s.at, s.legs...); got != s.want {
+		if got := round(s.at, s.transports...); got != s.want {
 			t.Errorf("%s: join burst %v, want %v", s.name, got, s.want)
 		}
 	}

@@ -62,7 +62,7 @@ func connectDirectly(t testing.TB, e *Edge, r Receiver) (tr *Transport, conn *ne
 	tr.out.protector, tr.out.err = protect, nil
 	tr.out.Unlock()
 	tr.in.Lock()
-	tr.in.delivering = unprotect
+	tr.in.unprotector = unprotect
 	tr.in.Unlock()
 	tr.delivering.Store(true)
 	tr.ICESession().route.Store(e.sock.Route(at.Remote, at.Local))

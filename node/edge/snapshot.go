@@ -24,7 +24,7 @@ func (t *Transport) Snapshot() (session.Media, error) {
 	}
 	t.out.Unlock()
 	t.in.Lock()
-	if u := t.in.delivering; u != nil {
+	if u := t.in.unprotector; u != nil {
 		m.Received, m.ReceivedRTCP = exportReceived(u)
 	}
 	t.in.Unlock()

@@ -63,7 +63,7 @@ type Transport struct {
 	}
 	in struct {
 		sync.Mutex
-		delivering *unprotector
+		unprotector *unprotector
 	}
 
 	dtls    *association
@@ -189,7 +189,7 @@ func (t *Transport) setKeys(c srtp.Config, certificate []byte) error {
 
 func (t *Transport) setCiphers(protect *protector, unprotect *unprotector) {
 	t.in.Lock()
-	t.in.delivering = unprotect
+	t.in.unprotector = unprotect
 	t.in.Unlock()
 	t.out.Lock()
 	if t.out.err == nil || errors.Is(t.out.err, ErrNotConnected) { // the transport has not ended meanwhile
@@ -247,13 +247,13 @@ func (t *Transport) deliver(b []byte, now time.Time) (consumed bool) {
 	var err error
 	t.in.Lock()
 	switch {
-	case t.in.delivering == nil:
+	case t.in.unprotector == nil:
 		t.in.Unlock()
 		return false
 	case rtcp:
-		plain, err = t.in.delivering.unprotectRTCP(b)
+		plain, err = t.in.unprotector.unprotectRTCP(b)
 	default:
-		plain, err = t.in.delivering.unprotectRTP(b)
+		plain, err = t.in.unprotector.unprotectRTP(b)
 	}
 	t.in.Unlock()
 	c := &t.edge.stats
@@ -405,8 +405,8 @@ func (t *Transport) removeCiphers(err error) (*protector, *unprotector) {
 		s.shard.drain()
 	}
 	t.in.Lock()
-	unprotect := t.in.delivering
-	t.in.delivering = nil
+	unprotect := t.in.unprotector
+	t.in.unprotector = nil
 	t.in.Unlock()
 	return protect, unprotect
 }

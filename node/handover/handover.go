@@ -8,7 +8,7 @@
 //	  Transport.DuplicateTo ═ protected packets, down ════▶ ICESession.Send
 //	  the client answers ── Answered ─────────────────────▶ ICESession.SetRemote
 //	  Transport.Deliver ◀═ protected packets, up ══════════ ICESession.Redirect
-//	  Rooms.Hand ◀── PathState valid ──────────────────────
+//	  Rooms.HandOver ◀── PathState valid ──────────────────
 //	  ICESession.Redirect ── Take ────────────────────────▶ Config.Import, Edge.Import, Rooms.Adopt
 //	                      ◀── Taken ───────────────────────
 //	  3 s later: ICESession.Close ── Drop ────────────────▶

@@ -5,14 +5,14 @@ package socket
 import "net"
 
 // BatchSize is the maximum number of datagrams per receive.
-const Batch = 1
+const BatchSize = 1
 
 type kernelRoute struct{}
 
 func openUDP(conn *net.UDPConn) (Socket, error) {
 	// Best effort: the system's limit is enough.
-	_ = conn.SetReadBuffer(socketBuffer)
-	_ = conn.SetWriteBuffer(socketBuffer)
+	_ = conn.SetReadBuffer(socketBufferSize)
+	_ = conn.SetWriteBuffer(socketBufferSize)
 	return openBasic(conn)
 }
 
