@@ -72,7 +72,7 @@ func (k *connectivity) remote(now time.Time, id room.EndpointID, node identity.N
 func (c *Conference) lostContact(now time.Time, p *participant) bool {
 	connected := p.transport != nil && p.transport.Connected()
 	if connected {
-		p.lastReceived = p.transport.Heard()
+		p.lastReceived = p.transport.LastReceived()
 	}
 	lost, last := c.contact.lost[p.endpoint], p.lastReceived
 	if !lost && p.suspendedAt.After(last) { // of who is lost already, the dead socket is found out late

@@ -23,8 +23,8 @@ type Transport interface {
 	Snapshot() (session.Media, error)
 	// Connected reports whether media flows: only then is there anything to export.
 	Connected() bool
-	// Heard returns when the last packet of the client came, STUN included, the zero time while none is expected.
-	Heard() time.Time
+	// LastReceived returns when the last packet of the client came, STUN included, the zero time while none is expected.
+	LastReceived() time.Time
 	// Close ends the leg and tells the client, Abandon does not tell it: another node has its media.
 	Close()
 	Abandon()

@@ -117,7 +117,7 @@ func (l *fakeTransport) SetRemote(string, string, string) error { return nil }
 func (l *fakeTransport) Hold()                                  {}
 func (l *fakeTransport) Connected() bool                        { return !l.dark.Load() }
 
-func (l *fakeTransport) Heard() time.Time {
+func (l *fakeTransport) LastReceived() time.Time {
 	if at := l.cut.Load(); at != nil {
 		return *at
 	}

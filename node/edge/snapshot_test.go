@@ -21,11 +21,11 @@ func TestOnlyABrokenDTLSStateIsLogged(t *testing.T) {
 	}
 	defer e.Close()
 	for range 2 {
-		revived, err := e.Import(state, forwarder{})
+		restored, err := e.Import(state, forwarder{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if state, err = revived.Export(); err != nil {
+		if state, err = restored.Export(); err != nil {
 			t.Fatal(err)
 		}
 	}

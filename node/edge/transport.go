@@ -128,8 +128,8 @@ func (t *Transport) Connected() bool {
 	return t.phase == connected
 }
 
-// Heard returns when the client's last packet arrived, STUN included, or the zero time while none is expected.
-func (t *Transport) Heard() time.Time {
+// LastReceived returns when the client's last packet arrived, STUN included, or the zero time while none is expected.
+func (t *Transport) LastReceived() time.Time {
 	if at := t.lastReceived.Load(); at != 0 {
 		return t.edge.timeOf(at)
 	}

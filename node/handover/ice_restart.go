@@ -51,7 +51,7 @@ func (m *Mover) restartOrReinvite(jid string, endpoint room.EndpointID) {
 			m.sleep(relayDuration)
 			previous.Close()
 		}
-	case errors.Is(err, errClientUnreachable) || time.Since(transport.Heard()) < silenceThreshold:
+	case errors.Is(err, errClientUnreachable) || time.Since(transport.LastReceived()) < silenceThreshold:
 		m.cfg.Log.Debug("ICE was not restarted", "participant", endpoint, "reason", err)
 	default:
 		m.cfg.Log.Info("reinviting a participant whose ICE restart failed", "participant", endpoint, "reason", err)
@@ -82,8 +82,8 @@ func (m *Mover) RestartICEIfSilent(jid string, endpoint room.EndpointID) {
 		if transport == nil {
 			return
 		}
-		m.sleep(time.Until(transport.Heard().Add(silenceThreshold)))
-		if transport.Heard().Before(reconnected) && m.transport(ctx, jid, endpoint) == transport {
+		m.sleep(time.Until(transport.LastReceived().Add(silenceThreshold)))
+		if transport.LastReceived().Before(reconnected) && m.transport(ctx, jid, endpoint) == transport {
 			m.RestartICE(jid, endpoint)
 		}
 	})
