@@ -14,7 +14,7 @@ import (
 func FuzzInput(f *testing.F) {
 	e := listen(f)
 	tr, _, up := connectDirectly(f, e, forwarder{})
-	known := tr.ICESession().pairs[0].pair
+	known := tr.ICESession().pairs[0].addrs
 	unknown := ice.CandidatePair{Remote: netip.MustParseAddrPort("192.0.2.9:9"), Local: known.Local}
 	protected, err := up.EncryptRTP(nil, packet(nil, 1, 1), nil)
 	if err != nil {

@@ -49,12 +49,12 @@ func (t *Transport) Export() (session.Media, error) {
 	}
 	m.DTLS = state
 	t.delivering.Store(false)
-	protect, unprotect := t.removeCiphers(ErrExported)
+	outbound, inbound := t.removeCiphers(ErrExported)
 	t.edge.unregister(t)
 	t.wipeKeys()
 
-	m.Sent, m.SentRTCP = exportSent(protect)
-	m.Received, m.ReceivedRTCP = exportReceived(unprotect)
+	m.Sent, m.SentRTCP = exportSent(outbound)
+	m.Received, m.ReceivedRTCP = exportReceived(inbound)
 	return m, nil
 }
 
@@ -185,29 +185,29 @@ func (e *Edge) restore(m session.Media, r Receiver) (*Transport, error) {
 		LocalMasterKey: slices.Clone(m.LocalKey), LocalMasterSalt: slices.Clone(m.LocalSalt),
 		RemoteMasterKey: slices.Clone(m.RemoteKey), RemoteMasterSalt: slices.Clone(m.RemoteSalt),
 	}}
-	protect, err := newProtector(m.LocalKey, m.LocalSalt, t.config.Profile)
+	outbound, err := newProtector(m.LocalKey, m.LocalSalt, t.config.Profile)
 	if err != nil {
 		return nil, err
 	}
-	unprotect, err := newUnprotector(m.RemoteKey, m.RemoteSalt, t.config.Profile)
+	inbound, err := newUnprotector(m.RemoteKey, m.RemoteSalt, t.config.Profile)
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range m.Sent {
-		err = errors.Join(err, protect.rtp.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)))
+		err = errors.Join(err, outbound.rtp.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)))
 	}
 	for _, c := range m.Received {
-		err = errors.Join(err, unprotect.rtp.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)))
+		err = errors.Join(err, inbound.rtp.Restore(c.SSRC, counter.RestoreWindow(c.Index, c.Window)))
 	}
 	for _, c := range m.SentRTCP {
-		err = errors.Join(err, protect.rtcp.Restore(c.SSRC, c.Next))
+		err = errors.Join(err, outbound.rtcp.Restore(c.SSRC, c.Next))
 	}
 	for _, c := range m.ReceivedRTCP {
-		err = errors.Join(err, unprotect.rtcp.Restore(c.SSRC, counter.RTCPWindow{Highest: c.Index, Seen: c.Window}))
+		err = errors.Join(err, inbound.rtcp.Restore(c.SSRC, counter.RTCPWindow{Highest: c.Index, Seen: c.Window}))
 	}
 	if err != nil {
 		return nil, err
 	}
-	t.out.protector, t.in.unprotector = protect, unprotect
+	t.out.protector, t.in.unprotector = outbound, inbound
 	return t, nil
 }

@@ -55,7 +55,7 @@ type bufferedPacket struct {
 // knownPair is a candidate pair on which an authenticated connectivity check has arrived.
 type knownPair struct {
 	session      *ICESession
-	pair         ice.CandidatePair
+	addrs        ice.CandidatePair
 	route        *socket.Route
 	lastReceived atomic.Int64 // instant of the last DTLS or SRTP packet
 	reported     int64        // value of lastReceived last passed to the agent; guarded by session.mu
@@ -181,8 +181,8 @@ func (s *ICESession) Close() {
 	e.mu.Lock()
 	delete(e.sessions, ufrag)
 	for _, pair := range pairs {
-		if e.pairs[pair.pair] == pair {
-			delete(e.pairs, pair.pair)
+		if e.pairs[pair.addrs] == pair {
+			delete(e.pairs, pair.addrs)
 		}
 	}
 	e.mu.Unlock()
@@ -253,7 +253,7 @@ func (s *ICESession) tick(now time.Time) {
 		for _, pair := range s.pairs {
 			if at := pair.lastReceived.Load(); at != pair.reported {
 				pair.reported = at
-				s.agent.MediaReceived(s.edge.timeOf(at), pair.pair)
+				s.agent.MediaReceived(s.edge.timeOf(at), pair.addrs)
 			}
 		}
 		s.agent.Tick(now)
@@ -344,7 +344,7 @@ func (s *ICESession) withAgent(now time.Time, f func(now time.Time) error) error
 }
 
 func (s *ICESession) addPair(at ice.CandidatePair) {
-	pair := &knownPair{session: s, pair: at, route: s.edge.sock.Route(at.Remote, at.Local)}
+	pair := &knownPair{session: s, addrs: at, route: s.edge.sock.Route(at.Remote, at.Local)}
 	s.pairs = append(s.pairs, pair)
 	s.edge.mu.Lock()
 	s.edge.pairs[at] = pair
@@ -352,7 +352,7 @@ func (s *ICESession) addPair(at ice.CandidatePair) {
 }
 
 func (s *ICESession) removePair(at ice.CandidatePair) {
-	s.pairs = slices.DeleteFunc(s.pairs, func(pair *knownPair) bool { return pair.pair == at })
+	s.pairs = slices.DeleteFunc(s.pairs, func(pair *knownPair) bool { return pair.addrs == at })
 	s.edge.mu.Lock()
 	if pair := s.edge.pairs[at]; pair != nil && pair.session == s {
 		delete(s.edge.pairs, at)
@@ -362,7 +362,7 @@ func (s *ICESession) removePair(at ice.CandidatePair) {
 
 func (s *ICESession) routeTo(at ice.CandidatePair) *socket.Route {
 	for _, pair := range s.pairs {
-		if pair.pair == at {
+		if pair.addrs == at {
 			return pair.route
 		}
 	}

@@ -45,21 +45,21 @@ func (t *Transport) staticState() session.Media {
 	}
 }
 
-func exportSent(protect *protector) (rtp []session.SentRTP, rtcp []session.SentRTCP) {
-	for ssrc, w := range protect.rtp.All() {
+func exportSent(outbound *protector) (rtp []session.SentRTP, rtcp []session.SentRTCP) {
+	for ssrc, w := range outbound.rtp.All() {
 		rtp = append(rtp, session.SentRTP{SSRC: ssrc, Index: w.Highest, Window: w.Seen})
 	}
-	for ssrc, next := range protect.rtcp.All() {
+	for ssrc, next := range outbound.rtcp.All() {
 		rtcp = append(rtcp, session.SentRTCP{SSRC: ssrc, Next: next})
 	}
 	return rtp, rtcp
 }
 
-func exportReceived(unprotect *unprotector) (rtp []session.ReceivedRTP, rtcp []session.ReceivedRTCP) {
-	for ssrc, w := range unprotect.rtp.All() {
+func exportReceived(inbound *unprotector) (rtp []session.ReceivedRTP, rtcp []session.ReceivedRTCP) {
+	for ssrc, w := range inbound.rtp.All() {
 		rtp = append(rtp, session.ReceivedRTP{SSRC: ssrc, Index: w.Highest, Window: w.Seen})
 	}
-	for ssrc, w := range unprotect.rtcp.All() {
+	for ssrc, w := range inbound.rtcp.All() {
 		rtcp = append(rtcp, session.ReceivedRTCP{SSRC: ssrc, Index: w.Highest, Window: w.Seen})
 	}
 	return rtp, rtcp

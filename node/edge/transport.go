@@ -171,29 +171,29 @@ func (t *Transport) SetRemote(ufrag, pwd, fingerprint string) error {
 
 // setKeys installs the keys of a completed handshake.
 func (t *Transport) setKeys(c srtp.Config, certificate []byte) error {
-	protect, err := newProtector(c.Keys.LocalMasterKey, c.Keys.LocalMasterSalt, c.Profile)
+	outbound, err := newProtector(c.Keys.LocalMasterKey, c.Keys.LocalMasterSalt, c.Profile)
 	if err != nil {
 		return err
 	}
-	unprotect, err := newUnprotector(c.Keys.RemoteMasterKey, c.Keys.RemoteMasterSalt, c.Profile)
+	inbound, err := newUnprotector(c.Keys.RemoteMasterKey, c.Keys.RemoteMasterSalt, c.Profile)
 	if err != nil {
 		return err
 	}
 	t.mu.Lock()
 	t.config, t.remoteCertificate = c, certificate
 	t.mu.Unlock()
-	t.setCiphers(protect, unprotect)
+	t.setCiphers(outbound, inbound)
 	t.connectIfReady(time.Now())
 	return nil
 }
 
-func (t *Transport) setCiphers(protect *protector, unprotect *unprotector) {
+func (t *Transport) setCiphers(outbound *protector, inbound *unprotector) {
 	t.in.Lock()
-	t.in.unprotector = unprotect
+	t.in.unprotector = inbound
 	t.in.Unlock()
 	t.out.Lock()
 	if t.out.err == nil || errors.Is(t.out.err, ErrNotConnected) { // the transport has not ended meanwhile
-		t.out.protector = protect
+		t.out.protector = outbound
 	}
 	t.out.Unlock()
 }
@@ -398,17 +398,17 @@ func (t *Transport) teardown() {
 // removeCiphers detaches and returns both ciphers. Nothing is protected or unprotected after it returns.
 func (t *Transport) removeCiphers(err error) (*protector, *unprotector) {
 	t.out.Lock()
-	protect := t.out.protector
+	outbound := t.out.protector
 	t.out.protector, t.out.err = nil, err
 	t.out.Unlock()
-	if s := t.session.Load(); s != nil && protect != nil {
+	if s := t.session.Load(); s != nil && outbound != nil {
 		s.shard.drain()
 	}
 	t.in.Lock()
-	unprotect := t.in.unprotector
+	inbound := t.in.unprotector
 	t.in.unprotector = nil
 	t.in.Unlock()
-	return protect, unprotect
+	return outbound, inbound
 }
 
 func (e *Edge) unregister(t *Transport) {

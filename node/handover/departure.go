@@ -285,8 +285,8 @@ func (d *departure) close() {
 	delete(d.m.departures, departureKey{d.to, d.move})
 	d.m.mu.Unlock()
 	d.m.cfg.Mesh.CloseTunnel(d.to, d.move, false)
-	if session := d.session.Load(); session != nil {
-		session.Close()
+	if s := d.session.Load(); s != nil {
+		s.Close()
 	}
 }
 
