@@ -1,12 +1,13 @@
-// Package lww holds the few small things that every node of a cluster has to know and that outlive any node, such as its certificate.
+// Package lww is a small last-writer-wins map, a state-based CRDT. It holds the few values that every node of a cluster
+// needs and that outlive any node, such as the cluster's certificate.
 //
-// A [Entry] has a name, a value in JSON and a [Version]. Of two notes with one name the one with the newer stamp counts, whoever has it: boards
-// that exchange their notes in any order, any number of times, become equal. A stamp is the wall clock, and more than that of the note before
-// it, so that a clock that is behind hinders nobody. Who writes a note replaces it whole: what several nodes write at once
-// belongs into notes of different names.
+// An [Entry] has a name, a JSON value and a [Version]. Of two entries with the same name the one with the newer version
+// wins, wherever it is, so maps that exchange entries in any order and any number of times converge. A version is the
+// wall clock time, but always later than the version that it replaces, so a node whose clock is behind can still write.
+// A write replaces the whole entry: values that several nodes write concurrently need entries of different names.
 //
-// A board has at most [MaxEntries] notes of at most [MaxValueSize] bytes. Notes whose names a build does not know are kept and passed on: nodes of a
-// newer one want them back.
+// A map has at most [MaxEntries] entries of at most [MaxValueSize] bytes. Entries whose names a release does not know
+// are kept and passed on, because nodes of a newer release need them back.
 package lww
 
 import (
@@ -21,86 +22,87 @@ import (
 )
 
 const (
-	MaxEntries   = 16       // notes of a board
-	MaxValueSize = 12 << 10 // bytes of a value: with its frame it fits into one question of cascade/member
-	longest      = 32       // bytes of a name
+	MaxEntries    = 16
+	MaxValueSize  = 12 << 10 // bytes; with its envelope a value fits into one request of cascade/member
+	maxNameLength = 32       // bytes
 )
 
-// Version says which of two notes is newer.
+// Version orders the writes of an entry.
 type Version struct {
-	At int64         `json:"at"` // unix milliseconds
-	By identity.Name `json:"by"` // who wrote it
+	At int64         `json:"at"` // Unix milliseconds
+	By identity.Name `json:"by"` // the writer
 }
 
-// Compare returns 1 when s is newer than o, -1 when it is older.
-func (s Version) Compare(o Version) int {
-	return cmp.Or(cmp.Compare(s.At, o.At), cmp.Compare(s.By, o.By))
+// Compare returns 1 if v is newer than o, -1 if it is older, and 0 if they are equal.
+func (v Version) Compare(o Version) int {
+	return cmp.Or(cmp.Compare(v.At, o.At), cmp.Compare(v.By, o.By))
 }
 
-// Entry is one thing that everybody knows.
+// Entry is a versioned value.
 type Entry struct {
 	Version
 	Value json.RawMessage `json:"value"`
 }
 
-// Map is what one node has of them.
+// Map is one node's replica of the entries, by name.
 type Map map[string]Entry
 
-// Write replaces a note.
-func (b Map) Write(now time.Time, by identity.Name, name string, value any) error {
+// Write replaces an entry.
+func (m Map) Write(now time.Time, by identity.Name, name string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return fmt.Errorf("note %s: %w", name, err)
 	}
-	note := Entry{Version: Version{At: max(now.UnixMilli(), b[name].At+1), By: by}, Value: text}
-	if !b.fits(name, note) {
-		return fmt.Errorf("note %s: %d bytes beside %d other notes, at most %d and %d", name, len(text), len(b), MaxValueSize, MaxEntries)
+	entry := Entry{Version: Version{At: max(now.UnixMilli(), m[name].At+1), By: by}, Value: text}
+	if !m.fits(name, entry) {
+		return fmt.Errorf("note %s: %d bytes beside %d other notes, at most %d and %d", name, len(text), len(m), MaxValueSize, MaxEntries)
 	}
-	b[name] = note
+	m[name] = entry
 	return nil
 }
 
-// Read fills in a value from a note, and reports whether there is one that can be read.
-func (b Map) Read(name string, into any) bool {
-	note, ok := b[name]
-	return ok && json.Unmarshal(note.Value, into) == nil
+// Read decodes an entry's value into into, and reports whether the entry exists and could be decoded.
+func (m Map) Read(name string, into any) bool {
+	entry, ok := m[name]
+	return ok && json.Unmarshal(entry.Value, into) == nil
 }
 
-// Merge takes what is newer, and returns the names of what it took.
-func (b Map) Merge(from Map) []string {
-	var taken []string
+// Merge adopts the entries of from that are newer, and returns their names.
+func (m Map) Merge(from Map) []string {
+	var merged []string
 	for _, name := range slices.Sorted(maps.Keys(from)) {
-		if note := from[name]; note.Compare(b[name].Version) > 0 && b.fits(name, note) {
-			b[name] = note
-			taken = append(taken, name)
+		if entry := from[name]; entry.Compare(m[name].Version) > 0 && m.fits(name, entry) {
+			m[name] = entry
+			merged = append(merged, name)
 		}
 	}
-	return taken
+	return merged
 }
 
-func (b Map) fits(name string, note Entry) bool {
-	_, known := b[name]
-	return len(name) > 0 && len(name) <= longest && len(note.Value) <= MaxValueSize && json.Valid(note.Value) && (known || len(b) < MaxEntries)
+func (m Map) fits(name string, entry Entry) bool {
+	_, known := m[name]
+	return len(name) > 0 && len(name) <= maxNameLength && len(entry.Value) <= MaxValueSize && json.Valid(entry.Value) && (known || len(m) < MaxEntries)
 }
 
-// Versions returns the stamps of all notes.
-func (b Map) Versions() map[string]Version {
-	seen := make(map[string]Version, len(b))
-	for name, note := range b {
-		seen[name] = note.Version
+// Versions returns the versions of all entries.
+func (m Map) Versions() map[string]Version {
+	versions := make(map[string]Version, len(m))
+	for name, entry := range m {
+		versions[name] = entry.Version
 	}
-	return seen
+	return versions
 }
 
-// NewerThan returns what somebody lacks who has seen so much, the oldest first, as long as the values have at most [MaxValueSize] bytes together.
-func (b Map) NewerThan(seen map[string]Version) Map {
-	names := slices.SortedFunc(maps.Keys(b), func(x, y string) int { return b[x].Compare(b[y].Version) })
-	lacks, room := Map{}, MaxValueSize
+// NewerThan returns the entries that a replica with the given versions lacks, oldest first, up to a total of
+// [MaxValueSize] bytes.
+func (m Map) NewerThan(versions map[string]Version) Map {
+	names := slices.SortedFunc(maps.Keys(m), func(x, y string) int { return m[x].Compare(m[y].Version) })
+	newer, budget := Map{}, MaxValueSize
 	for _, name := range names {
-		if note := b[name]; note.Compare(seen[name]) > 0 && len(note.Value) <= room {
-			lacks[name] = note
-			room -= len(note.Value)
+		if entry := m[name]; entry.Compare(versions[name]) > 0 && len(entry.Value) <= budget {
+			newer[name] = entry
+			budget -= len(entry.Value)
 		}
 	}
-	return lacks
+	return newer
 }

@@ -14,40 +14,40 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestBoardsBecomeEqual has nodes whose clocks differ write and exchange notes in any order.
-func TestBoardsBecomeEqual(t *testing.T) {
+// Nodes with different clocks write and exchange entries in any order.
+func TestMapsConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		boards := make([]Map, rapid.IntRange(2, 5).Draw(t, "nodes"))
-		for i := range boards {
-			boards[i] = Map{}
+		replicas := make([]Map, rapid.IntRange(2, 5).Draw(t, "nodes"))
+		for i := range replicas {
+			replicas[i] = Map{}
 		}
-		node := rapid.IntRange(0, len(boards)-1)
+		node := rapid.IntRange(0, len(replicas)-1)
 		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
 			i := node.Draw(t, "node")
 			if rapid.Bool().Draw(t, "write") {
 				now := time.UnixMilli(rapid.Int64Range(0, 100).Draw(t, "clock"))
 				name := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "name")
-				before := boards[i][name]
-				if err := boards[i].Write(now, identity.Name(fmt.Sprint("n", i)), name, step); err != nil {
+				before := replicas[i][name]
+				if err := replicas[i].Write(now, identity.Name(fmt.Sprint("n", i)), name, step); err != nil {
 					t.Fatal(err)
 				}
-				if boards[i][name].Compare(before.Version) <= 0 {
+				if replicas[i][name].Compare(before.Version) <= 0 {
 					t.Fatal("what was written is older than what it replaces")
 				}
 				continue
 			}
 			j := node.Draw(t, "other")
-			boards[i].Merge(boards[j].NewerThan(boards[i].Versions()))
+			replicas[i].Merge(replicas[j].NewerThan(replicas[i].Versions()))
 		}
-		for range boards {
-			for i := range boards {
-				for j := range boards {
-					boards[i].Merge(boards[j].NewerThan(boards[i].Versions()))
+		for range replicas {
+			for i := range replicas {
+				for j := range replicas {
+					replicas[i].Merge(replicas[j].NewerThan(replicas[i].Versions()))
 				}
 			}
 		}
-		for _, b := range boards[1:] {
-			if diff := cmp.Diff(boards[0], b); diff != "" {
+		for _, b := range replicas[1:] {
+			if diff := cmp.Diff(replicas[0], b); diff != "" {
 				t.Fatal(diff)
 			}
 		}
@@ -70,21 +70,21 @@ func TestLimits(t *testing.T) {
 	if err := b.Write(time.Now(), "n", "7", 0); err != nil {
 		t.Errorf("a note of a full board cannot be replaced: %v", err)
 	}
-	for name, note := range map[string]Entry{
+	for name, entry := range map[string]Entry{
 		"":                      {Version{1, "n"}, json.RawMessage(`1`)},
 		strings.Repeat("x", 33): {Version{1, "n"}, json.RawMessage(`1`)},
 		"broken":                {Version{1, "n"}, json.RawMessage(`{`)},
 		"none":                  {Version{1, "n"}, nil},
 		"large":                 {Version{1, "n"}, json.RawMessage(`"` + strings.Repeat("x", MaxValueSize) + `"`)},
 	} {
-		if taken := (Map{}).Merge(Map{name: note}); taken != nil {
+		if taken := (Map{}).Merge(Map{name: entry}); taken != nil {
 			t.Errorf("%.10q was taken", name)
 		}
 	}
 }
 
-// TestWhatDoesNotFitComesLater exchanges more than one message holds.
-func TestWhatDoesNotFitComesLater(t *testing.T) {
+// The entries do not fit into one message.
+func TestLargeExchangeTakesSeveralRounds(t *testing.T) {
 	full, empty := Map{}, Map{}
 	for i := range 5 {
 		if err := full.Write(time.UnixMilli(int64(i)), "n", fmt.Sprint(i), strings.Repeat("x", MaxValueSize/2)); err != nil {
@@ -95,8 +95,8 @@ func TestWhatDoesNotFitComesLater(t *testing.T) {
 	for ; len(empty) < len(full) && rounds < 9; rounds++ {
 		some := full.NewerThan(empty.Versions())
 		size := 0
-		for note := range maps.Values(some) {
-			size += len(note.Value)
+		for entry := range maps.Values(some) {
+			size += len(entry.Value)
 		}
 		if size > MaxValueSize {
 			t.Fatalf("%d bytes at once", size)

@@ -1,12 +1,14 @@
-// Package cert holds the certificate that the node shows to clients over TLS.
+// Package cert holds the TLS certificate that the node presents to clients.
 //
-// There are three kinds. An operator's own certificate comes from two PEM files and is read again by [Store.Reload].
-// Without one the node shows what an authority gave to the cluster (node/cert/acme). As long as there is neither, the node makes its own, self-signed: ECDSA P-256, for the domain, localhost and the addresses it was told
-// of, valid for 397 days, kept with its key in the data folder and made anew 30 days before its end, or when it does
-// not name everything any more.
+// There are three sources. An operator's certificate comes from two PEM files, which [Store.Reload] reads again.
+// Without one the node presents the certificate that a CA issued to the cluster (node/cert/acme). While there is
+// neither, the node creates a self-signed one: ECDSA P-256, for the domain, localhost and the configured addresses,
+// valid for 397 days. It is stored with its key in the data folder, and replaced 30 days before it expires or when it
+// no longer covers all names.
 //
-// Nothing runs in the background: a [Store] looks at the clock when a client connects, at most once in
-// ten seconds, and at what the cluster has once in a second. A change that cannot be used is logged, and the certificate before it stays.
+// Nothing runs in the background. A [Store] checks its source when a client connects, at most once every ten seconds,
+// or once a second for the cluster's certificate. An unusable change is logged, and the previous certificate stays in
+// use.
 package cert
 
 import (
@@ -17,29 +19,29 @@ import (
 	"time"
 )
 
-// pause is how long a Store does not look again, briefly the same for one that looks at nothing but memory.
+// The minimum times between two checks of a source. memoryCheckInterval is for a source that only reads memory.
 const (
-	pause   = 10 * time.Second
-	briefly = time.Second
-	never   = time.Duration(math.MaxInt64)
+	checkInterval       = 10 * time.Second
+	memoryCheckInterval = time.Second
+	never               = time.Duration(math.MaxInt64)
 )
 
-// source is where certificates come from.
+// source provides certificates.
 type source interface {
-	// next returns the certificate to use from now on, or nil to go on with the one before.
+	// next returns the certificate to use from now on, or nil to keep the current one.
 	next(now time.Time) (*tls.Certificate, error)
 }
 
-// Store is a certificate that renews itself. Its methods may be called at once from several goroutines.
+// Store holds the current certificate and renews it from its source. Its methods are safe for concurrent use.
 type Store struct {
-	source source
-	now    func() time.Time
-	pause  time.Duration
-	log    *slog.Logger
+	source   source
+	now      func() time.Time
+	interval time.Duration
+	log      *slog.Logger
 
-	mu      sync.Mutex
-	current *tls.Certificate
-	looked  time.Time
+	mu        sync.Mutex
+	current   *tls.Certificate
+	lastCheck time.Time
 }
 
 func open(s source, now func() time.Time, log *slog.Logger) (*Store, error) {
@@ -47,10 +49,10 @@ func open(s source, now func() time.Time, log *slog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{source: s, now: now, pause: pause, log: log, current: current, looked: now()}, nil
+	return &Store{source: s, now: now, interval: checkInterval, log: log, current: current, lastCheck: now()}, nil
 }
 
-// TLS returns a server's configuration with the certificate, for HTTP/1.1 and HTTP/2.
+// TLS returns a server configuration with the certificate, for HTTP/1.1 and HTTP/2.
 func (s *Store) TLS() *tls.Config {
 	return &tls.Config{
 		MinVersion:     tls.VersionTLS12,
@@ -59,17 +61,17 @@ func (s *Store) TLS() *tls.Config {
 	}
 }
 
-// Current returns the certificate to show now.
+// Current returns the certificate to present now.
 func (s *Store) Current() *tls.Certificate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.now().Sub(s.looked) >= s.pause {
+	if s.now().Sub(s.lastCheck) >= s.interval {
 		s.renew()
 	}
 	return s.current
 }
 
-// Reload asks the source of the certificate now.
+// Reload checks the source for a new certificate at once.
 func (s *Store) Reload() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,8 +79,8 @@ func (s *Store) Reload() {
 }
 
 func (s *Store) renew() {
-	s.looked = s.now()
-	next, err := s.source.next(s.looked)
+	s.lastCheck = s.now()
+	next, err := s.source.next(s.lastCheck)
 	if err != nil {
 		s.log.Error("certificate cannot be renewed, the one before stays", "error", err, "ends", s.current.Leaf.NotAfter)
 		return

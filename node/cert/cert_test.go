@@ -37,14 +37,14 @@ var errBroken = errors.New("disk full")
 
 func (broken) Write(string, []byte) error { return errBroken }
 
-// clock is a time that a test moves.
+// clock is a time that a test advances.
 type clock struct{ t time.Time }
 
 func (c *clock) now() time.Time { return c.t }
 
 var quiet = slog.New(slog.DiscardHandler)
 
-func own(t *testing.T, folder Folder, c *clock, names []string, addresses ...string) *Store {
+func newSelfSigned(t *testing.T, folder Folder, c *clock, names []string, addresses ...string) *Store {
 	t.Helper()
 	var ips []netip.Addr
 	for _, a := range addresses {
@@ -57,7 +57,7 @@ func own(t *testing.T, folder Folder, c *clock, names []string, addresses ...str
 	return s
 }
 
-// handshake connects to a server with the store's certificate and returns what a client that trusts it says.
+// handshake connects to a server with the store's certificate, and returns the error of a client that trusts it.
 func handshake(t *testing.T, s *Store, name string) error {
 	t.Helper()
 	roots := x509.NewCertPool()
@@ -73,7 +73,7 @@ func handshake(t *testing.T, s *Store, name string) error {
 			return
 		}
 		defer func() { _ = server.Close() }()
-		_ = tls.Server(server, s.TLS()).Handshake() // what the client says counts
+		_ = tls.Server(server, s.TLS()).Handshake() // only the client's result matters
 	}()
 	client, err := net.Dial("tcp", listener.Addr().String())
 	if err != nil {
@@ -85,7 +85,7 @@ func handshake(t *testing.T, s *Store, name string) error {
 
 func TestSelfSignedServesItsNames(t *testing.T) {
 	c := &clock{time.Now()}
-	s := own(t, memory{}, c, []string{"meet.example.org"}, "192.0.2.1", "fd00::1%eth0", "::ffff:192.0.2.2")
+	s := newSelfSigned(t, memory{}, c, []string{"meet.example.org"}, "192.0.2.1", "fd00::1%eth0", "::ffff:192.0.2.2")
 	for _, name := range []string{"meet.example.org", "localhost", "127.0.0.1", "::1", "192.0.2.1", "192.0.2.2", "fd00::1"} {
 		if err := handshake(t, s, name); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -98,38 +98,38 @@ func TestSelfSignedServesItsNames(t *testing.T) {
 	}
 }
 
-func TestSelfSignedIsKept(t *testing.T) {
+func TestSelfSignedIsPersisted(t *testing.T) {
 	c, folder := &clock{time.Now()}, memory{}
-	first := own(t, folder, c, []string{"a.example"}).Current()
-	if again := own(t, folder, c, []string{"a.example"}).Current(); !again.Leaf.Equal(first.Leaf) {
+	first := newSelfSigned(t, folder, c, []string{"a.example"}).Current()
+	if again := newSelfSigned(t, folder, c, []string{"a.example"}).Current(); !again.Leaf.Equal(first.Leaf) {
 		t.Error("the next start has another certificate")
 	}
-	if wider := own(t, folder, c, []string{"a.example"}, "192.0.2.1").Current(); wider.Leaf.Equal(first.Leaf) || wider.Leaf.VerifyHostname("192.0.2.1") != nil {
+	if wider := newSelfSigned(t, folder, c, []string{"a.example"}, "192.0.2.1").Current(); wider.Leaf.Equal(first.Leaf) || wider.Leaf.VerifyHostname("192.0.2.1") != nil {
 		t.Error("a new address is not named")
 	}
-	if renamed := own(t, folder, c, []string{"b.example"}).Current(); renamed.Leaf.VerifyHostname("b.example") != nil {
+	if renamed := newSelfSigned(t, folder, c, []string{"b.example"}).Current(); renamed.Leaf.VerifyHostname("b.example") != nil {
 		t.Error("a new domain is not named")
 	}
-	folder[file] = []byte("broken")
-	if repaired := own(t, folder, c, []string{"b.example"}).Current(); repaired.Leaf.VerifyHostname("b.example") != nil {
+	folder[selfSignedFile] = []byte("broken")
+	if repaired := newSelfSigned(t, folder, c, []string{"b.example"}).Current(); repaired.Leaf.VerifyHostname("b.example") != nil {
 		t.Error("a broken file is not replaced")
 	}
 }
 
-func TestSelfSignedIsRenewedBeforeItsEnd(t *testing.T) {
+func TestSelfSignedIsRenewedBeforeExpiry(t *testing.T) {
 	c, folder := &clock{time.Now()}, memory{}
-	s := own(t, folder, c, nil)
+	s := newSelfSigned(t, folder, c, nil)
 	first := s.Current().Leaf
-	c.t = first.NotAfter.Add(-margin).Add(-time.Hour)
+	c.t = first.NotAfter.Add(-renewBefore).Add(-time.Hour)
 	if !s.Current().Leaf.Equal(first) {
 		t.Error("renewed too early")
 	}
-	c.t = first.NotAfter.Add(-margin).Add(time.Hour)
+	c.t = first.NotAfter.Add(-renewBefore).Add(time.Hour)
 	second := s.Current().Leaf
 	if second.Equal(first) || !second.NotAfter.After(first.NotAfter) {
 		t.Error("not renewed before its end")
 	}
-	if again := own(t, folder, c, nil).Current().Leaf; !again.Equal(second) {
+	if again := newSelfSigned(t, folder, c, nil).Current().Leaf; !again.Equal(second) {
 		t.Error("the renewed certificate is not kept")
 	}
 	if err := handshake(t, s, "localhost"); err != nil {
@@ -137,27 +137,27 @@ func TestSelfSignedIsRenewedBeforeItsEnd(t *testing.T) {
 	}
 }
 
-func TestAFolderThatCannotBeWritten(t *testing.T) {
+func TestUnwritableFolder(t *testing.T) {
 	if _, err := selfSigned(broken{memory{}}, nil, nil, time.Now, quiet); !errors.Is(err, errBroken) {
 		t.Errorf("error %v", err)
 	}
 	c, folder := &clock{time.Now()}, memory{}
-	first := own(t, folder, c, nil).Current().Leaf
-	s := own(t, broken{folder}, c, nil)
+	first := newSelfSigned(t, folder, c, nil).Current().Leaf
+	s := newSelfSigned(t, broken{folder}, c, nil)
 	c.t = first.NotAfter.Add(-time.Hour)
 	if got := s.Current().Leaf; !got.Equal(first) {
 		t.Error("a failed renewal takes the certificate away")
 	}
 }
 
-// pair writes a fresh certificate and its key, both stamped with when, and returns the paths.
-func pair(t *testing.T, folder, name string, when time.Time) (certFile, keyFile string) {
+// writePair writes a new certificate and its key with the modification time when, and returns the paths.
+func writePair(t *testing.T, folder, name string, when time.Time) (certFile, keyFile string) {
 	t.Helper()
 	m := memory{}
-	own(t, m, &clock{time.Now()}, []string{name})
+	newSelfSigned(t, m, &clock{time.Now()}, []string{name})
 	certFile, keyFile = filepath.Join(folder, "cert.pem"), filepath.Join(folder, "key.pem")
-	for _, path := range []string{certFile, keyFile} { // a PEM reader takes of a file what it looks for
-		if err := os.WriteFile(path, m[file], 0o600); err != nil {
+	for _, path := range []string{certFile, keyFile} { // the parser picks the block that it needs
+		if err := os.WriteFile(path, m[selfSignedFile], 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Chtimes(path, when, when); err != nil {
@@ -169,7 +169,7 @@ func pair(t *testing.T, folder, name string, when time.Time) (certFile, keyFile 
 
 func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 	folder, c := t.TempDir(), &clock{time.Now()}
-	certFile, keyFile := pair(t, folder, "one.example", c.t)
+	certFile, keyFile := writePair(t, folder, "one.example", c.t)
 	s, err := FromFiles(certFile, keyFile, "", quiet)
 	if err != nil {
 		t.Fatal(err)
@@ -177,7 +177,7 @@ func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 	if err := handshake(t, s, "one.example"); err != nil {
 		t.Fatal(err)
 	}
-	pair(t, folder, "two.example", c.t)
+	writePair(t, folder, "two.example", c.t)
 	if err := handshake(t, s, "one.example"); err != nil {
 		t.Errorf("looked again at once: %v", err)
 	}
@@ -194,7 +194,7 @@ func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 	if err := handshake(t, s, "two.example"); err != nil {
 		t.Errorf("a broken change is used: %v", err)
 	}
-	pair(t, folder, "three.example", c.t)
+	writePair(t, folder, "three.example", c.t)
 	s.Reload()
 	if err := handshake(t, s, "three.example"); err != nil {
 		t.Errorf("not read again after a broken change: %v", err)
@@ -210,14 +210,14 @@ func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 
 func TestFilesThatCannotBeUsed(t *testing.T) {
 	folder := t.TempDir()
-	certFile, keyFile := pair(t, folder, "one.example", time.Now())
-	_, otherKey := pair(t, t.TempDir(), "two.example", time.Now())
+	certFile, keyFile := writePair(t, folder, "one.example", time.Now())
+	_, otherKey := writePair(t, t.TempDir(), "two.example", time.Now())
 	garbage := filepath.Join(folder, "garbage")
 	if err := os.WriteFile(garbage, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	large := filepath.Join(folder, "large")
-	if err := os.WriteFile(large, make([]byte, largest+1), 0o600); err != nil {
+	if err := os.WriteFile(large, make([]byte, maxFileSize+1), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cases := map[string]struct{ cert, key, want string }{
@@ -238,8 +238,8 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-func TestOddCertificatesAreNamed(t *testing.T) {
-	certFile, keyFile := pair(t, t.TempDir(), "one.example", time.Now())
+func TestNameMismatchIsLogged(t *testing.T) {
+	certFile, keyFile := writePair(t, t.TempDir(), "one.example", time.Now())
 	for domain, warns := range map[string]bool{"one.example": false, "other.example": true} {
 		var log strings.Builder
 		if _, err := FromFiles(certFile, keyFile, domain, slog.New(slog.NewTextHandler(&log, nil))); err != nil {

@@ -12,28 +12,28 @@ import (
 	"time"
 )
 
-// largest bounds a PEM file: a chain and a key take a few kilobytes.
-const largest = 1 << 20
+// maxFileSize bounds a PEM file. A chain and a key take a few kilobytes.
+const maxFileSize = 1 << 20
 
-// FromFiles returns the certificate of two PEM files: a certificate with its chain, and its key. They may be one file. The
-// error names the file and what is wrong with it. A certificate that clients would refuse is used all the same and logged.
+// FromFiles loads a certificate chain and its key from two PEM files, which may be the same file. The error names the
+// file and its problem. A certificate that clients would reject is used anyway, with a warning in the log.
 func FromFiles(certFile, keyFile, domain string, log *slog.Logger) (*Store, error) {
-	s, err := open(&files{cert: certFile, key: keyFile, domain: domain, log: log}, time.Now, log)
+	s, err := open(&fileSource{cert: certFile, key: keyFile, domain: domain, log: log}, time.Now, log)
 	if err != nil {
 		return nil, err
 	}
-	s.pause = never
+	s.interval = never
 	return s, nil
 }
 
-type files struct {
+type fileSource struct {
 	cert, key string
 	domain    string
 	log       *slog.Logger
 	chain     [][]byte // in use
 }
 
-func (f *files) next(at time.Time) (*tls.Certificate, error) {
+func (f *fileSource) next(at time.Time) (*tls.Certificate, error) {
 	certificate, err := load(f.cert, f.key)
 	if err != nil {
 		return nil, err
@@ -42,8 +42,8 @@ func (f *files) next(at time.Time) (*tls.Certificate, error) {
 		return nil, nil
 	}
 	f.chain = certificate.Certificate
-	for _, flaw := range flaws(certificate, f.domain, at) {
-		f.log.Warn("clients refuse the certificate", "file", f.cert, "why", flaw)
+	for _, problem := range problems(certificate, f.domain, at) {
+		f.log.Warn("clients refuse the certificate", "file", f.cert, "why", problem)
 	}
 	return certificate, nil
 }
@@ -57,7 +57,7 @@ func load(certFile, keyFile string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	return match(certFile, certificates, keyFile, keys)
+	return parsePair(certFile, certificates, keyFile, keys)
 }
 
 func read(path string) ([]byte, error) {
@@ -66,11 +66,11 @@ func read(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }()
-	contents, err := io.ReadAll(io.LimitReader(file, largest+1))
+	contents, err := io.ReadAll(io.LimitReader(file, maxFileSize+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(contents) > largest {
+	if len(contents) > maxFileSize {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("too large for a PEM file")}
 	}
 	return contents, nil

@@ -16,11 +16,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 )
 
-var errSwitched = errors.New("there is a key in it and no certificate; were --tls-cert and --tls-key switched?")
+var errSwapped = errors.New("there is a key in it and no certificate; were --tls-cert and --tls-key switched?")
 
-// match makes a certificate of the contents of two files. The chain may stand in any order. The errors name what people
-// give instead, and the command that makes of it what we read.
-func match(certFile string, certificates []byte, keyFile string, keys []byte) (*tls.Certificate, error) {
+// parsePair builds a certificate from the contents of two files. The chain may be in any order. The errors name the
+// wrong formats that operators commonly supply, and the command that converts them.
+func parsePair(certFile string, certificates []byte, keyFile string, keys []byte) (*tls.Certificate, error) {
 	found, err := parseCertificates(certFile, certificates)
 	if err != nil {
 		return nil, fmt.Errorf("certificate %s: %w", certFile, err)
@@ -34,13 +34,14 @@ func match(certFile string, certificates []byte, keyFile string, keys []byte) (*
 		return nil, fmt.Errorf("key %s does not match certificate %s, which is for %s: it belongs to another one", keyFile, certFile, names(found[0]))
 	}
 	all := &tls.Certificate{PrivateKey: key, Leaf: found[leaf]}
-	for _, c := range ordered(found, leaf) {
+	for _, c := range orderChain(found, leaf) {
 		all.Certificate = append(all.Certificate, c.Raw)
 	}
 	return all, nil
 }
 
-// findLeaf returns the certificate that has a key, or a nil key. Where a renewal was appended to the file, the one that ends last counts.
+// findLeaf returns the certificate that matches one of the keys, or a nil key. If a renewal was appended to the file,
+// the one that expires last wins.
 func findLeaf(found []*x509.Certificate, keys []crypto.Signer) (leaf int, key crypto.Signer) {
 	for _, candidate := range keys {
 		public, ok := candidate.Public().(interface{ Equal(crypto.PublicKey) bool })
@@ -57,8 +58,8 @@ func renews(c, old *x509.Certificate) bool {
 	return c.NotAfter.After(old.NotAfter) && c.IsCA == old.IsCA && bytes.Equal(c.RawSubject, old.RawSubject)
 }
 
-// ordered puts each certificate before the one of who signed it, as TLS wants it, and what is left behind them.
-func ordered(found []*x509.Certificate, leaf int) []*x509.Certificate {
+// orderChain puts each certificate before its issuer, as TLS requires, followed by any unrelated ones.
+func orderChain(found []*x509.Certificate, leaf int) []*x509.Certificate {
 	rest := slices.Clone(found)
 	var chain []*x509.Certificate
 	for next := leaf; next >= 0; {
@@ -75,7 +76,7 @@ func signs(issuer, c *x509.Certificate) bool {
 }
 
 func parseCertificates(file string, contents []byte) ([]*x509.Certificate, error) {
-	blocks, err := blocks(contents)
+	blocks, err := pemBlocks(contents)
 	if err != nil {
 		return nil, err
 	}
@@ -91,8 +92,8 @@ func parseCertificates(file string, contents []byte) ([]*x509.Certificate, error
 		default:
 			continue
 		}
-		if isPKCS7(b.Bytes) { // as Active Directory Certificate Services label it
-			return nil, convert("PKCS#7", "pkcs7 -print_certs", file)
+		if isPKCS7(b.Bytes) { // Active Directory Certificate Services use this label for PKCS#7
+			return nil, conversionError("PKCS#7", "pkcs7 -print_certs", file)
 		}
 		c, err := x509.ParseCertificate(b.Bytes)
 		if err != nil {
@@ -104,27 +105,27 @@ func parseCertificates(file string, contents []byte) ([]*x509.Certificate, error
 		return found, nil
 	}
 	if der, _ := x509.ParseCertificates(contents); len(der) > 0 {
-		return nil, convert("DER and not PEM", "x509 -inform der", file)
+		return nil, conversionError("DER and not PEM", "x509 -inform der", file)
 	}
 	switch {
 	case isPKCS12(contents):
-		return nil, convertPKCS12(file)
+		return nil, pkcs12Error(file)
 	case isPKCS7(contents):
-		return nil, convert("PKCS#7 in DER", "pkcs7 -inform der -print_certs", file)
+		return nil, conversionError("PKCS#7 in DER", "pkcs7 -inform der -print_certs", file)
 	case parseKeyDER(contents) != nil:
-		return nil, errSwitched
+		return nil, errSwapped
 	case len(blocks) == 0:
 		return nil, errors.New("there is no PEM in it; want lines from BEGIN CERTIFICATE to END CERTIFICATE")
 	case blocks[0].Type == "PKCS7":
-		return nil, convert("PKCS#7", "pkcs7 -print_certs", file)
+		return nil, conversionError("PKCS#7", "pkcs7 -print_certs", file)
 	case strings.HasSuffix(blocks[len(blocks)-1].Type, "PRIVATE KEY"): // EC PARAMETERS may come first
-		return nil, errSwitched
+		return nil, errSwapped
 	}
 	return nil, fmt.Errorf("there is a %s in it and no certificate", strings.ToLower(blocks[0].Type))
 }
 
 func parseKeys(file string, contents []byte) ([]crypto.Signer, error) {
-	blocks, err := blocks(contents)
+	blocks, err := pemBlocks(contents)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +137,7 @@ func parseKeys(file string, contents []byte) ([]crypto.Signer, error) {
 		case key != nil:
 			keys = append(keys, key)
 		case b.Encrypted:
-			unusable = convert("encrypted, and nobody types its password when a node starts", "pkey", file)
+			unusable = conversionError("encrypted, and nobody types its password when a node starts", "pkey", file)
 		default:
 			unusable = fmt.Errorf("a %s that TLS has no use for; want an RSA, ECDSA or Ed25519 key in PEM", strings.ToLower(b.Type))
 		}
@@ -147,16 +148,16 @@ func parseKeys(file string, contents []byte) ([]crypto.Signer, error) {
 	case unusable != nil:
 		return nil, unusable
 	case isPKCS12(contents):
-		return nil, convertPKCS12(file)
+		return nil, pkcs12Error(file)
 	case parseKeyDER(contents) != nil:
-		return nil, convert("DER and not PEM", "pkey -inform der", file)
+		return nil, conversionError("DER and not PEM", "pkey -inform der", file)
 	case len(blocks) == 0:
 		return nil, errors.New("there is no PEM in it; want lines from BEGIN PRIVATE KEY to END PRIVATE KEY")
 	}
 	return nil, fmt.Errorf("there is a %s in it and no key; want the private key that the certificate was requested with", strings.ToLower(blocks[0].Type))
 }
 
-// parseKeyDER returns nil for what is no key of a kind that TLS uses.
+// parseKeyDER returns nil unless der is a key of a type that TLS uses.
 func parseKeyDER(der []byte) crypto.Signer {
 	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {
 		signer, _ := key.(crypto.Signer)
@@ -171,8 +172,8 @@ func parseKeyDER(der []byte) crypto.Signer {
 	return nil
 }
 
-// sequence is how DER begins, and no text that has PEM in it.
-const sequence = 0x30
+// derSequenceTag is the first byte of a DER file.
+const derSequenceTag = 0x30
 
 // block is a PEM block (RFC 7468).
 type block struct {
@@ -181,9 +182,9 @@ type block struct {
 	Encrypted bool
 }
 
-// blocks returns the PEM blocks of a file, none for a binary one.
-func blocks(contents []byte) ([]block, error) {
-	if len(contents) > 0 && contents[0] == sequence && !bytes.Contains(contents, []byte("-----BEGIN")) {
+// pemBlocks returns the PEM blocks of a file, or none for a binary file.
+func pemBlocks(contents []byte) ([]block, error) {
+	if len(contents) > 0 && contents[0] == derSequenceTag && !bytes.Contains(contents, []byte("-----BEGIN")) {
 		return nil, nil
 	}
 	if bytes.HasPrefix(contents, []byte("\xfe\xed\xfe\xed")) {
@@ -205,16 +206,17 @@ func blocks(contents []byte) ([]block, error) {
 }
 
 var (
-	// armor finds blocks wherever they stand. encoding/pem passes in silence over one that is indented, has lost its line ends, or follows
-	// another file without a line end between them, and so would drop a part of the chain.
+	// armor finds blocks anywhere in a text. encoding/pem silently skips a block that is indented, has lost its
+	// newlines, or follows another file without a newline, and so would drop a part of the chain.
 	armor = regexp.MustCompile(`-----BEGIN ([A-Z0-9 #]+)-----((?:[^-]|-[^-])*)-----END [A-Z0-9 #]+-----`)
-	// pasted undoes what JSON and web pages do to line ends and spaces.
+	// pasted undoes what JSON and web pages do to newlines and spaces.
 	pasted = strings.NewReplacer(`\n`, "\n", `\r`, "", "\u00a0", " ")
 )
 
-// opens reports whether contents are an ASN.1 sequence that begins with some bytes. Java and NSS write BER, which encoding/asn1 refuses.
-func opens(contents []byte, first string) bool {
-	if len(contents) < 2 || contents[0] != sequence {
+// sequenceStartsWith reports whether contents is an ASN.1 sequence that starts with the given bytes. Java and NSS write
+// BER, which encoding/asn1 rejects.
+func sequenceStartsWith(contents []byte, first string) bool {
+	if len(contents) < 2 || contents[0] != derSequenceTag {
 		return false
 	}
 	header := 2
@@ -225,19 +227,19 @@ func opens(contents []byte, first string) bool {
 }
 
 // isPKCS12 looks for version 3 (RFC 7292 4).
-func isPKCS12(contents []byte) bool { return opens(contents, "\x02\x01\x03") }
+func isPKCS12(contents []byte) bool { return sequenceStartsWith(contents, "\x02\x01\x03") }
 
 // isPKCS7 looks for the identifier of signed data (RFC 2315 14).
 func isPKCS7(contents []byte) bool {
-	return opens(contents, "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02")
+	return sequenceStartsWith(contents, "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02")
 }
 
-func convertPKCS12(file string) error {
-	return fmt.Errorf("%w (add -legacy if openssl calls it unsupported), as both --tls-cert and --tls-key", convert("PKCS#12 and not PEM", "pkcs12 -nodes", file))
+func pkcs12Error(file string) error {
+	return fmt.Errorf("%w (add -legacy if openssl calls it unsupported), as both --tls-cert and --tls-key", conversionError("PKCS#12 and not PEM", "pkcs12 -nodes", file))
 }
 
-// convert is the error of a file that openssl can make readable.
-func convert(what, command, file string) error {
+// conversionError returns the error for a file that openssl can convert.
+func conversionError(what, command, file string) error {
 	quote := func(path string) string { return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'" }
 	return fmt.Errorf("it is %s; want what this writes: openssl %s -in %s -out %s", what, command, quote(file), quote(file+".pem"))
 }

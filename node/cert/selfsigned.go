@@ -22,21 +22,22 @@ import (
 )
 
 const (
-	// lifetime is the longest that browsers take from public authorities; a user who trusts this one is asked as rarely.
+	// lifetime is the longest that browsers accept from public CAs, so a user who trusts this certificate is asked
+	// again as rarely.
 	lifetime = 397 * 24 * time.Hour
-	// margin is how long before its end a certificate is made anew.
-	margin = 30 * 24 * time.Hour
-	// skew lets clients in whose clocks are behind.
-	skew = 24 * time.Hour
-	// file holds the certificate and its key.
-	file = "selfsigned.pem"
+	// renewBefore is how long before its expiry a certificate is replaced.
+	renewBefore = 30 * 24 * time.Hour
+	// clockSkew backdates the certificate for clients whose clocks are behind.
+	clockSkew = 24 * time.Hour
+	// selfSignedFile holds the certificate and its key.
+	selfSignedFile = "selfsigned.pem"
 )
 
-// Folder is the place where the node's own certificate is kept.
+// Folder stores the self-signed certificate.
 type Folder interface {
-	// Read returns the contents of a file; the error is fs.ErrNotExist when there is none.
+	// Read returns the contents of a file, or fs.ErrNotExist.
 	Read(name string) ([]byte, error)
-	// Write puts a file in place whole, readable for its owner only.
+	// Write replaces a file atomically, readable only by its owner.
 	Write(name string, contents []byte) error
 }
 
@@ -58,7 +59,8 @@ func newSigner(folder Folder, names []string, addresses []netip.Addr, log *slog.
 	}
 	loopback := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
 	for _, a := range append(loopback, addresses...) {
-		if a = a.Unmap().WithZone(""); !slices.Contains(s.addresses, a) {
+		a = a.Unmap().WithZone("")
+		if !slices.Contains(s.addresses, a) {
 			s.addresses = append(s.addresses, a)
 		}
 	}
@@ -74,17 +76,17 @@ type signer struct {
 }
 
 func (s *signer) next(now time.Time) (*tls.Certificate, error) {
-	if s.current != nil && s.serves(s.current, now) {
+	if s.current != nil && s.usable(s.current, now) {
 		return nil, nil
 	}
 	if s.current == nil {
-		kept, err := s.kept()
+		stored, err := s.load()
 		if err != nil {
 			return nil, err
 		}
-		if kept != nil && s.serves(kept, now) {
-			s.current = kept
-			return kept, nil
+		if stored != nil && s.usable(stored, now) {
+			s.current = stored
+			return stored, nil
 		}
 	}
 	contents, err := s.sign(now)
@@ -95,7 +97,7 @@ func (s *signer) next(now time.Time) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate: %w", err)
 	}
-	if err := s.folder.Write(file, contents); data.Full(err) {
+	if err := s.folder.Write(selfSignedFile, contents); data.Full(err) {
 		s.log.Warn("the new self-signed certificate cannot be kept; the next start makes another", "error", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("keep the new certificate: %w", err)
@@ -104,9 +106,9 @@ func (s *signer) next(now time.Time) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// kept returns the certificate of an earlier start, or nil. One that is broken is replaced: it can be made again.
-func (s *signer) kept() (*tls.Certificate, error) {
-	contents, err := s.folder.Read(file)
+// load returns the stored certificate, or nil. A corrupt one is ignored, because a new one can be created.
+func (s *signer) load() (*tls.Certificate, error) {
+	contents, err := s.folder.Read(selfSignedFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -115,15 +117,15 @@ func (s *signer) kept() (*tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(contents, contents)
 	if err != nil {
-		s.log.Warn("certificate in the data folder is broken and made anew", "file", file, "error", err)
+		s.log.Warn("certificate in the data folder is broken and made anew", "file", selfSignedFile, "error", err)
 		return nil, nil
 	}
 	return &pair, nil
 }
 
-// serves reports whether a certificate names everything and is far from its end.
-func (s *signer) serves(c *tls.Certificate, now time.Time) bool {
-	if now.Before(c.Leaf.NotBefore) || now.After(c.Leaf.NotAfter.Add(-margin)) {
+// usable reports whether a certificate covers all names and is not about to expire.
+func (s *signer) usable(c *tls.Certificate, now time.Time) bool {
+	if now.Before(c.Leaf.NotBefore) || now.After(c.Leaf.NotAfter.Add(-renewBefore)) {
 		return false
 	}
 	for _, name := range s.names {
@@ -146,8 +148,8 @@ func (s *signer) sign(now time.Time) ([]byte, error) {
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "Atoll node"},
-		NotBefore:             now.Add(-skew),
-		NotAfter:              now.Add(lifetime - skew),
+		NotBefore:             now.Add(-clockSkew),
+		NotAfter:              now.Add(lifetime - clockSkew),
 		DNSNames:              s.names,
 		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},

@@ -6,44 +6,44 @@ import (
 	"time"
 )
 
-// Certificate is what the HTTPS port shows.
+// Certificate describes the certificate of the HTTPS port.
 type Certificate struct {
 	Off           bool
 	NotBefore     time.Time
 	NotAfter      time.Time
-	Names         []string // that it is for
-	MissingNames  []string // names that clients use and that are not in it
+	Names         []string // that it covers
+	MissingNames  []string // that clients use and it does not cover
 	SelfSigned    bool     // by the node
-	FromACME      bool     // by an authority, to all nodes (--acme)
-	MissingIssuer string   // who signed it, when that one's certificate is missing beside it
-	Untrusted     string   // why else the system's roots do not vouch for it
-	UnknownIssuer string   // of a certificate that nobody vouches for and that stands alone in its file
+	FromACME      bool     // issued to the cluster by a CA (--acme)
+	MissingIssuer string   // the issuer, if its certificate is missing from the chain
+	Untrusted     string   // any other reason why the system's roots do not trust it
+	UnknownIssuer string   // the issuer of an untrusted certificate that has no chain in its file
 }
 
-// ExpiresSoon reports whether somebody should look after a certificate: those that are renewed automatically have been by then. That is
-// two weeks before its end, or in the last quarter of a short life.
+// ExpiresSoon reports whether a certificate needs attention, because automatic renewal would have replaced it by now:
+// two weeks before expiry, or in the last quarter of a short lifetime.
 func ExpiresSoon(now, begins, ends time.Time) bool {
 	return now.Before(ends) && ends.Sub(now) < min(14*24*time.Hour, ends.Sub(begins)/4)
 }
 
-func certificate(now time.Time, f Facts) []Check {
+func checkCertificate(now time.Time, f Facts) []Check {
 	c := f.Certificate
 	if c.Off {
-		return []Check{withoutTLS(now, f)}
+		return []Check{checkWithoutTLS(now, f)}
 	}
 	if c.SelfSigned {
-		return []Check{ownCertificate(now, f)}
+		return []Check{checkSelfSigned(now, f)}
 	}
-	ends, renew := "it ends on "+date(c.NotAfter), "renew --tls-cert; the node reads it again by itself"
+	expiry, renew := "it ends on "+date(c.NotAfter), "renew --tls-cert; the node reads it again by itself"
 	if c.FromACME {
 		renew = "see the log of the nodes with --acme: they renew it"
 	}
-	all := renewal(now, f)
+	all := checkRenewal(now, f)
 	switch left := c.NotAfter.Sub(now); {
 	case left <= 0:
 		all = append(all, Check{Status: Fail, Text: "browsers refuse the certificate: it ended on " + c.NotAfter.UTC().Format(time.DateOnly), Remedy: renew})
 	case ExpiresSoon(now, c.NotBefore, c.NotAfter) && len(all) == 0 && !c.FromACME:
-		all = append(all, Check{Status: Warn, Text: "the certificate ends soon: " + ends, Remedy: renew})
+		all = append(all, Check{Status: Warn, Text: "the certificate ends soon: " + expiry, Remedy: renew})
 	}
 	wanted := "get one for " + f.Domain + " and *." + f.Domain + " (--tls-cert)"
 	switch next := f.ACME.Next; {
@@ -58,11 +58,11 @@ func certificate(now time.Time, f Facts) []Check {
 	default:
 		wanted = "let the nodes answer DNS for " + f.Domain + " (--dns), or give each a name of its own (--node-url): then they order one with these names"
 	}
-	switch misses := strings.Join(c.MissingNames, ", "); {
+	switch missing := strings.Join(c.MissingNames, ", "); {
 	case slices.Contains(c.MissingNames, f.Domain):
-		all = append(all, Check{Status: Fail, Text: "browsers refuse the certificate: it is for " + strings.Join(c.Names, ", ") + " and not for " + misses, Remedy: wanted})
-	case len(c.MissingNames) > 0 && !f.Ports.Alone: // nobody chooses between nodes where there is one
-		all = append(all, Check{Status: Warn, Text: "the certificate does not name " + misses + ": pages cannot measure this node and go to it by name", Remedy: wanted})
+		all = append(all, Check{Status: Fail, Text: "browsers refuse the certificate: it is for " + strings.Join(c.Names, ", ") + " and not for " + missing, Remedy: wanted})
+	case len(c.MissingNames) > 0 && !f.Ports.Alone: // pages need the node names only to choose between nodes
+		all = append(all, Check{Status: Warn, Text: "the certificate does not name " + missing + ": pages cannot measure this node and go to it by name", Remedy: wanted})
 	}
 	switch {
 	case c.FromACME && c.Untrusted != "":
@@ -83,16 +83,16 @@ func certificate(now time.Time, f Facts) []Check {
 		all = append(all, Check{Status: Warn, Text: "this machine does not trust the certificate: " + c.Untrusted, Remedy: "see that --tls-cert is from an authority that the clients know"})
 	}
 	if len(all) == 0 {
-		all = append(all, Check{Status: OK, Text: "the certificate fits; " + ends})
+		all = append(all, Check{Status: OK, Text: "the certificate fits; " + expiry})
 	}
 	return all
 }
 
-func withoutTLS(now time.Time, f Facts) Check {
-	switch i := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.answers() }); {
+func checkWithoutTLS(now time.Time, f Facts) Check {
+	switch i := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.responded() }); {
 	case i >= 0:
 		return Check{Status: OK, Text: "--https is off: a proxy does TLS for " + f.Proxy.Probes[i].Site}
-	case now.Sub(f.Proxy.LastTLS) < signTime:
+	case now.Sub(f.Proxy.LastTLS) < incidentTTL:
 		return Check{Status: OK, Text: "--https is off: clients come by a proxy that does TLS"}
 	case f.Domain == localhost:
 		return Check{Status: OK, Text: "--https is off: browsers give camera and microphone to pages of localhost only"}

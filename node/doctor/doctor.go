@@ -1,18 +1,19 @@
-// Package doctor says what is wrong with a node and what to do about it. It is an engine: the node gathers [Facts], the verdicts
-// follow from them alone.
+// Package doctor diagnoses a node: it reports what is wrong and how to fix it. It is an engine: the node gathers
+// [Facts], and the findings follow from them alone. The areas of a report are:
 //
-//	page         whether the program holds it; nothing is said when it does
-//	ports        what another node reaches (node/doctor/reach)
-//	links        whether rooms and media can pass between nodes that have some in common, not heartbeats alone; loss and congestion
-//	regions      whether bound rooms have nodes, and all nodes the same rules; nothing is said when no room is bound
-//	addresses    whether clients elsewhere can use what they are told
-//	media        whether participants have no sound and pictures; nothing is said when all have
-//	clock        how far it is from those of others: more than a minute and gossip refuses the node
-//	certificate  whether browsers take it, and for how long
-//	machine      whether it has file descriptors, a disk to write to, a steady clock and a key of its own; nothing is said when it has
-//	proxy        whether one in front lets pages and sockets through and says how clients come (node/doctor/httpprobe); nothing is said when none is there
-//	login        whether directory, providers and key servers work, and what is doubtful in the settings and accounts
-//	dns          whether the domain leads to the cluster: by its own servers, or by records that somebody else serves
+//	page         whether the binary includes the web client; silent if it does
+//	ports        which ports a peer can reach (node/doctor/reach)
+//	links        whether the wanted links carry rooms and media, not only heartbeats; their loss and congestion
+//	regions      whether bound rooms have nodes and all nodes have the same rules; silent if no room is bound
+//	addresses    whether remote clients can use the advertised addresses
+//	media        whether participants lack audio and video; silent if none does
+//	clock        the offset from the peers' clocks; above a minute, gossip rejects the node
+//	certificate  whether browsers accept it, and for how long
+//	machine      file descriptors, a writable disk, a steady clock and a unique node key; silent if all is well
+//	proxy        whether a reverse proxy passes pages and WebSockets and sets the forwarding headers
+//	             (node/doctor/httpprobe); silent if there is none
+//	login        whether directories, providers and key servers work, and what is doubtful in settings and accounts
+//	dns          whether the domain resolves to the cluster, through the nodes' DNS servers or external records
 package doctor
 
 import (
@@ -23,10 +24,10 @@ import (
 	"time"
 )
 
-// Status is how a check went.
+// Status is the result of a check.
 type Status string
 
-// What a check can come to, the worst last.
+// The statuses, from best to worst.
 const (
 	OK   Status = "ok"
 	Warn Status = "warn"
@@ -38,31 +39,31 @@ type Check struct {
 	Area   string `json:"area"`
 	Status Status `json:"status"`
 	Text   string `json:"text"`
-	Remedy string `json:"do,omitempty"` // what would help; "" when nothing is to be done
+	Remedy string `json:"do,omitempty"` // "" if nothing needs to be done
 }
 
-// Report is all of them.
+// Report is the result of all checks.
 type Report struct {
-	Status Status  `json:"status"` // the worst
+	Status Status  `json:"status"` // the worst of the checks
 	Checks []Check `json:"checks"`
 }
 
-// Facts are what a node knows of itself and what others told it.
+// Facts are what a node knows about itself and what its peers have reported.
 type Facts struct {
-	Domain string // "localhost": none
+	Domain string // "localhost" if there is none
 	Node   string
 
-	NoPage bool // the program holds none
+	NoPage bool // the binary lacks the web client
 
 	Ports Ports
 	Links []Link
 
-	Participants   int // that the node serves
-	WithoutMedia   int // of them, who should have sound and pictures and have none
-	FailedSessions int // media sessions that nothing ever came to, since the last one that stood
+	Participants   int // at this node
+	WithoutMedia   int // participants who should have audio and video but have neither
+	FailedSessions int // media sessions that never received a packet, since the last one that connected
 
-	Addresses    []netip.Addr // that clients are told, the best first
-	AdvertiseSet bool         // by the operator
+	Addresses    []netip.Addr // advertised to clients, best first
+	AdvertiseSet bool         // the operator set --advertise
 	IsPublic     func(netip.Addr) bool
 	Advertised   Advertised
 
@@ -77,7 +78,7 @@ type Facts struct {
 	Regions     Regions
 }
 
-// Clock is how far the clock of another node is ahead of the own one, give or take.
+// Clock is how far a peer's clock is ahead of this node's, within a tolerance.
 type Clock struct {
 	Node      string
 	Offset    time.Duration
@@ -85,22 +86,22 @@ type Clock struct {
 	Err       string
 }
 
-// DNS is how the domain is found.
+// DNS describes how the domain resolves.
 type DNS struct {
 	Serves        bool
 	Port          uint16
-	SelfTest      map[string]string // by protocol: what is wrong with the own answers, "" for nothing
-	RecordsErr    string            // why the records of --records do not count, "" when they do
-	Servers       []string          // names that the rest of the world says serve the domain
+	SelfTest      map[string]string // by protocol, the error of querying this node's own server; "" if none
+	RecordsErr    string            // why the records of --records are not in effect; "" if they are
+	Servers       []string          // the domain's name servers in the public DNS
 	ServerErr     string
-	Addresses     []netip.Addr // that the rest of the world gets for the domain
+	Addresses     []netip.Addr // the domain's addresses in the public DNS
 	LookupErr     string
-	Nodes         []string              // names of nodes that serve DNS, with the domain
-	NodeAddresses []netip.Addr          // addresses of all nodes
-	DeadNodes     map[netip.Addr]string // nodes that were at an address and do not answer
+	Nodes         []string              // full names of the nodes that serve DNS
+	NodeAddresses []netip.Addr          // of all live nodes
+	DeadNodes     map[netip.Addr]string // unresponsive nodes, by their last address
 }
 
-// Limits of what is well.
+// Thresholds of the clock offset.
 const (
 	clockWarn = 2 * time.Second
 	clockFail = time.Minute
@@ -112,7 +113,7 @@ func Examine(now time.Time, f Facts) Report {
 	for _, area := range []struct {
 		name  string
 		check func(time.Time, Facts) []Check
-	}{{"page", page}, {"ports", ports}, {"links", links}, {"regions", regions}, {"media", media}, {"addresses", addresses}, {"addresses", told}, {"clock", clock}, {"certificate", certificate}, {"machine", machine}, {"proxy", proxy}, {"login", login}, {"dns", names}} {
+	}{{"page", checkPage}, {"ports", checkPorts}, {"links", checkLinks}, {"regions", checkRegions}, {"media", checkMedia}, {"addresses", checkAddresses}, {"addresses", checkAdvertised}, {"clock", checkClocks}, {"certificate", checkCertificate}, {"machine", checkMachine}, {"proxy", checkProxy}, {"login", checkLogin}, {"dns", checkDNS}} {
 		for _, c := range area.check(now, f) {
 			c.Area = area.name
 			r.Checks = append(r.Checks, c)
@@ -124,40 +125,40 @@ func Examine(now time.Time, f Facts) Report {
 	return r
 }
 
-func page(_ time.Time, f Facts) []Check {
+func checkPage(_ time.Time, f Facts) []Check {
 	if !f.NoPage {
 		return nil
 	}
 	return []Check{{Status: Fail, Text: "this program holds no page: browsers get an error", Remedy: "build it with `make build`, which puts the page inside"}}
 }
 
-func addresses(_ time.Time, f Facts) []Check {
+func checkAddresses(_ time.Time, f Facts) []Check {
 	var texts []string
 	for _, ip := range f.Addresses {
 		texts = append(texts, ip.String())
 	}
-	told := "clients are told " + strings.Join(texts, ", ")
+	text := "clients are told " + strings.Join(texts, ", ")
 	switch {
 	case len(f.Addresses) == 0:
 		return []Check{{Status: Fail, Text: "clients are told no address", Remedy: "give --advertise"}}
 	case f.AdvertiseSet, slices.ContainsFunc(f.Addresses, f.IsPublic):
-		return []Check{{Status: OK, Text: told}}
+		return []Check{{Status: OK, Text: text}}
 	case !slices.ContainsFunc(f.Addresses, func(ip netip.Addr) bool { return !ip.IsLoopback() }):
 		status, do := OK, ""
 		if f.Domain != localhost {
 			status, do = Fail, "let --media listen on every address (:10000), or give --advertise"
 		}
-		return []Check{{Status: status, Text: told + ": only this machine reaches it", Remedy: do}}
-	case f.Domain == localhost, f.Ports.elsewhere(),
-		slices.ContainsFunc(f.DNS.Addresses, func(ip netip.Addr) bool { return slices.Contains(f.Addresses, ip) }): // the domain is for that network
-		return []Check{{Status: OK, Text: told + ": only its own network reaches it"}}
+		return []Check{{Status: status, Text: text + ": only this machine reaches it", Remedy: do}}
+	case f.Domain == localhost, f.Ports.behindClosedNAT(),
+		slices.ContainsFunc(f.DNS.Addresses, func(ip netip.Addr) bool { return slices.Contains(f.Addresses, ip) }): // the domain is meant for that network
+		return []Check{{Status: OK, Text: text + ": only its own network reaches it"}}
 	}
-	return []Check{{Status: Warn, Text: told + ": only its own network reaches it", Remedy: "give --advertise with the public address if clients come from elsewhere"}}
+	return []Check{{Status: Warn, Text: text + ": only its own network reaches it", Remedy: "give --advertise with the public address if clients come from elsewhere"}}
 }
 
 const localhost = "localhost"
 
-func clock(_ time.Time, f Facts) []Check {
+func checkClocks(_ time.Time, f Facts) []Check {
 	if len(f.Clocks) == 0 {
 		return []Check{{Status: OK, Text: "no other clock to compare with"}}
 	}
@@ -169,7 +170,7 @@ func clock(_ time.Time, f Facts) []Check {
 			side = "behind"
 		}
 		switch text := fmt.Sprintf("%s is %s by %v (within %v)", c.Node, side, c.Offset.Abs().Round(time.Millisecond), c.Tolerance.Round(time.Millisecond)); {
-		case c.Err != "" && (f.Ports.ProbeErr != "" || slices.ContainsFunc(astray(f), func(s AddressMismatch) bool { return s.Node == c.Node })): // which says the same
+		case c.Err != "" && (f.Ports.ProbeErr != "" || slices.ContainsFunc(unreachableGossip(f), func(s AddressMismatch) bool { return s.Node == c.Node })): // another finding covers this
 		case c.Err != "":
 			all = append(all, Check{Status: Warn, Text: c.Node + " takes no question from this node: " + c.Err, Remedy: "let TCP in at the port of its --mesh; atoll doctor there says more"})
 		case off >= clockFail:

@@ -12,7 +12,7 @@ import (
 
 var noon = time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC)
 
-// healthy is a node with which nothing is wrong.
+// healthy returns the facts of a node without problems.
 func healthy() Facts {
 	public := netip.MustParseAddr("192.0.2.1")
 	return Facts{
@@ -31,13 +31,13 @@ func healthy() Facts {
 	}
 }
 
-// dies has the domain lead to a dead node, after some of those that live.
-func dies(f *Facts, living int) {
+// addDeadNode makes the domain resolve to a dead node, after the given number of live ones.
+func addDeadNode(f *Facts, living int) {
 	dead := netip.MustParseAddr("198.51.100.1")
 	f.DNS.Addresses, f.DNS.DeadNodes = append(f.DNS.Addresses[:living:living], dead), map[netip.Addr]string{dead: "x"}
 }
 
-func TestAHealthyNode(t *testing.T) {
+func TestHealthyNode(t *testing.T) {
 	r := Examine(noon, healthy())
 	if r.Status != OK || len(r.Checks) != 9 {
 		t.Errorf("%+v", r)
@@ -49,7 +49,7 @@ func TestAHealthyNode(t *testing.T) {
 	}
 }
 
-func TestWhatIsFound(t *testing.T) {
+func TestFindings(t *testing.T) {
 	private, loopback := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("127.0.0.1")
 	cases := map[string]struct {
 		spoil    func(*Facts)
@@ -143,8 +143,8 @@ func TestWhatIsFound(t *testing.T) {
 		"delegated elsewhere":      {func(f *Facts) { f.DNS.Servers = []string{"ns.example.com"} }, "dns", Fail, "ns.example.com", "NS ubiig7mfa4"},
 		"leads nowhere":            {func(f *Facts) { f.DNS.LookupErr = "no such host" }, "dns", Fail, "leads nowhere", "point A"},
 		"leads elsewhere":          {func(f *Facts) { f.DNS.Addresses = []netip.Addr{netip.MustParseAddr("198.51.100.1")} }, "dns", Fail, "where no node is", "point A"},
-		"a dead node":              {func(f *Facts) { dies(f, 1) }, "dns", Warn, "198.51.100.1, where the node x is dead", "take 198.51.100.1 out"},
-		"dead nodes only":          {func(f *Facts) { dies(f, 0) }, "dns", Fail, "is dead", "start that node"},
+		"a dead node":              {func(f *Facts) { addDeadNode(f, 1) }, "dns", Warn, "198.51.100.1, where the node x is dead", "take 198.51.100.1 out"},
+		"dead nodes only":          {func(f *Facts) { addDeadNode(f, 0) }, "dns", Fail, "is dead", "start that node"},
 		"leads elsewhere too":      {func(f *Facts) { f.DNS.Addresses = append(f.DNS.Addresses, netip.MustParseAddr("198.51.100.1")) }, "dns", Warn, "some of them", "point A"},
 		"leads, only private":      {func(f *Facts) { f.DNS.NodeAddresses = []netip.Addr{private} }, "dns", Warn, "may be right", "--advertise"},
 		"records served by others": {func(f *Facts) { f.DNS = DNS{Addresses: f.Addresses, NodeAddresses: f.Addresses} }, "dns", OK, "leads to 192.0.2.1", ""},
@@ -165,7 +165,7 @@ func TestWhatIsFound(t *testing.T) {
 	}
 }
 
-// refused is a failed order.
+// refused returns a failed order.
 func refused(domain, problem string) ACME {
 	return ACME{
 		Last: plan.Order{Directory: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "it said so"},

@@ -14,28 +14,28 @@ const (
 // Link is the state of the link to a live peer that either node wants to be connected to, with or without shared rooms.
 type Link struct {
 	Node       string
-	Up         bool     // frames and media can be sent
-	DownReason string   // why not, as far as this node tries
+	Up         bool     // control frames and media can be sent
+	DownReason string   // known only if this node is the one that dials
 	Loss       float64  // of heartbeats
-	Carrier    *Carrier // nil when the link repairs no loss
+	Carrier    *Carrier // nil if the link has no loss repair
 }
 
 // Carrier is the state of the media that this node sends over a link.
 type Carrier struct {
-	Estimate                             int // bits per second; 0: no limit
+	Estimate                             int // bits per second; 0 if no limit is known
 	LossBeforeRepair, LossAfterRepair    float64
 	ShedLayers, ShedSources, ShedBitrate int
 }
 
-func links(_ time.Time, f Facts) []Check {
-	if f.Machine.Clone.IsValid() { // the others have them with the copy
+func checkLinks(_ time.Time, f Facts) []Check {
+	if f.Machine.Clone.IsValid() { // the peers' links go to the clone
 		return nil
 	}
 	var all []Check
 	for _, l := range f.Links {
 		switch {
 		case l.Up:
-			all = append(all, linkQuality(l))
+			all = append(all, checkLinkQuality(l))
 		case l.DownReason != "":
 			all = append(all, Check{
 				Status: Fail, Text: "nobody here hears anybody at " + l.Node + ": " + l.DownReason,
@@ -48,7 +48,7 @@ func links(_ time.Time, f Facts) []Check {
 	return all
 }
 
-func linkQuality(l Link) Check {
+func checkLinkQuality(l Link) Check {
 	up, c := "the link to "+l.Node+" is up", l.Carrier
 	switch {
 	case c == nil && l.Loss > maxLossWithoutRepair:

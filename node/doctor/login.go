@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// LoginProbe is the result of trying one server or file that log-ins depend on.
+// LoginProbe is the result of testing one server or file that logins depend on.
 type LoginProbe struct {
 	Kind         string // such as "directory", "provider" or "key server"
 	Server       string
-	Passed       string    // what worked
-	Expires      time.Time // of its certificate; zero: not known
-	Err          string    // "": all worked
+	Passed       string    // the steps that worked
+	Expires      time.Time // of its certificate; zero if unknown
+	Err          string    // "" if everything worked
 	Remedy       string
-	Inconclusive bool // log-ins may work despite Err
+	Inconclusive bool // logins may work despite Err
 }
 
-func login(now time.Time, f Facts) []Check {
+func checkLogin(now time.Time, f Facts) []Check {
 	failover := slices.ContainsFunc(f.Login, func(p LoginProbe) bool { return p.Kind == "directory" && p.Err == "" })
 	var all []Check
 	for _, p := range f.Login {

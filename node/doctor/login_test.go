@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestLoginVerdicts(t *testing.T) {
+func TestLoginFindings(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	works := LoginProbe{Kind: "directory", Server: "ldap://a", Passed: "connect", Expires: now.AddDate(1, 0, 0)}
 	down := LoginProbe{Kind: "directory", Server: "ldap://b", Err: "connection refused", Remedy: "start it"}
@@ -26,7 +26,7 @@ func TestLoginVerdicts(t *testing.T) {
 		"the certificate expires":  {[]LoginProbe{expiring}, []Status{Warn}},
 	} {
 		var got []Status
-		for i, check := range login(now, Facts{Login: c.probes}) {
+		for i, check := range checkLogin(now, Facts{Login: c.probes}) {
 			got = append(got, check.Status)
 			if !strings.Contains(check.Text, c.probes[i].Server) || len(check.Text) > 500 || strings.Contains(check.Text, "\n") || (check.Remedy == "") != (check.Status == OK) {
 				t.Errorf("%s: %+v", name, check)

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Machine is what the node misses of its machine.
+// Machine describes the problems of the node's host.
 type Machine struct {
-	FilesExhausted time.Time      // when it had no file descriptors left, last; zero: never
-	DiskErr        string         // why nothing can be written to the data folder
-	ClockStepped   time.Time      // when the clock was set, last; zero: never
-	ClockStep      time.Duration  // how far ahead
+	FilesExhausted time.Time      // when it last ran out of file descriptors; zero if never
+	DiskErr        string         // why the data folder is not writable
+	ClockStepped   time.Time      // when the clock last stepped; zero if never
+	ClockStep      time.Duration  // positive is forward
 	Clone          netip.AddrPort // where another node runs with the same key
 }
 
-// machineTime is how long what happened says something of how it is now.
-const machineTime = 24 * time.Hour
+// machineIncidentTTL is how long a past incident is still reported.
+const machineIncidentTTL = 24 * time.Hour
 
-func machine(now time.Time, f Facts) []Check {
+func checkMachine(now time.Time, f Facts) []Check {
 	var all []Check
 	m := f.Machine
 	if m.Clone.IsValid() {
@@ -30,13 +30,13 @@ func machine(now time.Time, f Facts) []Check {
 	if m.DiskErr != "" {
 		all = append(all, Check{Status: Fail, Text: "meetings go on, but nothing can be kept: " + m.DiskErr, Remedy: "make room on the disk of --data and see that it can be written to"})
 	}
-	if at := m.FilesExhausted; !at.IsZero() && now.Sub(at) < machineTime {
+	if at := m.FilesExhausted; !at.IsZero() && now.Sub(at) < machineIncidentTTL {
 		all = append(all, Check{
 			Status: Warn, Text: "no file descriptors were left, last at " + at.UTC().Format(time.TimeOnly) + ": nobody new got in",
 			Remedy: "raise the limit of open files: LimitNOFILE=65536 in its unit, --ulimit nofile=65536 for a container",
 		})
 	}
-	if at := m.ClockStepped; !at.IsZero() && now.Sub(at).Abs() < machineTime {
+	if at := m.ClockStepped; !at.IsZero() && now.Sub(at).Abs() < machineIncidentTTL {
 		all = append(all, Check{
 			Status: Warn, Text: fmt.Sprintf("the clock went ahead by %v at %s: it was set, or the machine was suspended", m.ClockStep.Round(time.Millisecond), at.UTC().Format(time.TimeOnly)),
 			Remedy: "let NTP keep the clock right, e.g. systemd-timesyncd or chrony",

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// ported is a node with four ports at an address, of a machine that has another or the same one. Nobody reaches the closed ones.
-func ported(at, machine, seen string, closed ...string) Facts {
+// withPorts returns a node with four ports at the address at, on a machine with the address machine. The closed ports
+// are unreachable.
+func withPorts(at, machine, seen string, closed ...string) Facts {
 	f := healthy()
 	f.Ports = Ports{LocalAddrs: []netip.Addr{netip.MustParseAddr(machine)}, ObservedAddr: netip.MustParseAddr(seen), Observer: "abcdefghij"}
 	for _, p := range []Port{
@@ -28,8 +29,8 @@ func ported(at, machine, seen string, closed ...string) Facts {
 	return f
 }
 
-// wrong are the checks that are not ok.
-func wrong(r Report) (all []Check) {
+// problems returns the checks that are not ok.
+func problems(r Report) (all []Check) {
 	for _, c := range r.Checks {
 		if c.Status != OK {
 			all = append(all, c)
@@ -38,38 +39,38 @@ func wrong(r Report) (all []Check) {
 	return all
 }
 
-// TestOneCauseIsOneLine: whatever fails by one cause is told once, with what mends it.
-func TestOneCauseIsOneLine(t *testing.T) {
+// Everything that fails for one cause is reported once, with its remedy.
+func TestOneFindingPerCause(t *testing.T) {
 	const public, private, router = "192.0.2.1", "10.0.0.5", "198.51.100.7"
-	refused := ported(router, private, router, "media")
+	refused := withPorts(router, private, router, "media")
 	refused.Ports.All[0].OtherHost = true
-	people := ported(public, public, public, "media")
+	people := withPorts(public, public, public, "media")
 	people.Participants, people.WithoutMedia = 5, 2
-	both := ported(public, public, public, "media", "turn")
+	both := withPorts(public, public, public, "media", "turn")
 	both.Ports.All = append(both.Ports.All, Port{Name: "http", Protocol: "TCP", Addr: netip.MustParseAddrPort(public + ":8080"), ReachedBy: []string{"abcdefghij"}})
-	others := ported(router, public, public, "media") // where another node is
+	others := withPorts(router, public, public, "media") // the address of another node
 	others.Ports.All = append(others.Ports.All, Port{Name: "mesh", Protocol: "TCP", Addr: netip.MustParseAddrPort(router + ":7946"), MissedBy: []string{"x"}, OtherHost: true})
-	some := ported(public, public, public)
+	some := withPorts(public, public, public)
 	some.Ports.All[0].MissedBy, some.Ports.All[0].Err = []string{"other"}, "no answer"
 	for name, c := range map[string]struct {
 		facts    Facts
 		text, do string
 	}{
-		"a closed port":                 {ported(public, public, public, "media"), "abcdefghij does not reach media UDP 192.0.2.1:10000: no answer", "let UDP port 10000 in (--media), in the firewall"},
+		"a closed port":                 {withPorts(public, public, public, "media"), "abcdefghij does not reach media UDP 192.0.2.1:10000: no answer", "let UDP port 10000 in (--media), in the firewall"},
 		"media and TURN":                {both, "nobody hears or sees anybody at this node: abcdefghij does not reach media UDP 192.0.2.1:10000, turn UDP and TCP 192.0.2.1:3478", "let UDP ports 3478, 10000 and TCP port 3478 in"},
-		"two ports of one name":         {ported(public, public, public, "turn"), "turn UDP and TCP", "let UDP port 3478 and TCP port 3478 in"},
+		"two ports of one name":         {withPorts(public, public, public, "turn"), "turn UDP and TCP", "let UDP port 3478 and TCP port 3478 in"},
 		"people hear nobody":            {people, "2 of 5 participants here have no sound and pictures: abcdefghij does not reach media", "let UDP port 10000 in"},
-		"a port that is not forwarded":  {ported(router, private, router, "media"), "does not reach media", "at the router forward UDP port 10000 to 10.0.0.5"},
+		"a port that is not forwarded":  {withPorts(router, private, router, "media"), "does not reach media", "at the router forward UDP port 10000 to 10.0.0.5"},
 		"forwarded elsewhere":           {refused, "the router forwards it to another machine", "forward UDP port 10000 to 10.0.0.5"},
-		"a wrong address":               {ported(router, public, public, "media", "turn"), "told 198.51.100.7, and nobody reaches this node there: abcdefghij sees it at 192.0.2.1", "--advertise 192.0.2.1"},
+		"a wrong address":               {withPorts(router, public, public, "media", "turn"), "told 198.51.100.7, and nobody reaches this node there: abcdefghij sees it at 192.0.2.1", "--advertise 192.0.2.1"},
 		"another node's address":        {others, "told 198.51.100.7, and nobody reaches this node there", "--advertise 192.0.2.1"},
-		"a private address":             {ported(private, private, router, "media", "turn"), "behind address translation: clients are told 10.0.0.5", "--advertise 198.51.100.7"},
-		"a router that forwards nobody": {ported(router, private, router, "media", "turn"), "router at 198.51.100.7 forwards none", "UDP ports 3478, 7947, 10000 and TCP port 3478 to 10.0.0.5"},
-		"a wall":                        {ported(public, public, public, "media", "turn"), "closes every port", "in the firewall of this machine"},
+		"a private address":             {withPorts(private, private, router, "media", "turn"), "behind address translation: clients are told 10.0.0.5", "--advertise 198.51.100.7"},
+		"a router that forwards nobody": {withPorts(router, private, router, "media", "turn"), "router at 198.51.100.7 forwards none", "UDP ports 3478, 7947, 10000 and TCP port 3478 to 10.0.0.5"},
+		"a wall":                        {withPorts(public, public, public, "media", "turn"), "closes every port", "in the firewall of this machine"},
 		"a door for some":               {some, "abcdefghij reaches it, other does not", "from everywhere"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := wrong(Examine(noon, c.facts))
+			got := problems(Examine(noon, c.facts))
 			if len(got) != 1 || got[0].Area != "ports" || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
 				t.Errorf("want %q and %q, got %+v", c.text, c.do, got)
 			}
@@ -77,28 +78,27 @@ func TestOneCauseIsOneLine(t *testing.T) {
 	}
 }
 
-// TestSeveralReachAPort: the sentence that an operator reads most often is one.
-func TestSeveralReachAPort(t *testing.T) {
+// The verb agrees with the number of peers.
+func TestWithVerb(t *testing.T) {
 	for _, c := range []struct {
 		nodes []string
 		want  string
 	}{{[]string{"a"}, "a reaches"}, {[]string{"a", "b"}, "a, b reach"}} {
-		if got := they(c.nodes, "reaches", "reach"); got != c.want {
+		if got := withVerb(c.nodes, "reaches", "reach"); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	}
 }
 
-// TestANodeOfTheSameNetwork sees a private address where the router's is told: which of the two is wrong it cannot know.
-func TestANodeOfTheSameNetwork(t *testing.T) {
-	got := wrong(Examine(noon, ported("198.51.100.7", "10.0.0.5", "10.0.0.5", "media", "turn")))
+// A peer on the same network sees a private address although the router's is advertised. Either may be the wrong one.
+func TestObserverOnTheSameNetwork(t *testing.T) {
+	got := problems(Examine(noon, withPorts("198.51.100.7", "10.0.0.5", "10.0.0.5", "media", "turn")))
 	if len(got) != 1 || !strings.Contains(got[0].Remedy, "--advertise 10.0.0.5") || !strings.Contains(got[0].Remedy, "if 198.51.100.7 is the router's, forward UDP ports 3478, 7947, 10000") {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestANodeThatJoinedNobody says what keeps it out.
-func TestANodeThatJoinedNobody(t *testing.T) {
+func TestFailedJoinIsExplained(t *testing.T) {
 	seen := netip.MustParseAddr("192.0.2.8")
 	for name, c := range map[string]struct {
 		spoil          func(*Facts)
@@ -111,51 +111,51 @@ func TestANodeThatJoinedNobody(t *testing.T) {
 		f := healthy()
 		f.Ports = Ports{Alone: true, Seeds: "192.0.2.9", Observer: "abcdefghij", ObservedAddr: f.Addresses[0]}
 		c.spoil(&f)
-		if got := wrong(Examine(noon, f)); len(got) != 1 || got[0].Area != c.area || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
+		if got := problems(Examine(noon, f)); len(got) != 1 || got[0].Area != c.area || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }
 
-// TestNobodyDelegatesOrKnows the domain, for one reason.
-func TestNobodyDelegatesOrKnows(t *testing.T) {
+// The missing delegation and the failed lookup have one cause.
+func TestMissingDelegationIsOneFinding(t *testing.T) {
 	f := healthy()
 	f.DNS.ServerErr, f.DNS.LookupErr, f.DNS.Addresses = "no such host", "no such host", nil
-	if got := wrong(Examine(noon, f)); len(got) != 1 || !strings.Contains(got[0].Text, "not delegated") {
+	if got := problems(Examine(noon, f)); len(got) != 1 || !strings.Contains(got[0].Text, "not delegated") {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestACopiedKeyIsOneLine: the others talk to the copy, and not to this node.
-func TestACopiedKeyIsOneLine(t *testing.T) {
-	f := ported("192.0.2.1", "192.0.2.1", "192.0.2.1", "mesh links")
+// The peers talk to the clone instead of this node.
+func TestClonedKeyIsOneFinding(t *testing.T) {
+	f := withPorts("192.0.2.1", "192.0.2.1", "192.0.2.1", "mesh links")
 	f.Machine.Clone, f.Links = netip.MustParseAddrPort("192.0.2.9:7946"), []Link{{Node: "abcdefghij"}}
-	if got := wrong(Examine(noon, f)); len(got) != 1 || got[0].Area != "machine" {
+	if got := problems(Examine(noon, f)); len(got) != 1 || got[0].Area != "machine" {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestNobodyCanTryThePorts of a node that is alone: nothing is wrong with that.
-func TestNobodyCanTryThePorts(t *testing.T) {
+// No peer can probe the ports of a single node, which is no problem.
+func TestSingleNodeHasNoPortFindings(t *testing.T) {
 	f := healthy()
 	f.Ports = Ports{Alone: true}
-	f.Certificate.MissingNames = []string{"n.meet.example.org"} // which only those need who choose between nodes
-	if got := wrong(Examine(noon, f)); len(got) > 0 {
+	f.Certificate.MissingNames = []string{"n.meet.example.org"} // needed only to choose between nodes
+	if got := problems(Examine(noon, f)); len(got) > 0 {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestOneProxyFault: what a visit of the own site finds.
-func TestOneProxyFault(t *testing.T) {
+// Each result of the HTTP probe gives one finding.
+func TestProxyFindings(t *testing.T) {
 	const site = "https://meet.example.org"
 	fine := SiteProbe{Site: site, IsCluster: true, WebSocketURL: "wss://meet.example.org/xmpp-websocket", UpgradeStatus: 101}
 	loop := Incident{At: noon.Add(-time.Hour), From: netip.MustParseAddr("10.0.0.9"), URL: site}
 	for name, c := range map[string]struct {
 		spoil    func(*SiteProbe)
-		text, do string // "": nothing is wrong
+		text, do string // "" if nothing is wrong
 	}{
 		"none":              {func(*SiteProbe) {}, "", ""},
-		"somebody else":     {func(v *SiteProbe) { *v = SiteProbe{Site: site} }, "redirect loop: 10.0.0.9", ""}, // what was seen before
+		"somebody else":     {func(v *SiteProbe) { *v = SiteProbe{Site: site} }, "redirect loop: 10.0.0.9", ""}, // the earlier incident is reported
 		"a loop":            {func(v *SiteProbe) { *v = SiteProbe{Site: site, RedirectLoop: true} }, "redirect loop: " + site, "X-Forwarded-Proto"},
 		"says http":         {func(v *SiteProbe) { v.WebSocketURL = "ws://meet.example.org/xmpp-websocket" }, "told ws://meet", "X-Forwarded-Proto"},
 		"hides the host":    {func(v *SiteProbe) { v.WebSocketURL = "wss://10.0.0.5:8080/xmpp-websocket" }, "told wss://10.0.0.5:8080", "Host"},
@@ -169,10 +169,10 @@ func TestOneProxyFault(t *testing.T) {
 			f, v := healthy(), fine
 			c.spoil(&v)
 			f.Certificate, f.Proxy = Certificate{Off: true}, Proxy{Probes: []SiteProbe{v}, RedirectLoop: loop}
-			if !v.answers() {
+			if !v.responded() {
 				f.Certificate = healthy().Certificate
 			}
-			got := wrong(Examine(noon, f))
+			got := problems(Examine(noon, f))
 			if c.text == "" && len(got) == 0 {
 				return
 			}

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Regions is how rooms are bound to regions.
+// Regions describes how rooms are bound to regions.
 type Regions struct {
-	Rules  []Binding // that are in force, from whichever node
+	Rules  []Binding // in effect, from any node
 	Digest uint32    // of this node's own rules
 	Nodes  []RegionNode
 }
 
-// Binding is a pattern of rooms with the regions that all nodes allow it.
+// Binding is a room pattern and the regions that all nodes allow for it.
 type Binding struct {
 	Pattern string
 	Regions []string
@@ -23,13 +23,13 @@ type Binding struct {
 // RegionNode is a member of the cluster, or this node.
 type RegionNode struct {
 	Name, Region string
-	Digest       uint32 // of its rules, 0 for none
-	Legacy       bool   // its release knows no bindings
+	Digest       uint32 // of its rules; 0 if it has none
+	Legacy       bool   // its release does not support bindings
 	Gone         bool   // it died or left
-	Accepting    bool   // it takes new participants
+	Accepting    bool   // it accepts new participants
 }
 
-func regions(_ time.Time, f Facts) []Check {
+func checkRegions(_ time.Time, f Facts) []Check {
 	r := f.Regions
 	var all []Check
 	for _, n := range r.Nodes {
@@ -50,12 +50,12 @@ func regions(_ time.Time, f Facts) []Check {
 		}
 	}
 	for _, rule := range r.Rules {
-		all = append(all, r.coverage(rule))
+		all = append(all, r.checkCoverage(rule))
 	}
 	return all
 }
 
-func (r Regions) coverage(rule Binding) Check {
+func (r Regions) checkCoverage(rule Binding) Check {
 	if len(rule.Regions) == 0 {
 		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Remedy: "give every node the same section regions"}
 	}

@@ -23,12 +23,12 @@ func TestRegions(t *testing.T) {
 		{"ch", RegionNode{Region: "ch", Digest: 1, Gone: true}, Fail, "nobody can join"},
 		{"", self, Fail, "no region in common"},
 	} {
-		got := regions(time.Time{}, Facts{Regions: Regions{Rules: []Binding{{"a", strings.Fields(c.regions)}}, Digest: 1, Nodes: []RegionNode{self, c.other}}})
+		got := checkRegions(time.Time{}, Facts{Regions: Regions{Rules: []Binding{{"a", strings.Fields(c.regions)}}, Digest: 1, Nodes: []RegionNode{self, c.other}}})
 		if got[0].Status != c.status || !strings.Contains(got[0].Text, c.text) {
 			t.Errorf("got %+v, want %s: %s", got, c.status, c.text)
 		}
 	}
-	if got := regions(time.Time{}, Facts{Regions: Regions{Nodes: []RegionNode{{Legacy: true}, {}}}}); got != nil {
+	if got := checkRegions(time.Time{}, Facts{Regions: Regions{Nodes: []RegionNode{{Legacy: true}, {}}}}); got != nil {
 		t.Errorf("without rules: %+v", got)
 	}
 }

@@ -15,26 +15,26 @@ import (
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
-// Binding ties the ACME account to one that was made on the authority's site (External Account Binding, RFC 8555 7.3.4).
+// Binding ties the ACME account to an account on the CA's site (External Account Binding, RFC 8555 7.3.4).
 type Binding struct {
 	KeyID string
 	Key   []byte // for HMAC; it never leaves this node
 }
 
-// storedAccount is the note of the account that all nodes order by.
+// storedAccount is the store entry of the account that all nodes use.
 type storedAccount struct {
-	Authority string `json:"authority"`
+	Directory string `json:"authority"`
 	Key       []byte `json:"key"`               // PKCS #8
 	KeyID     string `json:"binding,omitempty"` // of the external account
-	Email     string `json:"email,omitempty"`   // that the authority was told last
+	Email     string `json:"email,omitempty"`   // as last sent to the CA
 }
 
-// account returns the account of the cluster, and whether it was registered just now. An account that exists is only looked up: some
-// authorities take a binding once, and a node without the binding can renew.
-func (o *ordering) account(ctx context.Context, client *acme.Client) (acme.Account, bool, error) {
+// account returns the cluster's account, and whether it was registered just now. An existing account is only looked up,
+// because some CAs accept a binding only once, and so that a node without the binding can renew.
+func (o *activeOrder) account(ctx context.Context, client *acme.Client) (acme.Account, bool, error) {
 	var stored storedAccount
 	keyID := o.cfg.Binding.KeyID
-	if o.cfg.Store.Read(accountNote, &stored) && stored.Authority == o.cfg.Directory && (keyID == "" || keyID == stored.KeyID) {
+	if o.cfg.Store.Read(accountEntry, &stored) && stored.Directory == o.cfg.Directory && (keyID == "" || keyID == stored.KeyID) {
 		key, err := x509.ParsePKCS8PrivateKey(stored.Key)
 		signer, ok := key.(crypto.Signer)
 		if !ok {
@@ -45,7 +45,7 @@ func (o *ordering) account(ctx context.Context, client *acme.Client) (acme.Accou
 			o.updateContact(ctx, client, account, stored)
 			return account, false, nil
 		}
-		if kind(err) != "accountDoesNotExist" {
+		if failureKind(err) != "accountDoesNotExist" {
 			return acme.Account{}, false, accountError(err)
 		}
 	}
@@ -53,12 +53,12 @@ func (o *ordering) account(ctx context.Context, client *acme.Client) (acme.Accou
 	return account, true, err
 }
 
-func (o *ordering) register(ctx context.Context, client *acme.Client) (acme.Account, error) {
+func (o *activeOrder) register(ctx context.Context, client *acme.Client) (acme.Account, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return acme.Account{}, err
 	}
-	stored := storedAccount{Authority: o.cfg.Directory, KeyID: o.cfg.Binding.KeyID, Email: o.cfg.Email}
+	stored := storedAccount{Directory: o.cfg.Directory, KeyID: o.cfg.Binding.KeyID, Email: o.cfg.Email}
 	if stored.Key, err = x509.MarshalPKCS8PrivateKey(key); err != nil {
 		return acme.Account{}, err
 	}
@@ -71,12 +71,12 @@ func (o *ordering) register(ctx context.Context, client *acme.Client) (acme.Acco
 	if account, err = client.NewAccount(ctx, account); err != nil {
 		return acme.Account{}, accountError(err)
 	}
-	o.write(accountNote, stored)
+	o.write(accountEntry, stored)
 	return account, nil
 }
 
-// updateContact tells the authority of a new address. A refusal does not hold up the certificate.
-func (o *ordering) updateContact(ctx context.Context, client *acme.Client, account acme.Account, stored storedAccount) {
+// updateContact sends a changed address to the CA. A refusal does not block the order.
+func (o *activeOrder) updateContact(ctx context.Context, client *acme.Client, account acme.Account, stored storedAccount) {
 	if o.cfg.Email == "" || o.cfg.Email == stored.Email {
 		return
 	}
@@ -85,20 +85,20 @@ func (o *ordering) updateContact(ctx context.Context, client *acme.Client, accou
 		return
 	}
 	stored.Email = o.cfg.Email
-	o.write(accountNote, stored)
+	o.write(accountEntry, stored)
 }
 
-func (o *ordering) contact() []string {
+func (o *activeOrder) contact() []string {
 	if o.cfg.Email == "" {
 		return nil
 	}
 	return []string{"mailto:" + o.cfg.Email}
 }
 
-// accountError tells a refused account from a failed challenge: authorities call both "unauthorized".
+// accountError distinguishes a refused account from a failed challenge: CAs report both as "unauthorized".
 func accountError(err error) error {
 	err = fmt.Errorf("account: %w", err)
-	if k := kind(err); k == "unauthorized" || k == "malformed" {
+	if k := failureKind(err); k == "unauthorized" || k == "malformed" {
 		return failure{plan.AccountRefused, err}
 	}
 	return err

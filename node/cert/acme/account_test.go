@@ -22,7 +22,7 @@ func requests(a *authority.Authority, containing string) int {
 
 func TestExternalAccountBinding(t *testing.T) {
 	key, other := []byte(strings.Repeat("\xfb\xff", 16)), []byte(strings.Repeat("o", 32))
-	w := &wall{board: lww.Map{}}
+	w := &sharedStore{entries: lww.Map{}}
 	clear, secure := serve(t, service(w, "b", ""), true, true)
 	a := authority.Start(t, authority.Config{
 		HTTP: clear, TLS: secure, Resolver: authority.Resolver(t), Bindings: map[string][]byte{"first": key, "second": other}, Profile: "shortlived",
@@ -32,8 +32,8 @@ func TestExternalAccountBinding(t *testing.T) {
 		name           string
 		binding        Binding
 		email, profile string
-		remedy         string // "": the order succeeds
-		bindings       int    // that the authority has been sent by then
+		remedy         string // "" if the order succeeds
+		bindings       int    // sent to the CA so far
 	}{
 		{name: "without a binding", remedy: "make an account on the authority's site"},
 		{name: "a wrong key", binding: Binding{"first", other}, remedy: "compare --acme-eab-id", bindings: 1},
@@ -62,7 +62,7 @@ func TestExternalAccountBinding(t *testing.T) {
 			t.Errorf("%s was sent %d times", once, got)
 		}
 	}
-	shared, err := json.Marshal(w.board)
+	shared, err := json.Marshal(w.entries)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,10 +76,10 @@ func TestExternalAccountBinding(t *testing.T) {
 	}
 }
 
-// TestPrivateAuthority: no root of the system vouches for the directory, and the authority has lost the account.
-func TestPrivateAuthority(t *testing.T) {
+// The system does not trust the directory's root, and later the CA has lost the account.
+func TestPrivateCA(t *testing.T) {
 	system := http.DefaultTransport
-	w := &wall{board: lww.Map{}}
+	w := &sharedStore{entries: lww.Map{}}
 	clear, secure := serve(t, service(w, "b", ""), true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
 	http.DefaultTransport = system
@@ -96,15 +96,15 @@ func TestPrivateAuthority(t *testing.T) {
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Fatalf("%+v", last)
 	}
-	s.write(accountNote, storedAccount{Authority: a.URL, Key: s.State().Current.Key})
+	s.write(accountEntry, storedAccount{Directory: a.URL, Key: s.State().Current.Key})
 	if last := order(t, s, domain); last.Failures != 0 {
 		t.Errorf("with an account that the authority does not know: %+v", last)
 	}
 }
 
-// TestWildcardBesideOtherNames: the domain can be proven by DNS alone and the other names by anything else, and no challenge fails.
-func TestWildcardBesideOtherNames(t *testing.T) {
-	w := &wall{board: lww.Map{}}
+// The domain can be validated only by DNS, and the other names only by other means. No challenge may fail.
+func TestWildcardWithOtherNames(t *testing.T) {
+	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: txt(t, answering)})

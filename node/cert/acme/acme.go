@@ -1,34 +1,39 @@
-// Package acme gets the certificate that all nodes of a cluster show, from a public authority or one of the organisation's own, by ACME (RFC 8555). It
-// is the driver of github.com/mholt/acmez; who orders when is decided by node/cert/acme/plan.
+// Package acme obtains the certificate that all nodes of a cluster present, from a public or private certificate
+// authority (CA), using ACME (RFC 8555). It is the driver of github.com/mholt/acmez; node/cert/acme/plan decides which
+// node orders, and when.
 //
-// Nothing is asked of an authority unless [Config.Directory] names one. By ordering, the operator agrees to its terms of service.
+// No CA is contacted unless [Config.Directory] names one. By ordering, the operator agrees to the CA's terms of
+// service.
 //
-// # What all nodes know
+// # Shared state
 //
-// These are notes (node/internal/store):
+// These entries are in the replicated store (node/internal/store):
 //
-//	acme account      the key of the account, so that all nodes order by one
+//	acme account      the account key, so that all nodes use one account
 //	acme order        the last order (plan.Order)
-//	acme challenges   what the authority is to find while an order is under way
+//	acme challenges   the pending challenges while an order is in progress
 //	acme certificate  the certificate with its key (plan.Certificate)
 //
-// A node that orders nothing has them too: it shows the certificate and answers challenges, whichever node the authority asks.
+// A node that does not order has them too: it presents the certificate and answers challenges, because the CA may
+// contact any node.
 //
-// # An order
+// # Orders
 //
-// The node whose turn it is writes down that it begins, makes an account if there is none, and orders. It tells all other nodes of each challenge before it
-// tells the authority that it may look. Challenges are answered as
+// The node whose turn it is records the start of the order, registers an account if there is none, and orders. It
+// replicates each challenge to all peers before it asks the CA to validate it. Challenges are answered as follows:
 //
 //	dns-01       TXT records of _acme-challenge.<domain> ([Service.TXT])
 //	http-01      GET /.well-known/acme-challenge/<token> ([Service.ServeHTTP])
-//	tls-alpn-01  a certificate for who asks by the protocol acme-tls/1 ([Service.ChallengeCertificate], RFC 8737)
+//	tls-alpn-01  a certificate for the ALPN protocol acme-tls/1 ([Service.ChallengeCertificate], RFC 8737)
 //
-// The domain with its wildcard takes the first, any other name one of the last two; when one fails the other is tried. Whatever goes wrong, the
-// certificate before stays. Kinds of failures are those of RFC 8555 6.7 without their namespace, and the constants of package plan.
+// The domain with its wildcard uses the first. Any other name uses one of the last two, and the other if that fails.
+// After any failure the previous certificate stays in use. Failure kinds are the problem types of RFC 8555 6.7 without
+// their namespace, and the constants of package plan.
 //
-// # The account
+// # Account
 //
-// The cluster has one account. A new one is registered for another authority, for another [Binding], and when the authority has lost it.
+// The cluster has one account. A new one is registered for another CA, for another [Binding], and when the CA no longer
+// knows the account.
 package acme
 
 import (
@@ -47,17 +52,17 @@ import (
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
-// Names of notes.
+// Names of the entries in the replicated store.
 const (
-	accountNote     = "acme account"
-	orderNote       = "acme order"
-	challengesNote  = "acme challenges"
-	certificateNote = "acme certificate"
+	accountEntry     = "acme account"
+	orderEntry       = "acme order"
+	challengesEntry  = "acme challenges"
+	certificateEntry = "acme certificate"
 )
 
-const beat = time.Second
+const tickInterval = time.Second
 
-// Store are what all nodes know ([board.Keeper]).
+// Store is the replicated store (node/internal/store).
 type Store interface {
 	Read(name string, into any) bool
 	Write(name string, value any) error
@@ -65,65 +70,65 @@ type Store interface {
 	Synced() bool
 }
 
-// Config says for whom certificates are ordered, and where.
+// Config names the CA and the domain.
 type Config struct {
-	Directory   string // URL of the directory, "" to order nothing
+	Directory   string // URL of the CA's directory; "" to order nothing
 	Domain      string
 	Self        identity.Name
-	Nodes       func() []plan.Node // that are alive, this one too
-	ExpectPeers bool               // there should be others
+	Nodes       func() []plan.Node // the live nodes, including this one
+	ExpectPeers bool               // the node is configured to be in a cluster
 	Store       Store
 	Log         *slog.Logger
 
-	Email   string         // contact of the account; "": none
-	Profile string         // "": the authority's default
-	Binding Binding        // zero: none
-	Roots   *x509.CertPool // that vouch for the directory; nil: those of the system
+	Email   string         // contact of the account; optional
+	Profile string         // "" for the CA's default
+	Binding Binding        // optional
+	Roots   *x509.CertPool // trusted for the directory; nil for the system's roots
 }
 
-// Service orders certificates and shows what was ordered. Its methods may be called at once from several goroutines.
+// Service orders certificates and provides the current one. Its methods are safe for concurrent use.
 type Service struct {
-	cfg   Config
-	since time.Time
+	cfg     Config
+	started time.Time
 
-	mu      sync.Mutex // guards
-	shown   *tls.Certificate
-	of      []byte                      // the leaf that shown was made of
-	offered map[string]*tls.Certificate // for tls-alpn-01, by key authorization
+	mu             sync.Mutex // guards the fields below
+	current        *tls.Certificate
+	currentLeaf    []byte                      // the DER leaf from which current was built
+	challengeCerts map[string]*tls.Certificate // for tls-alpn-01, by key authorization
 }
 
-// New returns a service that orders nothing before Run.
+// New returns a service that orders nothing until Run is called.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, since: time.Now(), offered: map[string]*tls.Certificate{}}
+	return &Service{cfg: cfg, started: time.Now(), challengeCerts: map[string]*tls.Certificate{}}
 }
 
-// State is how certificates are ordered.
+// State is the status of certificate ordering.
 type State struct {
 	plan.Plan
 	Last plan.Order
-	// Current is the certificate that all nodes have, without names when there is none.
+	// Current is the cluster's certificate. It has no names if there is none.
 	Current plan.Certificate
 }
 
 // State returns the last order and the next.
 func (s *Service) State() State {
 	var state State
-	s.cfg.Store.Read(orderNote, &state.Last)
-	s.cfg.Store.Read(certificateNote, &state.Current)
+	s.cfg.Store.Read(orderEntry, &state.Last)
+	s.cfg.Store.Read(certificateEntry, &state.Current)
 	state.Plan = plan.Next(plan.View{
-		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.since, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
+		Now: time.Now(), Self: s.cfg.Self, Domain: s.cfg.Domain, Nodes: s.cfg.Nodes(), Started: s.started, ExpectPeers: s.cfg.ExpectPeers, Synced: s.cfg.Store.Synced(),
 	}, state.Current, state.Last)
 	return state
 }
 
-// Run orders what is due when it is this node's turn, until ctx ends.
+// Run places the orders that are due when it is this node's turn, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	if s.cfg.Directory == "" {
 		return
 	}
-	ticker := time.NewTicker(beat)
+	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
-	var consulted time.Time
+	var lastRenewalCheck time.Time
 	for {
 		select {
 		case <-ctx.Done():
@@ -133,30 +138,30 @@ func (s *Service) Run(ctx context.Context) {
 			case state.By != s.cfg.Self:
 			case !now.Before(state.At):
 				s.order(ctx, state.Plan)
-			case now.Sub(consulted) > consultEvery:
-				consulted = now
-				s.consult(ctx, state.Current)
+			case now.Sub(lastRenewalCheck) > renewalInfoInterval:
+				lastRenewalCheck = now
+				s.checkRenewalInfo(ctx, state.Current)
 			}
 		}
 	}
 }
 
-// Certificate returns the certificate that all nodes have, or nil when there is none for the domain.
+// Certificate returns the cluster's certificate, or nil if there is none for the domain.
 func (s *Service) Certificate() *tls.Certificate {
 	var c plan.Certificate
-	if !s.cfg.Store.Read(certificateNote, &c) || len(c.Chain) == 0 {
+	if !s.cfg.Store.Read(certificateEntry, &c) || len(c.Chain) == 0 {
 		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !bytes.Equal(s.of, c.Chain[0]) {
-		made, err := assemble(c, s.cfg.Domain)
+	if !bytes.Equal(s.currentLeaf, c.Chain[0]) {
+		certificate, err := assemble(c, s.cfg.Domain)
 		if err != nil {
 			s.cfg.Log.Error("the certificate that all nodes have cannot be used", "error", err)
 		}
-		s.shown, s.of = made, c.Chain[0]
+		s.current, s.currentLeaf = certificate, c.Chain[0]
 	}
-	return s.shown
+	return s.current
 }
 
 func assemble(c plan.Certificate, domain string) (*tls.Certificate, error) {
@@ -174,9 +179,9 @@ func assemble(c plan.Certificate, domain string) (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: c.Chain, PrivateKey: key, Leaf: leaf}, nil
 }
 
-// challenges are those that the authority may look for now.
+// challenges returns the challenges that the CA may validate now.
 func (s *Service) challenges() []acme.Challenge {
 	var all []acme.Challenge
-	s.cfg.Store.Read(challengesNote, &all)
+	s.cfg.Store.Read(challengesEntry, &all)
 	return all
 }

@@ -25,32 +25,32 @@ import (
 
 const domain = "meet.example.org"
 
-// wall has the notes of all nodes of a test.
-type wall struct {
-	mu    sync.Mutex
-	board lww.Map
-	full  bool // for certificates
+// sharedStore is the store of all nodes of a test.
+type sharedStore struct {
+	mu      sync.Mutex
+	entries lww.Map
+	full    bool // writing a certificate fails
 }
 
-func (w *wall) Read(name string, into any) bool {
+func (w *sharedStore) Read(name string, into any) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.board.Read(name, into)
+	return w.entries.Read(name, into)
 }
 
-func (w *wall) Write(name string, value any) error {
+func (w *sharedStore) Write(name string, value any) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.full && name == certificateNote {
+	if w.full && name == certificateEntry {
 		return errors.New("too large")
 	}
-	return w.board.Write(time.Now(), "a", name, value)
+	return w.entries.Write(time.Now(), "a", name, value)
 }
 
-func (w *wall) Broadcast(context.Context) []identity.Name { return nil }
-func (w *wall) Synced() bool                              { return true }
+func (w *sharedStore) Broadcast(context.Context) []identity.Name { return nil }
+func (w *sharedStore) Synced() bool                              { return true }
 
-func service(w *wall, self identity.Name, url string) *Service {
+func service(w *sharedStore, self identity.Name, url string) *Service {
 	return New(Config{Directory: url, Domain: domain, Self: self, Store: w, Log: slog.New(slog.DiscardHandler), Nodes: func() []plan.Node {
 		return []plan.Node{{Name: "a", DirectoryHash: plan.HashDirectory(url)}}
 	}})
@@ -77,29 +77,29 @@ func serve(t *testing.T, s *Service, http1, alpn bool) (int, int) {
 	return port(clear), port(secure)
 }
 
-// order has a node order a certificate for names, and returns how it went.
+// order has a node order a certificate for names, and returns the result.
 func order(t *testing.T, s *Service, names ...string) plan.Order {
 	t.Helper()
 	s.order(t.Context(), plan.Plan{By: "a", Names: names})
 	return s.State().Last
 }
 
-// TestWithoutDNS has one node order while another one is asked by the authority.
+// One node orders, and the CA validates against another.
 func TestWithoutDNS(t *testing.T) {
 	for name, c := range map[string]struct{ http, alpn bool }{"http-01": {true, false}, "tls-alpn-01": {false, true}} {
 		t.Run(name, func(t *testing.T) {
-			w := &wall{board: lww.Map{}}
+			w := &sharedStore{entries: lww.Map{}}
 			asked := service(w, "b", "")
 			clear, secure := serve(t, asked, c.http, c.alpn)
 			a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
 			if last := order(t, service(w, "a", a.URL), domain); last.Failures != 0 {
 				t.Fatalf("%+v", last)
 			}
-			shown := asked.Certificate()
-			if shown == nil || !slices.Equal(shown.Leaf.DNSNames, []string{domain}) || len(shown.Certificate) < 2 {
-				t.Fatalf("the other node shows %+v", shown)
+			current := asked.Certificate()
+			if current == nil || !slices.Equal(current.Leaf.DNSNames, []string{domain}) || len(current.Certificate) < 2 {
+				t.Fatalf("the other node shows %+v", current)
 			}
-			if again := asked.Certificate(); again != shown {
+			if again := asked.Certificate(); again != current {
 				t.Error("the certificate is read each time")
 			}
 			if asked.TXT() != nil || len(asked.challenges()) != 0 {
@@ -109,9 +109,9 @@ func TestWithoutDNS(t *testing.T) {
 	}
 }
 
-// TestWildcard answers the authority's questions for TXT records, and orders twice by one account.
+// TestWildcard answers the CA's TXT queries, and orders twice with one account.
 func TestWildcard(t *testing.T) {
-	w := &wall{board: lww.Map{}}
+	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	a := authority.Start(t, authority.Config{Resolver: txt(t, answering)})
 	var account string
@@ -119,7 +119,7 @@ func TestWildcard(t *testing.T) {
 		if last := order(t, service(w, node, a.URL), domain, "*."+domain); last.Failures != 0 {
 			t.Fatalf("%+v", last)
 		}
-		if now := string(w.board[accountNote].Value); account != "" && now != account {
+		if now := string(w.entries[accountEntry].Value); account != "" && now != account {
 			t.Error("each node has an account of its own")
 		} else {
 			account = now
@@ -129,8 +129,8 @@ func TestWildcard(t *testing.T) {
 	if c.Leaf.VerifyHostname("node."+domain) != nil || c.Leaf.VerifyHostname(domain) != nil {
 		t.Errorf("it is for %v", c.Leaf.DNSNames)
 	}
-	for name, size := range map[string]int{certificateNote: lww.MaxValueSize / 2, challengesNote: lww.MaxValueSize / 4} {
-		if n := len(w.board[name].Value); n > size {
+	for name, size := range map[string]int{certificateEntry: lww.MaxValueSize / 2, challengesEntry: lww.MaxValueSize / 4} {
+		if n := len(w.entries[name].Value); n > size {
 			t.Errorf("%s has %d bytes", name, n)
 		}
 	}
@@ -139,9 +139,9 @@ func TestWildcard(t *testing.T) {
 	}
 }
 
-// TestSooner has the authority want a certificate renewed at once, not after two months.
-func TestSooner(t *testing.T) {
-	w := &wall{board: lww.Map{}}
+// The CA asks for renewal at once instead of after two months.
+func TestEarlyRenewal(t *testing.T) {
+	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
@@ -150,17 +150,17 @@ func TestSooner(t *testing.T) {
 		t.Fatalf("%+v", last)
 	}
 	usual := s.State()
-	s.consult(t.Context(), usual.Current)
+	s.checkRenewalInfo(t.Context(), usual.Current)
 	if now := s.State(); !now.At.Equal(usual.At) {
 		t.Errorf("renewed at %v, and not at %v", now.At, usual.At)
 	}
-	shown := answering.Certificate()
-	a.Hurry(t, shown.Leaf, time.Now())
-	s.consult(t.Context(), usual.Current)
+	current := answering.Certificate()
+	a.Hurry(t, current.Leaf, time.Now())
+	s.checkRenewalInfo(t.Context(), usual.Current)
 	if now := s.State(); now.At.After(time.Now().Add(time.Hour)) {
 		t.Errorf("renewed at %v", now.At)
 	}
-	if last := order(t, s, domain); last.Failures != 0 || answering.Certificate().Leaf.Equal(shown.Leaf) {
+	if last := order(t, s, domain); last.Failures != 0 || answering.Certificate().Leaf.Equal(current.Leaf) {
 		t.Errorf("%+v", last)
 	}
 }
@@ -191,9 +191,9 @@ func txt(t *testing.T, s *Service) string {
 	return listener.Addr().String()
 }
 
-// TestFailures names what goes wrong, and keeps the certificate before.
+// Each failure gets the right kind, and the previous certificate stays.
 func TestFailures(t *testing.T) {
-	w := &wall{board: lww.Map{}}
+	w := &sharedStore{entries: lww.Map{}}
 	answering := service(w, "b", "")
 	clear, secure := serve(t, answering, true, true)
 	a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
@@ -203,7 +203,7 @@ func TestFailures(t *testing.T) {
 	}
 	before := answering.Certificate()
 	limited := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodHead { // who wants a nonce gets one
+		if r.Method == http.MethodHead { // nonce requests succeed
 			w.Header().Set("Replay-Nonce", "nonce")
 			return
 		}
@@ -241,7 +241,7 @@ func TestFailures(t *testing.T) {
 	}
 	a.Instead.Store(nil)
 	w.full = true
-	if last := order(t, s, domain); last.Failures != 1 || last.Error != "too large" { // else the next one would be ordered soon
+	if last := order(t, s, domain); last.Failures != 1 || last.Error != "too large" { // otherwise the next order would follow soon
 		t.Errorf("a certificate that cannot be kept: %+v", last)
 	}
 }

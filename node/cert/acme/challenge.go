@@ -1,46 +1,67 @@
 package acme
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
-	"fmt"
+	"crypto/tls"
 	"io"
 	"net/http"
 	"slices"
 
+	"github.com/mholt/acmez/v3"
 	"github.com/mholt/acmez/v3/acme"
 )
 
-// maxResponse bounds a response that is rewritten; an authorization takes about a kilobyte.
-const maxResponse = 1 << 20
+const (
+	// HTTPChallengePath is the path prefix of http-01; a token follows.
+	HTTPChallengePath = "/.well-known/acme-challenge/"
+	// ALPNProtocol is the protocol that tls-alpn-01 negotiates.
+	ALPNProtocol = acmez.ACMETLS1Protocol
+)
 
-// answerable is the transport of an order with names inside and outside the delegated zone. The library chooses among its solvers
-// without regard to the name, and authorities count each failed challenge. So this hides from each authorization the challenges that the
-// nodes cannot answer: the domain takes dns-01, and every other name does not.
-type answerable struct {
-	next   http.RoundTripper
-	domain string
-}
-
-func (a answerable) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := a.next.RoundTrip(r)
-	if err != nil || r.Method != http.MethodPost || response.StatusCode != http.StatusOK {
-		return response, err
-	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
-	if err := errors.Join(err, response.Body.Close()); err != nil {
-		return nil, fmt.Errorf("read the response: %w", err)
-	}
-	var authorization acme.Authorization
-	if json.Unmarshal(body, &authorization) == nil && authorization.Status == acme.StatusPending && len(authorization.Challenges) > 0 {
-		authorization.Challenges = slices.DeleteFunc(authorization.Challenges, func(c acme.Challenge) bool {
-			return (c.Type == acme.ChallengeTypeDNS01) != (authorization.Identifier.Value == a.domain)
-		})
-		if body, err = json.Marshal(authorization); err != nil {
-			return nil, err
+// TXT returns the records of _acme-challenge.<domain>.
+func (s *Service) TXT() []string {
+	var all []string
+	for _, c := range s.challenges() {
+		if c.Type == acme.ChallengeTypeDNS01 {
+			all = append(all, c.DNS01KeyAuthorization())
 		}
 	}
-	response.Body, response.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-	return response, nil
+	return all
+}
+
+// ServeHTTP answers http-01.
+func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	for _, c := range s.challenges() {
+		if c.Type == acme.ChallengeTypeHTTP01 && r.URL.Path == c.HTTP01ResourcePath() {
+			w.Header().Set("Content-Type", "text/plain")
+			_, _ = io.WriteString(w, c.KeyAuthorization) // if the CA has disconnected, it fails the order itself
+			return
+		}
+	}
+	http.NotFound(w, r)
+}
+
+// ChallengeCertificate returns the certificate for a tls-alpn-01 validation, or nil for any other client.
+func (s *Service) ChallengeCertificate(hello *tls.ClientHelloInfo) *tls.Certificate {
+	if !slices.Equal(hello.SupportedProtos, []string{ALPNProtocol}) {
+		return nil
+	}
+	for _, c := range s.challenges() {
+		if c.Type != acme.ChallengeTypeTLSALPN01 || c.Identifier.Value != hello.ServerName {
+			continue
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		certificate := s.challengeCerts[c.KeyAuthorization]
+		if certificate == nil {
+			var err error
+			if certificate, err = acmez.TLSALPN01ChallengeCert(c); err != nil {
+				s.cfg.Log.Error("a challenge of the authority cannot be answered", "type", c.Type, "error", err)
+				return nil
+			}
+			clear(s.challengeCerts) // drop those of earlier orders
+			s.challengeCerts[c.KeyAuthorization] = certificate
+		}
+		return certificate
+	}
+	return nil
 }

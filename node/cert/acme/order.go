@@ -26,24 +26,24 @@ import (
 )
 
 const (
-	requestTime = 30 * time.Second
-	tellTime    = 6 * time.Second
-	longestText = 500 // bytes of an error that all nodes keep
+	requestTimeout   = 30 * time.Second
+	broadcastTimeout = 6 * time.Second
+	maxErrorLength   = 500 // bytes of an error that are replicated
 
-	maxCAAIdentities = 3 // that all nodes keep; any one of them is enough
+	maxCAAIdentities = 3 // that are replicated; any one of them is enough
 )
 
-// order makes the order of a plan and writes down how it went.
+// order places the planned order and records the result.
 func (s *Service) order(ctx context.Context, p plan.Plan) {
 	last := plan.Order{By: s.cfg.Self, Directory: s.cfg.Directory, Names: p.Names, Began: time.Now(), Failures: p.Failures}
-	s.write(orderNote, last)
-	s.tell(ctx) // so that nobody else begins
+	s.write(orderEntry, last)
+	s.broadcast(ctx) // so that no other node starts an order
 	s.cfg.Log.Info("ordering a certificate", "authority", s.cfg.Directory, "names", p.Names)
 	limited, cancel := context.WithTimeout(ctx, plan.OrderTimeout)
 	defer cancel()
-	o := &ordering{Service: s, next: s.transport()}
+	o := &activeOrder{Service: s, next: s.transport()}
 	c, err := o.obtain(limited, p)
-	if ctx.Err() != nil { // the node stops: another one, or its next start, goes on
+	if ctx.Err() != nil { // the node is stopping; another node or the next start continues
 		return
 	}
 	last.Ended = time.Now()
@@ -51,22 +51,22 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 		err = fmt.Errorf("the new certificate holds from %v to %v: is the clock of this machine right?", c.NotBefore, c.NotAfter)
 	}
 	if err == nil {
-		err = s.cfg.Store.Write(certificateNote, c) // one with a very long chain does not fit
+		err = s.cfg.Store.Write(certificateEntry, c) // fails for a very long chain
 	}
-	s.write(challengesNote, []acme.Challenge{})
+	s.write(challengesEntry, []acme.Challenge{})
 	if err != nil {
 		last.Failures++
-		last.Problem, last.Error, last.RetryAfter = kind(err), cut(err.Error()), o.until()
+		last.Problem, last.Error, last.RetryAfter = failureKind(err), truncate(err.Error()), o.retryAfter()
 		last.CAA = o.caa
-		s.write(orderNote, last)
+		s.write(orderEntry, last)
 		s.cfg.Log.Warn("no certificate from the authority; the one before stays", "authority", s.cfg.Directory, "names", p.Names, "kind", last.Problem,
 			"error", last.Error, "do", last.Remedy(), "again", s.State().At)
 	} else {
 		last.Failures = 0
-		s.write(orderNote, last)
+		s.write(orderEntry, last)
 		s.cfg.Log.Info("all nodes have a new certificate", "authority", s.cfg.Directory, "names", p.Names, "ends", c.NotAfter)
 	}
-	s.tell(ctx)
+	s.broadcast(ctx)
 }
 
 func (s *Service) write(name string, value any) {
@@ -75,33 +75,33 @@ func (s *Service) write(name string, value any) {
 	}
 }
 
-func (s *Service) tell(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, tellTime)
+func (s *Service) broadcast(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, broadcastTimeout)
 	defer cancel()
 	if missed := s.cfg.Store.Broadcast(ctx); len(missed) > 0 {
 		s.cfg.Log.Warn("some nodes know nothing of an order of a certificate, which fails when the authority asks one of them; do they run this release?", "nodes", missed)
 	}
 }
 
-// ordering is one order under way: the solver of its challenges, and what the authority says of pauses.
-type ordering struct {
+// activeOrder is an order in progress. It solves the challenges and records the CA's Retry-After.
+type activeOrder struct {
 	*Service
 	next http.RoundTripper
-	caa  []string // what CAA records call the authority
+	caa  []string // the CA's identities in CAA records
 
-	mu    sync.Mutex // guards
-	open  []acme.Challenge
-	told  bool
-	pause time.Time
+	mu         sync.Mutex // guards the fields below
+	pending    []acme.Challenge
+	replicated bool
+	retryAt    time.Time
 }
 
 var (
-	_ acmez.Waiter      = (*ordering)(nil)
-	_ http.RoundTripper = (*ordering)(nil)
+	_ acmez.Waiter      = (*activeOrder)(nil)
+	_ http.RoundTripper = (*activeOrder)(nil)
 )
 
 // obtain orders the certificate of a plan.
-func (o *ordering) obtain(ctx context.Context, p plan.Plan) (plan.Certificate, error) {
+func (o *activeOrder) obtain(ctx context.Context, p plan.Plan) (plan.Certificate, error) {
 	client := o.solver(p.Names)
 	if err := o.readDirectory(ctx, client.Client); err != nil {
 		return plan.Certificate{}, err
@@ -123,7 +123,7 @@ func (o *ordering) obtain(ctx context.Context, p plan.Plan) (plan.Certificate, e
 		return plan.Certificate{}, err
 	}
 	order.Profile = o.cfg.Profile
-	if p.Failures == 0 && !fresh { // else it may be just that which the authority refuses
+	if p.Failures == 0 && !fresh { // after a failure, this field may be what the CA rejects
 		order.Replaces = o.replaces(ctx, client.Client)
 	}
 	chains, err := client.ObtainCertificate(ctx, order)
@@ -136,26 +136,26 @@ func (o *ordering) obtain(ctx context.Context, p plan.Plan) (plan.Certificate, e
 	return pack(o.cfg.Directory, chains[0].ChainPEM, key)
 }
 
-// solver returns a client that answers the challenges which fit the names.
-func (o *ordering) solver(names []string) acmez.Client {
+// solver returns a client that solves the challenges that suit the names.
+func (o *activeOrder) solver(names []string) acmez.Client {
 	solvers := map[string]acmez.Solver{acme.ChallengeTypeHTTP01: o, acme.ChallengeTypeTLSALPN01: o}
 	var transport http.RoundTripper = o
 	if plan.HasWildcard(names) {
 		solvers[acme.ChallengeTypeDNS01] = o
-		transport = answerable{next: o, domain: o.cfg.Domain}
+		transport = challengeFilter{next: o, domain: o.cfg.Domain}
 	}
 	return acmez.Client{Client: o.client(transport), ChallengeSolvers: solvers}
 }
 
-// readDirectory notes what the authority says of itself, and fails when it lacks the profile.
-func (o *ordering) readDirectory(ctx context.Context, client *acme.Client) error {
+// readDirectory records the CA's metadata, and fails if the CA does not offer the profile.
+func (o *activeOrder) readDirectory(ctx context.Context, client *acme.Client) error {
 	directory, err := client.GetDirectory(ctx)
 	if err != nil {
 		return fmt.Errorf("read the directory: %w", err)
 	}
 	meta := cmp.Or(directory.Meta, &acme.DirectoryMeta{})
 	for _, identity := range meta.CAAIdentities[:min(len(meta.CAAIdentities), maxCAAIdentities)] {
-		o.caa = append(o.caa, cut(identity))
+		o.caa = append(o.caa, truncate(identity))
 	}
 	if _, offered := meta.Profiles[o.cfg.Profile]; !offered && o.cfg.Profile != "" {
 		return failure{plan.InvalidProfile, fmt.Errorf("the authority has no profile %q; it offers %q", o.cfg.Profile, slices.Sorted(maps.Keys(meta.Profiles)))}
@@ -163,25 +163,26 @@ func (o *ordering) readDirectory(ctx context.Context, client *acme.Client) error
 	return nil
 }
 
-// replaces returns the certificate before. Authorities that want to know it do not count the order against their limits (RFC 9773 5).
-func (o *ordering) replaces(ctx context.Context, client *acme.Client) *x509.Certificate {
-	var before plan.Certificate
+// replaces returns the previous certificate. CAs that support this exempt the order from rate limits (RFC 9773 5).
+func (o *activeOrder) replaces(ctx context.Context, client *acme.Client) *x509.Certificate {
+	var previous plan.Certificate
 	directory, err := client.GetDirectory(ctx)
-	if err != nil || directory.RenewalInfo == "" || !o.cfg.Store.Read(certificateNote, &before) || before.Directory != o.cfg.Directory || len(before.Chain) == 0 {
+	if err != nil || directory.RenewalInfo == "" || !o.cfg.Store.Read(certificateEntry, &previous) || previous.Directory != o.cfg.Directory || len(previous.Chain) == 0 {
 		return nil
 	}
-	leaf, err := x509.ParseCertificate(before.Chain[0])
+	leaf, err := x509.ParseCertificate(previous.Chain[0])
 	if err != nil {
 		return nil
 	}
 	return leaf
 }
 
-func pack(authority string, chain []byte, key crypto.Signer) (plan.Certificate, error) {
-	c := plan.Certificate{Directory: authority}
+func pack(directory string, chain []byte, key crypto.Signer) (plan.Certificate, error) {
+	c := plan.Certificate{Directory: directory}
 	for {
 		var block *pem.Block
-		if block, chain = pem.Decode(chain); block == nil {
+		block, chain = pem.Decode(chain)
+		if block == nil {
 			break
 		}
 		c.Chain = append(c.Chain, block.Bytes)
@@ -198,40 +199,40 @@ func pack(authority string, chain []byte, key crypto.Signer) (plan.Certificate, 
 	return c, err
 }
 
-// Present notes a challenge down.
-func (o *ordering) Present(_ context.Context, c acme.Challenge) error {
+// Present records a challenge.
+func (o *activeOrder) Present(_ context.Context, c acme.Challenge) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c.Error, c.URL, c.Status = nil, "", "" // nobody answers by these
-	o.open, o.told = append(o.open, c), false
+	c.Error, c.URL, c.Status = nil, "", "" // not needed to answer it
+	o.pending, o.replicated = append(o.pending, c), false
 	return nil
 }
 
-// Wait returns when all nodes can answer.
-func (o *ordering) Wait(ctx context.Context, _ acme.Challenge) error {
+// Wait returns when the challenges are replicated to all nodes.
+func (o *activeOrder) Wait(ctx context.Context, _ acme.Challenge) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.told {
+	if o.replicated {
 		return nil
 	}
-	if err := o.cfg.Store.Write(challengesNote, o.open); err != nil {
+	if err := o.cfg.Store.Write(challengesEntry, o.pending); err != nil {
 		return err
 	}
-	o.tell(ctx)
-	o.told = true
+	o.broadcast(ctx)
+	o.replicated = true
 	return nil
 }
 
-// CleanUp forgets a challenge. The other nodes are told at the end of the order.
-func (o *ordering) CleanUp(_ context.Context, c acme.Challenge) error {
+// CleanUp removes a challenge. The peers learn of that at the end of the order.
+func (o *activeOrder) CleanUp(_ context.Context, c acme.Challenge) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.open = slices.DeleteFunc(o.open, func(one acme.Challenge) bool { return one.Type == c.Type && one.Token == c.Token })
+	o.pending = slices.DeleteFunc(o.pending, func(one acme.Challenge) bool { return one.Type == c.Type && one.Token == c.Token })
 	return nil
 }
 
-// RoundTrip keeps what the authority says of pauses when it refuses something.
-func (o *ordering) RoundTrip(r *http.Request) (*http.Response, error) {
+// RoundTrip records the Retry-After header of a response that refuses a request.
+func (o *activeOrder) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := o.next.RoundTrip(r)
 	if err != nil || response.StatusCode != http.StatusTooManyRequests && response.StatusCode != http.StatusServiceUnavailable {
 		return response, err
@@ -244,25 +245,25 @@ func (o *ordering) RoundTrip(r *http.Request) (*http.Response, error) {
 	if failed == nil {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.pause = until
+		o.retryAt = until
 	}
 	return response, nil
 }
 
-func (o *ordering) until() time.Time {
+func (o *activeOrder) retryAfter() time.Time {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.pause
+	return o.retryAt
 }
 
-// failure is an error of a kind that the authority has not named.
+// failure is an error with a kind that does not come from the CA.
 type failure struct {
 	kind string
 	error
 }
 
-// kind is what sort of failure an order ended with.
-func kind(err error) string {
+// failureKind classifies the error of an order.
+func failureKind(err error) string {
 	if f, ok := errors.AsType[failure](err); ok {
 		return f.kind
 	}
@@ -279,9 +280,9 @@ func kind(err error) string {
 	return strings.TrimPrefix(problem.Type, acme.ProblemTypeNamespace)
 }
 
-func cut(text string) string {
-	if len(text) > longestText {
-		return strings.ToValidUTF8(text[:longestText], "") + " ..."
+func truncate(text string) string {
+	if len(text) > maxErrorLength {
+		return strings.ToValidUTF8(text[:maxErrorLength], "") + " ..."
 	}
 	return text
 }

@@ -1,12 +1,12 @@
-// Package httpprobe finds out what a browser meets at the site of a meeting: a node does not see what a proxy in front of it changes, refuses or
-// cuts off. It asks for what a browser needs first, in its order:
+// Package httpprobe requests a meeting site as a browser would, because a node cannot see what a reverse proxy in front
+// of it changes, refuses or times out. It makes a browser's first requests, in order:
 //
-//	GET /               the page, which may lead to itself
-//	GET /config.js      which sockets clients are told to open
-//	GET /xmpp-websocket with an upgrade, and then silence: some proxies end it soon
-//	GET /colibri-ws/... with an upgrade, for nobody's bridge channel: a node's refusal shows that the upgrade came through
+//	GET /               the page, which may redirect to itself
+//	GET /config.js      the WebSocket URL that clients are given
+//	GET /xmpp-websocket with an upgrade, then idles: some proxies close an idle WebSocket early
+//	GET /colibri-ws/... with an upgrade, for an unknown endpoint: a node's refusal shows that the upgrade got through
 //
-// Nobody is asked but the site itself: it follows no way to another host.
+// Only the site itself is contacted: redirects to other hosts are not followed.
 package httpprobe
 
 import (
@@ -30,33 +30,35 @@ import (
 )
 
 const (
-	mostSteps   = 10      // from one page to the next
-	largestFile = 1 << 20 // config.js has a kilobyte
-	answerTime  = 3 * time.Second
+	maxRedirects    = 10
+	maxBodySize     = 1 << 20 // config.js is about a kilobyte
+	responseTimeout = 3 * time.Second
 )
 
-// Result is what a browser meets.
+// Result is what a browser would find.
 type Result struct {
-	RedirectLoop  bool          // the page leads to itself
-	Domain        string        // that the site's config.js is for; "": none of a node. All that follows is known of a node's alone
-	Untrusted     string        // why browsers refuse the certificate
-	WebSocketURL  string        // URL that clients are told to open
-	UpgradeStatus int           // status with which it was answered
-	IdleTimeout   time.Duration // after which the silent socket was ended, 0: it was not
-	// ChannelBlocked: the XMPP socket opens, but a request for a bridge channel reaches no node, or without its upgrade.
+	RedirectLoop  bool          // the page redirects to itself
+	Domain        string        // from config.js; "" if no node serves it, and then the fields below mean nothing
+	Untrusted     string        // why browsers reject the certificate
+	WebSocketURL  string        // that clients are given
+	UpgradeStatus int           // the response to the WebSocket request
+	IdleTimeout   time.Duration // after which the idle WebSocket was closed; 0 if it stayed open
+	// ChannelBlocked is true if the XMPP WebSocket opens, but a bridge channel request reaches no node or loses its
+	// upgrade.
 	ChannelBlocked bool
 }
 
-// Probe visits a site, such as https://meet.example.org, and is silent on a socket for a while. The error says why nobody answers.
-func Probe(ctx context.Context, site string, silence time.Duration) (Result, error) {
+// Probe requests a site such as https://meet.example.org, and keeps a WebSocket idle for the given time. It returns an
+// error if the site does not respond.
+func Probe(ctx context.Context, site string, idle time.Duration) (Result, error) {
 	var f Result
 	client := &http.Client{
 		Transport: &http.Transport{
-			DialContext: (&net.Dialer{Timeout: answerTime}).DialContext, TLSHandshakeTimeout: answerTime, ResponseHeaderTimeout: answerTime, DisableKeepAlives: true,
+			DialContext: (&net.Dialer{Timeout: responseTimeout}).DialContext, TLSHandshakeTimeout: responseTimeout, ResponseHeaderTimeout: responseTimeout, DisableKeepAlives: true,
 			TLSClientConfig: &tls.Config{
-				InsecureSkipVerify: true, // what else is wrong is to be known as well, and nothing secret is said
+				InsecureSkipVerify: true, // the probe must go on to find other problems, and sends no secrets
 				VerifyConnection: func(c tls.ConnectionState) error {
-					f.Untrusted = distrust(c)
+					f.Untrusted = verifyError(c)
 					return nil
 				},
 			},
@@ -64,16 +66,16 @@ func Probe(ctx context.Context, site string, silence time.Duration) (Result, err
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	var err error
-	if f.RedirectLoop, err = loops(ctx, client, site+"/"); err != nil || f.RedirectLoop {
+	if f.RedirectLoop, err = hasRedirectLoop(ctx, client, site+"/"); err != nil || f.RedirectLoop {
 		return f, err
 	}
-	if f.Domain, f.WebSocketURL, err = told(ctx, client, site); err != nil || f.Domain == "" {
+	if f.Domain, f.WebSocketURL, err = fetchConfig(ctx, client, site); err != nil || f.Domain == "" {
 		return f, err
 	}
 	if f.WebSocketURL != strings.Replace(site, "http", "ws", 1)+"/xmpp-websocket" {
-		silence = 0 // nobody gets as far as that
+		idle = 0 // clients never get this far
 	}
-	if f.UpgradeStatus, f.IdleTimeout, err = open(ctx, client, site, silence); err != nil || f.UpgradeStatus != http.StatusSwitchingProtocols {
+	if f.UpgradeStatus, f.IdleTimeout, err = idleSocket(ctx, client, site, idle); err != nil || f.UpgradeStatus != http.StatusSwitchingProtocols {
 		return f, err
 	}
 	f.ChannelBlocked, err = channelBlocked(ctx, client, site)
@@ -87,13 +89,13 @@ func channelBlocked(ctx context.Context, client *http.Client, site string) (bool
 	}
 	defer func() { _ = response.Body.Close() }()
 	switch response.StatusCode {
-	case http.StatusServiceUnavailable: // a node that stops
+	case http.StatusServiceUnavailable: // the node is shutting down
 		return false, nil
 	case http.StatusForbidden:
-		ctx, cancel := context.WithTimeout(ctx, answerTime)
+		ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 		defer cancel()
 		defer context.AfterFunc(ctx, func() { _ = response.Body.Close() })()
-		text, err := io.ReadAll(io.LimitReader(response.Body, largestFile))
+		text, err := io.ReadAll(io.LimitReader(response.Body, maxBodySize))
 		if err != nil {
 			return false, fmt.Errorf("visit %s: %w", site, err)
 		}
@@ -102,13 +104,13 @@ func channelBlocked(ctx context.Context, client *http.Client, site string) (bool
 	return true, nil
 }
 
-// distrust says why browsers refuse a server's certificate, as far as this machine knows their authorities.
-func distrust(c tls.ConnectionState) string {
-	others := x509.NewCertPool()
+// verifyError returns why browsers reject a server's certificate, judging by this machine's roots.
+func verifyError(c tls.ConnectionState) string {
+	intermediates := x509.NewCertPool()
 	for _, one := range c.PeerCertificates[1:] {
-		others.AddCert(one)
+		intermediates.AddCert(one)
 	}
-	if _, err := c.PeerCertificates[0].Verify(x509.VerifyOptions{DNSName: c.ServerName, Intermediates: others}); err != nil {
+	if _, err := c.PeerCertificates[0].Verify(x509.VerifyOptions{DNSName: c.ServerName, Intermediates: intermediates}); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -123,17 +125,17 @@ func get(ctx context.Context, client *http.Client, page string, headers http.Hea
 	return client.Do(request)
 }
 
-// loops reports whether a page leads to one that was there before, as browsers follow it.
-func loops(ctx context.Context, client *http.Client, page string) (bool, error) {
+// hasRedirectLoop follows redirects as browsers do, and reports whether they return to an earlier page.
+func hasRedirectLoop(ctx context.Context, client *http.Client, page string) (bool, error) {
 	var seen []string
-	for range mostSteps {
+	for range maxRedirects {
 		if slices.Contains(seen, page) {
 			return true, nil
 		}
 		seen = append(seen, page)
 		response, err := get(ctx, client, page, http.Header{})
 		if err != nil {
-			return false, fmt.Errorf("visit: %w", err) // it names the page
+			return false, fmt.Errorf("visit: %w", err) // err names the page
 		}
 		_ = response.Body.Close()
 		next, err := response.Location()
@@ -145,14 +147,14 @@ func loops(ctx context.Context, client *http.Client, page string) (bool, error) 
 	return true, nil
 }
 
-// told returns what config.js tells clients, and nothing of what is none of a node's.
-func told(ctx context.Context, client *http.Client, site string) (domain, socket string, err error) {
+// fetchConfig returns the domain and WebSocket URL from config.js, or empty strings if it is not a node's.
+func fetchConfig(ctx context.Context, client *http.Client, site string) (domain, socket string, err error) {
 	response, err := get(ctx, client, site+"/config.js", http.Header{})
 	if err != nil {
 		return "", "", fmt.Errorf("visit: %w", err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(response.Body, largestFile))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxBodySize))
 	if err != nil {
 		return "", "", fmt.Errorf("visit %s: %w", site, err)
 	}
@@ -167,7 +169,7 @@ func told(ctx context.Context, client *http.Client, site string) (domain, socket
 	return config.Hosts.Domain, config.Websocket, nil
 }
 
-// upgrade asks for a socket as a page of the site does.
+// upgrade requests a WebSocket as a page of the site does.
 func upgrade(ctx context.Context, client *http.Client, site, path string) (*http.Response, error) {
 	key := make([]byte, 16)
 	_, _ = rand.Read(key) // never fails
@@ -185,8 +187,8 @@ func upgrade(ctx context.Context, client *http.Client, site, path string) (*http
 	return response, nil
 }
 
-// open opens the XMPP socket and says nothing.
-func open(ctx context.Context, client *http.Client, site string, silence time.Duration) (status int, cut time.Duration, err error) {
+// idleSocket opens the XMPP WebSocket and sends nothing.
+func idleSocket(ctx context.Context, client *http.Client, site string, idle time.Duration) (status int, closedAfter time.Duration, err error) {
 	response, err := upgrade(ctx, client, site, "/xmpp-websocket")
 	if err != nil {
 		return 0, 0, err
@@ -198,17 +200,17 @@ func open(ctx context.Context, client *http.Client, site string, silence time.Du
 	ended := make(chan bool, 1)
 	go func() {
 		n, err := response.Body.Read(make([]byte, 1))
-		ended <- n == 0 && errors.Is(err, io.EOF) // a node says something before it ends a socket
+		ended <- n == 0 && errors.Is(err, io.EOF) // a node sends a message before it closes a WebSocket
 	}()
-	timer := time.NewTimer(silence)
+	timer := time.NewTimer(idle)
 	defer timer.Stop()
 	select {
 	case early := <-ended:
 		if early {
-			cut = time.Since(opened)
+			closedAfter = time.Since(opened)
 		}
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	return response.StatusCode, cut, response.Body.Close()
+	return response.StatusCode, closedAfter, response.Body.Close()
 }

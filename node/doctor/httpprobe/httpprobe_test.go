@@ -13,8 +13,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// front is a node's site behind a proxy of some kind.
-func front(t *testing.T, serve func(w http.ResponseWriter, r *http.Request) bool) string {
+// proxiedSite starts a node's site behind the given proxy behaviour.
+func proxiedSite(t *testing.T, serve func(w http.ResponseWriter, r *http.Request) bool) string {
 	t.Helper()
 	channels := bridge.NewServer(bridge.Config{Lookup: func(_, _, _ string) (bridge.Handler, bool) { return nil, false }})
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -41,7 +41,7 @@ func front(t *testing.T, serve func(w http.ResponseWriter, r *http.Request) bool
 	return s.URL
 }
 
-func TestWhatABrowserMeets(t *testing.T) {
+func TestProbe(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		proxy   func(w http.ResponseWriter, r *http.Request) bool
@@ -89,10 +89,10 @@ func TestWhatABrowserMeets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			site := front(t, c.proxy)
+			site := proxiedSite(t, c.proxy)
 			silence := 50 * time.Millisecond
 			if c.cut {
-				silence = time.Minute // it is over long before
+				silence = time.Minute // the proxy closes the socket long before
 			}
 			f, err := Probe(t.Context(), site, silence)
 			if err != nil {
@@ -131,7 +131,7 @@ func TestBlockedBridgeChannel(t *testing.T) {
 			return true
 		},
 	} {
-		site := front(t, func(w http.ResponseWriter, r *http.Request) bool {
+		site := proxiedSite(t, func(w http.ResponseWriter, r *http.Request) bool {
 			return strings.HasPrefix(r.URL.Path, bridge.Prefix) && proxy(w, r)
 		})
 		if f, err := Probe(t.Context(), site, 0); err != nil || !f.ChannelBlocked {
@@ -140,7 +140,7 @@ func TestBlockedBridgeChannel(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestUnreachableSite(t *testing.T) {
 	s := httptest.NewServer(nil)
 	s.Close()
 	if f, err := Probe(t.Context(), s.URL, time.Minute); err == nil || f != (Result{}) {
@@ -148,8 +148,8 @@ func TestNobodyAnswers(t *testing.T) {
 	}
 }
 
-// TestASilentServer takes the connection and never shakes hands: the visit does not leave it open.
-func TestASilentServer(t *testing.T) {
+// The server accepts the connection and never completes the handshake. The probe must close it.
+func TestStalledHandshakeTimesOut(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -161,7 +161,7 @@ func TestASilentServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(10 * answerTime))
+	_ = conn.SetDeadline(time.Now().Add(10 * responseTimeout))
 	if _, err := io.Copy(io.Discard, conn); err != nil {
 		t.Error(err)
 	}

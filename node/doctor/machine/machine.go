@@ -1,11 +1,11 @@
-// Package machine notices what a machine takes from a node that runs. People who are in a meeting stay in it; the log and the doctor
-// name the cause of what else goes wrong:
+// Package machine monitors the host of a running node. Participants stay in their meetings when these problems occur;
+// the log and the doctor name the cause of whatever else fails:
 //
-//	files  no file descriptor is left: nobody new gets in, and the admin API does not answer
-//	disk   nothing can be written to the data folder
-//	clock  it was set by a second or more, or stood still with the machine: nodes refuse clocks that differ by a minute
+//	files  no file descriptors are left: nobody can connect, and the admin API does not respond
+//	disk   the data folder is not writable
+//	clock  it stepped by a second or more, or the machine was suspended: nodes reject clocks that differ by a minute
 //
-// What lasts is said every ten minutes.
+// A persistent problem is logged every ten minutes.
 package machine
 
 import (
@@ -18,40 +18,40 @@ import (
 )
 
 const (
-	lookEvery  = time.Second
-	writeEvery = time.Minute
-	sayEvery   = 10 * time.Minute
-	leastStep  = time.Second
+	checkInterval     = time.Second
+	diskCheckInterval = time.Minute
+	logInterval       = 10 * time.Minute
+	minClockStep      = time.Second
 )
 
-// State is what was noticed. A zero time stands for never.
+// State holds the observed problems. A zero time means never.
 type State struct {
-	FilesExhausted time.Time     // when there was no file descriptor, last
-	DiskErr        error         // why nothing can be written now
-	ClockStepped   time.Time     // when the clock was set, last, by the new time
-	ClockStep      time.Duration // how far ahead
+	FilesExhausted time.Time     // when file descriptors last ran out
+	DiskErr        error         // why the data folder is not writable now
+	ClockStepped   time.Time     // when the clock last stepped, on the new clock
+	ClockStep      time.Duration // positive is forward
 }
 
-// Monitor looks after one machine. Use [New].
+// Monitor watches one machine. Use [New].
 type Monitor struct {
-	open  func() error // takes a file descriptor and gives it back
-	write func() error // writes to the data folder and deletes it again
+	open  func() error // opens and closes a file descriptor
+	write func() error // writes and deletes a file in the data folder
 	log   *slog.Logger
 
-	saidFiles, saidDisk time.Time // these and what follows are Run's alone
-	wrote               time.Time
-	last                time.Time
+	filesLogged, diskLogged time.Time // these three lines are owned by Run
+	lastWrite               time.Time
+	lastCheck               time.Time
 
 	mu    sync.Mutex
 	state State
 }
 
-// New returns a Watch that tries with write whether the data folder takes anything.
+// New returns a Monitor that calls write to test whether the data folder is writable.
 func New(write func() error, log *slog.Logger) *Monitor {
-	return &Monitor{open: openNothing, write: write, log: log}
+	return &Monitor{open: openNull, write: write, log: log}
 }
 
-func openNothing() error {
+func openNull() error {
 	f, err := os.Open(os.DevNull)
 	if err != nil {
 		return err
@@ -59,11 +59,11 @@ func openNothing() error {
 	return f.Close()
 }
 
-// Run looks every second until stop is closed.
-func (w *Monitor) Run(stop <-chan struct{}) {
-	ticker := time.NewTicker(lookEvery)
+// Run checks the machine every second until stop is closed.
+func (m *Monitor) Run(stop <-chan struct{}) {
+	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
-	w.last = time.Now()
+	m.lastCheck = time.Now()
 	for {
 		select {
 		case <-ticker.C:
@@ -71,57 +71,59 @@ func (w *Monitor) Run(stop <-chan struct{}) {
 			return
 		}
 		now := time.Now()
-		// Differences of times go by the monotonic clock, unless Round takes it off.
-		w.clock(now, now.Round(0).Sub(w.last.Round(0))-now.Sub(w.last))
-		w.last = now
-		w.look(now)
+		// Time differences use the monotonic clock, unless Round strips it.
+		m.checkClock(now, now.Round(0).Sub(m.lastCheck.Round(0))-now.Sub(m.lastCheck))
+		m.lastCheck = now
+		m.checkResources(now)
 	}
 }
 
-// clock takes how far the clock went ahead of the time that passed since it was looked at last.
-func (w *Monitor) clock(now time.Time, step time.Duration) {
-	if step.Abs() < leastStep {
+// checkClock records a clock step: how much further the wall clock moved than the monotonic one since the last check.
+func (m *Monitor) checkClock(now time.Time, step time.Duration) {
+	if step.Abs() < minClockStep {
 		return
 	}
-	w.log.Warn("the machine's clock was set, or the machine was suspended", "ahead", step.Round(time.Millisecond))
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.state.ClockStepped, w.state.ClockStep = now, step
+	m.log.Warn("the machine's clock was set, or the machine was suspended", "ahead", step.Round(time.Millisecond))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.state.ClockStepped, m.state.ClockStep = now, step
 }
 
-func (w *Monitor) look(now time.Time) {
-	if err := w.open(); spent(err) {
-		if due(&w.saidFiles, now) {
-			w.log.Error("no file descriptors are left: nobody new gets in; raise the limit of open files (LimitNOFILE, ulimit -n)", "limit", limit(), "error", err)
+func (m *Monitor) checkResources(now time.Time) {
+	if err := m.open(); outOfFiles(err) {
+		if logDue(&m.filesLogged, now) {
+			m.log.Error("no file descriptors are left: nobody new gets in; raise the limit of open files (LimitNOFILE, ulimit -n)", "limit", fileLimit(), "error", err)
 		}
-		w.mu.Lock()
-		w.state.FilesExhausted = now
-		w.mu.Unlock()
-		return // nothing can be written either
+		m.mu.Lock()
+		m.state.FilesExhausted = now
+		m.mu.Unlock()
+		return // the disk cannot be tested without a descriptor
 	}
-	if !w.wrote.IsZero() && now.Sub(w.wrote) < writeEvery {
+	if !m.lastWrite.IsZero() && now.Sub(m.lastWrite) < diskCheckInterval {
 		return
 	}
-	w.wrote = now
-	if err := w.write(); err != nil && !spent(err) && due(&w.saidDisk, now) {
-		w.log.Error("nothing can be written to the data folder; meetings go on", "error", err)
+	m.lastWrite = now
+	if err := m.write(); err != nil && !outOfFiles(err) && logDue(&m.diskLogged, now) {
+		m.log.Error("nothing can be written to the data folder; meetings go on", "error", err)
 	}
 }
 
-// spent reports whether err says that the process or the machine has no file descriptors left.
-func spent(err error) bool { return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) }
+// outOfFiles reports whether err means that the process or the machine has no file descriptors left.
+func outOfFiles(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
 
-// due reports whether something that was said at last is to be said again.
-func due(last *time.Time, now time.Time) bool {
-	if !last.IsZero() && now.Sub(*last) < sayEvery {
+// logDue reports whether a message that was last logged at *last is due again, and if so updates *last.
+func logDue(last *time.Time, now time.Time) bool {
+	if !last.IsZero() && now.Sub(*last) < logInterval {
 		return false
 	}
 	*last = now
 	return true
 }
 
-// limit returns how many files the process may have open, 0 when that is not known.
-func limit() uint64 {
+// fileLimit returns the process's limit of open files, or 0 if it is unknown.
+func fileLimit() uint64 {
 	var l syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
 		return 0
@@ -129,13 +131,13 @@ func limit() uint64 {
 	return uint64(l.Cur)
 }
 
-// State returns what was noticed, and tries the disk now.
-func (w *Monitor) State() State {
-	err := w.write()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	s := w.state
-	if !spent(err) {
+// State tests the disk and returns the observed problems.
+func (m *Monitor) State() State {
+	err := m.write()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.state
+	if !outOfFiles(err) {
 		s.DiskErr = err
 	}
 	return s

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestCausesAreSaid takes from a node what it needs for a quarter of an hour: the log names the cause when it begins and while it lasts.
-func TestCausesAreSaid(t *testing.T) {
+// A resource is missing for 15 minutes. The cause is logged at the start and again while it lasts.
+func TestCausesAreLogged(t *testing.T) {
 	for name, c := range map[string]struct {
 		open, write error
 		text        string
@@ -25,17 +25,17 @@ func TestCausesAreSaid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
-			w := New(func() error { return wrap(c.write) }, slog.New(slog.NewTextHandler(&out, nil)))
-			w.open = func() error { return wrap(c.open) }
+			m := New(func() error { return wrap(c.write) }, slog.New(slog.NewTextHandler(&out, nil)))
+			m.open = func() error { return wrap(c.open) }
 			now := time.Unix(1_800_000_000, 0)
 			for range 15 * 60 {
-				w.look(now)
+				m.checkResources(now)
 				now = now.Add(time.Second)
 			}
 			if lines := strings.Count(out.String(), "\n"); lines != c.lines || strings.Count(out.String(), c.text) < lines {
 				t.Errorf("want %d lines with %q, got\n%s", c.lines, c.text, &out)
 			}
-			s := w.State()
+			s := m.State()
 			if got := !s.FilesExhausted.IsZero(); got != (c.open != nil) {
 				t.Errorf("no files: %v", s.FilesExhausted)
 			}
@@ -53,17 +53,17 @@ func wrap(err error) error {
 	return fmt.Errorf("open x: %w", err)
 }
 
-func TestTheClockIsSet(t *testing.T) {
+func TestClockStep(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	for step, said := range map[time.Duration]bool{0: false, 5 * time.Millisecond: false, time.Second: true, -2 * time.Hour: true} {
+	for step, logged := range map[time.Duration]bool{0: false, 5 * time.Millisecond: false, time.Second: true, -2 * time.Hour: true} {
 		var out bytes.Buffer
-		w := New(nil, slog.New(slog.NewTextHandler(&out, nil)))
-		w.write = func() error { return nil }
-		w.clock(now, step)
-		if got := strings.Contains(out.String(), "clock was set") && strings.Contains(out.String(), "ahead="+step.String()); got != said {
+		m := New(nil, slog.New(slog.NewTextHandler(&out, nil)))
+		m.write = func() error { return nil }
+		m.checkClock(now, step)
+		if got := strings.Contains(out.String(), "clock was set") && strings.Contains(out.String(), "ahead="+step.String()); got != logged {
 			t.Errorf("a step of %v: %q", step, &out)
 		}
-		if s := w.State(); s.ClockStepped.Equal(now) != said || said && s.ClockStep != step {
+		if s := m.State(); s.ClockStepped.Equal(now) != logged || logged && s.ClockStep != step {
 			t.Errorf("a step of %v: %+v", step, s)
 		}
 	}

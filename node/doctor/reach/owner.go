@@ -10,11 +10,12 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// largestAnswer bounds what is read of a page: a node's answer has some hundred bytes.
-const largestAnswer = 64 << 10
+// maxResponseSize bounds what is read from a web server. A node's response is a few hundred bytes.
+const maxResponseSize = 64 << 10
 
-// owned reports whether a port may be the asker's. Only an answer that is not its own says no: it may be too busy for one.
-func owned(ctx context.Context, cluster Cluster, from identity.Name, p Probe) bool {
+// mayBelongTo reports whether a port may be the requester's. Only a foreign response proves that it is not: the
+// requester may be too busy to respond.
+func mayBelongTo(ctx context.Context, cluster Cluster, from identity.Name, p Probe) bool {
 	switch p.Owner {
 	case OwnerGossip:
 		name, err := cluster.Identify(ctx, p.Addr)
@@ -27,7 +28,7 @@ func owned(ctx context.Context, cluster Cluster, from identity.Name, p Probe) bo
 	return true
 }
 
-// servesNode reports whether a web server may be a node's. A balancer in front of all nodes may lead to another one than the asker.
+// servesNode reports whether a web server may be a node. A load balancer may lead to another node than the requester.
 func servesNode(ctx context.Context, server string) bool {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, server+"/api/v1/nearest", nil)
 	if err != nil {
@@ -35,8 +36,8 @@ func servesNode(ctx context.Context, server string) bool {
 	}
 	transport := &http.Transport{
 		DisableKeepAlives:   true,
-		TLSHandshakeTimeout: probeTime,                             // a handshake outlives the context of its request
-		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true}, // nothing secret is said
+		TLSHandshakeTimeout: probeTimeout,                          // a handshake outlives its request's context
+		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true}, // no secrets are sent
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
@@ -47,6 +48,6 @@ func servesNode(ctx context.Context, server string) bool {
 		return true
 	}
 	var answer struct{ Node string }
-	err = json.NewDecoder(io.LimitReader(response.Body, largestAnswer)).Decode(&answer)
+	err = json.NewDecoder(io.LimitReader(response.Body, maxResponseSize)).Decode(&answer)
 	return err == nil && answer.Node != ""
 }

@@ -1,22 +1,24 @@
-// Package reach finds out whether one node can reach the ports of another: a node cannot see its own firewall. The one that asks
-// sends a [Request] as a question of cascade/member, the one that is asked tries each port from sockets of its own and says how it went.
+// Package reach tests whether one node can reach the ports of another, because a node cannot see its own firewall. The
+// requester sends a [Request] through cascade/member; the peer probes each port from its own sockets and returns the
+// results.
 //
-//	asker ──Task{From, Probes}──▶ asked ──tries──▶ ports of the asker
-//	      ◀──────Done{Results}───
+//	requester ──Request{From, Probes}──▶ peer ──probes──▶ the requester's ports
+//	          ◀────Response{Results}────
 //
-// A probe is of a kind:
+// The kinds of probes are:
 //
-//	tcp     a connection can be made
-//	stun    a STUN binding request by UDP is answered (TURN)
-//	ice     the same with the name and password of an ICE path that the asker made for it (media)
-//	dns     the domain's SOA is answered with authority, by UDP
-//	gossip  gossip by UDP is answered
-//	link    heartbeats go both ways
+//	tcp     a connection can be established
+//	stun    a STUN binding request over UDP is answered (TURN)
+//	ice     the same, with the credentials of an ICE session that the requester created for the probe (media)
+//	dns     the domain's SOA query gets an authoritative answer over UDP
+//	gossip  a gossip ping over UDP is answered
+//	link    heartbeats flow in both directions
 //
-// The first four come from a port that the asker never sent to, so that no firewall lets them pass as answers. The last two come
-// from the port of the other's gossip and links: they say that the nodes can talk, not that a third one could.
+// The first four come from a port to which the requester has never sent, so that no stateful firewall passes them as
+// replies. The last two come from the peer's gossip and link ports: they show that these two nodes can communicate, not
+// that a third one could.
 //
-// Only addresses of the asker are tried: the one that its question came from, and those that it says of itself in gossip.
+// Only the requester's own addresses are probed: the source of its request, and those that it announces in gossip.
 package reach
 
 import (
@@ -37,7 +39,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 )
 
-// Kind is what a probe does.
+// Kind is the type of a probe.
 type Kind string
 
 // The kinds of probes.
@@ -51,101 +53,101 @@ const (
 )
 
 const (
-	mostProbes = 16
-	probeTime  = 4 * time.Second
+	maxProbes    = 16
+	probeTimeout = 4 * time.Second
 )
 
-// resend is when a datagram is sent again, after the first.
-var resend = []time.Duration{500 * time.Millisecond, time.Second, 1500 * time.Millisecond}
+// retransmitDelays are the waits after each transmission of a datagram.
+var retransmitDelays = []time.Duration{500 * time.Millisecond, time.Second, 1500 * time.Millisecond}
 
-// Probe is one port to try.
+// Probe is one port to test.
 type Probe struct {
 	Kind  Kind           `json:"kind"`
 	Addr  netip.AddrPort `json:"addr"`
-	Ufrag string         `json:"ufrag,omitempty"` // of ICE
+	Ufrag string         `json:"ufrag,omitempty"` // for ICE
 	Pwd   string         `json:"pwd,omitempty"`
-	Name  string         `json:"name,omitempty"` // of DNS: the domain
+	Name  string         `json:"name,omitempty"` // for DNS: the domain
 	Owner Owner          `json:"owner,omitempty"`
 }
 
-// Owner is how the node that is asked finds out whether a TCP port that takes connections is one of the asker's: a router may forward it to
-// another machine. Nodes that do not know of it take the connection for an answer.
+// Owner tells the peer how to verify that an open TCP port belongs to the requester, because a router may forward it to
+// another machine. Older nodes ignore it, and accept any connection as success.
 type Owner string
 
-// What a TCP port is for.
+// The ways to verify the owner of a TCP port.
 const (
-	OwnerHTTP   Owner = "pages"   // a node answers, by HTTP
-	OwnerHTTPS  Owner = "secured" // the same by TLS
-	OwnerGossip Owner = "members" // gossip: this node answers
+	OwnerHTTP   Owner = "pages"   // a node responds over HTTP
+	OwnerHTTPS  Owner = "secured" // a node responds over HTTPS
+	OwnerGossip Owner = "members" // the requester itself responds to gossip
 )
 
-// ErrOtherHost says that a port is reached, and that it is not the asker's.
+// ErrOtherHost means that a port is reachable but does not belong to the requester. Nodes compare its text.
 var ErrOtherHost = errors.New("another machine answers")
 
-// Request is what a node asks for.
+// Request asks a peer to run probes.
 type Request struct {
 	From   identity.Name `json:"from"`
 	Probes []Probe       `json:"probes"`
 }
 
-// Result is how a probe went: "" when it was answered.
+// Result is the outcome of a probe. Error is "" on success.
 type Result struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Response is the answer to a task: a result for each probe.
+// Response holds one result per probe of a request.
 type Response struct {
 	Results []Result `json:"results"`
 }
 
-// Cluster is what the node that is asked knows of the one that asks.
+// Cluster is what the probing node knows about the requester.
 type Cluster interface {
-	// Addresses are those that a member says of itself.
+	// Addresses returns the addresses that a member announces.
 	Addresses(name identity.Name) []netip.Addr
-	// PingGossip asks a member by UDP gossip, and reports whether it answered.
+	// PingGossip pings a member by UDP gossip, and reports whether it answered.
 	PingGossip(name identity.Name) bool
-	// LinkUp reports whether heartbeats go both ways.
+	// LinkUp reports whether heartbeats flow in both directions.
 	LinkUp(name identity.Name) bool
-	// Identify returns the node whose gossip is at an address.
+	// Identify returns the node whose gossip listens at an address.
 	Identify(ctx context.Context, at netip.AddrPort) (identity.Name, error)
 }
 
-// Handle does a task that came from an address, and returns the answer.
-func Handle(ctx context.Context, cluster Cluster, from netip.Addr, task []byte) []byte {
+// Handle runs the probes of a request that came from the given address, and returns the encoded response.
+func Handle(ctx context.Context, cluster Cluster, from netip.Addr, request []byte) []byte {
 	var t Request
-	if err := json.Unmarshal(task, &t); err != nil || len(t.Probes) > mostProbes {
+	if err := json.Unmarshal(request, &t); err != nil || len(t.Probes) > maxProbes {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	theirs := append(cluster.Addresses(t.From), from)
-	done := Response{Results: make([]Result, len(t.Probes))}
-	var wait sync.WaitGroup
+	allowed := append(cluster.Addresses(t.From), from)
+	response := Response{Results: make([]Result, len(t.Probes))}
+	var wg sync.WaitGroup
 	for i, p := range t.Probes {
-		if !p.Addr.IsValid() || !slices.Contains(theirs, p.Addr.Addr().Unmap()) {
-			done.Results[i].Error = "not an address of who asks"
+		if !p.Addr.IsValid() || !slices.Contains(allowed, p.Addr.Addr().Unmap()) {
+			response.Results[i].Error = "not an address of who asks"
 			continue
 		}
-		wait.Go(func() {
-			if err := try(ctx, cluster, t.From, p); err != nil {
-				done.Results[i].Error = err.Error()
+		wg.Go(func() {
+			if err := runProbe(ctx, cluster, t.From, p); err != nil {
+				response.Results[i].Error = err.Error()
 			}
 		})
 	}
-	wait.Wait()
-	answer, _ := json.Marshal(done) // strings can be written
+	wg.Wait()
+	answer, _ := json.Marshal(response) // cannot fail: only strings
 	return answer
 }
 
-func try(ctx context.Context, cluster Cluster, from identity.Name, p Probe) error {
+func runProbe(ctx context.Context, cluster Cluster, from identity.Name, p Probe) error {
 	switch p.Kind {
 	case TCP:
 		var d net.Dialer
 		conn, err := d.DialContext(ctx, "tcp", p.Addr.String())
 		if err != nil {
-			return reason(err)
+			return simplifyError(err)
 		}
-		if err := conn.Close(); err != nil || owned(ctx, cluster, from, p) {
+		if err := conn.Close(); err != nil || mayBelongTo(ctx, cluster, from, p) {
 			return err
 		}
 		return ErrOtherHost
@@ -157,7 +159,7 @@ func try(ctx context.Context, cluster Cluster, from identity.Name, p Probe) erro
 		reply, err := dns.Ask(ctx, "udp", p.Addr, p.Name, zone.TypeSOA)
 		switch {
 		case err != nil:
-			return reason(err)
+			return simplifyError(err)
 		case !reply.Authoritative:
 			return fmt.Errorf("somebody else answers for %s", p.Name)
 		}
@@ -176,16 +178,17 @@ func try(ctx context.Context, cluster Cluster, from identity.Name, p Probe) erro
 	return fmt.Errorf("no probe of kind %.16q is known here", string(p.Kind))
 }
 
-// CheckICE checks whether the media port at an address has an ICE path. The answer is signed with the path's password, so it is nobody else's.
+// CheckICE checks that the media port at an address has the given ICE session. The response is signed with the
+// session's password, so no other host can fake it.
 func CheckICE(ctx context.Context, at netip.AddrPort, ufrag, pwd string) error {
 	key := stun.NewShortTermIntegrity(pwd)
 	return binding(ctx, at, key, stun.NewUsername(ufrag+":probe"), priority{}, key)
 }
 
-// reason returns what an operator can use of a network's error.
-func reason(err error) error {
-	var late net.Error
-	if errors.As(err, &late) && late.Timeout() || errors.Is(err, context.DeadlineExceeded) {
+// simplifyError reduces a network error to the part that helps an operator.
+func simplifyError(err error) error {
+	var netErr net.Error
+	if errors.As(err, &netErr) && netErr.Timeout() || errors.Is(err, context.DeadlineExceeded) {
 		return errors.New("no answer")
 	}
 	var op *net.OpError
@@ -195,7 +198,7 @@ func reason(err error) error {
 	return err
 }
 
-// priority is the attribute that every check of ICE has (RFC 8445 7.1.1).
+// priority is the attribute that every ICE connectivity check carries (RFC 8445 7.1.1).
 type priority struct{}
 
 // AddTo adds the attribute.
@@ -204,7 +207,7 @@ func (priority) AddTo(m *stun.Message) error {
 	return nil
 }
 
-// binding sends a binding request until one is answered, by whoever has the key if there is one.
+// binding retransmits a binding request until it is answered. If key is set, the response must be signed with it.
 func binding(ctx context.Context, to netip.AddrPort, key stun.MessageIntegrity, more ...stun.Setter) error {
 	request, err := stun.Build(append(append([]stun.Setter{stun.TransactionID, stun.BindingRequest}, more...), stun.Fingerprint)...)
 	if err != nil {
@@ -213,7 +216,7 @@ func binding(ctx context.Context, to netip.AddrPort, key stun.MessageIntegrity, 
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "udp", to.String())
 	if err != nil {
-		return reason(err)
+		return simplifyError(err)
 	}
 	defer func() { _ = conn.Close() }()
 	deadline, _ := ctx.Deadline()
@@ -221,8 +224,8 @@ func binding(ctx context.Context, to netip.AddrPort, key stun.MessageIntegrity, 
 	stop := make(chan struct{})
 	var sending sync.WaitGroup
 	sending.Go(func() {
-		for _, pause := range resend {
-			_, _ = conn.Write(request.Raw) // what is refused is found by the reader
+		for _, pause := range retransmitDelays {
+			_, _ = conn.Write(request.Raw) // the reader sees a refusal
 			timer := time.NewTimer(pause)
 			select {
 			case <-timer.C:
@@ -238,7 +241,7 @@ func binding(ctx context.Context, to netip.AddrPort, key stun.MessageIntegrity, 
 	for {
 		n, err := conn.Read(b)
 		if err != nil {
-			return reason(err)
+			return simplifyError(err)
 		}
 		reply := &stun.Message{Raw: b[:n]}
 		if reply.Decode() == nil && reply.TransactionID == request.TransactionID && reply.Type == stun.BindingSuccess && (key == nil || key.Check(reply) == nil) {

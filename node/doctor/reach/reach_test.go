@@ -26,18 +26,18 @@ import (
 
 var loopback = netip.MustParseAddr("127.0.0.1")
 
-// around is a cluster with one other node.
-type around struct {
+// fakeCluster is a cluster with one peer.
+type fakeCluster struct {
 	addrs          []netip.Addr
 	gossips, hears bool
 	who            identity.Name
 }
 
-func (a around) Addresses(identity.Name) []netip.Addr { return a.addrs }
-func (a around) PingGossip(identity.Name) bool        { return a.gossips }
-func (a around) LinkUp(identity.Name) bool            { return a.hears }
+func (a fakeCluster) Addresses(identity.Name) []netip.Addr { return a.addrs }
+func (a fakeCluster) PingGossip(identity.Name) bool        { return a.gossips }
+func (a fakeCluster) LinkUp(identity.Name) bool            { return a.hears }
 
-func (a around) Identify(context.Context, netip.AddrPort) (identity.Name, error) {
+func (a fakeCluster) Identify(context.Context, netip.AddrPort) (identity.Name, error) {
 	if a.who == "" {
 		return "", errors.New("busy")
 	}
@@ -46,16 +46,16 @@ func (a around) Identify(context.Context, netip.AddrPort) (identity.Name, error)
 
 func do(t *testing.T, c Cluster, from netip.Addr, probes ...Probe) []string {
 	t.Helper()
-	task, err := json.Marshal(Request{From: "ubiig7mfa4", Probes: probes})
+	request, err := json.Marshal(Request{From: "ubiig7mfa4", Probes: probes})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var done Response
-	if err := json.Unmarshal(Handle(t.Context(), c, from, task), &done); err != nil {
+	var response Response
+	if err := json.Unmarshal(Handle(t.Context(), c, from, request), &response); err != nil {
 		t.Fatal(err)
 	}
 	var all []string
-	for _, r := range done.Results {
+	for _, r := range response.Results {
 		all = append(all, r.Error)
 	}
 	if len(all) != len(probes) {
@@ -64,8 +64,8 @@ func do(t *testing.T, c Cluster, from netip.Addr, probes ...Probe) []string {
 	return all
 }
 
-// silent is a UDP port that nobody answers at, and what came to it.
-func silent(t *testing.T) (netip.AddrPort, net.PacketConn) {
+// silentPort returns a UDP port that never answers, and its socket.
+func silentPort(t *testing.T) (netip.AddrPort, net.PacketConn) {
 	t.Helper()
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -75,32 +75,32 @@ func silent(t *testing.T) (netip.AddrPort, net.PacketConn) {
 	return netip.MustParseAddrPort(conn.LocalAddr().String()), conn
 }
 
-func TestMediaIsReachedByAPathOfItsOwn(t *testing.T) {
+func TestICEProbe(t *testing.T) {
 	t.Parallel()
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = e.Close() }()
-	way, err := e.NewICESession(edge.Credentials{}, true)
+	session, err := e.NewICESession(edge.Credentials{}, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	probe := Probe{Kind: ICE, Addr: e.Addr(), Ufrag: way.LocalCredentials().Ufrag, Pwd: way.LocalCredentials().Pwd}
+	probe := Probe{Kind: ICE, Addr: e.Addr(), Ufrag: session.LocalCredentials().Ufrag, Pwd: session.LocalCredentials().Pwd}
 	forged := probe
 	forged.Pwd = "another password of 22 letters"
-	if got := do(t, around{}, loopback, probe, forged); got[0] != "" || got[1] != "no answer" {
+	if got := do(t, fakeCluster{}, loopback, probe, forged); got[0] != "" || got[1] != "no answer" {
 		t.Errorf("%q", got)
 	}
-	way.Close()
-	if got := do(t, around{}, loopback, probe); got[0] != "no answer" {
+	session.Close()
+	if got := do(t, fakeCluster{}, loopback, probe); got[0] != "no answer" {
 		t.Errorf("without its path: %q", got)
 	}
 }
 
-func TestTURNAndDNSAreAsked(t *testing.T) {
+func TestSTUNAndDNSProbes(t *testing.T) {
 	t.Parallel()
-	addr, conn := silent(t)
+	addr, conn := silentPort(t)
 	go func() {
 		b := make([]byte, 1500)
 		for i := 0; ; i++ {
@@ -125,14 +125,14 @@ func TestTURNAndDNSAreAsked(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = server.Close() }()
-	got := do(t, around{}, loopback, Probe{Kind: STUN, Addr: addr}, Probe{Kind: DNS, Addr: server.Addrs()[0], Name: "meet.example.org"},
+	got := do(t, fakeCluster{}, loopback, Probe{Kind: STUN, Addr: addr}, Probe{Kind: DNS, Addr: server.Addrs()[0], Name: "meet.example.org"},
 		Probe{Kind: DNS, Addr: server.Addrs()[0], Name: "example.com"})
 	if got[0] != "" || got[1] != "" || !strings.Contains(got[2], "somebody else") {
 		t.Errorf("%q", got)
 	}
 }
 
-func TestWhatCannotBeReached(t *testing.T) {
+func TestUnreachablePorts(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -141,9 +141,9 @@ func TestWhatCannotBeReached(t *testing.T) {
 	defer func() { _ = l.Close() }()
 	open := netip.MustParseAddrPort(l.Addr().String())
 	closed := netip.MustParseAddrPort(freeport.Get(t))
-	quiet, _ := silent(t)
+	quiet, _ := silentPort(t)
 	began := time.Now()
-	got := do(t, around{hears: true}, loopback,
+	got := do(t, fakeCluster{hears: true}, loopback,
 		Probe{Kind: TCP, Addr: open}, Probe{Kind: TCP, Addr: closed}, Probe{Kind: STUN, Addr: closed}, Probe{Kind: STUN, Addr: quiet},
 		Probe{Kind: DNS, Addr: quiet, Name: "x.example"}, Probe{Kind: Gossip, Addr: open}, Probe{Kind: Link, Addr: open}, Probe{Kind: "telnet", Addr: open})
 	want := []string{"", "connect: connection refused", "read: connection refused", "no answer", "no answer", "no answer", "", `no probe of kind "telnet"`}
@@ -152,13 +152,13 @@ func TestWhatCannotBeReached(t *testing.T) {
 			t.Errorf("probe %d: %q, want %q", i, got[i], want[i])
 		}
 	}
-	if took := time.Since(began); took > 2*probeTime && tier.Long() {
+	if took := time.Since(began); took > 2*probeTimeout && tier.Long() {
 		t.Errorf("it took %v", took)
 	}
 }
 
-// TestAnothersPortIsNone: a router may forward a port to another machine, which takes connections.
-func TestAnothersPortIsNone(t *testing.T) {
+// A router may forward a port to another machine that accepts connections.
+func TestPortOfAnotherHostFails(t *testing.T) {
 	t.Parallel()
 	answer, status := "", http.StatusOK
 	pages := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -180,25 +180,25 @@ func TestAnothersPortIsNone(t *testing.T) {
 			{"broken", http.StatusBadGateway, ""},
 		} {
 			answer, status = c.answer, c.status
-			if got := do(t, around{}, loopback, probe); got[0] != c.want {
+			if got := do(t, fakeCluster{}, loopback, probe); got[0] != c.want {
 				t.Errorf("%s, %q: %q, want %q", kind, c.answer, got[0], c.want)
 			}
 		}
 		probe.Owner = OwnerGossip
 		for who, want := range map[identity.Name]string{"": "", "ubiig7mfa4": "", "abcdefghij": "another machine answers"} {
-			if got := do(t, around{who: who}, loopback, probe); got[0] != want {
+			if got := do(t, fakeCluster{who: who}, loopback, probe); got[0] != want {
 				t.Errorf("gossip of %q: %q, want %q", who, got[0], want)
 			}
 		}
 	}
 }
 
-// TestOnlyWhoAsksIsTried is why the secret does not make a node a port scanner of its network.
-func TestOnlyWhoAsksIsTried(t *testing.T) {
-	addr, conn := silent(t)
+// The cluster secret must not turn a node into a port scanner for its network.
+func TestOnlyRequesterAddressesAreProbed(t *testing.T) {
+	addr, conn := silentPort(t)
 	other := netip.MustParseAddr("192.0.2.77")
 	for _, ip := range []string{"127.0.0.1", "::ffff:127.0.0.1"} {
-		if got := do(t, around{}, other, Probe{Kind: STUN, Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), addr.Port())}); got[0] != "not an address of who asks" {
+		if got := do(t, fakeCluster{}, other, Probe{Kind: STUN, Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), addr.Port())}); got[0] != "not an address of who asks" {
 			t.Errorf("%s: %q", ip, got)
 		}
 	}
@@ -206,22 +206,22 @@ func TestOnlyWhoAsksIsTried(t *testing.T) {
 	if n, _, err := conn.ReadFrom(make([]byte, 100)); err == nil {
 		t.Errorf("%d bytes came", n)
 	}
-	if got := do(t, around{addrs: []netip.Addr{loopback}}, other, Probe{Kind: TCP, Addr: addr}); strings.Contains(got[0], "not an address") {
+	if got := do(t, fakeCluster{addrs: []netip.Addr{loopback}}, other, Probe{Kind: TCP, Addr: addr}); strings.Contains(got[0], "not an address") {
 		t.Errorf("an address that it says of itself: %q", got)
 	}
 }
 
-// FuzzTask is asked what it likes, of nobody.
-func FuzzTask(f *testing.F) {
+// FuzzHandle sends arbitrary requests from a requester without any address, so that nothing is probed.
+func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"from":"ubiig7mfa4","probes":[{"kind":"tcp","addr":"192.0.2.1:80"},{"kind":"ice","addr":"[2001:db8::1]:10000","ufrag":"a","pwd":"b"}]}`))
 	f.Add([]byte(`{"probes":[{}]}`))
-	f.Fuzz(func(t *testing.T, task []byte) {
-		answer := Handle(t.Context(), around{}, netip.Addr{}, task)
+	f.Fuzz(func(t *testing.T, request []byte) {
+		answer := Handle(t.Context(), fakeCluster{}, netip.Addr{}, request)
 		if answer == nil {
 			return
 		}
-		var done Response
-		if err := json.Unmarshal(answer, &done); err != nil || len(done.Results) > mostProbes {
+		var response Response
+		if err := json.Unmarshal(answer, &response); err != nil || len(response.Results) > maxProbes {
 			t.Fatalf("%v: %s", err, answer)
 		}
 	})

@@ -1,17 +1,20 @@
-// Package store keeps the notes that all nodes of a cluster have (cascade/lww): in the data folder, so that they outlive a start of all
-// nodes at once, and between the nodes.
+// Package store is the cluster's replicated store. It keeps the entries of cascade/lww in the data folder, so that they
+// survive a restart of all nodes at once, and replicates them between the nodes.
 //
-// # The wire
+// # Protocol
 //
-// Two nodes exchange notes by the questions of cascade/member, which are sealed with a key of the cluster's secret. The task and the answer are
+// Two nodes exchange entries in requests of cascade/member, which are encrypted with a key derived from the cluster
+// secret. Request and response have the same form:
 //
-//	{"board": {"seen": {NAME: STAMP, ...}, "notes": {NAME: NOTE, ...}}}
+//	{"board": {"seen": {NAME: VERSION, ...}, "notes": {NAME: ENTRY, ...}}}
 //
-// where seen is what the sender has and notes are what the other one lacks, as far as the sender knows. They go on until neither lacks anything. A node of
-// before there were notes answers with something else, and counts as one that has none.
+// "seen" lists the versions that the sender has, and "notes" holds the entries that the peer lacks, as far as the
+// sender knows. The exchange repeats until neither side lacks anything. A node of a release without the store responds
+// with something else, and is treated as having no entries.
 //
-// A node that wrote a note tells all others at once ([Store.Broadcast]). Besides, every node asks one other every ten seconds, and more often until it
-// has heard of a few: so a newcomer has everything within seconds, and so have both sides of a partition that heals.
+// A node that has written an entry pushes it to all peers at once ([Store.Broadcast]). In addition, every node syncs
+// with one peer every ten seconds, and more often until it has heard from a few. So a new node has all entries within
+// seconds, and so do both sides of a partition that heals.
 package store
 
 import (
@@ -31,231 +34,232 @@ import (
 )
 
 const (
-	file = "notes.json" // in the data folder
+	fileName = "notes.json" // in the data folder
 
-	beat      = time.Second
-	often     = 10 * time.Second   // between questions
-	newcomer  = 3                  // nodes that one asks as soon as it can
-	askTime   = 5 * time.Second    // for a node to answer
-	askedOnce = 16                 // nodes that are told at the same time
-	rounds    = lww.MaxEntries + 2 // of one exchange: each brings something
+	tickInterval     = time.Second
+	syncInterval     = 10 * time.Second
+	initialSyncPeers = 3                  // peers that a node syncs with as soon as it can
+	syncTimeout      = 5 * time.Second    // for a whole exchange with one peer
+	maxParallel      = 16                 // peers that a broadcast contacts concurrently
+	maxRounds        = lww.MaxEntries + 2 // of one exchange; each round transfers at least one entry
 )
 
-// Folder is where notes are kept.
+// Folder persists the entries.
 type Folder interface {
 	Read(name string) ([]byte, error)
 	Write(name string, contents []byte) error
 }
 
-// Cluster is who else is there.
+// Cluster gives access to the peers.
 type Cluster interface {
-	// Others returns the living nodes besides this one.
+	// Others returns the live nodes other than this one.
 	Others() []identity.Name
-	// Ask has another node do a task ([Store.Handle]) and returns its answer.
-	Ask(ctx context.Context, node identity.Name, task []byte) ([]byte, error)
+	// Ask sends a request to a peer ([Store.Handle]) and returns its response.
+	Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error)
 }
 
-// Config says whose notes they are.
+// Config connects a store to its node.
 type Config struct {
 	Self    identity.Name
 	Folder  Folder
 	Cluster Cluster
-	// OnChange is called when notes have changed, before the node that brought them gets an answer. It may read notes.
+	// OnChange is called after entries have changed, before the peer that sent them gets its response. It may read the
+	// store.
 	OnChange func()
 	Log      *slog.Logger
 }
 
-// Store has the notes of a node. Its methods may be called at once from several goroutines.
+// Store is one node's replica. Its methods are safe for concurrent use.
 type Store struct {
 	cfg Config
 
-	mu     sync.Mutex // guards
-	board  lww.Map
-	theirs map[identity.Name]map[string]lww.Version // what others had when they were last heard
-	heard  bool
+	mu           sync.Mutex // guards the fields below
+	entries      lww.Map
+	peerVersions map[identity.Name]map[string]lww.Version // as of the last exchange with each peer
+	synced       bool
 
-	saving  sync.Mutex // guards
+	saveMu  sync.Mutex // serializes saves and guards unsaved
 	unsaved bool
 }
 
-// Open reads the notes of the last start. A file that is broken is replaced by what the others have.
+// Open loads the entries from the data folder. A corrupt file is set aside, and the entries come from the peers.
 func Open(cfg Config) (*Store, error) {
-	k := &Store{cfg: cfg, board: lww.Map{}, theirs: map[identity.Name]map[string]lww.Version{}}
-	contents, err := cfg.Folder.Read(file)
+	s := &Store{cfg: cfg, entries: lww.Map{}, peerVersions: map[identity.Name]map[string]lww.Version{}}
+	contents, err := cfg.Folder.Read(fileName)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return k, nil
+		return s, nil
 	case err != nil:
 		return nil, fmt.Errorf("read notes: %w", err)
 	}
-	var kept lww.Map
-	if err := json.Unmarshal(contents, &kept); err != nil {
-		cfg.Log.Warn("the notes in the data folder are broken; the other nodes have them too", "file", file, "error", err)
-		if err := cfg.Folder.Write(file+".broken", contents); err != nil {
+	var stored lww.Map
+	if err := json.Unmarshal(contents, &stored); err != nil {
+		cfg.Log.Warn("the notes in the data folder are broken; the other nodes have them too", "file", fileName, "error", err)
+		if err := cfg.Folder.Write(fileName+".broken", contents); err != nil {
 			cfg.Log.Warn("no copy of the broken notes is kept", "error", err)
 		}
 	}
-	k.board.Merge(kept)
-	return k, nil
+	s.entries.Merge(stored)
+	return s, nil
 }
 
-// Read fills in a value from a note, and reports whether there is one.
-func (k *Store) Read(name string, into any) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.board.Read(name, into)
+// Read decodes an entry's value into into, and reports whether there is one.
+func (s *Store) Read(name string, into any) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.entries.Read(name, into)
 }
 
-// Author returns the node that wrote a note.
-func (k *Store) Author(name string) identity.Name {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.board[name].By
+// Author returns the node that wrote an entry.
+func (s *Store) Author(name string) identity.Name {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.entries[name].By
 }
 
-// Write replaces a note here. The others learn of it by Tell, or in time.
-func (k *Store) Write(name string, value any) error {
-	k.mu.Lock()
-	err := k.board.Write(time.Now(), k.cfg.Self, name, value)
-	k.mu.Unlock()
+// Write replaces an entry locally. The peers learn of it from Broadcast or from the periodic sync.
+func (s *Store) Write(name string, value any) error {
+	s.mu.Lock()
+	err := s.entries.Write(time.Now(), s.cfg.Self, name, value)
+	s.mu.Unlock()
 	if err == nil {
-		k.changed()
+		s.changed()
 	}
 	return err
 }
 
-func (k *Store) changed() {
-	k.cfg.OnChange()
-	k.saving.Lock()
-	defer k.saving.Unlock()
-	k.save()
+func (s *Store) changed() {
+	s.cfg.OnChange()
+	s.saveMu.Lock()
+	defer s.saveMu.Unlock()
+	s.save()
 }
 
-// retrySave writes the notes that an earlier write has failed to keep.
-func (k *Store) retrySave() {
-	k.saving.Lock()
-	defer k.saving.Unlock()
-	if k.unsaved {
-		k.save()
+// retrySave saves the entries if the last save failed.
+func (s *Store) retrySave() {
+	s.saveMu.Lock()
+	defer s.saveMu.Unlock()
+	if s.unsaved {
+		s.save()
 	}
 }
 
-func (k *Store) save() {
-	k.mu.Lock()
-	contents, err := json.Marshal(k.board)
-	k.mu.Unlock()
+func (s *Store) save() {
+	s.mu.Lock()
+	contents, err := json.Marshal(s.entries)
+	s.mu.Unlock()
 	if err == nil {
-		err = k.cfg.Folder.Write(file, contents)
+		err = s.cfg.Folder.Write(fileName, contents)
 	}
-	if err != nil && !k.unsaved {
-		k.cfg.Log.Warn("notes cannot be kept; a start of all nodes at once would lose them", "error", err)
+	if err != nil && !s.unsaved {
+		s.cfg.Log.Warn("notes cannot be kept; a start of all nodes at once would lose them", "error", err)
 	}
-	k.unsaved = err != nil
+	s.unsaved = err != nil
 }
 
-// Synced reports whether another node has said what it knows since the start.
-func (k *Store) Synced() bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.heard
+// Synced reports whether this node has completed a request to a peer since it started.
+func (s *Store) Synced() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.synced
 }
 
-// frame is a message of one keeper to another.
+// frame is the envelope of a message between two stores.
 type frame struct {
-	Board *message `json:"board"`
+	Message *message `json:"board"`
 }
 
 type message struct {
-	Seen  map[string]lww.Version `json:"seen"`
-	Notes lww.Map                `json:"notes,omitempty"`
+	Versions map[string]lww.Version `json:"seen"`
+	Entries  lww.Map                `json:"notes,omitempty"`
 }
 
-// Handle answers another node. It returns false for a task that is none of this package's.
-func (k *Store) Handle(task []byte) ([]byte, bool) {
+// Handle responds to a peer's request. It returns false if the request is not for this package.
+func (s *Store) Handle(request []byte) ([]byte, bool) {
 	var f frame
-	if err := json.Unmarshal(task, &f); err != nil || f.Board == nil {
+	if err := json.Unmarshal(request, &f); err != nil || f.Message == nil {
 		return nil, false
 	}
-	k.take(f.Board.Notes)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	answer, err := json.Marshal(frame{&message{Seen: k.board.Versions(), Notes: k.board.NewerThan(f.Board.Seen)}})
-	return answer, err == nil
+	s.merge(f.Message.Entries)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	response, err := json.Marshal(frame{&message{Versions: s.entries.Versions(), Entries: s.entries.NewerThan(f.Message.Versions)}})
+	return response, err == nil
 }
 
-func (k *Store) take(some lww.Map) {
-	k.mu.Lock()
-	taken := k.board.Merge(some)
-	k.mu.Unlock()
-	if len(taken) > 0 {
-		k.changed()
+func (s *Store) merge(entries lww.Map) {
+	s.mu.Lock()
+	merged := s.entries.Merge(entries)
+	s.mu.Unlock()
+	if len(merged) > 0 {
+		s.changed()
 	}
 }
 
-var errOld = errors.New("its release keeps no notes")
+var errLegacyPeer = errors.New("its release keeps no notes")
 
-// SyncWith makes the notes of another node and of this one equal.
-func (k *Store) SyncWith(ctx context.Context, node identity.Name) error {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// SyncWith exchanges entries with a peer until both have the same.
+func (s *Store) SyncWith(ctx context.Context, node identity.Name) error {
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	for range rounds {
-		k.mu.Lock()
-		ours := message{Seen: k.board.Versions()}
-		if seen, known := k.theirs[node]; known {
-			ours.Notes = k.board.NewerThan(seen)
+	for range maxRounds {
+		s.mu.Lock()
+		ours := message{Versions: s.entries.Versions()}
+		if seen, known := s.peerVersions[node]; known {
+			ours.Entries = s.entries.NewerThan(seen)
 		}
-		k.mu.Unlock()
-		task, err := json.Marshal(frame{&ours})
+		s.mu.Unlock()
+		request, err := json.Marshal(frame{&ours})
 		if err != nil {
 			return err
 		}
-		answer, err := k.cfg.Cluster.Ask(ctx, node, task)
+		response, err := s.cfg.Cluster.Ask(ctx, node, request)
 		if err != nil {
 			return err
 		}
 		var f frame
-		old := json.Unmarshal(answer, &f) != nil || f.Board == nil
-		if old {
-			f.Board = &message{}
+		legacy := json.Unmarshal(response, &f) != nil || f.Message == nil
+		if legacy {
+			f.Message = &message{}
 		}
-		k.take(f.Board.Notes)
-		k.mu.Lock()
-		k.theirs[node], k.heard = f.Board.Seen, true
-		lacks := len(k.board.NewerThan(f.Board.Seen)) + len(f.Board.Notes)
-		k.mu.Unlock()
+		s.merge(f.Message.Entries)
+		s.mu.Lock()
+		s.peerVersions[node], s.synced = f.Message.Versions, true
+		remaining := len(s.entries.NewerThan(f.Message.Versions)) + len(f.Message.Entries)
+		s.mu.Unlock()
 		switch {
-		case old:
-			return errOld
-		case lacks == 0:
+		case legacy:
+			return errLegacyPeer
+		case remaining == 0:
 			return nil
 		}
 	}
-	return nil // the rest comes next time
+	return nil // the next sync transfers the rest
 }
 
-// Broadcast brings all others up to date, and returns those that did not take it.
-func (k *Store) Broadcast(ctx context.Context) (missed []identity.Name) {
-	var telling sync.WaitGroup
+// Broadcast syncs with all peers, and returns those for which that failed.
+func (s *Store) Broadcast(ctx context.Context) (missed []identity.Name) {
+	var wg sync.WaitGroup
 	var mu sync.Mutex
-	slots := make(chan struct{}, askedOnce)
-	for _, node := range k.cfg.Cluster.Others() {
+	slots := make(chan struct{}, maxParallel)
+	for _, node := range s.cfg.Cluster.Others() {
 		slots <- struct{}{}
-		telling.Go(func() {
+		wg.Go(func() {
 			defer func() { <-slots }()
-			if err := k.SyncWith(ctx, node); err != nil {
+			if err := s.SyncWith(ctx, node); err != nil {
 				mu.Lock()
 				missed = append(missed, node)
 				mu.Unlock()
 			}
 		})
 	}
-	telling.Wait()
+	wg.Wait()
 	return missed
 }
 
-// Run asks the others until ctx ends.
-func (k *Store) Run(ctx context.Context) {
-	ticker := time.NewTicker(beat)
+// Run syncs with the peers periodically until ctx ends.
+func (s *Store) Run(ctx context.Context) {
+	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	var last time.Time
 	for {
@@ -263,35 +267,36 @@ func (k *Store) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
-			k.retrySave()
-			node, first := k.next()
-			if node == "" || !first && now.Sub(last) < often {
+			s.retrySave()
+			node, initial := s.nextPeer()
+			if node == "" || !initial && now.Sub(last) < syncInterval {
 				continue
 			}
 			last = now
-			if err := k.SyncWith(ctx, node); err != nil {
-				k.cfg.Log.Debug("a node does not say what it knows", "peer", string(node), "error", err)
+			if err := s.SyncWith(ctx, node); err != nil {
+				s.cfg.Log.Debug("a node does not say what it knows", "peer", string(node), "error", err)
 			}
 		}
 	}
 }
 
-// next returns whom to ask, and whether that is for the first time and soon. Who is gone is forgotten.
-func (k *Store) next() (identity.Name, bool) {
-	others := k.cfg.Cluster.Others()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for node := range k.theirs {
+// nextPeer returns the peer to sync with, and whether the sync is an initial one that must not wait. It also forgets
+// peers that are gone.
+func (s *Store) nextPeer() (identity.Name, bool) {
+	others := s.cfg.Cluster.Others()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for node := range s.peerVersions {
 		if !slices.Contains(others, node) {
-			delete(k.theirs, node)
+			delete(s.peerVersions, node)
 		}
 	}
 	if len(others) == 0 {
 		return "", false
 	}
-	strangers := slices.DeleteFunc(slices.Clone(others), func(node identity.Name) bool { _, known := k.theirs[node]; return known })
-	if len(k.theirs) < newcomer && len(strangers) > 0 {
-		return strangers[rand.IntN(len(strangers))], true
+	unsynced := slices.DeleteFunc(slices.Clone(others), func(node identity.Name) bool { _, known := s.peerVersions[node]; return known })
+	if len(s.peerVersions) < initialSyncPeers && len(unsynced) > 0 {
+		return unsynced[rand.IntN(len(unsynced))], true
 	}
 	return others[rand.IntN(len(others))], false
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// memory is a data folder.
+// memory is an in-memory data folder.
 type memory struct {
 	mu    sync.Mutex
 	files map[string][]byte
@@ -38,19 +38,19 @@ func (m *memory) Write(name string, contents []byte) error {
 	return nil
 }
 
-// cluster has keepers ask each other after a while. A nil one is a node of before there were notes.
+// cluster delivers requests between stores after a delay. A nil store is a node of a release without one.
 type cluster struct {
-	mu    sync.Mutex
-	nodes map[identity.Name]*Store
-	asked atomic.Int32
+	mu       sync.Mutex
+	nodes    map[identity.Name]*Store
+	requests atomic.Int32
 }
 
-type seat struct {
+type member struct {
 	*cluster
 	self identity.Name
 }
 
-func (s seat) Others() (all []identity.Name) {
+func (s member) Others() (all []identity.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name := range s.nodes {
@@ -62,13 +62,13 @@ func (s seat) Others() (all []identity.Name) {
 	return all
 }
 
-func (s seat) Ask(ctx context.Context, node identity.Name, task []byte) ([]byte, error) {
-	if len(task) > 15<<10 {
+func (s member) Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error) {
+	if len(request) > 15<<10 {
 		return nil, errors.New("too large")
 	}
 	s.mu.Lock()
 	other, ok := s.nodes[node]
-	s.asked.Add(1)
+	s.requests.Add(1)
 	s.mu.Unlock()
 	select {
 	case <-time.After(50 * time.Millisecond):
@@ -81,13 +81,13 @@ func (s seat) Ask(ctx context.Context, node identity.Name, task []byte) ([]byte,
 	case other == nil:
 		return []byte(`{"results":[]}`), nil
 	}
-	answer, _ := other.Handle(task)
+	answer, _ := other.Handle(request)
 	return answer, nil
 }
 
 func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Store {
 	t.Helper()
-	k, err := Open(Config{Self: name, Folder: folder, Cluster: seat{c, name}, OnChange: func() {}, Log: slog.New(slog.DiscardHandler)})
+	k, err := Open(Config{Self: name, Folder: folder, Cluster: member{c, name}, OnChange: func() {}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func (c *cluster) open(t *testing.T, name identity.Name, folder *memory) *Store 
 	return k
 }
 
-func TestEverybodyHasTheNotes(t *testing.T) {
+func TestEntriesReachAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{nodes: map[identity.Name]*Store{"old": nil}}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -133,33 +133,33 @@ func TestEverybodyHasTheNotes(t *testing.T) {
 		if !has(late, "one") || !has(late, "two") || !has(late, "three") || !late.Synced() {
 			t.Error("who comes later has not all of it")
 		}
-		// A quiet cluster asks little: each node one other in ten seconds.
-		c.asked.Store(0)
+		// In an idle cluster each node sends one request every ten seconds.
+		c.requests.Store(0)
 		time.Sleep(time.Minute)
-		if asked := c.asked.Load(); asked > 3*7 {
+		if asked := c.requests.Load(); asked > 3*7 {
 			t.Errorf("%d questions in a quiet minute", asked)
 		}
 		cancel()
 		running.Wait()
 
-		// All start anew at once.
+		// All nodes restart at once.
 		c.nodes = map[identity.Name]*Store{}
 		if !has(c.open(t, "b", folders["b"]), "two") {
 			t.Error("a start of all nodes lost a note")
 		}
-		folders["b"].files[file] = []byte("{")
+		folders["b"].files[fileName] = []byte("{")
 		if has(c.open(t, "b", folders["b"]), "two") {
 			t.Error("a note came out of a broken file")
 		}
 	})
 }
 
-func TestSomebodyWhoDoesNotAnswerIsNamed(t *testing.T) {
+func TestBroadcastReportsUnreachablePeers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{nodes: map[identity.Name]*Store{}}
 		a := c.open(t, "a", &memory{files: map[string][]byte{}})
 		b := c.open(t, "b", &memory{files: map[string][]byte{}})
-		a.cfg.Cluster = deaf{seat{c, "a"}}
+		a.cfg.Cluster = withDeadPeer{member{c, "a"}}
 		if err := a.Write("x", 1); err != nil {
 			t.Fatal(err)
 		}
@@ -175,12 +175,12 @@ func TestSomebodyWhoDoesNotAnswerIsNamed(t *testing.T) {
 	})
 }
 
-// deaf has a member that is gone.
-type deaf struct{ seat }
+// withDeadPeer adds a member that does not respond.
+type withDeadPeer struct{ member }
 
-func (d deaf) Others() []identity.Name { return append(d.seat.Others(), "gone") }
+func (d withDeadPeer) Others() []identity.Name { return append(d.member.Others(), "gone") }
 
-// fullDisk is a folder that takes nothing while it is full.
+// fullDisk is a folder whose writes fail while it is full.
 type fullDisk struct {
 	memory
 	full atomic.Bool
@@ -193,12 +193,12 @@ func (d *fullDisk) Write(name string, contents []byte) error {
 	return d.memory.Write(name, contents)
 }
 
-func TestNotesAreSavedWhenThereIsRoomAgain(t *testing.T) {
+func TestFailedSaveIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{nodes: map[identity.Name]*Store{}}
-		disk := &fullDisk{memory: memory{files: map[string][]byte{file: []byte("broken")}}}
+		disk := &fullDisk{memory: memory{files: map[string][]byte{fileName: []byte("broken")}}}
 		k := c.open(t, "a", &disk.memory)
-		if kept, _ := disk.Read(file + ".broken"); string(kept) != "broken" {
+		if kept, _ := disk.Read(fileName + ".broken"); string(kept) != "broken" {
 			t.Errorf("the copy of the broken file is %q", kept)
 		}
 		k.cfg.Folder = disk
@@ -208,7 +208,7 @@ func TestNotesAreSavedWhenThereIsRoomAgain(t *testing.T) {
 		}
 		disk.full.Store(false)
 		go k.Run(t.Context())
-		time.Sleep(2 * beat)
+		time.Sleep(2 * tickInterval)
 		if n := 0; !c.open(t, "a", &disk.memory).Read("x", &n) || n != 1 {
 			t.Error("the note is lost at the next start")
 		}

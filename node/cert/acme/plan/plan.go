@@ -1,28 +1,33 @@
-// Package plan decides which node of a cluster orders the next certificate, for which names, and when. It is an engine: all nodes have
-// the same certificate, the same last order and nearly the same list of living nodes, so all come to the same [Plan] without asking each other.
+// Package plan decides which node of a cluster orders the next certificate, for which names, and when. It is an engine:
+// all nodes have the same certificate, the same last order and nearly the same list of live nodes, so they all compute
+// the same [Plan] without coordination.
 //
 // # When
 //
-// A certificate is renewed when a third of its life is left: 30 days before the end of one for 90 days. One for less than ten days is renewed at
-// half its life, as Let's Encrypt advises, and any one sooner when the authority has to revoke it (RFC 9773). One is due at once when there is none, when
-// it lacks a name, or when it comes from an authority that no living node orders from any more.
+// A certificate is renewed when a third of its lifetime is left: 30 days before expiry for one of 90 days. One with a
+// lifetime under ten days is renewed at half of it, as Let's Encrypt advises, and any certificate earlier if the CA has
+// to revoke it (RFC 9773). An order is due at once if there is no certificate, if it lacks a name, or if it comes from
+// a CA that no live node uses any more.
 //
 // # Who
 //
-// Of the living nodes that order (--acme) the one that has been running for longest; the next one after each order that failed, so that a
-// node which cannot reach the authority stops nobody. An order whose node died, or that takes more than [OrderTimeout], has failed.
+// Among the live nodes with --acme, the one with the longest uptime orders. After each failure the next one does, so
+// that a node which cannot reach the CA does not block the cluster. An order has failed if its node died or if it takes
+// longer than [OrderTimeout].
 //
-// # After a failure
+// # Back-off
 //
-// Authorities count failures, and refuse whoever has too many: Let's Encrypt takes five in an hour for a name. So the pauses grow from a minute to six
-// hours, all nodes together, and what the authority says itself (Retry-After) counts more, up to a week. When an ordering node starts anew somebody may have put right
-// what was wrong: the pause then ends after [MaxBackoffAfterRestart]. For a short-lived certificate no pause of our own is longer than a 24th of its life.
+// CAs rate-limit failures: Let's Encrypt allows five per name and hour. So the back-off grows from one minute to six
+// hours, for the cluster as a whole, and the CA's Retry-After takes precedence, up to a week. When an ordering node
+// restarts, the operator may have fixed the problem, so the back-off ends after [MaxBackoffAfterRestart]. For a
+// short-lived certificate our own back-off is at most a 24th of its lifetime.
 //
-// # For what
+// # Names
 //
-// The certificate is for the domain and the names that nodes have besides (--node-url). Where a living node answers DNS it is also for the domain's
-// wildcard, which takes DNS-01 (RFC 8555 8.4). One name that leads nowhere makes an order fail: when there is nothing to lose, or the certificate is
-// about to end, the tries ask for fewer names in turn: all, the domain with its wildcard, the domain alone.
+// The certificate covers the domain and the nodes' other names (--node-url). If a live node serves DNS, it also covers
+// the domain's wildcard, which needs DNS-01 (RFC 8555 8.4). One name that does not resolve fails the whole order. So
+// when there is nothing to lose, or the certificate is about to expire, retries cycle through smaller sets: all names,
+// the domain with its wildcard, the domain alone.
 package plan
 
 import (
@@ -36,48 +41,48 @@ import (
 )
 
 const (
-	// OrderTimeout bounds an order.
+	// OrderTimeout bounds the duration of an order.
 	OrderTimeout = 5 * time.Minute
-	// MaxBackoffAfterRestart is the longest pause after a failure once a node that orders has started anew.
+	// MaxBackoffAfterRestart is the longest back-off after a failure once an ordering node has restarted.
 	MaxBackoffAfterRestart = 5 * time.Minute
 
-	slack = 30 * time.Second // for an order that ends at its limit to be told
-	// settling is how long a node looks around before it orders, alone is the same for one that should have heard of others and has not.
-	settling = 5 * time.Second
-	alone    = 45 * time.Second
-	// still is the pause after an order that went well and left something to be ordered.
-	still = 10 * time.Minute
-	// ahead: an order that lies further in the future was dated by a wrong clock, and holds nothing up.
-	ahead = time.Hour
-	// longestPause bounds the one that an authority asks for.
-	longestPause = 7 * 24 * time.Hour
-	// lastChance is how long before the end of a certificate the domain matters more than its other names.
-	lastChance = 2 * 24 * time.Hour
-	// shortLife is the life below which a certificate is renewed at half of it.
-	shortLife = 10 * 24 * time.Hour
-	// mostHosts is how many names besides the domain a certificate is for: authorities take a hundred.
-	mostHosts = 50
+	replicationGrace = 30 * time.Second // for the result of a timed-out order to replicate
+	// A node waits startupDelay before it orders, or unsyncedStartupDelay if it expects peers and has heard from none.
+	startupDelay         = 5 * time.Second
+	unsyncedStartupDelay = 45 * time.Second
+	// reorderDelay is the wait after a successful order that left something to be ordered.
+	reorderDelay = 10 * time.Minute
+	// An order more than maxClockSkew in the future was dated by a wrong clock, and delays nothing.
+	maxClockSkew = time.Hour
+	// maxRetryAfter bounds the CA's Retry-After.
+	maxRetryAfter = 7 * 24 * time.Hour
+	// Within expiryEmergency of expiry, the domain matters more than the certificate's other names.
+	expiryEmergency = 2 * 24 * time.Hour
+	// A certificate with a lifetime below shortLifetime is renewed at half of it.
+	shortLifetime = 10 * 24 * time.Hour
+	// maxExtraNames bounds the names besides the domain. CAs allow a hundred.
+	maxExtraNames = 50
 )
 
-// pauses are those after one failure, two, and so on.
-var pauses = []time.Duration{time.Minute, 15 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour}
+// backoffs are the waits after one failure, two, and so on.
+var backoffs = []time.Duration{time.Minute, 15 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour}
 
-// Certificate is what all nodes show.
+// Certificate is the cluster's certificate.
 type Certificate struct {
-	Directory        string    `json:"authority"` // URL of its directory
+	Directory        string    `json:"authority"` // URL of the CA's directory
 	Names            []string  `json:"names"`
 	NotBefore        time.Time `json:"begins"`
 	NotAfter         time.Time `json:"ends"`
 	Chain            [][]byte  `json:"chain"`          // DER, the leaf first
 	Key              []byte    `json:"key"`            // PKCS #8
-	SuggestedRenewal time.Time `json:"early,omitzero"` // when the authority wants it renewed, if that is sooner than usual
+	SuggestedRenewal time.Time `json:"early,omitzero"` // the CA's renewal time, if earlier than usual
 }
 
-// RenewAt is when the next one is ordered.
+// RenewAt returns when the next certificate is ordered.
 func (c Certificate) RenewAt() time.Time {
-	left := c.life() / 3
-	if c.life() < shortLife {
-		left = c.life() / 2
+	left := c.lifetime() / 3
+	if c.lifetime() < shortLifetime {
+		left = c.lifetime() / 2
 	}
 	if usual := c.NotAfter.Add(-left); c.SuggestedRenewal.IsZero() || c.SuggestedRenewal.After(usual) {
 		return usual
@@ -85,29 +90,29 @@ func (c Certificate) RenewAt() time.Time {
 	return c.SuggestedRenewal
 }
 
-func (c Certificate) life() time.Duration { return c.NotAfter.Sub(c.NotBefore) }
+func (c Certificate) lifetime() time.Duration { return c.NotAfter.Sub(c.NotBefore) }
 
-// Order is the last one, whoever made it.
+// Order is the cluster's last order, by whichever node.
 type Order struct {
 	By         identity.Name `json:"by"`
 	Directory  string        `json:"authority"`
 	Names      []string      `json:"names"`
 	Began      time.Time     `json:"began"`
-	Ended      time.Time     `json:"ended,omitzero"`    // zero: it goes on, or its node died
-	Failures   int           `json:"failures"`          // in a row, with this one
-	Problem    string        `json:"problem,omitempty"` // kind of the failure: see node/cert/acme
+	Ended      time.Time     `json:"ended,omitzero"`    // zero if it is in progress or its node died
+	Failures   int           `json:"failures"`          // consecutive, including this one
+	Problem    string        `json:"problem,omitempty"` // failure kind; see node/cert/acme
 	Error      string        `json:"error,omitempty"`
-	RetryAfter time.Time     `json:"until,omitzero"` // the authority wants none before
-	CAA        []string      `json:"caa,omitempty"`  // what CAA records call the authority, by its directory
+	RetryAfter time.Time     `json:"until,omitzero"` // the CA accepts no order before
+	CAA        []string      `json:"caa,omitempty"`  // the CA's identities in CAA records, from its directory
 }
 
-// Node is a living node.
+// Node is a live node.
 type Node struct {
 	Name          identity.Name
-	Started       time.Time // when it started
-	DirectoryHash uint32    // [HashDirectory] of where it orders, 0: it does not
+	Started       time.Time
+	DirectoryHash uint32 // [HashDirectory] of its CA; 0 if it does not order
 	DNS           bool
-	Host          string // that browsers reach it by, "" for none besides its name below the domain
+	Host          string // the name by which browsers reach it; "" if it has only its name below the domain
 	Draining      bool
 }
 
@@ -116,81 +121,83 @@ type View struct {
 	Now    time.Time
 	Self   identity.Name
 	Domain string
-	Nodes  []Node // this one too
-	// Started is when this node started. Expects says that there should be others, Heard that one said what it knows.
+	Nodes  []Node // including this one
+	// Started is when this node started. ExpectPeers is true if it should have peers, and Synced if it has synced with
+	// one.
 	Started             time.Time
 	ExpectPeers, Synced bool
 }
 
 // Plan is the next order.
 type Plan struct {
-	By    identity.Name // "": nobody orders
+	By    identity.Name // "" if no node orders
 	Names []string
-	At    time.Time // not before; zero or past: now
-	// Failures is how many orders in a row have failed before it.
+	At    time.Time // the earliest time; zero or past means now
+	// Failures is the number of consecutive failed orders before this one.
 	Failures int
 }
 
-// HashDirectory is short for the URL of an authority, and never 0.
-func HashDirectory(authority string) uint32 {
-	if authority == "" {
+// HashDirectory returns a short, non-zero hash of a CA's directory URL, or 0 for "".
+func HashDirectory(directory string) uint32 {
+	if directory == "" {
 		return 0
 	}
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(authority)) // never fails
+	_, _ = h.Write([]byte(directory)) // never fails
 	return max(h.Sum32(), 1)
 }
 
 // Next returns the next order.
 func Next(v View, c Certificate, o Order) Plan {
-	able := orderers(v.Nodes)
-	if len(able) == 0 {
+	candidates := orderers(v.Nodes)
+	if len(candidates) == 0 {
 		return Plan{}
 	}
-	if later(o.Began, o.Ended).After(v.Now.Add(ahead)) {
-		// Only its own node knows that its clock was ahead. Another one may be behind, and the two would order in turn without a pause.
-		switch by := slices.IndexFunc(able, func(n Node) bool { return n.Name == o.By }); {
+	if later(o.Began, o.Ended).After(v.Now.Add(maxClockSkew)) {
+		// Only the order's own node can know that its clock was ahead. Any other node may itself be behind, and the two
+		// would then order alternately without a back-off.
+		switch by := slices.IndexFunc(candidates, func(n Node) bool { return n.Name == o.By }); {
 		case by < 0:
 			o = Order{}
 		case o.By == v.Self:
-			o, able = Order{}, able[by:by+1]
+			o, candidates = Order{}, candidates[by:by+1]
 		}
 	}
-	o.Failures = max(o.Failures, 0) // whatever another node wrote
+	o.Failures = max(o.Failures, 0) // another node wrote the value
 	if !o.Began.IsZero() && o.Ended.IsZero() {
-		if under := slices.IndexFunc(able, func(n Node) bool { return n.Name == o.By && !n.Started.After(o.Began) }); under >= 0 {
-			o.Ended = o.Began.Add(OrderTimeout + slack)
+		if under := slices.IndexFunc(candidates, func(n Node) bool { return n.Name == o.By && !n.Started.After(o.Began) }); under >= 0 {
+			o.Ended = o.Began.Add(OrderTimeout + replicationGrace)
 		} else {
 			o.Ended = o.Began
 		}
 		o.Failures++
 	}
-	p := Plan{By: able[o.Failures%len(able)].Name, Names: names(v, c, o), Failures: o.Failures}
-	p.At = due(p.Names, able, c)
+	p := Plan{By: candidates[o.Failures%len(candidates)].Name, Names: names(v, c, o), Failures: o.Failures}
+	p.At = due(p.Names, candidates, c)
 	if o.Failures > 0 {
-		p.At = later(p.At, o.Ended.Add(pause(o, able, c)))
+		p.At = later(p.At, o.Ended.Add(backoff(o, candidates, c)))
 	} else if !o.Ended.IsZero() && !p.At.After(o.Ended) {
-		p.At = o.Ended.Add(still)
+		p.At = o.Ended.Add(reorderDelay)
 	}
-	if o.RetryAfter.After(o.Ended) && asked(able, o.Directory) {
-		p.At = later(p.At, o.Ended.Add(min(o.RetryAfter.Sub(o.Ended), longestPause)))
+	if o.RetryAfter.After(o.Ended) && usesCA(candidates, o.Directory) {
+		p.At = later(p.At, o.Ended.Add(min(o.RetryAfter.Sub(o.Ended), maxRetryAfter)))
 	}
-	ready := v.Started.Add(settling)
+	ready := v.Started.Add(startupDelay)
 	if v.ExpectPeers && !v.Synced {
-		ready = v.Started.Add(alone)
+		ready = v.Started.Add(unsyncedStartupDelay)
 	}
 	p.At = later(p.At, ready)
 	return p
 }
 
-// orderers returns the nodes that may order, the one that has been running for longest first. Those that drain do not, unless all do.
+// orderers returns the nodes that may order, longest uptime first. Draining nodes are excluded unless all are draining.
 func orderers(nodes []Node) []Node {
-	able := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.DirectoryHash == 0 })
-	if staying := slices.DeleteFunc(slices.Clone(able), func(n Node) bool { return n.Draining }); len(staying) > 0 {
-		able = staying
+	candidates := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.DirectoryHash == 0 })
+	if staying := slices.DeleteFunc(slices.Clone(candidates), func(n Node) bool { return n.Draining }); len(staying) > 0 {
+		candidates = staying
 	}
-	slices.SortFunc(able, func(a, b Node) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Name, b.Name)) })
-	return able
+	slices.SortFunc(candidates, func(a, b Node) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Name, b.Name)) })
+	return candidates
 }
 
 func names(v View, c Certificate, o Order) []string {
@@ -200,16 +207,16 @@ func names(v View, c Certificate, o Order) []string {
 		return all
 	}
 	fewer, more := choices[turn], choices[turn-1]
-	ending := lacks(c, []string{v.Domain}) || c.NotAfter.Sub(o.Ended) <= min(lastChance, c.life()/6)
+	expiring := lacks(c, []string{v.Domain}) || c.NotAfter.Sub(o.Ended) <= min(expiryEmergency, c.lifetime()/6)
 	gains := lacks(c, fewer)
 	losesNothing := lacks(c, more) && !o.Ended.Before(c.RenewAt())
-	if ending || gains || losesNothing {
+	if expiring || gains || losesNothing {
 		return fewer
 	}
 	return all
 }
 
-// nameChoices returns the names that an order may be for: all of them first, the domain alone last.
+// nameChoices returns the sets of names that an order may cover, from all names down to the domain alone.
 func nameChoices(v View) [][]string {
 	base := []string{v.Domain}
 	if slices.ContainsFunc(v.Nodes, func(n Node) bool { return n.DNS }) {
@@ -224,10 +231,10 @@ func nameChoices(v View) [][]string {
 	}
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
-	return slices.CompactFunc([][]string{slices.Concat(base, hosts[:min(len(hosts), mostHosts)]), base, {v.Domain}}, slices.Equal)
+	return slices.CompactFunc([][]string{slices.Concat(base, hosts[:min(len(hosts), maxExtraNames)]), base, {v.Domain}}, slices.Equal)
 }
 
-// HasWildcard reports whether names are those of everything below a domain, too.
+// HasWildcard reports whether one of the names is a wildcard.
 func HasWildcard(names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "*.") })
 }
@@ -236,25 +243,25 @@ func lacks(c Certificate, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(c.Names, name) })
 }
 
-// due is when an order is due for the sake of the certificate, zero for at once.
-func due(names []string, able []Node, c Certificate) time.Time {
-	if lacks(c, names) || !asked(able, c.Directory) {
+// due returns when the certificate needs a new order, or the zero time for at once.
+func due(names []string, candidates []Node, c Certificate) time.Time {
+	if lacks(c, names) || !usesCA(candidates, c.Directory) {
 		return time.Time{}
 	}
 	return c.RenewAt()
 }
 
-// asked reports whether one of the nodes orders from an authority.
-func asked(able []Node, authority string) bool {
-	return slices.ContainsFunc(able, func(n Node) bool { return n.DirectoryHash == HashDirectory(authority) })
+// usesCA reports whether one of the nodes orders from the given directory.
+func usesCA(candidates []Node, directory string) bool {
+	return slices.ContainsFunc(candidates, func(n Node) bool { return n.DirectoryHash == HashDirectory(directory) })
 }
 
-func pause(o Order, able []Node, c Certificate) time.Duration {
-	p := pauses[min(o.Failures, len(pauses))-1]
-	if c.life() > 0 && c.life() < shortLife && asked(able, c.Directory) {
-		p = min(p, max(c.life()/24, pauses[0]))
+func backoff(o Order, candidates []Node, c Certificate) time.Duration {
+	p := backoffs[min(o.Failures, len(backoffs))-1]
+	if c.lifetime() > 0 && c.lifetime() < shortLifetime && usesCA(candidates, c.Directory) {
+		p = min(p, max(c.lifetime()/24, backoffs[0]))
 	}
-	if slices.ContainsFunc(able, func(n Node) bool { return n.Started.After(o.Ended) }) {
+	if slices.ContainsFunc(candidates, func(n Node) bool { return n.Started.After(o.Ended) }) {
 		return min(p, MaxBackoffAfterRestart)
 	}
 	return p

@@ -12,37 +12,37 @@ import (
 
 const (
 	domain = "meet.example.org"
-	here   = "https://authority.example/directory"
+	testCA = "https://authority.example/directory"
 	day    = 24 * time.Hour
 )
 
 var start = time.Date(2026, 8, 1, 12, 0, 0, 0, time.UTC)
 
-// three are nodes that started a minute apart.
-func three() []Node {
+// threeNodes returns nodes that started a minute apart.
+func threeNodes() []Node {
 	var all []Node
 	for i, name := range []identity.Name{"a", "b", "c"} {
-		all = append(all, Node{Name: name, Started: start.Add(time.Duration(i) * time.Minute), DirectoryHash: HashDirectory(here), DNS: true})
+		all = append(all, Node{Name: name, Started: start.Add(time.Duration(i) * time.Minute), DirectoryHash: HashDirectory(testCA), DNS: true})
 	}
 	return all
 }
 
 func issued(at time.Time, names ...string) Certificate {
-	return Certificate{Directory: here, Names: names, NotBefore: at, NotAfter: at.Add(90 * day)}
+	return Certificate{Directory: testCA, Names: names, NotBefore: at, NotAfter: at.Add(90 * day)}
 }
 
 func TestNext(t *testing.T) {
 	wildcard := []string{domain, "*." + domain}
 	whole := issued(start, wildcard...)
-	done := Order{By: "a", Directory: here, Began: start, Ended: start.Add(time.Minute)}
+	done := Order{By: "a", Directory: testCA, Began: start, Ended: start.Add(time.Minute)}
 	hosts := func(v *View) { v.Nodes[0].Host, v.Nodes[1].Host = "eu.example.org", "us."+domain }
 	all := []string{domain, "*." + domain, "eu.example.org"}
 	noon := start.Add(30 * day)
 	failed := func(failures int) Order {
-		return Order{By: "a", Directory: here, Began: noon.Add(-time.Minute), Ended: noon, Failures: failures}
+		return Order{By: "a", Directory: testCA, Began: noon.Add(-time.Minute), Ended: noon, Failures: failures}
 	}
 	short := func(left, life time.Duration) Certificate {
-		return Certificate{Directory: here, Names: wildcard, NotBefore: noon.Add(left - life), NotAfter: noon.Add(left)}
+		return Certificate{Directory: testCA, Names: wildcard, NotBefore: noon.Add(left - life), NotAfter: noon.Add(left)}
 	}
 	for name, c := range map[string]struct {
 		change func(v *View)
@@ -50,7 +50,7 @@ func TestNext(t *testing.T) {
 		o      Order
 		want   Plan
 	}{
-		"the first one":          {nil, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(settling)}},
+		"the first one":          {nil, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(startupDelay)}},
 		"30 days before the end": {nil, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
 		"the authority revokes it": {nil, func() Certificate {
 			c := whole
@@ -58,11 +58,11 @@ func TestNext(t *testing.T) {
 			return c
 		}(), done, Plan{By: "a", Names: wildcard, At: noon}},
 		"nobody was asked to": {func(v *View) { v.Nodes = []Node{{Name: "a"}} }, Certificate{}, Order{}, Plan{}},
-		"without DNS":         {func(v *View) { v.Nodes = []Node{{Name: "a", DirectoryHash: 1}} }, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain}, At: start.Add(settling)}},
+		"without DNS":         {func(v *View) { v.Nodes = []Node{{Name: "a", DirectoryHash: 1}} }, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain}, At: start.Add(startupDelay)}},
 		"names of their own": {func(v *View) {
 			v.Nodes = []Node{{Name: "a", DirectoryHash: 1, Host: "z.example"}, {Name: "b", Host: "b.example"}, {Name: "c", Host: domain}}
-		}, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain, "b.example", "z.example"}, At: start.Add(settling)}},
-		"DNS and names of their own":        {hosts, Certificate{}, Order{}, Plan{By: "a", Names: all, At: start.Add(settling)}},
+		}, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain, "b.example", "z.example"}, At: start.Add(startupDelay)}},
+		"DNS and names of their own":        {hosts, Certificate{}, Order{}, Plan{By: "a", Names: all, At: start.Add(startupDelay)}},
 		"a host fails":                      {hosts, Certificate{}, failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
 		"and so does the wildcard":          {hosts, Certificate{}, failed(2), Plan{By: "c", Names: []string{domain}, At: noon.Add(15 * time.Minute)}},
 		"a host fails, the wildcard is due": {hosts, issued(noon.Add(-60*day), wildcard...), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
@@ -72,19 +72,19 @@ func TestNext(t *testing.T) {
 		"a life of a day, many failures":    {nil, short(8*time.Hour, day), failed(6), Plan{By: "a", Names: wildcard, At: noon.Add(time.Hour)}},
 		"the wildcard is not to be had":     {nil, issued(start, domain), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
 		"nor when there is no time left":    {nil, issued(noon.Add(-60*day), domain), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"others should be there":            {func(v *View) { v.ExpectPeers = true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(alone)}},
-		"others said what they know":        {func(v *View) { v.ExpectPeers, v.Synced = true, true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(settling)}},
+		"others should be there":            {func(v *View) { v.ExpectPeers = true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(unsyncedStartupDelay)}},
+		"others said what they know":        {func(v *View) { v.ExpectPeers, v.Synced = true, true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(startupDelay)}},
 		"the oldest one is dead":            {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
 		"the oldest one drains":             {func(v *View) { v.Nodes[0].Draining = true }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
-		"DNS was added":                     {nil, issued(start, domain), done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + still)}},
-		"DNS was taken away":                {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(here)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
-		"under way":                         {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(OrderTimeout + slack + time.Minute)}},
+		"DNS was added":                     {nil, issued(start, domain), done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + reorderDelay)}},
+		"DNS was taken away":                {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(testCA)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
+		"under way":                         {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(OrderTimeout + replicationGrace + time.Minute)}},
 		"its node died":                     {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: noon}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
 		"its node died at the last one":     {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: start.Add(60 * day)}, Plan{By: "c", Names: wildcard, At: start.Add(60*day + time.Minute)}},
 		"its node started anew":             {func(v *View) { v.Nodes[0].Started = noon.Add(time.Second) }, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "c", Names: []string{domain}, At: noon.Add(time.Minute)}},
 		"one failure":                       {nil, Certificate{}, failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
 		"two failures":                      {nil, Certificate{}, failed(2), Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
-		"fewer than none":                   {nil, Certificate{}, failed(-4), Plan{By: "a", Names: wildcard, At: noon.Add(still)}},
+		"fewer than none":                   {nil, Certificate{}, failed(-4), Plan{By: "a", Names: wildcard, At: noon.Add(reorderDelay)}},
 		"very many":                         {nil, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(6 * time.Hour)}},
 		"many, and a start":                 {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(MaxBackoffAfterRestart)}},
 		"the authority wants a pause": {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, func() Order {
@@ -93,7 +93,7 @@ func TestNext(t *testing.T) {
 			return o
 		}(), Plan{By: "b", Names: []string{domain}, At: noon.Add(2 * day)}},
 		"another authority wanted a pause":        {nil, Certificate{}, Order{Directory: "other", Ended: noon, Failures: 2, RetryAfter: noon.Add(day)}, Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
-		"a pause of years":                        {nil, Certificate{}, Order{Directory: here, Ended: noon, Failures: 2, RetryAfter: noon.Add(900 * day)}, Plan{By: "c", Names: wildcard, At: noon.Add(7 * day)}},
+		"a pause of years":                        {nil, Certificate{}, Order{Directory: testCA, Ended: noon, Failures: 2, RetryAfter: noon.Add(900 * day)}, Plan{By: "c", Names: wildcard, At: noon.Add(7 * day)}},
 		"this node's clock was ahead":             {func(v *View) { v.Self = "c" }, whole, Order{By: "c", Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
 		"or is behind":                            {func(v *View) { v.Self = "a" }, Certificate{}, Order{By: "c", Ended: noon.Add(365 * day), Failures: 3}, Plan{By: "a", Names: []string{domain}, At: noon.Add(365*day + time.Hour)}},
 		"a dead node's clock was ahead":           {nil, whole, Order{Began: noon.Add(365 * day), Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
@@ -105,10 +105,10 @@ func TestNext(t *testing.T) {
 			for i := range v.Nodes {
 				v.Nodes[i].DirectoryHash = 7
 			}
-		}, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + still)}},
+		}, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + reorderDelay)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := View{Now: start.Add(60 * day), Domain: domain, Nodes: three(), Started: start}
+			v := View{Now: start.Add(60 * day), Domain: domain, Nodes: threeNodes(), Started: start}
 			if c.change != nil {
 				c.change(&v)
 			}
@@ -120,17 +120,17 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestYears has clusters live for two years, an hour at a time, while nodes die and start anew, all at once too, and the authority is away for days.
-// DNS does not lead to every second cluster, which therefore gets no wildcard.
-func TestYears(t *testing.T) {
+// TestTwoYears simulates clusters hour by hour while nodes die and restart, also all at once, and the CA is down for
+// days. Every second cluster has no DNS delegation, and so gets no wildcard.
+func TestTwoYears(t *testing.T) {
 	for seed := range uint64(10) {
-		life(t, rand.New(rand.NewPCG(seed, 0)), seed%2 == 0)
+		simulate(t, rand.New(rand.NewPCG(seed, 0)), seed%2 == 0)
 	}
 }
 
-func life(t *testing.T, chance *rand.Rand, delegated bool) {
-	nodes, up := three(), []bool{true, true, true}
-	living := func() (all []Node) {
+func simulate(t *testing.T, chance *rand.Rand, delegated bool) {
+	nodes, up := threeNodes(), []bool{true, true, true}
+	live := func() (all []Node) {
 		for i, n := range nodes {
 			if up[i] {
 				all = append(all, n)
@@ -138,18 +138,18 @@ func life(t *testing.T, chance *rand.Rand, delegated bool) {
 		}
 		return all
 	}
-	kill := func(i int) { up[i] = len(living()) == 1 }
+	kill := func(i int) { up[i] = len(live()) == 1 }
 	var c Certificate
 	var o Order
 	var orders []time.Time
-	away := start // until then
+	downUntil := start // the CA is down until then
 	for now := start; now.Before(start.Add(2 * 365 * day)); now = now.Add(time.Hour) {
 		switch chance.IntN(400) {
 		case 0:
 			kill(chance.IntN(3))
 		case 1:
-			if now.After(away.Add(60 * day)) {
-				away = now.Add(time.Duration(1+chance.IntN(20)) * day)
+			if now.After(downUntil.Add(60 * day)) {
+				downUntil = now.Add(time.Duration(1+chance.IntN(20)) * day)
 			}
 		case 2, 3:
 			for i := range nodes {
@@ -159,14 +159,14 @@ func life(t *testing.T, chance *rand.Rand, delegated bool) {
 		if !c.NotAfter.IsZero() && now.After(c.NotAfter) {
 			t.Fatalf("nobody renewed the certificate: %v, %+v", now, o)
 		}
-		p := Next(View{Now: now, Domain: domain, Nodes: living(), Started: start}, c, o)
+		p := Next(View{Now: now, Domain: domain, Nodes: live(), Started: start}, c, o)
 		if p.At.After(now) {
 			continue
 		}
 		orders = append(orders, now)
-		o = Order{By: p.By, Directory: here, Began: now, Failures: p.Failures}
+		o = Order{By: p.By, Directory: testCA, Began: now, Failures: p.Failures}
 		switch {
-		case now.Before(away), HasWildcard(p.Names) && !delegated:
+		case now.Before(downUntil), HasWildcard(p.Names) && !delegated:
 			o.Ended, o.Failures = now.Add(time.Minute), o.Failures+1
 		case chance.IntN(10) == 0:
 			kill(slices.IndexFunc(nodes, func(n Node) bool { return n.Name == p.By }))
@@ -195,8 +195,8 @@ func TestRemedy(t *testing.T) {
 		"issuewild":                {Problem: "caa", Names: mixed},
 		"by UDP and TCP; point the records of eu.example.org at": {Problem: "connection", Names: mixed},
 	} {
-		o.Directory = here
-		if got := o.Remedy(); !strings.Contains(got, want) || strings.Contains(got, CAName(here)) {
+		o.Directory = testCA
+		if got := o.Remedy(); !strings.Contains(got, want) || strings.Contains(got, CAName(testCA)) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// Kinds of failures beside those of RFC 8555 6.7.
+// Failure kinds in addition to those of RFC 8555 6.7.
 const (
-	CAUnreachable  = "away"           // the authority said nothing
-	CAUntrusted    = "untrusted"      // no known root vouches for its directory
-	AccountRefused = "accountRefused" // it refuses the account or its binding
-	InvalidProfile = "invalidProfile" // it does not offer the profile
+	CAUnreachable  = "away"           // the CA did not respond
+	CAUntrusted    = "untrusted"      // the directory's certificate has no trusted root
+	AccountRefused = "accountRefused" // the CA refuses the account or its binding
+	InvalidProfile = "invalidProfile" // the CA does not offer the profile
 )
 
-// Remedy says what an operator can do about an order that failed.
+// Remedy tells the operator what to do about a failed order.
 func (o Order) Remedy() string {
 	if len(o.Names) == 0 {
 		return ""
@@ -55,7 +55,7 @@ func (o Order) Remedy() string {
 	return "see what the authority says"
 }
 
-// caaRemedy names the record that allows the authority. Its value is not the host of the directory (RFC 8555 7.1.1).
+// caaRemedy names the record that authorizes the CA. Its value is not the host of the directory (RFC 8555 7.1.1).
 func (o Order) caaRemedy() string {
 	remedy := "let the CAA records of " + strings.Join(o.Names, ", ") + " and the names above allow the authority, by the name that its documentation gives"
 	if len(o.CAA) > 0 {
@@ -67,11 +67,11 @@ func (o Order) caaRemedy() string {
 	return remedy
 }
 
-// CAName is the name of an authority as people know it.
-func CAName(authority string) string {
-	u, err := url.Parse(authority)
+// CAName returns the host name by which people know a CA.
+func CAName(directory string) string {
+	u, err := url.Parse(directory)
 	if err != nil {
-		return authority
+		return directory
 	}
 	return strings.TrimPrefix(u.Hostname(), "www.")
 }

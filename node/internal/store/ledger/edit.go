@@ -8,7 +8,7 @@ import (
 
 const markerPrefix = "# removed "
 
-// Marker returns the comment that says that the account of a line was removed on purpose.
+// Marker returns the comment line which records that the account of a line was removed on purpose.
 func Marker(text string) string { return markerPrefix + string(keyOf(text)) }
 
 // IsMarker reports whether a line is such a comment.
@@ -16,7 +16,7 @@ func IsMarker(text string) bool {
 	return strings.HasPrefix(text, markerPrefix) && len(text) == len(Marker("")) && strings.Trim(text[len(markerPrefix):], "0123456789abcdef") == ""
 }
 
-// Line is an account in canonical spelling, or a comment, which has no name.
+// Line is an account in canonical form, or a comment, which has no name.
 type Line struct{ Name, Text string }
 
 // Keys returns the keys of a file's lines, for [Edit.Before].
@@ -28,29 +28,31 @@ func Keys(lines []Line) []Key {
 	return keys
 }
 
-// Edit is a new version of a file. An account that it lacks is removed if a [Marker] says so, or else unless the file looks like an accident:
+// Edit is a new version of a file. An account that is missing from it is removed if a [Marker] says so. Without a
+// marker it is removed unless the edit looks like an accident:
 //
-//   - It has no account left.
-//   - It is cut off: it ends inside of a line, or lacks several accounts at its end.
-//   - It is another file: it lacks several accounts and has none of the earlier ones.
-//   - It is a backup: it has a line that was replaced or removed, and is older or lacks accounts too. That line stays dead.
+//   - The file has no accounts left.
+//   - It is truncated: it ends in the middle of a line, or lacks several accounts at its end.
+//   - It is a different file: it lacks several accounts and has none of the earlier ones.
+//   - It is a backup: it has a dead line, and is older or lacks accounts too. That line stays dead.
 type Edit struct {
 	Before []Key // the previous version
 	Lines  []Line
 
-	First        bool // there is no previous version: the file only adds lines that are not known
-	Unterminated bool // the last line has no line end
+	First        bool // there is no previous version: the file only adds unknown lines
+	Unterminated bool // the last line has no newline
 	Older        bool // the file's modification time went back
-	Managed      bool // the node cannot write the file, so whoever does is believed about missing accounts
-	// Remote is set for the file of a node that keeps no ledger. It knows nothing of changes that Before lacks, and cannot undo them.
+	Managed      bool // the node cannot write the file, so its writer is trusted about missing accounts
+	// Remote is set for the file of a node without a ledger. That node is unaware of changes that Before lacks, and
+	// cannot undo them.
 	Remote bool
 }
 
-// Outcome is what [Ledger.Apply] made of an edit.
+// Outcome is the result of [Ledger.Apply].
 type Outcome struct {
 	Keys    []Key // Before of the next edit
 	Removed int   // accounts
-	Kept    int   // accounts that the file lacks, and that stay
+	Kept    int   // accounts that are missing from the file but stay
 	Ignored int   // outdated lines
 }
 
@@ -71,7 +73,7 @@ func (l Ledger) Apply(e Edit, now time.Time) Outcome {
 			d.remove(key, now.UnixMilli())
 			out.Removed++
 		case exists:
-			out.Keys = append(out.Keys, key) // a later, whole version may still remove it
+			out.Keys = append(out.Keys, key) // a later, complete version may still remove it
 			out.Kept++
 		}
 	}
@@ -87,13 +89,13 @@ type difference struct {
 	live    map[string][]Key // by name
 	base    map[string]Key   // the accounts of Before
 
-	added    []Line // new or changed
-	missing  []Key
-	unmarked []Key // of missing
-	tail     []Key // of unmarked: no line of Before survives behind them
-	torn     bool  // the last line was the beginning of an earlier one, and is dropped
-	related  bool  // an account of Before is unchanged or marked
-	outdated bool  // an added line is dead
+	added         []Line // new or changed
+	missing       []Key
+	unmarked      []Key // the missing accounts without a marker
+	tail          []Key // the unmarked ones after the last surviving line of Before
+	truncatedLine bool  // the last line was a prefix of an earlier line, and is dropped
+	related       bool  // an account of Before is unchanged or marked
+	outdated      bool  // an added line is dead
 }
 
 func (l Ledger) diff(e Edit) *difference {
@@ -111,7 +113,7 @@ func (l Ledger) diff(e Edit) *difference {
 	if last := len(e.Lines) - 1; last >= 0 && e.Unterminated {
 		line := e.Lines[last]
 		if whole := l[d.base[line.Name]].Text; whole != line.Text && strings.HasPrefix(whole, line.Text) {
-			d.Lines, d.torn = e.Lines[:last], true
+			d.Lines, d.truncatedLine = e.Lines[:last], true
 		}
 	}
 	names, present := map[string]bool{}, map[Key]bool{}
@@ -142,7 +144,7 @@ func (l Ledger) diff(e Edit) *difference {
 		case isAccount:
 			d.unmarked, d.tail = append(d.unmarked, key), append(d.tail, key)
 		}
-		delete(present, key) // a comment that is repeated says nothing of what lies between
+		delete(present, key) // a repeated comment says nothing about the lines in between
 	}
 	return d
 }
@@ -151,17 +153,17 @@ func (d *difference) backup() bool {
 	return d.outdated && !d.Remote && (d.Older || !d.Managed && len(d.unmarked) > 0)
 }
 
-// accidents returns the missing accounts that do not count as removed.
+// accidents returns the missing accounts that are not treated as removed.
 func (d *difference) accidents() map[Key]bool {
 	empty := !d.related && !slices.ContainsFunc(d.Lines, func(line Line) bool { return line.Name != "" })
 	var keys []Key
 	switch {
 	case empty, d.backup():
 		keys = d.unmarked
-	case d.Managed && !d.torn:
+	case d.Managed && !d.truncatedLine:
 	case !d.related && (len(d.unmarked) > 1 || d.Remote):
 		keys = d.unmarked
-	case d.torn, len(d.tail) > 1, d.Older && len(d.added) == 0:
+	case d.truncatedLine, len(d.tail) > 1, d.Older && len(d.added) == 0:
 		keys = d.tail
 	}
 	set := map[Key]bool{}
@@ -171,7 +173,7 @@ func (d *difference) accidents() map[Key]bool {
 	return set
 }
 
-// add records a new or changed line, and reports false when the line stays dead.
+// add records a new or changed line, and returns false if the line stays dead.
 func (d *difference) add(line Line, now int64) bool {
 	l, key := d.ledger, keyOf(line.Text)
 	known, current, base := l[key], d.current[line.Name], d.base[line.Name]

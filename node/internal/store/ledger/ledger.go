@@ -1,20 +1,22 @@
-// Package ledger merges the accounts of several nodes. It is a state-based CRDT: ledgers that are merged in any order become equal.
+// Package ledger merges the accounts of several nodes. It is a state-based CRDT: ledgers that are merged in any order
+// converge.
 //
 // # Records
 //
-// A ledger has a [Record] for every line that an accounts file has ever had, by the line's hash. Its count is a causal length: odd while the line
-// is live, even when it was replaced or removed. The higher count wins, so a stale copy cannot bring a line back, whatever the clocks say. A dead
-// record keeps the name and no verifier.
+// A ledger has a [Record] for every line that an accounts file has ever had, keyed by the line's hash. The record's
+// count is a causal length: odd while the line is live, even once it was replaced or removed. The higher count wins, so
+// a stale copy cannot bring a line back, whatever the clocks say. A dead record keeps the name but not the verifier.
 //
-// The lines of one account share its origin. A removal leaves a tombstone for the origin, which also beats a change that was made elsewhere
-// at the same time. An account that is added again has a new origin.
+// All lines of one account share its origin. A removal leaves a tombstone for the origin, which also wins over a
+// concurrent change at another node. An account that is added again gets a new origin.
 //
-// Clocks decide only between live lines of one name. Of accounts that were made independently the older one counts, so a new node does not
-// override the cluster. Of concurrent changes to one account the later one counts.
+// Clocks decide only between live lines of the same name. Of accounts that were created independently the older one
+// wins, so a new node does not override the cluster. Of concurrent changes to one account the later one wins.
 //
 // # Files
 //
-// [Ledger.Apply] turns the difference between two versions of a file into records. See [Edit] for when a missing account counts as removed.
+// [Ledger.Apply] turns the difference between two versions of a file into records. [Edit] describes when a missing
+// account is treated as removed.
 package ledger
 
 import (
@@ -27,7 +29,7 @@ import (
 	"strconv"
 )
 
-// maxDead bounds the records of replaced lines and the tombstones. The oldest are forgotten first.
+// maxDead bounds the number of dead records and tombstones. The oldest are dropped first.
 const maxDead = 40_000
 
 // Key identifies a line.
@@ -51,12 +53,12 @@ type Record struct {
 
 func (r Record) live() bool { return r.Count%2 == 1 }
 
-// compare orders two states of one line. The greater one survives a merge.
+// compare orders two states of one line. The greater one wins a merge.
 func (r Record) compare(o Record) int {
 	return cmp.Or(cmp.Compare(r.Count, o.Count), cmp.Compare(r.Changed, o.Changed), cmp.Compare(o.Created, r.Created), cmp.Compare(r.Origin, o.Origin))
 }
 
-// Ledger is what one node knows of all accounts.
+// Ledger is one node's replica of all accounts.
 type Ledger map[Key]Record
 
 // Accounts returns the line of every account, by name.
@@ -103,7 +105,7 @@ func (l Ledger) Split(n int) []Ledger {
 	return parts
 }
 
-// Merge adds what another ledger knows.
+// Merge merges another ledger into l.
 func (l Ledger) Merge(other Ledger) {
 	before := l.Accounts()
 	for key, r := range other {
@@ -111,7 +113,7 @@ func (l Ledger) Merge(other Ledger) {
 			l[key] = r
 		}
 	}
-	// Two nodes may each have replaced the line that the other one ended with. Only a removal ends an account.
+	// Two nodes may each have replaced the other's final line. The account must survive that: only a removal ends it.
 	after := l.current()
 	for _, r := range l {
 		if r.Tombstone {
@@ -128,7 +130,7 @@ func (l Ledger) Merge(other Ledger) {
 	l.prune()
 }
 
-// put makes a line live. A record without an origin begins an account.
+// put makes a line live. A record without an origin starts a new account.
 func (l Ledger) put(r Record) {
 	key := keyOf(r.Text)
 	r.Count = (l[key].Count + 1) | 1
@@ -148,8 +150,8 @@ func (l Ledger) retire(key Key, now int64) {
 func (l Ledger) remove(key Key, now int64) {
 	r := l[key]
 	l.retire(key, now)
-	if stone := tombstoneKey(r.Origin); !l[stone].Tombstone {
-		l[stone] = Record{Name: r.Name, Origin: r.Origin, Tombstone: true, Changed: now}
+	if tombstone := tombstoneKey(r.Origin); !l[tombstone].Tombstone {
+		l[tombstone] = Record{Name: r.Name, Origin: r.Origin, Tombstone: true, Changed: now}
 	}
 }
 

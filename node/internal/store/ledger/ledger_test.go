@@ -48,7 +48,7 @@ func (n *node) apply(e Edit, now int64) Outcome {
 
 func (n *node) edit(text string, now int64) { n.apply(Edit{Lines: parse(text)}, now) }
 
-func (n *node) pull(other *node) {
+func (n *node) mergeFrom(other *node) {
 	n.ledger.Merge(other.ledger)
 	n.rewrite()
 }
@@ -96,18 +96,20 @@ func TestEdits(t *testing.T) {
 		n := newNode("a:0 z:1 b:11", 1)
 		n.edit(all, 2)
 		c.edit.Lines = parse(c.text)
-		if n.apply(c.edit, 3); n.String() != c.want {
+		n.apply(c.edit, 3)
+		if n.String() != c.want {
 			t.Errorf("%s: %q, want %q", name, n, c.want)
 		}
 	}
 }
 
-func TestWholeFileAfterACutOneStillRemoves(t *testing.T) {
+func TestCompleteFileAfterTruncatedOneStillRemoves(t *testing.T) {
 	n := newNode("a:1 b:1 c:1", 1)
 	if got := n.apply(Edit{}, 2); got.Kept != 3 || got.Removed != 0 {
 		t.Errorf("%+v", got)
 	}
-	if n.edit("a:1 c:1", 3); n.String() != "a:1 c:1" {
+	n.edit("a:1 c:1", 3)
+	if n.String() != "a:1 c:1" {
 		t.Errorf("%q", n)
 	}
 }
@@ -133,8 +135,9 @@ func TestConflicts(t *testing.T) {
 		for i, text := range c.late {
 			y.edit(text, int64(20+i))
 		}
-		y.pull(x)
-		if x.pull(y); x.String() != c.want || y.String() != c.want {
+		y.mergeFrom(x)
+		x.mergeFrom(y)
+		if x.String() != c.want || y.String() != c.want {
 			t.Errorf("%s: %q and %q, want %q", name, x, y, c.want)
 		}
 	}
@@ -143,7 +146,7 @@ func TestConflicts(t *testing.T) {
 func TestRemovalErasesTheVerifierAtOtherNodes(t *testing.T) {
 	x, y := newNode("a:1 b:1", 1), newNode("a:1 b:1", 2)
 	x.edit("b:1", 10)
-	y.pull(x)
+	y.mergeFrom(x)
 	for _, r := range y.ledger {
 		if r.Name == "a" && r.Text != "" {
 			t.Errorf("the ledger keeps %+v", r)
@@ -151,8 +154,8 @@ func TestRemovalErasesTheVerifierAtOtherNodes(t *testing.T) {
 	}
 }
 
-// TestNodesConverge has nodes with arbitrary clocks edit, lose their files, join with stale copies and merge in any order. Every line is new, so
-// it says which account it belongs to: name:account.version.
+// Nodes with arbitrary clocks edit, lose their files, join with stale copies and merge in any order. Every line is
+// unique and names its account: name:account.version.
 func TestNodesConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := []*node{newNode("", 0), newNode("", 0), newNode("", 0)}
@@ -166,7 +169,7 @@ func TestNodesConverge(t *testing.T) {
 			old, exists := n.ledger.Accounts()[name]
 			rest := slices.DeleteFunc(slices.Clone(n.lines), func(l Line) bool { return l.Name == name })
 			if rivals := n.ledger.diff(Edit{}).live[name]; len(rivals) > 1 {
-				delete(made, name) // which of several namesakes ends is not modelled
+				delete(made, name) // the model does not predict which of several accounts of one name ends
 			}
 			switch action := rapid.IntRange(0, 5).Draw(t, "action"); {
 			case action <= 1:
@@ -185,11 +188,12 @@ func TestNodesConverge(t *testing.T) {
 				removed[accountOf(old)] = true
 			case action == 3:
 				before := n.String()
-				if n.apply(Edit{Lines: n.lines[:max(0, len(n.lines)-2)]}, now); n.String() != before {
+				n.apply(Edit{Lines: n.lines[:max(0, len(n.lines)-2)]}, now)
+				if n.String() != before {
 					t.Fatalf("a file that is cut off made %q of %q", n, before)
 				}
 			default:
-				n.pull(rapid.SampledFrom(nodes).Draw(t, "from"))
+				n.mergeFrom(rapid.SampledFrom(nodes).Draw(t, "from"))
 			}
 			n.rewrite()
 			copies = append(copies, n.String())
@@ -198,7 +202,7 @@ func TestNodesConverge(t *testing.T) {
 			for range 3 {
 				for _, n := range nodes {
 					for _, other := range rapid.Permutation(nodes).Draw(t, "order") {
-						n.pull(other)
+						n.mergeFrom(other)
 					}
 				}
 			}

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	pieceSize   = 8 << 10 // with its frame it fits into one question
-	askTimeout  = 5 * time.Second
-	maxParallel = 16
+	chunkSize      = 8 << 10 // with its envelope a chunk fits into one request
+	requestTimeout = 5 * time.Second
+	maxParallel    = 16
 )
 
 var errNotHeld = errors.New("the node does not hold it any more")
 
 type frame struct {
 	Ledger *summary `json:"ledger,omitempty"`
-	Mirror *piece   `json:"mirror,omitempty"`
+	Mirror *chunk   `json:"mirror,omitempty"`
 }
 
 // summary describes a ledger. A node without accounts sends no shards.
@@ -39,16 +39,16 @@ type shard struct {
 	Size int    `json:"size"`
 }
 
-type piece struct {
-	Hash  string `json:"hash"`
-	From  int    `json:"from,omitempty"`
-	Piece []byte `json:"piece,omitempty"`
+type chunk struct {
+	Hash string `json:"hash"`
+	From int    `json:"from,omitempty"`
+	Data []byte `json:"piece,omitempty"`
 }
 
-// Handle answers another node. It returns false for a task that is none of this package's.
-func (m *Mirror) Handle(task []byte) ([]byte, bool) {
+// Handle responds to a peer's request. It returns false if the request is not for this package.
+func (m *Mirror) Handle(request []byte) ([]byte, bool) {
 	var q, a frame
-	if err := json.Unmarshal(task, &q); err != nil || q.Ledger == nil && q.Mirror == nil {
+	if err := json.Unmarshal(request, &q); err != nil || q.Ledger == nil && q.Mirror == nil {
 		return nil, false
 	}
 	m.mu.Lock()
@@ -59,10 +59,10 @@ func (m *Mirror) Handle(task []byte) ([]byte, bool) {
 			m.pending[q.Ledger.From] = true
 		}
 	} else {
-		a.Mirror = m.piece(q.Mirror.Hash, q.Mirror.From)
+		a.Mirror = m.chunk(q.Mirror.Hash, q.Mirror.From)
 	}
-	answer, err := json.Marshal(a)
-	return answer, err == nil
+	response, err := json.Marshal(a)
+	return response, err == nil
 }
 
 func (m *Mirror) summary() *summary {
@@ -75,13 +75,13 @@ func (m *Mirror) summary() *summary {
 	return s
 }
 
-func (m *Mirror) piece(hash string, from int) *piece {
+func (m *Mirror) chunk(hash string, from int) *chunk {
 	for _, b := range append([]blob{m.offered.blob}, m.shards...) {
 		if hash == b.hash && from >= 0 && from < len(b.data) {
-			return &piece{Hash: hash, Piece: b.data[from:min(from+pieceSize, len(b.data))]}
+			return &chunk{Hash: hash, Data: b.data[from:min(from+chunkSize, len(b.data))]}
 		}
 	}
-	return &piece{}
+	return &chunk{}
 }
 
 // exchange compares ledgers with the nodes that are due, and merges those that differ.
@@ -100,17 +100,17 @@ func (m *Mirror) exchange(ctx context.Context, others []identity.Name, random bo
 	own := m.summary()
 	m.mu.Unlock()
 
-	answers, failures := make([]frame, len(due)), make([]error, len(due))
-	var asking sync.WaitGroup
+	responses, failures := make([]frame, len(due)), make([]error, len(due))
+	var wg sync.WaitGroup
 	slots := make(chan struct{}, maxParallel)
 	for i, node := range due {
 		slots <- struct{}{}
-		asking.Go(func() {
+		wg.Go(func() {
 			defer func() { <-slots }()
-			answers[i], failures[i] = m.ask(ctx, node, frame{Ledger: own})
+			responses[i], failures[i] = m.ask(ctx, node, frame{Ledger: own})
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 
 	var problems []error
 	merged := map[string]bool{newBlob([]byte("{}")).hash: true}
@@ -118,12 +118,12 @@ func (m *Mirror) exchange(ctx context.Context, others []identity.Name, random bo
 		merged[s.Hash] = true
 	}
 	for i, node := range due {
-		theirs, err := answers[i].Ledger, failures[i]
+		theirs, err := responses[i].Ledger, failures[i]
 		if err == nil {
 			m.legacy[node] = theirs == nil
 		}
 		if err == nil && theirs != nil {
-			if err = m.pull(ctx, node, theirs.Shards, merged); !errors.Is(err, errNotHeld) {
+			if err = m.fetchShards(ctx, node, theirs.Shards, merged); !errors.Is(err, errNotHeld) {
 				problems = append(problems, err)
 			}
 		}
@@ -136,9 +136,9 @@ func (m *Mirror) exchange(ctx context.Context, others []identity.Name, random bo
 	return errors.Join(problems...)
 }
 
-// pull merges the shards of a node whose hashes are not in merged, and adds them there. What arrives before an error counts, so a large ledger
-// also crosses a slow link.
-func (m *Mirror) pull(ctx context.Context, node identity.Name, shards []shard, merged map[string]bool) (err error) {
+// fetchShards merges those shards of a peer whose hashes are not in merged, and adds the hashes to merged. Shards that
+// arrive before an error are kept, so that a large ledger also crosses a slow link.
+func (m *Mirror) fetchShards(ctx context.Context, node identity.Name, shards []shard, merged map[string]bool) (err error) {
 	other := ledger.Ledger{}
 	for _, i := range rand.Perm(len(shards)) {
 		s := shards[i]
@@ -166,17 +166,17 @@ func (m *Mirror) pull(ctx context.Context, node identity.Name, shards []shard, m
 	return err
 }
 
-// ask returns an empty frame when the node does not know the question.
-func (m *Mirror) ask(ctx context.Context, node identity.Name, question frame) (frame, error) {
-	task, err := json.Marshal(question)
+// ask returns an empty frame if the peer does not know the request.
+func (m *Mirror) ask(ctx context.Context, node identity.Name, req frame) (frame, error) {
+	request, err := json.Marshal(req)
 	if err != nil {
 		return frame{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	answer, err := m.cfg.Cluster.Ask(ctx, node, task)
+	response, err := m.cfg.Cluster.Ask(ctx, node, request)
 	var a frame
-	if err != nil || json.Unmarshal(answer, &a) != nil {
+	if err != nil || json.Unmarshal(response, &a) != nil {
 		return frame{}, err
 	}
 	return a, nil
@@ -188,7 +188,7 @@ func (m *Mirror) fetch(ctx context.Context, node identity.Name, hash string, siz
 	}
 	var data []byte
 	for len(data) < size {
-		next, err := m.fetchPiece(ctx, node, hash, len(data))
+		next, err := m.fetchChunk(ctx, node, hash, len(data))
 		if err != nil {
 			return blob{}, err
 		}
@@ -201,13 +201,13 @@ func (m *Mirror) fetch(ctx context.Context, node identity.Name, hash string, siz
 	return b, nil
 }
 
-func (m *Mirror) fetchPiece(ctx context.Context, node identity.Name, hash string, from int) ([]byte, error) {
-	a, err := m.ask(ctx, node, frame{Mirror: &piece{Hash: hash, From: from}})
+func (m *Mirror) fetchChunk(ctx context.Context, node identity.Name, hash string, from int) ([]byte, error) {
+	a, err := m.ask(ctx, node, frame{Mirror: &chunk{Hash: hash, From: from}})
 	if err != nil {
 		return nil, err
 	}
-	if a.Mirror == nil || len(a.Mirror.Piece) == 0 {
+	if a.Mirror == nil || len(a.Mirror.Data) == 0 {
 		return nil, errNotHeld
 	}
-	return a.Mirror.Piece, nil
+	return a.Mirror.Data, nil
 }

@@ -16,24 +16,24 @@ import (
 
 // localFile is this node's accounts file as it was last read without an error.
 type localFile struct {
-	path     string
-	text     string
-	accounts map[string]string
-	err      error // of the last attempt to read it
-	oversize bool
-	foreign  bool   // it has no history here, so it is kept as a copy even if it only gains lines
-	outdated bool   // it differs from the ledger
-	unread   string // hash of another text that repair has found in it
+	path         string
+	text         string
+	accounts     map[string]string
+	err          error // of the last attempt to read it
+	oversize     bool
+	foreign      bool   // it has no history here, so it is backed up even if it only gains lines
+	outdated     bool   // it differs from the ledger
+	lastSeenHash string // hash of the text that repair last found in it
 }
 
-// Reload takes in the accounts file. Its owner calls it at the start and when the file or its path has changed.
+// Reload reads the accounts file. The owner calls it at the start and whenever the file or its path has changed.
 func (m *Mirror) Reload() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.reload()
 }
 
-// FileError returns why the accounts file could not be taken in, or nil.
+// FileError returns why the accounts file could not be loaded, or nil.
 func (m *Mirror) FileError() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -42,7 +42,8 @@ func (m *Mirror) FileError() error {
 
 func (m *Mirror) reload() {
 	m.file.err = nil
-	if m.file.path = m.cfg.Path(); m.file.path == "" {
+	m.file.path = m.cfg.Path()
+	if m.file.path == "" {
 		return
 	}
 	text, modified, err := read(m.file.path)
@@ -57,19 +58,20 @@ func (m *Mirror) reload() {
 		m.commit()
 		return
 	}
-	if m.file.oversize = len(text) > maxFile; m.file.oversize {
+	m.file.oversize = len(text) > maxFile
+	if m.file.oversize {
 		m.cfg.Log.Warn("the accounts file is too large to be merged: copy it to the other nodes yourself", "file", m.file.path, "limit", maxFile)
 		m.cfg.Apply(text)
 		return
 	}
 	if hash := newBlob([]byte(text)).hash; hash != m.state.File.Hash {
-		m.takeEdit(text, lines, version{Hash: hash, Modified: modified})
+		m.applyEdit(text, lines, version{Hash: hash, Modified: modified})
 	}
 	m.file.text, m.file.accounts = text, accountsOf(lines)
 	m.commit()
 }
 
-func (m *Mirror) takeEdit(text string, lines []ledger.Line, next version) {
+func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	last, path := m.state.File, m.file.path
 	edit := newEdit(last, text, lines)
 	edit.Older, edit.Managed = next.Modified.Before(last.Modified), !data.Replaceable(path)
@@ -103,7 +105,7 @@ func (m *Mirror) report(o ledger.Outcome, source ...any) {
 	}
 }
 
-// read returns an empty text for a file that is missing.
+// read returns an empty text if the file does not exist.
 func read(path string) (text string, modified time.Time, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -126,10 +128,11 @@ func accountsOf(lines []ledger.Line) map[string]string {
 	return accounts
 }
 
-// rewrite makes the file agree with the ledger. It leaves alone a file that somebody is changing, or has changed since it was read.
+// rewrite updates the file from the ledger. It skips a file that is being edited or has changed since it was read.
 func (m *Mirror) rewrite() error {
 	f := &m.file
-	if f.outdated = !maps.Equal(f.accounts, m.accounts); !f.outdated {
+	f.outdated = !maps.Equal(f.accounts, m.accounts)
+	if !f.outdated {
 		return nil
 	}
 	unlock, err := data.TryLock(f.path)
@@ -170,7 +173,7 @@ func (m *Mirror) rewrite() error {
 	return nil
 }
 
-// repair retries failed writes. It also takes in an edit that undid a rewrite so quickly that the watcher saw no change.
+// repair retries failed writes. It also loads an edit that undid a rewrite so quickly that the watcher saw no change.
 func (m *Mirror) repair() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -178,8 +181,8 @@ func (m *Mirror) repair() {
 		return
 	}
 	text, _, err := read(m.file.path)
-	hash, last := newBlob([]byte(text)).hash, m.file.unread
-	m.file.unread = hash
+	hash, last := newBlob([]byte(text)).hash, m.file.lastSeenHash
+	m.file.lastSeenHash = hash
 	if err == nil && hash != m.state.File.Hash && hash == last {
 		if _, err := account.Parse(text); err == nil {
 			m.reload()
@@ -187,6 +190,6 @@ func (m *Mirror) repair() {
 		}
 	}
 	if m.file.outdated || m.unsaved {
-		m.store()
+		m.persist()
 	}
 }

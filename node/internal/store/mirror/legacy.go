@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	noteName = "accounts"
-	// maxPeers bounds the nodes without a ledger whose files are remembered while they are away.
+	entryName = "accounts"
+	// maxPeers bounds the number of absent legacy nodes whose files are remembered.
 	maxPeers = 8
 )
 
-// note describes the newest file for nodes without a ledger.
-type note struct {
+// fileEntry is the store entry that describes the newest file for nodes without a ledger.
+type fileEntry struct {
 	Changed time.Time `json:"changed"`
 	Size    int       `json:"size"`
 	Hash    string    `json:"hash"`
 	Merged  bool      `json:"merged,omitempty"` // a node with a ledger wrote it
 }
 
-// offer is the file that the note describes.
+// offer is the file that the entry describes.
 type offer struct {
 	blob
 	text  string
@@ -44,10 +44,10 @@ func newOffer(b blob) (offer, error) {
 	return offer{b, text, lines}, err
 }
 
-// inherit remembers the first file of an upgraded node as the one that the cluster shared then, if it was.
+// inherit remembers the first file of an upgraded node, if it is the one that the cluster shared at the time.
 func (m *Mirror) inherit(first version) {
-	var n note
-	if m.cfg.Store.Read(noteName, &n) && n.Hash == first.Hash {
+	var n fileEntry
+	if m.cfg.Store.Read(entryName, &n) && n.Hash == first.Hash {
 		m.state.Peers[""] = first
 	}
 }
@@ -58,10 +58,10 @@ func (m *Mirror) serveLegacy(ctx context.Context, others []identity.Name) error 
 	if len(peers) == 0 {
 		return nil
 	}
-	var n note
-	author := m.cfg.Store.Author(noteName)
-	m.cfg.Store.Read(noteName, &n)
-	if author != m.cfg.Store.Author(noteName) {
+	var n fileEntry
+	author := m.cfg.Store.Author(entryName)
+	m.cfg.Store.Read(entryName, &n)
+	if author != m.cfg.Store.Author(entryName) {
 		return nil
 	}
 	current, held := m.fetchOffer(ctx, n, author, others)
@@ -69,10 +69,10 @@ func (m *Mirror) serveLegacy(ctx context.Context, others []identity.Name) error 
 
 	m.mu.Lock()
 	if held {
-		m.takeOffer(current, n, author, holders)
+		m.mergeOffer(current, n, author, holders)
 		m.forgetPeers(others)
 	}
-	// Ledgers are exchanged first, or a node that lags behind would answer this note with an outdated one.
+	// Ledgers are exchanged first; otherwise a lagging node would replace this entry with an outdated one.
 	wait := m.edited || m.pending[author] && n.Merged
 	settled := held && maps.Equal(accountsOf(current.lines), m.accounts) || n.Hash == "" && len(m.accounts) == 0
 	if wait || settled {
@@ -84,15 +84,15 @@ func (m *Mirror) serveLegacy(ctx context.Context, others []identity.Name) error 
 	if err != nil {
 		return err
 	}
-	if err := m.cfg.Store.Write(noteName, note{Changed: dateAfter(n, held), Size: len(next.data), Hash: next.hash, Merged: true}); err != nil {
+	if err := m.cfg.Store.Write(entryName, fileEntry{Changed: dateAfter(n, held), Size: len(next.data), Hash: next.hash, Merged: true}); err != nil {
 		return err
 	}
 	m.cfg.Store.Broadcast(ctx)
 	return nil
 }
 
-// fetchOffer returns the file that a note describes, if a living node holds it.
-func (m *Mirror) fetchOffer(ctx context.Context, n note, author identity.Name, others []identity.Name) (offer, bool) {
+// fetchOffer returns the file that an entry describes, if a live node holds it.
+func (m *Mirror) fetchOffer(ctx context.Context, n fileEntry, author identity.Name, others []identity.Name) (offer, bool) {
 	m.mu.Lock()
 	known := m.offered
 	m.mu.Unlock()
@@ -108,8 +108,8 @@ func (m *Mirror) fetchOffer(ctx context.Context, n note, author identity.Name, o
 	return offer{}, false
 }
 
-// holders returns the peers that have taken the note's file since they were last asked.
-func (m *Mirror) holders(ctx context.Context, peers []identity.Name, n note) []identity.Name {
+// holders returns the peers that have adopted the entry's file since they were last asked.
+func (m *Mirror) holders(ctx context.Context, peers []identity.Name, n fileEntry) []identity.Name {
 	return slices.DeleteFunc(slices.Clone(peers), func(node identity.Name) bool {
 		m.mu.Lock()
 		known := m.state.Peers[node].Hash == n.Hash
@@ -117,13 +117,13 @@ func (m *Mirror) holders(ctx context.Context, peers []identity.Name, n note) []i
 		if known || n.Size <= 0 {
 			return true
 		}
-		_, err := m.fetchPiece(ctx, node, n.Hash, n.Size-1)
+		_, err := m.fetchChunk(ctx, node, n.Hash, n.Size-1)
 		return err != nil
 	})
 }
 
-// takeOffer merges what the author of a note has changed, and remembers who holds its file. The caller holds mu.
-func (m *Mirror) takeOffer(o offer, n note, author identity.Name, holders []identity.Name) {
+// mergeOffer merges the changes of an entry's author, and remembers which peers hold its file. The caller holds mu.
+func (m *Mirror) mergeOffer(o offer, n fileEntry, author identity.Name, holders []identity.Name) {
 	m.offered = o
 	last, known := m.state.Peers[author]
 	if !n.Merged && last.Hash != n.Hash {
@@ -171,8 +171,8 @@ func (m *Mirror) makeOffer(current offer, held bool) (offer, error) {
 	return next, err
 }
 
-// dateAfter returns the time for the note that replaces n. Peers take its file unless their own is newer.
-func dateAfter(n note, held bool) time.Time {
+// dateAfter returns the time for the entry that replaces n. Peers adopt its file unless their own is newer.
+func dateAfter(n fileEntry, held bool) time.Time {
 	// Peers notice a new file by its time alone, so two nodes must not choose the same.
 	step := time.Microsecond + rand.N(10*time.Microsecond)
 	switch {

@@ -9,25 +9,26 @@ import (
 )
 
 // answerLegacy and syncLegacy behave as a node of the first release does.
-func (n *testNode) answerLegacy(task []byte) ([]byte, error) {
+func (n *testNode) answerLegacy(request []byte) ([]byte, error) {
 	var q frame
-	if json.Unmarshal(task, &q) != nil || q.Mirror == nil {
+	if json.Unmarshal(request, &q) != nil || q.Mirror == nil {
 		return []byte(`{"results":[]}`), nil
 	}
 	holder := Mirror{offered: offer{blob: newBlob([]byte(n.text()))}}
-	return json.Marshal(frame{Mirror: holder.piece(q.Mirror.Hash, q.Mirror.From)})
+	return json.Marshal(frame{Mirror: holder.chunk(q.Mirror.Hash, q.Mirror.From)})
 }
 
 func (n *testNode) syncLegacy() {
-	var own, newest note
+	var own, newest fileEntry
 	if info, err := os.Stat(n.path); err == nil {
-		own = note{Changed: info.ModTime(), Size: len(n.text()), Hash: newBlob([]byte(n.text())).hash}
+		own = fileEntry{Changed: info.ModTime(), Size: len(n.text()), Hash: newBlob([]byte(n.text())).hash}
 	}
-	if n.Read(noteName, &newest); own.Hash == newest.Hash {
+	n.Read(entryName, &newest)
+	if own.Hash == newest.Hash {
 		return
 	}
 	if own.Hash != "" && own.Changed.After(newest.Changed) {
-		must(n.t, n.Write(noteName, own))
+		must(n.t, n.Write(entryName, own))
 		n.Broadcast(n.t.Context())
 		return
 	}
@@ -47,7 +48,7 @@ func TestMixedCluster(t *testing.T) {
 	old.write("# ours\n" + old.text())
 	c.expect("ann bob cid")
 
-	a.away = true
+	a.partitioned = true
 	old.write("# ours\n" + file("ann cid"))
 	c.expect("ann cid")
 	a.start() // upgraded while it missed a removal
@@ -64,12 +65,12 @@ func TestMixedCluster(t *testing.T) {
 	a.write(file("cid eve"))
 	c.expect("cid eve")
 
-	old.away = true
+	old.partitioned = true
 	old.write(file("eve fay"))
 	a.write(file("cid eve gus"))
 	c.expect("cid eve gus")
 	a.start()
-	old.away = false
+	old.partitioned = false
 	c.expect("eve fay gus")
 
 	old.write("")
@@ -78,16 +79,16 @@ func TestMixedCluster(t *testing.T) {
 	c.expect("eve fay gus hal")
 }
 
-func TestEditOfALegacyNodeThatIsAwayIsNotOverwritten(t *testing.T) {
+func TestEditOfPartitionedLegacyNodeIsNotOverwritten(t *testing.T) {
 	c := &cluster{t: t}
 	author, _, a := c.addLegacy("ann bob"), c.addLegacy(""), c.add("")
 	c.expect("ann bob")
 	author.write(file("ann bob cid"))
 	must(t, os.Chtimes(author.path, time.Time{}, time.Now().Add(time.Minute)))
 	author.syncLegacy()
-	author.away = true
+	author.partitioned = true
 	a.write(file("bob"))
 	c.expect("bob")
-	author.away = false
+	author.partitioned = false
 	c.expect("bob cid")
 }

@@ -1,25 +1,27 @@
-// Package mirror keeps the accounts the same at all nodes of a cluster.
+// Package mirror replicates the accounts file to all nodes of a cluster.
 //
-// Every node has its own accounts file and a ledger (node/internal/store/ledger) in its data folder. An edit of the file goes into the ledger, ledgers
-// are merged between nodes, and the file is rewritten when it differs from the ledger. The accounts of the ledger are in effect, also while the
-// file is broken or cannot be written. Before a line is lost from the file, the file is copied to FILE.replaced-N.
+// Every node has its own accounts file, and a ledger (node/internal/store/ledger) in its data folder. An edit of the
+// file goes into the ledger, ledgers are merged between nodes, and the file is rewritten when it differs from the
+// ledger. The ledger's accounts are in effect, even while the file is invalid or cannot be written. Before a line is
+// dropped from the file, the file is copied to FILE.replaced-N.
 //
-// # The wire
+// # Protocol
 //
-// Nodes talk by the sealed questions of cascade/member. Question and answer describe the sender's ledger, which is split by name into 16 shards.
-// A node fetches the shards that differ from its own, in pieces:
+// Nodes use the encrypted requests of cascade/member. Request and response both summarize the sender's ledger, which is
+// split by name into 16 shards. A node then fetches the shards that differ from its own, in chunks:
 //
 //	{"ledger": {"from": NAME, "shards": [{"hash": HASH, "size": BYTES}, ...]}}
 //	{"mirror": {"hash": HASH, "from": BYTES}}  ->  {"mirror": {"hash": HASH, "piece": BASE64}}
 //
-// A node asks all others after an edit, each node that appears, and one at random every ten seconds.
+// A node syncs with all peers after an edit, with each peer that appears, and with a random one every ten seconds.
 //
 // # Nodes without a ledger
 //
-// Nodes of the first release copy whole files. A note (node/internal/store) has the time, size and hash of the newest one; a node whose file is newer
-// writes the note, and the others fetch the file. While such a node is in the cluster, the others remember which file it holds, merge the difference
-// when it writes the note, and offer it the merged accounts by a note of their own. That note is dated only microseconds after the previous one,
-// so any edit that they have not seen yet is newer and comes out.
+// Nodes of the first release copy whole files. An entry of the replicated store (node/internal/store) holds the time,
+// size and hash of the newest file; a node whose file is newer writes the entry, and the others fetch the file. While
+// such a node is in the cluster, the others remember which file it holds, merge the difference when it writes the
+// entry, and offer it the merged accounts by writing the entry themselves. They date that entry only microseconds after
+// the previous one, so that any edit which they have not seen yet is newer and still gets published.
 package mirror
 
 import (
@@ -51,13 +53,13 @@ const (
 	syncTimeout = time.Minute
 )
 
-// Folder is where the ledger is kept.
+// Folder persists the ledger.
 type Folder interface {
 	Read(name string) ([]byte, error)
 	Write(name string, contents []byte) error
 }
 
-// Store are those that all nodes have (node/internal/store).
+// Store is the replicated store (node/internal/store).
 type Store interface {
 	Read(name string, into any) bool
 	Author(name string) identity.Name
@@ -65,30 +67,30 @@ type Store interface {
 	Broadcast(ctx context.Context) (missed []identity.Name)
 }
 
-// Cluster is the other living nodes.
+// Cluster gives access to the live peers.
 type Cluster interface {
 	Others() []identity.Name
-	Ask(ctx context.Context, node identity.Name, task []byte) ([]byte, error)
+	Ask(ctx context.Context, node identity.Name, request []byte) ([]byte, error)
 }
 
 // Config connects a mirror to its node.
 type Config struct {
 	Self identity.Name
-	// Path returns the accounts file, "" while the node has none.
+	// Path returns the accounts file, or "" while the node has none.
 	Path    func() string
 	Folder  Folder
 	Store   Store
 	Cluster Cluster
-	// Apply puts the accounts of a text into effect.
+	// Apply puts the accounts in text into effect.
 	Apply func(text string)
 	Log   *slog.Logger
 }
 
-// Mirror is the accounts of one node. Its methods are safe for concurrent use.
+// Mirror holds the accounts of one node. Its methods are safe for concurrent use.
 type Mirror struct {
 	cfg Config
 
-	mu       sync.Mutex // guards, and is not held while another node is asked
+	mu       sync.Mutex // guards the fields below; not held during a request to a peer
 	state    state
 	accounts map[string]string // of the ledger
 	shards   []blob            // of the ledger
@@ -96,29 +98,30 @@ type Mirror struct {
 	unsaved  bool
 	file     localFile
 	offered  offer
-	edited   bool // all others have to be told
+	edited   bool // all peers must be notified
 	pending  map[identity.Name]bool
 	warned   map[string]bool
 
-	legacy map[identity.Name]bool // of the nodes that have answered: whether it keeps no ledger; owned by Run
+	legacy map[identity.Name]bool // whether each peer that has responded lacks a ledger; owned by Run
 }
 
-// state is what outlives the process.
+// state is what is persisted.
 type state struct {
 	Ledger ledger.Ledger `json:"ledger"`
 	File   version       `json:"file"`
-	// Peers are the files that nodes without a ledger were last seen to hold. That of "" is what they shared with this node before its upgrade.
+	// Peers are the files that nodes without a ledger were last seen to hold. The key "" is the file that they shared
+	// with this node before its upgrade.
 	Peers map[identity.Name]version `json:"peers,omitempty"`
 }
 
-// version is a file that the ledger has taken in.
+// version is a file that has been applied to the ledger.
 type version struct {
 	Hash     string       `json:"hash"`
 	Keys     []ledger.Key `json:"keys"`
 	Modified time.Time    `json:"modified,omitzero"`
 }
 
-// blob is something that other nodes fetch by its hash.
+// blob is data that peers fetch by its hash.
 type blob struct {
 	hash string
 	data []byte
@@ -129,7 +132,7 @@ func newBlob(data []byte) blob {
 	return blob{hex.EncodeToString(sum[:]), data}
 }
 
-// Open reads the ledger of the last start. Reload has to follow.
+// Open loads the ledger from the data folder. The caller must call Reload next.
 func Open(cfg Config) (*Mirror, error) {
 	m := &Mirror{cfg: cfg, pending: map[identity.Name]bool{}, warned: map[string]bool{}, legacy: map[identity.Name]bool{}}
 	contents, err := cfg.Folder.Read(StateFile)
@@ -174,7 +177,7 @@ func (m *Mirror) Run(ctx context.Context) {
 	}
 }
 
-// sync is one round. With repair it also makes up for lost messages and failed writes.
+// sync runs one round. With repair it also recovers from lost messages and failed writes.
 func (m *Mirror) sync(ctx context.Context, repair bool) {
 	if repair {
 		m.repair()
@@ -198,22 +201,22 @@ func (m *Mirror) sync(ctx context.Context, repair bool) {
 
 func (m *Mirror) active() bool { return m.file.path != "" && !m.file.oversize }
 
-// commit puts a changed ledger into effect and onto the disk. The caller holds mu.
+// commit puts a changed ledger into effect and persists it. The caller holds mu.
 func (m *Mirror) commit() {
 	if !m.active() {
 		return
 	}
 	m.accounts, m.shards = m.state.Ledger.Accounts(), nil
 	for _, part := range m.state.Ledger.Split(shardCount) {
-		encoded, _ := json.Marshal(part) // has only strings and numbers
+		encoded, _ := json.Marshal(part) // cannot fail: only strings and numbers
 		m.shards = append(m.shards, newBlob(encoded))
 	}
 	m.cfg.Apply(account.Rewrite(m.file.text, m.accounts))
-	m.store()
+	m.persist()
 }
 
-// store writes the ledger first: after a crash, a file that is ahead of its ledger would look like an edit.
-func (m *Mirror) store() {
+// persist writes the ledger first: after a crash, a file that is ahead of its ledger would look like an edit.
+func (m *Mirror) persist() {
 	m.save()
 	m.warn("the accounts file cannot be updated; the merged accounts are in effect", m.rewrite())
 	m.save()
@@ -230,7 +233,7 @@ func (m *Mirror) save() {
 	m.warn("the ledger of accounts cannot be saved", err)
 }
 
-// warn logs an error that lasts only once. The caller holds mu.
+// warn logs a persistent error only once. The caller holds mu.
 func (m *Mirror) warn(problem string, err error) {
 	if err == nil {
 		delete(m.warned, problem)

@@ -21,23 +21,23 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
 
-// cluster is nodes that share their notes at once, unless they are away.
+// cluster is a set of nodes whose stores sync at once, except for partitioned nodes.
 type cluster struct {
-	t     *testing.T
-	nodes []*testNode
-	asked int
-	mu    sync.Mutex // guards asked
+	t        *testing.T
+	nodes    []*testNode
+	requests int
+	mu       sync.Mutex // guards asked
 }
 
 type testNode struct {
 	*cluster
-	name   identity.Name
-	path   string
-	notes  lww.Map
-	folder memoryFolder
-	away   bool
-	mirror *Mirror // nil at a node of the first release
-	active string  // the text in effect
+	name        identity.Name
+	path        string
+	entries     lww.Map
+	folder      memoryFolder
+	partitioned bool
+	mirror      *Mirror // nil at a node of the first release
+	active      string  // the text in effect
 }
 
 type memoryFolder map[string][]byte
@@ -88,7 +88,7 @@ func words(text string) string {
 func (c *cluster) addLegacy(accounts string) *testNode {
 	n := &testNode{
 		cluster: c, name: identity.Name(fmt.Sprint("node", len(c.nodes))), path: filepath.Join(c.t.TempDir(), "accounts"),
-		notes: lww.Map{}, folder: memoryFolder{},
+		entries: lww.Map{}, folder: memoryFolder{},
 	}
 	if accounts != "" {
 		n.write(file(accounts))
@@ -110,7 +110,7 @@ func (n *testNode) start() {
 		Apply: func(text string) { n.active = text }, Log: slog.New(slog.DiscardHandler),
 	})
 	must(n.t, err)
-	n.away = false
+	n.partitioned = false
 	n.mirror.Reload()
 }
 
@@ -137,23 +137,23 @@ func (n *testNode) copies() []string {
 	return all
 }
 
-func (n *testNode) Read(name string, into any) bool  { return n.notes.Read(name, into) }
-func (n *testNode) Author(name string) identity.Name { return n.notes[name].By }
+func (n *testNode) Read(name string, into any) bool  { return n.entries.Read(name, into) }
+func (n *testNode) Author(name string) identity.Name { return n.entries[name].By }
 
 func (n *testNode) Write(name string, value any) error {
-	return n.notes.Write(time.Now(), n.name, name, value)
+	return n.entries.Write(time.Now(), n.name, name, value)
 }
 
 func (n *testNode) Broadcast(context.Context) []identity.Name {
 	for _, other := range n.reachable() {
-		other.notes.Merge(n.notes)
-		n.notes.Merge(other.notes)
+		other.entries.Merge(n.entries)
+		n.entries.Merge(other.entries)
 	}
 	return nil
 }
 
 func (n *testNode) reachable() []*testNode {
-	return slices.DeleteFunc(slices.Clone(n.nodes), func(o *testNode) bool { return o == n || o.away != n.away })
+	return slices.DeleteFunc(slices.Clone(n.nodes), func(o *testNode) bool { return o == n || o.partitioned != n.partitioned })
 }
 
 func (n *testNode) Others() (names []identity.Name) {
@@ -163,22 +163,22 @@ func (n *testNode) Others() (names []identity.Name) {
 	return names
 }
 
-func (n *testNode) Ask(_ context.Context, name identity.Name, task []byte) ([]byte, error) {
+func (n *testNode) Ask(_ context.Context, name identity.Name, request []byte) ([]byte, error) {
 	n.mu.Lock()
-	n.asked++
+	n.requests++
 	n.mu.Unlock()
 	for _, other := range n.reachable() {
 		if other.name != name {
 			continue
 		}
 		if other.mirror == nil {
-			return other.answerLegacy(task)
+			return other.answerLegacy(request)
 		}
-		answer, _ := other.mirror.Handle(task)
-		if len(task) > lww.MaxValueSize || len(answer) > lww.MaxValueSize {
-			n.t.Errorf("a question of %d bytes, an answer of %d", len(task), len(answer))
+		response, _ := other.mirror.Handle(request)
+		if len(request) > lww.MaxValueSize || len(response) > lww.MaxValueSize {
+			n.t.Errorf("a question of %d bytes, an answer of %d", len(request), len(response))
 		}
-		return answer, nil
+		return response, nil
 	}
 	return nil, fs.ErrNotExist
 }
@@ -196,12 +196,12 @@ func (c *cluster) run() {
 	}
 }
 
-// expect runs the cluster and checks the accounts of all nodes that are not away, in the file and in effect.
+// expect runs the cluster and checks the accounts of all reachable nodes, both in the file and in effect.
 func (c *cluster) expect(want string) {
 	c.t.Helper()
 	c.run()
 	for _, n := range c.nodes {
-		if got := words(n.text()); !n.away && (got != want || n.mirror != nil && words(n.active) != want) {
+		if got := words(n.text()); !n.partitioned && (got != want || n.mirror != nil && words(n.active) != want) {
 			c.t.Fatalf("%s has %.80q in its file and %.80q in effect, want %.80q", n.name, got, words(n.active), want)
 		}
 	}
@@ -210,7 +210,7 @@ func (c *cluster) expect(want string) {
 func TestNewNodeAddsItsAccounts(t *testing.T) {
 	c := &cluster{t: t}
 	var many []string
-	for i := range 600 { // several pieces in a shard
+	for i := range 600 { // several chunks per shard
 		many = append(many, fmt.Sprintf("u%03d", i))
 	}
 	c.add(strings.Join(many, " "))
@@ -223,18 +223,20 @@ func TestNewNodeAddsItsAccounts(t *testing.T) {
 	}
 }
 
-func TestOnlyChangedShardsTravel(t *testing.T) {
+func TestOnlyChangedShardsAreFetched(t *testing.T) {
 	const many = "a b c d e f g h i j k l m n o p"
 	c := &cluster{t: t}
 	a, _ := c.add(many), c.add("")
 	c.expect(many)
-	c.asked = 0
-	if c.expect(many); c.asked != 0 {
-		t.Errorf("%d questions between nodes that agree", c.asked)
+	c.requests = 0
+	c.expect(many)
+	if c.requests != 0 {
+		t.Errorf("%d questions between nodes that agree", c.requests)
 	}
 	a.write(file(many + " q"))
-	if c.expect(many + " q"); c.asked > 5 { // each node asks for a summary and one shard, and the first for a summary again
-		t.Errorf("%d questions for one account", c.asked)
+	c.expect(many + " q")
+	if c.requests > 5 { // each node asks for a summary and one shard, and the first for a summary again
+		t.Errorf("%d questions for one account", c.requests)
 	}
 }
 
@@ -242,11 +244,11 @@ func TestEditsOnBothSidesOfAPartition(t *testing.T) {
 	c := &cluster{t: t}
 	a, b := c.add("ann bob cid"), c.add("")
 	c.expect("ann bob cid")
-	b.away = true
+	b.partitioned = true
 	a.write("# ours\n" + file("ann:staff cid dan"))
 	b.write(file("ann bob:staff cid eve"))
 	c.run()
-	b.away = false
+	b.partitioned = false
 	c.expect("ann:staff cid dan eve")
 	if !strings.HasPrefix(a.text(), "# ours\n") {
 		t.Errorf("the comment is lost: %q", a.text())
@@ -267,7 +269,7 @@ func TestRemovedAccountsStayRemoved(t *testing.T) {
 			c := &cluster{t: t}
 			a, b := c.add("ann bob"), c.add("")
 			c.expect("ann bob")
-			b.away = true
+			b.partitioned = true
 			text := a.text()
 			for _, name := range []string{"ann", "bob"} {
 				var err error
@@ -284,7 +286,7 @@ func TestRemovedAccountsStayRemoved(t *testing.T) {
 	}
 }
 
-func TestAccidentsWipeNothing(t *testing.T) {
+func TestAccidentalEditsRemoveNothing(t *testing.T) {
 	const all = "ann:staff bob cid dan"
 	for name, accident := range map[string]func(*testNode){
 		"emptied": func(n *testNode) { n.write("") },
@@ -299,7 +301,8 @@ func TestAccidentsWipeNothing(t *testing.T) {
 			a.write(file(all))
 			c.expect(all)
 			accident(b)
-			if c.expect(all); b.text() != file(all) {
+			c.expect(all)
+			if b.text() != file(all) {
 				t.Errorf("the file is %q", b.text())
 			}
 		})
@@ -336,7 +339,8 @@ func TestFileInUseIsNotReplaced(t *testing.T) {
 			}
 			before := b.text()
 			a.write(file("bob"))
-			if c.run(); b.text() != before || words(b.active) != "bob" {
+			c.run()
+			if b.text() != before || words(b.active) != "bob" {
 				t.Errorf("the file is %q, in effect is %q", b.text(), words(b.active))
 			}
 			release()
@@ -346,7 +350,7 @@ func TestFileInUseIsNotReplaced(t *testing.T) {
 	}
 }
 
-func TestEditThatTheWatcherMissedCounts(t *testing.T) {
+func TestEditMissedByWatcherIsApplied(t *testing.T) {
 	c := &cluster{t: t}
 	a, b := c.add("ann"), c.add("")
 	c.expect("ann")
@@ -370,24 +374,25 @@ func TestOnlyTheLastCopiesAreKept(t *testing.T) {
 	}
 }
 
-func TestOversizeFileCountsAlone(t *testing.T) {
+func TestOversizeFileIsNotReplicated(t *testing.T) {
 	c := &cluster{t: t}
 	a, b := c.add("ann"), c.add("")
 	c.expect("ann")
 	a.write(file("bob") + strings.Repeat("#"+strings.Repeat(" ", 1022)+"\n", maxFile>>10))
-	if c.run(); words(a.active) != "bob" || words(b.active) != "ann" {
+	c.run()
+	if words(a.active) != "bob" || words(b.active) != "ann" {
 		t.Errorf("in effect: %q and %q", words(a.active), words(b.active))
 	}
 }
 
-func TestStrangeQuestions(t *testing.T) {
+func TestInvalidRequests(t *testing.T) {
 	m := (&cluster{t: t}).add("ann").mirror
 	if _, ok := m.Handle([]byte(`{"board":{}}`)); ok {
 		t.Error("it answers the questions of others")
 	}
-	for _, task := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.shards[0].hash + `","from":-1}}`} {
-		if answer, _ := m.Handle([]byte(task)); strings.Contains(string(answer), "piece") {
-			t.Errorf("%s: %s", task, answer)
+	for _, request := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.shards[0].hash + `","from":-1}}`} {
+		if response, _ := m.Handle([]byte(request)); strings.Contains(string(response), "piece") {
+			t.Errorf("%s: %s", request, response)
 		}
 	}
 }

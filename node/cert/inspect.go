@@ -13,27 +13,28 @@ import (
 	"time"
 )
 
-// Inspection is what is to be known of a certificate before it is used.
+// Inspection is the result of checking a certificate before it is used.
 type Inspection struct {
-	Problems       []string // why clients would refuse it
+	Problems       []string // why clients would reject it
 	NotBefore      time.Time
 	NotAfter       time.Time
-	LacksNodeNames bool // it is for the domain, and not for the names of nodes below it
+	LacksNodeNames bool // it covers the domain, but not the node names below it
 }
 
-// Inspect reads two PEM files like Files and says what is wrong with the certificate. The domain is "" when it is not known yet.
+// Inspect reads two PEM files like FromFiles and reports the certificate's problems. domain is "" if it is not known
+// yet.
 func Inspect(certFile, keyFile, domain string) (Inspection, error) {
 	c, err := load(certFile, keyFile)
 	if err != nil {
 		return Inspection{}, err
 	}
 	return Inspection{
-		Problems: flaws(c, domain, time.Now()), NotBefore: c.Leaf.NotBefore, NotAfter: c.Leaf.NotAfter,
+		Problems: problems(c, domain, time.Now()), NotBefore: c.Leaf.NotBefore, NotAfter: c.Leaf.NotAfter,
 		LacksNodeNames: domain != "" && c.Leaf.VerifyHostname(domain) == nil && c.Leaf.VerifyHostname("node."+domain) != nil,
 	}, nil
 }
 
-func flaws(c *tls.Certificate, domain string, now time.Time) []string {
+func problems(c *tls.Certificate, domain string, now time.Time) []string {
 	var all []string
 	switch leaf := c.Leaf; {
 	case now.After(leaf.NotAfter):
@@ -41,13 +42,13 @@ func flaws(c *tls.Certificate, domain string, now time.Time) []string {
 	case now.Before(leaf.NotBefore):
 		all = append(all, "it begins on "+leaf.NotBefore.UTC().Format(time.DateTime)+" UTC; is the clock of this machine right?")
 	}
-	if flaw := keyFlaw(c.Leaf); flaw != "" {
-		all = append(all, flaw+"; want one with an RSA key of at least 2048 bits, or an ECDSA key on P-256 or P-384")
+	if problem := keyProblem(c.Leaf); problem != "" {
+		all = append(all, problem+"; want one with an RSA key of at least 2048 bits, or an ECDSA key on P-256 or P-384")
 	}
 	if usages := c.Leaf.ExtKeyUsage; len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageServerAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
 		all = append(all, "it is not meant for servers; want one with the extended key usage serverAuth")
 	}
-	if issuer := endedIssuer(c, now); issuer != nil {
+	if issuer := expiredIssuer(c, now); issuer != nil {
 		all = append(all, fmt.Sprintf("the certificate of %q, who signed it, ended on %s; want the authority's current chain",
 			issuer.Subject.String(), issuer.NotAfter.UTC().Format(time.DateOnly)))
 	}
@@ -63,8 +64,8 @@ func flaws(c *tls.Certificate, domain string, now time.Time) []string {
 	return all
 }
 
-// keyFlaw says why browsers refuse the key of a certificate, "" when they take it.
-func keyFlaw(leaf *x509.Certificate) string {
+// keyProblem returns why browsers reject the key of a certificate, or "" if they accept it.
+func keyProblem(leaf *x509.Certificate) string {
 	switch key := leaf.PublicKey.(type) {
 	case *rsa.PublicKey:
 		if key.N.BitLen() < 2048 {
@@ -80,29 +81,29 @@ func keyFlaw(leaf *x509.Certificate) string {
 	return ""
 }
 
-// endedIssuer returns the issuer of the leaf if the chain has it only as a certificate that has ended.
-func endedIssuer(c *tls.Certificate, now time.Time) (ended *x509.Certificate) {
+// expiredIssuer returns the issuer of the leaf if the chain has only expired certificates for it.
+func expiredIssuer(c *tls.Certificate, now time.Time) (expired *x509.Certificate) {
 	for _, der := range c.Certificate[1:] {
 		if one, err := x509.ParseCertificate(der); err == nil && signs(one, c.Leaf) {
 			if !now.After(one.NotAfter) {
 				return nil
 			}
-			ended = one
+			expired = one
 		}
 	}
-	return ended
+	return expired
 }
 
-// LacksChain reports whether the certificate stands alone and its issuer is none that clients know by themselves, as far as
-// this machine can tell. Those of public authorities say where the issuer's own certificate is (RFC 5280 4.2.2.1); a company's own
-// authority often signs with its root, which its machines know and this one may not.
+// LacksChain reports whether the issuer of the certificate is neither in the chain nor a trusted root, as far as this
+// machine can tell. It considers only certificates with an issuer URL (RFC 5280 4.2.2.1), which public CAs include. A
+// private CA often signs directly with its root, which the company's machines trust and this one may not.
 func LacksChain(c *tls.Certificate) bool {
 	if len(c.Leaf.IssuingCertificateURL) == 0 {
 		return false
 	}
 	for _, der := range c.Certificate {
 		if one, err := x509.ParseCertificate(der); err == nil && signs(one, c.Leaf) {
-			return false // by itself, or by the next one
+			return false // self-signed, or the issuer is in the chain
 		}
 	}
 	_, err := c.Leaf.Verify(x509.VerifyOptions{CurrentTime: c.Leaf.NotAfter})
@@ -110,7 +111,7 @@ func LacksChain(c *tls.Certificate) bool {
 	return errors.As(err, &unknown)
 }
 
-// names are those that a certificate is for.
+// names lists the subject alternative names of a certificate.
 func names(c *x509.Certificate) string {
 	all := append([]string(nil), c.DNSNames...)
 	for _, ip := range c.IPAddresses {

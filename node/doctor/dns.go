@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// names checks the way from the domain to the cluster.
-func names(_ time.Time, f Facts) []Check {
+// checkDNS checks that the domain leads to the cluster.
+func checkDNS(_ time.Time, f Facts) []Check {
 	if f.Domain == localhost {
 		return []Check{{Status: OK, Text: "there is no --domain: clients use the address"}}
 	}
@@ -17,17 +17,18 @@ func names(_ time.Time, f Facts) []Check {
 		all = append(all, Check{Status: Warn, Text: "the records of --records are not in effect: " + f.DNS.RecordsErr, Remedy: "put it right; of several nodes one needs the file"})
 	}
 	if f.DNS.Serves {
-		all = append(all, own(f)...)
-		one := delegation(f)
-		if all = append(all, one); one.Status == Fail && f.DNS.LookupErr != "" {
-			return all // for that reason
+		all = append(all, checkOwnDNS(f)...)
+		one := checkDelegation(f)
+		all = append(all, one)
+		if one.Status == Fail && f.DNS.LookupErr != "" {
+			return all // the lookup fails for the same reason
 		}
 	}
-	return append(all, leads(f))
+	return append(all, checkResolution(f))
 }
 
-// own are the answers of the node itself.
-func own(f Facts) []Check {
+// checkOwnDNS checks the node's own DNS server.
+func checkOwnDNS(f Facts) []Check {
 	var all []Check
 	for _, network := range []string{"udp", "tcp"} {
 		if trouble := f.DNS.SelfTest[network]; trouble != "" {
@@ -42,7 +43,7 @@ func own(f Facts) []Check {
 	return all
 }
 
-func delegation(f Facts) Check {
+func checkDelegation(f Facts) Check {
 	records := make([]string, len(f.DNS.Nodes))
 	for i, n := range f.DNS.Nodes {
 		records[i] = fmt.Sprintf("%s. NS %s.", f.Domain, n)
@@ -57,22 +58,22 @@ func delegation(f Facts) Check {
 	return Check{Status: OK, Text: f.Domain + " is delegated to " + strings.Join(f.DNS.Servers, ", ")}
 }
 
-// leads is what the rest of the world gets for the domain.
-func leads(f Facts) Check {
+// checkResolution checks the domain's addresses in the public DNS.
+func checkResolution(f Facts) Check {
 	const do = "point A and AAAA records of the domain at the nodes, or delegate it to them with --dns :53"
-	var all, dead, graves, strange []string
+	var all, dead, deadAddrs, foreign []string
 	for _, ip := range f.DNS.Addresses {
 		all = append(all, ip.String())
 		switch node := f.DNS.DeadNodes[ip]; {
 		case slices.Contains(f.DNS.NodeAddresses, ip):
 		case node != "":
-			dead, graves = append(dead, fmt.Sprintf("%v, where the node %s is dead", ip, node)), append(graves, ip.String())
+			dead, deadAddrs = append(dead, fmt.Sprintf("%v, where the node %s is dead", ip, node)), append(deadAddrs, ip.String())
 		default:
-			strange = append(strange, ip.String())
+			foreign = append(foreign, ip.String())
 		}
 	}
 	text := f.Domain + " leads to " + strings.Join(all, ", ")
-	site := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.Site == "https://"+f.Domain && v.answers() })
+	site := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.Site == "https://"+f.Domain && v.responded() })
 	switch {
 	case f.DNS.LookupErr != "":
 		return Check{Status: Fail, Text: f.Domain + " leads nowhere: " + f.DNS.LookupErr, Remedy: do}
@@ -83,14 +84,14 @@ func leads(f Facts) Check {
 		}
 		return Check{
 			Status: status, Text: "some people get no page: " + f.Domain + " leads to " + strings.Join(dead, ", and to "),
-			Remedy: "start that node again, or take " + strings.Join(graves, ", ") + " out of the records of the domain",
+			Remedy: "start that node again, or take " + strings.Join(deadAddrs, ", ") + " out of the records of the domain",
 		}
-	case len(strange) == 0:
+	case len(foreign) == 0:
 		return Check{Status: OK, Text: text}
 	case site >= 0:
 		return Check{Status: OK, Text: text + ", where a proxy is"}
-	case len(strange) < len(all):
-		return Check{Status: Warn, Text: text + "; at some of them no node is: " + strings.Join(strange, ", "), Remedy: do}
+	case len(foreign) < len(all):
+		return Check{Status: Warn, Text: text + "; at some of them no node is: " + strings.Join(foreign, ", "), Remedy: do}
 	case !slices.ContainsFunc(f.DNS.NodeAddresses, f.IsPublic):
 		return Check{Status: Warn, Text: text + "; the nodes know only private addresses, so this may be right", Remedy: "give --advertise with the public address"}
 	}

@@ -9,32 +9,32 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/address"
 )
 
-// Advertised is what the node tells others beside its ICE candidates.
+// Advertised is what the node advertises besides its ICE candidates.
 type Advertised struct {
 	Site       address.Site
-	HasPeers   bool               // other nodes are alive
-	TURN       []netip.Addr       // nil when it is off
-	TURNS      []address.HostPort // nil when it is off, or told by address
+	HasPeers   bool
+	TURN       []netip.Addr       // nil if TURN is off
+	TURNS      []address.HostPort // nil if it is off or advertised by address
 	Mismatches []AddressMismatch
 }
 
-// AddressMismatch is a node that gossips at a private address while its heartbeats arrive from a public one.
+// AddressMismatch is a peer that gossips at a private address while its heartbeats arrive from a public one.
 type AddressMismatch struct {
 	Node         string
 	Gossip, Link netip.Addr
-	Dead         bool // to gossip
+	Dead         bool // according to gossip
 }
 
-// astray returns those of them whose gossip address this node does not reach.
-func astray(f Facts) []AddressMismatch {
+// unreachableGossip returns the mismatched peers whose gossip address this node cannot reach.
+func unreachableGossip(f Facts) []AddressMismatch {
 	return slices.DeleteFunc(slices.Clone(f.Advertised.Mismatches), func(s AddressMismatch) bool {
 		return !s.Dead && !slices.ContainsFunc(f.Clocks, func(c Clock) bool { return c.Node == s.Node && c.Err != "" })
 	})
 }
 
-func told(_ time.Time, f Facts) []Check {
+func checkAdvertised(_ time.Time, f Facts) []Check {
 	var all []Check
-	for _, a := range astray(f) {
+	for _, a := range unreachableGossip(f) {
 		all = append(all, Check{
 			Status: Fail, Text: fmt.Sprintf("%s gossips at %v, which is private and does not answer this node; its link is up at %v", a.Node, a.Gossip, a.Link),
 			Remedy: fmt.Sprintf("at that node give --advertise %v first, or leave --advertise out and upgrade it; on a shared network, let TCP in at the port of its --mesh", a.Link),
@@ -46,25 +46,25 @@ func told(_ time.Time, f Facts) []Check {
 			Remedy: "let --turn listen on every address (:3478), or on the public one",
 		})
 	}
-	return append(all, nodeName(f.Advertised)...)
+	return append(all, checkNodeName(f.Advertised)...)
 }
 
-// nodeName says what clients miss when the node's own name does not lead to it. A cluster works without default names, so only a name that the
-// operator gave is worth a warning.
-func nodeName(t Advertised) []Check {
-	leads := map[address.Verdict]string{
+// checkNodeName reports what clients lose when the node's name does not resolve to it. A cluster works without the
+// default names, so only a name that the operator configured causes a warning.
+func checkNodeName(t Advertised) []Check {
+	problem := map[address.Verdict]string{
 		address.Missing: "does not resolve", address.OtherNode: "leads to another node", address.Elsewhere: "leads to an address where no node is",
 	}[t.Site.Verdict]
-	if leads == "" || !t.HasPeers && len(t.TURNS) == 0 {
+	if problem == "" || !t.HasPeers && len(t.TURNS) == 0 {
 		return nil
 	}
 	host := t.Site.Host()
-	c := Check{Status: OK, Text: host + " " + leads}
+	c := Check{Status: OK, Text: host + " " + problem}
 	switch {
 	case t.Site.URL != "" && t.Site.Verdict == address.Elsewhere:
 		c.Text += ", which is right if a proxy or a NAT is there"
 	case t.Site.URL != "":
-		c.Status, c.Text, c.Remedy = Warn, "the name of --node-url, "+host+", "+leads, "point its A and AAAA records at this node, or correct --node-url"
+		c.Status, c.Text, c.Remedy = Warn, "the name of --node-url, "+host+", "+problem, "point its A and AAAA records at this node, or correct --node-url"
 	case t.HasPeers:
 		c.Text += ": pages cannot measure this node or move to it until that name leads here, or --node-url gives another"
 	}

@@ -6,37 +6,37 @@ import (
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
 )
 
-// ACME is how the cluster gets its certificate from an authority. Without one Next has no node.
+// ACME is the status of the cluster's certificate orders. Without a CA, Next has no node.
 type ACME struct {
 	Last plan.Order
 	Next plan.Plan
 }
 
-// ownCertificate is what is to be known of a certificate that the node made itself.
-func ownCertificate(now time.Time, f Facts) Check {
+// checkSelfSigned reports on a self-signed certificate.
+func checkSelfSigned(now time.Time, f Facts) Check {
 	switch next := f.ACME.Next; {
 	case f.Domain == localhost:
 		return Check{Status: OK, Text: "the certificate is the node's own; it ends on " + date(f.Certificate.NotAfter)}
 	case next.By == "":
 		return Check{Status: Warn, Text: "the certificate is the node's own: browsers warn of it", Remedy: "give --acme letsencrypt, or --tls-cert and --tls-key"}
 	case f.ACME.Last.Failures > 0:
-		return Check{Status: Fail, Text: "browsers warn of the certificate, which is the node's own: " + failure(now, f.ACME), Remedy: f.ACME.Last.Remedy()}
+		return Check{Status: Fail, Text: "browsers warn of the certificate, which is the node's own: " + describeFailure(now, f.ACME), Remedy: f.ACME.Last.Remedy()}
 	default:
 		return Check{Status: Warn, Text: "the certificate is the node's own; " + string(next.By) + " orders one" + when(now, next.At), Remedy: "ask again in a minute"}
 	}
 }
 
-// renewal is what is wrong with the renewal of a certificate that an authority gave.
-func renewal(now time.Time, f Facts) []Check {
+// checkRenewal reports a failed renewal of a certificate from a CA.
+func checkRenewal(now time.Time, f Facts) []Check {
 	if !f.Certificate.FromACME || f.ACME.Last.Failures == 0 {
 		return nil
 	}
 	return []Check{{
-		Status: Warn, Text: "the certificate stays, and ends on " + date(f.Certificate.NotAfter) + ": " + failure(now, f.ACME), Remedy: f.ACME.Last.Remedy(),
+		Status: Warn, Text: "the certificate stays, and ends on " + date(f.Certificate.NotAfter) + ": " + describeFailure(now, f.ACME), Remedy: f.ACME.Last.Remedy(),
 	}}
 }
 
-func failure(now time.Time, o ACME) string {
+func describeFailure(now time.Time, o ACME) string {
 	text := plan.CAName(o.Last.Directory) + " gives no new one: " + o.Last.Error
 	if o.Next.By == "" {
 		return text + "; no living node orders any more (--acme)"

@@ -27,21 +27,21 @@ type issued struct {
 	key *ecdsa.PrivateKey
 }
 
-// issue signs a certificate; by itself without an issuer.
-func issue(t *testing.T, name string, by *issued, ends time.Time) *issued {
+// issue signs a certificate. Without an issuer it is self-signed.
+func issue(t *testing.T, name string, by *issued, notAfter time.Time) *issued {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: ends,
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: notAfter,
 		BasicConstraintsValid: true, IsCA: !strings.Contains(name, "."),
 	}
 	if !template.IsCA {
 		template.DNSNames = []string{name}
 	}
-	if by != nil && by.Subject.CommonName == "Middle" { // as public authorities do it
+	if by != nil && by.Subject.CommonName == "Middle" { // as public CAs do
 		template.IssuingCertificateURL = []string{"http://authority.example/middle.crt"}
 	}
 	parent := by
@@ -67,12 +67,12 @@ func inPEM(kind string, contents ...[]byte) []byte {
 	return all
 }
 
-func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
+func TestCertificateMistakesAreExplained(t *testing.T) {
 	later := time.Now().Add(24 * time.Hour)
 	root := issue(t, "Root", nil, later)
 	middle := issue(t, "Middle", root, later)
 	leaf, other := issue(t, "a.example", middle, later), issue(t, "b.example", middle, later)
-	ended, own := issue(t, "a.example", middle, time.Now().Add(-time.Hour)), issue(t, "a.example", nil, later)
+	expired, own := issue(t, "a.example", middle, time.Now().Add(-time.Hour)), issue(t, "a.example", nil, later)
 	company := issue(t, "a.example", root, later)
 	der := func(c *issued) []byte {
 		key, err := x509.MarshalPKCS8PrivateKey(c.key)
@@ -107,7 +107,7 @@ func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
 	p7b := []byte("\x30\x80\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02\xa0\x80\x00")
 	for name, c := range map[string]struct {
 		certificate, key []byte
-		want             string // "": nothing is wrong
+		want             string // "" if nothing is wrong
 	}{
 		"right":                     {chain, key, ""},
 		"self-signed":               {inPEM("CERTIFICATE", own.Raw), inPEM("PRIVATE KEY", der(own)), ""},
@@ -139,7 +139,7 @@ func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
 		"switched, EC parameters":  {withParameters, chain, "switched?"},
 		"without its chain":        {inPEM("CERTIFICATE", leaf.Raw), key, `its chain is missing: "CN=Middle"`},
 		"with the root alone":      {inPEM("CERTIFICATE", leaf.Raw, root.Raw), key, "its chain is missing"},
-		"ended":                    {inPEM("CERTIFICATE", ended.Raw, middle.Raw), inPEM("PRIVATE KEY", der(ended)), "it ended on "},
+		"ended":                    {inPEM("CERTIFICATE", expired.Raw, middle.Raw), inPEM("PRIVATE KEY", der(expired)), "it ended on "},
 		"for another name":         {inPEM("CERTIFICATE", other.Raw, middle.Raw), inPEM("PRIVATE KEY", der(other)), "it is for other names: b.example; want one for a.example"},
 		"another's key":            {chain, inPEM("PRIVATE KEY", der(other)), "does not match certificate "},
 		"encrypted key":            {chain, inPEM("ENCRYPTED PRIVATE KEY", []byte("x")), "openssl pkey -in 'FOLDER/key' -out 'FOLDER/key.pem'"},
@@ -163,8 +163,8 @@ func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
 			if err := os.WriteFile(keyFile, c.key, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			verdict, err := Inspect(certFile, keyFile, "a.example")
-			found := verdict.Problems
+			inspection, err := Inspect(certFile, keyFile, "a.example")
+			found := inspection.Problems
 			if err != nil {
 				found = []string{err.Error()}
 			}
@@ -184,7 +184,7 @@ func TestAccidentsWithCertificatesAreNamed(t *testing.T) {
 	}
 }
 
-func TestKeysThatBrowsersRefuse(t *testing.T) {
+func TestKeysThatBrowsersReject(t *testing.T) {
 	rsaKey := func(bits uint) *rsa.PublicKey { return &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1), bits-1)} }
 	for _, c := range []struct {
 		key  any
@@ -196,7 +196,7 @@ func TestKeysThatBrowsersRefuse(t *testing.T) {
 		{&ecdsa.PublicKey{Curve: elliptic.P521()}, "Chrome does not take its key on P-521"},
 		{ed25519.PublicKey{}, "browsers do not take its Ed25519 key"},
 	} {
-		if got := keyFlaw(&x509.Certificate{PublicKey: c.key}); got != c.want {
+		if got := keyProblem(&x509.Certificate{PublicKey: c.key}); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	}

@@ -16,7 +16,7 @@ const (
 	maxCopies  = 20
 )
 
-// keepCopy saves a text beside the file at path under the next number, and deletes the oldest copies.
+// keepCopy saves text as the next numbered backup of the file at path, and deletes the oldest backups.
 func keepCopy(path, text string) error {
 	entries, err := os.ReadDir(filepath.Dir(path))
 	if err != nil {
@@ -42,7 +42,7 @@ func keepCopy(path, text string) error {
 		return fmt.Errorf("keep a copy: %w", err)
 	}
 	for _, number := range numbers[:max(0, len(numbers)+1-maxCopies)] {
-		_ = os.Remove(name(number)) // one copy too many does no harm
+		_ = os.Remove(name(number)) // a surplus backup is harmless
 	}
 	return nil
 }

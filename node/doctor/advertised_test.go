@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/address"
 )
 
-func TestWhatIsToldWrongly(t *testing.T) {
+func TestWrongAdvertisedAddresses(t *testing.T) {
 	private, public := netip.MustParseAddr("10.0.0.6"), netip.MustParseAddr("192.0.2.2")
 	site := func(url string, verdict address.Verdict, turns string) func(*Facts) {
 		return func(f *Facts) {
@@ -28,7 +28,7 @@ func TestWhatIsToldWrongly(t *testing.T) {
 			f.Advertised.Mismatches, f.Clocks[0].Err = []AddressMismatch{{Node: "abcdefghij", Gossip: private, Link: public}}, "no route to host"
 		}, Fail, "abcdefghij gossips at 10.0.0.6", "--advertise 192.0.2.2"},
 		"this one does": {func(f *Facts) {
-			*f = ported("10.0.0.6", "10.0.0.6", "192.0.2.2", "media", "turn")
+			*f = withPorts("10.0.0.6", "10.0.0.6", "192.0.2.2", "media", "turn")
 			f.Ports.LocalAddrs = append(f.Ports.LocalAddrs, public)
 		}, Fail, "told 10.0.0.6, which is private", "--advertise 192.0.2.2"},
 	} {
@@ -39,13 +39,13 @@ func TestWhatIsToldWrongly(t *testing.T) {
 		for _, one := range r.Checks {
 			found = found || one.Status == c.want && strings.Contains(one.Text, c.text) && strings.Contains(one.Remedy, c.do)
 		}
-		if !found || r.Status != c.want || len(wrong(r)) > 1 {
+		if !found || r.Status != c.want || len(problems(r)) > 1 {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
 	f := healthy()
 	f.Advertised.Mismatches = []AddressMismatch{{Node: "abcdefghij", Gossip: private, Link: public}}
 	if r := Examine(noon, f); r.Status != OK {
-		t.Errorf("gossip on a shared LAN, links over the Internet: %+v", wrong(r))
+		t.Errorf("gossip on a shared LAN, links over the Internet: %+v", problems(r))
 	}
 }
