@@ -40,8 +40,8 @@ func TestDoctorNamesDoubtfulLoginFiles(t *testing.T) {
 			t.Errorf("got %+v, want %q", got, want)
 		}
 	}
-	n.SetLoginPending("log-in is turned off")
-	expect("ann", "log-in is turned off", "filter: the value is empty", "line 1")
+	n.SetLoginPending("login is turned off")
+	expect("ann", "login is turned off", "filter: the value is empty", "line 1")
 	n.SetLoginPending("")
 	expect("# nobody\n", "filter: the value is empty")
 }

@@ -1,29 +1,30 @@
-# /etc/atoll/atoll.yaml: every flag of `atoll run` is a key. `atoll check --config FILE` says what is wrong with it.
-# As it stands, a node serves meetings at http://localhost:8080.
+# /etc/atoll/atoll.yaml: every flag of `atoll run` is a key here. `atoll check` validates this file.
+# With everything commented out, the node serves meetings at http://localhost:8080.
 
-# The name in the browser. With it, TLS is on :443.
+# The public host name. Setting it enables HTTPS on :443.
 #domain: meet.example.org
-# Its certificate: from an authority (acme: letsencrypt), or from files.
+# Its certificate comes from a CA by ACME (acme: letsencrypt), or from these files.
 #tls-cert: /etc/atoll/tls/fullchain.pem
 #tls-key: /etc/atoll/tls/privkey.pem
 
-# In clear: off, or 127.0.0.1:8080 for a reverse proxy on this machine only.
+# Plain HTTP: off, or 127.0.0.1:8080 to serve only a reverse proxy on this machine.
 #http: off
 
-# Any node that is there already, and /etc/atoll/secret from there; the first node of a cluster has none.
+# To join a cluster, name any of its nodes and copy /etc/atoll/secret from there. The first node needs no join.
 #join: [198.51.100.7]
 
-# How the page looks: title, logo, colours, links. More of it is in the manual.
+# Branding of the page: title, logo, colours and links. The manual lists all keys.
 #client: {title: Our meetings, imprint: 'https://example.org/imprint'}
 
-# Metrics and admin API. Prometheus and Cockpit take port 9090 too; `atoll status` and `doctor` then need the same in ATOLL_ADMIN.
+# Metrics and admin API. Prometheus and Cockpit also use the default port 9090.
+# If you change it, set ATOLL_ADMIN to the same address for `atoll status` and `atoll doctor`.
 #admin: 127.0.0.1:19090
 
 #region: eu
 #location: 50.1,8.7
 
-# The public address, when the machine itself has another one (most clouds). Several: a list.
+# The public address, if the machine is behind NAT (as in most clouds). This can be a list.
 #advertise: 192.0.2.7
 
-# This node answers DNS for the domain, at its own addresses; once the zone above delegates to it.
+# Authoritative DNS for the domain, on this node's own addresses. The parent zone must delegate to it.
 #dns: ['192.0.2.7:53', '[2001:db8::7]:53']

@@ -26,7 +26,7 @@ func parseACMEDirectory(text string) (string, error) {
 		return LetsEncrypt, nil
 	}
 	if u, err := url.Parse(text); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return "", invalid(fmt.Sprintf("%q is no authority", text), "off, letsencrypt, or the URL of another one's directory, such as https://ca.example.org/acme/directory")
+		return "", invalid(fmt.Sprintf("%q is not a valid ACME directory", text), "off, letsencrypt, or the URL of another CA's directory, such as https://ca.example.org/acme/directory")
 	}
 	return text, nil
 }
@@ -37,11 +37,11 @@ func (c *Config) checkACME(bad map[string]bool, report report) {
 	switch {
 	case c.ACME == "":
 	case c.Domain == localhost && len(c.Join) == 0 && !bad["domain"]:
-		report("acme", "no authority gives a certificate for localhost", "--domain NAME beside it")
+		report("acme", "no CA issues a certificate for localhost", "--domain NAME as well")
 	case c.TLSCert != "":
-		report("acme", "there is a --tls-cert too", "one of them")
+		report("acme", "--tls-cert is also set", "one of them")
 	case c.HTTPS.Off && !bad["https"]:
-		c.Warnings = append(c.Warnings, c.where("acme")+": --https is off, so only the other nodes show the certificate")
+		c.Warnings = append(c.Warnings, c.where("acme")+": --https is off, so only the other nodes serve the certificate")
 	}
 }
 
@@ -68,7 +68,7 @@ func (k HMACKey) MarshalText() ([]byte, error) { return []byte(k.String()), nil 
 func parseEmail(text string) (string, error) {
 	address, err := mail.ParseAddress(strings.TrimPrefix(text, "mailto:"))
 	if err != nil || strings.ContainsAny(address.Address, "?, ") { // RFC 8555 7.3: one address, no header fields
-		return "", invalid(quote(text)+" is no mail address", "one such as admin@example.org")
+		return "", invalid(quote(text)+" is not a valid email address", "one such as admin@example.org")
 	}
 	return address.Address, nil
 }
@@ -76,7 +76,7 @@ func parseEmail(text string) (string, error) {
 // parseIdentifier parses an identifier that the CA has assigned.
 func parseIdentifier(text string) (string, error) {
 	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r >= unicode.MaxASCII }) {
-		return "", invalid("it is empty, or has spaces or letters that are not ASCII", "the value as the authority shows it")
+		return "", invalid("it is empty, or has spaces or non-ASCII characters", "the value as the CA shows it")
 	}
 	return text, nil
 }
@@ -91,21 +91,21 @@ func (c *Config) checkACMEOptions(bad map[string]bool, report report) {
 	o := &c.ACMEOptions
 	switch id, key := c.Given("acme-eab-id"), c.Given("acme-eab-key-file"); {
 	case id && !key:
-		report("acme-eab-id", "the key identifier has no key", "--acme-eab-key-file beside it")
+		report("acme-eab-id", "the key identifier has no key", "--acme-eab-key-file as well")
 	case key && !id:
-		report("acme-eab-key-file", "the key has no identifier", "--acme-eab-id beside it")
+		report("acme-eab-key-file", "the key has no identifier", "--acme-eab-id as well")
 	}
 	if contents, ok := c.readable("acme-eab-key-file", o.eabKeyFile, report); ok {
 		c.warnIfWorldReadable(c.where("acme-eab-key-file"), o.eabKeyFile)
 		o.EABKey = parseHMACKey(contents)
 		if len(o.EABKey) == 0 {
-			report("acme-eab-key-file", o.eabKeyFile+" holds no HMAC key, or more than the key", "the key alone on one line, in base64 as the authority shows it")
+			report("acme-eab-key-file", o.eabKeyFile+" holds no HMAC key, or more than the key", "the key alone on one line, in base64 as the CA shows it")
 		}
 	}
 	if contents, ok := c.readable("acme-ca-file", o.caFile, report); ok {
 		var err error
 		if o.Roots, err = cafile.Parse(contents); err != nil {
-			report("acme-ca-file", o.caFile+" holds no certificate", "the root certificate of the authority, in PEM or DER")
+			report("acme-ca-file", o.caFile+" holds no certificate", "the CA's root certificate, in PEM or DER")
 		}
 	}
 }

@@ -27,10 +27,10 @@ func TestACME(t *testing.T) {
 		"yes":                  {[]string{"--domain", "a.example", "--acme", "yes"}, LetsEncrypt, ""},
 		"another one":          {[]string{"--domain", "a.example", "--acme", "https://ca.example/acme/directory"}, "https://ca.example/acme/directory", ""},
 		"the domain to come":   {[]string{"--join", "192.0.2.1", "--secret-file", write(t, "secret", identity.NewSecret().Reveal(), 0o600), "--acme", "letsencrypt"}, LetsEncrypt, ""},
-		"in clear":             {[]string{"--domain", "a.example", "--acme", "http://ca.example/directory"}, "", `"http://ca.example/directory" is no authority`},
+		"in clear":             {[]string{"--domain", "a.example", "--acme", "http://ca.example/directory"}, "", `"http://ca.example/directory" is not a valid ACME directory`},
 		"a name":               {[]string{"--domain", "a.example", "--acme", "ca.example"}, "", "want off, letsencrypt, or the URL"},
-		"without a domain":     {[]string{"--acme", "letsencrypt"}, "", "want --domain NAME beside it"},
-		"with another one":     {[]string{"--domain", "a.example", "--acme", "letsencrypt", "--tls-cert", file, "--tls-key", file}, "", "there is a --tls-cert too"},
+		"without a domain":     {[]string{"--acme", "letsencrypt"}, "", "want --domain NAME as well"},
+		"with another one":     {[]string{"--domain", "a.example", "--acme", "letsencrypt", "--tls-cert", file, "--tls-key", file}, "", "--tls-cert is also set"},
 		"a domain that is bad": {[]string{"--domain", "a b", "--acme", "letsencrypt"}, "", "a b"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,12 +74,12 @@ func TestACMEOptionsThatAreRefused(t *testing.T) {
 		args []string
 		want string
 	}{
-		{key("c2VjcmV0")[:2], "want --acme-eab-key-file beside it"},
-		{key("c2VjcmV0")[2:], "want --acme-eab-id beside it"},
+		{key("c2VjcmV0")[:2], "want --acme-eab-key-file as well"},
+		{key("c2VjcmV0")[2:], "want --acme-eab-id as well"},
 		{key(""), "holds no HMAC key"},
 		{key("key: c2VjcmV0"), "holds no HMAC key"},
 		{key("kid1\nc2VjcmV0\n"), "more than the key"},
-		{[]string{"--acme-email", "ann@example.org, bob@example.org"}, "is no mail address"},
+		{[]string{"--acme-email", "ann@example.org, bob@example.org"}, "is not a valid email address"},
 		{[]string{"--acme-profile", "short lived"}, "has spaces"},
 		{[]string{"--acme-ca-file", write(t, "ca", "text", 0o600)}, "holds no certificate"},
 	} {

@@ -38,11 +38,11 @@ func ParseAddr(text string) (Addr, error) {
 	}
 	host, digits, err := net.SplitHostPort(text)
 	if err != nil {
-		return Addr{}, invalid(fmt.Sprintf("%q is no address", text), wantAddr)
+		return Addr{}, invalid(fmt.Sprintf("%q is not a valid address", text), wantAddr)
 	}
 	port, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil {
-		return Addr{}, invalid(fmt.Sprintf("the port of %q is no number from 0 to 65535", text), wantAddr)
+		return Addr{}, invalid(fmt.Sprintf("the port of %q is not a number from 0 to 65535", text), wantAddr)
 	}
 	if host != "" {
 		if _, err := netip.ParseAddr(host); err != nil && !isHostname(host) {
@@ -63,7 +63,7 @@ func addrList(field func(*Config) *[]Addr) accessor {
 		switch {
 		case !slices.Contains(*list, Off):
 		case len(*list) > 1:
-			return []error{invalid("off, and addresses beside it", "one of them")}
+			return []error{invalid("off is combined with addresses", "one of them")}
 		default:
 			*list = nil
 		}

@@ -12,12 +12,12 @@ func readArgs(args []string) (assignments, Problems) {
 		arg := args[i]
 		name, ok := strings.CutPrefix(arg, "--")
 		if !ok || name == "" {
-			problems = append(problems, Problem{Where: commandLine, What: quote(arg) + " is no flag", Want: "--name value"})
+			problems = append(problems, Problem{Where: commandLine, What: quote(arg) + " is not a flag", Want: "--name value"})
 			continue
 		}
 		name, value, hasValue := strings.Cut(name, "=")
 		if !known(name) {
-			problems = append(problems, Problem{Where: "--" + name, What: "there is no such flag", Want: suggestion("--", name, "one of `atoll run --help`")})
+			problems = append(problems, Problem{Where: "--" + name, What: "unknown flag", Want: suggestion("--", name, "one of `atoll run --help`")})
 			if !hasValue && i+1 < len(args) && !strings.HasPrefix(args[i+1], "--") {
 				i++ // skips what is most likely its value
 			}
@@ -46,7 +46,7 @@ func placeholder(name string) string {
 	if s, ok := find(name); ok {
 		return s.placeholder
 	}
-	return formFile
+	return filePlaceholder
 }
 
 // quote returns s quoted and truncated.

@@ -47,7 +47,7 @@ func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	c.readable("geoip", c.GeoIP, report)
 	c.readable("records", c.Records, report)
 	if c.Data == "" {
-		report("data", "there is no home folder to keep data in", "--data FOLDER")
+		report("data", "there is no home folder for the default data folder", "--data FOLDER")
 	}
 	return problems
 }
@@ -66,26 +66,26 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 		addr Addr
 	}{{"xmpp", c.XMPP}} {
 		if c.Given(part.name) && !part.addr.Off {
-			report(part.name, "not built yet", "off")
+			report(part.name, "not implemented", "off")
 		}
 	}
 	if len(c.DNS) > 0 && c.Domain == localhost && len(c.Join) == 0 && !bad["domain"] {
-		report("dns", "there is no domain to answer for", "--domain NAME beside it")
+		report("dns", "the DNS server needs a domain", "--domain NAME as well")
 	}
 	if c.Records != "" && c.Domain == localhost && len(c.Join) == 0 && !bad["domain"] {
-		report("records", "there is no domain that they could belong to", "--domain NAME beside it")
+		report("records", "the records need a domain", "--domain NAME as well")
 	}
 	if c.Mesh.Off && len(c.Join) > 0 {
 		report("join", "--mesh is off", "--mesh :7946")
 	}
 	if c.Mesh.Port == math.MaxUint16 {
-		report("mesh", "links take the next port, and there is none", "a port below 65535")
+		report("mesh", "inter-node links use the next port, which does not exist", "a port below 65535")
 	}
 	if c.HTTP.Off && c.HTTPS.Off && !bad["https"] {
 		report("http", "http and https are both off: nobody can open the page", "an address for one of them")
 	}
 	if c.Media.Off {
-		report("media", "a node without media serves nobody", "host:port or :port")
+		report("media", "the media port cannot be off", "host:port or :port")
 	}
 	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}}
 	udp := []listener{{"media", c.Media}, {"mesh", c.Mesh}, {"turn", c.TURN}}
@@ -96,7 +96,7 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 		for i, a := range ports {
 			for _, b := range ports[i+1:] {
 				if a.addr.conflictsWith(b.addr) && !bad[a.name] {
-					report(b.name, fmt.Sprintf("%s is taken by --%s", b.addr, a.name), "another port")
+					report(b.name, fmt.Sprintf("%s is already used by --%s", b.addr, a.name), "another port")
 				}
 			}
 		}
@@ -112,9 +112,9 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 func (c *Config) checkTLS(report report) {
 	switch {
 	case c.TLSCert != "" && c.TLSKey == "":
-		report("tls-cert", "the certificate has no key", "--tls-key beside it")
+		report("tls-cert", "the certificate has no key", "--tls-key as well")
 	case c.TLSCert == "" && c.TLSKey != "":
-		report("tls-key", "the key has no certificate", "--tls-cert beside it")
+		report("tls-key", "the key has no certificate", "--tls-cert as well")
 	}
 	c.readable("tls-cert", c.TLSCert, report)
 	c.readable("tls-key", c.TLSKey, report)
@@ -130,17 +130,17 @@ func (c *Config) checkSecret(inspecting bool, report report) {
 		if inFile := where != "--join" && where != variable("join"); inspecting && inFile {
 			c.Notes = append(c.Notes, fmt.Sprintf("%s: no secret is given here, so it was not checked; the service needs one, by %s in its unit", where, variable("secret-file")))
 		} else {
-			report("join", "a cluster is joined with its secret", "--secret-file FILE beside it")
+			report("join", "joining a cluster requires its secret", "--secret-file FILE as well")
 		}
 	}
 	if c.secretText != "" && c.secretFile != "" {
-		report("secret", "there is a --secret-file too", "one of them")
+		report("secret", "--secret-file is also set", "one of them")
 		return
 	}
 	if c.secretText != "" {
 		c.takeSecret("secret", c.secretText, report)
 		if c.where("secret") == "--secret" {
-			c.Warnings = append(c.Warnings, "--secret: everybody on this machine sees it in the list of processes; use --secret-file")
+			c.Warnings = append(c.Warnings, "--secret: every user of this machine can see it in the process list; use --secret-file")
 		}
 	}
 	if c.secretFile != "" {
@@ -159,7 +159,7 @@ func (c *Config) checkSecret(inspecting bool, report report) {
 // warnIfWorldReadable warns of a secret file that all users can read.
 func (c *Config) warnIfWorldReadable(where, file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o007 != 0 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: everybody on this machine can read %s", where, file))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: every user of this machine can read %s", where, file))
 	}
 }
 
@@ -179,14 +179,14 @@ func (c *Config) readable(name, path string, report report) ([]byte, bool) {
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		report(name, err.Error(), "a file that can be read")
+		report(name, err.Error(), "a readable file")
 		return nil, false
 	}
 	defer func() { _ = file.Close() }()
 	c.warnIfServiceCannotRead(name, file)
 	contents, err := io.ReadAll(io.LimitReader(file, 1<<16))
 	if err != nil {
-		report(name, err.Error(), "a file that can be read")
+		report(name, err.Error(), "a readable file")
 		return nil, false
 	}
 	return contents, true

@@ -36,7 +36,7 @@ func (s *section) requiredClaims() rights.Required {
 			}
 		}
 		if name == "" || len(accepted) == 0 || slices.Contains(accepted, "") {
-			s.fail("require: "+name, invalid("a value is empty or no text", `a value, a list of values, or "*" for any; text that begins with # needs quotes`))
+			s.fail("require: "+name, invalid("a value is empty or not text", `a value, a list of values, or "*" for any; text that begins with # needs quotes`))
 		}
 		required[name] = accepted
 	}

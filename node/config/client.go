@@ -58,7 +58,7 @@ var clientSetting = accessor{
 		decoder := json.NewDecoder(strings.NewReader(text))
 		decoder.UseNumber()
 		if err := decoder.Decode(&section); err != nil || section == nil {
-			return []error{invalid("no section", `lines such as title: Our meetings below it, or JSON: {"title": "Our meetings"}`)}
+			return []error{invalid("not a section", `lines such as title: Our meetings below it, or JSON: {"title": "Our meetings"}`)}
 		}
 		if len(text) > maxSectionBytes {
 			return []error{invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))}
@@ -73,14 +73,14 @@ var clientSetting = accessor{
 func readClient(section map[string]any, home string) (c Client, errs []error) {
 	c.Extra = map[string]any{}
 	take := func(into *string, key string, value any, parse func(string) (string, error)) {
-		text, err := "", invalid("no text", "text")
+		text, err := "", invalid("not text", "text")
 		switch v := value.(type) {
 		case string:
 			text, err = parse(strings.TrimSpace(v))
 		case json.Number:
 			text, err = parse(v.String())
 		case nil:
-			err = invalid("nothing is there", "text; what begins with # needs quotes")
+			err = invalid("the value is empty", "text, in quotes if it begins with #")
 		}
 		if err != nil {
 			errs = append(errs, withKey(key, err))
@@ -106,21 +106,21 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 		case "colours", "colors":
 			colours, ok := value.(map[string]any)
 			if !ok {
-				errs = append(errs, withKey(key, invalid("no colours", "accent and background below it")))
+				errs = append(errs, withKey(key, invalid("not a section", "accent and background below it")))
 			}
 			for _, of := range slices.Sorted(maps.Keys(colours)) {
 				into := map[string]*string{"accent": &c.Accent, "background": &c.Background}[of]
 				if into == nil {
-					errs = append(errs, withKey(key, invalid("there is no colour "+quote(of), "accent or background")))
+					errs = append(errs, withKey(key, invalid("unknown colour "+quote(of), "accent or background")))
 					continue
 				}
 				take(into, key+": "+of, colours[of], parseColour)
 			}
 		default:
 			if slices.Contains(reservedClientKeys, key) {
-				errs = append(errs, withKey(key, invalid("the node says that itself", "a key of config.js that is not about the connection")))
+				errs = append(errs, withKey(key, invalid("the node sets this key itself", "a key of config.js that is not about the connection")))
 			} else if near := misspelt(key); near != "" {
-				errs = append(errs, withKey(key, invalid("there is no such key", near)))
+				errs = append(errs, withKey(key, invalid("unknown key", near)))
 			}
 			c.Extra[key] = typedOption(key, value)
 		}
@@ -150,7 +150,7 @@ func withKey(key string, err error) error {
 
 func parseTitle(text string) (string, error) {
 	if text == "" || utf8.RuneCountInString(text) > maxTitleRunes || strings.ContainsFunc(text, unicode.IsControl) {
-		return "", invalid(fmt.Sprintf("%.64q is no title", text), fmt.Sprintf("one line of at most %d letters", maxTitleRunes))
+		return "", invalid(fmt.Sprintf("%.64q is not a valid title", text), fmt.Sprintf("one line of at most %d characters", maxTitleRunes))
 	}
 	return text, nil
 }
@@ -159,7 +159,7 @@ func parseTitle(text string) (string, error) {
 func parseLink(text string) (string, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
-		return "", invalid(quote(text)+" is no address of a page", "one such as https://example.org/imprint")
+		return "", invalid(quote(text)+" is not a valid page URL", "one such as https://example.org/imprint")
 	}
 	return u.String(), nil
 }
@@ -169,7 +169,7 @@ var hexColour = regexp.MustCompile(`^#?([0-9a-f]{3}|[0-9a-f]{6})$`)
 func parseColour(text string) (string, error) {
 	found := hexColour.FindStringSubmatch(strings.ToLower(text))
 	if found == nil {
-		return "", invalid(quote(text)+" is no colour", "'#rrggbb', with the quotes")
+		return "", invalid(quote(text)+" is not a valid colour", "'#rrggbb', with the quotes")
 	}
 	digits := found[1]
 	if len(digits) == 3 {
@@ -190,14 +190,14 @@ func sectionJSON(file string, node ast.Node) (string, error) {
 
 func plainValue(file string, node ast.Node, depth int) (any, error) {
 	if depth > maxDepth {
-		return nil, Problem{Where: position(file, node), What: "sections inside of sections", Want: fmt.Sprintf("at most %d", maxDepth)}
+		return nil, Problem{Where: position(file, node), What: "sections are nested too deeply", Want: fmt.Sprintf("at most %d", maxDepth)}
 	}
 	if body, ok := pairs(node); ok {
 		all := map[string]any{}
 		for _, pair := range body {
 			key, ok := scalar(pair.Key)
 			if _, duplicate := all[key]; !ok || duplicate {
-				return nil, Problem{Where: position(file, pair.Key), What: "the key is no name, or there twice", Want: "each name once"}
+				return nil, Problem{Where: position(file, pair.Key), What: "the key is not text, or is a duplicate", Want: "each name once"}
 			}
 			value, err := plainValue(file, pair.Value, depth+1)
 			if err != nil {
@@ -232,5 +232,5 @@ func plainValue(file string, node ast.Node, depth int) (any, error) {
 		}
 		return list, nil
 	}
-	return nil, Problem{Where: position(file, node), What: "no plain value", Want: "text, a number, true, false, a list or a section"}
+	return nil, Problem{Where: position(file, node), What: "not a plain value", Want: "text, a number, true, false, a list or a section"}
 }

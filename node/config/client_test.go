@@ -94,26 +94,26 @@ func TestClientSectionVariants(t *testing.T) {
 }
 
 func TestClientSectionErrors(t *testing.T) {
-	text, large := write(t, "logo.svg", "no picture", 0o600), write(t, "large.png", strings.Repeat("a", maxImageBytes+1), 0o600)
+	text, large := write(t, "logo.svg", "no image", 0o600), write(t, "large.png", strings.Repeat("a", maxImageBytes+1), 0o600)
 	for section, want := range map[string]string{
-		"client: Reef": "a.yaml:1: client: no section; want lines such as title: Our meetings",
+		"client: Reef": "a.yaml:1: client: not a section; want lines such as title: Our meetings",
 		"client: [a]":  "a.yaml:1: client: a list",
-		"client:\n  colours:\n    accent: #0a7\n":                   "colours: accent: nothing is there; want text; what begins with # needs quotes",
-		"client:\n  colours: {accent: teal}\n":                      `colours: accent: "teal" is no colour; want '#rrggbb'`,
-		"client:\n  colours: {text: '#000'}\n":                      `there is no colour "text"; want accent or background`,
-		"client:\n  colours: '#0a7'\n":                              "colours: no colours; want accent and background below it",
-		"client:\n  imprint: javascript:alert(1)":                   "imprint: \"javascript:alert(1)\" is no address of a page",
-		"client:\n  privacy: example.org/privacy":                   "privacy: \"example.org/privacy\" is no address of a page",
-		"client:\n  title: \"a\\nb\"":                               "is no title; want one line",
-		"client:\n  title: " + strings.Repeat("a", maxTitleRunes+1): "is no title; want one line of at most 100 letters",
-		"client:\n  title: {a: b}":                                  "title: no text",
-		"client:\n  titel: Reef":                                    "titel: there is no such key; want title",
-		"client:\n  Logo: a.svg":                                    "Logo: there is no such key; want logo",
-		"client:\n  websocket: wss://example.org/":                  "websocket: the node says that itself",
+		"client:\n  colours:\n    accent: #0a7\n":                   "colours: accent: the value is empty; want text, in quotes if it begins with #",
+		"client:\n  colours: {accent: teal}\n":                      `colours: accent: "teal" is not a valid colour; want '#rrggbb'`,
+		"client:\n  colours: {text: '#000'}\n":                      `unknown colour "text"; want accent or background`,
+		"client:\n  colours: '#0a7'\n":                              "colours: not a section; want accent and background below it",
+		"client:\n  imprint: javascript:alert(1)":                   "imprint: \"javascript:alert(1)\" is not a valid page URL",
+		"client:\n  privacy: example.org/privacy":                   "privacy: \"example.org/privacy\" is not a valid page URL",
+		"client:\n  title: \"a\\nb\"":                               "is not a valid title; want one line",
+		"client:\n  title: " + strings.Repeat("a", maxTitleRunes+1): "is not a valid title; want one line of at most 100 characters",
+		"client:\n  title: {a: b}":                                  "title: not text",
+		"client:\n  titel: Reef":                                    "titel: unknown key; want title",
+		"client:\n  Logo: a.svg":                                    "Logo: unknown key; want logo",
+		"client:\n  websocket: wss://example.org/":                  "websocket: the node sets this key itself",
 		"client:\n  logo: /nowhere/logo.svg":                        "logo: stat /nowhere/logo.svg",
-		"client:\n  logo: " + text:                                  "logo: " + text + " is no picture that browsers know; want a picture as SVG",
+		"client:\n  logo: " + text:                                  "logo: " + text + " is not an image format that browsers support; want an image in SVG",
 		"client:\n  logo: " + large:                                 "at most 512 KB",
-		"client:\n  a: &x {b: c}\n  d: *x\n":                        "a.yaml:2: no plain value",
+		"client:\n  a: &x {b: c}\n  d: *x\n":                        "a.yaml:2: not a plain value",
 		"client:\n  a: " + strings.Repeat("x", maxSectionBytes):     "the section is too large; want at most 65536 bytes",
 	} {
 		if _, err := client(t, section); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {

@@ -207,10 +207,10 @@ func TestWorldReadableSecretsWarn(t *testing.T) {
 		args []string
 		want []string
 	}{
-		"settings":             {[]string{"--config", write(t, "a.yaml", text, 0o644)}, []string{"a.yaml:1: secret: everybody on this machine can read "}},
+		"settings":             {[]string{"--config", write(t, "a.yaml", text, 0o644)}, []string{"a.yaml:1: secret: every user of this machine can read "}},
 		"settings, kept":       {[]string{"--config", write(t, "a.yaml", text, 0o640)}, nil},
 		"settings without one": {[]string{"--config", write(t, "a.yaml", "region: eu\n", 0o644)}, nil},
-		"a key":                {[]string{"--https", ":443", "--tls-cert", pem, "--tls-key", write(t, "k.pem", "x", 0o644)}, []string{"--tls-key: everybody on this machine can read "}},
+		"a key":                {[]string{"--https", ":443", "--tls-cert", pem, "--tls-key", write(t, "k.pem", "x", 0o644)}, []string{"--tls-key: every user of this machine can read "}},
 		"a key, kept":          {[]string{"--https", ":443", "--tls-cert", pem, "--tls-key", write(t, "k.pem", "x", 0o600)}, nil},
 	} {
 		got, err := load(c.args, home, false)
@@ -226,7 +226,7 @@ func TestWarnings(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{
-		"ATOLL_DOMIAN: there is no such setting; was ATOLL_DOMAIN meant?",
+		"ATOLL_DOMIAN: unknown setting; did you mean ATOLL_DOMAIN?",
 		"--admin: :9090 can be reached from other machines; the admin API has no password",
 	}
 	if diff := cmp.Diff(want, c.Warnings); diff != "" {
@@ -238,7 +238,7 @@ func TestProblemsAreTyped(t *testing.T) {
 	_, err := Load([]string{"--log", "loud"}, home)
 	var problems Problems
 	if !errors.As(err, &problems) || !problems.OnCommandLine() {
-		t.Errorf("error %v is no list of problems of the command line", err)
+		t.Errorf("error %v is not a list of command-line problems", err)
 	}
 	_, err = Load(nil, append(home, "ATOLL_LOG=loud"))
 	if !errors.As(err, &problems) || problems.OnCommandLine() {

@@ -35,7 +35,7 @@ func (c *Config) Adopt(domain string) error {
 func ParseDomain(text string) (string, error) {
 	name := strings.ToLower(strings.TrimSuffix(text, "."))
 	if _, err := netip.ParseAddr(name); err == nil {
-		return "", invalid(fmt.Sprintf("%q is an address", text), "a DNS name; a node without one needs no --domain and is reached by its address all the same")
+		return "", invalid(fmt.Sprintf("%q is an IP address", text), "a DNS name; a node without one needs no --domain and is still reachable by its address")
 	}
 	if strings.Contains(name, "://") {
 		return "", invalid(fmt.Sprintf("%q is a URL", text), "a DNS name such as meet.example.org")
@@ -44,7 +44,7 @@ func ParseDomain(text string) (string, error) {
 		return "", invalid(fmt.Sprintf("the name has %d characters", len(name)), fmt.Sprintf("at most %d", maxDomainLength))
 	}
 	if !isHostname(name) {
-		return "", invalid(fmt.Sprintf("%q is no DNS name", text), "a name such as meet.example.org; international names in their xn-- form")
+		return "", invalid(fmt.Sprintf("%q is not a valid DNS name", text), "a name such as meet.example.org; international names in their xn-- form")
 	}
 	return name, nil
 }

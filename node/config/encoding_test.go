@@ -58,8 +58,8 @@ func TestSettingsFileEncodings(t *testing.T) {
 		"odd spaces after keys":     {replace(": ", ":\u00a0"), ""},
 		"odd spaces before lines":   {replace("\n- ", "\n\u00a0\u202f-\u00a0"), ""},
 		"odd spaces after quotes":   {replace("'\n", "'\u00a0\n", "\"\n", "\"\u00a0# c\n"), ""},
-		"an odd space before #":     {replace(" #", "\u00a0#"), "the space before # is a special one"},
-		"Latin-1":                   {replace("ö", "\xf6", "ü", "\xfc"), "not UTF-8"},
+		"an odd space before #":     {replace(" #", "\u00a0#"), "the space before # is not a plain space"},
+		"Latin-1":                   {replace("ö", "\xf6", "ü", "\xfc"), "not valid UTF-8"},
 		"Latin-1 in a comment only": {replace("ü", "\xfc"), ""},
 	}
 	for name, form := range forms {

@@ -36,7 +36,7 @@ func unknownVariables(environ []string) []string {
 			continue
 		}
 		if meant := suggestion("", name, ""); meant != "" {
-			warnings = append(warnings, fmt.Sprintf("%s: there is no such setting; was %s meant?", key, variable(meant)))
+			warnings = append(warnings, fmt.Sprintf("%s: unknown setting; did you mean %s?", key, variable(meant)))
 		}
 	}
 	return warnings

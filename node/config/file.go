@@ -49,12 +49,12 @@ func plainSpaces(text string) string {
 func readFile(path string) ([]byte, Problems) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a YAML file that can be read"}}
+		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a readable YAML file"}}
 	}
 	defer func() { _ = file.Close() }()
 	text, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
 	if err != nil {
-		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a YAML file that can be read"}}
+		return nil, Problems{{Where: "--config", What: err.Error(), Want: "a readable YAML file"}}
 	}
 	return text, nil
 }
@@ -96,15 +96,15 @@ func readYAML(file string, text []byte) (assignments, Problems) {
 	}
 	tokens := lexer.Tokenize(structuralSpace.ReplaceAllStringFunc(lines, plainSpaces))
 	if line := tooDeep(tokens); line > 0 {
-		return nil, Problems{{Where: fmt.Sprintf("%s:%d", file, line), What: "lists inside of lists", Want: "lines such as http: :8080"}}
+		return nil, Problems{{Where: fmt.Sprintf("%s:%d", file, line), What: "lists are nested too deeply", Want: "lines such as http: :8080"}}
 	}
 	parsed, err := parser.Parse(tokens, 0)
 	if err != nil {
 		var syntax *yaml.SyntaxError
 		if errors.As(err, &syntax) && syntax.Token != nil && syntax.Token.Position != nil {
-			return nil, Problems{{Where: fmt.Sprintf("%s:%d", file, syntax.Token.Position.Line), What: "no YAML: " + syntax.Message}}
+			return nil, Problems{{Where: fmt.Sprintf("%s:%d", file, syntax.Token.Position.Line), What: "invalid YAML: " + syntax.Message}}
 		}
-		return nil, Problems{{Where: file, What: "no YAML: " + err.Error()}}
+		return nil, Problems{{Where: file, What: "invalid YAML: " + err.Error()}}
 	}
 	keys := assignments{}
 	var problems Problems
@@ -114,7 +114,7 @@ func readYAML(file string, text []byte) (assignments, Problems) {
 		}
 		pairs, ok := pairs(document.Body)
 		if !ok {
-			problems = append(problems, Problem{Where: position(file, document.Body), What: "no list of settings", Want: "lines such as http: :8080"})
+			problems = append(problems, Problem{Where: position(file, document.Body), What: "not a mapping of settings", Want: "lines such as http: :8080"})
 			continue
 		}
 		for _, pair := range pairs {
@@ -129,11 +129,11 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 	where := position(file, pair.Key)
 	key, ok := scalar(pair.Key)
 	if !ok {
-		return Problems{{Where: where, What: "the key is no name", Want: "the name of a flag without its --"}}
+		return Problems{{Where: where, What: "the key is not text", Want: "the name of a flag without its --"}}
 	}
 	setting, ok := find(key)
 	if !ok {
-		return Problems{{Where: where, What: "there is no setting " + quote(key), Want: suggestion("", key, "the name of a flag without its --")}}
+		return Problems{{Where: where, What: "unknown setting " + quote(key), Want: suggestion("", key, "the name of a flag without its --")}}
 	}
 	where += ": " + key
 	if _, duplicate := a[key]; duplicate {
@@ -173,11 +173,11 @@ func (a assignments) read(file string, pair *ast.MappingValueNode) Problems {
 		text, ok := scalar(node)
 		switch {
 		case !ok:
-			return Problems{{Where: at, What: what + " is no text", Want: setting.placeholder}}
+			return Problems{{Where: at, What: what + " is not text", Want: setting.placeholder}}
 		case strings.ContainsRune(text, utf8.RuneError):
-			return Problems{{Where: at, What: what + " has a letter that is not UTF-8", Want: "the file saved as UTF-8"}}
+			return Problems{{Where: at, What: what + " is not valid UTF-8", Want: "the file saved as UTF-8"}}
 		case node.GetToken().Type == token.StringType && swallowedComment.MatchString(text):
-			return Problems{{Where: at, What: "the space before # is a special one, so that what follows is no comment", Want: "a plain space, or quotes around the value"}}
+			return Problems{{Where: at, What: "the space before # is not a plain space, so the comment becomes part of the value", Want: "a plain space, or quotes around the value"}}
 		}
 		values = append(values, text)
 	}

@@ -12,18 +12,18 @@ func TestYAMLProblemsHaveALine(t *testing.T) {
 		text string
 		want []string
 	}{
-		"broken":           {"http: :8080\nhttps: 'x\n", []string{"f.yaml:2: no YAML: could not find end character of single-quoted text"}},
-		"a colon too many": {"http: a: b\n", []string{"f.yaml:1: no YAML: mapping value is not allowed in this context"}},
-		"a tab":            {"http: :1\n\tmedia: :2\n", []string{"f.yaml:2: no YAML: "}},
-		"a key twice":      {"http: :1\nhttp: :2\n", []string{`f.yaml:2: no YAML: mapping key "http" already defined at [1:1]`}},
+		"broken":           {"http: :8080\nhttps: 'x\n", []string{"f.yaml:2: invalid YAML: could not find end character of single-quoted text"}},
+		"a colon too many": {"http: a: b\n", []string{"f.yaml:1: invalid YAML: mapping value is not allowed in this context"}},
+		"a tab":            {"http: :1\n\tmedia: :2\n", []string{"f.yaml:2: invalid YAML: "}},
+		"a key twice":      {"http: :1\nhttp: :2\n", []string{`f.yaml:2: invalid YAML: mapping key "http" already defined at [1:1]`}},
 		"two documents":    {"http: :1\n---\nhttp: :2\n", []string{"f.yaml:3: http: given twice; want one of them"}},
-		"a sequence":       {"- http\n", []string{"f.yaml:1: no list of settings; want lines such as http: :8080"}},
-		"a scalar":         {"http\n", []string{"f.yaml:1: no list of settings; want lines such as http: :8080"}},
-		"a mapping inside": {"http:\n  port: 80\n", []string{"f.yaml:1: http: the value is no text; want ADDR"}},
-		"a deep list":      {"origins:\n- a\n- [b]\n", []string{"f.yaml:3: origins: an element is no text; want URL"}},
-		"an alias":         {"http: &a :1\nhttps: *a\n", []string{"f.yaml:1: http: the value is no text; want ADDR", "f.yaml:2: https: the value is no text; want ADDR"}},
-		"a merge":          {"<<: {http: :1}\n", []string{"f.yaml:1: the key is no name; want the name of a flag without its --"}},
-		"--config itself":  {"config: x\n", []string{`f.yaml:1: there is no setting "config"; want the name of a flag without its --`}},
+		"a sequence":       {"- http\n", []string{"f.yaml:1: not a mapping of settings; want lines such as http: :8080"}},
+		"a scalar":         {"http\n", []string{"f.yaml:1: not a mapping of settings; want lines such as http: :8080"}},
+		"a mapping inside": {"http:\n  port: 80\n", []string{"f.yaml:1: http: the value is not text; want ADDR"}},
+		"a deep list":      {"origins:\n- a\n- [b]\n", []string{"f.yaml:3: origins: an element is not text; want URL"}},
+		"an alias":         {"http: &a :1\nhttps: *a\n", []string{"f.yaml:1: http: the value is not text; want ADDR", "f.yaml:2: https: the value is not text; want ADDR"}},
+		"a merge":          {"<<: {http: :1}\n", []string{"f.yaml:1: the key is not text; want the name of a flag without its --"}},
+		"--config itself":  {"config: x\n", []string{`f.yaml:1: unknown setting "config"; want the name of a flag without its --`}},
 		"nothing":          {"", nil},
 		"a comment":        {"# http: 1\n", nil},
 		"a key alone":      {"http:\nmedia: ~\n", nil},
@@ -66,7 +66,7 @@ func TestDeepNestingIsRefused(t *testing.T) {
 	for _, one := range []string{"[", "{a: ", "[a, ", "- ", "[\n"} {
 		text := "http: :80\n" + strings.Repeat(one, 20_000/len(one))
 		_, problems := readYAML("f", []byte(text))
-		if len(problems) != 1 || !strings.Contains(problems[0].Error(), "lists inside of lists") {
+		if len(problems) != 1 || !strings.Contains(problems[0].Error(), "lists are nested too deeply") {
 			t.Errorf("%q: problems %.200v", one, problems)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 const (
 	svgType   = "image/svg+xml"
-	wantImage = "a picture as SVG, PNG, JPEG, WebP, AVIF, GIF or ICO"
+	wantImage = "an image in SVG, PNG, JPEG, WebP, AVIF, GIF or ICO"
 )
 
 // unsupportedFormats maps the magic numbers of formats that designers deliver, and not every browser displays, to their
@@ -26,7 +26,7 @@ func (p *Image) read() error {
 	case err != nil:
 		return invalid(err.Error(), wantImage)
 	case !info.Mode().IsRegular():
-		return invalid(p.File+" is no file", wantImage)
+		return invalid(p.File+" is not a regular file", wantImage)
 	case info.Size() > maxImageBytes:
 		return invalid(fmt.Sprintf("%s has %d KB", p.File, (info.Size()+1023)>>10), fmt.Sprintf("at most %d KB: scale it down", maxImageBytes>>10))
 	}
@@ -51,7 +51,7 @@ func (p *Image) read() error {
 	}
 	svg, ok := standaloneSVG(p.Contents)
 	if !ok {
-		return invalid(p.File+" is no picture that browsers know", wantImage)
+		return invalid(p.File+" is not an image format that browsers support", wantImage)
 	}
 	p.Type, p.Contents, p.displayErr = svgType, svg, checkSVG(svg)
 	return nil

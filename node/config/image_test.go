@@ -41,9 +41,9 @@ func TestLogoFormats(t *testing.T) {
 			file: `<svg><use xlink:href="#a"/></svg>`, kind: svgType,
 			served: `<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink"><use xlink:href="#a"/></svg>`,
 		},
-		"the page around it": {file: "<!DOCTYPE html><html>" + root + "</html>", kind: svgType, warning: "download the picture itself"},
+		"the page around it": {file: "<!DOCTYPE html><html>" + root + "</html>", kind: svgType, warning: "download the image itself"},
 		"cut short":          {file: `<svg xmlns="http://www.w3.org/2000/svg"><g>`, kind: svgType, warning: "unexpected EOF; export it again"},
-		"a linked picture":   {file: `<svg xmlns="http://www.w3.org/2000/svg"><image href="a.png"/></svg>`, kind: svgType, warning: `links to the picture "a.png"`},
+		"a linked image":     {file: `<svg xmlns="http://www.w3.org/2000/svg"><image href="a.png"/></svg>`, kind: svgType, warning: `links to the image "a.png"`},
 		"PNG":                {file: "\x89PNG\r\n\x1a\n<svg", kind: "image/png"},
 		"JPEG":               {file: "\xff\xd8\xff\xe1", kind: "image/jpeg"},
 		"GIF":                {file: "GIF89a", kind: "image/gif"},
@@ -53,7 +53,7 @@ func TestLogoFormats(t *testing.T) {
 		"HEIC":               {file: "\x00\x00\x00\x14ftypheic\x00\x00\x00\x00mif1", refusal: "is a HEIC file"},
 		"PDF":                {file: "%PDF-1.6", refusal: "is a PDF or Illustrator file"},
 		"TIFF":               {file: "II*\x00", refusal: "is a TIFF file"},
-		"empty":              {refusal: "is no picture"},
+		"empty":              {refusal: "is not an image format"},
 		"large":              {file: strings.Repeat("a", 600<<10), refusal: "has 600 KB; want at most 512 KB"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,9 +18,9 @@ func (s *section) checkDropped(text string) {
 	for _, path := range duplicateKeys(decoder, nil) {
 		key := strings.Join(path, ": ")
 		if path[0] == "rooms" {
-			s.fail(key, invalid("the key is there twice", "each key once"))
+			s.fail(key, invalid("duplicate key", "each key once"))
 		} else {
-			s.warn(key, "the key is there twice, and the last one counts")
+			s.warn(key, "duplicate key; the last one is used")
 		}
 	}
 	switch rest := strings.TrimSpace(text[decoder.InputOffset():]); {

@@ -62,15 +62,15 @@ func readDirectory(s *section) *Directory {
 	s.checkFilter("filter", d.Filter)
 	s.checkFilter("group-filter", d.GroupFilter)
 	if !strings.Contains(d.Filter, "{name}") {
-		s.fail("filter", invalid("it is the same for everybody", "{name} in it, where the name of a person belongs"))
+		s.fail("filter", invalid("it does not depend on the user", "{name} in it, in place of the user's name"))
 	}
 	switch direct := strings.Contains(d.Bind, "{name}"); {
 	case direct && d.PasswordFile != "":
-		s.fail("password-file", invalid("people search for themselves, with their own passwords", "none, or a bind without {name}"))
+		s.fail("password-file", invalid("with {name} in bind, users search with their own passwords", "none, or a bind without {name}"))
 	case !direct && d.Bind != "" && d.PasswordFile == "":
 		s.fail("password-file", invalid("it is missing", "a file with the password of "+quote(d.Bind)))
 	case d.Bind == "" && d.PasswordFile != "":
-		s.fail("bind", invalid("it is missing", "the entry whose password that is, such as cn=atoll,dc=example,dc=org"))
+		s.fail("bind", invalid("it is missing", "the DN of the service account, such as cn=atoll,dc=example,dc=org"))
 	}
 	return d
 }
@@ -81,21 +81,21 @@ func (s *section) checkServer(text string, startTLS bool) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || !slices.Contains([]string{"ldap", "ldaps"}, u.Scheme) || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "":
-		s.fail("servers", invalid(quote(text)+" is no address of a directory", "ldap://host or ldaps://host, with a port when it is another"))
+		s.fail("servers", invalid(quote(text)+" is not a valid LDAP URL", "ldap://host or ldaps://host, optionally with a port"))
 	case u.Scheme == "ldap" && !startTLS && !(Addr{Host: u.Hostname()}).isLoopback():
-		s.fail("start-tls", invalid(fmt.Sprintf("without it everybody on the way to %s can read passwords", u.Host), "start-tls: yes, or an address with ldaps://"))
+		s.fail("start-tls", invalid(fmt.Sprintf("without it passwords are sent to %s in clear text", u.Host), "start-tls: yes, or an address with ldaps://"))
 	}
 }
 
 func (s *section) checkDN(key, text string) {
 	if _, err := ldap.ParseDN(text); err != nil || text == "" {
-		s.fail(key, invalid(quote(text)+" is no name of an entry", "one such as dc=example,dc=org"))
+		s.fail(key, invalid(quote(text)+" is not a valid DN", "one such as dc=example,dc=org"))
 	}
 }
 
 func (s *section) checkFilter(key, text string) {
 	if _, err := ldap.CompileFilter(strings.NewReplacer("{name}", "x", "{dn}", "x").Replace(text)); err != nil {
-		s.fail(key, invalid(quote(text)+" is no filter of LDAP", "one in brackets, such as (uid={name})"))
+		s.fail(key, invalid(quote(text)+" is not a valid LDAP filter", "one in parentheses, such as (uid={name})"))
 	}
 }
 

@@ -16,7 +16,7 @@ func parseLocation(text string) (*Location, error) {
 	const want = "latitude,longitude in degrees, such as 52.52,13.40"
 	lat, lon, ok := strings.Cut(text, ",")
 	if !ok {
-		return nil, invalid(fmt.Sprintf("%q is no place", text), want)
+		return nil, invalid(fmt.Sprintf("%q is not a valid location", text), want)
 	}
 	l := &Location{}
 	for _, part := range []struct {
@@ -27,7 +27,7 @@ func parseLocation(text string) (*Location, error) {
 	}{{"latitude", lat, 90, &l.Lat}, {"longitude", lon, 180, &l.Lon}} {
 		v, err := strconv.ParseFloat(strings.TrimSpace(part.text), 64)
 		if err != nil || math.IsNaN(v) || math.Abs(v) > part.limit {
-			return nil, invalid(fmt.Sprintf("the %s of %q is no number from -%v to %v", part.name, text, part.limit, part.limit), want)
+			return nil, invalid(fmt.Sprintf("the %s of %q is not a number from -%v to %v", part.name, text, part.limit, part.limit), want)
 		}
 		*part.to = v
 	}

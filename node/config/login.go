@@ -101,7 +101,7 @@ func readLogin(s *section) Login {
 func lacksRestriction(s *section) (lacks bool) {
 	for _, key := range []string{"filter", "group-base", "group-filter"} {
 		if s.null(key) {
-			s.warnEmpty(key, "nobody can log in by the directory")
+			s.warnEmpty(key, "nobody can log in through LDAP")
 			lacks = true
 		}
 	}
@@ -120,11 +120,11 @@ func readTokens(s *section) Tokens {
 		t.Required = rights.Required{"aud": nil}
 	}
 	if s.null("check-sub") {
-		s.warnEmpty("check-sub", "it counts as true")
+		s.warnEmpty("check-sub", "it is treated as true")
 		t.CheckSub = true
 	}
 	if t.CAFile != "" && t.Keys == "" && t.KeyFiles == "" {
-		s.fail("ca-file", invalid("there is no key server to check with it", "keys or key-files beside it"))
+		s.fail("ca-file", invalid("there is no key server to check with it", "keys or key-files as well"))
 	}
 	for _, issuer := range t.Issuers {
 		s.warnIfPublic(issuer, t.Required)
@@ -132,7 +132,7 @@ func readTokens(s *section) Tokens {
 	s.rejectInlineSecret("secret", "secret-file")
 	s.rejectUnknown()
 	if len(t.Issuers) == 0 {
-		s.fail("issuer", invalid("it is missing", `what the tokens have as iss, or "*" for any`))
+		s.fail("issuer", invalid("it is missing", `the iss claim of the tokens, or "*" for any`))
 	}
 	sources := 0
 	for _, one := range []string{t.SecretFile, t.KeyFile, t.Keys, t.KeyFiles} {
@@ -141,7 +141,7 @@ func readTokens(s *section) Tokens {
 		}
 	}
 	if sources != 1 && len(*s.errs) == 0 {
-		s.fail("keys", invalid(fmt.Sprintf("%d places to have keys from", sources), "one of secret-file, key-file, keys and key-files"))
+		s.fail("keys", invalid(fmt.Sprintf("%d key sources", sources), "one of secret-file, key-file, keys and key-files"))
 	}
 	return t
 }
@@ -152,10 +152,10 @@ func readTenant(s *section) string {
 	}
 	name := strings.Trim(s.text("tenant", ""), "/")
 	if name == "" || strings.ContainsAny(name, "/*,") {
-		s.fail("tenant", invalid(quote(name)+" is no tenant", "the name before the room in an address, such as school"))
+		s.fail("tenant", invalid(quote(name)+" is not a valid tenant", "the path segment before the room in a URL, such as school"))
 	}
 	if s.has("check-sub") {
-		s.fail("tenant", invalid("it replaces the claim sub, which check-sub is about", "one of the two"))
+		s.fail("tenant", invalid("it replaces the claim sub, which check-sub checks", "one of the two"))
 	}
 	return mapper.Tenant(name)
 }
@@ -174,7 +174,7 @@ func (c *Config) checkLogin(report report) {
 		c.Warnings = append(c.Warnings, c.where("login")+": "+warning)
 	}
 	if _, err := os.Stat(c.Login.Accounts); c.Login.Accounts != "" && errors.Is(err, fs.ErrNotExist) {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: there is no %s yet: atoll user add makes it, or another node has it", c.where("login"), c.Login.Accounts))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: %s does not exist yet: atoll user add creates it, or it is replicated from another node", c.where("login"), c.Login.Accounts))
 	} else {
 		c.readable("login", c.Login.Accounts, report)
 	}
@@ -184,7 +184,7 @@ func (c *Config) checkLogin(report report) {
 		c.readable("login", t.CAFile, report)
 		c.warnIfWorldReadable(c.where("login"), t.SecretFile)
 		if contents, _ := os.ReadFile(t.SecretFile); t.SecretFile != "" && len(bytes.TrimSpace(contents)) < minSecretBytes {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the secret in %s has less than %d letters: whoever has a token can find it out and make tokens", c.where("login"), t.SecretFile, minSecretBytes))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the secret in %s has less than %d characters: anybody with a token can brute-force it and forge tokens", c.where("login"), t.SecretFile, minSecretBytes))
 		}
 	}
 	c.checkDirectory(c.Login.Directory, report)
@@ -195,7 +195,7 @@ func (c *Config) checkLogin(report report) {
 	}
 	for i, r := range c.Login.Rules {
 		if len(r.Rooms) == 0 && !r.Incomplete && i+1 < len(c.Login.Rules) {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: rooms %d is for every room, so those after it never count", c.where("login"), i+1))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: rooms %d matches every room, so the rules after it never apply", c.where("login"), i+1))
 			break
 		}
 	}

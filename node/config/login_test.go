@@ -55,13 +55,13 @@ func TestLoginSectionIsWrong(t *testing.T) {
 		"":                                     "nobody can log in",
 		"{}":                                   "nobody can log in",
 		"{acounts: " + file + "}":              "want accounts",
-		"{accounts: [a]}":                      "no path",
-		"{tokens: yes}":                        "no section",
-		"{tokens: {issuer: a}}":                "0 places to have keys from",
+		"{accounts: [a]}":                      "not a path",
+		"{tokens: yes}":                        "not a section",
+		"{tokens: {issuer: a}}":                "0 key sources",
 		"{tokens: {keys: https://a.example/}}": "issuer: it is missing",
-		"{tokens: {issuer: a, keys: http://a.example/}}":                           "no address of a server",
+		"{tokens: {issuer: a, keys: http://a.example/}}":                           "not a valid server URL",
 		"{tokens: {issuer: a, secret: geheim}}":                                    "does not belong into this file",
-		"{tokens: {issuer: a, secret-file: " + file + ", key-file: " + file + "}}": "2 places",
+		"{tokens: {issuer: a, secret-file: " + file + ", key-file: " + file + "}}": "2 key sources",
 		"{tokens: {issuer: a, key-file: " + file + ", check-sub: perhaps}}":        "neither true nor false",
 		"{accounts: " + file + ", rooms: {nme: a}}":                                "want name",
 	} {
@@ -71,11 +71,11 @@ func TestLoginSectionIsWrong(t *testing.T) {
 		}
 	}
 	c, err := client(t, "login: {accounts: /nowhere, tokens: {issuer: a, secret-file: "+file+"}}\n")
-	if warnings := strings.Join(c.Warnings, " "); err != nil || !strings.Contains(warnings, "no /nowhere yet") || !strings.Contains(warnings, "less than 32") {
+	if warnings := strings.Join(c.Warnings, " "); err != nil || !strings.Contains(warnings, "/nowhere does not exist yet") || !strings.Contains(warnings, "less than 32") {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
 	c, err = client(t, "login: {accounts: "+file+", rooms: [{enter: everybody}, {name: a}]}\n")
-	if err != nil || !strings.Contains(strings.Join(c.Warnings, " "), "never count") {
+	if err != nil || !strings.Contains(strings.Join(c.Warnings, " "), "never apply") {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
 }

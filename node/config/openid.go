@@ -36,12 +36,12 @@ func readOpenID(s *section) OpenID {
 		CAFile: s.caFile(), Required: s.requiredClaims(),
 	}
 	if s.null("groups-claim") {
-		s.warnEmpty("groups-claim", "people of this provider have no groups")
+		s.warnEmpty("groups-claim", "users of this provider have no groups")
 		p.GroupsClaim = ""
 	}
 	s.warnIfPublic(p.Issuer, p.Required)
 	if entraMultiTenant.MatchString(p.Issuer) {
-		s.warn("issuer", "nobody can log in, because this address stands for many tenants of Entra; want https://login.microsoftonline.com/<tenant ID>/v2.0")
+		s.warn("issuer", "nobody can log in, because this is Entra's multi-tenant endpoint; want https://login.microsoftonline.com/<tenant ID>/v2.0")
 	}
 	s.rejectInlineSecret("client-secret", "client-secret-file")
 	s.rejectUnknown()
@@ -53,15 +53,15 @@ func readOpenID(s *section) OpenID {
 	}
 	p.Path = strings.Join(strings.FieldsFunc(strings.ToLower(p.Name), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }), "-")
 	if p.Path == "" || len(p.Name) > 64 {
-		s.fail("name", invalid(quote(p.Name)+" is no name for a provider", "up to 64 letters, some of them a-z or 0-9: people read it, and it stands in the address that the provider leads back to"))
+		s.fail("name", invalid(quote(p.Name)+" is not a valid provider name", "up to 64 characters, some of them a-z or 0-9: it is shown to users and is part of the redirect URI"))
 	}
 	for _, key := range []string{"issuer", "client-id"} {
 		if s.values[key] == nil {
-			s.fail(key, invalid("it is missing", "what the provider says of the client that was made for this site"))
+			s.fail(key, invalid("it is missing", "the value from the client's registration at the provider"))
 		}
 	}
 	if end := "/api/v1/login/" + p.Path + "/callback"; p.Callback != "" && !strings.HasSuffix(p.Callback, end) {
-		s.fail("callback", invalid(quote(p.Callback)+" does not lead here", "an address that ends with "+end))
+		s.fail("callback", invalid(quote(p.Callback)+" is not this provider's redirect URI", "a URL that ends with "+end))
 	}
 	return p
 }
@@ -70,7 +70,7 @@ func readOpenID(s *section) OpenID {
 func (s *section) checkDuplicateProviders(all []OpenID) {
 	for i, p := range all {
 		if slices.ContainsFunc(all[:i], func(other OpenID) bool { return p.Path != "" && other.Path == p.Path }) {
-			s.fail("openid", invalid(fmt.Sprintf("two providers are called %s", p.Path), "a name of its own for each"))
+			s.fail("openid", invalid(fmt.Sprintf("two providers are called %s", p.Path), "a unique name for each"))
 		}
 	}
 }

@@ -35,13 +35,13 @@ func TestOpenIDSection(t *testing.T) {
 func TestOpenIDSectionIsWrong(t *testing.T) {
 	for section, want := range map[string]string{
 		"{}":         "name: ",
-		"{name: 学校}": "no name for a provider",
+		"{name: 学校}": "not a valid provider name",
 		"{name: a}":  "issuer: it is missing",
-		"{name: a, issuer: http://id.example.org, client-id: a}":                                                       "no address of a server",
+		"{name: a, issuer: http://id.example.org, client-id: a}":                                                       "not a valid server URL",
 		"{name: a, issuer: https://id.example.org}":                                                                    "client-id: it is missing",
 		"{name: a, issuer: https://id.example.org, client-id: a, client-secret: geheim}":                               "does not belong into this file",
 		"{name: a, issuer: https://id.example.org, client-id: a, client-secret-file: /nowhere}":                        "no such file",
-		"{name: a, issuer: https://id.example.org, client-id: a, callback: https://meet.example.org/}":                 "want an address that ends with /api/v1/login/a/callback",
+		"{name: a, issuer: https://id.example.org, client-id: a, callback: https://meet.example.org/}":                 "want a URL that ends with /api/v1/login/a/callback",
 		"[{name: A b, issuer: https://a.example, client-id: a}, {name: a-b, issuer: https://b.example, client-id: a}]": "two providers are called a-b",
 	} {
 		_, err := client(t, "login: {openid: "+section+"}\n")

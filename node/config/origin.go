@@ -27,7 +27,7 @@ func ParseOrigin(text string) (Origin, error) {
 	}
 	o, ok := splitOrigin(text)
 	if !ok {
-		return Origin{}, invalid(fmt.Sprintf("%q is no origin", text), wantOrigin)
+		return Origin{}, invalid(fmt.Sprintf("%q is not a valid origin", text), wantOrigin)
 	}
 	if host, found := strings.CutPrefix(o.host, "*."); found {
 		o.wildcard, o.host = true, host

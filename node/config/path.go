@@ -17,7 +17,7 @@ func pathValue(field func(*Config) *string) accessor {
 // parsePath expands the home folder in a path as a shell would, because no shell processes a settings file.
 func parsePath(text, home string) (string, error) {
 	if text == "" || strings.ContainsRune(text, 0) {
-		return "", invalid(quote(text)+" is no path", "the path of a file or folder")
+		return "", invalid(quote(text)+" is not a valid path", "the path of a file or folder")
 	}
 	for _, sign := range []string{"~", "$HOME", "${HOME}"} {
 		rest, ok := strings.CutPrefix(text, sign)
@@ -25,15 +25,15 @@ func parsePath(text, home string) (string, error) {
 			continue
 		}
 		if !filepath.IsAbs(home) {
-			return "", invalid(quote(text)+" has no meaning: HOME is not set", "the whole path")
+			return "", invalid(quote(text)+" cannot be expanded: HOME is not set", "an absolute path")
 		}
 		return filepath.Join(home, rest), nil
 	}
 	switch text[0] {
 	case '~':
-		return "", invalid(quote(text)+": homes of other users are not looked up", "the whole path, or ./ before the name of a file")
+		return "", invalid(quote(text)+": home folders of other users are not expanded", "an absolute path, or ./ before the name of a file")
 	case '$':
-		return "", invalid(quote(text)+": of variables only $HOME is known", "the whole path, or ./ before the name of a file")
+		return "", invalid(quote(text)+": the only supported variable is $HOME", "an absolute path, or ./ before the name of a file")
 	}
 	return text, nil
 }

@@ -40,10 +40,10 @@ func TestUnexpandablePaths(t *testing.T) {
 		environ []string
 		want    string
 	}{
-		{"~bob/atoll", home, "--data: \"~bob/atoll\": homes of other users are not looked up; want the whole path"},
-		{"$DATA/atoll", home, "--data: \"$DATA/atoll\": of variables only $HOME is known; want the whole path"},
-		{"$HOMES/atoll", home, "of variables only $HOME"},
-		{"~/atoll", nil, "--data: \"~/atoll\" has no meaning: HOME is not set; want the whole path"},
+		{"~bob/atoll", home, "--data: \"~bob/atoll\": home folders of other users are not expanded; want an absolute path"},
+		{"$DATA/atoll", home, "--data: \"$DATA/atoll\": the only supported variable is $HOME; want an absolute path"},
+		{"$HOMES/atoll", home, "the only supported variable is $HOME"},
+		{"~/atoll", nil, "--data: \"~/atoll\" cannot be expanded: HOME is not set; want an absolute path"},
 	} {
 		if got := problems(t, []string{"--data", c.text}, c.environ); len(got) != 1 || !strings.Contains(got[0], c.want) {
 			t.Errorf("%s: problems %q, want one with %q", c.text, got, c.want)

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 )
 
-// Print writes every setting as it was understood and where it was given, as a settings file. It never shows the secret.
+// Print writes every setting with its effective value and its source, as a settings file. It never shows the secret.
 func (c *Config) Print(w io.Writer) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range settings {
@@ -49,7 +49,7 @@ func yamlText(value string) string {
 	return strconv.Quote(value)
 }
 
-// formatValue returns a value as one writes it.
+// formatValue returns a value as an operator writes it.
 func formatValue(value any) string {
 	switch v := value.(type) {
 	case *url.URL:

@@ -86,7 +86,7 @@ func TestInspectDoesNotAskForTheSecretOfAService(t *testing.T) {
 		"a variable": func() (Config, error) { return Inspect(nil, append(home, "ATOLL_JOIN=192.0.2.7")) },
 	} {
 		if _, err := load(); err == nil {
-			t.Errorf("%s that run would refuse is right", name)
+			t.Errorf("%s that run would refuse is accepted", name)
 		}
 	}
 }

@@ -25,21 +25,21 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	got := problems(t, []string{"--http", "8080", "--nope", "x", "--config", file, "--domian=a", "stray", "--turn-peers", "10.0.0.1/8,x", "--log"},
 		append(home, "ATOLL_REGION=EU!", "ATOLL_LOCATION=91,0"))
 	want := []string{
-		`--nope: there is no such flag; want one of ` + "`atoll run --help`",
-		`--domian: there is no such flag; want --domain`,
-		`command line: "stray" is no flag; want --name value`,
+		`--nope: unknown flag; want one of ` + "`atoll run --help`",
+		`--domian: unknown flag; want --domain`,
+		`command line: "stray" is not a flag; want --name value`,
 		`--log: the value is missing; want --log debug|info|warn|error`,
-		`atoll.yaml:2: there is no setting "colour"; want the name of a flag without its --`,
-		`atoll.yaml:3: there is no setting "locaton"; want location`,
+		`atoll.yaml:2: unknown setting "colour"; want the name of a flag without its --`,
+		`atoll.yaml:3: unknown setting "locaton"; want location`,
 		`atoll.yaml:4: handover: a list; want one value: off|drain|standby`,
-		`atoll.yaml:5: there is no setting "foo"; want the name of a flag without its --`,
-		`atoll.yaml:6: there is no setting "jion"; want join`,
-		`--http: "8080" is no address; want host:port, :port or off`,
-		`atoll.yaml:1: media: "10000" is no address; want host:port, :port or off`,
-		`--turn-peers: "10.0.0.1/8" has bits set beyond its length; want 10.0.0.0/8`,
-		`--turn-peers: "x" is no range of addresses; want a range such as 10.0.0.0/8 or fd00::/8`,
-		`ATOLL_REGION: "EU!" is no region; want up to 32 of a-z, 0-9 and hyphens, such as eu-west`,
-		`ATOLL_LOCATION: the latitude of "91,0" is no number from -90 to 90; want latitude,longitude in degrees, such as 52.52,13.40`,
+		`atoll.yaml:5: unknown setting "foo"; want the name of a flag without its --`,
+		`atoll.yaml:6: unknown setting "jion"; want join`,
+		`--http: "8080" is not a valid address; want host:port, :port or off`,
+		`atoll.yaml:1: media: "10000" is not a valid address; want host:port, :port or off`,
+		`--turn-peers: "10.0.0.1/8" has bits set beyond its prefix length; want 10.0.0.0/8`,
+		`--turn-peers: "x" is not a CIDR range; want a range such as 10.0.0.0/8 or fd00::/8`,
+		`ATOLL_REGION: "EU!" is not a valid region; want up to 32 of a-z, 0-9 and hyphens, such as eu-west`,
+		`ATOLL_LOCATION: the latitude of "91,0" is not a number from -90 to 90; want latitude,longitude in degrees, such as 52.52,13.40`,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -48,46 +48,46 @@ func TestAllProblemsAtOnce(t *testing.T) {
 
 func TestInvalidValues(t *testing.T) {
 	cases := []struct{ flag, value, want string }{
-		{"http", "", "is no address"},
-		{"http", "localhost", "is no address"},
+		{"http", "", "is not a valid address"},
+		{"http", "localhost", "is not a valid address"},
 		{"http", ":99999", "port"},
 		{"http", ":http", "port"},
 		{"http", "a b:80", "neither an IP address nor a name"},
 		{"http", "1.2.3:80", "neither an IP address nor a name"},
-		{"http", "http://x:80", "is no address"},
-		{"tls-cert", "", "is no path"},
+		{"http", "http://x:80", "is not a valid address"},
+		{"tls-cert", "", "is not a valid path"},
 		{"domain", "https://x.example", "is a URL"},
-		{"domain", "192.0.2.1", "is an address"},
-		{"domain", "x..y", "is no DNS name"},
-		{"domain", "-x.example", "is no DNS name"},
-		{"domain", "x_y.example", "is no DNS name"},
-		{"domain", "münchen.example", "is no DNS name"},
+		{"domain", "192.0.2.1", "is an IP address"},
+		{"domain", "x..y", "is not a valid DNS name"},
+		{"domain", "-x.example", "is not a valid DNS name"},
+		{"domain", "x_y.example", "is not a valid DNS name"},
+		{"domain", "münchen.example", "is not a valid DNS name"},
 		{"domain", strings.Repeat("a.", 120) + "a", "characters"},
-		{"node-url", "node1.example.org", "is no node address"},
-		{"node-url", "https://n.example/path", "is no node address"},
-		{"node-url", "ftp://n.example", "is no node address"},
-		{"origins", "meet.example.org", "is no origin"},
-		{"origins", "https://meet.example.org/x", "is no origin"},
+		{"node-url", "node1.example.org", "is not a valid node URL"},
+		{"node-url", "https://n.example/path", "is not a valid node URL"},
+		{"node-url", "ftp://n.example", "is not a valid node URL"},
+		{"origins", "meet.example.org", "is not a valid origin"},
+		{"origins", "https://meet.example.org/x", "is not a valid origin"},
 		{"origins", "https://*", "neither a name"},
 		{"origins", "https://*.*.example.org", "neither a name"},
-		{"origins", "https://a b", "is no origin"},
-		{"origins", "https://u:p@x.example", "is no origin"},
-		{"origins", "https://a.example,", "is no origin"},
-		{"turn-peers", "10.0.0.1", "is no range"},
-		{"advertise", "example.org", "is no IP address"},
-		{"advertise", "0.0.0.0", "nobody can send"},
-		{"advertise", "224.0.0.1:80", "nobody can send"},
-		{"advertise", "fe80::1%eth0", "nobody can send"},
+		{"origins", "https://a b", "is not a valid origin"},
+		{"origins", "https://u:p@x.example", "is not a valid origin"},
+		{"origins", "https://a.example,", "is not a valid origin"},
+		{"turn-peers", "10.0.0.1", "is not a CIDR range"},
+		{"advertise", "example.org", "is not an IP address"},
+		{"advertise", "0.0.0.0", "not a reachable unicast address"},
+		{"advertise", "224.0.0.1:80", "not a reachable unicast address"},
+		{"advertise", "fe80::1%eth0", "not a reachable unicast address"},
 		{"advertise", "192.0.2.1:0", "is 0"},
-		{"region", "", "is no region"},
-		{"region", "eu west", "is no region"},
-		{"region", "eu.west", "is no region"},
-		{"region", strings.Repeat("a", 33), "is no region"},
-		{"location", "52", "is no place"},
+		{"region", "", "is not a valid region"},
+		{"region", "eu west", "is not a valid region"},
+		{"region", "eu.west", "is not a valid region"},
+		{"region", strings.Repeat("a", 33), "is not a valid region"},
+		{"location", "52", "is not a valid location"},
 		{"location", "52,181", "longitude"},
 		{"location", "NaN,0", "latitude"},
-		{"handover", "always", "is no way"},
-		{"log", "INFO+1", "is no level"},
+		{"handover", "always", "is not a hand-over mode"},
+		{"log", "INFO+1", "is not a log level"},
 		{"secret", "swordfish", "must begin with"},
 	}
 	for _, c := range cases {
@@ -127,7 +127,7 @@ func TestLongValuesAreCutInMessages(t *testing.T) {
 func TestUnimplementedListeners(t *testing.T) {
 	for flag, value := range map[string]string{"xmpp": ":5222"} {
 		got := problems(t, []string{"--" + flag, value}, home)
-		if diff := cmp.Diff([]string{"--" + flag + ": not built yet; want off"}, got); diff != "" {
+		if diff := cmp.Diff([]string{"--" + flag + ": not implemented; want off"}, got); diff != "" {
 			t.Error(diff)
 		}
 		if got := problems(t, []string{"--" + flag, "off"}, home); got != nil {
@@ -146,10 +146,10 @@ func TestJoining(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"--join", "a.example"}, "--join: a cluster is joined with its secret; want --secret-file FILE beside it"},
+		{[]string{"--join", "a.example"}, "--join: joining a cluster requires its secret; want --secret-file FILE as well"},
 		{[]string{"--join", "a.example", "--secret", secret, "--mesh", "off"}, "--join: --mesh is off; want --mesh :7946"},
-		{[]string{"--mesh", ":65535"}, "--mesh: links take the next port, and there is none; want a port below 65535"},
-		{[]string{"--mesh", ":8080"}, "--mesh: :8080 is taken by --http; want another port"},
+		{[]string{"--mesh", ":65535"}, "--mesh: inter-node links use the next port, which does not exist; want a port below 65535"},
+		{[]string{"--mesh", ":8080"}, "--mesh: :8080 is already used by --http; want another port"},
 	} {
 		if diff := cmp.Diff([]string{c.want}, problems(t, c.args, home)); diff != "" {
 			t.Error(diff)
@@ -170,14 +170,14 @@ func TestConflictingValues(t *testing.T) {
 		"a folder in place of it":    {[]string{"--geoip", filepath.Dir(cert)}, "is a directory"},
 		"a secret file not there":    {[]string{"--secret-file", "/nowhere/x"}, "--secret-file: open /nowhere/x"},
 		"a secret file with no such": {[]string{"--secret-file", cert}, "--secret-file: not a secret"},
-		"both secrets":               {[]string{"--secret-file", cert, "--secret", secret}, "--secret: there is a --secret-file too"},
+		"both secrets":               {[]string{"--secret-file", cert, "--secret", secret}, "--secret: --secret-file is also set"},
 		"no way in":                  {[]string{"--http", "off"}, "--http: http and https are both off"},
-		"no media":                   {[]string{"--media", "off"}, "--media: a node without media"},
-		"one port twice":             {[]string{"--http", ":9090"}, "--admin: 127.0.0.1:9090 is taken by --http"},
-		"DNS twice on one port":      {[]string{"--domain", "a.example", "--dns", "192.0.2.1:53,[::]:53"}, "--dns: [::]:53 is taken by --dns"},
-		"DNS, and off":               {[]string{"--domain", "a.example", "--dns", "192.0.2.1:53", "--dns", "off"}, "--dns: off, and addresses beside it; want one of them"},
-		"TURN on the media port":     {[]string{"--turn", ":10000"}, "--turn: :10000 is taken by --media"},
-		"TURN on the port of HTTP":   {[]string{"--turn", ":8080"}, "--turn: :8080 is taken by --http"},
+		"no media":                   {[]string{"--media", "off"}, "--media: the media port cannot be off"},
+		"one port twice":             {[]string{"--http", ":9090"}, "--admin: 127.0.0.1:9090 is already used by --http"},
+		"DNS twice on one port":      {[]string{"--domain", "a.example", "--dns", "192.0.2.1:53,[::]:53"}, "--dns: [::]:53 is already used by --dns"},
+		"DNS, and off":               {[]string{"--domain", "a.example", "--dns", "192.0.2.1:53", "--dns", "off"}, "--dns: off is combined with addresses; want one of them"},
+		"TURN on the media port":     {[]string{"--turn", ":10000"}, "--turn: :10000 is already used by --media"},
+		"TURN on the port of HTTP":   {[]string{"--turn", ":8080"}, "--turn: :8080 is already used by --http"},
 		"no such configuration":      {[]string{"--config", "/nowhere/x"}, "--config: open /nowhere/x"},
 	}
 	for name, c := range cases {

@@ -59,7 +59,7 @@ func readPatterns(s *section) []string {
 	case len(names) == 0 && len(tenants) == 0:
 		s.fail("name", invalid("it is missing", `name or tenant; name: "*" for every room`))
 	case len(names) > 0 && len(tenants) > 0:
-		s.fail("tenant", invalid("there is a name too", "one of them; name: tenant/room for some rooms of a tenant"))
+		s.fail("tenant", invalid("name is also set", "one of them; name: tenant/room for some rooms of a tenant"))
 	}
 	var patterns []string
 	add := func(key, typed, path, want string) {
@@ -71,16 +71,16 @@ func readPatterns(s *section) []string {
 		case len(pattern) > wire.MaxRoom:
 			s.fail(key, invalid("it is too long", fmt.Sprintf("at most %d bytes when percent-encoded", wire.MaxRoom)))
 		case strings.Contains(name, "/"), strings.ContainsAny(path, "@[]?^$"), found && tenant == "", slices.Contains(strings.Split(pattern, "/"), ""):
-			s.fail(key, invalid(quote(typed)+" matches no link", want))
+			s.fail(key, invalid(quote(typed)+" matches no room", want))
 		default:
 			patterns = append(patterns, pattern)
 		}
 	}
 	for _, name := range names {
-		add("name", name, name, "room or tenant/room, with * for any letters")
+		add("name", name, name, "room or tenant/room, with * as a wildcard")
 	}
 	for _, tenant := range tenants {
-		add("tenant", tenant, "/"+strings.Trim(tenant, "/")+"/*", "the first part of the path, with * for any letters")
+		add("tenant", tenant, "/"+strings.Trim(tenant, "/")+"/*", "the first part of the path, with * as a wildcard")
 	}
 	return patterns
 }
@@ -106,6 +106,6 @@ func readRegions(s *section) []string {
 
 func (c *Config) checkRegions(report report) {
 	if len(c.Regions.Rules) > 0 && !c.Given("region") {
-		report("regions", "this node's region would be a guess from its address", "--region NAME beside it")
+		report("regions", "this node's region would be guessed from its address", "--region NAME as well")
 	}
 }

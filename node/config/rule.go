@@ -17,12 +17,12 @@ func readRule(s *section) rights.Rule {
 		s.warnEmpty("name", "the rule restricts every room and grants nothing")
 		r.Incomplete = true
 	case len(r.Open)+len(r.Moderate)+len(r.Enter) == 0:
-		s.warn("", "the rule has none of open, moderate and enter, so it keeps guests out and leaves the rest to the next rule that fits; write enter: users, or the groups")
+		s.warn("", "the rule has none of open, moderate and enter, so it keeps guests out and leaves the rest to the next matching rule; write enter: users, or the groups")
 		r.Incomplete = true
 	}
 	for _, who := range []string{rights.Everybody, rights.Users} {
 		if slices.Contains(r.Open, who) && len(r.Enter) > 0 && !slices.Contains(r.Enter, who) && !slices.Contains(r.Enter, rights.Everybody) {
-			s.warn("enter", "it keeps nobody out whom open: %s admits, because who may open a room may enter it", who)
+			s.warn("enter", "it keeps nobody out whom open: %s admits, because the right to open a room includes entering it", who)
 		}
 	}
 	return r

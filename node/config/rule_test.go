@@ -57,9 +57,9 @@ func TestEmptyRestrictionsStopTheStart(t *testing.T) {
 		"require: {hd: ' '}":         "a value is empty",
 		"require: {hd: []}":          "a value is empty",
 		"require: {hd: [a, '']}":     "a value is empty",
-		"require: {a: {b: c}}":       "no text",
+		"require: {a: {b: c}}":       "not text",
 		"ca-file: null":              "ca-file: the value is empty",
-		"ca-file: ''":                "no path",
+		"ca-file: ''":                "not a path",
 		"tenant: null":               "tenant",
 		"tenant: '*'":                "tenant",
 		"tenant: a, check-sub: true": "tenant",
@@ -76,10 +76,10 @@ func TestLoginAsJSONLosesNothing(t *testing.T) {
 	start := `{"accounts": "` + write(t, "accounts", "", 0o600) + `"`
 	for _, c := range []struct{ value, problem, warning string }{
 		{value: start + `}, "rooms": {"enter": "board"}}`, problem: "rules follow after the brace"},
-		{value: start + `, "rooms": {"enter": "board"}, "rooms": []}`, problem: "rooms: the key is there twice"},
-		{value: start + `, "rooms": [{"enter": "board", "enter": "users"}]}`, problem: "rooms: enter: the key is there twice"},
+		{value: start + `, "rooms": {"enter": "board"}, "rooms": []}`, problem: "rooms: duplicate key"},
+		{value: start + `, "rooms": [{"enter": "board", "enter": "users"}]}`, problem: "rooms: enter: duplicate key"},
 		{value: start + `}}`, warning: "is ignored"},
-		{value: start + ", " + start[1:] + "}", warning: "accounts: the key is there twice"},
+		{value: start + ", " + start[1:] + "}", warning: "accounts: duplicate key"},
 		{value: "", warning: "ATOLL_LOGIN: the value is empty"},
 	} {
 		got, err := load(nil, append([]string{"ATOLL_LOGIN=" + c.value}, home...), false)

@@ -34,7 +34,7 @@ func parseSecret(text string) (identity.Secret, error) {
 		return r
 	}, line)
 	if len(found) > 1 || strings.Index(line, "atoll1-") > 0 {
-		return identity.Secret{}, errors.New("there is more than the secret; leave it alone on one line, other lines begin with #")
+		return identity.Secret{}, errors.New("there is more than the secret; put it alone on one line, and begin other lines with #")
 	}
 	return identity.ParseSecret(line)
 }

@@ -27,7 +27,7 @@ func sectionFields(text, want string) (map[string]any, error) {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	if err := decoder.Decode(&fields); err != nil || fields == nil {
-		return nil, invalid("no section", want)
+		return nil, invalid("not a section", want)
 	}
 	if len(text) > maxSectionBytes {
 		return nil, invalid("the section is too large", fmt.Sprintf("at most %d bytes", maxSectionBytes))
@@ -88,7 +88,7 @@ func (s *section) texts(key string) []string {
 		case json.Number:
 			all = append(all, v.String())
 		default:
-			s.fail(key, invalid("no text", "text, or a list of text"))
+			s.fail(key, invalid("not text", "text, or a list of text"))
 			return nil
 		}
 	}
@@ -108,7 +108,7 @@ func (s *section) text(key, otherwise string) string {
 	case json.Number:
 		return v.String()
 	}
-	s.fail(key, invalid("no text", "text on one line"))
+	s.fail(key, invalid("not text", "text on one line"))
 	return ""
 }
 
@@ -145,7 +145,7 @@ func (s *section) file(key string) string {
 	}
 	path, err := parsePath(strings.TrimSpace(text), s.home)
 	if !ok || err != nil {
-		s.fail(key, invalid("no path", "the path of a file"))
+		s.fail(key, invalid("not a path", "the path of a file"))
 	}
 	return path
 }
@@ -167,7 +167,7 @@ func (s *section) serverURL(key string) string {
 	}
 	u, err := url.Parse(strings.TrimSpace(text))
 	if !ok || err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !(Addr{Host: u.Hostname()}).isLoopback()) {
-		s.fail(key, invalid(quote(text)+" is no address of a server", "https://..., or http://localhost..."))
+		s.fail(key, invalid(quote(text)+" is not a valid server URL", "https://..., or http://localhost..."))
 		return ""
 	}
 	return u.String()
@@ -190,7 +190,7 @@ func (s *section) subsections(key string) []*section {
 		}
 		fields, ok := v.(map[string]any)
 		if !ok {
-			s.fail(key, invalid("no section", "keys below it, or a list of such"))
+			s.fail(key, invalid("not a section", "keys below it, or a list of such"))
 			continue
 		}
 		all = append(all, &section{name: name, values: fields, home: s.home, errs: s.errs, warnings: s.warnings})
@@ -209,6 +209,6 @@ func (s *section) rejectUnknown() {
 				near, minDistance = name, d
 			}
 		}
-		s.fail(key, invalid("there is no such key", near))
+		s.fail(key, invalid("unknown key", near))
 	}
 }

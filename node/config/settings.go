@@ -90,151 +90,151 @@ func variable(name string) string {
 }
 
 const (
-	formAddr = "ADDR"
-	formFile = "FILE"
+	addrPlaceholder = "ADDR"
+	filePlaceholder = "FILE"
 )
 
 // settings are in the order of the help. Load reads --config itself.
 var settings = []setting{
 	{
-		name: "http", placeholder: formAddr, defaultValue: ":8080",
-		help:     "page and sockets in clear, for a reverse proxy or localhost",
+		name: "http", placeholder: addrPlaceholder, defaultValue: ":8080",
+		help:     "HTTP listener for the page and WebSockets, for a reverse proxy or localhost",
 		accessor: single(func(c *Config) *Addr { return &c.HTTP }, ParseAddr),
 	}, {
-		name: "https", placeholder: formAddr, defaultValue: "off", defaultHelp: "off, :443 with --domain",
-		help:     "page and sockets with TLS, and TURN over TLS",
+		name: "https", placeholder: addrPlaceholder, defaultValue: "off", defaultHelp: "off, :443 with --domain",
+		help:     "HTTPS listener for the page, WebSockets and TURN over TLS",
 		accessor: single(func(c *Config) *Addr { return &c.HTTPS }, ParseAddr),
 	}, {
-		name: "tls-cert", placeholder: formFile, defaultHelp: "self-signed",
-		help:     "own certificate, PEM with its chain; read again when it changes",
+		name: "tls-cert", placeholder: filePlaceholder, defaultHelp: "self-signed",
+		help:     "TLS certificate with its chain, in PEM",
 		accessor: pathValue(func(c *Config) *string { return &c.TLSCert }),
 	}, {
-		name: "tls-key", placeholder: formFile,
-		help:     "private key of --tls-cert, PEM",
+		name: "tls-key", placeholder: filePlaceholder,
+		help:     "private key of --tls-cert, in PEM",
 		accessor: pathValue(func(c *Config) *string { return &c.TLSKey }),
 	}, {
 		name: "acme", placeholder: "off|letsencrypt|URL", defaultHelp: "off",
-		help:     "who certifies --domain for all nodes, by ACME; agrees to the authority's terms",
+		help:     "ACME CA that issues the certificate of --domain for all nodes; accepts the CA's terms",
 		accessor: single(func(c *Config) *string { return &c.ACME }, parseACMEDirectory),
 	}, {
 		name: "acme-email", placeholder: "ADDRESS",
-		help:     "contact address of the account at the authority",
+		help:     "contact email address of the ACME account",
 		accessor: single(func(c *Config) *string { return &c.ACMEOptions.Email }, parseEmail),
 	}, {
-		name: "acme-profile", placeholder: "NAME", defaultHelp: "the authority's choice",
-		help:     "kind of certificate, among those that the authority offers",
+		name: "acme-profile", placeholder: "NAME", defaultHelp: "chosen by the CA",
+		help:     "certificate profile, one of those that the CA offers",
 		accessor: single(func(c *Config) *string { return &c.ACMEOptions.Profile }, parseIdentifier),
 	}, {
 		name: "acme-eab-id", placeholder: "ID",
-		help:     "key identifier for External Account Binding, from the authority's site",
+		help:     "key identifier for External Account Binding (EAB), assigned by the CA",
 		accessor: single(func(c *Config) *string { return &c.ACMEOptions.EABID }, parseIdentifier),
 	}, {
-		name: "acme-eab-key-file", placeholder: formFile,
+		name: "acme-eab-key-file", placeholder: filePlaceholder,
 		help:     "file with the HMAC key of --acme-eab-id",
 		accessor: pathValue(func(c *Config) *string { return &c.ACMEOptions.eabKeyFile }),
 	}, {
-		name: "acme-ca-file", placeholder: formFile, defaultHelp: "the system's roots",
-		help:     "root certificate that vouches for the URL of a private authority",
+		name: "acme-ca-file", placeholder: filePlaceholder, defaultHelp: "the system's roots",
+		help:     "root certificate for verifying the directory URL of a private CA",
 		accessor: pathValue(func(c *Config) *string { return &c.ACMEOptions.caFile }),
 	}, {
 		name: "domain", placeholder: "NAME", defaultValue: localhost,
-		help:     "public name, also the XMPP domain",
+		help:     "public host name of the cluster, also its XMPP domain",
 		accessor: single(func(c *Config) *string { return &c.Domain }, ParseDomain),
 	}, {
 		name: "node-url", placeholder: "URL", defaultHelp: "https://<node>.<domain>",
-		help:     "this node's own address, for pages that measure and re-home",
+		help:     "URL of this particular node, which browsers use to measure latency and to switch nodes",
 		accessor: single(nodeURL, parseNodeURL),
 	}, {
-		name: "media", placeholder: formAddr, defaultValue: ":10000",
-		help:     "UDP for ICE, DTLS and SRTP",
+		name: "media", placeholder: addrPlaceholder, defaultValue: ":10000",
+		help:     "UDP listener for WebRTC media (ICE, DTLS and SRTP)",
 		accessor: single(func(c *Config) *Addr { return &c.Media }, ParseAddr),
 	}, {
-		name: "geoip", placeholder: formFile, defaultHelp: "embedded table",
-		help:     "mmdb file; read again when it changes",
+		name: "geoip", placeholder: filePlaceholder, defaultHelp: "embedded table",
+		help:     "GeoIP database in MaxMind DB (mmdb) format",
 		accessor: pathValue(func(c *Config) *string { return &c.GeoIP }),
 	}, {
 		name: "origins", placeholder: "URL", defaultHelp: "the domain and its nodes", isList: true,
-		help:     "web origins that may open sockets",
+		help:     "web origins that may open WebSockets and make cross-origin requests (CORS)",
 		accessor: list(func(c *Config) *[]Origin { return &c.Origins }, ParseOrigin),
 	}, {
-		name: "proxies", placeholder: "IP|CIDR", defaultHelp: "loopback, always", isList: true,
-		help:     "whose word counts of how clients came (X-Forwarded-*, PROXY protocol)",
+		name: "proxies", placeholder: "IP|CIDR", defaultHelp: "loopback only", isList: true,
+		help:     "trusted proxies for X-Forwarded-* and the PROXY protocol; loopback is always trusted",
 		accessor: list(func(c *Config) *[]Prefix { return &c.Proxies }, parseProxy),
 	}, {
-		name: "turn", placeholder: formAddr, defaultValue: ":3478",
-		help:     "TURN and STUN on UDP and TCP",
+		name: "turn", placeholder: addrPlaceholder, defaultValue: ":3478",
+		help:     "TURN and STUN listener, on UDP and TCP",
 		accessor: single(func(c *Config) *Addr { return &c.TURN }, ParseAddr),
 	}, {
 		name: "turn-peers", placeholder: "CIDR", isList: true,
-		help:     "what TURN may relay to beside the media of live nodes",
+		help:     "networks that TURN may relay to, in addition to the media addresses of live nodes",
 		accessor: list(func(c *Config) *[]Prefix { return &c.TURNPeers }, parsePrefix),
 	}, {
-		name: "xmpp", placeholder: formAddr, defaultValue: "off", defaultHelp: "off; not built yet",
-		help:     "XMPP over TCP with STARTTLS",
+		name: "xmpp", placeholder: addrPlaceholder, defaultValue: "off",
+		help:     "XMPP over TCP with STARTTLS; not implemented, must be off",
 		accessor: single(func(c *Config) *Addr { return &c.XMPP }, ParseAddr),
 	}, {
-		name: "mesh", placeholder: formAddr, defaultValue: ":7946",
-		help:     "gossip on TCP and UDP; links on the next port, UDP",
+		name: "mesh", placeholder: addrPlaceholder, defaultValue: ":7946",
+		help:     "cluster gossip listener, on TCP and UDP; inter-node links (QUIC) use the next UDP port",
 		accessor: single(func(c *Config) *Addr { return &c.Mesh }, ParseAddr),
 	}, {
-		name: "dns", placeholder: formAddr, defaultValue: "off", isList: true,
-		help:     "authoritative geo-DNS for --domain, e.g. :53",
+		name: "dns", placeholder: addrPlaceholder, defaultValue: "off", isList: true,
+		help:     "listeners of the authoritative GeoDNS server for --domain, such as :53",
 		accessor: addrList(func(c *Config) *[]Addr { return &c.DNS }),
 	}, {
-		name: "records", placeholder: formFile,
-		help:     "own TXT, MX, CAA, CNAME and SRV records for --dns, a zone file; any node may have it",
+		name: "records", placeholder: filePlaceholder,
+		help:     "zone file with extra TXT, MX, CAA, CNAME and SRV records for --dns; one node is enough",
 		accessor: pathValue(func(c *Config) *string { return &c.Records }),
 	}, {
-		name: "admin", placeholder: formAddr, defaultValue: DefaultAdmin,
-		help:     "metrics, health, profiles and admin API; never public",
+		name: "admin", placeholder: addrPlaceholder, defaultValue: DefaultAdmin,
+		help:     "listener for metrics, health, pprof and the admin API; unauthenticated, keep it private",
 		accessor: single(func(c *Config) *Addr { return &c.Admin }, ParseAddr),
 	}, {
-		name: "advertise", placeholder: "IP[:PORT]", defaultHelp: "found out", isList: true,
-		help:     "public address told to clients and nodes",
+		name: "advertise", placeholder: "IP[:PORT]", defaultHelp: "discovered", isList: true,
+		help:     "public addresses that are advertised to clients and to other nodes",
 		accessor: list(func(c *Config) *[]Endpoint { return &c.Advertise }, parseEndpoint),
 	}, {
-		name: "region", placeholder: "NAME", defaultHelp: "from the address",
-		help:     "name for nodes close to each other",
+		name: "region", placeholder: "NAME", defaultHelp: "derived from the public address",
+		help:     "name of the node's region, shared by nodes that are close to each other",
 		accessor: single(func(c *Config) *string { return &c.Region }, parseRegion),
 	}, {
-		name: "location", placeholder: "LAT,LON", defaultHelp: "from the address",
-		help:     "where the node stands",
+		name: "location", placeholder: "LAT,LON", defaultHelp: "derived from the public address",
+		help:     "geographic position of the node, in degrees",
 		accessor: single(func(c *Config) **Location { return &c.Location }, parseLocation),
 	}, {
 		name: "join", placeholder: "HOST[:PORT]", isList: true, defaultHelp: "none",
-		help:     "address or name of any node of the cluster",
+		help:     "address or host name of any node of the cluster to join",
 		accessor: list(func(c *Config) *[]string { return &c.Join }, parsePeer),
 	}, {
-		name: "secret-file", placeholder: formFile, defaultHelp: "made at first start, kept in the data folder",
+		name: "secret-file", placeholder: filePlaceholder, defaultHelp: "generated at the first start, kept in the data folder",
 		help:     "file with the cluster secret",
 		accessor: pathValue(func(c *Config) *string { return &c.secretFile }),
 	}, {
 		name: "secret", placeholder: "SECRET",
-		help:     "the cluster secret itself; shows in the list of processes",
+		help:     "the cluster secret itself; as a flag it is visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.secretText }, parseText),
 	}, {
 		name: "handover", placeholder: "off|drain|standby", defaultValue: string(HandoverStandby),
-		help:     "how participants move to other nodes",
+		help:     "when participants move to another node: never, on a drain, or also when a node fails",
 		accessor: single(func(c *Config) *Handover { return &c.Handover }, parseHandover),
 	}, {
 		name: "data", placeholder: "FOLDER", defaultHelp: "/var/lib/atoll as root, else the XDG state folder",
-		help:     "node key, certificates, last members",
+		help:     "data folder for the node's key, certificates and last known cluster members",
 		accessor: pathValue(func(c *Config) *string { return &c.Data }),
 	}, {
-		name: "login", placeholder: "JSON", defaultHelp: "nobody logs in", isSection: true,
-		help:     "how people log in, and who may open rooms, moderate and enter them",
+		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true,
+		help:     "login methods, and rules for who may open, moderate and enter rooms",
 		accessor: loginSetting,
 	}, {
 		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true,
-		help:     "rooms and tenants that stay on the nodes of some regions",
+		help:     "rules that keep rooms and tenants on the nodes of certain regions",
 		accessor: regionsSetting,
 	}, {
-		name: "client", placeholder: "JSON", defaultHelp: "as it is built", isSection: true,
-		help:     "title, logo, colours and links of the page, more for config.js",
+		name: "client", placeholder: "JSON", defaultHelp: "no branding", isSection: true,
+		help:     "title, logo, colours and links of the page, and extra keys for config.js",
 		accessor: clientSetting,
 	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info",
-		help:     "level; JSON when stderr is no terminal",
+		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),
 	},
 }

@@ -78,12 +78,12 @@ func checkSVG(svg []byte) error {
 			continue
 		}
 		if !rooted && element.Name != (xml.Name{Space: svgNamespace, Local: "svg"}) {
-			return fmt.Errorf("it begins with <%.20s> and is no SVG document; if it is a web page, download the picture itself", element.Name.Local)
+			return fmt.Errorf("it begins with <%.20s> and is not an SVG document; if it is a web page, download the image itself", element.Name.Local)
 		}
 		rooted = true
 		for _, a := range element.Attr {
 			if element.Name.Local == "image" && a.Name.Local == "href" && !strings.HasPrefix(strings.TrimSpace(a.Value), "data:") {
-				return fmt.Errorf("it links to the picture %.60q; export it with pictures embedded", a.Value)
+				return fmt.Errorf("it links to the image %.60q; export it with images embedded", a.Value)
 			}
 		}
 	}

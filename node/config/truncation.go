@@ -15,7 +15,7 @@ var harmlessKeys = []string{
 }
 
 // endMarkerHint is the remedy for a change that looks like a truncated file.
-const endMarkerHint = `; if the file is whole, end it with the line "..."`
+const endMarkerHint = `; if the file is complete, end it with the line "..."`
 
 // FileText returns the text of the settings file as it was loaded.
 func (c *Config) FileText() string {
@@ -45,7 +45,7 @@ func (c *Config) DeferredChanges(next *Config, earlier string) map[string]string
 		}
 	}
 	if c.Login.On && !next.Login.On {
-		deferred["login"] = "log-in is turned off"
+		deferred["login"] = "login is turned off"
 	}
 	return deferred
 }
@@ -88,7 +88,7 @@ func sameEnding(earlier, text string) bool {
 	return shared > 0 && strings.Index(all, ending) == len(all)-len(ending)
 }
 
-// loosenedBy says how next admits more by leaving something out, "" when it does not.
+// loosenedBy describes how next admits more users by omitting something, or returns "".
 func (l Login) loosenedBy(next Login) string {
 	before, _ := sectionFields(l.text, "")
 	after, _ := sectionFields(next.text, "")

@@ -29,7 +29,7 @@ func parseHandover(text string) (Handover, error) {
 	case HandoverDrain, HandoverStandby:
 		return h, nil
 	}
-	return "", invalid(fmt.Sprintf("%q is no way to hand over", text), "off, drain or standby")
+	return "", invalid(fmt.Sprintf("%q is not a hand-over mode", text), "off, drain or standby")
 }
 
 func level(c *Config) *slog.Level { return &c.Log }
@@ -45,14 +45,14 @@ func parseLevel(text string) (slog.Level, error) {
 	case "error":
 		return slog.LevelError, nil
 	}
-	return 0, invalid(fmt.Sprintf("%q is no level", text), "debug, info, warn or error")
+	return 0, invalid(fmt.Sprintf("%q is not a log level", text), "debug, info, warn or error")
 }
 
 func parseText(text string) (string, error) { return text, nil }
 
 func parseRegion(text string) (string, error) {
 	if len(text) > 32 || strings.Contains(text, ".") || !isHostname(text+".x") {
-		return "", invalid(fmt.Sprintf("%q is no region", text), "up to 32 of a-z, 0-9 and hyphens, such as eu-west")
+		return "", invalid(fmt.Sprintf("%q is not a valid region", text), "up to 32 of a-z, 0-9 and hyphens, such as eu-west")
 	}
 	return strings.ToLower(text), nil
 }
@@ -65,10 +65,10 @@ const maxNodeURLLength = 90
 func parseNodeURL(text string) (*url.URL, error) {
 	o, ok := splitOrigin(text)
 	if !ok {
-		return nil, invalid(fmt.Sprintf("%q is no node address", text), "a URL without a path, such as https://node1.example.org")
+		return nil, invalid(fmt.Sprintf("%q is not a valid node URL", text), "a URL without a path, such as https://node1.example.org")
 	}
 	if n := len(o.String()); n > maxNodeURLLength {
-		return nil, invalid(fmt.Sprintf("a node address of %d characters", n), fmt.Sprintf("at most %d: others are told it by gossip", maxNodeURLLength))
+		return nil, invalid(fmt.Sprintf("the node URL has %d characters", n), fmt.Sprintf("at most %d, to fit into the gossip metadata", maxNodeURLLength))
 	}
 	return &url.URL{Scheme: o.scheme, Host: strings.TrimPrefix(o.String(), o.scheme+"://")}, nil
 }
@@ -77,10 +77,10 @@ func parsePrefix(text string) (Prefix, error) {
 	const want = "a range such as 10.0.0.0/8 or fd00::/8"
 	p, err := netip.ParsePrefix(text)
 	if err != nil {
-		return Prefix{}, invalid(fmt.Sprintf("%q is no range of addresses", text), want)
+		return Prefix{}, invalid(fmt.Sprintf("%q is not a CIDR range", text), want)
 	}
 	if p != p.Masked() {
-		return Prefix{}, invalid(fmt.Sprintf("%q has bits set beyond its length", text), p.Masked().String())
+		return Prefix{}, invalid(fmt.Sprintf("%q has bits set beyond its prefix length", text), p.Masked().String())
 	}
 	return p, nil
 }
@@ -100,7 +100,7 @@ func parseEndpoint(text string) (Endpoint, error) {
 	if err != nil {
 		ip, err := netip.ParseAddr(text)
 		if err != nil {
-			return Endpoint{}, invalid(fmt.Sprintf("%q is no IP address", text), want)
+			return Endpoint{}, invalid(fmt.Sprintf("%q is not an IP address", text), want)
 		}
 		e = netip.AddrPortFrom(ip, 0)
 	} else if e.Port() == 0 {
@@ -108,7 +108,7 @@ func parseEndpoint(text string) (Endpoint, error) {
 	}
 	ip := e.Addr().Unmap()
 	if ip.IsUnspecified() || ip.IsMulticast() || ip.Zone() != "" {
-		return Endpoint{}, invalid(fmt.Sprintf("nobody can send to %q", text), want)
+		return Endpoint{}, invalid(fmt.Sprintf("%q is not a reachable unicast address", text), want)
 	}
 	return netip.AddrPortFrom(ip, e.Port()), nil
 }
@@ -122,7 +122,7 @@ func parsePeer(text string) (string, error) {
 	}
 	a, err := ParseAddr(text)
 	if err != nil || a.Off || a.Host == "" || a.Port == 0 {
-		return "", invalid(fmt.Sprintf("%q is no node", text), "host, host:port or the domain of the cluster")
+		return "", invalid(fmt.Sprintf("%q is not a valid node address", text), "host, host:port or the domain of the cluster")
 	}
 	return a.String(), nil
 }

@@ -27,7 +27,7 @@ type Access struct {
 	rights.Rights
 }
 
-var errNoLogin = errors.New("the settings have no section login: everybody may open rooms")
+var errNoLogin = errors.New("the settings have no login section: everybody may open rooms")
 
 // TryPassword logs a user in as a client would: against the accounts file, then against LDAP.
 func (s *Service) TryPassword(ctx context.Context, name, password string) (*Trial, error) {

@@ -174,7 +174,7 @@ func (m *mesh) drains(from, to *lab.Member, listeners []*listener) (wrong compla
 	m.Logf("atoll drain: %s", out)
 	var took float64
 	var moved, anew, without, left int
-	if _, err := fmt.Sscanf(string(out), "drained in %f s: %d moved, %d invited anew, %d without media, %d left", &took, &moved, &anew, &without, &left); err != nil {
+	if _, err := fmt.Sscanf(string(out), "drained in %f s: %d moved, %d re-invited, %d without media, %d left", &took, &moved, &anew, &without, &left); err != nil {
 		m.Fatalf("atoll drain says %q: %v", out, err)
 	}
 	if moved != 6 || left != 0 {

@@ -86,7 +86,7 @@ func (p *patient) tells(people int) error {
 	late := time.Since(began)
 	c.Logf("the metric tells after %.1f s", late.Seconds())
 	text, err := p.host.Run(ctx, p.program, "status")
-	if err == nil && !strings.HasPrefix(text, fmt.Sprintf("! %d of %[1]d participants here without sound and pictures", people)) {
+	if err == nil && !strings.HasPrefix(text, fmt.Sprintf("! %d of %[1]d participants here without audio and video", people)) {
 		err = fmt.Errorf("status does not say so:\n%s", text)
 	}
 	if err != nil {

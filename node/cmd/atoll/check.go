@@ -68,7 +68,7 @@ func (c checkCommand) Run(s streams) error {
 	if err := login.New(cfg.Domain, nil, slog.New(slog.DiscardHandler)).Set(cfg.Login); err != nil {
 		return err
 	}
-	warnings, verdict := append(cfg.Warnings, remarks...), "the configuration is right"
+	warnings, verdict := append(cfg.Warnings, remarks...), "the configuration is valid"
 	if len(warnings) > 0 {
 		verdict = "a node starts with this configuration, but it may not do what you mean: see the warnings"
 	}
@@ -100,10 +100,10 @@ func checkCertificate(cfg config.Config) (refused error, remarks []string, err e
 		refused = errors.Join(refused, fmt.Errorf("--tls-cert: clients refuse %s: %s", cfg.TLSCert, flaw))
 	}
 	if doctor.ExpiresSoon(time.Now(), found.NotBefore, found.NotAfter) {
-		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s ends soon, on %s; renew it", cfg.TLSCert, found.NotAfter.UTC().Format(time.DateOnly)))
+		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s expires soon, on %s; renew it", cfg.TLSCert, found.NotAfter.UTC().Format(time.DateOnly)))
 	}
 	if found.LacksNodeNames && cfg.NodeURL == nil {
-		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s is not for *.%s: with several nodes, pages go to each by its own name", cfg.TLSCert, domain))
+		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s does not cover *.%s: in a cluster, browsers connect to each node by its own name", cfg.TLSCert, domain))
 	}
 	return refused, remarks, err
 }
@@ -115,7 +115,7 @@ func wantsHelp(args []string) bool {
 func usage(s streams, command string) error {
 	_, err := fmt.Fprintf(s.out, "Usage: atoll %s [flags]\n\n", command)
 	if command == "check" {
-		_, more := fmt.Fprintf(s.out, "  %s\n        show each setting as it was understood, and where it was given\n\n", printFlag)
+		_, more := fmt.Fprintf(s.out, "  %s\n        print the effective value and the source of each setting\n\n", printFlag)
 		err = errors.Join(err, more)
 	}
 	return errors.Join(err, config.WriteUsage(s.out))

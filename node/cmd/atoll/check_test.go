@@ -48,14 +48,14 @@ func TestCheckWarnsAboutCertificates(t *testing.T) {
 		want  string // "": nothing
 	}{
 		"all is well":             {later, []string{"a.example", "*.a.example"}, nil, ""},
-		"it ends soon":            {soon, []string{"a.example", "*.a.example"}, nil, "ends soon, on " + soon.UTC().Format(time.DateOnly)},
-		"no names of nodes":       {later, []string{"a.example"}, nil, "is not for *.a.example"},
+		"it expires soon":         {soon, []string{"a.example", "*.a.example"}, nil, "expires soon, on " + soon.UTC().Format(time.DateOnly)},
+		"no names of nodes":       {later, []string{"a.example"}, nil, "does not cover *.a.example"},
 		"nodes by another's name": {later, []string{"a.example"}, []string{"--node-url", "https://a.example"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := selfSigned(t, c.ends, c.names...)
 			code, out, errs := atoll(t, append([]string{"check", "--domain", "a.example", "--tls-cert", file, "--tls-key", file}, c.flags...)...)
-			if code != 0 || (out == "the configuration is right\n") != (c.want == "") || c.want == "" && errs != "" || c.want != "" && (!strings.HasPrefix(errs, "atoll: warning: --tls-cert: ") || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want)) {
+			if code != 0 || (out == "the configuration is valid\n") != (c.want == "") || c.want == "" && errs != "" || c.want != "" && (!strings.HasPrefix(errs, "atoll: warning: --tls-cert: ") || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want)) {
 				t.Errorf("code %d, out %q, err %q", code, out, errs)
 			}
 		})
@@ -93,9 +93,9 @@ func TestCheckWarnsAboutRecords(t *testing.T) {
 	}
 }
 
-func TestCheckDoesNotCallDoubtfulSettingsRight(t *testing.T) {
+func TestCheckVerdictMentionsWarnings(t *testing.T) {
 	code, out, errs := atoll(t, "check", "--login", `{"openid": {"name": "Google", "issuer": "https://accounts.google.com", "client-id": "a"}}`)
-	if code != 0 || strings.Contains(out, "is right") || !strings.Contains(out, "see the warnings") || !strings.Contains(errs, "EVERY GOOGLE ACCOUNT") {
+	if code != 0 || strings.Contains(out, "is valid") || !strings.Contains(out, "see the warnings") || !strings.Contains(errs, "EVERY GOOGLE ACCOUNT") {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
 	}
 }

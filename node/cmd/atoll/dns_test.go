@@ -188,7 +188,7 @@ func TestDoctor(t *testing.T) {
 		code, out, errs = atoll(t, "doctor", "--admin", all[0].admin)
 		return strings.Contains(out, "ok    ports        mesh links")
 	})
-	if code != exitFailure || !strings.Contains(errs, "something does not work") {
+	if code != exitFailure || !strings.Contains(errs, "at least one check failed") {
 		t.Errorf("code %d, err %q", code, errs)
 	}
 	for _, want := range []string{

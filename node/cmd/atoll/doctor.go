@@ -12,11 +12,11 @@ import (
 
 type doctorCommand struct {
 	Admin string `default:"${admin}" env:"ATOLL_ADMIN" help:"Address of the node's admin API."`
-	JSON  bool   `name:"json" help:"For machines."`
+	JSON  bool   `name:"json" help:"Print JSON."`
 }
 
 // errChecksFailed makes the command fail after the report has shown why.
-var errChecksFailed = errors.New("something does not work, see above")
+var errChecksFailed = errors.New("at least one check failed, see above")
 
 // Run has a node diagnose itself with the help of its peers, and prints the report.
 func (c doctorCommand) Run(s streams) error {
@@ -46,7 +46,7 @@ func (c doctorCommand) Run(s streams) error {
 func explainNoResponse(admin string, err error) error {
 	var op *net.OpError
 	if errors.Is(err, context.DeadlineExceeded) && !(errors.As(err, &op) && op.Op == "dial") {
-		return fmt.Errorf("%s takes connections and does not answer; if the node's log says that no file descriptors are left, raise its LimitNOFILE: %w", admin, err)
+		return fmt.Errorf("%s accepts connections but does not answer; if the node's log says that no file descriptors are left, raise its LimitNOFILE: %w", admin, err)
 	}
 	return fmt.Errorf("no node answers at %s; is it running, and is this its --admin? %w", admin, err)
 }

@@ -16,7 +16,7 @@ func TestDoctorExplainsTimeout(t *testing.T) {
 	defer func() { _ = l.Close() }()
 	at := l.Addr().String()
 	err = getWithTimeout(50*time.Millisecond, "http://"+at+"/api/v1/doctor", nil)
-	if got := explainNoResponse(at, err).Error(); !strings.Contains(got, at+" takes connections") || !strings.Contains(got, "file descriptors") {
+	if got := explainNoResponse(at, err).Error(); !strings.Contains(got, at+" accepts connections") || !strings.Contains(got, "file descriptors") {
 		t.Errorf("%s", got)
 	}
 }

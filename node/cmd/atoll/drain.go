@@ -16,7 +16,7 @@ import (
 
 type drainCommand struct {
 	Admin    string        `default:"${admin}" env:"ATOLL_ADMIN" help:"Address of the node's admin API."`
-	Deadline time.Duration `default:"60s" help:"When to stop whether or not everybody has moved."`
+	Deadline time.Duration `default:"60s" help:"Stop after this time, even if participants are left."`
 }
 
 // Run has a node move its participants to other nodes and stop. It returns when none is left or the deadline has
@@ -27,7 +27,7 @@ func (c drainCommand) Run(s streams) error {
 		return fmt.Errorf("--admin: %w", err)
 	}
 	if c.Deadline < 0 {
-		return fmt.Errorf("--deadline: %v is in the past", c.Deadline)
+		return fmt.Errorf("--deadline: %v is negative", c.Deadline)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), c.Deadline+adminTimeout)
 	defer cancel()
@@ -49,9 +49,9 @@ func (c drainCommand) Run(s streams) error {
 	}
 	var d admin.DrainResult
 	if err := json.NewDecoder(body).Decode(&d); err != nil {
-		return fmt.Errorf("drain: not the answer of a node: %w", err)
+		return fmt.Errorf("drain: the response is not from an Atoll node: %w", err)
 	}
-	_, err = fmt.Fprintf(s.out, "drained in %.1f s: %d moved, %d invited anew, %d without media, %d left\n",
+	_, err = fmt.Fprintf(s.out, "drained in %.1f s: %d moved, %d re-invited, %d without media, %d left\n",
 		d.Seconds, d.Moved, d.Invited, d.Without, d.Left)
 	return err
 }

@@ -32,7 +32,7 @@ func TestJoinBurstRaisesGCPercent(t *testing.T) {
 			time.Sleep(gcTuneInterval)
 			synctest.Wait()
 			if got := currentGCPercent(); got != s.want {
-				t.Errorf("a crowd %v: %d %%, want %d", s.crowded, got, s.want)
+				t.Errorf("join burst %v: %d %%, want %d", s.crowded, got, s.want)
 			}
 		}
 		cancel()

@@ -32,20 +32,20 @@ const (
 )
 
 type loginCommand struct {
-	Test loginTest `cmd:"" help:"Show the identity, groups and rights of a user or token, or its refusal."`
+	Test loginTest `cmd:"" help:"Show the groups and rights of a user or token, or why it is refused."`
 }
 
 // loginTest reads the settings itself instead of querying a node: the admin API is unauthenticated, so it must not
 // check passwords or reveal groups.
 type loginTest struct {
-	Name       string `arg:"" optional:"" help:"User of the accounts file or the directory. The password comes from the terminal or from standard input."`
-	Token      bool   `help:"Try a token in place of a user. It comes from the terminal or from standard input."`
+	Name       string `arg:"" optional:"" help:"User in the accounts file or in LDAP. The password is read from the terminal or standard input."`
+	Token      bool   `help:"Test a JWT or session token instead of a user. It is read from the terminal or standard input."`
 	NoPassword bool   `help:"Look the user up as if the password were right."`
 	Room       string `placeholder:"ROOM" help:"Show the rights in this room (room, tenant/room or its URL), and fail if the user may not enter."`
-	Config     string `placeholder:"FILE" help:"Settings file (ATOLL_CONFIG, else /etc/atoll/atoll.yaml)."`
-	Domain     string `placeholder:"NAME" help:"The cluster's domain, if the settings lack it."`
-	SecretFile string `placeholder:"FILE" help:"The cluster's secret, to try a session token that a node has issued."`
-	JSON       bool   `name:"json" help:"For machines."`
+	Config     string `placeholder:"FILE" help:"Settings file (default: ATOLL_CONFIG, else /etc/atoll/atoll.yaml)."`
+	Domain     string `placeholder:"NAME" help:"The cluster's domain, if the settings do not have it."`
+	SecretFile string `placeholder:"FILE" help:"File with the cluster secret, needed to verify a session token."`
+	JSON       bool   `name:"json" help:"Print JSON."`
 }
 
 // Validate is called by kong.
@@ -56,7 +56,7 @@ func (c loginTest) Validate() error {
 	case !c.Token && c.Name == "":
 		return errors.New("want a user's name, or --token")
 	case strings.Count(c.room(), "/") > 1 || c.Room != "" && c.room() == "":
-		return fmt.Errorf("--room: %.100q is no room; want room or tenant/room", c.Room)
+		return fmt.Errorf("--room: %.100q is not a valid room; want room or tenant/room", c.Room)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (c loginTest) Run(s streams) error {
 		err = result.show(s.out)
 	}
 	if err == nil && c.Room != "" && !rooms[0].Enter {
-		err = errors.New("the log-in works, but not for this room")
+		err = errors.New("the login works, but not for this room")
 	}
 	return err
 }
@@ -133,7 +133,7 @@ func (c loginTest) service(s streams) (*login.Service, error) {
 		_, _ = fmt.Fprintln(s.err, "atoll: warning: "+warning)
 	}
 	if !cfg.Login.On {
-		return nil, errors.New("the settings have no section login, so everybody may open rooms; if the node has other settings, name them with --config")
+		return nil, errors.New("the settings have no login section, so everybody may open rooms; if the node has other settings, name them with --config")
 	}
 	if cfg.Secret.IsZero() {
 		cfg.Secret = identity.NewSecret() // no session token verifies with it

@@ -111,10 +111,10 @@ login:
 		{session, "--token --domain meet.example.org", exitFailure, "refused: token:|name it with --secret-file"},
 		{"https://meet.example.org/a#jwt=%22" + session + "%22&config.a=true", "--token --secret-file secret --domain meet.example.org", 0, "id ann"},
 		{"https://meet.example.org/standup?jwt=" + standup, "--token", 0, "method token id 7"},
-		{"secret", "ann --config open.yaml", exitFailure, "no section login"},
+		{"secret", "ann --config open.yaml", exitFailure, "no login section"},
 		{"", "", exitUsage, "want a user's name, or --token"},
 		{"", "--token eyJ", exitUsage, "standard input"},
-		{"", "ann --room a/b/c", exitUsage, "is no room"},
+		{"", "ann --room a/b/c", exitUsage, "is not a valid room"},
 	} {
 		code, out := tryLogin(t, folder, c.input, strings.Fields(c.args)...)
 		for part := range strings.SplitSeq(c.want, "|") {

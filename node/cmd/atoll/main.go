@@ -42,14 +42,14 @@ const (
 // commands lists the commands with their flags. The flags of run and check are parsed by node/config, which reports all
 // problems at once; kong parses the others.
 type commands struct {
-	Run     runCommand     `cmd:"" passthrough:"" help:"Run a node. Its flags: atoll run --help."`
-	Check   checkCommand   `cmd:"" passthrough:"" help:"Check the configuration that run would use."`
-	Secret  secretCommand  `cmd:"" help:"Make a cluster secret."`
+	Run     runCommand     `cmd:"" passthrough:"" help:"Run a node. See atoll run --help for the settings."`
+	Check   checkCommand   `cmd:"" passthrough:"" help:"Validate the settings and the files that they name."`
+	Secret  secretCommand  `cmd:"" help:"Generate a cluster secret."`
 	Status  statusCommand  `cmd:"" help:"Show a running node, its cluster and its rooms."`
-	Drain   drainCommand   `cmd:"" help:"Move everybody to other nodes and stop."`
-	Doctor  doctorCommand  `cmd:"" help:"Find out why calls fail."`
-	User    userCommand    `cmd:"" help:"Keep the file of accounts: who has one, and with which password."`
-	Login   loginCommand   `cmd:"" help:"Try log-ins."`
+	Drain   drainCommand   `cmd:"" help:"Move all participants to other nodes and stop the node."`
+	Doctor  doctorCommand  `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
+	User    userCommand    `cmd:"" help:"Manage the accounts file."`
+	Login   loginCommand   `cmd:"" help:"Test the login settings."`
 	Version versionCommand `cmd:"" help:"Show the version."`
 }
 
@@ -89,14 +89,14 @@ func readDuration(c *kong.DecodeContext, target reflect.Value) error {
 		if _, err := strconv.ParseFloat(text, 64); err == nil {
 			return fmt.Errorf("%s: want a unit, such as %ss", text, text)
 		}
-		return fmt.Errorf("%.64q is no duration; want one such as 90s or 2m", text)
+		return fmt.Errorf("%.64q is not a duration; want one such as 90s or 2m", text)
 	}
 	target.SetInt(int64(d))
 	return nil
 }
 
 func execute(args []string, s streams) int {
-	parser, err := kong.New(&commands{}, kong.Name("atoll"), kong.Description("A node of an Atoll cluster."),
+	parser, err := kong.New(&commands{}, kong.Name("atoll"), kong.Description("Video conferencing server for Jitsi's clients. Nodes form a cluster."),
 		kong.Writers(s.out, s.err), kong.Bind(s), kong.Vars{"admin": config.DefaultAdmin},
 		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(readDuration)))
 	if err != nil {

@@ -73,18 +73,18 @@ func TestCommandLine(t *testing.T) {
 		"help in words":      {[]string{"help"}, 0, "status", ""},
 		"help of one":        {[]string{"help", "run"}, 0, "--tls-cert FILE", ""},
 		"a bare number":      {[]string{"drain", "--deadline", "5"}, exitUsage, "", "5: want a unit, such as 5s"},
-		"no duration":        {[]string{"drain", "--deadline=soon"}, exitUsage, "", "\"soon\" is no duration; want one such as 90s or 2m"},
+		"no duration":        {[]string{"drain", "--deadline=soon"}, exitUsage, "", "\"soon\" is not a duration; want one such as 90s or 2m"},
 		"notices":            {[]string{"version", "--notices"}, 0, country.Attribution, ""},
 		"drain of nobody":    {[]string{"drain", "--admin", "127.0.0.1:1", "--deadline", "5s"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
 		"doctor of nobody":   {[]string{"doctor", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1; is it running, and is this its --admin? "},
 		"doctor, bad flag":   {[]string{"doctor", "--nope"}, exitUsage, "", "--nope"},
-		"check":              {[]string{"check"}, 0, "the configuration is right\n", ""},
+		"check":              {[]string{"check"}, 0, "the configuration is valid\n", ""},
 		"check warns":        {[]string{"check", "--admin", ":9090"}, 0, "see the warnings", "atoll: warning: --admin: :9090 can be reached"},
-		"check of bad flags": {[]string{"check", "--http", "x", "--nope"}, exitUsage, "", "atoll: --nope: there is no such flag; want one of `atoll run --help`\natoll: --http: \"x\" is no address; want host:port, :port or off\n"},
-		"run with bad flags": {[]string{"run", "--http", "x", "--log=loud"}, exitUsage, "", "atoll: --http: \"x\" is no address; want host:port, :port or off\natoll: --log: \"loud\" is no level; want debug, info, warn or error\n"},
-		"run, not built":     {[]string{"run", "--xmpp=:5222"}, exitUsage, "", "atoll: --xmpp: not built yet; want off\n"},
+		"check of bad flags": {[]string{"check", "--http", "x", "--nope"}, exitUsage, "", "atoll: --nope: unknown flag; want one of `atoll run --help`\natoll: --http: \"x\" is not a valid address; want host:port, :port or off\n"},
+		"run with bad flags": {[]string{"run", "--http", "x", "--log=loud"}, exitUsage, "", "atoll: --http: \"x\" is not a valid address; want host:port, :port or off\natoll: --log: \"loud\" is not a log level; want debug, info, warn or error\n"},
+		"run, not built":     {[]string{"run", "--xmpp=:5222"}, exitUsage, "", "atoll: --xmpp: not implemented; want off\n"},
 		"status of nobody":   {[]string{"status", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
-		"status of nowhere":  {[]string{"status", "--admin", "off"}, exitFailure, "", "no address to connect to"},
+		"status of nowhere":  {[]string{"status", "--admin", "off"}, exitFailure, "", "not an address to connect to"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestCheckNamesFileAndLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, _, errs := atoll(t, "check", "--config", file)
-	want := "atoll: atoll.yaml:2: there is no setting \"nope\"; want the name of a flag without its --\natoll: atoll.yaml:1: http: \"x\" is no address; want host:port, :port or off\n"
+	want := "atoll: atoll.yaml:2: unknown setting \"nope\"; want the name of a flag without its --\natoll: atoll.yaml:1: http: \"x\" is not a valid address; want host:port, :port or off\n"
 	if code != exitFailure || errs != want {
 		t.Errorf("code %d, err %q; want %q", code, errs, want)
 	}
@@ -125,11 +125,11 @@ func TestCheckOfServiceSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, out, errs := atoll(t, "check", "--config", file)
-	if code != 0 || out != "the configuration is right\n" || !strings.HasPrefix(errs, "atoll: note: atoll.yaml:2: join: no secret is given here") {
+	if code != 0 || out != "the configuration is valid\n" || !strings.HasPrefix(errs, "atoll: note: atoll.yaml:2: join: no secret is given here") {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
 	}
 	code, out, _ = atoll(t, "check", "--print", "--config", file)
-	if code != 0 || !strings.Contains(out, "\nregion: eu ") || !strings.HasSuffix(out, "\n# the configuration is right\n") {
+	if code != 0 || !strings.Contains(out, "\nregion: eu ") || !strings.HasSuffix(out, "\n# the configuration is valid\n") {
 		t.Errorf("code %d, out %q", code, out)
 	}
 	if code, _, _ := atoll(t, "run", "--config", file); code != exitFailure {
@@ -213,7 +213,7 @@ demo?[2J@conference.localhost  1             0        ubiig7mfa4
 	}
 
 	other := fakeAdmin(t, map[string]string{"/api/v1/cluster": answers["/api/v1/cluster"], "/api/v1/rooms": "<html>"})
-	if code, _, errs := atoll(t, "status", "--admin", other); code != exitFailure || !strings.Contains(errs, "not the answer of a node") {
+	if code, _, errs := atoll(t, "status", "--admin", other); code != exitFailure || !strings.Contains(errs, "the response is not from an Atoll node") {
 		t.Errorf("code %d, err %q", code, errs)
 	}
 }

@@ -66,14 +66,14 @@ func (r *reloader) reload() {
 func (r *reloader) applyFile() (pending string) {
 	next, err := r.load()
 	if err != nil {
-		r.log.Warn("the changed settings are wrong; the node goes on as it is", "error", err)
+		r.log.Warn("the changed settings are invalid; the node keeps its current settings", "error", err)
 		return err.Error()
 	}
 	changed := r.current.Changed(&next)
 	if strings.TrimSpace(next.FileText()) == "" && len(changed) > 0 {
-		r.log.Warn("the settings file is empty; the node goes on as it is until its next start", "settings", strings.Join(changed, ", "))
+		r.log.Warn("the settings file is empty; the node keeps its current settings until its next start", "settings", strings.Join(changed, ", "))
 		if slices.Contains(changed, "login") {
-			return "the file is empty, so the next start turns log-in off"
+			return "the file is empty, so the next start turns login off"
 		}
 		return ""
 	}
@@ -85,12 +85,12 @@ func (r *reloader) applyFile() (pending string) {
 	refused := map[string]string{}
 	for _, name := range changed {
 		if why, ok := deferred[name]; ok {
-			r.log.Warn("a change waits for the next start of the node, as the file may be cut off", "setting", name, "change", why)
+			r.log.Warn("a change waits for the next start of the node, because the file may be truncated", "setting", name, "change", why)
 			refused[name] = why
 		} else if !slices.Contains(reloadable, name) {
 			needRestart = append(needRestart, name)
 		} else if err := r.apply(name, &next); err != nil {
-			r.log.Warn("a changed setting does not work and stays as it was", "setting", name, "error", err)
+			r.log.Warn("a changed setting cannot be applied and keeps its old value", "setting", name, "error", err)
 			refused[name] = err.Error()
 		} else {
 			r.record(name, &next)

@@ -61,11 +61,11 @@ func TestSettingsFileIsReloaded(t *testing.T) {
 	for _, c := range []struct{ name, text, want, applied string }{
 		{"nothing", "region: eu\n", "", ""},
 		{"another order and a comment", "# ours\nregion: eu\n", "", ""},
-		{"what can be had at once", "region: eu\nlog: debug\norigins: https://portal.example\n", `in effect" settings="origins, log"`, "origins log"},
+		{"reloadable settings", "region: eu\nlog: debug\norigins: https://portal.example\n", `in effect" settings="origins, log"`, "origins log"},
 		{"emptied", "\n", "the settings file is empty", ""},
-		{"what has to wait", "region: us\nlog: debug\norigins: https://portal.example\n", `next start of the node" settings=region`, ""},
+		{"a setting that needs a restart", "region: us\nlog: debug\norigins: https://portal.example\n", `next start of the node" settings=region`, ""},
 		{"both", "region: us\nlog: warn\n", "settings=\"origins, log\"\nsettings=region", "origins log"},
-		{"a mistake", "regoin: us\n", "the node goes on as it is", ""},
+		{"a mistake", "regoin: us\n", "the node keeps its current settings", ""},
 		{"back", "region: eu\nlog: warn\n", "", ""},
 	} {
 		if got := f.change(c.text); got != c.applied {
@@ -73,7 +73,7 @@ func TestSettingsFileIsReloaded(t *testing.T) {
 		}
 		for want := range strings.SplitSeq(c.want, "\n") {
 			if strings.Count(f.logged.String(), want) != 1 && want != "" || c.want == "" && f.logged.Len() > 0 {
-				t.Errorf("%s: said %q, want %q once", c.name, f.logged.String(), want)
+				t.Errorf("%s: logged %q, want %q once", c.name, f.logged.String(), want)
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func TestAFailedSettingIsNotReportedInEffect(t *testing.T) {
 	f.apply = func(string, *config.Config) error { return errors.New("no key") }
 	f.change("log: warn\n")
 	if strings.Contains(f.logged.String(), "in effect") || !strings.Contains(f.logged.String(), "no key") {
-		t.Errorf("said %q", f.logged.String())
+		t.Errorf("logged %q", f.logged.String())
 	}
 	f.apply = working
 	if got := f.change("log: warn\n"); got != "log" {
@@ -148,9 +148,9 @@ func TestWhichEditsWaitForARestart(t *testing.T) {
 	without := func(part string) string { return strings.Replace(restrictive, part, "", 1) }
 	const lastRule = "    - name: payroll\n      enter: staff-board\n"
 	const provider = "login:\n  openid:\n    name: A\n    issuer: http://localhost\n    client-id: a\n"
-	for name, c := range map[string]struct{ before, after, applied, said string }{
-		"log-in off":             {restrictive + "log: info\n", restrictive[:strings.Index(restrictive, "login:")] + "log: info\n", "", "log-in is turned off"},
-		"log-in off, and more":   {restrictive, "log: warn\n" + restrictive[:strings.Index(restrictive, "login:")], "log", "log-in is turned off"},
+	for name, c := range map[string]struct{ before, after, applied, logged string }{
+		"login off":              {restrictive + "log: info\n", restrictive[:strings.Index(restrictive, "login:")] + "log: info\n", "", "login is turned off"},
+		"login off, and more":    {restrictive, "log: warn\n" + restrictive[:strings.Index(restrictive, "login:")], "log", "login is turned off"},
 		"last rule removed":      {restrictive, without(lastRule), "", `payroll\" is missing`},
 		"the same, file goes on": {restrictive + "log: info\n", without(lastRule) + "log: info\n", "login", "in effect"},
 		"the same, end marker":   {restrictive, without(lastRule) + "...\n", "login", "in effect"},
@@ -163,15 +163,15 @@ func TestWhichEditsWaitForARestart(t *testing.T) {
 		"scopes removed":         {provider + "    scopes: profile\n", provider, "login", "in effect"},
 		"claim required":         {provider, provider + "    require: {hd: a}\n", "login", "in effect"},
 		"required claim removed": {
-			provider + "    require:\n      hd: a\n      mail: b\n", provider + "    require:\n      hd: a\n", "", "no require.mail any more; if the file is whole",
+			provider + "    require:\n      hd: a\n      mail: b\n", provider + "    require:\n      hd: a\n", "", "no require.mail any more; if the file is complete",
 		},
 		"method removed": {
 			"login:\n  accounts: /a\n  tokens: {issuer: app, keys: 'http://localhost/jwks'}\n", "login:\n  accounts: /a\n", "login", "in effect",
 		},
 	} {
 		f := newWatchedFile(t, c.before)
-		if got := f.change(c.after); got != c.applied || !strings.Contains(f.logged.String(), c.said) {
-			t.Errorf("%s: applied %q and said %q, want %q and %q", name, got, f.logged.String(), c.applied, c.said)
+		if got := f.change(c.after); got != c.applied || !strings.Contains(f.logged.String(), c.logged) {
+			t.Errorf("%s: applied %q and logged %q, want %q and %q", name, got, f.logged.String(), c.applied, c.logged)
 		}
 	}
 }
@@ -180,10 +180,10 @@ func TestPendingLoginIsReported(t *testing.T) {
 	const closed = "login:\n  accounts: /a\n"
 	f := newWatchedFile(t, closed)
 	for _, c := range []struct{ text, want string }{
-		{"", "the next start turns log-in off"},
+		{"", "the next start turns login off"},
 		{closed, ""},
-		{"log: info\n", "log-in is turned off"},
-		{closed + "  room: a\n", "no such key"},
+		{"log: info\n", "login is turned off"},
+		{closed + "  room: a\n", "unknown key"},
 		{closed + "region: us\n", ""},
 	} {
 		f.change(c.text)

@@ -39,7 +39,7 @@ func TestScavengeAfterBurst(t *testing.T) {
 	over.used += mb / 2
 	over.allocated += mb / 2
 	if got := d.decide(over); got != release {
-		t.Errorf("after the storm: %v", got)
+		t.Errorf("after the burst: %v", got)
 	}
 	d.baseline, d.last = over, over
 	for range 3 {
@@ -68,6 +68,6 @@ func TestLargeQuietHeapIsNotScavenged(t *testing.T) {
 	now.used += 80 * mb
 	now.allocated += 80 * mb
 	if got := d.decide(now); got != collect {
-		t.Errorf("after a storm: %v", got)
+		t.Errorf("after a burst: %v", got)
 	}
 }

@@ -84,7 +84,7 @@ func linkCells(l admin.Link) []any {
 // problems returns what an operator should see first.
 func problems(c admin.Cluster) (all []string) {
 	if n := c.Here.WithoutMedia; n > 0 {
-		all = append(all, fmt.Sprintf("%d of %s here without sound and pictures: see atoll doctor", n, count(c.Here.Participants, "participant")))
+		all = append(all, fmt.Sprintf("%d of %s here without audio and video: see atoll doctor", n, count(c.Here.Participants, "participant")))
 	}
 	for _, m := range c.Members {
 		where := fmt.Sprintf("%s (%s, %s)", m.Name, or(m.Region, "no region"), or(host(m), "no address"))
@@ -93,7 +93,7 @@ func problems(c admin.Cluster) (all []string) {
 		case m.State == "dead":
 			all = append(all, where+" does not answer")
 		case m.State == "apart":
-			all = append(all, where+" has nothing to do with this node: people log in at one of the two alone. Give both the same section login, and the release of this one")
+			all = append(all, where+" is isolated from this node, because only one of the two requires login. Give both the same login section, and this node's release")
 		case m.State == "alive" && down:
 			all = append(all, "no link to "+where+": see atoll doctor")
 		}

@@ -25,7 +25,7 @@ func TestProblemsComeFirst(t *testing.T) {
 		},
 		Rooms: []admin.Room{{Name: strings.Repeat("ж", 300) + "@conference.localhost", Nodes: []string{"ubiig7mfa4"}}},
 	})
-	want := `! 2 of 5 participants here without sound and pictures: see atoll doctor
+	want := `! 2 of 5 participants here without audio and video: see atoll doctor
 ! y3mcw2welx (ap, 203.0.113.7) does not answer
 ! no link to nc3q5w2xya (us, 2001:db8::7): see atoll doctor
 5 participants and 1 room at this node

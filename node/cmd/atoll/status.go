@@ -27,7 +27,7 @@ const (
 
 type statusCommand struct {
 	Admin string `default:"${admin}" env:"ATOLL_ADMIN" help:"Address of the node's admin API."`
-	JSON  bool   `name:"json" help:"For machines."`
+	JSON  bool   `name:"json" help:"Print JSON."`
 }
 
 // status is what --json prints: the combined responses of the admin API.
@@ -71,7 +71,7 @@ func adminURL(text string) (string, error) {
 		return "", err
 	}
 	if addr.Off || addr.Port == 0 {
-		return "", fmt.Errorf("%q is no address to connect to", text)
+		return "", fmt.Errorf("%q is not an address to connect to", text)
 	}
 	if ip, err := netip.ParseAddr(addr.Host); addr.Host == "" || err == nil && ip.IsUnspecified() {
 		addr.Host = "127.0.0.1"
@@ -104,7 +104,7 @@ func getWithTimeout(timeout time.Duration, url string, to any) error {
 		return fmt.Errorf("%s: %s: %s", url, response.Status, strings.TrimSpace(string(text)))
 	}
 	if err := json.NewDecoder(body).Decode(to); err != nil {
-		return fmt.Errorf("%s: not the answer of a node: %w", url, err)
+		return fmt.Errorf("%s: the response is not from an Atoll node: %w", url, err)
 	}
 	return nil
 }

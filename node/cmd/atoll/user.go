@@ -24,20 +24,20 @@ import (
 )
 
 type userCommand struct {
-	Add    userAdd    `cmd:"" help:"Give somebody an account, or a new password. Asks for the password, or reads it from standard input."`
-	Remove userRemove `cmd:"" help:"Take somebody's account away."`
-	List   userList   `cmd:"" help:"Show who has an account."`
+	Add    userAdd    `cmd:"" help:"Add an account or set its password, read from terminal or standard input."`
+	Remove userRemove `cmd:"" help:"Remove an account."`
+	List   userList   `cmd:"" help:"List the accounts."`
 }
 
 type userAdd struct {
-	Name   string   `arg:"" help:"To log in with."`
-	Groups []string `help:"Groups that rules name, with commas."`
-	Shown  string   `help:"Name that others see."`
+	Name   string   `arg:"" help:"Login name."`
+	Groups []string `help:"Comma-separated groups, for use in room rules."`
+	Shown  string   `help:"Display name."`
 	accountsFile
 }
 
 type userRemove struct {
-	Name string `arg:"" help:"That they log in with."`
+	Name string `arg:"" help:"Login name."`
 	accountsFile
 }
 
@@ -52,8 +52,8 @@ const (
 
 // accountsFile holds the flags that locate the accounts file.
 type accountsFile struct {
-	File   string `placeholder:"FILE" help:"File of accounts (the one that the settings name, else /var/lib/atoll/accounts)."`
-	Config string `placeholder:"FILE" help:"Settings file (ATOLL_CONFIG, else /etc/atoll/atoll.yaml)."`
+	File   string `placeholder:"FILE" help:"Accounts file (default: login.accounts of the settings, else /var/lib/atoll/accounts)."`
+	Config string `placeholder:"FILE" help:"Settings file (default: ATOLL_CONFIG, else /etc/atoll/atoll.yaml)."`
 }
 
 // locate fills in the file from the settings, unless the command line names it.
@@ -63,7 +63,7 @@ func (f *accountsFile) locate() error {
 	}
 	path, err := config.AccountsPath(f.Config, unitSettingsFile, os.Environ())
 	if err != nil {
-		return fmt.Errorf("find the file of accounts, which --file can name: %w", err)
+		return fmt.Errorf("find the accounts file (--file overrides it): %w", err)
 	}
 	f.File = cmp.Or(path, defaultAccounts)
 	return nil
@@ -198,7 +198,7 @@ func readPassword(prompt io.Writer) (string, error) {
 		return strings.TrimRight(line, "\r\n"), nil
 	}
 	var given [2]string
-	for i, ask := range []string{"password: ", "once more: "} {
+	for i, ask := range []string{"password: ", "repeat password: "} {
 		_, _ = fmt.Fprint(prompt, ask)
 		text, err := term.ReadPassword(in)
 		_, _ = fmt.Fprintln(prompt)

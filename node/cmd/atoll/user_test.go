@@ -46,7 +46,7 @@ func TestUsers(t *testing.T) {
 		t.Errorf("%v, %s", err, out)
 	}
 	if info, err := os.Stat(file); err != nil || !info.ModTime().After(ahead) {
-		t.Errorf("the file of another node would count: %v, %v", info.ModTime(), err)
+		t.Errorf("another node's file would take precedence: %v, %v", info.ModTime(), err)
 	}
 	f, err := account.Open(file, nil)
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-const noPage = "this binary holds no page, browsers get an error; build it with `make build`"
+const noPage = "this binary was built without the web page, so browsers get an error; build it with `make build`"
 
 type versionCommand struct {
-	Notices bool `help:"Show whose data is inside, as its licence asks."`
-	JSON    bool `name:"json" help:"For machines."`
+	Notices bool `help:"Show the licence notices of embedded data."`
+	JSON    bool `name:"json" help:"Print JSON."`
 }
 
 // version is what --json prints.

@@ -27,7 +27,7 @@ func Text(contents []byte) (string, error) {
 	case starts(`{\rtf`):
 		return "", errors.New("the file is rich text (RTF); save it as plain text")
 	case bytes.IndexByte(contents, 0) >= 0:
-		return "", errors.New("the file is no plain text, or UTF-16 without a byte-order mark; save it as UTF-8")
+		return "", errors.New("the file is not plain text, or UTF-16 without a byte-order mark; save it as UTF-8")
 	}
 	return lineEnds.Replace(strings.TrimPrefix(string(contents), "\ufeff")), nil
 }
