@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"slices"
@@ -29,18 +30,27 @@ func (c checkCommand) Run(s streams) error {
 		return usage(s, "check")
 	}
 	args := slices.DeleteFunc(slices.Clone(c.Args), func(arg string) bool { return arg == printFlag })
+	printing := len(args) < len(c.Args)
+	if len(args) == 0 && os.Getenv("ATOLL_CONFIG") == "" && exists(unitSettingsFile) {
+		// With any flag, check validates that command line as run would, and run has no default file.
+		args = []string{"--config", unitSettingsFile}
+		_, _ = fmt.Fprintln(s.err, "atoll: note: checking "+unitSettingsFile)
+	}
 	cfg, err := config.Inspect(args, os.Environ())
 	if err != nil {
 		return err
 	}
 	prefix := ""
-	if len(args) < len(c.Args) {
+	if printing {
+		if cfg.File == "" {
+			cfg.Notes = append(cfg.Notes, "no settings file was read; name one with --config")
+		}
 		if err := cfg.Print(s.out); err != nil {
 			return err
 		}
 		prefix = "# " // what is printed can be saved as a settings file
 	}
-	refused, remarks, err := checkCertificate(cfg)
+	refused, warnings, err := checkCertificate(cfg)
 	if err != nil {
 		return fmt.Errorf("--tls-cert: %w", err)
 	}
@@ -62,13 +72,14 @@ func (c checkCommand) Run(s streams) error {
 			return fmt.Errorf("--records: %w", err)
 		}
 		for _, doubt := range doubts {
-			remarks = append(remarks, "--records: "+cfg.Records+": "+doubt)
+			warnings = append(warnings, "--records: "+cfg.Records+": "+doubt)
 		}
 	}
 	if err := login.New(cfg.Domain, nil, slog.New(slog.DiscardHandler)).Set(cfg.Login); err != nil {
 		return err
 	}
-	warnings, verdict := append(cfg.Warnings, remarks...), "the configuration is valid"
+	warnings = append(cfg.Warnings, warnings...)
+	verdict := "the configuration is valid"
 	if len(warnings) > 0 {
 		verdict = "a node starts with this configuration, but it may not do what you mean: see the warnings"
 	}
@@ -87,7 +98,7 @@ func (c checkCommand) Run(s streams) error {
 
 // checkCertificate returns why browsers would reject the certificate, and warnings about it. Without --domain the names
 // are not checked, because the node learns its domain from the cluster.
-func checkCertificate(cfg config.Config) (refused error, remarks []string, err error) {
+func checkCertificate(cfg config.Config) (refused error, warnings []string, err error) {
 	if cfg.TLSCert == "" {
 		return nil, nil, nil
 	}
@@ -100,12 +111,18 @@ func checkCertificate(cfg config.Config) (refused error, remarks []string, err e
 		refused = errors.Join(refused, fmt.Errorf("--tls-cert: clients refuse %s: %s", cfg.TLSCert, flaw))
 	}
 	if doctor.ExpiresSoon(time.Now(), found.NotBefore, found.NotAfter) {
-		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s expires soon, on %s; renew it", cfg.TLSCert, found.NotAfter.UTC().Format(time.DateOnly)))
+		warnings = append(warnings, fmt.Sprintf("--tls-cert: %s expires soon, on %s; renew it", cfg.TLSCert, found.NotAfter.UTC().Format(time.DateOnly)))
 	}
 	if found.LacksNodeNames && cfg.NodeURL == nil {
-		remarks = append(remarks, fmt.Sprintf("--tls-cert: %s does not cover *.%s: in a cluster, browsers connect to each node by its own name", cfg.TLSCert, domain))
+		warnings = append(warnings, fmt.Sprintf("--tls-cert: %s does not cover *.%s: in a cluster, browsers connect to each node by its own name", cfg.TLSCert, domain))
 	}
-	return refused, remarks, err
+	return refused, warnings, err
+}
+
+// exists reports false only for a path that is known to be missing, so that other errors surface when it is opened.
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 func wantsHelp(args []string) bool {
@@ -115,7 +132,8 @@ func wantsHelp(args []string) bool {
 func usage(s streams, command string) error {
 	_, err := fmt.Fprintf(s.out, "Usage: atoll %s [flags]\n\n", command)
 	if command == "check" {
-		_, more := fmt.Fprintf(s.out, "  %s\n        print the effective value and the source of each setting\n\n", printFlag)
+		_, more := fmt.Fprintf(s.out, "Without settings flags and without ATOLL_CONFIG, check reads %s if it exists.\n\n"+
+			"  %s\n        print the effective value and the source of each setting\n\n", unitSettingsFile, printFlag)
 		err = errors.Join(err, more)
 	}
 	return errors.Join(err, config.WriteUsage(s.out))

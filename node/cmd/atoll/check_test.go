@@ -99,3 +99,28 @@ func TestCheckVerdictMentionsWarnings(t *testing.T) {
 		t.Errorf("code %d, out %q, err %q", code, out, errs)
 	}
 }
+
+func TestCheckFindsTheSettingsFile(t *testing.T) {
+	installed := machine(t, map[string]string{unitSettingsFile: "region: eu\n", "other.yaml": "region: us\n"})
+	broken := machine(t, map[string]string{unitSettingsFile: "regoin: eu\n"})
+	for name, c := range map[string]struct {
+		root, args, variable string
+		code                 int
+		want, unwanted       string
+	}{
+		"the service's file":   {installed, "--print", "", 0, "\nregion: eu ", "no settings file"},
+		"it names the file":    {installed, "", "", 0, "note: checking ." + unitSettingsFile, "no settings file"},
+		"an error in it":       {broken, "", "", exitFailure, `unknown setting "regoin"`, "is valid"},
+		"--config":             {installed, "--print --config other.yaml", "", 0, "\nregion: us ", "note:"},
+		"ATOLL_CONFIG":         {installed, "--print", "ATOLL_CONFIG=other.yaml", 0, "\nregion: us ", "note:"},
+		"flags, as run would":  {installed, "--print --log warn", "", 0, "no settings file", "region: eu"},
+		"no installed service": {machine(t, nil), "--print", "", 0, "no settings file", "checking"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			code, out := atollOn(t, c.root, "", strings.Fields("check "+c.args), strings.Fields(c.variable)...)
+			if code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, c.unwanted) {
+				t.Errorf("code %d, want %d with %q and without %q:\n%s", code, c.code, c.want, c.unwanted, out)
+			}
+		})
+	}
+}

@@ -33,7 +33,7 @@ func TestFullDisk(t *testing.T) {
 	accounts := filepath.Join(dir, "accounts")
 	add := func(name string) error {
 		c := command(t, "user", "add", name, "--file", accounts)
-		c.Stdin = strings.NewReader("secret")
+		c.Stdin = strings.NewReader("long secret")
 		return c.Run()
 	}
 	run := func(domain, until string) {

@@ -25,11 +25,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
 
-const (
-	// unitSettingsFile is the settings file of the systemd unit.
-	unitSettingsFile  = "/etc/atoll/atoll.yaml"
-	maxCredentialSize = 64 << 10
-)
+const maxCredentialSize = 64 << 10
 
 type loginCommand struct {
 	Test loginTest `cmd:"" help:"Show the groups and rights of a user or token, or why it is refused."`

@@ -42,13 +42,7 @@ func loginFolder(t *testing.T, files map[string]string) string {
 // tryLogin runs atoll login test in a folder, and returns the exit code and all output.
 func tryLogin(t *testing.T, folder, input string, args ...string) (int, string) {
 	t.Helper()
-	c := command(t, append([]string{"login", "test"}, args...)...)
-	c.Dir, c.Stdin, c.Env = folder, strings.NewReader(input), append(c.Env, "ATOLL_CONFIG="+filepath.Join(folder, "atoll.yaml"))
-	out, err := c.CombinedOutput()
-	if c.ProcessState == nil {
-		t.Fatal(err)
-	}
-	return c.ProcessState.ExitCode(), string(out)
+	return atollOn(t, folder, input, append([]string{"login", "test"}, args...), "ATOLL_CONFIG="+filepath.Join(folder, "atoll.yaml"))
 }
 
 func TestLoginTest(t *testing.T) {

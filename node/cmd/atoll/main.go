@@ -39,6 +39,12 @@ const (
 	exitUsage   = 2
 )
 
+// The files of the packaged service, which commands fall back to. Tests replace them.
+var (
+	unitSettingsFile = "/etc/atoll/atoll.yaml"
+	defaultAccounts  = "/var/lib/atoll/accounts"
+)
+
 // commands lists the commands with their flags. The flags of run and check are parsed by node/config, which reports all
 // problems at once; kong parses the others.
 type commands struct {

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -28,6 +29,8 @@ import (
 // TestMain lets the test binary be the command: exit codes, signals and the environment are then the real ones.
 func TestMain(m *testing.M) {
 	if os.Getenv("TEST_AS_COMMAND") != "" {
+		// The working directory replaces the root, so that no test touches an installed service.
+		unitSettingsFile, defaultAccounts = "."+unitSettingsFile, "."+defaultAccounts
 		main()
 	}
 	os.Exit(m.Run())
@@ -42,8 +45,33 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return c
 }
 
+// machine returns a folder with the given files, in which a command finds /etc/atoll and /var/lib/atoll.
+func machine(t *testing.T, files map[string]string) string {
+	t.Helper()
+	root := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(root, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
+}
+
+// atollOn runs the command on a [machine], and returns the exit code and all output.
+func atollOn(t *testing.T, root, input string, args []string, environ ...string) (int, string) {
+	t.Helper()
+	c := command(t, args...)
+	c.Dir, c.Stdin, c.Env = root, strings.NewReader(input), append(c.Env, environ...)
+	out, err := c.CombinedOutput()
+	if c.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return c.ProcessState.ExitCode(), string(out)
+}
+
 // atoll runs the command to completion.
-func atoll(t *testing.T, args ...string) (code int, out, errors string) {
+func atoll(t *testing.T, args ...string) (code int, out, errs string) {
 	t.Helper()
 	c := command(t, args...)
 	var stdout, stderr bytes.Buffer

@@ -10,11 +10,13 @@ import (
 	"maps"
 	"os"
 	"os/user"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
+	"unicode/utf8"
 
 	"golang.org/x/term"
 
@@ -24,13 +26,13 @@ import (
 )
 
 type userCommand struct {
-	Add    userAdd    `cmd:"" help:"Add an account or set its password, read from terminal or standard input."`
+	Add    userAdd    `cmd:"" help:"Add an account, or set its password (at least 8 characters)."`
 	Remove userRemove `cmd:"" help:"Remove an account."`
 	List   userList   `cmd:"" help:"List the accounts."`
 }
 
 type userAdd struct {
-	Name   string   `arg:"" help:"Login name."`
+	Name   string   `arg:"" help:"Login name. The password is read from the terminal or standard input."`
 	Groups []string `help:"Comma-separated groups, for use in room rules."`
 	Shown  string   `help:"Display name."`
 	accountsFile
@@ -44,7 +46,8 @@ type userRemove struct {
 type userList struct{ accountsFile }
 
 const (
-	defaultAccounts = "/var/lib/atoll/accounts"
+	// minPasswordLength is the minimum of NIST SP 800-63B, in characters. It applies only when a password is set.
+	minPasswordLength = 8
 
 	lockTimeout = 10 * time.Second
 	lockRetry   = 20 * time.Millisecond
@@ -57,7 +60,7 @@ type accountsFile struct {
 }
 
 // locate fills in the file from the settings, unless the command line names it.
-func (f *accountsFile) locate() error {
+func (f *accountsFile) locate(warnings io.Writer) error {
 	if f.File != "" {
 		return nil
 	}
@@ -66,15 +69,23 @@ func (f *accountsFile) locate() error {
 		return fmt.Errorf("find the accounts file (--file overrides it): %w", err)
 	}
 	f.File = cmp.Or(path, defaultAccounts)
+	if path == "" {
+		_, _ = fmt.Fprintf(warnings, "atoll: warning: found no settings with login.accounts, so using %s; "+
+			"name the node's settings with --config, or its accounts file with --file\n", f.File)
+	}
 	return nil
 }
 
 // Run adds or updates an account. An existing account keeps its groups and display name unless they are given.
 func (c userAdd) Run(s streams) error {
-	if err := c.locate(); err != nil {
+	if err := c.locate(s.err); err != nil {
 		return err
 	}
-	if _, _, err := c.read(); err != nil { // this check and the next fail before the password prompt
+	// These checks fail before the password prompt.
+	if folder := filepath.Dir(c.File); !exists(folder) {
+		return fmt.Errorf("cannot create %s, because the folder %s does not exist", c.File, folder)
+	}
+	if _, _, err := c.read(); err != nil {
 		return err
 	}
 	named, err := account.New(c.Name, "x", c.Groups, c.Shown)
@@ -84,6 +95,9 @@ func (c userAdd) Run(s streams) error {
 	password, err := readPassword(s.err)
 	if err != nil {
 		return err
+	}
+	if password != "" && utf8.RuneCountInString(password) < minPasswordLength { // account.New reports an empty one
+		return fmt.Errorf("the password is too short; want at least %d characters", minPasswordLength)
 	}
 	return c.edit(func(text string, all map[string]account.Account) (string, error) {
 		before := all[named.Name]
@@ -100,8 +114,8 @@ func (c userAdd) Run(s streams) error {
 }
 
 // Run removes an account.
-func (c userRemove) Run(streams) error {
-	if err := c.locate(); err != nil {
+func (c userRemove) Run(s streams) error {
+	if err := c.locate(s.err); err != nil {
 		return err
 	}
 	return c.edit(func(text string, _ map[string]account.Account) (string, error) {
@@ -115,7 +129,7 @@ func (c userRemove) Run(streams) error {
 
 // Run lists the accounts.
 func (c userList) Run(s streams) error {
-	if err := c.locate(); err != nil {
+	if err := c.locate(s.err); err != nil {
 		return err
 	}
 	_, all, err := c.read()

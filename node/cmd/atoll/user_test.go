@@ -24,9 +24,9 @@ func TestUsers(t *testing.T) {
 		args     []string
 		says     string
 	}{
-		{"first\r\n", []string{"add", "Ann", "--groups", "staff,teachers", "--shown", "Ann Lee"}, ""},
-		{"bob's", []string{"add", "bob"}, ""},
-		{"second\n", []string{"add", "ann"}, ""},
+		{"first password\r\n", []string{"add", "Ann", "--groups", "staff,teachers", "--shown", "Ann Lee"}, ""},
+		{"bob's password", []string{"add", "bob"}, ""},
+		{"second password\n", []string{"add", "ann"}, ""},
 		{"", []string{"list"}, "ann  staff,teachers  Ann Lee\nbob"},
 		{"", []string{"add", "eve"}, "the password is empty"},
 		{"x", []string{"add", "eve adams"}, "is not a valid user name"},
@@ -42,7 +42,7 @@ func TestUsers(t *testing.T) {
 	if err := os.Chtimes(file, ahead, ahead); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := user("third", "add", "ann"); err != nil {
+	if out, err := user("third password", "add", "ann"); err != nil {
 		t.Errorf("%v, %s", err, out)
 	}
 	if info, err := os.Stat(file); err != nil || !info.ModTime().After(ahead) {
@@ -52,7 +52,7 @@ func TestUsers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f.Check("ann", "second") != nil || f.Check("ann", "third") == nil || f.Find("bob") != nil {
+	if f.Check("ann", "second password") != nil || f.Check("ann", "third password") == nil || f.Find("bob") != nil {
 		t.Error("the accounts are not those that were made")
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
@@ -84,7 +84,7 @@ func TestUserCommandsFollowTheSettings(t *testing.T) {
 		"ann": "ATOLL_CONFIG=" + settings, "bob": "ATOLL_CONFIG=" + settings, "cid": `ATOLL_LOGIN={"accounts": "` + file + `"}`,
 	} {
 		c := command(t, "user", "add", name)
-		c.Env, c.Stdin = append(c.Env, variable), strings.NewReader("secret")
+		c.Env, c.Stdin = append(c.Env, variable), strings.NewReader("long secret")
 		adding.Go(func() {
 			if out, err := c.CombinedOutput(); err != nil {
 				t.Errorf("%s: %v, %s", variable, err, out)
@@ -97,5 +97,63 @@ func TestUserCommandsFollowTheSettings(t *testing.T) {
 	}
 	if code, _, errs := atoll(t, "user", "list", "--config", settings+".missing"); code == 0 || !strings.Contains(errs, "no such file") {
 		t.Errorf("settings that are missing: %d, %q", code, errs)
+	}
+}
+
+func TestShortPasswordsAreRefused(t *testing.T) {
+	old, err := account.New("old", "1", nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	root := machine(t, map[string]string{"accounts": old.String() + "\n"})
+	for _, c := range []struct {
+		name, password string
+		accepted       bool
+	}{{"ann", "1", false}, {"ann", "1234567", false}, {"ann", "äöüäöüä", false}, {"old", "2", false}, {"bob", "12345678", true}} {
+		code, out := atollOn(t, root, c.password, []string{"user", "add", c.name, "--file", "accounts"})
+		if (code == 0) != c.accepted || strings.Contains(out, "at least 8") == c.accepted {
+			t.Errorf("%q: code %d, %q", c.password, code, out)
+		}
+	}
+	f, err := account.Open(filepath.Join(root, "accounts"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f.Find("ann") != nil || f.Check("bob", "12345678") == nil {
+		t.Error("the file does not hold exactly the accepted accounts")
+	}
+	if f.Check("old", "1") == nil {
+		t.Error("a stored short password no longer works")
+	}
+}
+
+func TestUserAddExplainsItsAccountsFile(t *testing.T) {
+	const noLogin, named = "region: eu\n", "login: {accounts: var/lib/atoll/people}\n"
+	for name, c := range map[string]struct {
+		files   map[string]string
+		code    int
+		output  []string // none: it prints nothing
+		written string
+	}{
+		"a checkout":         {nil, exitFailure, []string{"var/lib/atoll does not exist", "--config", "--file"}, ""},
+		"a missing folder":   {map[string]string{unitSettingsFile: named}, exitFailure, []string{"var/lib/atoll does not exist"}, ""},
+		"no file configured": {map[string]string{unitSettingsFile: noLogin, "var/lib/atoll/key": ""}, 0, []string{"warning", "login", "var/lib/atoll/accounts"}, defaultAccounts},
+		"a configured file":  {map[string]string{unitSettingsFile: named, "var/lib/atoll/key": ""}, 0, nil, "var/lib/atoll/people"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := machine(t, c.files)
+			code, out := atollOn(t, root, "long secret", []string{"user", "add", "ann"})
+			if code != c.code || (out == "") != (c.output == nil) {
+				t.Errorf("code %d, %q", code, out)
+			}
+			for _, want := range c.output {
+				if !strings.Contains(out, want) {
+					t.Errorf("%q is missing in %q", want, out)
+				}
+			}
+			if text, _ := os.ReadFile(filepath.Join(root, c.written)); c.written != "" && !strings.HasPrefix(string(text), "ann ") {
+				t.Errorf("%s holds %q", c.written, text)
+			}
+		})
 	}
 }

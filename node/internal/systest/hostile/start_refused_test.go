@@ -95,7 +95,7 @@ func TestStartIsRefused(t *testing.T) {
 			nil, 1,
 			[]string{"values.yaml:1", "values.yaml:2", "values.yaml:3", "values.yaml:4"},
 		},
-		"invalid YAML":         {[]string{"--config", write("broken.yaml", "http: [\n\t}: :")}, nil, 1, []string{"broken.yaml"}},
+		"no YAML":         {[]string{"--config", write("broken.yaml", "http: [\n\t}: :")}, nil, 1, []string{"broken.yaml"}},
 		"YAML bomb":       {[]string{"--config", write("bomb.yaml", bomb())}, nil, 1, []string{"bomb.yaml:1:", "bomb.yaml:9:", "bomb.yaml:10:", "bomb.yaml:11:", "bomb.yaml:2:", "bomb.yaml:3:", "bomb.yaml:4:", "bomb.yaml:5:", "bomb.yaml:6:", "bomb.yaml:7:", "bomb.yaml:8:"}},
 		"binary as YAML":  {[]string{"--config", atoll}, nil, 1, []string{"atoll"}},
 		"no file":         {[]string{"--config", filepath.Join(dir, "absent.yaml")}, nil, 2, []string{"absent.yaml"}},
