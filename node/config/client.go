@@ -42,6 +42,9 @@ const (
 	maxSectionBytes = 64 << 10
 )
 
+// brandingKeys are the keys of the section that the node interprets. All others go into config.js.
+var brandingKeys = []string{"title", "logo", "colours", "colors", "imprint", "privacy"}
+
 // reservedClientKeys are the keys of config.js that the node sets itself, and "bosh", which would send clients to a
 // missing endpoint.
 var reservedClientKeys = []string{
@@ -130,7 +133,7 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 
 // misspelt returns the branding key that key is a likely typo of. Any other key may be one of Jitsi's.
 func misspelt(key string) string {
-	for _, name := range []string{"title", "logo", "colours", "colors", "imprint", "privacy"} {
+	for _, name := range brandingKeys {
 		if d := editDistance(strings.ToLower(key), name); d <= 2 && 2*d <= len(key) {
 			return name
 		}

@@ -147,10 +147,10 @@ func readTokens(s *section) Tokens {
 }
 
 func readTenant(s *section) string {
+	name := strings.Trim(s.text("tenant", ""), "/")
 	if !s.has("tenant") {
 		return ""
 	}
-	name := strings.Trim(s.text("tenant", ""), "/")
 	if name == "" || strings.ContainsAny(name, "/*,") {
 		s.fail("tenant", invalid(quote(name)+" is not a valid tenant", "the path segment before the room in a URL, such as school"))
 	}

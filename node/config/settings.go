@@ -17,7 +17,23 @@ type setting struct {
 	isList       bool
 	// section: the setting has nested keys in the file, and is JSON elsewhere.
 	isSection bool
+	reload    reloadMode
 	accessor
+}
+
+// reloadMode says which changes of a setting a running node applies.
+type reloadMode int
+
+const (
+	reloadNever    reloadMode = iota // a change needs a restart
+	reloadValue                      // the value, by node/cmd/atoll's reloader
+	reloadContents                   // the contents of the file that it names, but not its path
+)
+
+// Reloadable reports whether a running node applies a new value of a setting.
+func Reloadable(name string) bool {
+	s, _ := find(name)
+	return s.reload == reloadValue
 }
 
 // accessor parses a setting into a Config, and formats it again.
@@ -105,11 +121,11 @@ var settings = []setting{
 		help:     "HTTPS listener for the page, WebSockets and TURN over TLS",
 		accessor: single(func(c *Config) *Addr { return &c.HTTPS }, ParseAddr),
 	}, {
-		name: "tls-cert", placeholder: filePlaceholder, defaultHelp: "self-signed",
+		name: "tls-cert", placeholder: filePlaceholder, defaultHelp: "self-signed", reload: reloadContents,
 		help:     "TLS certificate with its chain, in PEM",
 		accessor: pathValue(func(c *Config) *string { return &c.TLSCert }),
 	}, {
-		name: "tls-key", placeholder: filePlaceholder,
+		name: "tls-key", placeholder: filePlaceholder, reload: reloadContents,
 		help:     "private key of --tls-cert, in PEM",
 		accessor: pathValue(func(c *Config) *string { return &c.TLSKey }),
 	}, {
@@ -149,11 +165,11 @@ var settings = []setting{
 		help:     "UDP listener for WebRTC media (ICE, DTLS and SRTP)",
 		accessor: single(func(c *Config) *Addr { return &c.Media }, ParseAddr),
 	}, {
-		name: "geoip", placeholder: filePlaceholder, defaultHelp: "embedded table",
+		name: "geoip", placeholder: filePlaceholder, defaultHelp: "embedded table", reload: reloadContents,
 		help:     "GeoIP database in MaxMind DB (mmdb) format",
 		accessor: pathValue(func(c *Config) *string { return &c.GeoIP }),
 	}, {
-		name: "origins", placeholder: "URL", defaultHelp: "the domain and its nodes", isList: true,
+		name: "origins", placeholder: "URL", defaultHelp: "the domain and its nodes", isList: true, reload: reloadValue,
 		help:     "web origins that may open WebSockets and make cross-origin requests (CORS)",
 		accessor: list(func(c *Config) *[]Origin { return &c.Origins }, ParseOrigin),
 	}, {
@@ -181,7 +197,7 @@ var settings = []setting{
 		help:     "listeners of the authoritative GeoDNS server for --domain, such as :53",
 		accessor: addrList(func(c *Config) *[]Addr { return &c.DNS }),
 	}, {
-		name: "records", placeholder: filePlaceholder,
+		name: "records", placeholder: filePlaceholder, reload: reloadContents,
 		help:     "zone file with extra TXT, MX, CAA, CNAME and SRV records for --dns; one node is enough",
 		accessor: pathValue(func(c *Config) *string { return &c.Records }),
 	}, {
@@ -221,11 +237,11 @@ var settings = []setting{
 		help:     "data folder for the node's key, certificates and last known cluster members",
 		accessor: pathValue(func(c *Config) *string { return &c.Data }),
 	}, {
-		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true,
+		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true, reload: reloadValue,
 		help:     "login methods, and rules for who may open, moderate and enter rooms",
 		accessor: loginSetting,
 	}, {
-		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true,
+		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true, reload: reloadValue,
 		help:     "rules that keep rooms and tenants on the nodes of certain regions",
 		accessor: regionsSetting,
 	}, {
@@ -233,7 +249,7 @@ var settings = []setting{
 		help:     "title, logo, colours and links of the page, and extra keys for config.js",
 		accessor: clientSetting,
 	}, {
-		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info",
+		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,
 		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),
 	},

@@ -11,9 +11,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 )
 
-// reloadable are the settings that a running node applies.
-var reloadable = []string{"log", "origins", "login", "regions"}
-
 // reloader applies changes of the settings file while the node runs, and logs those that need a restart.
 type reloader struct {
 	load func() (config.Config, error)
@@ -87,7 +84,7 @@ func (r *reloader) applyFile() (pending string) {
 		if why, ok := deferred[name]; ok {
 			r.log.Warn("a change waits for the next start of the node, because the file may be truncated", "setting", name, "change", why)
 			refused[name] = why
-		} else if !slices.Contains(reloadable, name) {
+		} else if !config.Reloadable(name) {
 			needRestart = append(needRestart, name)
 		} else if err := r.apply(name, &next); err != nil {
 			r.log.Warn("a changed setting cannot be applied and keeps its old value", "setting", name, "error", err)

@@ -1,0 +1,219 @@
+package config
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "rewrite deploy/settings.md")
+
+const (
+	referencePath = "../../deploy/settings.md"
+	updateCommand = "go test ./node/config -run TestReference -update"
+)
+
+func TestReferenceIsCurrent(t *testing.T) {
+	want := referencePage()
+	if *update {
+		if err := os.WriteFile(referencePath, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := os.ReadFile(referencePath); err != nil || string(got) != want {
+		t.Errorf("deploy/settings.md is outdated (read error: %v); regenerate it with: %s", err, updateCommand)
+	}
+}
+
+// The parsers are the source of the section keys, so a key cannot be added or removed without its description.
+func TestReferenceDescribesEverySectionKey(t *testing.T) {
+	described := map[string]bool{}
+	for _, doc := range sectionDocs() {
+		described[doc.path] = true
+		var names []string
+		for _, key := range doc.keys {
+			names = append(names, key.name)
+		}
+		got, want := slices.Sorted(slices.Values(names)), slices.Compact(slices.Sorted(slices.Values(doc.accepted)))
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: sectionDocs describes %q, but the parser accepts %q", doc.path, got, want)
+		}
+	}
+	for _, s := range settings {
+		if s.isSection && !described[s.name] {
+			t.Errorf("sectionDocs lacks the section %s", s.name)
+		}
+	}
+}
+
+const referenceIntro = `<!-- Generated from node/config. Do not edit; run: ` + updateCommand + ` -->
+
+# Settings reference
+
+Each setting is a key of the YAML settings file, a flag of ´atoll run´ and ´atoll check´, and an environment variable. A
+flag overrides the environment, and the environment overrides the file. ´--config FILE´ or ´ATOLL_CONFIG´ names the file;
+the systemd service uses ´/etc/atoll/atoll.yaml´. ´atoll check --print´ shows the effective value and source of each setting.
+
+- An ´ADDR´ is ´host:port´, ´:port´ or ´off´.
+- A list (´,...´) is written with commas, by repeating the flag, or as a YAML sequence.
+- A ´JSON´ setting is a section with nested keys in the file, and the same as JSON in a flag or variable.
+- A path may begin with ´~/´ or ´$HOME/´. An empty variable is treated as unset.
+
+The column Reload says what a running node applies within ten seconds, or at once on SIGHUP. "yes" is a new value in the
+settings file. "contents" is a change inside the named file, but not a new path. "no" needs a restart.
+[one-server.md](one-server.md#reloading) lists the changes that wait for a restart for safety.
+
+| YAML key | Flag | Environment variable | Default | Reload | Meaning |
+|---|---|---|---|---|---|
+`
+
+func referencePage() string {
+	var page strings.Builder
+	row := func(cells ...string) {
+		for _, cell := range cells {
+			page.WriteString("| " + strings.ReplaceAll(cell, "|", `\|`) + " ")
+		}
+		page.WriteString("|\n")
+	}
+	page.WriteString(referenceIntro)
+	for _, s := range settings {
+		key, value := code(s.name), "none"
+		if s.isSection {
+			key = fmt.Sprintf("[%s](#%s)", key, s.name)
+		}
+		if s.defaultValue != "" {
+			value = code(s.defaultValue)
+		}
+		reload := map[reloadMode]string{reloadNever: "no", reloadValue: "yes", reloadContents: "contents"}[s.reload]
+		row(key, code(s.usage()), code(variable(s.name)), cmp.Or(markCode(s.defaultHelp), value), reload, markCode(s.help))
+	}
+	for _, doc := range sectionDocs() {
+		level := strings.Repeat("#", 2+strings.Count(doc.path, "."))
+		fmt.Fprintf(&page, "\n%s %s\n\n%s\n\n| Key | Default | Meaning |\n|---|---|---|\n", level, doc.path, doc.intro)
+		for _, key := range doc.keys {
+			row(code(key.name), key.defaultValue, key.help)
+		}
+	}
+	return strings.ReplaceAll(page.String(), "´", "`")
+}
+
+// code marks inline code. ´ stands for the backquote, which a raw string cannot contain.
+func code(text string) string { return "´" + text + "´" }
+
+func codeList(texts []string) string { return code(strings.Join(texts, "´, ´")) }
+
+// markCode marks the flags, paths, ports and patterns in a help text as inline code.
+func markCode(help string) string {
+	words := strings.Fields(help)
+	for i, word := range words {
+		bare := strings.TrimRight(word, ",;")
+		if strings.HasPrefix(bare, "--") || strings.HasPrefix(bare, ":") || strings.ContainsAny(bare, "/*<") {
+			words[i] = code(bare) + word[len(bare):]
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// sectionDoc describes the keys of one section.
+type sectionDoc struct {
+	path, intro string
+	accepted    []string // the keys that its parser accepts
+	keys        []keyDoc
+}
+
+type keyDoc struct{ name, defaultValue, help string }
+
+// parseEmpty runs a section's parser without values. It returns the defaults, and the keys that the parser looked for.
+func parseEmpty[T any](parse func(*section) T) (T, []string) {
+	s := &section{errs: new([]error), warnings: new([]string)}
+	defaults := parse(s)
+	return defaults, s.consumed
+}
+
+func sectionDocs() []sectionDoc {
+	const (
+		required, none, systemCAs = "required", "none", "the system's CAs"
+		requireHelp               = "claims that a user must have, each with a value, a list of values, or ´\"*\"´ for any value"
+	)
+	_, loginKeys := parseEmpty(readLogin)
+	_, tokenKeys := parseEmpty(readTokens)
+	ldap, ldapKeys := parseEmpty(readDirectory)
+	oidc, oidcKeys := parseEmpty(readOpenID)
+	_, ruleKeys := parseEmpty(readRule)
+	_, regionsKeys := parseEmpty(readBindings)
+	_, bindingKeys := parseEmpty(func(s *section) []string { return append(readPatterns(s), readRegions(s)...) })
+	return []sectionDoc{
+		{"login", "At least one login method is required. Changes to the accounts file and to key, secret and CA files apply without a\n" +
+			"restart. [login.md](login.md) has examples.", loginKeys, []keyDoc{
+			{"accounts", none, "accounts file, managed with ´atoll user´"},
+			{"tokens", none, "one JWT issuer or a list of them: [login.tokens](#logintokens)"},
+			{"directory", none, "one LDAP directory: [login.directory](#logindirectory)"},
+			{"openid", none, "one OpenID Connect provider or a list of them: [login.openid](#loginopenid)"},
+			{"rooms", "users may do everything, guests nothing", "one rule or a list of rules: [login.rooms](#loginrooms)"},
+		}},
+		{"login.tokens", "Each issuer needs exactly one of ´secret-file´, ´key-file´, ´keys´ and ´key-files´.", tokenKeys, []keyDoc{
+			{"issuer", required, "accepted values of the claim ´iss´, or ´\"*\"´ for any"},
+			{"audience", "not checked", "accepted values of the claim ´aud´"},
+			{"secret-file", none, "file with the shared secret (HS256, HS384, HS512)"},
+			{"key-file", none, "file with public keys: PEM, a certificate or a JWK set"},
+			{"keys", none, "URL of a JWK set (JWKS)"},
+			{"key-files", none, "base URL of a key server in Jitsi's layout, ´URL/sha256(kid).pem´"},
+			{"ca-file", systemCAs, "CA certificates of the key server"},
+			{"check-sub", code("false"), "require the claim ´sub´ to name the tenant or domain for every room"},
+			{"without-room", code("false"), "accept tokens without a claim ´room´, for all rooms"},
+			{"tenant", "the claim ´sub´", "tenant that all tokens of the issuer are limited to; not together with ´check-sub´"},
+			{"require", none, requireHelp},
+		}},
+		{"login.directory", "´{name}´ is replaced by the login name, and ´{dn}´ by the user's DN.", ldapKeys, []keyDoc{
+			{"servers", required, "´ldap://´ or ´ldaps://´ URLs, in failover order"},
+			{"start-tls", code(fmt.Sprint(ldap.StartTLS)), "use StartTLS with ´ldap://´; can be turned off only for a server on this machine"},
+			{"ca-file", systemCAs, "CA certificates of the servers, or a server's own certificate to pin it"},
+			{"base", required, "search base for users"},
+			{"filter", code(ldap.Filter), "filter that finds a user, who must match it to log in"},
+			{"bind", "anonymous", "service account that searches, or a template with ´{name}´ with which users bind themselves"},
+			{"password-file", none, "file with the service account's password"},
+			{"group-base", "the value of ´base´", "search base for groups; groups outside it are ignored"},
+			{"group-filter", code(ldap.GroupFilter), "filter that finds a user's groups"},
+			{"name", code(ldap.Name), "attribute with the display name"},
+			{"mail", code(ldap.Mail), "attribute with the email address"},
+		}},
+		{"login.openid", "The redirect URI to register at the provider ends with ´/api/v1/login/<name>/callback´.", oidcKeys, []keyDoc{
+			{"name", required, "name that users see; in URLs it is in lower case, with hyphens between words"},
+			{"issuer", required, "issuer URL of the provider"},
+			{"client-id", required, "client ID at the provider"},
+			{"client-secret-file", "a public client", "file with the client secret"},
+			{"scopes", codeList(oidc.Scopes), "scopes to request; ´openid´ is always added"},
+			{"groups-claim", code(oidc.GroupsClaim), "claim with the user's groups; dots descend into objects"},
+			{"require", none, requireHelp},
+			{"ca-file", systemCAs, "CA certificates of the provider"},
+			{"callback", "derived from the request", "full redirect URI, for a reverse proxy that forwards paths unchanged"},
+		}},
+		{"login.rooms", "The first rule that matches a room applies. Each right is a list of ´everybody´, ´users´ and group names.", ruleKeys, []keyDoc{
+			{"name", "every room", "rooms as ´room´ or ´tenant/room´, with ´*´ as a wildcard"},
+			{"open", "as ´enter´, but ´users´ if that has ´everybody´", "who may enter an empty room; they may also enter an occupied one"},
+			{"moderate", code("users"), "who is a moderator; with ´everybody´, the first participant is"},
+			{"enter", code("users"), "who may enter an occupied room"},
+		}},
+		{"regions", "A node with this section also needs ´region´. [regions.md](regions.md) has examples.", regionsKeys, []keyDoc{
+			{"rooms", required, "one rule or a list of rules: [regions.rooms](#regionsrooms)"},
+		}},
+		{"regions.rooms", "The first rule that matches a room applies. Each rule needs either ´name´ or ´tenant´.", bindingKeys, []keyDoc{
+			{"name", none, "rooms as ´room´ or ´tenant/room´, with ´*´ as a wildcard"},
+			{"tenant", none, "tenants whose rooms the rule matches, with ´*´ as a wildcard"},
+			{"region", required, "regions whose nodes may host these rooms"},
+		}},
+		{"client", "Any other key is copied into ´config.js´; see [branding.md](branding.md). The node sets the following keys itself and\n" +
+			"refuses them here: " + codeList(reservedClientKeys) + ".", brandingKeys, []keyDoc{
+			{"title", "the page's own", fmt.Sprintf("title of the page, at most %d characters", maxTitleRunes)},
+			{"logo", "the page's own", fmt.Sprintf("path of %s, at most %d KB", wantImage, maxImageBytes>>10)},
+			{"colours", "the page's own", "´accent´ and ´background´, each as ´'#rrggbb'´"},
+			{"colors", "", "another spelling of ´colours´"},
+			{"imprint", none, "URL of the imprint"},
+			{"privacy", none, "URL of the privacy policy"},
+		}},
+	}
+}
