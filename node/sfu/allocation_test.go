@@ -19,7 +19,7 @@ func TestDowngradeIsImmediateUpgradeIsDelayed(t *testing.T) {
 		}
 	}
 	if len(videos) != 2 {
-		t.Fatalf("%d pictures", len(videos))
+		t.Fatalf("%d video slots", len(videos))
 	}
 	for i, step := range []struct {
 		after      time.Duration
@@ -71,7 +71,7 @@ func testAssumedBandwidth(t *testing.T, where placement) {
 		r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: step.assumed}))
 		r.runWithViewer(v, 4*time.Second, a)
 		if bits := r.forwardedBitrate(v, a); bits < step.minRate || bits > step.maxRate {
-			t.Errorf("%+v: %d bits a second", step, bits)
+			t.Errorf("%+v: %d bit/s", step, bits)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func testStallingCamera(t *testing.T, where placement) {
 	for k := range 20 {
 		r.runWithViewer(v, 100*time.Millisecond, a)
 		if layer := c.slot(a.camera()).targetLayer(); layer != 1 {
-			t.Fatalf("rung %d, %d ms afterwards", layer, 100*k)
+			t.Fatalf("layer %d, %d ms after the stall", layer, 100*k)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestAudioRetransmission(t *testing.T) {
 	}
 	ask("too often", first)
 	for range audioCacheSize {
-		ask("again and again", first)
+		ask("repeated NACK", first)
 	}
 	ask("after more requests than there are packets", second)
 	speak()
@@ -45,6 +45,6 @@ func TestAudioRetransmission(t *testing.T) {
 	ask("too late", second)
 	r.wait(audioCacheTimeout + time.Second)
 	if speak(); b.down.audioCache != nil || c.down.audioCache != nil {
-		t.Error("sound is kept for a receiver who asks for none")
+		t.Error("audio is cached for a receiver that sends no NACKs")
 	}
 }

@@ -32,7 +32,7 @@ func TestAudioSubscription(t *testing.T) {
 			t.Errorf("step %d: %s", i, diff)
 		}
 		if n := len(b.egress.takeRTP(t)); n != 1 {
-			t.Errorf("step %d: somebody else hears %d", i, n)
+			t.Errorf("step %d: another receiver got %d packets, want 1", i, n)
 		}
 		a.egress.takeRTP(t)
 	}

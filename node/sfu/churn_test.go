@@ -43,7 +43,7 @@ func TestNACKsDuringChurn(t *testing.T) {
 				l.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: m.SSRC, Nacks: []rtcp.NackPair{{PacketID: m.SequenceNumber}}},
 					&rtcp.PictureLossIndication{MediaSSRC: m.SSRC})
 				if n := l.Counters(); m.codec == VP8 && !m.isRTX && n.Retransmitted+n.RetransmitsRefused == before.Retransmitted+before.RetransmitsRefused {
-					t.Fatalf("seed %d, step %d: packet %d is neither sent again nor refused", seed, k, m.SequenceNumber)
+					t.Fatalf("seed %d, step %d: packet %d was neither retransmitted nor refused", seed, k, m.SequenceNumber)
 				}
 			}
 		}

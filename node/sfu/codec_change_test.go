@@ -24,10 +24,10 @@ func TestCodecChangeOnSameSSRC(t *testing.T) {
 	a.sendFrames(false, 0)
 	r.wait(20 * time.Millisecond)
 	if n := len(b.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets of the new codec before a key frame", n)
+		t.Errorf("%d packets of the new codec before a keyframe", n)
 	}
 	if n := len(a.egress.takePLIs(t)); n != 1 {
-		t.Errorf("%d key frames asked for", n)
+		t.Errorf("%d keyframe requests", n)
 	}
 	a.sendFrames(true, 0)
 	a.send(late...)
@@ -40,10 +40,10 @@ func TestCodecChangeOnSameSSRC(t *testing.T) {
 	ssrc, _ := b.ssrc(a.camera())
 	b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: got[1].SequenceNumber}, {PacketID: got[7].SequenceNumber}}})
 	if retransmitted := b.egress.takeRTP(t); len(retransmitted) != 1 || retransmitted[0].codec != VP9 || !retransmitted[0].isRTX {
-		t.Errorf("sent again: %+v", retransmitted)
+		t.Errorf("retransmitted: %+v", retransmitted)
 	}
 	r.wait(time.Second)
 	if n := len(a.egress.takePLIs(t)); n != 0 {
-		t.Errorf("%d key frames asked for when the new codec runs", n)
+		t.Errorf("%d keyframe requests after the new codec started", n)
 	}
 }

@@ -85,7 +85,7 @@ func checkStream(t failer, got []receivedPacket) {
 			case step == 0:
 				t.Fatalf("sequence number %d twice", m.SequenceNumber)
 			case changed && (step != 1 || !startsKeyframe(m)):
-				t.Fatalf("packet %d: sender %d, codec %d after sender %d, codec %d, %d later, key frame: %v",
+				t.Fatalf("packet %d: sender %d, codec %d after sender %d, codec %d, %d later, keyframe: %v",
 					i, m.sender, m.codec, last.sender, last.codec, step, startsKeyframe(m))
 			case int32(m.Timestamp-last.Timestamp) < 0 || changed && m.Timestamp == last.Timestamp:
 				t.Fatalf("packet %d: timestamp %d after %d", i, m.Timestamp, last.Timestamp)
@@ -136,7 +136,7 @@ func TestStreamIsContinuousAcrossSources(t *testing.T) {
 			p := r.join(n+1, 3)
 			p.codec = codec.Draw(rt, "codec")
 			for l := range p.frameNum {
-				p.frameNum[l], p.pictureID[l] = rapid.Uint16().Draw(rt, "frame number"), rapid.Uint16().Draw(rt, "picture")
+				p.frameNum[l], p.pictureID[l] = rapid.Uint16().Draw(rt, "frame number"), rapid.Uint16().Draw(rt, "picture ID")
 			}
 			clients = append(clients, p)
 		}

@@ -154,19 +154,19 @@ func testCongestedDownlink(t *testing.T, where placement) {
 	}
 	play(5 * time.Second)
 	if frames, _, layers := count(link.got); frames < 240 || layers[2] < 240 {
-		t.Errorf("%d pictures, %v of each encoding, over a line with room", frames, layers)
+		t.Errorf("%d frames, %v per encoding, on an uncongested downlink", frames, layers)
 	}
 	link.rate, link.queue = 340_000, 30_000
 	play(2 * time.Second)
 	for i := range 9 {
 		play(2 * time.Second)
 		frames, audio, layers := count(link.got)
-		t.Logf("%2d s: %d pictures %v, %d sounds, %d lost, sound waited %v", 2*i+4, frames, layers, audio, link.lost, link.maxAudioDelay)
+		t.Logf("%2d s: %d frames %v, %d audio packets, %d lost, audio delayed by %v", 2*i+4, frames, layers, audio, link.lost, link.maxAudioDelay)
 		if frames < 2*10 || audio < 44 || link.maxAudioDelay > 300*time.Millisecond {
-			t.Errorf("after %d s", 2*i+4)
+			t.Errorf("too few frames or audio packets, or audio too late, after %d s", 2*i+4)
 		}
 		if frames, _, layers := count(fast.got); frames < 95 || layers[2] < 95 {
-			t.Errorf("the other has %d pictures, %v of each encoding", frames, layers)
+			t.Errorf("the other receiver got %d frames, %v per encoding", frames, layers)
 		}
 	}
 	link.rate, link.queue = 8e6, 60_000
@@ -174,11 +174,11 @@ func testCongestedDownlink(t *testing.T, where placement) {
 		play(time.Second)
 		limit, known := c.down.estimator.TargetBitrate()
 		_, _, layers := count(link.got)
-		t.Logf("back for %d s: %v, limit %d %v, delay %v", i+1, layers, limit, known, link.maxAudioDelay)
+		t.Logf("recovered for %d s: %v, target bitrate %d %v, delay %v", i+1, layers, limit, known, link.maxAudioDelay)
 	}
 	play(time.Second)
 	if frames, _, layers := count(link.got); layers[2] < 48 {
-		t.Errorf("%d pictures, %v of each encoding, ten seconds after the line is back", frames, layers)
+		t.Errorf("%d frames, %v per encoding, ten seconds after the downlink recovered", frames, layers)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestNothingIsSentAfterExport(t *testing.T) {
 	link := newSimDownlink(c, 300_000, 30_000)
 	for k := 0; !c.down.limited; k++ {
 		if k > 200 {
-			t.Fatal("the line shows no limit")
+			t.Fatal("no bandwidth estimate")
 		}
 		a.sendCameraFrames(k)
 		for range 8 {
@@ -236,11 +236,11 @@ func TestPacerDropsQueueAfterMaxDelay(t *testing.T) {
 	}
 	play(900*time.Millisecond, false)
 	if len(c.down.pacerQueue) == 0 {
-		t.Fatal("nothing waits")
+		t.Fatal("nothing is queued")
 	}
 	play(300*time.Millisecond, false)
 	if len(c.down.pacerQueue) > 0 || s.currentLayer.Load() != none {
-		t.Errorf("%d packets wait after %v", len(c.down.pacerQueue), maxQueueDelay)
+		t.Errorf("%d packets are queued after %v", len(c.down.pacerQueue), maxQueueDelay)
 	}
 }
 
@@ -273,13 +273,13 @@ func testDownlinkOutage(t *testing.T, where placement) {
 		}
 	}
 	if keys != 1 {
-		t.Errorf("%d key frames in the first 0.6 s after an outage, want 1", keys)
+		t.Errorf("%d keyframes in the first 0.6 s after an outage, want 1", keys)
 	}
 	if n := c.Counters(); n.Retransmitted != 0 || n.RetransmitsRefused == 0 {
-		t.Errorf("%d packets sent again, %d refused", n.Retransmitted, n.RetransmitsRefused)
+		t.Errorf("%d packets retransmitted, %d refused", n.Retransmitted, n.RetransmitsRefused)
 	}
 	if limit, known := c.down.estimator.TargetBitrate(); known {
-		t.Errorf("the line has a limit of %d afterwards", limit)
+		t.Errorf("target bitrate %d after the outage, want no limit", limit)
 	}
 }
 
@@ -311,7 +311,7 @@ func TestRTXLongAfterLastKeyframe(t *testing.T) {
 		before := c.Counters().RetransmitsRefused
 		c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{last})})
 		if c.Counters().RetransmitsRefused != before {
-			t.Fatalf("packet %d is not sent again, %d packets after a key frame", last, since)
+			t.Fatalf("packet %d is not retransmitted, %d packets after a keyframe", last, since)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestForwardingDoesNotAllocate(t *testing.T) {
 			send() // let the cache reach its full size
 		}
 		if n := testing.AllocsPerRun(2000, send); n != 0 {
-			t.Errorf("%s: %v allocations a packet", name, n)
+			t.Errorf("%s: %v allocations per packet", name, n)
 		}
 		if n := receivers[0].Counters().ForwardedPackets; n < 4000 {
 			t.Errorf("%s: %d packets were forwarded", name, n)
@@ -81,7 +81,7 @@ func TestTicksDoNotAllocate(t *testing.T) {
 		a.Participant.Tick(r.now)
 		b.Tick(r.now)
 	}); n != 0 {
-		t.Errorf("%v allocations a tick", n)
+		t.Errorf("%v allocations per tick", n)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestReceiverOfIdleCamerasStaysIdle(t *testing.T) {
 			awake++
 		}
 	}); n != 0 || awake != 0 {
-		t.Errorf("%v allocations a tick, awake after %d of 51", n, awake)
+		t.Errorf("%v allocations per tick, awake after %d of 51", n, awake)
 	}
 }
 
@@ -131,16 +131,16 @@ func TestUplinkTrafficDoesNotWakeDownlink(t *testing.T) {
 		}
 	}
 	if ticked > 30 {
-		t.Errorf("looked %d times in 2 s", ticked)
+		t.Errorf("the downlink ticked %d times in 2 s", ticked)
 	}
 }
 
 // In a large room every participant has a hundred slots, and every source as many receivers.
 func TestPerReceiverStructSizes(t *testing.T) {
 	for what, size := range map[string]struct{ got, limit uintptr }{
-		"slot":   {unsafe.Sizeof(slot{}), 128},
-		"target": {unsafe.Sizeof(target{}), 48},
-		"wanted": {unsafe.Sizeof(wantedSource{}), 16},
+		"slot":         {unsafe.Sizeof(slot{}), 128},
+		"target":       {unsafe.Sizeof(target{}), 48},
+		"wantedSource": {unsafe.Sizeof(wantedSource{}), 16},
 	} {
 		if size.got > size.limit {
 			t.Errorf("a %s has %d bytes, at most %d", what, size.got, size.limit)

@@ -58,6 +58,6 @@ func TestLastNFollowsTheSpeaker(t *testing.T) {
 		}
 	}
 	if n := len(d.video.slots); n != 3 {
-		t.Errorf("%d slots of video, want the 3 that were asked for at first", n)
+		t.Errorf("%d video slots, want the 3 that were requested at first", n)
 	}
 }

@@ -28,8 +28,8 @@ func testStallingDownlink(t *testing.T, where placement) {
 			}
 		}
 	}
-	t.Logf("%d of %d pictures shown, one stood for a second in %d of 90 s", shown, taken, freezes)
+	t.Logf("%d of %d frames shown, %d freezes of over a second in 90 s", shown, taken, freezes)
 	if float64(shown) < 0.97*float64(taken) || freezes > 0 {
-		t.Error("too few")
+		t.Error("too few frames, or a freeze")
 	}
 }

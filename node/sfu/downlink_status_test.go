@@ -52,7 +52,7 @@ func testDownlinkStatus(t *testing.T, where placement) {
 	gets = c.forwarded
 	play(31 * time.Second)
 	if diff := cmp.Diff(DownlinkStatus{To: c.id}, last); diff != "" || told != 2 {
-		t.Errorf("told %d times in 31 s of a line with room: %s", told, diff)
+		t.Errorf("%d statuses in 31 s on an uncongested downlink: %s", told, diff)
 	}
 	link.rate, link.queue = 700_000, 50_000
 	play(15 * time.Second)
@@ -74,11 +74,11 @@ func testDownlinkStatus(t *testing.T, where placement) {
 	}
 	link.rate, link.queue = 20e6, 200_000
 	play(40 * time.Second)
-	t.Logf("back: %+v, gets %v", last, gets)
+	t.Logf("recovered: %+v, gets %v", last, gets)
 	if !last.unconstrained() {
-		t.Errorf("the line is back: %+v", last)
+		t.Errorf("after the downlink recovered: %+v", last)
 	}
 	if diff := cmp.Diff(names(a.camera(), b.camera()), gets); diff != "" {
-		t.Errorf("forwarded when the line is back: %s", diff)
+		t.Errorf("forwarded after the downlink recovered: %s", diff)
 	}
 }

@@ -25,11 +25,11 @@ func TestForwardsAudioAndVideo(t *testing.T) {
 	got := b.egress.takeRTP(t)
 	mic, _ := b.ssrc(a.mic())
 	if n := len(withSSRC(got, mic)); n != 1 {
-		t.Errorf("%d packets of audio, want 1", n)
+		t.Errorf("%d audio packets, want 1", n)
 	}
 	video := withSSRC(got, ssrc)
 	if len(video) != 6 {
-		t.Fatalf("%d packets of video, want those of a key frame and the one after", len(video))
+		t.Fatalf("%d video packets, want those of a keyframe and the one after", len(video))
 	}
 	for i, m := range video {
 		if m.sender != a.n || m.layer != 2 || m.SequenceNumber != video[0].SequenceNumber+uint16(i) || m.Marker != (i%3 == 2) || m.PayloadType != 100 {
@@ -37,7 +37,7 @@ func TestForwardsAudioAndVideo(t *testing.T) {
 		}
 	}
 	if len(a.egress.takeRTP(t)) != 0 {
-		t.Error("somebody receives own media")
+		t.Error("a sender receives its own media")
 	}
 }
 
@@ -56,7 +56,7 @@ func TestTWCCAndSendTimeAreRewritten(t *testing.T) {
 			first = n
 		}
 		if n != first+uint16(i) {
-			t.Errorf("packet %d has transport-wide number %d, want %d", i, n, first+uint16(i))
+			t.Errorf("packet %d has TWCC sequence number %d, want %d", i, n, first+uint16(i))
 		}
 		if string(m.GetExtension(3)) == "\t\t\t" {
 			t.Errorf("packet %d has the sender's abs-send-time", i)
@@ -78,7 +78,7 @@ func TestNoMediaBeforeTransportIsUp(t *testing.T) {
 	a.egress.takeRTCP(t)
 	b.Participant.Tick(r.now)
 	if diff := cmp.Diff([]uint32{cameraSSRC(0)}, a.egress.takePLIs(t)); diff != "" {
-		t.Errorf("key frames asked: %s", diff)
+		t.Errorf("keyframe requests: %s", diff)
 	}
 	a.sendFrames(true, 0)
 	if len(b.egress.takeRTP(t)) != 3 {
@@ -98,7 +98,7 @@ func TestEffectsComeBeforeMedia(t *testing.T) {
 	}
 	// A call without effects must not open the slots that the previous call announced.
 	if fx := r.room.SetConstraints(r.now, b.id, Constraints{LastN: -1, DefaultHeight: 720}); len(fx) != 0 {
-		t.Fatalf("the same again: %+v", fx)
+		t.Fatalf("unchanged constraints caused effects: %+v", fx)
 	}
 	a.sendFrames(true, 0)
 	a.sendAudio(1)
@@ -122,7 +122,7 @@ func TestWithdrawnBeforeOpen(t *testing.T) {
 	r.room.Open(r.now)
 	a.sendFrames(true, 0)
 	if n := len(b.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets of what is not wanted any more", n)
+		t.Errorf("%d packets of a source that is no longer wanted", n)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestStaleForwardingTableIsHarmless(t *testing.T) {
 	see(b)
 	a.batch.deliver([]inbound{in})
 	if n := len(c.egress.takeRTP(t)); n != 0 {
-		t.Error("a packet of the source that was there before")
+		t.Error("got a packet of the slot's previous source")
 	}
 }
 

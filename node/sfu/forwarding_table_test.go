@@ -27,7 +27,7 @@ func TestPublishedTableIsImmutable(t *testing.T) {
 			},
 			"remove": func(t *rapid.T) {
 				if len(s.targets) == 0 {
-					t.Skip("nobody is there")
+					t.Skip("no targets")
 				}
 				s.removeTarget(s.targets[rapid.IntRange(0, len(s.targets)-1).Draw(t, "which")])
 			},
@@ -40,7 +40,7 @@ func TestPublishedTableIsImmutable(t *testing.T) {
 				}
 				for i, to := range now.targets {
 					if to.slot != s.targets[i] || to.down != s.targets[i].down {
-						t.Fatalf("another is published at place %d", i)
+						t.Fatalf("wrong target published at index %d", i)
 					}
 				}
 			},
@@ -73,11 +73,11 @@ func TestAddingTargetsReusesTableMemory(t *testing.T) {
 		}
 	}
 	if times > 50 {
-		t.Errorf("a table of 200 was written anew %d times", times)
+		t.Errorf("a table of 200 was reallocated %d times", times)
 	}
 	s.subscriptions, s.published = append(s.subscriptions, new(subscription)), false
 	if reallocated() || len(s.table.Load().subscriptions) != 1 {
-		t.Errorf("the receivers were written anew for one of %d relays", len(s.table.Load().subscriptions))
+		t.Errorf("the targets were reallocated for one of %d subscriptions", len(s.table.Load().subscriptions))
 	}
 }
 
@@ -120,7 +120,7 @@ func TestTablesAreReadWhileTheyGrow(t *testing.T) {
 				}
 				for i, to := range s.table.Load().targets {
 					if to.slot == nil || to.down != to.slot.down {
-						t.Errorf("place %d is empty", i)
+						t.Errorf("target %d is empty", i)
 						return
 					}
 				}

@@ -52,28 +52,28 @@ func TestFrameIsForwardedAsOneBatch(t *testing.T) {
 	}
 	frame := frameOf(a, 4, true)
 	if !send(frame[:3]...) {
-		t.Error("nothing waits")
+		t.Error("nothing is queued")
 	}
-	expect("the frame is not whole", 0)
+	expect("incomplete frame", 0)
 	if more := send(a.audioPacket(40)); !more {
-		t.Error("sound ends the frame")
+		t.Error("audio flushed the batch")
 	}
-	expect("sound", 1)
+	expect("audio", 1)
 	if send(frame[3]) {
-		t.Error("something waits")
+		t.Error("packets are still queued")
 	}
-	expect("the frame is whole", 4)
+	expect("complete frame", 4)
 	send(frameOf(a, 4, false)[:2]...)
 	a.Participant.Flush()
-	expect("no more comes", 2)
+	expect("flush", 2)
 	next += 2
 	a.Participant.Flush()
-	expect("nothing waits", 0)
+	expect("nothing is queued", 0)
 	large := frameOf(a, maxBatchPackets+10, false)
 	send(large[:maxBatchPackets]...)
 	expect("a large frame", maxBatchPackets)
 	send(large[maxBatchPackets:]...)
-	expect("its rest", 10)
+	expect("the rest of the large frame", 10)
 }
 
 // An existing receiver gets a frame's packets in order when another participant joins between two of them.

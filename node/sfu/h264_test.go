@@ -22,10 +22,10 @@ func TestIDRSliceAfterGapIsNoKeyframeStart(t *testing.T) {
 	a.h264(false, 0x67, 1) // lost
 	a.send(a.h264(true, 0x65, 1))
 	if n := len(b.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets of a key frame whose first is lost", n)
+		t.Errorf("%d packets of a keyframe whose first packet was lost", n)
 	}
 	a.send(a.h264(false, 0x7c, 0x85, 1), a.h264(true, 0x7c, 0x45, 1))
 	if n := len(b.egress.takeRTP(t)); n != 2 {
-		t.Errorf("%d packets of a key frame without parameter sets, want 2", n)
+		t.Errorf("%d packets of a keyframe without parameter sets, want 2", n)
 	}
 }

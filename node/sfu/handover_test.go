@@ -59,7 +59,7 @@ func TestHandoverIsSeamless(t *testing.T) {
 			f := b.Export()
 			a.sendFrames(false, 2)
 			if len(b.egress.takeRTP(t)) != 0 {
-				t.Error("the old node goes on sending")
+				t.Error("the old node is still sending")
 			}
 			if string(f.Constraints) != `{"lastN":-1}` || f.NextTransportSeq != 11 || f.FeedbackCount == 0 {
 				t.Errorf("exported %+v", f)
@@ -76,7 +76,7 @@ func TestHandoverIsSeamless(t *testing.T) {
 			after := b2.egress.takeRTP(t)
 			video, was := withSSRC(after, ssrc), withSSRC(before, ssrc)
 			if len(video) != 3 {
-				t.Fatalf("%d packets of video without a key frame, want 3", len(video))
+				t.Fatalf("%d video packets without a keyframe, want 3", len(video))
 			}
 			// The three packets of the frame sent during the hand-over are lost in this test.
 			if got, want := video[0].SequenceNumber, was[5].SequenceNumber+4; got != want {
@@ -86,7 +86,7 @@ func TestHandoverIsSeamless(t *testing.T) {
 				t.Errorf("timestamp %d, want %d", got, want)
 			}
 			if got, want := video[0].vp8.PictureID, was[5].vp8.PictureID+2; got != want {
-				t.Errorf("picture id %d, want %d", got, want)
+				t.Errorf("picture ID %d, want %d", got, want)
 			}
 			audio, wasAudio := withSSRC(after, mic), withSSRC(before, mic)
 			if len(audio) != 1 || audio[0].SequenceNumber != wasAudio[0].SequenceNumber+1 {
@@ -156,7 +156,7 @@ func TestUnknownEncodingWaitsForKeyframe(t *testing.T) {
 	to, a2, b2 := importAtNewNode(r, &f, b, true)
 	a2.sendFrames(false, 2)
 	if n := len(b2.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets without a key frame", n)
+		t.Errorf("%d packets without a keyframe", n)
 	}
 	to.now = to.now.Add(100 * time.Millisecond)
 	a2.sendFrames(true, 2)
@@ -197,7 +197,7 @@ func TestRestoredSlotIsReassigned(t *testing.T) {
 	}
 	c.sendFrames(false, 0)
 	if n := len(b2.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets before a key frame", n)
+		t.Errorf("%d packets before a keyframe", n)
 	}
 	c.sendFrames(true, 0)
 	got := b2.egress.takeRTP(t)
@@ -227,7 +227,7 @@ func TestTWCCReferenceTimeJumpsOnHandover(t *testing.T) {
 	b2.tcc = b.tcc
 	after, next2, count2 := reference(b2)
 	if next2 != next+10 || count2 <= count {
-		t.Errorf("feedback goes on at %d, %d after %d, %d", next2, count2, next, count)
+		t.Errorf("feedback continues at %d, %d after %d, %d", next2, count2, next, count)
 	}
 	if jump := time.Duration(after-before) * 64 * time.Millisecond; jump < 9*time.Second {
 		t.Errorf("the reference time jumps by %v", jump)
@@ -262,7 +262,7 @@ func TestHandoverKeepsTWCCSequenceAndTemporalLayers(t *testing.T) {
 		t.Fatalf("%d of 3 packets", len(got))
 	}
 	if step := binary.BigEndian.Uint16(got[0].GetExtension(5)) - binary.BigEndian.Uint16(last.GetExtension(5)); step != 1 {
-		t.Errorf("the transport-wide sequence number steps by %d", step)
+		t.Errorf("the TWCC sequence number steps by %d", step)
 	}
 }
 
@@ -291,7 +291,7 @@ func TestIdleStreamsFollowJumps(t *testing.T) {
 		for _, raw := range out.rtp {
 			var got rtp.Packet
 			if err := got.Unmarshal(raw); err != nil || len(got.Payload) != 0 {
-				t.Fatalf("%x is no padding: %v", raw, err)
+				t.Fatalf("%x is not padding: %v", raw, err)
 			}
 			if step := got.SequenceNumber - last[got.SSRC]; step != session.JumpRTP+1 {
 				t.Errorf("crash %d: ssrc %d steps by %d", crash, got.SSRC, step)

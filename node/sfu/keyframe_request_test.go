@@ -40,7 +40,7 @@ func TestKeyframeRequestsAreMerged(t *testing.T) {
 		}
 	}
 	if len(times) < 3 || len(times) > 6 { // each unanswered request is repeated once
-		t.Errorf("asked at %v in 2.5 s", times)
+		t.Errorf("PLIs at %v in 2.5 s", times)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestKeyframeClearsPendingRequests(t *testing.T) {
 	a.sendFrames(true, 0)
 	r.wait(300 * time.Millisecond)
 	if n := len(a.egress.takePLIs(t)); n != 0 {
-		t.Errorf("%d requests after the key frame came", n)
+		t.Errorf("%d requests after the keyframe came", n)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestPLIIsRetriedWhileReceiverWaits(t *testing.T) {
 	b := r.join(2, 1)
 	asked := len(a.egress.takePLIs(t))
 	if asked != 1 {
-		t.Fatalf("%d requests when somebody joins", asked)
+		t.Fatalf("%d requests when a receiver joins", asked)
 	}
 	for range 24 {
 		r.wait(40 * time.Millisecond)
@@ -108,7 +108,7 @@ func TestPLIIsRetriedWhileReceiverWaits(t *testing.T) {
 	}
 	a.sendFrames(true, 0)
 	if n := len(b.egress.takeRTP(t)); n != 3 {
-		t.Errorf("%d packets of the key frame", n)
+		t.Errorf("%d packets of the keyframe", n)
 	}
 	r.wait(time.Second)
 	if n := len(a.egress.takePLIs(t)); n != 0 {
@@ -122,7 +122,7 @@ func TestNoPLIToIdleSender(t *testing.T) {
 	_ = b
 	r.wait(2 * time.Second)
 	if n := len(a.egress.takePLIs(t)); n != 0 {
-		t.Errorf("%d requests to a sender who sends nothing", n)
+		t.Errorf("%d requests to a sender that never sent", n)
 	}
 	a.sendFrames(true, 0)
 	if n := len(b.egress.takeRTP(t)); n != 3 {
@@ -134,6 +134,6 @@ func TestNoPLIToIdleSender(t *testing.T) {
 	_ = c
 	r.wait(2 * time.Second)
 	if n := len(a.egress.takePLIs(t)); n != 0 {
-		t.Errorf("%d requests to a sender who fell silent", n)
+		t.Errorf("%d requests to a sender that went idle", n)
 	}
 }

@@ -20,10 +20,10 @@ func TestMediaCrossesLink(t *testing.T) {
 		mic, _ := b.ssrc(a.mic())
 		video, audio := checkReceived(t, got, camera, 0), checkReceived(t, got, mic, 0)
 		if len(video) < 3*70 || video[len(video)-1].layer != 2 {
-			t.Errorf("%d packets of video, the last of encoding %d", len(video), video[len(video)-1].layer)
+			t.Errorf("%d video packets, the last of encoding %d", len(video), video[len(video)-1].layer)
 		}
 		if len(audio) < 140 {
-			t.Errorf("%d packets of audio", len(audio))
+			t.Errorf("%d audio packets", len(audio))
 		}
 	}
 	if c.nacks != 0 {
@@ -50,14 +50,14 @@ func TestLossIsRepairedPerHop(t *testing.T) {
 		checkNoRelayExtension(t, got)
 		ssrc, _ := b.ssrc(a.camera())
 		if n := len(checkReceived(t, got, ssrc, 0)); n < 3*21*25 {
-			t.Errorf("%d packets of video", n)
+			t.Errorf("%d video packets", n)
 		}
 		mic, _ := b.ssrc(a.mic())
 		checkReceived(t, got, mic, c.dropped)
 	}
 	n := a.Counters()
 	if n.NACKsSent != before.NACKsSent || n.PLIsSent != before.PLIsSent || c.plis != asked {
-		t.Errorf("the sender was asked: %+v, before %+v", n, before)
+		t.Errorf("the sender got NACKs or PLIs: %+v, before %+v", n, before)
 	}
 	if r := c.relay.Counters(); c.dropped < 50 || r.Retransmitted < 30 || c.nacks == 0 {
 		t.Errorf("%d dropped, %+v", c.dropped, r)
@@ -79,7 +79,7 @@ func TestShortLinkOutage(t *testing.T) {
 		t.Errorf("%d packets", len(got))
 	}
 	if c.dropped < 20 || a.Counters().PLIsSent != asked {
-		t.Errorf("%d dropped, %d key frames asked for", c.dropped, a.Counters().PLIsSent-asked)
+		t.Errorf("%d dropped, %d keyframe requests", c.dropped, a.Counters().PLIsSent-asked)
 	}
 }
 
@@ -117,6 +117,6 @@ func TestLipSyncAcrossLink(t *testing.T) {
 		}
 	}
 	if d := at[camera].Sub(at[mic]); len(at) != 2 || d < -2*time.Millisecond || d > 2*time.Millisecond {
-		t.Errorf("%d reports, sound and picture %v apart", len(at), d)
+		t.Errorf("%d reports, audio and video %v apart", len(at), d)
 	}
 }

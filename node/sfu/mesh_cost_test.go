@@ -75,7 +75,7 @@ func TestRelayingDoesNotAllocate(t *testing.T) {
 			}
 			before := out.packets
 			if n := testing.AllocsPerRun(2000, send); n != 0 {
-				t.Errorf("%s, remote %v: %v allocations a packet", name, remote, n)
+				t.Errorf("%s, remote %v: %v allocations per packet", name, remote, n)
 			}
 			if n := out.packets - before; n != 3*2001 {
 				t.Errorf("%s, remote %v: %d packets to other nodes", name, remote, n)

@@ -334,7 +334,7 @@ func checkReceived(t fataler, got []receivedPacket, ssrc uint32, holes int) []re
 	t.Helper()
 	got = withSSRC(got, ssrc)
 	if len(got) == 0 {
-		t.Fatalf("nothing on %d", ssrc)
+		t.Fatalf("no packets on SSRC %d", ssrc)
 	}
 	slices.SortStableFunc(got, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
 	missing := 0
@@ -342,7 +342,7 @@ func checkReceived(t fataler, got []receivedPacket, ssrc uint32, holes int) []re
 		x, y := got[i-1], got[i]
 		step := y.SequenceNumber - x.SequenceNumber
 		if step == 0 {
-			t.Fatalf("number %d twice", x.SequenceNumber)
+			t.Fatalf("sequence number %d twice", x.SequenceNumber)
 		}
 		missing += int(step) - 1
 		if int32(y.Timestamp-x.Timestamp) < 0 {
@@ -363,7 +363,7 @@ func checkNoRelayExtension(t fataler, got []receivedPacket) {
 	t.Helper()
 	for _, m := range got {
 		if m.GetExtension(packet.RelayExtensionID) != nil {
-			t.Fatalf("a client got the mark %x", m.GetExtension(packet.RelayExtensionID))
+			t.Fatalf("a client got the relay header extension %x", m.GetExtension(packet.RelayExtensionID))
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestTwoHops(t *testing.T) {
 			b.setConstraints(-1, 0)
 			m.wait(200 * time.Millisecond)
 			if first.subscribed[a.camera()] != relayHasClient || second.subscribed[a.camera()] {
-				t.Errorf("pulled still: %v, %v", first.subscribed, second.subscribed)
+				t.Errorf("still subscribed: %v, %v", first.subscribed, second.subscribed)
 			}
 		})
 	}
@@ -112,7 +112,7 @@ var headerVariants = map[string]headerVariant{
 		b[0] |= 0x20
 		return append(b, 0, 0, 3)
 	},
-	"a mark of its own making": func(t testing.TB, b []byte) []byte {
+	"a forged relay header extension": func(t testing.TB, b []byte) []byte {
 		return packet.AppendWithRelayExtension(nil, b, packet.NewRelayExtension(7).WithCycle(99).WithVideo(true, &packet.Descriptor{}))
 	},
 }
@@ -149,7 +149,7 @@ func TestPayloadsCrossMeshUnchanged(t *testing.T) {
 				m.wait(100 * time.Millisecond)
 				ssrc, _ := b.ssrc(a.camera())
 				got := b.egress.takeRTP(t)
-				if name != "a mark of its own making" {
+				if name != "a forged relay header extension" {
 					checkNoRelayExtension(t, got)
 				}
 				got = checkReceived(t, got, ssrc, 0)
@@ -165,7 +165,7 @@ func TestPayloadsCrossMeshUnchanged(t *testing.T) {
 						t.Fatalf("packet %d: %+v went out as %+v", i, was.Header, p.Header)
 					}
 					if name == "one-byte extensions" && (len(p.GetExtension(5)) != 2 || bytes.Equal(p.GetExtension(3), []byte{9, 9, 9})) {
-						t.Fatalf("packet %d: the leg's own numbers are missing: %+v", i, p.Header)
+						t.Fatalf("packet %d: TWCC sequence number or abs-send-time not rewritten: %+v", i, p.Header)
 					}
 				}
 				// Between nodes, nothing is rewritten.
@@ -242,14 +242,14 @@ func TestRouteChange(t *testing.T) {
 	checkNoRelayExtension(t, got)
 	ssrc, _ := b.ssrc(a.camera())
 	if n := len(checkReceived(t, got, ssrc, 0)); n < 13*25*3 {
-		t.Errorf("%d packets of video", n)
+		t.Errorf("%d video packets", n)
 	}
 	mic, _ := b.ssrc(a.mic())
 	if n := len(checkReceived(t, got, mic, 0)); n < 13*50 {
-		t.Errorf("%d packets of audio", n)
+		t.Errorf("%d audio packets", n)
 	}
 	if n := m.nodes[2].remotes[1].Counters(); n.Duplicates < 100 {
-		t.Errorf("the test shows nothing: %d packets came twice", n.Duplicates)
+		t.Errorf("the routes did not overlap: only %d duplicates", n.Duplicates)
 	}
 }
 
@@ -269,6 +269,6 @@ func TestKeyframeRequestsAreMergedAcrossHops(t *testing.T) {
 	}
 	m.play(a, 2*time.Second, 0)
 	if first.plis-p1 != 1 || second.plis-p2 != 1 || a.Counters().PLIsSent-asked != 1 {
-		t.Errorf("asked %d, %d, %d times", second.plis-p2, first.plis-p1, a.Counters().PLIsSent-asked)
+		t.Errorf("%d, %d and %d PLIs on the three hops, want one each", second.plis-p2, first.plis-p1, a.Counters().PLIsSent-asked)
 	}
 }

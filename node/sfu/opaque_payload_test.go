@@ -52,7 +52,7 @@ func TestPayloadsAreUnchanged(t *testing.T) {
 			}
 			retransmitted := b.egress.takeRTP(t)
 			if len(got) != len(in) || len(retransmitted) != 50 {
-				t.Fatalf("%d packets and %d again of %d", len(got), len(retransmitted), len(in))
+				t.Fatalf("%d packets and %d retransmissions of %d", len(got), len(retransmitted), len(in))
 			}
 			for i, m := range append(got, retransmitted...) {
 				body := m.Payload

@@ -29,7 +29,7 @@ func TestPlainMode(t *testing.T) {
 	}
 	for _, m := range effectsOf[VideoMap](fx) {
 		if m.To == b.id {
-			t.Error("a map for somebody in plain mode")
+			t.Error("a receiver in plain mode got a VideoMap")
 		}
 	}
 	b.setConstraints(1, 180)

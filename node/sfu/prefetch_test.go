@@ -84,7 +84,7 @@ func TestPacketDuringCacheReplayIsNotLost(t *testing.T) {
 	to.wait(300 * time.Millisecond)
 	for _, p := range []*client{a2, c2} {
 		if asked := p.egress.takePLIs(t); len(asked) != 0 {
-			t.Errorf("%d key frames were asked for", len(asked))
+			t.Errorf("%d keyframe requests", len(asked))
 		}
 	}
 }

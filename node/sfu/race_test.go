@@ -104,6 +104,6 @@ func TestTableGrowsWhileThePacketSideWrites(t *testing.T) {
 	}
 	wg.Wait()
 	if got := s.table.Load().targets; len(got) != 1001 || got[0].slot != first || !got[0].layerMask().has(1) {
-		t.Errorf("%d targets, the first takes %b", len(got), got[0].layerMask())
+		t.Errorf("%d targets, the first has mask %b", len(got), got[0].layerMask())
 	}
 }

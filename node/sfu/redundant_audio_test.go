@@ -43,7 +43,7 @@ func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 	}
 	play(5*time.Second, 100)
 	if lost, toB, toC := play(60*time.Second, 100); lost > 0.01 || toB < 2.5 || toC != 1 {
-		t.Errorf("%.1f %% lost, each sent %.2f times to who loses some and %.2f to the other", 100*lost, toB, toC)
+		t.Errorf("%.1f %% lost, each sent %.2f times to the lossy receiver and %.2f to the other", 100*lost, toB, toC)
 	}
 	if _, toB, _ := play(10*time.Second, 20); toB != 1 {
 		t.Errorf("silence is sent %.2f times", toB)
@@ -51,7 +51,7 @@ func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 	loss = 0
 	play(20*time.Second, 20)
 	if _, toB, _ := play(10*time.Second, 100); toB != 1 {
-		t.Errorf("sent %.2f times when nothing gets lost any more", toB)
+		t.Errorf("sent %.2f times after the loss ended", toB)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestRedundancyLeavesBandwidthForVideo(t *testing.T) {
 		r.update(0.1, 0)
 		r.fit(c.audio, c.limit)
 		if r.update(0.1, 0); r.copies != c.copies {
-			t.Errorf("%d of %d bits a second: %d times more, want %d", c.audio, c.limit, r.copies, c.copies)
+			t.Errorf("%d of %d bit/s: %d copies, want %d", c.audio, c.limit, r.copies, c.copies)
 		}
 	}
 }

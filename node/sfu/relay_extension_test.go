@@ -64,7 +64,7 @@ func TestOriginWritesRelayExtension(t *testing.T) {
 	}
 	for i, m := range ms {
 		if !m.Present() || m.Keyframe() != (i == 0 || i == 3) || int(m.Encoding()) != out.encodings[i] || out.encodings[i] != []int{0, 0, 0, 1, 1, 1, 1, 1, 1, 0}[i] {
-			t.Errorf("packet %d of encoding %d: mark %x", i, out.encodings[i], uint64(m))
+			t.Errorf("packet %d of encoding %d: relay header extension %x", i, out.encodings[i], uint64(m))
 		}
 		if level, ok := m.Level(); ok != (i == 9) || ok && level != 100 {
 			t.Errorf("packet %d: level %d, %v", i, level, ok)
@@ -118,13 +118,13 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 	a.sendFrames(true, 0)
 	a.sendAudio(9)
 	if diff := cmp.Diff([]Class{ClassSpeaker, ClassSpeaker, ClassSpeaker, ClassAudio}, out.classes); diff != "" {
-		t.Errorf("of the dominant speaker: %s", diff)
+		t.Errorf("classes of the dominant speaker: %s", diff)
 	}
 	r.apply(r.room.SetDominant(r.now, endpoint(9), nil))
 	out.clear()
 	a.sendFrames(false, 0)
 	if out.classes[0] != ClassVideo {
-		t.Errorf("of a dominant speaker of before: class %d", out.classes[0])
+		t.Errorf("previous dominant speaker: class %d", out.classes[0])
 	}
 }
 
@@ -138,11 +138,11 @@ func TestExtendedSequenceNumbersIncrease(t *testing.T) {
 		sendVideo()
 		numbers, ms := out.marks()
 		if len(numbers) == 0 {
-			t.Fatal("nothing")
+			t.Fatal("no packets were relayed")
 		}
 		for i := range ms {
 			if out.encodings[i] != 1 {
-				t.Fatal("another encoding")
+				t.Fatal("the wrong encoding was relayed")
 			}
 		}
 		return numbers

@@ -44,7 +44,7 @@ func TestRelayRetransmitsOncePerRTT(t *testing.T) {
 	}
 	r.now = r.now.Add(79 * time.Millisecond)
 	if n := len(ask()); n != 0 {
-		t.Errorf("%d packets again within a round trip", n)
+		t.Errorf("%d retransmissions within a round trip", n)
 	}
 	r.now = r.now.Add(time.Millisecond)
 	if diff := cmp.Diff(want, ask()); diff != "" {
@@ -209,7 +209,7 @@ func FuzzBetweenNodes(f *testing.F) {
 				continue // it was malformed on arrival
 			}
 			if packet.ReadRelayExtension(b).Present() {
-				t.Fatalf("a client got the mark of %x", b)
+				t.Fatalf("a client got the relay header extension in %x", b)
 			}
 		}
 	})

@@ -10,7 +10,7 @@ import (
 // A link carries each encoding that a receiver behind it wants. A node that handles one encoding at a time gets the
 // highest of them, regardless of what is wanted at the origin.
 func TestLayerSelectionAcrossLink(t *testing.T) {
-	for name, single := range map[string]bool{"each for itself": false, "one at a time": true} {
+	for name, single := range map[string]bool{"parallel encodings": false, "single encoding": true} {
 		t.Run(name, func(t *testing.T) {
 			m, a, c, bs := twoNodesWithMode(t, 3, 2, single)
 			at := m.nodes[0].join(2, 1)
@@ -121,7 +121,7 @@ func TestReorderedKeyframeStarts(t *testing.T) {
 			rt.Fatalf("encoding %d for %d", got, height)
 		}
 		if c.plis != asked {
-			rt.Fatalf("%d key frames asked for because of order", c.plis-asked)
+			rt.Fatalf("%d keyframe requests caused by reordering", c.plis-asked)
 		}
 		ssrc, _ := bs[0].ssrc(a.camera())
 		checkReceived(rt, bs[0].egress.takeRTP(t), ssrc, 1<<16)
@@ -143,7 +143,7 @@ func TestStreamIsContinuousAcrossLink(t *testing.T) {
 			case 2:
 				c.loss = rapid.SampledFrom([]float64{0, 0.02, 0.3}).Draw(rt, "loss")
 			case 3:
-				c.duplication = rapid.SampledFrom([]float64{0, 0.5}).Draw(rt, "twice")
+				c.duplication = rapid.SampledFrom([]float64{0, 0.5}).Draw(rt, "duplication")
 			case 4:
 				c.jitter = time.Duration(rapid.IntRange(0, 100).Draw(rt, "jitter")) * time.Millisecond
 			case 5:
@@ -168,7 +168,7 @@ func TestStreamIsContinuousAcrossLink(t *testing.T) {
 			rt.Fatalf("encoding %d at the end", tail[0].layer)
 		}
 		if m.nodes[1].room.sources[a.camera()].encodings[2].missing.HasMissing() {
-			rt.Fatal("something is missing still")
+			rt.Fatal("packets are still missing")
 		}
 	})
 }

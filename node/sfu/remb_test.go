@@ -29,7 +29,7 @@ func testREMB(t *testing.T, where placement) {
 				step.layer, step.padded = 2, false
 			}
 			if padding := s.rtxSeq - before; s.currentLayer.Load() != step.layer || s.droppedTemporal > 0 || padding > 150 != step.padded || padding > 300 {
-				t.Errorf("REMB alone %v, %+v: rung %d less %d temporal layers, %d packets of padding", alone, step, s.currentLayer.Load(), s.droppedTemporal, padding)
+				t.Errorf("REMB alone %v, %+v: layer %d with %d temporal layers dropped, %d padding packets", alone, step, s.currentLayer.Load(), s.droppedTemporal, padding)
 			}
 		}
 	}

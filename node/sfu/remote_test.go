@@ -90,7 +90,7 @@ func TestGapLongerThanSequenceCycle(t *testing.T) {
 			f.deliver(0, 7+n>>16, false, f.a.frame(0, false)...)
 			f.wait(40 * time.Millisecond)
 			if n := len(f.takeVideo(t)); n != 0 || f.up.keyframes != 1 || len(f.up.lost) != 0 {
-				t.Errorf("%d packets, %d key frames asked for, %v lost", n, f.up.keyframes, f.up.lost)
+				t.Errorf("%d packets, %d keyframe requests, %v lost", n, f.up.keyframes, f.up.lost)
 			}
 			f.deliver(0, 7+n>>16, true, f.a.frame(0, true)...)
 			after := f.takeVideo(t)
@@ -136,7 +136,7 @@ func TestDuplicatesFromTwoRoutes(t *testing.T) {
 	seen := map[uint16]bool{}
 	for _, m := range got {
 		if seen[m.SequenceNumber] {
-			t.Fatalf("number %d twice", m.SequenceNumber)
+			t.Fatalf("sequence number %d twice", m.SequenceNumber)
 		}
 		seen[m.SequenceNumber] = true
 	}
@@ -162,7 +162,7 @@ func TestFirstPacketIsReordered(t *testing.T) {
 	ssrc, rtx := f.b.ssrc(f.a.camera())
 	f.b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: got[0].SequenceNumber + 1}}})
 	if n := len(withSSRC(f.b.egress.takeRTP(t), rtx)); n != 1 {
-		t.Errorf("the one that came too early is not there: %d packets", n)
+		t.Errorf("the packet that arrived early is not cached: %d packets", n)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestStaleKeyframeDoesNotSwitch(t *testing.T) {
 	f.wait(100 * time.Millisecond)
 	got := f.takeVideo(t)
 	if len(got) != 6 || got[0].layer != 2 || f.up.keyframes != 0 {
-		t.Errorf("%d packets, the first of encoding %d, %d key frames asked for", len(got), got[0].layer, f.up.keyframes)
+		t.Errorf("%d packets, the first of encoding %d, %d keyframe requests", len(got), got[0].layer, f.up.keyframes)
 	}
 	f.deliver(0, 1<<24-1, true, f.a.frame(0, true)...)
 	f.deliver(0, 10, true, f.a.frame(0, true)...)
@@ -260,14 +260,14 @@ func TestNACKAndPLIToUpstream(t *testing.T) {
 	}
 	lost := f.a.seq[0] - uint16(3*(f.now.Sub(start)/(20*time.Millisecond))) - 2
 	if !slices.Equal(f.up.lost, []uint16{lost, lost}) || f.up.keyframes != 1 {
-		t.Errorf("asked for %v, want %d twice; %d key frames", f.up.lost, lost, f.up.keyframes)
+		t.Errorf("NACKed %v, want %d twice; %d keyframe requests", f.up.lost, lost, f.up.keyframes)
 	}
 	f.wait(600 * time.Millisecond)
 	f.deliver(0, 1, false, f.a.frame(0, false)...)
 	f.b.sendRTCP(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 	f.wait(20 * time.Millisecond)
 	if f.up.keyframes != 2 {
-		t.Errorf("%d key frames after a second without one", f.up.keyframes)
+		t.Errorf("%d keyframe requests after a second without a keyframe", f.up.keyframes)
 	}
 }
 
@@ -306,18 +306,18 @@ func TestRemoteBecomesLocalAndBack(t *testing.T) {
 	a.seq = f.a.seq
 	a.sendFrames(true, 0)
 	if n := len(f.takeVideo(t)); n != 3 {
-		t.Errorf("%d packets from here", n)
+		t.Errorf("%d packets from the local participant", n)
 	}
 	old.RTP("upstream", f.a.camera(), 0, f.a.frame(0, true)[0], f.now)
 	if n := len(f.takeVideo(t)); n != 0 {
-		t.Error("the one of before is still heard")
+		t.Error("the replaced Remote is still forwarded")
 	}
 	f.m = f.room.JoinRemote(f.now, a.id, f.up)
 	delete(f.clients, 1)
 	f.apply(f.room.SetSources(f.now, a.id, a.sources(1)))
 	f.deliver(0, 9, true, f.a.frame(0, true)...)
 	if n := len(f.takeVideo(t)); n != 3 {
-		t.Errorf("%d packets from there", n)
+		t.Errorf("%d packets from the remote participant", n)
 	}
 }
 
@@ -331,16 +331,16 @@ func TestMissingKeyframeStartOfNewEncoding(t *testing.T) {
 	f.deliver(1, 5, false, key[1:]...)
 	f.wait(20 * time.Millisecond)
 	if f.up.keyframes != 0 || len(f.takeVideo(t)) != 0 {
-		t.Error("no patience")
+		t.Error("did not wait for the start of the keyframe")
 	}
 	f.deliver(1, 5, false, f.a.frame(1, false)...)
 	f.wait(40 * time.Millisecond)
 	if f.up.keyframes != 1 || f.up.encoding != 1 {
-		t.Errorf("%d key frames asked for, of encoding %d", f.up.keyframes, f.up.encoding)
+		t.Errorf("%d keyframe requests, of encoding %d", f.up.keyframes, f.up.encoding)
 	}
 	f.deliver(1, 5, true, key[0])
 	if got := f.takeVideo(t); len(got) != 1 || got[0].layer != 1 {
-		t.Errorf("%d packets when it comes", len(got))
+		t.Errorf("%d packets after the keyframe start arrived", len(got))
 	}
 }
 
@@ -354,7 +354,7 @@ func TestChosenEncodingStops(t *testing.T) {
 		f.wait(20 * time.Millisecond)
 	}
 	if f.up.keyframes != 1 || f.up.encoding != 0 {
-		t.Errorf("%d key frames asked for, of encoding %d", f.up.keyframes, f.up.encoding)
+		t.Errorf("%d keyframe requests, of encoding %d", f.up.keyframes, f.up.encoding)
 	}
 }
 
@@ -373,6 +373,6 @@ func TestRelayForwardsBeforeFirstKeyframe(t *testing.T) {
 	out.clear()
 	y.Feedback(f.a.camera(), 1, compound(t, nackOf(f.a.seq[1]-3)), f.now)
 	if len(out.rtp) != 1 || packet.ReadRelayExtension(out.rtp[0]).Cycle() != 5 {
-		t.Errorf("%d packets again", len(out.rtp))
+		t.Errorf("%d retransmissions", len(out.rtp))
 	}
 }

@@ -31,7 +31,7 @@ func TestLipSync(t *testing.T) {
 	audio, video := withSSRC(got, mic), withSSRC(got, camera)
 	taken := r.now
 	if len(audio) != 1 || len(video) != 6 {
-		t.Fatalf("%d packets of sound, %d of picture", len(audio), len(video))
+		t.Fatalf("%d audio packets, %d video packets", len(audio), len(video))
 	}
 	a.sendRTCP(&rtcp.SenderReport{SSRC: cameraSSRC(1), NTPTime: theirs(r.now), RTPTime: videoBase + 10_000 + rtpTicks(r.now.Sub(startTime), 90000)})
 	r.now = r.now.Add(30 * time.Millisecond) // the second report is slower
@@ -58,10 +58,10 @@ func TestLipSync(t *testing.T) {
 		t.Fatalf("reports of %d streams", len(at))
 	}
 	if d := at[camera].Sub(at[mic]); d < -2*time.Millisecond || d > 2*time.Millisecond {
-		t.Errorf("picture and sound are %v apart", d)
+		t.Errorf("video and audio are %v apart", d)
 	}
 	if d := at[camera].Sub(taken); d < -2*time.Millisecond || d > 2*time.Millisecond {
-		t.Errorf("the picture was taken %v off", d)
+		t.Errorf("the video's capture time is off by %v", d)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestFastestReportSetsClockOffset(t *testing.T) {
 	}
 	now := theirs.Add(time.Minute) // the sender's clock was stepped
 	if got := c.toLocal(theirs, now); !got.Equal(now) {
-		t.Errorf("after their clock was set: %v, want %v", got, now)
+		t.Errorf("after the sender's clock was stepped: %v, want %v", got, now)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestOneSenderReportPerSecond(t *testing.T) {
 	r.wait(5 * time.Second)
 	for _, p := range b.egress.takeRTCP(t) {
 		if _, ok := p.(*rtcp.SenderReport); ok {
-			t.Fatal("report of a stream that is silent")
+			t.Fatal("sender report for an idle stream")
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestRoundTripTime(t *testing.T) {
 	}
 	b.sendRTCP(&rtcp.ReceiverReport{Reports: []rtcp.ReceptionReport{{SSRC: mic, LastSenderReport: sent + 1<<20}, {SSRC: 5, LastSenderReport: 5}}})
 	if d := b.rttOrDefault(); d > 52*time.Millisecond {
-		t.Errorf("round trip %v after nonsense", d)
+		t.Errorf("round trip %v after invalid report blocks", d)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestReportsUseSignaledSSRC(t *testing.T) {
 	}
 	for _, s := range b.down.slots {
 		if s.ssrc == audio || s.ssrc == video || s.rtx == audio || s.rtx == video {
-			t.Errorf("slot of %s is on an SSRC of the node's own", s.source.name)
+			t.Errorf("the slot of %s uses one of the node's own SSRCs", s.source.name)
 		}
 	}
 	b.sendFrames(true, 0)

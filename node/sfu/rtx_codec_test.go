@@ -33,7 +33,7 @@ func TestRTXAcrossCodecChanges(t *testing.T) {
 		}
 		m := retransmitted[0]
 		if !m.isRTX || m.codec != want.codec || m.frame != want.frame || m.Timestamp != want.Timestamp {
-			t.Errorf("sent again: %+v, frame %d, of %+v, frame %d", m.Header, m.frame, want.Header, want.frame)
+			t.Errorf("retransmitted: %+v, frame %d, of %+v, frame %d", m.Header, m.frame, want.Header, want.frame)
 		}
 		if diff := cmp.Diff(want.Payload, m.Payload[2:]); diff != "" {
 			t.Errorf("codec %d: %s", m.codec, diff)

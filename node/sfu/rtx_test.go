@@ -46,14 +46,14 @@ func TestNACKIsAnsweredFromCache(t *testing.T) {
 		t.Errorf("retransmissions are numbered %d, %d", got[0].SequenceNumber, got[1].SequenceNumber)
 	}
 	if n := len(nack(sent[4].SequenceNumber)); n != 0 {
-		t.Error("sent again within a round trip")
+		t.Error("retransmitted within a round trip")
 	}
 	r.now = r.now.Add(defaultRTT)
 	if n := len(nack(sent[4].SequenceNumber)); n != 1 {
-		t.Error("not sent again after a round trip")
+		t.Error("not retransmitted after a round trip")
 	}
 	if n := len(nack(sent[11].SequenceNumber+1, sent[0].SequenceNumber-1)); n != 0 {
-		t.Error("packets that were never sent")
+		t.Error("retransmitted packets that were never sent")
 	}
 }
 
@@ -70,7 +70,7 @@ func TestRTXAcrossLayerSwitch(t *testing.T) {
 		b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{want.SequenceNumber})})
 		got := b.egress.takeRTP(t)
 		if len(got) != 1 {
-			t.Fatalf("packet %d of encoding %d was not sent again", want.SequenceNumber, want.layer)
+			t.Fatalf("packet %d of encoding %d was not retransmitted", want.SequenceNumber, want.layer)
 		}
 		_, body := unwrapRTX(got[0])
 		if diff := cmp.Diff(want.Payload, body); diff != "" || got[0].Timestamp != want.Timestamp {
@@ -133,7 +133,7 @@ func TestUplinkLossIsRepairedForAllReceivers(t *testing.T) {
 	for _, p := range a.egress.takeRTCP(t) {
 		if p, ok := p.(*rtcp.TransportLayerNack); ok {
 			if p.MediaSSRC != cameraSSRC(0) {
-				t.Errorf("asked about %d", p.MediaSSRC)
+				t.Errorf("NACK for SSRC %d", p.MediaSSRC)
 			}
 			for _, n := range p.Nacks {
 				asked = append(asked, n.PacketList()...)
@@ -142,7 +142,7 @@ func TestUplinkLossIsRepairedForAllReceivers(t *testing.T) {
 	}
 	want := uint16(lost[1][2])<<8 | uint16(lost[1][3])
 	if diff := cmp.Diff([]uint16{want}, asked); diff != "" {
-		t.Fatalf("asked: %s", diff)
+		t.Fatalf("NACKed: %s", diff)
 	}
 	a.send(wrapRTX(lost[1], 0, 7))
 	for _, p := range []*client{b, c} {
@@ -203,7 +203,7 @@ func TestUnrecoveredLossRequestsKeyframe(t *testing.T) {
 		asked += len(a.egress.takePLIs(t))
 	}
 	if asked == 0 {
-		t.Error("no key frame was asked for")
+		t.Error("no keyframe was requested")
 	}
 }
 
@@ -226,11 +226,11 @@ func TestUplinkOutage(t *testing.T) {
 	}
 	r.wait(20 * time.Millisecond)
 	if asked := a.egress.takePLIs(t); !slices.Contains(asked, cameraSSRC(0)) {
-		t.Error("no key frame is asked for")
+		t.Error("no keyframe was requested")
 	}
 	a.sendFrames(false, 0)
 	if n := len(b.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets of before the outage, or that need them", n)
+		t.Errorf("%d packets from before the outage, or that depend on them", n)
 	}
 	a.sendFrames(true, 0)
 	a.sendFrames(false, 0)
@@ -254,7 +254,7 @@ func TestLateEndOfStaticFrameIsForwarded(t *testing.T) {
 	a.send(wrapRTX(slide[2], 0, 1))
 	r.wait(20 * time.Millisecond)
 	if got, asked := b.egress.takeRTP(t), a.egress.takePLIs(t); len(got) != 1 || len(asked) != 0 {
-		t.Errorf("%d packets, and key frames asked for of %v", len(got), asked)
+		t.Errorf("%d packets, PLIs for %v", len(got), asked)
 	}
 }
 
@@ -275,6 +275,6 @@ func TestNACKForEmptySlot(t *testing.T) {
 	r.apply(r.room.Leave(r.now, b.id))
 	c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: lost.SSRC, Nacks: []rtcp.NackPair{{PacketID: lost.SequenceNumber}}})
 	if got := c.egress.takeRTP(t); len(got) != 1 || got[0].sender != a.n {
-		t.Errorf("sent again: %v", got)
+		t.Errorf("retransmitted: %v", got)
 	}
 }

@@ -34,7 +34,7 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 		t.Errorf("last-N: %s", diff)
 	}
 	if n := len(setDominant(c.id, a.id, d.id)); n != 0 {
-		t.Error("the same word again is told")
+		t.Error("an unchanged dominant speaker was announced again")
 	}
 	r.sendSpeech(2*time.Second, 1)
 	fx := r.effects()
@@ -60,13 +60,13 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 	r.apply(r.room.Leave(r.now, e.id))
 	delete(r.clients, 5)
 	if n := len(effectsOf[Dominant](r.room.Describe(a.id))); n != 0 {
-		t.Error("somebody who left is dominant")
+		t.Error("a participant that left is the dominant speaker")
 	}
 }
 
 // The detector uses the audio level in the relay header extension, or the client's own if that extension is absent.
 func TestRemoteAudioLevelsAreDetected(t *testing.T) {
-	for name, marked := range map[string]bool{"marked": true, "not marked": false} {
+	for name, marked := range map[string]bool{"with relay extension": true, "without relay extension": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.join(2, 1)

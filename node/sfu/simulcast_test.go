@@ -64,14 +64,14 @@ func testSwitchDownWhenEncodingStops(t *testing.T, where placement) {
 	a.streamVideo(time.Second, b.egress, 0, 1, 2)
 	got := a.streamVideo(time.Second, b.egress, 0, 1)
 	if len(got) == 0 || got[0].layer != 1 || got[len(got)-1].layer != 1 {
-		t.Fatalf("%d packets after the highest encoding fell silent", len(got))
+		t.Fatalf("%d packets after the highest encoding stopped", len(got))
 	}
 	if n := len(got) / 3; n < 8 {
-		t.Errorf("%d frames of 25 in the second that it took", n)
+		t.Errorf("%d of 25 frames in the second of the switch", n)
 	}
 	got = a.streamVideo(time.Second, b.egress, 0, 1, 2)
 	if got[len(got)-1].layer != 2 {
-		t.Error("does not go up when the highest encoding comes back")
+		t.Error("no switch up when the highest encoding resumes")
 	}
 }
 
@@ -172,7 +172,7 @@ func TestSenderRestartsSequenceNumbers(t *testing.T) {
 	a.sendFrames(false, 0)
 	a.sendFrames(false, 0)
 	if n := len(b.egress.takeRTP(t)); n != 0 {
-		t.Errorf("%d packets before a key frame", n)
+		t.Errorf("%d packets before a keyframe", n)
 	}
 	a.egress.takeRTCP(t)
 	a.sendFrames(false, 0)
@@ -183,11 +183,11 @@ func TestSenderRestartsSequenceNumbers(t *testing.T) {
 		case *rtcp.PictureLossIndication:
 			asked++
 		case *rtcp.TransportLayerNack:
-			t.Error("asks for packets of before")
+			t.Error("NACK for packets from before the restart")
 		}
 	}
 	if asked != 1 {
-		t.Errorf("%d key frames asked for", asked)
+		t.Errorf("%d keyframe requests", asked)
 	}
 	a.sendFrames(true, 0)
 	a.sendFrames(false, 0)
@@ -204,7 +204,7 @@ func TestSenderRestartsSequenceNumbers(t *testing.T) {
 	b.egress.takeRTP(t)
 	b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{before[1].SequenceNumber})})
 	if n := len(b.egress.takeRTP(t)); n != 0 {
-		t.Error("a packet of before was sent again")
+		t.Error("a packet from before the restart was retransmitted")
 	}
 }
 
@@ -265,12 +265,12 @@ func TestSimulcastStreamIsContinuous(t *testing.T) {
 					rt.Fatalf("switch from encoding %d to %d with a step of %d, start %d", x.layer, y.layer, step, y.vp8.S)
 				}
 				if pictureIDStep != 1 || y.vp8.TL0PICIDX != x.vp8.TL0PICIDX+1 {
-					rt.Fatalf("switch with picture id %d after %d", y.vp8.PictureID, x.vp8.PictureID)
+					rt.Fatalf("switch with picture ID %d after %d", y.vp8.PictureID, x.vp8.PictureID)
 				}
 			case step > 6:
 				rt.Fatalf("%d packets missing, at most every third of a frame was lost", step-1)
 			case pictureIDStep > 2:
-				rt.Fatalf("picture id %d after %d", y.vp8.PictureID, x.vp8.PictureID)
+				rt.Fatalf("picture ID %d after %d", y.vp8.PictureID, x.vp8.PictureID)
 			}
 		}
 	})

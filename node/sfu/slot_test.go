@@ -39,7 +39,7 @@ func TestSlotsAreReusedWhenLastNIsSmall(t *testing.T) {
 		t.Errorf("forwarded: %s", diff)
 	}
 	if fx := ask(a.camera(), d.camera()); len(fx) != 0 {
-		t.Errorf("the same again: %+v", fx)
+		t.Errorf("unchanged constraints caused effects: %+v", fx)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestOneSlotFollowsItsSources(t *testing.T) {
 			t.Fatalf("packet %d of sender %d: %+v", i, m.sender, m.Header)
 		}
 		if i > 0 && m.vp8.PictureID != (got[0].vp8.PictureID+uint16(i/3))&0x7fff {
-			t.Fatalf("packet %d: picture id %d", i, m.vp8.PictureID)
+			t.Fatalf("packet %d: picture ID %d", i, m.vp8.PictureID)
 		}
 		if i%3 == 0 && i > 0 && int32(m.Timestamp-got[i-1].Timestamp) <= 0 {
 			t.Fatalf("packet %d: timestamp %d after %d", i, m.Timestamp, got[i-1].Timestamp)
@@ -94,10 +94,10 @@ func TestLeavingEmptiesSlots(t *testing.T) {
 		}
 	}
 	if n := len(effectsOf[VideoMap](fx)); n != 2 {
-		t.Errorf("%d maps of video, want one for each who is left", n)
+		t.Errorf("%d video maps, want one per remaining participant", n)
 	}
 	if n := len(effectsOf[AudioMap](fx)); n != 2 {
-		t.Errorf("%d maps of audio, want one for each who is left", n)
+		t.Errorf("%d audio maps, want one per remaining participant", n)
 	}
 	if diff := cmp.Diff([]Forwarded{{b.id, names(c.camera())}, {c.id, names(b.camera())}}, effectsOf[Forwarded](fx)); diff != "" {
 		t.Errorf("forwarded: %s", diff)
@@ -105,7 +105,7 @@ func TestLeavingEmptiesSlots(t *testing.T) {
 	a.sendFrames(true, 0)
 	a.sendAudio(100)
 	if len(b.egress.takeRTP(t)) != 0 {
-		t.Error("media of somebody who left")
+		t.Error("got media of a participant that left")
 	}
 	for _, s := range r.room.Report(r.now) {
 		if s.Receivers != 1 {
@@ -135,7 +135,7 @@ func TestAudioSlotsFollowVoiceActivity(t *testing.T) {
 		}
 	}
 	if left == nil {
-		t.Fatal("nobody is without a slot")
+		t.Fatal("every microphone has a slot")
 	}
 	r.wait(2 * time.Second)
 	left.sendAudio(100)
@@ -143,7 +143,7 @@ func TestAudioSlotsFollowVoiceActivity(t *testing.T) {
 	b.egress.takeRTP(t)
 	left.sendAudio(100)
 	if got := b.egress.takeRTP(t); len(got) != 1 || got[0].sender != left.n {
-		t.Errorf("%d packets of somebody who began to speak", len(got))
+		t.Errorf("%d packets of a participant that started speaking", len(got))
 	}
 }
 
@@ -170,26 +170,26 @@ func TestLargeRoomCoalescesAssignments(t *testing.T) {
 		r.apply(r.room.Leave(r.now, r.clients[n].id))
 	}
 	if n, _ := told(); n > 1 {
-		t.Errorf("somebody was told %d times of five who left at once", n)
+		t.Errorf("%d audio maps for five simultaneous leaves", n)
 	}
 	r.wait(2 * assignInterval)
 	n, last := told()
 	if n == 0 || n > 2 {
-		t.Errorf("somebody was told %d times in the end", n)
+		t.Errorf("%d audio maps after the deferred assignment", n)
 	}
 	first := gone[0]
 	for _, m := range last.Mapped {
 		if m.Owner == first.id {
-			t.Error("who left is still mapped")
+			t.Error("a participant that left is still mapped")
 		}
 	}
 	if ssrc, _ := stays.ssrc(first.mic()); ssrc != 0 {
-		t.Error("who left still has a slot")
+		t.Error("a participant that left still has a slot")
 	}
 	stays.egress.takeRTP(t)
 	r.clients[10].sendAudio(20)
 	if len(stays.egress.takeRTP(t)) != 1 {
-		t.Error("who stayed is not heard")
+		t.Error("a remaining participant is not forwarded")
 	}
 }
 
@@ -216,7 +216,7 @@ func TestSourceChanges(t *testing.T) {
 	foreign := []room.Source{{Name: b.camera(), Encodings: []room.Encoding{{SSRC: 1}}}}
 	r.apply(r.room.SetSources(r.now, a.id, append(a.sources(1), foreign...)))
 	if len(r.effects()) != 0 || r.room.sources[b.camera()].owner != b.Participant {
-		t.Error("a source of somebody else was taken")
+		t.Error("another participant's source was accepted")
 	}
 }
 
@@ -261,7 +261,7 @@ func TestNewSourceGracePeriod(t *testing.T) {
 	a := r.join(1, 1)
 	r.wait(newSourceGrace - 100*time.Millisecond)
 	if fx := effectsOf[SenderConstraints](r.effects()); len(fx) != 0 {
-		t.Errorf("told %+v", fx)
+		t.Errorf("sender constraints during the grace period: %+v", fx)
 	}
 	r.wait(200 * time.Millisecond)
 	if diff := cmp.Diff([]SenderConstraints{{a.camera(), 0}}, effectsOf[SenderConstraints](r.effects())); diff != "" {
@@ -292,7 +292,7 @@ func TestSlotOpensAtOnceWithoutEffects(t *testing.T) {
 	}
 	a.sendAudio(1)
 	if n := len(b.egress.takeRTP(t)); n != 1 {
-		t.Errorf("%d packets of audio, want 1", n)
+		t.Errorf("%d audio packets, want 1", n)
 	}
 }
 

@@ -107,7 +107,7 @@ type encodingState struct {
 	interrupted     bool // an outage occurred and no keyframe has arrived since
 	// extendedSeq is the 40-bit form of stats.HighestSeq that other nodes see. It is maintained for local participants.
 	extendedSeq     uint64
-	maxTemporal     uint8     // highest temporal layer since the last key frame
+	maxTemporal     uint8     // highest temporal layer since the last keyframe
 	reportRelayedAt time.Time // when a sender report was last relayed to other nodes
 
 	mu              sync.Mutex

@@ -73,7 +73,7 @@ func TestSubscriptionWaitsForSource(t *testing.T) {
 		r.apply(r.room.Subscribe(r.now, "far", name, []int{720}))
 	}
 	if n := len(r.room.relays["far"].subscriptions); n != 2 {
-		t.Errorf("%d pulls are kept", n)
+		t.Errorf("%d subscriptions are kept", n)
 	}
 	sent := func() int {
 		out.clear()
@@ -105,7 +105,7 @@ func TestSubscriptionWaitsForSource(t *testing.T) {
 	r.apply(r.room.Subscribe(r.now, "far", a.camera(), nil))
 	r.apply(r.room.SetSources(r.now, a.id, a.sources(1)))
 	if n := sent(); n != 1 {
-		t.Errorf("%d packets, want sound alone", n)
+		t.Errorf("%d packets, want audio only", n)
 	}
 	r.apply(r.room.LeaveRelay(r.now, "far"))
 	if n := sent(); n != 0 {
@@ -120,7 +120,7 @@ func TestSubscriptionsAreBounded(t *testing.T) {
 		r.room.Subscribe(r.now, "far", room.SourceName(fmt.Sprintf("%08x-v0", i)), []int{720})
 	}
 	if n := len(y.subscriptions); n != maxSubscriptions || y.Counters().SubscriptionsRefused != 10 {
-		t.Errorf("%d pulls, %+v", n, y.Counters())
+		t.Errorf("%d subscriptions, %+v", n, y.Counters())
 	}
 }
 
@@ -140,7 +140,7 @@ func TestNewSubscriptionRequestsKeyframe(t *testing.T) {
 	}
 	r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{180}))
 	if n := len(a.egress.takePLIs(t)); n != 0 {
-		t.Error("another height asks again")
+		t.Error("a change of height requested another keyframe")
 	}
 }
 
@@ -153,7 +153,7 @@ func TestUpstreamSubscriptions(t *testing.T) {
 	r.apply(r.room.SetSources(r.now, a.id, a.sources(3)))
 	r.wait(newSourceGrace - 20*time.Millisecond)
 	if fx := r.effects(); len(fx) != 0 {
-		t.Errorf("before it is old enough: %v", fx)
+		t.Errorf("during the grace period: %v", fx)
 	}
 	r.wait(20 * time.Millisecond)
 	camera := func(all ...int) Effect { return UpstreamSubscription{a.camera(), all} }
@@ -168,31 +168,31 @@ func TestUpstreamSubscriptions(t *testing.T) {
 			t.Errorf("%s: %s", what, diff)
 		}
 	}
-	expect("nobody")
+	expect("no receivers")
 	b := r.join(2, 1)
-	expect("one comes", mic(1), camera(720))
+	expect("one receiver joins", mic(1), camera(720))
 	c := r.join(3, 1)
 	c.setConstraints(-1, 720)
 	r.room.JoinRelay(r.now, "far", &relayRecorder{})
 	r.apply(r.room.Subscribe(r.now, "far", a.mic(), []int{1}))
 	r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{360}))
-	expect("more come", camera(720, 360))
+	expect("more receivers join", camera(720, 360))
 	for _, p := range []*client{b, c} {
 		r.apply(r.room.Leave(r.now, p.id))
 		delete(r.clients, p.n)
 	}
 	expect("only a relay is left", camera(360))
 	r.apply(r.room.Subscribe(r.now, "far", a.mic(), nil))
-	expect("sound is not pulled", mic())
+	expect("audio is unsubscribed", mic())
 	r.apply(r.room.LeaveRelay(r.now, "far"))
-	expect("nobody again", camera())
+	expect("no receivers again", camera())
 	r.join(2, 1)
-	expect("one comes again", mic(1), camera(720))
+	expect("a receiver joins again", mic(1), camera(720))
 	r.apply(r.room.Leave(r.now, a.id))
-	expect("it leaves")
+	expect("the sender leaves")
 	r.join(1, 1)
 	if n := len(effectsOf[UpstreamSubscription](r.effects())); n != 0 {
-		t.Error("sound of somebody local is told to be wanted")
+		t.Error("upstream subscription to a local source")
 	}
 }
 

@@ -104,7 +104,7 @@ func checkDecodable(t fataler, got []receivedPacket, holes bool) int {
 		case key && layer == at+1 && part == 0:
 			at = layer
 		case !key && part == 0 && layer != at:
-			t.Fatalf("a picture of layer %d for somebody who has %d", layer, at)
+			t.Fatalf("a frame of layer %d for a receiver at layer %d", layer, at)
 		}
 		if !holes && part != next {
 			t.Fatalf("part %d of layer %d, want %d", part, layer, next)
@@ -244,7 +244,7 @@ func TestVP9SpatialLayers(t *testing.T) {
 		for range 50 {
 			sendFrame(layers)
 			if n := len(a.egress.takePLIs(t)); n != 0 {
-				t.Fatalf("%d key frames asked for with %d layers", n, layers)
+				t.Fatalf("%d keyframe requests with %d layers", n, layers)
 			}
 		}
 		for who, want := range map[*client]int{b: layers, c: 1} {
@@ -281,7 +281,7 @@ func TestSVCStreamIsRepairable(t *testing.T) {
 					continue
 				}
 				if _, twice := have[seq]; twice && m.SSRC == ssrc {
-					rt.Fatalf("number %d twice", seq)
+					rt.Fatalf("sequence number %d twice", seq)
 				}
 				have[seq] = fmt.Sprint(len(body))
 				if !any || int16(seq-last) > 0 {
@@ -289,7 +289,7 @@ func TestSVCStreamIsRepairable(t *testing.T) {
 				}
 			}
 		}
-		for range rapid.IntRange(5, 40).Draw(rt, "pictures") {
+		for range rapid.IntRange(5, 40).Draw(rt, "frames") {
 			if rapid.IntRange(0, 5).Draw(rt, "want") == 0 {
 				b.setConstraints(-1, rapid.SampledFrom([]int{180, 360, 720}).Draw(rt, "height"))
 			}
@@ -324,7 +324,7 @@ func TestSVCStreamIsRepairable(t *testing.T) {
 		}
 		for n := range uint16(40) {
 			if _, ok := have[last-n]; !ok && len(have) > 60 {
-				rt.Fatalf("number %d never comes", last-n)
+				rt.Fatalf("sequence number %d never arrives", last-n)
 			}
 		}
 	})
@@ -378,7 +378,7 @@ func TestVP8TemporalLayersFromDependencyDescriptor(t *testing.T) {
 		ssrc, _ := p.ssrc(a.camera())
 		got := withSSRC(p.egress.takeRTP(t), ssrc)
 		if len(got) != want {
-			t.Errorf("%d pictures, want %d", len(got), want)
+			t.Errorf("%d frames, want %d", len(got), want)
 		}
 		for i, g := range got {
 			if i > 0 && g.SequenceNumber != got[i-1].SequenceNumber+1 {

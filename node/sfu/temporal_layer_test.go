@@ -38,13 +38,13 @@ func TestFrameRate(t *testing.T) {
 		all = append(all, got...)
 	}
 	if n := len(c.egress.takeRTP(t)); n < 3*(19+7*24) {
-		t.Errorf("somebody without a limit gets %d packets", n)
+		t.Errorf("a receiver without a limit got %d packets", n)
 	}
 	slices.SortStableFunc(all, func(x, y receivedPacket) int { return int(int16(x.SequenceNumber - y.SequenceNumber)) })
 	for i := 1; i < len(all); i++ {
 		x, y := all[i-1], all[i]
 		if y.SequenceNumber != x.SequenceNumber+1 || y.vp8.PictureID != (x.vp8.PictureID+uint16(y.vp8.S))&0x7fff {
-			t.Fatalf("number %d, picture %d after %d, %d", y.SequenceNumber, y.vp8.PictureID, x.SequenceNumber, x.vp8.PictureID)
+			t.Fatalf("sequence number %d, picture ID %d after %d, %d", y.SequenceNumber, y.vp8.PictureID, x.SequenceNumber, x.vp8.PictureID)
 		}
 	}
 }

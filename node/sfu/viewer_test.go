@@ -185,9 +185,9 @@ func testBandwidthDrop(t *testing.T, where placement) {
 				shown, longest = shown+some, max(longest, frozen)
 			}
 			missing := 1 - float64(shown)/float64(taken)
-			t.Logf("%.1f %% of %d pictures not shown, none for %v at most", 100*missing, taken, longest)
+			t.Logf("%.1f %% of %d frames not shown, longest freeze %v", 100*missing, taken, longest)
 			if missing > 0.05 {
-				t.Error("too many")
+				t.Error("too many frames are missing")
 			}
 		})
 	}
@@ -211,7 +211,7 @@ func testBandwidthForOneVideo(t *testing.T, where placement) {
 			v.lost, v.maxAudioDelay = 0, 0
 			r.runWithViewer(v, 2*time.Second, a, b)
 			shown, frozen := v.takeStats()
-			t.Logf("%2d s: %d pictures, none for %v, %d packets lost, sound waited %v", 2*i+4, shown, frozen, v.lost, v.maxAudioDelay)
+			t.Logf("%2d s: %d frames, longest freeze %v, %d packets lost, audio delayed by %v", 2*i+4, shown, frozen, v.lost, v.maxAudioDelay)
 			if shown < 2*10 || v.lost > 0 || i > 0 && v.maxAudioDelay > 300*time.Millisecond {
 				t.Errorf("without temporal layers %v, after %d s", flat, 2*i+4)
 			}
@@ -239,9 +239,9 @@ func testVideoOverLossyDownlink(t *testing.T, where placement) {
 				freezes++
 			}
 		}
-		t.Logf("%.0f %% lost: %d of %d pictures shown, stood still in %d of 20 s", 100*loss, shown, taken, freezes)
+		t.Logf("%.0f %% lost: %d of %d frames shown, freezes in %d of 20 s", 100*loss, shown, taken, freezes)
 		if float64(shown) < 0.97*float64(taken) || float64(freezes) > 50*loss {
-			t.Error("too many are missing, or late")
+			t.Error("too many frames are missing or late")
 		}
 	}
 }
@@ -299,7 +299,7 @@ func testVideoWhileQueueDrains(t *testing.T, where placement) {
 	for k := range 8 {
 		r.runWithViewer(v, 500*time.Millisecond, a, b)
 		if shown, _ := v.takeStats(); shown < 5 {
-			t.Errorf("%d pictures in half second %d", shown, k)
+			t.Errorf("%d frames in half second %d", shown, k)
 		}
 	}
 }
