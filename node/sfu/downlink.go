@@ -100,7 +100,7 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 		return nil
 	}
 	if in.layers&svcPacket != 0 && !in.late {
-		skipped := in.mark.Skipped() // by an upstream node
+		skipped := in.relayExt.Skipped() // by an upstream node
 		if !needed {
 			skipped++
 		}
@@ -132,7 +132,7 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 	in.fixMarker(b, from)
 	d.packets++
 	d.octets += uint64(len(b))
-	if in.marked {
+	if in.hasRelayExt {
 		packet.DropRelayExtension(b)
 	}
 	return b

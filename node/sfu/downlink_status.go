@@ -86,7 +86,7 @@ func (s *slot) suspended() bool {
 // reduced reports whether the downlink, or an upstream link, has no bandwidth for the wanted layer.
 func (s *slot) reduced() bool {
 	l := s.source.layerSet.Load()
-	return s.targetLayer() < s.layerUnderCap(maxEncodings) || l.shed.has(l.ceiling(int(s.height.Load())))
+	return s.targetLayer() < s.layerUnderCap(maxEncodings) || l.shed.has(l.maxLayerFor(int(s.height.Load())))
 }
 
 // updateForwarded emits [Forwarded] when the set of video sources that p receives has changed.

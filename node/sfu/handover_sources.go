@@ -191,7 +191,7 @@ func (d *downlink) replayCache(s *slot, now time.Time) {
 		if !found || packet.Parse(b, d.p.settings.extensions, &in.header) != nil {
 			continue
 		}
-		in.mark, in.marked = packet.RelayExtension(meta&^markInPacket), meta&markInPacket != 0
+		in.relayExt, in.hasRelayExt = packet.RelayExtension(meta&^relayExtInPacket), meta&relayExtInPacket != 0
 		if f := d.p.settings.formats[in.header.PayloadType]; f.codec != Opus && !in.header.PaddingOnly() &&
 			in.video.parse(f.codec, b, &in.header, in.header.Payload, enc.structure.Load()) != nil {
 			in.video = videoInfo{}

@@ -24,7 +24,7 @@ func (s *source) wantLowerLayers(height int) {
 	}
 	l := s.layerSet.Load()
 	s.fallback.needed, s.fallback.layers = true, l
-	for i := range l.ceiling(height) {
+	for i := range l.maxLayerFor(height) {
 		s.wantHeight(min(l.height(i), height))
 	}
 }
@@ -88,7 +88,7 @@ func (s *slot) subscribe(height int) {
 	case maxLayer == maxEncodings:
 	case !l.singleEncoding:
 		s.source.wantLowerLayers(height)
-	case maxLayer < l.ceiling(height): // the upstream node sends only the greatest height
+	case maxLayer < l.maxLayerFor(height): // the upstream node sends only the greatest height
 		height = min(height, l.height(max(maxLayer, 0)))
 	}
 	s.source.wantHeight(height)

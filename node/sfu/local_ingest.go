@@ -20,7 +20,7 @@ type localIngest struct {
 
 func newLocalIngest(u *uplink) *localIngest { return &localIngest{up: u, recorder: twcc.New(u.p.ssrc)} }
 
-func (o *localIngest) observeMark(*encodingState, packet.RelayExtension, time.Time) {}
+func (o *localIngest) observeRelayExtension(*encodingState, packet.RelayExtension, time.Time) {}
 
 func (o *localIngest) deliversAllLayers() bool { return true }
 

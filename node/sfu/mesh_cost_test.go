@@ -38,11 +38,11 @@ func relayFanOut(t testing.TB, n int, codec Codec, remote bool) (send func(), ou
 		r.room.Join(r.now, id, &nullEgress{}).Connected(r.now)
 		r.apply(r.room.SetConstraints(r.now, id, Constraints{LastN: -1, DefaultHeight: 720}))
 	}
-	mark := packet.NewRelayExtension(0).WithCycle(4)
+	ext := packet.NewRelayExtension(0).WithCycle(4)
 	key, other := a.frame(0, true)[0], append(a.frame(0, false)[0], make([]byte, 1060)...)
 	if remote {
-		key = packet.AppendWithRelayExtension(nil, key, mark.WithVideo(true, &packet.Descriptor{}))
-		other = packet.AppendWithRelayExtension(nil, other, mark)
+		key = packet.AppendWithRelayExtension(nil, key, ext.WithVideo(true, &packet.Descriptor{}))
+		other = packet.AppendWithRelayExtension(nil, other, ext)
 	}
 	deliver := func(b []byte) {
 		if remote {

@@ -57,8 +57,8 @@ func TestConcurrentRelaying(t *testing.T) {
 		for l := range 3 {
 			fromHere = append(fromHere, local.frame(l, i%10 == 0)...)
 			for j, b := range there.frame(l, i%10 == 0) {
-				mark := packet.NewRelayExtension(uint8(l)).WithCycle(uint32(i/10*3+l)).WithVideo(i%10 == 0 && j == 0, &packet.Descriptor{})
-				fromThere = append(fromThere, packet.AppendWithRelayExtension(nil, b, mark))
+				ext := packet.NewRelayExtension(uint8(l)).WithCycle(uint32(i/10*3+l)).WithVideo(i%10 == 0 && j == 0, &packet.Descriptor{})
+				fromThere = append(fromThere, packet.AppendWithRelayExtension(nil, b, ext))
 			}
 		}
 	}

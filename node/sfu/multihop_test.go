@@ -196,8 +196,8 @@ func TestUnreadablePayloads(t *testing.T) {
 			}
 			p.Payload[7], p.Payload[8] = a.n, byte(layer)
 			b, _ = p.Marshal()
-			mark := packet.NewRelayExtension(uint8(layer)).WithCycle(uint32(100+layer)).WithVideo(i%30 == 0 && j == 0, &packet.Descriptor{})
-			leaf.RTP("upstream", a.camera(), layer, packet.AppendWithRelayExtension(nil, b, mark), m.now)
+			ext := packet.NewRelayExtension(uint8(layer)).WithCycle(uint32(100+layer)).WithVideo(i%30 == 0 && j == 0, &packet.Descriptor{})
+			leaf.RTP("upstream", a.camera(), layer, packet.AppendWithRelayExtension(nil, b, ext), m.now)
 		}
 		m.wait(20 * time.Millisecond)
 	}

@@ -96,7 +96,7 @@ func (sub *subscription) forward(in *inbound) {
 	if sub.source != enc.source || sub.relay.out == nil {
 		return
 	}
-	m, b := in.mark, in.bytes
+	m, b := in.relayExt, in.bytes
 	var ok bool
 	switch {
 	case in.from == sub.relay.node: // after a hand-over, two nodes briefly subscribe to each other
@@ -119,10 +119,10 @@ func (sub *subscription) forward(in *inbound) {
 		sub.streams[enc.index].keyframeAt = in.at
 	}
 	switch {
-	case !in.marked:
+	case !in.hasRelayExt:
 		sub.buffer = packet.AppendWithRelayExtension(sub.buffer[:0], b, m)
 		b = sub.buffer
-	case m != in.mark:
+	case m != in.relayExt:
 		sub.buffer = append(sub.buffer[:0], b...)
 		b = sub.buffer
 		packet.SetRelayExtension(b, m)
@@ -293,11 +293,11 @@ func (sub *subscription) loadCached(enc *encodingState, seq uint16) (packet.Rela
 	enc.mu.Lock()
 	defer enc.mu.Unlock()
 	stored, meta, ok := enc.cache.Get(seq)
-	m := packet.RelayExtension(meta &^ markInPacket)
+	m := packet.RelayExtension(meta &^ relayExtInPacket)
 	if !ok {
 		return 0, false
 	}
-	if meta&markInPacket != 0 {
+	if meta&relayExtInPacket != 0 {
 		sub.buffer = append(sub.buffer[:0], stored...)
 		m = sub.single.offsetCycle(enc, m).WithSkipped(0)
 		packet.SetRelayExtension(sub.buffer, m)

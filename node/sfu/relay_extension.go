@@ -26,8 +26,8 @@ func (enc *encodingState) advanceExtendedSeq(continues bool, step uint16, now ti
 // cycleAfter reports whether cycle a is later than cycle b.
 func cycleAfter(a, b uint32) bool { return int32((a-b)<<8) > 0 }
 
-// relayMark returns the relay header extension for packet seq of enc.
-func (enc *encodingState) relayMark(seq uint16, key bool, d *packet.Descriptor) packet.RelayExtension {
+// relayExtension returns the relay header extension for packet seq of enc.
+func (enc *encodingState) relayExtension(seq uint16, key bool, d *packet.Descriptor) packet.RelayExtension {
 	if key {
 		enc.maxTemporal = 0
 	}

@@ -41,8 +41,8 @@ func newSubscribedSender(t testing.TB, encodings int) (*rig, *client, *Relay, *r
 	return r, a, y, out
 }
 
-// marks returns the extended sequence numbers and relay header extensions of the recorded packets.
-func (l *relayRecorder) marks() (numbers []uint64, ms []packet.RelayExtension) {
+// relayExtensions returns the extended sequence numbers and relay header extensions of the recorded packets.
+func (l *relayRecorder) relayExtensions() (numbers []uint64, ms []packet.RelayExtension) {
 	for _, b := range l.rtp {
 		m := packet.ReadRelayExtension(b)
 		numbers, ms = append(numbers, m.Extended(binary.BigEndian.Uint16(b[2:]))), append(ms, m)
@@ -58,7 +58,7 @@ func TestOriginWritesRelayExtension(t *testing.T) {
 	a.sendFrames(true, 1)
 	a.sendFrames(false, 1)
 	a.sendAudio(100)
-	_, ms := out.marks()
+	_, ms := out.relayExtensions()
 	if len(ms) != 10 {
 		t.Fatalf("%d packets", len(ms))
 	}
@@ -103,7 +103,7 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 	} {
 		out.clear()
 		a.send(a.marshal(header(c.pt), c.payload))
-		_, ms := out.marks()
+		_, ms := out.relayExtensions()
 		if len(ms) != 1 {
 			t.Fatalf("case %d: %d packets", i, len(ms))
 		}
@@ -136,7 +136,7 @@ func TestExtendedSequenceNumbersIncrease(t *testing.T) {
 		t.Helper()
 		out.clear()
 		sendVideo()
-		numbers, ms := out.marks()
+		numbers, ms := out.relayExtensions()
 		if len(numbers) == 0 {
 			t.Fatal("no packets were relayed")
 		}
@@ -187,7 +187,7 @@ func TestExtendedSequenceNumbersIncrease(t *testing.T) {
 	out.clear()
 	late := a.frame(1, false)
 	a.send(late[0], late[2], late[1])
-	numbers, _ := out.marks()
+	numbers, _ := out.relayExtensions()
 	if diff := cmp.Diff([]uint64{last + 1, last + 3, last + 2}, numbers); diff != "" {
 		t.Errorf("out of order: %s", diff)
 	}

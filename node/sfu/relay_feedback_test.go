@@ -70,10 +70,10 @@ func TestRetransmitUsesCycleAfterSwitch(t *testing.T) {
 	if diff := cmp.Diff([]int{1, 1}, out.encodings); diff != "" {
 		t.Fatal(diff)
 	}
-	numbers, _ := out.marks()
+	numbers, _ := out.relayExtensions()
 	out.clear()
 	y.Feedback(a.camera(), 1, compound(t, nackOf(a.seq[1]-2)), r.now)
-	retransmitted, _ := out.marks()
+	retransmitted, _ := out.relayExtensions()
 	if diff := cmp.Diff([]uint64{numbers[0] + 1}, retransmitted); diff != "" {
 		t.Error(diff)
 	}
@@ -193,9 +193,9 @@ func FuzzBetweenNodes(f *testing.F) {
 		c := r.join(2, 1)
 		y := r.room.JoinRelay(r.now, "far", &relayRecorder{})
 		r.apply(r.room.Subscribe(r.now, "far", a.camera(), []int{720}))
-		mark := packet.NewRelayExtension(0).WithCycle(5).WithVideo(true, &packet.Descriptor{})
+		ext := packet.NewRelayExtension(0).WithCycle(5).WithVideo(true, &packet.Descriptor{})
 		for i := range 3 {
-			m.RTP("upstream", a.camera(), 0, packet.AppendWithRelayExtension(nil, a.frame(0, true)[i], mark), r.now)
+			m.RTP("upstream", a.camera(), 0, packet.AppendWithRelayExtension(nil, a.frame(0, true)[i], ext), r.now)
 		}
 		m.RTP("upstream", a.camera(), encoding, append([]byte(nil), b...), r.now)
 		m.RTP("upstream", a.mic(), encoding, append([]byte(nil), b...), r.now)

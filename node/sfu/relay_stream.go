@@ -45,9 +45,9 @@ func (rs *relayStream) forwarded(seq uint16) bool { return int(rs.newestSeq-seq)
 func (rs *relayStream) filterSVC(in *inbound, mask layerMask) (packet.RelayExtension, bool) {
 	needed := in.layers&mask&^svcPacket != 0
 	if in.late {
-		return in.mark.WithSkipped(0), needed
+		return in.relayExt.WithSkipped(0), needed
 	}
-	skipped := in.mark.Skipped() // by an upstream node
+	skipped := in.relayExt.Skipped() // by an upstream node
 	if in.header.Seq-uint16(skipped) == rs.nextSeq {
 		skipped += rs.skipped
 	}
@@ -56,5 +56,5 @@ func (rs *relayStream) filterSVC(in *inbound, mask layerMask) (packet.RelayExten
 		rs.skipped = skipped + 1
 		return 0, false
 	}
-	return in.mark.WithSkipped(min(skipped, packet.MaxSkipped)), true
+	return in.relayExt.WithSkipped(min(skipped, packet.MaxSkipped)), true
 }

@@ -20,7 +20,7 @@ type remoteIngest struct {
 	upstream Upstream
 }
 
-func (o *remoteIngest) observeMark(enc *encodingState, m packet.RelayExtension, now time.Time) {
+func (o *remoteIngest) observeRelayExtension(enc *encodingState, m packet.RelayExtension, now time.Time) {
 	enc.source.trackChosenEncoding(enc, m, now)
 }
 
@@ -119,10 +119,10 @@ func (u *uplink) receiveRelayed(name room.SourceName, encoding int, b []byte, no
 	set := u.p.settings
 	h := &in.header
 	err := packet.Parse(b, set.extensions, h)
-	in.mark, in.marked = packet.ReadRelayExtension(b), true
+	in.relayExt, in.hasRelayExt = packet.ReadRelayExtension(b), true
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if err != nil || in.mark.Present() && int(in.mark.Encoding()) != encoding {
+	if err != nil || in.relayExt.Present() && int(in.relayExt.Encoding()) != encoding {
 		u.counters.Malformed++
 		return false
 	}

@@ -149,11 +149,11 @@ func TestDuplicatesFromTwoRoutes(t *testing.T) {
 func TestFirstPacketIsReordered(t *testing.T) {
 	f := newRemoteRig(t, 1)
 	p := f.a.frame(0, true)
-	mark := func(i int) []byte {
+	ext := func(i int) []byte {
 		return packet.AppendWithRelayExtension(nil, p[i], packet.NewRelayExtension(0).WithCycle(3).WithVideo(i == 0, &packet.Descriptor{}))
 	}
 	for _, i := range []int{1, 0, 2} {
-		f.m.RTP("upstream", f.a.camera(), 0, mark(i), f.now)
+		f.m.RTP("upstream", f.a.camera(), 0, ext(i), f.now)
 	}
 	got := f.takeVideo(t)
 	if len(got) != 2 {
@@ -191,29 +191,29 @@ func TestStaleKeyframeDoesNotSwitch(t *testing.T) {
 func TestUnannouncedStreamsAreDropped(t *testing.T) {
 	f := newRemoteRig(t, 2)
 	key := f.a.frame(0, true)[0]
-	marked := func(encoding uint8) []byte {
+	hasExt := func(encoding uint8) []byte {
 		return packet.AppendWithRelayExtension(nil, key, packet.NewRelayExtension(encoding).WithCycle(1).WithVideo(true, &packet.Descriptor{}))
 	}
 	rtx := slices.Clone(key)
 	rtx[1] = rtx[1]&0x80 | 96
-	f.m.RTP("upstream", "00000009-v0", 0, marked(0), f.now)
-	f.m.RTP("upstream", "", 0, marked(0), f.now)
-	f.m.RTP("upstream", f.a.mic(), 0, marked(0), f.now)
-	f.m.RTP("upstream", f.a.camera(), 2, marked(2), f.now)
+	f.m.RTP("upstream", "00000009-v0", 0, hasExt(0), f.now)
+	f.m.RTP("upstream", "", 0, hasExt(0), f.now)
+	f.m.RTP("upstream", f.a.mic(), 0, hasExt(0), f.now)
+	f.m.RTP("upstream", f.a.camera(), 2, hasExt(2), f.now)
 	f.m.RTP("upstream", f.a.camera(), -1, key, f.now)
-	f.m.RTP("upstream", f.a.camera(), 1, marked(1), f.now) // another encoding's SSRC
+	f.m.RTP("upstream", f.a.camera(), 1, hasExt(1), f.now) // another encoding's SSRC
 	f.m.RTP("upstream", f.a.camera(), 0, rtx, f.now)
-	f.m.RTP("upstream", f.a.camera(), 0, marked(1), f.now)
-	f.m.RTP("upstream", f.a.camera(), 0, marked(0)[:20], f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, hasExt(1), f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, hasExt(0)[:20], f.now)
 	if n := f.m.Counters(); len(f.takeVideo(t)) != 0 || n.Unknown != 7 || n.Malformed != 2 {
 		t.Errorf("counted %+v", n)
 	}
-	f.m.RTP("upstream", f.a.camera(), 0, marked(0), f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, hasExt(0), f.now)
 	if n := len(f.takeVideo(t)); n != 1 {
 		t.Errorf("%d packets", n)
 	}
 	f.apply(f.room.Leave(f.now, f.a.id))
-	f.m.RTP("upstream", f.a.camera(), 0, marked(0), f.now)
+	f.m.RTP("upstream", f.a.camera(), 0, hasExt(0), f.now)
 	f.m.Tick(f.now)
 }
 

@@ -91,14 +91,14 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	}
 	var h packet.Header
 	var f *format
-	b, ok, marked := []byte(nil), false, false
+	b, ok, hasExt := []byte(nil), false, false
 	withLock(&from.encoding.mu, func() {
 		if stored, meta, found := from.encoding.cache.Get(place.Seq); found && from.encoding.cacheGeneration == from.generation {
 			if packet.Parse(stored, d.p.settings.extensions, &h) == nil {
 				f = &d.p.settings.formats[h.PayloadType]
 				if f.rtx != 0 && d.rtxBudget.take(len(stored), rate, burst, now) {
 					b, ok = packet.AppendRTX(d.p.out.Buffer(), stored, h.Payload, f.rtx, seq), true
-					marked = meta&markInPacket != 0
+					hasExt = meta&relayExtInPacket != 0
 				}
 			}
 		}
@@ -122,7 +122,7 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	s.rtxSeq++
 	s.recordRetransmit(seq, now)
 	d.counters.Retransmitted++
-	if marked {
+	if hasExt {
 		packet.DropRelayExtension(b)
 	}
 	d.stampExtensions(b, h.TransportSeq, h.SendTime, packet.SendTime(now))

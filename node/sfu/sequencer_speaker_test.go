@@ -66,7 +66,7 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 
 // The detector uses the audio level in the relay header extension, or the client's own if that extension is absent.
 func TestRemoteAudioLevelsAreDetected(t *testing.T) {
-	for name, marked := range map[string]bool{"with relay extension": true, "without relay extension": false} {
+	for name, hasExt := range map[string]bool{"with relay extension": true, "without relay extension": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.join(2, 1)
@@ -88,7 +88,7 @@ func TestRemoteAudioLevelsAreDetected(t *testing.T) {
 				}
 				there.sendAudio(level)
 				b := out.rtp[len(out.rtp)-1]
-				if !marked {
+				if !hasExt {
 					packet.DropRelayExtension(b)
 				}
 				m.RTP("upstream", a.mic(), 0, b, r.now)

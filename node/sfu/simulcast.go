@@ -40,10 +40,10 @@ type layerSet struct {
 // selectLayer returns the layer for a receiver that wants the given height, or none if no layer is active.
 func (l *layerSet) selectLayer(height int) int {
 	all := l.encodings[:l.count]
-	return allocate.SelectLayer(all, l.ceiling(height))
+	return allocate.SelectLayer(all, l.maxLayerFor(height))
 }
 
-func (l *layerSet) ceiling(height int) int {
+func (l *layerSet) maxLayerFor(height int) int {
 	if l.desktop {
 		height = allocate.Unlimited
 	}
@@ -68,10 +68,10 @@ func (l *layerSet) forwardMask(height, targetLayer, current int) layerMask {
 	if l.singleEncoding || l.scalable || l.count == 1 { // a single encoding may turn out to be SVC
 		return ^layerMask(0)
 	}
-	ceiling := l.ceiling(height)
+	maxLayer := l.maxLayerFor(height)
 	set := layerMask(0).with(current).with(targetLayer)
 	for i := range l.count {
-		if !l.encodings[i].Active && (targetLayer == none || i <= ceiling && (i > targetLayer || targetLayer > ceiling)) {
+		if !l.encodings[i].Active && (targetLayer == none || i <= maxLayer && (i > targetLayer || targetLayer > maxLayer)) {
 			set = set.with(i)
 		}
 	}

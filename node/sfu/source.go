@@ -209,14 +209,14 @@ func (enc *encodingState) restart() {
 	enc.missing.Reset()
 }
 
-// markInPacket is set in a cached packet's metadata if its bytes contain the relay header extension.
-const markInPacket = 1 << 63
+// relayExtInPacket is set in a cached packet's metadata if its bytes contain the relay header extension.
+const relayExtInPacket = 1 << 63
 
 // cachePacket keeps a packet for retransmission.
-func (enc *encodingState) cachePacket(seq uint16, b []byte, m packet.RelayExtension, marked bool, now time.Time) {
+func (enc *encodingState) cachePacket(seq uint16, b []byte, m packet.RelayExtension, hasExt bool, now time.Time) {
 	meta := uint64(m)
-	if marked {
-		meta |= markInPacket
+	if hasExt {
+		meta |= relayExtInPacket
 	}
 	enc.mu.Lock()
 	defer enc.mu.Unlock()

@@ -50,8 +50,8 @@ type uplink struct {
 // ingest is where a participant's packets come from: its client or an upstream node. Its methods are called under the
 // uplink's lock.
 type ingest interface {
-	// observeMark is given the relay header extension of each video packet.
-	observeMark(enc *encodingState, m packet.RelayExtension, now time.Time)
+	// observeRelayExtension is given the relay header extension of each video packet.
+	observeRelayExtension(enc *encodingState, m packet.RelayExtension, now time.Time)
 	// deliversAllLayers reports whether every SVC layer that the sender produces arrives here.
 	deliversAllLayers() bool
 	// pliIntervals returns the minimum time between two keyframe requests, and the time after which one is repeated
@@ -71,8 +71,8 @@ type inbound struct {
 	table       *forwardingTable
 	header      packet.Header
 	video       videoInfo
-	mark        packet.RelayExtension
-	marked      bool      // bytes may contain the relay header extension, which clients must not get
+	relayExt    packet.RelayExtension
+	hasRelayExt bool      // bytes may contain the relay header extension, which clients must not get
 	keyframe    bool      // the packet starts a keyframe
 	late        bool      // later packets arrived before it
 	layers      layerMask // layers that need it
@@ -92,7 +92,7 @@ func (u *uplink) barrier() {
 // relayed packet, the relay header extension.
 func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in *inbound, recovered bool) bool {
 	h := &in.header
-	verdict := u.recordArrival(enc, h, in.mark, now, recovered)
+	verdict := u.recordArrival(enc, h, in.relayExt, now, recovered)
 	if verdict == reception.Duplicate || verdict == reception.Probation {
 		return false
 	}
@@ -109,11 +109,11 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		err := in.video.parse(c, b, h, h.Payload, enc.structure.Load())
 		in.video.TID = max(in.video.TID, dependency.TID)
 		switch {
-		case in.mark.Present():
+		case in.relayExt.Present():
 			if err != nil {
 				in.video = videoInfo{}
 			}
-			key, in.video.TID = in.mark.Keyframe(), in.mark.Temporal()
+			key, in.video.TID = in.relayExt.Keyframe(), in.relayExt.Temporal()
 		case err != nil:
 			u.counters.Malformed++
 			return false
@@ -126,7 +126,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		if !enc.acceptCodec(c, h.Seq, key) {
 			return false
 		}
-		u.ingest.observeMark(enc, in.mark, now)
+		u.ingest.observeRelayExtension(enc, in.relayExt, now)
 		if key {
 			enc.observeKeyframe(&in.video, dependency.Structure)
 		}
@@ -145,7 +145,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	in.rtp = in.video.rewriteInput(h)
 	level, hasLevel := uint8(0), false
 	if src.kind == room.Audio {
-		if level, hasLevel = in.mark.Level(); !hasLevel {
+		if level, hasLevel = in.relayExt.Level(); !hasLevel {
 			level, hasLevel = h.Level(b)
 		}
 		if hasLevel {
@@ -157,14 +157,14 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	if t.empty() {
 		return false
 	}
-	if len(t.subscriptions) > 0 && !in.marked {
-		in.mark = enc.relayMark(h.Seq, key, &in.video.Descriptor)
+	if len(t.subscriptions) > 0 && !in.hasRelayExt {
+		in.relayExt = enc.relayExtension(h.Seq, key, &in.video.Descriptor)
 		if hasLevel {
-			in.mark = in.mark.WithLevel(level)
+			in.relayExt = in.relayExt.WithLevel(level)
 		}
 	}
 	if src.caches(enc) {
-		enc.cachePacket(h.Seq, b, in.mark, in.marked, now)
+		enc.cachePacket(h.Seq, b, in.relayExt, in.hasRelayExt, now)
 	}
 	in.bytes, in.at = b, now
 	in.absSendTime = packet.SendTime(now)
