@@ -74,13 +74,15 @@ func (d *downlink) allocate(now time.Time) {
 				margin = headroom
 			}
 			var cost int
-			if caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining - margin); overshoot > 0 && (caps[i] == none || s.droppedTemporal > 1) {
+			caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining - margin)
+			if overshoot > 0 && (caps[i] == none || s.droppedTemporal > 1) {
 				caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining + overshoot)
 			}
 			if s.source.layerSet.Load().isStaticScreen() { // it costs nothing, and a cap would block its keyframe request
 				caps[i] = int(s.maxLayer.Load())
 			}
-			if remaining -= cost; i == 0 {
+			remaining -= cost
+			if i == 0 {
 				d.minPacingRate = min(audio+s.layerBitrate(s.lowestLayer()), limit)
 			}
 		}
@@ -133,7 +135,8 @@ func (d *downlink) applyCaps(videos []*slot, caps []int, now time.Time) {
 		if old := int(s.maxLayer.Load()); caps[i] < old && min(caps[i], s.layerUnderCap(maxEncodings)) < min(old, s.layerUnderCap(maxEncodings)) {
 			s.maxLayer.Store(int32(caps[i]))
 			d.downgrade(s, caps[i], now)
-			if d.layersChangedAt = instantOf(now); d.upgradedAt.age(now) < upgradeProbation {
+			d.layersChangedAt = instantOf(now)
+			if d.upgradedAt.age(now) < upgradeProbation {
 				d.failedUpgrades, d.upgradedAt = min(d.failedUpgrades+1, maxFailedUpgrades), 0
 			}
 			d.p.allocationChanged.Store(true)
@@ -187,7 +190,8 @@ func (s *slot) lowestLayer() int {
 func (s *slot) fitLowestLayer(budget int) (layer int, droppedTemporal uint8, cost int) {
 	layer = s.lowestLayer()
 	for full, temporal := s.layerBitrate(layer), s.source.layerSet.Load().maxTemporal; droppedTemporal <= temporal && int(droppedTemporal) < len(temporalShare); droppedTemporal++ {
-		if cost = int(temporalShare[droppedTemporal] * float64(full)); cost <= budget {
+		cost = int(temporalShare[droppedTemporal] * float64(full))
+		if cost <= budget {
 			return layer, droppedTemporal, cost
 		}
 	}

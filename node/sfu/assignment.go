@@ -20,7 +20,8 @@ func (r *Room) assign(now time.Time, only *Participant) []Effect {
 	var fx []Effect
 	r.sortSources()
 	if only == nil {
-		if r.assignmentDeferred = len(r.list) > largeRoom && now.Sub(r.assignedAt) < assignInterval; r.assignmentDeferred {
+		r.assignmentDeferred = len(r.list) > largeRoom && now.Sub(r.assignedAt) < assignInterval
+		if r.assignmentDeferred {
 			r.publish() // stop sending to those who left
 			return nil
 		}

@@ -46,7 +46,8 @@ func (d *downlink) nextAudioCacheEntry(h *packet.Header, now time.Time) *[]byte 
 
 // find returns a cached packet, or nil.
 func (c *audioCache) find(ssrc uint32, seq uint16) *sentAudio {
-	if c.searches++; c.searches > audioCacheSize {
+	c.searches++
+	if c.searches > audioCacheSize {
 		return nil
 	}
 	for i := range c.ring {

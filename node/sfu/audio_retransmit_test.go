@@ -44,7 +44,8 @@ func TestAudioRetransmission(t *testing.T) {
 	r.wait(maxAudioAge)
 	ask("too late", second)
 	r.wait(audioCacheTimeout + time.Second)
-	if speak(); b.down.audioCache != nil || c.down.audioCache != nil {
+	speak()
+	if b.down.audioCache != nil || c.down.audioCache != nil {
 		t.Error("audio is cached for a receiver that sends no NACKs")
 	}
 }

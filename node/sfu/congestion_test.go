@@ -107,7 +107,8 @@ func (p *client) sendCameraFrames(k int) {
 	asked := p.egress.takePLIs(p.r.t)
 	for l, size := range []int{200, 650, 1900} {
 		key := slices.Contains(asked, cameraSSRC(l))
-		if p.tid = temporalPattern[k%4]; key {
+		p.tid = temporalPattern[k%4]
+		if key {
 			p.tid = 0
 		}
 		for _, b := range p.frame(l, key) {
@@ -261,7 +262,8 @@ func testDownlinkOutage(t *testing.T, where placement) {
 		a.sendCameraFrames(k)
 		for range 8 {
 			r.wait(5 * time.Millisecond)
-			if l.advance(t, r.now); k >= 165 && s.currentLayer.Load() == none {
+			l.advance(t, r.now)
+			if k >= 165 && s.currentLayer.Load() == none {
 				c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{l.got[0].SequenceNumber - 10})})
 			}
 		}
@@ -303,7 +305,8 @@ func TestRTXLongAfterLastKeyframe(t *testing.T) {
 			if m.SSRC != s.ssrc {
 				continue
 			}
-			if last, since = m.SequenceNumber, since+1; m.vp8.S == 1 && m.body[0]&1 == 0 {
+			last, since = m.SequenceNumber, since+1
+			if m.vp8.S == 1 && m.body[0]&1 == 0 {
 				since = 0
 			}
 		}

@@ -17,7 +17,8 @@ const (
 func (r *Room) SetDominant(now time.Time, id room.EndpointID, previous []room.EndpointID) []Effect {
 	r.sequencerSpeaker = id
 	if id == "" {
-		if id = r.detectedSpeaker; id == "" || id == r.dominant {
+		id = r.detectedSpeaker
+		if id == "" || id == r.dominant {
 			return r.flushEffects(now, nil)
 		}
 		previous = r.previousSpeakers(id)

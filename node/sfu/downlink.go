@@ -120,7 +120,8 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 	case rewrite.Forward:
 		if in.rtp.Start {
 			running, _ := s.stream.Running()
-			if s.currentLayer.Store(running.layer); d.limited && s.kind == room.Video && !in.late {
+			s.currentLayer.Store(running.layer)
+			if d.limited && s.kind == room.Video && !in.late {
 				d.discardBefore(s, m.Seq)
 			}
 		}

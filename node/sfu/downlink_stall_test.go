@@ -23,7 +23,8 @@ func testStallingDownlink(t *testing.T, where placement) {
 			taken += r.runWithViewer(v, time.Duration(500+rnd.IntN(1000))*time.Millisecond, a, b)
 			v.stalledUntil = r.now.Add(time.Duration(100+rnd.IntN(200)) * time.Millisecond)
 			some, frozen := v.takeStats()
-			if shown += some; frozen > time.Second {
+			shown += some
+			if frozen > time.Second {
 				freezes++
 			}
 		}

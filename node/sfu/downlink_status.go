@@ -98,7 +98,8 @@ func (r *Room) updateForwarded(fx []Effect, p *Participant) []Effect {
 		}
 	}
 	slices.Sort(names)
-	if r.names = names; !slices.Equal(names, p.forwarded) {
+	r.names = names
+	if !slices.Equal(names, p.forwarded) {
 		p.forwarded = slices.Clone(names) // the effect shares it, so it is never modified
 		fx = append(fx, Forwarded{p.id, p.forwarded})
 	}

@@ -228,7 +228,8 @@ func (r *Room) resumeSlot(p *Participant, s *slot, src *source, same bool) {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	s.source, s.stream, s.open, s.needsReplay = src, *stream, false, from.encoding != nil
-	if s.currentLayer.Store(none); from.encoding != nil {
+	s.currentLayer.Store(none)
+	if from.encoding != nil {
 		s.currentLayer.Store(from.layer) // continuing the same layer needs no keyframe
 	}
 }

@@ -184,7 +184,8 @@ func (d *downlink) replayCache(s *slot, now time.Time) {
 		withLock(&enc.mu, func() {
 			var stored []byte
 			stored, meta, found = enc.cache.Get(last + 1 + n)
-			if found = found && enc.cacheGeneration == from.generation; found {
+			found = found && enc.cacheGeneration == from.generation
+			if found {
 				b = append(b[:0], stored...)
 			}
 		})

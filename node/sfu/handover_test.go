@@ -277,7 +277,8 @@ func TestIdleStreamsFollowJumps(t *testing.T) {
 	last := map[uint32]uint16{}
 	value := session.Participant{Forwarding: b.Export()}
 	for _, s := range value.Forwarding.Slots {
-		if last[s.SSRC] = s.Rewrite.LastSeq; s.RTX != 0 {
+		last[s.SSRC] = s.Rewrite.LastSeq
+		if s.RTX != 0 {
 			last[s.RTX] = s.RTXSeq - 1
 		}
 		value.Media.Sent = append(value.Media.Sent, session.SentRTP{SSRC: s.SSRC})

@@ -63,7 +63,8 @@ func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time)
 		return false
 	}
 	copies := int(d.redundancy.copies)
-	if d.redundancy.count++; d.redundancy.count%lossSampleInterval == 0 && h.TransportSeq != 0 {
+	d.redundancy.count++
+	if d.redundancy.count%lossSampleInterval == 0 && h.TransportSeq != 0 {
 		copies = 0
 	}
 	d.sendWithCopies(b, h, copies, d.nextAudioCacheEntry(h, now), now)

@@ -64,7 +64,8 @@ func TestRedundancyLeavesBandwidthForVideo(t *testing.T) {
 		var r redundancy
 		r.update(0.1, 0)
 		r.fit(c.audio, c.limit)
-		if r.update(0.1, 0); r.copies != c.copies {
+		r.update(0.1, 0)
+		if r.copies != c.copies {
 			t.Errorf("%d of %d bit/s: %d copies, want %d", c.audio, c.limit, r.copies, c.copies)
 		}
 	}

@@ -77,7 +77,8 @@ func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady boo
 	set &= allLayers &^ sub.blocked
 	old := sub.layerMask() &^ sub.blocked // a congested link has no bandwidth for an overlap
 	sub.forwardMask.Store(uint32(old))
-	if steady = set == old && current == targetLayer; steady {
+	steady = set == old && current == targetLayer
+	if steady {
 		sub.switchStart = time.Time{}
 		return true
 	}

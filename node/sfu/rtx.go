@@ -114,7 +114,8 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	in.rtp = in.video.rewriteInput(&h)
 	m := place.Map(&in.rtp)
 	in.video.patch(b, &m)
-	if in.layers = from.encoding.source.layerSet.Load().layersNeeding(from.encoding, &h, &in.video); in.layers&svcPacket != 0 && !in.layers.has(int(from.layer)) || in.video.TID > s.maxTemporal {
+	in.layers = from.encoding.source.layerSet.Load().layersNeeding(from.encoding, &h, &in.video)
+	if in.layers&svcPacket != 0 && !in.layers.has(int(from.layer)) || in.video.TID > s.maxTemporal {
 		b = b[:h.Payload+packet.OSNSize] // its number was reserved, but the packet is not in the receiver's layers
 	}
 	in.fixMarker(b, from)

@@ -158,7 +158,8 @@ func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now t
 // subscribed to.
 func (s *source) setSpatialLayers(sizes *packet.Sizes, now time.Time) {
 	fresh := s.spatialLayers != sizes.Layers
-	if s.spatialLayers = 0; sizes.Layers > 1 {
+	s.spatialLayers = 0
+	if sizes.Layers > 1 {
 		s.spatialLayers = sizes.Layers
 	}
 	for i := range s.spatialLayers {

@@ -31,7 +31,8 @@ func TestLayerSelectionPerReceiver(t *testing.T) {
 	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 3)
 	last := func(got []receivedPacket, p *client) int {
 		ssrc, _ := p.ssrc(a.camera())
-		if got = withSSRC(got, ssrc); len(got) == 0 {
+		got = withSSRC(got, ssrc)
+		if len(got) == 0 {
 			return none
 		}
 		return int(got[len(got)-1].layer)

@@ -81,7 +81,8 @@ func (s *slot) classify(in *inbound) (from origin, startsSegment, needed bool) {
 	if in.layers&svcPacket == 0 {
 		return from, in.keyframe && (from.layer == current || int(from.layer) == s.targetLayer()), true
 	}
-	if from.layer = current; in.keyframe {
+	from.layer = current
+	if in.keyframe {
 		from.layer = int32(s.targetLayer())
 		return from, from.layer != none, true
 	}

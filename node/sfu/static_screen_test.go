@@ -30,7 +30,8 @@ func (r *rig) holdStatic(d time.Duration, p *client, encoding int) (requests int
 	for range d / (20 * time.Millisecond) {
 		r.wait(20 * time.Millisecond)
 		asked := p.egress.takePLIs(r.t)
-		if requests += len(asked); slices.Contains(asked, cameraSSRC(encoding)) {
+		requests += len(asked)
+		if slices.Contains(asked, cameraSSRC(encoding)) {
 			p.sendFrames(true, encoding)
 		}
 	}

@@ -109,7 +109,8 @@ func checkDecodable(t fataler, got []receivedPacket, holes bool) int {
 		if !holes && part != next {
 			t.Fatalf("part %d of layer %d, want %d", part, layer, next)
 		}
-		if next = 1 - part; !key && m.Marker != (part == 1) {
+		next = 1 - part
+		if !key && m.Marker != (part == 1) {
 			t.Fatalf("marker %v at part %d of layer %d", m.Marker, part, layer)
 		}
 	}
@@ -250,7 +251,8 @@ func TestVP9SpatialLayers(t *testing.T) {
 		for who, want := range map[*client]int{b: layers, c: 1} {
 			got := who.egress.takeRTP(t)
 			ssrc, _ := who.ssrc(a.camera())
-			if got = checkReceived(t, got, ssrc, 0); len(got) != 50*want {
+			got = checkReceived(t, got, ssrc, 0)
+			if len(got) != 50*want {
 				t.Errorf("%d packets of %d layers, want %d", len(got), layers, 50*want)
 			}
 			for _, m := range got {

@@ -145,7 +145,8 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	in.rtp = in.video.rewriteInput(h)
 	level, hasLevel := uint8(0), false
 	if src.kind == room.Audio {
-		if level, hasLevel = in.relayExt.Level(); !hasLevel {
+		level, hasLevel = in.relayExt.Level()
+		if !hasLevel {
 			level, hasLevel = h.Level(b)
 		}
 		if hasLevel {

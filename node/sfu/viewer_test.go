@@ -141,7 +141,8 @@ func (p *client) sendPacedFrames(first bool) {
 	asked := p.egress.takePLIs(p.r.t)
 	for l, rate := range []int{150_000, 500_000, 1_500_000} {
 		key, size := first || slices.Contains(asked, cameraSSRC(l)), rate/8/30
-		if p.tid = temporalPattern[p.pictureID[l]%4]; p.noTemporalLayers || key {
+		p.tid = temporalPattern[p.pictureID[l]%4]
+		if p.noTemporalLayers || key {
 			p.tid = 0
 		}
 		if key {
@@ -235,7 +236,8 @@ func testVideoOverLossyDownlink(t *testing.T, where placement) {
 		for range 20 {
 			taken += r.runWithViewer(v, time.Second, a, b)
 			some, frozen := v.takeStats()
-			if shown += some; frozen > 300*time.Millisecond {
+			shown += some
+			if frozen > 300*time.Millisecond {
 				freezes++
 			}
 		}

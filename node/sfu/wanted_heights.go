@@ -87,7 +87,8 @@ func (s *source) wantHeight(h int) {
 	if found {
 		return
 	}
-	if s.heights = slices.Insert(s.heights, i, h); len(s.heights) <= maxHeights {
+	s.heights = slices.Insert(s.heights, i, h)
+	if len(s.heights) <= maxHeights {
 		return
 	}
 	nearest := 1
