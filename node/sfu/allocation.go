@@ -18,7 +18,7 @@ const (
 )
 
 // setAssumedBitrate sets the receiver's own bitrate limit. 0 means no limit.
-func (d *downlink) setAssumedBitrate(bitrate int) {
+func (d *downlink) setAssumedBitrate(bitrate bwe.Bitrate) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.assumedBitrate = bitrate
@@ -26,8 +26,8 @@ func (d *downlink) setAssumedBitrate(bitrate int) {
 
 // availableBitrate returns the bitrate to allocate, or 0 if there is no limit. The assumed bitrate can only lower it,
 // because sending more than the bandwidth estimate would damage audio.
-func (d *downlink) availableBitrate() int {
-	if estimate := int(d.estimator.Estimate()); d.assumedBitrate == 0 || estimate > 0 && estimate < d.assumedBitrate {
+func (d *downlink) availableBitrate() bwe.Bitrate {
+	if estimate := d.estimator.Estimate(); d.assumedBitrate == 0 || estimate > 0 && estimate < d.assumedBitrate {
 		return estimate
 	}
 	return d.assumedBitrate
@@ -54,26 +54,26 @@ func (d *downlink) allocate(now time.Time) {
 		}
 	}
 	d.redundancy.fit(audio, limit)
-	audio *= 1 + int(d.redundancy.copies)
+	audio *= 1 + bwe.Bitrate(d.redundancy.copies)
 	videos = videos[:min(len(videos), maxSlots)]
 	slices.SortStableFunc(videos, func(a, b *slot) int { return int(a.rank.Load() - b.rank.Load()) })
-	demand, remaining, headroom := audio, limit-audio, int(upgradeHeadroom*float64(limit))<<d.failedUpgrades
+	demand, remaining, headroom := audio, limit-audio, bwe.Bitrate(upgradeHeadroom*float64(limit))<<d.failedUpgrades
 	for _, s := range videos {
 		demand += s.layerBitrate(s.layerUnderCap(maxEncodings))
 	}
-	d.estimator.SetDemand(bwe.Bitrate(demand), now)
+	d.estimator.SetDemand(demand, now)
 	var caps [maxSlots]int
 	for i, s := range videos {
 		caps[i], s.droppedTemporal = maxEncodings, 0
 		if limited {
-			margin, overshoot := 0, 0
+			var margin, overshoot bwe.Bitrate
 			switch {
 			case i == 0 && limit != d.assumedBitrate:
-				overshoot = int(primaryOvershoot * float64(limit))
+				overshoot = bwe.Bitrate(primaryOvershoot * float64(limit))
 			case s.maxLayer.Load() == none:
 				margin = headroom
 			}
-			var cost int
+			var cost bwe.Bitrate
 			caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining - margin)
 			if overshoot > 0 && (caps[i] == none || s.droppedTemporal > 1) {
 				caps[i], s.droppedTemporal, cost = s.fitLowestLayer(remaining + overshoot)
@@ -90,7 +90,7 @@ func (d *downlink) allocate(now time.Time) {
 	if limited {
 		for i, s := range videos {
 			for targetLayer := s.layerUnderCap(maxEncodings); caps[i] != none && s.droppedTemporal == 0 && caps[i] < targetLayer; caps[i]++ {
-				extra, margin := s.upgradeCost(caps[i]), 0
+				extra, margin := s.upgradeCost(caps[i]), bwe.Bitrate(0)
 				if caps[i] >= int(s.maxLayer.Load()) {
 					margin = headroom
 				}
@@ -118,10 +118,10 @@ func (d *downlink) uncap() {
 }
 
 // audioBitrate returns the bitrate of all forwarded audio, without redundancy.
-func (d *downlink) audioBitrate() (total int) {
+func (d *downlink) audioBitrate() (total bwe.Bitrate) {
 	for _, s := range d.slots {
 		if s.open && s.kind == room.Audio {
-			total += int(s.source.bitrates[0].Load())
+			total += s.source.measuredBitrate(0)
 		}
 	}
 	return total
@@ -187,10 +187,11 @@ func (s *slot) lowestLayer() int {
 
 // fitLowestLayer returns the lowest layer of s, the fewest temporal layers to drop so that it fits the budget, and the
 // resulting bitrate. The layer is none if nothing fits.
-func (s *slot) fitLowestLayer(budget int) (layer int, droppedTemporal uint8, cost int) {
+func (s *slot) fitLowestLayer(budget bwe.Bitrate) (layer int, droppedTemporal uint8, cost bwe.Bitrate) {
 	layer = s.lowestLayer()
-	for full, temporal := s.layerBitrate(layer), s.source.layerSet.Load().maxTemporal; droppedTemporal <= temporal && int(droppedTemporal) < len(temporalShare); droppedTemporal++ {
-		cost = int(temporalShare[droppedTemporal] * float64(full))
+	full, temporal := s.layerBitrate(layer), s.source.layerSet.Load().maxTemporal
+	for ; droppedTemporal <= temporal && int(droppedTemporal) < len(temporalShare); droppedTemporal++ {
+		cost = bwe.Bitrate(temporalShare[droppedTemporal] * float64(full))
 		if cost <= budget {
 			return layer, droppedTemporal, cost
 		}
@@ -204,13 +205,13 @@ var temporalShare = [...]float64{1, 0.6, 0.4}
 
 // upgradeCost returns the extra bitrate of the next higher layer. It is at least half the current bitrate, because a
 // measurement may date from a moment when the encoder was switching.
-func (s *slot) upgradeCost(layer int) int {
+func (s *slot) upgradeCost(layer int) bwe.Bitrate {
 	cost := s.layerBitrate(layer)
 	return max(s.layerBitrate(layer+1)-cost, cost/2)
 }
 
 // layerBitrate returns the measured or typical bitrate of a layer, and 0 for none.
-func (s *slot) layerBitrate(layer int) int {
+func (s *slot) layerBitrate(layer int) bwe.Bitrate {
 	if layer == none {
 		return 0
 	}

@@ -15,7 +15,7 @@ func (d *downlink) handleTWCC(body []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before := int(d.estimator.Estimate())
+	before := d.estimator.Estimate()
 	if len(body) < 8 || !d.estimator.OnFeedback(body[8:], rtt, now) {
 		d.counters.MalformedRTCP++
 	}
@@ -28,23 +28,23 @@ func (d *downlink) handleTWCC(body []byte, now time.Time) {
 
 // handleREMB feeds a REMB to the bandwidth estimator. Browsers estimate only what is left for video and list no audio
 // SSRC, so the audio bitrate is added unless one is listed.
-func (d *downlink) handleREMB(remb int, ssrcs []byte, now time.Time) {
+func (d *downlink) handleREMB(remb bwe.Bitrate, ssrcs []byte, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
-	before, audio := int(d.estimator.Estimate()), d.audioBitrate()
+	before, audio := d.estimator.Estimate(), d.audioBitrate()
 	for ssrc := range slices.Chunk(ssrcs, 4) {
 		if s := d.bySSRC[binary.BigEndian.Uint32(ssrc)]; s != nil && s.kind == room.Audio {
 			audio = 0
 		}
 	}
-	d.estimator.OnREMB(bwe.Bitrate(remb), bwe.Bitrate(audio), now)
+	d.estimator.OnREMB(remb, audio, now)
 	d.reallocateOnDecrease(before, now)
 }
 
 // reallocateOnDecrease runs the allocation at once if the bandwidth estimate is new or has dropped.
-func (d *downlink) reallocateOnDecrease(before int, now time.Time) {
-	if estimate := int(d.estimator.Estimate()); estimate > 0 && (before == 0 || estimate < before) {
+func (d *downlink) reallocateOnDecrease(before bwe.Bitrate, now time.Time) {
+	if estimate := d.estimator.Estimate(); estimate > 0 && (before == 0 || estimate < before) {
 		d.allocatedAt = time.Time{}
 		d.allocate(now)
 		d.p.downlinkIdle.wake()

@@ -28,14 +28,14 @@ type downlink struct {
 
 	slots           []*slot
 	bySSRC          map[uint32]*slot
-	assumedBitrate  int // limit set by the receiver, 0 for none
+	assumedBitrate  bwe.Bitrate // limit set by the receiver, 0 for none
 	allocatedAt     time.Time
-	minPacingRate   int     // audio plus the most important video, which continue while a queue drains
-	paddingBytesDue int     // probe padding that is still to be sent
-	bytesSinceProbe int     // bytes sent since padding was last computed
-	layersChangedAt instant // when the allocator last changed a layer cap
-	upgradedAt      instant // when it last raised one; 0 if that upgrade failed
-	failedUpgrades  uint8   // consecutive upgrades that had to be taken back
+	minPacingRate   bwe.Bitrate // audio plus the most important video, which continue while a queue drains
+	paddingBytesDue int         // probe padding that is still to be sent
+	bytesSinceProbe int         // bytes sent since padding was last computed
+	layersChangedAt instant     // when the allocator last changed a layer cap
+	upgradedAt      instant     // when it last raised one; 0 if that upgrade failed
+	failedUpgrades  uint8       // consecutive upgrades that had to be taken back
 	pacerQueue      []pacedPacket
 	pacerTokens     float64 // bytes that the pacer may send now
 	pacedAt         time.Time

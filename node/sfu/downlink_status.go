@@ -62,7 +62,7 @@ func (c *DownlinkStatus) sameSources(last *DownlinkStatus) bool {
 
 func (p *Participant) downlinkStatus() DownlinkStatus {
 	c := DownlinkStatus{To: p.id}
-	withLock(&p.down.mu, func() { c.Estimate = int(p.down.estimator.Estimate()) })
+	withLock(&p.down.mu, func() { c.Estimate = p.down.estimator.Estimate() })
 	for _, w := range p.wanted {
 		s := p.slot(w.source.name)
 		switch {

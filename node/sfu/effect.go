@@ -1,6 +1,9 @@
 package sfu
 
-import "github.com/atoll-mesh/atoll/cascade/room"
+import (
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
+)
 
 // Effect is a result that the caller must deliver or act on. It is one of the types below.
 type Effect interface{ effect() }
@@ -35,7 +38,7 @@ type Forwarded struct {
 // (Suspended), because its downlink or a link between nodes is congested. Both lists are sorted by name.
 type DownlinkStatus struct {
 	To                 room.EndpointID
-	Estimate           int // bandwidth estimate, 0 while the downlink has shown no limit
+	Estimate           bwe.Bitrate // bandwidth estimate, 0 while the downlink has shown no limit
 	Reduced, Suspended []room.SourceName
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 // fallbackTimeout is how long to wait for lower layers before assuming that the sender does not produce them.
@@ -68,15 +69,18 @@ func (l *layerSet) height(layer int) int {
 }
 
 // typicalBitrate estimates a layer's bitrate from its height.
-func (l *layerSet) typicalBitrate(layer int) int {
+func (l *layerSet) typicalBitrate(layer int) bwe.Bitrate {
 	h := l.height(layer)
-	return h * h * 7 / 2
+	return bwe.Bitrate(h * h * 7 / 2)
 }
 
+// measuredBitrate returns the recent bitrate of a layer, or 0 if nothing arrived. Audio has only layer 0.
+func (s *source) measuredBitrate(layer int) bwe.Bitrate { return bwe.Bitrate(s.bitrates[layer].Load()) }
+
 // bitrate returns the measured bitrate of a video layer, or the typical one if there is no measurement.
-func (s *source) bitrate(layer int) int {
-	if bits := int(s.bitrates[layer].Load()); bits > 0 {
-		return bits
+func (s *source) bitrate(layer int) bwe.Bitrate {
+	if measured := s.measuredBitrate(layer); measured > 0 {
+		return measured
 	}
 	return s.layerSet.Load().typicalBitrate(layer)
 }

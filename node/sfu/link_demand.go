@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 // maxEarlySilent is the number of silent microphones that rank above the cameras of non-speakers.
@@ -29,7 +30,7 @@ func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 	var d demand
 	var microphones []*source
 	for _, s := range r.audioSources {
-		if rl.sheddableSubscription(s) != nil && s.bitrates[0].Load() > 0 {
+		if rl.sheddableSubscription(s) != nil && s.measuredBitrate(0) > 0 {
 			microphones = append(microphones, s)
 		}
 	}
@@ -76,11 +77,11 @@ func (d *demand) addAudio(s *source, speaking bool) {
 	case len(d[tierEarlySilent]) < maxEarlySilent:
 		tier, priority = tierEarlySilent, shed.Silence
 	}
-	d[tier] = append(d[tier], shed.Step{Source: s.name, Bitrate: int(s.bitrates[0].Load()), Priority: priority})
+	d[tier] = append(d[tier], shed.Step{Source: s.name, Bitrate: int(s.measuredBitrate(0)), Priority: priority})
 }
 
 func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {
-	steps, below := 0, 0
+	steps, below := 0, bwe.Bitrate(0)
 	for layer := range l.selectLayer(slices.Max(sub.heights)) + 1 {
 		if !l.encodings[layer].Active {
 			continue
@@ -97,13 +98,13 @@ func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {
 			tier = tierBase
 		}
 		total := max(sub.bitrate(l, layer), below)
-		d[tier] = append(d[tier], shed.Step{Source: sub.name, Layer: layer, Bitrate: total - below, Priority: priority})
+		d[tier] = append(d[tier], shed.Step{Source: sub.name, Layer: layer, Bitrate: int(total - below), Priority: priority})
 		steps, below = steps+1, total
 	}
 }
 
 // bitrate returns the subscription's bitrate when no layer above maxLayer is sent.
-func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total int) {
+func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total bwe.Bitrate) {
 	if l.scalable && sub.source.encodings[0].structure.Load() == nil { // a VP9 layer includes the layers below it
 		return sub.source.bitrate(maxLayer)
 	}

@@ -66,22 +66,20 @@ func (d *downlink) dropQueued(s *slot) {
 // rtxLimit returns the retransmission budget in bytes per second and its burst size in bytes.
 func (d *downlink) rtxLimit() (rate, burst int) {
 	target, known := d.estimator.TargetBitrate()
-	limit := int(target)
 	if !known {
 		return downlinkRTXRate, downlinkRTXBurst
 	}
-	return min(limit/8/4, downlinkRTXRate), min(limit/8/8, downlinkRTXBurst)
+	return min(int(target)/8/4, downlinkRTXRate), min(int(target)/8/8, downlinkRTXBurst)
 }
 
 // drainPacer sends as many queued packets as the pacing rate allows.
 func (d *downlink) drainPacer(now time.Time) {
 	target, known := d.estimator.TargetBitrate()
-	limit := int(target)
 	if !known && len(d.pacerQueue) == 0 {
 		d.pacedAt = now
 		return
 	}
-	rate := max(pacingFactor*float64(limit), float64(d.minPacingRate)) / 8
+	rate := max(pacingFactor*float64(target), float64(d.minPacingRate)) / 8
 	d.pacerTokens = max(d.pacerTokens, -rate*maxPacerDebt.Seconds())
 	d.pacerTokens = min(d.pacerTokens+rate*now.Sub(d.pacedAt).Seconds(), rate*pacerBurstInterval.Seconds()+1500)
 	d.pacedAt = now

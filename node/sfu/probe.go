@@ -4,10 +4,11 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-const maxProbeBitrate = 5_000_000 // regardless of what the receiver reports
+const maxProbeBitrate bwe.Bitrate = 5_000_000 // regardless of what the receiver reports
 
 // probe sends padding to find out whether the downlink has more bandwidth, while the receiver gets less than it wants.
 func (d *downlink) probe(now time.Time, elapsed time.Duration) {
@@ -42,13 +43,13 @@ func (d *downlink) probe(now time.Time, elapsed time.Duration) {
 
 // paddingDue returns the number of padding packets to send, given the time since the last call.
 func (d *downlink) paddingDue(now time.Time, elapsed time.Duration) int {
-	bytes := func(rate int, in time.Duration) int {
+	bytes := func(rate bwe.Bitrate, in time.Duration) int {
 		return int(float64(min(rate, maxProbeBitrate)) * in.Seconds() / 8)
 	}
-	if limit := int(d.estimator.Estimate()); d.estimator.UsesREMB() {
+	if limit := d.estimator.Estimate(); d.estimator.UsesREMB() {
 		d.paddingBytesDue = max(d.paddingBytesDue+bytes(limit, elapsed)-d.bytesSinceProbe, -bytes(limit, maxQueueDelay/2))
 	} else {
-		d.paddingBytesDue += bytes(int(d.estimator.ProbeBitrate(now)), elapsed)
+		d.paddingBytesDue += bytes(d.estimator.ProbeBitrate(now), elapsed)
 	}
 	n := max(d.paddingBytesDue+packet.PaddingSize-1, 0) / packet.PaddingSize
 	d.paddingBytesDue -= n * packet.PaddingSize

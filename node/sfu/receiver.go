@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 // SetConstraints replaces a receiver's video constraints. A receiver gets no video before the first call.
@@ -14,7 +15,7 @@ func (r *Room) SetConstraints(now time.Time, id room.EndpointID, c Constraints) 
 		return r.flushEffects(now, nil)
 	}
 	p.constraints, p.constrained = c, true
-	p.down.setAssumedBitrate(c.MaxBitrate)
+	p.down.setAssumedBitrate(bwe.Bitrate(c.MaxBitrate))
 	return r.flushEffects(now, r.assign(now, p))
 }
 

@@ -3,6 +3,7 @@ package sfu
 import (
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -45,9 +46,9 @@ func (r *redundancy) update(loss float64, burst time.Duration) {
 
 // fit limits the copies so that a sixth of the limit remains for video. audio is the bitrate without redundancy, and a
 // limit of 0 means none.
-func (r *redundancy) fit(audio, limit int) {
+func (r *redundancy) fit(audio, limit bwe.Bitrate) {
 	r.withheld = 0
-	for limit > 0 && r.withheld < 2 && audio*int(3-r.withheld) > 5*limit/6 {
+	for limit > 0 && r.withheld < 2 && audio*bwe.Bitrate(3-r.withheld) > 5*limit/6 {
 		r.withheld++
 	}
 	r.copies = min(r.copies, 2-r.withheld)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pion/rtp"
 
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
@@ -58,7 +59,7 @@ func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 // Redundant audio leaves a sixth of a congested downlink for video.
 func TestRedundancyLeavesBandwidthForVideo(t *testing.T) {
 	for _, c := range []struct {
-		audio, limit int
+		audio, limit bwe.Bitrate
 		copies       int8
 	}{{40_000, 0, 2}, {40_000, 300_000, 2}, {100_000, 300_000, 1}, {130_000, 300_000, 0}} {
 		var r redundancy

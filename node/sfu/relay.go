@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -49,8 +50,8 @@ type Relay struct {
 	subscriptions map[room.SourceName]*subscription // written by the control side
 	rtxBudget     rtxBudget
 	counters      RelayCounters
-	congested     bool // the link sheds some of this room's media; written by the control side
-	granted       int  // the room's share of the link while it is congested
+	congested     bool        // the link sheds some of this room's media; written by the control side
+	granted       bwe.Bitrate // the room's share of the link while it is congested
 }
 
 // RelayCounters holds a relay's statistics.

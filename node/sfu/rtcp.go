@@ -3,6 +3,7 @@ package sfu
 import (
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -83,7 +84,7 @@ func (p *Participant) handleFeedback(r *packet.RTCP, media uint32, now time.Time
 		}
 	case packet.FormatREMB:
 		if bitrate, ssrcs, ok := r.REMB(); ok {
-			p.down.handleREMB(bitrate, ssrcs, now)
+			p.down.handleREMB(bwe.Bitrate(bitrate), ssrcs, now)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -67,7 +68,7 @@ type grant struct {
 	denied   bool
 }
 
-func summarize(steps []shed.Step) (grants map[room.SourceName]grant, bitrate int, congested bool) {
+func summarize(steps []shed.Step) (grants map[room.SourceName]grant, bitrate bwe.Bitrate, congested bool) {
 	if len(steps) == 0 {
 		return nil, 0, false
 	}
@@ -79,7 +80,7 @@ func summarize(steps []shed.Step) (grants map[room.SourceName]grant, bitrate int
 		}
 		if step.Granted {
 			g.maxLayer = step.Layer
-			bitrate += step.Bitrate
+			bitrate += bwe.Bitrate(step.Bitrate)
 		} else {
 			g.denied, congested = true, true
 		}
@@ -103,7 +104,7 @@ func (rl *Relay) retransmitLimit() (rate, burst int) {
 	if !rl.congested {
 		return relayRTXRate, relayRTXBurst
 	}
-	rate = min(rl.granted/8/retransmitDivisor, relayRTXRate)
+	rate = min(int(rl.granted)/8/retransmitDivisor, relayRTXRate)
 	return rate, rate
 }
 
