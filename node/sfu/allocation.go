@@ -17,22 +17,6 @@ const (
 	primaryOvershoot   = 0.15 // primaryOvershoot is the share by which the most important video may exceed the estimate, which is that far below the real capacity, rather than fall below half its frame rate.
 )
 
-// setAssumedBitrate sets the receiver's own bitrate limit. 0 means no limit.
-func (d *downlink) setAssumedBitrate(bitrate bwe.Bitrate) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.assumedBitrate = bitrate
-}
-
-// availableBitrate returns the bitrate to allocate, or 0 if there is no limit. The assumed bitrate can only lower it,
-// because sending more than the bandwidth estimate would damage audio.
-func (d *downlink) availableBitrate() bwe.Bitrate {
-	if estimate := d.estimator.Estimate(); d.assumedBitrate == 0 || estimate > 0 && estimate < d.assumedBitrate {
-		return estimate
-	}
-	return d.assumedBitrate
-}
-
 // allocate divides the available bitrate among the receiver's videos. In order of importance, each video gets its
 // lowest layer if that fits, with fewer temporal layers if necessary. A video that does not fit is suspended and does
 // not block the others. The remainder upgrades the most important videos. The caller holds d.mu.
@@ -117,16 +101,6 @@ func (d *downlink) uncap() {
 	d.p.allocationChanged.Store(true)
 }
 
-// audioBitrate returns the bitrate of all forwarded audio, without redundancy.
-func (d *downlink) audioBitrate() (total bwe.Bitrate) {
-	for _, s := range d.slots {
-		if s.open && s.kind == room.Audio {
-			total += s.source.measuredBitrate(0)
-		}
-	}
-	return total
-}
-
 // applyCaps sets each video's highest layer. Downgrades apply at once, upgrades only upgradeInterval after the last
 // change.
 func (d *downlink) applyCaps(videos []*slot, caps []int, now time.Time) {
@@ -174,17 +148,6 @@ func (d *downlink) downgrade(s *slot, maxLayer int, now time.Time) {
 	d.p.downlinkIdle.wake()
 }
 
-// layerUnderCap returns the layer that s would get with the given cap.
-func (s *slot) layerUnderCap(maxLayer int) int {
-	return min(s.source.layerSet.Load().selectLayer(int(s.height.Load())), maxLayer)
-}
-
-// lowestLayer returns the lowest available layer, or none if no layer is active.
-func (s *slot) lowestLayer() int {
-	l := s.source.availableLayers()
-	return l.selectLayer(1)
-}
-
 // fitLowestLayer returns the lowest layer of s, the fewest temporal layers to drop so that it fits the budget, and the
 // resulting bitrate. The layer is none if nothing fits.
 func (s *slot) fitLowestLayer(budget bwe.Bitrate) (layer int, droppedTemporal uint8, cost bwe.Bitrate) {
@@ -208,12 +171,4 @@ var temporalShare = [...]float64{1, 0.6, 0.4}
 func (s *slot) upgradeCost(layer int) bwe.Bitrate {
 	cost := s.layerBitrate(layer)
 	return max(s.layerBitrate(layer+1)-cost, cost/2)
-}
-
-// layerBitrate returns the measured or typical bitrate of a layer, and 0 for none.
-func (s *slot) layerBitrate(layer int) bwe.Bitrate {
-	if layer == none {
-		return 0
-	}
-	return s.source.bitrate(layer)
 }

@@ -9,23 +9,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
-// handleTWCC feeds transport-wide congestion control feedback to the bandwidth estimator (BWE).
-func (d *downlink) handleTWCC(body []byte, now time.Time) {
-	rtt := d.p.rttOrDefault()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.counters.Feedback++
-	before := d.estimator.Estimate()
-	if len(body) < 8 || !d.estimator.OnFeedback(body[8:], rtt, now) {
-		d.counters.MalformedRTCP++
-	}
-	if d.estimator.OutageEnded() {
-		d.resyncVideo(now)
-	}
-	d.reallocateOnDecrease(before, now)
-	d.redundancy.update(d.estimator.Loss())
-}
-
 // handleREMB feeds a REMB to the bandwidth estimator. Browsers estimate only what is left for video and list no audio
 // SSRC, so the audio bitrate is added unless one is listed.
 func (d *downlink) handleREMB(remb bwe.Bitrate, ssrcs []byte, now time.Time) {
@@ -49,4 +32,20 @@ func (d *downlink) reallocateOnDecrease(before bwe.Bitrate, now time.Time) {
 		d.allocate(now)
 		d.p.downlinkIdle.wake()
 	}
+}
+
+// setAssumedBitrate sets the receiver's own bitrate limit. 0 means no limit.
+func (d *downlink) setAssumedBitrate(bitrate bwe.Bitrate) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.assumedBitrate = bitrate
+}
+
+// availableBitrate returns the bitrate to allocate, or 0 if there is no limit. The assumed bitrate can only lower it,
+// because sending more than the bandwidth estimate would damage audio.
+func (d *downlink) availableBitrate() bwe.Bitrate {
+	if estimate := d.estimator.Estimate(); d.assumedBitrate == 0 || estimate > 0 && estimate < d.assumedBitrate {
+		return estimate
+	}
+	return d.assumedBitrate
 }

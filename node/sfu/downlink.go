@@ -146,28 +146,6 @@ func (in *inbound) fixMarker(b []byte, from origin) {
 	}
 }
 
-// awaitKeyframe records that in cannot be forwarded until a keyframe arrives.
-func (d *downlink) awaitKeyframe(s *slot, in *inbound) {
-	if current := int(s.currentLayer.Load()); !in.late && !s.needsKeyframe && (current == none || current == int(in.origin.layer) || in.layers&svcPacket != 0) {
-		s.needsKeyframe = true
-		d.p.downlinkIdle.wake()
-	}
-}
-
-// stampExtensions writes the TWCC sequence number and abs-send-time at the given offsets, where 0 means absent. It also
-// reports the packet to the bandwidth estimator and the pacer.
-func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, absSendTime uint32) {
-	if twccOffset != 0 {
-		packet.PatchTransportSeq(b, twccOffset, d.nextTWCCSeq)
-		d.estimator.OnPacketSent(d.nextTWCCSeq, len(b)+packetOverheadBytes, absSendTime)
-		d.nextTWCCSeq++
-	}
-	d.chargePacer(len(b))
-	if sendTimeOffset != 0 {
-		packet.PatchSendTime(b, sendTimeOffset, absSendTime)
-	}
-}
-
 // send hands finished packets to the transport.
 func (d *downlink) send(packets ...[]byte) {
 	if len(packets) == 0 {
@@ -238,38 +216,6 @@ func (d *downlink) resyncVideo(now time.Time) {
 		}
 	}
 	d.p.downlinkIdle.wake()
-}
-
-// sendSenderReport sends an RTCP SR for s with the current time and the RTP timestamp of a sample captured now.
-func (d *downlink) sendSenderReport(s *slot, now time.Time) {
-	from, _ := s.stream.Running()
-	offset, last := s.stream.TimestampOffset()
-	enc := from.encoding
-	var r senderReport
-	withLock(&enc.mu, func() { r = enc.report })
-	if !r.valid || now.Sub(last) > 2*time.Second {
-		return
-	}
-	s.reportedAt = instantOf(now)
-	rtp := r.rtp + offset + rtpTicks(now.Sub(r.at), clockRate(s.kind))
-	packets, octets := s.stream.Counts()
-	d.rtcp = packet.AppendSR(d.rtcp[:0], s.ssrc, d.ntp(now), rtp, packets, octets, string(s.source.name.Endpoint()))
-	if err := d.p.out.SendRTCP(d.rtcp); err != nil {
-		d.counters.SendErrors++
-	}
-}
-
-// ntp returns the NTP time for sender reports. It ignores steps of the system clock, which would break lip sync.
-func (d *downlink) ntp(now time.Time) uint64 {
-	if d.ntpBase.IsZero() {
-		d.ntpBase = now
-	}
-	return packet.NTP(d.ntpBase.Add(now.Sub(d.ntpBase)))
-}
-
-// rtpTicks converts d to ticks of an RTP clock.
-func rtpTicks(d time.Duration, rate uint32) uint32 {
-	return uint32(int64(d/time.Microsecond) * int64(rate) / 1e6)
 }
 
 // addSlot registers s with the packet side.

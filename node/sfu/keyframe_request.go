@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 const (
@@ -38,22 +37,6 @@ func (u *uplink) sendRepairRequests(now time.Time) {
 	}
 }
 
-// sendNACK requests the missing packets of enc. Giving up on one schedules a keyframe request.
-func (u *uplink) sendNACK(enc *encodingState, rtt time.Duration, now time.Time) {
-	due, gaveUp := enc.missing.Due(now, rtt, u.lost[:0])
-	u.lost = due
-	if gaveUp {
-		enc.keyframePending = true
-	}
-	if len(due) == 0 {
-		return
-	}
-	u.counters.NACKsSent += uint64(len(due))
-	u.rtcp = packet.AppendRR(u.rtcp[:0], u.p.ssrc, nil)
-	u.rtcp = packet.AppendNACK(u.rtcp, u.p.ssrc, enc.ssrc, due)
-	u.sendFeedback(enc)
-}
-
 // requestKeyframe asks the sender for a keyframe of enc, which a receiver has needed since the given time. For a static
 // screen, the sender's node asks the encodings that would answer instead, because only that node knows them.
 func (u *uplink) requestKeyframe(enc *encodingState, since, now time.Time) {
@@ -70,22 +53,6 @@ func (u *uplink) requestKeyframe(enc *encodingState, since, now time.Time) {
 	}
 }
 
-// sendPLI sends a picture loss indication and reports whether it did. It sends at once if there was no PLI after since,
-// repeats one that stays unanswered, and never exceeds the rate limit.
-func (u *uplink) sendPLI(enc *encodingState, since, now time.Time) bool {
-	age := now.Sub(enc.lastPLI)
-	minInterval, retryInterval := u.ingest.pliIntervals()
-	if enc.isShed() || !enc.lastPLI.IsZero() && (age < minInterval || age < retryInterval && !enc.lastPLI.Before(since)) {
-		return false
-	}
-	enc.lastPLI, enc.keyframePending = now, false
-	u.counters.PLIsSent++
-	u.rtcp = packet.AppendRR(u.rtcp[:0], u.p.ssrc, nil)
-	u.rtcp = packet.AppendPLI(u.rtcp, u.p.ssrc, enc.ssrc)
-	u.sendFeedback(enc)
-	return true
-}
-
 // requestKeyframe requests a keyframe of enc for a receiver that has needed one since the given time. Set remember if
 // the receiver will not ask again; the request then stays pending until the rate limit allows it.
 func (enc *encodingState) requestKeyframe(since, now time.Time, remember bool) {
@@ -94,4 +61,45 @@ func (enc *encodingState) requestKeyframe(since, now time.Time, remember bool) {
 	defer u.mu.Unlock()
 	enc.keyframePending = enc.keyframePending || remember
 	u.requestKeyframe(enc, since, now)
+}
+
+// switchKeyframeDelay is how long a receiver that has video waits before it requests the keyframe for a layer switch,
+// since one may already be in flight.
+const switchKeyframeDelay = 40 * time.Millisecond
+
+// keyframeNeed names the encoding that a slot needs a keyframe of, and since when.
+type keyframeNeed struct {
+	encoding *encodingState
+	since    time.Time
+}
+
+// neededKeyframe reports whether s needs a keyframe, and of which encoding. The encoding is nil during
+// switchKeyframeDelay.
+func (s *slot) neededKeyframe(now time.Time) (keyframeNeed, bool) {
+	current, targetLayer := int(s.currentLayer.Load()), s.targetLayer()
+	if targetLayer != int(s.lastTarget) {
+		s.lastTarget = int8(targetLayer)
+		if current != none {
+			s.waitingSince = instantOf(now)
+		}
+	}
+	if targetLayer == none && (current == none || s.needsKeyframe) {
+		targetLayer = s.staticScreenLayer()
+	}
+	if targetLayer == none || targetLayer == current && !s.needsKeyframe {
+		return keyframeNeed{}, false
+	}
+	n := keyframeNeed{s.source.encodingOf(targetLayer), s.waitingSince.time()}
+	if current != none && !s.needsKeyframe && s.waitingSince.age(now) < switchKeyframeDelay {
+		n.encoding = nil
+	}
+	return n, true
+}
+
+// awaitKeyframe records that in cannot be forwarded until a keyframe arrives.
+func (d *downlink) awaitKeyframe(s *slot, in *inbound) {
+	if current := int(s.currentLayer.Load()); !in.late && !s.needsKeyframe && (current == none || current == int(in.origin.layer) || in.layers&svcPacket != 0) {
+		s.needsKeyframe = true
+		d.p.downlinkIdle.wake()
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
-	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 // fallbackTimeout is how long to wait for lower layers before assuming that the sender does not produce them.
@@ -66,23 +65,6 @@ func (l *layerSet) height(layer int) int {
 		return h
 	}
 	return allocate.NominalHeight(layer, l.count)
-}
-
-// typicalBitrate estimates a layer's bitrate from its height.
-func (l *layerSet) typicalBitrate(layer int) bwe.Bitrate {
-	h := l.height(layer)
-	return bwe.Bitrate(h * h * 7 / 2)
-}
-
-// measuredBitrate returns the recent bitrate of a layer, or 0 if nothing arrived. Audio has only layer 0.
-func (s *source) measuredBitrate(layer int) bwe.Bitrate { return bwe.Bitrate(s.bitrates[layer].Load()) }
-
-// bitrate returns the measured bitrate of a video layer, or the typical one if there is no measurement.
-func (s *source) bitrate(layer int) bwe.Bitrate {
-	if measured := s.measuredBitrate(layer); measured > 0 {
-		return measured
-	}
-	return s.layerSet.Load().typicalBitrate(layer)
 }
 
 // subscribe records the heights that the slot needs from its source, given the height that its receiver wants.

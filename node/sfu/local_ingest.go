@@ -48,18 +48,6 @@ func (o *localIngest) send() {
 	}
 }
 
-// sendTWCC sends transport-wide feedback for the client's congestion control.
-func (o *localIngest) sendTWCC(now time.Time) {
-	for range 4 {
-		if !o.recorder.Due(now) {
-			return
-		}
-		o.rtcp = packet.AppendRR(o.rtcp[:0], o.up.p.ssrc, nil)
-		o.rtcp = o.recorder.AppendFeedback(o.rtcp, o.mediaSSRC, now)
-		o.send()
-	}
-}
-
 func (o *localIngest) sendReceiverReports(now time.Time) {
 	o.blocks = o.blocks[:0]
 	for _, s := range o.up.sources {

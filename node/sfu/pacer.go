@@ -63,15 +63,6 @@ func (d *downlink) dropQueued(s *slot) {
 	d.pacerQueue = kept
 }
 
-// rtxLimit returns the retransmission budget in bytes per second and its burst size in bytes.
-func (d *downlink) rtxLimit() (rate, burst int) {
-	target, known := d.estimator.TargetBitrate()
-	if !known {
-		return downlinkRTXRate, downlinkRTXBurst
-	}
-	return min(int(target)/8/4, downlinkRTXRate), min(int(target)/8/8, downlinkRTXBurst)
-}
-
 // drainPacer sends as many queued packets as the pacing rate allows.
 func (d *downlink) drainPacer(now time.Time) {
 	target, known := d.estimator.TargetBitrate()

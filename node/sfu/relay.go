@@ -239,21 +239,6 @@ func (sub *subscription) handleReportBlock(encoding int, b *packet.Block, now ti
 	sub.relay.SetRTT(max(rtt, time.Millisecond))
 }
 
-// handleNACK answers one NACK pair (packet ID and bitmask) for an encoding.
-func (sub *subscription) handleNACK(encoding int, first, bitmask uint16, now time.Time) {
-	sub.mu.Lock()
-	defer sub.mu.Unlock()
-	if sub.source == nil || encoding < 0 || encoding >= len(sub.streams) {
-		return
-	}
-	sub.retransmit(encoding, first, now)
-	for i := range uint16(16) {
-		if bitmask>>i&1 != 0 {
-			sub.retransmit(encoding, first+1+i, now)
-		}
-	}
-}
-
 // retransmit resends packet seq if it is cached. A packet that is missing here too is forwarded when it arrives.
 func (sub *subscription) retransmit(encoding int, seq uint16, now time.Time) {
 	s := sub.source
@@ -310,26 +295,4 @@ func (sub *subscription) loadCached(enc *encodingState, seq uint16) (packet.Rela
 	m = sub.single.offsetCycle(enc, m.WithCycle(cycleOf(enc.cachedSeq, seq)))
 	sub.buffer = packet.AppendWithRelayExtension(sub.buffer[:0], stored, m)
 	return m, true
-}
-
-// admitKeyframeRequest returns the encoding to request a keyframe of on behalf of the other node. It returns nil if the
-// request is unnecessary or exceeds the rate limit.
-func (sub *subscription) admitKeyframeRequest(encoding int, now time.Time) *encodingState {
-	sub.mu.Lock()
-	defer sub.mu.Unlock()
-	if sub.source == nil || encoding < 0 || encoding >= len(sub.streams) || sub.blocked.has(encoding) {
-		return nil
-	}
-	if h := &sub.streams[encoding]; !h.keyframeAt.IsZero() && now.Sub(h.keyframeAt) < sub.relay.rttOrDefault() {
-		return nil // the request crossed a keyframe in flight
-	}
-	if since := int(now.Sub(sub.refilledAt) / time.Second); since > 0 {
-		sub.keyframeTokens, sub.refilledAt = min(sub.keyframeTokens+min(since, maxKeyframeRequestBurst), maxKeyframeRequestBurst), now
-	}
-	if sub.keyframeTokens == 0 {
-		return nil
-	}
-	sub.keyframeTokens--
-	withLock(&sub.relay.mu, func() { sub.relay.counters.KeyframeRequests++ })
-	return sub.source.encodings[encoding]
 }

@@ -44,21 +44,3 @@ func (enc *encodingState) relayExtension(seq uint16, key bool, d *packet.Descrip
 func cycleOf(e uint64, seq uint16) uint32 {
 	return uint32((e + uint64(int64(int16(seq-uint16(e))))) >> 16)
 }
-
-// trackChosenEncoding follows which encoding the upstream node sends of a remote source. A node of wire version 3 or
-// below sends one at a time, and numbers each encoding it switches to above all the others. Its latest choice is
-// therefore known regardless of packet order.
-func (s *source) trackChosenEncoding(enc *encodingState, m packet.RelayExtension, now time.Time) {
-	switch {
-	case !m.Present():
-		return
-	case m.PerEncoding():
-		s.singleEncoding = false
-		return
-	case s.singleEncoding && s.chosenEncoding != none && enc.index != s.chosenEncoding:
-		if last := s.encodings[s.chosenEncoding]; !cycleAfter(m.Cycle(), last.stats.Cycle()) && now.Sub(last.lastPacket) <= upperLayerTimeout {
-			return
-		}
-	}
-	s.singleEncoding, s.chosenEncoding = true, enc.index
-}

@@ -89,22 +89,6 @@ func (p *Participant) handleFeedback(r *packet.RTCP, media uint32, now time.Time
 	}
 }
 
-// handlePLI passes a receiver's keyframe request, PLI or FIR, on to the sender behind the outgoing SSRC.
-func (p *Participant) handlePLI(ssrc uint32, now time.Time) {
-	d := &p.down
-	var enc *encodingState
-	withLock(&d.mu, func() {
-		s := d.bySSRC[ssrc]
-		if s != nil && s.open && !d.frozen && s.lastPLI.age(now) >= receiverPLIInterval {
-			s.lastPLI = instantOf(now)
-			enc = s.currentEncoding()
-		}
-	})
-	if enc != nil {
-		enc.requestKeyframe(now, now, true)
-	}
-}
-
 // handleReportBlocks derives the round-trip time from report blocks about the outgoing streams.
 func (p *Participant) handleReportBlocks(r *packet.RTCP, now time.Time) {
 	for i := 0; ; i++ {

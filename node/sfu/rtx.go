@@ -52,25 +52,6 @@ func (b *rtxBudget) take(n, rate, burst int, now time.Time) bool {
 	return true
 }
 
-// handleNACK answers one NACK pair (packet ID and bitmask) for the outgoing SSRC media.
-func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	s := d.bySSRC[media]
-	if s == nil || !d.connected || d.frozen {
-		return
-	}
-	if !d.limited {
-		d.rtxBudget.credit(uint32(d.octets), downlinkRTXBurst)
-	}
-	d.retransmit(s, first, now)
-	for i := range uint16(16) {
-		if bitmask>>i&1 != 0 {
-			d.retransmit(s, first+1+i, now)
-		}
-	}
-}
-
 // retransmit resends the packet with outgoing sequence number seq if it is still cached. Video is sent as RTX (RFC
 // 4588).
 func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
@@ -159,4 +140,13 @@ func (s *slot) recordRetransmit(seq uint16, now time.Time) {
 		s.rtxHistory = new([rtxHistorySize]rtxRecord)
 	}
 	s.rtxHistory[seq%rtxHistorySize] = rtxRecord{now, seq}
+}
+
+// rtxLimit returns the retransmission budget in bytes per second and its burst size in bytes.
+func (d *downlink) rtxLimit() (rate, burst int) {
+	target, known := d.estimator.TargetBitrate()
+	if !known {
+		return downlinkRTXRate, downlinkRTXBurst
+	}
+	return min(int(target)/8/4, downlinkRTXRate), min(int(target)/8/8, downlinkRTXBurst)
 }

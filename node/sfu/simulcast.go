@@ -37,19 +37,6 @@ type layerSet struct {
 	singleEncoding bool      // the upstream node chooses one encoding and sends no other
 }
 
-// selectLayer returns the layer for a receiver that wants the given height, or none if no layer is active.
-func (l *layerSet) selectLayer(height int) int {
-	all := l.encodings[:l.count]
-	return allocate.SelectLayer(all, l.maxLayerFor(height))
-}
-
-func (l *layerSet) maxLayerFor(height int) int {
-	if l.desktop {
-		height = allocate.Unlimited
-	}
-	return allocate.MaxLayer(l.encodings[:l.count], height)
-}
-
 // layerMask is a set of layers, with bit i for layer i.
 type layerMask uint32
 
@@ -60,31 +47,6 @@ func (s layerMask) with(i int) layerMask {
 		return s
 	}
 	return s | 1<<i
-}
-
-// forwardMask returns the layers whose packets must reach a receiver's slot: the current layer, the target layer, and
-// better layers that are inactive. Those can start at any time, and their first packet starts a keyframe.
-func (l *layerSet) forwardMask(height, targetLayer, current int) layerMask {
-	if l.singleEncoding || l.scalable || l.count == 1 { // a single encoding may turn out to be SVC
-		return ^layerMask(0)
-	}
-	maxLayer := l.maxLayerFor(height)
-	set := layerMask(0).with(current).with(targetLayer)
-	for i := range l.count {
-		if !l.encodings[i].Active && (targetLayer == none || i <= maxLayer && (i > targetLayer || targetLayer > maxLayer)) {
-			set = set.with(i)
-		}
-	}
-	return set
-}
-
-func (l *layerSet) inactiveBelow(layer int) (set layerMask) {
-	for i := range layer {
-		if !l.encodings[i].Active {
-			set = set.with(i)
-		}
-	}
-	return set
 }
 
 // svcPacket is set in the layer mask of an SVC packet. Receivers that do not need the packet must still see it, because
@@ -215,38 +177,6 @@ func (s *source) layerActive(i int, now time.Time) bool {
 
 func (enc *encodingState) active(now time.Time) bool {
 	return !enc.lastPacket.IsZero() && now.Sub(enc.lastPacket) < inactiveTimeout
-}
-
-// updateForwardMasks decides which layers go to each slot and subscription. It belongs to the control side.
-func (s *source) updateForwardMasks(now time.Time) {
-	l := s.layerSet.Load()
-	if s.steady && s.maskedLayerSet == l {
-		return
-	}
-	s.steady, s.maskedLayerSet = true, l
-	list := s.table.Load().targets
-	var combined layerMask
-	for i, to := range s.targets {
-		height, current := int(to.height.Load()), int(to.currentLayer.Load())
-		targetLayer := to.targetLayer()
-		to.forwardMask = l.forwardMask(height, targetLayer, current)
-		if s.owner.isRemote() { // the upstream node may switch down first, starting with the keyframe
-			to.forwardMask |= l.inactiveBelow(targetLayer)
-		}
-		if current != targetLayer {
-			s.steady = false
-			to.down.p.downlinkIdle.wake()
-		}
-		if i < s.publishedTargets {
-			list[i].setMask(to.forwardMask)
-		}
-		combined |= to.forwardMask
-	}
-	for _, sub := range s.subscriptions {
-		s.steady = sub.selectLayers(l, now) && s.steady
-		combined |= sub.layerMask()
-	}
-	s.forwardMask.Store(uint32(combined))
 }
 
 // forwardsAny reports whether any receiver must see a packet with the given layer mask.

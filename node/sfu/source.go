@@ -117,13 +117,6 @@ type encodingState struct {
 	report          senderReport
 }
 
-// senderReport maps an encoding's RTP timestamps to the local clock.
-type senderReport struct {
-	at    time.Time
-	rtp   uint32
-	valid bool
-}
-
 // origin identifies one sequence number space: an encoding until its sender restarts it, or for SVC the packets that
 // one layer needs.
 type origin struct {
@@ -146,23 +139,6 @@ func newSource(owner *Participant, desc room.Source, now time.Time) *source {
 	s.table.Store(&forwardingTable{})
 	s.layerSet.Store(&layerSet{count: len(s.encodings), desktop: s.desktop})
 	return s
-}
-
-// measureBitrates computes each layer's bitrate from the bytes received during elapsed. A video bitrate decays slowly.
-// Otherwise, after a camera stalls for a second, a layer would be allocated bandwidth that it exceeds in the next.
-func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
-	for i, n := range s.octets {
-		rate := int32(min(8*float64(n)/elapsed.Seconds(), 1e9))
-		if flowed := s.activity[i].activeSince.age(now); n > 0 && flowed < elapsed { // the sample is too short, and mostly a keyframe
-			extrapolated := 8 * float64(n) / max(flowed, time.Millisecond).Seconds()
-			rate = max(rate, int32(min(extrapolated, float64(s.layerSet.Load().typicalBitrate(i)), 1e9)))
-		}
-		if before := s.bitrates[i].Load(); s.kind == room.Video && n > 0 && rate < before {
-			rate = before - (before-rate)/4
-		}
-		s.bitrates[i].Store(rate)
-		s.octets[i] = 0
-	}
 }
 
 // caches reports whether the packets of enc are kept for retransmission.
@@ -252,18 +228,6 @@ func (s *source) removeTarget(sl *slot) {
 		s.targets = slices.Delete(s.targets, i, i+1)
 		s.published = false
 		s.publishedTargets = min(s.publishedTargets, i)
-	}
-}
-
-// forwardLayerNow adds a layer to the slot's mask without waiting for the control side, because the next packet may be
-// the keyframe that the slot needs.
-func (s *source) forwardLayerNow(to *slot, layer int) {
-	set := uint32(layerMask(0).with(layer))
-	for list, i := s.table.Load().targets, 0; i < len(list); i++ {
-		if list[i].slot == to {
-			atomic.OrUint32(&list[i].mask, set)
-			s.forwardMask.Or(set)
-		}
 	}
 }
 

@@ -1,0 +1,60 @@
+package sfu
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
+)
+
+// measureBitrates computes each layer's bitrate from the bytes received during elapsed. A video bitrate decays slowly.
+// Otherwise, after a camera stalls for a second, a layer would be allocated bandwidth that it exceeds in the next.
+func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
+	for i, n := range s.octets {
+		rate := int32(min(8*float64(n)/elapsed.Seconds(), 1e9))
+		if flowed := s.activity[i].activeSince.age(now); n > 0 && flowed < elapsed { // the sample is too short, and mostly a keyframe
+			extrapolated := 8 * float64(n) / max(flowed, time.Millisecond).Seconds()
+			rate = max(rate, int32(min(extrapolated, float64(s.layerSet.Load().typicalBitrate(i)), 1e9)))
+		}
+		if before := s.bitrates[i].Load(); s.kind == room.Video && n > 0 && rate < before {
+			rate = before - (before-rate)/4
+		}
+		s.bitrates[i].Store(rate)
+		s.octets[i] = 0
+	}
+}
+
+// measuredBitrate returns the recent bitrate of a layer, or 0 if nothing arrived. Audio has only layer 0.
+func (s *source) measuredBitrate(layer int) bwe.Bitrate { return bwe.Bitrate(s.bitrates[layer].Load()) }
+
+// typicalBitrate estimates a layer's bitrate from its height.
+func (l *layerSet) typicalBitrate(layer int) bwe.Bitrate {
+	h := l.height(layer)
+	return bwe.Bitrate(h * h * 7 / 2)
+}
+
+// bitrate returns the measured bitrate of a video layer, or the typical one if there is no measurement.
+func (s *source) bitrate(layer int) bwe.Bitrate {
+	if measured := s.measuredBitrate(layer); measured > 0 {
+		return measured
+	}
+	return s.layerSet.Load().typicalBitrate(layer)
+}
+
+// layerBitrate returns the measured or typical bitrate of a layer, and 0 for none.
+func (s *slot) layerBitrate(layer int) bwe.Bitrate {
+	if layer == none {
+		return 0
+	}
+	return s.source.bitrate(layer)
+}
+
+// audioBitrate returns the bitrate of all forwarded audio, without redundancy.
+func (d *downlink) audioBitrate() (total bwe.Bitrate) {
+	for _, s := range d.slots {
+		if s.open && s.kind == room.Audio {
+			total += s.source.measuredBitrate(0)
+		}
+	}
+	return total
+}

@@ -1,0 +1,57 @@
+package sfu
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
+)
+
+// sendNACK requests the missing packets of enc. Giving up on one schedules a keyframe request.
+func (u *uplink) sendNACK(enc *encodingState, rtt time.Duration, now time.Time) {
+	due, gaveUp := enc.missing.Due(now, rtt, u.lost[:0])
+	u.lost = due
+	if gaveUp {
+		enc.keyframePending = true
+	}
+	if len(due) == 0 {
+		return
+	}
+	u.counters.NACKsSent += uint64(len(due))
+	u.rtcp = packet.AppendRR(u.rtcp[:0], u.p.ssrc, nil)
+	u.rtcp = packet.AppendNACK(u.rtcp, u.p.ssrc, enc.ssrc, due)
+	u.sendFeedback(enc)
+}
+
+// handleNACK answers one NACK pair (packet ID and bitmask) for the outgoing SSRC media.
+func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s := d.bySSRC[media]
+	if s == nil || !d.connected || d.frozen {
+		return
+	}
+	if !d.limited {
+		d.rtxBudget.credit(uint32(d.octets), downlinkRTXBurst)
+	}
+	d.retransmit(s, first, now)
+	for i := range uint16(16) {
+		if bitmask>>i&1 != 0 {
+			d.retransmit(s, first+1+i, now)
+		}
+	}
+}
+
+// handleNACK answers one NACK pair (packet ID and bitmask) for an encoding.
+func (sub *subscription) handleNACK(encoding int, first, bitmask uint16, now time.Time) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.source == nil || encoding < 0 || encoding >= len(sub.streams) {
+		return
+	}
+	sub.retransmit(encoding, first, now)
+	for i := range uint16(16) {
+		if bitmask>>i&1 != 0 {
+			sub.retransmit(encoding, first+1+i, now)
+		}
+	}
+}

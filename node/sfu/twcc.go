@@ -1,0 +1,50 @@
+package sfu
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
+)
+
+// handleTWCC feeds transport-wide congestion control feedback to the bandwidth estimator (BWE).
+func (d *downlink) handleTWCC(body []byte, now time.Time) {
+	rtt := d.p.rttOrDefault()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.counters.Feedback++
+	before := d.estimator.Estimate()
+	if len(body) < 8 || !d.estimator.OnFeedback(body[8:], rtt, now) {
+		d.counters.MalformedRTCP++
+	}
+	if d.estimator.OutageEnded() {
+		d.resyncVideo(now)
+	}
+	d.reallocateOnDecrease(before, now)
+	d.redundancy.update(d.estimator.Loss())
+}
+
+// stampExtensions writes the TWCC sequence number and abs-send-time at the given offsets, where 0 means absent. It also
+// reports the packet to the bandwidth estimator and the pacer.
+func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, absSendTime uint32) {
+	if twccOffset != 0 {
+		packet.PatchTransportSeq(b, twccOffset, d.nextTWCCSeq)
+		d.estimator.OnPacketSent(d.nextTWCCSeq, len(b)+packetOverheadBytes, absSendTime)
+		d.nextTWCCSeq++
+	}
+	d.chargePacer(len(b))
+	if sendTimeOffset != 0 {
+		packet.PatchSendTime(b, sendTimeOffset, absSendTime)
+	}
+}
+
+// sendTWCC sends transport-wide feedback for the client's congestion control.
+func (o *localIngest) sendTWCC(now time.Time) {
+	for range 4 {
+		if !o.recorder.Due(now) {
+			return
+		}
+		o.rtcp = packet.AppendRR(o.rtcp[:0], o.up.p.ssrc, nil)
+		o.rtcp = o.recorder.AppendFeedback(o.rtcp, o.mediaSSRC, now)
+		o.send()
+	}
+}
