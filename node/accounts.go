@@ -8,7 +8,7 @@ import (
 // openAccounts reads what the node knew of the cluster's accounts when it stopped. If it knew any, a broken accounts file does not stop the start.
 func (n *Node) openAccounts() (err error) {
 	n.accounts, err = mirror.Open(mirror.Config{
-		Self: n.name, Path: n.login.Accounts, Folder: n.folder, Store: n.board, Cluster: cluster.PeerClient{View: n.cluster}, Apply: n.applyAccounts, Log: n.log,
+		Self: n.name, Path: n.login.Accounts, Folder: n.folder, Store: n.store, Cluster: cluster.PeerClient{View: n.cluster}, Apply: n.applyAccounts, Log: n.log,
 	})
 	if err == nil && n.accounts.HasAccounts() {
 		n.login.ExpectAccounts()

@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/node/internal/media"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
+	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
 
@@ -105,20 +106,20 @@ func (n *Node) meshPlace() (mesh.Place, error) {
 	if len(place.Advertise) == 0 {
 		return mesh.Place{}, errors.New("this machine has no address")
 	}
-	place.DNSAt = n.nameServer(place.Media)
+	place.DNSAt = n.zone.NameServerAddresses(place.Media)
 	return place, nil
 }
 
 // standaloneMeta returns what the node would gossip about itself if it had a mesh.
 func (n *Node) standaloneMeta() member.Meta {
 	meta := member.Meta{
-		Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: n.orders(), URL: nodeURL(&n.cfg),
+		Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), URL: nodeURL(&n.cfg),
 		Media: n.media.CandidateAddresses(),
 	}
 	if l := n.cfg.Location; l != nil {
 		meta.Located, meta.Lat, meta.Lon = true, int16(math.Round(100*l.Lat)), int16(math.Round(100*l.Lon))
 	}
-	meta.DNSAt = n.nameServer(meta.Media)
+	meta.DNSAt = n.zone.NameServerAddresses(meta.Media)
 	meta.DNS = len(meta.DNSAt) > 0
 	return meta
 }

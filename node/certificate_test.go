@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"net/netip"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -106,34 +105,17 @@ func TestCertificates(t *testing.T) {
 		if err := os.Chtimes(records, time.Time{}, time.Now().Add(-time.Hour)); err != nil { // as a copy that is put back
 			t.Fatal(err)
 		}
-		if err := second.takeRecords(); (err == nil) != (text != "@ MX mail") || (second.unheeded() == "") != (err == nil) {
-			t.Errorf("%s: %v, %q", text, err, second.unheeded())
+		if err := second.records.Load(); (err == nil) != (text != "@ MX mail") || (second.records.Problem() == "") != (err == nil) {
+			t.Errorf("%s: %v, %q", text, err, second.records.Problem())
 		}
 	}
-	second.board.Broadcast(ctx)
+	second.store.Broadcast(ctx)
 	if !mail("post.example.org.")() {
 		t.Error("a record that was changed is not in effect")
 	}
 	for _, a := range []*authority.Authority{wild, byFile, byTLS} {
 		if orders := a.Orders.Load(); orders > 2 { // the other kind of challenge may be tried first, in vain
 			t.Errorf("%d orders", orders)
-		}
-	}
-}
-
-func TestCertifiedNames(t *testing.T) {
-	for nodeURL, want := range map[string][]string{
-		"":                        {"a.example", "n.a.example"},
-		"https://eu.example:8443": {"a.example", "eu.example"},
-		"https://a.example:8443":  {"a.example"},
-		"http://eu.example":       {"a.example"},
-	} {
-		n := &Node{name: "n"}
-		if n.cfg.Domain = "a.example"; nodeURL != "" {
-			n.cfg.NodeURL, _ = url.Parse(nodeURL)
-		}
-		if got := n.certifiedNames(); !slices.Equal(got, want) {
-			t.Errorf("--node-url %q: %q, want %q", nodeURL, got, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
+	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
 
@@ -26,9 +27,9 @@ func (n *Node) joinMesh(l listeners) error {
 	cfg := mesh.Config{
 		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: n.key, Secret: n.cfg.Secret, Region: n.cfg.Region, Build: Version,
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
-		Domain: n.cfg.Domain, Authority: n.orders(), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
+		Domain: n.cfg.Domain, Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
-			if answer, mine := n.board.Handle(task); mine {
+			if answer, mine := n.store.Handle(task); mine {
 				return answer
 			}
 			if answer, mine := n.accounts.Handle(task); mine {

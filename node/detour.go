@@ -36,12 +36,12 @@ const detoured = "atoll-"
 // node: our page does, and knows where else to go.
 func (n *Node) detour(r *http.Request) http.Handler {
 	_, own, _ := strings.Cut(n.sites.Own().Origin(), "://")
-	if n.homing == nil || strings.EqualFold(own, r.Host) || strings.Contains(strings.Join(r.Header.Values("Via"), ","), detoured) {
+	if strings.EqualFold(own, r.Host) || strings.Contains(strings.Join(r.Header.Values("Via"), ","), detoured) {
 		return nil
 	}
 	client, _ := netip.ParseAddrPort(r.RemoteAddr)
-	allowed := func(one place.Node) bool { return regions{n}.mayDetour(r, n.name, identity.Name(one.Name)) }
-	to := n.entrances(n.homing.NearestOf(client.Addr(), candidates, allowed), r.URL.Scheme == "https")
+	allowed := func(target identity.Name) bool { return regions{n}.mayDetour(r, n.name, target) }
+	to := n.entrances(n.placement.NearestAllowed(client.Addr(), allowed), r.URL.Scheme == "https")
 	if len(to) == 0 {
 		return nil
 	}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"net"
 	"net/netip"
@@ -14,7 +13,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
-	"github.com/atoll-mesh/atoll/node/cert"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/doctor/reach"
 	"github.com/atoll-mesh/atoll/node/internal/address"
@@ -35,7 +33,7 @@ const (
 func (n *Node) examine(ctx context.Context) doctor.Report {
 	ctx, cancel := context.WithTimeout(ctx, examination)
 	defer cancel()
-	f := doctor.Facts{Domain: n.cfg.Domain, Node: string(n.name), AdvertiseSet: len(n.cfg.Advertise) > 0, IsPublic: address.Public, Certificate: n.certificateFacts(), NoPage: !web.HasPage()}
+	f := doctor.Facts{Domain: n.cfg.Domain, Node: string(n.name), AdvertiseSet: len(n.cfg.Advertise) > 0, IsPublic: address.Public, NoPage: !web.HasPage()}
 	for _, c := range n.edge.Candidates() {
 		f.Addresses = append(f.Addresses, c.Addr.Addr())
 	}
@@ -56,8 +54,7 @@ func (n *Node) examine(ctx context.Context) doctor.Report {
 	f.Regions = regions{n}.facts()
 	f.Machine = n.machineFacts()
 	f.Advertised = n.toldFacts()
-	ordering := n.authority.State()
-	f.ACME = doctor.ACME{Last: ordering.Last, Next: ordering.Plan}
+	f.Certificate, f.ACME = n.certs.Facts()
 	f.Participants, f.WithoutMedia, f.FailedSessions = n.rooms.Counts().Participants, n.rooms.WithoutMedia(), n.rooms.UnreachableStreak()
 	wait.Wait()
 	return doctor.Examine(time.Now(), f)
@@ -164,43 +161,9 @@ func clockOf(node string, began time.Time, answer member.Answer) doctor.Clock {
 	return c
 }
 
-func (n *Node) certificateFacts() doctor.Certificate {
-	if n.certs == nil {
-		return doctor.Certificate{Off: true}
-	}
-	chain := n.certs.Current()
-	c := doctor.Certificate{NotBefore: chain.Leaf.NotBefore, NotAfter: chain.Leaf.NotAfter, SelfSigned: n.cfg.TLSCert == "", Names: chain.Leaf.DNSNames}
-	if c.SelfSigned && chain == n.authority.Certificate() {
-		c.SelfSigned, c.FromACME = false, true
-	}
-	for _, name := range n.certifiedNames() {
-		if name == string(n.name)+".localhost" || chain.Leaf.VerifyHostname(name) == nil {
-			continue
-		}
-		c.MissingNames = append(c.MissingNames, name)
-	}
-	if cert.LacksChain(chain) {
-		c.MissingIssuer = chain.Leaf.Issuer.CommonName
-		return c
-	}
-	others := x509.NewCertPool()
-	for _, der := range chain.Certificate[1:] {
-		if one, err := x509.ParseCertificate(der); err == nil {
-			others.AddCert(one)
-		}
-	}
-	if _, err := chain.Leaf.Verify(x509.VerifyOptions{Intermediates: others}); err != nil {
-		c.Untrusted = err.Error()
-		if len(chain.Certificate) == 1 && chain.Leaf.Issuer.String() != chain.Leaf.Subject.String() {
-			c.UnknownIssuer = chain.Leaf.Issuer.CommonName
-		}
-	}
-	return c
-}
-
 func (n *Node) dnsFacts(ctx context.Context) doctor.DNS {
-	f := doctor.DNS{Serves: n.dns != nil, RecordsErr: n.unheeded(), SelfTest: map[string]string{}}
-	for _, node := range n.zoneNodes() {
+	f := doctor.DNS{Serves: n.dns != nil, RecordsErr: n.records.Problem(), SelfTest: map[string]string{}}
+	for _, node := range n.zone.Nodes() {
 		f.NodeAddresses = append(append(f.NodeAddresses, node.IPv4...), node.IPv6...)
 		if len(node.NameServer) > 0 {
 			f.Nodes = append(f.Nodes, node.Name+"."+n.cfg.Domain)

@@ -45,10 +45,10 @@ func (n *Node) showFace() {
 		Bridge:     n.channels,
 		Conference: http.HandlerFunc(n.conferenceRequest),
 		Health:     n.ready,
-		Homing:     homed{n},
-		Bindings:   regions{n},
+		Homing:     n.placement,
+		Bindings:   n.placement,
 		Login:      n.login,
-		Challenge:  n.authority,
+		Challenge:  n.acme,
 	})
 	n.face.handler.Store(&public)
 }

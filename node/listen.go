@@ -7,8 +7,8 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/web"
 )
@@ -81,13 +81,10 @@ func (n *Node) listen() (listeners, error) {
 			problems = append(problems, fmt.Errorf("--turn: %w", err))
 		}
 	}
-	if !n.cfg.HTTPS.Off && n.authority != nil {
-		store, err := n.certificate()
-		if err != nil {
-			problems = append(problems, fmt.Errorf("certificate: %w", err))
-		} else {
-			l.tls, n.certs = n.provable(store.TLS()), store
-		}
+	if !n.cfg.HTTPS.Off && n.certs != nil {
+		var err error
+		l.tls, err = n.certs.Open(append(address.IPs(n.cfg.Advertise), n.addresses.Public()...))
+		problems = append(problems, flagError("certificate", err))
 	}
 	return l, errors.Join(problems...)
 }
@@ -97,23 +94,6 @@ func (n *Node) limit(l net.Listener, most int) net.Listener {
 	limited := web.LimitListener(l, most, func() { n.full.Add(1) })
 	n.doors = append(n.doors, limited)
 	return limited
-}
-
-// provable has HTTPS show the certificate of the cluster to those who ask for this node by its bare name: other nodes, which need not trust
-// the one for browsers. Authorities that want to know whose the domain is get their answer.
-func (n *Node) provable(c *tls.Config) *tls.Config {
-	usual := c.GetCertificate
-	c.NextProtos = append(c.NextProtos, acme.ALPNProtocol)
-	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if way := n.cluster.Mesh(); way != nil && hello.ServerName == string(n.name) {
-			return way.Certificate()
-		}
-		if answer := n.authority.ChallengeCertificate(hello); answer != nil {
-			return answer, nil
-		}
-		return usual(hello)
-	}
-	return c
 }
 
 // securePort is the port by which browsers reach HTTPS, 0 when it is off. Where the operator names the node's address, that tells it: a

@@ -39,7 +39,7 @@ func (n *Node) metrics(listeners []listener) prometheus.Gatherer {
 	info.Set(1)
 	r.MustRegister(info)
 	r.MustRegister(n.roundTrips, n.connects)
-	if n.certs != nil {
+	if n.certs.Current() != nil {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "atoll_certificate_expiry_timestamp_seconds", Help: "When the certificate of the HTTPS listener ends, in Unix time.",
 		}, func() float64 { return float64(n.certs.Current().Leaf.NotAfter.Unix()) }))

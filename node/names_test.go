@@ -43,7 +43,7 @@ func TestOnlyNamesThatResolveAreTold(t *testing.T) {
 				turns = append(turns, s.Host)
 			}
 		}
-		if page := n.nodes()[0].URL; !slices.Equal(turns, []string{c.turns}) || page != c.page {
+		if page := n.placement.Nodes()[0].URL; !slices.Equal(turns, []string{c.turns}) || page != c.page {
 			t.Errorf("the name leads to %q: TURN over TLS at %v, the page at %q", c.record, turns, page)
 		}
 	}
@@ -62,8 +62,8 @@ func TestNodeURLsHaveThePortOfHTTPS(t *testing.T) {
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || len(got.Candidates) != 1 || got.Candidates[0].URL != want {
 			t.Errorf("%s, %v; want %s", w.Body, err, want)
 		}
-		if !slices.Contains(n.origins(), want) {
-			t.Errorf("%s may open no sockets: %v", want, n.origins())
+		if !slices.Contains(n.placement.URLs(), want) {
+			t.Errorf("%s may open no sockets: %v", want, n.placement.URLs())
 		}
 	}
 }
@@ -97,7 +97,7 @@ func TestWhatOthersLearnOfAClustersAddresses(t *testing.T) {
 	if got := relays(many); !slices.Equal(got, []string{"192.0.2.7", "[2001:db8::7]"}) {
 		t.Errorf("clients of the public node are told relays at %v", got)
 	}
-	z := zone.New("meet.test", 1, private.zoneNodes())
+	z := zone.New("meet.test", 1, private.zone.Nodes())
 	for kind, want := range map[uint16]string{zone.TypeA: "192.0.2.7", zone.TypeAAAA: "2001:db8::7"} {
 		got := z.Answer(zone.Question{Labels: []string{"meet", "test"}, Type: kind}, func() (place.Client, int) { return place.Client{}, 0 }).Answer
 		if len(got) != 1 || got[0].Addr.String() != want {

@@ -34,7 +34,7 @@ func TestPlaceFromTheAddress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, _ := startNode(t, c.flags...)
-			self := n.nodes()[0]
+			self := n.placement.Nodes()[0]
 			if self.Region != c.region || self.Located != c.known || self.Location.Lat < c.lat-0.1 || self.Location.Lat > c.lat+0.1 {
 				t.Errorf("%+v, want %q and %v", self, c.region, c.lat)
 			}

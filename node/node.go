@@ -11,7 +11,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -26,7 +25,6 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/dns"
-	"github.com/atoll-mesh/atoll/node/cert"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/config"
@@ -35,16 +33,18 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
-	"github.com/atoll-mesh/atoll/node/homing"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
+	"github.com/atoll-mesh/atoll/node/internal/dnszone"
 	"github.com/atoll-mesh/atoll/node/internal/media"
+	"github.com/atoll-mesh/atoll/node/internal/placement"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
+	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/internal/watch"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
@@ -70,21 +70,21 @@ type Node struct {
 	log  *slog.Logger
 	rand func() uint32
 
-	network   member.Network
-	started   time.Time
-	key       identity.Key
-	folder    *data.Folder
-	files     *watch.Watcher
-	board     *store.Store
-	authority *acme.Service
-	login     *login.Service
-	accounts  *mirror.Mirror
-	machine   *machine.Monitor
-	mesh      *mesh.Mesh // nil when it is off
-	cluster   *cluster.View
-	opened    listeners
-	face      face
-	allowed   atomic.Pointer[[]config.Origin] // whose pages may open sockets
+	network  member.Network
+	started  time.Time
+	key      identity.Key
+	folder   *data.Folder
+	files    *watch.Watcher
+	store    *store.Store
+	acme     *acme.Service
+	login    *login.Service
+	accounts *mirror.Mirror
+	machine  *machine.Monitor
+	mesh     *mesh.Mesh // nil when it is off
+	cluster  *cluster.View
+	opened   listeners
+	face     face
+	allowed  atomic.Pointer[[]config.Origin] // whose pages may open sockets
 
 	// of clients
 	roundTrips, connects prometheus.Histogram
@@ -97,20 +97,20 @@ type Node struct {
 	mover                *handover.Mover // nil when the mesh is off
 	resume               *resume.Service // nil when the mesh is off
 	servers              []*web.Server
-	certs                *cert.Store // of the HTTPS listener, nil without one
+	certs                *tlscert.Service
 	dns                  *dns.Server // nil when it is off
-	records              records
+	records              *dnszone.Records
+	zone                 *dnszone.Zone
 	addresses            *discovery.Addresses
 	discovery            *discovery.Watcher
 	ports                *portcheck.Checker
 	sites                *sites.Checker
 	media                media.Transports
 	hasPeers             bool
-	countries            *country.Book
-	homing               *homing.Desk
+	geoIP                *country.Book
+	placement            *placement.Service
 	full                 atomic.Uint64 // connections that were one too many
 	signs                proxy.Diagnostics
-	pages                pages
 	serving              sync.WaitGroup
 	ctx                  context.Context // ends when the node stops
 	cancel               context.CancelFunc
@@ -220,7 +220,7 @@ func (n *Node) open() (listeners, error) {
 	if len(problems) == 0 {
 		n.hasPeers, err = n.bootstrap()
 		note(err)
-		note(n.openBoard())
+		note(n.openStore())
 		n.login = login.New(n.cfg.Domain, LoginKey(n.cfg.Secret), n.log)
 		note(n.openAccounts())
 		note(n.login.Set(n.cfg.Login))
@@ -235,26 +235,26 @@ func (n *Node) open() (listeners, error) {
 		note(fmt.Errorf("--media: %w", err))
 	}
 	n.media = media.Transports{Edge: n.edge, Addresses: n.addresses}
-	if err := n.openCountries(); err != nil {
-		note(fmt.Errorf("--geoip: %w", err))
-	}
+	note(n.openGeoIP())
 	l, err := n.listen()
 	note(err)
 	_, turns := l.turnPorts()
 	n.sites = sites.NewChecker(sites.Config{
 		Name: n.name, Domain: n.cfg.Domain, NodeURL: nodeURL(&n.cfg), HTTPSPort: uint16(tcpPort(l.https)), HasTURNS: turns != 0,
 		Addresses: n.addresses, Alive: n.cluster.Alive,
-		Certificate: func() *tls.Certificate {
-			if n.certs == nil {
-				return nil
-			}
-			return n.certs.Current()
-		},
+		Certificate: n.certs.Current,
 	})
-	if n.homing != nil { // whom it asks who is near
-		note(n.listenDNS())
+	if n.geoIP != nil {
+		n.placement = placement.New(placement.Config{
+			Name: n.name, Region: n.cfg.Region, GeoIP: n.geoIP, Cluster: n.cluster, Site: n.sites.Site, Plan: n.addresses.Plan, Draining: n.retiring.Load,
+		})
+		note(n.openDNS())
 	}
 	if len(problems) == 0 { // others may talk to it from now on
+		n.zone = &dnszone.Zone{
+			Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
+			Ready: func() bool { return n.cfg.Mesh.Off || n.cluster.Mesh() != nil },
+		}
 		if err := n.joinMesh(l); err != nil {
 			note(fmt.Errorf("--mesh: %w", err))
 		}
@@ -319,7 +319,7 @@ func (n *Node) serve(l listeners) {
 	n.SetOrigins(n.cfg.Origins)
 	if n.mesh != nil {
 		n.spawn(func(ctx context.Context) { cluster.ReportLoad(ctx, n.mesh.SetLoad, n.log) })
-		n.serving.Go(n.keepPages)
+		n.spawn(n.placement.TrackOrigins)
 	}
 	all := l.all()
 	adminAPI := admin.NewHandler(admin.Config{
@@ -341,13 +341,15 @@ func (n *Node) serve(l listeners) {
 		n.servers = append(n.servers, web.NewServer(handler, one.tls, one.admin, n.log))
 	}
 	if n.dns != nil {
-		n.serving.Go(n.keepZone)
+		n.spawn(n.zone.Run)
 	}
 	if _, probed := n.network.(member.Sockets); probed && n.mesh != nil {
 		n.spawn(n.ports.LogOnce)
 		n.spawn(n.discovery.RunGossipSurvey)
 	}
-	n.serving.Go(n.keepBoard)
+	n.spawn(n.store.Run)
+	n.spawn(n.acme.Run)
+	n.spawn(n.records.Run)
 	n.followAccounts()
 	n.serving.Go(n.runWatcher)
 	n.spawn(n.discovery.Run)

@@ -2,7 +2,6 @@ package node
 
 import (
 	"net/http"
-	"net/netip"
 	"path"
 	"slices"
 	"strings"
@@ -10,11 +9,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/geo/place"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
-	"github.com/atoll-mesh/atoll/node/web"
 )
 
 // SetRegions replaces the rules that bind rooms to regions. A meeting that they exclude from this node ends here.
@@ -31,20 +28,6 @@ func (n *Node) SetRegions(settings config.Regions) {
 
 // regions applies the policy to HTTP clients, and reports on it.
 type regions struct{ node *Node }
-
-// Active implements web.Bindings.
-func (g regions) Active() bool { return g.node.cluster.Policy() != nil }
-
-// Place implements web.Bindings.
-func (g regions) Place(room string, client netip.Addr, scheme string) *web.Placement {
-	n := g.node
-	area := n.cluster.Policy().Area(room)
-	if !area.Bound() {
-		return nil
-	}
-	allowed := n.homing.NearestOf(client, candidates, func(one place.Node) bool { return area.Has(identity.Name(one.Name)) })
-	return &web.Placement{Regions: area.Regions, Here: area.Has(n.name) && !n.retiring.Load(), Nearest: homed{n}.offer(allowed, scheme)}
-}
 
 // mayDetour reports whether a draining node may proxy an XMPP stream to another node. The stream is not read, so the room in its URL decides.
 func (g regions) mayDetour(r *http.Request, proxy, target identity.Name) bool {

@@ -27,7 +27,7 @@ func startRegions(ctx context.Context, t *testing.T, names ...string) (nodes []*
 	}
 	eventually(ctx, t, "the nodes to be linked", func() bool {
 		return !slices.ContainsFunc(nodes, func(n *Node) bool {
-			return len(n.cluster.HandoverTargets()) < len(nodes)-1 || len(n.homing.Nodes()) < len(nodes)
+			return len(n.cluster.HandoverTargets()) < len(nodes)-1 || len(n.placement.Homing().Nodes()) < len(nodes)
 		})
 	})
 	return nodes

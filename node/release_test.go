@@ -69,7 +69,7 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 	if shown := shownBy(t, n); !strings.HasPrefix(shown.Issuer.CommonName, "Pebble") || shown.NotAfter.Format(time.DateOnly) != "2027-03-25" {
 		t.Errorf("the certificate is one of %v until %v", shown.Issuer, shown.NotAfter)
 	}
-	if records := n.organisation(); len(records) != 1 {
+	if records := n.records.Current(); len(records) != 1 {
 		t.Errorf("the records are %v", records)
 	}
 	for name, password := range map[string]string{"Ann": "correct horse", "jörg": "battery stäple"} {

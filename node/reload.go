@@ -8,9 +8,9 @@ func (n *Node) Reload() { n.files.Reload() }
 
 // watchFiles registers the files that the settings name. It runs before they are first read, so that no change is missed.
 func (n *Node) watchFiles() {
-	n.files.Add(n.reloadCertificate, n.cfg.TLSCert, n.cfg.TLSKey)
-	n.files.Add(n.reloadRecords, n.cfg.Records)
-	n.files.Add(func() { n.countries.Reload() }, n.cfg.GeoIP)
+	n.files.Add(func() { n.certs.Reload() }, n.cfg.TLSCert, n.cfg.TLSKey)
+	n.files.Add(func() { n.records.Reload() }, n.cfg.Records)
+	n.files.Add(func() { n.geoIP.Reload() }, n.cfg.GeoIP)
 }
 
 // runWatcher reloads files that change, until the node stops.
@@ -18,12 +18,6 @@ func (n *Node) runWatcher() {
 	n.files.AddFunc(n.reloadKeys, n.login.KeyFiles)
 	n.reloadKeys() // they were read before they were watched
 	n.files.Run(n.stopping)
-}
-
-func (n *Node) reloadCertificate() {
-	if n.certs != nil {
-		n.certs.Reload()
-	}
 }
 
 func (n *Node) reloadKeys() {

@@ -66,7 +66,7 @@ func (n *Node) proxied(ctx context.Context, site string) bool {
 	if err != nil {
 		return false
 	}
-	if n.certs == nil || cmp.Or(u.Port(), "443") != strconv.Itoa(int(n.securePort())) {
+	if n.certs.Current() == nil || cmp.Or(u.Port(), "443") != strconv.Itoa(int(n.securePort())) {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)

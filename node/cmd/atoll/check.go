@@ -14,6 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/cert"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/internal/dnszone"
 	"github.com/atoll-mesh/atoll/node/login"
 )
 
@@ -67,7 +68,7 @@ func (c checkCommand) Run(s streams) error {
 		if !cfg.Given("domain") {
 			domain = "" // the node learns it from the cluster
 		}
-		_, doubts, err := node.ReadRecords(cfg.Records, domain)
+		_, doubts, err := dnszone.ReadFile(cfg.Records, domain)
 		if err != nil {
 			return fmt.Errorf("--records: %w", err)
 		}

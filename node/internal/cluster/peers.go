@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"net/netip"
@@ -32,6 +33,17 @@ func (v *View) QuerySeeds(ctx context.Context) (member.Answer, error) {
 	defer cancel()
 	return v.Seeds().Meet(ctx)
 }
+
+// Certificate returns the certificate by which peers authenticate this node, or nil without a mesh.
+func (v *View) Certificate() (*tls.Certificate, error) {
+	if m := v.Mesh(); m != nil {
+		return m.Certificate()
+	}
+	return nil, nil
+}
+
+// ClientTLS returns the configuration for a connection to a peer's HTTPS port, which accepts only that peer. It needs a mesh.
+func (v *View) ClientTLS(peer identity.Name) *tls.Config { return v.Mesh().ClientTLS(peer) }
 
 // PeerClient reaches peers by name. It is the cluster as the replicated store, the accounts mirror and package reach need it.
 type PeerClient struct{ View *View }

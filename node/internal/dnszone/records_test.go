@@ -1,4 +1,4 @@
-package node
+package dnszone
 
 import (
 	"errors"
@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 )
@@ -45,9 +44,9 @@ func TestRecordsChangedLastCount(t *testing.T) {
 		if err := errors.Join(os.WriteFile(path, []byte("note TXT "+c.text), 0o600), os.Chtimes(path, time.Time{}, time.Unix(1, 0))); err != nil {
 			t.Fatal(err)
 		}
-		n := &Node{name: c.node, cfg: config.Config{Domain: "meet.example.org", Records: path}, folder: folders[c.node], board: notes, log: log}
-		var known zoneFile
-		if err := n.takeRecords(); err != nil || !notes.Read(recordsNote, &known) || known.Text != "note TXT "+c.want {
+		records := NewRecords(RecordsConfig{Path: path, Domain: "meet.example.org", Name: c.node, Store: notes, Folder: folders[c.node], Log: log})
+		var known version
+		if err := records.Load(); err != nil || !notes.Read(storeKey, &known) || known.Text != "note TXT "+c.want {
 			t.Errorf("after %s at %s: %q, %v; want %s", c.text, c.node, known.Text, err, c.want)
 		}
 	}
