@@ -1,9 +1,9 @@
 import { render } from 'preact';
-import { speak } from './settings/language';
-import { base } from './settings/place';
+import { loadLanguage } from './settings/language';
+import { base } from './settings/basepath';
 import { takeToken } from './settings/token';
 import { App } from './ui/app';
-import { dress } from './ui/branding';
+import { applyBranding } from './ui/branding';
 import './ui/styles/index.css';
 
 declare global {
@@ -14,6 +14,6 @@ declare global {
 }
 
 const token = takeToken();
-document.documentElement.lang = await speak(navigator.languages);
-dress(window.config, base());
+document.documentElement.lang = await loadLanguage(navigator.languages);
+applyBranding(window.config, base());
 render(<App token={token} />, document.getElementById('app')!);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hashParameters, isOneRoom, roomNode, roomOfPath, roomTitle, wanted } from '../src/settings/address';
+import { hashParameters, isOneRoom, roomNode, roomOfPath, roomTitle, resolveInput } from '../src/settings/address';
 
 test('the room is the last segment of the path in lower case', () => {
   expect(roomOfPath('/')).toBe('');
@@ -51,10 +51,10 @@ test('what is typed on the start page is one room, and every link leads to the r
     ['会議', '%e4%bc%9a%e8%ad%b0'],
     ['javascript:alert(1)', 'javascript%3aalert1'],
   ] as const) {
-    expect(wanted(typed, folder)).toBe(`https://meet.example/site/${path}`);
-    expect(roomOfPath(new URL(wanted(typed, folder)!).pathname)).toBe(path);
+    expect(resolveInput(typed, folder)).toBe(`https://meet.example/site/${path}`);
+    expect(roomOfPath(new URL(resolveInput(typed, folder)!).pathname)).toBe(path);
   }
-  for (const nothing of ['', ' ', '/', '.', '..', "'"]) expect(wanted(nothing, folder)).toBe('');
+  for (const nothing of ['', ' ', '/', '.', '..', "'"]) expect(resolveInput(nothing, folder)).toBe('');
 });
 
 test('a link that is pasted on the start page is opened', () => {
@@ -65,12 +65,12 @@ test('a link that is pasted on the start page is opened', () => {
     ['Meet.example/standup', 'https://meet.example/standup'],
     ['Join us: <https://other.example/x?jwt=1> at ten', 'https://other.example/x?jwt=1'],
   ] as const) {
-    expect(wanted(typed, folder)).toBe(url);
+    expect(resolveInput(typed, folder)).toBe(url);
   }
 });
 
 test('names have at most 1023 bytes, percent-encoded', () => {
   const folder = new URL('https://meet.example/');
-  expect(wanted('会'.repeat(113), folder)).toBe(`https://meet.example/${'%e4%bc%9a'.repeat(113)}`);
-  expect(wanted('会'.repeat(114), folder)).toBeNull();
+  expect(resolveInput('会'.repeat(113), folder)).toBe(`https://meet.example/${'%e4%bc%9a'.repeat(113)}`);
+  expect(resolveInput('会'.repeat(114), folder)).toBeNull();
 });

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { renderToString } from 'preact-render-to-string';
 import { afterEach, expect, test, vi } from 'vitest';
 import { contrast, readable, readBranding } from '../src/settings/branding';
-import { dress, Legal, Logo, own, TIMES } from '../src/ui/branding';
+import { applyBranding, Legal, Logo, branding, COLOUR_SCHEMES } from '../src/ui/branding';
 import { Start } from '../src/ui/start';
 
 const folder = new URL('https://meet.example.org/tenant/');
@@ -20,8 +20,8 @@ afterEach(() => vi.unstubAllGlobals());
 test('without settings the page has its own name and nothing else', () => {
   const { tokens, icon } = stubDocument();
   for (const config of [undefined, {}, { branding: null }, { branding: { title: 7, accent: 'red;x:y', imprint: 'javascript:alert(1)' } }]) {
-    dress(config, folder);
-    expect(own).toEqual({ title: 'Atoll', logo: '', accent: '', background: '', imprint: '', privacy: '' });
+    applyBranding(config, folder);
+    expect(branding).toEqual({ title: 'Atoll', logo: '', accent: '', background: '', imprint: '', privacy: '' });
     expect(renderToString(<Logo />) + renderToString(<Legal />)).toBe('');
   }
   expect([tokens, icon.href]).toEqual([{}, 'built.svg']);
@@ -29,7 +29,7 @@ test('without settings the page has its own name and nothing else', () => {
 
 test('title, logo, colours and links are shown, and stay text', () => {
   const { tokens, icon } = stubDocument();
-  dress({ branding: { title: '<b>Reef</b>', logo: 'assets/logo-1', accent: '#00aa77', background: '#112233', imprint: 'https://example.org/"><script>', privacy: 'http://example.org/p' } }, folder);
+  applyBranding({ branding: { title: '<b>Reef</b>', logo: 'assets/logo-1', accent: '#00aa77', background: '#112233', imprint: 'https://example.org/"><script>', privacy: 'http://example.org/p' } }, folder);
   const page = renderToString(<Start />);
   expect(page).toContain('<h1>&lt;b>Reef&lt;/b></h1>');
   expect(page).toContain('src="https://meet.example.org/tenant/assets/logo-1" alt="&lt;b>Reef&lt;/b>"');
@@ -40,7 +40,7 @@ test('title, logo, colours and links are shown, and stay text', () => {
 
 test('the grounds that colours are fitted to are those of the page', () => {
   const tokens = readFileSync('src/ui/styles/tokens.css', 'utf8');
-  const [day, night] = TIMES;
+  const [day, night] = COLOUR_SCHEMES;
   for (const token of ['soft', 'raised'] as const) expect(tokens).toContain(`--${token}: light-dark(${day[token]}, ${night[token]})`);
 });
 
@@ -50,7 +50,7 @@ test('any colour can be read on any ground, and one that can be already stays', 
   }
   for (const background of ['#ffffff', '#000000', '#f3e9f2', '#ff0000']) {
     const { tokens } = stubDocument();
-    dress({ branding: { accent: '#888888', background } }, folder);
+    applyBranding({ branding: { accent: '#888888', background } }, folder);
     for (const time of ['day', 'night']) expect(contrast(tokens[`--brand-by-${time}`]!, tokens[`--brand-ground-by-${time}`]!), `${background} by ${time}`).toBeGreaterThan(4.5);
   }
   expect(readable('#0b6169', '#ffffff')).toBe('#0b6169');

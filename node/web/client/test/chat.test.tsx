@@ -14,7 +14,7 @@ test('the field takes text of any length, and a word beside it says when that is
 });
 
 test('what cannot be sent stays in the field', () => {
-  expect(joined().say('typed while the connection was away')).toBe(false);
+  expect(joined().submit('typed while the connection was away')).toBe(false);
 });
 
 test('who read a private message is named after they have left', () => {

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { Conversation, LONGEST } from '../src/meeting/conversation';
+import { Conversation, MAX_MESSAGE_LENGTH } from '../src/meeting/conversation';
 import { State } from '../src/meeting/state';
 import { attribute, child, text } from '../src/xmpp/xml';
 import { parseXml } from './xml';
@@ -22,7 +22,7 @@ const comes = (inner: string, type = 'groupchat', nick = 'bbbbbbbb') =>
 beforeEach(() => start());
 
 test('what is said to all is shown when the room sends it back', () => {
-  conversation.say('hello', '');
+  conversation.sendMessage('hello', '');
   expect([attribute(sent[0]!, 'to'), attribute(sent[0]!, 'type')]).toEqual([ROOM, 'groupchat']);
   expect(state.chat.value).toEqual([]);
   comes('<body>hello</body>', 'groupchat', 'aaaaaaaa');
@@ -30,14 +30,14 @@ test('what is said to all is shown when the room sends it back', () => {
 });
 
 test('what is said to one goes to nobody else and is shown at once', () => {
-  conversation.say('psst', 'bbbbbbbb');
+  conversation.sendMessage('psst', 'bbbbbbbb');
   expect(sent.map((stanza) => [attribute(stanza, 'to'), attribute(stanza, 'type')])).toEqual([[`${ROOM}/bbbbbbbb`, 'chat']]);
   expect(state.chat.value[0]).toMatchObject({ own: true, private: true, to: 'bbbbbbbb', body: 'psst' });
 });
 
 test('a private message keeps the name of who was to read it', () => {
   state.setParticipant({ id: 'bbbbbbbb', name: 'Bob', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, hand: 0 });
-  conversation.say('psst', 'bbbbbbbb');
+  conversation.sendMessage('psst', 'bbbbbbbb');
   state.removeParticipant('bbbbbbbb');
   expect(state.chat.value[0]!.reader).toBe('Bob');
 });
@@ -48,16 +48,16 @@ test('a private message that comes is marked', () => {
 });
 
 test('nothing is said with nothing', () => {
-  conversation.say(' \n', '');
+  conversation.sendMessage(' \n', '');
   expect(sent).toEqual([]);
 });
 
 test('what is too long is not sent, in part neither', () => {
-  expect(conversation.say('x'.repeat(LONGEST + 1), '')).toBe(false);
-  expect(conversation.say('x'.repeat(LONGEST + 1), 'bbbbbbbb')).toBe(false);
+  expect(conversation.sendMessage('x'.repeat(MAX_MESSAGE_LENGTH + 1), '')).toBe(false);
+  expect(conversation.sendMessage('x'.repeat(MAX_MESSAGE_LENGTH + 1), 'bbbbbbbb')).toBe(false);
   expect([sent, state.chat.value]).toEqual([[], []]);
-  expect(conversation.say('x'.repeat(LONGEST), '')).toBe(true);
-  expect(text(child(sent[0]!, 'body'))).toHaveLength(LONGEST);
+  expect(conversation.sendMessage('x'.repeat(MAX_MESSAGE_LENGTH), '')).toBe(true);
+  expect(text(child(sent[0]!, 'body'))).toHaveLength(MAX_MESSAGE_LENGTH);
 });
 
 test('a room without a subject gets ours from a moderator, and is shown with it by everybody', () => {

@@ -4,7 +4,7 @@ import { FlowWatch } from '../src/media/flow';
 /** @param checks how many have come in all, at each look */
 const looks = (received: number[], checks: number[] = []) => {
   const watch = new FlowWatch();
-  return received.map((bytes, k) => watch.look({ bytes, checks: checks[k] ?? 0 }));
+  return received.map((bytes, k) => watch.poll({ bytes, checks: checks[k] ?? 0 }));
 };
 const nothing = undefined;
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { destination, explain, settle, takeMark } from '../src/homing/arrival';
+import { destination, explain, settle, takeArrival } from '../src/homing/arrival';
 import { measure } from '../src/homing/measure';
-import { choose, limit, readNearest, told, type Nearest } from '../src/homing/nearest';
+import { choose, rttThreshold, readNearest, describeRtts, type Nearest } from '../src/homing/nearest';
 
 const answer = {
   node: 'a',
@@ -72,14 +72,14 @@ describe('the choice', () => {
   it('never goes back where it came from by the same figures', () => {
     for (let own = 1; own < 300; own += 7) {
       for (let other = 1; other < 300; other += 7) {
-        if (choose(nearest, trips(own, other)) !== null) expect(other).toBeLessThan(limit(nearest, own));
+        if (choose(nearest, trips(own, other)) !== null) expect(other).toBeLessThan(rttThreshold(nearest, own));
         if (choose(nearest, trips(own, other)) !== null) expect(choose(nearest, trips(other, own))).toBeNull();
       }
     }
   });
   it('is told in words', () => {
-    expect(told(nearest, trips(2.04, 80.4))).toBe('Nodes near you: eu (yours) 2.0 ms, us 80 ms.');
-    expect(told(nearest, trips())).toBe('');
+    expect(describeRtts(nearest, trips(2.04, 80.4))).toBe('Nodes near you: eu (yours) 2.0 ms, us 80 ms.');
+    expect(describeRtts(nearest, trips())).toBe('');
   });
 });
 
@@ -153,21 +153,21 @@ describe('the way to another node', () => {
   it('keeps room, query and hash, and says where it comes from', () => {
     const there = new URL(destination(to, nearest, trips(220.123, 80), at, { name: 'Ann', session: 'a.b.c' }));
     expect(there.origin + there.pathname + there.search).toBe('https://b.example.org:8443/My%20Room?x=1');
-    const { hash, arrival } = takeMark(there.hash);
+    const { hash, arrival } = takeArrival(there.hash);
     expect(hash).toBe(at.hash);
     expect(arrival).toEqual({ from: 'eu', was: 220.1, is: 80, name: 'Ann', session: 'a.b.c' });
   });
   it('leaves nothing in a hash that was empty', () => {
     const there = new URL(destination(to, nearest, trips(), new URL('https://meet.example.org/room'), { name: '' }));
-    expect(takeMark(there.hash)).toEqual({ hash: '', arrival: { from: 'eu', was: 0, is: 0, name: '' } });
+    expect(takeArrival(there.hash)).toEqual({ hash: '', arrival: { from: 'eu', was: 0, is: 0, name: '' } });
   });
   it('has no mark when nobody was sent', () => {
-    expect(takeMark('#a=1&b=2')).toEqual({ hash: '#a=1&b=2', arrival: null });
-    expect(takeMark('')).toEqual({ hash: '', arrival: null });
+    expect(takeArrival('#a=1&b=2')).toEqual({ hash: '#a=1&b=2', arrival: null });
+    expect(takeArrival('')).toEqual({ hash: '', arrival: null });
   });
   it('takes nonsense for somebody who was sent', () => {
     for (const mark of ['', '%', '[]', '"x"', '{"from":1,"was":"x","is":-1}', encodeURIComponent('{"was":1e9}')]) {
-      expect(takeMark(`#atoll.arrival=${mark}&a=1`)).toEqual({ hash: '#a=1', arrival: { from: '', was: 0, is: 0, name: '' } });
+      expect(takeArrival(`#atoll.arrival=${mark}&a=1`)).toEqual({ hash: '#a=1', arrival: { from: '', was: 0, is: 0, name: '' } });
     }
   });
   it('is told', () => {

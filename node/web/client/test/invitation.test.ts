@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { AGAIN, ASKS, LATE, awaitInvitation } from '../src/meeting/invitation';
+import { RETRY_DELAY, MAX_RETRIES, LATE_AFTER, awaitInvitation } from '../src/meeting/invitation';
 import { State } from '../src/meeting/state';
 
 let state: State;
@@ -29,15 +29,15 @@ test('who is alone waits for nothing', () => {
 
 test('who has company and is not invited is told so, and the page asks, at last with a new stream', () => {
   state.setParticipant(ann);
-  vi.advanceTimersByTime(LATE - 1);
+  vi.advanceTimersByTime(LATE_AFTER - 1);
   expect(done).toEqual([]);
   expect(state.late.value).toBe(false);
   vi.advanceTimersByTime(1);
   expect(done).toEqual(['ask']);
   expect(state.late.value).toBe(true);
-  vi.advanceTimersByTime((ASKS - 1) * AGAIN);
+  vi.advanceTimersByTime((MAX_RETRIES - 1) * RETRY_DELAY);
   expect(done).toEqual(['ask', 'ask', 'ask']);
-  vi.advanceTimersByTime(AGAIN);
+  vi.advanceTimersByTime(RETRY_DELAY);
   expect(done).toEqual(['ask', 'ask', 'ask', 'restart']);
 });
 
@@ -47,30 +47,30 @@ test('somebody whose connection is lost is no company', () => {
   vi.advanceTimersByTime(3_600_000);
   expect(done).toEqual([]);
   state.setLost('a', false);
-  vi.advanceTimersByTime(LATE);
+  vi.advanceTimersByTime(LATE_AFTER);
   expect(done).toEqual(['ask']);
 });
 
 test('an invitation ends the asking, media ends the notice', () => {
   state.setParticipant(ann);
-  vi.advanceTimersByTime(LATE);
+  vi.advanceTimersByTime(LATE_AFTER);
   state.session.value = 'begun';
-  vi.advanceTimersByTime(10 * AGAIN);
+  vi.advanceTimersByTime(10 * RETRY_DELAY);
   expect(done).toEqual(['ask']);
   expect(state.late.value).toBe(true);
   state.session.value = 'connected';
   expect(state.late.value).toBe(false);
   state.session.value = 'none';
-  vi.advanceTimersByTime(LATE);
+  vi.advanceTimersByTime(LATE_AFTER);
   expect(done).toEqual(['ask', 'ask']);
 });
 
 test('while the stream is away nobody is asked', () => {
   state.setParticipant(ann);
   state.reconnecting.value = true;
-  vi.advanceTimersByTime(10 * AGAIN);
+  vi.advanceTimersByTime(10 * RETRY_DELAY);
   expect(done).toEqual([]);
   state.reconnecting.value = false;
-  vi.advanceTimersByTime(LATE);
+  vi.advanceTimersByTime(LATE_AFTER);
   expect(done).toEqual(['ask']);
 });

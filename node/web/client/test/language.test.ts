@@ -1,17 +1,17 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { WORDS as problems } from '../src/media/problems';
-import { explain, WORDS as endings } from '../src/meeting/endings';
-import { LANGUAGES, speak, t } from '../src/settings/language';
+import { MESSAGES as problems } from '../src/media/problems';
+import { explain, MESSAGES as endings } from '../src/meeting/endings';
+import { LANGUAGES, loadLanguage, t } from '../src/settings/language';
 import { LABELS } from '../src/ui/pickers';
-import { REACTION_WORDS } from '../src/ui/reactions';
+import { REACTION_LABELS } from '../src/ui/reactions';
 
-afterEach(() => speak(['en']));
+afterEach(() => loadLanguage(['en']));
 
 /** Every text that the page shows, as it stands in the sources. */
 function texts(): string[] {
-  const found = new Set([problems, endings, LABELS, REACTION_WORDS].flatMap((table) => Object.values(table)));
+  const found = new Set([problems, endings, LABELS, REACTION_LABELS].flatMap((table) => Object.values(table)));
   for (const file of readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => /\.tsx?$/.test(name))) {
     for (const [, single, double] of readFileSync(join('src', file), 'utf8').matchAll(/\bt\(\s*(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)")/g)) {
       found.add((single ?? double!).replace(/\\(.)/g, '$1'));
@@ -29,10 +29,10 @@ test.each(Object.entries(LANGUAGES))('%s has every text, and no other, with the 
 });
 
 test('the page speaks the first language of the browser that it knows', async () => {
-  expect(await speak(['xx', 'de-AT', 'en'])).toBe('de');
+  expect(await loadLanguage(['xx', 'de-AT', 'en'])).toBe('de');
   expect(t('People: {count}', { count: 3 })).toBe('Personen: 3');
-  expect(await speak(['en-GB', 'de'])).toBe('en');
-  expect(await speak(['ja'])).toBe('en');
+  expect(await loadLanguage(['en-GB', 'de'])).toBe('en');
+  expect(await loadLanguage(['ja'])).toBe('en');
   expect(t('People: {count}', { count: 3 })).toBe('People: 3');
 });
 
@@ -41,7 +41,7 @@ test('what people type stays text', () => {
 });
 
 test('a guest whom changed rules send out is told what to do, in the same language', async () => {
-  await speak(['de']);
+  await loadLanguage(['de']);
   expect(explain('kicked', 'log in to enter')).toBe('Sie wurden aus der Besprechung entfernt. Melden Sie sich an, um an dieser Besprechung teilzunehmen.');
   expect(explain('kicked', 'noise')).toBe('Sie wurden aus der Besprechung entfernt. (noise)');
 });

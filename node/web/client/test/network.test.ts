@@ -68,10 +68,10 @@ test('everybody has a node, and their pictures a way', () => {
     ['own', 'ann', 'bob', 'cid', 'dee'],
   );
   expect(people).toEqual([
-    { endpoint: 'own', node: 'us', picture: 'from you', screen: '' },
-    { endpoint: 'ann', node: 'eu', picture: 'eu → ap → us', screen: 'eu → us' },
-    { endpoint: 'bob', node: 'us', picture: 'your node', screen: '' },
-    { endpoint: 'cid', node: 'ap', picture: 'not requested', screen: '' },
-    { endpoint: 'dee', node: '', picture: 'not requested', screen: '' },
+    { endpoint: 'own', node: 'us', video: 'from you', screen: '' },
+    { endpoint: 'ann', node: 'eu', video: 'eu → ap → us', screen: 'eu → us' },
+    { endpoint: 'bob', node: 'us', video: 'your node', screen: '' },
+    { endpoint: 'cid', node: 'ap', video: 'not requested', screen: '' },
+    { endpoint: 'dee', node: '', video: 'not requested', screen: '' },
   ]);
 });

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { readMessage } from '../src/bridge/messages';
 import { reactionsMessage, type Reaction } from '../src/bridge/reactions';
-import { AFLOAT, GATHERED, Reactions } from '../src/meeting/reactions';
+import { DISPLAY_TIME, BATCH_TIME, Reactions } from '../src/meeting/reactions';
 import { State } from '../src/meeting/state';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -34,12 +34,12 @@ test('ours is seen at once and goes out with what follows soon, as many as other
   for (const reaction of ['like', 'like', 'clap', 'love', 'boo'] as const) reactions.react(reaction);
   expect(names()).toEqual(['a like', 'a clap', 'a love']);
   expect(sent).toEqual([]);
-  vi.advanceTimersByTime(GATHERED);
+  vi.advanceTimersByTime(BATCH_TIME);
   expect(sent).toEqual([['like', 'clap', 'love']]);
   reactions.react('like');
-  vi.advanceTimersByTime(GATHERED);
+  vi.advanceTimersByTime(BATCH_TIME);
   expect(sent.slice(1)).toEqual([['like']]);
-  vi.advanceTimersByTime(AFLOAT);
+  vi.advanceTimersByTime(DISPLAY_TIME);
   expect(names()).toEqual([]);
 });
 
@@ -49,7 +49,7 @@ test('whoever sends many has five afloat, and all together thirty', () => {
   expect(state.reactions.value.length).toBe(5);
   for (let n = 0; n < 100; n++) reactions.show(`c${n}`, ['clap']);
   expect(state.reactions.value.length).toBe(30);
-  vi.advanceTimersByTime(AFLOAT);
+  vi.advanceTimersByTime(DISPLAY_TIME);
   reactions.show('bbbbbbbb', ['clap']);
   expect(state.reactions.value.length).toBe(1);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sendParameters, soundParameters, type Wanted } from '../src/media/sending';
+import { sendParameters, audioParameters, type Wanted } from '../src/media/sending';
 
 const current = (...encodings: RTCRtpEncodingParameters[]): RTCRtpSendParameters =>
   ({ transactionId: 't', codecs: [], headerExtensions: [], rtcp: {}, encodings }) as RTCRtpSendParameters;
@@ -74,7 +74,7 @@ test('a screen keeps its pixels and is off only when nobody looks', () => {
 });
 
 test('sound has the highest priority, set once', () => {
-  const set = soundParameters(current({ active: true }))!;
+  const set = audioParameters(current({ active: true }))!;
   expect(first(set)).toEqual({ active: true, priority: 'high', networkPriority: 'high' });
-  expect(soundParameters(set)).toBeUndefined();
+  expect(audioParameters(set)).toBeUndefined();
 });

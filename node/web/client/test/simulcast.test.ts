@@ -1,7 +1,7 @@
 import { parse } from 'sdp-transform';
 import { expect, test } from 'vitest';
 import { streamsOf } from '../src/jingle/sources';
-import { byRids, furtherSsrcs, hasStreamPerEncoding, withEncodings } from '../src/jingle/simulcast';
+import { byRids, extraSsrcs, hasStreamPerEncoding, withEncodings } from '../src/jingle/simulcast';
 
 const ANSWER = [
   'v=0',
@@ -85,5 +85,5 @@ test('browsers and codecs', () => {
   expect(byRids('Mozilla/5.0 (X11; Linux x86_64; rv:153.0) Gecko/20100101 Firefox/153.0')).toBe(true);
   expect(byRids('Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/156.0.0.0 Safari/537.36')).toBe(false);
   expect(['VP8', 'vp9', 'H264', 'AV1'].map(hasStreamPerEncoding)).toEqual([true, false, true, false]);
-  expect(new Set(furtherSsrcs().flat()).size).toBe(4);
+  expect(new Set(extraSsrcs().flat()).size).toBe(4);
 });

@@ -322,7 +322,7 @@ test('looks for a session that moves at its new node first, and at the old addre
 
 test('a node that answers neither by media nor by its socket is left within two seconds, and not before another one is there', () => {
   const socket = clustered();
-  stream.doubt();
+  stream.suspect();
   vi.advanceTimersByTime(299);
   expect(hosts()).toEqual([]);
   vi.advanceTimersByTime(301);
@@ -340,7 +340,7 @@ test('a node that answers neither by media nor by its socket is left within two 
 test('a socket in doubt is kept when it speaks, or media flows again, before another one counts', () => {
   const socket = clustered();
   for (const sign of [() => socket.say(message('late')), () => stream.trust()]) {
-    stream.doubt();
+    stream.suspect();
     vi.advanceTimersByTime(700);
     const two = at('two');
     two.onopen?.();
@@ -354,7 +354,7 @@ test('a socket in doubt is kept when it speaks, or media flows again, before ano
 
 test('after an outage of the own line the session ends where it began, whoever answers first', () => {
   clustered();
-  stream.doubt();
+  stream.suspect();
   vi.advanceTimersByTime(3_000);
   at('three').onopen?.();
   at('one').onopen?.();
@@ -367,12 +367,12 @@ test('after an outage of the own line the session ends where it began, whoever a
 test('when media fell silent one unanswered ping is enough, and any answer saves the socket', async () => {
   const socket = online();
   socket.take();
-  stream.doubt();
+  stream.suspect();
   const [, id] = /<iq [^>]*id="([^"]+)"/.exec(socket.take())!;
   socket.say(`<iq xmlns="jabber:client" from="example" id="${id}" type="result"/>`);
   await vi.advanceTimersByTimeAsync(9_000);
   expect(events).toEqual([`online ${JID}`]);
-  stream.doubt();
+  stream.suspect();
   await vi.advanceTimersByTimeAsync(5_000);
   expect(events).toEqual([`online ${JID}`, 'offline']);
 });

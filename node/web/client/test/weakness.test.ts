@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { COMES, GOES, STRONG, weigh, weighAt } from '../src/meeting/weakness';
+import { WEAK_AFTER, RECOVERED_AFTER, STRONG, updateWeakness, nextUpdateAt } from '../src/meeting/weakness';
 
 /** @param signs ms to whether there are signs from then on @returns the times at which the line became weak, strong, weak and so on */
 function turns(signs: [number, boolean][]): number[] {
   const found: number[] = [];
   let line = STRONG;
   for (let now = 0; now <= 60_000; now += 100) {
-    const next = weigh(line, signs.findLast(([from]) => from <= now)![1], now);
+    const next = updateWeakness(line, signs.findLast(([from]) => from <= now)![1], now);
     if (next.weak !== line.weak) found.push(now);
     line = next;
   }
@@ -14,7 +14,7 @@ function turns(signs: [number, boolean][]): number[] {
 }
 
 test('a line is weak after three seconds of signs, until five without', () => {
-  expect([COMES, GOES]).toEqual([3_000, 5_000]);
+  expect([WEAK_AFTER, RECOVERED_AFTER]).toEqual([3_000, 5_000]);
   expect(turns([[0, false], [10_000, true], [20_000, false]])).toEqual([13_000, 25_000]);
 });
 
@@ -26,10 +26,10 @@ test('signs that come and go change nothing', () => {
 });
 
 test('it is known when to look again', () => {
-  expect(weighAt(STRONG)).toBe(Infinity);
-  const turned = weigh(STRONG, true, 700);
-  expect(weighAt(turned)).toBe(3_700);
-  const weak = weigh(turned, true, 3_700);
+  expect(nextUpdateAt(STRONG)).toBe(Infinity);
+  const turned = updateWeakness(STRONG, true, 700);
+  expect(nextUpdateAt(turned)).toBe(3_700);
+  const weak = updateWeakness(turned, true, 3_700);
   expect(weak.weak).toBe(true);
-  expect(weighAt(weigh(weak, false, 10_000))).toBe(15_000);
+  expect(nextUpdateAt(updateWeakness(weak, false, 10_000))).toBe(15_000);
 });

@@ -13,9 +13,9 @@ const RETRY_MAX = 60_000;
 /** A machine that is gone does not refuse. */
 const ATTEMPT_TIMEOUT = 10_000;
 /** Until the node that we moved to is asked. */
-const MOVED = 100;
+const MOVE_DELAY = 100;
 /** Until then the node that we left ends what is open there, if it can. */
-const PARTING = 3_000;
+const OLD_SOCKET_GRACE = 3_000;
 /** failed attempts */
 const BLOCKED_AFTER = 3;
 
@@ -23,7 +23,7 @@ export class Channel {
   #socket: WebSocket | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
   /** when the socket is given up */
-  #limit: ReturnType<typeof setTimeout> | undefined;
+  #deadline: ReturnType<typeof setTimeout> | undefined;
   #delay = 1000;
   #closed = false;
   #wasOpen = false;
@@ -48,26 +48,26 @@ export class Channel {
   move(url: string, gone = false): void {
     if (url === this.url || this.#closed) return;
     this.url = url;
-    this.#delay = MOVED;
+    this.#delay = MOVE_DELAY;
     const socket = this.#socket;
-    if (!gone && socket?.readyState === WebSocket.OPEN) this.#giveUp(socket, PARTING);
+    if (!gone && socket?.readyState === WebSocket.OPEN) this.#dropAfter(socket, OLD_SOCKET_GRACE);
     else this.#drop(socket);
   }
 
   close(): void {
     this.#closed = true;
     clearTimeout(this.#retry);
-    clearTimeout(this.#limit);
+    clearTimeout(this.#deadline);
     this.#socket?.close(1000);
   }
 
   #dial(): void {
     const socket = new WebSocket(this.url);
     this.#socket = socket;
-    this.#giveUp(socket, ATTEMPT_TIMEOUT);
+    this.#dropAfter(socket, ATTEMPT_TIMEOUT);
     socket.onopen = () => {
       if (socket !== this.#socket || this.#closed) return;
-      clearTimeout(this.#limit);
+      clearTimeout(this.#deadline);
       this.#delay = 1000;
       this.#wasOpen = true;
       this.events.open();
@@ -81,16 +81,16 @@ export class Channel {
     };
   }
 
-  #giveUp(socket: WebSocket, after: number): void {
-    clearTimeout(this.#limit);
-    this.#limit = setTimeout(() => this.#drop(socket), after);
+  #dropAfter(socket: WebSocket, after: number): void {
+    clearTimeout(this.#deadline);
+    this.#deadline = setTimeout(() => this.#drop(socket), after);
   }
 
   /** The socket, if there is one, is of no use any more: the next is opened soon. */
   #drop(socket: WebSocket | undefined): void {
     if (this.#closed) return;
     this.#socket = undefined;
-    clearTimeout(this.#limit);
+    clearTimeout(this.#deadline);
     clearTimeout(this.#retry);
     this.#retry = setTimeout(() => this.#dial(), this.#delay);
     this.#delay = Math.min(this.#delay * 2, RETRY_MAX);

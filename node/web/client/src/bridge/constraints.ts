@@ -13,9 +13,9 @@ export interface Wanted {
 }
 
 /** A new layout is measured within these ms. */
-const SETTLED = 50;
+const SETTLE_TIME = 50;
 const INTERVAL = 300;
-const OUT_OF_SIGHT = 2_000;
+const HIDDEN_GRACE = 2_000;
 
 const CAMERA_HEIGHT = 720;
 /** A screen is read, not watched: its text needs its pixels. */
@@ -51,45 +51,45 @@ export class Constraints {
   /** when `take` is to be called next */
   due = Infinity;
   #wanted: Wanted = { heights: {}, onStage: [] };
-  #told = '';
-  #toldAt = -Infinity;
+  #lastSent = '';
+  #lastSentAt = -Infinity;
   /** what was asked for each source */
-  #asked: Wanted['heights'] = {};
+  #requested: Wanted['heights'] = {};
   /** source to when it went out of sight */
-  readonly #gone = new Map<string, number>();
+  readonly #hiddenSince = new Map<string, number>();
 
   want(wanted: Wanted, now: number): void {
     this.#wanted = wanted;
-    for (const source of this.#gone.keys()) if (wanted.heights[source] !== 0) this.#gone.delete(source);
+    for (const source of this.#hiddenSince.keys()) if (wanted.heights[source] !== 0) this.#hiddenSince.delete(source);
     for (const [source, height] of Object.entries(wanted.heights)) {
-      if (height === 0 && !this.#gone.has(source)) this.#gone.set(source, now);
+      if (height === 0 && !this.#hiddenSince.has(source)) this.#hiddenSince.set(source, now);
     }
-    this.due = Math.min(this.due, Math.max(now + SETTLED, this.#toldAt + INTERVAL));
+    this.due = Math.min(this.due, Math.max(now + SETTLE_TIME, this.#lastSentAt + INTERVAL));
   }
 
   /** The node knows nothing of what it was told. */
   forget(now: number): void {
-    this.#told = '';
+    this.#lastSent = '';
     this.due = now;
   }
 
   /** @returns the message to send now; undefined when the node knows it all */
   take(now: number): object | undefined {
     this.due = Infinity;
-    const asked = Object.entries(this.#wanted.heights).map(([source, height]) => [source, height || this.#kept(source, now)] as const);
-    this.#asked = Object.fromEntries(asked);
-    const message = receiverVideoConstraints({ heights: this.#asked, onStage: this.#wanted.onStage });
-    const told = JSON.stringify(message);
-    if (told === this.#told) return undefined;
-    this.#told = told;
-    this.#toldAt = now;
+    const requested = Object.entries(this.#wanted.heights).map(([source, height]) => [source, height || this.#retainedHeight(source, now)] as const);
+    this.#requested = Object.fromEntries(requested);
+    const message = receiverVideoConstraints({ heights: this.#requested, onStage: this.#wanted.onStage });
+    const serialized = JSON.stringify(message);
+    if (serialized === this.#lastSent) return undefined;
+    this.#lastSent = serialized;
+    this.#lastSentAt = now;
     return message;
   }
 
   /** The height of a source that is out of sight. */
-  #kept(source: string, now: number): number {
-    const until = this.#gone.get(source)! + OUT_OF_SIGHT;
-    const height = this.#asked[source] ?? 0;
+  #retainedHeight(source: string, now: number): number {
+    const until = this.#hiddenSince.get(source)! + HIDDEN_GRACE;
+    const height = this.#requested[source] ?? 0;
     if (height === 0 || now >= until) return 0;
     this.due = Math.min(this.due, until);
     return height;

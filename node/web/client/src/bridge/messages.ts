@@ -1,5 +1,5 @@
 /** Messages of the bridge channel: JSON objects whose `colibriClass` says what they are. */
-import { readLoss } from './losses';
+import { readLoss } from './uplinkloss';
 import { readReactions, type Reaction } from './reactions';
 import { readMappings, type Kind, type Mapping } from './slots';
 import { readTopology, type Topology } from './topology';

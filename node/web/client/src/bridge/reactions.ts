@@ -13,7 +13,7 @@ export type Reaction = keyof typeof REACTIONS;
 
 const NAME = 'endpoint-reaction';
 /** Jitsi Meet shows no more of one message, and each once. */
-export const TOGETHER = 3;
+export const MAX_PER_MESSAGE = 3;
 
 /** @param now in ms since 1970 */
 export function reactionsMessage(reactions: readonly Reaction[], now: number): object {
@@ -25,5 +25,5 @@ export function readReactions(payload: unknown): Reaction[] {
   if (typeof payload !== 'object' || payload === null) return [];
   const { name, reactions } = payload as { name?: unknown; reactions?: unknown };
   if (name !== NAME || !Array.isArray(reactions)) return [];
-  return [...new Set(reactions)].filter((reaction): reaction is Reaction => typeof reaction === 'string' && Object.hasOwn(REACTIONS, reaction)).slice(0, TOGETHER);
+  return [...new Set(reactions)].filter((reaction): reaction is Reaction => typeof reaction === 'string' && Object.hasOwn(REACTIONS, reaction)).slice(0, MAX_PER_MESSAGE);
 }

@@ -41,7 +41,7 @@ export interface Topology {
 }
 
 /** More is not shown. */
-const MOST = 1000;
+const MAX_ENTRIES = 1000;
 
 export function topologyRequest(active: boolean): object {
   return active ? { colibriClass: 'AtollTopologyRequest' } : { colibriClass: 'AtollTopologyRequest', active };
@@ -79,7 +79,7 @@ export function readTopology(message: Record<string, unknown>): Topology | undef
 }
 
 function list(value: unknown): unknown[] {
-  return Array.isArray(value) ? value.slice(0, MOST) : [];
+  return Array.isArray(value) ? value.slice(0, MAX_ENTRIES) : [];
 }
 
 function records(value: unknown): Record<string, unknown>[] {

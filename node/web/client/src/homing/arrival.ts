@@ -21,26 +21,26 @@ export interface Arrival {
 const PARAMETER = 'atoll.arrival';
 const KEY = 'atoll.arrival';
 /** Somebody who travels may be sent on after that. */
-const SETTLED_FOR = 3_600_000;
+const REDIRECT_COOLDOWN = 3_600_000;
 
 /** @param memory what this page remembers, and the other cannot know */
-export function destination(to: Candidate, nearest: Nearest, trips: ReadonlyMap<string, number>, at: Pick<URL, 'pathname' | 'search' | 'hash'>, memory: Pick<Arrival, 'name' | 'session'>): string {
-  const arrival: Arrival = { from: nearest.label, was: round(trips.get(nearest.node)), is: round(trips.get(to.node)), ...memory };
+export function destination(to: Candidate, nearest: Nearest, rtts: ReadonlyMap<string, number>, at: Pick<URL, 'pathname' | 'search' | 'hash'>, memory: Pick<Arrival, 'name' | 'session'>): string {
+  const arrival: Arrival = { from: nearest.label, was: round(rtts.get(nearest.node)), is: round(rtts.get(to.node)), ...memory };
   const hash = at.hash.replace(/^#/, '');
-  const mark = `${PARAMETER}=${encodeURIComponent(JSON.stringify(arrival))}`;
-  return `${to.url}${at.pathname}${at.search}#${hash === '' ? mark : `${hash}&${mark}`}`;
+  const parameter = `${PARAMETER}=${encodeURIComponent(JSON.stringify(arrival))}`;
+  return `${to.url}${at.pathname}${at.search}#${hash === '' ? parameter : `${hash}&${parameter}`}`;
 }
 
 /** @returns the hash without the mark, and the mark; null when there is none */
-export function takeMark(hash: string): { hash: string; arrival: Arrival | null } {
+export function takeArrival(hash: string): { hash: string; arrival: Arrival | null } {
   const parts = hash.replace(/^#/, '').split('&');
   const rest = parts.filter((part) => !part.startsWith(`${PARAMETER}=`));
-  const mark = parts.find((part) => part.startsWith(`${PARAMETER}=`));
+  const parameter = parts.find((part) => part.startsWith(`${PARAMETER}=`));
   const kept = rest.join('&');
-  return { hash: kept === '' ? '' : `#${kept}`, arrival: mark === undefined ? null : readMark(mark.slice(PARAMETER.length + 1)) };
+  return { hash: kept === '' ? '' : `#${kept}`, arrival: parameter === undefined ? null : readArrival(parameter.slice(PARAMETER.length + 1)) };
 }
 
-function readMark(text: string): Arrival {
+function readArrival(text: string): Arrival {
   let value: Partial<Record<keyof Arrival, unknown>> = {};
   try {
     const parsed: unknown = JSON.parse(decodeURIComponent(text));
@@ -49,7 +49,7 @@ function readMark(text: string): Arrival {
     // They came from somewhere all the same.
   }
   const number = (n: unknown): number => (typeof n === 'number' && n > 0 && n < 60_000 ? n : 0);
-  const string = (s: unknown, most: number): string => (typeof s === 'string' ? s.slice(0, most) : '');
+  const string = (s: unknown, maxLength: number): string => (typeof s === 'string' ? s.slice(0, maxLength) : '');
   const session = string(value.session, 8192);
   return { from: string(value.from, 48), was: number(value.was), is: number(value.is), name: string(value.name, 80), ...(session === '' ? {} : { session }) };
 }
@@ -73,12 +73,12 @@ export function settle(arrival: Arrival | null, now = Date.now()): Arrival | nul
     const text = sessionStorage.getItem(KEY);
     if (text === null) return null;
     const { at } = JSON.parse(text) as { at?: unknown };
-    return typeof at === 'number' && now - at < SETTLED_FOR && now >= at ? readMark(encodeURIComponent(text)) : null;
+    return typeof at === 'number' && now - at < REDIRECT_COOLDOWN && now >= at ? readArrival(encodeURIComponent(text)) : null;
   } catch {
     return arrival; // no storage, or not ours
   }
 }
 
-function round(trip: number | undefined): number {
-  return trip === undefined ? 0 : Math.round(trip * 10) / 10;
+function round(rtt: number | undefined): number {
+  return rtt === undefined ? 0 : Math.round(rtt * 10) / 10;
 }

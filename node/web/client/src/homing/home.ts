@@ -1,10 +1,10 @@
 /** Before a meeting: finds out whether this node is the one to meet at. */
-import { destination, explain, settle, takeMark } from './arrival';
+import { destination, explain, settle, takeArrival } from './arrival';
 import { explainBinding, readBinding } from './binding';
 import { measure, report } from './measure';
-import { choose, readNearest, told } from './nearest';
-import { remember, remembered } from '../settings/memory';
-import { base, pathElsewhere } from '../settings/place';
+import { choose, readNearest, describeRtts } from './nearest';
+import { remember, remembered } from '../settings/storage';
+import { base, pathAtOtherNode } from '../settings/basepath';
 import { withToken } from '../settings/token';
 
 export interface Home {
@@ -22,7 +22,7 @@ export interface Home {
  * @returns where one is; a promise while that is measured, which may never come because the page goes to another node
  */
 export function findHome(config: unknown, token: string): Home | Promise<Home> {
-  const { hash, arrival } = takeMark(location.hash);
+  const { hash, arrival } = takeArrival(location.hash);
   if (arrival !== null) history.replaceState(history.state, '', `${location.pathname}${location.search}${hash}`);
   if (arrival?.session) remember('session', arrival.session);
   const binding = readBinding(config);
@@ -46,8 +46,8 @@ export function findHome(config: unknown, token: string): Home | Promise<Home> {
   return measure(nearest, own).then((trips) => {
     report(nearest, own, trips);
     const to = choose(nearest, trips);
-    const there = { pathname: pathElsewhere(folder, location, tenant), search: location.search, hash: withToken(location.hash, token) };
-    if (to === null) return { arrived: bound, measured: told(nearest, trips), name: '' };
+    const there = { pathname: pathAtOtherNode(folder, location, tenant), search: location.search, hash: withToken(location.hash, token) };
+    if (to === null) return { arrived: bound, measured: describeRtts(nearest, trips), name: '' };
     location.replace(destination(to, nearest, trips, there, { name: remembered('displayName'), session: remembered('session') }));
     return new Promise<Home>(() => undefined);
   });

@@ -1,11 +1,11 @@
 /** Measures how far nodes are, by small requests over connections that stand. */
-import { limit, type Nearest } from './nearest';
+import { rttThreshold, type Nearest } from './nearest';
 
 const SAMPLES = 3;
 /** The longest that the person waits for it. */
-const PATIENCE = 1_000;
+const MEASURE_TIMEOUT = 1_000;
 /** A connection needs up to four round trips before the first that counts, and one sample makes a median. */
-const TRIPS = 6;
+const ROUND_TRIPS = 6;
 const SLACK = 50;
 
 /** Asks a node for something small; rejects when it does not answer. */
@@ -20,8 +20,8 @@ export async function measure(nearest: Nearest, own: string, ping: Ping = health
   const trips = new Map<string, number>();
   const abort = new AbortController();
   const over = new Promise<void>((resolve) => abort.signal.addEventListener('abort', () => resolve()));
-  const timers = [setTimeout(() => abort.abort(), PATIENCE)];
-  const follow = async (node: string, url: string): Promise<void> => {
+  const timers = [setTimeout(() => abort.abort(), MEASURE_TIMEOUT)];
+  const probe = async (node: string, url: string): Promise<void> => {
     try {
       await ping(url, abort.signal); // opens the connection
       const samples: number[] = [];
@@ -36,12 +36,12 @@ export async function measure(nearest: Nearest, own: string, ping: Ping = health
       // It does not answer: what was measured counts.
     }
   };
-  const all = nearest.candidates.map(({ node, url }) => follow(node, url));
-  const first = follow(nearest.node, own).then(() => {
-    const most = limit(nearest, trips.get(nearest.node));
+  const all = nearest.candidates.map(({ node, url }) => probe(node, url));
+  const first = probe(nearest.node, own).then(() => {
+    const threshold = rttThreshold(nearest, trips.get(nearest.node));
     if (!trips.has(nearest.node)) return;
-    if (most <= 0) abort.abort();
-    else if (most < Infinity) timers.push(setTimeout(() => abort.abort(), SLACK + TRIPS * most));
+    if (threshold <= 0) abort.abort();
+    else if (threshold < Infinity) timers.push(setTimeout(() => abort.abort(), SLACK + ROUND_TRIPS * threshold));
   });
   await Promise.race([Promise.all([first, ...all]), over]);
   timers.forEach(clearTimeout);

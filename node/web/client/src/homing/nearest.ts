@@ -25,16 +25,16 @@ export interface Nearest {
 
 /** A candidate is worth going to when it is nearer by this much, and by this share. */
 const GAIN_MS = 10;
-const GAIN_SHARE = 0.2;
+const GAIN_RATIO = 0.2;
 
-const CANDIDATES = 3;
+const MAX_CANDIDATES = 3;
 
 /** @returns null when there is nothing to choose from */
 export function readNearest(value: unknown): Nearest | null {
   const { node, region, draining, candidates } = object(value);
   if (typeof node !== 'string' || !Array.isArray(candidates)) return null;
   const others: Candidate[] = [];
-  for (const one of candidates.slice(0, CANDIDATES).map(object)) {
+  for (const one of candidates.slice(0, MAX_CANDIDATES).map(object)) {
     const url = origin(one['url']);
     if (typeof one['node'] !== 'string' || one['node'] === node || url === '') continue;
     others.push({ node: one['node'], label: label(one['region'], one['node']), url });
@@ -44,11 +44,11 @@ export function readNearest(value: unknown): Nearest | null {
 }
 
 /** The origins of the other nodes, by name or else by address: a session that is lost here goes on there. */
-export function refuges(value: unknown): readonly string[] {
+export function failoverOrigins(value: unknown): readonly string[] {
   const { node, candidates } = object(value);
   if (!Array.isArray(candidates)) return [];
   return candidates
-    .slice(0, CANDIDATES)
+    .slice(0, MAX_CANDIDATES)
     .map(object)
     .filter((one) => one['node'] !== node)
     .map((one) => origin(one['url']) || origin(one['address']))
@@ -59,30 +59,30 @@ export function refuges(value: unknown): readonly string[] {
  * How near a candidate must be to be worth going to, in milliseconds; 0 or less when none can be.
  * @param own round trip to the own node; undefined when it was not measured
  */
-export function limit({ draining }: Nearest, own: number | undefined): number {
+export function rttThreshold({ draining }: Nearest, own: number | undefined): number {
   if (draining) return Infinity;
-  return own === undefined ? 0 : Math.min(own - GAIN_MS, own * (1 - GAIN_SHARE));
+  return own === undefined ? 0 : Math.min(own - GAIN_MS, own * (1 - GAIN_RATIO));
 }
 
-/** @param trips median round trips by node @returns the candidate to go to, null to stay */
-export function choose(nearest: Nearest, trips: ReadonlyMap<string, number>): Candidate | null {
-  const most = limit(nearest, trips.get(nearest.node));
+/** @param rtts median round trips by node @returns the candidate to go to, null to stay */
+export function choose(nearest: Nearest, rtts: ReadonlyMap<string, number>): Candidate | null {
+  const threshold = rttThreshold(nearest, rtts.get(nearest.node));
   let best: Candidate | null = null;
   for (const candidate of nearest.candidates) {
-    const trip = trips.get(candidate.node);
-    if (trip === undefined || trip >= most) continue;
-    if (best === null || trip < trips.get(best.node)!) best = candidate;
+    const rtt = rtts.get(candidate.node);
+    if (rtt === undefined || rtt >= threshold) continue;
+    if (best === null || rtt < rtts.get(best.node)!) best = candidate;
   }
   return best;
 }
 
 /** In words, the nearest first. '' when nothing was measured. */
-export function told(nearest: Nearest, trips: ReadonlyMap<string, number>): string {
+export function describeRtts(nearest: Nearest, rtts: ReadonlyMap<string, number>): string {
   const labels = new Map([[nearest.node, `${nearest.label} (${t('yours')})`], ...nearest.candidates.map(({ node, label }) => [node, label] as const)]);
-  const all = [...trips]
+  const all = [...rtts]
     .filter(([node]) => labels.has(node))
     .sort(([, a], [, b]) => a - b)
-    .map(([node, trip]) => `${labels.get(node)!} ${milliseconds(trip)}`)
+    .map(([node, rtt]) => `${labels.get(node)!} ${milliseconds(rtt)}`)
     .join(', ');
   return all === '' ? '' : t('Nodes near you: {all}.', { all });
 }

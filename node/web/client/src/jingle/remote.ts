@@ -61,9 +61,9 @@ export function remoteDescription({
     `a=group:BUNDLE ${mids.join(' ')}`,
     'a=msid-semantic: WMS *',
     ...section('audio', AUDIO, 'recvonly', offer.audio, transport, withCandidates),
-    ...section('video', CAMERA, 'recvonly', starting(offer.video), transport, false),
+    ...section('video', CAMERA, 'recvonly', withStartBitrate(offer.video), transport, false),
     ...camera,
-    ...section('video', SCREEN, 'recvonly', starting(offer.video), transport, false),
+    ...section('video', SCREEN, 'recvonly', withStartBitrate(offer.video), transport, false),
   ];
   slots.forEach((slot, index) => {
     const mid = midOfSlot(index);
@@ -115,7 +115,7 @@ function section(
 }
 
 /** The description with the bitrate that our encoders begin with. */
-function starting(description: Description): Description {
+function withStartBitrate(description: Description): Description {
   const payloads = description.payloads.map((payload): PayloadType =>
     /^(rtx|red|ulpfec|flexfec-03)$/i.test(payload.name)
       ? payload

@@ -6,12 +6,12 @@
  */
 import type { Slot } from '../bridge/slots';
 import type { Received } from '../media/flow';
-import { sendParameters, soundParameters } from '../media/sending';
+import { sendParameters, audioParameters } from '../media/sending';
 import { restartAnswer, screenSource, sessionAccept } from './accept';
 import { preferring } from './codecs';
 import type { Offer, Transport } from './offer';
 import { AUDIO, CAMERA, SCREEN, candidateLine, remoteDescription, slotOfMid } from './remote';
-import { byRids, furtherSsrcs, hasStreamPerEncoding, ridLines, withEncodings } from './simulcast';
+import { byRids, extraSsrcs, hasStreamPerEncoding, ridLines, withEncodings } from './simulcast';
 
 export interface SessionEvents {
   /** A slot has its track. @param index of the slot */
@@ -35,7 +35,7 @@ export class Session {
   readonly offer: Offer;
   readonly #connection: RTCPeerConnection;
   readonly #rids = byRids(navigator.userAgent);
-  readonly #further = furtherSsrcs();
+  readonly #extraSsrcs = extraSsrcs();
   #queue: Promise<void> = Promise.resolve();
   #slots: readonly Slot[] = [];
   #negotiated = 0;
@@ -176,7 +176,7 @@ export class Session {
 
   async #answer(): Promise<string> {
     const { sdp = '' } = await this.#connection.createAnswer();
-    const widened = this.#streamPerEncoding() ? withEncodings(sdp, CAMERA, this.#further) : sdp;
+    const widened = this.#streamPerEncoding() ? withEncodings(sdp, CAMERA, this.#extraSsrcs) : sdp;
     try {
       await this.#connection.setLocalDescription({ type: 'answer', sdp: widened });
     } catch (error) {
@@ -215,9 +215,9 @@ export class Session {
   }
 
   async #applyParameters(): Promise<void> {
-    const sound = this.#sender(AUDIO);
-    const first = sound && soundParameters(sound.getParameters());
-    if (first) await sound.setParameters(first);
+    const audioSender = this.#sender(AUDIO);
+    const first = audioSender && audioParameters(audioSender.getParameters());
+    if (first) await audioSender.setParameters(first);
     await this.#apply('camera', CAMERA);
     await this.#apply('screen', SCREEN);
   }

@@ -27,33 +27,33 @@ export function hasStreamPerEncoding(codec: string): boolean {
 /**
  * Adds the SSRCs of further encodings to one section of our own description.
  * @param mid of the section
- * @param further SSRC and SSRC of retransmissions of each further encoding: the same for a whole session
+ * @param extra SSRC and SSRC of retransmissions of each further encoding: the same for a whole session
  * @returns the description as it was when the section has no stream, or has its encodings already
  */
-export function withEncodings(sdp: string, mid: string, further: readonly (readonly [number, number])[]): string {
+export function withEncodings(sdp: string, mid: string, extra: readonly (readonly [number, number])[]): string {
   const sections = sdp.split(/\r\n(?=m=)/);
   return sections
-    .map((section) => (section.split('\r\n').includes(`a=mid:${mid}`) ? widened(section, further) : section))
+    .map((section) => (section.split('\r\n').includes(`a=mid:${mid}`) ? addEncodings(section, extra) : section))
     .join('\r\n');
 }
 
-function widened(section: string, further: readonly (readonly [number, number])[]): string {
+function addEncodings(section: string, extra: readonly (readonly [number, number])[]): string {
   if (/^a=ssrc-group:SIM /m.test(section)) return section;
   const ssrc = /^a=ssrc:(\d+) /m.exec(section)?.[1];
   if (ssrc === undefined) return section;
   const [, first = ssrc, repair] = /^a=ssrc-group:FID (\d+) (\d+)/m.exec(section) ?? [];
   const of = (from: string, to: number): string[] =>
     [...section.matchAll(new RegExp(`^a=ssrc:${from} (.*?)\\r?$`, 'gm'))].map(([, rest]) => `a=ssrc:${to} ${rest}`);
-  const lines = further.flatMap(([primary, rtx]) => [
+  const lines = extra.flatMap(([primary, rtx]) => [
     ...of(first, primary),
     ...(repair === undefined ? [] : [...of(repair, rtx), `a=ssrc-group:FID ${primary} ${rtx}`]),
   ]);
-  lines.push(`a=ssrc-group:SIM ${[first, ...further.map(([primary]) => primary)].join(' ')}`);
+  lines.push(`a=ssrc-group:SIM ${[first, ...extra.map(([primary]) => primary)].join(' ')}`);
   return `${section.replace(/\r\n$/, '')}\r\n${lines.join('\r\n')}${section.endsWith('\r\n') ? '\r\n' : ''}`;
 }
 
 /** Random SSRCs for the encodings beyond the first. */
-export function furtherSsrcs(random: () => number = randomSsrc): [number, number][] {
+export function extraSsrcs(random: () => number = randomSsrc): [number, number][] {
   return SCALES.slice(1).map(() => [random(), random()]);
 }
 

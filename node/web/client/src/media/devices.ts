@@ -3,7 +3,7 @@
  * muted microphone is kept.
  */
 import { computed, signal, type Signal } from '@preact/signals';
-import { remember, remembered } from '../settings/memory';
+import { remember, remembered } from '../settings/storage';
 import { causeOf, explainProblems, type Cause } from './problems';
 import { t } from '../settings/language';
 
@@ -72,14 +72,14 @@ export class Devices {
       if (!audio && !video) return;
       if (audio && video) {
         try {
-          this.#take(await this.#ask(true, true));
+          this.#adopt(await this.#getUserMedia(true, true));
           return;
         } catch {
           // One of the two may still work alone.
         }
       }
-      if (audio) await this.#takeOr('audio');
-      if (video) await this.#takeOr('video');
+      if (audio) await this.#acquire('audio');
+      if (video) await this.#acquire('video');
     });
   }
 
@@ -87,7 +87,7 @@ export class Devices {
     this.microphoneOn.value = on;
     return this.#run(async () => {
       const wanted = this.microphoneOn.value;
-      if (wanted && !this.microphone.value) await this.#takeOr('audio');
+      if (wanted && !this.microphone.value) await this.#acquire('audio');
       if (this.microphone.value) this.microphone.value.enabled = wanted;
     });
   }
@@ -96,7 +96,7 @@ export class Devices {
     this.cameraOn.value = on;
     return this.#run(async () => {
       const wanted = this.cameraOn.value;
-      if (wanted && !this.camera.value) await this.#takeOr('video');
+      if (wanted && !this.camera.value) await this.#acquire('video');
       else if (!wanted) this.#release(this.camera);
     });
   }
@@ -111,7 +111,7 @@ export class Devices {
       if (!held.value) return;
       // Before the next is taken: some browsers open one microphone at a time.
       this.#release(held);
-      await this.#takeOr(kind === 'camera' ? 'video' : 'audio');
+      await this.#acquire(kind === 'camera' ? 'video' : 'audio');
     });
   }
 
@@ -167,16 +167,16 @@ export class Devices {
     }
   }
 
-  async #takeOr(kind: 'audio' | 'video'): Promise<void> {
+  async #acquire(kind: 'audio' | 'video'): Promise<void> {
     try {
-      this.#take(await this.#ask(kind === 'audio', kind === 'video'));
+      this.#adopt(await this.#getUserMedia(kind === 'audio', kind === 'video'));
     } catch (error) {
       (kind === 'audio' ? this.microphoneOn : this.cameraOn).value = false;
       this.#causes[kind === 'audio' ? 'microphone' : 'camera'].value = causeOf(error);
     }
   }
 
-  #ask(audio: boolean, video: boolean): Promise<MediaStream> {
+  #getUserMedia(audio: boolean, video: boolean): Promise<MediaStream> {
     if (!navigator.mediaDevices) throw new DOMException('no media devices', 'SecurityError');
     const { microphone, camera } = this.chosen;
     const device = (id: string): { deviceId?: ConstrainDOMString } => (id === '' ? {} : { deviceId: { ideal: id } });
@@ -196,7 +196,7 @@ export class Devices {
     });
   }
 
-  #take(stream: MediaStream): void {
+  #adopt(stream: MediaStream): void {
     const [audio] = stream.getAudioTracks();
     const [video] = stream.getVideoTracks();
     if (audio) {

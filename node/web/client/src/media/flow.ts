@@ -12,13 +12,13 @@ export interface Received {
 }
 
 /** How often it is looked at, in milliseconds. */
-const LOOK = 500;
+const POLL_INTERVAL = 500;
 /** Looks one after the other that found media: then it flows. */
-const STEADY = 4;
+const FLOWING_POLLS = 4;
 /** Looks one after the other that found none: then it has stopped. */
-const STILL = 2;
+const STOPPED_POLLS = 2;
 /** Looks one after the other that found nothing at all. Checks are 1.2 s apart at most. */
-const SILENT = 3;
+const SILENT_POLLS = 3;
 
 export class FlowWatch {
   #received: Received = { bytes: 0, checks: 0 };
@@ -28,15 +28,15 @@ export class FlowWatch {
   #stopped = false;
 
   /** @returns what has changed, undefined for nothing */
-  look(received: Received): Flow {
+  poll(received: Received): Flow {
     const media = received.bytes !== this.#received.bytes;
     const heard = media || received.checks !== this.#received.checks;
     this.#received = received;
     if (media) this.#still = 0;
-    else if (this.#still > 0 || this.#steady >= STEADY) this.#still++;
+    else if (this.#still > 0 || this.#steady >= FLOWING_POLLS) this.#still++;
     this.#steady = media ? this.#steady + 1 : 0;
     this.#silent = heard ? 0 : this.#silent + 1;
-    const stopped = !heard && (this.#stopped || this.#still >= STILL || (received.checks > 0 && this.#silent >= SILENT));
+    const stopped = !heard && (this.#stopped || this.#still >= STOPPED_POLLS || (received.checks > 0 && this.#silent >= SILENT_POLLS));
     if (stopped === this.#stopped) return undefined;
     this.#stopped = stopped;
     return stopped ? 'stopped' : 'flows';
@@ -49,11 +49,11 @@ export class FlowWatch {
  */
 export function watchFlow(received: () => Promise<Received>, changed: (flows: boolean) => void): () => void {
   const watch = new FlowWatch();
-  const look = async (): Promise<void> => {
-    const flow = watch.look(await received());
+  const poll = async (): Promise<void> => {
+    const flow = watch.poll(await received());
     if (flow !== undefined && timer !== undefined) changed(flow === 'flows');
   };
-  let timer: ReturnType<typeof setInterval> | undefined = setInterval(() => void look().catch(() => undefined), LOOK);
+  let timer: ReturnType<typeof setInterval> | undefined = setInterval(() => void poll().catch(() => undefined), POLL_INTERVAL);
   return () => {
     clearInterval(timer);
     timer = undefined;

@@ -1,10 +1,10 @@
 /** How loud a microphone is. */
 
 /**
- * @param told is called some times a second with a level from 0 (silence) to 1
+ * @param onLevel is called some times a second with a level from 0 (silence) to 1
  * @returns ends it
  */
-export function watchLevel(track: MediaStreamTrack, told: (level: number) => void): () => void {
+export function watchLevel(track: MediaStreamTrack, onLevel: (level: number) => void): () => void {
   if (typeof AudioContext === 'undefined') return () => undefined;
   const context = new AudioContext();
   const analyser = context.createAnalyser();
@@ -13,7 +13,7 @@ export function watchLevel(track: MediaStreamTrack, told: (level: number) => voi
   const samples = new Float32Array(analyser.fftSize);
   const timer = setInterval(() => {
     analyser.getFloatTimeDomainData(samples);
-    told(loudness(samples));
+    onLevel(loudness(samples));
   }, 100);
   // Some browsers measure nothing before the person did something on the page.
   const wake = (): void => void context.resume();
@@ -28,7 +28,7 @@ export function watchLevel(track: MediaStreamTrack, told: (level: number) => voi
   };
 }
 
-const QUIETEST = -60;
+const MIN_DECIBELS = -60;
 
 /** The loudness of samples on a scale of decibels: 0 at 60 dB below full scale and less, 1 at full scale. */
 export function loudness(samples: Float32Array): number {
@@ -36,5 +36,5 @@ export function loudness(samples: Float32Array): number {
   for (const sample of samples) sum += sample * sample;
   const power = sum / Math.max(samples.length, 1);
   if (power === 0) return 0;
-  return Math.min(1, Math.max(0, 1 - (10 * Math.log10(power)) / QUIETEST));
+  return Math.min(1, Math.max(0, 1 - (10 * Math.log10(power)) / MIN_DECIBELS));
 }

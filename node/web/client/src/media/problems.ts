@@ -10,7 +10,7 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   NotReadableError: 'busy',
   SecurityError: 'insecure',
 };
-export const WORDS: Readonly<Record<Cause, string>> = {
+export const MESSAGES: Readonly<Record<Cause, string>> = {
   refused: "{devices}: not allowed by the browser. {so} Allow it with the icon in the browser's address bar, then turn it on.",
   missing: '{devices}: not found. {so} Connect one, then turn it on.',
   busy: '{devices}: in use by another program. {so} Close that program, then turn it on.',
@@ -41,5 +41,5 @@ function explain(cause: Cause, devices: readonly Captured[]): string {
       : devices[0] === 'camera'
         ? [t('Camera'), t('Nobody can see you.')]
         : [t('Microphone'), t('Nobody can hear you.')];
-  return t(WORDS[cause], { devices: named, so });
+  return t(MESSAGES[cause], { devices: named, so });
 }

@@ -57,7 +57,7 @@ export function sendParameters(
 }
 
 /** Sound goes before pictures where the network, or the browser, has to choose. */
-export function soundParameters(current: RTCRtpSendParameters): RTCRtpSendParameters | undefined {
+export function audioParameters(current: RTCRtpSendParameters): RTCRtpSendParameters | undefined {
   const high: Partial<RTCRtpEncodingParameters> = { priority: 'high', networkPriority: 'high' };
   if (current.encodings.every(({ priority }) => priority === 'high')) return undefined;
   return { ...current, encodings: current.encodings.map((encoding) => ({ ...encoding, ...high })) };

@@ -4,7 +4,7 @@ import { chatMessage, privateMessage, readMessage, subjectMessage, type RoomMess
 import type { State } from './state';
 
 /** Letters of the longest message that is sent. */
-export const LONGEST = 4_000;
+export const MAX_MESSAGE_LENGTH = 4_000;
 
 export class Conversation {
   /** @param subject of rooms that have none */
@@ -21,8 +21,8 @@ export class Conversation {
    * @param to endpoint id of the only one who shall read it, '' for all
    * @returns whether it was sent
    */
-  say(body: string, to: string): boolean {
-    if (body.trim() === '' || body.length > LONGEST) return false;
+  sendMessage(body: string, to: string): boolean {
+    if (body.trim() === '' || body.length > MAX_MESSAGE_LENGTH) return false;
     if (to === '') {
       this.send(chatMessage(this.room, randomHex(8), body));
       return true;
@@ -43,14 +43,14 @@ export class Conversation {
       return;
     }
     if (message.sent) {
-      this.#remember(message, new Date(message.sent));
+      this.#addFromHistory(message, new Date(message.sent));
       return;
     }
     this.#add(message.nick, message.body, message.id, message.kind === 'private' ? this.state.endpoint.value : '');
   }
 
   /** Takes what was said before we came, unless we heard it: who joins anew after a loss is told again. */
-  #remember({ nick, name, id, body }: RoomMessage, time: Date): void {
+  #addFromHistory({ nick, name, id, body }: RoomMessage, time: Date): void {
     const { state } = this;
     if (id !== '' && state.chat.value.some((line) => line.id === id)) return;
     state.addChat({ from: nick, name: state.name(nick) || name, own: nick === state.endpoint.value, private: false, to: '', reader: '', body, time, id });

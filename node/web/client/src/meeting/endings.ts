@@ -1,6 +1,6 @@
 /** Conditions, ours and XMPP's, in words for people. */
 import { t } from '../settings/language';
-export const WORDS: Readonly<Record<string, string>> = {
+export const MESSAGES: Readonly<Record<string, string>> = {
   'conference-request': 'The meeting could not be opened. Trying again …',
   'connection-lost': 'The connection was lost. Trying again …',
   conflict: 'This meeting was joined from somewhere else with the same identity.',
@@ -33,8 +33,8 @@ export function explainWait(why: string): string {
 
 /** @param reason what somebody gave as the reason, '' when nobody did */
 export function explain(condition: string, reason = ''): string {
-  const known = WORDS[condition];
-  const words = known === undefined ? t('The meeting could not be joined ({condition}).', { condition }) : t(known);
-  if (reason === NO_GUESTS) return `${words} ${t('Log in to join this meeting.')}`;
-  return reason === '' ? words : `${words} (${reason})`;
+  const known = MESSAGES[condition];
+  const message = known === undefined ? t('The meeting could not be joined ({condition}).', { condition }) : t(known);
+  if (reason === NO_GUESTS) return `${message} ${t('Log in to join this meeting.')}`;
+  return reason === '' ? message : `${message} (${reason})`;
 }

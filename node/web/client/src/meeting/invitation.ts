@@ -6,14 +6,14 @@ import { computed, effect } from '@preact/signals';
 import type { State } from './state';
 
 /** After that it is said that we wait, and asked. */
-export const LATE = 5_000;
+export const LATE_AFTER = 5_000;
 /** until it is asked again: a node holds back an invitation to who had many for up to 10 s */
-export const AGAIN = 12_000;
+export const RETRY_DELAY = 12_000;
 /** Then a new stream is tried. */
-export const ASKS = 3;
-const AGAIN_MAX = 120_000;
+export const MAX_RETRIES = 3;
+const RETRY_DELAY_MAX = 120_000;
 
-export interface Asking {
+export interface InvitationRetry {
   /** Joins the room once more. */
   ask(): void;
   /** Begins with a new stream. */
@@ -21,7 +21,7 @@ export interface Asking {
 }
 
 /** @returns what ends it */
-export function awaitInvitation(state: State, { ask, restart }: Asking): () => void {
+export function awaitInvitation(state: State, { ask, restart }: InvitationRetry): () => void {
   const waits = computed(
     () =>
       state.phase.value === 'joined' &&
@@ -30,11 +30,11 @@ export function awaitInvitation(state: State, { ask, restart }: Asking): () => v
       state.session.value !== 'connected',
   );
   const uninvited = computed(() => waits.value && state.session.value === 'none');
-  let pause = AGAIN;
+  let pause = RETRY_DELAY;
   const ends = [
     effect(() => {
       if (!waits.value) return;
-      const timer = setTimeout(() => (state.late.value = true), LATE);
+      const timer = setTimeout(() => (state.late.value = true), LATE_AFTER);
       return () => {
         clearTimeout(timer);
         state.late.value = false;
@@ -44,19 +44,19 @@ export function awaitInvitation(state: State, { ask, restart }: Asking): () => v
       if (!uninvited.value) return;
       let asked = 0;
       const next = (): void => {
-        if (asked++ < ASKS) {
+        if (asked++ < MAX_RETRIES) {
           timer = setTimeout(next, pause);
           ask();
         } else {
-          pause = Math.min(pause * 2, AGAIN_MAX);
+          pause = Math.min(pause * 2, RETRY_DELAY_MAX);
           restart();
         }
       };
-      let timer = setTimeout(next, LATE);
+      let timer = setTimeout(next, LATE_AFTER);
       return () => clearTimeout(timer);
     }),
     effect(() => {
-      if (state.session.value === 'connected') pause = AGAIN;
+      if (state.session.value === 'connected') pause = RETRY_DELAY;
     }),
   ];
   return () => ends.forEach((end) => end());

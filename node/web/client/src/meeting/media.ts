@@ -13,12 +13,12 @@ import { readOffer, readTransport, type Offer, type Transport } from '../jingle/
 import { Closed, Session, type LocalTracks } from '../jingle/session';
 import type { Devices } from '../media/devices';
 import { watchFlow } from '../media/flow';
-import { base, below } from '../settings/place';
+import { base, underBase } from '../settings/basepath';
 import { NS } from '../xmpp/names';
 import { answer, refuse } from '../xmpp/iq';
 import { attribute, child, x } from '../xmpp/xml';
-import { Lines } from './lines';
-import { OwnLine } from './ownline';
+import { ConnectionQuality } from './quality';
+import { LocalQuality } from './localquality';
 import { Reactions } from './reactions';
 import { Sizes } from './sizes';
 import type { State } from './state';
@@ -37,9 +37,9 @@ export interface Context {
 const RESTART_MIN = 2_000;
 const RESTART_MAX = 60_000;
 /** A session that was connected for so long makes the next restart quick again. */
-const STEADY = 30_000;
+const STABLE_AFTER = 30_000;
 /** An ICE restart may take so long: the node that took a session over makes one by itself. */
-const TAKEN = 3_000;
+const ICE_RESTART_TIMEOUT = 3_000;
 
 /** What the meeting gives and takes. */
 export interface MediaHost {
@@ -57,8 +57,8 @@ export class MediaRoom {
   iceServers: RTCIceServer[] = [];
   readonly reactions: Reactions;
   readonly sizes = new Sizes((message) => this.#channel?.send(message));
-  readonly #lines: Lines;
-  readonly #ownLine: OwnLine;
+  readonly #quality: ConnectionQuality;
+  readonly #localQuality: LocalQuality;
   #session: Session | undefined;
   #channel: Channel | undefined;
   #context: Context | undefined;
@@ -77,8 +77,8 @@ export class MediaRoom {
     private readonly codecs: readonly string[],
     private readonly host: MediaHost,
   ) {
-    this.#lines = new Lines(state);
-    this.#ownLine = new OwnLine(state, this.#lines);
+    this.#quality = new ConnectionQuality(state);
+    this.#localQuality = new LocalQuality(state, this.#quality);
     this.reactions = new Reactions(state, (reactions) => this.#channel?.send(reactionsMessage(reactions, Date.now())));
   }
 
@@ -115,7 +115,7 @@ export class MediaRoom {
 
   /** A participant is gone: nothing that is still mapped is theirs. */
   gone(endpoint: string): void {
-    this.#lines.forget(endpoint);
+    this.#quality.forget(endpoint);
     const slots = this.state.slots.value;
     if (!slots.some(({ owner }) => owner === endpoint)) return;
     this.state.slots.value = slots.map((slot) => (slot.owner === endpoint ? { ...slot, owner: '', source: '' } : slot));
@@ -126,18 +126,18 @@ export class MediaRoom {
     const session = this.#session;
     if (!session || !this.#silent) return;
     clearTimeout(this.#restart);
-    if (moved) this.#restart = setTimeout(() => this.#restartNow(session, 'connectivity-error'), TAKEN);
-    else this.#gatherAnew(session);
+    if (moved) this.#restart = setTimeout(() => this.#restartNow(session, 'connectivity-error'), ICE_RESTART_TIMEOUT);
+    else this.#restartIce(session);
   }
 
   /** Our addresses are others: the session goes on over them. A node that does not grant it, or whose way is none, is asked for a fresh one. */
-  #gatherAnew(session: Session): void {
+  #restartIce(session: Session): void {
     const context = this.#context;
     if (session !== this.#session || !context) return;
-    const anew = (): void => this.#restartNow(session, 'connectivity-error');
-    this.#restart = setTimeout(anew, TAKEN);
+    const replaceSession = (): void => this.#restartNow(session, 'connectivity-error');
+    this.#restart = setTimeout(replaceSession, ICE_RESTART_TIMEOUT);
     this.#request(context, iceRestart(session.offer)).catch(() => {
-      if (this.#silent) anew();
+      if (this.#silent) replaceSession();
     });
   }
 
@@ -145,7 +145,7 @@ export class MediaRoom {
     for (const stop of this.#stop.splice(0)) stop();
     clearTimeout(this.#restart);
     this.sizes.end();
-    this.#lines.end();
+    this.#quality.end();
     this.#channel?.close();
     this.#session?.close();
     this.#channel = undefined;
@@ -211,18 +211,18 @@ export class MediaRoom {
     } catch (error) {
       if (error instanceof Closed || session !== this.#session) return;
       console.error('session not accepted', error);
-      this.#askRestart(session, 'failed-application');
+      this.#scheduleRestart(session, 'failed-application');
     }
   }
 
-  /** Tells the node when the screen comes and goes. @param told whether it knows of it already */
-  #followScreen(session: Session, context: Context, told: boolean): void {
+  /** Tells the node when the screen comes and goes. @param announced whether it knows of it already */
+  #followScreen(session: Session, context: Context, announced: boolean): void {
     let last: Promise<unknown> = Promise.resolve();
     this.#stop.push(
       effect(() => {
         const sharing = this.devices.screen.value !== null;
-        if (sharing === told) return;
-        told = sharing;
+        if (sharing === announced) return;
+        announced = sharing;
         last = last.then(async () => {
           const jingle = await session.shareScreen(context.endpoint, sharing ? 'source-add' : 'source-remove');
           await this.#request(context, jingle);
@@ -230,7 +230,7 @@ export class MediaRoom {
           if (error instanceof Closed || session !== this.#session) return;
           console.error('screen', error);
           if (!sharing) return;
-          told = false;
+          announced = false;
           this.host.screenRefused();
         });
       }),
@@ -242,8 +242,8 @@ export class MediaRoom {
     if (url === '') return;
     const camera = cameraOf(context.endpoint);
     const screen = screenOf(context.endpoint);
-    const sayCamera = (): void => channel.send(sourceVideoType(camera, this.devices.camera.value ? 'camera' : 'none'));
-    const sayScreen = (): void => {
+    const announceCamera = (): void => channel.send(sourceVideoType(camera, this.devices.camera.value ? 'camera' : 'none'));
+    const announceScreen = (): void => {
       if (this.devices.screen.value) channel.send(sourceVideoType(screen, 'desktop'));
     };
     const channel: Channel = new Channel(url, {
@@ -251,8 +251,8 @@ export class MediaRoom {
       open: () => {
         this.state.channelBlocked.value = false;
         this.sizes.begin();
-        sayCamera();
-        sayScreen();
+        announceCamera();
+        announceScreen();
         if (this.#watching) channel.send(topologyRequest(true));
       },
       message: (message) => {
@@ -260,8 +260,8 @@ export class MediaRoom {
       },
     });
     this.#channel = channel;
-    this.#stop.push(effect(sayCamera), effect(sayScreen));
-    this.#stop.push(this.#ownLine.measure(() => session.statistics(), (message) => channel.send(message)));
+    this.#stop.push(effect(announceCamera), effect(announceScreen));
+    this.#stop.push(this.#localQuality.measure(() => session.statistics(), (message) => channel.send(message)));
   }
 
   #message(session: Session, { endpoint }: Context, message: BridgeMessage): void {
@@ -290,13 +290,13 @@ export class MediaRoom {
         return;
       case 'hello': // of a new channel, which tells anew who is lost
         this.state.lost.value = new Set();
-        this.#ownLine.hasNoRoomFor([], []);
+        this.#localQuality.setLimitedSources([], []);
         return;
       case 'line':
-        this.#ownLine.hasNoRoomFor(message.reduced, message.suspended);
+        this.#localQuality.setLimitedSources(message.reduced, message.suspended);
         return;
       case 'loss':
-        if (this.state.participants.value.some(({ id }) => id === message.endpoint)) this.#lines.loses(message.endpoint, message.loss);
+        if (this.state.participants.value.some(({ id }) => id === message.endpoint)) this.#quality.reportLoss(message.endpoint, message.loss);
         return;
       case 'forwarded':
         return;
@@ -340,12 +340,12 @@ export class MediaRoom {
     if (this.#connected !== session) {
       this.state.unreachable.value = explainUnreachable(this.iceServers.length > 0, session.relayed());
     }
-    this.#askRestart(session, 'connectivity-error');
+    this.#scheduleRestart(session, 'connectivity-error');
   }
 
   /** Ends the session and asks for a fresh one, after a while that grows with every failure. */
-  #askRestart(session: Session, reason: string): void {
-    if (this.#connectedAt > 0 && Date.now() - this.#connectedAt > STEADY) this.#restartDelay = RESTART_MIN;
+  #scheduleRestart(session: Session, reason: string): void {
+    if (this.#connectedAt > 0 && Date.now() - this.#connectedAt > STABLE_AFTER) this.#restartDelay = RESTART_MIN;
     this.#connectedAt = 0;
     const delay = this.#restartDelay * (0.5 + Math.random() / 2);
     this.#restartDelay = Math.min(this.#restartDelay * 2, RESTART_MAX);
@@ -363,5 +363,5 @@ export class MediaRoom {
 }
 
 function channelURL({ channel }: Transport): string {
-  return channel === '' ? '' : below(base(), channel);
+  return channel === '' ? '' : underBase(base(), channel);
 }

@@ -5,7 +5,7 @@
  * The stream is opened while the person still looks at the page before joining, and the room is asked for and entered
  * in one go: from the click to the node's offer is one round trip.
  *
- * `entrance.ts` gets through the door, `person.ts` says who comes.
+ * `join.ts` gets through the door, `person.ts` says who comes.
  *
  * Three things can be lost, each with its own way back: the socket (the stream resumes, nothing else notices), the
  * stream (joined anew with a new endpoint id, for as long as it takes), the media session (the node is asked for a
@@ -34,7 +34,7 @@ import { Stream } from '../xmpp/stream';
 import { attribute } from '../xmpp/xml';
 import { Conversation } from './conversation';
 import { explain } from './endings';
-import { Entrance } from './entrance';
+import { JoinFlow } from './join';
 import { awaitInvitation } from './invitation';
 import { MediaRoom } from './media';
 import { Moderation, explainMuted } from './moderation';
@@ -48,9 +48,9 @@ import { t } from '../settings/language';
 /** Well below the 30 s for which a restored room waits for its moderator. */
 const REJOIN_MAX = 10_000;
 const LEAVE_WAIT = 1_000;
-const NOTICE_FOR = 6_000;
+const NOTICE_DURATION = 6_000;
 /** A stream that was opened before joining is not kept for longer. */
-const PREPARED_FOR = 300_000;
+const PREPARED_TIMEOUT = 300_000;
 /** XEP-0045: removed because the service shuts down */
 const SHUTDOWN = '332';
 
@@ -64,7 +64,7 @@ export class Meeting {
   /** JID of the room */
   readonly room: string;
   readonly #conversation: Conversation;
-  readonly #entrance: Entrance;
+  readonly #joinFlow: JoinFlow;
   readonly #ticket: Ticket;
   readonly #codecs: readonly string[];
   #stream: Stream | undefined;
@@ -75,7 +75,7 @@ export class Meeting {
   #notice: ReturnType<typeof setTimeout> | undefined;
   #joined = false;
   /** our sources as the room knows them */
-  #told = '';
+  #announced = '';
   #left: (() => void) | undefined;
   #stop: (() => void)[] = [];
 
@@ -91,15 +91,15 @@ export class Meeting {
       request: (iq) => this.#request(iq),
       changed: () => {
         if (!this.#joined) this.state.displayName.value ||= this.person.name.value;
-        if (this.#stream && this.#bound && this.state.phase.value !== 'ready') void this.#entrance.enter();
+        if (this.#stream && this.#bound && this.state.phase.value !== 'ready') void this.#joinFlow.enter();
       },
     });
-    this.#entrance = new Entrance(this.state, this.person, {
+    this.#joinFlow = new JoinFlow(this.state, this.person, {
       request: (iq) => this.#request(iq),
       join: () => this.#sendPresence(true),
       inside: () => this.#joined,
       closed: (reason) => this.#end(reason),
-      failed: () => this.#again(explain('conference-request')),
+      failed: () => this.#rejoinLater(explain('conference-request')),
     });
     this.#conversation = new Conversation(this.state, this.room, config.subject, (stanza) => this.#stream?.send(stanza));
     this.moderation = new Moderation(this.state, this.room, (iq) => {
@@ -113,7 +113,7 @@ export class Meeting {
       request: (iq) => this.#request(iq),
       moves: (base) => this.#stream?.move(base),
       // A machine that is gone, or hangs, closes no socket.
-      flows: (flowing) => (flowing ? this.#stream?.trust() : this.#stream?.doubt()),
+      flows: (flowing) => (flowing ? this.#stream?.trust() : this.#stream?.suspect()),
       screenRefused: () => {
         this.devices.stopScreen();
         this.#notify(t('The screen cannot be shared in this meeting.'));
@@ -125,7 +125,7 @@ export class Meeting {
   prepare(): void {
     if (this.#stream || this.state.phase.value !== 'ready') return;
     this.#connect();
-    this.#prepared = setTimeout(() => this.#unprepare(), PREPARED_FOR);
+    this.#prepared = setTimeout(() => this.#unprepare(), PREPARED_TIMEOUT);
   }
 
   #unprepare(): void {
@@ -150,31 +150,31 @@ export class Meeting {
         if (dominant.value !== '' && dominant.value === endpoint.value && hand.peek()) this.raiseHand(false);
       }),
       effect(() => {
-        if (this.state.mediaLost.value) this.#stream?.doubt();
+        if (this.state.mediaLost.value) this.#stream?.suspect();
       }),
       awaitInvitation(this.state, {
         ask: () => this.#sendPresence(true),
-        restart: () => this.#again(explain('connection-lost')),
+        restart: () => this.#rejoinLater(explain('connection-lost')),
       }),
     );
     if (!this.#stream) this.#connect();
-    else if (this.#bound) void this.#entrance.enter();
+    else if (this.#bound) void this.#joinFlow.enter();
   }
 
   /** Tries to get into a room that wants a password. */
   enterPassword(password: string): void {
     if (this.state.phase.value !== 'password') return;
-    this.#entrance.password = password;
+    this.#joinFlow.password = password;
     this.state.phase.value = 'joining';
-    if (this.#stream && this.#bound) void this.#entrance.enter();
+    if (this.#stream && this.#bound) void this.#joinFlow.enter();
   }
 
   /**
    * @param to endpoint id of the only one who shall read it, '' for all
    * @returns whether it was sent
    */
-  say(body: string, to = ''): boolean {
-    return this.#joined && this.#conversation.say(body, to);
+  submit(body: string, to = ''): boolean {
+    return this.#joined && this.#conversation.sendMessage(body, to);
   }
 
   raiseHand(up: boolean): void {
@@ -191,7 +191,7 @@ export class Meeting {
   async lock(password: string): Promise<void> {
     await this.#request(passwordIq(this.room, password));
     // Who comes back after a loss needs it too.
-    this.#entrance.password = password;
+    this.#joinFlow.password = password;
   }
 
   async leave(): Promise<void> {
@@ -211,8 +211,8 @@ export class Meeting {
   }
 
   /** The network is back: not a moment is waited. */
-  hurry(): void {
-    this.#stream?.hurry();
+  reconnectNow(): void {
+    this.#stream?.reconnectNow();
   }
 
   /** The page goes away. */
@@ -230,7 +230,7 @@ export class Meeting {
 
   #finish(): void {
     for (const stop of this.#stop.splice(0)) stop();
-    this.#entrance.stop();
+    this.#joinFlow.stop();
     clearTimeout(this.#rejoin);
     this.#joined = false;
     this.media.end();
@@ -283,13 +283,13 @@ export class Meeting {
       this.state.ending.value = '';
       this.state.reconnecting.value = false;
     } else if (this.state.phase.value !== 'ready') {
-      void this.#entrance.enter();
+      void this.#joinFlow.enter();
     }
   }
 
   #sendPresence(join: boolean): void {
     const sources = this.#sources();
-    this.#told = JSON.stringify(sources);
+    this.#announced = JSON.stringify(sources);
     this.#stream?.send(
       ownPresence({
         room: this.room,
@@ -298,7 +298,7 @@ export class Meeting {
         sources,
         codecs: this.#codecs,
         join,
-        password: this.#entrance.password,
+        password: this.#joinFlow.password,
         ticket: this.#ticket.value,
         hand: this.state.hand.peek(),
       }),
@@ -317,19 +317,19 @@ export class Meeting {
 
   /** Tells the room what our sources do, whenever that changes. */
   #announce(sources: SourceInfo): void {
-    if (this.#joined && JSON.stringify(sources) !== this.#told) this.#sendPresence(false);
+    if (this.#joined && JSON.stringify(sources) !== this.#announced) this.#sendPresence(false);
   }
 
   #lost(stream: Stream, reason: string, why: string): void {
     if (this.#stream !== stream) return;
-    if (reason === 'not-allowed' && this.person.token !== '') this.#turnedAway(why);
+    if (reason === 'not-allowed' && this.person.token !== '') this.#tokenRejected(why);
     else if (this.state.phase.value === 'ready') this.#unprepare();
     else if (reason === 'conflict' || reason === 'not-authorized') this.#end(explain(reason));
-    else this.#again(explain('connection-lost'));
+    else this.#rejoinLater(explain('connection-lost'));
   }
 
   /** The link's token does not count: the person decides how to go on. */
-  #turnedAway(why: string): void {
+  #tokenRejected(why: string): void {
     this.person.refuse(why);
     if (this.state.phase.value === 'ready') {
       this.#unprepare();
@@ -341,9 +341,9 @@ export class Meeting {
   }
 
   /** Joins anew, later each time it fails. */
-  #again(reason: string): void {
+  #rejoinLater(reason: string): void {
     this.#joined = false;
-    this.#entrance.stop();
+    this.#joinFlow.stop();
     this.media.end();
     this.#stream?.close();
     this.#stream = undefined;
@@ -374,7 +374,7 @@ export class Meeting {
 
   #roomPresence(presence: RoomPresence): void {
     if (presence.type === 'error') {
-      if (!this.#joined) this.#entrance.refused(presence);
+      if (!this.#joined) this.#joinFlow.refused(presence);
       return;
     }
     if (presence.self || presence.nick === this.state.endpoint.value) {
@@ -404,13 +404,13 @@ export class Meeting {
       this.#left?.();
       if (this.state.phase.value === 'left') return;
       if (presence.statuses.includes(SHUTDOWN)) {
-        this.#again(explain('restart'));
+        this.#rejoinLater(explain('restart'));
         return;
       }
       if (presence.lockedOut) {
         this.#ticket.forget();
-        this.#entrance.lockedOut();
-        this.#again(explain('locked-out'));
+        this.#joinFlow.lockedOut();
+        this.#rejoinLater(explain('locked-out'));
         return;
       }
       const what = presence.destroyed ? 'destroyed' : presence.statuses.includes('307') ? 'kicked' : 'removed';
@@ -457,7 +457,7 @@ export class Meeting {
   #notify(notice: string): void {
     this.state.notice.value = notice;
     clearTimeout(this.#notice);
-    this.#notice = setTimeout(() => (this.state.notice.value = ''), NOTICE_FOR);
+    this.#notice = setTimeout(() => (this.state.notice.value = ''), NOTICE_DURATION);
   }
 
   #request(iq: Element): Promise<Element> {

@@ -3,7 +3,7 @@ import { t } from '../settings/language';
 import type { Link, Topology } from '../bridge/topology';
 import { milliseconds } from '../homing/nearest';
 
-export interface NodeLine {
+export interface NodeSummary {
   readonly name: string;
   readonly label: string;
   readonly own: boolean;
@@ -12,7 +12,7 @@ export interface NodeLine {
   readonly people: number;
 }
 
-export interface LinkLine {
+export interface LinkSummary {
   readonly key: string;
   readonly from: string;
   readonly to: string;
@@ -21,20 +21,20 @@ export interface LinkLine {
   readonly loss: string;
 }
 
-export interface PersonLine {
+export interface PersonSummary {
   readonly endpoint: string;
   /** label of their node */
   readonly node: string;
   /** which way their picture comes */
-  readonly picture: string;
+  readonly video: string;
   /** the same of their screen, '' when they share none */
   readonly screen: string;
 }
 
 export interface Overview {
-  readonly nodes: readonly NodeLine[];
-  readonly links: readonly LinkLine[];
-  readonly people: readonly PersonLine[];
+  readonly nodes: readonly NodeSummary[];
+  readonly links: readonly LinkSummary[];
+  readonly people: readonly PersonSummary[];
 }
 
 /** @param people endpoint ids in the order in which they are shown; the first is our own */
@@ -58,18 +58,18 @@ export function overview(topology: Topology, people: readonly string[]): Overvie
     })),
     people: people.map((endpoint) => {
       const node = topology.homes.get(endpoint) ?? '';
-      const way = (source: string): string => (endpoint === own ? t('from you') : wayOf(topology.paths.get(source) ?? [], label));
+      const way = (source: string): string => (endpoint === own ? t('from you') : describeRoute(topology.paths.get(source) ?? [], label));
       return {
         endpoint,
         node: node === '' ? '' : label(node),
-        picture: way(`${endpoint}-v0`),
+        video: way(`${endpoint}-v0`),
         screen: topology.paths.has(`${endpoint}-v1`) ? way(`${endpoint}-v1`) : '',
       };
     }),
   };
 }
 
-function wayOf(path: readonly string[], label: (node: string) => string): string {
+function describeRoute(path: readonly string[], label: (node: string) => string): string {
   if (path.length === 0) return t('not requested');
   if (path.length === 1) return t('your node');
   return path.map(label).join(' → ');

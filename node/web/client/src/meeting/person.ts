@@ -5,14 +5,14 @@
 import { signal } from '@preact/signals';
 import type { Config } from '../settings/config';
 import { t } from '../settings/language';
-import { remember, remembered } from '../settings/memory';
+import { remember, remembered } from '../settings/storage';
 import { randomHex } from '../settings/random';
 import { keepToken, nameIn } from '../settings/token';
-import { conferenceIq, logoutIq, readConferenceIq, type Reception } from '../xmpp/conference';
+import { conferenceIq, logoutIq, readConferenceIq, type ConferenceResponse } from '../xmpp/conference';
 import { errorText, type RequestError } from '../xmpp/iq';
 import { logIn } from '../xmpp/login';
 
-export interface Asking {
+export interface PersonHost {
   /** by the stream of the meeting */
   request(iq: Element): Promise<Element>;
   /** The conference is to be requested anew. */
@@ -32,7 +32,7 @@ export class Person {
     /** JID */
     private readonly room: string,
     token: string,
-    private readonly ask: Asking,
+    private readonly host: PersonHost,
   ) {
     this.#token = token;
     this.name.value = nameIn(token || remembered('session'));
@@ -53,7 +53,7 @@ export class Person {
   }
 
   /** The node says who one is. */
-  known({ identity, session }: Reception): void {
+  known({ identity, session }: ConferenceResponse): void {
     if (this.#token === '') keepToken('');
     this.name.value = identity.slice(0, 80);
     if (session !== '') remember('session', session);
@@ -81,19 +81,19 @@ export class Person {
     remember('session', session);
     this.refused.value = '';
     this.name.value = nameIn(session);
-    this.ask.changed();
+    this.host.changed();
   }
 
   async logOut(): Promise<void> {
     await this.#leave();
     this.forget();
-    this.ask.changed();
+    this.host.changed();
   }
 
   async #leave(): Promise<void> {
     const iq = logoutIq(this.config.hosts.focus, this.session);
     this.#drop();
-    await this.ask.request(iq).catch(() => undefined);
+    await this.host.request(iq).catch(() => undefined);
   }
 
   #drop(): void {
@@ -104,12 +104,12 @@ export class Person {
 
 /** Why a log-in failed, in words. */
 export function explainLogin({ condition, stanza }: RequestError): string {
-  const said = errorText(stanza);
+  const serverText = errorText(stanza);
   switch (condition) {
     case 'not-authorized':
       return t('The username or password is incorrect.');
     case 'temporary-auth-failure': {
-      const [, seconds] = /(\d+) seconds/.exec(said) ?? [];
+      const [, seconds] = /(\d+) seconds/.exec(serverText) ?? [];
       return seconds === undefined ? t('Too many attempts. Try again later.') : t('Too many attempts. Try again in {seconds} seconds.', { seconds });
     }
     case 'encryption-required':
@@ -118,5 +118,5 @@ export function explainLogin({ condition, stanza }: RequestError): string {
     case 'timeout':
       return t('The server is not responding. Try again.');
   }
-  return `${t('That was not possible.')} (${said || condition})`;
+  return `${t('That was not possible.')} (${serverText || condition})`;
 }

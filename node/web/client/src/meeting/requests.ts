@@ -7,7 +7,7 @@ import type { Muted } from '../xmpp/moderation';
 
 export const FOCUS = 'focus';
 
-export interface Asked {
+export interface IqHandlers {
   /** Handles a Jingle request of the focus. @returns the answer to send */
   jingle(iq: Element, jingle: Element): Element;
   /** A moderator wants us quiet. @param actor occupant JID of who that is */
@@ -15,7 +15,7 @@ export interface Asked {
 }
 
 /** @returns the answer to a request; undefined for what is none */
-export function answerTo(iq: Element, room: string, asked: Asked): Element | undefined {
+export function answerTo(iq: Element, room: string, handlers: IqHandlers): Element | undefined {
   const type = attribute(iq, 'type');
   if (type !== 'get' && type !== 'set') return undefined;
   const from = attribute(iq, 'from');
@@ -28,11 +28,11 @@ export function answerTo(iq: Element, room: string, asked: Asked): Element | und
   if (type === 'get' && child(iq, 'ping', NS.ping)) return answer(iq);
   if (type === 'set' && fromFocus) {
     const jingle = child(iq, 'jingle', NS.jingle);
-    if (jingle) return asked.jingle(iq, jingle);
+    if (jingle) return handlers.jingle(iq, jingle);
     for (const [what, space] of MUTES) {
       const mute = child(iq, 'mute', space);
       if (!mute) continue;
-      if (text(mute).trim() === 'true') asked.muted(what, attribute(mute, 'actor'));
+      if (text(mute).trim() === 'true') handlers.muted(what, attribute(mute, 'actor'));
       return answer(iq);
     }
   }

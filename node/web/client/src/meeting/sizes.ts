@@ -10,28 +10,28 @@ export class Sizes {
   /** Others are seen in these sizes from now on. */
   want(wanted: Wanted): void {
     this.#constraints.want(wanted, performance.now());
-    this.#wait();
+    this.#schedule();
   }
 
   /** Tells a node that knows nothing yet. */
   begin(): void {
     this.#constraints.forget(performance.now());
-    this.#tell();
+    this.#flush();
   }
 
   end(): void {
     clearTimeout(this.#timer);
   }
 
-  #tell(): void {
+  #flush(): void {
     const message = this.#constraints.take(performance.now());
     if (message) this.send(message);
-    this.#wait();
+    this.#schedule();
   }
 
-  #wait(): void {
+  #schedule(): void {
     clearTimeout(this.#timer);
     const { due } = this.#constraints;
-    if (due < Infinity) this.#timer = setTimeout(() => this.#tell(), due - performance.now());
+    if (due < Infinity) this.#timer = setTimeout(() => this.#flush(), due - performance.now());
   }
 }

@@ -6,11 +6,11 @@
  */
 import { computed, effect, signal } from '@preact/signals';
 import { cameraOf, screenOf } from '../bridge/messages';
-import { remember, remembered } from '../settings/memory';
+import { remember, remembered } from '../settings/storage';
 import type { State } from './state';
 
 /** The speaker's picture stays large for so many ms, however soon somebody else has a word. */
-const HOLD = 2_000;
+const SPEAKER_HOLD = 2_000;
 
 export interface Followed {
   /** camera of whoever spoke last, never one's own; '' when one is alone */
@@ -29,7 +29,7 @@ export function follow(before: Followed, speaker: string, cameras: readonly stri
     const source = speaks ? speaker : (cameras[0] ?? '');
     return source === before.source ? before : { source, since: now };
   }
-  if (!speaks || speaker === before.source || now - before.since < HOLD) return before;
+  if (!speaks || speaker === before.source || now - before.since < SPEAKER_HOLD) return before;
   return { source: speaker, since: now };
 }
 
@@ -67,7 +67,7 @@ export class Stage {
   readonly on = computed(() => this.#choice.value.speakerView || this.large.value.length > 0);
 
   constructor(private readonly state: State) {
-    effect(() => this.#keepUp());
+    effect(() => this.#prune());
     effect(() => this.#follow());
   }
 
@@ -90,7 +90,7 @@ export class Stage {
   }
 
   /** Forgets what was chosen for pictures that are gone. While everybody is away with our connection nobody has left. */
-  #keepUp(): void {
+  #prune(): void {
     const { participants, reconnecting } = this.state;
     const sharing = participants.value.filter((participant) => participant.sharing).map(({ id }) => screenOf(id));
     const before = this.#screens.peek();
@@ -111,6 +111,6 @@ export class Stage {
     const followed = follow(this.#followed.peek(), speaker, cameras, now);
     this.#followed.value = followed;
     const waits = followed.source !== speaker && cameras.includes(speaker);
-    if (waits) this.#next = setTimeout(() => this.#follow(), followed.since + HOLD - now);
+    if (waits) this.#next = setTimeout(() => this.#follow(), followed.since + SPEAKER_HOLD - now);
   }
 }

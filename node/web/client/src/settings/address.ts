@@ -7,7 +7,7 @@
 const IGNORED = /[:?#[\]@!$&'()*+,;=><"]/g;
 
 /** The longest name of a room, in bytes (RFC 7622 3.3). */
-const LONGEST = 1023;
+const MAX_ROOM_BYTES = 1023;
 
 /**
  * The room of a path as its MUC node, '' for the start page: the last segment, lower case, percent-encoded as
@@ -35,7 +35,7 @@ export function roomNode(name: string): string {
  * @param folder see baseOf
  * @returns a URL; '' when there is no name, null when it is too long
  */
-export function wanted(typed: string, folder: URL): string | null {
+export function resolveInput(typed: string, folder: URL): string | null {
   const link = /https?:\/\/[^\s<>"]+/i.exec(typed)?.[0] ?? (ownHost(typed, folder) ? `${folder.protocol}//${typed.trim()}` : '');
   if (URL.canParse(link)) {
     const url = new URL(link);
@@ -45,7 +45,7 @@ export function wanted(typed: string, folder: URL): string | null {
   const name = typed.split('/').map((part) => part.trim()).filter((part) => part !== '').join('-');
   const node = roomNode(name).replace(IGNORED, '');
   if (node === '' || /^\.+$/.test(node)) return '';
-  return node.length > LONGEST ? null : new URL(`./${node}`, folder).href;
+  return node.length > MAX_ROOM_BYTES ? null : new URL(`./${node}`, folder).href;
 }
 
 function ownHost(typed: string, folder: URL): boolean {

@@ -17,9 +17,9 @@ const PAGE = /^https?:\/\//;
 
 /** @param folder see baseOf */
 export function readBranding(config: unknown, folder: URL): Branding {
-  const said = ((config as { branding?: unknown } | undefined)?.branding ?? {}) as Record<string, unknown>;
+  const configured = ((config as { branding?: unknown } | undefined)?.branding ?? {}) as Record<string, unknown>;
   const text = (name: string, form = /^/): string => {
-    const value = said[name];
+    const value = configured[name];
     return typeof value === 'string' && form.test(value) ? value : '';
   };
   const logo = text('logo');
@@ -33,15 +33,15 @@ export function readBranding(config: unknown, folder: URL): Branding {
   };
 }
 
-type Light = [number, number, number];
+type Rgb = [number, number, number];
 
-function parts(colour: string): Light {
-  return [1, 3, 5].map((at) => parseInt(colour.slice(at, at + 2), 16)) as Light;
+function parts(colour: string): Rgb {
+  return [1, 3, 5].map((at) => parseInt(colour.slice(at, at + 2), 16)) as Rgb;
 }
 
 /** Relative luminance (WCAG 2). */
-function luminance(colour: Light): number {
-  const [r, g, b] = colour.map((part) => (part <= 10 ? part / 255 / 12.92 : ((part / 255 + 0.055) / 1.055) ** 2.4)) as Light;
+function luminance(colour: Rgb): number {
+  const [r, g, b] = colour.map((part) => (part <= 10 ? part / 255 / 12.92 : ((part / 255 + 0.055) / 1.055) ** 2.4)) as Rgb;
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 

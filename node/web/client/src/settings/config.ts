@@ -3,8 +3,8 @@
  * Links never override where the page connects to.
  */
 import { readBinding } from '../homing/binding';
-import { refuges } from '../homing/nearest';
-import { below } from './place';
+import { failoverOrigins } from '../homing/nearest';
+import { underBase } from './basepath';
 
 export interface Config {
   hosts: { domain: string; muc: string; focus: string };
@@ -23,10 +23,10 @@ export interface Config {
   /** Below a tenant's path, whose rooms are its own. */
   tenant: boolean;
   /** How people log in. */
-  login: Ways;
+  login: LoginMethods;
 }
 
-export interface Ways {
+export interface LoginMethods {
   /** by a name and a password */
   passwords: boolean;
   /** by providers of OpenID, each at its address */
@@ -66,19 +66,19 @@ function absolute(url: string, location: Location | URL): string {
   return made.href;
 }
 
-const PROVIDERS = 8;
+const MAX_PROVIDERS = 8;
 
-function ways(login: unknown, folder: URL): Ways {
+function loginMethods(login: unknown, folder: URL): LoginMethods {
   const { passwords, openid } = object(login);
   const named = (Array.isArray(openid) ? openid : []).map((one) => ({ name: string(object(one)['name'], ''), url: string(object(one)['url'], '') }));
   const usable = named.filter(({ name, url }) => name !== '' && url !== '' && URL.canParse(url, folder.href) && /^https?:$/.test(new URL(url, folder).protocol));
-  return { passwords: passwords === true, openid: usable.slice(0, PROVIDERS).map(({ name, url }) => ({ name, url: below(folder, url) })) };
+  return { passwords: passwords === true, openid: usable.slice(0, MAX_PROVIDERS).map(({ name, url }) => ({ name, url: underBase(folder, url) })) };
 }
 
 /** The sockets of the cluster's name, when the page came by a node's, and of the nodes that config.js names. */
 function elsewhere(websocket: string, domain: string, location: Location | URL, config: Json): readonly string[] {
   const { pathname } = new URL(websocket);
-  const origins = [...refuges(config['nearest'])];
+  const origins = [...failoverOrigins(config['nearest'])];
   // The cluster's name may lead out of a bound room's regions.
   if (readBinding(config) === null && location.hostname.endsWith(`.${domain}`)) origins.unshift(`${location.protocol}//${domain}${location.port === '' ? '' : `:${location.port}`}`);
   return origins.map((origin) => absolute(`${origin}${pathname}`, location));
@@ -101,7 +101,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     const link = boolean(hash.get(`config.${name}`), own);
     return prejoin ? link : own || link || ownPrejoin;
   };
-  const websocket = absolute(below(folder, string(config['websocket'], 'xmpp-websocket')), location);
+  const websocket = absolute(underBase(folder, string(config['websocket'], 'xmpp-websocket')), location);
   const ownPrejoin = boolean(object(config['prejoinConfig'])['enabled'] ?? config['prejoinPageEnabled'], true);
   const prejoin = boolean(hash.get('config.prejoinConfig.enabled') ?? hash.get('config.prejoinPageEnabled'), ownPrejoin);
   return {
@@ -121,6 +121,6 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     resolution: number(override('resolution'), 720, 90, 2160),
     subject: string(override('subject'), ''),
     tenant: string(config['tenant'], '') !== '',
-    login: ways(config['login'], folder),
+    login: loginMethods(config['login'], folder),
   };
 }

@@ -11,7 +11,7 @@ export const LANGUAGES: Readonly<Record<string, () => Promise<{ default: Table }
 let table: Table = {};
 
 /** @param wanted of the browser, the preferred one first: "de-AT" @returns what the page speaks */
-export async function speak(wanted: readonly string[]): Promise<string> {
+export async function loadLanguage(wanted: readonly string[]): Promise<string> {
   table = {};
   const language = wanted.map((tag) => tag.toLowerCase().split('-')[0]!).find((code) => code === 'en' || Object.hasOwn(LANGUAGES, code)) ?? 'en';
   const load = LANGUAGES[language];

@@ -5,11 +5,11 @@ import { findHome, type Home } from '../homing/home';
 import { Meeting } from '../meeting/meeting';
 import { displayName, hashParameters, isOneRoom, roomOfPath, roomTitle } from '../settings/address';
 import { readConfig } from '../settings/config';
-import { remembered } from '../settings/memory';
-import { base } from '../settings/place';
-import { own } from './branding';
+import { remembered } from '../settings/storage';
+import { base } from '../settings/basepath';
+import { branding } from './branding';
 import { Ended } from './ended';
-import { Nowhere } from './nowhere';
+import { NotFound } from './notfound';
 import { Password } from './password';
 import { Prejoin } from './prejoin';
 import { Room } from './room';
@@ -21,7 +21,7 @@ import { t } from '../settings/language';
 /** @param token of the link, '' for none */
 export function App({ token }: { token: string }) {
   const path = location.pathname.slice(base().pathname.length);
-  if (!isOneRoom(path)) return <Nowhere />;
+  if (!isOneRoom(path)) return <NotFound />;
   const room = roomOfPath(path);
   const binding = readBinding(window.config);
   if (binding?.available === false) return <Unavailable title={roomTitle(room)} binding={binding} />;
@@ -60,11 +60,11 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
   const title = subject.value || roomTitle(room);
 
   useEffect(() => {
-    document.title = `${title} · ${own.title}`;
+    document.title = `${title} · ${branding.title}`;
   }, [title]);
   useEffect(() => {
     addEventListener('pagehide', () => meeting.leaveAtOnce());
-    addEventListener('online', () => meeting.hurry());
+    addEventListener('online', () => meeting.reconnectNow());
     // The browser kept the page, but what it was connected to is gone.
     addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
   }, [meeting]);

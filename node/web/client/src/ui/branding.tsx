@@ -3,41 +3,41 @@ import { readable, readBranding } from '../settings/branding';
 import { t } from '../settings/language';
 
 /** Of tokens.css, by day and by night: --soft, the weakest text that stands on the background, and --raised, where the accent is hardest to read. */
-export const TIMES = [
+export const COLOUR_SCHEMES = [
   { soft: '#52646a', raised: '#e6ecec', ground: '--brand-ground-by-day', accent: '--brand-by-day' },
   { soft: '#adbcbe', raised: '#2b3437', ground: '--brand-ground-by-night', accent: '--brand-by-night' },
 ] as const;
 
 /** What the page has of its own until it is dressed. */
-export let own = readBranding(undefined, new URL('http://localhost/'));
+export let branding = readBranding(undefined, new URL('http://localhost/'));
 
 /** Gives the document the organisation's colours and icon. To be called before anything is shown. */
-export function dress(config: unknown, folder: URL): void {
-  own = readBranding(config, folder);
+export function applyBranding(config: unknown, folder: URL): void {
+  branding = readBranding(config, folder);
   const { style } = document.documentElement;
-  for (const { soft, raised, ground, accent } of TIMES) {
-    const background = own.background && readable(own.background, soft);
+  for (const { soft, raised, ground, accent } of COLOUR_SCHEMES) {
+    const background = branding.background && readable(branding.background, soft);
     if (background !== '') style.setProperty(ground, background);
-    if (own.accent !== '') style.setProperty(accent, readable(readable(own.accent, raised), background || raised));
+    if (branding.accent !== '') style.setProperty(accent, readable(readable(branding.accent, raised), background || raised));
   }
   const icon = document.querySelector<HTMLLinkElement>('link[rel=icon]');
-  if (own.logo !== '' && icon) {
+  if (branding.logo !== '' && icon) {
     icon.removeAttribute('type');
-    icon.href = own.logo;
+    icon.href = branding.logo;
   }
 }
 
 export function Logo() {
-  return own.logo === '' ? null : <img class="logo" data-testid="logo" src={own.logo} alt={own.title} />;
+  return branding.logo === '' ? null : <img class="logo" data-testid="logo" src={branding.logo} alt={branding.title} />;
 }
 
 export function Legal() {
-  const links = ([['imprint', t('Imprint')], ['privacy', t('Privacy')]] as const).filter(([name]) => own[name] !== '');
+  const links = ([['imprint', t('Imprint')], ['privacy', t('Privacy')]] as const).filter(([name]) => branding[name] !== '');
   if (links.length === 0) return null;
   return (
     <footer class="legal">
       {links.map(([name, label]) => (
-        <a key={name} data-testid={name} href={own[name]} target="_blank" rel="noopener noreferrer">
+        <a key={name} data-testid={name} href={branding[name]} target="_blank" rel="noopener noreferrer">
           {label}
         </a>
       ))}

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { LONGEST } from '../meeting/conversation';
+import { MAX_MESSAGE_LENGTH } from '../meeting/conversation';
 import type { Meeting } from '../meeting/meeting';
 import type { ChatLine } from '../meeting/state';
 import { timeOfDay } from './clock';
@@ -7,7 +7,7 @@ import { Icon } from './icons';
 import { Linked } from './links';
 import { Name } from './name';
 import { Panel } from './panel';
-import { callName } from './people';
+import { nameOrDefault } from './people';
 import { t } from '../settings/language';
 
 interface Chat {
@@ -37,12 +37,12 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
     if (focused) input.current?.focus();
   }, [focused, to]);
 
-  const say = (event: Event): void => {
+  const submit = (event: Event): void => {
     event.preventDefault();
-    if (!gone && meeting.say(typed, to)) setTyped('');
+    if (!gone && meeting.submit(typed, to)) setTyped('');
   };
   const key = (event: KeyboardEvent): void => {
-    if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) say(event);
+    if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) submit(event);
   };
 
   return (
@@ -53,13 +53,13 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
           <Line key={line.key} line={line} />
         ))}
       </div>
-      <form class="chat-form" onSubmit={say}>
+      <form class="chat-form" onSubmit={submit}>
         <label for="chat-to">{t('To')}</label>
         <select id="chat-to" data-testid="chat-to" value={to} onChange={({ currentTarget }) => onTo(currentTarget.value)}>
           <option value="">{t('Everyone')}</option>
           {others.map(({ id, name }) => (
             <option key={id} value={id}>
-              {t('{name}, privately', { name: callName(name, id) })}
+              {t('{name}, privately', { name: nameOrDefault(name, id) })}
             </option>
           ))}
           {gone && <option value={to}>{t('Participant who has left')}</option>}
@@ -77,7 +77,7 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
           onKeyDown={key}
         />
-        <button type="submit" class="round small" data-testid="chat-send" aria-label={t('Send')} title={t('Send')} disabled={gone || typed.length > LONGEST}>
+        <button type="submit" class="round small" data-testid="chat-send" aria-label={t('Send')} title={t('Send')} disabled={gone || typed.length > MAX_MESSAGE_LENGTH}>
           <Icon name="send" />
         </button>
         <TooLong text={typed} />
@@ -87,7 +87,7 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
 }
 
 export function TooLong({ text }: { text: string }) {
-  const excess = text.length - LONGEST;
+  const excess = text.length - MAX_MESSAGE_LENGTH;
   return (
     <p role="status" data-testid="chat-long">
       {excess === 1 && t('Too long by 1 character: send it in parts.')}
@@ -106,9 +106,9 @@ function Line({ line }: { line: ChatLine }) {
     >
       <div class="line-head">
         <span class="line-name">
-          <Name name={callName(line.name, line.from)} mark={line.own ? t('you') : ''} />
+          <Name name={nameOrDefault(line.name, line.from)} mark={line.own ? t('you') : ''} />
         </span>
-        {line.private && <span>{line.own ? <>{t('privately to')} <Name name={callName(line.reader, line.to)} /></> : t('privately')}</span>}
+        {line.private && <span>{line.own ? <>{t('privately to')} <Name name={nameOrDefault(line.reader, line.to)} /></> : t('privately')}</span>}
         <time dateTime={isoTime(line.time)}>{timeOfDay(line.time)}</time>
       </div>
       <div class="line-body" data-testid="chat-body">

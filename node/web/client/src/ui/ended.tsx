@@ -1,11 +1,11 @@
 import type { Meeting } from '../meeting/meeting';
-import { base } from '../settings/place';
+import { base } from '../settings/basepath';
 import { Legal } from './branding';
-import { useFirst } from './focus';
+import { useAutofocus } from './focus';
 import { t } from '../settings/language';
 
 export function Ended({ meeting, title }: { meeting: Meeting; title: string }) {
-  const first = useFirst<HTMLButtonElement>();
+  const first = useAutofocus<HTMLButtonElement>();
   const left = meeting.state.phase.value === 'left';
   return (
     <main class="card">

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Devices } from '../media/devices';
 import type { Stage } from '../meeting/stage';
-import { remember, remembered } from '../settings/memory';
+import { remember, remembered } from '../settings/storage';
 
 type Switches = Pick<Devices, 'microphoneOn' | 'cameraOn' | 'setMicrophone' | 'setCamera'>;
 type Views = Pick<Stage, 'toggle' | 'pinAt'>;

@@ -2,12 +2,12 @@
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { explainLogin } from '../meeting/person';
-import type { Ways } from '../settings/config';
+import type { LoginMethods } from '../settings/config';
 import type { RequestError } from '../xmpp/iq';
 import { Dialog } from './dialog';
 import { t } from '../settings/language';
 
-export function canLogIn({ passwords, openid }: Ways): boolean {
+export function canLogIn({ passwords, openid }: LoginMethods): boolean {
   return passwords || openid.length > 0;
 }
 

@@ -2,10 +2,10 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
-import { overview, type LinkLine, type NodeLine, type PersonLine } from '../meeting/network';
+import { overview, type LinkSummary, type NodeSummary, type PersonSummary } from '../meeting/network';
 import { Dialog } from './dialog';
 import { Name } from './name';
-import { callName } from './people';
+import { nameOrDefault } from './people';
 import { t } from '../settings/language';
 
 /** @param measured what the page knows of nodes near the person */
@@ -72,7 +72,7 @@ function Table({ caption, heads, children }: { caption: string; heads: readonly 
   );
 }
 
-function NodeRow({ node: { name, label, own, alive, people } }: { node: NodeLine }) {
+function NodeRow({ node: { name, label, own, alive, people } }: { node: NodeSummary }) {
   return (
     <tr data-testid="network-node" data-node={name}>
       <th scope="row">
@@ -85,7 +85,7 @@ function NodeRow({ node: { name, label, own, alive, people } }: { node: NodeLine
   );
 }
 
-function LinkRow({ link: { from, to, roundTrip, loss } }: { link: LinkLine }) {
+function LinkRow({ link: { from, to, roundTrip, loss } }: { link: LinkSummary }) {
   return (
     <tr data-testid="network-link">
       <th scope="row">
@@ -97,11 +97,11 @@ function LinkRow({ link: { from, to, roundTrip, loss } }: { link: LinkLine }) {
   );
 }
 
-function PersonRow({ person: { endpoint, node, picture, screen }, name, own }: { person: PersonLine; name: string; own: boolean }) {
+function PersonRow({ person: { endpoint, node, video: picture, screen }, name, own }: { person: PersonSummary; name: string; own: boolean }) {
   return (
     <tr data-testid="network-person" data-of={endpoint}>
       <th scope="row">
-        {own ? <span class="mark">{t('You')}</span> : <Name name={callName(name, endpoint)} />}
+        {own ? <span class="mark">{t('You')}</span> : <Name name={nameOrDefault(name, endpoint)} />}
       </th>
       <td>{node}</td>
       <td>

@@ -9,7 +9,7 @@ import { InviteLink } from './invite';
 import { Menu } from './menu';
 import { Name } from './name';
 import { Panel } from './panel';
-import { callName } from './people';
+import { nameOrDefault } from './people';
 import { t } from '../settings/language';
 
 interface Participants {
@@ -22,7 +22,7 @@ interface Participants {
 export function Participants({ meeting, onWrite, onClose }: Participants) {
   const { state, moderation } = meeting;
   const others = state.participants.value;
-  const sorted = others.map((participant) => ({ ...participant, name: callName(participant.name, participant.id) })).sort((a, b) => a.name.localeCompare(b.name));
+  const sorted = others.map((participant) => ({ ...participant, name: nameOrDefault(participant.name, participant.id) })).sort((a, b) => a.name.localeCompare(b.name));
   const rows = [own(meeting), ...sorted.map((participant) => ({
     ...participant,
     menu: <Menu label={t('Actions for {name}', { name: participant.name })} actions={actionsFor(meeting, participant, onWrite)} />,
@@ -55,7 +55,7 @@ interface Row extends Pick<Participant, 'id' | 'name' | 'moderator' | 'audioMute
 function own({ state, devices }: Meeting): Row {
   return {
     id: state.endpoint.value,
-    name: callName(state.displayName.value, state.endpoint.value),
+    name: nameOrDefault(state.displayName.value, state.endpoint.value),
     moderator: state.moderator.value,
     audioMuted: !devices.microphoneOn.value || devices.microphone.value === null,
     videoMuted: devices.camera.value === null,

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
-import { useFirst } from './focus';
+import { useAutofocus } from './focus';
 import { t } from '../settings/language';
 
 export function Password({ meeting, title }: { meeting: Meeting; title: string }) {
   const [typed, setTyped] = useState('');
-  const first = useFirst<HTMLInputElement>();
+  const first = useAutofocus<HTMLInputElement>();
   const enter = (event: Event): void => {
     event.preventDefault();
     meeting.enterPassword(typed);

@@ -1,6 +1,6 @@
 /** How somebody is called who may have given no name. */
 import { t } from '../settings/language';
-export function callName(name: string, endpoint: string): string {
+export function nameOrDefault(name: string, endpoint: string): string {
   if (name !== '') return name;
   return endpoint === '' ? t('Meeting') : t('Guest {id}', { id: endpoint.slice(0, 4) });
 }

@@ -1,7 +1,7 @@
 /** One track that is seen or heard. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { forget, play } from './sound';
+import { forget, play } from './autoplay';
 
 interface Media {
   kind: 'audio' | 'video';

@@ -1,10 +1,10 @@
 /** Before joining: who one is. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
-import { remember } from '../settings/memory';
-import { Before } from './before';
+import { remember } from '../settings/storage';
+import { Preview } from './preview';
 import { Legal, Logo } from './branding';
-import { useFirst } from './focus';
+import { useAutofocus } from './focus';
 import { LogInButton } from './login';
 import { t } from '../settings/language';
 
@@ -12,7 +12,7 @@ export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; t
   const { devices, person } = meeting;
   const [typed, setTyped] = useState<string | null>(name === '' ? null : name);
   const shown = typed ?? person.name.value;
-  const first = useFirst<HTMLInputElement>(shown === '');
+  const first = useAutofocus<HTMLInputElement>(shown === '');
   const refused = person.refused.value;
   useEffect(() => {
     meeting.prepare();
@@ -24,7 +24,7 @@ export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; t
     meeting.join(shown);
   };
   return (
-    <Before meeting={meeting}>
+    <Preview meeting={meeting}>
       <section class="entry">
         <Logo />
         <h1>{title}</h1>
@@ -52,6 +52,6 @@ export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; t
         {refused !== '' && <LogInButton meeting={meeting} label={t('Log in')} />}
         <Legal />
       </section>
-    </Before>
+    </Preview>
   );
 }

@@ -3,10 +3,10 @@ import { REACTIONS, type Reaction } from '../bridge/reactions';
 import type { Meeting } from '../meeting/meeting';
 import type { Floating } from '../meeting/state';
 import { Menu } from './menu';
-import { callName } from './people';
+import { nameOrDefault } from './people';
 import { t } from '../settings/language';
 
-export const REACTION_WORDS: Readonly<Record<Reaction, string>> = {
+export const REACTION_LABELS: Readonly<Record<Reaction, string>> = {
   like: 'Thumbs up',
   clap: 'Applause',
   laugh: 'Laughter',
@@ -19,14 +19,14 @@ export const REACTION_WORDS: Readonly<Record<Reaction, string>> = {
 export function ReactionsButton({ meeting }: { meeting: Meeting }) {
   const actions = (Object.keys(REACTIONS) as Reaction[]).map((name) => ({
     name,
-    label: t(REACTION_WORDS[name]),
+    label: t(REACTION_LABELS[name]),
     sign: REACTIONS[name],
     act: () => meeting.media.reactions.react(name),
   }));
   return <Menu label={t('React')} name="react" icon="smile" actions={actions} bare />;
 }
 
-export function Afloat({ reactions }: { reactions: readonly Floating[] }) {
+export function FloatingReactions({ reactions }: { reactions: readonly Floating[] }) {
   return (
     <div class="afloat" aria-hidden="true">
       {reactions.map(({ key, reaction }) => (
@@ -44,11 +44,11 @@ function besides(key: number): number {
 }
 
 /** For those who do not see them: the last one, when there is a pause. */
-export function Told({ meeting: { state } }: { meeting: Meeting }) {
+export function ReactionAnnouncement({ meeting: { state } }: { meeting: Meeting }) {
   const last = state.reactions.value.at(-1);
   return (
     <p class="hidden" role="status" data-testid="reaction-told">
-      {last && t('{name}: {reaction}', { name: callName(state.name(last.from), last.from), reaction: t(REACTION_WORDS[last.reaction]) })}
+      {last && t('{name}: {reaction}', { name: nameOrDefault(state.name(last.from), last.from), reaction: t(REACTION_LABELS[last.reaction]) })}
     </p>
   );
 }

@@ -4,14 +4,14 @@ import type { Meeting } from '../meeting/meeting';
 import { Chat } from './chat';
 import { Clock } from './clock';
 import { Controls } from './controls';
-import { useFirst } from './focus';
+import { useAutofocus } from './focus';
 import { Icon } from './icons';
 import { useKeys } from './keys';
 import { Participants } from './participants';
-import { Told } from './reactions';
+import { ReactionAnnouncement } from './reactions';
 import { Tiles } from './tiles';
 import { Weak } from './weak';
-import { playRefused, soundBlocked } from './sound';
+import { playRefused, autoplayBlocked } from './autoplay';
 import { t } from '../settings/language';
 
 type Beside = 'chat' | 'people' | '';
@@ -22,7 +22,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
   const [chatFocused, setChatFocused] = useState(false);
   const [to, setTo] = useState('');
   const [seen, setSeen] = useState(0);
-  const heading = useFirst<HTMLHeadingElement>();
+  const heading = useAutofocus<HTMLHeadingElement>();
   useKeys(meeting.devices, meeting.stage);
   const written = state.chat.value.filter(({ own }) => !own).length;
   useEffect(() => {
@@ -51,7 +51,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         <Clock />
       </header>
       <Notices meeting={meeting} />
-      <Told meeting={meeting} />
+      <ReactionAnnouncement meeting={meeting} />
       <Weak meeting={meeting} />
       <main>
         <Tiles meeting={meeting} onWrite={write} />
@@ -155,7 +155,7 @@ function Notices({ meeting }: { meeting: Meeting }) {
           {t('OK')}
         </button>
       )}
-      {soundBlocked.value && (
+      {autoplayBlocked.value && (
         <button type="button" class="primary" data-testid="sound" onClick={playRefused}>
           {t('Turn on audio')}
         </button>

@@ -6,17 +6,17 @@ import type { Floating } from '../meeting/state';
 import type { Place } from './grid';
 import { Icon } from './icons';
 import { Name } from './name';
-import { Afloat } from './reactions';
+import { FloatingReactions } from './reactions';
 import { Media } from './player';
-import type { Sight } from './sight';
+import type { VisibilityObserver } from './visibility';
 import { t } from '../settings/language';
 
 /** How a picture of somebody else stands on the screen. */
-export interface Picture {
+export interface VideoView {
   /** name of its source */
   source: string;
   /** is told how large the tile is */
-  sight: Sight;
+  visibility: VisibilityObserver;
   /** before the others, where it is large */
   place: Place | undefined;
   pinned: boolean;
@@ -31,7 +31,7 @@ interface Tile {
   /** a shared screen, not its owner's camera */
   screen?: boolean;
   /** none of one's own */
-  picture?: Picture;
+  view?: VideoView;
   audio?: MediaStreamTrack | null;
   video: MediaStreamTrack | null;
   audioMuted?: boolean;
@@ -57,7 +57,7 @@ export function Tile({
   name,
   local = false,
   screen = false,
-  picture,
+  view,
   audio = null,
   video,
   audioMuted = false,
@@ -72,8 +72,8 @@ export function Tile({
   children,
 }: Tile) {
   const tile = useRef<HTMLDivElement>(null);
-  const { source = '', sight, place, pinned = false, onPin } = picture ?? {};
-  useEffect(() => (tile.current ? sight?.watch(tile.current, source, screen) : undefined), [sight, source, screen]);
+  const { source = '', visibility, place, pinned = false, onPin } = view ?? {};
+  useEffect(() => (tile.current ? visibility?.watch(tile.current, source, screen) : undefined), [visibility, source, screen]);
   const doubled = ({ target }: Event): void => {
     if (!(target as Element).closest('button, [popover]')) onPin?.();
   };
@@ -104,7 +104,7 @@ export function Tile({
           {hand}
         </div>
       )}
-      <Afloat reactions={reactions} />
+      <FloatingReactions reactions={reactions} />
       <div class="caption">
         {pinned && (
           <span role="img" aria-label={t('Pinned')}>

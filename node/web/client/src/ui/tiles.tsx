@@ -5,14 +5,14 @@ import { cameraOf, screenOf } from '../bridge/messages';
 import type { Meeting } from '../meeting/meeting';
 import type { Participant } from '../meeting/state';
 import { actionsFor, pinning } from './actions';
-import { useSize } from './box';
+import { useSize } from './size';
 import { FullScreen } from './fullscreen';
 import { layout, places, type Layout } from './grid';
 import { Invite } from './invite';
 import { Menu } from './menu';
-import { callName } from './people';
-import { Sight } from './sight';
-import { Tile, type Picture } from './tile';
+import { nameOrDefault } from './people';
+import { VisibilityObserver } from './visibility';
+import { Tile, type VideoView } from './tile';
 import { t } from '../settings/language';
 
 const GAP = 8;
@@ -20,8 +20,8 @@ const GAP = 8;
 const SQUARE = 1;
 /** A tile in the strip is so much of the stage's height, within limits in pixels. */
 const STRIP = 0.15;
-const STRIP_LEAST = 108;
-const STRIP_MOST = 200;
+const STRIP_MIN = 108;
+const STRIP_MAX = 200;
 
 interface Tiles {
   meeting: Meeting;
@@ -35,7 +35,7 @@ export function Tiles({ meeting, onWrite }: Tiles) {
   const front = useRef<HTMLDivElement>(null);
   const people = useRef<HTMLDivElement>(null);
   const [all, before, beside] = [useSize(whole), useSize(front), useSize(people)];
-  const sight = useMemo(() => new Sight((tiles) => {
+  const visibility = useMemo(() => new VisibilityObserver((tiles) => {
     const heights = Object.fromEntries(tiles.map(({ source, height, screen }) => [source, wantedHeight(height, screen)]));
     meeting.media.sizes.want({ heights, onStage: stage.large.value });
   }), [meeting]);
@@ -47,9 +47,9 @@ export function Tiles({ meeting, onWrite }: Tiles) {
   const split = large.length > 0;
   const camera = participants.some(({ id }) => cameraOf(id) === large[0]);
   const where = places(large.length, before, GAP, layout(large.length, before.width, before.height, GAP, camera ? SQUARE : undefined));
-  const picture = (source: string): Picture => ({
+  const view = (source: string): VideoView => ({
     source,
-    sight,
+    visibility,
     place: where[large.indexOf(source)],
     pinned: stage.pinned.value === source,
     onPin: () => stage.pin(source),
@@ -57,15 +57,15 @@ export function Tiles({ meeting, onWrite }: Tiles) {
 
   const tiles = [
     ...participants.map((participant) => (
-      <Remote key={participant.id} meeting={meeting} picture={picture(cameraOf(participant.id))} participant={participant} onWrite={onWrite} />
+      <Remote key={participant.id} meeting={meeting} view={view(cameraOf(participant.id))} participant={participant} onWrite={onWrite} />
     )),
     ...participants.filter(({ sharing }) => sharing).map((participant) => (
-      <Screen key={`screen-${participant.id}`} meeting={meeting} picture={picture(screenOf(participant.id))} participant={participant} />
+      <Screen key={`screen-${participant.id}`} meeting={meeting} view={view(screenOf(participant.id))} participant={participant} />
     )),
-    ...(ownScreen ? [<Tile key="own-screen" endpoint={state.endpoint.value} name={callName(state.displayName.value, state.endpoint.value)} local screen video={ownScreen} />] : []),
+    ...(ownScreen ? [<Tile key="own-screen" endpoint={state.endpoint.value} name={nameOrDefault(state.displayName.value, state.endpoint.value)} local screen video={ownScreen} />] : []),
     <Own key="own" meeting={meeting} />,
   ];
-  const strip = Math.round(Math.min(STRIP_MOST, Math.max(STRIP_LEAST, all.height * STRIP)));
+  const strip = Math.round(Math.min(STRIP_MAX, Math.max(STRIP_MIN, all.height * STRIP)));
 
   // What becomes large stays the element that it was, and where it was in the page: it neither flickers nor falls silent.
   return (
@@ -105,7 +105,7 @@ function Own({ meeting: { state, devices } }: { meeting: Meeting }) {
   return (
     <Tile
       endpoint={state.endpoint.value}
-      name={callName(state.displayName.value, state.endpoint.value)}
+      name={nameOrDefault(state.displayName.value, state.endpoint.value)}
       local
       video={devices.camera.value}
       audioMuted={!devices.microphoneOn.value || devices.microphone.value === null}
@@ -119,20 +119,20 @@ function Own({ meeting: { state, devices } }: { meeting: Meeting }) {
 
 interface Remote {
   meeting: Meeting;
-  picture: Picture;
+  view: VideoView;
   participant: Participant;
   onWrite(endpoint: string): void;
 }
 
-function Remote({ meeting, picture, participant, onWrite }: Remote) {
+function Remote({ meeting, view, participant, onWrite }: Remote) {
   const { state, devices } = meeting;
   const { id, audioMuted, videoMuted, moderator } = participant;
-  const name = callName(participant.name, id);
+  const name = nameOrDefault(participant.name, id);
   return (
     <Tile
       endpoint={id}
       name={name}
-      picture={picture}
+      view={view}
       audio={state.trackOf(id, 'audio')}
       video={videoMuted ? null : state.trackOf(id, 'video')}
       audioMuted={audioMuted}
@@ -142,7 +142,7 @@ function Remote({ meeting, picture, participant, onWrite }: Remote) {
       speaking={state.dominant.value === id}
       lost={state.lost.value.has(id)}
       weak={state.weak.value.has(id)}
-      suspended={state.suspended.value.has(picture.source)}
+      suspended={state.suspended.value.has(view.source)}
       speaker={devices.chosen.speaker.value}
     >
       <Menu label={t('Actions for {name}', { name })} actions={actionsFor(meeting, participant, onWrite)} />
@@ -150,18 +150,18 @@ function Remote({ meeting, picture, participant, onWrite }: Remote) {
   );
 }
 
-function Screen({ meeting, picture, participant: { id, name: chosen } }: Omit<Remote, 'onWrite'>) {
-  const name = callName(chosen, id);
+function Screen({ meeting, view, participant: { id, name: chosen } }: Omit<Remote, 'onWrite'>) {
+  const name = nameOrDefault(chosen, id);
   return (
     <Tile
       endpoint={id}
       name={name}
       screen
-      picture={picture}
+      view={view}
       video={meeting.state.trackOf(id, 'video', true)}
-      suspended={meeting.state.suspended.value.has(picture.source)}
+      suspended={meeting.state.suspended.value.has(view.source)}
     >
-      <Menu label={t('Actions for {name}', { name: t("{name}'s screen", { name }) })} actions={[pinning(meeting, picture.source)]} />
+      <Menu label={t('Actions for {name}', { name: t("{name}'s screen", { name }) })} actions={[pinning(meeting, view.source)]} />
     </Tile>
   );
 }

@@ -2,10 +2,10 @@
 import { explainBinding, type Binding } from '../homing/binding';
 import { t } from '../settings/language';
 import { Legal } from './branding';
-import { useFirst } from './focus';
+import { useAutofocus } from './focus';
 
 export function Unavailable({ title, binding }: { title: string; binding: Binding }) {
-  const first = useFirst<HTMLButtonElement>();
+  const first = useAutofocus<HTMLButtonElement>();
   return (
     <main class="card">
       <h1>{title}</h1>

@@ -1,19 +1,19 @@
 /** Before somebody may come in: for a host, or until one has logged in. */
 import { explainWait, NO_HOST } from '../meeting/endings';
 import type { Meeting } from '../meeting/meeting';
-import { Before } from './before';
+import { Preview } from './preview';
 import { Logo } from './branding';
-import { useFirst } from './focus';
+import { useAutofocus } from './focus';
 import { LogInButton } from './login';
 import { t } from '../settings/language';
 
 export function Waiting({ meeting, title }: { meeting: Meeting; title: string }) {
   const { state, person } = meeting;
-  const heading = useFirst<HTMLHeadingElement>();
+  const heading = useAutofocus<HTMLHeadingElement>();
   const name = person.name.value;
   const why = state.waiting.value;
   return (
-    <Before meeting={meeting}>
+    <Preview meeting={meeting}>
       <section class="entry">
         <Logo />
         <h1 ref={heading} tabIndex={-1}>
@@ -32,6 +32,6 @@ export function Waiting({ meeting, title }: { meeting: Meeting; title: string })
           </>
         )}
       </section>
-    </Before>
+    </Preview>
   );
 }

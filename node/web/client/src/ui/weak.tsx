@@ -2,12 +2,12 @@
 import type { Meeting } from '../meeting/meeting';
 import { t } from '../settings/language';
 import { Icon } from './icons';
-import { callName } from './people';
+import { nameOrDefault } from './people';
 
 export function Weak({ meeting: { state } }: { meeting: Meeting }) {
   const weak = state.weak.value;
   return (
-    <div class="weak-lines" role="status" aria-atomic="false" data-testid="weak">
+    <div class="weak-connections" role="status" aria-atomic="false" data-testid="weak">
       {weak.has(state.endpoint.value) && (
         <p key="own">
           <Icon name="weak" off />
@@ -16,7 +16,7 @@ export function Weak({ meeting: { state } }: { meeting: Meeting }) {
       )}
       {state.participants.value.filter(({ id }) => weak.has(id)).map(({ id, name }) => (
         <p key={id} class="hidden">
-          {t('{name} has a weak connection', { name: callName(name, id) })}
+          {t('{name} has a weak connection', { name: nameOrDefault(name, id) })}
         </p>
       ))}
     </div>

@@ -15,7 +15,7 @@ export function conferenceIq(focus: string, room: string, machine: string, sessi
   );
 }
 
-export interface Reception {
+export interface ConferenceResponse {
   /** whether the room is ready; when not, ask again later */
   ready: boolean;
   /** who one is, '' for a guest */
@@ -24,10 +24,10 @@ export interface Reception {
   session: string;
 }
 
-export function readConferenceIq(iq: Element): Reception {
+export function readConferenceIq(iq: Element): ConferenceResponse {
   const answer = child(iq, 'conference', NS.focus);
-  const said = (name: string): string => (answer ? attribute(answer, name) : '');
-  return { ready: said('ready') === 'true', identity: said('identity'), session: said('session-id') };
+  const read = (name: string): string => (answer ? attribute(answer, name) : '');
+  return { ready: read('ready') === 'true', identity: read('identity'), session: read('session-id') };
 }
 
 export function logoutIq(focus: string, session: string): Element {

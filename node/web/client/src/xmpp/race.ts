@@ -22,18 +22,18 @@ export class Race {
   #ready: { socket: WebSocket; url: string } | undefined;
   #next: ReturnType<typeof setTimeout> | undefined;
   #grace: ReturnType<typeof setTimeout> | undefined;
-  readonly #limit: ReturnType<typeof setTimeout>;
+  readonly #deadline: ReturnType<typeof setTimeout>;
   #over = false;
 
   /** @param urls not empty, the node that has the session first */
   constructor(
     urls: readonly string[],
-    patience: number,
+    timeout: number,
     private readonly events: RaceEvents,
   ) {
     this.#home = urls[0]!;
     this.#waiting = [...urls];
-    this.#limit = setTimeout(() => this.#lose(), patience);
+    this.#deadline = setTimeout(() => this.#lose(), timeout);
     this.#advance();
   }
 
@@ -102,7 +102,7 @@ export class Race {
   #finish(): void {
     this.#over = true;
     this.#waiting.length = 0;
-    for (const timer of [this.#next, this.#grace, this.#limit]) clearTimeout(timer);
+    for (const timer of [this.#next, this.#grace, this.#deadline]) clearTimeout(timer);
     const sockets = [...this.#open.values()];
     this.#open.clear();
     for (const socket of sockets) socket.close();

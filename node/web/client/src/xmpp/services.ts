@@ -7,7 +7,7 @@ export function servicesIq(domain: string): Element {
 }
 
 /** Two nodes by UDP, TCP and TLS in two families; a browser tries every one. */
-const MOST_WAYS = 10;
+const MAX_URLS = 10;
 
 /**
  * STUN servers are left out: the node sees our address in our checks. The order is the server's: browsers keep the pairs of the
@@ -17,7 +17,7 @@ export function readServices(iq: Element): RTCIceServer[] {
   const services = child(iq, 'services', NS.extdisco);
   if (!services) return [];
   const servers: (RTCIceServer & { urls: string[] })[] = [];
-  let ways = 0;
+  let urlCount = 0;
   for (const service of children(services, 'service')) {
     const type = attribute(service, 'type');
     const host = attribute(service, 'host');
@@ -25,7 +25,7 @@ export function readServices(iq: Element): RTCIceServer[] {
     const port = attribute(service, 'port');
     const transport = attribute(service, 'transport');
     const address = host.includes(':') && !host.startsWith('[') ? `[${host}]` : host;
-    if (++ways > MOST_WAYS) break;
+    if (++urlCount > MAX_URLS) break;
     const url = `${type}:${address}${port ? `:${port}` : ''}${transport ? `?transport=${transport}` : ''}`;
     const username = attribute(service, 'username');
     const credential = attribute(service, 'password');

@@ -8,7 +8,7 @@
  * that are known are tried side by side, also while the socket is only in doubt, which is kept until another one is open.
  */
 import { errorText, type RequestError, Requests } from './iq';
-import { Ledger } from './ledger';
+import { StreamManagement } from './management';
 import { NS } from './names';
 import { Race } from './race';
 import { attribute, child, errorCondition, parse, serialize, text, x } from './xml';
@@ -38,11 +38,11 @@ export interface StreamConfig {
 
 const ATTEMPT_TIMEOUT = 10_000;
 /** Then they are tried anew: one whose machine is gone does not refuse. */
-const ELSEWHERE_TIMEOUT = 4_000;
+const FAILOVER_TIMEOUT = 4_000;
 /** for a socket in doubt to answer before others are opened beside it */
-const DOUBT = 300;
+const SUSPECT_DELAY = 300;
 /** Nodes that do not know our session until it is over. */
-const DENIALS = 3;
+const MAX_DENIALS = 3;
 const RESUME_FOR = 60_000;
 const RESUME_DELAYS = [100, 500, 1000, 2000, 4000];
 const PING_IDLE = 10_000;
@@ -58,11 +58,11 @@ export class Stream {
   jid = '';
   #phase: Phase = 'new';
   #socket: WebSocket | undefined;
-  readonly #ledger = new Ledger();
+  readonly #management = new StreamManagement();
   readonly #requests: Requests;
   #waiting: Element[] = [];
   #race: Race | undefined;
-  #doubt: ReturnType<typeof setTimeout> | undefined;
+  #suspicion: ReturnType<typeof setTimeout> | undefined;
   #attempts = 0;
   #offlineSince = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
@@ -105,8 +105,8 @@ export class Stream {
   }
 
   /** The network came back, or is another: what was sent before may be lost, and is repeated late. */
-  hurry(): void {
-    this.doubt();
+  reconnectNow(): void {
+    this.suspect();
     if (this.#phase === 'offline' && (this.#retry !== undefined || this.#race)) this.#redial(0);
   }
 
@@ -114,22 +114,22 @@ export class Stream {
    * Something else of this node fell silent: it is asked whether it is there. When it does not answer at once sockets are opened beside this one,
    * which ends when one of them is open, or when one answer has not come.
    */
-  doubt(): void {
-    if (this.#phase !== 'online' || this.#doubt !== undefined || this.#race) return;
+  suspect(): void {
+    if (this.#phase !== 'online' || this.#suspicion !== undefined || this.#race) return;
     clearTimeout(this.#ping);
     this.#pingsLost = PINGS_LOST - 1;
     void this.#pingNow();
-    this.#doubt = setTimeout(() => {
-      this.#doubt = undefined;
+    this.#suspicion = setTimeout(() => {
+      this.#suspicion = undefined;
       this.#dial();
-    }, DOUBT);
+    }, SUSPECT_DELAY);
   }
 
   /** This node is there after all. */
   trust(): void {
     if (this.#phase !== 'online') return;
-    clearTimeout(this.#doubt);
-    this.#doubt = undefined;
+    clearTimeout(this.#suspicion);
+    this.#suspicion = undefined;
     this.#race?.end();
     this.#race = undefined;
   }
@@ -157,7 +157,7 @@ export class Stream {
     url.searchParams.set('room', this.config.room);
     const token = this.config.token?.() ?? '';
     if (token !== '') url.searchParams.set('token', token);
-    if (this.#ledger.token !== '') url.searchParams.set('previd', this.#ledger.token);
+    if (this.#management.token !== '') url.searchParams.set('previd', this.#management.token);
     return url.href;
   }
 
@@ -171,7 +171,7 @@ export class Stream {
   #dial(): void {
     const nodes = new Map(this.#nodes().map((node) => [this.#url(node), node]));
     this.#race?.end();
-    this.#race = new Race([...nodes.keys()], this.#patience(), {
+    this.#race = new Race([...nodes.keys()], this.#attemptTimeout(), {
       won: (socket, url) => this.#opened(socket, nodes.get(url)!),
       lost: () => {
         this.#race = undefined;
@@ -194,12 +194,12 @@ export class Stream {
       if (socket === this.#socket) this.#drop();
     };
     clearTimeout(this.#attempt);
-    this.#attempt = setTimeout(() => this.#drop(), this.#patience());
+    this.#attempt = setTimeout(() => this.#drop(), this.#attemptTimeout());
     this.#login();
   }
 
-  #patience(): number {
-    return this.#phase !== 'connecting' && (this.config.elsewhere ?? []).length > 0 ? ELSEWHERE_TIMEOUT : ATTEMPT_TIMEOUT;
+  #attemptTimeout(): number {
+    return this.#phase !== 'connecting' && (this.config.elsewhere ?? []).length > 0 ? FAILOVER_TIMEOUT : ATTEMPT_TIMEOUT;
   }
 
   #login(): void {
@@ -208,7 +208,7 @@ export class Stream {
     this.#write(x('auth', { xmlns: NS.sasl, mechanism: 'ANONYMOUS' }));
     this.#write(open);
     if (this.#phase === 'offline') {
-      this.#write(x('resume', { xmlns: NS.management, h: this.#ledger.handled, previd: this.#ledger.token }));
+      this.#write(x('resume', { xmlns: NS.management, h: this.#management.handled, previd: this.#management.token }));
       return;
     }
     this.#write(x('iq', { xmlns: 'jabber:client', id: BIND, type: 'set' }, x('bind', { xmlns: NS.bind })));
@@ -218,7 +218,7 @@ export class Stream {
   #receive(data: string): void {
     const element = parse(data);
     if (!element) return;
-    this.#heard();
+    this.#onActivity();
     switch (element.nodeName) {
       case 'iq':
       case 'message':
@@ -226,13 +226,13 @@ export class Stream {
         this.#stanza(element);
         return;
       case 'r':
-        this.#write(x('a', { xmlns: NS.management, h: this.#ledger.handled }));
+        this.#write(x('a', { xmlns: NS.management, h: this.#management.handled }));
         return;
       case 'a':
-        this.#ledger.acknowledged(Number(attribute(element, 'h')));
+        this.#management.acknowledged(Number(attribute(element, 'h')));
         return;
       case 'enabled':
-        if (attribute(element, 'resume') === 'true') this.#ledger.token = attribute(element, 'id');
+        if (attribute(element, 'resume') === 'true') this.#management.token = attribute(element, 'id');
         this.#online();
         return;
       case 'resumed':
@@ -241,7 +241,7 @@ export class Stream {
       case 'failed':
         // A node that does not know it may be the only one that does not.
         this.#denied.add(this.#at);
-        if (this.#phase === 'offline' && this.#nodes().length > 1 && ++this.#denials < DENIALS) this.#drop();
+        if (this.#phase === 'offline' && this.#nodes().length > 1 && ++this.#denials < MAX_DENIALS) this.#drop();
         else this.#lose('session-expired');
         return;
       case 'failure':
@@ -260,7 +260,7 @@ export class Stream {
     if (this.#phase !== 'connecting' || this.jid === '') return;
     clearTimeout(this.#attempt);
     this.#phase = 'online';
-    this.#heard();
+    this.#onActivity();
     this.events.online(this.jid);
   }
 
@@ -272,10 +272,10 @@ export class Stream {
     this.#home = this.#at;
     this.#attempts = this.#denials = 0;
     this.#denied.clear();
-    this.#ledger.acknowledged(Number(attribute(element, 'h')));
-    for (const stanza of this.#ledger.unacknowledged) this.#socket?.send(stanza);
+    this.#management.acknowledged(Number(attribute(element, 'h')));
+    for (const stanza of this.#management.unacknowledged) this.#socket?.send(stanza);
     for (const stanza of this.#waiting.splice(0)) this.#sendNow(stanza);
-    this.#heard();
+    this.#onActivity();
     this.events.resumed(moved);
   }
 
@@ -297,7 +297,7 @@ export class Stream {
     clearTimeout(this.#attempt);
     clearTimeout(this.#ping);
     if (this.#phase === 'over') return;
-    if (this.#phase === 'connecting' || this.#ledger.token === '') {
+    if (this.#phase === 'connecting' || this.#management.token === '') {
       this.#lose('connection-lost');
       return;
     }
@@ -329,7 +329,7 @@ export class Stream {
     clearTimeout(this.#retry);
     clearTimeout(this.#attempt);
     clearTimeout(this.#ping);
-    clearTimeout(this.#doubt);
+    clearTimeout(this.#suspicion);
     this.#race?.end();
     this.#race = undefined;
     this.#waiting = [];
@@ -345,7 +345,7 @@ export class Stream {
 
   #sendNow(stanza: Element): void {
     const written = serialize(stanza);
-    const ask = this.#ledger.sent(written);
+    const ask = this.#management.sent(written);
     this.#socket?.send(written);
     if (ask) this.#write(x('r', { xmlns: NS.management }));
   }
@@ -355,7 +355,7 @@ export class Stream {
       this.#bound(stanza);
       return;
     }
-    this.#ledger.came();
+    this.#management.received();
     try {
       if (!this.#requests.answered(stanza)) this.events.stanza(stanza);
     } catch (error) {
@@ -371,7 +371,7 @@ export class Stream {
   }
 
   /** Something came in: the next ping waits. */
-  #heard(): void {
+  #onActivity(): void {
     this.#pingsLost = 0;
     this.trust();
     clearTimeout(this.#ping);

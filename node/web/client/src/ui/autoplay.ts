@@ -1,7 +1,7 @@
 /** Browsers may refuse to play sound before a click; then the page asks for one. */
 import { signal } from '@preact/signals';
 
-export const soundBlocked = signal(false);
+export const autoplayBlocked = signal(false);
 const refused = new Set<HTMLMediaElement>();
 
 export function play(element: HTMLMediaElement): void {
@@ -10,14 +10,14 @@ export function play(element: HTMLMediaElement): void {
     (error: unknown) => {
       if (!(error instanceof DOMException) || error.name !== 'NotAllowedError') return;
       refused.add(element);
-      soundBlocked.value = true;
+      autoplayBlocked.value = true;
     },
   );
 }
 
 export function forget(element: HTMLMediaElement): void {
   refused.delete(element);
-  soundBlocked.value = refused.size > 0;
+  autoplayBlocked.value = refused.size > 0;
 }
 
 /** To be called from a click. */

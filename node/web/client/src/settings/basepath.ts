@@ -24,14 +24,14 @@ export function base(): URL {
  * A URL that the node gave. A proxy may take a path off without a word to the node, which then leaves it out: at the page's own host
  * everything is below the page's folder.
  */
-export function below(folder: URL, given: string): string {
+export function underBase(folder: URL, given: string): string {
   const url = new URL(given, folder);
   if (url.host === folder.host && !url.pathname.startsWith(folder.pathname)) url.pathname = folder.pathname + url.pathname.slice(1);
   return url.href;
 }
 
 /** The path of a room at nodes that are reached by names of their own, where nothing but a tenant stands before it. */
-export function pathElsewhere(folder: URL, page: Location | URL, tenant: boolean): string {
+export function pathAtOtherNode(folder: URL, page: Location | URL, tenant: boolean): string {
   const room = page.pathname.slice(folder.pathname.length);
   const last = folder.pathname.split('/').at(-2) ?? '';
   return tenant && last !== '' ? `/${last}/${room}` : `/${room}`;

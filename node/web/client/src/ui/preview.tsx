@@ -7,7 +7,7 @@ import { Level, Pickers } from './pickers';
 import { Media } from './player';
 import { t } from '../settings/language';
 
-export function Before({ meeting, children }: { meeting: Meeting; children: ComponentChildren }) {
+export function Preview({ meeting, children }: { meeting: Meeting; children: ComponentChildren }) {
   const { devices } = meeting;
   useKeys(devices);
   const camera = devices.camera.value;

@@ -9,21 +9,21 @@ interface Tile {
 }
 
 /** In device pixels; 0 for what nobody sees. */
-export type Seen = Pick<Tile, 'source' | 'screen' | 'height'>;
+export type VisibleTile = Pick<Tile, 'source' | 'screen' | 'height'>;
 
-export class Sight {
+export class VisibilityObserver {
   readonly #tiles = new Map<Element, Tile>();
   readonly #sizes = new ResizeObserver((entries) => {
     for (const { target, contentRect } of entries) this.#set(target, { height: contentRect.height });
-    this.#tell();
+    this.#notify();
   });
   readonly #views = new IntersectionObserver((entries) => {
     for (const { target, isIntersecting } of entries) this.#set(target, { inView: isIntersecting });
-    this.#tell();
+    this.#notify();
   });
 
   /** @param changed is told of all tiles whenever one of them changes */
-  constructor(private readonly changed: (tiles: readonly Seen[]) => void) {}
+  constructor(private readonly changed: (tiles: readonly VisibleTile[]) => void) {}
 
   /** @returns what ends it */
   watch(element: Element, source: string, screen: boolean): () => void {
@@ -42,7 +42,7 @@ export class Sight {
     if (tile) Object.assign(tile, change);
   }
 
-  #tell(): void {
+  #notify(): void {
     this.changed([...this.#tiles.values()].map(({ source, screen, height, inView }) => ({ source, screen, height: inView ? height * devicePixelRatio : 0 })));
   }
 }

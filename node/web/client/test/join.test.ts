@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Entrance, WAIT } from '../src/meeting/entrance';
+import { JoinFlow, HOST_POLL_INTERVAL } from '../src/meeting/join';
 import { Person } from '../src/meeting/person';
 import { State } from '../src/meeting/state';
 import { readConfig } from '../src/settings/config';
@@ -26,7 +26,7 @@ let joins: number;
 let inside: boolean;
 let state: State;
 let person: Person;
-let entrance: Entrance;
+let flow: JoinFlow;
 let stored: Map<string, string>;
 const closed = vi.fn();
 const failed = vi.fn();
@@ -50,17 +50,17 @@ beforeEach(() => {
   state = new State();
   state.phase.value = 'joining';
   const config = readConfig(undefined, new Map(), new URL('https://meet.example/reef'));
-  person = new Person(config, 'reef@conference.meet.example', '', { request, changed: () => void entrance.enter() });
-  entrance = new Entrance(state, person, { request, join: () => joins++, inside: () => inside, closed, failed });
+  person = new Person(config, 'reef@conference.meet.example', '', { request, changed: () => void flow.enter() });
+  flow = new JoinFlow(state, person, { request, join: () => joins++, inside: () => inside, closed, failed });
 });
 afterEach(() => {
-  entrance.stop();
+  flow.stop();
   vi.useRealTimers();
   vi.unstubAllGlobals();
 });
 
 test('asks for the room and enters it in one go, by the log-in that the browser remembers', async () => {
-  void entrance.enter();
+  void flow.enter();
   expect([asked.length, joins]).toEqual([1, 1]);
   expect(asked[0]!.session).toBe('pass');
   asked[0]!.answer(ready('identity="Ann" session-id="new pass"'));
@@ -71,20 +71,20 @@ test('asks for the room and enters it in one go, by the log-in that the browser 
 });
 
 test('waits for the host, whoever of focus and room says so first, and asks both every few seconds', async () => {
-  void entrance.enter();
-  entrance.refused(shut('room-does-not-exist', 'the host is not here yet'));
+  void flow.enter();
+  flow.refused(shut('room-does-not-exist', 'the host is not here yet'));
   expect([state.phase.value, state.waiting.value]).toEqual(['waiting', 'the host is not here yet']);
   asked[0]!.answer(refusal('not-authorized', 'the host is not here yet'));
   for (let round = 2; round < 5; round++) {
-    await vi.advanceTimersByTimeAsync(WAIT * 0.79);
+    await vi.advanceTimersByTimeAsync(HOST_POLL_INTERVAL * 0.79);
     expect(asked).toHaveLength(round - 1);
-    await vi.advanceTimersByTimeAsync(WAIT * 0.42);
+    await vi.advanceTimersByTimeAsync(HOST_POLL_INTERVAL * 0.42);
     expect([asked.length, joins]).toEqual([round, round]);
     asked.at(-1)!.answer(refusal('not-authorized', 'log in to enter'));
     await settled();
     expect(state.waiting.value).toBe('log in to enter');
   }
-  await vi.advanceTimersByTimeAsync(WAIT * 1.2);
+  await vi.advanceTimersByTimeAsync(HOST_POLL_INTERVAL * 1.2);
   asked.at(-1)!.answer(ready());
   inside = true;
   await vi.advanceTimersByTimeAsync(60_000);
@@ -92,7 +92,7 @@ test('waits for the host, whoever of focus and room says so first, and asks both
 });
 
 test('a log-in that no longer counts is forgotten, and the room asked for without it at once', async () => {
-  void entrance.enter();
+  void flow.enter();
   asked[0]!.answer(refusal('not-acceptable', 'log in again', `<session-invalid xmlns="${FOCUS}"/>`));
   await settled();
   expect(asked.map(({ session }) => session)).toEqual(['pass', '']);
@@ -104,14 +104,14 @@ test('a log-in that no longer counts is forgotten, and the room asked for withou
 
 test('who is inside stays there, whatever the focus says', async () => {
   inside = true;
-  void entrance.enter();
+  void flow.enter();
   asked[0]!.answer(refusal('not-authorized', 'the host is not here yet'));
   await settled();
   expect([joins, state.phase.value, failed.mock.calls.length]).toEqual([0, 'joining', 0]);
 });
 
 test('who logs out is a guest from then on, also in the next meeting', async () => {
-  void entrance.enter();
+  void flow.enter();
   asked[0]!.answer(ready('identity="Ann"'));
   await settled();
   const done = person.logOut();

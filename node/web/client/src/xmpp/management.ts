@@ -2,7 +2,7 @@
  * Stream management (XEP-0198) of one session: what both ends have handled. Counted are iq, message and presence, from
  * <enable/> on; counters wrap at 2^32 and outlive the socket.
  */
-export class Ledger {
+export class StreamManagement {
   /** what names the session when it is resumed; '' when it cannot be */
   token = '';
   /** stanzas that came in */
@@ -11,7 +11,7 @@ export class Ledger {
   #unacknowledged: string[] = [];
   #acknowledged = 0;
 
-  came(): void {
+  received(): void {
     this.handled = (this.handled + 1) >>> 0;
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { baseOf, below, pathElsewhere } from '../src/settings/place';
+import { baseOf, underBase, pathAtOtherNode } from '../src/settings/basepath';
 
 const at = (url: string) => new URL(url);
 
@@ -19,15 +19,15 @@ test('config.js says what part of the path is not the room', () => {
 
 test('what the node says of its own host is below the folder of the page, whether a proxy told it or not', () => {
   const folder = at('https://a.example/meet/');
-  expect(below(folder, 'xmpp-websocket')).toBe('https://a.example/meet/xmpp-websocket');
-  expect(below(folder, 'wss://a.example/xmpp-websocket?x=/y')).toBe('wss://a.example/meet/xmpp-websocket?x=/y');
-  expect(below(folder, 'wss://a.example/meet/xmpp-websocket')).toBe('wss://a.example/meet/xmpp-websocket');
-  expect(below(folder, 'wss://b.example/xmpp-websocket')).toBe('wss://b.example/xmpp-websocket');
-  expect(below(at('https://a.example/'), 'wss://a.example/xmpp-websocket')).toBe('wss://a.example/xmpp-websocket');
+  expect(underBase(folder, 'xmpp-websocket')).toBe('https://a.example/meet/xmpp-websocket');
+  expect(underBase(folder, 'wss://a.example/xmpp-websocket?x=/y')).toBe('wss://a.example/meet/xmpp-websocket?x=/y');
+  expect(underBase(folder, 'wss://a.example/meet/xmpp-websocket')).toBe('wss://a.example/meet/xmpp-websocket');
+  expect(underBase(folder, 'wss://b.example/xmpp-websocket')).toBe('wss://b.example/xmpp-websocket');
+  expect(underBase(at('https://a.example/'), 'wss://a.example/xmpp-websocket')).toBe('wss://a.example/xmpp-websocket');
 });
 
 test('at another node the room has the same tenant, and not the path of this site', () => {
-  expect(pathElsewhere(at('https://a.example/meet/'), at('https://a.example/meet/standup'), false)).toBe('/standup');
-  expect(pathElsewhere(at('https://a.example/meet/team/'), at('https://a.example/meet/team/standup'), true)).toBe('/team/standup');
-  expect(pathElsewhere(at('https://a.example/'), at('https://a.example/standup/'), false)).toBe('/standup/');
+  expect(pathAtOtherNode(at('https://a.example/meet/'), at('https://a.example/meet/standup'), false)).toBe('/standup');
+  expect(pathAtOtherNode(at('https://a.example/meet/team/'), at('https://a.example/meet/team/standup'), true)).toBe('/team/standup');
+  expect(pathAtOtherNode(at('https://a.example/'), at('https://a.example/standup/'), false)).toBe('/standup/');
 });

@@ -1,8 +1,8 @@
 /** An address that can be no meeting's. */
-import { base } from '../settings/place';
+import { base } from '../settings/basepath';
 import { t } from '../settings/language';
 
-export function Nowhere() {
+export function NotFound() {
   return (
     <main class="card">
       <h1>{t('There is no meeting here')}</h1>

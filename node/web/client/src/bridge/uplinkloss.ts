@@ -4,11 +4,11 @@
  */
 
 /** A line that loses so much is weak. */
-export const LOSSY = 8;
+export const LOSS_THRESHOLD = 8;
 /** ms after which it is told again. Stock clients tell as often. */
-export const TOLD_EVERY = 10_000;
+export const REPORT_INTERVAL = 10_000;
 /** fewer packets say nothing */
-const ENOUGH = 20;
+const MIN_PACKETS = 20;
 
 /** @returns what is lost, undefined when it is not told */
 export function readLoss(stats: unknown): number | undefined {
@@ -18,13 +18,13 @@ export function readLoss(stats: unknown): number | undefined {
 }
 
 /** Packets since the session began. */
-export interface Sent {
+export interface SentPackets {
   readonly packets: number;
   readonly lost: number;
 }
 
 /** @param report the statistics of a peer connection */
-export function readSent(report: Iterable<Record<string, unknown>>): Sent {
+export function readSent(report: Iterable<Record<string, unknown>>): SentPackets {
   let packets = 0;
   let lost = 0;
   for (const { type, packetsSent, packetsLost } of report) {
@@ -35,22 +35,22 @@ export function readSent(report: Iterable<Record<string, unknown>>): Sent {
 }
 
 /** Tells the others of what we lose: while it is much, and once when it is over. */
-export class Losses {
+export class LossReporter {
   /** whether our line loses much */
   lossy = false;
-  #before: Sent | undefined;
-  #toldAt = -Infinity;
+  #previous: SentPackets | undefined;
+  #reportedAt = -Infinity;
 
   /** @param now in ms @returns the message to send now, if there is one */
-  take(sent: Sent, now: number): object | undefined {
-    const { packets, lost } = this.#before ?? sent;
-    this.#before = sent;
+  take(sent: SentPackets, now: number): object | undefined {
+    const { packets, lost } = this.#previous ?? sent;
+    this.#previous = sent;
     const fresh = sent.packets - packets;
-    const loss = fresh < ENOUGH ? 0 : Math.min(100, Math.max(0, Math.round((100 * (sent.lost - lost)) / fresh)));
+    const loss = fresh < MIN_PACKETS ? 0 : Math.min(100, Math.max(0, Math.round((100 * (sent.lost - lost)) / fresh)));
     const was = this.lossy;
-    this.lossy = loss >= LOSSY;
-    if (this.lossy === was && (!was || now - this.#toldAt < TOLD_EVERY)) return undefined;
-    this.#toldAt = now;
+    this.lossy = loss >= LOSS_THRESHOLD;
+    if (this.lossy === was && (!was || now - this.#reportedAt < REPORT_INTERVAL)) return undefined;
+    this.#reportedAt = now;
     return {
       colibriClass: 'EndpointStats',
       connectionQuality: this.lossy ? Math.max(0, 50 - 2 * loss) : 100,

@@ -9,12 +9,12 @@ import { explain } from './endings';
 import type { Person } from './person';
 import type { State } from './state';
 
-const PAUSE = 1_000;
-const PAUSE_MAX = 30_000;
+const RETRY_DELAY = 1_000;
+const RETRY_DELAY_MAX = 30_000;
 /** Who waits for a host asks again after that, a little sooner or later than others. */
-export const WAIT = 5_000;
+export const HOST_POLL_INTERVAL = 5_000;
 
-export interface Door {
+export interface JoinTransport {
   request(iq: Element): Promise<Element>;
   /** Sends the presence that joins. */
   join(): void;
@@ -25,7 +25,7 @@ export interface Door {
   failed(): void;
 }
 
-export class Entrance {
+export class JoinFlow {
   password = '';
   /** why the password is asked for, when none was tried */
   #why = '';
@@ -33,12 +33,12 @@ export class Entrance {
   #ready = false;
   /** counts requests: only the latest one matters */
   #latest = 0;
-  #again: ReturnType<typeof setTimeout> | undefined;
+  #retry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     private readonly state: State,
     private readonly person: Person,
-    private readonly door: Door,
+    private readonly transport: JoinTransport,
   ) {}
 
   /** Asks for the room and enters it at once, if one is not inside; an answer that it is not ready yet comes before the room's refusal. */
@@ -48,32 +48,32 @@ export class Entrance {
     const { session } = this.person;
     this.#ready = false;
     try {
-      for (let pause = PAUSE; !this.#ready; pause = Math.min(pause * 2, PAUSE_MAX)) {
-        const asked = this.door.request(this.person.request());
-        if (!this.door.inside()) this.door.join();
+      for (let pause = RETRY_DELAY; !this.#ready; pause = Math.min(pause * 2, RETRY_DELAY_MAX)) {
+        const asked = this.transport.request(this.person.request());
+        if (!this.transport.inside()) this.transport.join();
         const answer = readConferenceIq(await asked);
         if (mine !== this.#latest) return;
         this.#ready = answer.ready;
         this.person.known(answer);
         if (!this.#ready) await new Promise((resolve) => setTimeout(resolve, pause));
-        if (mine !== this.#latest || this.#again !== undefined) return;
+        if (mine !== this.#latest || this.#retry !== undefined) return;
       }
     } catch (error) {
-      if (mine === this.#latest) this.#unanswered(error, session);
+      if (mine === this.#latest) this.#requestFailed(error, session);
     }
   }
 
   /** The room does not let one in. */
   refused({ condition, waits, reason }: RoomPresence): void {
     if (condition === 'not-authorized') {
-      this.#rest();
+      this.#cancelRetry();
       this.state.ending.value = this.password === '' ? this.#why : explain('wrong-password');
       this.state.reconnecting.value = false;
       this.state.phase.value = 'password';
     } else if (waits) {
       this.#wait(reason);
     } else if (this.#ready) {
-      this.door.closed(explain(condition));
+      this.transport.closed(explain(condition));
     }
   }
 
@@ -85,29 +85,29 @@ export class Entrance {
 
   stop(): void {
     this.#latest++;
-    this.#rest();
+    this.#cancelRetry();
   }
 
-  #rest(): void {
-    clearTimeout(this.#again);
-    this.#again = undefined;
+  #cancelRetry(): void {
+    clearTimeout(this.#retry);
+    this.#retry = undefined;
   }
 
-  #unanswered(error: unknown, session: string): void {
+  #requestFailed(error: unknown, session: string): void {
     const condition = error instanceof RequestError ? error.condition : '';
     if (session !== '' && (condition === 'not-acceptable' || condition === 'session-invalid')) {
       this.person.forget();
       void this.enter();
-    } else if (this.door.inside()) {
+    } else if (this.transport.inside()) {
       return;
     } else if (condition === 'not-authorized') {
       this.#wait(errorText((error as RequestError).stanza));
     } else if (condition === 'not-allowed') {
-      this.door.closed(explain('wrong-region'));
+      this.transport.closed(explain('wrong-region'));
     } else if (condition === 'forbidden') {
-      this.door.closed(explain(condition));
+      this.transport.closed(explain(condition));
     } else {
-      this.door.failed();
+      this.transport.failed();
     }
   }
 
@@ -116,6 +116,6 @@ export class Entrance {
     this.state.waiting.value = why;
     this.state.phase.value = 'waiting';
     this.state.reconnecting.value = false;
-    this.#again ??= setTimeout(() => void this.enter(), WAIT * (0.8 + Math.random() * 0.4));
+    this.#retry ??= setTimeout(() => void this.enter(), HOST_POLL_INTERVAL * (0.8 + Math.random() * 0.4));
   }
 }

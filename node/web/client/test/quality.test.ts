@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Losses, readSent } from '../src/bridge/losses';
-import { Lines } from '../src/meeting/lines';
-import { OwnLine } from '../src/meeting/ownline';
+import { LossReporter, readSent } from '../src/bridge/uplinkloss';
+import { ConnectionQuality } from '../src/meeting/quality';
+import { LocalQuality } from '../src/meeting/localquality';
 import { State } from '../src/meeting/state';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -10,17 +10,17 @@ afterEach(() => void vi.useRealTimers());
 test('our line is weak while the node has no room for something, or much is lost of what we send', async () => {
   const state = new State();
   state.endpoint.value = 'own';
-  const own = new OwnLine(state, new Lines(state));
+  const own = new LocalQuality(state, new ConnectionQuality(state));
   const sent: object[] = [];
   let [packets, lost] = [0, 0];
   const stop = own.measure(async () => [{ type: 'outbound-rtp', packetsSent: packets }, { type: 'remote-inbound-rtp', packetsLost: lost }], (message) => sent.push(message));
-  own.hasNoRoomFor(['a-v0'], ['b-v0']);
+  own.setLimitedSources(['a-v0'], ['b-v0']);
   expect([...state.suspended.value]).toEqual(['b-v0']);
   await vi.advanceTimersByTimeAsync(2_900);
   expect([...state.weak.value]).toEqual([]);
   await vi.advanceTimersByTimeAsync(200);
   expect([...state.weak.value]).toEqual(['own']);
-  own.hasNoRoomFor([], []);
+  own.setLimitedSources([], []);
   expect([...state.suspended.value]).toEqual([]);
   await vi.advanceTimersByTimeAsync(5_100);
   expect([...state.weak.value]).toEqual([]);
@@ -40,16 +40,16 @@ test('our line is weak while the node has no room for something, or much is lost
 
 test('what somebody tells of their line counts for a while', () => {
   const state = new State();
-  const lines = new Lines(state);
-  lines.loses('a', 7);
-  lines.loses('b', 20);
+  const lines = new ConnectionQuality(state);
+  lines.reportLoss('a', 7);
+  lines.reportLoss('b', 20);
   vi.advanceTimersByTime(3_000);
   expect([...state.weak.value]).toEqual(['b']);
   vi.advanceTimersByTime(21_000);
   expect([...state.weak.value]).toEqual(['b']);
   vi.advanceTimersByTime(6_100);
   expect([...state.weak.value]).toEqual([]);
-  lines.loses('b', 20);
+  lines.reportLoss('b', 20);
   vi.advanceTimersByTime(3_000);
   lines.forget('b');
   expect([...state.weak.value]).toEqual([]);
@@ -57,7 +57,7 @@ test('what somebody tells of their line counts for a while', () => {
 });
 
 test('losses are told while they are much, every ten seconds, and once when they are over', () => {
-  const losses = new Losses();
+  const losses = new LossReporter();
   let sent = { packets: 0, lost: 0 };
   const told: number[] = [];
   const send = (lost: number, seconds: number, packets = 100): void => {
