@@ -9,7 +9,7 @@ import { pretend, type Look } from './person';
 const PATIENCE = 30_000;
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** Looks that pictures and tones are told apart by. */
+/** The colours and tones by which video and audio are told apart. */
 export const LOOKS: readonly Look[] = [
   { hue: 190, tone: 440 },
   { hue: 20, tone: 660 },
@@ -141,7 +141,7 @@ export class Guest {
     return this.page.locator('.tile').count();
   }
 
-  /** Waits until the picture of a tile has the colour at a place, as a hue; undefined for white. */
+  /** Waits until a tile's video has a hue at a position; undefined for white. */
   async sees(label: string, hue: number | undefined, at: { x: number; y: number } = { x: 0.5, y: 0.93 }): Promise<void> {
     await expect
       .poll(() => this.page.evaluate(hueAt, { selector: `${this.tile(label)} video`, at }), { timeout: PATIENCE })
@@ -157,17 +157,17 @@ export class Guest {
       .toSatisfy((heard: number) => Math.abs(heard - tone) < 30);
   }
 
-  /** Waits until every picture has as many lines as its tile. */
+  /** Waits until every video has the height of its tile. */
   async sharp(): Promise<void> {
     await this.page.waitForFunction(() => [...document.querySelectorAll<HTMLVideoElement>('.tile video:not([hidden])')].every((video) => video.videoHeight >= video.clientHeight * 0.9));
   }
 
-  /** How many lines each picture of others has that is shown, by name. */
+  /** The height of each displayed remote video, by name. */
   lines(): Promise<Record<string, number>> {
     return this.page.evaluate(() => Object.fromEntries([...document.querySelectorAll('.tile:not([data-local])')].map((tile) => [tile.querySelector('bdi')!.textContent, tile.querySelector('video')!.videoHeight])));
   }
 
-  /** Every message so far that says in which sizes pictures are to come. */
+  /** All receiver constraints sent so far. */
   asked(): Promise<{ onStageSources: string[]; defaultConstraints: { maxHeight: number }; constraints: Record<string, { maxHeight: number }> }[]> {
     return this.page.evaluate(() => (window as unknown as { asked: never[] }).asked);
   }
@@ -204,7 +204,7 @@ export class Guest {
     }, part);
   }
 
-  /** Keeps a picture of the page in the folder that ATOLL_SHOTS names, if it names one. */
+  /** Saves a screenshot in the folder that ATOLL_SHOTS names, if it is set. */
   async picture(file: string): Promise<void> {
     const folder = process.env['ATOLL_SHOTS'];
     if (!folder) return;
@@ -237,7 +237,7 @@ function keepSockets(): void {
   Object.assign(window, { sockets, asked, replaced });
 }
 
-/** Runs in the page. @returns the hue there, null for white, undefined while there is no picture */
+/** Runs in the page. @returns the hue there, null for white, undefined while there is no frame */
 function hueAt({ selector, at }: { selector: string; at: { x: number; y: number } }): number | null | undefined {
   const video = document.querySelector<HTMLVideoElement>(selector);
   if (!video || video.hidden || video.videoWidth === 0 || video.paused) return undefined;

@@ -3,7 +3,7 @@ import { Guest, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-test('others see a raised hand, those of who comes later behind it, and hear who holds the space bar', async () => {
+test('others see raised hands in order, and hear push-to-talk', async () => {
   const room = newRoom();
   const hash = 'config.startWithAudioMuted=true&config.startWithVideoMuted=true';
   const ann = await Guest.in(room, 'Ann', { hash });

@@ -3,7 +3,7 @@ import { Guest, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-test('whoever is alone copies the link, and who pastes it is there', async () => {
+test('a lone participant copies the link, and another joins by pasting it', async () => {
   const room = newRoom();
   const ann = await Guest.in(room, 'Ann');
   await ann.click('invite-copy');

@@ -31,7 +31,7 @@ function token(claims: object): string {
   return `${signed}.${createHmac('sha256', SECRET).update(signed).digest('base64url')}`;
 }
 
-test('a guest waits until the host has logged in; a token in a link says who comes, and leaves the address', async () => {
+test('a guest waits until the host has logged in; a token in a link identifies the user and leaves the address bar', async () => {
   const room = newRoom();
   const site = node.origin;
   const bob = await Guest.at('Bob', { site, room: `${room}?jwt=${token({ exp: 1 })}`, look: { ...LOOKS[1]!, lines: 180 } });

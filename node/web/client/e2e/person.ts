@@ -1,4 +1,4 @@
-/** What stands in for devices: a picture and a tone per person that can be told apart, and a screen to share. */
+/** Fake devices: a distinguishable video and tone per person, and a screen to share. */
 
 export interface Look {
   /** of the clothes, 0 to 359 */
@@ -7,7 +7,7 @@ export interface Look {
   tone: number;
   /** there is no camera */
   blind?: boolean;
-  /** of the picture; 360 where it is only to be told apart, which spares the machine */
+  /** of the video; 360 where it only has to be recognised, which saves CPU */
   lines?: number;
 }
 
@@ -36,7 +36,7 @@ export function pretend({ hue, tone, blind, lines = 360 }: Look): void {
   const hair = choose(['#2a1d18', '#5b3a26', '#15110f', '#8b6a45', '#3a2a24'], 30);
   const long = choose([false, false, true, true], 50);
 
-  /** Everything is drawn in heights of the picture, from the middle of its upper edge. */
+  /** Everything is drawn in units of the frame's height, from the middle of its upper edge. */
   const drawn = (width: number, height: number, paint: (on: CanvasRenderingContext2D) => void): HTMLCanvasElement => {
     const canvas = Object.assign(document.createElement('canvas'), { width, height });
     const on = canvas.getContext('2d')!;

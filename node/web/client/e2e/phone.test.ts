@@ -41,7 +41,7 @@ test('at 360 x 640 everything is in reach', async () => {
   expect(await ann.page.evaluate(outside)).toEqual([]);
   expect(await ann.violations()).toEqual([]);
   await ann.picture('phone-chat.png');
-  // Nobody sees the pictures behind it.
+  // The videos behind it are hidden.
   await expect.poll(async () => (await ann.asked()).at(-1)!.defaultConstraints.maxHeight, { timeout: 10_000 }).toBe(0);
   await ann.click('chat');
 

@@ -3,7 +3,7 @@ import { Guest, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-test('a private message reaches one person, marked as such; who does not look sees how many there are', async () => {
+test('a private message reaches one person, marked as private; a closed chat shows the unread count', async () => {
   const room = newRoom();
   const ann = await Guest.in(room, 'Ann');
   const bob = await Guest.in(room, 'Bob');

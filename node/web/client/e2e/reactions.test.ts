@@ -3,7 +3,7 @@ import { Guest, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-test('a reaction floats over the tile of whoever sent it, is told in words, and is gone soon', async () => {
+test('a reaction floats over the tile of its sender, is announced, and disappears', async () => {
   const room = newRoom();
   const hash = 'config.startWithVideoMuted=true';
   const ann = await Guest.in(room, 'Ann', { hash });

@@ -29,7 +29,7 @@ test('a cut socket comes back by itself: nobody leaves, nothing is lost', async 
   await ann.sees('Bob', LOOKS[1]!.hue);
 });
 
-test('a session that the node no longer has is joined anew', async () => {
+test('the page rejoins when the node no longer has the session', async () => {
   const room = newRoom();
   const ann = await Guest.in(room, 'Ann', { look: LOOKS[0]! });
   const bob = await Guest.in(room, 'Bob', { look: LOOKS[1]! });

@@ -3,7 +3,7 @@ import { Guest, LOOKS, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-test('a shared screen is seen large beside the camera, also by who comes later, and ends', async () => {
+test('a shared screen is large beside the camera, also for late joiners, and ends', async () => {
   const room = newRoom();
   const [red, blue, green] = LOOKS;
   const ann = await Guest.in(room, 'Ann', { look: red! });

@@ -3,8 +3,8 @@ import { Guest, LOOKS, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-/** The pictures of the README: what is in them is tested elsewhere. */
-test.runIf(process.env['ATOLL_SHOTS'])('pictures of the page', async () => {
+/** The screenshots of the README. Their contents are tested elsewhere. */
+test.runIf(process.env['ATOLL_SHOTS'])('screenshots of the page', async () => {
   const room = newRoom();
   const [one, two, three] = LOOKS.map((look) => ({ ...look, lines: 720 }));
   const subject = 'config.subject="Reef survey"';

@@ -3,7 +3,7 @@ import { Guest, LOOKS, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-/** Runs in the page: notes whatever interrupts a picture or a voice from now on. */
+/** Runs in the page: records every interruption of video or audio from now on. */
 function watch(): void {
   const noted: string[] = [];
   for (const element of document.querySelectorAll<HTMLMediaElement>('.tile :is(video, audio)')) {
@@ -19,7 +19,7 @@ const sizes = [
   { width: 2560, height: 1440 },
 ];
 
-test('a pinned picture is large and comes large, the others small, and nobody else sees a change', async () => {
+test('a pinned video is shown and received large, the others small, and nobody else sees a change', async () => {
   const room = newRoom();
   const [one, two, three] = LOOKS;
   const cid = await Guest.in(room, 'Cid', { look: three!, viewport: { width: 900, height: 500 } });
@@ -56,7 +56,7 @@ test('a pinned picture is large and comes large, the others small, and nobody el
   expect((await noted(ann)).filter((note) => !note.includes('Cid'))).toEqual([]);
 });
 
-test('the speaker view follows who speaks and is remembered; its large picture fills the screen', async () => {
+test('the speaker view follows the dominant speaker and is remembered; its large video fills the screen', async () => {
   const room = newRoom();
   const hash = 'config.startWithVideoMuted=true';
   const ann = await Guest.in(room, 'Ann', { hash, colorScheme: 'dark' });

@@ -3,7 +3,7 @@ import { Guest, LOOKS, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
-test('a weak line is told in words above the pictures, and a picture that is left out gives way to initials', async () => {
+test('a weak connection is announced above the videos, and suspended video is replaced by initials', async () => {
   const room = newRoom();
   const ann = await Guest.in(room, 'Ann', { look: LOOKS[0]! });
   const bob = await Guest.in(room, 'Bob Ray', { look: LOOKS[1]! });

@@ -51,7 +51,7 @@ const ANSWER = [
 
 const offer = readOffer(parseXml(OFFER));
 
-test('session-accept says our sources, payload types and transport, without candidates', () => {
+test('session-accept lists our sources, payload types and transport, without candidates', () => {
   const jingle = sessionAccept(offer, ANSWER, '05cf9031', 'me@example/r');
   expect(attribute(jingle, 'action')).toBe('session-accept');
   expect(attribute(jingle, 'sid')).toBe('s1');

@@ -3,7 +3,7 @@ import { baseOf, underBase, pathAtOtherNode } from '../src/settings/basepath';
 
 const at = (url: string) => new URL(url);
 
-test('config.js says what part of the path is not the room', () => {
+test('the URL of config.js gives the base path', () => {
   for (const [page, script, folder] of [
     ['https://a.example/', 'https://a.example/config.js', 'https://a.example/'],
     ['https://a.example/standup/', 'https://a.example/config.js', 'https://a.example/'],
@@ -17,7 +17,7 @@ test('config.js says what part of the path is not the room', () => {
   }
 });
 
-test('what the node says of its own host is below the folder of the page, whether a proxy told it or not', () => {
+test('URLs on the same host are put below the base path, whether or not a proxy reported it', () => {
   const folder = at('https://a.example/meet/');
   expect(underBase(folder, 'xmpp-websocket')).toBe('https://a.example/meet/xmpp-websocket');
   expect(underBase(folder, 'wss://a.example/xmpp-websocket?x=/y')).toBe('wss://a.example/meet/xmpp-websocket?x=/y');

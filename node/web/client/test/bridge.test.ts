@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readMessage } from '../src/bridge/messages';
 
-test('what the node says is read', () => {
+test('bridge messages are parsed', () => {
   const read = (value: unknown) => readMessage(JSON.stringify(value));
   expect(read({ colibriClass: 'ServerHello', version: '1' })).toEqual({ class: 'hello' });
   expect(read({ colibriClass: 'DominantSpeakerEndpointChangeEvent', dominantSpeakerEndpoint: 'aaaaaaaa' })).toEqual({
@@ -32,11 +32,11 @@ test('what the node says is read', () => {
   });
 });
 
-test('what is said of lines is read, by stock clients too', () => {
+test('connection statistics are parsed, also those of stock clients', () => {
   const read = (value: unknown) => readMessage(JSON.stringify(value));
-  expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 2e7 })).toEqual({ class: 'line', reduced: [], suspended: [] });
+  expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 2e7 })).toEqual({ class: 'downlink', reduced: [], suspended: [] });
   expect(read({ colibriClass: 'ConnectionStats', estimatedDownlinkBandwidth: 3e5, reducedSources: ['a-v0'], suspendedSources: ['b-v0', 3] })).toEqual({
-    class: 'line',
+    class: 'downlink',
     reduced: ['a-v0'],
     suspended: ['b-v0'],
   });

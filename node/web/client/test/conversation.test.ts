@@ -21,7 +21,7 @@ const comes = (inner: string, type = 'groupchat', nick = 'bbbbbbbb') =>
 
 beforeEach(() => start());
 
-test('what is said to all is shown when the room sends it back', () => {
+test('a group message is shown when the room echoes it', () => {
   conversation.sendMessage('hello', '');
   expect([attribute(sent[0]!, 'to'), attribute(sent[0]!, 'type')]).toEqual([ROOM, 'groupchat']);
   expect(state.chat.value).toEqual([]);
@@ -29,13 +29,13 @@ test('what is said to all is shown when the room sends it back', () => {
   expect(state.chat.value[0]).toMatchObject({ own: true, private: false, to: '', name: 'Ann', body: 'hello' });
 });
 
-test('what is said to one goes to nobody else and is shown at once', () => {
+test('a private message goes only to its recipient and is shown at once', () => {
   conversation.sendMessage('psst', 'bbbbbbbb');
   expect(sent.map((stanza) => [attribute(stanza, 'to'), attribute(stanza, 'type')])).toEqual([[`${ROOM}/bbbbbbbb`, 'chat']]);
   expect(state.chat.value[0]).toMatchObject({ own: true, private: true, to: 'bbbbbbbb', body: 'psst' });
 });
 
-test('a private message keeps the name of who was to read it', () => {
+test('a private message keeps the name of its recipient', () => {
   state.setParticipant({ id: 'bbbbbbbb', name: 'Bob', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, hand: 0 });
   conversation.sendMessage('psst', 'bbbbbbbb');
   state.removeParticipant('bbbbbbbb');
@@ -47,7 +47,7 @@ test('a private message that comes is marked', () => {
   expect(state.chat.value[0]).toMatchObject({ own: false, private: true, to: '', from: 'bbbbbbbb' });
 });
 
-test('nothing is said with nothing', () => {
+test('an empty message is not sent', () => {
   conversation.sendMessage(' \n', '');
   expect(sent).toEqual([]);
 });
@@ -72,7 +72,7 @@ test('a room without a subject gets ours from a moderator, and is shown with it 
   expect([state.subject.value, sent.length]).toEqual(['Plan C', 1]);
 });
 
-test('what was said before is shown with its time and the name of who may have left, and once', () => {
+test('history is shown once, with its time and the name of a sender who may have left', () => {
   const past = (id: string, body: string) =>
     conversation.take(
       parseXml(

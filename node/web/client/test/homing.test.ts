@@ -17,7 +17,7 @@ const nearest: Nearest = readNearest(answer)!;
 const trips = (a?: number, b?: number, c?: number) =>
   new Map(Object.entries({ a, b, c }).filter((entry): entry is [string, number] => entry[1] !== undefined));
 
-describe('what the node says', () => {
+describe('nearest in config.js', () => {
   it('is read, without the node itself', () => {
     expect(nearest).toEqual({
       node: 'a',
@@ -126,7 +126,7 @@ describe('measuring', () => {
     expect(took).toBeLessThanOrEqual(7 * 8);
     expect(measured.get('a')).toBe(8);
   });
-  it('does not wait for who can no more be nearer', async () => {
+  it('does not wait for a node that can no longer be closer', async () => {
     const { took } = await run({ own: 30, [b]: 90, [c]: Infinity });
     expect(took).toBeLessThanOrEqual(7 * 30 + 50 + 6 * 20);
   });
@@ -136,7 +136,7 @@ describe('measuring', () => {
     expect(measured.get('b')).toBe(150);
     expect(measured.has('c')).toBe(false);
   });
-  it('does without who refuses', async () => {
+  it('skips a node that refuses', async () => {
     const { measured } = await run({ own: 100, [b]: NaN, [c]: 20 });
     expect(Object.fromEntries(measured)).toEqual({ a: 100, c: 20 });
   });
@@ -150,7 +150,7 @@ describe('the way to another node', () => {
   const at = new URL('https://meet.example.org/My%20Room?x=1#userInfo.displayName="Ann"&config.subject="a%26b"');
   const to = nearest.candidates[0]!;
 
-  it('keeps room, query and hash, and says where it comes from', () => {
+  it('keeps room, query and hash, and names the previous node', () => {
     const there = new URL(destination(to, nearest, trips(220.123, 80), at, { name: 'Ann', session: 'a.b.c' }));
     expect(there.origin + there.pathname + there.search).toBe('https://b.example.org:8443/My%20Room?x=1');
     const { hash, arrival } = takeArrival(there.hash);
@@ -165,7 +165,7 @@ describe('the way to another node', () => {
     expect(takeArrival('#a=1&b=2')).toEqual({ hash: '#a=1&b=2', arrival: null });
     expect(takeArrival('')).toEqual({ hash: '', arrival: null });
   });
-  it('takes nonsense for somebody who was sent', () => {
+  it('treats a malformed parameter as a redirect', () => {
     for (const mark of ['', '%', '[]', '"x"', '{"from":1,"was":"x","is":-1}', encodeURIComponent('{"was":1e9}')]) {
       expect(takeArrival(`#atoll.arrival=${mark}&a=1`)).toEqual({ hash: '#a=1', arrival: { from: '', was: 0, is: 0, name: '' } });
     }
@@ -177,7 +177,7 @@ describe('the way to another node', () => {
   });
 });
 
-describe('who was sent', () => {
+describe('a redirected user', () => {
   const stored = new Map<string, string>();
   vi.stubGlobal('sessionStorage', { getItem: (key: string) => stored.get(key) ?? null, setItem: (key: string, value: string) => stored.set(key, value) });
   const arrival = { from: 'ap', was: 220, is: 2, name: '' };
@@ -191,7 +191,7 @@ describe('who was sent', () => {
     settle({ ...arrival, session: 'secret' });
     expect([...stored.values()].join()).not.toContain('secret');
   });
-  it('is known without storage, until the page is loaded anew', () => {
+  it('is recognised without storage, until a reload', () => {
     vi.stubGlobal('sessionStorage', undefined);
     expect(settle(arrival, 1000)).toEqual(arrival);
     expect(settle(null, 1000)).toBeNull();

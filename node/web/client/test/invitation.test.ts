@@ -21,13 +21,13 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('who is alone waits for nothing', () => {
+test('a lone participant waits for no offer', () => {
   vi.advanceTimersByTime(3_600_000);
   expect(done).toEqual([]);
   expect(state.late.value).toBe(false);
 });
 
-test('who has company and is not invited is told so, and the page asks, at last with a new stream', () => {
+test('without an offer the page shows a notice and retries, finally with a new stream', () => {
   state.setParticipant(ann);
   vi.advanceTimersByTime(LATE_AFTER - 1);
   expect(done).toEqual([]);

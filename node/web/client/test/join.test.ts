@@ -70,7 +70,7 @@ test('asks for the room and enters it in one go, by the log-in that the browser 
   expect([asked.length, joins]).toEqual([1, 1]);
 });
 
-test('waits for the host, whoever of focus and room says so first, and asks both every few seconds', async () => {
+test('waits for the host, whether focus or room rejects first, and retries both every few seconds', async () => {
   void flow.enter();
   flow.refused(shut('room-does-not-exist', 'the host is not here yet'));
   expect([state.phase.value, state.waiting.value]).toEqual(['waiting', 'the host is not here yet']);
@@ -91,7 +91,7 @@ test('waits for the host, whoever of focus and room says so first, and asks both
   expect([asked.length, closed.mock.calls.length, failed.mock.calls.length]).toEqual([5, 0, 0]);
 });
 
-test('a log-in that no longer counts is forgotten, and the room asked for without it at once', async () => {
+test('an invalid session token is forgotten and the request repeated without it at once', async () => {
   void flow.enter();
   asked[0]!.answer(refusal('not-acceptable', 'log in again', `<session-invalid xmlns="${FOCUS}"/>`));
   await settled();
@@ -102,7 +102,7 @@ test('a log-in that no longer counts is forgotten, and the room asked for withou
   expect(failed).toHaveBeenCalledOnce();
 });
 
-test('who is inside stays there, whatever the focus says', async () => {
+test('a joined user stays in the room whatever the focus answers', async () => {
   inside = true;
   void flow.enter();
   asked[0]!.answer(refusal('not-authorized', 'the host is not here yet'));
@@ -110,7 +110,7 @@ test('who is inside stays there, whatever the focus says', async () => {
   expect([joins, state.phase.value, failed.mock.calls.length]).toEqual([0, 'joining', 0]);
 });
 
-test('who logs out is a guest from then on, also in the next meeting', async () => {
+test('after logout the user is a guest, also in the next meeting', async () => {
   void flow.enter();
   asked[0]!.answer(ready('identity="Ann"'));
   await settled();

@@ -49,7 +49,7 @@ test('W changes between speaker view and tiles, digits pin', () => {
   expect([stage.toggle.mock.calls, stage.pinAt.mock.calls]).toEqual([[[]], [[2]]]);
 });
 
-test('who is muted talks while the space bar is down, and no longer than the page has the keyboard', () => {
+test('push-to-talk lasts while the space bar is down and the page has focus', () => {
   const { press, end } = meeting();
   press('keydown', ' ');
   expect(press('keyup', ' ')).toEqual([true, true]);
@@ -70,7 +70,7 @@ test('keys that are typed or press a button do nothing else', () => {
   expect(press('keydown', ' ')).toEqual([false, true]);
 });
 
-test('whoever does without the keys switches nothing by chance', () => {
+test('disabled shortcuts do nothing', () => {
   const { press } = meeting();
   setKeys(false);
   expect(press('keydown', 'm')).toEqual([true, true]);

@@ -56,13 +56,13 @@ test('a name and a password give a session, by a stream that ends then', async (
   expect(socket.readyState).toBe(3);
 });
 
-test('a password is said to nobody who does not ask for it', async () => {
+test('the password is not sent unless PLAIN is offered', async () => {
   const result = words(begin());
   expect(socket.say(offer('SCRAM-SHA-256', 'ANONYMOUS'))).toEqual(['close']);
   expect(await result).toBe('Logging in with a password requires HTTPS.');
 });
 
-test('why nobody is logged in is said in words', async () => {
+test('a failed login is explained', async () => {
   for (const [answer, said] of [
     ['<not-authorized/>', 'The username or password is incorrect.'],
     ['<temporary-auth-failure/><text>too many attempts; try again in 7 seconds</text>', 'Too many attempts. Try again in 7 seconds.'],

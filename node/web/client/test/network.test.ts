@@ -47,7 +47,7 @@ test('a link that both ends tell of is one, ours first and as our node sees it',
   ]);
 });
 
-test('everybody has a node, and their pictures a way', () => {
+test('every participant has a node and a video route', () => {
   const { people } = overview(
     topology({
       nodes: [node('n1', 'eu'), node('n2', 'us'), node('n3', 'ap')],

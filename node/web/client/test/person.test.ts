@@ -26,7 +26,7 @@ beforeEach(() => {
 });
 afterEach(() => vi.unstubAllGlobals());
 
-test('a token counts more than the log-in that is remembered, until it is refused; then it is kept for one more try, until one is in', () => {
+test('a token takes precedence over a stored login until it is rejected; it is then kept for one more try, until the user joins', () => {
   const person = come('x.y.z');
   expect(serialize(person.request())).not.toContain('session-id');
   person.refuse('the token has expired');
@@ -36,7 +36,7 @@ test('a token counts more than the log-in that is remembered, until it is refuse
   expect(tab.has('atoll.token')).toBe(false);
 });
 
-test('who came with a token gives it up before the node takes another log-in', async () => {
+test('a token is given up before another login', async () => {
   const person = come('x.y.z');
   await person.logIn('ann', 'coral');
   expect(asked).toEqual(['logout', 'changed']);

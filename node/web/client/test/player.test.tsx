@@ -2,7 +2,7 @@ import { renderToString } from 'preact-render-to-string';
 import { expect, test } from 'vitest';
 import { Media } from '../src/ui/player';
 
-test('a mirrored picture is mirrored wherever it is shown', () => {
+test('mirrored video is mirrored wherever it is shown', () => {
   const shown = (mirrored: boolean) => renderToString(<Media kind="video" track={null} mirrored={mirrored} label="" />);
   expect(shown(true)).toContain('transform:scaleX(-1)');
   expect(shown(false)).not.toContain('scaleX');

@@ -7,7 +7,7 @@ import { State } from '../src/meeting/state';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test('our line is weak while the node has no room for something, or much is lost of what we send', async () => {
+test('our connection is weak while the downlink is congested or uplink loss is high', async () => {
   const state = new State();
   state.endpoint.value = 'own';
   const own = new LocalQuality(state, new ConnectionQuality(state));
@@ -38,7 +38,7 @@ test('our line is weak while the node has no room for something, or much is lost
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('what somebody tells of their line counts for a while', () => {
+test('the loss report of a participant expires', () => {
   const state = new State();
   const lines = new ConnectionQuality(state);
   lines.reportLoss('a', 7);

@@ -43,7 +43,7 @@ test('ours is seen at once and goes out with what follows soon, as many as other
   expect(names()).toEqual([]);
 });
 
-test('whoever sends many has five afloat, and all together thirty', () => {
+test('at most five reactions per sender and thirty in total are shown', () => {
   const { state, reactions } = afloat();
   for (let n = 0; n < 100; n++) reactions.show('bbbbbbbb', ['clap', 'like']);
   expect(state.reactions.value.length).toBe(5);

@@ -135,7 +135,7 @@ const remove = (actor: string): void =>
     <item role="none">${actor}<reason>the room was locked</reason></item><status code="307"/><status code="110"/></x></presence>`);
 const joins = (): string[] => streams.at(-1)!.sent.map((stanza) => serialize(stanza));
 
-test('who came in before the lock was restored is told why, and asked for the password', () => {
+test('a user who joined before the lock was restored is told why and asked for the password', () => {
   const meeting = inMeeting();
   remove('');
   vi.advanceTimersByTime(500);
@@ -152,7 +152,7 @@ test('a kick by a moderator is final, whatever its reason', () => {
   expect(state.phase.value).toBe('ended');
 });
 
-test('who is asked for the password does not open the room after a restart', () => {
+test('a user at the password prompt does not create the room after a restart', () => {
   const meeting = load();
   presented();
   refuse();

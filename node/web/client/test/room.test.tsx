@@ -21,7 +21,7 @@ test('what the page learns of devices comes below the button that joins', () => 
   expect(page.indexOf('data-testid="join"')).toBeLessThan(page.indexOf('role="status"'));
 });
 
-test('whose line is weak is said where it is read out', () => {
+test('weak connections are announced to screen readers', () => {
   const meeting = joined({ name: 'Bob' }, { name: 'Cid' });
   const said = (): string => /data-testid="weak">(.*?)<\/div>/.exec(renderToString(<Room meeting={meeting} title="Reef" measured="" />))![1]!;
   expect(said()).toBe('');
@@ -29,7 +29,7 @@ test('whose line is weak is said where it is read out', () => {
   expect(said().replace(/<[^>]*>/g, '|')).toMatch(/Your connection is weak: [^|]*audio continues\|+Cid has a weak connection/);
 });
 
-test('whose link has a log-in that does not count may join without it, or log in', () => {
+test('with an invalid token in the link, the user can join without it or log in', () => {
   const meeting = joined();
   const page = (): string => renderToString(<Prejoin meeting={meeting} title="Reef" name="" arrived="" />);
   expect(page()).not.toMatch(/data-testid="(refused|log-in)"/);
@@ -38,7 +38,7 @@ test('whose link has a log-in that does not count may join without it, or log in
   expect(page()).toMatch(/is not valid: the token has expired\..*Join without it.*data-testid="log-in"/s);
 });
 
-test('a meeting offers to log in where one can, and to log out whoever has', () => {
+test('the menu offers login where it is possible, and logout when logged in', () => {
   const meeting = joined();
   const offered = (): string[] => [...renderToString(<More meeting={meeting} measured="" />).matchAll(/data-testid="do-(log[^"]*)".*?<span[^>]*>([^<]*)/g)].map(([, name, label]) => `${name} ${label}`);
   expect(offered()).toEqual([]);
@@ -48,7 +48,7 @@ test('a meeting offers to log in where one can, and to log out whoever has', () 
   expect(offered()).toEqual(['logged-in Logged in as Ann']);
 });
 
-test('who waits reads for what, and who logs in is the host only where one is missing', () => {
+test('the waiting screen gives the reason, and offers a host login only if the host is missing', () => {
   const meeting = joined();
   meeting.config.login = { passwords: true, openid: [] };
   const read = (why: string): string => {

@@ -13,7 +13,7 @@ const three = current({}, {}, {});
 const active = (parameters: RTCRtpSendParameters | undefined) => parameters?.encodings.map((encoding) => encoding.active);
 const first = (parameters: RTCRtpSendParameters | undefined) => parameters?.encodings[0];
 
-test('three encodings: a quarter, a half, the whole; all of them before anybody said what they want', () => {
+test('three encodings at quarter, half and full height are all active before any constraints arrive', () => {
   const set = sendParameters(three, camera(undefined))!;
   expect(set.encodings.map(({ scaleResolutionDownBy }) => scaleResolutionDownBy)).toEqual([4, 2, 1]);
   expect(active(set)).toEqual([true, true, true]);
@@ -27,7 +27,7 @@ test('encodings above what is wanted are off, and on again when it grows', () =>
   expect(active(sendParameters(half, camera(180)))).toEqual([true, false, false]);
 });
 
-test('of a small picture there are fewer encodings, the whole always among them', () => {
+test('small video has fewer encodings, always including full height', () => {
   const scales = (captured: number) =>
     sendParameters(three, camera(720, captured))!
       .encodings.filter((encoding) => encoding.active)
@@ -73,7 +73,7 @@ test('a screen keeps its pixels and is off only when nobody looks', () => {
   expect(active(sendParameters(small, screen(0)))).toEqual([false]);
 });
 
-test('sound has the highest priority, set once', () => {
+test('audio has the highest priority, set once', () => {
   const set = audioParameters(current({ active: true }))!;
   expect(first(set)).toEqual({ active: true, priority: 'high', networkPriority: 'high' });
   expect(audioParameters(set)).toBeUndefined();

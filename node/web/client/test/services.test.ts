@@ -45,7 +45,7 @@ test('a server without relays says so', () => {
   expect(services(service('stun', 'a', 1, 'udp', ''))).toEqual([]);
 });
 
-test('what is said when nothing comes through', () => {
+test('unreachable media is explained', () => {
   expect(explainUnreachable(false, false)).toContain('block UDP, and this server offers no relay');
   expect(explainUnreachable(true, false)).toContain('none of the server');
   expect(explainUnreachable(true, true)).toContain('fails even through');

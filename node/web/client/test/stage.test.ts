@@ -24,7 +24,7 @@ test('the dominant speaker is followed, no sooner than two seconds after the las
   ]);
 });
 
-test('oneself and silence are not followed; who leaves gives way at once', () => {
+test('our own camera and silence are not followed; a speaker who leaves is replaced at once', () => {
   expect(followed(['bob', 'cid'], ['', 0], ['own', 5000], ['cid', 5000], ['', 9000])).toEqual([['bob', 0], ['bob', 0], ['cid', 5000], ['cid', 5000]]);
   expect(follow({ source: 'gone', since: 900 }, 'cid', ['bob', 'cid'], 1000)).toEqual({ source: 'cid', since: 1000 });
   expect(follow({ source: 'gone', since: 900 }, 'gone', [], 1000)).toEqual({ source: '', since: 1000 });
@@ -57,7 +57,7 @@ test('the next speaker is large when the two seconds are over', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('who is pinned and leaves is unpinned, but not while our own connection is away', () => {
+test('a pinned participant who leaves is unpinned, but not while we reconnect', () => {
   const { state, stage } = joined({ name: 'Bob' }, { name: 'Cid' });
   stage.pinAt(2);
   stage.pinAt(3);

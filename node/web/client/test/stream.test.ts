@@ -107,7 +107,7 @@ test('binds anonymously and enables stream management', () => {
   expect(sent).toMatch(/<enable [^>]*resume="true"/);
 });
 
-test('a token goes along when the session begins and when it is resumed; why it does not count is told', () => {
+test('the token is sent on connect and on resume; the reason for its rejection is reported', () => {
   let token = 'x.y.z';
   stream = new Stream(
     { url: 'wss://example/xmpp-websocket', domain: 'example', room: 'r', token: () => token },
@@ -149,7 +149,7 @@ test('asks for an acknowledgement after every fifth stanza that has none', () =>
   expect(socket.take()).not.toContain('<r ');
 });
 
-test('counts what came in and says so when asked', () => {
+test('counts received stanzas and acknowledges on request', () => {
   const socket = online();
   socket.say(message('one'), message('two'));
   socket.take();
@@ -157,7 +157,7 @@ test('counts what came in and says so when asked', () => {
   expect(attribute(parseXml(socket.take()), 'h')).toBe('2');
 });
 
-test('resumes a cut session by its token: exact count, what was not acknowledged again, what waited after it', () => {
+test('resumes a cut session by its token: exact count, unacknowledged stanzas resent, then queued ones', () => {
   const socket = online();
   socket.say(message('one'), message('two'), message('three'));
   stream.send(x('message', { xmlns: 'jabber:client', to: 'r@c' }, x('body', {}, 'acknowledged')));
@@ -191,7 +191,7 @@ test('resumes a cut session by its token: exact count, what was not acknowledged
   expect(attribute(parseXml(again.take()), 'h')).toBe('4');
 });
 
-test('a session that the server no longer has is lost, not bound anew', () => {
+test('a session that the server no longer has is lost, not bound again', () => {
   online().cut();
   vi.advanceTimersByTime(200);
   const again = Socket.all.at(-1)!;
@@ -337,7 +337,7 @@ test('a node that answers neither by media nor by its socket is left within two 
   expect(events).toEqual(['offline', 'moved']);
 });
 
-test('a socket in doubt is kept when it speaks, or media flows again, before another one counts', () => {
+test('a suspect socket is kept if it receives data, or media flows again, before another one wins', () => {
   const socket = clustered();
   for (const sign of [() => socket.say(message('late')), () => stream.trust()]) {
     stream.suspect();
@@ -352,7 +352,7 @@ test('a socket in doubt is kept when it speaks, or media flows again, before ano
   }
 });
 
-test('after an outage of the own line the session ends where it began, whoever answers first', () => {
+test('after an outage of our own connection the session stays at its node, whichever node answers first', () => {
   clustered();
   stream.suspect();
   vi.advanceTimersByTime(3_000);

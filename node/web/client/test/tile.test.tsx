@@ -18,20 +18,20 @@ test('characters that turn letters are taken out of names', () => {
   expect(readPresence(parseXml(presence)).displayName).toBe('annA');
 });
 
-test('a tile shows initials until its picture has come', () => {
+test('a tile shows initials until its first frame arrives', () => {
   const tile = (video: MediaStreamTrack | null) => renderToString(<Tile endpoint="aa" name="Bob Ray" video={video} />);
   expect(tile(null)).toContain('>BR</div>');
   expect(tile({} as MediaStreamTrack)).toContain('>BR</div>');
 });
 
-test('a picture that our line has no room for gives way to initials, and to words', () => {
+test('suspended video is replaced by initials and a label', () => {
   const tile = renderToString(<Tile endpoint="aa" name="Bob Ray" video={{} as MediaStreamTrack} suspended />);
   expect(tile).toContain('>BR</div>');
   expect(tile).toMatch(/<video[^>]* hidden/);
   expect(caption(tile)).toContain('Video paused');
 });
 
-test('a weak line is marked, and said once, until the connection is lost', () => {
+test('a weak connection is marked and announced once, until the connection is lost', () => {
   expect(caption(renderToString(<Tile endpoint="aa" name="Bob" video={null} weak />))).toContain('Weak connection');
   expect(caption(renderToString(<Tile endpoint="aa" name="Bob" video={null} weak lost />))).not.toContain('Weak connection');
 });

@@ -6,7 +6,7 @@ import { joined } from './meeting';
 
 const shown = (meeting: Meeting) => renderToString(<Tiles meeting={meeting} onWrite={() => undefined} />);
 
-test('whoever is alone sees the link to the meeting, without what was meant for them', () => {
+test('a lone participant sees the meeting link, without personal parameters', () => {
   expect(shown(joined())).toContain('value="https://meet.example/team/Reef%20survey"');
   expect(shown(joined({ name: 'Bob' }))).not.toContain('invite');
   const meeting = joined();

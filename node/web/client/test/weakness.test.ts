@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { WEAK_AFTER, RECOVERED_AFTER, STRONG, updateWeakness, nextUpdateAt } from '../src/meeting/weakness';
 
-/** @param signs ms to whether there are signs from then on @returns the times at which the line became weak, strong, weak and so on */
+/** @param signs ms to whether the connection is degraded from then on @returns the times at which it became weak, recovered, and so on */
 function turns(signs: [number, boolean][]): number[] {
   const found: number[] = [];
   let line = STRONG;
@@ -13,7 +13,7 @@ function turns(signs: [number, boolean][]): number[] {
   return found;
 }
 
-test('a line is weak after three seconds of signs, until five without', () => {
+test('a connection is weak after three seconds of degradation and recovers after five without', () => {
   expect([WEAK_AFTER, RECOVERED_AFTER]).toEqual([3_000, 5_000]);
   expect(turns([[0, false], [10_000, true], [20_000, false]])).toEqual([13_000, 25_000]);
 });

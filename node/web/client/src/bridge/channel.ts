@@ -1,20 +1,20 @@
-/** The bridge channel: a WebSocket to the URL of the offer, opened again for as long as the session lives. */
+/** The bridge channel: a WebSocket to the URL in the offer, which reconnects for as long as the session lives. */
 import { readMessage, type BridgeMessage } from './messages';
 
 export interface ChannelEvents {
-  /** Opened, also again: the node has forgotten what we said before. */
+  /** The channel has opened or reopened. The node has forgotten everything sent before. */
   open(): void;
   message(message: BridgeMessage): void;
-  /** It has never been open, after several attempts. They go on. */
+  /** The channel has never opened, after several attempts. The attempts continue. */
   blocked(): void;
 }
 
 const RETRY_MAX = 60_000;
-/** A machine that is gone does not refuse. */
+/** A machine that is down does not refuse the connection, so an attempt needs a timeout. */
 const ATTEMPT_TIMEOUT = 10_000;
-/** Until the node that we moved to is asked. */
+/** Delay before connecting to the new node after a hand-over. */
 const MOVE_DELAY = 100;
-/** Until then the node that we left ends what is open there, if it can. */
+/** Time for the old node to close its socket after a hand-over. */
 const OLD_SOCKET_GRACE = 3_000;
 /** failed attempts */
 const BLOCKED_AFTER = 3;
@@ -22,7 +22,7 @@ const BLOCKED_AFTER = 3;
 export class Channel {
   #socket: WebSocket | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
-  /** when the socket is given up */
+  /** drops the socket when it fires */
   #deadline: ReturnType<typeof setTimeout> | undefined;
   #delay = 1000;
   #closed = false;
@@ -36,14 +36,14 @@ export class Channel {
     this.#dial();
   }
 
-  /** Sends when the channel is open; otherwise `open` is the time to send. */
+  /** Sends if the channel is open, else discards the message: the `open` event is the time to send it again. */
   send(message: object): void {
     if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(JSON.stringify(message));
   }
 
   /**
-   * The channel is at another node from now on; what is open stays until it ends, for a moment.
-   * @param gone the node that we left is: nothing comes from there
+   * Moves the channel to another node. An open socket stays briefly, until the old node closes it.
+   * @param gone the old node is down, so nothing more will arrive from it
    */
   move(url: string, gone = false): void {
     if (url === this.url || this.#closed) return;
@@ -86,7 +86,7 @@ export class Channel {
     this.#deadline = setTimeout(() => this.#drop(socket), after);
   }
 
-  /** The socket, if there is one, is of no use any more: the next is opened soon. */
+  /** Discards the socket, if any, and schedules the next attempt. */
   #drop(socket: WebSocket | undefined): void {
     if (this.#closed) return;
     this.#socket = undefined;

@@ -1,29 +1,29 @@
 /**
- * What we ask the node for: each video source in the height in which it is seen, in one message for all of them.
+ * Receiver video constraints: one message requests every video source at the height at which it is displayed.
  *
- * The first message after a rest goes out as soon as the new layout stands, the next ones at intervals: a window that is
- * dragged changes with every frame. What is out of sight keeps its size for a moment, so that nothing is missing
- * from a strip that is scrolled to and fro.
+ * The first message after a pause is sent as soon as the new layout has settled. Further ones are rate-limited, because
+ * a window that is being resized changes with every frame. A hidden source keeps its height briefly, so that video does
+ * not drop out of a strip that is scrolled back and forth.
  */
 export interface Wanted {
-  /** video source to the height that is asked for it, 0 when nobody sees it */
+  /** requested height by video source, 0 if it is not visible */
   readonly heights: Readonly<Record<string, number>>;
-  /** sources that are large, the most important first */
+  /** sources shown large, the most important first */
   readonly onStage: readonly string[];
 }
 
-/** A new layout is measured within these ms. */
+/** Time in ms within which a new layout has been measured. */
 const SETTLE_TIME = 50;
 const INTERVAL = 300;
 const HIDDEN_GRACE = 2_000;
 
 const CAMERA_HEIGHT = 720;
-/** A screen is read, not watched: its text needs its pixels. */
+/** A shared screen needs its full resolution for text to be legible. */
 const SCREEN_HEIGHT = 2160;
 
 /**
- * The height to ask for, for a tile of so many device pixels: one of the three sizes that senders make.
- * @param pixels 0 when nobody sees the tile
+ * Returns the height to request for a tile: one of the three simulcast heights.
+ * @param pixels the tile's height in device pixels, 0 if it is not visible
  */
 export function wantedHeight(pixels: number, screen = false): number {
   if (pixels <= 0) return 0;
@@ -32,7 +32,7 @@ export function wantedHeight(pixels: number, screen = false): number {
   return pixels <= 400 ? 360 : CAMERA_HEIGHT;
 }
 
-/** Every source that is not named gets the default: who comes next is seen like the smallest, or not at all. */
+/** Sources that are not listed get the default, so a newcomer is received like the smallest tile, or not at all. */
 export function receiverVideoConstraints({ heights, onStage }: Wanted): object {
   const all = Object.entries(heights);
   const fallback = all.length === 0 ? CAMERA_HEIGHT : Math.min(...all.map(([, height]) => height));
@@ -46,16 +46,16 @@ export function receiverVideoConstraints({ heights, onStage }: Wanted): object {
   };
 }
 
-/** Decides when the node is told. Times are in ms. */
+/** Decides when to send constraints to the node. Times are in ms. */
 export class Constraints {
-  /** when `take` is to be called next */
+  /** when to call `take` next */
   due = Infinity;
   #wanted: Wanted = { heights: {}, onStage: [] };
   #lastSent = '';
   #lastSentAt = -Infinity;
-  /** what was asked for each source */
+  /** the last requested height of each source */
   #requested: Wanted['heights'] = {};
-  /** source to when it went out of sight */
+  /** when each hidden source became hidden */
   readonly #hiddenSince = new Map<string, number>();
 
   want(wanted: Wanted, now: number): void {
@@ -67,13 +67,13 @@ export class Constraints {
     this.due = Math.min(this.due, Math.max(now + SETTLE_TIME, this.#lastSentAt + INTERVAL));
   }
 
-  /** The node knows nothing of what it was told. */
+  /** Makes the next `take` resend the constraints, because the node has lost them. */
   forget(now: number): void {
     this.#lastSent = '';
     this.due = now;
   }
 
-  /** @returns the message to send now; undefined when the node knows it all */
+  /** @returns the message to send now, or undefined if the node is up to date */
   take(now: number): object | undefined {
     this.due = Infinity;
     const requested = Object.entries(this.#wanted.heights).map(([source, height]) => [source, height || this.#retainedHeight(source, now)] as const);
@@ -86,7 +86,7 @@ export class Constraints {
     return message;
   }
 
-  /** The height of a source that is out of sight. */
+  /** Returns the height to request for a hidden source. */
   #retainedHeight(source: string, now: number): number {
     const until = this.#hiddenSince.get(source)! + HIDDEN_GRACE;
     const height = this.#requested[source] ?? 0;

@@ -8,18 +8,18 @@ export type BridgeMessage =
   | { class: 'hello' }
   | { class: 'map'; kind: Kind; mappings: Mapping[] }
   | { class: 'forwarded'; sources: string[] }
-  /** what our line has no room for: sources that come smaller than we want, and those that do not come */
-  | { class: 'line'; reduced: string[]; suspended: string[] }
-  /** what somebody's line loses, in percent */
+  /** sources that the node reduces or suspends because our downlink is congested */
+  | { class: 'downlink'; reduced: string[]; suspended: string[] }
+  /** a participant's uplink loss, in percent */
   | { class: 'loss'; endpoint: string; loss: number }
   | { class: 'dominant'; endpoint: string; silence: boolean }
-  /** whether anything comes from a participant, or its connection is lost */
+  /** whether the node receives anything from a participant */
   | { class: 'connectivity'; endpoint: string; active: boolean }
   | { class: 'constraints'; source: string; maxHeight: number }
   | { class: 'reactions'; endpoint: string; reactions: Reaction[] }
   | { class: 'topology'; topology: Topology };
 
-/** Reads a message; undefined for classes that we do not know and for what is malformed. */
+/** Parses a message. Returns undefined for an unknown class or a malformed message. */
 export function readMessage(data: unknown): BridgeMessage | undefined {
   if (typeof data !== 'string') return undefined;
   let message: Record<string, unknown>;
@@ -42,7 +42,7 @@ export function readMessage(data: unknown): BridgeMessage | undefined {
       return { class: 'forwarded', sources: strings(sources) };
     }
     case 'ConnectionStats':
-      return { class: 'line', reduced: strings(message['reducedSources']), suspended: strings(message['suspendedSources']) };
+      return { class: 'downlink', reduced: strings(message['reducedSources']), suspended: strings(message['suspendedSources']) };
     case 'EndpointStats':
       return lossOf(message['from'], message);
     case 'DominantSpeakerEndpointChangeEvent': {
@@ -86,7 +86,7 @@ function lossOf(endpoint: unknown, stats: unknown): BridgeMessage | undefined {
   return typeof endpoint === 'string' && loss !== undefined ? { class: 'loss', endpoint, loss } : undefined;
 }
 
-/** The name of a participant's camera among the sources. */
+/** Returns the source name of a participant's camera. */
 export function cameraOf(endpoint: string): string {
   return `${endpoint}-v0`;
 }

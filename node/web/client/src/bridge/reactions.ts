@@ -1,4 +1,4 @@
-/** Reactions, by the names and the message that Jitsi Meet has for them: an endpoint message to everybody. */
+/** Reactions, with Jitsi Meet's names and its format: a broadcast endpoint message. */
 export const REACTIONS = {
   like: '👍',
   clap: '👏',
@@ -12,7 +12,7 @@ export const REACTIONS = {
 export type Reaction = keyof typeof REACTIONS;
 
 const NAME = 'endpoint-reaction';
-/** Jitsi Meet shows no more of one message, and each once. */
+/** Jitsi Meet shows at most this many reactions of one message, each only once. */
 export const MAX_PER_MESSAGE = 3;
 
 /** @param now in ms since 1970 */
@@ -20,7 +20,7 @@ export function reactionsMessage(reactions: readonly Reaction[], now: number): o
   return { colibriClass: 'EndpointMessage', to: '', msgPayload: { name: NAME, reactions, timestamp: now } };
 }
 
-/** @param payload of an endpoint message, whatever it is about. @returns the reactions in it that we know */
+/** @param payload of any endpoint message @returns the known reactions in it */
 export function readReactions(payload: unknown): Reaction[] {
   if (typeof payload !== 'object' || payload === null) return [];
   const { name, reactions } = payload as { name?: unknown; reactions?: unknown };

@@ -28,7 +28,7 @@ export interface Mapping {
   videoType: string;
 }
 
-/** More slots of a kind than a node may use are not accepted: each is an m-line for the rest of the session. */
+/** The most slots of one kind that a node may use. More are rejected, because each is an m-line for the rest of the session. */
 export const SLOTS_PER_KIND = 50;
 
 /**
@@ -70,7 +70,7 @@ export function applyMap(
   return { slots: changed ? next : slots, grown };
 }
 
-/** Reads `mappedSources` of a map message; entries that are not as they should be are left out. */
+/** Parses `mappedSources` of a map message and skips malformed entries. */
 export function readMappings(value: unknown): Mapping[] {
   if (!Array.isArray(value)) return [];
   const mappings: Mapping[] = [];

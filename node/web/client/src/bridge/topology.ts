@@ -9,7 +9,7 @@
  *               "sources":      [{"name", "path": [nodes]}]}
  *
  * at once and every two seconds, until the channel closes. A path begins with the node that serves the source's owner and
- * ends with our own; it is empty while our node does not pull the source. Nodes are the room's own, `rtt_ms` is a round
+ * ends with our own; it is empty while our node does not subscribe to it. Nodes are the room's own, `rtt_ms` is a round
  * trip, `loss` a share of 1. Stock clients never ask, so they never see it.
  */
 
@@ -30,7 +30,7 @@ export interface Link {
 }
 
 export interface Topology {
-  /** the node that we are at */
+  /** our own node */
   readonly self: string;
   readonly nodes: readonly Node[];
   readonly links: readonly Link[];
@@ -40,14 +40,14 @@ export interface Topology {
   readonly paths: ReadonlyMap<string, readonly string[]>;
 }
 
-/** More is not shown. */
+/** Further entries are ignored. */
 const MAX_ENTRIES = 1000;
 
 export function topologyRequest(active: boolean): object {
   return active ? { colibriClass: 'AtollTopologyRequest' } : { colibriClass: 'AtollTopologyRequest', active };
 }
 
-/** Reads an answer; what is malformed in it is left out. */
+/** Parses a response and skips its malformed parts. */
 export function readTopology(message: Record<string, unknown>): Topology | undefined {
   const self = name(message['self']);
   if (self === '') return undefined;

@@ -1,16 +1,16 @@
 /**
- * How much of what somebody sends is lost on the way to their node: clients tell each other, as lib-jitsi-meet's do, in percent. Telephones
- * wrap it in an endpoint message.
+ * Uplink packet loss, in percent. Clients report it to each other, as lib-jitsi-meet does. Mobile clients wrap the
+ * report in an endpoint message.
  */
 
-/** A line that loses so much is weak. */
+/** A connection with at least this loss, in percent, is weak. */
 export const LOSS_THRESHOLD = 8;
-/** ms after which it is told again. Stock clients tell as often. */
+/** Time in ms between reports. Stock clients use the same interval. */
 export const REPORT_INTERVAL = 10_000;
-/** fewer packets say nothing */
+/** Fewer packets give no meaningful loss rate. */
 const MIN_PACKETS = 20;
 
-/** @returns what is lost, undefined when it is not told */
+/** @returns the reported uplink loss, or undefined if there is none */
 export function readLoss(stats: unknown): number | undefined {
   const { packetLoss } = (stats ?? {}) as { packetLoss?: unknown };
   const { upload } = (packetLoss ?? {}) as { upload?: unknown };
@@ -34,9 +34,9 @@ export function readSent(report: Iterable<Record<string, unknown>>): SentPackets
   return { packets, lost };
 }
 
-/** Tells the others of what we lose: while it is much, and once when it is over. */
+/** Reports our uplink loss to the others: periodically while it is high, and once when it has recovered. */
 export class LossReporter {
-  /** whether our line loses much */
+  /** whether our uplink loss is high */
   lossy = false;
   #previous: SentPackets | undefined;
   #reportedAt = -Infinity;

@@ -1,29 +1,29 @@
 /**
- * How one node's page sends the person to another's: room, query and hash are kept, and the hash takes along where they come from. The page
- * that they come to takes that out again, tells it, and does not send them on, also when it is loaded anew: whoever measures wrongly
- * goes wrong once.
+ * Redirects from one node's page to another's. Room, query and hash are kept, and a parameter in the hash says where
+ * the user comes from. The target page removes that parameter, shows a notice and does not redirect again, even after a
+ * reload. A wrong measurement therefore causes at most one redirect.
  */
 import { milliseconds, type Candidate, type Nearest } from './nearest';
 import { t } from '../settings/language';
 
 export interface Arrival {
-  /** label of the node that was left, and how far that is; 0 when it was not measured */
+  /** label of the previous node; `was` is the RTT to it, 0 if not measured */
   readonly from: string;
   readonly was: number;
-  /** how far this one is */
+  /** RTT to this node */
   readonly is: number;
-  /** the name that the other page remembered */
+  /** the display name that the previous page had stored */
   readonly name: string;
-  /** the log-in that it remembered */
+  /** the session token that it had stored */
   readonly session?: string;
 }
 
 const PARAMETER = 'atoll.arrival';
 const KEY = 'atoll.arrival';
-/** Somebody who travels may be sent on after that. */
+/** After this time a user, who may have travelled, can be redirected again. */
 const REDIRECT_COOLDOWN = 3_600_000;
 
-/** @param memory what this page remembers, and the other cannot know */
+/** @param memory this origin's stored values, which the other origin cannot read */
 export function destination(to: Candidate, nearest: Nearest, rtts: ReadonlyMap<string, number>, at: Pick<URL, 'pathname' | 'search' | 'hash'>, memory: Pick<Arrival, 'name' | 'session'>): string {
   const arrival: Arrival = { from: nearest.label, was: round(rtts.get(nearest.node)), is: round(rtts.get(to.node)), ...memory };
   const hash = at.hash.replace(/^#/, '');
@@ -31,7 +31,7 @@ export function destination(to: Candidate, nearest: Nearest, rtts: ReadonlyMap<s
   return `${to.url}${at.pathname}${at.search}#${hash === '' ? parameter : `${hash}&${parameter}`}`;
 }
 
-/** @returns the hash without the mark, and the mark; null when there is none */
+/** @returns the hash without the arrival parameter, and the arrival, or null if there is none */
 export function takeArrival(hash: string): { hash: string; arrival: Arrival | null } {
   const parts = hash.replace(/^#/, '').split('&');
   const rest = parts.filter((part) => !part.startsWith(`${PARAMETER}=`));
@@ -46,7 +46,7 @@ function readArrival(text: string): Arrival {
     const parsed: unknown = JSON.parse(decodeURIComponent(text));
     if (typeof parsed === 'object' && parsed !== null) value = parsed;
   } catch {
-    // They came from somewhere all the same.
+    // A malformed parameter still marks a redirect.
   }
   const number = (n: unknown): number => (typeof n === 'number' && n > 0 && n < 60_000 ? n : 0);
   const string = (s: unknown, maxLength: number): string => (typeof s === 'string' ? s.slice(0, maxLength) : '');
@@ -54,7 +54,7 @@ function readArrival(text: string): Arrival {
   return { from: string(value.from, 48), was: number(value.was), is: number(value.is), name: string(value.name, 80), ...(session === '' ? {} : { session }) };
 }
 
-/** What the page tells of it. */
+/** Returns the notice that explains a redirect. */
 export function explain({ from, was, is }: Arrival, here: string): string {
   const near = milliseconds(is);
   if (is > 0 && was > 0 && from !== '') {
@@ -63,7 +63,7 @@ export function explain({ from, was, is }: Arrival, here: string): string {
   return is > 0 ? t('You were redirected to {here}, {near} away.', { here, near }) : t('You were redirected to {here}, which is closer.', { here });
 }
 
-/** Remembers for this tab that nobody is to be sent on, and returns what was remembered. */
+/** Stores an arrival for this tab, to prevent further redirects, and returns the stored arrival. */
 export function settle(arrival: Arrival | null, now = Date.now()): Arrival | null {
   try {
     if (arrival !== null) {
@@ -75,7 +75,7 @@ export function settle(arrival: Arrival | null, now = Date.now()): Arrival | nul
     const { at } = JSON.parse(text) as { at?: unknown };
     return typeof at === 'number' && now - at < REDIRECT_COOLDOWN && now >= at ? readArrival(encodeURIComponent(text)) : null;
   } catch {
-    return arrival; // no storage, or not ours
+    return arrival; // storage is blocked or holds something else
   }
 }
 

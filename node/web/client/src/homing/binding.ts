@@ -1,11 +1,11 @@
-/** A room that is bound to regions: what config.js says of it as "binding". */
+/** A room that is bound to regions, as described by "binding" in config.js. */
 import { t } from '../settings/language';
 
 export interface Binding {
   readonly regions: readonly string[];
   /** The node that served the page admits clients to the room. */
   readonly here: boolean;
-  /** This node does, or config.js names the socket of one that does. */
+  /** This node admits clients, or config.js names the WebSocket of one that does. */
   readonly available: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Before a meeting: finds out whether this node is the one to meet at. */
+/** Decides before a meeting whether to stay at this node or redirect to a closer one. */
 import { destination, explain, settle, takeArrival } from './arrival';
 import { explainBinding, readBinding } from './binding';
 import { measure, report } from './measure';
@@ -8,18 +8,18 @@ import { base, pathAtOtherNode } from '../settings/basepath';
 import { withToken } from '../settings/token';
 
 export interface Home {
-  /** what to tell the person, '' for nothing */
+  /** notice for the user, '' for none */
   readonly arrived: string;
-  /** what was measured, in words */
+  /** the measured RTTs as text */
   readonly measured: string;
-  /** a name that came along */
+  /** a display name that came with the redirect */
   readonly name: string;
 }
 
 /**
  * @param config window.config
- * @param token of the link, which goes along
- * @returns where one is; a promise while that is measured, which may never come because the page goes to another node
+ * @param token the link's token, which a redirect keeps
+ * @returns the result, or a promise while measuring; the promise never settles if the page redirects
  */
 export function findHome(config: unknown, token: string): Home | Promise<Home> {
   const { hash, arrival } = takeArrival(location.hash);
@@ -27,7 +27,7 @@ export function findHome(config: unknown, token: string): Home | Promise<Home> {
   if (arrival?.session) remember('session', arrival.session);
   const binding = readBinding(config);
   const bound = binding === null ? '' : explainBinding(binding);
-  // A page that was just sent here stays in any case, so that nodes which disagree cause no loop: its socket is an allowed node's.
+  // A page that was just redirected always stays, so that nodes which disagree cause no loop. Its WebSocket goes to an allowed node.
   const mustLeave = binding?.here === false && arrival === null;
   const offered = readNearest((config as { nearest?: unknown } | undefined)?.nearest);
   const nearest = offered !== null && mustLeave ? { ...offered, draining: true } : offered;
@@ -38,7 +38,7 @@ export function findHome(config: unknown, token: string): Home | Promise<Home> {
     const text = bound || explain(before, here);
     return { arrived: text, measured: text, name: arrival?.name ?? '' };
   }
-  // A page in somebody's frame would leave what the frame allows.
+  // A framed page must not redirect: it would leave the origin that the frame allows.
   if (nearest === null || window.top !== window) return { arrived: bound, measured: '', name: '' };
   const folder = base();
   const own = folder.href.replace(/\/$/, '');

@@ -1,20 +1,21 @@
-/** Measures how far nodes are, by small requests over connections that stand. */
+/** Measures the RTT to nodes with small requests over established connections. */
 import { rttThreshold, type Nearest } from './nearest';
 
 const SAMPLES = 3;
-/** The longest that the person waits for it. */
+/** The longest that the user waits for the measurement. */
 const MEASURE_TIMEOUT = 1_000;
-/** A connection needs up to four round trips before the first that counts, and one sample makes a median. */
+/** A connection needs up to four round trips before the first usable sample, and one sample is enough for a median. */
 const ROUND_TRIPS = 6;
 const SLACK = 50;
 
-/** Asks a node for something small; rejects when it does not answer. */
+/** Makes a small request to a node. Rejects if the node does not respond. */
 export type Ping = (url: string, signal: AbortSignal) => Promise<void>;
 
 /**
- * @param own where the page is from
- * @returns median round trips in milliseconds, by node, of those that answered in time. When the own node is so near that nobody can be
- * clearly nearer, or when whoever could be would have answered by now, it does not wait for the rest.
+ * Stops early if our own node is so close that none can be clearly closer, or if a closer one would have responded by
+ * now.
+ * @param own the page's base URL
+ * @returns the median RTT in ms of each node that responded in time
  */
 export async function measure(nearest: Nearest, own: string, ping: Ping = health): Promise<ReadonlyMap<string, number>> {
   const trips = new Map<string, number>();
@@ -33,7 +34,7 @@ export async function measure(nearest: Nearest, own: string, ping: Ping = health
         trips.set(node, median(samples));
       }
     } catch {
-      // It does not answer: what was measured counts.
+      // The node does not respond. The samples so far remain valid.
     }
   };
   const all = nearest.candidates.map(({ node, url }) => probe(node, url));
@@ -60,13 +61,13 @@ async function health(url: string, signal: AbortSignal): Promise<void> {
   await answer.text();
 }
 
-/** Tells the nodes what was measured, so that the next one from here is led better. Whether it arrives is of no account. */
+/** Reports the RTTs to the nodes, so that they can direct the next client from this network better. Failures are ignored. */
 export function report(nearest: Nearest, own: string, trips: ReadonlyMap<string, number>): void {
   if (trips.size === 0) return;
   const body = JSON.stringify({ trips: [...trips].map(([node, trip]) => ({ node, rtt_ms: Math.round(trip * 100) / 100 })) });
   const measured = nearest.candidates.filter(({ node }) => trips.has(node)).map(({ url }) => url);
   for (const url of [own, ...measured]) {
-    // As plain text, which needs no question before it.
+    // Plain text needs no CORS preflight.
     fetch(`${url}/api/v1/nearest`, { method: 'POST', body, mode: url === own ? 'same-origin' : 'no-cors', credentials: 'omit', keepalive: true }).catch(
       () => undefined,
     );

@@ -1,6 +1,6 @@
 /**
- * Which node to use. The node that the browser was led to by DNS is a guess: it names candidates, the page measures them and goes to
- * the one that is clearly nearer. Going costs a page load, so it must be worth it.
+ * Chooses a node. The one that DNS returned is only a guess: it lists candidates, and the page measures them and
+ * redirects to one that is clearly closer. A redirect costs a page load, so the gain must be worth it.
  */
 import { t } from '../settings/language';
 
@@ -12,18 +12,18 @@ export interface Candidate {
   readonly url: string;
 }
 
-/** What the node says in config.js, as "nearest". */
+/** "nearest" in config.js. */
 export interface Nearest {
-  /** that served the page */
+  /** the node that served the page */
   readonly node: string;
   readonly label: string;
-  /** it wants to be left */
+  /** the node wants its clients to leave */
   readonly draining: boolean;
-  /** others that could be used, the best guess first */
+  /** the other usable nodes, best guess first */
   readonly candidates: readonly Candidate[];
 }
 
-/** A candidate is worth going to when it is nearer by this much, and by this share. */
+/** A redirect is worthwhile if the candidate is closer by both this time and this ratio. */
 const GAIN_MS = 10;
 const GAIN_RATIO = 0.2;
 
@@ -43,7 +43,7 @@ export function readNearest(value: unknown): Nearest | null {
   return { node, label: label(region, node), draining: draining === true, candidates: others };
 }
 
-/** The origins of the other nodes, by name or else by address: a session that is lost here goes on there. */
+/** Returns the origins of the other nodes, by name or else by address. A session that is lost here can resume there. */
 export function failoverOrigins(value: unknown): readonly string[] {
   const { node, candidates } = object(value);
   if (!Array.isArray(candidates)) return [];
@@ -56,15 +56,15 @@ export function failoverOrigins(value: unknown): readonly string[] {
 }
 
 /**
- * How near a candidate must be to be worth going to, in milliseconds; 0 or less when none can be.
- * @param own round trip to the own node; undefined when it was not measured
+ * Returns the RTT in ms below which a candidate is worth a redirect, or 0 or less if none can be.
+ * @param own RTT to our own node, undefined if not measured
  */
 export function rttThreshold({ draining }: Nearest, own: number | undefined): number {
   if (draining) return Infinity;
   return own === undefined ? 0 : Math.min(own - GAIN_MS, own * (1 - GAIN_RATIO));
 }
 
-/** @param rtts median round trips by node @returns the candidate to go to, null to stay */
+/** @param rtts median RTT by node @returns the candidate to redirect to, or null to stay */
 export function choose(nearest: Nearest, rtts: ReadonlyMap<string, number>): Candidate | null {
   const threshold = rttThreshold(nearest, rtts.get(nearest.node));
   let best: Candidate | null = null;
@@ -76,7 +76,7 @@ export function choose(nearest: Nearest, rtts: ReadonlyMap<string, number>): Can
   return best;
 }
 
-/** In words, the nearest first. '' when nothing was measured. */
+/** Returns the RTTs as text, closest node first, or '' if nothing was measured. */
 export function describeRtts(nearest: Nearest, rtts: ReadonlyMap<string, number>): string {
   const labels = new Map([[nearest.node, `${nearest.label} (${t('yours')})`], ...nearest.candidates.map(({ node, label }) => [node, label] as const)]);
   const all = [...rtts]
@@ -95,7 +95,7 @@ function label(region: unknown, node: string): string {
   return typeof region === 'string' && region !== '' ? region.slice(0, 48) : node;
 }
 
-/** The origin that a URL is, '' when it is none that a page can be at. */
+/** Returns the origin of a URL, or '' if a page cannot be served from it. */
 function origin(url: unknown): string {
   if (typeof url !== 'string') return '';
   try {

@@ -151,7 +151,7 @@ function content(
 }
 
 function payloadTypes(media: Media): Element[] {
-  // A list of one is a number to the parser.
+  // The parser returns a list with one element as a number.
   const order = String(media.payloads ?? '').split(' ').map(Number);
   const rtpmaps = [...media.rtp].sort((a, b) => order.indexOf(a.payload) - order.indexOf(b.payload));
   return rtpmaps.map((rtp) => {

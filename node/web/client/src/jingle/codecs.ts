@@ -1,7 +1,7 @@
-/** Which video codecs we take and in which order. */
+/** The video codecs that we accept, and their order. */
 import type { Description } from './offer';
 
-/** As presence tells the room, in the order of preference. */
+/** Returns the codecs to announce in presence, in order of preference. */
 export function supportedCodecs(order: readonly string[], mimeTypes: readonly string[]): string[] {
   const can = new Set(mimeTypes.map((type) => type.replace(/^video\//i, '').toLowerCase()));
   return order.map((codec) => codec.toLowerCase()).filter((codec) => can.has(codec));

@@ -50,7 +50,7 @@ export interface Transport {
   candidates: readonly Candidate[];
   /** URL of the bridge channel, '' when there is none */
   channel: string;
-  /** scheme and host of the WebSockets of the node that the transport is of, '' when it is the one that we speak with */
+  /** scheme and host of the WebSockets of the transport's node, '' if it is our current node */
   socket: string;
   /** counts in-place ICE restarts; 0 in an offer */
   generation: number;
@@ -62,7 +62,7 @@ export interface Offer {
   audio: Description;
   video: Description;
   transport: Transport;
-  /** id of the bridge's session, named when a restart is asked for */
+  /** id of the bridge session, sent with a restart request */
   bridgeSession: string;
   startMuted: { audio: boolean; video: boolean };
 }

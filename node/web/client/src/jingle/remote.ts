@@ -19,7 +19,7 @@ export const SCREEN = '2';
 
 const FIRST_SLOT = 3;
 
-/** kbit/s that the browser begins with; its own 300 are a blurred picture for the first seconds */
+/** Initial bitrate in kbit/s. The browser's default of 300 gives blurred video for the first seconds. */
 const START_BITRATE = 800;
 
 export function midOfSlot(index: number): string {
@@ -40,7 +40,7 @@ export interface Remote {
   /** goes up with every description of a session */
   version: number;
   withCandidates?: boolean;
-  /** further lines of our camera's section */
+  /** extra SDP lines for our camera's section */
   camera?: readonly string[];
 }
 
@@ -114,7 +114,7 @@ function section(
   return lines;
 }
 
-/** The description with the bitrate that our encoders begin with. */
+/** Returns the description with the start bitrate for our encoders. */
 function withStartBitrate(description: Description): Description {
   const payloads = description.payloads.map((payload): PayloadType =>
     /^(rtx|red|ulpfec|flexfec-03)$/i.test(payload.name)
@@ -148,7 +148,7 @@ function sessionId(sid: string): number {
   return hash;
 }
 
-/** No value of a stanza may begin a line of its own. */
+/** Prevents a value from a stanza from injecting an SDP line. */
 function clean(line: string): string {
   return line.replace(/[\r\n]+/g, ' ');
 }

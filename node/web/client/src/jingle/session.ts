@@ -73,13 +73,13 @@ export class Session {
     });
   }
 
-  /** The slots as they are now; new ones get their m-lines. */
+  /** Sets the current slots and negotiates m-lines for new ones. */
   setSlots(slots: readonly Slot[]): void {
     this.#slots = slots;
     if (slots.length > this.#negotiated) void this.#run(() => this.#negotiateSlots()).catch(report('source map'));
   }
 
-  /** What we send, null for nothing of that kind. */
+  /** Sets the tracks to send. A null track sends nothing. */
   setTracks(tracks: LocalTracks): void {
     this.#tracks = tracks;
     void this.#run(async () => {
@@ -88,14 +88,14 @@ export class Session {
     }).catch(report('local tracks'));
   }
 
-  /** @returns the jingle element that tells the node that the screen is shared, or no longer */
+  /** @returns the jingle element that adds or removes the screen's source */
   shareScreen(endpoint: string, action: 'source-add' | 'source-remove'): Promise<Element> {
     return this.#run(async () =>
       screenSource(this.offer, this.#connection.localDescription?.sdp ?? '', endpoint, action),
     );
   }
 
-  /** The greatest height that anybody wants of a picture of ours; 0: nobody looks. */
+  /** Sets the greatest height that any receiver wants of one of our videos. 0 means that nobody is watching. */
   constrain(kind: 'camera' | 'screen', maxHeight: number): void {
     this.#maxHeight[kind] = maxHeight;
     void this.#run(() => this.#applyParameters()).catch(report('sender constraints'));
@@ -122,7 +122,7 @@ export class Session {
     });
   }
 
-  /** What has come in, by the statistics of one sender: those of everything take long in a large meeting. */
+  /** Returns receive counters from one sender's statistics. Those of the whole connection are slow in a large meeting. */
   async received(): Promise<Received> {
     const stats = await this.#sender(AUDIO)?.getStats();
     const all = { bytes: 0, checks: 0 };
@@ -134,12 +134,12 @@ export class Session {
     return all;
   }
 
-  /** Whether the browser got hold of a relay. */
+  /** Whether the browser has gathered a relay candidate. */
   relayed(): boolean {
     return this.#connection.localDescription?.sdp.includes(' typ relay') ?? false;
   }
 
-  /** What is known of the packets that go and come. */
+  /** Returns all statistics of the peer connection. */
   async statistics(): Promise<Record<string, unknown>[]> {
     const found: Record<string, unknown>[] = [];
     (await this.#connection.getStats()).forEach((one: Record<string, unknown>) => found.push(one));
@@ -238,7 +238,7 @@ export class Session {
       await sender.setParameters(changed);
     } catch (error) {
       if (!this.#layers || this.#closed) throw error;
-      // This browser knows no such layers.
+      // This browser does not support the scalability mode.
       this.#layers = false;
       const plain = sendParameters(sender.getParameters(), wanted, false);
       if (plain) await sender.setParameters(plain);
@@ -258,7 +258,7 @@ export class Session {
   }
 }
 
-/** What a task of a closed session ends with. */
+/** The error with which the tasks of a closed session reject. */
 export class Closed extends Error {}
 
 function report(what: string): (error: unknown) => void {

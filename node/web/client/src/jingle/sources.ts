@@ -12,8 +12,8 @@ export interface Streams {
 }
 
 /**
- * Encodings of one picture are a SIM group, the smallest first. A browser that makes them by rids lists only their
- * SSRCs; their order is that of the rids.
+ * The encodings of one video form a SIM group, smallest first. A browser that creates them by rids lists only their
+ * SSRCs, in the order of the rids.
  */
 export function streamsOf(media: Media): Streams {
   const ssrcs = [...new Set((media.ssrcs ?? []).map(({ id }) => Number(id)))];
@@ -29,7 +29,7 @@ export function streamsOf(media: Media): Streams {
   return { ssrcs, groups };
 }
 
-/** @param videoType undefined for sound */
+/** @param videoType undefined for audio */
 export function sourceElements(
   { ssrcs, groups }: Streams,
   name: string,

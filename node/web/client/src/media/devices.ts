@@ -7,7 +7,7 @@ import { remember, remembered } from '../settings/storage';
 import { causeOf, explainProblems, type Cause } from './problems';
 import { t } from '../settings/language';
 
-/** What there is to choose from. */
+/** The kinds of device that the user can choose. */
 export type DeviceKind = 'microphone' | 'camera' | 'speaker';
 
 const KINDS: Readonly<Record<DeviceKind, MediaDeviceKind>> = {
@@ -19,10 +19,10 @@ const KINDS: Readonly<Record<DeviceKind, MediaDeviceKind>> = {
 type Track = MediaStreamTrack | null;
 
 export class Devices {
-  /** what the person wants */
+  /** what the user wants */
   readonly microphoneOn = signal(true);
   readonly cameraOn = signal(true);
-  /** what there is */
+  /** the captured tracks */
   readonly microphone = signal<Track>(null);
   readonly camera = signal<Track>(null);
   readonly screen = signal<Track>(null);
@@ -32,12 +32,12 @@ export class Devices {
     camera: signal(remembered('camera')),
     speaker: signal(remembered('speaker')),
   };
-  /** all devices that the browser names; names come with the permission to use one */
+  /** all devices that the browser lists; labels appear once a permission is granted */
   readonly known = signal<readonly MediaDeviceInfo[]>([]);
-  /** why what is wanted is not there */
+  /** why a wanted device is unavailable */
   readonly #causes = { camera: signal<Cause | null>(null), microphone: signal<Cause | null>(null) };
   readonly #screenProblem = signal('');
-  /** all that is wrong, for people */
+  /** all problems, as messages for the user */
   readonly problems = computed(() => [
     ...explainProblems({ camera: this.#causes.camera.value, microphone: this.#causes.microphone.value }),
     ...(this.#screenProblem.value === '' ? [] : [this.#screenProblem.value]),
@@ -64,7 +64,7 @@ export class Devices {
     return this.known.value.filter((device) => device.kind === KINDS[kind] && device.deviceId !== '');
   }
 
-  /** Takes what is wanted, with one question for both. Never rejects: what is not there is off. */
+  /** Captures the wanted devices with one permission prompt. Never rejects: an unavailable device is turned off. */
   start(): Promise<void> {
     return this.#run(async () => {
       const audio = this.microphoneOn.value && !this.microphone.value;
@@ -109,13 +109,13 @@ export class Devices {
     return this.#run(async () => {
       const held = kind === 'camera' ? this.camera : this.microphone;
       if (!held.value) return;
-      // Before the next is taken: some browsers open one microphone at a time.
+      // Release first: some browsers open only one microphone at a time.
       this.#release(held);
       await this.#acquire(kind === 'camera' ? 'video' : 'audio');
     });
   }
 
-  /** Asks which screen to share and shares it; does nothing when the person decides otherwise. */
+  /** Lets the user pick a screen and shares it. Does nothing if the user cancels. */
   async shareScreen(): Promise<void> {
     if (this.screen.value) return;
     try {
@@ -130,12 +130,12 @@ export class Devices {
       this.screen.value = track;
       this.#screenProblem.value = '';
     } catch (error) {
-      // Not allowed is what browsers say when the person chose none.
+      // Browsers report a cancelled picker as NotAllowedError.
       if (nameOf(error) !== 'NotAllowedError') this.#screenProblem.value = t('The screen could not be shared.');
     }
   }
 
-  /** The person has read what is wrong. */
+  /** Clears the problems after the user has read them. */
   forgetProblems(): void {
     this.#causes.camera.value = null;
     this.#causes.microphone.value = null;
@@ -221,7 +221,7 @@ export class Devices {
       if (this.cameraOn.value) this.camera.value = video;
       else video.stop();
     }
-    // Only now may the browser tell their names.
+    // The browser reveals device labels only now.
     void this.#list();
   }
 

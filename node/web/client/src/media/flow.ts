@@ -1,23 +1,23 @@
 /**
- * Whether the node still sends. Media that flowed and does not come any more is missed at once. Where next to nothing comes, because everybody is
- * muted, the node's connectivity checks are left, one a second.
+ * Detects whether the node is still sending. Media that was flowing and stops is noticed quickly. If almost nothing
+ * arrives because everybody is muted, the node's ICE connectivity checks remain, one per second.
  */
 export type Flow = 'flows' | 'stopped' | undefined;
 
-/** What has come in all. */
+/** Cumulative receive counters. */
 export interface Received {
   bytes: number;
-  /** of ICE and answers to the own ones, 0 where the browser does not count them */
+  /** ICE checks and responses to our own, 0 if the browser does not count them */
   checks: number;
 }
 
-/** How often it is looked at, in milliseconds. */
+/** In milliseconds. */
 const POLL_INTERVAL = 500;
-/** Looks one after the other that found media: then it flows. */
+/** Media is flowing after this many consecutive polls with media. */
 const FLOWING_POLLS = 4;
-/** Looks one after the other that found none: then it has stopped. */
+/** Media has stopped after this many consecutive polls without it. */
 const STOPPED_POLLS = 2;
-/** Looks one after the other that found nothing at all. Checks are 1.2 s apart at most. */
+/** The node is silent after this many consecutive polls without any packet. Checks are at most 1.2 s apart. */
 const SILENT_POLLS = 3;
 
 export class FlowWatch {
@@ -27,7 +27,7 @@ export class FlowWatch {
   #silent = 0;
   #stopped = false;
 
-  /** @returns what has changed, undefined for nothing */
+  /** @returns the new state, or undefined if it is unchanged */
   poll(received: Received): Flow {
     const media = received.bytes !== this.#received.bytes;
     const heard = media || received.checks !== this.#received.checks;
@@ -44,8 +44,8 @@ export class FlowWatch {
 }
 
 /**
- * @param received what has come in all
- * @returns what ends it
+ * @param received returns the cumulative counters
+ * @returns a function that stops watching
  */
 export function watchFlow(received: () => Promise<Received>, changed: (flows: boolean) => void): () => void {
   const watch = new FlowWatch();

@@ -1,8 +1,8 @@
-/** How loud a microphone is. */
+/** The audio level of a microphone. */
 
 /**
- * @param onLevel is called some times a second with a level from 0 (silence) to 1
- * @returns ends it
+ * @param onLevel is called several times a second with a level from 0 (silence) to 1
+ * @returns a function that stops watching
  */
 export function watchLevel(track: MediaStreamTrack, onLevel: (level: number) => void): () => void {
   if (typeof AudioContext === 'undefined') return () => undefined;
@@ -15,7 +15,7 @@ export function watchLevel(track: MediaStreamTrack, onLevel: (level: number) => 
     analyser.getFloatTimeDomainData(samples);
     onLevel(loudness(samples));
   }, 100);
-  // Some browsers measure nothing before the person did something on the page.
+  // Some browsers suspend an AudioContext until the user interacts with the page.
   const wake = (): void => void context.resume();
   wake();
   addEventListener('pointerdown', wake);

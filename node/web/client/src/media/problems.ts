@@ -1,4 +1,4 @@
-/** What keeps microphone and camera from working, what that means and what to do, in words for people. */
+/** Messages for the user about microphone and camera errors: the cause, the effect and the remedy. */
 import { t } from '../settings/language';
 
 export type Cause = 'refused' | 'missing' | 'busy' | 'insecure' | 'disconnected' | 'failed';
@@ -24,7 +24,7 @@ export function causeOf(error: unknown): Cause {
   return (error instanceof Error && CAUSES[error.name]) || 'failed';
 }
 
-/** One text when both have the same cause, else one for each. */
+/** Returns one message if both devices have the same cause, else one for each. */
 export function explainProblems(causes: Readonly<Record<Captured, Cause | null>>): string[] {
   const { camera, microphone } = causes;
   if (camera !== null && camera === microphone) return [explain(camera, ['camera', 'microphone'])];

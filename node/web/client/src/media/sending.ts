@@ -1,12 +1,12 @@
-/** How we send, from what receivers want of us. */
+/** Derives the sender parameters from what the receivers want. */
 
 export interface Wanted {
   kind: 'camera' | 'screen';
   /** codec that is sent, e.g. VP8 */
   codec: string;
-  /** SenderSourceConstraints: 0 when nobody looks, undefined when nothing was said */
+  /** from SenderSourceConstraints: 0 if nobody is watching, undefined before the first message */
   maxHeight: number | undefined;
-  /** size of the captured picture, 0 x 0 when unknown */
+  /** size of the captured video, 0 x 0 if unknown */
   captured: { width: number; height: number };
 }
 
@@ -14,15 +14,15 @@ export interface Wanted {
 const ENCODINGS = 3;
 const SCREEN_BITRATE = 2_500_000;
 
-/** Bit/s for a picture of so many lines. */
+/** Returns the maximum bitrate in bit/s for a video height. */
 function bitrate(height: number): number {
   if (height <= 180) return 200_000;
   return height <= 360 ? 500_000 : 1_500_000;
 }
 
 /**
- * What the encodings divide the captured size by, the smallest picture first. Chromium makes fewer of small pictures and
- * leaves out the last ones, so these must not be the large ones.
+ * Returns the encodings' scale factors, smallest encoding first. For small video Chromium creates fewer encodings and
+ * omits the last ones, so those must not be the large ones.
  */
 function scales({ width, height }: Wanted['captured']): readonly number[] {
   const pixels = width * height;
@@ -31,9 +31,9 @@ function scales({ width, height }: Wanted['captured']): readonly number[] {
 }
 
 /**
- * @param current the sender's parameters as the browser gave them
- * @param layers whether the browser may be told of layers within a stream (scalabilityMode)
- * @returns parameters to set, undefined when they are right already
+ * @param current the sender's current parameters
+ * @param layers whether scalabilityMode may be set
+ * @returns the parameters to set, or undefined if nothing changes
  */
 export function sendParameters(
   current: RTCRtpSendParameters,
@@ -56,19 +56,19 @@ export function sendParameters(
   return { ...current, encodings: next, ...(preference === undefined ? {} : { degradationPreference: preference }) };
 }
 
-/** Sound goes before pictures where the network, or the browser, has to choose. */
+/** Gives audio priority over video in the browser and in the network. */
 export function audioParameters(current: RTCRtpSendParameters): RTCRtpSendParameters | undefined {
   const high: Partial<RTCRtpEncodingParameters> = { priority: 'high', networkPriority: 'high' };
   if (current.encodings.every(({ priority }) => priority === 'high')) return undefined;
   return { ...current, encodings: current.encodings.map((encoding) => ({ ...encoding, ...high })) };
 }
 
-/** Layers in time let a receiver on a thin line have fewer pictures a second instead of none. */
+/** Temporal layers let a receiver with a congested downlink get a lower frame rate instead of no video. */
 function simulcast(index: number, { maxHeight, captured, codec }: Wanted, layers: boolean): RTCRtpEncodingParameters {
   const scale = scales(captured)[index];
   if (scale === undefined) return { active: false, scaleResolutionDownBy: 1 };
   const height = (captured.height || 720) / scale;
-  // The smallest goes on as long as anybody looks.
+  // The smallest encoding stays active as long as anybody is watching.
   const active = maxHeight === undefined || (maxHeight > 0 && (index === 0 || height <= maxHeight));
   const encoding = { active, scaleResolutionDownBy: scale, maxBitrate: bitrate(height) };
   return layers && /^vp8$/i.test(codec) ? ({ ...encoding, scalabilityMode: 'L1T3' } as RTCRtpEncodingParameters) : encoding;

@@ -1,13 +1,13 @@
-/** What is said in the room: chat, private messages, the subject. */
+/** The room's chat, private messages and subject. */
 import { randomHex } from '../settings/random';
 import { chatMessage, privateMessage, readMessage, subjectMessage, type RoomMessage } from '../xmpp/muc';
 import type { State } from './state';
 
-/** Letters of the longest message that is sent. */
+/** In characters. */
 export const MAX_MESSAGE_LENGTH = 4_000;
 
 export class Conversation {
-  /** @param subject of rooms that have none */
+  /** @param subject the default for a room without a subject */
   constructor(
     private readonly state: State,
     private readonly room: string,
@@ -18,8 +18,8 @@ export class Conversation {
   }
 
   /**
-   * @param to endpoint id of the only one who shall read it, '' for all
-   * @returns whether it was sent
+   * @param to endpoint id of a private message's recipient, '' for everyone
+   * @returns whether the message was sent
    */
   sendMessage(body: string, to: string): boolean {
     if (body.trim() === '' || body.length > MAX_MESSAGE_LENGTH) return false;
@@ -29,12 +29,12 @@ export class Conversation {
     }
     const id = randomHex(8);
     this.send(privateMessage(this.room, to, id, body));
-    // The room sends it to nobody else, so not to us.
+    // The room does not echo a private message.
     this.#add(this.state.endpoint.value, body, id, to);
     return true;
   }
 
-  /** Takes a message of the room. */
+  /** Handles a message from the room. */
   take(stanza: Element): void {
     const message = readMessage(stanza);
     if (!message) return;
@@ -49,14 +49,14 @@ export class Conversation {
     this.#add(message.nick, message.body, message.id, message.kind === 'private' ? this.state.endpoint.value : '');
   }
 
-  /** Takes what was said before we came, unless we heard it: who joins anew after a loss is told again. */
+  /** Adds a message from the room's history unless it is already known. The history is sent again after a rejoin. */
   #addFromHistory({ nick, name, id, body }: RoomMessage, time: Date): void {
     const { state } = this;
     if (id !== '' && state.chat.value.some((line) => line.id === id)) return;
     state.addChat({ from: nick, name: state.name(nick) || name, own: nick === state.endpoint.value, private: false, to: '', reader: '', body, time, id });
   }
 
-  /** @param to endpoint id of a private message's reader, '' for all */
+  /** @param to endpoint id of a private message's recipient, '' for everyone */
   #add(from: string, body: string, id: string, to: string): void {
     const { state } = this;
     const own = from === state.endpoint.value;
@@ -64,7 +64,7 @@ export class Conversation {
     state.addChat({ from, name: state.name(from), own, private: to !== '', to: reader, reader: state.name(reader), body, time: new Date(), id });
   }
 
-  /** A room without a subject takes the one that the link or the node's configuration gives, if we may set it. */
+  /** If the room has no subject and we are a moderator, sets the one from the link or the node's configuration. */
   #setSubject(subject: string): void {
     this.state.subject.value = subject || this.subject;
     if (subject === '' && this.subject !== '' && this.state.moderator.value) {

@@ -1,4 +1,4 @@
-/** Conditions, ours and XMPP's, in words for people. */
+/** Messages for the user about error conditions, both XMPP's and our own. */
 import { t } from '../settings/language';
 export const MESSAGES: Readonly<Record<string, string>> = {
   'conference-request': 'The meeting could not be opened. Trying again …',
@@ -19,19 +19,19 @@ export const MESSAGES: Readonly<Record<string, string>> = {
   'wrong-region': 'This meeting may not be held on this server. Join again to be taken to one in its region.',
 };
 
-/** what the node says to those who may come in with a host */
+/** The node's reason for a guest who must wait for a host. */
 export const NO_HOST = 'the host is not here yet';
-/** what it says to guests where only those enter who have logged in */
+/** The node's reason for a guest when only logged-in users may join. */
 const NO_GUESTS = 'log in to enter';
 
-/** @param why what the node says to those who may not come in yet */
+/** @param why the node's reason why the user cannot join yet */
 export function explainWait(why: string): string {
   if (why === NO_HOST) return t('Waiting for the host. You will join as soon as the host arrives.');
   if (why === NO_GUESTS) return t('Log in to join this meeting.');
   return explain('forbidden', why);
 }
 
-/** @param reason what somebody gave as the reason, '' when nobody did */
+/** @param reason the stated reason, '' for none */
 export function explain(condition: string, reason = ''): string {
   const known = MESSAGES[condition];
   const message = known === undefined ? t('The meeting could not be joined ({condition}).', { condition }) : t(known);

@@ -1,26 +1,27 @@
 /**
- * The node invites whoever has company to a media session, at once. When no sound and picture come the page says so, and while there is
- * no invitation it asks: by joining the room once more, which changes nothing for the others, and at last by a new stream.
+ * The node offers a media session as soon as a participant is not alone. If no audio or video arrives, the page shows a
+ * notice. While there is no offer it retries: first by repeating the join presence, which the others do not notice, and
+ * finally with a new stream.
  */
 import { computed, effect } from '@preact/signals';
 import type { State } from './state';
 
-/** After that it is said that we wait, and asked. */
+/** After this time the page shows the notice and retries. */
 export const LATE_AFTER = 5_000;
-/** until it is asked again: a node holds back an invitation to who had many for up to 10 s */
+/** Time between retries. A node delays an offer by up to 10 s for a client that has had many. */
 export const RETRY_DELAY = 12_000;
-/** Then a new stream is tried. */
+/** After this many retries a new stream is opened. */
 export const MAX_RETRIES = 3;
 const RETRY_DELAY_MAX = 120_000;
 
 export interface InvitationRetry {
-  /** Joins the room once more. */
+  /** Repeats the join presence. */
   ask(): void;
-  /** Begins with a new stream. */
+  /** Opens a new stream. */
   restart(): void;
 }
 
-/** @returns what ends it */
+/** @returns a function that stops waiting */
 export function awaitInvitation(state: State, { ask, restart }: InvitationRetry): () => void {
   const waits = computed(
     () =>

@@ -1,6 +1,6 @@
 /**
- * The way into a room: the focus is asked for it and the room entered in one go. Who may not open it waits for a host, or logs in: both are asked again
- * every few seconds, so whoever waits comes in by itself.
+ * Joins a room: sends the conference request and the join presence together. A user who may not create the room waits
+ * for a host or logs in. Both requests are repeated every few seconds, so a waiting user joins automatically.
  */
 import type { RoomPresence } from '../xmpp/muc';
 import { readConferenceIq } from '../xmpp/conference';
@@ -11,27 +11,27 @@ import type { State } from './state';
 
 const RETRY_DELAY = 1_000;
 const RETRY_DELAY_MAX = 30_000;
-/** Who waits for a host asks again after that, a little sooner or later than others. */
+/** A user who waits for a host retries after this time, with jitter. */
 export const HOST_POLL_INTERVAL = 5_000;
 
 export interface JoinTransport {
   request(iq: Element): Promise<Element>;
-  /** Sends the presence that joins. */
+  /** Sends the join presence. */
   join(): void;
   inside(): boolean;
-  /** One will not come in. */
+  /** The join has been rejected for good. */
   closed(reason: string): void;
-  /** There is no answer: another stream is to be tried. */
+  /** The request failed, and a new stream should be tried. */
   failed(): void;
 }
 
 export class JoinFlow {
   password = '';
-  /** why the password is asked for, when none was tried */
+  /** the message for the password prompt if no password has been tried */
   #why = '';
-  /** what the focus said: the room is ready */
+  /** the focus has reported the room as ready */
   #ready = false;
-  /** counts requests: only the latest one matters */
+  /** numbers the requests; only the latest one matters */
   #latest = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -41,7 +41,7 @@ export class JoinFlow {
     private readonly transport: JoinTransport,
   ) {}
 
-  /** Asks for the room and enters it at once, if one is not inside; an answer that it is not ready yet comes before the room's refusal. */
+  /** Sends the conference request and, unless already in the room, the join. A "not ready" response arrives before the room's error. */
   async enter(): Promise<void> {
     this.stop();
     const mine = this.#latest;
@@ -63,7 +63,7 @@ export class JoinFlow {
     }
   }
 
-  /** The room does not let one in. */
+  /** Handles the room's rejection of the join. */
   refused({ condition, waits, reason }: RoomPresence): void {
     if (condition === 'not-authorized') {
       this.#cancelRetry();
@@ -77,7 +77,7 @@ export class JoinFlow {
     }
   }
 
-  /** One was in a room that has turned out to be locked. A password that one gave was not the room's. */
+  /** Handles removal from a room that turned out to be locked. Any password that was given was wrong. */
   lockedOut(): void {
     this.password = '';
     this.#why = explain('locked-out');
@@ -111,7 +111,7 @@ export class JoinFlow {
     }
   }
 
-  /** Focus and room both say so: the first answer counts. */
+  /** Both the focus and the room report this. The first report starts the retry timer. */
   #wait(why: string): void {
     this.state.waiting.value = why;
     this.state.phase.value = 'waiting';

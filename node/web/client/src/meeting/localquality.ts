@@ -1,4 +1,4 @@
-/** Our own line: what the node says that it has no room for, and what the browser knows to be lost. */
+/** The quality of our own connection: downlink congestion as the node reports it, and uplink loss from the browser's statistics. */
 import { LossReporter, readSent } from '../bridge/uplinkloss';
 import type { ConnectionQuality } from './quality';
 import type { State } from './state';
@@ -14,7 +14,7 @@ export class LocalQuality {
     private readonly quality: ConnectionQuality,
   ) {}
 
-  /** @param reduced sources that come smaller than we want @param suspended those that do not come */
+  /** @param reduced sources that the node sends smaller than requested @param suspended sources that it does not send */
   setLimitedSources(reduced: readonly string[], suspended: readonly string[]): void {
     const before = this.state.suspended.value;
     if (suspended.length !== before.size || suspended.some((source) => !before.has(source))) this.state.suspended.value = new Set(suspended);
@@ -22,7 +22,7 @@ export class LocalQuality {
     this.#update();
   }
 
-  /** Measures what is lost of what we send, and tells the others. @returns what ends that */
+  /** Measures our uplink loss and reports it to the others. @returns a function that stops measuring */
   measure(statistics: () => Promise<Record<string, unknown>[]>, send: (message: object) => void): () => void {
     const losses = new LossReporter();
     let over = false;
@@ -33,7 +33,7 @@ export class LocalQuality {
         if (message) send(message);
         this.#lossy = losses.lossy;
         this.#update();
-      }).catch((error: unknown) => console.warn('line not measured', error));
+      }).catch((error: unknown) => console.warn('uplink loss not measured', error));
     }, STATS_INTERVAL);
     return () => {
       over = true;

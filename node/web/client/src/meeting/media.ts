@@ -24,7 +24,7 @@ import { Sizes } from './sizes';
 import type { State } from './state';
 import { explainUnreachable } from './unreachable';
 
-/** Who takes part in a Jingle exchange. */
+/** The parties of a Jingle exchange. */
 export interface Context {
   /** own endpoint id */
   endpoint: string;
@@ -36,20 +36,20 @@ export interface Context {
 
 const RESTART_MIN = 2_000;
 const RESTART_MAX = 60_000;
-/** A session that was connected for so long makes the next restart quick again. */
+/** A session that was connected for this long resets the restart back-off. */
 const STABLE_AFTER = 30_000;
-/** An ICE restart may take so long: the node that took a session over makes one by itself. */
+/** How long an ICE restart may take. A node that takes over a session starts one by itself. */
 const ICE_RESTART_TIMEOUT = 3_000;
 
-/** What the meeting gives and takes. */
+/** What the media session needs from the meeting. */
 export interface MediaHost {
-  /** Sends an IQ and gives its result. */
+  /** Sends an IQ and resolves with its result. */
   request(iq: Element): Promise<Element>;
-  /** The node does not take our screen. */
+  /** The node rejected our screen's source. */
   screenRefused(): void;
   /** Our session moves to the node with these WebSockets. */
   moves(base: string): void;
-  /** Media stopped that came in, or comes again. */
+  /** Incoming media has stopped or resumed. */
   flows(flowing: boolean): void;
 }
 
@@ -98,11 +98,11 @@ export class MediaRoom {
         this.#transportInfo(session, jingle);
         break;
     }
-    // Everything else is about sources, which come by maps here.
+    // All other actions concern sources, which we learn from source maps instead.
     return answer(iq);
   }
 
-  /** Lets the node tell of the network. @returns what ends that */
+  /** Subscribes to the node's topology messages. @returns a function that unsubscribes */
   watchNetwork(): () => void {
     this.#watching = true;
     this.#channel?.send(topologyRequest(true));
@@ -113,7 +113,7 @@ export class MediaRoom {
     };
   }
 
-  /** A participant is gone: nothing that is still mapped is theirs. */
+  /** Frees the slots of a participant who has left. */
   gone(endpoint: string): void {
     this.#quality.forget(endpoint);
     const slots = this.state.slots.value;
@@ -121,7 +121,7 @@ export class MediaRoom {
     this.state.slots.value = slots.map((slot) => (slot.owner === endpoint ? { ...slot, owner: '', source: '' } : slot));
   }
 
-  /** Our socket is open again. Media that is not lost its way: our address has changed. @param moved at another node */
+  /** The XMPP stream has resumed. If media is still silent, our address has probably changed. @param moved it resumed at another node */
   resumed(moved: boolean): void {
     const session = this.#session;
     if (!session || !this.#silent) return;
@@ -130,7 +130,7 @@ export class MediaRoom {
     else this.#restartIce(session);
   }
 
-  /** Our addresses are others: the session goes on over them. A node that does not grant it, or whose way is none, is asked for a fresh one. */
+  /** Requests an ICE restart over our new addresses. If the node rejects it or it does not connect, requests a new session. */
   #restartIce(session: Session): void {
     const context = this.#context;
     if (session !== this.#session || !context) return;
@@ -215,7 +215,7 @@ export class MediaRoom {
     }
   }
 
-  /** Tells the node when the screen comes and goes. @param announced whether it knows of it already */
+  /** Signals to the node when screen sharing starts and stops. @param announced whether the node already knows the screen's source */
   #followScreen(session: Session, context: Context, announced: boolean): void {
     let last: Promise<unknown> = Promise.resolve();
     this.#stop.push(
@@ -288,11 +288,11 @@ export class MediaRoom {
       case 'topology':
         if (this.#watching) this.state.topology.value = message.topology;
         return;
-      case 'hello': // of a new channel, which tells anew who is lost
+      case 'hello': // a new channel, on which the node reports lost participants again
         this.state.lost.value = new Set();
         this.#localQuality.setLimitedSources([], []);
         return;
-      case 'line':
+      case 'downlink':
         this.#localQuality.setLimitedSources(message.reduced, message.suspended);
         return;
       case 'loss':
@@ -343,7 +343,7 @@ export class MediaRoom {
     this.#scheduleRestart(session, 'connectivity-error');
   }
 
-  /** Ends the session and asks for a fresh one, after a while that grows with every failure. */
+  /** Ends the session and requests a new one, with exponential back-off. */
   #scheduleRestart(session: Session, reason: string): void {
     if (this.#connectedAt > 0 && Date.now() - this.#connectedAt > STABLE_AFTER) this.#restartDelay = RESTART_MIN;
     this.#connectedAt = 0;

@@ -1,15 +1,16 @@
 /**
- * A meeting: joins the room and holds it until the person leaves. It wires the XMPP stream, the room, the media
- * session and the devices to the state that the page shows; what each of them decides is in its own module.
+ * A meeting: joins the room and stays in it until the user leaves. It wires the XMPP stream, the room, the media
+ * session and the devices to the state that the page shows. The logic of each is in its own module.
  *
- * The stream is opened while the person still looks at the page before joining, and the room is asked for and entered
- * in one go: from the click to the node's offer is one round trip.
+ * The stream is opened while the user is still on the prejoin screen, and the conference request and the join are sent
+ * together. It takes one round trip from the click to the node's offer.
  *
- * `join.ts` gets through the door, `person.ts` says who comes.
+ * `join.ts` joins the room, and `person.ts` holds the user's identity.
  *
- * Three things can be lost, each with its own way back: the socket (the stream resumes, nothing else notices), the
- * stream (joined anew with a new endpoint id, for as long as it takes), the media session (the node is asked for a
- * fresh one, and again when none comes). A node that shuts down ends the stream; `ticket.ts` brings rights and room back.
+ * Three things can be lost, each with its own recovery: the socket (the stream resumes, and nothing else notices), the
+ * stream (the page rejoins with a new endpoint id, retrying indefinitely), and the media session (the page requests a
+ * new one, and again if none is offered). A node that shuts down ends the stream; `ticket.ts` then restores roles and
+ * room.
  */
 import { batch, effect } from '@preact/signals';
 import { receivable, supportedCodecs } from '../jingle/codecs';
@@ -49,7 +50,7 @@ import { t } from '../settings/language';
 const REJOIN_MAX = 10_000;
 const LEAVE_WAIT = 1_000;
 const NOTICE_DURATION = 6_000;
-/** A stream that was opened before joining is not kept for longer. */
+/** A stream that was opened on the prejoin screen is closed after this time. */
 const PREPARED_TIMEOUT = 300_000;
 /** XEP-0045: removed because the service shuts down */
 const SHUTDOWN = '332';
@@ -74,7 +75,7 @@ export class Meeting {
   #rejoin: ReturnType<typeof setTimeout> | undefined;
   #notice: ReturnType<typeof setTimeout> | undefined;
   #joined = false;
-  /** our sources as the room knows them */
+  /** our sources as last announced in presence */
   #announced = '';
   #left: (() => void) | undefined;
   #stop: (() => void)[] = [];
@@ -82,7 +83,7 @@ export class Meeting {
   constructor(
     readonly config: Config,
     readonly roomNode: string,
-    /** of the link, '' for none */
+    /** the link's token, '' for none */
     token = '',
   ) {
     this.room = `${roomNode}@${config.hosts.muc}`;
@@ -112,7 +113,7 @@ export class Meeting {
     this.media = new MediaRoom(this.state, this.devices, config.codecs, {
       request: (iq) => this.#request(iq),
       moves: (base) => this.#stream?.move(base),
-      // A machine that is gone, or hangs, closes no socket.
+      // A machine that is down or hangs closes no socket.
       flows: (flowing) => (flowing ? this.#stream?.trust() : this.#stream?.suspect()),
       screenRefused: () => {
         this.devices.stopScreen();
@@ -144,7 +145,7 @@ export class Meeting {
     void this.devices.start();
     this.#stop.push(
       effect(() => this.#announce(this.#sources())),
-      // As Jitsi's clients do it: who speaks has been called.
+      // Like Jitsi clients, lower our hand when we become the dominant speaker.
       effect(() => {
         const { dominant, endpoint, hand } = this.state;
         if (dominant.value !== '' && dominant.value === endpoint.value && hand.peek()) this.raiseHand(false);
@@ -161,7 +162,7 @@ export class Meeting {
     else if (this.#bound) void this.#joinFlow.enter();
   }
 
-  /** Tries to get into a room that wants a password. */
+  /** Retries the join with a password. */
   enterPassword(password: string): void {
     if (this.state.phase.value !== 'password') return;
     this.#joinFlow.password = password;
@@ -170,8 +171,8 @@ export class Meeting {
   }
 
   /**
-   * @param to endpoint id of the only one who shall read it, '' for all
-   * @returns whether it was sent
+   * @param to endpoint id of a private message's recipient, '' for everyone
+   * @returns whether the message was sent
    */
   submit(body: string, to = ''): boolean {
     return this.#joined && this.#conversation.sendMessage(body, to);
@@ -182,15 +183,15 @@ export class Meeting {
     if (this.#joined) this.#sendPresence(false);
   }
 
-  /** The password that others need to come in, '' for none; for moderators. */
+  /** Returns the room's password, '' for none. For moderators only. */
   async password(): Promise<string> {
     return readPassword(await this.#request(configurationIq(this.room)));
   }
 
-  /** @param password '' for none. Rejects when the room does not take it. */
+  /** Sets the room's password, '' for none. Rejects if the room does not accept it. */
   async lock(password: string): Promise<void> {
     await this.#request(passwordIq(this.room, password));
-    // Who comes back after a loss needs it too.
+    // We need it ourselves to rejoin after a lost connection.
     this.#joinFlow.password = password;
   }
 
@@ -199,7 +200,7 @@ export class Meeting {
     this.state.phase.value = 'left';
     this.#ticket.forget();
     this.devices.stop();
-    // The media session ends last: a node that sees it end before the farewell would offer another one.
+    // End the media session last: a node that sees it end before we leave would offer another one.
     if (joined) {
       this.#stream?.send(leavePresence(this.room, this.state.endpoint.value));
       await new Promise<void>((resolve) => {
@@ -210,12 +211,12 @@ export class Meeting {
     this.#finish();
   }
 
-  /** The network is back: not a moment is waited. */
+  /** Skips the back-off because the network is back. */
   reconnectNow(): void {
     this.#stream?.reconnectNow();
   }
 
-  /** The page goes away. */
+  /** Leaves without waiting, because the page is being unloaded. */
   leaveAtOnce(): void {
     if (this.#joined) this.#stream?.send(leavePresence(this.room, this.state.endpoint.value));
     this.#stream?.close();
@@ -279,7 +280,7 @@ export class Meeting {
       .then((services) => (this.media.iceServers = readServices(services)))
       .catch(() => undefined);
     if (this.state.phase.value === 'password') {
-      // A join could open the room before its people are back from a restart.
+      // A join could create the room before its participants are back from a restart.
       this.state.ending.value = '';
       this.state.reconnecting.value = false;
     } else if (this.state.phase.value !== 'ready') {
@@ -315,7 +316,7 @@ export class Meeting {
     };
   }
 
-  /** Tells the room what our sources do, whenever that changes. */
+  /** Announces our sources to the room if they have changed. */
   #announce(sources: SourceInfo): void {
     if (this.#joined && JSON.stringify(sources) !== this.#announced) this.#sendPresence(false);
   }
@@ -328,7 +329,7 @@ export class Meeting {
     else this.#rejoinLater(explain('connection-lost'));
   }
 
-  /** The link's token does not count: the person decides how to go on. */
+  /** Handles a link whose token is not valid. The user decides how to continue. */
   #tokenRejected(why: string): void {
     this.person.refuse(why);
     if (this.state.phase.value === 'ready') {
@@ -340,7 +341,7 @@ export class Meeting {
     }
   }
 
-  /** Joins anew, later each time it fails. */
+  /** Rejoins with a new stream, with exponential back-off. */
   #rejoinLater(reason: string): void {
     this.#joined = false;
     this.#joinFlow.stop();
@@ -426,7 +427,7 @@ export class Meeting {
       this.state.reconnecting.value = false;
       this.state.ending.value = '';
     });
-    // What changed between asking to join and being in.
+    // Announce what changed while the join was pending.
     this.#announce(this.#sources());
   }
 

@@ -1,4 +1,4 @@
-/** What moderators do to others, and what is said to whom it is done. */
+/** Moderator actions, and the notices for the participants whom they affect. */
 import { t } from '../settings/language';
 import { grantIq, kickIq, muteIq, type Muted } from '../xmpp/moderation';
 import { FOCUS } from './requests';
@@ -31,7 +31,7 @@ export class Moderation {
   }
 }
 
-/** @param by endpoint id of who did it */
+/** @param by endpoint id of the moderator */
 export function explainMuted(state: State, what: Muted, by: string): string {
   const name = state.name(by) || t('A moderator');
   switch (what) {

@@ -1,4 +1,4 @@
-/** What the page tells of the nodes behind a meeting, in words. */
+/** The contents of the network dialog: the nodes behind a meeting. */
 import { t } from '../settings/language';
 import type { Link, Topology } from '../bridge/topology';
 import { milliseconds } from '../homing/nearest';
@@ -8,7 +8,7 @@ export interface NodeSummary {
   readonly label: string;
   readonly own: boolean;
   readonly alive: boolean;
-  /** how many of the meeting are there */
+  /** number of the meeting's participants at the node */
   readonly people: number;
 }
 
@@ -25,9 +25,9 @@ export interface PersonSummary {
   readonly endpoint: string;
   /** label of their node */
   readonly node: string;
-  /** which way their picture comes */
+  /** route of their camera's video */
   readonly video: string;
-  /** the same of their screen, '' when they share none */
+  /** route of their screen, '' if they share none */
   readonly screen: string;
 }
 
@@ -75,7 +75,7 @@ function describeRoute(path: readonly string[], label: (node: string) => string)
   return path.map(label).join(' → ');
 }
 
-/** Nodes are called by their regions; where two share one, by their names too. */
+/** Nodes are labelled by region, and also by name if two share a region. */
 function labels({ nodes }: Topology): (node: string) => string {
   return (name) => {
     const region = nodes.find((node) => node.name === name)?.region ?? '';
@@ -84,7 +84,7 @@ function labels({ nodes }: Topology): (node: string) => string {
   };
 }
 
-/** Both ends tell of a link. Ours are told as our node sees them, the others by whoever comes first. */
+/** Both ends report a link. For our own links our node's report is used, for the others the first one. */
 function pairs({ self, links }: Topology): Link[] {
   const found = new Map<string, Link>();
   for (const link of links) {

@@ -1,6 +1,7 @@
 /**
- * Who one is to the node: a guest, whoever a link's token is for, or whoever has logged in with a name and a password. Of that the node makes a session,
- * which is said with every conference request and counts for later meetings too.
+ * The user's identity at the node: a guest, the subject of a link's token, or a user who has logged in with a password.
+ * The node issues a session token for it, which is sent with every conference request and is also valid for later
+ * meetings.
  */
 import { signal } from '@preact/signals';
 import type { Config } from '../settings/config';
@@ -13,16 +14,16 @@ import { errorText, type RequestError } from '../xmpp/iq';
 import { logIn } from '../xmpp/login';
 
 export interface PersonHost {
-  /** by the stream of the meeting */
+  /** Sends an IQ on the meeting's stream. */
   request(iq: Element): Promise<Element>;
-  /** The conference is to be requested anew. */
+  /** The identity has changed, so the conference request must be repeated. */
   changed(): void;
 }
 
 export class Person {
   /** '' for a guest */
   readonly name = signal('');
-  /** why the token of the link does not count, '' when nobody has said so */
+  /** why the link's token was rejected, '' if it was not */
   readonly refused = signal('');
   #token: string;
   readonly #machine = randomHex(16);
@@ -42,31 +43,31 @@ export class Person {
     return this.#token;
   }
 
-  /** What a token says counts more than who logged in before. */
+  /** The link's token takes precedence over an earlier login. */
   get session(): string {
     return this.#token === '' ? remembered('session') : '';
   }
 
-  /** The conference request: who comes, and wants into the room. */
+  /** Builds the conference request for this identity. */
   request(session = this.session): Element {
     return conferenceIq(this.config.hosts.focus, this.room, this.#machine, session);
   }
 
-  /** The node says who one is. */
+  /** Stores the identity that the node has confirmed. */
   known({ identity, session }: ConferenceResponse): void {
     if (this.#token === '') keepToken('');
     this.name.value = identity.slice(0, 80);
     if (session !== '') remember('session', session);
   }
 
-  /** The node does not take the token: one goes on as before it came. It is tried once more when the page is loaded anew. */
+  /** Falls back to the previous identity after the node rejected the token. A reload tries the token once more. */
   refuse(why: string): void {
     this.#token = '';
     this.refused.value = why;
     this.name.value = nameIn(this.session);
   }
 
-  /** The session does not count any more. */
+  /** Forgets a session token that is no longer valid. */
   forget(): void {
     remember('session', '');
     this.name.value = '';
@@ -76,7 +77,7 @@ export class Person {
   async logIn(name: string, password: string): Promise<void> {
     const { websocket, hosts } = this.config;
     const { session } = readConferenceIq(await logIn(websocket, hosts.domain, this.request(''), name, password));
-    // The node lets nobody change from a token to a session.
+    // The node does not allow switching directly from a token to a session.
     if (this.#token !== '') await this.#leave();
     remember('session', session);
     this.refused.value = '';
@@ -102,7 +103,7 @@ export class Person {
   }
 }
 
-/** Why a log-in failed, in words. */
+/** Returns the message for a failed login. */
 export function explainLogin({ condition, stanza }: RequestError): string {
   const serverText = errorText(stanza);
   switch (condition) {

@@ -1,4 +1,4 @@
-/** Keeps whose line is weak, ours and those of the others. */
+/** Tracks which participants have a weak connection, including ourselves. */
 import { LOSS_THRESHOLD, REPORT_INTERVAL } from '../bridge/uplinkloss';
 import type { State } from './state';
 import { STRONG, updateWeakness, nextUpdateAt, type Weakness } from './weakness';
@@ -6,7 +6,7 @@ import { STRONG, updateWeakness, nextUpdateAt, type Weakness } from './weakness'
 interface Connection {
   weakness: Weakness;
   degraded: boolean;
-  /** when the signs are too old to count */
+  /** when the last report expires */
   until: number;
   timer: ReturnType<typeof setTimeout> | undefined;
 }
@@ -16,7 +16,7 @@ export class ConnectionQuality {
 
   constructor(private readonly state: State) {}
 
-  /** Somebody's line shows signs of weakness, or no longer. @param validFor ms for which that counts unless it is said again */
+  /** Records whether a participant's connection is degraded. @param validFor ms until the report expires unless it is repeated */
   degraded(endpoint: string, degraded: boolean, validFor = Infinity): void {
     const connection = this.#connections.get(endpoint);
     if (!connection && !degraded) return;
@@ -27,7 +27,7 @@ export class ConnectionQuality {
     this.#update(endpoint, known);
   }
 
-  /** @param loss in percent, as somebody tells it of their line */
+  /** @param loss the uplink loss that the participant reports, in percent */
   reportLoss(endpoint: string, loss: number): void {
     this.degraded(endpoint, loss >= LOSS_THRESHOLD, 2.5 * REPORT_INTERVAL);
   }

@@ -1,9 +1,9 @@
-/** Reactions float for some seconds. However many are sent, few are afloat. */
+/** Reactions are shown for a few seconds. Only a few are shown at once, however many are sent. */
 import { MAX_PER_MESSAGE, type Reaction } from '../bridge/reactions';
 import type { State } from './state';
 
 export const DISPLAY_TIME = 4_000;
-/** What is clicked within this time goes out in one message. */
+/** Reactions within this time are sent in one message. */
 export const BATCH_TIME = 500;
 const MAX_SHOWN = 30;
 const MAX_PER_SENDER = 5;
@@ -17,7 +17,7 @@ export class Reactions {
     private readonly send: (reactions: readonly Reaction[]) => void,
   ) {}
 
-  /** Shows ours, and sends it. */
+  /** Shows and sends our own reaction. */
   react(reaction: Reaction): void {
     if (this.#batch.includes(reaction) || this.#batch.length === MAX_PER_MESSAGE) return;
     this.show(this.state.endpoint.value, [reaction]);
@@ -26,7 +26,7 @@ export class Reactions {
     setTimeout(() => this.send(this.#batch.splice(0)), BATCH_TIME);
   }
 
-  /** @param from endpoint id of whose they are */
+  /** @param from endpoint id of the sender */
   show(from: string, reactions: readonly Reaction[]): void {
     const shown = this.state.reactions.value;
     const capacity = Math.min(MAX_SHOWN - shown.length, MAX_PER_SENDER - shown.filter((one) => one.from === from).length);

@@ -1,4 +1,4 @@
-/** What others ask of us: who we are, whether we are there, the focus's sessions, and moderators' wishes. */
+/** Handles incoming IQs: disco, ping, the focus's Jingle requests and moderators' mute requests. */
 import { discoAnswer } from '../xmpp/disco';
 import { NS, bare, resource } from '../xmpp/names';
 import { answer, refuse } from '../xmpp/iq';
@@ -10,11 +10,11 @@ export const FOCUS = 'focus';
 export interface IqHandlers {
   /** Handles a Jingle request of the focus. @returns the answer to send */
   jingle(iq: Element, jingle: Element): Element;
-  /** A moderator wants us quiet. @param actor occupant JID of who that is */
+  /** A moderator has muted us. @param actor the moderator's occupant JID */
   muted(what: Muted, actor: string): void;
 }
 
-/** @returns the answer to a request; undefined for what is none */
+/** @returns the response, or undefined if the IQ is not a request */
 export function answerTo(iq: Element, room: string, handlers: IqHandlers): Element | undefined {
   const type = attribute(iq, 'type');
   if (type !== 'get' && type !== 'set') return undefined;

@@ -1,4 +1,4 @@
-/** Tells the node in which sizes pictures are to come, when it is time for that. */
+/** Sends the receiver video constraints to the node when they are due. */
 import { Constraints, type Wanted } from '../bridge/constraints';
 
 export class Sizes {
@@ -7,13 +7,13 @@ export class Sizes {
 
   constructor(private readonly send: (message: object) => void) {}
 
-  /** Others are seen in these sizes from now on. */
+  /** Sets the heights at which remote videos are displayed. */
   want(wanted: Wanted): void {
     this.#constraints.want(wanted, performance.now());
     this.#schedule();
   }
 
-  /** Tells a node that knows nothing yet. */
+  /** Sends the constraints on a new channel. */
   begin(): void {
     this.#constraints.forget(performance.now());
     this.#flush();

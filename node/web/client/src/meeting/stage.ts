@@ -1,19 +1,19 @@
 /**
- * What is large. In the speaker view it is one picture: the pinned one, else a shared screen, else the camera of the
- * dominant speaker. Beside tiles of one size shared screens are large, until they are put among the tiles.
+ * Decides which videos are large. The speaker view shows one: the pinned video, else a shared screen, else the dominant
+ * speaker's camera. In the tile view shared screens are large until the user puts them among the tiles.
  *
- * Pictures go by the names of their sources.
+ * Videos are identified by source name.
  */
 import { computed, effect, signal } from '@preact/signals';
 import { cameraOf, screenOf } from '../bridge/messages';
 import { remember, remembered } from '../settings/storage';
 import type { State } from './state';
 
-/** The speaker's picture stays large for so many ms, however soon somebody else has a word. */
+/** A speaker's video stays large for at least this many ms. */
 const SPEAKER_HOLD = 2_000;
 
 export interface Followed {
-  /** camera of whoever spoke last, never one's own; '' when one is alone */
+  /** camera of the last speaker, never our own; '' if we are alone */
   source: string;
   /** ms */
   since: number;
@@ -42,10 +42,10 @@ export interface Choice {
 }
 
 /**
- * @param cameras of the others
- * @param screens that others share, the latest last
- * @param speaker camera of whoever spoke last
- * @returns what is large, nothing when all tiles are alike
+ * @param cameras the others' cameras
+ * @param screens the others' screens, latest last
+ * @param speaker camera of the last speaker
+ * @returns the large videos, none if all tiles have the same size
  */
 export function onStage({ speakerView, pinned, among }: Choice, cameras: readonly string[], screens: readonly string[], speaker: string): readonly string[] {
   if (cameras.includes(pinned) || screens.includes(pinned)) return [pinned];
@@ -71,14 +71,14 @@ export class Stage {
     effect(() => this.#follow());
   }
 
-  /** Changes between speaker view and tiles. */
+  /** Switches between speaker view and tile view. */
   toggle(): void {
     const speakerView = !this.on.value;
     this.#choice.value = { speakerView, pinned: '', among: speakerView ? [] : this.#screens.value };
     remember('view', speakerView ? 'speaker' : '');
   }
 
-  /** Pins a picture, or unpins it when it is. */
+  /** Pins a video, or unpins it if it is pinned. */
   pin(source: string): void {
     this.#choice.value = { ...this.#choice.value, pinned: this.pinned.value === source ? '' : source };
   }
@@ -89,7 +89,7 @@ export class Stage {
     if (camera) this.pin(camera);
   }
 
-  /** Forgets what was chosen for pictures that are gone. While everybody is away with our connection nobody has left. */
+  /** Forgets the choices for videos that are gone. While we reconnect, absent participants have not really left. */
   #prune(): void {
     const { participants, reconnecting } = this.state;
     const sharing = participants.value.filter((participant) => participant.sharing).map(({ id }) => screenOf(id));

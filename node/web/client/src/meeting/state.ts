@@ -5,12 +5,12 @@ import type { Kind, Slot } from '../bridge/slots';
 import type { Topology } from '../bridge/topology';
 
 export type Phase =
-  /** before the person joins */
+  /** before the user joins */
   | 'ready'
   | 'joining'
-  /** for a host, or until one has logged in, see `waiting` */
+  /** waiting for a host or a login, see `waiting` */
   | 'waiting'
-  /** the room wants a password, or another one */
+  /** the room requires a password, or the last one was wrong */
   | 'password'
   | 'joined'
   /** left on purpose */
@@ -40,9 +40,9 @@ export interface ChatLine {
   readonly name: string;
   readonly own: boolean;
   readonly private: boolean;
-  /** whom an own private message went to; '' else */
+  /** recipient of our own private message, else '' */
   readonly to: string;
-  /** what they were called */
+  /** the recipient's display name at that time */
   readonly reader: string;
   readonly body: string;
   readonly time: Date;
@@ -62,19 +62,19 @@ const CHAT_LINES = 500;
 
 export class State {
   readonly phase = signal<Phase>('ready');
-  /** why the meeting ended, or why joining goes on failing */
+  /** why the meeting ended, or why joining keeps failing */
   readonly ending = signal('');
-  /** why one waits, as the node says it */
+  /** the node's reason why we must wait */
   readonly waiting = signal('');
-  /** signalling is away and being brought back */
+  /** signalling is interrupted and reconnecting */
   readonly reconnecting = signal(false);
-  /** media that was there is away */
+  /** media was connected and is interrupted */
   readonly mediaLost = signal(false);
-  /** the media session: begun by the node's invitation, connected from the first time that media can flow */
+  /** the media session: begun by the node's offer, connected from the first time that media can flow */
   readonly session = signal<'none' | 'begun' | 'connected'>('none');
-  /** There is company, and for some seconds neither sound nor picture. */
+  /** There are other participants, but no audio or video has connected for several seconds. */
   readonly late = signal(false);
-  /** why no media came through at all; '' once some did */
+  /** why media never connected; '' once it has */
   readonly unreachable = signal('');
   /** The bridge channel does not open: without it the page cannot tell whose media it receives. */
   readonly channelBlocked = signal(false);
@@ -84,16 +84,16 @@ export class State {
   readonly displayName = signal('');
   /** own role */
   readonly moderator = signal(false);
-  /** own hand, as in participants; null when it never was up */
+  /** our own raised hand, as in Participant; null if it was never raised */
   readonly hand = signal<number | null>(null);
-  /** the others, in the order in which they came */
+  /** the others, in the order in which they joined */
   readonly participants = signal<readonly Participant[]>([]);
   readonly dominant = signal('');
-  /** endpoint ids of those whose connection is lost */
+  /** endpoint ids of participants whose connection is lost */
   readonly lost = signal<ReadonlySet<string>>(new Set());
-  /** endpoint ids of those whose line is weak, ours too */
+  /** endpoint ids of participants with a weak connection, including our own */
   readonly weak = signal<ReadonlySet<string>>(new Set());
-  /** names of the video sources that our line has no room for */
+  /** video sources that the node has suspended because our downlink is congested */
   readonly suspended = signal<ReadonlySet<string>>(new Set());
   readonly slots = signal<readonly Slot[]>([]);
   /** index of a slot to its track */
@@ -101,10 +101,10 @@ export class State {
   readonly chat = signal<readonly ChatLine[]>([]);
   readonly reactions = signal<readonly Floating[]>([]);
   readonly notice = signal('');
-  /** the nodes behind the meeting, while somebody looks at them; null until the node has told */
+  /** the nodes behind the meeting while the network dialog is open; null until the node has responded */
   readonly topology = signal<Topology | null>(null);
 
-  /** source name to where it can be seen or heard */
+  /** slot and track by source name */
   readonly media = computed(() => {
     const found = new Map<string, { slot: Slot; track: MediaStreamTrack }>();
     this.slots.value.forEach((slot, index) => {
@@ -114,7 +114,7 @@ export class State {
     return found;
   });
 
-  /** endpoint ids of those whose hand is up, who raised it first at the front */
+  /** endpoint ids of participants with a raised hand, earliest first */
   readonly hands = computed(() =>
     [...this.participants.value, { id: this.endpoint.value, hand: this.hand.value ?? 0 }]
       .filter(({ hand }) => hand > 0)
@@ -122,7 +122,7 @@ export class State {
       .map(({ id }) => id),
   );
 
-  /** The first track of a participant's camera, screen or voice; null when the node sends none. */
+  /** Returns the first track of a participant's camera, screen or microphone, or null if the node sends none. */
   trackOf(owner: string, kind: Kind, screen = false): MediaStreamTrack | null {
     for (const { slot, track } of this.media.value.values()) {
       if (slot.owner === owner && slot.kind === kind && isScreen(slot) === screen) return track;

@@ -1,6 +1,6 @@
 /**
- * The room ticket, by which one returns to the meeting with the rights that one had: after a lost stream, a reload, or a restart of the
- * server. It stays with the tab. Only nodes can read it; node/internal/ticket says what it gives.
+ * The room ticket restores the user's rights in the meeting after a lost stream, a reload or a server restart. It is
+ * stored per tab. Only nodes can read it; node/internal/ticket describes what it grants.
  */
 import { NS } from '../xmpp/names';
 import { attribute, child, text } from '../xmpp/xml';
@@ -26,7 +26,7 @@ export class Ticket {
     if (value !== '' && attribute(message, 'from') === this.room && attribute(message, 'type') === '') this.#keep(value);
   }
 
-  /** Whoever uses the tab next comes as a newcomer. */
+  /** Drops the ticket, so that the tab's next user joins as a newcomer. */
   forget(): void {
     this.#keep('');
   }

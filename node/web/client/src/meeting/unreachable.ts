@@ -1,7 +1,7 @@
 /**
- * Why no media came through, in words for people.
- * @param offered whether the server told of relays
- * @param reached whether the browser got hold of one
+ * Explains to the user why media never connected.
+ * @param offered whether the server offered TURN relays
+ * @param reached whether the browser gathered a relay candidate
  */
 import { t } from '../settings/language';
 export function explainUnreachable(offered: boolean, reached: boolean): string {

@@ -3,7 +3,7 @@
  * (`#config.startWithAudioMuted=true&userInfo.displayName="Ann"`).
  */
 
-/** What Jitsi clients take out of a path before they look for the room in it. */
+/** Characters that Jitsi clients strip from a path before they look for the room. */
 const IGNORED = /[:?#[\]@!$&'()*+,;=><"]/g;
 
 /** The longest name of a room, in bytes (RFC 7622 3.3). */
@@ -18,7 +18,7 @@ export function roomOfPath(path: string): string {
   return roomNode(decoded(segment.replace(IGNORED, '')));
 }
 
-/** Whether a path below the page's folder can be a room's: the node lets the page's folder end before it. */
+/** Whether a path below the page's folder can name a room. The node ends the page's folder just before the room. */
 export function isOneRoom(path: string): boolean {
   return !path.replace(/\/+$/, '').includes('/');
 }
@@ -30,10 +30,10 @@ export function roomNode(name: string): string {
 }
 
 /**
- * Where somebody wants to go who typed or pasted something on the start page: a link leads where it leads, also one amid other words, and
- * anything else is the name of one room. A slash in it becomes a hyphen: many proxies do not let an encoded one through.
+ * Resolves what the user typed or pasted on the start page. A link is followed, even amid other words. Anything else is
+ * the name of one room, in which a slash becomes a hyphen because many proxies reject an encoded slash.
  * @param folder see baseOf
- * @returns a URL; '' when there is no name, null when it is too long
+ * @returns a URL, '' if there is no name, or null if the name is too long
  */
 export function resolveInput(typed: string, folder: URL): string | null {
   const link = /https?:\/\/[^\s<>"]+/i.exec(typed)?.[0] ?? (ownHost(typed, folder) ? `${folder.protocol}//${typed.trim()}` : '');
@@ -52,12 +52,12 @@ function ownHost(typed: string, folder: URL): boolean {
   return typed.trim().toLowerCase().startsWith(`${folder.host}/`);
 }
 
-/** The room name for people. */
+/** Returns the room's name for display. */
 export function roomTitle(node: string): string {
   return decoded(node);
 }
 
-/** What to give to others: without a name, settings or a token that were meant for oneself. */
+/** Returns the link to share, without the user's own name, settings or token. */
 export function meetingLink(page: Pick<URL, 'origin' | 'pathname'>): string {
   return page.origin + page.pathname;
 }

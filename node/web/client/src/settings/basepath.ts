@@ -1,9 +1,10 @@
 /**
- * Where the page stands: at the root of a site, below one of its paths, or below a tenant's. What the node serves is beside the page, and the
- * page refers to config.js as the node tells it to, so the address of that script says which part of the path is not the room's.
+ * The page's base path: the root of a site, a path prefix, or a tenant's path. The node's routes are next to the page,
+ * and the node sets the page's reference to config.js. That script's URL therefore shows which part of the path is not
+ * the room.
  */
 
-/** The folder that the node is found in, with a slash at its end. */
+/** Returns the folder of the node's routes, with a trailing slash. */
 export function baseOf(page: Location | URL, script: string): URL {
   const root = new URL('/', page.href);
   try {
@@ -14,15 +15,15 @@ export function baseOf(page: Location | URL, script: string): URL {
   }
 }
 
-/** The same for this page. */
+/** Returns baseOf for this page. */
 export function base(): URL {
   const script = document.querySelector<HTMLScriptElement>('script[src*="config.js"]');
   return baseOf(location, script?.src ?? '');
 }
 
 /**
- * A URL that the node gave. A proxy may take a path off without a word to the node, which then leaves it out: at the page's own host
- * everything is below the page's folder.
+ * Resolves a URL from the node. A proxy may strip a path prefix without telling the node, which then omits it. On the
+ * page's own host every URL is therefore put below the page's folder.
  */
 export function underBase(folder: URL, given: string): string {
   const url = new URL(given, folder);
@@ -30,7 +31,7 @@ export function underBase(folder: URL, given: string): string {
   return url.href;
 }
 
-/** The path of a room at nodes that are reached by names of their own, where nothing but a tenant stands before it. */
+/** Returns the room's path at a node that is reached by its own name, where only a tenant can precede the room. */
 export function pathAtOtherNode(folder: URL, page: Location | URL, tenant: boolean): string {
   const room = page.pathname.slice(folder.pathname.length);
   const last = folder.pathname.split('/').at(-2) ?? '';

@@ -1,10 +1,10 @@
-/** How the organisation wants the page, as the settings of the node say it (window.config.branding). */
+/** The organisation's branding from the node's settings (window.config.branding). */
 
 export interface Branding {
   title: string;
-  /** URL of a picture, '' for none */
+  /** URL of an image, '' for none */
   logo: string;
-  /** #rrggbb, '' for the page's own */
+  /** #rrggbb, '' for the default */
   accent: string;
   background: string;
   /** URLs, '' for none */
@@ -50,10 +50,10 @@ export function contrast(one: string, other: string): number {
   return (light + 0.05) / (dark + 0.05);
 }
 
-/** Grounds as light as that differ more from black than from white. */
+/** Backgrounds above this luminance contrast more with black than with white. */
 const MIDDLE = 0.18;
 
-/** The colour, made darker or lighter until one can be read on the other. */
+/** Darkens or lightens a colour until it has enough contrast with the other. */
 export function readable(colour: string, other: string): string {
   const away = luminance(parts(other)) > MIDDLE ? 0 : 255;
   for (let share = 0; ; share += 0.04) {

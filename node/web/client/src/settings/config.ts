@@ -10,26 +10,26 @@ export interface Config {
   hosts: { domain: string; muc: string; focus: string };
   /** XMPP over WebSocket (RFC 7395), without a query. */
   websocket: string;
-  /** The same at other nodes. */
+  /** The XMPP WebSocket URLs of other nodes. */
   elsewhere: readonly string[];
   /** video codecs, the preferred first */
   codecs: readonly string[];
   prejoin: boolean;
   startWithAudioMuted: boolean;
   startWithVideoMuted: boolean;
-  /** Height of the captured picture in pixels. */
+  /** Height of the captured video in pixels. */
   resolution: number;
   subject: string;
-  /** Below a tenant's path, whose rooms are its own. */
+  /** Whether the page is below a tenant's path. A tenant has its own rooms. */
   tenant: boolean;
   /** How people log in. */
   login: LoginMethods;
 }
 
 export interface LoginMethods {
-  /** by a name and a password */
+  /** with username and password */
   passwords: boolean;
-  /** by providers of OpenID, each at its address */
+  /** OpenID Connect providers and their login URLs */
   openid: readonly { name: string; url: string }[];
 }
 
@@ -53,7 +53,7 @@ function number(value: unknown, fallback: number, min: number, max: number): num
 
 const CODECS: readonly string[] = ['VP8', 'VP9', 'H264', 'AV1'];
 
-/** What is named and known first, then the rest. */
+/** Returns the known codecs that are listed, followed by the rest. */
 function codecs(order: unknown): readonly string[] {
   const named = Array.isArray(order) ? order.map((name) => String(name).toUpperCase()) : [];
   return [...new Set([...named.filter((name) => CODECS.includes(name)), ...CODECS])];
@@ -75,11 +75,11 @@ function loginMethods(login: unknown, folder: URL): LoginMethods {
   return { passwords: passwords === true, openid: usable.slice(0, MAX_PROVIDERS).map(({ name, url }) => ({ name, url: underBase(folder, url) })) };
 }
 
-/** The sockets of the cluster's name, when the page came by a node's, and of the nodes that config.js names. */
+/** Returns the WebSocket URLs of the cluster's domain, if the page came from a node's name, and of the nodes in config.js. */
 function elsewhere(websocket: string, domain: string, location: Location | URL, config: Json): readonly string[] {
   const { pathname } = new URL(websocket);
   const origins = [...failoverOrigins(config['nearest'])];
-  // The cluster's name may lead out of a bound room's regions.
+  // The cluster's domain may resolve to a node outside a bound room's regions.
   if (readBinding(config) === null && location.hostname.endsWith(`.${domain}`)) origins.unshift(`${location.protocol}//${domain}${location.port === '' ? '' : `:${location.port}`}`);
   return origins.map((origin) => absolute(`${origin}${pathname}`, location));
 }
@@ -95,7 +95,7 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
   const hosts = object(config['hosts']);
   const domain = string(hosts['domain'], location.hostname);
   const override = (name: string): unknown => hash.get(`config.${name}`) ?? config[name];
-  // Any page can send its visitors to a link. Without the page before joining nobody has clicked, so a link may mute, and never the reverse.
+  // Any site can send its visitors to a link. Without the prejoin screen the user has not consented, so a link may mute but never unmute.
   const startsMuted = (name: string): boolean => {
     const own = boolean(config[name], false);
     const link = boolean(hash.get(`config.${name}`), own);

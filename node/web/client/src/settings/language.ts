@@ -1,4 +1,4 @@
-/** The page in the reader's language. English stands in the sources and is the key; tables of the others are loaded when they are needed. */
+/** Translation. The English text in the sources is the key, and the tables of other languages are loaded on demand. */
 
 export type Table = Readonly<Record<string, string>>;
 
@@ -10,7 +10,7 @@ export const LANGUAGES: Readonly<Record<string, () => Promise<{ default: Table }
 
 let table: Table = {};
 
-/** @param wanted of the browser, the preferred one first: "de-AT" @returns what the page speaks */
+/** @param wanted the browser's languages, preferred first, e.g. "de-AT" @returns the language in use */
 export async function loadLanguage(wanted: readonly string[]): Promise<string> {
   table = {};
   const language = wanted.map((tag) => tag.toLowerCase().split('-')[0]!).find((code) => code === 'en' || Object.hasOwn(LANGUAGES, code)) ?? 'en';
@@ -25,7 +25,7 @@ export async function loadLanguage(wanted: readonly string[]): Promise<string> {
   }
 }
 
-/** @param values stand where the text has their names: {name} */
+/** @param values replace the placeholders in the text, e.g. {name} */
 export function t(english: string, values: Readonly<Record<string, string | number>> = {}): string {
   return (table[english] ?? english).replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));
 }

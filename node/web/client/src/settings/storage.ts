@@ -1,4 +1,4 @@
-/** What the browser remembers between meetings. Storage can be blocked; then nothing is remembered. */
+/** Settings that persist between meetings. If storage is blocked, nothing is kept. */
 export type Remembered = 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session';
 
 export function remembered(what: Remembered): string {
@@ -13,6 +13,6 @@ export function remember(what: Remembered, value: string): void {
   try {
     localStorage.setItem(`atoll.${what}`, value);
   } catch {
-    // Not remembered.
+    // Storage is blocked.
   }
 }

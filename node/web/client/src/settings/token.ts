@@ -1,6 +1,6 @@
 /**
- * The token that a link may have, which says who follows it: Jitsi's `?jwt=`, `?token=` and `#jwt="..."`. It leaves the address at once, so that nobody
- * gives it to others with the link, and stays with the tab, where the page may be loaded anew.
+ * The token in a link, which identifies the user: Jitsi's `?jwt=`, `?token=` and `#jwt="..."`. It is removed from the
+ * address bar immediately, so that nobody shares it with the link, and is stored per tab to survive a reload.
  */
 import { hashParameters } from './address';
 
@@ -31,17 +31,17 @@ export function keepToken(token: string): void {
     if (token === '') sessionStorage.removeItem(KEY);
     else sessionStorage.setItem(KEY, JSON.stringify([location.pathname, token]));
   } catch {
-    // The page goes without it when it is loaded anew.
+    // Storage is blocked, so a reload loses the token.
   }
 }
 
-/** The hash of a link that takes the token to another node's page. */
+/** Adds the token to the hash of a redirect to another node's page. */
 export function withToken(hash: string, token: string): string {
   if (token === '') return hash;
   return `${hash === '' ? '#' : `${hash}&`}jwt=${encodeURIComponent(JSON.stringify(token))}`;
 }
 
-/** The name in a token, '' where there is none. Whether the token counts only the node can say. */
+/** Returns the display name in a token, or ''. Only the node can verify the token. */
 export function nameIn(token: string): string {
   try {
     const bytes = Uint8Array.from(atob(token.split('.')[1]!.replace(/-/g, '+').replace(/_/g, '/')), (letter) => letter.charCodeAt(0));
@@ -57,14 +57,14 @@ function kept(): string {
   try {
     const [path, token] = JSON.parse(sessionStorage.getItem(KEY) ?? '[]') as unknown[];
     if (typeof path !== 'string' || typeof token !== 'string') return '';
-    // A link to the start page is for the rooms that are opened there.
+    // A token in a link to the start page applies to the rooms that are opened from there.
     return path === location.pathname || (path.endsWith('/') && location.pathname.startsWith(path)) ? token : '';
   } catch {
     return '';
   }
 }
 
-/** A query or hash without some parameters, the others as they stand. */
+/** Removes parameters from a query or hash and leaves the others unchanged. */
 function without(part: string, names: readonly string[]): string {
   const all = part.slice(1).split('&');
   const rest = all.filter((one) => !names.includes(one.split('=')[0]!));

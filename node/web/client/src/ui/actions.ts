@@ -1,11 +1,11 @@
-/** What can be done with somebody, for whom it is offered. */
+/** The actions in a participant's menu, depending on our role. */
 import { cameraOf } from '../bridge/messages';
 import type { Meeting } from '../meeting/meeting';
 import type { Participant } from '../meeting/state';
 import type { Action } from './menu';
 import { t } from '../settings/language';
 
-/** @param onWrite somebody is to be written to */
+/** @param onWrite starts a private message */
 export function actionsFor(meeting: Meeting, participant: Participant, onWrite: (endpoint: string) => void): Action[] {
   const { id, audioMuted, videoMuted, sharing, moderator } = participant;
   const { moderation, state } = meeting;
@@ -19,7 +19,7 @@ export function actionsFor(meeting: Meeting, participant: Participant, onWrite: 
   return actions;
 }
 
-/** @param source whose picture is to be large, or no longer */
+/** @param source the video to pin or unpin */
 export function pinning({ stage }: Meeting, source: string): Action {
   return { name: 'pin', label: stage.pinned.value === source ? t('Unpin') : t('Pin'), act: () => stage.pin(source) };
 }

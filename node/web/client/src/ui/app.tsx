@@ -28,7 +28,7 @@ export function App({ token }: { token: string }) {
   return room === '' ? <Start /> : <AtHome room={room} token={token} />;
 }
 
-/** The meeting begins where it is to be held: what begins at another node would have to be given up. */
+/** Chooses the node before starting the meeting, because a redirect would discard whatever had been started. */
 function AtHome({ room, token }: { room: string; token: string }) {
   const found = useMemo(() => findHome(window.config, token), []);
   const [home, setHome] = useState<Home | null>(found instanceof Promise ? null : found);
@@ -54,7 +54,7 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
       prejoin: config.prejoin,
     };
   }, [room, token, home]);
-  // Who is turned away comes back to the page before joining, also where a link skipped it.
+  // A rejected user returns to the prejoin screen, even if the link skipped it.
   const [asked, setAsked] = useState(prejoin);
   const { phase, subject, displayName: called } = meeting.state;
   const title = subject.value || roomTitle(room);
@@ -65,7 +65,7 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
   useEffect(() => {
     addEventListener('pagehide', () => meeting.leaveAtOnce());
     addEventListener('online', () => meeting.reconnectNow());
-    // The browser kept the page, but what it was connected to is gone.
+    // The browser restored the page from its back/forward cache, but the connections are gone.
     addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
   }, [meeting]);
   useEffect(() => {

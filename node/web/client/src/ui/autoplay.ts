@@ -1,4 +1,4 @@
-/** Browsers may refuse to play sound before a click; then the page asks for one. */
+/** Browsers may block audio autoplay until the user clicks. The page then asks for a click. */
 import { signal } from '@preact/signals';
 
 export const autoplayBlocked = signal(false);
@@ -20,7 +20,7 @@ export function forget(element: HTMLMediaElement): void {
   autoplayBlocked.value = refused.size > 0;
 }
 
-/** To be called from a click. */
+/** Call this from a click handler. */
 export function playRefused(): void {
   for (const element of refused) play(element);
 }

@@ -1,4 +1,4 @@
-/** Initials, where there is no picture. */
+/** Initials, shown when there is no video. */
 const TINTS = 8;
 
 export function Avatar({ name, endpoint }: { name: string; endpoint: string }) {
@@ -15,7 +15,7 @@ function initials(name: string): string {
   return letters.map((word) => [...word][0]!.toUpperCase()).join('') || '?';
 }
 
-/** Somebody keeps their colour for as long as they are in the meeting. */
+/** A participant keeps the same colour throughout the meeting. */
 function tintOf(endpoint: string): number {
   return (parseInt(endpoint.slice(0, 6), 16) || 0) % TINTS;
 }

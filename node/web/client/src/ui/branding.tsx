@@ -2,16 +2,19 @@
 import { readable, readBranding } from '../settings/branding';
 import { t } from '../settings/language';
 
-/** Of tokens.css, by day and by night: --soft, the weakest text that stands on the background, and --raised, where the accent is hardest to read. */
+/**
+ * From tokens.css, in light and dark mode: --soft, the faintest text on the background, and --raised, where the accent
+ * is hardest to read.
+ */
 export const COLOUR_SCHEMES = [
   { soft: '#52646a', raised: '#e6ecec', ground: '--brand-ground-by-day', accent: '--brand-by-day' },
   { soft: '#adbcbe', raised: '#2b3437', ground: '--brand-ground-by-night', accent: '--brand-by-night' },
 ] as const;
 
-/** What the page has of its own until it is dressed. */
+/** The defaults until applyBranding is called. */
 export let branding = readBranding(undefined, new URL('http://localhost/'));
 
-/** Gives the document the organisation's colours and icon. To be called before anything is shown. */
+/** Applies the organisation's colours and icon to the document. Call it before the first render. */
 export function applyBranding(config: unknown, folder: URL): void {
   branding = readBranding(config, folder);
   const { style } = document.documentElement;

@@ -12,10 +12,10 @@ import { t } from '../settings/language';
 
 interface Chat {
   meeting: Meeting;
-  /** endpoint id of the only one who shall read what is typed, '' for all */
+  /** endpoint id of a private message's recipient, '' for everyone */
   to: string;
   onTo(to: string): void;
-  /** whether typing can begin at once */
+  /** whether to focus the input */
   focused: boolean;
   onClose(): void;
 }
@@ -27,7 +27,7 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
   const { state } = meeting;
   const lines = state.chat.value;
   const others = state.participants.value;
-  // Never to all what was meant for one: who has left stays chosen.
+  // A recipient who has left stays selected, so that a private message never goes to everyone.
   const gone = to !== '' && !others.some(({ id }) => id === to);
 
   useEffect(() => {

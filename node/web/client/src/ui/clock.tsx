@@ -1,4 +1,4 @@
-/** What time it is, here. */
+/** The local time. */
 import { useEffect, useState } from 'preact/hooks';
 
 const MINUTE = 60_000;
@@ -12,7 +12,7 @@ export function Clock() {
   return <time class="clock">{timeOfDay(now)}</time>;
 }
 
-/** '' for a time that is none. */
+/** Returns '' for an invalid date. */
 export function timeOfDay(time: Date): string {
   return Number.isNaN(time.getTime()) ? '' : time.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit' });
 }

@@ -76,7 +76,7 @@ function HandButton({ meeting }: { meeting: Meeting }) {
 
 interface Controls {
   meeting: Meeting;
-  /** what the page knows of nodes near the person */
+  /** the measured RTTs to nearby nodes, as text */
   measured: string;
 }
 

@@ -1,11 +1,11 @@
-/** Asks or tells something above the rest of the page. It is there for as long as it is open. */
+/** A modal dialog. It is open for as long as it is mounted. */
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { releaseTool } from './keys';
 
 interface Dialog {
   title: string;
-  /** for its own styles */
+  /** CSS class */
   name?: string;
   onClose(): void;
   children: ComponentChildren;
@@ -17,7 +17,7 @@ export function Dialog({ title, name = '', onClose, children }: Dialog) {
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    // Closing gives the keyboard back to what opened it; taking it off the page does not.
+    // Closing returns focus to the element that opened the dialog. Unmounting alone does not.
     return () => dialog?.close();
   }, []);
   const closed = (): void => {

@@ -1,7 +1,7 @@
 import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 
-/** Where the keyboard begins on a screen: what was pressed to come here is gone. */
+/** Focuses an element when its screen appears, because the previously focused element is gone. */
 export function useAutofocus<T extends HTMLElement>(first = true): RefObject<T | null> {
   const element = useRef<T>(null);
   useEffect(() => {

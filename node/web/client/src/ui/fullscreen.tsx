@@ -1,4 +1,4 @@
-/** Lets what is large fill the screen, where browsers can do that. */
+/** The full-screen button for the large video, in browsers that support it. */
 import type { RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Place } from './grid';
@@ -7,7 +7,7 @@ import { t } from '../settings/language';
 
 interface FullScreen {
   stage: RefObject<HTMLElement | null>;
-  /** of the picture that it stands on */
+  /** position of the video that the button overlays */
   place: Place | undefined;
 }
 
@@ -18,7 +18,7 @@ export function FullScreen({ stage, place }: FullScreen) {
     document.addEventListener('fullscreenchange', changed);
     return () => {
       document.removeEventListener('fullscreenchange', changed);
-      // Nothing is large any more.
+      // No video is large any more.
       if (document.fullscreenElement) void document.exitFullscreen();
     };
   }, []);

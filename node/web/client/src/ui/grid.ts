@@ -1,4 +1,4 @@
-/** Tiles in a box: as large as they can be. */
+/** Lays out tiles in a box, as large as possible. */
 export interface Layout {
   columns: number;
   width: number;
@@ -31,7 +31,7 @@ export interface Place {
   height: number;
 }
 
-/** Where the tiles of a layout stand in their box: in the middle, the last row too. */
+/** Returns the positions of a layout's tiles, centred in the box. The last row is centred too. */
 export function places(tiles: number, box: { width: number; height: number }, gap: number, { columns, width, height }: Layout): Place[] {
   const rows = Math.ceil(tiles / columns);
   const before = (all: number, count: number, size: number): number => Math.round((all - count * (size + gap) + gap) / 2);
@@ -47,7 +47,7 @@ export function places(tiles: number, box: { width: number; height: number }, ga
   });
 }
 
-/** A face grows with the height of its tile; more of the wall beside it is worth less. */
+/** Height counts more than width: a face grows with the tile's height, while extra width shows only background. */
 function weight(width: number, height: number): number {
   return width * height ** 1.5;
 }

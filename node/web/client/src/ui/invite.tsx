@@ -1,9 +1,9 @@
-/** How others get into the meeting. */
+/** The invitation link. */
 import { useId, useRef, useState } from 'preact/hooks';
 import { meetingLink } from '../settings/address';
 import { t } from '../settings/language';
 
-/** For whoever is alone. */
+/** Shown while the user is alone. */
 export function Invite() {
   return (
     <section class="invite" aria-labelledby="invite-title">
@@ -34,7 +34,7 @@ export function InviteLink() {
   );
 }
 
-/** Pages that came without TLS have no clipboard, but may copy what is selected. */
+/** Without TLS there is no Clipboard API, but a page may still copy the selection. */
 async function copied(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);

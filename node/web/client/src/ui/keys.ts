@@ -1,4 +1,7 @@
-/** Keys of a meeting: M for the microphone, V for the camera, W for the speaker view, 1 to 9 to pin, and the space bar, held down, to talk. */
+/**
+ * Keyboard shortcuts: M for the microphone, V for the camera, W for the speaker view, 1 to 9 to pin, and the space bar
+ * for push-to-talk.
+ */
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Devices } from '../media/devices';
@@ -8,12 +11,12 @@ import { remember, remembered } from '../settings/storage';
 type Switches = Pick<Devices, 'microphoneOn' | 'cameraOn' | 'setMicrophone' | 'setCamera'>;
 type Views = Pick<Stage, 'toggle' | 'pinAt'>;
 
-/** Where letters are typed or choose something. */
+/** Elements that take typed characters. */
 const TYPING = 'input, select, textarea, dialog, [popover]';
-/** What the space bar presses or scrolls. */
+/** Elements that the space bar activates or scrolls. */
 const PRESSED = `${TYPING}, button, a, [tabindex="0"]`;
 
-/** Who speaks to the computer, or hits keys by chance, can do without them (WCAG 2.1.4). */
+/** Users of speech input, or who hit keys by accident, can turn the shortcuts off (WCAG 2.1.4). */
 export const keysOn = signal(remembered('keys') !== 'off');
 
 export function setKeys(on: boolean): void {
@@ -26,7 +29,7 @@ export function useKeys(devices: Switches, stage?: Views): void {
   useEffect(() => listenToKeys(window, devices, stage), [devices, stage]);
 }
 
-/** @returns what ends it */
+/** @returns a function that removes the listeners */
 export function listenToKeys(page: EventTarget, devices: Switches, stage?: Views): () => void {
   let talking = false;
   const down = (event: KeyboardEvent): void => {
@@ -61,13 +64,13 @@ export function listenToKeys(page: EventTarget, devices: Switches, stage?: Views
   };
 }
 
-/** A tool that the mouse has pressed would take the space bar: who holds it to talk would stay unmuted. */
+/** Blurs a toolbar button after a mouse click. It would otherwise take the space bar, and push-to-talk would leave the user unmuted. */
 export function releaseTool(): void {
   const focused = document.activeElement;
   if (focused instanceof HTMLElement && focused.matches('footer > div > button')) focused.blur();
 }
 
-/** The letter, or where it is on keyboards that have no Latin ones. */
+/** Returns the key's character, or its physical position on a non-Latin keyboard. */
 function keyOf({ key, code }: KeyboardEvent): string {
   return (/^[\x20-\x7e]+$/.test(key) ? key : code.replace('Key', '')).toLowerCase();
 }

@@ -1,8 +1,8 @@
-/** Text in which web addresses can be clicked. It stays as it was typed. */
+/** Text with clickable URLs. The text itself stays as it was typed. */
 
-/** Characters that nobody sees, or that turn what follows, are no part of an address. */
+/** Invisible and bidirectional control characters end a URL. */
 const ADDRESS = /\bhttps?:\/\/[^\s<>"\u200B-\u200F\u202A-\u202E\u2060-\u2069]+/gi;
-/** What a sentence puts behind an address. */
+/** Punctuation that may follow a URL in a sentence. */
 const AFTER = /[.,;:!?'*_~\]}…’”»。，、！？；：）」』】]/;
 
 export function Linked({ text }: { text: string }) {
@@ -22,7 +22,7 @@ export function Linked({ text }: { text: string }) {
   return <>{[...parts, text.slice(done)]}</>;
 }
 
-/** Without the punctuation at the end. A bracket belongs to the address that has its counterpart. */
+/** Returns the length without trailing punctuation. A closing bracket is kept if the URL contains the opening one. */
 function lengthOf(address: string): number {
   let unopened = address.split(')').length - address.split('(').length;
   let end = address.length;

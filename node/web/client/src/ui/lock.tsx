@@ -1,11 +1,11 @@
-/** For moderators: the password that others need to come in. */
+/** The dialog in which moderators set the room's password. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { Dialog } from './dialog';
 import { t } from '../settings/language';
 
 export function Lock({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
-  /** what the room has; null while that is not known */
+  /** the room's current password; null until it is loaded */
   const [known, setKnown] = useState<string | null>(null);
   const [typed, setTyped] = useState('');
   const [problem, setProblem] = useState('');

@@ -1,4 +1,4 @@
-/** Says to the node who one is, by a name and a password or at a provider of OpenID; and ends that. */
+/** Login with a password or an OpenID Connect provider, and logout. */
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { explainLogin } from '../meeting/person';
@@ -11,7 +11,7 @@ export function canLogIn({ passwords, openid }: LoginMethods): boolean {
   return passwords || openid.length > 0;
 }
 
-/** Nothing where nobody can log in by the page. */
+/** Renders nothing if the page offers no login method. */
 export function LogInButton({ meeting, label }: { meeting: Meeting; label: string }) {
   const [open, setOpen] = useState(false);
   if (!canLogIn(meeting.config.login)) return null;
@@ -42,7 +42,7 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   );
 }
 
-/** The node's way to a provider, which ends in the room with a token in the link. @param room as it stands in addresses */
+/** Returns the node's login URL for a provider, which leads back to the room with a token. @param room URL-encoded */
 export function backTo(url: string, room: string): string {
   const way = new URL(url);
   way.search += `${way.search === '' ? '' : '&'}room=${room}`;

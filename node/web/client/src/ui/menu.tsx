@@ -1,4 +1,4 @@
-/** A button that opens a list of things to do. */
+/** A button that opens a menu of actions. */
 import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import { Icon, type IconName } from './icons';
@@ -18,7 +18,7 @@ interface Menu {
   /** data-testid of the button */
   name?: string;
   icon?: IconName;
-  /** The signs say it all; labels are for who does not see them. */
+  /** Shows only the icons. The labels remain for screen readers. */
   bare?: boolean;
 }
 

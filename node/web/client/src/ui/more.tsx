@@ -1,4 +1,4 @@
-/** What a meeting offers besides talking: seldom needed, so behind one button. */
+/** The overflow menu for rarely used functions. */
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { Dialog } from './dialog';

@@ -1,4 +1,4 @@
-/** A name that somebody chose, as text of its own: what is written right to left turns nothing beside it, and the mark is no part of it. */
+/** A display name, isolated so that right-to-left text does not affect its surroundings and the name cannot imitate the mark. */
 export function Name({ name, mark = '' }: { name: string; mark?: string }) {
   return (
     <>

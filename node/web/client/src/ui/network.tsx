@@ -1,4 +1,4 @@
-/** The nodes behind the meeting: how far they are from each other, and which way everybody's picture comes. */
+/** The network dialog: the meeting's nodes, the RTTs between them, and the route of each participant's video. */
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
@@ -8,7 +8,7 @@ import { Name } from './name';
 import { nameOrDefault } from './people';
 import { t } from '../settings/language';
 
-/** @param measured what the page knows of nodes near the person */
+/** @param measured the measured RTTs to nearby nodes, as text */
 export function Network({ meeting, measured, onClose }: { meeting: Meeting; measured: string; onClose(): void }) {
   useEffect(() => meeting.media.watchNetwork(), [meeting]);
   return (
@@ -97,7 +97,7 @@ function LinkRow({ link: { from, to, roundTrip, loss } }: { link: LinkSummary })
   );
 }
 
-function PersonRow({ person: { endpoint, node, video: picture, screen }, name, own }: { person: PersonSummary; name: string; own: boolean }) {
+function PersonRow({ person: { endpoint, node, video, screen }, name, own }: { person: PersonSummary; name: string; own: boolean }) {
   return (
     <tr data-testid="network-person" data-of={endpoint}>
       <th scope="row">
@@ -105,7 +105,7 @@ function PersonRow({ person: { endpoint, node, video: picture, screen }, name, o
       </th>
       <td>{node}</td>
       <td>
-        {picture}
+        {video}
         {screen !== '' && <div>{t('Screen: {way}', { way: screen })}</div>}
       </td>
     </tr>

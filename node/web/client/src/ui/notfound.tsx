@@ -1,4 +1,4 @@
-/** An address that can be no meeting's. */
+/** The screen for a path that cannot be a meeting. */
 import { base } from '../settings/basepath';
 import { t } from '../settings/language';
 

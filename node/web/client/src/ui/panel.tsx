@@ -1,18 +1,18 @@
-/** What stands beside the pictures, or in their place on small screens: one at a time. */
+/** A side panel, which replaces the videos on small screens. Only one is open at a time. */
 import type { ComponentChildren } from 'preact';
 import { Icon } from './icons';
 import { t } from '../settings/language';
 
 interface Panel {
   title: string;
-  /** for its own styles */
+  /** CSS class */
   name: string;
   onClose(): void;
   children: ComponentChildren;
 }
 
 export function Panel({ title, name, onClose, children }: Panel) {
-  // A menu in it takes the key for itself.
+  // A menu inside the panel handles Escape itself.
   const key = (event: KeyboardEvent): void => {
     if (event.key === 'Escape' && !event.defaultPrevented) onClose();
   };

@@ -1,4 +1,4 @@
-/** Everybody in the meeting, as a list: raised hands first, who raised it first on top. */
+/** The participant list, with raised hands first in the order in which they were raised. */
 import type { ComponentChildren } from 'preact';
 import type { Meeting } from '../meeting/meeting';
 import type { Participant } from '../meeting/state';
@@ -14,7 +14,7 @@ import { t } from '../settings/language';
 
 interface Participants {
   meeting: Meeting;
-  /** Somebody is to be written to. */
+  /** Starts a private message. */
   onWrite(endpoint: string): void;
   onClose(): void;
 }
@@ -46,7 +46,7 @@ export function Participants({ meeting, onWrite, onClose }: Participants) {
 }
 
 interface Row extends Pick<Participant, 'id' | 'name' | 'moderator' | 'audioMuted' | 'videoMuted'> {
-  /** place among those whose hand is up, 0 when it is not */
+  /** position among the raised hands, 0 if not raised */
   hand: number;
   local?: boolean;
   menu?: ComponentChildren;

@@ -1,4 +1,4 @@
-/** How somebody is called who may have given no name. */
+/** The name to show for a participant who may have given none. */
 import { t } from '../settings/language';
 export function nameOrDefault(name: string, endpoint: string): string {
   if (name !== '') return name;

@@ -1,4 +1,4 @@
-/** Which camera, microphone and speaker, and how loud the microphone is. */
+/** The device pickers and the microphone level meter. */
 import { useEffect, useRef } from 'preact/hooks';
 import { Devices, type DeviceKind } from '../media/devices';
 import { watchLevel } from '../media/level';
@@ -6,7 +6,7 @@ import { t } from '../settings/language';
 
 export const LABELS: Readonly<Record<DeviceKind, string>> = { camera: 'Camera', microphone: 'Microphone', speaker: 'Speaker' };
 
-/** A kind of which the browser names no device is left out. */
+/** A picker is omitted if the browser lists no device of its kind. */
 export function Pickers({ devices }: { devices: Devices }) {
   return (
     <>

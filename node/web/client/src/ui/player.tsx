@@ -1,4 +1,4 @@
-/** One track that is seen or heard. */
+/** Plays one audio or video track. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { forget, play } from './autoplay';
@@ -10,7 +10,7 @@ interface Media {
   label: string;
   /** id of the speaker, '' for the browser's choice */
   speaker?: string;
-  /** what stands there until the first picture has come */
+  /** placeholder until the first frame has arrived */
   children?: ComponentChildren;
 }
 

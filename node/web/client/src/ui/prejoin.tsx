@@ -1,4 +1,4 @@
-/** Before joining: who one is. */
+/** The prejoin screen, where the user enters a name. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { remember } from '../settings/storage';

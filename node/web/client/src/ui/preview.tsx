@@ -1,4 +1,4 @@
-/** Before one is in a meeting: how one looks and sounds, beside what is to be done. */
+/** The camera and microphone preview, next to the prejoin or waiting screen. */
 import type { ComponentChildren } from 'preact';
 import type { Meeting } from '../meeting/meeting';
 import { CameraButton, MicrophoneButton } from './controls';

@@ -1,4 +1,4 @@
-/** Reactions: the button, what floats over a tile, and the same in words. */
+/** Reactions: the button, the animation over a tile, and the announcement for screen readers. */
 import { REACTIONS, type Reaction } from '../bridge/reactions';
 import type { Meeting } from '../meeting/meeting';
 import type { Floating } from '../meeting/state';
@@ -38,12 +38,12 @@ export function FloatingReactions({ reactions }: { reactions: readonly Floating[
   );
 }
 
-/** Left and right of the face, by turns. */
+/** Alternates between left and right of the face. */
 function besides(key: number): number {
   return (key % 2 === 0 ? 10 : 76) + ((key * 5) % 15);
 }
 
-/** For those who do not see them: the last one, when there is a pause. */
+/** Announces the last reaction to screen readers, when they are idle. */
 export function ReactionAnnouncement({ meeting: { state } }: { meeting: Meeting }) {
   const last = state.reactions.value.at(-1);
   return (

@@ -1,4 +1,4 @@
-/** The meeting itself: tiles, chat, controls, and what the page has to say. */
+/** The meeting screen: tiles, chat, controls and notices. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { Chat } from './chat';
@@ -103,7 +103,7 @@ function ViewButton({ meeting: { stage } }: { meeting: Meeting }) {
 interface PanelButton {
   name: 'people' | 'chat';
   label: string;
-  /** beside the picture, when there is any */
+  /** shown in a badge beside the icon unless it is 0 */
   count: number;
   /** what is counted */
   counted: 'present' | 'unread';

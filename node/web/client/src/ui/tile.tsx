@@ -1,4 +1,4 @@
-/** One participant, or one screen that somebody shares. */
+/** The tile of one participant or one shared screen. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { Avatar } from './avatar';
@@ -11,16 +11,16 @@ import { Media } from './player';
 import type { VisibilityObserver } from './visibility';
 import { t } from '../settings/language';
 
-/** How a picture of somebody else stands on the screen. */
+/** How a remote video is displayed. */
 export interface VideoView {
   /** name of its source */
   source: string;
-  /** is told how large the tile is */
+  /** observes the tile's size */
   visibility: VisibilityObserver;
-  /** before the others, where it is large */
+  /** position on the stage if the video is large */
   place: Place | undefined;
   pinned: boolean;
-  /** It is to be pinned, or no longer. */
+  /** Pins or unpins the video. */
   onPin(): void;
 }
 
@@ -30,25 +30,25 @@ interface Tile {
   local?: boolean;
   /** a shared screen, not its owner's camera */
   screen?: boolean;
-  /** none of one's own */
+  /** absent for our own tiles */
   view?: VideoView;
   audio?: MediaStreamTrack | null;
   video: MediaStreamTrack | null;
   audioMuted?: boolean;
   speaking?: boolean;
-  /** nothing comes from them any more */
+  /** their connection is lost */
   lost?: boolean;
-  /** their line is weak */
+  /** their connection is weak */
   weak?: boolean;
-  /** our line has no room for the picture */
+  /** the node has suspended the video because our downlink is congested */
   suspended?: boolean;
   moderator?: boolean;
-  /** place among those whose hand is up, 0 when it is not */
+  /** position among the raised hands, 0 if not raised */
   hand?: number;
   reactions?: readonly Floating[];
   /** id of the speaker that plays it */
   speaker?: string;
-  /** what can be done with it */
+  /** the tile's menu */
   children?: ComponentChildren;
 }
 

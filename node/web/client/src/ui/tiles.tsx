@@ -1,4 +1,4 @@
-/** Everybody as tiles of one size; or some pictures large, and everybody else in a strip beside them. */
+/** All participants as equal tiles, or some videos large and the rest in a strip beside them. */
 import { useMemo, useRef } from 'preact/hooks';
 import { wantedHeight } from '../bridge/constraints';
 import { cameraOf, screenOf } from '../bridge/messages';
@@ -16,16 +16,16 @@ import { Tile, type VideoView } from './tile';
 import { t } from '../settings/language';
 
 const GAP = 8;
-/** Cameras are cut at the sides rather than made small; screens never are. */
+/** Cameras are cropped at the sides rather than shrunk. Screens are never cropped. */
 const SQUARE = 1;
-/** A tile in the strip is so much of the stage's height, within limits in pixels. */
+/** The height of a strip tile as a fraction of the stage's, within limits in pixels. */
 const STRIP = 0.15;
 const STRIP_MIN = 108;
 const STRIP_MAX = 200;
 
 interface Tiles {
   meeting: Meeting;
-  /** Somebody is to be written to. */
+  /** Starts a private message. */
   onWrite(endpoint: string): void;
 }
 
@@ -67,7 +67,7 @@ export function Tiles({ meeting, onWrite }: Tiles) {
   ];
   const strip = Math.round(Math.min(STRIP_MAX, Math.max(STRIP_MIN, all.height * STRIP)));
 
-  // What becomes large stays the element that it was, and where it was in the page: it neither flickers nor falls silent.
+  // A tile that becomes large keeps its element and its position in the DOM, so that video and audio are not interrupted.
   return (
     <div class={`stage${split ? ' split' : ''}`} ref={whole}>
       {alone && <Invite />}

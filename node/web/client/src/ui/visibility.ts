@@ -1,4 +1,4 @@
-/** How large the tiles of others are on the screen, as the browser has laid them out. */
+/** Observes the size and visibility of remote tiles. */
 
 interface Tile {
   source: string;
@@ -8,7 +8,7 @@ interface Tile {
   inView: boolean;
 }
 
-/** In device pixels; 0 for what nobody sees. */
+/** The height is in device pixels, 0 for a hidden tile. */
 export type VisibleTile = Pick<Tile, 'source' | 'screen' | 'height'>;
 
 export class VisibilityObserver {
@@ -22,10 +22,10 @@ export class VisibilityObserver {
     this.#notify();
   });
 
-  /** @param changed is told of all tiles whenever one of them changes */
+  /** @param changed is called with all tiles whenever one changes */
   constructor(private readonly changed: (tiles: readonly VisibleTile[]) => void) {}
 
-  /** @returns what ends it */
+  /** @returns a function that stops observing the element */
   watch(element: Element, source: string, screen: boolean): () => void {
     this.#tiles.set(element, { source, screen, height: 0, inView: true });
     this.#sizes.observe(element);

@@ -1,4 +1,4 @@
-/** Before somebody may come in: for a host, or until one has logged in. */
+/** The screen for a user who must wait for a host or log in. */
 import { explainWait, NO_HOST } from '../meeting/endings';
 import type { Meeting } from '../meeting/meeting';
 import { Preview } from './preview';

@@ -1,4 +1,4 @@
-/** Says whose line is weak: ours in a line above the pictures, the others' to who does not see the marks on their tiles. */
+/** Announces weak connections: our own in a notice above the videos, the others' to screen readers. */
 import type { Meeting } from '../meeting/meeting';
 import { t } from '../settings/language';
 import { Icon } from './icons';

@@ -1,8 +1,8 @@
-/** The conference request: asks the focus for the room, and by which log-in one comes; and the end of a log-in. */
+/** The conference request, which asks the focus for the room and carries the session token, and the logout request. */
 import { NS } from './names';
 import { attribute, child, x } from './xml';
 
-/** @param session what a log-in is remembered by, '' for none */
+/** @param session the session token, '' for none */
 export function conferenceIq(focus: string, room: string, machine: string, session = ''): Element {
   return x(
     'iq',
@@ -18,9 +18,9 @@ export function conferenceIq(focus: string, room: string, machine: string, sessi
 export interface ConferenceResponse {
   /** whether the room is ready; when not, ask again later */
   ready: boolean;
-  /** who one is, '' for a guest */
+  /** the user's identity, '' for a guest */
   identity: string;
-  /** what the log-in is remembered by from now on, '' when that is nothing new */
+  /** a new session token, '' if it is unchanged */
   session: string;
 }
 

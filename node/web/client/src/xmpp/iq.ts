@@ -12,7 +12,7 @@ export class RequestError extends Error {
   }
 }
 
-/** What an error, or a refused log-in, says beside its condition; '' for nothing. */
+/** Returns the text of a stanza error or a SASL failure, '' for none. */
 export function errorText(stanza: Element | undefined): string {
   const error = stanza && (child(stanza, 'error') ?? stanza);
   return text(error && child(error, 'text')).slice(0, 200);
@@ -35,7 +35,7 @@ export class Requests {
 
   constructor(private readonly domain: string) {}
 
-  /** Gives iq its id, and its result when that comes. */
+  /** Sets the IQ's id and resolves with its result. */
   wait(iq: Element, timeout = TIMEOUT): Promise<Element> {
     const id = `p${++this.#lastId}`;
     iq.setAttribute('id', id);
@@ -52,7 +52,7 @@ export class Requests {
     });
   }
 
-  /** Whether stanza is an answer: to a request of ours, from whom it went to, or one that nobody waits for. */
+  /** Reports whether stanza is an IQ response. It settles the matching request only if it comes from that request's addressee. */
   answered(stanza: Element): boolean {
     const type = attribute(stanza, 'type');
     if (stanza.nodeName !== 'iq' || (type !== 'result' && type !== 'error')) return false;
@@ -68,7 +68,7 @@ export class Requests {
     return true;
   }
 
-  /** Rejects all, and whatever is asked from now on. */
+  /** Rejects all pending and future requests. */
   close(): void {
     this.#closed = true;
     for (const request of this.#waiting.values()) {
@@ -79,7 +79,7 @@ export class Requests {
   }
 }
 
-/** The result of a request that came in. */
+/** Builds the result for an incoming request. */
 export function answer(iq: Element, payload?: Element): Element {
   return x(
     'iq',
@@ -88,7 +88,7 @@ export function answer(iq: Element, payload?: Element): Element {
   );
 }
 
-/** An error with its condition, for a request that came in. */
+/** Builds the error for an incoming request. */
 export function refuse(iq: Element, type: 'cancel' | 'modify' | 'wait', condition: string, extra?: Element): Element {
   return x(
     'iq',

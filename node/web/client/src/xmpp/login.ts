@@ -1,6 +1,7 @@
 /**
- * Logs in with a name and a password, on a stream of its own: the conference request there is answered with a session, by which the stream of the
- * meeting becomes that person's. The password is said by SASL PLAIN (RFC 4616), and only where the node offers that: where nobody can read along.
+ * Logs in with a username and password on a separate stream. The response to its conference request has a session
+ * token, which then authenticates the meeting's stream. The password is sent with SASL PLAIN (RFC 4616), and only if
+ * the node offers that, which it does only where nobody can eavesdrop.
  */
 import { RequestError } from './iq';
 import { NS } from './names';
@@ -37,7 +38,7 @@ export function logIn(url: string, domain: string, request: Element, name: strin
       switch (element?.nodeName) {
         case 'stream:features': {
           const offered = child(element, 'mechanisms', NS.sasl);
-          if (!offered) return; // those of a stream that has logged in
+          if (!offered) return; // the features after authentication
           if (children(offered, 'mechanism').some((mechanism) => text(mechanism) === 'PLAIN')) write(x('auth', { xmlns: NS.sasl, mechanism: 'PLAIN' }, plain(name, password)));
           else fail('encryption-required');
           return;

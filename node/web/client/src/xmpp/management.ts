@@ -3,11 +3,11 @@
  * <enable/> on; counters wrap at 2^32 and outlive the socket.
  */
 export class StreamManagement {
-  /** what names the session when it is resumed; '' when it cannot be */
+  /** the resumption token, '' if the session cannot be resumed */
   token = '';
-  /** stanzas that came in */
+  /** number of received stanzas */
   handled = 0;
-  /** sent and not acknowledged, the oldest first, with the number of the last that was */
+  /** sent but unacknowledged stanzas, oldest first; #acknowledged is the last acknowledged count */
   #unacknowledged: string[] = [];
   #acknowledged = 0;
 
@@ -28,7 +28,7 @@ export class StreamManagement {
     this.#acknowledged = h >>> 0;
   }
 
-  /** What the other end has perhaps not seen. */
+  /** The stanzas that the server may not have received. */
   get unacknowledged(): readonly string[] {
     return this.#unacknowledged;
   }

@@ -1,4 +1,4 @@
-/** What moderators ask for: of the focus to mute somebody, of the room to change what somebody is. */
+/** Moderator requests: to the focus for muting, to the room for changing a role or affiliation. */
 import { NS, bare } from './names';
 import { x } from './xml';
 

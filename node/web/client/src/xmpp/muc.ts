@@ -4,7 +4,7 @@ import { errorText } from './iq';
 import { NS, resource } from './names';
 import { attribute, child, children, errorCondition, text, x } from './xml';
 
-/** What one source of a participant is doing, as presence tells it. */
+/** The state of one of a participant's sources, from presence. */
 export interface SourceState {
   muted: boolean;
   videoType?: string;
@@ -18,7 +18,7 @@ export interface OwnPresence {
   nick: string;
   displayName: string;
   sources: SourceInfo;
-  /** video codecs we take, the preferred first */
+  /** video codecs that we accept, preferred first */
   codecs: readonly string[];
   /** true in the presence that joins */
   join: boolean;
@@ -79,12 +79,12 @@ export interface RoomPresence {
   hand: number;
   /** the error condition; '' unless type is error */
   condition: string;
-  /** The room lets one in later: when a host is there, or one has logged in. */
+  /** The join can succeed later, once a host is present or the user has logged in. */
   waits: boolean;
   /** reason given with an error, a kick, a ban or the room's end */
   reason: string;
   destroyed: boolean;
-  /** The room itself removed one: it turned out to have been locked when one came in. */
+  /** The room itself removed us, because it turned out to have been locked when we joined. */
   lockedOut: boolean;
 }
 
@@ -117,12 +117,12 @@ export function readPresence(stanza: Element): RoomPresence {
   };
 }
 
-/** Without the characters that turn the letters behind them. */
+/** Strips bidirectional control characters. */
 function readName(stanza: Element): string {
   return text(child(stanza, 'nick', NS.nick)).replace(/[\u202A-\u202E\u2066-\u2069]/g, '').trim().slice(0, 80);
 }
 
-/** Reads SourceInfo as another client wrote it; whatever is not as it should be is left out. */
+/** Parses another client's SourceInfo and skips malformed entries. */
 export function readSourceInfo(json: string): SourceInfo {
   const info: Record<string, SourceState> = Object.create(null) as Record<string, SourceState>;
   let parsed: unknown;
@@ -157,7 +157,7 @@ export function isSharing(sources: SourceInfo): boolean {
   return Object.values(sources).some(({ muted, videoType }) => !muted && videoType === 'desktop');
 }
 
-/** A message from the room; undefined when it is none for people to read. */
+/** A chat message, private message or subject from the room. */
 export interface RoomMessage {
   nick: string;
   id: string;
@@ -165,7 +165,7 @@ export interface RoomMessage {
   body: string;
   /** when it was sent, of delayed messages (XEP-0203) */
   sent?: string;
-  /** who sent it, as it was called then; '' when the message does not say */
+  /** the sender's display name at that time, '' if absent */
   name: string;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Opens sockets to the nodes where a session may go on, one after the other without waiting for each (as RFC 8305 does with addresses), and gives
- * the first that opens. The first node is where the session is: another one counts only when that refuses, or does not answer while the
- * other does. So an outage of our own line ends where it began.
+ * Opens staggered connections to the nodes where a session can resume, like Happy Eyeballs (RFC 8305), and returns the
+ * first that opens. The first node holds the session. Another wins only if the first refuses, or does not respond while
+ * the other does. After an outage of our own connection the session therefore stays at its node.
  */
 export interface RaceEvents {
   won(socket: WebSocket, url: string): void;
@@ -9,16 +9,16 @@ export interface RaceEvents {
   lost(): void;
 }
 
-/** until the next node is tried beside those that do not answer */
+/** Delay before the next node is tried in parallel. */
 const STAGGER = 250;
-/** for the first node to answer anew when another one has: what was sent before may have been lost with the line */
+/** Time for the first node to answer a new attempt once another has opened. Its earlier attempt may have been lost in the outage. */
 const GRACE = 500;
 
 export class Race {
   readonly #open = new Map<string, WebSocket>();
   readonly #waiting: string[];
   readonly #home: string;
-  /** another node than the first that has answered */
+  /** a node other than the first that has opened */
   #ready: { socket: WebSocket; url: string } | undefined;
   #next: ReturnType<typeof setTimeout> | undefined;
   #grace: ReturnType<typeof setTimeout> | undefined;
@@ -37,7 +37,7 @@ export class Race {
     this.#advance();
   }
 
-  /** Nobody wins. */
+  /** Cancels the race. */
   end(): void {
     this.#finish();
   }

@@ -1,4 +1,4 @@
-/** The server's TURN servers (XEP-0215), for people whose network lets no UDP through. */
+/** The server's TURN servers (XEP-0215), for users whose network blocks UDP. */
 import { NS } from './names';
 import { attribute, child, children, x } from './xml';
 

@@ -1,11 +1,13 @@
 /**
- * The XMPP stream of the page: WebSocket (RFC 7395), ANONYMOUS, bind, stream management (XEP-0198).
+ * The page's XMPP stream: WebSocket (RFC 7395), SASL ANONYMOUS, bind, stream management (XEP-0198).
  *
- * All of the login is sent at once, without waiting for the answers between: online after one round trip on an open
- * socket, resumed after one too. A lost socket is resumed for as long as the server keeps the session (`?previd=` in
- * the URL names it, so that a server can find who holds it); what is sent meanwhile waits. When the session is gone the
- * stream is over: `lost` is called once, and whoever wants to go on makes a new Stream. A session can be resumed at any node: those
- * that are known are tried side by side, also while the socket is only in doubt, which is kept until another one is open.
+ * The whole login is pipelined, so the stream is online, or resumed, one round trip after the socket opens. A lost
+ * socket is resumed for as long as the server keeps the session, and stanzas are queued meanwhile. `?previd=` in the
+ * URL names the session, so that a server can find the node that holds it. When the session is gone the stream is over:
+ * `lost` is called once, and the caller needs a new Stream.
+ *
+ * A session can be resumed at any node. The known nodes are tried in parallel, even while the socket is only suspected
+ * to be dead. That socket is kept until another one is open.
  */
 import { errorText, type RequestError, Requests } from './iq';
 import { StreamManagement } from './management';
@@ -20,7 +22,7 @@ export interface StreamEvents {
   offline(): void;
   /** The same session on a new socket. @param moved at another node */
   resumed(moved: boolean): void;
-  /** Over. @param reason an XMPP condition or a word of ours @param why the server's words for people, '' for none */
+  /** The stream is over. @param reason an XMPP condition or one of ours @param why the server's text for the user, '' for none */
   lost(reason: string, why: string): void;
   /** Every iq, presence and message but the answers to our requests. */
   stanza(stanza: Element): void;
@@ -30,18 +32,18 @@ export interface StreamConfig {
   url: string;
   domain: string;
   room: string;
-  /** the same at other nodes, where the session can go on */
+  /** the URLs of other nodes, where the session can resume */
   elsewhere?: readonly string[];
-  /** says who we are, '' for a guest; may change */
+  /** returns the current token, '' for a guest */
   token?: () => string;
 }
 
 const ATTEMPT_TIMEOUT = 10_000;
-/** Then they are tried anew: one whose machine is gone does not refuse. */
+/** The nodes are tried again after this time, because a machine that is down does not refuse the connection. */
 const FAILOVER_TIMEOUT = 4_000;
-/** for a socket in doubt to answer before others are opened beside it */
+/** Time for a suspect socket to respond before others are opened in parallel. */
 const SUSPECT_DELAY = 300;
-/** Nodes that do not know our session until it is over. */
+/** The session is over after this many nodes have denied it. */
 const MAX_DENIALS = 3;
 const RESUME_FOR = 60_000;
 const RESUME_DELAYS = [100, 500, 1000, 2000, 4000];
@@ -69,11 +71,11 @@ export class Stream {
   #attempt: ReturnType<typeof setTimeout> | undefined;
   #ping: ReturnType<typeof setTimeout> | undefined;
   #pingsLost = 0;
-  /** where the session is, as far as we know */
+  /** the node that holds the session, as far as we know */
   #home: string;
-  /** where the socket is */
+  /** the node of the current socket */
   #at: string;
-  /** nodes that said that they do not have the session */
+  /** nodes that have denied having the session */
   readonly #denied = new Set<string>();
   #denials = 0;
 
@@ -104,15 +106,15 @@ export class Stream {
     return result;
   }
 
-  /** The network came back, or is another: what was sent before may be lost, and is repeated late. */
+  /** The network is back or has changed. Earlier packets may be lost and TCP would retransmit them late, so this retries now. */
   reconnectNow(): void {
     this.suspect();
     if (this.#phase === 'offline' && (this.#retry !== undefined || this.#race)) this.#redial(0);
   }
 
   /**
-   * Something else of this node fell silent: it is asked whether it is there. When it does not answer at once sockets are opened beside this one,
-   * which ends when one of them is open, or when one answer has not come.
+   * Pings the node because something else from it has gone silent. Without a prompt response, other sockets are opened
+   * in parallel. This socket is dropped when one of them opens or the ping times out.
    */
   suspect(): void {
     if (this.#phase !== 'online' || this.#suspicion !== undefined || this.#race) return;
@@ -125,7 +127,7 @@ export class Stream {
     }, SUSPECT_DELAY);
   }
 
-  /** This node is there after all. */
+  /** Ends the suspicion: the node is alive. */
   trust(): void {
     if (this.#phase !== 'online') return;
     clearTimeout(this.#suspicion);
@@ -161,7 +163,7 @@ export class Stream {
     return url.href;
   }
 
-  /** Where the session may be: where it was last, by the name that we came by, at the other nodes that we know; last those that denied it. */
+  /** Returns the nodes to try: the session's last node, the page's own, the other known ones, and last those that denied the session. */
   #nodes(): readonly string[] {
     if (this.#phase === 'connecting') return [this.config.url];
     const all = [...new Set([this.#home, this.config.url, ...(this.config.elsewhere ?? [])])];
@@ -239,7 +241,7 @@ export class Stream {
         this.#resumed(element);
         return;
       case 'failed':
-        // A node that does not know it may be the only one that does not.
+        // Another node may still know the session.
         this.#denied.add(this.#at);
         if (this.#phase === 'offline' && this.#nodes().length > 1 && ++this.#denials < MAX_DENIALS) this.#drop();
         else this.#lose('session-expired');
@@ -279,7 +281,7 @@ export class Stream {
     this.events.resumed(moved);
   }
 
-  /** From now on the session is to be resumed. */
+  /** Marks the stream offline, to be resumed. */
   #suspend(): void {
     this.trust();
     clearTimeout(this.#ping);
@@ -289,7 +291,7 @@ export class Stream {
     this.events.offline();
   }
 
-  /** The socket is of no use any more. */
+  /** Discards the socket and resumes if possible. */
   #drop(): void {
     const socket = this.#socket;
     this.#socket = undefined;
@@ -370,7 +372,7 @@ export class Stream {
     if (this.jid === '') this.#lose(errorCondition(stanza) || 'not-authorized');
   }
 
-  /** Something came in: the next ping waits. */
+  /** Postpones the next ping because something was received. */
   #onActivity(): void {
     this.#pingsLost = 0;
     this.trust();
