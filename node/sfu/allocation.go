@@ -14,7 +14,10 @@ const (
 	upgradeProbation   = 5 * time.Second // an upgrade that lasts this long has succeeded
 	upgradeHeadroom    = 0.05            // share of the limit that an upgrade must leave free; doubles with each failed one
 	maxFailedUpgrades  = 3
-	primaryOvershoot   = 0.15 // primaryOvershoot is the share by which the most important video may exceed the estimate, which is that far below the real capacity, rather than fall below half its frame rate.
+
+	// primaryOvershoot is the share by which the estimate lies below the downlink's capacity. The most important video
+	// uses it rather than fall below half its frame rate.
+	primaryOvershoot = 0.15
 )
 
 // allocate divides the available bitrate among the receiver's videos. In order of importance, each video gets its

@@ -15,7 +15,7 @@ const (
 	assignInterval = 100 * time.Millisecond
 )
 
-// assign brings the slots in line with what receivers want. It handles one receiver, or all if only is nil.
+// assign updates the slots to match what receivers want. It handles one receiver, or all if only is nil.
 func (r *Room) assign(now time.Time, only *Participant) []Effect {
 	var fx []Effect
 	r.sortSources()

@@ -65,7 +65,8 @@ func (d *downlink) retransmitAudio(s *slot, seq uint16, now time.Time) {
 	}
 	d.audioCache.lastNACK = instantOf(now)
 	e := d.audioCache.find(s.ssrc, seq)
-	if e == nil || e.retransmits == maxAudioRetransmits || e.sentAt.age(now) > maxAudioAge || e.retransmittedAt.age(now) < d.minRetransmitInterval() || d.estimator.Overusing() {
+	if e == nil || e.retransmits == maxAudioRetransmits || e.sentAt.age(now) > maxAudioAge ||
+		e.retransmittedAt.age(now) < d.minRetransmitInterval() || d.estimator.Overusing() {
 		d.counters.RetransmitsRefused++
 		return
 	}

@@ -9,6 +9,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
+// Bandwidth estimation (BWE) itself is in package bwe. This file and twcc.go feed it the receiver's feedback, and
+// allocation.go, pacer.go and probe.go act on its estimate.
+
 // handleREMB feeds a REMB to the bandwidth estimator. Browsers estimate only what is left for video and list no audio
 // SSRC, so the audio bitrate is added unless one is listed.
 func (d *downlink) handleREMB(remb bwe.Bitrate, ssrcs []byte, now time.Time) {

@@ -22,9 +22,9 @@ type downlink struct {
 	limited     bool // a bandwidth limit applies, so video is allocated and paced
 	jumped      bool // see Participant.MarkJumped
 	nextTWCCSeq uint16
-	packets     uint64 // forwarded packets
-	octets      uint64 // forwarded bytes
-	estimator   bwe.Estimator
+	packets     uint64        // forwarded packets
+	octets      uint64        // forwarded bytes
+	estimator   bwe.Estimator // BWE
 
 	slots           []*slot
 	bySSRC          map[uint32]*slot

@@ -98,7 +98,8 @@ func (s *slot) neededKeyframe(now time.Time) (keyframeNeed, bool) {
 
 // awaitKeyframe records that in cannot be forwarded until a keyframe arrives.
 func (d *downlink) awaitKeyframe(s *slot, in *inbound) {
-	if current := int(s.currentLayer.Load()); !in.late && !s.needsKeyframe && (current == none || current == int(in.origin.layer) || in.layers&svcPacket != 0) {
+	current := int(s.currentLayer.Load())
+	if !in.late && !s.needsKeyframe && (current == none || current == int(in.origin.layer) || in.layers&svcPacket != 0) {
 		s.needsKeyframe = true
 		d.p.downlinkIdle.wake()
 	}

@@ -57,7 +57,7 @@ type Participant struct {
 	sources           []*source
 	usedSSRCs         map[uint32]bool // every SSRC that the participant sends or has ever been sent
 	video, audio      slotTable
-	plainSlots        map[room.SourceName]*slot // in plain mode
+	plainSlots        map[room.SourceName]*slot
 	wanted            []wantedSource
 	forwarded         []room.SourceName
 	status            statusState

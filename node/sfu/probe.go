@@ -12,7 +12,10 @@ const maxProbeBitrate bwe.Bitrate = 5_000_000 // regardless of what the receiver
 
 // probe sends padding to find out whether the downlink has more bandwidth, while the receiver gets less than it wants.
 func (d *downlink) probe(now time.Time, elapsed time.Duration) {
-	if !d.limited || d.availableBitrate() == d.assumedBitrate || d.p.settings.padding == 0 || d.layersChangedAt.age(now) < upgradeInterval { // a recent layer change is a probe in itself
+	if !d.limited || d.availableBitrate() == d.assumedBitrate || d.p.settings.padding == 0 {
+		return
+	}
+	if d.layersChangedAt.age(now) < upgradeInterval { // a recent layer change is a probe in itself
 		return
 	}
 	if len(d.pacerQueue) > 0 && now.Sub(d.pacerQueue[0].queuedAt) > maxPacerDebt { // padding would delay the queued video further

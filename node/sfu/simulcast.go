@@ -8,11 +8,17 @@ import (
 )
 
 const (
-	inactiveTimeout   = time.Second            // a layer without packets for this long is inactive
-	upperLayerTimeout = 500 * time.Millisecond // this much is enough while a lower layer is still sending,
-	lowerLayerWindow  = 250 * time.Millisecond // which means that the lower layer sent within this window
-	idleTimeout       = 5 * time.Second        // an encoding without packets for this long frees its cache
-	none              = -1
+	// A layer is inactive after inactiveTimeout without packets, or already after upperLayerTimeout if a lower layer
+	// has sent within lowerLayerWindow.
+	inactiveTimeout   = time.Second
+	upperLayerTimeout = 500 * time.Millisecond
+	lowerLayerWindow  = 250 * time.Millisecond
+
+	// idleTimeout is the time without packets after which an encoding frees its cache and is left out of reports.
+	idleTimeout = 5 * time.Second
+
+	// none means no layer, encoding or height.
+	none = -1
 
 	// maxEncodings bounds the encodings of a source.
 	maxEncodings = 8
@@ -181,8 +187,8 @@ func (enc *encodingState) active(now time.Time) bool {
 
 // forwardsAny reports whether any receiver must see a packet with the given layer mask.
 func (s *source) forwardsAny(layers layerMask) bool {
-	taken := layerMask(s.forwardMask.Load())
-	return taken&layers != 0 || taken != 0 && layers&svcPacket != 0
+	mask := layerMask(s.forwardMask.Load())
+	return mask&layers != 0 || mask != 0 && layers&svcPacket != 0
 }
 
 // forwardsEncoding reports whether any receiver gets packets of enc.

@@ -103,7 +103,7 @@ type encodingState struct {
 	lastOriginal    time.Time // last packet that was not a retransmission
 	height          int
 	lastPLI         time.Time
-	keyframePending bool // a keyframe was requested and has not arrived
+	keyframePending bool // a keyframe request is waiting for the next PLI
 	interrupted     bool // an outage occurred and no keyframe has arrived since
 	// extendedSeq is the 40-bit form of stats.HighestSeq that other nodes see. It is maintained for local participants.
 	extendedSeq     uint64
