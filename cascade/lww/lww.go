@@ -51,11 +51,11 @@ type Map map[string]Entry
 func (m Map) Write(now time.Time, by identity.Name, name string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
-		return fmt.Errorf("note %s: %w", name, err)
+		return fmt.Errorf("encode entry %s: %w", name, err)
 	}
 	entry := Entry{Version: Version{At: max(now.UnixMilli(), m[name].At+1), By: by}, Value: text}
 	if !m.fits(name, entry) {
-		return fmt.Errorf("note %s: %d bytes beside %d other notes, at most %d and %d", name, len(text), len(m), MaxValueSize, MaxEntries)
+		return fmt.Errorf("entry %s does not fit: %d bytes with %d other entries, the limits are %d and %d", name, len(text), len(m), MaxValueSize, MaxEntries)
 	}
 	m[name] = entry
 	return nil

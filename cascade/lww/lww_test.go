@@ -32,7 +32,7 @@ func TestMapsConverge(t *testing.T) {
 					t.Fatal(err)
 				}
 				if replicas[i][name].Compare(before.Version) <= 0 {
-					t.Fatal("what was written is older than what it replaces")
+					t.Fatal("the new version is not newer than the one it replaces")
 				}
 				continue
 			}
@@ -57,7 +57,7 @@ func TestMapsConverge(t *testing.T) {
 func TestLimits(t *testing.T) {
 	b := Map{}
 	if err := b.Write(time.Now(), "n", "large", strings.Repeat("x", MaxValueSize)); err == nil {
-		t.Error("a note that is too large was written")
+		t.Error("an oversized entry was written")
 	}
 	for i := range MaxEntries {
 		if err := b.Write(time.Now(), "n", fmt.Sprint(i), i); err != nil {
@@ -65,10 +65,10 @@ func TestLimits(t *testing.T) {
 		}
 	}
 	if err := b.Write(time.Now(), "n", "more", 0); err == nil {
-		t.Error("one note too many was written")
+		t.Error("one entry too many was written")
 	}
 	if err := b.Write(time.Now(), "n", "7", 0); err != nil {
-		t.Errorf("a note of a full board cannot be replaced: %v", err)
+		t.Errorf("an entry of a full map cannot be replaced: %v", err)
 	}
 	for name, entry := range map[string]Entry{
 		"":                      {Version{1, "n"}, json.RawMessage(`1`)},
@@ -78,7 +78,7 @@ func TestLimits(t *testing.T) {
 		"large":                 {Version{1, "n"}, json.RawMessage(`"` + strings.Repeat("x", MaxValueSize) + `"`)},
 	} {
 		if taken := (Map{}).Merge(Map{name: entry}); taken != nil {
-			t.Errorf("%.10q was taken", name)
+			t.Errorf("%.10q was merged", name)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func (s *Store) renew() {
 	s.lastCheck = s.now()
 	next, err := s.source.next(s.lastCheck)
 	if err != nil {
-		s.log.Error("certificate cannot be renewed, the one before stays", "error", err, "ends", s.current.Leaf.NotAfter)
+		s.log.Error("cannot renew the certificate; the previous one stays in use", "error", err, "ends", s.current.Leaf.NotAfter)
 		return
 	}
 	if next != nil {

@@ -50,7 +50,7 @@ func newSelfSigned(t *testing.T, folder Folder, c *clock, names []string, addres
 	for _, a := range addresses {
 		ips = append(ips, netip.MustParseAddr(a))
 	}
-	s, err := selfSigned(folder, names, ips, c.now, quiet)
+	s, err := open(newSigner(folder, names, ips, quiet), c.now, quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestSelfSignedIsRenewedBeforeExpiry(t *testing.T) {
 	c.t = first.NotAfter.Add(-renewBefore).Add(time.Hour)
 	second := s.Current().Leaf
 	if second.Equal(first) || !second.NotAfter.After(first.NotAfter) {
-		t.Error("not renewed before its end")
+		t.Error("not renewed before it expires")
 	}
 	if again := newSelfSigned(t, folder, c, nil).Current().Leaf; !again.Equal(second) {
 		t.Error("the renewed certificate is not kept")
@@ -138,7 +138,7 @@ func TestSelfSignedIsRenewedBeforeExpiry(t *testing.T) {
 }
 
 func TestUnwritableFolder(t *testing.T) {
-	if _, err := selfSigned(broken{memory{}}, nil, nil, time.Now, quiet); !errors.Is(err, errBroken) {
+	if _, err := open(newSigner(broken{memory{}}, nil, nil, quiet), time.Now, quiet); !errors.Is(err, errBroken) {
 		t.Errorf("error %v", err)
 	}
 	c, folder := &clock{time.Now()}, memory{}
@@ -179,7 +179,7 @@ func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 	}
 	writePair(t, folder, "two.example", c.t)
 	if err := handshake(t, s, "one.example"); err != nil {
-		t.Errorf("looked again at once: %v", err)
+		t.Errorf("reloaded without Reload: %v", err)
 	}
 	s.Reload()
 	if err := handshake(t, s, "two.example"); err != nil {
@@ -221,13 +221,13 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	cases := map[string]struct{ cert, key, want string }{
-		"no certificate":   {folder + "/none", keyFile, "/none: no such file"},
-		"no key":           {certFile, folder + "/none", "/none: no such file"},
-		"another's key":    {certFile, otherKey, "does not match"},
-		"garbage":          {garbage, keyFile, "garbage: there is no PEM in it"},
-		"a key of garbage": {certFile, garbage, garbage},
-		"a folder":         {folder, keyFile, "is a directory"},
-		"too large":        {large, keyFile, "too large"},
+		"no certificate":             {folder + "/none", keyFile, "/none: no such file"},
+		"no key":                     {certFile, folder + "/none", "/none: no such file"},
+		"key of another certificate": {certFile, otherKey, "does not match"},
+		"garbage":                    {garbage, keyFile, "garbage: it contains no PEM"},
+		"a key of garbage":           {certFile, garbage, garbage},
+		"a folder":                   {folder, keyFile, "is a directory"},
+		"too large":                  {large, keyFile, "too large"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -43,7 +43,7 @@ func (f *fileSource) next(at time.Time) (*tls.Certificate, error) {
 	}
 	f.chain = certificate.Certificate
 	for _, problem := range problems(certificate, f.domain, at) {
-		f.log.Warn("clients refuse the certificate", "file", f.cert, "why", problem)
+		f.log.Warn("clients will refuse the certificate", "file", f.cert, "why", problem)
 	}
 	return certificate, nil
 }

@@ -38,27 +38,27 @@ func problems(c *tls.Certificate, domain string, now time.Time) []string {
 	var all []string
 	switch leaf := c.Leaf; {
 	case now.After(leaf.NotAfter):
-		all = append(all, "it ended on "+leaf.NotAfter.UTC().Format(time.DateOnly)+"; want a new one")
+		all = append(all, "it expired on "+leaf.NotAfter.UTC().Format(time.DateOnly)+"; renew it")
 	case now.Before(leaf.NotBefore):
-		all = append(all, "it begins on "+leaf.NotBefore.UTC().Format(time.DateTime)+" UTC; is the clock of this machine right?")
+		all = append(all, "it is not valid before "+leaf.NotBefore.UTC().Format(time.DateTime)+" UTC; is the clock of this machine right?")
 	}
 	if problem := keyProblem(c.Leaf); problem != "" {
-		all = append(all, problem+"; want one with an RSA key of at least 2048 bits, or an ECDSA key on P-256 or P-384")
+		all = append(all, problem+"; use one with an RSA key of at least 2048 bits, or an ECDSA key on P-256 or P-384")
 	}
 	if usages := c.Leaf.ExtKeyUsage; len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageServerAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
-		all = append(all, "it is not meant for servers; want one with the extended key usage serverAuth")
+		all = append(all, "it is not meant for servers; use one with the extended key usage serverAuth")
 	}
 	if issuer := expiredIssuer(c, now); issuer != nil {
-		all = append(all, fmt.Sprintf("the certificate of %q, who signed it, ended on %s; want the authority's current chain",
+		all = append(all, fmt.Sprintf("the certificate of its issuer %q expired on %s; use the CA's current chain",
 			issuer.Subject.String(), issuer.NotAfter.UTC().Format(time.DateOnly)))
 	}
 	if len(c.Leaf.DNSNames)+len(c.Leaf.IPAddresses) == 0 {
-		all = append(all, fmt.Sprintf("it has no subject alternative name, and clients ignore its common name %q; want one with subjectAltName", c.Leaf.Subject.CommonName))
+		all = append(all, fmt.Sprintf("it has no subject alternative name, and clients ignore its common name %q; use one with subjectAltName", c.Leaf.Subject.CommonName))
 	} else if domain != "" && c.Leaf.VerifyHostname(domain) != nil {
-		all = append(all, fmt.Sprintf("it is for other names: %s; want one for %s", names(c.Leaf), domain))
+		all = append(all, fmt.Sprintf("it is for other names: %s; use one for %s", names(c.Leaf), domain))
 	}
 	if LacksChain(c) {
-		all = append(all, fmt.Sprintf("its chain is missing: %q, who signed it, is neither in the file nor known to this machine; want the file with the whole chain, often called fullchain.pem",
+		all = append(all, fmt.Sprintf("its chain is missing: the issuer %q is neither in the file nor known to this machine; use the file with the whole chain, often called fullchain.pem",
 			c.Leaf.Issuer.String()))
 	}
 	return all
@@ -73,10 +73,10 @@ func keyProblem(leaf *x509.Certificate) string {
 		}
 	case *ecdsa.PublicKey:
 		if name := key.Params().Name; name != "P-256" && name != "P-384" {
-			return "Chrome does not take its key on " + name
+			return "Chrome does not accept its key on " + name
 		}
 	case ed25519.PublicKey:
-		return "browsers do not take its Ed25519 key"
+		return "browsers do not accept its Ed25519 key"
 	}
 	return ""
 }
@@ -118,7 +118,7 @@ func names(c *x509.Certificate) string {
 		all = append(all, ip.String())
 	}
 	if len(all) == 0 {
-		return "nobody"
+		return "no name"
 	}
 	return strings.Join(all, ", ")
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 )
 
-var errSwapped = errors.New("there is a key in it and no certificate; were --tls-cert and --tls-key switched?")
+var errSwapped = errors.New("it contains a key and no certificate; are --tls-cert and --tls-key swapped?")
 
 // parsePair builds a certificate from the contents of two files. The chain may be in any order. The errors name the
 // wrong formats that operators commonly supply, and the command that converts them.
@@ -31,7 +31,7 @@ func parsePair(certFile string, certificates []byte, keyFile string, keys []byte
 	}
 	leaf, key := findLeaf(found, signers)
 	if key == nil {
-		return nil, fmt.Errorf("key %s does not match certificate %s, which is for %s: it belongs to another one", keyFile, certFile, names(found[0]))
+		return nil, fmt.Errorf("key %s does not match certificate %s, which is for %s: the key belongs to another certificate", keyFile, certFile, names(found[0]))
 	}
 	all := &tls.Certificate{PrivateKey: key, Leaf: found[leaf]}
 	for _, c := range orderChain(found, leaf) {
@@ -97,7 +97,7 @@ func parseCertificates(file string, contents []byte) ([]*x509.Certificate, error
 		}
 		c, err := x509.ParseCertificate(b.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("number %d in it is broken: %w", len(found)+1, err)
+			return nil, fmt.Errorf("certificate number %d in it is invalid: %w", len(found)+1, err)
 		}
 		found = append(found, c)
 	}
@@ -115,13 +115,13 @@ func parseCertificates(file string, contents []byte) ([]*x509.Certificate, error
 	case parseKeyDER(contents) != nil:
 		return nil, errSwapped
 	case len(blocks) == 0:
-		return nil, errors.New("there is no PEM in it; want lines from BEGIN CERTIFICATE to END CERTIFICATE")
+		return nil, errors.New("it contains no PEM; expected lines from BEGIN CERTIFICATE to END CERTIFICATE")
 	case blocks[0].Type == "PKCS7":
 		return nil, conversionError("PKCS#7", "pkcs7 -print_certs", file)
 	case strings.HasSuffix(blocks[len(blocks)-1].Type, "PRIVATE KEY"): // EC PARAMETERS may come first
 		return nil, errSwapped
 	}
-	return nil, fmt.Errorf("there is a %s in it and no certificate", strings.ToLower(blocks[0].Type))
+	return nil, fmt.Errorf("it contains a %s and no certificate", strings.ToLower(blocks[0].Type))
 }
 
 func parseKeys(file string, contents []byte) ([]crypto.Signer, error) {
@@ -137,9 +137,9 @@ func parseKeys(file string, contents []byte) ([]crypto.Signer, error) {
 		case key != nil:
 			keys = append(keys, key)
 		case b.Encrypted:
-			unusable = conversionError("encrypted, and nobody types its password when a node starts", "pkey", file)
+			unusable = conversionError("encrypted, and a node cannot ask for its password", "pkey", file)
 		default:
-			unusable = fmt.Errorf("a %s that TLS has no use for; want an RSA, ECDSA or Ed25519 key in PEM", strings.ToLower(b.Type))
+			unusable = fmt.Errorf("a %s that TLS cannot use; use an RSA, ECDSA or Ed25519 key in PEM", strings.ToLower(b.Type))
 		}
 	}
 	switch {
@@ -152,9 +152,9 @@ func parseKeys(file string, contents []byte) ([]crypto.Signer, error) {
 	case parseKeyDER(contents) != nil:
 		return nil, conversionError("DER and not PEM", "pkey -inform der", file)
 	case len(blocks) == 0:
-		return nil, errors.New("there is no PEM in it; want lines from BEGIN PRIVATE KEY to END PRIVATE KEY")
+		return nil, errors.New("it contains no PEM; expected lines from BEGIN PRIVATE KEY to END PRIVATE KEY")
 	}
-	return nil, fmt.Errorf("there is a %s in it and no key; want the private key that the certificate was requested with", strings.ToLower(blocks[0].Type))
+	return nil, fmt.Errorf("it contains a %s and no key; use the private key that the certificate was requested with", strings.ToLower(blocks[0].Type))
 }
 
 // parseKeyDER returns nil unless der is a key of a type that TLS uses.
@@ -188,7 +188,7 @@ func pemBlocks(contents []byte) ([]block, error) {
 		return nil, nil
 	}
 	if bytes.HasPrefix(contents, []byte("\xfe\xed\xfe\xed")) {
-		return nil, errors.New("it is a Java keystore; want PEM, by way of keytool -importkeystore -deststoretype pkcs12")
+		return nil, errors.New("it is a Java keystore; convert it to PEM, starting with keytool -importkeystore -deststoretype pkcs12")
 	}
 	text, err := plain.Text(contents)
 	if err != nil {
@@ -241,5 +241,5 @@ func pkcs12Error(file string) error {
 // conversionError returns the error for a file that openssl can convert.
 func conversionError(what, command, file string) error {
 	quote := func(path string) string { return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'" }
-	return fmt.Errorf("it is %s; want what this writes: openssl %s -in %s -out %s", what, command, quote(file), quote(file+".pem"))
+	return fmt.Errorf("it is %s; convert it with: openssl %s -in %s -out %s", what, command, quote(file), quote(file+".pem"))
 }

@@ -41,15 +41,6 @@ type Folder interface {
 	Write(name string, contents []byte) error
 }
 
-// SelfSigned returns the node's own certificate for names and addresses besides localhost, from the folder or new.
-func SelfSigned(folder Folder, names []string, addresses []netip.Addr, log *slog.Logger) (*Store, error) {
-	return selfSigned(folder, names, addresses, time.Now, log)
-}
-
-func selfSigned(folder Folder, names []string, addresses []netip.Addr, now func() time.Time, log *slog.Logger) (*Store, error) {
-	return open(newSigner(folder, names, addresses, log), now, log)
-}
-
 func newSigner(folder Folder, names []string, addresses []netip.Addr, log *slog.Logger) *signer {
 	s := &signer{folder: folder, log: log}
 	for _, name := range append([]string{"localhost"}, names...) {
@@ -91,16 +82,16 @@ func (s *signer) next(now time.Time) (*tls.Certificate, error) {
 	}
 	contents, err := s.sign(now)
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, fmt.Errorf("create a certificate: %w", err)
 	}
 	pair, err := tls.X509KeyPair(contents, contents)
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, fmt.Errorf("create a certificate: %w", err)
 	}
 	if err := s.folder.Write(selfSignedFile, contents); data.Full(err) {
-		s.log.Warn("the new self-signed certificate cannot be kept; the next start makes another", "error", err)
+		s.log.Warn("the new self-signed certificate cannot be saved; the next start creates another", "error", err)
 	} else if err != nil {
-		return nil, fmt.Errorf("keep the new certificate: %w", err)
+		return nil, fmt.Errorf("save the new certificate: %w", err)
 	}
 	s.current = &pair
 	return &pair, nil
@@ -117,7 +108,7 @@ func (s *signer) load() (*tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(contents, contents)
 	if err != nil {
-		s.log.Warn("certificate in the data folder is broken and made anew", "file", selfSignedFile, "error", err)
+		s.log.Warn("the certificate in the data folder is corrupt and is replaced", "file", selfSignedFile, "error", err)
 		return nil, nil
 	}
 	return &pair, nil

@@ -16,13 +16,13 @@ type ACME struct {
 func checkSelfSigned(now time.Time, f Facts) Check {
 	switch next := f.ACME.Next; {
 	case f.Domain == localhost:
-		return Check{Status: OK, Text: "the certificate is the node's own; it ends on " + date(f.Certificate.NotAfter)}
+		return Check{Status: OK, Text: "the certificate is self-signed; it expires on " + date(f.Certificate.NotAfter)}
 	case next.By == "":
-		return Check{Status: Warn, Text: "the certificate is the node's own: browsers warn of it", Remedy: "give --acme letsencrypt, or --tls-cert and --tls-key"}
+		return Check{Status: Warn, Text: "the certificate is self-signed: browsers warn about it", Remedy: "set --acme letsencrypt, or --tls-cert and --tls-key"}
 	case f.ACME.Last.Failures > 0:
-		return Check{Status: Fail, Text: "browsers warn of the certificate, which is the node's own: " + describeFailure(now, f.ACME), Remedy: f.ACME.Last.Remedy()}
+		return Check{Status: Fail, Text: "browsers warn about the self-signed certificate: " + describeFailure(now, f.ACME), Remedy: f.ACME.Last.Remedy()}
 	default:
-		return Check{Status: Warn, Text: "the certificate is the node's own; " + string(next.By) + " orders one" + when(now, next.At), Remedy: "ask again in a minute"}
+		return Check{Status: Warn, Text: "the certificate is self-signed; " + string(next.By) + " orders one" + when(now, next.At), Remedy: "check again in a minute"}
 	}
 }
 
@@ -32,14 +32,14 @@ func checkRenewal(now time.Time, f Facts) []Check {
 		return nil
 	}
 	return []Check{{
-		Status: Warn, Text: "the certificate stays, and ends on " + date(f.Certificate.NotAfter) + ": " + describeFailure(now, f.ACME), Remedy: f.ACME.Last.Remedy(),
+		Status: Warn, Text: "the certificate was not renewed, and expires on " + date(f.Certificate.NotAfter) + ": " + describeFailure(now, f.ACME), Remedy: f.ACME.Last.Remedy(),
 	}}
 }
 
 func describeFailure(now time.Time, o ACME) string {
-	text := plan.CAName(o.Last.Directory) + " gives no new one: " + o.Last.Error
+	text := plan.CAName(o.Last.Directory) + " issued no new one: " + o.Last.Error
 	if o.Next.By == "" {
-		return text + "; no living node orders any more (--acme)"
+		return text + "; no live node orders any more (--acme)"
 	}
 	return text + "; " + string(o.Next.By) + " tries again" + when(now, o.Next.At)
 }

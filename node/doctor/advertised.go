@@ -37,13 +37,13 @@ func checkAdvertised(_ time.Time, f Facts) []Check {
 	for _, a := range unreachableGossip(f) {
 		all = append(all, Check{
 			Status: Fail, Text: fmt.Sprintf("%s gossips at %v, which is private and does not answer this node; its link is up at %v", a.Node, a.Gossip, a.Link),
-			Remedy: fmt.Sprintf("at that node give --advertise %v first, or leave --advertise out and upgrade it; on a shared network, let TCP in at the port of its --mesh", a.Link),
+			Remedy: fmt.Sprintf("on that node set --advertise %v first, or omit --advertise and upgrade it; on a shared network, open its --mesh port for TCP", a.Link),
 		})
 	}
 	if turn := f.Advertised.TURN; len(turn) > 0 && !slices.ContainsFunc(turn, f.IsPublic) && slices.ContainsFunc(f.Addresses, f.IsPublic) {
 		all = append(all, Check{
-			Status: Warn, Text: fmt.Sprintf("TURN listens at %v alone, which clients on the Internet do not reach", turn[0]),
-			Remedy: "let --turn listen on every address (:3478), or on the public one",
+			Status: Warn, Text: fmt.Sprintf("TURN listens only at %v, which clients on the Internet cannot reach", turn[0]),
+			Remedy: "make --turn listen on all addresses (:3478), or on the public one",
 		})
 	}
 	return append(all, checkNodeName(f.Advertised)...)
@@ -53,7 +53,7 @@ func checkAdvertised(_ time.Time, f Facts) []Check {
 // default names, so only a name that the operator configured causes a warning.
 func checkNodeName(t Advertised) []Check {
 	problem := map[address.Verdict]string{
-		address.Missing: "does not resolve", address.OtherNode: "leads to another node", address.Elsewhere: "leads to an address where no node is",
+		address.Missing: "does not resolve", address.OtherNode: "resolves to another node", address.Elsewhere: "resolves to an address that is not a node's",
 	}[t.Site.Verdict]
 	if problem == "" || !t.HasPeers && len(t.TURNS) == 0 {
 		return nil
@@ -66,10 +66,10 @@ func checkNodeName(t Advertised) []Check {
 	case t.Site.URL != "":
 		c.Status, c.Text, c.Remedy = Warn, "the name of --node-url, "+host+", "+problem, "point its A and AAAA records at this node, or correct --node-url"
 	case t.HasPeers:
-		c.Text += ": pages cannot measure this node or move to it until that name leads here, or --node-url gives another"
+		c.Text += ": browsers cannot measure their latency to this node or move to it until that name resolves to it, or --node-url sets another"
 	}
 	if slices.ContainsFunc(t.TURNS, func(at address.HostPort) bool { return at.Host != host }) {
-		c.Text += "; TURN over TLS is told at " + t.Site.Domain
+		c.Text += "; TURN over TLS is advertised at " + t.Site.Domain
 	}
 	return []Check{c}
 }

@@ -16,24 +16,24 @@ func TestWrongAdvertisedAddresses(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		spoil    func(*Facts)
+		mutate   func(*Facts)
 		want     Status
 		text, do string
 	}{
-		"no record for the node": {site("", address.Missing, "meet.example.org"), OK, "ubiig7mfa4.meet.example.org does not resolve; TURN over TLS is told at meet.example.org", ""},
+		"no record for the node": {site("", address.Missing, "meet.example.org"), OK, "ubiig7mfa4.meet.example.org does not resolve; TURN over TLS is advertised at meet.example.org", ""},
 		"a typo in the URL":      {site("https://one.test", address.Missing, "meet.example.org"), Warn, "--node-url, one.test, does not resolve", "correct --node-url"},
-		"another node's URL":     {site("https://one.test", address.OtherNode, "one.test"), Warn, "leads to another node", "correct --node-url"},
-		"TURN on the LAN":        {func(f *Facts) { f.Advertised.TURN = []netip.Addr{private} }, Warn, "TURN listens at 10.0.0.6 alone", "--turn"},
+		"another node's URL":     {site("https://one.test", address.OtherNode, "one.test"), Warn, "resolves to another node", "correct --node-url"},
+		"TURN on the LAN":        {func(f *Facts) { f.Advertised.TURN = []netip.Addr{private} }, Warn, "TURN listens only at 10.0.0.6", "--turn"},
 		"another gossips on its LAN": {func(f *Facts) {
 			f.Advertised.Mismatches, f.Clocks[0].Err = []AddressMismatch{{Node: "abcdefghij", Gossip: private, Link: public}}, "no route to host"
 		}, Fail, "abcdefghij gossips at 10.0.0.6", "--advertise 192.0.2.2"},
-		"this one does": {func(f *Facts) {
+		"this node advertises its LAN": {func(f *Facts) {
 			*f = withPorts("10.0.0.6", "10.0.0.6", "192.0.2.2", "media", "turn")
 			f.Ports.LocalAddrs = append(f.Ports.LocalAddrs, public)
-		}, Fail, "told 10.0.0.6, which is private", "--advertise 192.0.2.2"},
+		}, Fail, "advertises 10.0.0.6, which is private", "--advertise 192.0.2.2"},
 	} {
 		f := healthy()
-		c.spoil(&f)
+		c.mutate(&f)
 		r := Examine(noon, f)
 		found := false
 		for _, one := range r.Checks {

@@ -34,56 +34,56 @@ func checkCertificate(now time.Time, f Facts) []Check {
 	if c.SelfSigned {
 		return []Check{checkSelfSigned(now, f)}
 	}
-	expiry, renew := "it ends on "+date(c.NotAfter), "renew --tls-cert; the node reads it again by itself"
+	expiry, renew := "it expires on "+date(c.NotAfter), "renew --tls-cert; the node reloads it automatically"
 	if c.FromACME {
-		renew = "see the log of the nodes with --acme: they renew it"
+		renew = "check the logs of the nodes with --acme, which renew it"
 	}
 	all := checkRenewal(now, f)
 	switch left := c.NotAfter.Sub(now); {
 	case left <= 0:
-		all = append(all, Check{Status: Fail, Text: "browsers refuse the certificate: it ended on " + c.NotAfter.UTC().Format(time.DateOnly), Remedy: renew})
+		all = append(all, Check{Status: Fail, Text: "browsers refuse the certificate: it expired on " + c.NotAfter.UTC().Format(time.DateOnly), Remedy: renew})
 	case ExpiresSoon(now, c.NotBefore, c.NotAfter) && len(all) == 0 && !c.FromACME:
-		all = append(all, Check{Status: Warn, Text: "the certificate ends soon: " + expiry, Remedy: renew})
+		all = append(all, Check{Status: Warn, Text: "the certificate expires soon: " + expiry, Remedy: renew})
 	}
 	wanted := "get one for " + f.Domain + " and *." + f.Domain + " (--tls-cert)"
 	switch next := f.ACME.Next; {
 	case !c.FromACME:
 		if len(c.MissingNames) == 1 && c.MissingNames[0] != f.Domain && !strings.HasSuffix(c.MissingNames[0], "."+f.Domain) {
-			wanted = "get one that is also for " + c.MissingNames[0] + " (--tls-cert)"
+			wanted = "get one that also covers " + c.MissingNames[0] + " (--tls-cert)"
 		}
 	case f.ACME.Last.Failures > 0:
 		wanted = f.ACME.Last.Remedy()
 	case slices.ContainsFunc(next.Names, func(name string) bool { return !slices.Contains(c.Names, name) }):
-		wanted = "ask again later: " + string(next.By) + " orders one for " + strings.Join(next.Names, ", ") + when(now, next.At)
+		wanted = "check again later: " + string(next.By) + " orders one for " + strings.Join(next.Names, ", ") + when(now, next.At)
 	default:
-		wanted = "let the nodes answer DNS for " + f.Domain + " (--dns), or give each a name of its own (--node-url): then they order one with these names"
+		wanted = "make the nodes serve DNS for " + f.Domain + " (--dns), or give each its own name (--node-url): they then order a certificate with these names"
 	}
 	switch missing := strings.Join(c.MissingNames, ", "); {
 	case slices.Contains(c.MissingNames, f.Domain):
 		all = append(all, Check{Status: Fail, Text: "browsers refuse the certificate: it is for " + strings.Join(c.Names, ", ") + " and not for " + missing, Remedy: wanted})
 	case len(c.MissingNames) > 0 && !f.Ports.Alone: // pages need the node names only to choose between nodes
-		all = append(all, Check{Status: Warn, Text: "the certificate does not name " + missing + ": pages cannot measure this node and go to it by name", Remedy: wanted})
+		all = append(all, Check{Status: Warn, Text: "the certificate does not cover " + missing + ": browsers cannot measure their latency to this node or connect to it by name", Remedy: wanted})
 	}
 	switch {
 	case c.FromACME && c.Untrusted != "":
 		if len(all) == 0 {
-			all = append(all, Check{Status: Warn, Text: "this machine does not trust the certificate: " + c.Untrusted, Remedy: "install the root certificate of the authority of --acme on the clients"})
+			all = append(all, Check{Status: Warn, Text: "this machine does not trust the certificate: " + c.Untrusted, Remedy: "install the root certificate of the --acme CA on the clients"})
 		}
 	case c.MissingIssuer != "":
 		all = append(all, Check{
-			Status: Fail, Text: "telephones and programs refuse the certificate: half of its chain is missing, the certificate of " + c.MissingIssuer,
-			Remedy: "give the file with the whole chain as --tls-cert: fullchain.pem, not cert.pem",
+			Status: Fail, Text: "phones and non-browser clients refuse the certificate: its chain lacks the certificate of " + c.MissingIssuer,
+			Remedy: "set --tls-cert to the file with the whole chain: fullchain.pem, not cert.pem",
 		})
 	case c.UnknownIssuer != "" && len(all) == 0:
 		all = append(all, Check{
-			Status: Warn, Text: "this machine does not trust the certificate: its file lacks the rest of the chain, or " + c.UnknownIssuer + ", who signed it, is not known",
-			Remedy: "give the file with the whole chain as --tls-cert: fullchain.pem, not cert.pem; an authority of your own must be known to the clients",
+			Status: Warn, Text: "this machine does not trust the certificate: its file lacks the rest of the chain, or its issuer " + c.UnknownIssuer + " is unknown",
+			Remedy: "set --tls-cert to the file with the whole chain: fullchain.pem, not cert.pem; the clients must trust a private CA",
 		})
 	case c.Untrusted != "" && len(all) == 0:
-		all = append(all, Check{Status: Warn, Text: "this machine does not trust the certificate: " + c.Untrusted, Remedy: "see that --tls-cert is from an authority that the clients know"})
+		all = append(all, Check{Status: Warn, Text: "this machine does not trust the certificate: " + c.Untrusted, Remedy: "check that --tls-cert is from a CA that the clients trust"})
 	}
 	if len(all) == 0 {
-		all = append(all, Check{Status: OK, Text: "the certificate fits; " + expiry})
+		all = append(all, Check{Status: OK, Text: "the certificate is valid; " + expiry})
 	}
 	return all
 }
@@ -91,11 +91,11 @@ func checkCertificate(now time.Time, f Facts) []Check {
 func checkWithoutTLS(now time.Time, f Facts) Check {
 	switch i := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.responded() }); {
 	case i >= 0:
-		return Check{Status: OK, Text: "--https is off: a proxy does TLS for " + f.Proxy.Probes[i].Site}
+		return Check{Status: OK, Text: "--https is off: a proxy terminates TLS for " + f.Proxy.Probes[i].Site}
 	case now.Sub(f.Proxy.LastTLS) < incidentTTL:
-		return Check{Status: OK, Text: "--https is off: clients come by a proxy that does TLS"}
+		return Check{Status: OK, Text: "--https is off: clients connect through a proxy that terminates TLS"}
 	case f.Domain == localhost:
-		return Check{Status: OK, Text: "--https is off: browsers give camera and microphone to pages of localhost only"}
+		return Check{Status: OK, Text: "--https is off: browsers allow camera and microphone only on localhost"}
 	}
-	return Check{Status: Warn, Text: "--https is off: browsers give camera and microphone only to pages by TLS", Remedy: "let a reverse proxy do TLS in front of --http, or give --https :443"}
+	return Check{Status: Warn, Text: "--https is off: browsers allow camera and microphone only over HTTPS", Remedy: "terminate TLS at a reverse proxy in front of --http, or set --https :443"}
 }

@@ -14,7 +14,7 @@ func checkDNS(_ time.Time, f Facts) []Check {
 	}
 	var all []Check
 	if f.DNS.RecordsErr != "" {
-		all = append(all, Check{Status: Warn, Text: "the records of --records are not in effect: " + f.DNS.RecordsErr, Remedy: "put it right; of several nodes one needs the file"})
+		all = append(all, Check{Status: Warn, Text: "the records of --records are not in effect: " + f.DNS.RecordsErr, Remedy: "correct the file; in a cluster only one node needs it"})
 	}
 	if f.DNS.Serves {
 		all = append(all, checkOwnDNS(f)...)
@@ -32,13 +32,13 @@ func checkOwnDNS(f Facts) []Check {
 	var all []Check
 	for _, network := range []string{"udp", "tcp"} {
 		if trouble := f.DNS.SelfTest[network]; trouble != "" {
-			all = append(all, Check{Status: Fail, Text: "the node's own DNS does not answer by " + network + ": " + trouble, Remedy: "see the log of the node"})
+			all = append(all, Check{Status: Fail, Text: "the node's DNS server does not answer over " + network + ": " + trouble, Remedy: "check the node's log"})
 		} else {
-			all = append(all, Check{Status: OK, Text: "the node's own DNS answers by " + network})
+			all = append(all, Check{Status: OK, Text: "the node's DNS server answers over " + network})
 		}
 	}
 	if f.DNS.Port != 53 {
-		all = append(all, Check{Status: Warn, Text: fmt.Sprintf("DNS is on port %d, and resolvers ask port 53", f.DNS.Port), Remedy: "forward port 53 to it, or give --dns :53"})
+		all = append(all, Check{Status: Warn, Text: fmt.Sprintf("DNS is on port %d, but resolvers query port 53", f.DNS.Port), Remedy: "forward port 53 to it, or set --dns :53"})
 	}
 	return all
 }
@@ -48,10 +48,10 @@ func checkDelegation(f Facts) Check {
 	for i, n := range f.DNS.Nodes {
 		records[i] = fmt.Sprintf("%s. NS %s.", f.Domain, n)
 	}
-	do := "add to the zone above, with the addresses of the nodes as glue: " + strings.Join(records, "  ")
+	do := "add to the parent zone, with the nodes' addresses as glue: " + strings.Join(records, "  ")
 	switch {
 	case f.DNS.ServerErr != "":
-		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: nobody knows who serves it: " + f.DNS.ServerErr, Remedy: do}
+		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: its NS lookup fails: " + f.DNS.ServerErr, Remedy: do}
 	case !slices.ContainsFunc(f.DNS.Servers, func(s string) bool { return slices.Contains(f.DNS.Nodes, strings.ToLower(s)) }):
 		return Check{Status: Fail, Text: f.Domain + " is not delegated to the nodes: it is served by " + strings.Join(f.DNS.Servers, ", "), Remedy: do}
 	}
@@ -72,28 +72,28 @@ func checkResolution(f Facts) Check {
 			foreign = append(foreign, ip.String())
 		}
 	}
-	text := f.Domain + " leads to " + strings.Join(all, ", ")
+	text := f.Domain + " resolves to " + strings.Join(all, ", ")
 	site := slices.IndexFunc(f.Proxy.Probes, func(v SiteProbe) bool { return v.Site == "https://"+f.Domain && v.responded() })
 	switch {
 	case f.DNS.LookupErr != "":
-		return Check{Status: Fail, Text: f.Domain + " leads nowhere: " + f.DNS.LookupErr, Remedy: do}
+		return Check{Status: Fail, Text: f.Domain + " does not resolve: " + f.DNS.LookupErr, Remedy: do}
 	case len(dead) > 0:
 		status := Warn
 		if len(dead) == len(all) {
 			status = Fail
 		}
 		return Check{
-			Status: status, Text: "some people get no page: " + f.Domain + " leads to " + strings.Join(dead, ", and to "),
-			Remedy: "start that node again, or take " + strings.Join(deadAddrs, ", ") + " out of the records of the domain",
+			Status: status, Text: "some users cannot load the page: " + f.Domain + " resolves to " + strings.Join(dead, ", and to "),
+			Remedy: "restart that node, or remove " + strings.Join(deadAddrs, ", ") + " from the domain's records",
 		}
 	case len(foreign) == 0:
 		return Check{Status: OK, Text: text}
 	case site >= 0:
-		return Check{Status: OK, Text: text + ", where a proxy is"}
+		return Check{Status: OK, Text: text + ", which is a proxy"}
 	case len(foreign) < len(all):
-		return Check{Status: Warn, Text: text + "; at some of them no node is: " + strings.Join(foreign, ", "), Remedy: do}
+		return Check{Status: Warn, Text: text + "; some of them are not nodes: " + strings.Join(foreign, ", "), Remedy: do}
 	case !slices.ContainsFunc(f.DNS.NodeAddresses, f.IsPublic):
-		return Check{Status: Warn, Text: text + "; the nodes know only private addresses, so this may be right", Remedy: "give --advertise with the public address"}
+		return Check{Status: Warn, Text: text + "; the nodes know only private addresses, so this may be right", Remedy: "set --advertise to the public address"}
 	}
-	return Check{Status: Fail, Text: text + ", where no node is", Remedy: do}
+	return Check{Status: Fail, Text: text + ", which is not a node", Remedy: do}
 }

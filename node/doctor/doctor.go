@@ -129,7 +129,7 @@ func checkPage(_ time.Time, f Facts) []Check {
 	if !f.NoPage {
 		return nil
 	}
-	return []Check{{Status: Fail, Text: "this program holds no page: browsers get an error", Remedy: "build it with `make build`, which puts the page inside"}}
+	return []Check{{Status: Fail, Text: "this binary was built without the web client: browsers get an error", Remedy: "build it with `make build`, which embeds the web client"}}
 }
 
 func checkAddresses(_ time.Time, f Facts) []Check {
@@ -137,23 +137,23 @@ func checkAddresses(_ time.Time, f Facts) []Check {
 	for _, ip := range f.Addresses {
 		texts = append(texts, ip.String())
 	}
-	text := "clients are told " + strings.Join(texts, ", ")
+	text := "the node advertises " + strings.Join(texts, ", ")
 	switch {
 	case len(f.Addresses) == 0:
-		return []Check{{Status: Fail, Text: "clients are told no address", Remedy: "give --advertise"}}
+		return []Check{{Status: Fail, Text: "the node advertises no address", Remedy: "set --advertise"}}
 	case f.AdvertiseSet, slices.ContainsFunc(f.Addresses, f.IsPublic):
 		return []Check{{Status: OK, Text: text}}
 	case !slices.ContainsFunc(f.Addresses, func(ip netip.Addr) bool { return !ip.IsLoopback() }):
 		status, do := OK, ""
 		if f.Domain != localhost {
-			status, do = Fail, "let --media listen on every address (:10000), or give --advertise"
+			status, do = Fail, "make --media listen on all addresses (:10000), or set --advertise"
 		}
-		return []Check{{Status: status, Text: text + ": only this machine reaches it", Remedy: do}}
+		return []Check{{Status: status, Text: text + ": only this machine can reach it", Remedy: do}}
 	case f.Domain == localhost, f.Ports.behindClosedNAT(),
 		slices.ContainsFunc(f.DNS.Addresses, func(ip netip.Addr) bool { return slices.Contains(f.Addresses, ip) }): // the domain is meant for that network
-		return []Check{{Status: OK, Text: text + ": only its own network reaches it"}}
+		return []Check{{Status: OK, Text: text + ": only its own network can reach it"}}
 	}
-	return []Check{{Status: Warn, Text: text + ": only its own network reaches it", Remedy: "give --advertise with the public address if clients come from elsewhere"}}
+	return []Check{{Status: Warn, Text: text + ": only its own network can reach it", Remedy: "set --advertise to the public address if clients connect from other networks"}}
 }
 
 const localhost = "localhost"
@@ -172,11 +172,11 @@ func checkClocks(_ time.Time, f Facts) []Check {
 		switch text := fmt.Sprintf("%s is %s by %v (within %v)", c.Node, side, c.Offset.Abs().Round(time.Millisecond), c.Tolerance.Round(time.Millisecond)); {
 		case c.Err != "" && (f.Ports.ProbeErr != "" || slices.ContainsFunc(unreachableGossip(f), func(s AddressMismatch) bool { return s.Node == c.Node })): // another finding covers this
 		case c.Err != "":
-			all = append(all, Check{Status: Warn, Text: c.Node + " takes no question from this node: " + c.Err, Remedy: "let TCP in at the port of its --mesh; atoll doctor there says more"})
+			all = append(all, Check{Status: Warn, Text: c.Node + " does not answer this node's requests: " + c.Err, Remedy: "open its --mesh port for TCP; run atoll doctor there for details"})
 		case off >= clockFail:
-			all = append(all, Check{Status: Fail, Text: text + ": nodes refuse each other", Remedy: "run NTP at both, e.g. systemd-timesyncd or chrony"})
+			all = append(all, Check{Status: Fail, Text: text + ": nodes refuse each other", Remedy: "run NTP on both machines, e.g. systemd-timesyncd or chrony"})
 		case off >= clockWarn:
-			all = append(all, Check{Status: Warn, Text: text, Remedy: "run NTP at both, e.g. systemd-timesyncd or chrony"})
+			all = append(all, Check{Status: Warn, Text: text, Remedy: "run NTP on both machines, e.g. systemd-timesyncd or chrony"})
 		default:
 			all = append(all, Check{Status: OK, Text: text})
 		}

@@ -52,14 +52,14 @@ func TestHealthyNode(t *testing.T) {
 func TestFindings(t *testing.T) {
 	private, loopback := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("127.0.0.1")
 	cases := map[string]struct {
-		spoil    func(*Facts)
+		mutate   func(*Facts)
 		area     string
 		want     Status
 		text, do string
 	}{
-		"no page":                 {func(f *Facts) { f.NoPage = true }, "page", Fail, "no page", "make build"},
-		"nobody tries":            {func(f *Facts) { f.Ports.ProbeErr = "refused" }, "ports", Warn, "refused", ""},
-		"a narrow path":           {func(f *Facts) { f.Links[0] = Link{Node: "x", DownReason: "packets of 1200 bytes do not"} }, "links", Fail, "at x: packets of 1200", "1280"},
+		"no page":                 {func(f *Facts) { f.NoPage = true }, "page", Fail, "without the web client", "make build"},
+		"no peer probes":          {func(f *Facts) { f.Ports.ProbeErr = "refused" }, "ports", Warn, "refused", ""},
+		"a small MTU":             {func(f *Facts) { f.Links[0] = Link{Node: "x", DownReason: "packets of 1200 bytes do not"} }, "links", Fail, "with x: packets of 1200", "1280"},
 		"loss without repair":     {func(f *Facts) { f.Links[0].Loss = 0.02 }, "links", Warn, "loses 2.0 %", "upgrade"},
 		"a lossy link":            {func(f *Facts) { f.Links[0].Carrier = &Carrier{LossBeforeRepair: 0.2, LossAfterRepair: 0.003} }, "links", Warn, "20.0 % before repair and 0.3 % after", "mtr"},
 		"a congested link":        {func(f *Facts) { f.Links[0].Carrier = &Carrier{Estimate: 1e6, ShedLayers: 9, ShedBitrate: 8.5e6} }, "links", Warn, "8.5 Mbit/s shed (layers: 9", "bandwidth"},
@@ -68,7 +68,7 @@ func TestFindings(t *testing.T) {
 		"private":                 {func(f *Facts) { f.Addresses = []netip.Addr{private} }, "addresses", Warn, "own network", "--advertise"},
 		"private, no domain":      {func(f *Facts) { f.Addresses, f.Domain = []netip.Addr{private}, "localhost" }, "addresses", OK, "own network", ""},
 		"an own network's domain": {func(f *Facts) { f.Addresses, f.DNS.Addresses = []netip.Addr{private}, []netip.Addr{private} }, "addresses", OK, "own network", ""},
-		"private, as told":        {func(f *Facts) { f.Addresses, f.AdvertiseSet = []netip.Addr{private}, true }, "addresses", OK, "10.0.0.5", ""},
+		"private, configured":     {func(f *Facts) { f.Addresses, f.AdvertiseSet = []netip.Addr{private}, true }, "addresses", OK, "10.0.0.5", ""},
 		"loopback":                {func(f *Facts) { f.Addresses = []netip.Addr{loopback} }, "addresses", Fail, "only this machine", "--media"},
 		"loopback, no domain":     {func(f *Facts) { f.Addresses, f.Domain = []netip.Addr{loopback}, "localhost" }, "addresses", OK, "only this machine", ""},
 		"a clock":                 {func(f *Facts) { f.Clocks[0].Offset = -5 * time.Second }, "clock", Warn, "behind by 5s", "NTP"},
@@ -78,14 +78,14 @@ func TestFindings(t *testing.T) {
 		"no other clock":          {func(f *Facts) { f.Clocks = nil }, "clock", OK, "no other", ""},
 		"no TLS":                  {func(f *Facts) { f.Certificate = Certificate{Off: true} }, "certificate", Warn, "--https is off", "reverse proxy"},
 		"no TLS, no domain":       {func(f *Facts) { f.Certificate, f.Domain = Certificate{Off: true}, "localhost" }, "certificate", OK, "localhost", ""},
-		"TLS by a proxy":          {func(f *Facts) { f.Certificate, f.Proxy.LastTLS = Certificate{Off: true}, noon.Add(-time.Hour) }, "certificate", OK, "a proxy that does TLS", ""},
-		"alone in its file":       {func(f *Facts) { f.Certificate.Untrusted, f.Certificate.UnknownIssuer = "unknown authority", "R11" }, "certificate", Warn, "rest of the chain, or R11", "fullchain.pem"},
-		"ended":                   {func(f *Facts) { f.Certificate.NotAfter = noon.Add(-time.Hour) }, "certificate", Fail, "ended on 2026-11-29", "renew"},
-		"ends soon":               {func(f *Facts) { f.Certificate.NotAfter = noon.Add(24 * time.Hour) }, "certificate", Warn, "ends soon", "renew"},
+		"TLS by a proxy":          {func(f *Facts) { f.Certificate, f.Proxy.LastTLS = Certificate{Off: true}, noon.Add(-time.Hour) }, "certificate", OK, "a proxy that terminates TLS", ""},
+		"alone in its file":       {func(f *Facts) { f.Certificate.Untrusted, f.Certificate.UnknownIssuer = "unknown authority", "R11" }, "certificate", Warn, "rest of the chain, or its issuer R11", "fullchain.pem"},
+		"expired":                 {func(f *Facts) { f.Certificate.NotAfter = noon.Add(-time.Hour) }, "certificate", Fail, "expired on 2026-11-29", "renew"},
+		"expires soon":            {func(f *Facts) { f.Certificate.NotAfter = noon.Add(24 * time.Hour) }, "certificate", Warn, "expires soon", "renew"},
 		"another domain's": {func(f *Facts) {
 			f.Certificate.MissingNames, f.Certificate.Names = []string{f.Domain}, []string{"shop.example.org"}
 		}, "certificate", Fail, "for shop.example.org and not for meet.example.org", "*.meet.example.org"},
-		"half a chain":   {func(f *Facts) { f.Certificate.MissingIssuer = "R11" }, "certificate", Fail, "chain is missing, the certificate of R11", "fullchain.pem"},
+		"half a chain":   {func(f *Facts) { f.Certificate.MissingIssuer = "R11" }, "certificate", Fail, "chain lacks the certificate of R11", "fullchain.pem"},
 		"not the node's": {func(f *Facts) { f.Certificate.MissingNames = []string{"n.meet.example.org"} }, "certificate", Warn, "cannot measure", "*."},
 		"self-signed":    {func(f *Facts) { f.Certificate.SelfSigned = true }, "certificate", Warn, "browsers warn", "--tls-cert"},
 		"ordered": {func(f *Facts) {
@@ -93,66 +93,66 @@ func TestFindings(t *testing.T) {
 		}, "certificate", Warn, "n orders one at 12:01 UTC", "minute"},
 		"refused": {func(f *Facts) {
 			f.Certificate.SelfSigned, f.ACME = true, refused(f.Domain, "unauthorized")
-		}, "certificate", Fail, "ca.example gives no new one: it said so; n tries again at 13:00 UTC on 2026-11-29", "--https :443"},
+		}, "certificate", Fail, "ca.example issued no new one: it said so; n tries again at 13:00 UTC on 2026-11-29", "--https :443"},
 		"not renewed": {func(f *Facts) {
 			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, plan.CAUnreachable)
-		}, "certificate", Warn, "the certificate stays, and ends on 2027-01-28: ca.example gives no new one", "can open https://ca.example/dir"},
+		}, "certificate", Warn, "the certificate was not renewed, and expires on 2027-01-28: ca.example issued no new one", "can reach https://ca.example/dir"},
 		"not delegated": {func(f *Facts) {
 			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, "dns")
 			f.ACME.Last.Names = append(f.ACME.Last.Names, "*."+f.Domain)
 		}, "certificate", Warn, "it said so", "port 53"},
-		"ended, given": {func(f *Facts) {
+		"expired, from ACME": {func(f *Facts) {
 			f.Certificate.FromACME, f.Certificate.NotAfter = true, noon.Add(-time.Hour)
-		}, "certificate", Fail, "ended on 2026-11-29", "--acme"},
-		"given, without a wildcard": {func(f *Facts) {
+		}, "certificate", Fail, "expired on 2026-11-29", "--acme"},
+		"ACME without a wildcard": {func(f *Facts) {
 			f.Certificate.FromACME, f.Certificate.MissingNames = true, []string{"n.meet.example.org"}
 		}, "certificate", Warn, "cannot measure", "--dns"},
-		"given, and a name is on order": {func(f *Facts) {
+		"ACME with a name on order": {func(f *Facts) {
 			f.Certificate.FromACME, f.Certificate.MissingNames = true, []string{"eu.example.org"}
 			f.ACME.Next = plan.Plan{By: "n", Names: []string{f.Domain, "eu.example.org"}}
-		}, "certificate", Warn, "does not name eu.example.org", "n orders one for meet.example.org, eu.example.org now"},
-		"not for --node-url": {func(f *Facts) { f.Certificate.MissingNames = []string{"eu.example.org"} }, "certificate", Warn, "cannot measure", "also for eu.example.org"},
-		"given by a private CA": {func(f *Facts) {
+		}, "certificate", Warn, "does not cover eu.example.org", "n orders one for meet.example.org, eu.example.org now"},
+		"not for --node-url": {func(f *Facts) { f.Certificate.MissingNames = []string{"eu.example.org"} }, "certificate", Warn, "cannot measure", "also covers eu.example.org"},
+		"issued by a private CA": {func(f *Facts) {
 			f.Certificate.FromACME, f.Certificate.Untrusted, f.Certificate.UnknownIssuer = true, "unknown authority", "Ours"
-		}, "certificate", Warn, "unknown authority", "root certificate of the authority of --acme"},
-		"a day's life, half gone": {func(f *Facts) {
+		}, "certificate", Warn, "unknown authority", "root certificate of the --acme CA"},
+		"one-day lifetime, half over": {func(f *Facts) {
 			f.Certificate.NotBefore, f.Certificate.NotAfter = noon.Add(-12*time.Hour), noon.Add(12*time.Hour)
-		}, "certificate", OK, "fits", ""},
-		"a day's life, nearly gone": {func(f *Facts) {
+		}, "certificate", OK, "is valid", ""},
+		"one-day lifetime, nearly over": {func(f *Facts) {
 			f.Certificate.NotBefore, f.Certificate.NotAfter = noon.Add(-20*time.Hour), noon.Add(4*time.Hour)
-		}, "certificate", Warn, "ends soon", "renew"},
-		"records of no effect": {func(f *Facts) { f.DNS.RecordsErr = "zone: line: 3" }, "dns", Warn, "not in effect: zone: line: 3", "put it right"},
-		"untrusted":            {func(f *Facts) { f.Certificate.Untrusted = "unknown authority" }, "certificate", Warn, "unknown authority", "authority"},
+		}, "certificate", Warn, "expires soon", "renew"},
+		"records of no effect": {func(f *Facts) { f.DNS.RecordsErr = "zone: line: 3" }, "dns", Warn, "not in effect: zone: line: 3", "correct the file"},
+		"untrusted":            {func(f *Facts) { f.Certificate.Untrusted = "unknown authority" }, "certificate", Warn, "unknown authority", "a CA that the clients trust"},
 		"a copied disk":        {func(f *Facts) { f.Machine.Clone = netip.MustParseAddrPort("192.0.2.9:7946") }, "machine", Fail, "192.0.2.9:7946 runs with a copy", "node.key"},
 		"no media":             {func(f *Facts) { f.Participants, f.WithoutMedia = 5, 2 }, "media", Fail, "2 of 5", "UDP"},
-		"no media of late":     {func(f *Facts) { f.FailedSessions = 3 }, "media", Warn, "the last 3 who came", "UDP port 10000"},
-		"no media, and alone":  {func(f *Facts) { f.Ports, f.FailedSessions = Ports{Alone: true}, 3 }, "media", Warn, "the last 3 who came", "--advertise"},
-		"a full disk":          {func(f *Facts) { f.Machine.DiskErr = "no space left on device" }, "machine", Fail, "no space left", "make room"},
+		"no media of late":     {func(f *Facts) { f.FailedSessions = 3 }, "media", Warn, "the last 3 participants", "UDP port 10000"},
+		"no media, and alone":  {func(f *Facts) { f.Ports, f.FailedSessions = Ports{Alone: true}, 3 }, "media", Warn, "the last 3 participants", "--advertise"},
+		"a full disk":          {func(f *Facts) { f.Machine.DiskErr = "no space left on device" }, "machine", Fail, "no space left", "free space"},
 		"no descriptors":       {func(f *Facts) { f.Machine.FilesExhausted = noon.Add(-time.Hour) }, "machine", Warn, "last at 11:00:00", "LimitNOFILE"},
-		"the clock was set":    {func(f *Facts) { f.Machine.ClockStepped, f.Machine.ClockStep = noon, -time.Hour }, "machine", Warn, "ahead by -1h0m0s at 12:00:00", "NTP"},
+		"the clock was set":    {func(f *Facts) { f.Machine.ClockStepped, f.Machine.ClockStep = noon, -time.Hour }, "machine", Warn, "stepped by -1h0m0s at 12:00:00", "NTP"},
 		"a redirect loop": {func(f *Facts) {
 			f.Proxy.RedirectLoop = Incident{noon.Add(-time.Hour), private, "https://meet.example.org/standup"}
-		}, "proxy", Fail, "redirect loop: 10.0.0.5 asks in clear for https://meet.example.org/standup", "X-Forwarded-Proto"},
-		"a proxy is not trusted":   {func(f *Facts) { f.Proxy.UntrustedForwarder = Incident{At: noon, From: private} }, "proxy", Warn, "not trusted", "--proxies 10.0.0.5"},
-		"a blocked bridge channel": {func(f *Facts) { f.Proxy.ChannelBlocked = noon.Add(-time.Hour) }, "proxy", Fail, "bridge channel", "/colibri-ws"},
-		"another name leads here":  {func(f *Facts) { f.Proxy.RefusedOrigin = Incident{noon, private, "https://conf.example.org"} }, "proxy", Warn, "https://conf.example.org leads here", "--origins https://conf.example.org"},
-		"no domain":                {func(f *Facts) { f.Domain = "localhost" }, "dns", OK, "no --domain", ""},
-		"own DNS is silent":        {func(f *Facts) { f.DNS.SelfTest["tcp"] = "refused" }, "dns", Fail, "by tcp: refused", "log"},
-		"another port":             {func(f *Facts) { f.DNS.Port = 5353 }, "dns", Warn, "port 5353", "--dns :53"},
-		"nobody delegates":         {func(f *Facts) { f.DNS.ServerErr = "no such host" }, "dns", Fail, "no such host", "meet.example.org. NS ubiig7mfa4.meet.example.org."},
-		"delegated elsewhere":      {func(f *Facts) { f.DNS.Servers = []string{"ns.example.com"} }, "dns", Fail, "ns.example.com", "NS ubiig7mfa4"},
-		"leads nowhere":            {func(f *Facts) { f.DNS.LookupErr = "no such host" }, "dns", Fail, "leads nowhere", "point A"},
-		"leads elsewhere":          {func(f *Facts) { f.DNS.Addresses = []netip.Addr{netip.MustParseAddr("198.51.100.1")} }, "dns", Fail, "where no node is", "point A"},
-		"a dead node":              {func(f *Facts) { addDeadNode(f, 1) }, "dns", Warn, "198.51.100.1, where the node x is dead", "take 198.51.100.1 out"},
-		"dead nodes only":          {func(f *Facts) { addDeadNode(f, 0) }, "dns", Fail, "is dead", "start that node"},
-		"leads elsewhere too":      {func(f *Facts) { f.DNS.Addresses = append(f.DNS.Addresses, netip.MustParseAddr("198.51.100.1")) }, "dns", Warn, "some of them", "point A"},
-		"leads, only private":      {func(f *Facts) { f.DNS.NodeAddresses = []netip.Addr{private} }, "dns", Warn, "may be right", "--advertise"},
-		"records served by others": {func(f *Facts) { f.DNS = DNS{Addresses: f.Addresses, NodeAddresses: f.Addresses} }, "dns", OK, "leads to 192.0.2.1", ""},
+		}, "proxy", Fail, "redirect loop: 10.0.0.5 requests https://meet.example.org/standup over plain HTTP", "X-Forwarded-Proto"},
+		"a proxy is not trusted":      {func(f *Facts) { f.Proxy.UntrustedForwarder = Incident{At: noon, From: private} }, "proxy", Warn, "not trusted", "--proxies 10.0.0.5"},
+		"a blocked bridge channel":    {func(f *Facts) { f.Proxy.ChannelBlocked = noon.Add(-time.Hour) }, "proxy", Fail, "bridge channel", "/colibri-ws"},
+		"another name leads here":     {func(f *Facts) { f.Proxy.RefusedOrigin = Incident{noon, private, "https://conf.example.org"} }, "proxy", Warn, "https://conf.example.org leads here", "--origins https://conf.example.org"},
+		"no domain":                   {func(f *Facts) { f.Domain = "localhost" }, "dns", OK, "no --domain", ""},
+		"own DNS is silent":           {func(f *Facts) { f.DNS.SelfTest["tcp"] = "refused" }, "dns", Fail, "over tcp: refused", "log"},
+		"another port":                {func(f *Facts) { f.DNS.Port = 5353 }, "dns", Warn, "port 5353", "--dns :53"},
+		"no delegation":               {func(f *Facts) { f.DNS.ServerErr = "no such host" }, "dns", Fail, "no such host", "meet.example.org. NS ubiig7mfa4.meet.example.org."},
+		"delegated elsewhere":         {func(f *Facts) { f.DNS.Servers = []string{"ns.example.com"} }, "dns", Fail, "ns.example.com", "NS ubiig7mfa4"},
+		"no address records":          {func(f *Facts) { f.DNS.LookupErr = "no such host" }, "dns", Fail, "does not resolve", "point A"},
+		"foreign address":             {func(f *Facts) { f.DNS.Addresses = []netip.Addr{netip.MustParseAddr("198.51.100.1")} }, "dns", Fail, "which is not a node", "point A"},
+		"a dead node":                 {func(f *Facts) { addDeadNode(f, 1) }, "dns", Warn, "198.51.100.1, where the node x is dead", "remove 198.51.100.1 from"},
+		"dead nodes only":             {func(f *Facts) { addDeadNode(f, 0) }, "dns", Fail, "is dead", "restart that node"},
+		"one foreign address":         {func(f *Facts) { f.DNS.Addresses = append(f.DNS.Addresses, netip.MustParseAddr("198.51.100.1")) }, "dns", Warn, "some of them", "point A"},
+		"only private node addresses": {func(f *Facts) { f.DNS.NodeAddresses = []netip.Addr{private} }, "dns", Warn, "may be right", "--advertise"},
+		"records served by others":    {func(f *Facts) { f.DNS = DNS{Addresses: f.Addresses, NodeAddresses: f.Addresses} }, "dns", OK, "resolves to 192.0.2.1", ""},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			f := healthy()
-			c.spoil(&f)
+			c.mutate(&f)
 			r := Examine(noon, f)
 			found := slices.ContainsFunc(r.Checks, func(got Check) bool {
 				return got.Area == c.area && got.Status == c.want && strings.Contains(got.Text, c.text) && strings.Contains(got.Remedy, c.do)

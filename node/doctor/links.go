@@ -38,11 +38,11 @@ func checkLinks(_ time.Time, f Facts) []Check {
 			all = append(all, checkLinkQuality(l))
 		case l.DownReason != "":
 			all = append(all, Check{
-				Status: Fail, Text: "nobody here hears anybody at " + l.Node + ": " + l.DownReason,
-				Remedy: "let the path between the nodes pass packets of 1280 bytes, and UDP on the port after --mesh whole",
+				Status: Fail, Text: "no media can be exchanged with " + l.Node + ": " + l.DownReason,
+				Remedy: "make the network between the nodes pass packets of 1280 bytes, and all UDP on the port after --mesh",
 			})
 		default:
-			all = append(all, Check{Status: Warn, Text: "there is no link with " + l.Node + " yet, which dials it", Remedy: "see what atoll doctor says there"})
+			all = append(all, Check{Status: Warn, Text: "there is no link with " + l.Node + " yet; that node dials it", Remedy: "run atoll doctor there"})
 		}
 	}
 	return all
@@ -54,7 +54,7 @@ func checkLinkQuality(l Link) Check {
 	case c == nil && l.Loss > maxLossWithoutRepair:
 		return Check{
 			Status: Warn, Text: fmt.Sprintf("the link to %s loses %.1f %% of its packets and does not repair them", l.Node, 100*l.Loss),
-			Remedy: "upgrade that node, and let the path between the nodes pass packets of 1280 bytes",
+			Remedy: "upgrade that node, and make the network between the nodes pass packets of 1280 bytes",
 		}
 	case c == nil:
 		return Check{Status: OK, Text: up + ", without loss repair"}

@@ -22,7 +22,7 @@ func TestLoginFindings(t *testing.T) {
 		"the only server is down":  {[]LoginProbe{down}, []Status{Fail}},
 		"one of two is down":       {[]LoginProbe{down, works}, []Status{Warn, OK}},
 		"a provider has no backup": {[]LoginProbe{works, provider}, []Status{OK, Fail}},
-		"a doubt":                  {[]LoginProbe{doubtful}, []Status{Warn}},
+		"inconclusive":             {[]LoginProbe{doubtful}, []Status{Warn}},
 		"the certificate expires":  {[]LoginProbe{expiring}, []Status{Warn}},
 	} {
 		var got []Status

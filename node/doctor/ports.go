@@ -37,13 +37,13 @@ func (p Port) String() string { return fmt.Sprintf("%s port %d", p.Protocol, p.A
 
 // portImpact is what users notice when a port is unreachable.
 var portImpact = map[string]string{
-	"media":      "people at this node have no sound and pictures, or by TURN alone",
-	"turn":       "people whose network blocks UDP have no sound and pictures: TURN is out of reach",
-	"http":       "the page does not open",
-	"https":      "the page does not open",
-	"dns":        "this node answers no question for the domain",
-	"mesh":       "other nodes may take this one for dead",
-	"mesh links": "meetings do not reach people at other nodes",
+	"media":      "participants at this node have no audio and video, except through TURN",
+	"turn":       "participants whose network blocks UDP have no audio and video: TURN is unreachable",
+	"http":       "the page does not load",
+	"https":      "the page does not load",
+	"dns":        "this node answers no DNS queries for the domain",
+	"mesh":       "other nodes may consider this one dead",
+	"mesh links": "meetings do not reach participants at other nodes",
 }
 
 func checkPorts(_ time.Time, f Facts) []Check {
@@ -52,11 +52,11 @@ func checkPorts(_ time.Time, f Facts) []Check {
 	case p.Alone && p.Seeds != "":
 		return []Check{p.checkJoin(f)}
 	case p.Alone:
-		return []Check{{Status: OK, Text: "no other node is there that could try the ports"}}
+		return []Check{{Status: OK, Text: "there is no other node to probe the ports"}}
 	case p.ProbeErr != "" && len(unreachableGossip(f)) > 0:
-		return []Check{{Status: Warn, Text: "no other node could try the ports: they gossip at addresses that this node does not reach (below)"}}
+		return []Check{{Status: Warn, Text: "no other node could probe the ports: they gossip at addresses that this node cannot reach (see below)"}}
 	case p.ProbeErr != "":
-		return []Check{{Status: Warn, Text: "no other node could try the ports: " + p.ProbeErr, Remedy: "let TCP in at the port of their --mesh; atoll doctor there says more"}}
+		return []Check{{Status: Warn, Text: "no other node could probe the ports: " + p.ProbeErr, Remedy: "open their --mesh ports for TCP; run atoll doctor there for details"}}
 	}
 	if f.Machine.Clone.IsValid() { // the peers talk to the clone
 		p.All = slices.DeleteFunc(slices.Clone(p.All), func(one Port) bool { return one.closed() && strings.HasPrefix(one.Name, "mesh") })
@@ -77,7 +77,7 @@ func checkPorts(_ time.Time, f Facts) []Check {
 		case len(one.MissedBy) > 0:
 			all = append(all, Check{
 				Status: Warn, Text: fmt.Sprintf("%s %s %v: %s it, %s not: %s", one.Name, one.Protocol, one.Addr, withVerb(one.ReachedBy, "reaches", "reach"), withVerb(one.MissedBy, "does", "do"), one.Err),
-				Remedy: fmt.Sprintf("let %v in from everywhere, in the firewall of this machine and in that of its provider", one),
+				Remedy: fmt.Sprintf("open %v to all sources, in the firewalls of this machine and its provider", one),
 			})
 		default:
 			all = append(all, Check{Status: OK, Text: fmt.Sprintf("%s %s %v: %s it", one.Name, one.Protocol, one.Addr, withVerb(one.ReachedBy, "reaches", "reach"))})
@@ -98,16 +98,16 @@ func withVerb(nodes []string, singular, plural string) string {
 func (p Ports) checkJoin(f Facts) Check {
 	switch {
 	case slices.ContainsFunc(f.Clocks, func(c Clock) bool { return c.Offset.Abs() >= clockFail }):
-		return Check{Status: OK, Text: "this node is in no cluster, because of its clock"}
+		return Check{Status: OK, Text: "this node has not joined the cluster because of its clock"}
 	case f.AdvertiseSet && p.ObservedAddr.IsValid() && !slices.Contains(f.Addresses, p.ObservedAddr):
 		return Check{
-			Status: Fail, Text: fmt.Sprintf("this node joined nobody: clients and nodes are told %v, and %s, which answers at %s, sees it at %v", f.Addresses[0], p.Observer, p.Seeds, p.ObservedAddr),
-			Remedy: fmt.Sprintf("give --advertise %v in its place", p.ObservedAddr),
+			Status: Fail, Text: fmt.Sprintf("this node has not joined the cluster: it advertises %v, but %s, which answers at %s, sees it at %v", f.Addresses[0], p.Observer, p.Seeds, p.ObservedAddr),
+			Remedy: fmt.Sprintf("set --advertise %v instead", p.ObservedAddr),
 		}
 	}
 	return Check{
-		Status: Fail, Text: fmt.Sprintf("this node joined nobody, though %s answers at %s", p.Observer, p.Seeds),
-		Remedy: "see the log of both; TCP and UDP must pass between their --mesh ports, both ways",
+		Status: Fail, Text: fmt.Sprintf("this node has not joined the cluster, although %s answers at %s", p.Observer, p.Seeds),
+		Remedy: "check the logs of both nodes; TCP and UDP must pass between their --mesh ports in both directions",
 	}
 }
 
@@ -202,23 +202,23 @@ func (p Ports) explainUnreachable(f Facts, address netip.Addr) Check {
 	c := Check{Status: Fail}
 	switch {
 	case !local && p.ObservedAddr.IsValid() && p.ObservedAddr != address:
-		c.Text = fmt.Sprintf("clients and nodes are told %v, and nobody reaches this node there: %s sees it at %v", address, p.Observer, p.ObservedAddr)
-		c.Remedy = fmt.Sprintf("give --advertise %v in its place", p.ObservedAddr)
+		c.Text = fmt.Sprintf("this node advertises %v, but is unreachable there: %s sees it at %v", address, p.Observer, p.ObservedAddr)
+		c.Remedy = fmt.Sprintf("set --advertise %v instead", p.ObservedAddr)
 		if f.IsPublic(address) && !f.IsPublic(p.ObservedAddr) { // the observer may be on the same network
 			c.Remedy += fmt.Sprintf("; if %v is the router's, forward %s there to this machine instead", address, firewallList(here))
 		}
 	case local && !translated && p.ObservedAddr.IsValid() && p.ObservedAddr != address && !f.IsPublic(address) && f.IsPublic(p.ObservedAddr):
-		c.Text = fmt.Sprintf("clients and nodes are told %v, which is private, and %s reaches this machine at %v", address, p.Observer, p.ObservedAddr)
-		c.Remedy = fmt.Sprintf("give --advertise %v first, and bind no listener to %v", p.ObservedAddr, address)
+		c.Text = fmt.Sprintf("this node advertises %v, which is private, but %s reaches this machine at %v", address, p.Observer, p.ObservedAddr)
+		c.Remedy = fmt.Sprintf("set --advertise %v first, and bind no listener to %v", p.ObservedAddr, address)
 	case local && translated:
-		c.Text = fmt.Sprintf("this node is behind address translation: clients are told %v, which is private, and %s sees it at %v", address, p.Observer, p.ObservedAddr)
-		c.Remedy = fmt.Sprintf("at the router forward %s to %v, and give --advertise %v", firewallList(here), address, p.ObservedAddr)
+		c.Text = fmt.Sprintf("this node is behind NAT: it advertises %v, which is private, and %s sees it at %v", address, p.Observer, p.ObservedAddr)
+		c.Remedy = fmt.Sprintf("at the router forward %s to %v, and set --advertise %v", firewallList(here), address, p.ObservedAddr)
 	case !local:
-		c.Text = fmt.Sprintf("this node is behind address translation, and the router at %v forwards none of its ports", address)
+		c.Text = fmt.Sprintf("this node is behind NAT, and the router at %v forwards none of its ports", address)
 		c.Remedy = fmt.Sprintf("at the router forward %s to %s", firewallList(here), p.forwardTarget(address))
 	default:
-		c.Text = fmt.Sprintf("a firewall closes every port of this node: %s sees it at %v and gets no answer", p.Observer, address)
-		c.Remedy = fmt.Sprintf("let %s in, in the firewall of this machine and in that of its provider", firewallList(here))
+		c.Text = fmt.Sprintf("a firewall blocks every port of this node: %s sees it at %v and gets no answer", p.Observer, address)
+		c.Remedy = fmt.Sprintf("open %s in the firewalls of this machine and its provider", firewallList(here))
 	}
 	return c
 }
@@ -241,17 +241,17 @@ func (p Ports) explainClosed(f Facts, group []Port) Check {
 	case one.Name == "media" && mediaOutage(f) != "":
 		impact = mediaOutage(f)
 	case one.Name == "media" && len(group) > 1:
-		impact = "nobody hears or sees anybody at this node"
+		impact = "nobody at this node has audio or video"
 	}
 	c := Check{Status: Fail, Text: fmt.Sprintf("%s: %s does not reach %s: %s", impact, strings.Join(one.MissedBy, ", "), describePorts(group), one.Err)}
 	switch local := slices.Contains(p.LocalAddrs, one.Addr.Addr()); {
 	case local:
-		c.Remedy = fmt.Sprintf("let %s in (%s), in the firewall of this machine and in that of its provider", firewallList(group), one.Flag)
+		c.Remedy = fmt.Sprintf("open %s (%s) in the firewalls of this machine and its provider", firewallList(group), one.Flag)
 	case one.OtherHost:
 		c.Text += "; the router forwards it to another machine"
 		c.Remedy = fmt.Sprintf("at the router forward %s to %s (%s)", firewallList(group), p.forwardTarget(one.Addr.Addr()), one.Flag)
 	default:
-		c.Remedy = fmt.Sprintf("at the router forward %s to %s (%s), and let it in at every firewall", firewallList(group), p.forwardTarget(one.Addr.Addr()), one.Flag)
+		c.Remedy = fmt.Sprintf("at the router forward %s to %s (%s), and open it in every firewall", firewallList(group), p.forwardTarget(one.Addr.Addr()), one.Flag)
 	}
 	return c
 }
@@ -263,9 +263,9 @@ const minFailedSessions = 3
 func mediaOutage(f Facts) string {
 	switch {
 	case f.WithoutMedia > 0:
-		return fmt.Sprintf("%d of %d participants here have no sound and pictures", f.WithoutMedia, f.Participants)
+		return fmt.Sprintf("%d of %d participants here have no audio and video", f.WithoutMedia, f.Participants)
 	case f.FailedSessions >= minFailedSessions:
-		return fmt.Sprintf("the last %d who came had no sound and pictures", f.FailedSessions)
+		return fmt.Sprintf("the last %d participants had no audio and video", f.FailedSessions)
 	}
 	return ""
 }
@@ -280,11 +280,11 @@ func checkMedia(_ time.Time, f Facts) []Check {
 	if f.WithoutMedia == 0 {
 		c.Status = Warn
 	}
-	c.Remedy = "open the port of --media for UDP from everywhere, in the firewall of the machine and in that of the provider; see that clients are told the right address (below), else give --advertise"
+	c.Remedy = "open the UDP port of --media to all sources, in the firewalls of this machine and its provider; check the advertised address (see below), and set --advertise if it is wrong"
 	for _, p := range f.Ports.All {
 		if p.Name == "media" && len(p.ReachedBy) > 0 {
-			c.Text += fmt.Sprintf(", though %s reaches the media port: their networks block UDP, or a firewall lets only some in", strings.Join(p.ReachedBy, ", "))
-			c.Remedy = fmt.Sprintf("let %v in from everywhere; keep --turn on, and --https, by which TURN passes networks without UDP", p)
+			c.Text += fmt.Sprintf(", although %s reaches the media port: their networks block UDP, or a firewall admits only some sources", strings.Join(p.ReachedBy, ", "))
+			c.Remedy = fmt.Sprintf("open %v to all sources; keep --turn on, and also --https, which carries TURN through networks without UDP", p)
 		}
 	}
 	return []Check{c}

@@ -56,18 +56,18 @@ func TestOneFindingPerCause(t *testing.T) {
 		facts    Facts
 		text, do string
 	}{
-		"a closed port":                 {withPorts(public, public, public, "media"), "abcdefghij does not reach media UDP 192.0.2.1:10000: no answer", "let UDP port 10000 in (--media), in the firewall"},
-		"media and TURN":                {both, "nobody hears or sees anybody at this node: abcdefghij does not reach media UDP 192.0.2.1:10000, turn UDP and TCP 192.0.2.1:3478", "let UDP ports 3478, 10000 and TCP port 3478 in"},
-		"two ports of one name":         {withPorts(public, public, public, "turn"), "turn UDP and TCP", "let UDP port 3478 and TCP port 3478 in"},
-		"people hear nobody":            {people, "2 of 5 participants here have no sound and pictures: abcdefghij does not reach media", "let UDP port 10000 in"},
-		"a port that is not forwarded":  {withPorts(router, private, router, "media"), "does not reach media", "at the router forward UDP port 10000 to 10.0.0.5"},
-		"forwarded elsewhere":           {refused, "the router forwards it to another machine", "forward UDP port 10000 to 10.0.0.5"},
-		"a wrong address":               {withPorts(router, public, public, "media", "turn"), "told 198.51.100.7, and nobody reaches this node there: abcdefghij sees it at 192.0.2.1", "--advertise 192.0.2.1"},
-		"another node's address":        {others, "told 198.51.100.7, and nobody reaches this node there", "--advertise 192.0.2.1"},
-		"a private address":             {withPorts(private, private, router, "media", "turn"), "behind address translation: clients are told 10.0.0.5", "--advertise 198.51.100.7"},
-		"a router that forwards nobody": {withPorts(router, private, router, "media", "turn"), "router at 198.51.100.7 forwards none", "UDP ports 3478, 7947, 10000 and TCP port 3478 to 10.0.0.5"},
-		"a wall":                        {withPorts(public, public, public, "media", "turn"), "closes every port", "in the firewall of this machine"},
-		"a door for some":               {some, "abcdefghij reaches it, other does not", "from everywhere"},
+		"a closed port":                {withPorts(public, public, public, "media"), "abcdefghij does not reach media UDP 192.0.2.1:10000: no answer", "open UDP port 10000 (--media) in the firewall"},
+		"media and TURN":               {both, "nobody at this node has audio or video: abcdefghij does not reach media UDP 192.0.2.1:10000, turn UDP and TCP 192.0.2.1:3478", "open UDP ports 3478, 10000 and TCP port 3478 ("},
+		"two ports of one name":        {withPorts(public, public, public, "turn"), "turn UDP and TCP", "open UDP port 3478 and TCP port 3478 ("},
+		"participants without media":   {people, "2 of 5 participants here have no audio and video: abcdefghij does not reach media", "open UDP port 10000 ("},
+		"a port that is not forwarded": {withPorts(router, private, router, "media"), "does not reach media", "at the router forward UDP port 10000 to 10.0.0.5"},
+		"forwarded elsewhere":          {refused, "the router forwards it to another machine", "forward UDP port 10000 to 10.0.0.5"},
+		"a wrong address":              {withPorts(router, public, public, "media", "turn"), "advertises 198.51.100.7, but is unreachable there: abcdefghij sees it at 192.0.2.1", "--advertise 192.0.2.1"},
+		"another node's address":       {others, "advertises 198.51.100.7, but is unreachable there", "--advertise 192.0.2.1"},
+		"a private address":            {withPorts(private, private, router, "media", "turn"), "behind NAT: it advertises 10.0.0.5", "--advertise 198.51.100.7"},
+		"NAT without forwarding":       {withPorts(router, private, router, "media", "turn"), "router at 198.51.100.7 forwards none", "UDP ports 3478, 7947, 10000 and TCP port 3478 to 10.0.0.5"},
+		"a firewall":                   {withPorts(public, public, public, "media", "turn"), "blocks every port", "in the firewalls of this machine"},
+		"open to some peers":           {some, "abcdefghij reaches it, other does not", "to all sources"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := problems(Examine(noon, c.facts))
@@ -101,16 +101,16 @@ func TestObserverOnTheSameNetwork(t *testing.T) {
 func TestFailedJoinIsExplained(t *testing.T) {
 	seen := netip.MustParseAddr("192.0.2.8")
 	for name, c := range map[string]struct {
-		spoil          func(*Facts)
+		mutate         func(*Facts)
 		area, text, do string
 	}{
-		"another's address": {func(f *Facts) { f.AdvertiseSet, f.Ports.ObservedAddr = true, seen }, "ports", "told 192.0.2.1, and abcdefghij, which answers at 192.0.2.9, sees it at 192.0.2.8", "--advertise 192.0.2.8"},
-		"a wall":            {func(*Facts) {}, "ports", "abcdefghij answers at 192.0.2.9", "--mesh"},
+		"another's address": {func(f *Facts) { f.AdvertiseSet, f.Ports.ObservedAddr = true, seen }, "ports", "advertises 192.0.2.1, but abcdefghij, which answers at 192.0.2.9, sees it at 192.0.2.8", "--advertise 192.0.2.8"},
+		"a firewall":        {func(*Facts) {}, "ports", "abcdefghij answers at 192.0.2.9", "--mesh"},
 		"its clock":         {func(f *Facts) { f.Clocks[0].Offset = 2 * time.Minute }, "clock", "refuse each other", "NTP"},
 	} {
 		f := healthy()
 		f.Ports = Ports{Alone: true, Seeds: "192.0.2.9", Observer: "abcdefghij", ObservedAddr: f.Addresses[0]}
-		c.spoil(&f)
+		c.mutate(&f)
 		if got := problems(Examine(noon, f)); len(got) != 1 || got[0].Area != c.area || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy, c.do) {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -151,23 +151,23 @@ func TestProxyFindings(t *testing.T) {
 	fine := SiteProbe{Site: site, IsCluster: true, WebSocketURL: "wss://meet.example.org/xmpp-websocket", UpgradeStatus: 101}
 	loop := Incident{At: noon.Add(-time.Hour), From: netip.MustParseAddr("10.0.0.9"), URL: site}
 	for name, c := range map[string]struct {
-		spoil    func(*SiteProbe)
+		mutate   func(*SiteProbe)
 		text, do string // "" if nothing is wrong
 	}{
-		"none":              {func(*SiteProbe) {}, "", ""},
-		"somebody else":     {func(v *SiteProbe) { *v = SiteProbe{Site: site} }, "redirect loop: 10.0.0.9", ""}, // the earlier incident is reported
-		"a loop":            {func(v *SiteProbe) { *v = SiteProbe{Site: site, RedirectLoop: true} }, "redirect loop: " + site, "X-Forwarded-Proto"},
-		"says http":         {func(v *SiteProbe) { v.WebSocketURL = "ws://meet.example.org/xmpp-websocket" }, "told ws://meet", "X-Forwarded-Proto"},
-		"hides the host":    {func(v *SiteProbe) { v.WebSocketURL = "wss://10.0.0.5:8080/xmpp-websocket" }, "told wss://10.0.0.5:8080", "Host"},
-		"no upgrades":       {func(v *SiteProbe) { v.UpgradeStatus = 200 }, "no WebSocket through (status 200)", "Upgrade"},
-		"a foreign origin":  {func(v *SiteProbe) { v.UpgradeStatus = 403 }, "may not open sockets", "--origins " + site},
-		"no bridge channel": {func(v *SiteProbe) { v.ChannelBlocked = true }, "for the bridge channel", "/colibri-ws"},
-		"impatient":         {func(v *SiteProbe) { v.IdleTimeout = 5*time.Second + 3*time.Millisecond }, "silent for 5s", "proxy_read_timeout"},
-		"untrusted":         {func(v *SiteProbe) { v.Untrusted = "expired" }, "certificate of the proxy at " + site + ": expired", "certificate"},
+		"none":               {func(*SiteProbe) {}, "", ""},
+		"a foreign site":     {func(v *SiteProbe) { *v = SiteProbe{Site: site} }, "redirect loop: 10.0.0.9", ""}, // the earlier incident is reported
+		"a loop":             {func(v *SiteProbe) { *v = SiteProbe{Site: site, RedirectLoop: true} }, "redirect loop: " + site, "X-Forwarded-Proto"},
+		"says http":          {func(v *SiteProbe) { v.WebSocketURL = "ws://meet.example.org/xmpp-websocket" }, "given ws://meet", "X-Forwarded-Proto"},
+		"hides the host":     {func(v *SiteProbe) { v.WebSocketURL = "wss://10.0.0.5:8080/xmpp-websocket" }, "given wss://10.0.0.5:8080", "Host"},
+		"no upgrades":        {func(v *SiteProbe) { v.UpgradeStatus = 200 }, "blocks WebSockets (status 200)", "Upgrade"},
+		"a foreign origin":   {func(v *SiteProbe) { v.UpgradeStatus = 403 }, "may not open WebSockets", "--origins " + site},
+		"no bridge channel":  {func(v *SiteProbe) { v.ChannelBlocked = true }, "for the bridge channel", "/colibri-ws"},
+		"short idle timeout": {func(v *SiteProbe) { v.IdleTimeout = 5*time.Second + 3*time.Millisecond }, "idle for 5s", "proxy_read_timeout"},
+		"untrusted":          {func(v *SiteProbe) { v.Untrusted = "expired" }, "certificate of the proxy at " + site + ": expired", "certificate"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, v := healthy(), fine
-			c.spoil(&v)
+			c.mutate(&v)
 			f.Certificate, f.Proxy = Certificate{Off: true}, Proxy{Probes: []SiteProbe{v}, RedirectLoop: loop}
 			if !v.responded() {
 				f.Certificate = healthy().Certificate

@@ -54,7 +54,7 @@ const incidentTTL = 24 * time.Hour
 // channelBlockedTTL is how long a blocked bridge channel outweighs a successful probe. Clients retry every minute.
 const channelBlockedTTL = 2 * time.Minute
 
-const channelRemedy = "let the proxy pass on /colibri-ws like /xmpp-websocket: with HTTP/1.1 and the headers Upgrade and Connection"
+const channelRemedy = "make the proxy forward /colibri-ws like /xmpp-websocket: with HTTP/1.1 and the headers Upgrade and Connection"
 
 func checkProxy(now time.Time, f Facts) []Check {
 	var all []Check
@@ -64,11 +64,11 @@ func checkProxy(now time.Time, f Facts) []Check {
 		}
 	}
 	probed := len(all) > 0 // earlier incidents may have been fixed since
-	const forwarding = "let the proxy set X-Forwarded-Proto, X-Forwarded-Host and X-Forwarded-For, and give its address by --proxies"
+	const forwarding = "make the proxy set X-Forwarded-Proto, X-Forwarded-Host and X-Forwarded-For, and add its address to --proxies"
 	if s := f.Proxy.RedirectLoop; now.Sub(s.At) < incidentTTL && !probed {
 		all = append(all, Check{
 			Status: Fail,
-			Text: fmt.Sprintf("redirect loop: %s asks in clear for %s, is sent to HTTPS, and comes back in clear, last at %s: a proxy does TLS and does not say so",
+			Text: fmt.Sprintf("redirect loop: %s requests %s over plain HTTP, is redirected to HTTPS, and returns over plain HTTP, last at %s: a proxy terminates TLS without reporting it",
 				s.From, s.URL, s.At.UTC().Format(time.TimeOnly)),
 			Remedy: forwarding,
 		})
@@ -82,14 +82,14 @@ func checkProxy(now time.Time, f Facts) []Check {
 	}
 	if s := f.Proxy.UntrustedForwarder; now.Sub(s.At) < incidentTTL && !slices.ContainsFunc(all, func(c Check) bool { return c.Status == Fail }) {
 		all = append(all, Check{
-			Status: Warn, Text: fmt.Sprintf("%s sends forwarding headers and is not trusted: clients behind it are told wrong addresses", s.From),
-			Remedy: fmt.Sprintf("if it is a proxy of yours, give --proxies %s", s.From),
+			Status: Warn, Text: fmt.Sprintf("%s sends forwarding headers and is not trusted: clients behind it get wrong addresses", s.From),
+			Remedy: fmt.Sprintf("if it is your proxy, set --proxies %s", s.From),
 		})
 	}
 	if s := f.Proxy.RefusedOrigin; now.Sub(s.At) < incidentTTL {
 		all = append(all, Check{
-			Status: Warn, Text: fmt.Sprintf("%s leads here, and its pages may not open sockets: last asked for by %s at %s", s.URL, s.From, s.At.UTC().Format(time.TimeOnly)),
-			Remedy: fmt.Sprintf("if it is a name of yours, give --origins %s", s.URL),
+			Status: Warn, Text: fmt.Sprintf("%s leads here, but its pages may not open WebSockets: last requested by %s at %s", s.URL, s.From, s.At.UTC().Format(time.TimeOnly)),
+			Remedy: fmt.Sprintf("if it is your site, set --origins %s", s.URL),
 		})
 	}
 	return all
@@ -102,31 +102,31 @@ func checkSite(v SiteProbe) Check {
 	c := Check{Status: Fail}
 	switch {
 	case v.RedirectLoop:
-		c.Text = "redirect loop: " + v.Site + " leads to itself: a proxy does TLS, asks this node in clear and does not say so"
-		c.Remedy = "let the proxy set X-Forwarded-Proto to https, and give its address by --proxies"
+		c.Text = "redirect loop: " + v.Site + " redirects to itself: a proxy terminates TLS and forwards plain HTTP without reporting it"
+		c.Remedy = "make the proxy set X-Forwarded-Proto to https, and add its address to --proxies"
 	case err != nil || socket.Scheme == "ws" && site.Scheme == "https":
-		c.Text = "browsers open no socket: a proxy at " + v.Site + " does TLS and says http, so clients are told " + v.WebSocketURL
-		c.Remedy = "let the proxy that does TLS set X-Forwarded-Proto to https, those behind it pass that on, and give their addresses by --proxies"
+		c.Text = "browsers cannot open the WebSocket: a proxy at " + v.Site + " terminates TLS but reports http, so clients are given " + v.WebSocketURL
+		c.Remedy = "make the proxy that terminates TLS set X-Forwarded-Proto to https and any proxies behind it forward that, and add their addresses to --proxies"
 	case !strings.EqualFold(socket.Host, site.Host):
-		c.Text = "browsers look for the meeting elsewhere: a proxy at " + v.Site + " hides its name, so clients are told " + v.WebSocketURL
-		c.Remedy = "let the proxy pass on the Host header, or set X-Forwarded-Host, and give its address by --proxies"
+		c.Text = "browsers connect to the wrong host: a proxy at " + v.Site + " does not forward the host name, so clients are given " + v.WebSocketURL
+		c.Remedy = "make the proxy forward the Host header or set X-Forwarded-Host, and add its address to --proxies"
 	case v.UpgradeStatus == statusForbidden:
-		c.Text = "pages of " + v.Site + " may not open sockets"
-		c.Remedy = "give --origins " + v.Site
+		c.Text = "pages of " + v.Site + " may not open WebSockets"
+		c.Remedy = "set --origins " + v.Site
 	case v.UpgradeStatus != statusSwitchingProtocols:
-		c.Text = fmt.Sprintf("nobody gets into a meeting: the proxy at %s lets no WebSocket through (status %d)", v.Site, v.UpgradeStatus)
-		c.Remedy = "let the proxy speak HTTP/1.1 to the node and pass on the headers Upgrade and Connection"
+		c.Text = fmt.Sprintf("nobody can join: the proxy at %s blocks WebSockets (status %d)", v.Site, v.UpgradeStatus)
+		c.Remedy = "make the proxy use HTTP/1.1 to the node and forward the headers Upgrade and Connection"
 	case v.ChannelBlocked:
-		c.Text = "participants have no audio and video: the proxy at " + v.Site + " lets no WebSocket through for the bridge channel"
+		c.Text = "participants have no audio and video: the proxy at " + v.Site + " blocks the WebSocket for the bridge channel"
 		c.Remedy = channelRemedy
 	case v.IdleTimeout > 0:
-		c.Text = fmt.Sprintf("people are thrown out of meetings: the proxy at %s cuts a socket that is silent for %v", v.Site, v.IdleTimeout.Round(time.Second))
-		c.Remedy = "let the proxy wait for a minute at least: proxy_read_timeout of nginx, timeout tunnel of HAProxy"
+		c.Text = fmt.Sprintf("participants are disconnected: the proxy at %s closes a WebSocket that is idle for %v", v.Site, v.IdleTimeout.Round(time.Second))
+		c.Remedy = "set the proxy's idle timeout to at least a minute: proxy_read_timeout in nginx, timeout tunnel in HAProxy"
 	case v.Untrusted != "":
 		c.Text = "browsers refuse the certificate of the proxy at " + v.Site + ": " + v.Untrusted
 		c.Remedy = "give the proxy a certificate for that name, with its whole chain"
 	default:
-		return Check{Status: OK, Text: "a proxy at " + v.Site + " lets pages and sockets through"}
+		return Check{Status: OK, Text: "a proxy at " + v.Site + " forwards pages and WebSockets"}
 	}
 	return c
 }

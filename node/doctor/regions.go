@@ -36,17 +36,17 @@ func checkRegions(_ time.Time, f Facts) []Check {
 		switch {
 		case n.Legacy && !n.Gone && len(r.Rules) > 0:
 			all = append(all, Check{
-				Status: Fail, Text: n.Name + " runs a release that knows no bindings: clients that land there hold a separate meeting under a bound room's name",
+				Status: Fail, Text: n.Name + " runs a release without region bindings: clients that land there hold a separate meeting under a bound room's name",
 				Remedy: "upgrade or stop that node",
 			})
 		case n.Legacy, n.Digest == r.Digest:
 		case !n.Gone:
 			all = append(all, Check{
 				Status: Warn, Text: n.Name + " has other rules than this node: a room may use only the regions that both allow",
-				Remedy: "give every node the same section regions",
+				Remedy: "use the same regions section on every node",
 			})
 		case n.Digest != 0:
-			all = append(all, Check{Status: Warn, Text: n.Name + " is gone and had other rules than this node", Remedy: "wait: its rules expire ten minutes after it went"})
+			all = append(all, Check{Status: Warn, Text: n.Name + " is gone and had other rules than this node", Remedy: "wait: its rules expire ten minutes after it left"})
 		}
 	}
 	for _, rule := range r.Rules {
@@ -57,7 +57,7 @@ func checkRegions(_ time.Time, f Facts) []Check {
 
 func (r Regions) checkCoverage(rule Binding) Check {
 	if len(rule.Regions) == 0 {
-		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Remedy: "give every node the same section regions"}
+		return Check{Status: Fail, Text: "the nodes' rules for " + rule.Pattern + " have no region in common: nobody can join", Remedy: "use the same regions section on every node"}
 	}
 	nodes, empty := 0, slices.Clone(rule.Regions)
 	for _, n := range r.Nodes {

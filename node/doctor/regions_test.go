@@ -16,7 +16,7 @@ func TestRegions(t *testing.T) {
 	}{
 		{"eu", self, OK, "2 nodes"},
 		{"eu", RegionNode{Legacy: true, Gone: true}, OK, "no standby"},
-		{"eu", RegionNode{Region: "eu", Legacy: true, Accepting: true}, Fail, "knows no bindings"},
+		{"eu", RegionNode{Region: "eu", Legacy: true, Accepting: true}, Fail, "without region bindings"},
 		{"eu", RegionNode{Accepting: true}, Warn, "has other rules"},
 		{"eu", RegionNode{Digest: 2, Gone: true}, Warn, "is gone"},
 		{"ch eu", self, Warn, "no node is available in ch"},

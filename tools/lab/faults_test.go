@@ -179,7 +179,7 @@ func translation(c *clinic) (all []fault) {
 		})
 	}
 	return append(all, fault{
-		name: "a private address behind translation", at: hidden, cause: []string{"192.168.77.10", "10.3.3.10", "translat"}, remedy: []string{"--advertise 10.3.3.10"},
+		name: "a private address behind translation", at: hidden, cause: []string{"192.168.77.10", "10.3.3.10", "NAT"}, remedy: []string{"--advertise 10.3.3.10"},
 	})
 }
 
@@ -205,7 +205,7 @@ func proxies(c *clinic) (all []fault) {
 	c.nginx(front, servers...)
 	for k, f := range []fault{
 		{name: "a proxy without upgrades", at: node, cause: []string{"proxy", "WebSocket"}, remedy: []string{"Upgrade"}},
-		{name: "a proxy that cuts sockets", at: node, cause: []string{"proxy", "cut", "5"}, remedy: []string{"proxy_read_timeout"}},
+		{name: "a proxy that cuts sockets", at: node, cause: []string{"proxy", "idle", "5"}, remedy: []string{"proxy_read_timeout"}},
 		{name: "a proxy that says http", at: node, cause: []string{"proxy", "http"}, remedy: []string{"X-Forwarded-Proto"}},
 		{name: "a redirect loop", at: loops, cause: []string{"redirect loop"}, remedy: []string{"X-Forwarded-Proto"}},
 	} {
@@ -230,7 +230,7 @@ func certificates(c *clinic) (all []fault) {
 	}{
 		{"half a chain", half, halfKey, []string{"chain", "Lab Middle"}, []string{"--tls-cert", "fullchain"}},
 		{"a certificate for another name", other, otherKey, []string{"shop.example.org", name}, []string{"*." + name}},
-		{"a certificate that ended", ended, endedKey, []string{"ended on"}, []string{"renew"}},
+		{"a certificate that ended", ended, endedKey, []string{"expired on"}, []string{"renew"}},
 	} {
 		flags := []string{"--advertise", at(hosts[k]), "--domain", name, "--tls-cert", f.cert, "--tls-key", f.key}
 		if k > 0 {
@@ -270,7 +270,7 @@ func machinesOwn(c *clinic) []fault {
 	disk := filepath.Join("/proc", fmt.Sprint(node.process.PID()), "root", node.data)
 	return []fault{
 		{
-			name: "a full disk", at: node, cause: []string{"no space left"}, remedy: []string{"make room"},
+			name: "a full disk", at: node, cause: []string{"no space left"}, remedy: []string{"free space"},
 			plant: func() { c.run(a, "dd if=/dev/zero of=%s/filler bs=64k 2>/dev/null || true", disk) },
 			lift:  func() { c.run(a, "rm %s/filler", disk) },
 		},

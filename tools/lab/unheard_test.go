@@ -23,7 +23,7 @@ func unheard(c *clinic) []fault {
 	plant, lift := c.wall(a, "meta l4proto { tcp, udp } th dport { 3478, 10000 }")
 	leave := func() {}
 	return []fault{{
-		name: "people hear nobody", at: node, cause: []string{"2 of 2 participants here have no sound and pictures", "media UDP " + at(a)}, remedy: []string{"UDP ports 3478, 10000", "firewall"},
+		name: "people hear nobody", at: node, cause: []string{"2 of 2 participants here have no audio and video", "media UDP " + at(a)}, remedy: []string{"UDP ports 3478, 10000", "firewall"},
 		plant: func() {
 			plant()
 			var err error

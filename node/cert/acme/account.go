@@ -81,7 +81,7 @@ func (o *activeOrder) updateContact(ctx context.Context, client *acme.Client, ac
 		return
 	}
 	if _, err := client.UpdateAccount(ctx, acme.Account{Location: account.Location, PrivateKey: account.PrivateKey, Contact: o.contact()}); err != nil {
-		o.cfg.Log.Warn("the authority does not take the address of --acme-email", "error", err)
+		o.cfg.Log.Warn("the CA does not accept the address of --acme-email", "error", err)
 		return
 	}
 	stored.Email = o.cfg.Email

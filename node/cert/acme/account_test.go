@@ -35,7 +35,7 @@ func TestExternalAccountBinding(t *testing.T) {
 		remedy         string // "" if the order succeeds
 		bindings       int    // sent to the CA so far
 	}{
-		{name: "without a binding", remedy: "make an account on the authority's site"},
+		{name: "without a binding", remedy: "create an account on the CA's site"},
 		{name: "a wrong key", binding: Binding{"first", other}, remedy: "compare --acme-eab-id", bindings: 1},
 		{name: "an unknown identifier", binding: Binding{"third", key}, remedy: "compare --acme-eab-id", bindings: 2},
 		{name: "an unknown profile", binding: Binding{"first", key}, profile: "classic", remedy: "--acme-profile", bindings: 2},
@@ -54,7 +54,7 @@ func TestExternalAccountBinding(t *testing.T) {
 			t.Fatalf("%s: %d bindings were sent, want %d", step.name, got, step.bindings)
 		}
 		if last.Failures > 0 && !slices.Equal(last.CAA, []string{authority.CAAIdentity}) {
-			t.Errorf("%s: CAA records call the authority %q", step.name, last.CAA)
+			t.Errorf("%s: the CA's CAA identities are %q", step.name, last.CAA)
 		}
 	}
 	for _, once := range []string{`"mailto:ann@example.org"`, `"mailto:bob@example.org"`, `"profile":"shortlived"`} {
@@ -66,12 +66,12 @@ func TestExternalAccountBinding(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(log.String(), "does not take") {
+	if strings.Contains(log.String(), "does not accept") {
 		t.Errorf("the new contact is refused: %s", &log)
 	}
 	for _, encoding := range []*base64.Encoding{base64.RawURLEncoding, base64.RawStdEncoding} {
 		if strings.Contains(log.String()+string(shared), encoding.EncodeToString(key)) {
-			t.Error("the HMAC key is in the log or in the notes")
+			t.Error("the HMAC key is in the log or in the store")
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestPrivateCA(t *testing.T) {
 	}
 	s.write(accountEntry, storedAccount{Directory: a.URL, Key: s.State().Current.Key})
 	if last := order(t, s, domain); last.Failures != 0 {
-		t.Errorf("with an account that the authority does not know: %+v", last)
+		t.Errorf("with an account that the CA does not know: %+v", last)
 	}
 }
 

@@ -157,7 +157,7 @@ func (s *Service) Certificate() *tls.Certificate {
 	if !bytes.Equal(s.currentLeaf, c.Chain[0]) {
 		certificate, err := assemble(c, s.cfg.Domain)
 		if err != nil {
-			s.cfg.Log.Error("the certificate that all nodes have cannot be used", "error", err)
+			s.cfg.Log.Error("the cluster's certificate cannot be used", "error", err)
 		}
 		s.current, s.currentLeaf = certificate, c.Chain[0]
 	}

@@ -97,7 +97,7 @@ func TestWithoutDNS(t *testing.T) {
 			}
 			current := asked.Certificate()
 			if current == nil || !slices.Equal(current.Leaf.DNSNames, []string{domain}) || len(current.Certificate) < 2 {
-				t.Fatalf("the other node shows %+v", current)
+				t.Fatalf("the other node presents %+v", current)
 			}
 			if again := asked.Certificate(); again != current {
 				t.Error("the certificate is read each time")
@@ -221,8 +221,8 @@ func TestFailures(t *testing.T) {
 		says    string
 		until   time.Duration
 	}{
-		{"away", &broken, []string{domain}, plan.CAUnreachable, "EOF", 0},
-		{"refuses", &limited, []string{domain}, "rateLimited", "too many certificates already issued", 2 * time.Hour},
+		{"CA unreachable", &broken, []string{domain}, plan.CAUnreachable, "EOF", 0},
+		{"rate limited", &limited, []string{domain}, "rateLimited", "too many certificates already issued", 2 * time.Hour},
 		{"does not find the TXT record", nil, []string{domain, "*." + domain}, "unauthorized", "", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -232,16 +232,16 @@ func TestFailures(t *testing.T) {
 				t.Errorf("%+v, want %s", last, c.kind)
 			}
 			if until := time.Until(last.RetryAfter); c.until > 0 && (until > c.until || until < c.until-time.Minute) {
-				t.Errorf("the authority wants a pause until %v", last.RetryAfter)
+				t.Errorf("Retry-After is %v", last.RetryAfter)
 			}
 			if answering.Certificate() != before {
-				t.Error("the certificate before is gone")
+				t.Error("the previous certificate is gone")
 			}
 		})
 	}
 	a.Instead.Store(nil)
 	w.full = true
 	if last := order(t, s, domain); last.Failures != 1 || last.Error != "too large" { // otherwise the next order would follow soon
-		t.Errorf("a certificate that cannot be kept: %+v", last)
+		t.Errorf("a certificate that cannot be stored: %+v", last)
 	}
 }

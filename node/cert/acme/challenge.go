@@ -55,7 +55,7 @@ func (s *Service) ChallengeCertificate(hello *tls.ClientHelloInfo) *tls.Certific
 		if certificate == nil {
 			var err error
 			if certificate, err = acmez.TLSALPN01ChallengeCert(c); err != nil {
-				s.cfg.Log.Error("a challenge of the authority cannot be answered", "type", c.Type, "error", err)
+				s.cfg.Log.Error("cannot answer an ACME challenge", "type", c.Type, "error", err)
 				return nil
 			}
 			clear(s.challengeCerts) // drop those of earlier orders

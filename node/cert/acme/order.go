@@ -48,7 +48,7 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 	}
 	last.Ended = time.Now()
 	if err == nil && !c.RenewAt().After(last.Ended) {
-		err = fmt.Errorf("the new certificate holds from %v to %v: is the clock of this machine right?", c.NotBefore, c.NotAfter)
+		err = fmt.Errorf("the new certificate is valid from %v to %v: is the clock of this machine right?", c.NotBefore, c.NotAfter)
 	}
 	if err == nil {
 		err = s.cfg.Store.Write(certificateEntry, c) // fails for a very long chain
@@ -59,7 +59,7 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 		last.Problem, last.Error, last.RetryAfter = failureKind(err), truncate(err.Error()), o.retryAfter()
 		last.CAA = o.caa
 		s.write(orderEntry, last)
-		s.cfg.Log.Warn("no certificate from the authority; the one before stays", "authority", s.cfg.Directory, "names", p.Names, "kind", last.Problem,
+		s.cfg.Log.Warn("the certificate order failed; the previous certificate stays in use", "authority", s.cfg.Directory, "names", p.Names, "kind", last.Problem,
 			"error", last.Error, "do", last.Remedy(), "again", s.State().At)
 	} else {
 		last.Failures = 0
@@ -71,7 +71,7 @@ func (s *Service) order(ctx context.Context, p plan.Plan) {
 
 func (s *Service) write(name string, value any) {
 	if err := s.cfg.Store.Write(name, value); err != nil {
-		s.cfg.Log.Error("the other nodes cannot be told of an order", "error", err)
+		s.cfg.Log.Error("cannot replicate the state of a certificate order", "error", err)
 	}
 }
 
@@ -79,7 +79,7 @@ func (s *Service) broadcast(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, broadcastTimeout)
 	defer cancel()
 	if missed := s.cfg.Store.Broadcast(ctx); len(missed) > 0 {
-		s.cfg.Log.Warn("some nodes know nothing of an order of a certificate, which fails when the authority asks one of them; do they run this release?", "nodes", missed)
+		s.cfg.Log.Warn("the certificate order was not replicated to some nodes, and fails if the CA validates against one of them; do they run this release?", "nodes", missed)
 	}
 }
 
@@ -131,7 +131,7 @@ func (o *activeOrder) obtain(ctx context.Context, p plan.Plan) (plan.Certificate
 		return plan.Certificate{}, err
 	}
 	if len(chains) == 0 {
-		return plan.Certificate{}, errors.New("the authority gave no certificate")
+		return plan.Certificate{}, errors.New("the CA returned no certificate")
 	}
 	return pack(o.cfg.Directory, chains[0].ChainPEM, key)
 }
@@ -158,7 +158,7 @@ func (o *activeOrder) readDirectory(ctx context.Context, client *acme.Client) er
 		o.caa = append(o.caa, truncate(identity))
 	}
 	if _, offered := meta.Profiles[o.cfg.Profile]; !offered && o.cfg.Profile != "" {
-		return failure{plan.InvalidProfile, fmt.Errorf("the authority has no profile %q; it offers %q", o.cfg.Profile, slices.Sorted(maps.Keys(meta.Profiles)))}
+		return failure{plan.InvalidProfile, fmt.Errorf("the CA has no profile %q; it offers %q", o.cfg.Profile, slices.Sorted(maps.Keys(meta.Profiles)))}
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func pack(directory string, chain []byte, key crypto.Signer) (plan.Certificate, 
 		c.Chain = append(c.Chain, block.Bytes)
 	}
 	if len(c.Chain) == 0 {
-		return c, errors.New("the authority gave no certificate")
+		return c, errors.New("the CA returned no certificate")
 	}
 	leaf, err := x509.ParseCertificate(c.Chain[0])
 	if err != nil {

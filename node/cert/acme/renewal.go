@@ -47,14 +47,14 @@ func (s *Service) checkRenewalInfo(ctx context.Context, c plan.Certificate) {
 	}
 	info, err := s.client(s.transport()).GetRenewalInfo(limited, leaf)
 	if err != nil {
-		s.cfg.Log.Debug("the authority does not say when it wants the certificate renewed", "authority", s.cfg.Directory, "error", err)
+		s.cfg.Log.Debug("the CA gives no renewal information", "authority", s.cfg.Directory, "error", err)
 		return
 	}
 	var latest plan.Certificate // another node may have ordered a new one in the meantime
 	if s.cfg.Store.Read(certificateEntry, &latest) && slices.EqualFunc(latest.Chain, c.Chain, bytes.Equal) && info.SuggestedWindow.End.Before(c.RenewAt()) {
 		c.SuggestedRenewal = info.SelectedTime
 		s.write(certificateEntry, c)
-		s.cfg.Log.Info("the authority wants the certificate renewed sooner", "authority", s.cfg.Directory, "at", c.SuggestedRenewal, "why", info.ExplanationURL)
+		s.cfg.Log.Info("the CA asks for early renewal of the certificate", "authority", s.cfg.Directory, "at", c.SuggestedRenewal, "why", info.ExplanationURL)
 		s.broadcast(ctx)
 	}
 }

@@ -193,8 +193,8 @@ func TestDoctor(t *testing.T) {
 	}
 	for _, want := range []string{
 		"ok    ports        media UDP 127.0.0.2:", "ok    clock        ", "warn  certificate  --https is off",
-		"ok    dns          the node's own DNS answers by udp", "ok    dns          the node's own DNS answers by tcp", "warn  dns          DNS is on port",
-		"fail  dns          ", "-> add to the zone above", ".meet.example.",
+		"ok    dns          the node's DNS server answers over udp", "ok    dns          the node's DNS server answers over tcp", "warn  dns          DNS is on port",
+		"fail  dns          ", "-> add to the parent zone", ".meet.example.",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("without %q:\n%s", want, out)

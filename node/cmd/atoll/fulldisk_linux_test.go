@@ -67,7 +67,7 @@ func TestFullDisk(t *testing.T) {
 	if add("bob") == nil {
 		t.Error("an account that was not written is reported as added")
 	}
-	run("two.example", "nothing can be written to the data folder") // another domain needs another certificate
+	run("two.example", "cannot write to the data folder") // another domain needs another certificate
 	after := stored()
 	for name, contents := range before {
 		if after[name] != contents {

@@ -97,7 +97,7 @@ func channelBlocked(ctx context.Context, client *http.Client, site string) (bool
 		defer context.AfterFunc(ctx, func() { _ = response.Body.Close() })()
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxBodySize))
 		if err != nil {
-			return false, fmt.Errorf("visit %s: %w", site, err)
+			return false, fmt.Errorf("probe %s: %w", site, err)
 		}
 		return !strings.Contains(string(text), bridge.UnknownEndpoint), nil
 	}
@@ -135,7 +135,7 @@ func hasRedirectLoop(ctx context.Context, client *http.Client, page string) (boo
 		seen = append(seen, page)
 		response, err := get(ctx, client, page, http.Header{})
 		if err != nil {
-			return false, fmt.Errorf("visit: %w", err) // err names the page
+			return false, fmt.Errorf("probe: %w", err) // err names the page
 		}
 		_ = response.Body.Close()
 		next, err := response.Location()
@@ -151,12 +151,12 @@ func hasRedirectLoop(ctx context.Context, client *http.Client, page string) (boo
 func fetchConfig(ctx context.Context, client *http.Client, site string) (domain, socket string, err error) {
 	response, err := get(ctx, client, site+"/config.js", http.Header{})
 	if err != nil {
-		return "", "", fmt.Errorf("visit: %w", err)
+		return "", "", fmt.Errorf("probe: %w", err)
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxBodySize))
 	if err != nil {
-		return "", "", fmt.Errorf("visit %s: %w", site, err)
+		return "", "", fmt.Errorf("probe %s: %w", site, err)
 	}
 	var config struct {
 		Hosts     struct{ Domain string }
@@ -182,7 +182,7 @@ func upgrade(ctx context.Context, client *http.Client, site, path string) (*http
 		"Sec-Websocket-Key": {base64.StdEncoding.EncodeToString(key)}, "Origin": {u.Scheme + "://" + u.Host},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("visit: %w", err)
+		return nil, fmt.Errorf("probe: %w", err)
 	}
 	return response, nil
 }

@@ -62,7 +62,7 @@ func TestProbe(t *testing.T) {
 			http.Redirect(w, r, "/start", http.StatusFound)
 			return true
 		}, false, "meet.example.org", http.StatusSwitchingProtocols, false},
-		"another host, that is not asked": {func(w http.ResponseWriter, r *http.Request) bool {
+		"a redirect to another host is not followed": {func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Path == "/" {
 				http.Redirect(w, r, "https://elsewhere.invalid/", http.StatusFound)
 			} else {
@@ -105,7 +105,7 @@ func TestProbe(t *testing.T) {
 				t.Errorf("the certificate of a test is refused because of %q", f.Untrusted)
 			}
 			if want := strings.Replace(site, "https", "wss", 1) + "/xmpp-websocket"; c.domain != "" && f.WebSocketURL != want {
-				t.Errorf("clients are told %s, want %s", f.WebSocketURL, want)
+				t.Errorf("WebSocket URL %s, want %s", f.WebSocketURL, want)
 			}
 		})
 	}

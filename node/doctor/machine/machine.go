@@ -92,7 +92,7 @@ func (m *Monitor) checkClock(now time.Time, step time.Duration) {
 func (m *Monitor) checkResources(now time.Time) {
 	if err := m.open(); outOfFiles(err) {
 		if logDue(&m.filesLogged, now) {
-			m.log.Error("no file descriptors are left: nobody new gets in; raise the limit of open files (LimitNOFILE, ulimit -n)", "limit", fileLimit(), "error", err)
+			m.log.Error("no file descriptors are left: new clients cannot connect; raise the limit of open files (LimitNOFILE, ulimit -n)", "limit", fileLimit(), "error", err)
 		}
 		m.mu.Lock()
 		m.state.FilesExhausted = now
@@ -104,7 +104,7 @@ func (m *Monitor) checkResources(now time.Time) {
 	}
 	m.lastWrite = now
 	if err := m.write(); err != nil && !outOfFiles(err) && logDue(&m.diskLogged, now) {
-		m.log.Error("nothing can be written to the data folder; meetings go on", "error", err)
+		m.log.Error("cannot write to the data folder; meetings continue", "error", err)
 	}
 }
 

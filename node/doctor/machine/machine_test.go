@@ -17,11 +17,11 @@ func TestCausesAreLogged(t *testing.T) {
 		text        string
 		lines       int
 	}{
-		"all is well":            {nil, nil, "", 0},
-		"no descriptors":         {syscall.EMFILE, syscall.EMFILE, "no file descriptors are left", 2},
-		"none on the machine":    {syscall.ENFILE, syscall.ENFILE, "no file descriptors are left", 2},
-		"a full disk":            {nil, syscall.ENOSPC, "no space left on device", 2},
-		"a disk that only reads": {nil, syscall.EROFS, "read-only file system", 2},
+		"all is well":         {nil, nil, "", 0},
+		"no descriptors":      {syscall.EMFILE, syscall.EMFILE, "no file descriptors are left", 2},
+		"none on the machine": {syscall.ENFILE, syscall.ENFILE, "no file descriptors are left", 2},
+		"a full disk":         {nil, syscall.ENOSPC, "no space left on device", 2},
+		"a read-only disk":    {nil, syscall.EROFS, "read-only file system", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer

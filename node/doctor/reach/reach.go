@@ -125,7 +125,7 @@ func Handle(ctx context.Context, cluster Cluster, from netip.Addr, request []byt
 	var wg sync.WaitGroup
 	for i, p := range t.Probes {
 		if !p.Addr.IsValid() || !slices.Contains(allowed, p.Addr.Addr().Unmap()) {
-			response.Results[i].Error = "not an address of who asks"
+			response.Results[i].Error = "not an address of the requesting node"
 			continue
 		}
 		wg.Go(func() {
@@ -161,7 +161,7 @@ func runProbe(ctx context.Context, cluster Cluster, from identity.Name, p Probe)
 		case err != nil:
 			return simplifyError(err)
 		case !reply.Authoritative:
-			return fmt.Errorf("somebody else answers for %s", p.Name)
+			return fmt.Errorf("another server answers for %s", p.Name)
 		}
 		return nil
 	case Gossip:
@@ -175,7 +175,7 @@ func runProbe(ctx context.Context, cluster Cluster, from identity.Name, p Probe)
 		}
 		return nil
 	}
-	return fmt.Errorf("no probe of kind %.16q is known here", string(p.Kind))
+	return fmt.Errorf("unknown probe kind %.16q", string(p.Kind))
 }
 
 // CheckICE checks that the media port at an address has the given ICE session. The response is signed with the

@@ -94,7 +94,7 @@ func TestICEProbe(t *testing.T) {
 	}
 	session.Close()
 	if got := do(t, fakeCluster{}, loopback, probe); got[0] != "no answer" {
-		t.Errorf("without its path: %q", got)
+		t.Errorf("after the ICE session closed: %q", got)
 	}
 }
 
@@ -127,7 +127,7 @@ func TestSTUNAndDNSProbes(t *testing.T) {
 	defer func() { _ = server.Close() }()
 	got := do(t, fakeCluster{}, loopback, Probe{Kind: STUN, Addr: addr}, Probe{Kind: DNS, Addr: server.Addrs()[0], Name: "meet.example.org"},
 		Probe{Kind: DNS, Addr: server.Addrs()[0], Name: "example.com"})
-	if got[0] != "" || got[1] != "" || !strings.Contains(got[2], "somebody else") {
+	if got[0] != "" || got[1] != "" || !strings.Contains(got[2], "another server") {
 		t.Errorf("%q", got)
 	}
 }
@@ -146,7 +146,7 @@ func TestUnreachablePorts(t *testing.T) {
 	got := do(t, fakeCluster{hears: true}, loopback,
 		Probe{Kind: TCP, Addr: open}, Probe{Kind: TCP, Addr: closed}, Probe{Kind: STUN, Addr: closed}, Probe{Kind: STUN, Addr: quiet},
 		Probe{Kind: DNS, Addr: quiet, Name: "x.example"}, Probe{Kind: Gossip, Addr: open}, Probe{Kind: Link, Addr: open}, Probe{Kind: "telnet", Addr: open})
-	want := []string{"", "connect: connection refused", "read: connection refused", "no answer", "no answer", "no answer", "", `no probe of kind "telnet"`}
+	want := []string{"", "connect: connection refused", "read: connection refused", "no answer", "no answer", "no answer", "", `unknown probe kind "telnet"`}
 	for i := range want {
 		if !strings.HasPrefix(got[i], want[i]) || want[i] == "" && got[i] != "" {
 			t.Errorf("probe %d: %q, want %q", i, got[i], want[i])
@@ -198,16 +198,16 @@ func TestOnlyRequesterAddressesAreProbed(t *testing.T) {
 	addr, conn := silentPort(t)
 	other := netip.MustParseAddr("192.0.2.77")
 	for _, ip := range []string{"127.0.0.1", "::ffff:127.0.0.1"} {
-		if got := do(t, fakeCluster{}, other, Probe{Kind: STUN, Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), addr.Port())}); got[0] != "not an address of who asks" {
+		if got := do(t, fakeCluster{}, other, Probe{Kind: STUN, Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), addr.Port())}); got[0] != "not an address of the requesting node" {
 			t.Errorf("%s: %q", ip, got)
 		}
 	}
 	_ = conn.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
 	if n, _, err := conn.ReadFrom(make([]byte, 100)); err == nil {
-		t.Errorf("%d bytes came", n)
+		t.Errorf("%d bytes arrived", n)
 	}
 	if got := do(t, fakeCluster{addrs: []netip.Addr{loopback}}, other, Probe{Kind: TCP, Addr: addr}); strings.Contains(got[0], "not an address") {
-		t.Errorf("an address that it says of itself: %q", got)
+		t.Errorf("an address that it announces: %q", got)
 	}
 }
 

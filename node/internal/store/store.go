@@ -90,13 +90,13 @@ func Open(cfg Config) (*Store, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return s, nil
 	case err != nil:
-		return nil, fmt.Errorf("read notes: %w", err)
+		return nil, fmt.Errorf("read the replicated store: %w", err)
 	}
 	var stored lww.Map
 	if err := json.Unmarshal(contents, &stored); err != nil {
-		cfg.Log.Warn("the notes in the data folder are broken; the other nodes have them too", "file", fileName, "error", err)
+		cfg.Log.Warn("the replicated store in the data folder is corrupt; it is restored from the other nodes", "file", fileName, "error", err)
 		if err := cfg.Folder.Write(fileName+".broken", contents); err != nil {
-			cfg.Log.Warn("no copy of the broken notes is kept", "error", err)
+			cfg.Log.Warn("cannot back up the corrupt replicated store", "error", err)
 		}
 	}
 	s.entries.Merge(stored)
@@ -152,7 +152,7 @@ func (s *Store) save() {
 		err = s.cfg.Folder.Write(fileName, contents)
 	}
 	if err != nil && !s.unsaved {
-		s.cfg.Log.Warn("notes cannot be kept; a start of all nodes at once would lose them", "error", err)
+		s.cfg.Log.Warn("cannot save the replicated store; its changes are lost if all nodes restart at once", "error", err)
 	}
 	s.unsaved = err != nil
 }
@@ -196,7 +196,7 @@ func (s *Store) merge(entries lww.Map) {
 	}
 }
 
-var errLegacyPeer = errors.New("its release keeps no notes")
+var errLegacyPeer = errors.New("the peer's release has no replicated store")
 
 // SyncWith exchanges entries with a peer until both have the same.
 func (s *Store) SyncWith(ctx context.Context, node identity.Name) error {
@@ -274,7 +274,7 @@ func (s *Store) Run(ctx context.Context) {
 			}
 			last = now
 			if err := s.SyncWith(ctx, node); err != nil {
-				s.cfg.Log.Debug("a node does not say what it knows", "peer", string(node), "error", err)
+				s.cfg.Log.Debug("cannot sync the replicated store with a peer", "peer", string(node), "error", err)
 			}
 		}
 	}

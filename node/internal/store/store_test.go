@@ -126,18 +126,18 @@ func TestEntriesReachAllNodes(t *testing.T) {
 			return k.Read(name, &got) && got == large
 		}
 		if !has(b, "one") || !has(b, "two") || !has(b, "three") {
-			t.Error("who was told has not all of it")
+			t.Error("the peer lacks entries after the broadcast")
 		}
 		late := start("c")
 		time.Sleep(5 * time.Second)
 		if !has(late, "one") || !has(late, "two") || !has(late, "three") || !late.Synced() {
-			t.Error("who comes later has not all of it")
+			t.Error("a node that joins later lacks entries")
 		}
 		// In an idle cluster each node sends one request every ten seconds.
 		c.requests.Store(0)
 		time.Sleep(time.Minute)
 		if asked := c.requests.Load(); asked > 3*7 {
-			t.Errorf("%d questions in a quiet minute", asked)
+			t.Errorf("%d requests in an idle minute", asked)
 		}
 		cancel()
 		running.Wait()
@@ -145,11 +145,11 @@ func TestEntriesReachAllNodes(t *testing.T) {
 		// All nodes restart at once.
 		c.nodes = map[identity.Name]*Store{}
 		if !has(c.open(t, "b", folders["b"]), "two") {
-			t.Error("a start of all nodes lost a note")
+			t.Error("a restart of all nodes lost an entry")
 		}
 		folders["b"].files[fileName] = []byte("{")
 		if has(c.open(t, "b", folders["b"]), "two") {
-			t.Error("a note came out of a broken file")
+			t.Error("an entry was read from a corrupt file")
 		}
 	})
 }
@@ -167,10 +167,10 @@ func TestBroadcastReportsUnreachablePeers(t *testing.T) {
 			t.Errorf("missed %v", missed)
 		}
 		if n := 0; !b.Read("x", &n) || n != 1 {
-			t.Error("the other was not told")
+			t.Error("the live peer lacks the entry")
 		}
 		if _, mine := a.Handle([]byte(`{"from":"b","probes":[]}`)); mine {
-			t.Error("another task was taken for one of notes")
+			t.Error("the store handled another package's request")
 		}
 	})
 }
@@ -210,7 +210,7 @@ func TestFailedSaveIsRetried(t *testing.T) {
 		go k.Run(t.Context())
 		time.Sleep(2 * tickInterval)
 		if n := 0; !c.open(t, "a", &disk.memory).Read("x", &n) || n != 1 {
-			t.Error("the note is lost at the next start")
+			t.Error("the entry is lost at the next start")
 		}
 	})
 }

@@ -50,58 +50,58 @@ func TestNext(t *testing.T) {
 		o      Order
 		want   Plan
 	}{
-		"the first one":          {nil, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(startupDelay)}},
-		"30 days before the end": {nil, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
-		"the authority revokes it": {nil, func() Certificate {
+		"the first one":         {nil, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(startupDelay)}},
+		"30 days before expiry": {nil, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
+		"the CA revokes it": {nil, func() Certificate {
 			c := whole
 			c.SuggestedRenewal = noon
 			return c
 		}(), done, Plan{By: "a", Names: wildcard, At: noon}},
-		"nobody was asked to": {func(v *View) { v.Nodes = []Node{{Name: "a"}} }, Certificate{}, Order{}, Plan{}},
-		"without DNS":         {func(v *View) { v.Nodes = []Node{{Name: "a", DirectoryHash: 1}} }, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain}, At: start.Add(startupDelay)}},
+		"no node orders": {func(v *View) { v.Nodes = []Node{{Name: "a"}} }, Certificate{}, Order{}, Plan{}},
+		"without DNS":    {func(v *View) { v.Nodes = []Node{{Name: "a", DirectoryHash: 1}} }, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain}, At: start.Add(startupDelay)}},
 		"names of their own": {func(v *View) {
 			v.Nodes = []Node{{Name: "a", DirectoryHash: 1, Host: "z.example"}, {Name: "b", Host: "b.example"}, {Name: "c", Host: domain}}
 		}, Certificate{}, Order{}, Plan{By: "a", Names: []string{domain, "b.example", "z.example"}, At: start.Add(startupDelay)}},
-		"DNS and names of their own":        {hosts, Certificate{}, Order{}, Plan{By: "a", Names: all, At: start.Add(startupDelay)}},
-		"a host fails":                      {hosts, Certificate{}, failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
-		"and so does the wildcard":          {hosts, Certificate{}, failed(2), Plan{By: "c", Names: []string{domain}, At: noon.Add(15 * time.Minute)}},
-		"a host fails, the wildcard is due": {hosts, issued(noon.Add(-60*day), wildcard...), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
-		"and is not given up":               {hosts, issued(noon.Add(-60*day), wildcard...), failed(2), Plan{By: "c", Names: all, At: noon.Add(15 * time.Minute)}},
-		"a host fails, the wildcard is new": {hosts, issued(start, domain), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
-		"a life of six days":                {nil, short(6*day, 6*day), done, Plan{By: "a", Names: wildcard, At: noon.Add(3 * day)}},
-		"a life of a day, many failures":    {nil, short(8*time.Hour, day), failed(6), Plan{By: "a", Names: wildcard, At: noon.Add(time.Hour)}},
-		"the wildcard is not to be had":     {nil, issued(start, domain), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
-		"nor when there is no time left":    {nil, issued(noon.Add(-60*day), domain), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"others should be there":            {func(v *View) { v.ExpectPeers = true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(unsyncedStartupDelay)}},
-		"others said what they know":        {func(v *View) { v.ExpectPeers, v.Synced = true, true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(startupDelay)}},
-		"the oldest one is dead":            {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
-		"the oldest one drains":             {func(v *View) { v.Nodes[0].Draining = true }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
-		"DNS was added":                     {nil, issued(start, domain), done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + reorderDelay)}},
-		"DNS was taken away":                {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(testCA)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
-		"under way":                         {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(OrderTimeout + replicationGrace + time.Minute)}},
-		"its node died":                     {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: noon}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
-		"its node died at the last one":     {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: start.Add(60 * day)}, Plan{By: "c", Names: wildcard, At: start.Add(60*day + time.Minute)}},
-		"its node started anew":             {func(v *View) { v.Nodes[0].Started = noon.Add(time.Second) }, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "c", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"one failure":                       {nil, Certificate{}, failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"two failures":                      {nil, Certificate{}, failed(2), Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
-		"fewer than none":                   {nil, Certificate{}, failed(-4), Plan{By: "a", Names: wildcard, At: noon.Add(reorderDelay)}},
-		"very many":                         {nil, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(6 * time.Hour)}},
-		"many, and a start":                 {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(MaxBackoffAfterRestart)}},
-		"the authority wants a pause": {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, func() Order {
+		"DNS and names of their own":         {hosts, Certificate{}, Order{}, Plan{By: "a", Names: all, At: start.Add(startupDelay)}},
+		"a host fails":                       {hosts, Certificate{}, failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
+		"a host and the wildcard fail":       {hosts, Certificate{}, failed(2), Plan{By: "c", Names: []string{domain}, At: noon.Add(15 * time.Minute)}},
+		"a host fails, the wildcard is due":  {hosts, issued(noon.Add(-60*day), wildcard...), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
+		"a due wildcard is not given up":     {hosts, issued(noon.Add(-60*day), wildcard...), failed(2), Plan{By: "c", Names: all, At: noon.Add(15 * time.Minute)}},
+		"a host fails, the wildcard is new":  {hosts, issued(start, domain), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
+		"a lifetime of six days":             {nil, short(6*day, 6*day), done, Plan{By: "a", Names: wildcard, At: noon.Add(3 * day)}},
+		"a lifetime of a day, many failures": {nil, short(8*time.Hour, day), failed(6), Plan{By: "a", Names: wildcard, At: noon.Add(time.Hour)}},
+		"the wildcard is unobtainable":       {nil, issued(start, domain), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
+		"unobtainable wildcard, renewal due": {nil, issued(noon.Add(-60*day), domain), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
+		"peers expected, not synced":         {func(v *View) { v.ExpectPeers = true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(unsyncedStartupDelay)}},
+		"peers expected and synced":          {func(v *View) { v.ExpectPeers, v.Synced = true, true }, Certificate{}, Order{}, Plan{By: "a", Names: wildcard, At: start.Add(startupDelay)}},
+		"the oldest one is dead":             {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
+		"the oldest one drains":              {func(v *View) { v.Nodes[0].Draining = true }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
+		"DNS was added":                      {nil, issued(start, domain), done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + reorderDelay)}},
+		"DNS was taken away":                 {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(testCA)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
+		"order in progress":                  {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(OrderTimeout + replicationGrace + time.Minute)}},
+		"its node died":                      {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: noon}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
+		"its node died at the last one":      {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: start.Add(60 * day)}, Plan{By: "c", Names: wildcard, At: start.Add(60*day + time.Minute)}},
+		"its node restarted":                 {func(v *View) { v.Nodes[0].Started = noon.Add(time.Second) }, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "c", Names: []string{domain}, At: noon.Add(time.Minute)}},
+		"one failure":                        {nil, Certificate{}, failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
+		"two failures":                       {nil, Certificate{}, failed(2), Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
+		"negative failure count":             {nil, Certificate{}, failed(-4), Plan{By: "a", Names: wildcard, At: noon.Add(reorderDelay)}},
+		"many failures":                      {nil, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(6 * time.Hour)}},
+		"many failures and a restart":        {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, failed(60), Plan{By: "a", Names: wildcard, At: noon.Add(MaxBackoffAfterRestart)}},
+		"Retry-After": {func(v *View) { v.Nodes[2].Started = noon.Add(time.Second) }, Certificate{}, func() Order {
 			o := failed(1)
 			o.RetryAfter = noon.Add(2 * day)
 			return o
 		}(), Plan{By: "b", Names: []string{domain}, At: noon.Add(2 * day)}},
-		"another authority wanted a pause":        {nil, Certificate{}, Order{Directory: "other", Ended: noon, Failures: 2, RetryAfter: noon.Add(day)}, Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
-		"a pause of years":                        {nil, Certificate{}, Order{Directory: testCA, Ended: noon, Failures: 2, RetryAfter: noon.Add(900 * day)}, Plan{By: "c", Names: wildcard, At: noon.Add(7 * day)}},
-		"this node's clock was ahead":             {func(v *View) { v.Self = "c" }, whole, Order{By: "c", Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
-		"or is behind":                            {func(v *View) { v.Self = "a" }, Certificate{}, Order{By: "c", Ended: noon.Add(365 * day), Failures: 3}, Plan{By: "a", Names: []string{domain}, At: noon.Add(365*day + time.Hour)}},
-		"a dead node's clock was ahead":           {nil, whole, Order{Began: noon.Add(365 * day), Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
-		"a name fails weeks before the end":       {nil, issued(noon.Add(-70*day), wildcard...), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
-		"and a day before":                        {nil, issued(noon.Add(-89*day), wildcard...), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"the domain is another":                   {nil, issued(start, "old.example"), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
-		"another authority, one node asks for it": {func(v *View) { v.Nodes[0].DirectoryHash = 7 }, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
-		"another authority, all ask for it": {func(v *View) {
+		"Retry-After of another CA":        {nil, Certificate{}, Order{Directory: "other", Ended: noon, Failures: 2, RetryAfter: noon.Add(day)}, Plan{By: "c", Names: wildcard, At: noon.Add(15 * time.Minute)}},
+		"Retry-After of years":             {nil, Certificate{}, Order{Directory: testCA, Ended: noon, Failures: 2, RetryAfter: noon.Add(900 * day)}, Plan{By: "c", Names: wildcard, At: noon.Add(7 * day)}},
+		"this node's clock was ahead":      {func(v *View) { v.Self = "c" }, whole, Order{By: "c", Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
+		"this node's clock may be behind":  {func(v *View) { v.Self = "a" }, Certificate{}, Order{By: "c", Ended: noon.Add(365 * day), Failures: 3}, Plan{By: "a", Names: []string{domain}, At: noon.Add(365*day + time.Hour)}},
+		"a dead node's clock was ahead":    {nil, whole, Order{Began: noon.Add(365 * day), Ended: noon.Add(365 * day), Failures: 1}, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
+		"a name fails weeks before expiry": {nil, issued(noon.Add(-70*day), wildcard...), failed(1), Plan{By: "b", Names: wildcard, At: noon.Add(time.Minute)}},
+		"a name fails a day before expiry": {nil, issued(noon.Add(-89*day), wildcard...), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
+		"the domain changed":               {nil, issued(start, "old.example"), failed(1), Plan{By: "b", Names: []string{domain}, At: noon.Add(time.Minute)}},
+		"one node uses another CA":         {func(v *View) { v.Nodes[0].DirectoryHash = 7 }, whole, done, Plan{By: "a", Names: wildcard, At: start.Add(60 * day)}},
+		"all nodes use another CA": {func(v *View) {
 			for i := range v.Nodes {
 				v.Nodes[i].DirectoryHash = 7
 			}
@@ -176,7 +176,7 @@ func simulate(t *testing.T, chance *rand.Rand, delegated bool) {
 	}
 	for i := range orders {
 		if i >= 12 && orders[i].Sub(orders[i-12]) < 11*time.Hour {
-			t.Fatalf("a storm: %v", orders[i-12:i+1])
+			t.Fatalf("too many orders: %v", orders[i-12:i+1])
 		}
 	}
 	if lacks(c, []string{domain}) || lacks(c, []string{"*." + domain}) == delegated {
@@ -193,7 +193,7 @@ func TestRemedy(t *testing.T) {
 		`CAA 0 issue "ca.example"`: {Problem: "caa", Names: mixed[:1], CAA: []string{"ca.example"}},
 		"its documentation gives":  {Problem: "caa", Names: mixed[:1]},
 		"issuewild":                {Problem: "caa", Names: mixed},
-		"by UDP and TCP; point the records of eu.example.org at": {Problem: "connection", Names: mixed},
+		"for UDP and TCP; point the records of eu.example.org at": {Problem: "connection", Names: mixed},
 	} {
 		o.Directory = testCA
 		if got := o.Remedy(); !strings.Contains(got, want) || strings.Contains(got, CAName(testCA)) {

@@ -23,43 +23,43 @@ func (o Order) Remedy() string {
 	domain := o.Names[0]
 	switch o.Problem {
 	case CAUnreachable:
-		return "see that the nodes can open " + o.Directory + "; it may be down for a while"
+		return "check that the nodes can reach " + o.Directory + "; it may be down for a while"
 	case "rateLimited":
-		return "nothing is to be done: the nodes wait as long as the authority wants them to"
+		return "no action needed: the nodes wait as long as the CA requires"
 	case CAUntrusted:
-		return "give the root certificate of " + CAName(o.Directory) + " as --acme-ca-file"
+		return "set --acme-ca-file to the root certificate of " + CAName(o.Directory)
 	case "caa":
 		return o.caaRemedy()
 	case "rejectedIdentifier", "unsupportedIdentifier":
-		return "give --domain a public name, or --acme an authority that certifies " + domain
+		return "set --domain to a public name, or --acme to a CA that issues certificates for " + domain
 	case "externalAccountRequired":
-		return "make an account on the authority's site, and give its values for External Account Binding as --acme-eab-id and --acme-eab-key-file"
+		return "create an account on the CA's site, and set its External Account Binding values as --acme-eab-id and --acme-eab-key-file"
 	case AccountRefused:
-		return "compare --acme-eab-id and --acme-eab-key-file with the authority's site, or get new ones there: some authorities take them only once"
+		return "compare --acme-eab-id and --acme-eab-key-file with the CA's site, or get new ones there: some CAs accept them only once"
 	case "invalidContact", "unsupportedContact":
-		return "give --acme-email an address that the authority takes"
+		return "set --acme-email to an address that the CA accepts"
 	case InvalidProfile:
-		return "give --acme-profile one that the authority offers, or leave it out"
+		return "set --acme-profile to a profile that the CA offers, or omit it"
 	case "dns", "unauthorized", "connection", "tls", "incorrectResponse", "compound":
 		var steps []string
 		hosts := o.Names
 		if HasWildcard(o.Names) {
-			steps = append(steps, "delegate "+domain+" to the nodes, and let everybody reach port 53 of those with --dns, by UDP and TCP")
+			steps = append(steps, "delegate "+domain+" to the nodes, and open port 53 of those with --dns to the Internet, for UDP and TCP")
 			hosts = slices.DeleteFunc(slices.Clone(hosts), func(name string) bool { return strings.TrimPrefix(name, "*.") == domain })
 		}
 		if len(hosts) > 0 {
-			steps = append(steps, "point the records of "+strings.Join(hosts, ", ")+" at the nodes, and let everybody reach port 443 (--https :443) or 80 (--http :80) there")
+			steps = append(steps, "point the records of "+strings.Join(hosts, ", ")+" at the nodes, and open port 443 (--https :443) or 80 (--http :80) there to the Internet")
 		}
 		return strings.Join(steps, "; ")
 	}
-	return "see what the authority says"
+	return "read the CA's error message"
 }
 
 // caaRemedy names the record that authorizes the CA. Its value is not the host of the directory (RFC 8555 7.1.1).
 func (o Order) caaRemedy() string {
-	remedy := "let the CAA records of " + strings.Join(o.Names, ", ") + " and the names above allow the authority, by the name that its documentation gives"
+	remedy := "make the CAA records of " + strings.Join(o.Names, ", ") + " and their parent domains allow the CA, under the name that its documentation gives"
 	if len(o.CAA) > 0 {
-		remedy = "add the record CAA 0 issue " + strconv.Quote(o.CAA[0]) + " to the CAA records of " + strings.Join(o.Names, ", ") + " or of the names above"
+		remedy = "add the record CAA 0 issue " + strconv.Quote(o.CAA[0]) + " to the CAA records of " + strings.Join(o.Names, ", ") + " or of their parent domains"
 	}
 	if HasWildcard(o.Names) {
 		remedy += "; where there are issuewild records, add one of those too"

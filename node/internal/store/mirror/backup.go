@@ -20,7 +20,7 @@ const (
 func keepCopy(path, text string) error {
 	entries, err := os.ReadDir(filepath.Dir(path))
 	if err != nil {
-		return fmt.Errorf("keep a copy: %w", err)
+		return fmt.Errorf("write a backup: %w", err)
 	}
 	var numbers []int
 	for _, entry := range entries {
@@ -39,7 +39,7 @@ func keepCopy(path, text string) error {
 		}
 	}
 	if err := data.Replace(name(last+1), []byte(text), nil); err != nil {
-		return fmt.Errorf("keep a copy: %w", err)
+		return fmt.Errorf("write a backup: %w", err)
 	}
 	for _, number := range numbers[:max(0, len(numbers)+1-maxCopies)] {
 		_ = os.Remove(name(number)) // a surplus backup is harmless

@@ -21,7 +21,7 @@ const (
 	maxParallel    = 16
 )
 
-var errNotHeld = errors.New("the node does not hold it any more")
+var errNotHeld = errors.New("the peer no longer has the data")
 
 type frame struct {
 	Ledger *summary `json:"ledger,omitempty"`

@@ -79,7 +79,7 @@ func (m *Mirror) applyEdit(text string, lines []ledger.Line, next version) {
 	outcome := m.state.Ledger.Apply(edit, time.Now())
 	m.report(outcome, "file", path)
 	if outcome.Removed > 0 && !edit.Managed {
-		m.warn("no copy of the removed accounts is kept", keepCopy(path, account.Rewrite(m.file.text, before)))
+		m.warn("cannot back up the removed accounts", keepCopy(path, account.Rewrite(m.file.text, before)))
 	}
 	next.Keys = outcome.Keys
 	m.state.File, m.edited, m.file.foreign = next, true, edit.First
@@ -95,10 +95,10 @@ func newEdit(last version, text string, lines []ledger.Line) ledger.Edit {
 func (m *Mirror) report(o ledger.Outcome, source ...any) {
 	log := m.cfg.Log.With(source...)
 	if o.Kept > 0 {
-		log.Warn("the accounts file looks empty, cut off or outdated; the accounts that it lacks stay until atoll user remove takes them away", "kept", o.Kept)
+		log.Warn("the accounts file looks empty, truncated or outdated; the missing accounts stay until they are removed with atoll user remove", "kept", o.Kept)
 	}
 	if o.Ignored > 0 {
-		log.Warn("the accounts file has lines that were replaced or removed since; they do not count", "lines", o.Ignored)
+		log.Warn("the accounts file has lines that have since been replaced or removed; they are ignored", "lines", o.Ignored)
 	}
 	if o.Removed > 0 {
 		log.Info("accounts were removed", "accounts", o.Removed)

@@ -144,7 +144,7 @@ func Open(cfg Config) (*Mirror, error) {
 		if err := json.Unmarshal(contents, &m.state); err != nil {
 			m.state = state{}
 			err = errors.Join(err, cfg.Folder.Write(StateFile+".broken", contents))
-			cfg.Log.Warn("the ledger of accounts is broken; it is rebuilt from the accounts file and the other nodes", "file", StateFile, "error", err)
+			cfg.Log.Warn("the ledger of accounts is corrupt; it is rebuilt from the accounts file and the other nodes", "file", StateFile, "error", err)
 		}
 	}
 	if m.state.Ledger == nil {

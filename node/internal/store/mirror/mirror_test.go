@@ -176,7 +176,7 @@ func (n *testNode) Ask(_ context.Context, name identity.Name, request []byte) ([
 		}
 		response, _ := other.mirror.Handle(request)
 		if len(request) > lww.MaxValueSize || len(response) > lww.MaxValueSize {
-			n.t.Errorf("a question of %d bytes, an answer of %d", len(request), len(response))
+			n.t.Errorf("a request of %d bytes, a response of %d", len(request), len(response))
 		}
 		return response, nil
 	}
@@ -231,12 +231,12 @@ func TestOnlyChangedShardsAreFetched(t *testing.T) {
 	c.requests = 0
 	c.expect(many)
 	if c.requests != 0 {
-		t.Errorf("%d questions between nodes that agree", c.requests)
+		t.Errorf("%d requests between nodes that agree", c.requests)
 	}
 	a.write(file(many + " q"))
 	c.expect(many + " q")
 	if c.requests > 5 { // each node asks for a summary and one shard, and the first for a summary again
-		t.Errorf("%d questions for one account", c.requests)
+		t.Errorf("%d requests for one account", c.requests)
 	}
 }
 
@@ -388,7 +388,7 @@ func TestOversizeFileIsNotReplicated(t *testing.T) {
 func TestInvalidRequests(t *testing.T) {
 	m := (&cluster{t: t}).add("ann").mirror
 	if _, ok := m.Handle([]byte(`{"board":{}}`)); ok {
-		t.Error("it answers the questions of others")
+		t.Error("the mirror handled another package's request")
 	}
 	for _, request := range []string{`{"mirror":{"hash":""}}`, `{"mirror":{"hash":"` + m.shards[0].hash + `","from":-1}}`} {
 		if response, _ := m.Handle([]byte(request)); strings.Contains(string(response), "piece") {
