@@ -107,7 +107,8 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 		if len(ms) != 1 {
 			t.Fatalf("case %d: %d packets", i, len(ms))
 		}
-		got := want{out.classes[0], ms[0].Temporal(), ms[0].Spatial(), ms[0].Discardable()}
+		spatial := uint8(ms[0]>>19) & 7 // bits 5-3 of byte 3
+		got := want{out.classes[0], ms[0].Temporal(), spatial, ms[0].Discardable()}
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("case %d: %s", i, diff)
 		}

@@ -85,9 +85,6 @@ func (m RelayExtension) WithVideo(start bool, d *Descriptor) RelayExtension {
 	return m | RelayExtension(d.SID&7)<<19 | RelayExtension(d.TID&7)<<16
 }
 
-// Spatial returns the spatial layer.
-func (m RelayExtension) Spatial() uint8 { return uint8(m>>19) & 7 }
-
 // Temporal returns the temporal layer.
 func (m RelayExtension) Temporal() uint8 { return uint8(m>>16) & 7 }
 

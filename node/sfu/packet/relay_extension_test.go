@@ -21,7 +21,7 @@ func unmarshal(t testing.TB, b []byte) *rtp.Packet {
 // The six bytes are a wire format: nodes of other releases read them.
 func TestRelayExtensionLayout(t *testing.T) {
 	m := NewRelayExtension(2).WithCycle(0xff123456).WithVideo(true, &Descriptor{Discardable: true, SID: 5, TID: 3}).WithLevel(100)
-	if m.Cycle() != 0x123456 || !m.Keyframe() || !m.Discardable() || m.Spatial() != 5 || m.Temporal() != 3 || m.Encoding() != 2 || m.Extended(7) != 0x1234560007 {
+	if m.Cycle() != 0x123456 || !m.Keyframe() || !m.Discardable() || m>>19&7 != 5 || m.Temporal() != 3 || m.Encoding() != 2 || m.Extended(7) != 0x1234560007 {
 		t.Errorf("extension %x", uint64(m))
 	}
 	if v, ok := m.Level(); v != 100 || !ok {
