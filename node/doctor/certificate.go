@@ -22,8 +22,8 @@ type Certificate struct {
 
 // ExpiresSoon reports whether a certificate needs attention, because automatic renewal would have replaced it by now:
 // two weeks before expiry, or in the last quarter of a short lifetime.
-func ExpiresSoon(now, begins, ends time.Time) bool {
-	return now.Before(ends) && ends.Sub(now) < min(14*24*time.Hour, ends.Sub(begins)/4)
+func ExpiresSoon(now, notBefore, notAfter time.Time) bool {
+	return now.Before(notAfter) && notAfter.Sub(now) < min(14*24*time.Hour, notAfter.Sub(notBefore)/4)
 }
 
 func checkCertificate(now time.Time, f Facts) []Check {

@@ -38,7 +38,7 @@ type Monitor struct {
 	write func() error // writes and deletes a file in the data folder
 	log   *slog.Logger
 
-	filesLogged, diskLogged time.Time // these three lines are owned by Run
+	filesLogged, diskLogged time.Time // owned by Run, as are lastWrite and lastCheck
 	lastWrite               time.Time
 	lastCheck               time.Time
 
