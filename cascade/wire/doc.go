@@ -80,6 +80,7 @@
 //	version 5  media connections with loss repair (cascade/link), padding datagrams
 //	           Speaking, shed notices
 //	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
+//	version 6  no new frames. The node enforces the fields of room modules that name this version (signaling/module)
 //
 // Hello comes before there is a common version. It is written in the newest version of its sender and read by the length:
 // fields that are missing at its end are empty. It does not change otherwise, ever.

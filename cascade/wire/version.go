@@ -6,7 +6,7 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 5
+	Version       = 6
 	OldestVersion = 1
 )
 
