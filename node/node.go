@@ -290,10 +290,12 @@ func (n *Node) wire() {
 		Busy:  func() bool { return n.streams.Busy() },
 		Login: n.login, Policy: n.cluster.Policy, Standby: elsewhere{n}.pusher,
 
+		Settings:  n.cfg.Modules,
 		TicketKey: n.cfg.Secret.Derive("room ticket"), Serving: n.cluster.ServingSince,
 	})
 	n.SetRegions(n.cfg.Regions)
 	answers := domain.New(domain.Config{
+		Name:  n.cfg.Domain,
 		Items: []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.services,
 	})
 	router := conference.NewRouter(n.rooms, answers, focus.Desk{Domain: n.cfg.Domain})

@@ -39,6 +39,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Config is a complete, validated configuration. The zero value is not valid: start from Load or Default.
@@ -70,7 +71,8 @@ type Config struct {
 	Data      string // data folder
 	Login     Login
 	Regions   Regions
-	Client    Client // title, logo, colours and links of the page
+	Modules   module.Settings // of room modules
+	Client    Client          // title, logo, colours and links of the page
 	Log       slog.Level
 	File      string // the settings file; "": none
 

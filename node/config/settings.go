@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // setting is one row of the settings table, from which the flags, environment variables, YAML keys, help and reference
@@ -111,7 +112,7 @@ const (
 )
 
 // settings are in the order of the help. Load reads --config itself.
-var settings = []setting{
+var settings = append([]setting{
 	{
 		name: "http", placeholder: addrPlaceholder, defaultValue: ":8080",
 		help:     "HTTP listener for the page and WebSockets, for a reverse proxy or localhost",
@@ -253,7 +254,7 @@ var settings = []setting{
 		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),
 	},
-}
+}, moduleSettings(module.All)...)
 
 // find returns the row with a name.
 func find(name string) (setting, bool) {

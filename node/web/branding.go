@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"html"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
@@ -58,28 +59,35 @@ func serveLogo(w http.ResponseWriter, r *http.Request, logo config.Image) {
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(logo.Contents))
 }
 
-// marshalWithOverrides returns the client configuration as JSON, with the organisation's settings merged over it.
-func marshalWithOverrides(cfg configJS, overrides map[string]any) ([]byte, error) {
+// marshalWithOverrides returns the client configuration as JSON, with each of the overrides merged over it in turn.
+func marshalWithOverrides(cfg configJS, overrides ...map[string]any) ([]byte, error) {
 	text, err := json.MarshalIndent(cfg, "", "  ")
-	if err != nil || len(overrides) == 0 {
+	if err != nil || !slices.ContainsFunc(overrides, func(m map[string]any) bool { return len(m) > 0 }) {
 		return text, err
 	}
 	var all map[string]any
 	if err := json.Unmarshal(text, &all); err != nil {
 		return nil, err
 	}
-	merge(all, overrides)
+	for _, m := range overrides {
+		merge(all, m)
+	}
 	return json.MarshalIndent(all, "", "  ")
 }
 
 // merge copies overrides into dst recursively. It does not modify overrides.
 func merge(dst, overrides map[string]any) {
 	for key, value := range overrides {
-		nested, isSection := dst[key].(map[string]any)
-		if section, ok := value.(map[string]any); ok && isSection {
-			merge(nested, section)
+		section, ok := value.(map[string]any)
+		if !ok {
+			dst[key] = value
 			continue
 		}
-		dst[key] = value
+		nested, ok := dst[key].(map[string]any)
+		if !ok {
+			nested = make(map[string]any, len(section))
+			dst[key] = nested
+		}
+		merge(nested, section)
 	}
 }

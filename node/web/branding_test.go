@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // injection would close its enclosing element or string if it were not escaped.
@@ -100,6 +101,20 @@ func TestGeneratedKeysCannotBeOverridden(t *testing.T) {
 		_, err := config.Load([]string{"--client", `{"` + key + `": {}}`}, []string{"HOME=/home/op"})
 		if overridable := key == "videoQuality" || key == "useTurnUdp" || key == "xmppPing"; (err == nil) != overridable {
 			t.Errorf("%s: %v; list it in config.said, or here if an organisation may choose it", key, err)
+		}
+	}
+}
+
+func TestModulesAddToConfigJS(t *testing.T) {
+	modules := module.NewList(module.Module{ClientConfig: map[string]any{"polls": map[string]any{"enabled": true, "max": 3}}})
+	operator := config.Client{Extra: map[string]any{"polls": map[string]any{"max": 5}}}
+	for _, c := range []struct {
+		client config.Client
+		want   float64
+	}{{operator, 5}, {config.Client{}, 3}} { // in this order: the operator's value must not stick to the module
+		got := fetchConfigJS(t, testHandler(t, Config{Modules: modules, Client: c.client}), "/config.js")
+		if d := cmp.Diff(map[string]any{"enabled": true, "max": c.want}, got["polls"]); d != "" {
+			t.Error(d)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // clientConfig serves /config.js, the configuration of Jitsi clients. Its URLs use the scheme and host of the client's
@@ -125,7 +127,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if js.Login != nil && len(js.Login.OpenID) > 0 {
 		js.TokenAuthURL = js.Login.OpenID[0].URL + "?room={room}&state={state}"
 	}
-	text, err := marshalWithOverrides(js, c.cfg.Client.Extra)
+	text, err := marshalWithOverrides(js, cmp.Or(c.cfg.Modules, module.All).ClientConfig(), c.cfg.Client.Extra)
 	if err != nil {
 		http.Error(w, "cannot generate config.js", http.StatusInternalServerError)
 		c.cfg.Log.Error("cannot generate config.js", "error", err)

@@ -49,6 +49,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Config configures the public routes.
@@ -58,6 +59,7 @@ type Config struct {
 	Region          string          // sent to clients if not empty
 	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
 	Client          config.Client   // the organisation's branding and client settings
+	Modules         *module.List    // add keys to config.js; if nil, [module.All]
 	Login           *Login          // nil if login is off
 	Proxies         proxy.Trusted
 	ClientHeaderKey []byte             // verifies the Atoll-Client header of other nodes; if empty, that header is ignored

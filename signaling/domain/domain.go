@@ -8,8 +8,10 @@
 package domain
 
 import (
+	"cmp"
 	"strconv"
 
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -34,8 +36,10 @@ type Config struct {
 	// shuffles them. Nil: there are none.
 	// It is called from whichever goroutine asks.
 	Services func(client string) []Service
-	// Identities are added to that of the server. Each switches a feature of Jitsi's client on.
-	Identities []Identity
+	// Name is the XMPP domain.
+	Name string
+	// Modules that have an address are listed as components. Each switches a feature of Jitsi's client on. Nil: [module.All].
+	Modules *module.List
 }
 
 // Service is a STUN or TURN server (XEP-0215 3).
@@ -48,14 +52,14 @@ type Service struct {
 	Username, Password string
 }
 
-// Identity is an identity of the domain (XEP-0030 3.1).
-type Identity struct{ Category, Type, Name string }
-
 // Domain answers for the domain. Its methods may be called from several goroutines.
 type Domain struct{ config Config }
 
 // New returns a Domain.
-func New(c Config) *Domain { return &Domain{config: c} }
+func New(c Config) *Domain {
+	c.Modules = cmp.Or(c.Modules, module.All)
+	return &Domain{config: c}
+}
 
 // Answer returns the answer to an IQ of type get or set that is addressed to the domain or to nobody, nil for any other IQ:
 // results and errors have no answer.
@@ -78,6 +82,9 @@ func (d *Domain) Answer(iq *stanza.Element) *stanza.Element {
 		if d.config.Rooms != nil && d.config.Rooms(iq.Attr("to")) {
 			return stanza.Result(iq, roomsInfo())
 		}
+		if m := d.config.Modules.At(iq.Attr("to"), d.config.Name); m != nil {
+			return stanza.Result(iq, stanza.New(nsInfo, "query").With(d.identity(m), stanza.New(nsInfo, "feature", "var", nsInfo)))
+		}
 		return stanza.Result(iq, d.info())
 	case query.Is(nsItems, "query"):
 		if d.config.Rooms != nil && d.config.Rooms(iq.Attr("to")) {
@@ -99,13 +106,19 @@ func unavailable(iq *stanza.Element) *stanza.Element {
 func (d *Domain) info() *stanza.Element {
 	q := stanza.New(nsInfo, "query")
 	q.With(stanza.New(nsInfo, "identity", "category", "server", "type", "im", "name", "Atoll"))
-	for _, i := range d.config.Identities {
-		q.With(stanza.New(nsInfo, "identity", "category", i.Category, "type", i.Type, "name", i.Name))
+	for _, m := range d.config.Modules.Modules {
+		if m.Address != "" {
+			q.With(d.identity(&m))
+		}
 	}
 	for _, f := range [...]string{nsInfo, nsItems, nsPing, nsServices} {
 		q.With(stanza.New(nsInfo, "feature", "var", f))
 	}
 	return q
+}
+
+func (d *Domain) identity(m *module.Module) *stanza.Element {
+	return stanza.New(nsInfo, "identity", "category", "component", "type", m.Identity, "name", m.JID(d.config.Name))
 }
 
 func roomsInfo() *stanza.Element {

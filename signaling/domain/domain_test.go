@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/signaling/stanza/stanzatest"
 )
@@ -18,7 +19,8 @@ func TestAnswer(t *testing.T) {
 			}
 			return []Service{{Type: "stun", Host: "h", Port: 3478}, {Type: "turn", Host: "h", Port: 3478, Transport: "tcp", Username: "u", Password: "p"}}
 		},
-		Identities: []Identity{{"component", "speakerstats", "speakerstats.meet.test"}},
+		Name:    "meet.test",
+		Modules: module.NewList(module.Module{}, module.Module{Address: "speakerstats", Identity: "speakerstats"}),
 	})
 	const (
 		start  = `<iq xmlns="jabber:client" to="u@meet.test/r" from="meet.test" type="result" id="1"`
@@ -117,5 +119,14 @@ func TestRooms(t *testing.T) {
 	}
 	if info, items := ask("meet.test", nsInfo), ask("meet.test", nsItems); strings.Contains(info, "conference") || !strings.Contains(items, "conference.meet.test") {
 		t.Errorf("the domain says %s and %s", info, items)
+	}
+}
+
+func TestModuleAddressIsAComponent(t *testing.T) {
+	d := New(Config{Name: "meet.test", Modules: module.NewList(module.Module{Address: "vote", Identity: "polls"})})
+	reply := d.Answer(stanza.New("jabber:client", "iq", "type", "get", "id", "1", "to", "vote.meet.test").With(stanza.New(nsInfo, "query")))
+	identity := reply.Child(nsInfo, "query").Child(nsInfo, "identity")
+	if identity.Attr("category") != "component" || identity.Attr("type") != "polls" || identity.Attr("name") != "vote.meet.test" {
+		t.Errorf("got %s", reply.Bytes())
 	}
 }

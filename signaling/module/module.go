@@ -111,10 +111,10 @@ type Refusal struct{ Type, Condition, Text string }
 
 // Setting is something that the operator sets for all rooms of a node.
 type Setting struct {
-	Name    string // of the flag, without dashes
-	Form    string // what a value looks like, for --help
-	Default string
-	Help    string
+	Name        string // of the flag, without dashes
+	Placeholder string // what a value looks like, for --help
+	Default     string
+	Help        string
 	// Parse returns the canonical form of a value, or what is wrong with it.
 	Parse func(value string) (string, error)
 }

@@ -77,7 +77,7 @@ var promises = []struct {
 		"signaling/muc", "Subject", "2048", "<", "256 << 10", "Prosody, c2s_stanza_size_limit", "everybody is told it; a longer one is refused, and nothing else happens",
 	},
 	{
-		"signaling/muc", "Password", "256", "<", "256 << 10", "Prosody, c2s_stanza_size_limit", "likewise; the form of Jitsi's page takes ten digits or a line of text",
+		"signaling/module", "MaxPassword", "256", "<", "256 << 10", "Prosody, c2s_stanza_size_limit", "likewise; the form of Jitsi's page takes ten digits or a line of text",
 	},
 	{
 		"signaling/muc", "Occupants", "500", "<", "", "Prosody, muc_max_occupants",

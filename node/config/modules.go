@@ -1,0 +1,30 @@
+package config
+
+import (
+	"maps"
+
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+// moduleSettings returns a row for each setting that a room module declares.
+func moduleSettings(modules *module.List) []setting {
+	var rows []setting
+	for _, s := range modules.Settings() {
+		set := func(c *Config, values []string) []error {
+			value, err := s.Parse(values[len(values)-1])
+			if err != nil {
+				return []error{err}
+			}
+			next := module.Settings{} // copies of a Config share the map
+			maps.Copy(next, c.Modules)
+			next[s.Name] = value
+			c.Modules = next
+			return nil
+		}
+		get := func(c *Config) []string { return []string{c.Modules.Get(s)} }
+		rows = append(rows, setting{
+			name: s.Name, placeholder: s.Placeholder, defaultValue: s.Default, help: s.Help, accessor: accessor{set: set, get: get},
+		})
+	}
+	return rows
+}
