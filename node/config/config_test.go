@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // home is an environment in which the defaults need nothing else.
@@ -81,7 +82,11 @@ func TestEverySettingIsRead(t *testing.T) {
 	secret := identity.NewSecret()
 	secretFile := write(t, "secret", secret.Reveal()+"\n", 0o600)
 	cert, key, geo := write(t, "c.pem", "c", 0o600), write(t, "k.pem", "k", 0o600), write(t, "g.mmdb", "g", 0o600)
-	c, err := load([]string{
+	var ofModules []string
+	for _, s := range module.All.Settings() {
+		ofModules = append(ofModules, "--"+s.Name, s.Default)
+	}
+	c, err := load(append(ofModules,
 		"--http", "127.0.0.1:80", "--https=[::1]:443", "--tls-cert", cert, "--tls-key", key, "--domain", "Meet.Example.org.",
 		"--node-url", "https://n1.example.org:8443", "--media", ":0", "--geoip", geo, "--origins", "https://a.example,http://b.example:80",
 		"--origins", "*", "--proxies", "10.0.0.5,fd00::/8", "--turn", "off", "--turn-peers", "10.0.0.0/8", "--turn-peers", "fd00::/8", "--xmpp", "off", "--mesh", "off",
@@ -90,8 +95,8 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--acme-email", "ann@example.org", "--acme-profile", "p", "--acme-eab-id", "i", "--acme-eab-key-file", write(t, "eab", "a2V5", 0o600),
 		"--acme-ca-file", write(t, "ca", string(rootCertificate(t)), 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
-		"--login", `{"accounts": "` + geo + `"}`,
-	}, nil, false)
+		"--login", `{"accounts": "`+geo+`"}`,
+	), nil, false)
 	if err != nil {
 		t.Fatal(err)
 	}
