@@ -12,6 +12,7 @@ import (
 var All = NewList(
 	membersOnly,
 	password,
+	roomSize,
 )
 
 // List is an immutable list of modules.

@@ -1,0 +1,61 @@
+package module
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// maxRoomSize is the size of a room without a limit of its own, which signaling/muc enforces.
+const maxRoomSize = 500
+
+// fieldRoomSize is the most occupants that the room admits. Of concurrent limits the lowest wins.
+var fieldRoomSize = room.Field[int]{
+	Key: "roomsize", Codec: room.Count, Rank: func(n int) int { return -n }, Restricts: true, MinVersion: 6,
+}
+
+var settingRoomSize = Setting{
+	Name: "max-room-size", Placeholder: "NUMBER", Default: strconv.Itoa(maxRoomSize),
+	Help: "most participants in one room, counted over all nodes",
+	Parse: func(value string) (string, error) {
+		n, err := strconv.Atoi(value)
+		if err != nil || n < 2 || n > maxRoomSize {
+			return "", fmt.Errorf("%q is not a number from 2 to %d", value, maxRoomSize)
+		}
+		return strconv.Itoa(n), nil
+	},
+}
+
+// roomSize limits the number of occupants. The sequencer writes its operator's limit into the room state, so that nodes
+// with a higher limit or none apply it too. Joins at different nodes within one round trip can exceed it.
+var roomSize = Module{
+	Fields:   []room.Rule{fieldRoomSize.Rule()},
+	Settings: []Setting{settingRoomSize},
+
+	Admit: func(r Room, a Applicant) *Refusal {
+		if limit := min(configuredSize(r), storedSize(r)); limit < maxRoomSize && a.Ahead >= limit {
+			return &Refusal{"wait", "service-unavailable", "the room is full"}
+		}
+		return nil
+	},
+
+	Next: func(r Room) time.Time {
+		if configuredSize(r) < storedSize(r) {
+			return Immediately
+		}
+		return time.Time{}
+	},
+
+	Tick: func(_ time.Time, r Room) []room.Write { return []room.Write{fieldRoomSize.Set(configuredSize(r))} },
+}
+
+func configuredSize(r Room) int { return fieldRoomSize.Decode(r.Settings.Get(settingRoomSize)) }
+
+func storedSize(r Room) int {
+	if n := fieldRoomSize.Get(r.State); n > 0 {
+		return n
+	}
+	return maxRoomSize
+}

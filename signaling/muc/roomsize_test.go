@@ -1,0 +1,88 @@
+package muc
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+const keyRoomSize = "roomsize"
+
+func limitedTo(size string) func(*Config) {
+	return func(c *Config) { c.Settings = module.Settings{"max-room-size": size} }
+}
+
+func TestRoomSizeCountsAllNodes(t *testing.T) {
+	f := newFixture(t, limitedTo("2"))
+	f.join(alice)
+	f.appear(bob, "")
+	f.enter(carol, "cccccccc", "", "")
+	f.want(carol, "presence cccccccc error service-unavailable")
+	f.vanish("bbbbbbbb", room.ByItself, "", "")
+	f.join(carol)
+}
+
+func TestRoomSizeBecomesRoomState(t *testing.T) {
+	for name, c := range map[string]struct {
+		setting, stored string
+		want            []room.Write
+		version         int
+	}{
+		"default":         {"500", "", nil, 0},
+		"set":             {"3", "", []room.Write{{Key: keyRoomSize, Value: "3"}}, 6},
+		"lower":           {"3", "4", []room.Write{{Key: keyRoomSize, Value: "3"}}, 6},
+		"higher":          {"5", "4", nil, 6},
+		"default, stored": {"500", "4", nil, 6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, limitedTo(c.setting))
+			f.join(alice)
+			f.header(keyRoomSize, c.stored)
+			if got := f.room.RequiredVersion(); got != c.version {
+				t.Errorf("the sequencer needs version %d, want %d", got, c.version)
+			}
+			f.take(f.room.Tick(f.now))
+			if got := first[Write](f.other).Fields; !slices.Equal(got, c.want) || !f.room.Next().IsZero() {
+				t.Errorf("writes %v, want %v; next tick at %v", got, c.want, f.room.Next())
+			}
+			f.want(alice) // it is no change of the configuration form
+		})
+	}
+}
+
+func TestRoomSizeOfAnotherNodeApplies(t *testing.T) {
+	f := newFixture(t)
+	f.join(alice, bob)
+	f.header(keyRoomSize, "2")
+	f.enter(carol, "cccccccc", "", "")
+	f.want(carol, "presence cccccccc error service-unavailable")
+}
+
+func TestRoomSizeKeepsThePlaceOfAReloadOnce(t *testing.T) {
+	f := newFixture(t, limitedTo("2"))
+	f.join(alice)
+	claim := f.redeem(bob, Claim{})
+	f.redeem(carol, claim) // bob reloads while his last occupancy is still shown
+	if _, ok := f.room.Occupant("cccccccc"); !ok {
+		t.Errorf("the reload is refused: %v", f.inbox[carol])
+	}
+	f.redeem(mallo, claim)
+	f.want(mallo, "presence dddddddd error service-unavailable")
+}
+
+func TestRoomSizeIsEnforcedForAnOlderNode(t *testing.T) {
+	f := newFixture(t, limitedTo("2"))
+	f.join(alice)
+	f.take(f.room.Tick(f.now))
+	for _, jid := range []string{bob, carol, mallo} {
+		f.appear(jid, "")
+	}
+	f.clear()
+	for _, u := range []Unchecked{{Nick: "bbbbbbbb"}, {Nick: "cccccccc", Predates: true}, {Nick: "dddddddd"}} {
+		u.Key = keyRoomSize
+		f.take(f.room.Enforce(f.now, u))
+	}
+	f.want(alice, "presence dddddddd unavailable none/none (the room is full) 307")
+}
