@@ -22,7 +22,7 @@ func readRule(s *section) rights.Rule {
 	}
 	for _, who := range []string{rights.Everybody, rights.Users} {
 		if slices.Contains(r.Open, who) && len(r.Enter) > 0 && !slices.Contains(r.Enter, who) && !slices.Contains(r.Enter, rights.Everybody) {
-			s.warn("enter", "it keeps nobody out whom open: %s admits, because the right to open a room includes entering it", who)
+			s.warn("enter", "it keeps nobody out while open is %s, because the right to open a room includes entering it", who)
 		}
 	}
 	return r

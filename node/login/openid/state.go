@@ -31,7 +31,7 @@ var errInvalidState = errors.New("this login began in another browser, or too lo
 
 // newStateCipher returns the cookie's cipher. It uses a derived key, because the cluster key also signs session tokens.
 func newStateCipher(key []byte) (cipher.AEAD, error) {
-	derived, err := hkdf.Key(sha256.New, key, nil, "openid trip", sha256.Size)
+	derived, err := hkdf.Key(sha256.New, key, nil, "openid trip", sha256.Size) // all releases in a cluster must use this label
 	if err != nil {
 		return nil, err
 	}
