@@ -16,7 +16,7 @@ type setting struct {
 	defaultHelp  string // describes the default, if the value alone does not
 	help         string
 	isList       bool
-	// section: the setting has nested keys in the file, and is JSON elsewhere.
+	// isSection marks a setting that has nested keys in the file, and is JSON elsewhere.
 	isSection bool
 	reload    reloadMode
 	accessor
