@@ -146,7 +146,7 @@ func TestUnwritableFolder(t *testing.T) {
 	s := newSelfSigned(t, broken{folder}, c, nil)
 	c.t = first.NotAfter.Add(-time.Hour)
 	if got := s.Current().Leaf; !got.Equal(first) {
-		t.Error("a failed renewal takes the certificate away")
+		t.Error("a failed renewal drops the certificate")
 	}
 }
 
@@ -204,7 +204,7 @@ func TestFilesAreReadAgainWhenTheyChange(t *testing.T) {
 	}
 	s.Reload()
 	if err := handshake(t, s, "three.example"); err != nil {
-		t.Errorf("a file that is gone takes the certificate away: %v", err)
+		t.Errorf("a file that is gone drops the certificate: %v", err)
 	}
 }
 

@@ -32,9 +32,9 @@ func healthy() Facts {
 }
 
 // addDeadNode makes the domain resolve to a dead node, after the given number of live ones.
-func addDeadNode(f *Facts, living int) {
+func addDeadNode(f *Facts, live int) {
 	dead := netip.MustParseAddr("198.51.100.1")
-	f.DNS.Addresses, f.DNS.DeadNodes = append(f.DNS.Addresses[:living:living], dead), map[netip.Addr]string{dead: "x"}
+	f.DNS.Addresses, f.DNS.DeadNodes = append(f.DNS.Addresses[:live:live], dead), map[netip.Addr]string{dead: "x"}
 }
 
 func TestHealthyNode(t *testing.T) {
@@ -93,14 +93,14 @@ func TestFindings(t *testing.T) {
 		}, "certificate", Warn, "n orders one at 12:01 UTC", "minute"},
 		"refused": {func(f *Facts) {
 			f.Certificate.SelfSigned, f.ACME = true, refused(f.Domain, "unauthorized")
-		}, "certificate", Fail, "ca.example issued no new one: it said so; n tries again at 13:00 UTC on 2026-11-29", "--https :443"},
+		}, "certificate", Fail, "ca.example issued no new one: the CA's message; n tries again at 13:00 UTC on 2026-11-29", "--https :443"},
 		"not renewed": {func(f *Facts) {
 			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, plan.CAUnreachable)
 		}, "certificate", Warn, "the certificate was not renewed, and expires on 2027-01-28: ca.example issued no new one", "can reach https://ca.example/dir"},
 		"not delegated": {func(f *Facts) {
 			f.Certificate.FromACME, f.ACME = true, refused(f.Domain, "dns")
 			f.ACME.Last.Names = append(f.ACME.Last.Names, "*."+f.Domain)
-		}, "certificate", Warn, "it said so", "port 53"},
+		}, "certificate", Warn, "the CA's message", "port 53"},
 		"expired, from ACME": {func(f *Facts) {
 			f.Certificate.FromACME, f.Certificate.NotAfter = true, noon.Add(-time.Hour)
 		}, "certificate", Fail, "expired on 2026-11-29", "--acme"},
@@ -168,7 +168,7 @@ func TestFindings(t *testing.T) {
 // refused returns a failed order.
 func refused(domain, problem string) ACME {
 	return ACME{
-		Last: plan.Order{Directory: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "it said so"},
+		Last: plan.Order{Directory: "https://ca.example/dir", Names: []string{domain}, Failures: 2, Problem: problem, Error: "the CA's message"},
 		Next: plan.Plan{By: "n", At: noon.Add(time.Hour)},
 	}
 }

@@ -157,7 +157,7 @@ func TestProxyFindings(t *testing.T) {
 		"none":               {func(*SiteProbe) {}, "", ""},
 		"a foreign site":     {func(v *SiteProbe) { *v = SiteProbe{Site: site} }, "redirect loop: 10.0.0.9", ""}, // the earlier incident is reported
 		"a loop":             {func(v *SiteProbe) { *v = SiteProbe{Site: site, RedirectLoop: true} }, "redirect loop: " + site, "X-Forwarded-Proto"},
-		"says http":          {func(v *SiteProbe) { v.WebSocketURL = "ws://meet.example.org/xmpp-websocket" }, "given ws://meet", "X-Forwarded-Proto"},
+		"reports http":       {func(v *SiteProbe) { v.WebSocketURL = "ws://meet.example.org/xmpp-websocket" }, "given ws://meet", "X-Forwarded-Proto"},
 		"hides the host":     {func(v *SiteProbe) { v.WebSocketURL = "wss://10.0.0.5:8080/xmpp-websocket" }, "given wss://10.0.0.5:8080", "Host"},
 		"no upgrades":        {func(v *SiteProbe) { v.UpgradeStatus = 200 }, "blocks WebSockets (status 200)", "Upgrade"},
 		"a foreign origin":   {func(v *SiteProbe) { v.UpgradeStatus = 403 }, "may not open WebSockets", "--origins " + site},

@@ -89,20 +89,20 @@ func TestWithoutDNS(t *testing.T) {
 	for name, c := range map[string]struct{ http, alpn bool }{"http-01": {true, false}, "tls-alpn-01": {false, true}} {
 		t.Run(name, func(t *testing.T) {
 			w := &sharedStore{entries: lww.Map{}}
-			asked := service(w, "b", "")
-			clear, secure := serve(t, asked, c.http, c.alpn)
+			validated := service(w, "b", "")
+			clear, secure := serve(t, validated, c.http, c.alpn)
 			a := authority.Start(t, authority.Config{HTTP: clear, TLS: secure, Resolver: authority.Resolver(t)})
 			if last := order(t, service(w, "a", a.URL), domain); last.Failures != 0 {
 				t.Fatalf("%+v", last)
 			}
-			current := asked.Certificate()
+			current := validated.Certificate()
 			if current == nil || !slices.Equal(current.Leaf.DNSNames, []string{domain}) || len(current.Certificate) < 2 {
 				t.Fatalf("the other node presents %+v", current)
 			}
-			if again := asked.Certificate(); again != current {
+			if again := validated.Certificate(); again != current {
 				t.Error("the certificate is read each time")
 			}
-			if asked.TXT() != nil || len(asked.challenges()) != 0 {
+			if validated.TXT() != nil || len(validated.challenges()) != 0 {
 				t.Error("challenges stay")
 			}
 		})
@@ -218,7 +218,7 @@ func TestFailures(t *testing.T) {
 		instead *http.Handler
 		names   []string
 		kind    string
-		says    string
+		message string
 		until   time.Duration
 	}{
 		{"CA unreachable", &broken, []string{domain}, plan.CAUnreachable, "EOF", 0},
@@ -228,7 +228,7 @@ func TestFailures(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			a.Instead.Store(c.instead)
 			last := order(t, s, c.names...)
-			if last.Failures != 1 || last.Problem != c.kind || !strings.Contains(last.Error, c.says) {
+			if last.Failures != 1 || last.Problem != c.kind || !strings.Contains(last.Error, c.message) {
 				t.Errorf("%+v, want %s", last, c.kind)
 			}
 			if until := time.Until(last.RetryAfter); c.until > 0 && (until > c.until || until < c.until-time.Minute) {

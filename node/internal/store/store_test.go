@@ -136,8 +136,8 @@ func TestEntriesReachAllNodes(t *testing.T) {
 		// In an idle cluster each node sends one request every ten seconds.
 		c.requests.Store(0)
 		time.Sleep(time.Minute)
-		if asked := c.requests.Load(); asked > 3*7 {
-			t.Errorf("%d requests in an idle minute", asked)
+		if requests := c.requests.Load(); requests > 3*7 {
+			t.Errorf("%d requests in an idle minute", requests)
 		}
 		cancel()
 		running.Wait()

@@ -77,7 +77,7 @@ func TestNext(t *testing.T) {
 		"the oldest one is dead":             {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
 		"the oldest one drains":              {func(v *View) { v.Nodes[0].Draining = true }, whole, done, Plan{By: "b", Names: wildcard, At: start.Add(60 * day)}},
 		"DNS was added":                      {nil, issued(start, domain), done, Plan{By: "a", Names: wildcard, At: start.Add(time.Minute + reorderDelay)}},
-		"DNS was taken away":                 {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(testCA)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
+		"DNS was removed":                    {func(v *View) { v.Nodes = []Node{{Name: "b", DirectoryHash: HashDirectory(testCA)}} }, whole, done, Plan{By: "b", Names: []string{domain}, At: start.Add(60 * day)}},
 		"order in progress":                  {nil, Certificate{}, Order{By: "a", Began: noon}, Plan{By: "b", Names: []string{domain}, At: noon.Add(OrderTimeout + replicationGrace + time.Minute)}},
 		"its node died":                      {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: noon}, Plan{By: "c", Names: wildcard, At: start.Add(60 * day)}},
 		"its node died at the last one":      {func(v *View) { v.Nodes = v.Nodes[1:] }, whole, Order{By: "a", Began: start.Add(60 * day)}, Plan{By: "c", Names: wildcard, At: start.Add(60*day + time.Minute)}},
@@ -157,7 +157,7 @@ func simulate(t *testing.T, chance *rand.Rand, delegated bool) {
 			}
 		}
 		if !c.NotAfter.IsZero() && now.After(c.NotAfter) {
-			t.Fatalf("nobody renewed the certificate: %v, %+v", now, o)
+			t.Fatalf("the certificate expired: %v, %+v", now, o)
 		}
 		p := Next(View{Now: now, Domain: domain, Nodes: live(), Started: start}, c, o)
 		if p.At.After(now) {

@@ -178,7 +178,7 @@ func dateAfter(n fileEntry, held bool) time.Time {
 	switch {
 	case n.Hash == "":
 		return time.Unix(1, 0).Add(step).UTC()
-	case !held && !n.Merged: // its author is away, and will offer the file again if it is still the newer one
+	case !held && !n.Merged: // its author is unreachable, and will offer the file again if it is still the newer one
 		return n.Changed.Add(step - time.Second)
 	}
 	return n.Changed.Add(step)

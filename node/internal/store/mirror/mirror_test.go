@@ -26,7 +26,7 @@ type cluster struct {
 	t        *testing.T
 	nodes    []*testNode
 	requests int
-	mu       sync.Mutex // guards asked
+	mu       sync.Mutex // guards requests
 }
 
 type testNode struct {
