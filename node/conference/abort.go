@@ -10,22 +10,22 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// ErrPanicked is what [Rooms.Close] returns, with the first stack, when the rooms have recovered from a panic.
+// ErrPanicked is returned by [Rooms.Close], with the first stack, if the rooms have recovered from a panic.
 var ErrPanicked = errors.New("recovered from a panic")
 
 var errAborted = errors.New("the room has ended after a panic")
 
-// abortCondition is the stream error after which clients connect and join again.
+// abortCondition is the stream error after which clients reconnect and rejoin.
 const abortCondition = "internal-server-error"
 
-// panics are those that the rooms have recovered from.
+// panics counts the panics that the rooms have recovered from.
 type panics struct {
 	count atomic.Uint64
 	first atomic.Pointer[error]
@@ -49,11 +49,11 @@ func (p *panics) err() error {
 // Panics returns how many rooms and streams a panic has ended.
 func (r *Rooms) Panics() uint64 { return r.panics.count.Load() }
 
-// Packages by path prefix within the module. Those of a room keep nothing that other rooms need, or release their locks by defer. Engines have no
-// locks, and their state is their caller's.
+// Packages are listed by their path prefix within the module. Room packages hold nothing that other rooms need, or
+// release their locks by defer. Engines have no locks, and their state belongs to their caller.
 var (
 	modulePath     = strings.TrimSuffix(reflect.TypeFor[Rooms]().PkgPath(), "node/conference")
-	roomPackages   = []string{"node/conference.", "node/sfu.", "node/sfu/"}
+	roomPackages   = []string{"node/conference.", "node/conference/internal/", "node/sfu.", "node/sfu/"}
 	enginePackages = []string{
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
 		"node/internal/binding.", "node/internal/replay.", "node/internal/shed.", "node/internal/ticket.",
@@ -61,8 +61,9 @@ var (
 	}
 )
 
-// repanicIfShared goes on with a panic that began in something that all rooms share, such as the edge, the mesh or the stream server. That may
-// be locked or half changed, and a node that hangs is worse than one that restarts. It is called from a deferred function.
+// repanicIfShared continues a panic that started in code shared by all rooms, such as the edge, the mesh or the stream
+// server. That code may be locked or inconsistent, and a node that hangs is worse than one that restarts. It must be
+// called from a deferred function.
 func repanicIfShared(value any) {
 	pcs := make([]uintptr, 256)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(0, pcs)])
@@ -71,12 +72,12 @@ func repanicIfShared(value any) {
 		var frame runtime.Frame
 		frame, more = frames.Next()
 		name, ours := strings.CutPrefix(frame.Function, modulePath)
-		holds := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+		inPackage := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
 		switch {
 		case name == "runtime.gopanic": // the last one on the stack is the original
 			searching, contained = true, false
-		case searching && ours && !slices.ContainsFunc(enginePackages, holds):
-			searching, contained = false, slices.ContainsFunc(roomPackages, holds)
+		case searching && ours && !slices.ContainsFunc(enginePackages, inPackage):
+			searching, contained = false, slices.ContainsFunc(roomPackages, inPackage)
 		}
 	}
 	if !contained {
@@ -84,26 +85,35 @@ func repanicIfShared(value any) {
 	}
 }
 
-// contain is deferred by whoever runs code of the room.
-func (c *Conference) contain() {
+// supervisor confines a panic to one room.
+type supervisor struct {
+	panics  *panics
+	log     *slog.Logger
+	once    sync.Once
+	aborted chan struct{} // closed after a panic
+}
+
+func newSupervisor(p *panics, log *slog.Logger) *supervisor {
+	return &supervisor{panics: p, log: log, aborted: make(chan struct{})}
+}
+
+// contain is deferred by every goroutine that runs the room's code.
+func (s *supervisor) contain() {
 	if value := recover(); value != nil {
-		c.abort(value)
+		s.abort(value)
 	}
 }
 
-// abort has the loop give the room up. Any goroutine may call it, from the deferred function that recovered.
-func (c *Conference) abort(value any) {
+// abort makes the loop give up the room. Any goroutine may call it, from the deferred function that recovered.
+func (s *supervisor) abort(value any) {
 	repanicIfShared(value)
-	c.abortOnce.Do(func() {
-		c.rooms.panics.add(c.log, value, "room")
-		close(c.aborted)
+	s.once.Do(func() {
+		s.panics.add(s.log, value, "room")
+		close(s.aborted)
 	})
 }
 
-// Panicked implements edge.Supervisor.
-func (r *receiver) Panicked(value any) { r.c.abort(value) }
-
-// contain is deferred while a stanza of s is routed, which no room has seen yet.
+// contain is deferred while a stanza of s is routed, before any room has seen it.
 func (r *Router) contain(s Session) {
 	if value := recover(); value != nil {
 		repanicIfShared(value)
@@ -112,45 +122,25 @@ func (r *Router) contain(s Session) {
 	}
 }
 
-// serve is the room's goroutine.
-func (c *Conference) serve() {
-	func() {
-		defer c.contain()
-		c.run()
-	}()
-	select {
-	case <-c.aborted:
-		c.tearDown()
-	default:
-	}
-}
-
-// tearDown closes what an aborted room holds. It asks none of the engines, whose state is not to be trusted, but for the replica's farewell.
+// tearDown closes what an aborted room holds. The engines' state cannot be trusted, so it calls none of them, except
+// for the replica's leave message.
 func (c *Conference) tearDown() {
-	for sub, h := range c.exchange.inbound {
-		c.mesh.Ignore(h.peer, sub)
-		c.mesh.Send(h.peer, wire.Unsubscribe{Room: c.jid, Sub: sub})
-	}
-	for node, r := range c.exchange.relays {
-		for sub := range r.hops {
-			c.mesh.Refuse(node, sub)
-			c.mesh.Send(node, wire.Subscribed{Room: c.jid, Sub: sub, Code: wire.CodeNoRoute})
-		}
-	}
+	c.exchange.abandon()
 	func() {
-		defer c.contain() // without the farewell the mesh answers the others' next digest with one
+		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one
 		c.applyReplica(time.Now(), c.replica.Leave(time.Now()))
 	}()
 	func() {
-		defer c.contain() // sealing a ticket may have been what panicked
-		c.issueFinalTickets(time.Now())
+		defer c.supervisor.contain() // encrypting a ticket may have been what panicked
+		c.replication.tickets.issueFinal(time.Now())
 	}()
-	c.mesh.Leave(c.jid, meshRoom{c})
+	c.cfg.Mesh.Leave(c.jid, meshRoom{c})
 
-	// The room is gone before its clients come back: they enter a new one, which gets the header from the other nodes or from a ticket.
+	// The room is gone before its clients reconnect. They join a new one, which gets the room state from the other
+	// nodes or from a ticket.
 	streams := c.rooms.discard(c)
-	maps.Copy(streams, c.outside)
-	for jid, p := range c.byJID {
+	maps.Copy(streams, c.roster.callers)
+	for jid, p := range c.roster.byJID {
 		streams[jid] = p.session
 		if p.channel != nil {
 			p.channel.Close(bridge.StatusGoingAway, "internal error")
@@ -164,16 +154,17 @@ func (c *Conference) tearDown() {
 	}
 }
 
-// discard forgets c with all that waits for it, and returns the streams that have asked to join it.
+// discard removes c with its queued events, and returns the streams that have asked to join it.
 func (r *Rooms) discard(c *Conference) map[string]Session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c.mailbox.close()
+	c.mailbox.Close()
 	if r.rooms[c.jid] == c {
 		r.remove(c)
 	}
-	for jid, in := range r.streams {
-		if delete(in, c); len(in) == 0 {
+	for jid, rooms := range r.streams {
+		delete(rooms, c)
+		if len(rooms) == 0 {
 			delete(r.streams, jid)
 		}
 	}

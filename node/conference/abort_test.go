@@ -206,16 +206,17 @@ func TestPanicInSharedCodeIsNotContained(t *testing.T) {
 		"mesh": func() { (*mesh.Mesh)(nil).RTT("") },
 		"edge": func() { _ = (*edge.Transport)(nil).SendRTP() },
 	} {
-		c := &Conference{rooms: NewRooms(Config{})}
+		rooms := NewRooms(Config{})
+		s := newSupervisor(&rooms.panics, nil)
 		func() {
 			defer func() {
-				if recover() == nil || c.rooms.Panics() != 0 {
+				if recover() == nil || rooms.Panics() != 0 {
 					t.Errorf("%s: contained", name)
 				}
 			}()
-			defer c.contain()
+			defer s.contain()
 			func() {
-				defer c.contain()
+				defer s.contain()
 				call()
 			}()
 		}()

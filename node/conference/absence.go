@@ -5,67 +5,91 @@ import (
 	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// maxHandOverGap is how long an occupant may be at no node because it is being handed over.
+// maxHandOverGap is how long an occupant may be at no node during a hand-over.
 const maxHandOverGap = time.Second
 
-// absentee is an occupant whom clients from other nodes still list, and whom this node does not know: its node has failed, or it is being
-// handed over. The clients are told that it left only when that is known, or at the deadline.
+// absentee is an occupant that this node does not know, but that clients from other nodes still list: its node has
+// failed, or it is being handed over.
 type absentee struct {
 	deadline time.Time
 	listedBy map[room.EndpointID]bool
 }
 
-// await notes that the client of p lists an occupant who may resume until a deadline.
-func (c *Conference) await(now time.Time, p *participant, id room.EndpointID, deadline time.Time) {
-	if _, here := c.muc.Occupant(string(id)); here {
+// absentees tells clients that an absentee has left only once that is certain, or at its deadline.
+type absentees struct {
+	muc          *muc.Room
+	replica      interface{ Departed(room.EndpointID) bool }
+	roster       *roster
+	effects      effectSink
+	connectivity interface {
+		hasUnserved() bool
+		unservedSince(room.EndpointID, identity.Name) time.Time
+	}
+
+	awaited map[room.EndpointID]*absentee
+}
+
+// await records that p's client lists an occupant who may resume until a deadline.
+func (as *absentees) await(now time.Time, p *participant, id room.EndpointID, deadline time.Time) {
+	if _, present := as.muc.Occupant(string(id)); present {
 		return
 	}
-	if c.replica.Departed(id) {
-		c.applyMUC(now, c.muc.Missed(now, string(p.endpoint), []string{string(id)}))
+	if as.replica.Departed(id) {
+		as.effects.applyMUC(now, as.muc.Missed(now, string(p.endpoint), []string{string(id)}))
 		return
 	}
-	a := c.absent[id]
+	a := as.awaited[id]
 	if a == nil {
-		if c.absent == nil {
-			c.absent = make(map[room.EndpointID]*absentee)
+		if as.awaited == nil {
+			as.awaited = make(map[room.EndpointID]*absentee)
 		}
 		a = &absentee{listedBy: make(map[room.EndpointID]bool)}
-		c.absent[id] = a
+		as.awaited[id] = a
 	}
-	if deadline = now.Add(min(deadline.Sub(now), resumeTimeout)); deadline.After(a.deadline) { // it may be of another node's clock
+	deadline = now.Add(min(deadline.Sub(now), resumeTimeout)) // it may come from another node's clock
+	if deadline.After(a.deadline) {
 		a.deadline = deadline
 	}
 	a.listedBy[p.endpoint] = true
 }
 
-// absenceDue stops waiting for those who have resumed, and reports those as gone who have left or no longer can.
-func (c *Conference) absenceDue(now time.Time) {
-	for id, a := range c.absent {
-		if c.byEndpoint[id] == nil && c.remotes[id] == nil && !c.replica.Departed(id) && now.Before(a.deadline) {
+func (as *absentees) Next(time.Time) (next time.Time) {
+	for _, a := range as.awaited {
+		next = earliest(next, a.deadline)
+	}
+	return next
+}
+
+// Tick stops waiting for the absentees that have resumed, and reports those as gone that have left or timed out.
+func (as *absentees) Tick(now time.Time) {
+	for id, a := range as.awaited {
+		if !as.roster.has(id) && !as.replica.Departed(id) && now.Before(a.deadline) {
 			continue
 		}
-		delete(c.absent, id)
+		delete(as.awaited, id)
 		for client := range a.listedBy {
-			c.applyMUC(now, c.muc.Missed(now, string(client), []string{string(id)}))
+			as.effects.applyMUC(now, as.muc.Missed(now, string(client), []string{string(id)}))
 		}
 	}
 }
 
-// absentees returns the occupants whom the client of p lists and no node serves.
-func (c *Conference) absentees(p *participant) []session.Absentee {
+// listedBy returns the occupants that p's client lists and no node serves.
+func (as *absentees) listedBy(p *participant) []session.Absentee {
 	var all []session.Absentee
-	for id, a := range c.absent {
+	for id, a := range as.awaited {
 		if a.listedBy[p.endpoint] {
 			all = append(all, session.Absentee{Endpoint: id, Deadline: a.deadline})
 		}
 	}
-	if len(c.contact.apart)+len(c.contact.orphans) > 0 {
-		for id, r := range c.remotes {
-			if since := c.contact.unserved(id, r.node); !since.IsZero() {
+	if as.connectivity.hasUnserved() {
+		for id, r := range as.roster.remote {
+			if since := as.connectivity.unservedSince(id, r.node); !since.IsZero() {
 				all = append(all, session.Absentee{Endpoint: id, Deadline: since.Add(resumeTimeout)})
 			}
 		}

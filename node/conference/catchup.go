@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,15 +14,51 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// recallTimeout is how long the other nodes may take to say again what was said.
-const recallTimeout = 5 * time.Second
+const (
+	// recallTimeout is how long another node may take to resend missed messages.
+	recallTimeout = 5 * time.Second
+	// catchUpTimeout is how long this node waits for a shard of the replica that the client has seen and it has not.
+	catchUpTimeout = 10 * time.Second
+	// resumeTimeout is how long the occupants of an unreachable node stay listed: their clients may resume for that long.
+	resumeTimeout = time.Minute
+)
 
-// occupancy returns what another node needs to go on with p's place in the room, and how much of the room p has been told.
-func (c *Conference) occupancy(p *participant) (session.Occupancy, bool) {
-	o, in := c.muc.Export(p.jid)
-	o.Node, o.Absent, o.Passed = string(c.self), c.absentees(p), c.replica.Passed(p.endpoint)
+// backlog describes what an arrival may have missed between the export of its state and its adoption, while no node
+// was serving its client.
+type backlog struct {
+	seen        map[identity.Name]room.ShardVersion // what the client has seen of the shards that are not replayed yet
+	others      []string                            // the occupants it lists, except absentees; nil once it knows who has left
+	afterCrash  bool                                // its node crashed, which not every node knows yet
+	crashedNode identity.Name                       // "" in a record of an older release
+	started     time.Time
+	deadline    time.Time // when missing shards are given up
+}
+
+func (b *backlog) mayHaveCrashed(node identity.Name) bool {
+	return b.afterCrash && (b.crashedNode == "" || b.crashedNode == node)
+}
+
+// catchUp replays to an arrival the presence and messages that it missed during its hand-over.
+type catchUp struct {
+	*env
+	muc       *muc.Room
+	replica   *room.Replica
+	roster    *roster
+	effects   effectSink
+	peers     *peers
+	absentees interface {
+		await(now time.Time, p *participant, id room.EndpointID, deadline time.Time)
+		listedBy(*participant) []session.Absentee
+	}
+}
+
+// exportOccupancy returns what another node needs to continue p's occupancy, including how much of the room p has seen.
+// It returns false if p is no occupant.
+func (c *catchUp) exportOccupancy(p *participant) (session.Occupancy, bool) {
+	o, present := c.muc.Export(p.jid)
+	o.Node, o.Absent, o.Passed = string(c.self), c.absentees.listedBy(p), c.replica.Passed(p.endpoint)
 	others, seen := c.muc.Seen(o.Nick), c.replica.Seen()
-	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here, it misses at the next node too
+	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
 		for _, a := range o.Absent {
 			others = append(others, string(a.Endpoint))
 		}
@@ -33,7 +70,7 @@ func (c *Conference) occupancy(p *participant) (session.Occupancy, bool) {
 	}
 	var local []room.EndpointID
 	for _, nick := range others {
-		if id := room.EndpointID(nick); c.byEndpoint[id] != nil {
+		if id := room.EndpointID(nick); c.roster.local[id] != nil {
 			local = append(local, id)
 		} else {
 			o.Others = append(o.Others, id)
@@ -43,52 +80,30 @@ func (c *Conference) occupancy(p *participant) (session.Occupancy, bool) {
 	for node, v := range seen {
 		o.Seen = append(o.Seen, session.Part{Node: string(node), Version: v})
 	}
-	slices.SortFunc(o.Seen, func(a, b session.Part) int {
-		if a.Node < b.Node {
-			return -1
-		}
-		return 1
-	})
-	return o, in
+	slices.SortFunc(o.Seen, func(a, b session.Part) int { return cmp.Compare(a.Node, b.Node) })
+	return o, present
 }
 
-// backlog is what an arrival may have missed: what happened between the moment that its value was taken at and now, when it belonged to
-// no node that would have told its client.
-type backlog struct {
-	seen        map[identity.Name]room.ShardVersion // of nodes whose part of the room has not been made up for
-	others      []string                            // whom its client lists, but for absentees; nil once it has been told who of them is gone
-	afterCrash  bool                                // its node died, which not everybody knows yet
-	crashedNode identity.Name                       // that node, "" in a record of an older release
-	started     time.Time
-	deadline    time.Time // then what has not come is not waited for
-}
-
-const (
-	// catchUpTimeout is how long the part of a node may take to come that the client was told of and this node does not have.
-	catchUpTimeout = 10 * time.Second
-	// resumeTimeout is how long those of a node that cannot be reached are there still: their clients may come back for as long.
-	resumeTimeout = time.Minute
-)
-
-// catchUp begins to make up for what an arrival missed.
-func (c *Conference) catchUp(now time.Time, a Arrival) {
-	p, o := c.byEndpoint[a.Participant.Endpoint], &a.Participant.Occupancy
+// start begins the replay for an arrival.
+func (c *catchUp) start(now time.Time, a Arrival) {
+	p, o := c.roster.local[a.Participant.Endpoint], &a.Participant.Occupancy
 	if p == nil || len(o.Seen) == 0 {
 		return
 	}
-	p.backlog = &backlog{seen: make(map[identity.Name]room.ShardVersion, len(o.Seen)), afterCrash: a.AfterCrash, started: now, deadline: now.Add(catchUpTimeout)}
+	seen := make(map[identity.Name]room.ShardVersion, len(o.Seen))
 	for _, part := range o.Seen {
-		p.backlog.seen[identity.Name(part.Node)] = part.Version
+		seen[identity.Name(part.Node)] = part.Version
 	}
 	for node := range c.replica.Seen() {
-		if _, told := p.backlog.seen[node]; !told {
-			p.backlog.seen[node] = room.ShardVersion{}
+		if _, ok := seen[node]; !ok {
+			seen[node] = room.ShardVersion{}
 		}
 	}
-	if v, told := p.backlog.seen[a.From]; told { // that it left there is a step
+	if v, ok := seen[a.From]; ok { // its own departure is one more operation there
 		v.Seq++
-		p.backlog.seen[a.From] = v
+		seen[a.From] = v
 	}
+	p.backlog = &backlog{seen: seen, afterCrash: a.AfterCrash, started: now, deadline: now.Add(catchUpTimeout)}
 	absent := make(map[room.EndpointID]time.Time, len(o.Absent))
 	for _, x := range o.Absent {
 		absent[x.Endpoint] = x.Deadline
@@ -101,84 +116,97 @@ func (c *Conference) catchUp(now time.Time, a Arrival) {
 	}
 	for _, id := range o.Others {
 		if deadline, ok := absent[id]; ok {
-			c.await(now, p, id, deadline)
+			c.absentees.await(now, p, id, deadline)
 		} else {
 			p.backlog.others = append(p.backlog.others, string(id))
 		}
 	}
-	if was, is := string(o.Moderator), c.muc.AutomaticModerator(); was != is && o.Node != "" {
-		c.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool { return nick == was || nick == is }))
+	if before, current := string(o.Moderator), c.muc.AutomaticModerator(); before != current && o.Node != "" {
+		c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool { return nick == before || nick == current }))
 	}
-	c.makeUp(now, p)
+	c.advance(now, p)
 }
 
-// makeUp makes up for the parts of the room that have come as far as the client was told of, and, when all have, tells who is gone.
-func (c *Conference) makeUp(now time.Time, p *participant) {
-	if p.backlog == nil {
+func (c *catchUp) Next(time.Time) time.Time {
+	return c.roster.earliestOf(func(p *participant) time.Time {
+		if p.backlog == nil {
+			return time.Time{}
+		}
+		return p.backlog.deadline
+	})
+}
+
+// Tick replays the shards that have arrived in the meantime, and gives up on those that are overdue.
+func (c *catchUp) Tick(now time.Time) {
+	for _, p := range c.roster.local {
+		c.advance(now, p)
+	}
+}
+
+// advance replays the shards in which this node has caught up with p's client. After the last one it reports who has left.
+func (c *catchUp) advance(now time.Time, p *participant) {
+	b := p.backlog
+	if b == nil {
 		return
 	}
 	have := c.replica.Seen()
-	for node, since := range p.backlog.seen {
-		if v, here := have[node]; here && !v.Before(since) {
-			delete(p.backlog.seen, node)
-			if since.Before(v) {
-				c.makeUpFor(now, p, node, since, v)
+	for node, since := range b.seen {
+		version, known := have[node]
+		switch {
+		case known && !version.Before(since):
+			delete(b.seen, node)
+			if since.Before(version) {
+				c.replayShard(now, p, node, since, version)
 			}
-		} else if here || node == c.self {
-			continue
-		} else if !slices.Contains(c.reach, node) {
-			p.backlog.deadline = p.backlog.started.Add(resumeTimeout)
-		} else if !p.backlog.mayHaveCrashed(node) && !slices.Contains(c.others, node) { // it has left the room
-			delete(p.backlog.seen, node)
+		case known || node == c.self:
+		case !c.peers.isReachable(node):
+			b.deadline = b.started.Add(resumeTimeout)
+		case !b.mayHaveCrashed(node) && !c.peers.isHolder(node): // the node has left the room
+			delete(b.seen, node)
 		}
 	}
-	l := p.backlog
-	if len(l.seen) == 0 || !now.Before(l.deadline) {
+	if len(b.seen) == 0 || !now.Before(b.deadline) {
 		p.backlog = nil
-	} else if _, awaited := l.seen[l.crashedNode]; !awaited || len(l.seen) > 1 {
+	} else if _, awaited := b.seen[b.crashedNode]; !awaited || len(b.seen) > 1 {
 		return
 	}
-	// The dead node's part is not needed for this: its occupants are absentees.
-	for _, nick := range l.others {
-		c.await(now, p, room.EndpointID(nick), now.Add(maxHandOverGap))
+	// This step does not need the crashed node's shard: its occupants are absentees.
+	for _, nick := range b.others {
+		c.absentees.await(now, p, room.EndpointID(nick), now.Add(maxHandOverGap))
 	}
-	l.others = nil
+	b.others = nil
 }
 
-func (l *backlog) mayHaveCrashed(node identity.Name) bool {
-	return l.afterCrash && (l.crashedNode == "" || l.crashedNode == node)
-}
-
-// makeUpFor makes up for what happened at one node.
-func (c *Conference) makeUpFor(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
+// replayShard replays what happened at one node.
+func (c *catchUp) replayShard(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
 	if node == c.self {
 		for _, u := range c.replica.Said(since, until) {
-			c.applyMUC(now, c.muc.Recall(now, string(p.endpoint), u))
+			c.effects.applyMUC(now, c.muc.Recall(now, string(p.endpoint), u))
 		}
 	} else {
 		if p.recallDeadlines == nil {
 			p.recallDeadlines = make(map[identity.Name]time.Time)
 		}
 		p.recallDeadlines[node] = now.Add(recallTimeout)
-		c.mesh.Send(node, wire.Recall{Room: c.jid, To: p.endpoint, Since: since, Until: until})
+		c.peers.send(node, wire.Recall{Room: c.jid, To: p.endpoint, Since: since, Until: until})
 	}
-	c.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool {
-		if r := c.remotes[room.EndpointID(nick)]; r != nil {
+	c.effects.applyMUC(now, c.muc.CatchUp(now, string(p.endpoint), func(nick string) bool {
+		if r := c.roster.remote[room.EndpointID(nick)]; r != nil {
 			return r.node == node
 		}
 		return node == c.self
 	}))
 }
 
-// withhold leaves out what is said by a node to participants that have not been made up for what it said before: it is said to
-// them again, in order.
-func (c *Conference) withhold(node identity.Name, effects []muc.Effect) []muc.Effect {
+// withhold drops the deliveries of a node's message to participants that still miss its earlier messages. The replay
+// delivers all of them in order.
+func (c *catchUp) withhold(node identity.Name, effects []muc.Effect) []muc.Effect {
 	return slices.DeleteFunc(effects, func(e muc.Effect) bool {
 		d, ok := e.(muc.Deliver)
 		if !ok {
 			return false
 		}
-		p := c.byJID[d.To]
+		p := c.roster.byJID[d.To]
 		if p == nil || p.backlog == nil {
 			return false
 		}
@@ -187,35 +215,27 @@ func (c *Conference) withhold(node identity.Name, effects []muc.Effect) []muc.Ef
 	})
 }
 
-// lagDue makes up for what has come meanwhile, or is not waited for any longer.
-func (c *Conference) lagDue(now time.Time) {
-	for _, p := range c.byEndpoint {
-		c.makeUp(now, p)
-	}
-}
-
-// recall says again what own clients said.
-func (c *Conference) recall(from identity.Name, f wire.Recall) error {
-	if err := c.speaksFor(from, f.To); err != nil {
-		return nil //nolint:nilerr // it has moved on, or is not seen yet
+// handleRecall resends the local clients' messages for an arrival at another node.
+func (c *catchUp) handleRecall(from identity.Name, f wire.Recall) {
+	if c.roster.checkServedBy(from, f.To) != nil {
+		return // it has moved on, or has not appeared here yet
 	}
 	for _, u := range c.replica.Said(f.Since, f.Until) {
-		c.mesh.Send(from, wire.Recalled{Room: c.jid, To: f.To, Say: u})
+		c.peers.send(from, wire.Recalled{Room: c.jid, To: f.To, Say: u})
 	}
-	return nil
 }
 
-func (c *Conference) recalled(now time.Time, from identity.Name, f wire.Recalled) error {
-	p := c.byEndpoint[f.To]
+func (c *catchUp) handleRecalled(now time.Time, from identity.Name, f wire.Recalled) error {
+	p := c.roster.local[f.To]
 	if p == nil {
 		return nil
 	}
-	until, asked := p.recallDeadlines[from]
+	deadline, requested := p.recallDeadlines[from]
 	switch {
-	case !asked:
-		return fmt.Errorf("%s says again what nobody asked for", from)
-	case now.Before(until):
-		c.applyMUC(now, c.muc.Recall(now, string(p.endpoint), f.Say))
+	case !requested:
+		return fmt.Errorf("%s resent an unrequested message", from)
+	case now.Before(deadline):
+		c.effects.applyMUC(now, c.muc.Recall(now, string(p.endpoint), f.Say))
 	}
 	return nil
 }

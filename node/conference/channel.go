@@ -1,148 +1,186 @@
 package conference
 
 import (
-	"slices"
+	"fmt"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// Lookup returns who takes the messages of a bridge channel (bridge.Config.Lookup).
+// channelReconnectTimeout is how long a bridge channel may take to reconnect after it closed or its node crashed.
+// Jitsi's clients retry after 1, 3 and 7 s.
+const channelReconnectTimeout = 8 * time.Second
+
+// Lookup returns the handler of a bridge channel (bridge.Config.Lookup).
 func (r *Rooms) Lookup(conference, endpoint, password string) (bridge.Handler, bool) {
-	r.mu.Lock()
-	c := r.byID[conference]
-	r.mu.Unlock()
-	if c == nil || !c.doors.verify(room.EndpointID(endpoint), password) {
+	c := r.lookupID(conference)
+	if c == nil || !c.participants.channelAccess.verify(room.EndpointID(endpoint), password) {
 		return nil, false
 	}
-	return &channelHandler{c: c, endpoint: room.EndpointID(endpoint)}, true
+	return &channelHandler{mailbox: c.mailbox, endpoint: room.EndpointID(endpoint)}, true
 }
 
-// channelHandler turns what happens on a bridge channel into letters.
+// Serving returns the other node that serves an endpoint. The conference is given by its ID in bridge channel URLs.
+func (r *Rooms) Serving(conference, endpoint string) (identity.Name, bool) {
+	c := r.lookupID(conference)
+	if c == nil {
+		return "", false
+	}
+	return c.participants.channelAccess.node(room.EndpointID(endpoint))
+}
+
+// channelHandler turns the callbacks of a bridge channel into events.
 type channelHandler struct {
-	c        *Conference
+	mailbox  *mailbox.Mailbox[event]
 	endpoint room.EndpointID
 }
 
-func (l *channelHandler) Opened(ch *bridge.Channel) {
-	if !l.c.mailbox.put(func(c *Conference, now time.Time) {
-		p := c.byEndpoint[l.endpoint]
-		if p == nil || p.transport == nil && !now.Before(p.leaveDeadline) {
-			ch.Close(bridge.StatusGoingAway, "no session")
-			return
-		}
-		p.channel, p.channelDeadline = ch, time.Time{}
-		// A client that comes back has forgotten nothing but may have missed something.
-		c.applySFU(now, slices.DeleteFunc(c.sfu.Describe(p.endpoint), func(e sfu.Effect) bool {
-			d, dominant := e.(sfu.Dominant)
-			if dominant { // the others know
-				ch.Send(bridge.DominantSpeakerEndpointChangeEvent{Dominant: d.Endpoint, Previous: d.Previous})
-			}
-			return dominant
-		}))
-		for id := range c.contact.lost {
-			if id != p.endpoint {
-				ch.Send(bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id})
-			}
-		}
-	}) {
+func (h *channelHandler) Opened(ch *bridge.Channel) {
+	queued := h.mailbox.Put(func(c *Conference, now time.Time) { c.participants.channels.opened(now, h.endpoint, ch) })
+	if !queued {
 		ch.Close(bridge.StatusTryAgainLater, "busy")
 	}
 }
 
-// channelReconnectTimeout is how long a channel may take to come back that ended, or whose node died. Jitsi's clients try after 1, 3 and 7 s.
-const channelReconnectTimeout = 8 * time.Second
+func (h *channelHandler) Closed(ch *bridge.Channel, _ error) {
+	h.mailbox.PutUnbounded(func(c *Conference, now time.Time) { c.participants.channels.closed(now, h.endpoint, ch) })
+}
 
-// channelDue begins the media anew of those whose channel has not come back: a client notices that one ended, not that it fell silent because the
-// node's machine has vanished or its own address has changed, and without one it is told of nobody who comes.
-func (c *Conference) channelDue(now time.Time) {
-	for _, p := range c.byEndpoint {
-		if p.channelDeadline.IsZero() || now.Before(p.channelDeadline) {
+func (h *channelHandler) Message(ch *bridge.Channel, m bridge.Message) {
+	h.mailbox.Put(func(c *Conference, now time.Time) {
+		if p := c.roster.local[h.endpoint]; p != nil && p.channel == ch {
+			c.participants.channels.handleMessage(now, p, m)
+		}
+	})
+}
+
+// channels serves the bridge channels of the local participants.
+type channels struct {
+	*env
+	roster     *roster
+	peers      *peers
+	forwarding interface {
+		subscribeVideo(time.Time, *participant)
+		subscribeAudio(time.Time, *participant)
+		resendState(time.Time, *participant)
+	}
+	sources interface {
+		setVideoType(time.Time, *participant, room.SourceName, bridge.VideoType)
+	}
+	jingle       interface{ restartMedia(time.Time, *participant) }
+	connectivity interface{ resendState(*participant) }
+	topology     interface {
+		subscribe(now time.Time, p *participant, active bool)
+	}
+}
+
+func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel) {
+	p := c.roster.local[id]
+	if p == nil || p.transport == nil && !now.Before(p.leaveDeadline) {
+		ch.Close(bridge.StatusGoingAway, "no session")
+		return
+	}
+	p.channel, p.channelDeadline = ch, time.Time{}
+	c.forwarding.resendState(now, p)
+	c.connectivity.resendState(p)
+}
+
+func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel) {
+	if p := c.roster.local[id]; p != nil && p.channel == ch {
+		p.channel, p.channelDeadline = nil, now.Add(channelReconnectTimeout)
+	}
+}
+
+func (c *channels) Next(time.Time) time.Time {
+	return c.roster.earliestOf(func(p *participant) time.Time { return p.channelDeadline })
+}
+
+// Tick restarts the media of participants whose channel has not reconnected. A client notices a closed channel, but not
+// one that fell silent because the node's machine vanished or its own address changed. Without a channel it learns of
+// no new sources.
+func (c *channels) Tick(now time.Time) {
+	for _, p := range c.roster.local {
+		if !isDue(p.channelDeadline, now) {
 			continue
 		}
 		p.channelDeadline = time.Time{}
-		if p.transport != nil && p.suspendedAt.IsZero() {
-			c.log.Info("a participant is invited anew, its bridge channel has not come back", "participant", p.endpoint)
-			c.endMedia(now, p, "connectivity-error")
-			c.headcount(now)
+		if p.transport != nil && !p.isSuspended() {
+			c.log.Info("reinviting a participant whose bridge channel has not reconnected", "participant", p.endpoint)
+			c.jingle.restartMedia(now, p)
 		}
 	}
 }
 
-func (l *channelHandler) Closed(ch *bridge.Channel, _ error) {
-	l.c.mailbox.add(func(c *Conference, now time.Time) {
-		if p := c.byEndpoint[l.endpoint]; p != nil && p.channel == ch {
-			p.channel, p.channelDeadline = nil, now.Add(channelReconnectTimeout)
-		}
-	})
-}
-
-func (l *channelHandler) Message(ch *bridge.Channel, m bridge.Message) {
-	l.c.mailbox.put(func(c *Conference, now time.Time) {
-		if p := c.byEndpoint[l.endpoint]; p != nil && p.channel == ch {
-			c.bridgeMessage(now, p, m)
-		}
-	})
-}
-
-func (c *Conference) bridgeMessage(now time.Time, p *participant, m bridge.Message) {
+func (c *channels) handleMessage(now time.Time, p *participant, m bridge.Message) {
 	switch m := m.(type) {
 	case bridge.ReceiverVideoConstraints:
 		p.preferences.merge(m)
-		c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
+		c.forwarding.subscribeVideo(now, p)
 	case bridge.LastNChangedEvent:
 		p.preferences.merge(bridge.ReceiverVideoConstraints{LastN: &m.LastN})
-		c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
+		c.forwarding.subscribeVideo(now, p)
 	case bridge.ReceiverAudioSubscription:
 		p.preferences.audio = &m
-		c.subscribeAudio(now, p)
+		c.forwarding.subscribeAudio(now, p)
 	case bridge.SourceVideoTypeMessage:
-		c.setVideoType(now, p, m.SourceName, m.VideoType)
+		c.sources.setVideoType(now, p, m.SourceName, m.VideoType)
 	case bridge.TopologyRequest:
-		p.topologyAt = time.Time{}
-		if m.Active {
-			p.topologyAt = now
-			c.showTopology(now)
-		}
+		c.topology.subscribe(now, p, m.Active)
 	case bridge.EndpointStats:
 		m.From = string(p.endpoint)
-		c.tellOthers(p, m)
-		c.note(p, "", m)
+		c.roster.broadcast(p, m)
+		c.relay(p, "", m)
 	case bridge.EndpointMessage:
-		to := m.To
-		m.From, m.To = string(p.endpoint), ""
+		m.From = string(p.endpoint)
+		to := room.EndpointID(m.To)
 		if to == "" {
-			c.tellOthers(p, m)
+			c.roster.broadcast(p, m)
 		} else {
-			m.To = to
-			c.tell(room.EndpointID(to), m)
+			c.roster.send(to, m)
 		}
-		c.note(p, room.EndpointID(to), m)
+		c.relay(p, to, m)
 	}
 }
 
-// subscribeAudio tells the sfu which audio p wants, if p has said so.
-func (c *Conference) subscribeAudio(now time.Time, p *participant) {
-	if m := p.preferences.audio; m != nil {
-		c.applySFU(now, c.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
+// relay forwards p's message to the recipient's node, or to all other nodes if to is empty.
+func (c *channels) relay(p *participant, to room.EndpointID, m bridge.Message) {
+	if len(c.roster.remote) == 0 {
+		return
+	}
+	f := wire.Note{Room: c.jid, From: p.endpoint, To: to, JSON: bridge.Encode(m)}
+	if to == "" {
+		c.peers.broadcast(f)
+	} else if r := c.roster.remote[to]; r != nil {
+		c.peers.send(r.node, f)
 	}
 }
 
-// tell sends m to one endpoint, when it has a channel.
-func (c *Conference) tell(to room.EndpointID, m bridge.Message) {
-	if p := c.byEndpoint[to]; p != nil && p.channel != nil {
-		p.channel.Send(m)
+// handleRemoteMessage delivers a bridge channel message that another node relayed.
+func (c *channels) handleRemoteMessage(from identity.Name, f wire.Note) error {
+	if err := c.roster.checkServedBy(from, f.From); err != nil {
+		return err
 	}
-}
-
-// tellOthers sends m to everybody but p, encoded once.
-func (c *Conference) tellOthers(p *participant, m bridge.Message) {
-	frame := bridge.Encode(m)
-	for _, other := range c.byEndpoint {
-		if other != p && other.channel != nil && frame != nil {
-			other.channel.SendEncoded(frame)
+	m, err := bridge.Decode(f.JSON)
+	if err != nil {
+		return fmt.Errorf("message of %s: %w", f.From, err)
+	}
+	switch m := m.(type) {
+	case bridge.EndpointStats:
+		m.From = string(f.From)
+		c.roster.broadcast(nil, m)
+	case bridge.EndpointMessage:
+		m.From, m.To = string(f.From), string(f.To)
+		if f.To != "" {
+			c.roster.send(f.To, m)
+		} else {
+			c.roster.broadcast(nil, m)
 		}
+	default:
+		return fmt.Errorf("message of %s: %T cannot be relayed", f.From, m)
 	}
+	return nil
 }

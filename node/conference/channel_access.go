@@ -8,53 +8,53 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// channelAccess are the bridge channel passwords of those who may open a channel now, and the nodes of those who do elsewhere. They are read
-// from the goroutines of the HTTP server and of links, and written by the loop.
+// channelAccess holds the bridge channel passwords of the participants that may open a channel now, and the nodes of
+// remote participants. The loop writes it; the goroutines of the HTTP server and of links read it.
 type channelAccess struct {
 	mu          sync.Mutex
 	passwords   map[room.EndpointID]string
 	remoteNodes map[room.EndpointID]identity.Name
 }
 
-// setNode says that an endpoint is served by another node, "" that it is not any more.
-func (d *channelAccess) setNode(id room.EndpointID, to identity.Name) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if to == "" {
-		delete(d.remoteNodes, id)
+// setNode records which other node serves an endpoint. An empty name removes the entry.
+func (a *channelAccess) setNode(id room.EndpointID, node identity.Name) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if node == "" {
+		delete(a.remoteNodes, id)
 		return
 	}
-	if d.remoteNodes == nil {
-		d.remoteNodes = make(map[room.EndpointID]identity.Name)
+	if a.remoteNodes == nil {
+		a.remoteNodes = make(map[room.EndpointID]identity.Name)
 	}
-	d.remoteNodes[id] = to
+	a.remoteNodes[id] = node
 }
 
-func (d *channelAccess) node(id room.EndpointID) (identity.Name, bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	to, ok := d.remoteNodes[id]
-	return to, ok
+func (a *channelAccess) node(id room.EndpointID) (identity.Name, bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	node, ok := a.remoteNodes[id]
+	return node, ok
 }
 
-func (d *channelAccess) grant(id room.EndpointID, pwd string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.passwords == nil {
-		d.passwords = make(map[room.EndpointID]string)
+func (a *channelAccess) grant(id room.EndpointID, password string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.passwords == nil {
+		a.passwords = make(map[room.EndpointID]string)
 	}
-	d.passwords[id] = pwd
+	a.passwords[id] = password
 }
 
-func (d *channelAccess) revoke(id room.EndpointID) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.passwords, id)
+func (a *channelAccess) revoke(id room.EndpointID) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.passwords, id)
 }
 
-func (d *channelAccess) verify(id room.EndpointID, pwd string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	want, ok := d.passwords[id]
-	return ok && subtle.ConstantTimeCompare([]byte(want), []byte(pwd)) == 1
+func (a *channelAccess) verify(id room.EndpointID, password string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	want, ok := a.passwords[id]
+	return ok && subtle.ConstantTimeCompare([]byte(want), []byte(password)) == 1
 }

@@ -14,7 +14,7 @@ import (
 // watch says on the client's behalf that it wants everything in full.
 func (c *client) watch() {
 	_ = c.rig.rooms.post(testRoom, false, func(room *Conference, now time.Time) {
-		room.bridgeMessage(now, room.byEndpoint[c.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
+		room.participants.channels.handleMessage(now, room.roster.local[c.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
 	})
 	wait(time.Second)
 }

@@ -8,60 +8,31 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 const (
 	commandTimeout       = 5 * time.Second
+	commandRetryDelay    = 200 * time.Millisecond // after a refusal by a node whose view is about to change
 	maxCommandAttempts   = 8
-	commandRetryDelay    = 200 * time.Millisecond // after a refusal by who should know better soon
-	maxCommandsPerClient = 32                     // that may wait, of one client
+	maxCommandsPerClient = 32 // pending at once
 )
 
-// command is a stanza that waits for the sequencer's answer.
+// command is a client's stanza that waits for the sequencer's reply.
 type command struct {
 	frame     wire.Command
 	jid       string
 	stanza    *stanza.Element
 	deadline  time.Time
 	attempts  int
-	sentTo    []identity.Name // whose answer counts, the last one last
-	sequencer identity.Name   // who was the sequencer then, as it was seen here
-	inFlight  bool            // it is with the last one
-	retryAt   time.Time       // not before, when it is not
+	sentTo    []identity.Name // the nodes whose reply is accepted, the most recent last
+	sequencer identity.Name   // the sequencer at the last attempt, as this node saw it
+	inFlight  bool            // the last node of sentTo has it
+	retryAt   time.Time       // the earliest time for the next attempt
 }
 
-// command asks the sequencer to do what a stanza says.
-func (c *Conference) command(now time.Time, p *participant, st *stanza.Element) {
-	waiting := 0
-	for _, cmd := range c.commands {
-		if cmd.jid == p.jid {
-			waiting++
-		}
-	}
-	if waiting >= maxCommandsPerClient {
-		c.applyMUC(now, c.muc.Fail(now, p.jid, st))
-		return
-	}
-	c.lastCommand++
-	cmd := &command{
-		frame: wire.Command{Room: c.jid, ID: c.lastCommand, From: p.endpoint, Stanza: st.Bytes()},
-		jid:   p.jid, stanza: st, deadline: now.Add(commandTimeout),
-	}
-	c.commands[c.lastCommand] = cmd
-	c.ask(cmd, c.replica.Sequencer())
-}
-
-// ask sends a command to a node.
-func (c *Conference) ask(cmd *command, to identity.Name) {
-	cmd.sequencer = c.replica.Sequencer()
-	if cmd.inFlight = c.mesh.Send(to, cmd.frame); cmd.inFlight {
-		cmd.attempts++
-		cmd.sentTo = append(cmd.sentTo, to)
-	}
-}
-
-// pendingAt returns who has the command, "" when nobody does.
+// pendingAt returns the node that has the command, or "" if none does.
 func (cmd *command) pendingAt() identity.Name {
 	if !cmd.inFlight {
 		return ""
@@ -69,103 +40,163 @@ func (cmd *command) pendingAt() identity.Name {
 	return cmd.sentTo[len(cmd.sentTo)-1]
 }
 
-// lost has the commands sent again that were with a node when the link to it ended: it may not have got them, nor its answer come.
-func (c *Conference) lost(node identity.Name) {
-	for _, cmd := range c.commands {
+// isAnsweredBy reports whether st has the form of the room's reply to the command.
+func (cmd *command) isAnsweredBy(st *stanza.Element) bool {
+	kind, request := st.Attr("type"), cmd.stanza
+	return st.Local == request.Local && st.Attr("id") == request.Attr("id") && (kind == "error" || kind == "result" && st.Local == "iq") &&
+		st.Attr("from") == request.Attr("to") && st.Attr("to") == cmd.jid
+}
+
+// commands forwards the stanzas that change room state to the sequencer. At the sequencer it executes those of other nodes.
+type commands struct {
+	*env
+	muc     *muc.Room
+	replica interface{ Sequencer() identity.Name }
+	roster  *roster
+	peers   *peers
+	effects interface {
+		applyMUC(time.Time, []muc.Effect)
+		applyMUCFor(now time.Time, requester *remote, effects []muc.Effect)
+	}
+
+	pending map[uint64]*command
+	lastID  uint64
+}
+
+// submit sends a local participant's stanza to the sequencer.
+func (c *commands) submit(now time.Time, e muc.Command) {
+	p := c.roster.byJID[e.From.JID]
+	if p == nil {
+		return
+	}
+	waiting := 0
+	for _, cmd := range c.pending {
+		if cmd.jid == p.jid {
+			waiting++
+		}
+	}
+	if waiting >= maxCommandsPerClient {
+		c.effects.applyMUC(now, c.muc.Fail(now, p.jid, e.Stanza))
+		return
+	}
+	c.lastID++
+	cmd := &command{
+		frame: wire.Command{Room: c.jid, ID: c.lastID, From: p.endpoint, Stanza: e.Stanza.Bytes()},
+		jid:   p.jid, stanza: e.Stanza, deadline: now.Add(commandTimeout),
+	}
+	c.pending[c.lastID] = cmd
+	c.send(cmd, c.replica.Sequencer())
+}
+
+func (c *commands) send(cmd *command, to identity.Name) {
+	cmd.sequencer = c.replica.Sequencer()
+	cmd.inFlight = c.peers.send(to, cmd.frame)
+	if cmd.inFlight {
+		cmd.attempts++
+		cmd.sentTo = append(cmd.sentTo, to)
+	}
+}
+
+// cancel drops the pending commands of a client that has left.
+func (c *commands) cancel(jid string) {
+	maps.DeleteFunc(c.pending, func(_ uint64, cmd *command) bool { return cmd.jid == jid })
+}
+
+// linkDown schedules the commands pending at a node for another attempt: they or their replies may have been lost.
+func (c *commands) linkDown(node identity.Name) {
+	for _, cmd := range c.pending {
 		if cmd.pendingAt() == node {
 			cmd.inFlight = false
 		}
 	}
 }
 
-// redirected asks another node when the one that was asked is not the sequencer.
-func (c *Conference) redirected(now time.Time, from identity.Name, f wire.Refused) {
-	cmd := c.commands[f.ID]
-	if cmd == nil || cmd.pendingAt() != from {
-		return
+func (c *commands) Next(now time.Time) time.Time {
+	if len(c.pending) == 0 {
+		return time.Time{}
 	}
-	cmd.inFlight, cmd.retryAt = false, now.Add(commandRetryDelay)
-	if f.Sequencer != from && slices.Contains(c.others, f.Sequencer) && cmd.attempts < maxCommandAttempts {
-		c.ask(cmd, f.Sequencer)
-	}
+	return now.Add(tickInterval)
 }
 
-// retry sends the commands that did not reach a sequencer yet, or one that is no longer, and answers those that no one took.
-func (c *Conference) retry(now time.Time) {
+// Tick resends the commands that have not reached the current sequencer, and fails those that no node has accepted.
+func (c *commands) Tick(now time.Time) {
 	to := c.replica.Sequencer()
-	for _, id := range slices.Sorted(maps.Keys(c.commands)) {
-		cmd := c.commands[id]
+	for _, id := range slices.Sorted(maps.Keys(c.pending)) {
+		cmd := c.pending[id]
 		if cmd == nil {
 			continue
 		}
 		switch {
 		case !now.Before(cmd.deadline) || !cmd.inFlight && cmd.attempts >= maxCommandAttempts:
-			delete(c.commands, id)
-			c.applyMUC(now, c.muc.Fail(now, cmd.jid, cmd.stanza))
+			delete(c.pending, id)
+			c.effects.applyMUC(now, c.muc.Fail(now, cmd.jid, cmd.stanza))
 		case cmd.inFlight && (cmd.sequencer == to || cmd.pendingAt() == to), now.Before(cmd.retryAt):
 		case to == c.self:
-			delete(c.commands, id)
-			c.applyMUC(now, c.muc.Handle(now, cmd.jid, cmd.stanza))
+			delete(c.pending, id)
+			c.effects.applyMUC(now, c.muc.Handle(now, cmd.jid, cmd.stanza))
 		default:
-			c.ask(cmd, to)
+			c.send(cmd, to)
 		}
 	}
 }
 
-// commanded does what a stanza of another node's client says, when it is this node that decides.
-func (c *Conference) commanded(now time.Time, from identity.Name, f wire.Command) error {
-	if err := c.speaksFor(from, f.From); err != nil {
+// handleRefused follows the redirect of a node that is not the sequencer.
+func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.Refused) {
+	cmd := c.pending[f.ID]
+	if cmd == nil || cmd.pendingAt() != from {
+		return
+	}
+	cmd.inFlight, cmd.retryAt = false, now.Add(commandRetryDelay)
+	if f.Sequencer != from && c.peers.isHolder(f.Sequencer) && cmd.attempts < maxCommandAttempts {
+		c.send(cmd, f.Sequencer)
+	}
+}
+
+// handleReply passes the sequencer's reply to the waiting client.
+func (c *commands) handleReply(from identity.Name, f wire.Deliver) error {
+	p := c.roster.local[f.To]
+	if p == nil {
+		return nil // it has left
+	}
+	st, err := stanza.Parse(f.Stanza, stanza.Limits{})
+	if err != nil {
+		return fmt.Errorf("reply of %s for %s: %w", from, f.To, err)
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.pending)) {
+		if cmd := c.pending[id]; cmd.jid == p.jid && slices.Contains(cmd.sentTo, from) && cmd.isAnsweredBy(st) {
+			delete(c.pending, id)
+			p.session.Send(f.Stanza)
+			return nil
+		}
+	}
+	if !c.peers.isHolder(from) {
+		return fmt.Errorf("%s sent an unrequested reply for %s", from, f.To)
+	}
+	return nil // another node has replied already
+}
+
+// handleCommand executes a remote occupant's stanza if this node is the sequencer, and redirects it otherwise.
+func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Command) error {
+	if err := c.roster.checkServedBy(from, f.From); err != nil {
 		return err
 	}
 	if to := c.replica.Sequencer(); to != c.self {
-		c.mesh.Send(from, wire.Refused{Room: c.jid, ID: f.ID, Sequencer: to})
+		c.peers.send(from, wire.Refused{Room: c.jid, ID: f.ID, Sequencer: to})
 		return nil
 	}
 	st, err := stanza.Parse(f.Stanza, stanza.Limits{})
 	if err != nil {
 		return fmt.Errorf("command of %s: %w", f.From, err)
 	}
-	asking := c.remotes[f.From]
-	if o, ok := c.muc.Occupant(string(f.From)); !ok || o.Local || o.JID != asking.occupant.JID {
-		return nil // it is not shown here: its JID may be that of somebody else
+	requester := c.roster.remote[f.From]
+	if o, ok := c.muc.Occupant(string(f.From)); !ok || o.Local || o.JID != requester.occupant.JID {
+		return nil // the MUC hides this occupant: its JID may belong to somebody else
 	}
-	c.asking = asking
-	c.applyMUC(now, c.muc.Handle(now, asking.occupant.JID, st))
-	c.asking = nil
+	c.effects.applyMUCFor(now, requester, c.muc.Handle(now, requester.occupant.JID, st))
 	return nil
 }
 
-// answered passes the answer to a command on to the client that waits for it.
-func (c *Conference) answered(from identity.Name, f wire.Deliver) error {
-	p := c.byEndpoint[f.To]
-	if p == nil {
-		return nil // it left meanwhile
-	}
-	st, err := stanza.Parse(f.Stanza, stanza.Limits{})
-	if err != nil {
-		return fmt.Errorf("answer of %s for %s: %w", from, f.To, err)
-	}
-	for _, id := range slices.Sorted(maps.Keys(c.commands)) {
-		if cmd := c.commands[id]; cmd.jid == p.jid && slices.Contains(cmd.sentTo, from) && cmd.isAnsweredBy(st) {
-			delete(c.commands, id)
-			p.session.Send(f.Stanza)
-			return nil
-		}
-	}
-	if !slices.Contains(c.others, from) {
-		return fmt.Errorf("%s answers what %s did not ask", from, f.To)
-	}
-	return nil // another one has answered meanwhile
-}
-
-// isAnsweredBy reports whether a stanza is an answer to the command, as the room gives it.
-func (cmd *command) isAnsweredBy(st *stanza.Element) bool {
-	kind := st.Attr("type")
-	return st.Local == cmd.stanza.Local && st.Attr("id") == cmd.stanza.Attr("id") && (kind == "error" || kind == "result" && st.Local == "iq") &&
-		st.Attr("from") == cmd.stanza.Attr("to") && st.Attr("to") == cmd.jid
-}
-
-// forgetCommands drops what waits for an answer to a client that is gone.
-func (c *Conference) forgetCommands(jid string) {
-	maps.DeleteFunc(c.commands, func(_ uint64, cmd *command) bool { return cmd.jid == jid })
+// reply sends the MUC's reply to a remote occupant's command.
+func (c *commands) reply(to *remote, reply []byte) {
+	c.peers.send(to.node, wire.Deliver{Room: c.jid, To: to.occupant.Endpoint, Stanza: reply})
 }

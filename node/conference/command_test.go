@@ -81,14 +81,14 @@ func TestCommandsAreCarriedOutOnce(t *testing.T) {
 		b.say(`<iq type="set" id="lock" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="cancel" xmlns="jabber:x:data"/></query></iq>`)
 		wait(time.Millisecond)
 		var id uint64
-		c.nodes[1].inside(func(c *Conference) { id = c.lastCommand })
+		c.nodes[1].inside(func(c *Conference) { id = c.replication.commands.lastID })
 		// Node 2 is further from 1 than 0 is, but what it says comes before the answer when it says it in time.
 		c.nodes[2].mesh.Send(c.nodes[1].mesh.Name(), wire.Deliver{
 			Room: testRoom, To: b.id, Stanza: []byte(`<iq type="result" id="lock" from="` + testRoom + `" to="` + b.jid + `" xmlns="jabber:client"/>`),
 		})
 		wait(76 * time.Millisecond)
 		c.nodes[1].inside(func(c *Conference) {
-			if c.commands[id] == nil {
+			if c.replication.commands.pending[id] == nil {
 				t.Error("a node that was not asked answered")
 			}
 		})

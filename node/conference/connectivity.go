@@ -10,157 +10,205 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// connectionLostTimeout is how long nothing comes from a participant, STUN included, until its connection counts as lost. It stays in the room for as long
-// as its session lives; until it is back it is no company for others, nor the moderator that a room has by itself.
-const connectionLostTimeout = 5 * time.Second
+const (
+	// connectionLostTimeout is how long no packet, not even STUN, must arrive from a participant for its connection to
+	// count as lost. It stays in the room as long as its session lives. Until it is back, it is neither company for
+	// others nor the automatic moderator.
+	connectionLostTimeout = 5 * time.Second
+	// connectivityInterval is the minimum time between two checks of all connections.
+	connectivityInterval = 250 * time.Millisecond
+)
 
-// connectivityInterval is how often everybody's connection is looked at.
-const connectivityInterval = 250 * time.Millisecond
-
-// connectivity knows whose connection is lost.
+// connectivity tracks whose connection is lost, and tells the clients and the other nodes.
 type connectivity struct {
-	lost  map[room.EndpointID]bool            // as clients here were told
-	told  map[identity.Name][]room.EndpointID // what other nodes said of theirs last
-	said  []room.EndpointID                   // what they were told of those here
-	apart map[identity.Name]time.Time         // since when other nodes cannot be reached
-	// orphans says since when those are not served whom their node no longer has.
-	orphans map[room.EndpointID]time.Time
-	seen    time.Time // when everybody's connection was looked at last
+	*env
+	muc     *muc.Room
+	roster  *roster
+	effects effectSink
+	peers   *peers
+	replica interface {
+		Orphans() map[room.EndpointID]time.Time
+	}
+	headcount interface{ update(time.Time) }
+
+	lost             map[room.EndpointID]bool            // as last sent to the local clients
+	reported         map[identity.Name][]room.EndpointID // each other node's last list of its lost participants
+	announced        []room.EndpointID                   // this node's last list
+	unreachableSince map[identity.Name]time.Time
+	orphans          map[room.EndpointID]time.Time // occupants that their node no longer has, and since when
+	checkedAt        time.Time
 }
 
-func newConnectivity() connectivity {
-	return connectivity{
-		lost:  make(map[room.EndpointID]bool),
-		told:  make(map[identity.Name][]room.EndpointID),
-		apart: make(map[identity.Name]time.Time),
+func (c *connectivity) isLost(id room.EndpointID) bool { return c.lost[id] }
+func (c *connectivity) lostCount() int                 { return len(c.lost) }
+func (c *connectivity) hasOrphans() bool               { return len(c.orphans) > 0 }
+
+// hasUnserved reports whether unservedSince can return a time for anybody.
+func (c *connectivity) hasUnserved() bool { return len(c.unreachableSince)+len(c.orphans) > 0 }
+
+// unservedSince returns since when no reachable node has served a remote participant, or the zero time if one does.
+func (c *connectivity) unservedSince(id room.EndpointID, node identity.Name) time.Time {
+	return cmp.Or(c.orphans[id], c.unreachableSince[node])
+}
+
+// occupiedNodes returns the nodes that serve participants of the room.
+func (c *connectivity) occupiedNodes() []identity.Name {
+	var nodes []identity.Name
+	if len(c.roster.local) > 0 {
+		nodes = append(nodes, c.self)
+	}
+	for id, r := range c.roster.remote {
+		if c.orphans[id].IsZero() && !slices.Contains(nodes, r.node) {
+			nodes = append(nodes, r.node)
+		}
+	}
+	return nodes
+}
+
+// handleReport stores another node's list of its lost participants.
+func (c *connectivity) handleReport(node identity.Name, lost []room.EndpointID) {
+	if len(lost) == 0 {
+		delete(c.reported, node)
+	} else {
+		c.reported[node] = lost
 	}
 }
 
-// hear takes what another node says of those whom it serves.
-func (k *connectivity) hear(node identity.Name, lost []room.EndpointID) {
-	if k.told[node] = lost; len(lost) == 0 {
-		delete(k.told, node)
+// announce sends other nodes the list of the local participants whose connection is lost.
+func (c *connectivity) announce(nodes ...identity.Name) {
+	for _, node := range nodes {
+		c.peers.send(node, wire.Lost{Room: c.jid, Endpoints: c.announced})
 	}
 }
 
-// reached takes note of the nodes that can be reached, of those that serve somebody in the room.
-func (k *connectivity) reached(now time.Time, nodes []identity.Name, remotes map[room.EndpointID]*remote) {
-	for _, n := range nodes {
-		delete(k.apart, n)
+func (c *connectivity) holdersChanged() {
+	if len(c.announced) > 0 {
+		c.announce(c.peers.holders...)
 	}
-	for _, r := range remotes {
-		if k.apart[r.node].IsZero() && !slices.Contains(nodes, r.node) {
-			k.apart[r.node] = now
+}
+
+// reachableChanged records since when the nodes of remote participants have been unreachable.
+func (c *connectivity) reachableChanged(now time.Time) {
+	for _, node := range c.peers.reachable {
+		delete(c.unreachableSince, node)
+	}
+	for _, r := range c.roster.remote {
+		if c.unreachableSince[r.node].IsZero() && !c.peers.isReachable(r.node) {
+			c.unreachableSince[r.node] = now
 		}
 	}
 }
 
-// unserved returns since when no node that can be reached serves a participant of another node, the zero time while one does.
-func (k *connectivity) unserved(id room.EndpointID, node identity.Name) time.Time {
-	return cmp.Or(k.orphans[id], k.apart[node])
+// resendState lists the lost connections on p's new bridge channel.
+func (c *connectivity) resendState(p *participant) {
+	for id := range c.lost {
+		if id != p.endpoint {
+			c.roster.send(p.endpoint, bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id})
+		}
+	}
 }
 
-// remote reports whether the connection of a participant of another node is lost, or that of the node.
-func (k *connectivity) remote(now time.Time, id room.EndpointID, node identity.Name) bool {
-	since := k.unserved(id, node)
-	return !since.IsZero() && now.Sub(since) >= connectionLostTimeout || slices.Contains(k.told[node], id)
+// Next returns when the next connection is known to time out.
+func (c *connectivity) Next(time.Time) (next time.Time) {
+	consider := func(since time.Time) {
+		if since.IsZero() {
+			return
+		}
+		if deadline := since.Add(connectionLostTimeout); deadline.After(c.checkedAt) {
+			next = earliest(next, deadline)
+		}
+	}
+	for _, p := range c.roster.local {
+		consider(p.suspendedAt)
+	}
+	for _, since := range c.unreachableSince {
+		consider(since)
+	}
+	for _, since := range c.orphans {
+		consider(since)
+	}
+	if soonest := c.checkedAt.Add(connectivityInterval); !next.IsZero() && next.Before(soonest) {
+		return soonest
+	}
+	return next
 }
 
-// lostContact reports whether nothing has come from p for a while. One whose media is being connected, or has no media, is what it was before.
-func (c *Conference) lostContact(now time.Time, p *participant) bool {
-	connected := p.transport != nil && p.transport.Connected()
-	if connected {
-		p.lastReceived = p.transport.LastReceived()
-	}
-	lost, last := c.contact.lost[p.endpoint], p.lastReceived
-	if !lost && p.suspendedAt.After(last) { // of who is lost already, the dead socket is found out late
-		last = p.suspendedAt
-	}
-	silent := now.Sub(last) >= connectionLostTimeout
-	if silent && !connected && p.suspendedAt.IsZero() {
-		return lost
-	}
-	return silent
-}
-
-// contactDue tells everybody whose connection was lost or is back. Somebody who has gone to another node meanwhile is told of, too.
-func (c *Conference) contactDue(now time.Time) {
-	if now.Sub(c.contact.seen) < connectivityInterval {
+// Tick announces the connections that were lost or have come back, including those of participants that have moved to
+// another node in the meantime.
+func (c *connectivity) Tick(now time.Time) {
+	c.orphans = c.replica.Orphans()
+	if now.Sub(c.checkedAt) < connectivityInterval {
 		return
 	}
-	c.contact.seen = now
-	changed := false
-	for id, p := range c.byEndpoint {
-		if lost := c.lostContact(now, p); lost != c.contact.lost[id] {
+	c.checkedAt = now
+	if !c.check(now) {
+		return
+	}
+	local := slices.DeleteFunc(slices.Sorted(maps.Keys(c.lost)), func(id room.EndpointID) bool { return c.roster.local[id] == nil })
+	if !slices.Equal(local, c.announced) {
+		c.announced = local
+		c.announce(c.peers.holders...)
+	}
+	c.effects.applyMUC(now, c.muc.Elect(now))
+	c.headcount.update(now)
+}
+
+// check updates the set of lost connections and reports whether it changed.
+func (c *connectivity) check(now time.Time) (changed bool) {
+	for id, p := range c.roster.local {
+		if lost := c.checkLocal(now, p); lost != c.lost[id] {
 			c.setLost(id, lost)
 			changed = true
 		}
 	}
-	if len(c.contact.lost)+len(c.contact.told)+len(c.contact.apart)+len(c.contact.orphans) > 0 {
-		for id, r := range c.remotes {
-			if lost := c.contact.remote(now, id, r.node); lost != c.contact.lost[id] {
+	if len(c.lost)+len(c.reported) > 0 || c.hasUnserved() {
+		for id, r := range c.roster.remote {
+			if lost := c.checkRemote(now, id, r.node); lost != c.lost[id] {
 				c.setLost(id, lost)
 				changed = true
 			}
 		}
 	}
-	for id := range c.contact.lost {
-		if c.byEndpoint[id] == nil && c.remotes[id] == nil {
-			delete(c.contact.lost, id)
+	for id := range c.lost {
+		if !c.roster.has(id) {
+			delete(c.lost, id)
 			changed = true
 		}
 	}
-	if !changed {
-		return
-	}
-	own := slices.DeleteFunc(slices.Sorted(maps.Keys(c.contact.lost)), func(id room.EndpointID) bool { return c.byEndpoint[id] == nil })
-	if !slices.Equal(own, c.contact.said) {
-		c.contact.said = own
-		c.tellLost(c.others...)
-	}
-	c.applyMUC(now, c.muc.Elect(now))
-	c.headcount(now)
+	return changed
 }
 
-func (c *Conference) setLost(id room.EndpointID, lost bool) {
+// checkLocal reports whether p's connection is lost. A participant without connected media keeps its previous state.
+func (c *connectivity) checkLocal(now time.Time, p *participant) bool {
+	connected := p.isConnected()
+	if connected {
+		p.lastReceived = p.transport.LastReceived()
+	}
+	lost, last := c.lost[p.endpoint], p.lastReceived
+	if !lost && p.suspendedAt.After(last) { // the dead socket of a lost participant is detected late
+		last = p.suspendedAt
+	}
+	silent := now.Sub(last) >= connectionLostTimeout
+	if silent && !connected && !p.isSuspended() {
+		return lost
+	}
+	return silent
+}
+
+// checkRemote reports whether the connection of a remote participant, or that of its node, is lost.
+func (c *connectivity) checkRemote(now time.Time, id room.EndpointID, node identity.Name) bool {
+	since := c.unservedSince(id, node)
+	return !since.IsZero() && now.Sub(since) >= connectionLostTimeout || slices.Contains(c.reported[node], id)
+}
+
+func (c *connectivity) setLost(id room.EndpointID, lost bool) {
 	if lost {
-		c.contact.lost[id] = true
+		c.lost[id] = true
 	} else {
-		delete(c.contact.lost, id)
+		delete(c.lost, id)
 	}
-	c.tellOthers(c.byEndpoint[id], bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id, Active: !lost})
-}
-
-// tellLost tells other nodes of the participants here whose connection is lost.
-func (c *Conference) tellLost(nodes ...identity.Name) {
-	for _, node := range nodes {
-		c.mesh.Send(node, wire.Lost{Room: c.jid, Endpoints: c.contact.said})
-	}
-}
-
-// contactNext returns when somebody's connection may count as lost, the zero time when that is not known.
-func (c *Conference) contactNext() (next time.Time) {
-	since := func(at time.Time) {
-		if at.IsZero() {
-			return
-		}
-		if at = at.Add(connectionLostTimeout); at.After(c.contact.seen) && (next.IsZero() || at.Before(next)) {
-			next = at
-		}
-	}
-	for _, p := range c.byEndpoint {
-		since(p.suspendedAt)
-	}
-	for _, at := range c.contact.apart {
-		since(at)
-	}
-	for _, at := range c.contact.orphans {
-		since(at)
-	}
-	if soonest := c.contact.seen.Add(connectivityInterval); !next.IsZero() && next.Before(soonest) {
-		return soonest
-	}
-	return next
+	c.roster.broadcast(c.roster.local[id], bridge.EndpointConnectivityStatusChangeEvent{Endpoint: id, Active: !lost})
 }

@@ -18,8 +18,8 @@ func (r *rig) lost() map[string]bool {
 	r.rooms.mu.Unlock()
 	for _, c := range all {
 		done := make(chan struct{})
-		c.mailbox.put(func(c *Conference, _ time.Time) {
-			for id := range c.contact.lost {
+		c.mailbox.Put(func(c *Conference, _ time.Time) {
+			for id := range c.participants.connectivity.lost {
 				found[string(id)] = true
 			}
 			close(done)
@@ -170,13 +170,13 @@ func TestBackAsSomebodyNew(t *testing.T) {
 // TestLostRightAfterAnother: in a room without media nothing else wakes the loop.
 func TestLostRightAfterAnother(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	c := &Conference{byEndpoint: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}
-	c.contact.seen = now.Add(-connectivityInterval / 2)
-	if next := c.contactNext(); !next.Equal(now.Add(connectivityInterval / 2)) {
+	c := &connectivity{roster: &roster{local: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}}
+	c.checkedAt = now.Add(-connectivityInterval / 2)
+	if next := c.Next(now); !next.Equal(now.Add(connectivityInterval / 2)) {
 		t.Errorf("looks again after %v", next.Sub(now))
 	}
-	c.contact.seen = now
-	if next := c.contactNext(); !next.IsZero() {
+	c.checkedAt = now
+	if next := c.Next(now); !next.IsZero() {
 		t.Errorf("looks again after %v, and has seen it", next.Sub(now))
 	}
 }

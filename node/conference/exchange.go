@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,57 +14,103 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
-// exchange is the media that this node and others that hold the room send each other: what it pulls, and what is pulled from it
-// (cascade/route). The conference's loop calls it.
+// exchange is the room's media between this node and the other holders: its subscriptions to remote sources, and theirs
+// to the sources here (cascade/route). The conference's loop calls it.
 type exchange struct {
-	self          identity.Name
-	room          string
-	mesh          Mesh
-	sfu           *sfu.Room
-	cast          cast
+	self identity.Name
+	room string
+	mesh Mesh
+	sfu  *sfu.Room
+	host exchangeHost
+
 	subscriptions *route.Pulls
 	serving       *route.Serving
 	routing       routing
-	wanted        map[room.SourceName][]int // heights of sources of other nodes
-	inbound       map[uint32]*hop           // subscriptions of this node
-	// upstream is read from the goroutines of links and legs: by source, the hops that feedback goes to.
-	upstream sync.Map
-	relays   map[identity.Name]*relay
-	captured *[]wire.Pull // collects the subscriptions at the node where somebody goes
+	wanted        map[room.SourceName][]int // the heights in which remote sources are wanted
+	inbound       map[uint32]*hop           // this node's subscriptions
+	// upstream maps a source to the hops that its feedback goes to. The goroutines of links and transports read it.
+	upstream  sync.Map
+	relays    map[identity.Name]*relay
+	lingering []lingeringSource
+	captured  *[]wire.Pull // set during captureSubscriptions
 }
 
-// cast is what an exchange knows of the room.
-type cast interface {
-	// served returns at which node a participant is, and its packet side when that is another one. Ok is false for nobody.
-	served(room.EndpointID) (node identity.Name, media *sfu.Remote, ok bool)
-	// occupied returns the nodes at which the room has participants.
-	occupied() []identity.Name
-	applySFU(time.Time, []sfu.Effect)
-	// later has the loop do something.
-	later(func())
-	// contain is deferred by the goroutines of links.
-	contain()
+// exchangeHost is what an exchange needs of its conference.
+type exchangeHost struct {
+	roster        *roster
+	occupiedNodes func() []identity.Name
+	applySFU      func(time.Time, []sfu.Effect)
+	post          func(task)
+	supervisor    *supervisor // contains panics on the goroutines of links
 }
 
-func newExchange(self identity.Name, name string, mesh Mesh, r *sfu.Room, c cast) *exchange {
+func newExchange(self identity.Name, name string, mesh Mesh, r *sfu.Room, host exchangeHost) *exchange {
 	serving := route.NewServing(self, name)
 	return &exchange{
-		self: self, room: name, mesh: mesh, sfu: r, cast: c,
+		self: self, room: name, mesh: mesh, sfu: r, host: host,
 		subscriptions: route.NewPulls(serving, mesh.NextSub), serving: serving,
 		routing: routing{planner: route.NewPlanner(self, name), plans: make(map[identity.Name][]route.Route)},
 		wanted:  make(map[room.SourceName][]int), inbound: make(map[uint32]*hop), relays: make(map[identity.Name]*relay),
 	}
 }
 
-// tick does what is due.
-func (x *exchange) tick(now time.Time) {
+// locate returns the node that serves a participant, and its SFU side if that is another node.
+func (x *exchange) locate(id room.EndpointID) (node identity.Name, media *sfu.Remote, ok bool) {
+	if x.host.roster.local[id] != nil {
+		return x.self, nil, true
+	}
+	if r := x.host.roster.remote[id]; r != nil {
+		return r.node, r.media, true
+	}
+	return "", nil, false
+}
+
+// receiving reports whether this node has subscriptions at other nodes.
+func (x *exchange) receiving() bool { return len(x.inbound) > 0 }
+
+// relaying reports whether this node is another node's relay or ingress.
+func (x *exchange) relaying() bool { return x.serving.Relaying() }
+
+// upstreamPaths returns the path of every subscribed source.
+func (x *exchange) upstreamPaths() []route.Upstream { return x.subscriptions.Upstreams() }
+
+func (x *exchange) Next(now time.Time) time.Time {
+	if x.receiving() {
+		return earliest(now.Add(inboundTickInterval), x.subscriptions.Next())
+	}
+	return x.subscriptions.Next()
+}
+
+func (x *exchange) Tick(now time.Time) {
 	x.applySubscriptions(x.subscriptions.Tick(now))
 	if !now.Before(x.routing.nextReroute) {
 		x.reroute(now)
 	}
 }
 
-// close ends everything. Subscribers are told: their link stays, so nothing else would make them look for another route.
+// handleFrame dispatches another node's frame about a subscription.
+func (x *exchange) handleFrame(now time.Time, from identity.Name, f wire.Frame) error {
+	switch f := f.(type) {
+	case wire.Subscribe:
+		return x.handleSubscribe(now, from, f)
+	case wire.Update:
+		x.applyServing(now, x.serving.Update(from, f))
+	case wire.Backup:
+		return x.handleBackup(from, f)
+	case wire.Routed:
+		return x.handleRouted(from, f)
+	case wire.Unsubscribe:
+		x.handleUnsubscribe(now, from, f)
+	case wire.Subscribed:
+		return x.handleSubscribed(now, from, f)
+	default:
+		return fmt.Errorf("frame %T is not for a room", f)
+	}
+	return nil
+}
+
+// close ends all subscriptions and notifies the subscribers: their link stays up, so nothing else would make them look
+// for another route.
 func (x *exchange) close(now time.Time) {
 	x.applySubscriptions(x.subscriptions.Close())
 	x.notifySubscribers(now, x.serving.Close(), nil)
@@ -75,10 +122,24 @@ func (x *exchange) close(now time.Time) {
 	}
 }
 
-// linkDown says that the link to a node is gone, and the subscriptions of both sides with it, except those in transit.
+// abandon is close after a panic. It calls none of the engines.
+func (x *exchange) abandon() {
+	for sub, h := range x.inbound {
+		x.mesh.Ignore(h.peer, sub)
+		x.mesh.Send(h.peer, wire.Unsubscribe{Room: x.room, Sub: sub})
+	}
+	for node, r := range x.relays {
+		for sub := range r.hops {
+			x.mesh.Refuse(node, sub)
+			x.mesh.Send(node, wire.Subscribed{Room: x.room, Sub: sub, Code: wire.CodeNoRoute})
+		}
+	}
+}
+
+// linkDown ends the subscriptions to and from a node whose link is gone, except those through a transit node.
 func (x *exchange) linkDown(now time.Time, node identity.Name) {
-	for sub, p := range x.inbound {
-		if p.peer == node && p.transit == "" {
+	for sub, h := range x.inbound {
+		if h.peer == node && h.transit == "" {
 			x.closeInbound(sub)
 		}
 	}
@@ -98,9 +159,9 @@ func (x *exchange) linkDown(now time.Time, node identity.Name) {
 	}
 }
 
-// setWanted says in which heights a source of another node is wanted here; none: not at all.
+// setWanted sets the heights in which a remote source is wanted here. No heights means not at all.
 func (x *exchange) setWanted(now time.Time, source room.SourceName, heights []int) {
-	node, media, _ := x.cast.served(source.Endpoint())
+	node, media, _ := x.locate(source.Endpoint())
 	if media == nil {
 		return
 	}
@@ -112,59 +173,39 @@ func (x *exchange) setWanted(now time.Time, source room.SourceName, heights []in
 	x.applySubscriptions(x.subscriptions.Want(now, source, node, heights))
 }
 
-// participantMoved says that another node serves a participant now.
+// participantMoved moves the subscriptions to a participant's sources to its new node.
 func (x *exchange) participantMoved(now time.Time, endpoint room.EndpointID, node identity.Name) {
 	for source, heights := range x.wanted {
 		if source.Endpoint() == endpoint {
 			x.applySubscriptions(x.subscriptions.Want(now, source, node, heights))
 		}
 	}
+	x.reroute(now)
 }
 
-// retainSources ends the pulling of sources that a participant has no more.
+// retainSources unsubscribes from the sources that a participant no longer has.
 func (x *exchange) retainSources(endpoint room.EndpointID, sources []room.Source) {
-	over := func(source room.SourceName) bool {
+	removed := func(source room.SourceName) bool {
 		return source.Endpoint() == endpoint && !slices.ContainsFunc(sources, func(s room.Source) bool { return s.Name == source })
 	}
 	for source := range x.wanted {
-		if over(source) {
+		if removed(source) {
 			delete(x.wanted, source)
-			x.applySubscriptions(x.subscriptions.Forget(source))
+			x.unsubscribe(source)
 		}
 	}
-	for _, p := range x.inbound { // those that were wanted a moment ago
-		if over(p.source) {
-			x.applySubscriptions(x.subscriptions.Forget(p.source))
+	for _, h := range x.inbound { // those that were wanted a moment ago
+		if removed(h.source) {
+			x.unsubscribe(h.source)
 		}
 	}
 }
 
-// release wants nothing more of a participant who comes here, and returns its sources that still flow.
-func (x *exchange) release(endpoint room.EndpointID) (flowing []room.SourceName) {
-	for _, p := range x.inbound {
-		if p.source.Endpoint() == endpoint {
-			x.subscriptions.Adopt(p.source)
-			flowing = append(flowing, p.source)
-		}
-	}
-	for source := range x.wanted {
-		if source.Endpoint() != endpoint {
-			continue
-		}
-		delete(x.wanted, source)
-		if !slices.Contains(flowing, source) { // it was refused, and would be asked for again and again
-			x.forget(source)
-		}
-	}
-	return flowing
-}
-
-// forget ends the pulling of a source.
-func (x *exchange) forget(source room.SourceName) {
+func (x *exchange) unsubscribe(source room.SourceName) {
 	x.applySubscriptions(x.subscriptions.Forget(source))
 }
 
-// applySubscriptions sends what the pulls want to be sent, and opens and closes the ways in.
+// applySubscriptions sends the frames of this node's subscriptions, and opens and closes their inbound hops.
 func (x *exchange) applySubscriptions(sends []route.Send) {
 	for _, s := range sends {
 		switch f := s.Frame.(type) {
@@ -172,9 +213,9 @@ func (x *exchange) applySubscriptions(sends []route.Send) {
 			if via := route.Of(f).Transit(); via != "" && x.mayForward(via) {
 				x.mesh.Prime(via, s.To)
 			}
-			if node, media, _ := x.cast.served(f.Source.Endpoint()); media != nil && x.inbound[f.Sub] == nil {
+			if node, media, _ := x.locate(f.Source.Endpoint()); media != nil && x.inbound[f.Sub] == nil {
 				x.openInbound(s.To, f, media)
-				if x.captured != nil && node == s.To { // it goes there with its participant
+				if x.captured != nil && node == s.To { // it travels with its participant
 					*x.captured = append(*x.captured, wire.Pull{Sub: f.Sub, Source: f.Source, Height: f.Height, Heights: f.Heights})
 					continue
 				}
@@ -205,13 +246,13 @@ func (x *exchange) openInbound(peer identity.Name, f wire.Subscribe, media *sfu.
 }
 
 func (x *exchange) closeInbound(sub uint32) {
-	p, ok := x.inbound[sub]
+	h, ok := x.inbound[sub]
 	if !ok {
 		return
 	}
 	delete(x.inbound, sub)
-	x.mesh.Ignore(p.peer, sub)
-	x.setUpstreams(p.source, slices.DeleteFunc(slices.Clone(x.upstreams(p.source)), func(h *hop) bool { return h == p }))
+	x.mesh.Ignore(h.peer, sub)
+	x.setUpstreams(h.source, slices.DeleteFunc(slices.Clone(x.upstreams(h.source)), func(other *hop) bool { return other == h }))
 }
 
 // upstreams returns the subscriptions of a source: two while its route changes. Only the old one has the older packets.
@@ -229,9 +270,9 @@ func (x *exchange) setUpstreams(source room.SourceName, hops []*hop) {
 	}
 }
 
-// handleSubscribed takes the answer to a subscription of this node.
+// handleSubscribed takes the reply to one of this node's subscriptions.
 func (x *exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Subscribed) error {
-	if p, ok := x.inbound[f.Sub]; ok && p.peer == from && f.Code != wire.CodeOK {
+	if h, ok := x.inbound[f.Sub]; ok && h.peer == from && f.Code != wire.CodeOK {
 		x.closeInbound(f.Sub)
 	}
 	sends, err := x.subscriptions.Answer(now, from, f)
@@ -239,10 +280,10 @@ func (x *exchange) handleSubscribed(now time.Time, from identity.Name, f wire.Su
 	return err
 }
 
-// feedback returns where the sfu's questions about sources of other nodes go.
+// feedback returns the destination of the SFU's RTCP feedback about remote sources.
 func (x *exchange) feedback() sfu.Upstream { return feedback{x} }
 
-// feedback takes what the sfu asks of sources of other nodes. It is called from any goroutine.
+// feedback sends RTCP feedback to the upstream nodes of a source. Any goroutine may call it.
 type feedback struct{ *exchange }
 
 func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte) {
@@ -251,7 +292,7 @@ func (f feedback) Feedback(source room.SourceName, encoding int, compound []byte
 	}
 }
 
-// mediaSink is where the packets of one subscription come in. It is called from a link's goroutine.
+// mediaSink takes the packets of one subscription. A link's goroutine calls it.
 type mediaSink struct {
 	*hop
 	x       *exchange
@@ -259,26 +300,27 @@ type mediaSink struct {
 	arrived atomic.Bool
 }
 
-// superseded reports whether a newer subscription delivers the source. What the older route sheds is then of no concern.
-func (i *mediaSink) superseded() bool {
-	hops := i.x.upstreams(i.source)
-	return slices.ContainsFunc(hops[slices.Index(hops, i.hop)+1:], func(h *hop) bool { return h.delivering.Load() })
+// superseded reports whether a newer subscription delivers the source. What the older route sheds no longer matters
+// then.
+func (s *mediaSink) superseded() bool {
+	hops := s.x.upstreams(s.source)
+	return slices.ContainsFunc(hops[slices.Index(hops, s.hop)+1:], func(h *hop) bool { return h.delivering.Load() })
 }
 
-func (i *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
+func (s *mediaSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	if len(packet) < 2 {
 		return
 	}
-	defer i.x.cast.contain()
-	i.delivering.Store(true)
-	if 192 <= packet[1] && packet[1] <= 223 { // RFC 5761 4
-		if !i.superseded() {
-			i.media.RTCP(i.source, encoding, packet, arrived)
+	defer s.x.host.supervisor.contain()
+	s.delivering.Store(true)
+	if 192 <= packet[1] && packet[1] <= 223 { // RTCP, by RFC 5761 section 4
+		if !s.superseded() {
+			s.media.RTCP(s.source, encoding, packet, arrived)
 		}
 		return
 	}
-	if !i.arrived.Load() && i.arrived.CompareAndSwap(false, true) {
-		i.x.cast.later(func() { i.x.subscriptions.Arrived(arrived, i.sub) })
+	if !s.arrived.Load() && s.arrived.CompareAndSwap(false, true) {
+		s.x.host.post(func(time.Time) { s.x.subscriptions.Arrived(arrived, s.sub) })
 	}
-	i.media.RTP(string(i.peer), i.source, encoding, packet, arrived)
+	s.media.RTP(string(s.peer), s.source, encoding, packet, arrived)
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
 
-// replayMargin and one RTT cover what is sent between a cut and its detection, also if only one direction is cut.
+// replayMargin plus one RTT covers the packets sent between a link failure and its detection, even if only one
+// direction fails.
 const replayMargin = 120 * time.Millisecond
 
 // hop is either end of a subscription: it sends over the direct link, through a transit node, or through the backup.
@@ -24,22 +25,22 @@ type hop struct {
 	peer       identity.Name
 	sub        uint32
 	source     room.SourceName
-	transit    identity.Name // carries everything, if set
-	delivering atomic.Bool   // the upstream has sent something
+	transit    identity.Name // if set, all packets go through this node
+	delivering atomic.Bool   // a packet has arrived from upstream
 
 	mu        sync.Mutex
 	backup    identity.Name
-	linkDown  bool // the direct link
-	barred    bool // a node on the hop may not carry the room any more
-	redundant bool // media takes the link and the backup
+	linkDown  bool // the direct link has failed
+	barred    bool // a node on the hop may no longer carry the room
+	redundant bool // media is sent on both the link and the backup
 	sent      replay.Buffer
 }
 
 // Through implements mesh.TransitSink.
-func (i *mediaSink) Through(via identity.Name) mesh.Sink { return i.admit(via, i) }
+func (s *mediaSink) Through(via identity.Name) mesh.Sink { return s.admit(via, s) }
 
 // Through implements mesh.TransitSink.
-func (o *feedbackSink) Through(via identity.Name) mesh.Sink { return o.admit(via, o) }
+func (s *feedbackSink) Through(via identity.Name) mesh.Sink { return s.admit(via, s) }
 
 func (h *hop) admit(via identity.Name, to mesh.Sink) mesh.Sink {
 	h.mu.Lock()
@@ -56,7 +57,7 @@ func (h *hop) arm(backup identity.Name) {
 	h.backup = backup
 }
 
-// disarm ends a backup through one node, unless it is the only way left.
+// disarm ends a backup through one node, unless it is the only path left.
 func (h *hop) disarm(backup identity.Name) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -65,7 +66,7 @@ func (h *hop) disarm(backup identity.Name) {
 	}
 }
 
-// broken reports whether packets have no way to the peer.
+// broken reports whether packets have no path to the peer.
 func (h *hop) broken() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,7 +79,8 @@ func (h *hop) setRedundant(on bool) {
 	h.redundant = on
 }
 
-// setLink takes the state of the direct link. When it fails, the backup gets what the link may have lost.
+// setLink records the state of the direct link. When the link fails, the packets that it may have lost are replayed on
+// the backup.
 func (h *hop) setLink(now time.Time, up bool, rtt time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -92,7 +94,7 @@ func (h *hop) setLink(now time.Time, up bool, rtt time.Duration) {
 	}
 }
 
-// via returns the node that packets go through, "" for the direct link. The lock is held.
+// via returns the node that packets go through, or "" for the direct link. The caller holds the lock.
 func (h *hop) via() identity.Name {
 	if h.transit == "" && h.linkDown {
 		return h.backup

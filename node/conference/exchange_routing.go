@@ -10,12 +10,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 )
 
 const (
-	// rerouteInterval is how often routes follow link quality and the holders. A link that fails is acted on at once.
+	// rerouteInterval is how often routes are adapted to link quality and the holders. A link failure is handled at
+	// once.
 	rerouteInterval = 500 * time.Millisecond
-	// handOffTimeout is how long a room without participants goes on relaying while its subscribers move elsewhere.
+	// handOffTimeout is how long a room without participants keeps relaying while its subscribers find other routes.
 	handOffTimeout = 5 * time.Second
 )
 
@@ -23,26 +25,12 @@ const (
 type routing struct {
 	planner     *route.Planner
 	plans       map[identity.Name][]route.Route // by origin, since the last reroute
-	nextReroute time.Time                       // of the next reroute
+	nextReroute time.Time
 	speaker     room.EndpointID
-	emptySince  time.Time // since when this node has no participants
+	emptySince  time.Time // since when this node has had no participants
 }
 
 func (r *routing) invalidate() { r.nextReroute = time.Time{} }
-
-// occupied implements cast.
-func (c *Conference) occupied() []identity.Name {
-	var nodes []identity.Name
-	if len(c.byEndpoint) > 0 {
-		nodes = append(nodes, c.self)
-	}
-	for id, r := range c.remotes {
-		if c.contact.orphans[id].IsZero() && !slices.Contains(nodes, r.node) {
-			nodes = append(nodes, r.node)
-		}
-	}
-	return nodes
-}
 
 // routes returns the routes from an origin, the preferred one first.
 func (x *exchange) routes(origin identity.Name) []route.Route {
@@ -51,7 +39,7 @@ func (x *exchange) routes(origin identity.Name) []route.Route {
 	}
 	routes, planned := x.routing.plans[origin]
 	if !planned {
-		holders := x.cast.occupied()
+		holders := x.host.occupiedNodes()
 		x.mesh.Plan(x.room, func(n route.Network) {
 			n.Holders = holders
 			routes = x.routing.planner.Routes(time.Now(), n, origin)
@@ -61,9 +49,9 @@ func (x *exchange) routes(origin identity.Name) []route.Route {
 	return routes
 }
 
-// reroute brings subscriptions and their backups in line with the links.
+// reroute adapts the subscriptions and their backups to the links.
 func (x *exchange) reroute(now time.Time) {
-	holders := x.cast.occupied()
+	holders := x.host.occupiedNodes()
 	clear(x.routing.plans)
 	x.routing.planner.Retain(holders)
 	x.watchLinks(now)
@@ -96,10 +84,10 @@ func (x *exchange) armBackups(holders []identity.Name) {
 		path, downstream []identity.Name
 		current, via     identity.Name
 	}
-	var made []choice // most sources of an origin get the same answer
+	var cache []choice // most sources of an origin get the same answer
 	x.applySubscriptions(x.subscriptions.Arm(func(source room.SourceName, path []identity.Name, current identity.Name) identity.Name {
 		c := choice{path: path, downstream: x.serving.Subscribers(source), current: current}
-		for _, o := range made {
+		for _, o := range cache {
 			if o.current == current && slices.Equal(o.path, path) && slices.Equal(o.downstream, c.downstream) {
 				return o.via
 			}
@@ -108,19 +96,19 @@ func (x *exchange) armBackups(holders []identity.Name) {
 			n.Holders = holders
 			c.via = n.Backup(path, c.downstream, current)
 		})
-		made = append(made, c)
+		cache = append(cache, c)
 		return c.via
 	}))
 }
 
-// handleBackup takes the backup that a peer names for its subscription.
+// handleBackup takes the backup node that a peer names for its subscription.
 func (x *exchange) handleBackup(from identity.Name, f wire.Backup) error {
 	if f.Via == from || f.Via == x.self {
 		return fmt.Errorf("arm subscription %d of %s: the backup is one of its ends", f.Sub, from)
 	}
 	r := x.relays[from]
 	if r == nil || r.hops[f.Sub] == nil {
-		return nil // ended meanwhile
+		return nil // the subscription has ended
 	}
 	if !x.mayForward(f.Via) {
 		f.Via = ""
@@ -143,19 +131,20 @@ func (x *exchange) disarmBackups(endpoint room.EndpointID, origin identity.Name)
 	}
 }
 
-// mayForward reports whether the room may pass through a node that a subscriber names, which may know other rules.
+// mayForward reports whether the room may pass through a node that a subscriber names. The subscriber may know other
+// binding rules.
 func (x *exchange) mayForward(via identity.Name) (allowed bool) {
 	x.mesh.Plan(x.room, func(n route.Network) { allowed = !n.Node(via).Barred })
 	return allowed
 }
 
-// handleRouted takes the path of a subscription at an ingress. The backup must stay off that path.
+// handleRouted takes the path of a subscription at an ingress. The backup must avoid that path.
 func (x *exchange) handleRouted(from identity.Name, f wire.Routed) error {
 	x.routing.invalidate()
 	return x.subscriptions.Routed(from, f)
 }
 
-// setSpeaker has the dominant speaker's audio sent through the backups too.
+// setSpeaker sends the dominant speaker's audio redundantly, through the backups too.
 func (x *exchange) setSpeaker(speaker room.EndpointID) {
 	x.routing.speaker = speaker
 	for _, r := range x.relays {
@@ -169,8 +158,8 @@ func (r *routing) redundant(source room.SourceName) bool {
 	return source.Kind() == room.Audio && source.Endpoint() == r.speaker
 }
 
-// prepareReversal prepares a subscription at a peer that gets the source from here. If this node receives nothing any more,
-// the peer loses nothing by being dropped, and can then accept at once.
+// prepareReversal precedes a subscription at a peer that itself gets the source from this node. If this node no longer
+// receives the source, the peer loses nothing by being dropped, and can then accept at once.
 func (x *exchange) prepareReversal(peer identity.Name, source room.SourceName) {
 	if _, serves := x.serving.Sub(peer, source); !serves {
 		return
@@ -216,5 +205,24 @@ func (x *exchange) handingOff(now time.Time, empty bool) bool {
 	if x.routing.emptySince.IsZero() {
 		x.routing.emptySince = now
 	}
-	return len(x.inbound) > 0 && x.serving.Relaying() && now.Sub(x.routing.emptySince) < handOffTimeout
+	return x.receiving() && x.relaying() && now.Sub(x.routing.emptySince) < handOffTimeout
+}
+
+// confine silences the subscriptions that leave the room's area. Routing keeps a subscription until it has a better one,
+// and the frame that would end it may have no permitted path.
+func (x *exchange) confine(area binding.Area) {
+	confine := func(hops map[uint32]*hop) {
+		for _, h := range hops {
+			h.mu.Lock()
+			h.barred = !area.Has(x.self) || !area.Has(h.peer) || h.transit != "" && !area.Has(h.transit)
+			if h.barred || !area.Has(h.backup) {
+				h.backup = ""
+			}
+			h.mu.Unlock()
+		}
+	}
+	confine(x.inbound)
+	for _, r := range x.relays {
+		confine(r.hops)
+	}
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
-// relay is another node that sources are sent to.
+// relay is another node that subscribes to sources here.
 type relay struct {
 	node     identity.Name
 	media    *sfu.Relay
-	bySource sync.Map // source to the hop of the node's subscription
-	hops     map[uint32]*hop
+	bySource sync.Map        // the active hop of each source; read on the packet path
+	hops     map[uint32]*hop // by subscription ID
 
 	allocatedAt time.Time // when the room last asked for its share of the link
 }
@@ -30,19 +30,19 @@ func (r *relay) Send(source room.SourceName, encoding int, class sfu.Class, pack
 	}
 }
 
-// feedbackSink takes the feedback about one subscription of another node.
+// feedbackSink takes the RTCP feedback for one subscription of another node.
 type feedbackSink struct {
 	*hop
-	relay *relay
-	cast  cast
+	relay      *relay
+	supervisor *supervisor
 }
 
-func (o *feedbackSink) Packet(encoding int, packet []byte, arrived time.Time) {
-	defer o.cast.contain()
-	o.relay.media.Feedback(o.source, encoding, packet, arrived)
+func (s *feedbackSink) Packet(encoding int, packet []byte, arrived time.Time) {
+	defer s.supervisor.contain()
+	s.relay.media.Feedback(s.source, encoding, packet, arrived)
 }
 
-// handleSubscribe answers a node that wants a source.
+// handleSubscribe answers another node's subscription.
 func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Subscribe) error {
 	transit := route.Of(f).Transit()
 	if transit != "" {
@@ -55,7 +55,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 	}
 	answer, changes, err := x.serving.Subscribe(now, from, f, x.origin, x.subscriptions.Admit)
 	if route.Of(f).Via == x.self {
-		x.routing.invalidate() // the node's own route and backup depend on whom it serves
+		x.routing.invalidate() // this node's own route and backup depend on its subscribers
 	}
 	if err == nil && answer.Code == wire.CodeOK {
 		r := x.relays[from]
@@ -66,10 +66,10 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 			r.media.SetCarrierRetransmits(x.mesh.PeerVersion(from) >= repairVersion)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
-		if r.hops[f.Sub] == nil { // else the peer renews it
+		if r.hops[f.Sub] == nil { // otherwise this is a renewal
 			h := &hop{mesh: x.mesh, peer: from, sub: f.Sub, source: f.Source, transit: transit, redundant: x.routing.redundant(f.Source)}
 			r.hops[f.Sub] = h
-			x.mesh.Serve(from, f.Sub, &feedbackSink{h, r, x.cast})
+			x.mesh.Serve(from, f.Sub, &feedbackSink{h, r, x.host.supervisor})
 		}
 	}
 	x.mesh.Send(from, answer)
@@ -77,15 +77,10 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 	return err
 }
 
-// origin returns at which node a source begins.
+// origin returns the node that serves a source's participant.
 func (x *exchange) origin(s room.SourceName) (identity.Name, bool) {
-	node, _, ok := x.cast.served(s.Endpoint())
+	node, _, ok := x.locate(s.Endpoint())
 	return node, ok
-}
-
-// handleUpdate takes other heights for a subscription of another node.
-func (x *exchange) handleUpdate(now time.Time, from identity.Name, f wire.Update) {
-	x.applyServing(now, x.serving.Update(from, f))
 }
 
 func (x *exchange) handleUnsubscribe(now time.Time, from identity.Name, f wire.Unsubscribe) {
@@ -93,7 +88,7 @@ func (x *exchange) handleUnsubscribe(now time.Time, from identity.Name, f wire.U
 	x.applyServing(now, x.serving.Unsubscribe(from, f))
 }
 
-// closeOutbound ends what belongs to a subscription of another node but the packets.
+// closeOutbound removes the hop of another node's subscription. It does not stop the SFU's forwarding.
 func (x *exchange) closeOutbound(node identity.Name, sub uint32) {
 	r := x.relays[node]
 	if r == nil {
@@ -117,9 +112,9 @@ func (x *exchange) applyServing(now time.Time, changes []route.Pull) {
 			r.bySource.Delete(p.Source)
 		}
 		if p.Single {
-			x.cast.applySFU(now, x.sfu.SubscribeSingleEncoding(now, string(p.Node), p.Source, p.Heights[0]))
+			x.host.applySFU(now, x.sfu.SubscribeSingleEncoding(now, string(p.Node), p.Source, p.Heights[0]))
 		} else {
-			x.cast.applySFU(now, x.sfu.Subscribe(now, string(p.Node), p.Source, p.Heights))
+			x.host.applySFU(now, x.sfu.Subscribe(now, string(p.Node), p.Source, p.Heights))
 		}
 	}
 }
@@ -133,5 +128,11 @@ func (x *exchange) dropRelay(now time.Time, node identity.Name) {
 	for sub := range r.hops {
 		x.mesh.Refuse(node, sub)
 	}
-	x.cast.applySFU(now, x.sfu.LeaveRelay(now, string(node)))
+	x.host.applySFU(now, x.sfu.LeaveRelay(now, string(node)))
+}
+
+func (x *exchange) updateRTTs() {
+	for _, r := range x.relays {
+		r.media.SetRTT(x.mesh.RTT(r.node))
+	}
 }

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// shedInterval is below tick, so that no tick skips it.
+	// shedInterval is shorter than tickInterval, so that no tick skips it.
 	shedInterval = tickInterval - inboundTickInterval/2
-	// repairVersion is the first wire version whose carrier retransmits.
+	// repairVersion is the first wire version whose links retransmit lost packets.
 	repairVersion = 5
 )
 
@@ -21,30 +21,30 @@ func (x *exchange) shed(now time.Time) {
 			continue
 		}
 		r.allocatedAt = now
-		x.cast.applySFU(now, x.sfu.Grant(now, r.media, x.allocate(now, r)))
+		x.host.applySFU(now, x.sfu.Grant(now, r.media, x.allocate(now, r)))
 	}
 }
 
-// allocate returns the room's steps for a node, none while no link to it is limited.
+// allocate returns the room's steps for a node, or none if no link on the way to it is congested.
 func (x *exchange) allocate(now time.Time, r *relay) []shed.Step {
 	next, share := r.nextHop(), x.room
-	budget, first := x.mesh.Budget(next)
-	second := false
+	budget, firstLimited := x.mesh.Budget(next)
+	secondLimited := false
 	if next != r.node {
 		share += " " + string(r.node) // the room may send to the transit node too
-		second = x.mesh.LimitedVia(now, next, r.node)
+		secondLimited = x.mesh.LimitedVia(now, next, r.node)
 	}
-	if !first && !second {
+	if !firstLimited && !secondLimited {
 		return nil
 	}
 	steps := x.sfu.Demand(now, r.media)
 	var denied []shed.Step
-	if second { // what the second link sheds takes no share of the first
+	if secondLimited { // steps that the second link sheds take no share of the first
 		x.mesh.AllocateVia(now, next, r.node, x.room, steps)
 		denied = slices.DeleteFunc(slices.Clone(steps), func(s shed.Step) bool { return s.Granted })
 		steps = slices.DeleteFunc(steps, func(s shed.Step) bool { return !s.Granted })
 	}
-	if first {
+	if firstLimited {
 		x.mesh.Allocate(now, next, budget, share, steps)
 	}
 	return append(steps, denied...)

@@ -5,89 +5,75 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// applySFU tells the participants what the sfu decided and then lets media flow to what they were told of.
-func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
-	if len(effects) == 0 {
-		return
-	}
-	signals := make(map[room.EndpointID]*sourceUpdate)
-	var reorders []sfu.Reorder
-	for _, e := range effects {
-		switch e := e.(type) {
-		case sfu.VideoMap:
-			c.tell(e.To, videoMap(e))
-		case sfu.AudioMap:
-			c.tell(e.To, audioMap(e))
-		case sfu.Forwarded:
-			c.tell(e.To, bridge.ForwardedSources{Sources: e.Sources})
-		case sfu.DownlinkStatus:
-			c.tell(e.To, connectionStats(e))
-		case sfu.SenderConstraints:
-			c.tell(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
-		case sfu.UpstreamSubscription:
-			c.exchange.setWanted(now, e.Source, e.Heights)
-		case sfu.Speaking:
-			c.announceSpeaking(e.Sources)
-		case sfu.Dominant:
-			c.dominant(e)
-			c.exchange.setSpeaker(e.Endpoint)
-			c.tellOthers(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
-		case sfu.Announce:
-			s := collect(signals, e.To)
-			s.added = append(s.added, signalled(e.Source, e.SSRC, e.RTX))
-		case sfu.Withdraw:
-			s := collect(signals, e.To)
-			s.added = slices.DeleteFunc(s.added, func(a focus.SignalledSource) bool { return a.SSRC == e.SSRC }) // removals go first
-			s.removed = append(s.removed, signalled(e.Source, e.SSRC, e.RTX))
-		case sfu.Reorder:
-			reorders = append(reorders, e)
+// forwarding drives the SFU: it passes on what the local receivers want, and runs the SFU's timers.
+type forwarding struct {
+	sfu     *sfu.Room
+	roster  *roster
+	effects effectSink
+}
+
+func (f *forwarding) Next(now time.Time) time.Time {
+	for _, p := range f.roster.local {
+		if p.transport != nil {
+			return now.Add(tickInterval)
 		}
 	}
-	for to, s := range signals {
-		if p := c.byEndpoint[to]; p != nil {
-			c.applyFocus(now, p, p.focus.Signal(now, s.added, s.removed))
-		}
+	return time.Time{}
+}
+
+func (f *forwarding) Tick(now time.Time) {
+	for _, r := range f.roster.remote {
+		r.media.Tick(now)
 	}
-	c.sfu.Open(now)
-	for _, e := range reorders {
-		c.reorder(now, e)
+	f.effects.applySFU(now, f.sfu.Tick(now))
+}
+
+// subscribeVideo gives the SFU p's video constraints.
+func (f *forwarding) subscribeVideo(now time.Time, p *participant) {
+	f.effects.applySFU(now, f.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
+}
+
+// subscribeAudio gives the SFU p's audio subscription, if p has sent one.
+func (f *forwarding) subscribeAudio(now time.Time, p *participant) {
+	if m := p.preferences.audio; m != nil {
+		f.effects.applySFU(now, f.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: !m.All, Include: m.Include, Exclude: m.Exclude}))
 	}
 }
 
-// restoreSignalled goes on with the SSRCs that an arrival in plain signalling mode was told of. After a crash its record may be older than
-// what the client knows, so they are replaced.
-func (c *Conference) restoreSignalled(now time.Time, p *participant, a Arrival) {
-	if p.focus.Rewriting() {
-		return
-	}
-	var told []focus.SignalledSource
-	for _, s := range a.Participant.Forwarding.Slots {
-		if s.Source != "" {
-			told = append(told, signalled(room.Source{Name: s.Source}, s.SSRC, s.RTX))
+// resendState sends the current forwarding state on p's new bridge channel. A client that reconnects keeps its state,
+// but may have missed messages.
+func (f *forwarding) resendState(now time.Time, p *participant) {
+	f.effects.applySFU(now, slices.DeleteFunc(f.sfu.Describe(p.endpoint), func(e sfu.Effect) bool {
+		d, isDominant := e.(sfu.Dominant)
+		if isDominant { // only p needs it
+			p.channel.Send(bridge.DominantSpeakerEndpointChangeEvent{Dominant: d.Endpoint, Previous: d.Previous})
 		}
-	}
-	p.focus.ImportSignalled(told)
-	if a.AfterCrash {
-		c.applySFU(now, c.sfu.Reannounce(now, p.endpoint))
-	}
+		return isDominant
+	}))
 }
 
-// sourceUpdate is what one participant in plain signalling mode is told at once.
+// sourceUpdates collects the source changes of one batch of effects for each participant in plain signalling mode.
+type sourceUpdates map[room.EndpointID]sourceUpdate
+
 type sourceUpdate struct{ added, removed []focus.SignalledSource }
 
-func collect(signals map[room.EndpointID]*sourceUpdate, to room.EndpointID) *sourceUpdate {
-	s := signals[to]
-	if s == nil {
-		s = &sourceUpdate{}
-		signals[to] = s
-	}
-	return s
+func (all sourceUpdates) add(to room.EndpointID, s focus.SignalledSource) {
+	u := all[to]
+	u.added = append(u.added, s)
+	all[to] = u
+}
+
+// remove also cancels an earlier add of the SSRC, because removals are signalled first.
+func (all sourceUpdates) remove(to room.EndpointID, s focus.SignalledSource) {
+	u := all[to]
+	u.added = slices.DeleteFunc(u.added, func(a focus.SignalledSource) bool { return a.SSRC == s.SSRC })
+	u.removed = append(u.removed, s)
+	all[to] = u
 }
 
 func signalled(s room.Source, ssrc, rtx uint32) focus.SignalledSource {
@@ -110,8 +96,8 @@ func audioMap(e sfu.AudioMap) bridge.AudioSourcesMap {
 	return m
 }
 
-// unlimitedBitrate is told of a line that has shown none, in bits a second: as much as Videobridge ever estimates. Clients take a small value for a
-// weak line.
+// unlimitedBitrate, in bits per second, is reported for a downlink that has shown no limit. It is Videobridge's maximum
+// bandwidth estimate; clients take a small value for a poor connection.
 const unlimitedBitrate = 20_000_000
 
 func connectionStats(e sfu.DownlinkStatus) bridge.ConnectionStats {
@@ -120,14 +106,4 @@ func connectionStats(e sfu.DownlinkStatus) bridge.ConnectionStats {
 		m.EstimatedDownlinkBandwidth = unlimitedBitrate
 	}
 	return m
-}
-
-// dominant makes what this node hears the room's word, when it is the sequencer.
-func (c *Conference) dominant(e sfu.Dominant) {
-	if c.replica.Sequencer() != c.self {
-		return
-	}
-	for _, node := range c.others {
-		c.mesh.Send(node, wire.Dominant{Room: c.jid, Endpoint: e.Endpoint, Previous: e.Previous})
-	}
 }

@@ -7,29 +7,44 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// maxHistoryPeers is how many of the other nodes are asked what was said before this one opened the room.
+// maxHistoryPeers is how many other nodes are asked for the chat history.
 const maxHistoryPeers = 2
 
-// recollect asks nodes that hold the room what was said there, while the room is new here. It goes ahead of what the replicas tell each
-// other, so that the answer is here when the room opens.
-func (c *Conference) recollect() {
-	for _, node := range c.others {
-		if c.opening.entered.IsZero() || len(c.recollects) == maxHistoryPeers {
+// history fetches the chat messages that were sent before this node opened the room.
+type history struct {
+	*env
+	muc     *muc.Room
+	effects effectSink
+	peers   *peers
+	opening interface{ isRecent() bool }
+
+	asked []identity.Name
+}
+
+// request asks other holders for the history while the conference is new. The request precedes the replica's messages,
+// so that the reply is here when the room opens.
+func (h *history) request() {
+	for _, node := range h.peers.holders {
+		if !h.opening.isRecent() || len(h.asked) == maxHistoryPeers {
 			return
 		}
-		if !slices.Contains(c.recollects, node) && c.mesh.Send(node, wire.History{Room: c.jid}) {
-			c.recollects = append(c.recollects, node)
+		if !slices.Contains(h.asked, node) && h.peers.send(node, wire.History{Room: h.jid}) {
+			h.asked = append(h.asked, node)
 		}
 	}
 }
 
-// remembered takes what another node knows of the chat.
-func (c *Conference) remembered(now time.Time, from identity.Name, f wire.Remembered) error {
-	if !slices.Contains(c.recollects, from) {
-		return fmt.Errorf("%s tells what was said, and nobody asked", from)
+func (h *history) handleRequest(from identity.Name) {
+	h.peers.send(from, wire.Remembered{Room: h.jid, Past: h.muc.History()})
+}
+
+func (h *history) handleReply(now time.Time, from identity.Name, f wire.Remembered) error {
+	if !slices.Contains(h.asked, from) {
+		return fmt.Errorf("%s sent unrequested chat history", from)
 	}
-	c.applyMUC(now, c.muc.Remember(now, f.Past))
+	h.effects.applyMUC(now, h.muc.Remember(now, f.Past))
 	return nil
 }

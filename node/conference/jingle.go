@@ -1,226 +1,266 @@
 package conference
 
 import (
-	"sync/atomic"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Transport is the media transport of one participant.
-type Transport interface {
-	sfu.Egress
-	SetRemote(ufrag, pwd, fingerprint string) error
-	// Hold keeps what the client sends from now on for whoever goes on with the leg.
-	Hold()
-	Export() (session.Media, error)
-	// Snapshot is Export while the leg goes on.
-	Snapshot() (session.Media, error)
-	// Connected reports whether media flows: only then is there anything to export.
-	Connected() bool
-	// LastReceived returns when the last packet of the client came, STUN included, the zero time while none is expected.
-	LastReceived() time.Time
-	// Close ends the leg and tells the client, Abandon does not tell it: another node has its media.
-	Close()
-	Abandon()
+// reinviteDelay is the time between a transport's closing and the next invitation: a client that leaves may close its
+// media first.
+const reinviteDelay = 2 * time.Second
+
+// jingle drives the Jingle sessions of the local participants, and opens and closes their transports.
+type jingle struct {
+	*env
+	sfu           *sfu.Room
+	roster        *roster
+	effects       effectSink
+	peers         *peers
+	channelAccess *channelAccess
+	counters      *mediaCounters
+	supervisor    *supervisor
+	post          func(task)
+	headcount     interface{ update(time.Time) }
+	sources       interface {
+		set(now time.Time, p *participant, signalled []room.Source)
+	}
+	forwarding interface{ subscribeAudio(time.Time, *participant) }
+	state      interface{ publish(time.Time, *participant) }
 }
 
-// TransportReceiver is who a leg delivers to. Its calls come from the edge's goroutines.
-type TransportReceiver interface {
-	Connected()
-	RTP(packet []byte, arrived time.Time) (more bool)
-	Flush()
-	RTCP(compound []byte, arrived time.Time)
-	Tick(now time.Time)
-	Closed(reason error)
-	// SocketURL is scheme and host of the address that the client came by. It may be asked while the leg is opened.
-	SocketURL() string
+func (j *jingle) Next(time.Time) time.Time {
+	return j.roster.earliestOf(func(p *participant) time.Time { return earliest(p.focus.Next(), p.inviteAt) })
 }
 
-// receiver stands between a leg and the sfu: packets go straight through, events become letters.
-type receiver struct {
-	*sfu.Participant
-	c                *Conference
-	p                *participant
-	everConnected    atomic.Bool  // its media has been connected
-	iceFailureLogged bool         // the client said that ICE failed
-	offeredAt        time.Time    // when the client was invited
-	counted          sfu.Counters // what is in the metrics already
+// Tick runs the sessions' timeouts and sends the postponed invitations.
+func (j *jingle) Tick(now time.Time) {
+	invitationDue := false
+	for _, p := range j.roster.local {
+		j.applyFocus(now, p, p.focus.Tick(now))
+		if !isDue(p.inviteAt, now) {
+			continue
+		}
+		p.inviteAt, invitationDue = time.Time{}, true
+		// A closed transport is a failure only now that the participant has stayed, and its device is not asleep.
+		if p.closedMedia != nil && !p.isSuspended() {
+			j.fail(p, p.closedMedia.failure())
+		}
+		p.closedMedia = nil
+	}
+	if invitationDue {
+		j.headcount.update(now)
+	}
 }
 
-func (r *receiver) Connected() {
-	now := time.Now()
-	r.everConnected.Store(true)
-	r.stands(now)
-	r.Participant.Connected(now)
+// discoverFeatures learns p's features from the entity capabilities in its presence, or asks the client for them.
+func (j *jingle) discoverFeatures(now time.Time, p *participant, presence *stanza.Element) {
+	j.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
 }
 
-func (r *receiver) SocketURL() string { return r.p.session.SocketURL() }
-
-func (r *receiver) Closed(reason error) {
-	r.c.mailbox.add(func(c *Conference, now time.Time) { c.legClosed(now, r, reason) })
+func (j *jingle) handleIQ(now time.Time, e muc.FocusIQ) {
+	if p := j.roster.byJID[e.From.JID]; p != nil && e.IQ.Local == "iq" {
+		j.applyFocus(now, p, p.focus.HandleIQ(now, e.IQ))
+	}
 }
 
-// invite offers p a media session when it is ready for one and has none.
-func (c *Conference) invite(now time.Time, p *participant) {
+// handleRemoteMute mutes a local participant for a moderator at another node.
+func (j *jingle) handleRemoteMute(now time.Time, f wire.Order) {
+	if target := j.roster.local[f.Target]; target != nil {
+		j.applyFocus(now, target, target.focus.Mute(f.Kind, f.Desktop, string(f.Actor)))
+	}
+}
+
+// signalSources sends source-add and source-remove to participants in plain signalling mode.
+func (j *jingle) signalSources(now time.Time, updates sourceUpdates) {
+	for to, u := range updates {
+		if p := j.roster.local[to]; p != nil {
+			j.applyFocus(now, p, p.focus.Signal(now, u.added, u.removed))
+		}
+	}
+}
+
+// invite offers p a media session if it is ready for one and has none.
+func (j *jingle) invite(now time.Time, p *participant) {
 	p.inviteAt = time.Time{}
-	if !p.featuresKnown || p.ended || p.transport != nil || !p.suspendedAt.IsZero() {
+	if !p.featuresKnown || p.ended || p.transport != nil || p.isSuspended() {
 		return
 	}
 	if now.Before(p.leaveDeadline) {
 		p.inviteAt = p.leaveDeadline
 		return
 	}
-	if p.inviteAt = p.reserveInvitation(now); !p.inviteAt.IsZero() {
+	p.inviteAt = p.reserveInvitation(now)
+	if !p.inviteAt.IsZero() {
 		return
 	}
 	p.onAnswer = nil
-	r := &receiver{c: c, p: p, offeredAt: now}
-	leg, transport, err := c.rooms.cfg.Media.Open(r)
+	r := j.newReceiver(p)
+	r.offeredAt = now
+	transport, offer, err := j.cfg.Media.Open(r)
 	if err != nil {
-		c.log.Error("open leg", "participant", p.endpoint, "error", err)
+		j.log.Error("open transport", "participant", p.endpoint, "error", err)
 		return
 	}
-	p.transport, p.media = leg, r
+	p.transport, p.media = transport, r
 	if p.focus.Rewriting() {
-		r.Participant = c.sfu.Join(now, p.endpoint, leg)
+		r.Participant = j.sfu.Join(now, p.endpoint, transport)
 	} else {
-		r.Participant = c.sfu.JoinPlain(now, p.endpoint, leg)
-		// It has no say before its bridge channel opens, which is when it says what it wants.
+		// The client states its constraints only once its bridge channel is open.
+		r.Participant = j.sfu.JoinPlain(now, p.endpoint, transport)
 	}
-	transport.AudioSSRC, transport.VideoSSRC = r.ReportSSRCs()
-	transport.WebSocket, transport.BridgePwd = c.channelURL(p, p.session.SocketURL(), c.rooms.cfg.Node), p.channelPassword
-	transport.BridgeSession = randomHex(8)
-	transport.Region = c.rooms.cfg.Region
-	c.doors.grant(p.endpoint, p.channelPassword)
-	c.applyFocus(now, p, p.focus.Invite(now, transport))
-	c.subscribeAudio(now, p)
+	offer.AudioSSRC, offer.VideoSSRC = r.ReportSSRCs()
+	offer.WebSocket, offer.BridgePwd = j.channelURL(p, p.session.SocketURL(), j.self), p.channelPassword
+	offer.BridgeSession = randomHex(8)
+	offer.Region = j.cfg.Region
+	j.channelAccess.grant(p.endpoint, p.channelPassword)
+	j.applyFocus(now, p, p.focus.Invite(now, offer))
+	j.forwarding.subscribeAudio(now, p)
 }
 
-// channelURL returns where p opens its bridge channel with a node.
-func (c *Conference) channelURL(p *participant, base, node string) string {
-	return base + bridge.Prefix + node + "/" + c.id + "/" + string(p.endpoint) + "?pwd=" + p.channelPassword
+// newReceiver returns the receiver for a new transport of p. The caller sets its SFU participant.
+func (j *jingle) newReceiver(p *participant) *receiver {
+	r := &receiver{p: p, supervisor: j.supervisor, counters: j.counters, connectTimes: j.cfg.ConnectTimes}
+	r.onClosed = func(reason error) { j.post(func(now time.Time) { j.transportClosed(now, r, reason) }) }
+	return r
 }
 
-// endMedia terminates p's Jingle session, if there is one, and closes what belonged to it.
-func (c *Conference) endMedia(now time.Time, p *participant, reason string) {
+// channelURL returns the URL of p's bridge channel at a node.
+func (j *jingle) channelURL(p *participant, base string, node identity.Name) string {
+	return base + bridge.Prefix + string(node) + "/" + j.id + "/" + string(p.endpoint) + "?pwd=" + p.channelPassword
+}
+
+// terminate ends p's Jingle session, if it has one, and closes its media.
+func (j *jingle) terminate(now time.Time, p *participant, reason string) {
 	if p.transport == nil {
 		return
 	}
-	c.applyFocus(now, p, p.focus.Terminate(now, reason))
-	c.closeMedia(now, p)
+	j.applyFocus(now, p, p.focus.Terminate(now, reason))
+	j.closeMedia(now, p)
 }
 
-func (c *Conference) closeMedia(now time.Time, p *participant) {
-	p.onAnswer, p.leaveDeadline = nil, time.Time{} // the session that it was asked about is over
+// restartMedia replaces a session that no longer reaches its client.
+func (j *jingle) restartMedia(now time.Time, p *participant) {
+	j.terminate(now, p, "connectivity-error")
+	j.headcount.update(now)
+}
+
+// closeMedia closes p's transport and bridge channel and removes its sources, without signalling to p.
+func (j *jingle) closeMedia(now time.Time, p *participant) {
+	p.onAnswer, p.leaveDeadline = nil, time.Time{} // both refer to the session that ends here
 	p.channelDeadline = time.Time{}
 	if p.transport == nil {
 		return
 	}
-	c.doors.revoke(p.endpoint)
+	j.channelAccess.revoke(p.endpoint)
 	if p.channel != nil {
 		p.channel.Close(bridge.StatusGoingAway, "the session ended")
 		p.channel = nil
 	}
 	defer p.transport.Close()
 	p.transport, p.media, p.earlyTypes = nil, nil, nil
-	c.applySFU(now, c.sfu.Leave(now, p.endpoint))
+	j.effects.applySFU(now, j.sfu.Leave(now, p.endpoint))
 	if len(p.sources) > 0 {
 		p.sources = nil
-		c.publish(now, p)
+		j.state.publish(now, p)
 	}
 }
 
-// reinviteDelay is how long a new session waits when a leg has closed: a client that leaves may close its media first.
-const reinviteDelay = 2 * time.Second
-
-// legClosed replaces a leg that died under a participant who is still there.
-func (c *Conference) legClosed(now time.Time, r *receiver, reason error) {
+// transportClosed schedules a new session for a participant whose transport failed.
+func (j *jingle) transportClosed(now time.Time, r *receiver, reason error) {
 	p := r.p
 	if p.media != r {
 		return
 	}
-	c.log.Info("leg closed", "participant", p.endpoint, "reason", reason)
+	j.log.Info("transport closed", "participant", p.endpoint, "reason", reason)
 	p.closedMedia = r
-	c.endMedia(now, p, "connectivity-error")
+	j.terminate(now, p, "connectivity-error")
 	p.inviteAt = now.Add(reinviteDelay)
 }
 
-func (c *Conference) applyFocus(now time.Time, p *participant, effects []focus.Effect) {
+// fail counts a failed session. The participant counts as waiting for media until it has some or leaves.
+func (j *jingle) fail(p *participant, f Failure) {
+	j.counters.addFailure(f)
+	p.failed = true
+}
+
+func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case focus.Send:
 			p.session.Send(e.Stanza)
 		case focus.Features:
 			p.featuresKnown = true
-			c.headcount(now)
+			j.headcount.update(now)
 		case focus.Accepted:
-			c.accepted(now, p, e)
+			j.accepted(now, p, e)
 		case focus.SourcesAdded:
-			c.setSourcesOf(now, p, e.All)
+			j.sources.set(now, p, e.All)
 		case focus.SourcesRemoved:
-			c.setSourcesOf(now, p, e.All)
+			j.sources.set(now, p, e.All)
 		case focus.Terminated:
-			c.log.Info("session terminated", "participant", p.endpoint, "restart", e.Restart, "reason", e.Reason)
+			j.log.Info("session terminated", "participant", p.endpoint, "restart", e.Restart, "reason", e.Reason)
 			p.failed = false
 			if e.Reason == "connectivity-error" && p.media != nil {
-				c.fail(p, p.media.failure())
+				j.fail(p, p.media.failure())
 			}
-			c.closeMedia(now, p)
+			j.closeMedia(now, p)
 			p.ended = !e.Restart
-			c.headcount(now)
+			j.headcount.update(now)
 		case focus.MuteRequest:
-			if target := c.byEndpoint[room.EndpointID(e.Target)]; target != nil {
-				c.applyFocus(now, target, target.focus.Mute(e.Kind, e.Desktop, e.Actor))
-			} else if r := c.remotes[room.EndpointID(e.Target)]; r != nil {
-				c.mesh.Send(r.node, wire.Order{
-					Room: c.jid, Actor: p.endpoint, Target: r.occupant.Endpoint, Kind: e.Kind, Desktop: e.Desktop,
+			if target := j.roster.local[room.EndpointID(e.Target)]; target != nil {
+				j.applyFocus(now, target, target.focus.Mute(e.Kind, e.Desktop, e.Actor))
+			} else if r := j.roster.remote[room.EndpointID(e.Target)]; r != nil {
+				j.peers.send(r.node, wire.Order{
+					Room: j.jid, Actor: p.endpoint, Target: r.occupant.Endpoint, Kind: e.Kind, Desktop: e.Desktop,
 				})
 			}
 		case focus.Rejected:
-			c.log.Warn("request rejected", "participant", p.endpoint, "request", e.Request, "condition", e.Condition)
+			j.log.Warn("request rejected", "participant", p.endpoint, "request", e.Request, "condition", e.Condition)
 			if e.Request == "session-initiate" {
-				c.fail(p, Refused)
-				c.closeMedia(now, p)
+				j.fail(p, Refused)
+				j.closeMedia(now, p)
 				p.ended = true
 			}
 		case focus.Timeout:
-			c.log.Warn("request not answered", "participant", p.endpoint, "request", e.Request)
+			j.log.Warn("request not answered", "participant", p.endpoint, "request", e.Request)
 			if e.Request == "session-accept" {
-				c.fail(p, Unanswered)
-				c.endMedia(now, p, "timeout")
-				c.headcount(now)
+				j.fail(p, Unanswered)
+				j.terminate(now, p, "timeout")
+				j.headcount.update(now)
 			}
 		case focus.ICERestart:
-			c.rooms.cfg.Renew(c.jid, p.endpoint)
+			j.cfg.Renew(j.jid, p.endpoint)
 		case focus.ICERestarted:
 			p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd})
 		case focus.ICEFailed:
-			if p.media != nil && !p.media.iceFailureLogged { // some clients say it again and again
+			if p.media != nil && !p.media.iceFailureLogged { // some clients report it repeatedly
 				p.media.iceFailureLogged = true
-				c.log.Info("client says that ice failed", "participant", p.endpoint)
+				j.log.Info("client reports that ICE failed", "participant", p.endpoint)
 			}
 		}
 	}
 }
 
-func (c *Conference) accepted(now time.Time, p *participant, e focus.Accepted) {
-	if p.transport == nil {
+func (j *jingle) accepted(now time.Time, p *participant, e focus.Accepted) {
+	if p.transport == nil { // the offer was for a transport at another node
 		p.setSources(e.Sources)
 		p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd, Fingerprint: e.Fingerprint})
 		return
 	}
 	if err := p.transport.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); err != nil {
-		c.log.Warn("session-accept refused", "participant", p.endpoint, "error", err)
-		c.fail(p, Refused)
-		c.endMedia(now, p, "failed-transport")
+		j.log.Warn("session-accept refused", "participant", p.endpoint, "error", err)
+		j.fail(p, Refused)
+		j.terminate(now, p, "failed-transport")
 		p.ended = true
 		return
 	}
-	c.setSourcesOf(now, p, e.Sources)
+	j.sources.set(now, p, e.Sources)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/node/conference/internal/joinqueue"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -43,13 +44,13 @@ func TestNewcomersWait(t *testing.T) {
 		}
 		busy.Store(true)
 		late := come()
-		wait(maxJoinDelay - time.Second)
+		wait(joinqueue.MaxDelay - time.Second)
 		if in(late) {
 			t.Error("it did not wait")
 		}
 		wait(2 * time.Second)
 		if !in(late) {
-			t.Errorf("it still waits after %v", maxJoinDelay)
+			t.Errorf("it still waits after %v", joinqueue.MaxDelay)
 		}
 		for _, c := range all {
 			r.router.Closed(c, true)

@@ -9,94 +9,98 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Login says what people may do. Who somebody is it reads from [Session.Person]. Its methods may be called from several goroutines.
+// Login decides what users may do. A user is identified by [Session.Person]. It must be safe for concurrent use.
 type Login interface {
-	// Active reports whether people log in at all.
+	// Active reports whether login is enabled.
 	Active() bool
-	// Rights returns what somebody may do in a room, by the local part of its JID.
+	// Rights returns what a user may do in a room, which is given by the local part of its JID.
 	Rights(person, room string) muc.Rights
-	// SessionToken returns the name of somebody who has logged in, and what proves that from now on; "" where the client has a proof of its own.
-	SessionToken(person string) (name, pass string)
-	// VerifySessionToken returns who a pass is for. ok is false when it does not count.
-	VerifySessionToken(pass string) (person string, ok bool)
-	// Denied hears that somebody's rights were not enough to get into a room.
+	// SessionToken returns a logged-in user's name and session token. The token is "" if the client has a credential
+	// of its own.
+	SessionToken(person string) (name, token string)
+	// VerifySessionToken returns the user of a session token, and whether the token is valid.
+	VerifySessionToken(token string) (person string, ok bool)
+	// Denied records that a user lacked the rights to enter a room.
 	Denied(person, room string)
 }
 
-// rights returns what a client may do here.
-func (c *Conference) rights(jid string) (muc.Rights, bool) {
-	login := c.rooms.cfg.Login
-	if !login.Active() {
+// access applies the login's rules to one room.
+type access struct {
+	*env
+	muc     *muc.Room
+	roster  *roster
+	effects effectSink
+	gate    interface {
+		run(now time.Time, stream string, t task)
+	}
+	opening interface{ hold(task) bool }
+}
+
+// rights returns what a client may do in the room, and whether login is enabled.
+func (a *access) rights(jid string) (muc.Rights, bool) {
+	if !a.cfg.Login.Active() {
 		return muc.Rights{Open: true, Enter: true}, false
 	}
-	s := c.outside[jid]
-	if p := c.byJID[jid]; p != nil {
-		s = p.session
-	}
+	s := a.roster.session(jid)
 	if s == nil {
 		return muc.Rights{}, true
 	}
-	room, _, _ := strings.Cut(c.jid, "@")
-	return login.Rights(s.Person(), room), true
+	return a.cfg.Login.Rights(s.Person(), localPart(a.jid)), true
 }
 
-// reportDenied tells the log-in of a join that the room has just refused for lack of rights.
-func (c *Conference) reportDenied(s Session, st *stanza.Element) {
-	if c.rooms.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || c.byJID[s.JID()] != nil {
+func (a *access) mayEnter(jid string) bool {
+	if a.cfg.Login == nil {
+		return true
+	}
+	rights, _ := a.rights(jid)
+	return rights.Enter
+}
+
+// reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.
+func (a *access) reportDenied(s Session, st *stanza.Element) {
+	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
 		return
 	}
-	if rights, active := c.rights(s.JID()); active && (!rights.Enter || !rights.Open && len(c.byEndpoint)+len(c.remotes) == 0) {
-		room, _, _ := strings.Cut(c.jid, "@")
-		c.rooms.cfg.Login.Denied(s.Person(), room)
+	if rights, active := a.rights(s.JID()); active && (!rights.Enter || !rights.Open && a.roster.size() == 0) {
+		a.cfg.Login.Denied(s.Person(), localPart(a.jid))
 	}
 }
 
-// revise asks anew what somebody may do here.
-func (c *Conference) revise(now time.Time, jid string) {
-	if again := func(c *Conference, now time.Time) { c.revise(now, jid) }; !c.hold(again) && !c.behind(jid, again) {
-		c.applyMUC(now, c.muc.RefreshRights(now, jid))
-	}
+// refresh re-evaluates the rights of one client.
+func (a *access) refresh(now time.Time, jid string) {
+	a.gate.run(now, jid, func(now time.Time) { a.effects.applyMUC(now, a.muc.RefreshRights(now, jid)) })
 }
 
-// reviseAll does so for everybody.
-func (c *Conference) reviseAll(now time.Time) {
-	if c.hold((*Conference).reviseAll) {
+// refreshAll re-evaluates the rights of all occupants.
+func (a *access) refreshAll(now time.Time) {
+	if a.opening.hold(a.refreshAll) {
 		return
 	}
-	for _, o := range c.muc.Occupants() {
+	for _, o := range a.muc.Occupants() {
 		if o.Local {
-			c.revise(now, o.JID)
+			a.refresh(now, o.JID)
 		}
 	}
-	for _, r := range c.remotes {
-		c.applyMUC(now, c.muc.Change(now, muc.Remote{Nick: string(r.occupant.Endpoint), JID: r.occupant.JID, Joined: r.occupant.Joined, Presence: r.occupant.Presence}))
+	for _, r := range a.roster.remote {
+		a.effects.applyMUC(now, a.muc.Change(now, mucRemote(r.occupant)))
 	}
 }
 
-// RefreshRights asks anew what everybody may do, because the rules have changed.
+// RefreshRights re-evaluates everybody's rights after the rules have changed.
 func (r *Rooms) RefreshRights() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, c := range r.rooms {
-		c.mailbox.add((*Conference).reviseAll)
-	}
+	r.postToAll(func(c *Conference, now time.Time) { c.participants.access.refreshAll(now) })
 }
 
-// Occupied finds out whether somebody is in a room, at whichever node, and calls answer once, from any goroutine.
+// Occupied finds out whether a room has an occupant at any node. It calls answer once, from any goroutine.
 func (r *Rooms) Occupied(room string, answer func(bool)) {
-	var ask event
-	ask = func(c *Conference, _ time.Time) {
-		if !c.hold(ask) {
-			answer(len(c.byEndpoint)+len(c.remotes) > 0)
-		}
-	}
-	if r.post(room, true, ask) != nil {
+	err := r.post(room, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.roster.size() > 0) }))
+	if err != nil {
 		answer(false)
 	}
 }
 
-// handleLogin answers the conference request of a client where people log in, and reports whether st is one, or ends a log-in. Who may not open the room
-// is told to log in, or to wait, until somebody is there.
+// handleLogin answers a conference request or a logout where login is enabled, and reports whether st was one. A user
+// who may not open the room is told to log in, or to wait, until the room is occupied.
 func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	login := r.rooms.cfg.Login
 	if !login.Active() {
@@ -113,8 +117,9 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 		return false
 	}
 	person := s.Person()
-	if name, pass := login.SessionToken(person); request.Session != "" && (name == "" || pass != "") { // else it came with a token
-		if person, ok = login.VerifySessionToken(request.Session); !ok {
+	if name, token := login.SessionToken(person); request.Session != "" && (name == "" || token != "") { // otherwise it has a JWT
+		person, ok = login.VerifySessionToken(request.Session)
+		if !ok {
 			s.Send(r.desk.Stranger(st).Bytes())
 			return true
 		}
@@ -123,26 +128,26 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 			r.refreshRights(s)
 		}
 	}
-	room, _, _ := strings.Cut(request.Room, "@")
+	room := localPart(request.Room)
 	rights := login.Rights(person, room)
-	answer := func(inhabited bool) {
-		why := ""
+	answer := func(occupied bool) {
+		denial := ""
 		switch {
 		case !rights.Enter:
-			why = rights.Why
-		case !rights.Open && !inhabited:
-			why = "the host is not here yet"
+			denial = rights.Why
+		case !rights.Open && !occupied:
+			denial = "the host is not here yet"
 		}
-		if why != "" {
+		if denial != "" {
 			login.Denied(person, room)
 		}
-		name, pass := login.SessionToken(person)
-		// Who has just given a password gets a pass in any case: an error has no place for one.
-		if why != "" && (pass == "" || request.Session != "") {
-			s.Send(r.desk.Closed(st, why).Bytes())
+		name, token := login.SessionToken(person)
+		// A user who has just given a password gets a session token in any case, and an error reply cannot carry one.
+		if denial != "" && (token == "" || request.Session != "") {
+			s.Send(r.desk.Closed(st, denial).Bytes())
 			return
 		}
-		s.Send(r.desk.Ready(st, request.Room, &focus.LoggedIn{Identity: name, Session: pass, Early: why != ""}).Bytes())
+		s.Send(r.desk.Ready(st, request.Room, &focus.LoggedIn{Identity: name, Session: token, Early: denial != ""}).Bytes())
 	}
 	if rights.Open || !rights.Enter {
 		answer(true)
@@ -152,7 +157,12 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 	return true
 }
 
-// refreshRights has the rooms of s ask anew what it may do.
+// refreshRights has the rooms of s re-evaluate its rights.
 func (r *Router) refreshRights(s Session) {
-	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.revise(now, s.JID()) })
+	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.participants.access.refresh(now, s.JID()) })
+}
+
+func localPart(jid string) string {
+	local, _, _ := strings.Cut(jid, "@")
+	return local
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
 
-// Mesh is the way to the other nodes.
+// Mesh connects a conference to the other nodes.
 type Mesh interface {
-	// Enter asks the cluster for a room; r gets the answer and whatever comes for the room until Leave.
+	// Enter looks a room up in the cluster. The answer, and every frame for the room until Leave, goes to r.
 	Enter(name string, r mesh.Room)
-	// Leave ends Enter of the same room.
+	// Leave reverses Enter.
 	Leave(name string, r mesh.Room)
-	// Misbehaved notes that a node sent what it may not.
-	Misbehaved(node identity.Name, what error)
-	// Hold registers the room, with its header, for those who ask.
-	Hold(name string, incarnation uint64, header []byte)
-	// Send sends a frame that is about the room, and reports whether it is on its way.
+	// Misbehaved records that a node broke the protocol.
+	Misbehaved(node identity.Name, err error)
+	// Hold registers the room and its state in the directory.
+	Hold(name string, incarnation uint64, state []byte)
+	// Send sends a frame about the room, and reports whether it was queued.
 	Send(to identity.Name, f wire.Frame) bool
 	// Plan calls plan with the cluster as the room sees it. Plan must not call the mesh.
 	Plan(room string, plan func(route.Network))
@@ -31,15 +31,15 @@ type Mesh interface {
 
 	// PeerVersion returns the newest wire version of a node.
 	PeerVersion(peer identity.Name) int
-	// Budget returns the bitrate that the link to a node carries, and whether it has shown a limit.
+	// Budget returns the bandwidth estimate of the link to a node, and whether the link has shown a limit.
 	Budget(peer identity.Name) (bitrate int, limited bool)
-	// Allocate grants the steps that fit into a room's share of that.
+	// Allocate grants the steps that fit into a room's share of that estimate.
 	Allocate(now time.Time, peer identity.Name, budget int, room string, steps []shed.Step)
 	// LimitedVia and AllocateVia do the same for the link from a third node to a peer.
 	LimitedVia(now time.Time, via, peer identity.Name) bool
 	AllocateVia(now time.Time, via, peer identity.Name, room string, steps []shed.Step)
 
-	// View returns what is known of the cluster.
+	// View returns this node's view of the cluster.
 	View() mesh.View
 
 	NextSub() uint32
@@ -49,12 +49,12 @@ type Mesh interface {
 	Refuse(peer identity.Name, sub uint32)
 	SendMedia(peer identity.Name, sub uint32, encoding int, class link.Class, packet []byte)
 	SendFeedback(peer identity.Name, sub uint32, encoding int, compound []byte)
-	// Prime gets the links to a peer through a third node ready for media.
+	// Prime prepares the links to a peer through a third node for media.
 	Prime(via, peer identity.Name)
 	SendVia(via, peer identity.Name, f wire.Flow, class link.Class, packet []byte)
 }
 
-// noMesh is the mesh of a node without one.
+// noMesh is the Mesh of a standalone node.
 type noMesh struct{}
 
 func (*noMesh) Enter(_ string, r mesh.Room)                              { r.Claimed(false, nil) }
@@ -84,30 +84,4 @@ func (*noMesh) Allocate(time.Time, identity.Name, int, string, []shed.Step) {}
 func (*noMesh) LimitedVia(_ time.Time, _, _ identity.Name) bool                      { return false }
 func (*noMesh) AllocateVia(_ time.Time, _, _ identity.Name, _ string, _ []shed.Step) {}
 
-// meshRoom is the conference as the mesh calls it: everything becomes a letter.
-type meshRoom struct{ c *Conference }
-
-func (p meshRoom) Claimed(known bool, header []byte) {
-	p.c.mailbox.add(func(c *Conference, now time.Time) { c.claimed(now, known, header) })
-}
-
-func (p meshRoom) Holders(nodes []identity.Name) {
-	p.c.mailbox.add(func(c *Conference, now time.Time) { c.holders(now, nodes) })
-}
-
-func (p meshRoom) Reachable(nodes []identity.Name) {
-	p.c.mailbox.add(func(c *Conference, now time.Time) { c.reachable(now, nodes) })
-}
-
-func (p meshRoom) Linked(node identity.Name) {
-	p.c.mailbox.add(func(c *Conference, now time.Time) { c.linked(now, node) })
-}
-
-func (p meshRoom) Unlinked(node identity.Name) {
-	p.c.mailbox.add(func(c *Conference, now time.Time) { c.unlinked(now, node) })
-}
-
-// Frame drops what a loop that stands still cannot take: replicas repair themselves.
-func (p meshRoom) Frame(from identity.Name, f wire.Frame) {
-	p.c.mailbox.put(func(c *Conference, now time.Time) { c.frame(now, from, f) })
-}
+func (*noMesh) View() mesh.View { return mesh.View{} }

@@ -9,93 +9,125 @@ import (
 )
 
 const (
-	// openTimeout is how long who comes first to a node waits for others in all.
+	// openTimeout is how long a node's first joiner waits in total for the other nodes' occupants.
 	openTimeout = 250 * time.Millisecond
-	// stateTimeout is how long the header of a room that is known may take to come; then there is nobody who has it.
+	// stateTimeout is how long the state of a known room may take to arrive. After that, no node is assumed to have it.
 	stateTimeout = 10 * time.Second
 )
 
-// opening is how far a room is that is not open yet.
+// opening holds a new conference's work back until the cluster has said what it knows of the room and the other
+// holders have sent their occupants. A client then sees the room as it is, and not itself as the first occupant.
 type opening struct {
-	entered time.Time
-	until   time.Time // when it opens in any case, zero: the directory has not answered
-	unmet   map[identity.Name]bool
-	headers map[identity.Name]room.Digest // what the others have
+	muc     interface{ SetFounded(bool) }
+	replica *room.Replica
+	effects effectSink
+	peers   *peers
+	state   interface{ updateSequencer() }
+
+	open      bool
+	held      []task
+	enteredAt time.Time                     // when the directory was asked; zero after stateTimeout
+	deadline  time.Time                     // when the room opens regardless; zero until the directory has answered
+	awaited   map[identity.Name]bool        // holders that have not sent their occupants yet
+	digests   map[identity.Name]room.Digest // the room state that each holder has
 }
 
-// claimed opens the room when the cluster has said what it knows of it, and, when others hold it, who is there: a client sees
-// the room as it is, and not itself as the first in it.
-func (c *Conference) claimed(now time.Time, known bool, header []byte) {
-	if c.open || !c.opening.until.IsZero() {
-		return
-	}
-	states, err := wire.ParseHeader(header)
-	switch {
-	case len(header) > 0 && err == nil:
-		c.applyReplica(now, c.replica.Adopt(now, states))
-	case !known:
-		c.muc.SetFounded(true)
-		c.applyReplica(now, c.replica.Found(now, randomHex(16)))
-	}
-	c.lead()
-	c.opening.until = c.opening.entered.Add(openTimeout)
-	c.opening.unmet, c.opening.headers = make(map[identity.Name]bool), make(map[identity.Name]room.Digest)
-	for _, node := range c.others {
-		c.opening.unmet[node] = true
-	}
-	c.openDue(now)
+func (o *opening) isOpen() bool { return o.open }
+
+// isRecent reports whether the conference is younger than stateTimeout.
+func (o *opening) isRecent() bool { return !o.enteredAt.IsZero() }
+
+// waitingForPeers reports whether only the other holders' replies are missing, and until when they are awaited.
+func (o *opening) waitingForPeers() (deadline time.Time, waiting bool) {
+	return o.deadline, !o.open && !o.deadline.IsZero()
 }
 
-// meet notes what another node has told before the room is open.
-func (c *Conference) meet(now time.Time, from identity.Name, m room.Message) {
-	if c.open {
-		return
-	}
-	o := &c.opening
-	switch m := m.(type) {
-	case room.Digest:
-		if _, again := o.headers[from]; again || o.unmet[from] {
-			o.headers[from] = m
-		}
-	case room.Ops, room.End:
-		delete(o.unmet, from)
-	case room.Snapshot:
-		if m.Part+1 == m.Parts {
-			delete(o.unmet, from)
-		}
-	}
-	c.openDue(now)
-}
-
-// openDue opens the room when everybody has been met or it is time, and gives it a header when nobody has one.
-func (c *Conference) openDue(now time.Time) {
-	o := &c.opening
-	switch {
-	case c.open:
-		if !o.entered.IsZero() && now.Sub(o.entered) >= stateTimeout {
-			o.entered = time.Time{}
-			c.applyReplica(now, c.replica.Found(now, randomHex(16)))
-		}
-		return
-	case o.until.IsZero(), now.Before(o.until) && !c.met():
-		return
-	}
-	c.open = true
-	o.unmet, o.headers = nil, nil
-	held := c.held
-	c.held = nil
-	for _, l := range held {
-		l(c, now)
-	}
-}
-
-// met reports whether all who hold the room have told who is there, and what the header is.
-func (c *Conference) met() bool {
-	if len(c.opening.unmet) > 0 {
+// hold defers t if the room is not open yet, and reports whether it did.
+func (o *opening) hold(t task) bool {
+	if o.open {
 		return false
 	}
-	for _, theirs := range c.opening.headers {
-		if !c.replica.Has(theirs) {
+	if len(o.held) < maxQueuedEvents {
+		o.held = append(o.held, t)
+	}
+	return true
+}
+
+// claimed takes the directory's answer.
+func (o *opening) claimed(now time.Time, known bool, state []byte) {
+	if o.open || !o.deadline.IsZero() {
+		return
+	}
+	states, err := wire.ParseHeader(state)
+	switch {
+	case len(state) > 0 && err == nil:
+		o.effects.applyReplica(now, o.replica.Adopt(now, states))
+	case !known:
+		o.muc.SetFounded(true)
+		o.effects.applyReplica(now, o.replica.Found(now, randomHex(16)))
+	}
+	o.state.updateSequencer()
+	o.deadline = o.enteredAt.Add(openTimeout)
+	o.awaited, o.digests = make(map[identity.Name]bool), make(map[identity.Name]room.Digest)
+	for _, node := range o.peers.holders {
+		o.awaited[node] = true
+	}
+	o.Tick(now)
+}
+
+// received records the progress that a replica message of another node makes towards opening.
+func (o *opening) received(now time.Time, from identity.Name, m room.Message) {
+	if o.open {
+		return
+	}
+	switch m := m.(type) {
+	case room.Digest:
+		if _, known := o.digests[from]; known || o.awaited[from] {
+			o.digests[from] = m
+		}
+	case room.Ops, room.End:
+		delete(o.awaited, from)
+	case room.Snapshot:
+		if m.Part+1 == m.Parts {
+			delete(o.awaited, from)
+		}
+	}
+	o.Tick(now)
+}
+
+func (o *opening) Next(time.Time) time.Time {
+	if o.enteredAt.IsZero() {
+		return time.Time{}
+	}
+	return o.enteredAt.Add(stateTimeout)
+}
+
+// Tick opens the room once it is in sync or the deadline has passed, and creates the room state if no node has sent it.
+func (o *opening) Tick(now time.Time) {
+	if o.open {
+		if isDue(o.Next(now), now) {
+			o.enteredAt = time.Time{}
+			o.effects.applyReplica(now, o.replica.Found(now, randomHex(16)))
+		}
+		return
+	}
+	if o.deadline.IsZero() || now.Before(o.deadline) && !o.inSync() {
+		return
+	}
+	held := o.held
+	o.open, o.held, o.awaited, o.digests = true, nil, nil, nil
+	for _, t := range held {
+		t(now)
+	}
+}
+
+// inSync reports whether all holders have sent their occupants and their room state.
+func (o *opening) inSync() bool {
+	if len(o.awaited) > 0 {
+		return false
+	}
+	for _, digest := range o.digests {
+		if !o.replica.Has(digest) {
 			return false
 		}
 	}

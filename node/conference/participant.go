@@ -7,80 +7,75 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
-	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// A client that ends its sessions, or whose legs die, gets a new one at once this many times, then one every so often: each
-// costs a leg, and every other participant new source maps.
+// A client that keeps ending its sessions, or whose transports keep failing, gets inviteBurst new sessions at once and
+// then one per inviteInterval. Each session costs a transport, and new source maps for every other participant.
 const (
 	inviteBurst    = 4
 	inviteInterval = 10 * time.Second
 )
 
-// participant is an occupant served by this node: its stream, its Jingle session, its leg and its bridge channel.
+// participant is an occupant that this node serves. Its fields are grouped by the part that maintains them. A zero
+// deadline means that nothing is due.
 type participant struct {
 	jid      string
 	endpoint room.EndpointID
-	session  Session
-	focus    *focus.Participant
 
-	suspendedAt  time.Time // zero while the socket is there
-	lastReceived time.Time // when something came from it last, as far as was looked
+	// The XMPP session.
+	session     Session
+	suspendedAt time.Time // zero while the socket is connected
+	epoch       room.Epoch
+	claim       claim
 
-	featuresKnown bool      // features are known: may be invited
-	ended         bool      // the client ended its session for good
-	failed        bool      // its last session failed
-	closedMedia   *receiver // whose media ended on its own: a failure, unless the participant leaves
-	waitingSince  time.Time // since when it should have media and has none
-	withoutMedia  bool      // for too long
-	inviteDebt    time.Time // when the invitations so far are made up for
-	inviteAt      time.Time // when to invite who was invited too often, zero: nothing is due
+	// The Jingle session and its transport.
+	focus         *focus.Participant
 	transport     Transport
 	media         *receiver
-	channel       *bridge.Channel
-	// channelDeadline is until when its bridge channel has to be back, zero: it is, or nobody waits for it.
-	channelDeadline time.Time
-	// topologyAt is when it wants to be told of the topology again, zero: it does not.
-	topologyAt      time.Time
-	channelPassword string // of the bridge channel
-	preferences     receiverPreferences
-	ticket          issuedTicket
-	sources         []room.Source // what it sends
+	featuresKnown bool         // it may be invited
+	ended         bool         // the client ended its session for good
+	failed        bool         // its last session failed
+	closedMedia   *receiver    // media that ended by itself: a failure, unless the participant leaves
+	inviteDebt    time.Time    // when the invitations so far are paid off
+	inviteAt      time.Time    // when a postponed invitation is due
+	onAnswer      func(Answer) // waits for the client's answer to another node's transport
+	leaveDeadline time.Time    // when it is invited here again, if it has not moved to the node that it was invited to
+
+	// What it sends.
+	sources []room.Source
 	// earlyTypes are the video types of sources that it has not signalled yet. The syntax of source names allows 110.
-	earlyTypes      map[room.SourceName]bridge.VideoType
-	epoch           room.Epoch
-	claim           claim
-	admitted        room.Context                // what an arrival has passed at its former node, until it is published
-	backlog         *backlog                    // nil: nothing is to be made up for
-	recallDeadlines map[identity.Name]time.Time // until when nodes may say again what it missed on its way here
-	// onAnswer waits for the client's answer to a transport of another node, nil: nobody does.
-	onAnswer func(Answer)
-	// leaveDeadline is until when it may go to another node that it was invited to: then it is invited here again.
-	leaveDeadline time.Time
+	earlyTypes map[room.SourceName]bridge.VideoType
+
+	// The bridge channel.
+	channel         *bridge.Channel
+	channelPassword string
+	channelDeadline time.Time // when a closed channel must have reconnected
+	topologyAt      time.Time // when its next topology update is due
+	preferences     receiverPreferences
+
+	// Connectivity and media health.
+	lastReceived time.Time // as of the last connectivity check
+	waitingSince time.Time // since when it should have media and has none
+	withoutMedia bool      // it has waited for too long
+
+	// Hand-over and restarts.
+	admitted        room.Context                // the restrictions that it passed at its former node; kept until it is published
+	backlog         *backlog                    // nil if it has missed nothing
+	recallDeadlines map[identity.Name]time.Time // until when each node may resend the messages that it missed
+	ticket          issuedTicket
 }
 
-func (c *Conference) newParticipant(now time.Time, s Session, o muc.Occupant) *participant {
-	return &participant{
-		lastReceived:    now,
-		jid:             s.JID(),
-		endpoint:        room.EndpointID(o.Nick),
-		session:         s,
-		channelPassword: randomHex(16),
-		epoch:           1,
-		focus: focus.NewParticipant(focus.Config{
-			Room:     c.jid,
-			JID:      s.JID(),
-			Endpoint: room.EndpointID(o.Nick),
-			Roster:   c,
-			Codecs:   c.rooms.cfg.Codecs,
-			Caps:     &c.rooms.caps,
+func (p *participant) isSuspended() bool { return !p.suspendedAt.IsZero() }
 
-			ICERestart: c.rooms.cfg.Renew != nil,
-		}),
-	}
+func (p *participant) isConnected() bool { return p.transport != nil && p.transport.Connected() }
+
+// hasMedia reports whether its Jingle session is established and its transport is connected.
+func (p *participant) hasMedia() bool {
+	return p.transport != nil && p.focus.Active() && p.transport.Connected()
 }
 
-// reserveInvitation returns when p may be invited once more, the zero time when that is now: then it counts.
+// reserveInvitation counts an invitation and returns the zero time if the rate limit allows one now. Otherwise it
+// returns when to try again.
 func (p *participant) reserveInvitation(now time.Time) time.Time {
 	if at := p.inviteDebt.Add(-(inviteBurst - 1) * inviteInterval); now.Before(at) {
 		return at
@@ -92,8 +87,10 @@ func (p *participant) reserveInvitation(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// Standing says whether there is an occupant of that nick, and whether it is a moderator. The focus asks.
-func (c *Conference) Standing(nick string) (present, moderator bool) {
-	o, ok := c.muc.Occupant(nick)
-	return ok, o.Moderator()
+// deliverAnswer passes the client's answer to the waiting hand-over, if there is one.
+func (p *participant) deliverAnswer(a Answer) {
+	if f := p.onAnswer; f != nil {
+		p.onAnswer = nil
+		f(a)
+	}
 }

@@ -10,67 +10,67 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// defaultHeight is what a client that names no default gets of each source.
+// defaultHeight is the height of each source for a client that sets no default constraints.
 const defaultHeight = 180
 
-// receiverPreferences is what a receiver has asked for so far: each message says only what changed.
+// receiverPreferences accumulates what a receiver has requested: each message carries only what changed.
 type receiverPreferences struct {
 	lastN          *int
 	selected       []room.SourceName
 	onStage        []room.SourceName
 	defaults       *bridge.Constraint
 	sources        map[room.SourceName]bridge.Constraint
-	assumedBitrate *int64 // bits a second
+	assumedBitrate *int64 // in bits per second
 	audio          *bridge.ReceiverAudioSubscription
 }
 
-// restore takes over what a participant asked for at another node.
-func (w *receiverPreferences) restore(f *session.Forwarding) {
+// restore imports what a participant requested at another node.
+func (p *receiverPreferences) restore(f *session.Forwarding) {
 	for _, raw := range [][]byte{f.Constraints, f.AudioSubscription} {
-		switch m, _ := bridge.Decode(raw); m := m.(type) { // empty when the client has said nothing
+		switch m, _ := bridge.Decode(raw); m := m.(type) { // empty when the client has sent none
 		case bridge.ReceiverVideoConstraints:
-			w.merge(m)
+			p.merge(m)
 		case bridge.ReceiverAudioSubscription:
-			w.audio = &m
+			p.audio = &m
 		}
 	}
 }
 
-// audioSubscription returns the audio subscription as it travels with the participant.
-func (w *receiverPreferences) audioSubscription() []byte {
-	if w.audio == nil {
+// audioSubscription returns the audio subscription, encoded for a hand-over.
+func (p *receiverPreferences) audioSubscription() []byte {
+	if p.audio == nil {
 		return nil
 	}
-	return bridge.Encode(*w.audio)
+	return bridge.Encode(*p.audio)
 }
 
-// merge takes over what m sets.
-func (w *receiverPreferences) merge(m bridge.ReceiverVideoConstraints) {
+// merge applies the fields that m sets.
+func (p *receiverPreferences) merge(m bridge.ReceiverVideoConstraints) {
 	if m.LastN != nil {
-		w.lastN = m.LastN
+		p.lastN = m.LastN
 	}
 	if m.SelectedSources != nil {
-		w.selected = m.SelectedSources
+		p.selected = m.SelectedSources
 	}
 	if m.OnStageSources != nil {
-		w.onStage = m.OnStageSources
+		p.onStage = m.OnStageSources
 	}
 	if m.DefaultConstraints != nil {
-		w.defaults = m.DefaultConstraints
+		p.defaults = m.DefaultConstraints
 	}
 	if m.Constraints != nil {
-		w.sources = maps.Clone(m.Constraints)
+		p.sources = maps.Clone(m.Constraints)
 	}
 	if m.AssumedBandwidthBps != nil {
-		w.assumedBitrate = m.AssumedBandwidthBps
+		p.assumedBitrate = m.AssumedBandwidthBps
 	}
 }
 
-// constraints returns the whole state. Raw is the same as one message, so that it can travel with the participant.
-func (w *receiverPreferences) constraints() sfu.Constraints {
+// constraints returns the complete video constraints. Raw holds them as one message, for a hand-over.
+func (p *receiverPreferences) constraints() sfu.Constraints {
 	all := bridge.ReceiverVideoConstraints{
-		LastN: w.lastN, SelectedSources: w.selected, OnStageSources: w.onStage, DefaultConstraints: w.defaults, Constraints: w.sources,
-		AssumedBandwidthBps: w.assumedBitrate,
+		LastN: p.lastN, SelectedSources: p.selected, OnStageSources: p.onStage, DefaultConstraints: p.defaults, Constraints: p.sources,
+		AssumedBandwidthBps: p.assumedBitrate,
 	}
 	if all.LastN == nil {
 		unlimited := bridge.Unlimited
@@ -83,19 +83,19 @@ func (w *receiverPreferences) constraints() sfu.Constraints {
 		all.Constraints = map[room.SourceName]bridge.Constraint{}
 	}
 	c := sfu.Constraints{
-		LastN: *all.LastN, OnStage: w.onStage, Selected: w.selected, DefaultHeight: all.DefaultConstraints.MaxHeight, DefaultFrameRate: frameRate(*all.DefaultConstraints),
-		Heights: make(map[room.SourceName]int, len(w.sources)), FrameRates: make(map[room.SourceName]int, len(w.sources)), Raw: bridge.Encode(all),
+		LastN: *all.LastN, OnStage: p.onStage, Selected: p.selected, DefaultHeight: all.DefaultConstraints.MaxHeight, DefaultFrameRate: frameRate(*all.DefaultConstraints),
+		Heights: make(map[room.SourceName]int, len(p.sources)), FrameRates: make(map[room.SourceName]int, len(p.sources)), Raw: bridge.Encode(all),
 	}
-	if w.assumedBitrate != nil && *w.assumedBitrate >= 0 {
-		c.MaxBitrate = int(min(max(*w.assumedBitrate, 1), math.MaxInt32))
+	if p.assumedBitrate != nil && *p.assumedBitrate >= 0 {
+		c.MaxBitrate = int(min(max(*p.assumedBitrate, 1), math.MaxInt32))
 	}
-	for name, one := range w.sources {
+	for name, one := range p.sources {
 		c.Heights[name], c.FrameRates[name] = one.MaxHeight, frameRate(one)
 	}
 	return c
 }
 
-// frameRate returns the most frames a second of a constraint, 0 for no limit.
+// frameRate returns the maximum frame rate of a constraint, or 0 for no limit.
 func frameRate(c bridge.Constraint) int {
 	if c.MaxFrameRate < 0 {
 		return 0

@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// shareOfOne: a tenth of all rooms may have been opened from one address. A large office has hundreds.
+// roomShareDivisor limits one address to opening a tenth of all rooms. A large office opens hundreds.
 const roomShareDivisor = 10
 
-// refusals are joins that would have opened one room too many.
+// refusals counts the joins that were refused because they would have exceeded a room limit.
 type refusals struct {
 	count    uint64
 	loggedAt time.Time
 }
 
-// add counts one and says so once a minute.
-func (r *refusals) add(log *slog.Logger, why error, from netip.Prefix) {
+// add counts a refusal, and logs at most one per minute.
+func (r *refusals) add(log *slog.Logger, reason error, from netip.Prefix) {
 	r.count++
 	if now := time.Now(); now.Sub(r.loggedAt) >= time.Minute {
 		r.loggedAt = now
-		log.Warn("somebody could not open a room", "error", why, "from", from.String(), "refused so far", r.count)
+		log.Warn("refused to open a room", "error", reason, "from", from.String(), "refused so far", r.count)
 	}
 }
 
-// Refused returns how many rooms were not opened because there were too many.
+// Refused returns how many rooms were not opened because of a room limit.
 func (r *Rooms) Refused() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()

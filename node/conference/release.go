@@ -2,37 +2,34 @@ package conference
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
-	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
-	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Released is a participant that left a conference without anybody noticing: everything that another node needs to go on
-// with it, and the frozen leg, whose path holds what the client sends meanwhile. Without media there is no leg.
+// Released is a participant that left a conference without the others noticing. It holds everything that another node
+// needs to continue its session.
 type Released struct {
 	Participant *session.Participant
-	Transport   Transport // nil: it had none
-	// Subscriptions are the sources of the participant that this node goes on to need, of one that goes to a node that is known. The
-	// other node is to be asked for them with the participant.
+	// Transport is frozen and buffers what the client sends in the meantime. It is nil if the participant had no media.
+	Transport Transport
+	// Subscriptions are the participant's sources that this node still needs, if the destination is known. They are to
+	// be sent to that node with the participant.
 	Subscriptions []wire.Pull
 }
 
-// releaseRequest is a request of [Rooms.Release] under way.
+// releaseRequest is a pending call of [Rooms.Release].
 type releaseRequest struct {
 	endpoints []room.EndpointID
-	to        identity.Name // where they go, "": not known
+	to        identity.Name // "" if the destination is unknown
 	done      chan<- releaseResult
 }
 
@@ -41,17 +38,15 @@ type releaseResult struct {
 	err      error
 }
 
-func (r *releaseRequest) includes(e room.EndpointID) bool { return slices.Contains(r.endpoints, e) }
-
-// Release takes participants out of a room, all at one moment: first nothing of theirs is taken in any more, then what
-// they are sent ends, then their state is read. Nobody is told. A media session that is not connected yet ends: it begins anew where
-// the participant goes on.
+// Release takes participants out of a room, all at the same moment: first their input stops, then their output, and
+// then their state is read. Nobody is notified. A media session that is not connected yet ends, and is restarted at the
+// participant's next node.
 func (r *Rooms) Release(ctx context.Context, jid string, endpoints []room.EndpointID) ([]Released, error) {
 	return r.release(ctx, jid, endpoints, "")
 }
 
-// HandOver takes a participant out of a room as Release does, also one without media, for a node that is linked with this one:
-// for those who stay its sources go on, as sources of that node.
+// HandOver releases one participant, with or without media, to a node that has a link to this one. The remaining
+// participants keep receiving its sources, now from that node.
 func (r *Rooms) HandOver(ctx context.Context, jid string, endpoint room.EndpointID, to identity.Name) (Released, error) {
 	released, err := r.release(ctx, jid, []room.EndpointID{endpoint}, to)
 	if len(released) == 0 {
@@ -62,7 +57,8 @@ func (r *Rooms) HandOver(ctx context.Context, jid string, endpoint room.Endpoint
 
 func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.EndpointID, to identity.Name) ([]Released, error) {
 	done := make(chan releaseResult, 1)
-	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { c.release(now, &releaseRequest{endpoints, to, done}) })
+	request := &releaseRequest{endpoints, to, done}
+	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { c.participants.departures.start(now, request) })
 	if err != nil {
 		return nil, fmt.Errorf("release participants: %w", err)
 	}
@@ -73,8 +69,8 @@ func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.Endpoi
 		return nil, fmt.Errorf("release participants: %w", errAborted)
 	case <-ctx.Done():
 	}
-	// Whether it has happened is for the loop to say: nobody may be let go whom nobody takes.
-	if r.post(jid, false, func(c *Conference, _ time.Time) { c.callOff(done, ctx.Err()) }) != nil {
+	// Only the loop knows whether the release has happened, and a released participant must not be dropped.
+	if r.post(jid, false, func(c *Conference, _ time.Time) { c.participants.departures.cancel(request, ctx.Err()) }) != nil {
 		return nil, fmt.Errorf("release participants: %w", ctx.Err())
 	}
 	select {
@@ -85,297 +81,211 @@ func (r *Rooms) release(ctx context.Context, jid string, endpoints []room.Endpoi
 	}
 }
 
-// callOff ends a request that was not carried out yet.
-func (c *Conference) callOff(done chan<- releaseResult, why error) {
-	c.releases = slices.DeleteFunc(c.releases, func(r *releaseRequest) bool {
-		if r.done != done {
-			return false
-		}
-		r.done <- releaseResult{err: fmt.Errorf("release participants: %w", why)}
-		return true
-	})
-}
-
-// deferredEgress is the way out of a participant whose leg is being opened: nothing leaves before there is one.
-type deferredEgress struct{ transport atomic.Pointer[Transport] }
-
-var errNoTransport = errors.New("the leg is being opened")
-
-func (e *deferredEgress) Buffer() []byte {
-	if leg := e.transport.Load(); leg != nil {
-		return (*leg).Buffer()
+// Media returns a participant's transport, which is nil if it has no media, and the sources that it receives.
+func (r *Rooms) Media(ctx context.Context, jid string, endpoint room.EndpointID) (Transport, []wire.Want, error) {
+	type media struct {
+		transport Transport
+		wants     []wire.Want
 	}
-	return make([]byte, 0, 2048)
-}
-
-func (e *deferredEgress) SendRTP(packets ...[]byte) error {
-	if leg := e.transport.Load(); leg != nil {
-		return (*leg).SendRTP(packets...)
-	}
-	return errNoTransport
-}
-
-func (e *deferredEgress) Repeat(now time.Time, packet []byte, after []time.Duration, keep *[]byte) error {
-	if leg := e.transport.Load(); leg != nil {
-		return (*leg).Repeat(now, packet, after, keep)
-	}
-	return errNoTransport
-}
-
-func (e *deferredEgress) Resend(sealed []byte) error {
-	if leg := e.transport.Load(); leg != nil {
-		return (*leg).Resend(sealed)
-	}
-	return errNoTransport
-}
-
-func (e *deferredEgress) SendRTCP(compound []byte) error {
-	if leg := e.transport.Load(); leg != nil {
-		return (*leg).SendRTCP(compound)
-	}
-	return errNoTransport
-}
-
-func (c *Conference) release(now time.Time, r *releaseRequest) {
-	for _, e := range r.endpoints {
-		p := c.byEndpoint[e]
+	found := make(chan media, 1)
+	err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
+		p := c.roster.local[endpoint]
 		if p == nil {
-			r.done <- releaseResult{err: fmt.Errorf("release %s: no such participant", e)}
+			return errNoMedia
+		}
+		var m media
+		if p.hasMedia() {
+			m.transport = p.transport
+		}
+		for _, w := range c.sfu.Subscriptions(endpoint) {
+			m.wants = append(m.wants, wire.Want{Source: w.Source, Height: w.Height})
+		}
+		found <- m
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	m := <-found
+	return m.transport, m.wants, nil
+}
+
+// departures is the sending side of a hand-over: it exports local participants and turns them into remote ones.
+type departures struct {
+	*env
+	muc           *muc.Room
+	sfu           *sfu.Room
+	roster        *roster
+	effects       effectSink
+	channelAccess *channelAccess
+	sessions      interface{ remove(*participant) }
+	jingle        interface{ closeMedia(time.Time, *participant) }
+	headcount     interface{ update(time.Time) }
+	connectivity  interface{ hasOrphans() bool }
+	catchUp       interface {
+		exportOccupancy(*participant) (session.Occupancy, bool)
+	}
+	remotes interface {
+		list(*remote)
+		syncSources(time.Time, *remote)
+	}
+	exchange interface {
+		feedback() sfu.Upstream
+		stopLingering(room.EndpointID)
+		disarmBackups(room.EndpointID, identity.Name)
+		captureSubscriptions(func()) []wire.Pull
+	}
+
+	requests  []*releaseRequest // waiting until all their streams are suspended
+	holdUntil time.Time         // see inProgress
+}
+
+// inProgress reports whether a participant has left for another node and has not appeared there yet. An empty room
+// stays open meanwhile: the other node gets the room state only from a holder, and the participant may be taken back.
+func (d *departures) inProgress(now time.Time) bool {
+	return now.Before(d.holdUntil) && d.connectivity.hasOrphans()
+}
+
+func (d *departures) Next(now time.Time) time.Time {
+	if !d.inProgress(now) {
+		return time.Time{}
+	}
+	return d.holdUntil
+}
+
+// Tick has no work: the wake-up lets the loop close the empty room.
+func (d *departures) Tick(time.Time) {}
+
+func (d *departures) start(now time.Time, r *releaseRequest) {
+	for _, id := range r.endpoints {
+		p := d.roster.local[id]
+		if p == nil {
+			r.done <- releaseResult{err: fmt.Errorf("release %s: no such participant", id)}
 			return
 		}
 		if p.transport != nil && !p.focus.Active() {
-			c.closeMedia(now, p)
+			d.jingle.closeMedia(now, p)
 		}
-		if p.suspendedAt.IsZero() {
+		if !p.isSuspended() {
 			p.session.Suspend()
 		}
 	}
-	c.releases = append(c.releases, r)
-	c.tryRelease(now)
+	d.requests = append(d.requests, r)
+	d.releaseSuspended(now)
 }
 
-// tryRelease carries out the requests whose streams are all suspended: then every stanza that was counted is applied.
-func (c *Conference) tryRelease(now time.Time) {
-	c.releases = slices.DeleteFunc(c.releases, func(r *releaseRequest) bool {
-		var going []*participant
-		for _, e := range r.endpoints {
-			p := c.byEndpoint[e]
+// cancel fails a request if it is still pending.
+func (d *departures) cancel(r *releaseRequest, reason error) {
+	if i := slices.Index(d.requests, r); i >= 0 {
+		d.requests = slices.Delete(d.requests, i, i+1)
+		r.done <- releaseResult{err: fmt.Errorf("release participants: %w", reason)}
+	}
+}
+
+// streamResumed suspends p's stream again if it resumed before the others of its request were ready.
+func (d *departures) streamResumed(p *participant) {
+	for _, r := range d.requests {
+		if slices.Contains(r.endpoints, p.endpoint) {
+			p.session.Suspend()
+		}
+	}
+}
+
+// releaseSuspended completes the requests whose streams are all suspended. Every stanza that such a stream has counted
+// has been applied.
+func (d *departures) releaseSuspended(now time.Time) {
+	d.requests = slices.DeleteFunc(d.requests, func(r *releaseRequest) bool {
+		var leaving []*participant
+		for _, id := range r.endpoints {
+			p := d.roster.local[id]
 			if p == nil {
-				r.done <- releaseResult{err: fmt.Errorf("release %s: it left meanwhile", e)}
+				r.done <- releaseResult{err: fmt.Errorf("release %s: the participant has left", id)}
 				return true
 			}
-			if p.suspendedAt.IsZero() {
+			if !p.isSuspended() {
 				return false
 			}
-			going = append(going, p)
+			leaving = append(leaving, p)
 		}
-		released, err := c.export(now, going, r.to)
-		r.done <- releaseResult{released, err}
+		r.done <- releaseResult{released: d.release(now, leaving, r.to)}
 		return true
 	})
 }
 
-func (c *Conference) export(now time.Time, going []*participant, to identity.Name) ([]Released, error) {
-	for _, p := range going {
+func (d *departures) release(now time.Time, leaving []*participant, to identity.Name) []Released {
+	for _, p := range leaving {
 		if p.transport != nil {
 			p.transport.Hold()
 		}
 	}
-	var out []Released
-	for _, p := range going {
-		value := &session.Participant{Room: c.jid, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
-		value.Occupancy, _ = c.occupancy(p)
-		if p.transport != nil {
-			value.Forwarding = p.media.Export()
-			var err error
-			if value.Media, err = p.transport.Export(); err != nil { // the handshake was under way
-				c.log.Info("release without media", "participant", p.endpoint, "error", err)
-				p.transport.Close()
-				p.transport = nil
-			}
-		} else {
-			value.Forwarding.Constraints = p.preferences.constraints().Raw
-		}
-		value.Jingle.Sources, value.Forwarding.AudioSubscription = p.completeSources(value.Jingle.Sources), p.preferences.audioSubscription()
-		value.Stream = p.session.Export()
-		out = append(out, Released{Participant: value, Transport: p.transport})
+	var released []Released
+	for _, p := range leaving {
+		released = append(released, d.export(p))
 	}
-	for i, p := range going {
-		c.doors.revoke(p.endpoint)
+	for i, p := range leaving {
+		d.channelAccess.revoke(p.endpoint)
 		if p.channel != nil {
 			p.channel.Close(bridge.StatusNormal, "the session moves")
 		}
 		p.transport = nil
 		if to != "" {
-			c.depart(now, p, to, &out[i])
+			d.makeRemote(now, p, to, &released[i])
 			continue
 		}
 		if p.media != nil {
 			p.media = nil
-			c.applySFU(now, c.sfu.Leave(now, p.endpoint))
+			d.effects.applySFU(now, d.sfu.Leave(now, p.endpoint))
 		}
-		c.applyMUC(now, c.muc.Remove(now, p.jid, muc.Moved))
-		c.forget(p)
+		d.effects.applyMUC(now, d.muc.Remove(now, p.jid, muc.Moved))
+		d.sessions.remove(p)
 	}
-	return out, nil
+	return released
 }
 
-// Arrival is a participant that another node released, with what serves it here.
-type Arrival struct {
-	Participant   *session.Participant
-	Session       Session
-	From          identity.Name // where it comes from, "": not known
-	Subscriptions []wire.Pull   // what that node wants of its sources
-	// AfterCrash says that there is no way to the client yet: its node is dead. Media begins when the leg ticks; a key frame before would be lost.
-	AfterCrash bool
-	// TakenBack says that this node released it, and the other node has not confirmed that it took it.
-	TakenBack bool
-	// Open returns the leg that goes on with the participant's media. Nil: it has none, and is invited when its socket is there.
-	Open func(TransportReceiver) (Transport, error)
+func (d *departures) export(p *participant) Released {
+	state := &session.Participant{Room: d.jid, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
+	state.Occupancy, _ = d.catchUp.exportOccupancy(p)
+	if p.transport != nil {
+		state.Forwarding = p.media.Export()
+		var err error
+		state.Media, err = p.transport.Export()
+		if err != nil { // the DTLS handshake was in progress
+			d.log.Info("release without media", "participant", p.endpoint, "error", err)
+			p.transport.Close()
+			p.transport = nil
+		}
+	} else {
+		state.Forwarding.Constraints = p.preferences.constraints().Raw
+	}
+	state.Jingle.Sources = p.completeSources(state.Jingle.Sources)
+	state.Forwarding.AudioSubscription = p.preferences.audioSubscription()
+	state.Stream = p.session.Export()
+	return Released{Participant: state, Transport: p.transport}
 }
 
-// Adopt takes participants into a room as if they had always been here. Nobody is told. When it has returned their legs
-// may be given what the clients send.
-func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error {
-	done := make(chan error, 1)
-	var arrive event
-	arrive = func(c *Conference, now time.Time) {
-		if !c.hold(arrive) {
-			done <- c.adopt(now, arrivals)
-		}
+// makeRemote turns the exported participant p into a participant of the node to.
+func (d *departures) makeRemote(now time.Time, p *participant, to identity.Name, out *Released) {
+	// Subscriptions that linger from its arrival may have ended at the other node, so new ones travel with it.
+	d.exchange.stopLingering(p.endpoint)
+	media, layers, effects := d.sfu.Depart(now, p.endpoint, d.exchange.feedback())
+	if media == nil { // it had no media
+		media = d.sfu.JoinRemote(now, p.endpoint, d.exchange.feedback())
 	}
-	aborted, err := r.request(jid, true, arrive)
-	if err != nil {
-		return fmt.Errorf("adopt participants: %w", err)
-	}
-	select {
-	case err := <-done:
-		return err
-	case <-aborted:
-		return fmt.Errorf("adopt participants: %w", errAborted)
-	case <-ctx.Done():
-		return fmt.Errorf("adopt participants: %w", ctx.Err())
-	}
-}
-
-func (c *Conference) adopt(now time.Time, arrivals []Arrival) error {
-	var problems []error
-	for _, a := range arrivals {
-		c.outside[a.Session.JID()] = a.Session
-		if err := c.adoptOne(now, a); err != nil {
-			problems = append(problems, fmt.Errorf("adopt %s: %w", a.Participant.Endpoint, err))
-		}
-		delete(c.outside, a.Session.JID())
-	}
-	// Sources come when everybody is there: then each goes on in the slot that it had.
-	for _, a := range arrivals {
-		p := c.byEndpoint[a.Participant.Endpoint]
-		if p == nil {
-			continue
-		}
-		if p.transport != nil {
-			c.applySFU(now, c.sfu.SetSources(now, p.endpoint, a.Participant.Jingle.Sources))
-			p.sources = a.Participant.Jingle.Sources
-		}
-		c.publish(now, p)
-	}
-	c.register()
-	for _, a := range arrivals {
-		if p := c.byEndpoint[a.Participant.Endpoint]; p != nil && p.transport != nil {
-			c.applySFU(now, c.sfu.SetConstraints(now, p.endpoint, p.preferences.constraints()))
-			c.subscribeAudio(now, p)
-		}
-	}
-	for _, a := range arrivals {
-		c.settled(now, a)
-		c.catchUp(now, a)
-		if p := c.byEndpoint[a.Participant.Endpoint]; p != nil {
-			c.pushRecords(now, p)
-		}
-	}
-	c.headcount(now)
-	return errors.Join(problems...)
-}
-
-func (c *Conference) adoptOne(now time.Time, a Arrival) error {
-	v := a.Participant
-	if err := c.checkEpoch(a); err != nil {
-		return err
-	}
-	epoch, claim := c.firstEpoch(a)
-	var presence *stanza.Element
-	for _, e := range c.muc.Admit(now, a.Session.JID(), v.Occupancy) {
-		switch e := e.(type) {
-		case muc.Write:
-			c.applyMUC(now, []muc.Effect{e})
-		case muc.Joined:
-			presence = e.Presence
-		case muc.Updated:
-			presence = e.Presence
-		}
-	}
-	o, ok := c.muc.Occupant(v.Occupancy.Nick)
-	if !ok || !o.Local {
-		return errors.New("the room does not take the occupancy")
-	}
-	if r := c.remotes[v.Endpoint]; r != nil { // it comes from there
-		delete(c.remotes, v.Endpoint)
-		c.doors.setNode(v.Endpoint, "")
-		c.linger(now, r)
-	}
-	p := c.newParticipant(now, a.Session, o)
-	p.admitted = room.AdmittedUnder(now, v.Occupancy.Passed)
-	p.focus.Import(v.Jingle)
-	p.epoch, p.claim = epoch, claim
-	p.featuresKnown, p.suspendedAt = len(v.Jingle.Features) > 0, now
-	p.preferences.restore(&v.Forwarding)
-	if a.Open == nil {
-		c.applySFU(now, c.sfu.Leave(now, p.endpoint)) // of who was a Remote
-		c.settleIn(p)
-		if presence != nil && !p.featuresKnown {
-			c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
-		}
-		return nil
-	}
-	p.channelPassword = v.Jingle.BridgePwd
-	// The leg is alive from its first moment on: what it delivers meanwhile has somewhere to go.
-	var way deferredEgress
-	r := &receiver{c: c, p: p, Participant: c.sfu.Import(now, p.endpoint, &way, !p.focus.Rewriting(), &v.Forwarding)}
-	r.everConnected.Store(true)
-	if a.AfterCrash {
-		r.MarkJumped()
-	}
-	leg, err := a.Open(r)
-	if err != nil {
-		c.applySFU(now, c.sfu.Leave(now, p.endpoint))
-		c.applyMUC(now, c.muc.Remove(now, p.jid, muc.Moved))
-		if m, ok := c.replica.Occupant(p.endpoint); ok && m.Node != c.self {
-			c.appeared(now, m)
-		}
-		return err
-	}
-	way.transport.Store(&leg)
-	p.transport, p.media = leg, r
-	if a.AfterCrash && len(v.Forwarding.Constraints) > 0 { // it had a channel
-		p.channelDeadline = now.Add(channelReconnectTimeout)
-	}
-	if len(v.Media.LocalKey) > 0 && !a.AfterCrash {
-		r.Participant.Connected(now)
-		// Chromium sends over the path that it heard last: from now on over this one.
-		_, ssrc := r.ReportSSRCs()
-		if err := leg.SendRTCP(packet.AppendRR(nil, ssrc, nil)); err != nil {
-			c.log.Warn("first report of an arrival", "participant", p.endpoint, "error", err)
-		}
-	}
-	c.settleIn(p)
-	c.doors.grant(p.endpoint, p.channelPassword)
-	c.restoreSignalled(now, p, a)
-	return nil
-}
-
-// settleIn makes p one of this room.
-func (c *Conference) settleIn(p *participant) {
-	c.empty = false
-	c.byJID[p.jid], c.byEndpoint[p.endpoint] = p, p
-	c.rooms.addStream(p.jid, c)
+	out.Participant.Forwarding.Layers = layers
+	o, _ := d.muc.Occupant(string(p.endpoint))
+	d.effects.applyMUC(now, d.muc.Remove(now, p.jid, muc.Moved))
+	d.sessions.remove(p)
+	p.media = nil
+	d.holdUntil = now.Add(leaveTimeout)
+	r := &remote{node: to, media: media, occupant: room.Occupant{
+		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence, Sources: p.sources,
+	}}
+	d.remotes.list(r)
+	r.media.SetRTT(d.cfg.Mesh.RTT(to))
+	d.exchange.disarmBackups(p.endpoint, to)
+	out.Subscriptions = d.exchange.captureSubscriptions(func() {
+		d.effects.applySFU(now, effects)
+		d.remotes.syncSources(now, r)
+	})
+	d.headcount.update(now) // for a moment it was neither local nor remote
 }

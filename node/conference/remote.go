@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
@@ -16,67 +17,147 @@ type remote struct {
 	media    *sfu.Remote
 }
 
-func (c *Conference) appeared(now time.Time, m room.Member) {
-	node, o := m.Node, m.Occupant
+func mucRemote(o room.Occupant) muc.Remote {
+	return muc.Remote{Nick: string(o.Endpoint), JID: o.JID, Joined: o.Joined, Presence: o.Presence}
+}
+
+// remotes mirrors the other nodes' occupants from the replica into the roster, the MUC and the SFU.
+type remotes struct {
+	*env
+	muc           *muc.Room
+	sfu           *sfu.Room
+	replica       *room.Replica
+	roster        *roster
+	effects       effectSink
+	peers         *peers
+	channelAccess *channelAccess
+	headcount     interface{ update(time.Time) }
+	standby       interface{ pushRecords(time.Time, *participant) }
+	speakers      interface{ monitor(*remote) }
+	exchange      interface {
+		feedback() sfu.Upstream
+		participantMoved(time.Time, room.EndpointID, identity.Name)
+		retainSources(room.EndpointID, []room.Source)
+	}
+}
+
+func (rs *remotes) add(now time.Time, m room.Member) {
+	o := m.Occupant
 	switch {
-	case c.byEndpoint[o.Endpoint] != nil:
+	case rs.roster.local[o.Endpoint] != nil:
 		return
-	case c.remotes[o.Endpoint] != nil: // it moved there from here
-		c.changed(now, m)
+	case rs.roster.remote[o.Endpoint] != nil: // it was handed over from here
+		rs.update(now, m)
 		return
 	}
-	r := &remote{node: node, occupant: o}
-	c.remotes[o.Endpoint] = r
-	c.doors.setNode(o.Endpoint, node)
-	c.applyMUC(now, c.muc.Appear(now, muc.Remote{Nick: string(o.Endpoint), JID: o.JID, Joined: o.Joined, Presence: o.Presence}))
-	r.media = c.sfu.JoinRemote(now, o.Endpoint, c.exchange.feedback())
-	r.media.SetRTT(c.mesh.RTT(node))
-	c.setSources(now, r)
-	c.headcount(now)
-	c.pushRecords(now, nil)
+	r := &remote{node: m.Node, occupant: o}
+	rs.list(r)
+	rs.effects.applyMUC(now, rs.muc.Appear(now, mucRemote(o)))
+	r.media = rs.sfu.JoinRemote(now, o.Endpoint, rs.exchange.feedback())
+	r.media.SetRTT(rs.peers.rtt(m.Node))
+	rs.syncSources(now, r)
+	rs.headcount.update(now)
+	rs.standby.pushRecords(now, nil)
 }
 
-func (c *Conference) changed(now time.Time, m room.Member) {
-	node, o := m.Node, m.Occupant
-	r := c.remotes[o.Endpoint]
+// addIfMoved adds an endpoint that is no longer local, if the replica has it at another node.
+func (rs *remotes) addIfMoved(now time.Time, id room.EndpointID) {
+	if m, ok := rs.replica.Occupant(id); ok && m.Node != rs.self {
+		rs.add(now, m)
+	}
+}
+
+func (rs *remotes) update(now time.Time, m room.Member) {
+	o := m.Occupant
+	r := rs.roster.remote[o.Endpoint]
 	if r == nil {
-		c.appeared(now, m)
+		rs.add(now, m)
 		return
 	}
-	moved := r.node != node
-	r.node, r.occupant = node, o
-	c.doors.setNode(o.Endpoint, node)
-	c.applyMUC(now, c.muc.Change(now, muc.Remote{Nick: string(o.Endpoint), JID: o.JID, Joined: o.Joined, Presence: o.Presence}))
-	c.setSources(now, r)
-	if moved { // the numbers of its sources go on; who gets them from the old node does so until the new one sends
-		r.media.SetRTT(c.mesh.RTT(node))
-		c.exchange.participantMoved(now, o.Endpoint, node)
-		c.exchange.reroute(now)
+	moved := r.node != m.Node
+	r.node, r.occupant = m.Node, o
+	rs.channelAccess.setNode(o.Endpoint, m.Node)
+	rs.effects.applyMUC(now, rs.muc.Change(now, mucRemote(o)))
+	rs.syncSources(now, r)
+	if moved { // its sequence numbers continue, and the old node's packets are accepted until the new node sends
+		r.media.SetRTT(rs.peers.rtt(m.Node))
+		rs.exchange.participantMoved(now, o.Endpoint, m.Node)
 	}
 }
 
-func (c *Conference) setSources(now time.Time, r *remote) {
-	c.applySFU(now, c.sfu.SetSources(now, r.occupant.Endpoint, r.occupant.Sources))
+func (rs *remotes) remove(now time.Time, removal room.Removal) {
+	r := rs.roster.remote[removal.Endpoint]
+	if r == nil { // one message may say both that it moved away from here and that it left
+		rs.effects.applyMUC(now, rs.muc.Vanish(now, removal))
+		return
+	}
+	rs.unlist(removal.Endpoint)
+	r.occupant.Sources = nil
+	rs.syncSources(now, r)
+	rs.effects.applySFU(now, rs.sfu.Leave(now, removal.Endpoint))
+	rs.effects.applyMUC(now, rs.muc.Vanish(now, removal))
+	rs.headcount.update(now)
+}
+
+// list enters r into the roster without telling the engines.
+func (rs *remotes) list(r *remote) {
+	rs.roster.remote[r.occupant.Endpoint] = r
+	rs.channelAccess.setNode(r.occupant.Endpoint, r.node)
+}
+
+// unlist reverses list.
+func (rs *remotes) unlist(id room.EndpointID) {
+	delete(rs.roster.remote, id)
+	rs.channelAccess.setNode(id, "")
+}
+
+// syncSources gives r's current sources to the SFU, and unsubscribes from those that it no longer has.
+func (rs *remotes) syncSources(now time.Time, r *remote) {
+	rs.effects.applySFU(now, rs.sfu.SetSources(now, r.occupant.Endpoint, r.occupant.Sources))
 	for _, s := range r.occupant.Sources {
 		if s.Name.Kind() == room.Video {
-			c.applySFU(now, c.sfu.SetVideoType(now, s.Name, s.VideoType, s.Muted))
+			rs.effects.applySFU(now, rs.sfu.SetVideoType(now, s.Name, s.VideoType, s.Muted))
 		}
 	}
-	c.monitor(r)
-	c.exchange.retainSources(r.occupant.Endpoint, r.occupant.Sources)
+	rs.speakers.monitor(r)
+	rs.exchange.retainSources(r.occupant.Endpoint, r.occupant.Sources)
 }
 
-func (c *Conference) vanished(now time.Time, gone room.Removal) {
-	r := c.remotes[gone.Endpoint]
-	if r == nil { // it may have moved away from here and left in one message
-		c.applyMUC(now, c.muc.Vanish(now, gone))
-		return
+func (rs *remotes) updateRTTs() {
+	for _, r := range rs.roster.remote {
+		r.media.SetRTT(rs.peers.rtt(r.node))
 	}
-	delete(c.remotes, gone.Endpoint)
-	c.doors.setNode(gone.Endpoint, "")
-	r.occupant.Sources = nil
-	c.setSources(now, r)
-	c.applySFU(now, c.sfu.Leave(now, gone.Endpoint))
-	c.applyMUC(now, c.muc.Vanish(now, gone))
-	c.headcount(now)
+}
+
+// sendDirected forwards a stanza that is addressed to one remote occupant.
+func (rs *remotes) sendDirected(e muc.Away) {
+	if r := rs.roster.remote[room.EndpointID(e.To.Nick)]; r != nil {
+		rs.peers.send(r.node, wire.Directed{
+			Room: rs.jid, From: room.EndpointID(e.From.Nick), To: r.occupant.Endpoint,
+			Name: e.Name, Type: e.Type, ID: e.ID, Lang: e.Lang, Inner: e.Inner,
+		})
+	}
+}
+
+// handleDirected delivers a remote occupant's stanza to one local occupant.
+func (rs *remotes) handleDirected(now time.Time, from identity.Name, f wire.Directed) error {
+	if err := rs.roster.checkServedBy(from, f.From); err != nil {
+		return err
+	}
+	rs.effects.applyMUC(now, rs.muc.Directed(now, muc.Directed{
+		From: f.From, To: f.To, Name: f.Name, Type: f.Type, ID: f.ID, Lang: f.Lang, Inner: f.Inner,
+	}))
+	return nil
+}
+
+// sendTombstones tells a node that occupants have left.
+func (rs *remotes) sendTombstones(node identity.Name, all ...room.Tombstone) {
+	for _, t := range all {
+		rs.peers.send(node, wire.Departed{Room: rs.jid, Endpoint: t.Endpoint, Epoch: t.Epoch, Joined: t.Joined, Expires: room.At(t.Expires)})
+	}
+}
+
+func (rs *remotes) handleTombstone(now time.Time, f wire.Departed) {
+	t := room.Tombstone{Endpoint: f.Endpoint, Epoch: f.Epoch, Joined: f.Joined, Expires: f.Expires.Clock()}
+	rs.effects.applyReplica(now, rs.replica.Bury(now, t))
 }

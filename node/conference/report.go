@@ -2,6 +2,7 @@ package conference
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,46 +12,47 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
-// Report is what the admin API tells of a room.
+// Report describes a room for the admin API.
 type Report struct {
 	Room         string
-	Nodes        []string // that hold it, this one first
+	Nodes        []string // the holders, this node first
 	Sequencer    string
 	Relaying     bool // this node is another's relay or ingress
 	Participants []ParticipantReport
 	Sources      []SourceReport
 }
 
-// SourceReport is what the admin API tells of a source.
+// SourceReport describes a source for the admin API.
 type SourceReport struct {
 	sfu.SourceReport
-	Node string   // where it begins
-	Path []string // it comes by, the node where it begins first; none for a source of this node, or one that is not pulled
-	Want int      // the height that is pulled or sent
+	Node string   // its origin
+	Path []string // the nodes that it passes, origin first; empty for a local or unsubscribed source
+	Want int      // the subscribed or sent height
 }
 
-// ParticipantReport is what the admin API tells of a participant.
+// ParticipantReport describes a participant for the admin API.
 type ParticipantReport struct {
 	Endpoint  string
 	Node      string
 	Moderator bool
-	Media     bool // a leg is open
+	Media     bool // a transport is open
 	Channel   bool // a bridge channel is open
 	Suspended bool // its socket is lost
 }
 
-// Reports asks every room and returns what answered before ctx ended, by name.
+// Reports returns the reports of the rooms that answer before ctx ends, sorted by name.
 func (r *Rooms) Reports(ctx context.Context) []Report {
 	answers := make(chan Report, 16)
 	r.mu.Lock()
 	asked := 0
 	for _, c := range r.rooms {
-		if c.mailbox.put(func(c *Conference, now time.Time) {
+		queued := c.mailbox.Put(func(c *Conference, now time.Time) {
 			select {
 			case answers <- c.report(now):
 			case <-ctx.Done():
 			}
-		}) {
+		})
+		if queued {
 			asked++
 		}
 	}
@@ -70,36 +72,67 @@ func (r *Rooms) Reports(ctx context.Context) []Report {
 func (c *Conference) report(now time.Time) Report {
 	rep := Report{
 		Room: c.jid, Nodes: []string{string(c.self)}, Sequencer: string(c.replica.Sequencer()),
-		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.serving.Relaying(),
+		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.relaying(),
 	}
-	for _, n := range c.others {
+	for _, n := range c.replication.peers.holders {
 		rep.Nodes = append(rep.Nodes, string(n))
 	}
 	for _, o := range c.muc.Occupants() {
-		one := ParticipantReport{Endpoint: o.Nick, Node: string(c.self), Moderator: o.Moderator()}
-		if p := c.byJID[o.JID]; p != nil {
-			one.Media, one.Channel, one.Suspended = p.transport != nil, p.channel != nil, !p.suspendedAt.IsZero()
-		} else if r := c.remotes[room.EndpointID(o.Nick)]; r != nil {
-			one.Node = string(r.node)
+		entry := ParticipantReport{Endpoint: o.Nick, Node: string(c.self), Moderator: o.Moderator()}
+		if p := c.roster.byJID[o.JID]; p != nil {
+			entry.Media, entry.Channel, entry.Suspended = p.transport != nil, p.channel != nil, p.isSuspended()
+		} else if r := c.roster.remote[room.EndpointID(o.Nick)]; r != nil {
+			entry.Node = string(r.node)
 		}
-		rep.Participants = append(rep.Participants, one)
+		rep.Participants = append(rep.Participants, entry)
 	}
-	ways := make(map[room.SourceName]route.Upstream)
-	for _, u := range c.exchange.subscriptions.Upstreams() {
-		ways[u.Source] = u
+	upstreams := make(map[room.SourceName]route.Upstream)
+	for _, u := range c.exchange.upstreamPaths() {
+		upstreams[u.Source] = u
 	}
 	for _, s := range c.sfu.Report(now) {
-		one := SourceReport{SourceReport: s}
+		entry := SourceReport{SourceReport: s}
 		if node, ok := c.exchange.origin(s.Name); ok {
-			one.Node = string(node)
+			entry.Node = string(node)
 		}
-		if u, ok := ways[s.Name]; ok {
-			one.Want = u.Heights[0]
+		if u, ok := upstreams[s.Name]; ok {
+			entry.Want = u.Heights[0]
 			for _, n := range u.Path {
-				one.Path = append(one.Path, string(n))
+				entry.Path = append(entry.Path, string(n))
 			}
 		}
-		rep.Sources = append(rep.Sources, one)
+		rep.Sources = append(rep.Sources, entry)
 	}
 	return rep
+}
+
+// ParticipantStatus describes a participant that this node serves.
+type ParticipantStatus struct {
+	Room      string
+	Endpoint  room.EndpointID
+	Media     bool // it has a connected media session
+	Suspended bool // its socket is lost
+}
+
+// Participants returns the local participants of the rooms that answer before ctx ends.
+func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
+	r.mu.Lock()
+	jids := slices.Collect(maps.Keys(r.rooms))
+	r.mu.Unlock()
+	var all []ParticipantStatus
+	for _, jid := range jids {
+		found := make(chan []ParticipantStatus, 1)
+		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
+			var local []ParticipantStatus
+			for _, p := range c.roster.local {
+				local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Media: p.hasMedia(), Suspended: p.isSuspended()})
+			}
+			found <- local
+			return nil
+		})
+		if err == nil { // a room that has ended in the meantime has no participants
+			all = append(all, <-found...)
+		}
+	}
+	return all
 }

@@ -188,7 +188,8 @@ func TestChannelOfTheSessionBefore(t *testing.T) {
 		b.join()
 		wait(5 * time.Second)
 		to := r.transport(b).to.(*receiver)
-		(&channelHandler{to.c, b.id}).Closed(nil, nil)
+		handler := channelHandler{r.rooms.lookupID(r.rooms.id(testRoom)).mailbox, b.id}
+		handler.Closed(nil, nil)
 		wait(channelReconnectTimeout - reinviteDelay - time.Second)
 		to.Closed(errNoTransport)
 		wait(time.Minute)

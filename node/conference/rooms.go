@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"sync"
@@ -21,98 +22,103 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
-// Session is the XMPP stream of a client as a conference uses it.
+// Session is a client's XMPP stream as a conference uses it.
 type Session interface {
 	// JID returns the full JID of the client.
 	JID() string
 	Endpoint() room.EndpointID
-	// SocketURL returns scheme, host and path of the site by which the client came: "wss://host[:port][/path]".
+	// SocketURL returns the scheme, host and path of the site that the client connected to: "wss://host[:port][/path]".
 	SocketURL() string
-	// Network is what counts as one address of clients, not valid when it is not known.
+	// Network returns the prefix that counts as the client's address for limits. It is invalid if the address is
+	// unknown.
 	Network() netip.Prefix
 	// Send queues a complete stanza and never blocks.
 	Send(stanza []byte)
-	// Call says by which address the client knows a room: what comes from there is sent with it.
+	// Call records the address by which the client knows a room. Stanzas from that room are sent with that address.
 	Call(room mapper.Room)
-	// Person says who the client is, "" for a guest, and SetPerson who it is from now on.
+	// Person returns the logged-in user, or "" for a guest. SetPerson changes it.
 	Person() string
 	SetPerson(person string)
 	// Close ends the stream with a stream error condition.
 	Close(condition string)
-	// Suspend cuts the socket as a lost network does; Export ends the session here and returns what another node needs to
-	// go on with it.
+	// Suspend drops the socket as a network failure would. Export ends the session here and returns what another node
+	// needs to continue it.
 	Suspend()
 	Export() session.Stream
-	// Snapshot is Export while the stream goes on; false when the client could not resume it.
+	// Snapshot is like Export, but the stream keeps running. It returns false if the client could not resume it.
 	Snapshot() (session.Stream, bool)
 }
 
-// Media opens legs at this node's edge.
+// Media opens transports at this node's edge.
 type Media interface {
-	// Open returns a new leg that delivers to r and how a client reaches it, without the bridge channel's URL.
+	// Open returns a new transport that delivers to r, and its Jingle description without the bridge channel's URL.
 	Open(r TransportReceiver) (Transport, focus.Transport, error)
 }
 
-// Config is what every conference of a node has in common.
+// Config is shared by all conferences of a node.
 type Config struct {
 	Domain   string
 	Node     string // name of the node, part of bridge channel URLs
 	Region   string
 	Codecs   []focus.Codec // offered, best first
 	Media    Media
-	Mesh     Mesh // nil: the node stands alone
+	Mesh     Mesh // nil for a standalone node
 	Log      *slog.Logger
 	MaxRooms int // default 10,000
-	// RoundTrips takes those to the clients every other second, Connects how long media took from the offer until it stood. Either may be nil.
+	// RoundTrips takes the clients' round-trip times every two seconds, ConnectTimes the time from an offer to
+	// connected media. Either may be nil.
 	RoundTrips, ConnectTimes Histogram
-	// Renew restarts ICE for a participant that asks for it. Nil: it is told to begin a new session instead.
+	// Renew restarts ICE for a participant that requests it. If it is nil, the client is told to start a new session
+	// instead.
 	Renew func(jid string, endpoint room.EndpointID)
-	// Busy says that so much waits for clients that nobody more should come into a large room just now. Nil: never.
+	// Busy reports that so much output is queued for clients that joins of large rooms should wait. Nil means never.
 	Busy func() bool
-	// Standby returns what sends the record of a participant to its standby, as for [Rooms.Snapshot]. Either may be nil: no node keeps records.
+	// Standby returns a function that sends a participant's record to its standby, as for [Rooms.Snapshot]. If either
+	// is nil, no node keeps records.
 	Standby func() (push func(*session.Participant))
-	// Login says what people may do. Nil: nobody logs in.
+	// Login decides what users may do. Nil disables login.
 	Login Login
-	// Policy returns the bindings of rooms to regions that are in force. Nil: there are none.
+	// Policy returns the current bindings of rooms to regions. Nil means that there are none.
 	Policy func() *binding.Policy
 	// Modules are the features of every room, and Settings what the operator set for them. Nil: [module.All].
 	Modules  *module.List
 	Settings module.Settings
-	// Key makes the id of a conference from the name of its room: the same at every node that has the key.
+	// Key derives a conference's ID from its room name, so the ID is the same at every node that has the key.
 	Key []byte
-	// TicketKey seals room tickets: the same at every node. Nil: there are none.
+	// TicketKey encrypts room tickets and is the same at every node. Nil disables tickets.
 	TicketKey []byte
-	// Serving reports whether another node serves clients, and has not started again since a time by its own clock. Nil: none does.
+	// Serving reports whether another node serves clients and has not restarted since a time on its own clock. Nil
+	// means that none does.
 	Serving func(node identity.Name, since time.Time) bool
-	// Rand returns what SSRCs and first sequence numbers are made from. Nil: crypto/rand.
+	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 }
 
-// Rooms is every room with somebody at this node.
+// Rooms is the set of conferences at this node.
 type Rooms struct {
 	cfg    Config
 	caps   focus.CapsCache
 	media  mediaCounters
 	panics panics
 
-	tickets *ticketAuthority // nil: there are none
+	tickets *ticketAuthority // nil if tickets are disabled
 
 	mu    sync.Mutex
 	rooms map[string]*Conference // by bare JID
-	byID  map[string]*Conference // by id
-	// streams says where the client with a full JID is or asks to be: the number of its joins on their way, and one more
-	// when it is in.
+	byID  map[string]*Conference // by ID
+	// streams maps a client's full JID to the rooms that it is in or has asked to join. The count is the number of its
+	// queued joins, plus one if it is an occupant.
 	streams    map[string]map[*Conference]int
-	openedFrom map[netip.Prefix]int   // how many rooms were opened from one address
-	tombstones map[string]*tombstones // of rooms that closed lately, by id
+	openedFrom map[netip.Prefix]int   // the number of rooms opened from each address
+	tombstones map[string]*tombstones // of recently closed rooms, by ID
 	refusals   refusals
 	changed    changedRooms
 	closing    bool
 	loops      sync.WaitGroup
 }
 
-// ErrFull is returned when the node holds as many rooms as it may.
-var ErrFull = errors.New("open room: the node holds as many rooms as it may")
+// ErrFull is returned when the node has reached its room limit.
+var ErrFull = errors.New("open room: the node has reached its room limit")
 
 // NewRooms returns an empty set of rooms.
 func NewRooms(cfg Config) *Rooms {
@@ -139,27 +145,79 @@ func NewRooms(cfg Config) *Rooms {
 	}
 }
 
-// post puts l into the mailbox of the room and reports whether the room exists. With open, a missing room is made.
-func (r *Rooms) post(jid string, open bool, l event) error {
-	_, err := r.request(jid, open, l)
+// post queues e in a room's mailbox. With open, a missing room is created.
+func (r *Rooms) post(jid string, open bool, e event) error {
+	_, err := r.request(jid, open, e)
 	return err
 }
 
-// request is post for who waits for an answer. That may never come once the channel returned is closed.
-func (r *Rooms) request(jid string, open bool, l event) (aborted <-chan struct{}, err error) {
+// request is post for callers that wait for a result. The result may never come once the returned channel is closed.
+func (r *Rooms) request(jid string, open bool, e event) (aborted <-chan struct{}, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c, err := r.find(jid, open)
 	if err != nil {
 		return nil, err
 	}
-	if !c.mailbox.put(l) {
+	if !c.mailbox.Put(e) {
 		return nil, ErrFull
 	}
-	return c.aborted, nil
+	return c.supervisor.aborted, nil
 }
 
-// find returns the room. With open, a missing room is made; nobody enters any more once the rooms are being closed.
+// call runs f on the loop of an existing room and returns its result.
+func (r *Rooms) call(ctx context.Context, jid string, f func(*Conference, time.Time) error) error {
+	done := make(chan error, 1)
+	aborted, err := r.request(jid, false, func(c *Conference, now time.Time) { done <- f(c, now) })
+	if err != nil {
+		return fmt.Errorf("call room %s: %w", jid, err)
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-aborted:
+		return fmt.Errorf("call room: %w", errAborted)
+	case <-ctx.Done():
+		return fmt.Errorf("call room: %w", ctx.Err())
+	}
+}
+
+// postToAll queues e in every room.
+func (r *Rooms) postToAll(e event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.rooms {
+		c.mailbox.PutUnbounded(e)
+	}
+}
+
+// lookupID returns the conference with an ID, or nil.
+func (r *Rooms) lookupID(id string) *Conference {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.byID[id]
+}
+
+// RoomOf returns the bare JID of the room with a conference ID, or "" if this node does not hold it.
+func (r *Rooms) RoomOf(conference string) string {
+	if c := r.lookupID(conference); c != nil {
+		return c.jid
+	}
+	return ""
+}
+
+// RoomsOf returns the rooms that the client with a full JID is in or has asked to join.
+func (r *Rooms) RoomsOf(jid string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var all []string
+	for c := range r.streams[jid] {
+		all = append(all, c.jid)
+	}
+	return all
+}
+
+// find returns a room. With open, a missing room is created, and nobody is admitted once Close has been called.
 func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 	c := r.rooms[jid]
 	switch {
@@ -177,17 +235,17 @@ func (r *Rooms) find(jid string, open bool) (*Conference, error) {
 
 var (
 	errNoRoom       = errors.New("no such room")
-	errTooManyRooms = errors.New("the stream is in as many rooms as it may")
-	errAddressLimit = errors.New("open room: as many as one address may open are there")
+	errTooManyRooms = errors.New("the stream has reached its room limit")
+	errAddressLimit = errors.New("open room: the address has reached its room limit")
 )
 
-// postJoin posts the join of a stream, which is refused when the stream is in as many other rooms as it may. From now on the room
-// is told of the stream's end, whatever becomes of the join.
-func (r *Rooms) postJoin(s Session, jid string, l event) error {
+// postJoin queues a stream's join, unless that would exceed a room limit. From now on the room is notified of the
+// stream's end, whatever becomes of the join.
+func (r *Rooms) postJoin(s Session, jid string, e event) error {
 	stream, from := s.JID(), s.Network()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if in := r.streams[stream]; len(in) >= maxRoomsPerStream && in[r.rooms[jid]] == 0 {
+	if joined := r.streams[stream]; len(joined) >= maxRoomsPerStream && joined[r.rooms[jid]] == 0 {
 		return errTooManyRooms
 	}
 	isNew := r.rooms[jid] == nil
@@ -206,21 +264,14 @@ func (r *Rooms) postJoin(s Session, jid string, l event) error {
 		c.openedFrom = from
 		r.openedFrom[from]++
 	}
-	var join event
-	join = func(c *Conference, now time.Time) {
-		if c.hold(join) {
-			return
-		}
-		enter := func(c *Conference, now time.Time) {
-			l(c, now)
-			c.enforceBinding(now) // a rule may have come while the join waited
+	join := func(c *Conference, now time.Time) {
+		c.participants.gate.join(now, stream, func(now time.Time) {
+			e(c, now)
+			c.participants.sessions.enforceBinding() // a rule may have been added while the join waited
 			r.removeStream(stream, c)
-		}
-		if !c.queue(now, stream, enter) {
-			enter(c, now)
-		}
+		})
 	}
-	if !c.mailbox.put(join) {
+	if !c.mailbox.Put(join) {
 		return ErrFull
 	}
 	r.addStreamLocked(stream, c)
@@ -237,18 +288,18 @@ func (r *Rooms) open(jid string) *Conference {
 	return c
 }
 
-// id returns what stands for a room in the URLs of bridge channels, which the room's name is not to be read from.
+// id returns a room's ID for bridge channel URLs, which must not reveal the room's name.
 func (r *Rooms) id(jid string) string {
 	mac := hmac.New(sha256.New, r.cfg.Key)
 	mac.Write([]byte(jid))
 	return hex.EncodeToString(mac.Sum(nil)[:8])
 }
 
-// close forgets c when nothing waits for it, and reports whether it did: its loop then ends.
+// close removes c if no event is queued for it, and reports whether it did. Its loop then ends.
 func (r *Rooms) close(c *Conference) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !c.mailbox.closeIfEmpty() {
+	if !c.mailbox.CloseIfEmpty() {
 		return false
 	}
 	r.remove(c)
@@ -270,7 +321,13 @@ func (r *Rooms) remove(c *Conference) {
 // maxRoomsPerStream bounds the rooms that one stream can be in: a meeting, its lobby and breakout rooms.
 const maxRoomsPerStream = 8
 
-// addStream notes that the stream jid has business in c, so that its end is told there, until as many calls of leave.
+// streamIndex is one conference's access to Rooms.streams.
+type streamIndex struct{ c *Conference }
+
+func (i streamIndex) add(jid string)    { i.c.rooms.addStream(jid, i.c) }
+func (i streamIndex) remove(jid string) { i.c.rooms.removeStream(jid, i.c) }
+
+// addStream subscribes c to the events of a stream, until as many calls of removeStream.
 func (r *Rooms) addStream(jid string, c *Conference) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -278,56 +335,59 @@ func (r *Rooms) addStream(jid string, c *Conference) {
 }
 
 func (r *Rooms) addStreamLocked(jid string, c *Conference) {
-	in := r.streams[jid]
-	if in == nil {
-		in = make(map[*Conference]int)
-		r.streams[jid] = in
+	joined := r.streams[jid]
+	if joined == nil {
+		joined = make(map[*Conference]int)
+		r.streams[jid] = joined
 	}
-	in[c]++
+	joined[c]++
 }
 
 func (r *Rooms) removeStream(jid string, c *Conference) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	in := r.streams[jid]
-	if in[c]--; in[c] > 0 {
+	joined := r.streams[jid]
+	joined[c]--
+	if joined[c] > 0 {
 		return
 	}
 	delete(c.joinedStreams, jid)
-	if delete(in, c); len(in) == 0 {
+	delete(joined, c)
+	if len(joined) == 0 {
 		delete(r.streams, jid)
 	}
-	for other := range in { // where the stream goes on
-		other.mailbox.touch()
+	for other := range joined { // the stream's remaining rooms need a new snapshot
+		other.mailbox.MarkChanged()
 	}
 }
 
-// postToRoomsOf tells every room that the stream jid is in. That it is there, lost or gone comes as often as sockets come and go, and
-// must not get lost.
-func (r *Rooms) postToRoomsOf(jid string, l event) {
+// postToRoomsOf queues e in every room of a stream. It is for suspension, resumption and closing, which are bounded by
+// the rate of connections and must not be lost.
+func (r *Rooms) postToRoomsOf(jid string, e event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for c := range r.streams[jid] {
-		c.mailbox.add(l)
+		c.mailbox.PutUnbounded(e)
 	}
 }
 
-// Counts are how many rooms and occupants this node serves.
+// Counts holds the number of rooms and occupants that this node serves.
 type Counts struct{ Rooms, Participants int }
 
-// Counts returns how many there are now.
+// Counts returns the current numbers.
 func (r *Rooms) Counts() Counts {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return Counts{Rooms: len(r.rooms), Participants: len(r.streams)}
 }
 
-// Close empties every room and waits for their loops, or for ctx. It reports [ErrPanicked], so that no test passes over a panic.
+// Close empties every room and waits until their loops or ctx end. It returns [ErrPanicked] after a panic, so that no
+// test overlooks one.
 func (r *Rooms) Close(ctx context.Context) error {
 	r.mu.Lock()
 	r.closing = true
 	for _, c := range r.rooms {
-		c.mailbox.jump((*Conference).shutdown) // what waits may be the leaving of hundreds
+		c.mailbox.PutUrgent((*Conference).shutdown) // hundreds of departures may be queued
 	}
 	r.mu.Unlock()
 	done := make(chan struct{})

@@ -87,7 +87,7 @@ func TestChannelPassword(t *testing.T) {
 		b.join()
 		var id, pwd string
 		for conf, c := range r.rooms.byID {
-			id, pwd = conf, c.doors.passwords[a.id]
+			id, pwd = conf, c.participants.channelAccess.passwords[a.id]
 		}
 		for _, try := range []struct {
 			conf, endpoint, pwd string
@@ -120,10 +120,10 @@ func TestClosingIsAheadOfWhatWaits(t *testing.T) {
 		wait(time.Second)
 		busy := make(chan struct{})
 		c := r.rooms.rooms[testRoom]
-		c.mailbox.add(func(*Conference, time.Time) { <-busy })
+		c.mailbox.PutUnbounded(func(*Conference, time.Time) { <-busy })
 		wait(time.Millisecond)
 		var between int
-		c.mailbox.add(func(c *Conference, _ time.Time) { between = len(c.byJID) })
+		c.mailbox.PutUnbounded(func(c *Conference, _ time.Time) { between = len(c.roster.byJID) })
 		late.say(`<presence to="` + testRoom + `/` + string(late.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		closed := make(chan error, 1)
 		go func() { closed <- r.rooms.Close(t.Context()) }()

@@ -17,7 +17,7 @@ type Answerer interface {
 	Answer(iq *stanza.Element) *stanza.Element
 }
 
-// Router takes the stanzas of every client stream to where they belong: the domain, the conference focus or a room.
+// Router routes the stanzas of all client streams to the domain, the conference focus or a room.
 type Router struct {
 	rooms  *Rooms
 	domain Answerer
@@ -29,7 +29,7 @@ func NewRouter(rooms *Rooms, domain Answerer, desk focus.Desk) *Router {
 	return &Router{rooms: rooms, domain: domain, desk: desk}
 }
 
-// Stanza routes one stanza of s. Its from is the session's JID already.
+// Stanza routes one stanza of s. Its from attribute is the session's JID already.
 func (r *Router) Stanza(s Session, st *stanza.Element) {
 	defer r.contain(s)
 	to, domain := st.Attr("to"), r.rooms.cfg.Domain
@@ -54,7 +54,8 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 	}
 }
 
-// routeToDomain answers what is said to nobody, to the domain, to the rooms' domain, or to the client itself. There is nobody else.
+// routeToDomain answers stanzas without a recipient, and those to the domain, the MUC domain or the client itself. No
+// other recipient exists.
 func (r *Router) routeToDomain(s Session, st *stanza.Element, to string, names mapper.Mapper) {
 	if names.Serves(to) || to == "" || to == names.Domain {
 		r.answer(s, st, r.domain.Answer)
@@ -71,13 +72,13 @@ func (r *Router) routeToDomain(s Session, st *stanza.Element, to string, names m
 }
 
 func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
-	apply := func(c *Conference, now time.Time) { c.stanza(now, s, st) }
+	apply := sessionEvent(s, func(all *sessions, now time.Time) { all.handleStanza(now, s, st) })
 	var err error
-	joins := st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
-	if joins && r.rooms.refuseJoin(s, st, room) {
+	isJoin := st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
+	if isJoin && r.rooms.refuseJoin(s, st, room) {
 		return
 	}
-	if joins {
+	if isJoin {
 		err = r.rooms.postJoin(s, room, apply)
 	} else {
 		err = r.rooms.post(room, false, apply)
@@ -88,34 +89,34 @@ func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
 		if st.Local == "iq" {
 			refuse(s, st, "cancel", "item-not-found")
 		}
-	case st.Local == "presence" && !joins: // Jitsi's client takes an error for the end of its conference
+	case st.Local == "presence" && !isJoin: // Jitsi's client would treat an error as the end of its conference
 	default:
 		refuse(s, st, "wait", "resource-constraint")
 	}
 }
 
-func (r *Router) answer(s Session, st *stanza.Element, by func(*stanza.Element) *stanza.Element) {
+func (r *Router) answer(s Session, st *stanza.Element, handler func(*stanza.Element) *stanza.Element) {
 	if st.Local != "iq" || !isRequest(st) {
 		return
 	}
-	if reply := by(st); reply != nil {
+	if reply := handler(st); reply != nil {
 		s.Send(reply.Bytes())
 	}
 }
 
 // Suspended tells the rooms of s that its socket is lost.
 func (r *Router) Suspended(s Session) {
-	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.suspended(now, s) })
+	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.suspended(now, s) }))
 }
 
-// Resumed tells the rooms of s that its socket is back.
+// Resumed tells the rooms of s that it has resumed.
 func (r *Router) Resumed(s Session) {
-	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.resumed(now, s) })
+	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.resumed(now, s) }))
 }
 
-// Closed tells the rooms of s that it is gone for good; asked says that the client wanted it.
-func (r *Router) Closed(s Session, asked bool) {
-	r.rooms.postToRoomsOf(s.JID(), func(c *Conference, now time.Time) { c.closed(now, s, asked) })
+// Closed tells the rooms of s that it has ended for good, and whether the client asked for that.
+func (r *Router) Closed(s Session, byClient bool) {
+	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.closed(now, s, byClient) }))
 }
 
 func isRequest(iq *stanza.Element) bool {

@@ -81,15 +81,15 @@ func TestCommandIsLostWithItsLink(t *testing.T) {
 		b.kick(a)
 		c.nodes[1].inside(func(in *Conference) {
 			now := time.Now()
-			in.unlinked(now, c.nodes[0].mesh.Name())
-			in.retry(now)
-			for _, cmd := range in.commands {
+			in.linkDown(now, c.nodes[0].mesh.Name())
+			in.replication.commands.Tick(now)
+			for _, cmd := range in.replication.commands.pending {
 				if len(cmd.sentTo) != 2 || !cmd.inFlight {
 					t.Errorf("asked %v, sent: %v", cmd.sentTo, cmd.inFlight)
 				}
 			}
-			if len(in.commands) != 1 {
-				t.Errorf("%d commands wait", len(in.commands))
+			if len(in.replication.commands.pending) != 1 {
+				t.Errorf("%d commands wait", len(in.replication.commands.pending))
 			}
 		})
 		wait(time.Second)

@@ -5,240 +5,235 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// stanza applies what a client sent to the room or to somebody in it.
-func (c *Conference) stanza(now time.Time, s Session, st *stanza.Element) {
-	if again := func(c *Conference, now time.Time) { c.stanza(now, s, st) }; c.hold(again) || c.behind(s.JID(), again) {
-		return
+// sessions follows the XMPP sessions of local clients: it passes their stanzas to the MUC, and creates and removes
+// their participants.
+type sessions struct {
+	*env
+	muc     *muc.Room
+	roster  *roster
+	effects effectSink
+	caps    *focus.CapsCache
+	streams interface {
+		add(jid string)
+		remove(jid string)
 	}
-	c.confirmByStanza(now, s.JID())
-	c.outside[s.JID()] = s
-	if claim, ok := c.redeem(now, s.JID(), st); ok {
-		c.applyMUC(now, c.muc.Redeem(now, s.JID(), st, claim))
-	} else {
-		c.applyMUC(now, c.muc.Handle(now, s.JID(), st))
+	access interface {
+		reportDenied(Session, *stanza.Element)
 	}
-	c.reportDenied(s, st)
-	delete(c.outside, s.JID())
+	jingle interface {
+		discoverFeatures(now time.Time, p *participant, presence *stanza.Element)
+		terminate(now time.Time, p *participant, reason string)
+	}
+	headcount interface {
+		update(time.Time)
+		participantJoined()
+	}
+	departures interface {
+		releaseSuspended(time.Time)
+		streamResumed(*participant)
+	}
+	standby interface{ pushRecords(time.Time, *participant) }
+	state   interface {
+		publish(time.Time, *participant)
+		admit(time.Time, room.EndpointID)
+		register()
+		syncMUC(time.Time)
+	}
+	tickets interface {
+		redeem(now time.Time, jid string, join *stanza.Element) (muc.Claim, bool)
+		spend(time.Time, *participant, muc.Cause)
+	}
+	commands interface{ cancel(jid string) }
+
+	empty    bool // the MUC has no local occupant
+	stopping bool // the node is shutting down
 }
 
-func (c *Conference) suspended(now time.Time, s Session) {
-	if again := func(c *Conference, now time.Time) { c.suspended(now, s) }; c.hold(again) || c.behind(s.JID(), again) {
-		return
-	}
-	if p := c.byJID[s.JID()]; p != nil && p.session == s {
-		p.suspendedAt = now
-		c.tryRelease(now)
-	}
+func (s *sessions) isEmpty() bool    { return s.empty }
+func (s *sessions) markEmpty()       { s.empty = true }
+func (s *sessions) isStopping() bool { return s.stopping }
+
+// congested reports whether further joins should wait.
+func (s *sessions) congested() bool {
+	return s.cfg.Busy != nil && !s.stopping && len(s.roster.local) >= minPacedRoomSize && s.cfg.Busy()
 }
 
-func (c *Conference) resumed(now time.Time, s Session) {
-	if again := func(c *Conference, now time.Time) { c.resumed(now, s) }; c.hold(again) || c.behind(s.JID(), again) {
-		return
-	}
-	if p := c.byJID[s.JID()]; p != nil {
-		p.session = s
-		p.suspendedAt, p.lastReceived = time.Time{}, now
-		c.confirmByResumption(now, p)
-		for _, r := range c.releases {
-			if r.includes(p.endpoint) {
-				s.Suspend() // it came back before everybody was ready to go
-			}
+// handleStanza applies a stanza that a client sent to the room or to an occupant.
+func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element) {
+	jid := from.JID()
+	s.confirmByStanza(now, jid)
+	s.roster.withCaller(from, func() {
+		if claim, ok := s.tickets.redeem(now, jid, st); ok {
+			s.effects.applyMUC(now, s.muc.Redeem(now, jid, st, claim))
+		} else {
+			s.effects.applyMUC(now, s.muc.Handle(now, jid, st))
 		}
-		c.applyMUC(now, c.muc.RefreshRights(now, s.JID())) // it may have come with another log-in
-		c.headcount(now)
+		s.access.reportDenied(from, st)
+	})
+}
+
+func (s *sessions) suspended(now time.Time, stream Session) {
+	if p := s.roster.byJID[stream.JID()]; p != nil && p.session == stream {
+		p.suspendedAt = now
+		s.departures.releaseSuspended(now)
 	}
 }
 
-func (c *Conference) closed(now time.Time, s Session, asked bool) {
-	if again := func(c *Conference, now time.Time) { c.closed(now, s, asked) }; c.hold(again) || c.behind(s.JID(), again) {
+func (s *sessions) resumed(now time.Time, stream Session) {
+	p := s.roster.byJID[stream.JID()]
+	if p == nil {
 		return
 	}
-	p := c.byJID[s.JID()]
-	if p == nil || p.session != s {
+	p.session = stream
+	p.suspendedAt, p.lastReceived = time.Time{}, now
+	s.confirmByResumption(now, p)
+	s.departures.streamResumed(p)
+	s.effects.applyMUC(now, s.muc.RefreshRights(now, stream.JID())) // it may have resumed with another login
+	s.headcount.update(now)
+}
+
+func (s *sessions) closed(now time.Time, stream Session, byClient bool) {
+	p := s.roster.byJID[stream.JID()]
+	if p == nil || p.session != stream {
 		return
 	}
 	cause := muc.Gone
-	if asked {
+	if byClient {
 		cause = muc.ByItself
 	}
-	c.applyMUC(now, c.muc.Remove(now, s.JID(), cause))
+	s.effects.applyMUC(now, s.muc.Remove(now, stream.JID(), cause))
 }
 
-// shutdown empties the room because the node stops. Everybody is told of the own leaving alone: of the others' they would be told by as
-// many stanzas as there are pairs of them, and their streams end in a moment.
-func (c *Conference) shutdown(now time.Time) {
-	if c.hold((*Conference).shutdown) {
-		return
-	}
-	c.issueTickets(now)
-	c.issueFinalTickets(now)
-	c.stopping = true
-	for jid := range c.byJID {
-		c.applyMUC(now, slices.DeleteFunc(c.muc.Interrupt(now, jid), func(e muc.Effect) bool {
+// stop removes all local occupants. Each is sent only its own unavailable presence: those of the others would take one
+// stanza per pair of occupants, and the streams are about to end.
+func (s *sessions) stop(now time.Time) {
+	s.stopping = true
+	for jid := range s.roster.byJID {
+		s.effects.applyMUC(now, slices.DeleteFunc(s.muc.Interrupt(now, jid), func(e muc.Effect) bool {
 			d, ok := e.(muc.Deliver)
 			return ok && d.To != jid
 		}))
 	}
-	c.empty = true
+	s.empty = true
 }
 
-func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) {
-	var left []*participant
-	undone := false // what was written holds no longer: another node decides by now
-	for _, e := range effects {
-		switch e := e.(type) {
-		case muc.Deliver:
-			c.deliver(e.To, e.Stanza)
-		case muc.Joined:
-			c.joined(now, e)
-		case muc.Updated:
-			if p := c.byJID[e.Occupant.JID]; p != nil {
-				c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(e.Presence)))
-				c.publish(now, p)
-				if e.Rejoined && p.transport == nil { // some clients repeat the element of a join in each presence
-					p.ended = false
-					c.headcount(now)
-				}
-			}
-		case muc.Left:
-			// Stanzas that follow in the same batch still go to the one who left: the Jingle session ends now, the
-			// participant is forgotten at the end.
-			if p := c.byJID[e.Occupant.JID]; p != nil {
-				if e.Cause == muc.Moved && p.transport != nil {
-					p.transport.Abandon()
-				}
-				c.endMedia(now, p, "gone")
-				c.spendTickets(now, p, e.Cause)
-				left = append(left, p)
-				c.applyReplica(now, c.replica.Remove(now, removal(e)))
-			}
-		case muc.FocusIQ:
-			if p := c.byJID[e.From.JID]; p != nil && e.IQ.Local == "iq" {
-				c.applyFocus(now, p, p.focus.HandleIQ(now, e.IQ))
-			}
-		case muc.Said:
-			c.applyReplica(now, c.replica.Say(now, e.Utterance))
-		case muc.Away:
-			if r := c.remotes[room.EndpointID(e.To.Nick)]; r != nil {
-				c.mesh.Send(r.node, wire.Directed{
-					Room: c.jid, From: room.EndpointID(e.From.Nick), To: r.occupant.Endpoint,
-					Name: e.Name, Type: e.Type, ID: e.ID, Lang: e.Lang, Inner: e.Inner,
-				})
-			}
-		case muc.Command:
-			if p := c.byJID[e.From.JID]; p != nil {
-				c.command(now, p, e.Stanza)
-			}
-		case muc.Write:
-			effects, err := c.replica.Write(now, e.Fields)
-			if err != nil {
-				c.log.Warn("write the header", "error", err)
-				undone = true
-			}
-			c.applyReplica(now, effects)
-		case muc.Destroy:
-			c.destroy(now, e)
-		case muc.Empty:
-			c.empty = true
-		}
-	}
-	for _, p := range left {
-		c.forget(p)
-		if m, ok := c.replica.Occupant(p.endpoint); ok && m.Node != c.self { // it has moved there
-			c.appeared(now, m)
-		}
-	}
-	if len(left) > 0 {
-		c.headcount(now)
-	}
-	if undone {
-		c.lead()
-		c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
-	}
-}
-
-// readmit asks again whether a participant may be here.
-func (c *Conference) readmit(now time.Time, id room.EndpointID, key string) {
-	c.applyMUC(now, c.muc.Readmit(now, string(id), key))
-	if c.byEndpoint[id] != nil {
-		c.applyReplica(now, c.replica.Admit(now, id))
-	} else if c.empty { // the room has forgotten its header, which holds for whoever comes next
-		c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
-	}
-}
-
-func (c *Conference) deliver(jid string, stanza []byte) {
-	if p := c.byJID[jid]; p != nil {
-		p.session.Send(stanza)
-	} else if s := c.outside[jid]; s != nil {
-		s.Send(stanza)
-	} else if r := c.asking; r != nil && r.occupant.JID == jid { // the answer to a command
-		c.mesh.Send(r.node, wire.Deliver{Room: c.jid, To: r.occupant.Endpoint, Stanza: stanza})
-	}
-}
-
-// removal says to the other nodes how somebody left.
-func removal(e muc.Left) room.Removal {
-	return room.Removal{Endpoint: room.EndpointID(e.Occupant.Nick), Cause: room.Cause(e.Cause), Actor: room.EndpointID(e.Actor), Reason: e.Reason}
-}
-
-func (c *Conference) joined(now time.Time, e muc.Joined) {
-	s := c.outside[e.Occupant.JID]
-	if s == nil {
+func (s *sessions) joined(now time.Time, e muc.Joined) {
+	stream := s.roster.callers[e.Occupant.JID]
+	if stream == nil {
 		return
 	}
-	c.empty, c.deserted = false, false
-	p := c.newParticipant(now, s, e.Occupant)
-	c.byJID[s.JID()] = p
-	c.byEndpoint[p.endpoint] = p
-	c.rooms.addStream(s.JID(), c)
-	c.publish(now, p)
-	c.register()
-	c.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(e.Presence)))
-	c.headcount(now)
-	c.pushRecords(now, p)
+	s.headcount.participantJoined()
+	p := s.newParticipant(now, stream, e.Occupant)
+	s.add(p)
+	s.state.publish(now, p)
+	s.state.register()
+	s.jingle.discoverFeatures(now, p, e.Presence)
+	s.headcount.update(now)
+	s.standby.pushRecords(now, p)
 }
 
-func (c *Conference) forget(p *participant) {
-	if c.byJID[p.jid] != p {
+func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
+	p := s.roster.byJID[e.Occupant.JID]
+	if p == nil {
 		return
 	}
-	delete(c.byJID, p.jid)
-	delete(c.byEndpoint, p.endpoint)
-	c.forgetCommands(p.jid)
-	c.rooms.removeStream(p.jid, c)
-}
-
-// headcount invites who waits for company, and starts the clock of somebody left alone, be it with others whose connection is lost. Those whose
-// connection is lost are invited all the same: they have company, and no other way back.
-func (c *Conference) headcount(now time.Time) {
-	all := len(c.byEndpoint) + len(c.remotes)
-	if all < 2 || all-len(c.contact.lost) == 1 {
-		if c.aloneSince.IsZero() {
-			c.aloneSince = now
-		}
-	} else {
-		c.aloneSince, c.deserted = time.Time{}, false
-	}
-	for id, p := range c.byEndpoint {
-		if all > 1 && (!c.deserted || c.contact.lost[id]) {
-			c.invite(now, p)
-		}
+	s.jingle.discoverFeatures(now, p, e.Presence)
+	s.state.publish(now, p)
+	if e.Rejoined && p.transport == nil { // some clients repeat the join element in every presence
+		p.ended = false
+		s.headcount.update(now)
 	}
 }
 
-// endLoneSession ends the media of somebody who was left alone for a while.
-func (c *Conference) endLoneSession(now time.Time) {
-	c.aloneSince, c.deserted = time.Time{}, true
-	for id, p := range c.byEndpoint {
-		if len(c.byEndpoint)+len(c.remotes) < 2 || !c.contact.lost[id] {
-			c.endMedia(now, p, "expired")
-		}
+// leaving ends the media of a participant that has left the MUC. It stays in the roster until remove is called.
+func (s *sessions) leaving(now time.Time, p *participant, cause muc.Cause) {
+	if cause == muc.Moved && p.transport != nil {
+		p.transport.Abandon()
 	}
+	s.jingle.terminate(now, p, "gone")
+	s.tickets.spend(now, p, cause)
+}
+
+// readmit checks a participant against the restriction with the given key.
+func (s *sessions) readmit(now time.Time, id room.EndpointID, key string) {
+	s.effects.applyMUC(now, s.muc.Readmit(now, string(id), key))
+	if s.roster.local[id] != nil {
+		s.state.admit(now, id)
+	} else if s.empty { // the empty MUC has reset its room state, which still applies to the next join
+		s.state.syncMUC(now)
+	}
+}
+
+// evict removes a local participant at the replica's request.
+func (s *sessions) evict(now time.Time, removal room.Removal) {
+	p := s.roster.local[removal.Endpoint]
+	if p == nil {
+		return
+	}
+	s.effects.applyMUC(now, s.muc.Evict(now, removal))
+	if removal.Cause == room.Moved || removal.Cause == room.Gone {
+		p.session.Close("") // otherwise its client could resume the stale session here
+	}
+}
+
+// enforceBinding closes all streams if a new rule binds the room to other regions. The clients reconnect and are told
+// the reason.
+func (s *sessions) enforceBinding() {
+	if s.cfg.refusal(s.jid) == "" {
+		return
+	}
+	for _, p := range s.roster.byJID {
+		p.session.Close("policy-violation")
+	}
+}
+
+func (s *sessions) newParticipant(now time.Time, stream Session, o muc.Occupant) *participant {
+	return &participant{
+		jid:             stream.JID(),
+		endpoint:        room.EndpointID(o.Nick),
+		session:         stream,
+		lastReceived:    now,
+		channelPassword: randomHex(16),
+		epoch:           1,
+		focus: focus.NewParticipant(focus.Config{
+			Room:     s.jid,
+			JID:      stream.JID(),
+			Endpoint: room.EndpointID(o.Nick),
+			Roster:   focusRoster{s.muc},
+			Codecs:   s.cfg.Codecs,
+			Caps:     s.caps,
+
+			ICERestart: s.cfg.Renew != nil,
+		}),
+	}
+}
+
+func (s *sessions) add(p *participant) {
+	s.empty = false
+	s.roster.byJID[p.jid], s.roster.local[p.endpoint] = p, p
+	s.streams.add(p.jid)
+}
+
+func (s *sessions) remove(p *participant) {
+	if s.roster.byJID[p.jid] != p {
+		return
+	}
+	delete(s.roster.byJID, p.jid)
+	delete(s.roster.local, p.endpoint)
+	s.commands.cancel(p.jid)
+	s.streams.remove(p.jid)
+}
+
+// focusRoster shows the MUC's occupants to the Jingle sessions.
+type focusRoster struct{ muc *muc.Room }
+
+// Standing reports whether the nick belongs to an occupant, and whether that is a moderator.
+func (r focusRoster) Standing(nick string) (present, moderator bool) {
+	o, ok := r.muc.Occupant(nick)
+	return ok, o.Moderator()
 }

@@ -9,11 +9,59 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// setSourcesOf tells the sfu and the other nodes what p sends, given what it has signalled.
-func (c *Conference) setSourcesOf(now time.Time, p *participant, signalled []room.Source) {
+// localSources keeps the SFU and the other nodes informed of what the local participants send.
+type localSources struct {
+	sfu     *sfu.Room
+	roster  *roster
+	effects effectSink
+	state   interface{ publish(time.Time, *participant) }
+}
+
+// set replaces p's sources with those that it has signalled.
+func (l *localSources) set(now time.Time, p *participant, signalled []room.Source) {
 	p.setSources(signalled)
-	c.applySFU(now, c.sfu.SetSources(now, p.endpoint, p.sources))
-	c.publish(now, p)
+	l.effects.applySFU(now, l.sfu.SetSources(now, p.endpoint, p.sources))
+	l.state.publish(now, p)
+}
+
+// setVideoType applies the video type that p reports for one of its sources. The bridge channel may be faster than the
+// Jingle request that adds the source.
+func (l *localSources) setVideoType(now time.Time, p *participant, name room.SourceName, t bridge.VideoType) {
+	if name.Endpoint() != p.endpoint || name.Kind() != room.Video {
+		return
+	}
+	at := p.sourceIndex(name)
+	if at < 0 {
+		if p.earlyTypes == nil {
+			p.earlyTypes = make(map[room.SourceName]bridge.VideoType)
+		}
+		p.earlyTypes[name] = t
+		return
+	}
+	s := p.sources[at]
+	applyVideoType(&s, t)
+	if s.VideoType != p.sources[at].VideoType || s.Muted != p.sources[at].Muted {
+		l.replace(now, p, at, s)
+	}
+}
+
+// reorder continues as if the sender had listed its encodings in the order that the SFU observed.
+func (l *localSources) reorder(now time.Time, e sfu.Reorder) {
+	p := l.roster.local[e.Source.Endpoint()]
+	if p == nil {
+		return
+	}
+	if at := p.sourceIndex(e.Source); at >= 0 {
+		s := p.sources[at]
+		s.Encodings = e.Encodings
+		l.replace(now, p, at, s)
+	}
+}
+
+func (l *localSources) replace(now time.Time, p *participant, at int, s room.Source) {
+	p.sources = slices.Clone(p.sources) // the replica holds the old slice
+	p.sources[at] = s
+	l.set(now, p, p.sources)
 }
 
 func (p *participant) setSources(signalled []room.Source) {
@@ -27,8 +75,8 @@ func (p *participant) setSources(signalled []room.Source) {
 	}
 }
 
-// completeSources returns signalled sources with what Jingle does not say of them: the video type from the bridge channel, and the order of
-// the encodings.
+// completeSources adds to signalled sources what Jingle does not carry: the video type from the bridge channel, and
+// the order of the encodings.
 func (p *participant) completeSources(signalled []room.Source) []room.Source {
 	all := slices.Clone(signalled)
 	for i := range all {
@@ -51,50 +99,13 @@ func (p *participant) sourceIndex(name room.SourceName) int {
 	return slices.IndexFunc(p.sources, func(s room.Source) bool { return s.Name == name })
 }
 
-// setVideoType takes what p says that a source of its own shows. The bridge channel may be faster than the Jingle request with the source.
-func (c *Conference) setVideoType(now time.Time, p *participant, name room.SourceName, t bridge.VideoType) {
-	if name.Endpoint() != p.endpoint || name.Kind() != room.Video {
-		return
-	}
-	at := p.sourceIndex(name)
-	if at < 0 {
-		if p.earlyTypes == nil {
-			p.earlyTypes = make(map[room.SourceName]bridge.VideoType)
-		}
-		p.earlyTypes[name] = t
-		return
-	}
-	s := p.sources[at]
-	if applyVideoType(&s, t); s.VideoType != p.sources[at].VideoType || s.Muted != p.sources[at].Muted {
-		c.replaceSource(now, p, at, s)
-	}
-}
-
 func applyVideoType(s *room.Source, t bridge.VideoType) {
-	switch s.Muted = t == bridge.None; t {
+	s.Muted = t == bridge.None
+	switch t {
 	case bridge.Camera:
 		s.VideoType = room.Camera
 	case bridge.Desktop, bridge.DesktopHighFPS:
 		s.VideoType = room.Desktop
 	case bridge.None:
 	}
-}
-
-// reorder goes on as if a sender had listed its encodings in the order that the sfu found.
-func (c *Conference) reorder(now time.Time, e sfu.Reorder) {
-	p := c.byEndpoint[e.Source.Endpoint()]
-	if p == nil {
-		return
-	}
-	if at := p.sourceIndex(e.Source); at >= 0 {
-		s := p.sources[at]
-		s.Encodings = e.Encodings
-		c.replaceSource(now, p, at, s)
-	}
-}
-
-func (c *Conference) replaceSource(now time.Time, p *participant, at int, s room.Source) {
-	p.sources = slices.Clone(p.sources) // the replica has the old list
-	p.sources[at] = s
-	c.setSourcesOf(now, p, p.sources)
 }

@@ -31,7 +31,7 @@ func (c *client) source(suffix string) room.SourceName {
 // onLoop runs f on the loop of the client's room.
 func (c *client) onLoop(f func(conf *Conference, now time.Time, p *participant)) {
 	if err := c.rig.rooms.call(context.Background(), testRoom, func(conf *Conference, now time.Time) error {
-		f(conf, now, conf.byEndpoint[c.id])
+		f(conf, now, conf.roster.local[c.id])
 		return nil
 	}); err != nil {
 		c.rig.t.Fatal(err)
@@ -39,7 +39,9 @@ func (c *client) onLoop(f func(conf *Conference, now time.Time, p *participant))
 }
 
 func (c *client) sendBridge(m bridge.Message) {
-	c.onLoop(func(conf *Conference, now time.Time, p *participant) { conf.bridgeMessage(now, p, m) })
+	c.onLoop(func(conf *Conference, now time.Time, p *participant) {
+		conf.participants.channels.handleMessage(now, p, m)
+	})
 }
 
 func (c *client) sayVideoType(suffix string, t bridge.VideoType) {

@@ -8,37 +8,62 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 // speakingVersion is the first wire version with [wire.Speaking].
 const speakingVersion = 5
 
-func (c *Conference) announceSpeaking(sources []room.SourceName) {
-	for _, node := range c.others {
-		if c.mesh.PeerVersion(node) >= speakingVersion {
-			c.mesh.Send(node, wire.Speaking{Room: c.jid, Sources: sources})
+// speakers exchanges the active speakers and the dominant speaker with the other nodes.
+type speakers struct {
+	*env
+	sfu     *sfu.Room
+	replica interface{ Sequencer() identity.Name }
+	roster  *roster
+	effects effectSink
+	peers   *peers
+}
+
+func (s *speakers) announceSpeaking(sources []room.SourceName) {
+	for _, node := range s.peers.holders {
+		if s.peers.version(node) >= speakingVersion {
+			s.peers.send(node, wire.Speaking{Room: s.jid, Sources: sources})
 		}
 	}
 }
 
-// speaking ignores microphones that the sender does not serve: their participants may just have moved.
-func (c *Conference) speaking(now time.Time, from identity.Name, f wire.Speaking) {
-	own := slices.DeleteFunc(f.Sources, func(s room.SourceName) bool { return c.speaksFor(from, s.Endpoint()) != nil })
-	c.applySFU(now, c.sfu.SetSpeaking(now, own))
+// handleSpeaking ignores sources that the sender does not serve: their participants may just have moved.
+func (s *speakers) handleSpeaking(now time.Time, from identity.Name, f wire.Speaking) {
+	served := slices.DeleteFunc(f.Sources, func(name room.SourceName) bool { return s.roster.checkServedBy(from, name.Endpoint()) != nil })
+	s.effects.applySFU(now, s.sfu.SetSpeaking(now, served))
 }
 
-// monitor subscribes to the unmuted microphones of a participant whose node does not say who speaks.
-func (c *Conference) monitor(r *remote) {
-	old := c.mesh.PeerVersion(r.node) < speakingVersion
-	for _, s := range r.occupant.Sources {
-		if s.Name.Kind() == room.Audio {
-			c.sfu.Monitor(s.Name, old && !isMutedIn(r.occupant.Presence, s.Name))
+// announceDominant makes this node's dominant speaker that of the whole room, if this node is the sequencer.
+func (s *speakers) announceDominant(e sfu.Dominant) {
+	if s.replica.Sequencer() == s.self {
+		s.peers.broadcast(wire.Dominant{Room: s.jid, Endpoint: e.Endpoint, Previous: e.Previous})
+	}
+}
+
+// handleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.
+func (s *speakers) handleDominant(now time.Time, from identity.Name, f wire.Dominant) {
+	if from == s.replica.Sequencer() {
+		s.effects.applySFU(now, s.sfu.SetDominant(now, f.Endpoint, f.Previous))
+	}
+}
+
+// monitor subscribes to the unmuted microphones of a participant whose node is too old to announce its speakers.
+func (s *speakers) monitor(r *remote) {
+	old := s.peers.version(r.node) < speakingVersion
+	for _, source := range r.occupant.Sources {
+		if source.Name.Kind() == room.Audio {
+			s.sfu.Monitor(source.Name, old && !isMutedIn(r.occupant.Presence, source.Name))
 		}
 	}
 }
 
-// isMutedIn reports whether the children of a presence say that a source is muted.
+// isMutedIn reports whether the child elements of a presence mark a source as muted.
 func isMutedIn(presence []byte, source room.SourceName) bool {
 	raw := slices.Concat([]byte(`<presence xmlns="jabber:client">`), presence, []byte(`</presence>`))
 	st, err := stanza.Parse(raw, stanza.Limits{Bytes: len(raw)})

@@ -4,142 +4,90 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
-// hold keeps l until the room is open, and reports whether it did.
-func (c *Conference) hold(l event) bool {
-	if c.open {
-		return false
-	}
-	if len(c.held) < maxQueuedEvents {
-		c.held = append(c.held, l)
-	}
-	return true
+// roomState keeps the MUC, the replica and the directory in agreement about the room state and the local occupants.
+type roomState struct {
+	*env
+	muc      *muc.Room
+	replica  *room.Replica
+	roster   *roster
+	effects  effectSink
+	expected interface{ count() int }
+	standby  interface{ pushRecords(time.Time, *participant) }
+
+	changes uint64
 }
 
-// register tells the directory that the room is here, and its header.
-func (c *Conference) register() {
-	if len(c.byEndpoint)+len(c.expected) == 0 {
+// version grows with every change of the room state.
+func (s *roomState) version() uint64 { return s.changes }
+
+// register tells the directory that this node holds the room, and gives it the room state.
+func (s *roomState) register() {
+	if len(s.roster.local)+s.expected.count() == 0 {
 		return
 	}
-	c.mesh.Hold(c.jid, c.replica.Version().Incarnation, wire.AppendHeader(nil, []room.State{c.replica.Snapshot()}))
+	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, wire.AppendHeader(nil, []room.State{s.replica.Snapshot()}))
 }
 
-// withdraw tells the other nodes that nobody is here any more.
-func (c *Conference) withdraw(now time.Time) {
-	c.exchange.close(now)
-	c.applyReplica(now, c.replica.Leave(now))
-	c.mesh.Leave(c.jid, meshRoom{c})
+// updateSequencer tells the MUC whether this node decides about the room state.
+func (s *roomState) updateSequencer() { s.muc.SetSequencer(s.replica.Sequencer() == s.self) }
+
+// syncMUC copies the replica's room state to the MUC.
+func (s *roomState) syncMUC(now time.Time) {
+	s.effects.applyMUC(now, s.muc.SetState(now, s.replica.Values()))
 }
 
-func (c *Conference) holders(now time.Time, nodes []identity.Name) {
-	c.others = nodes
-	c.recollect()
-	if len(c.contact.said) > 0 {
-		c.tellLost(nodes...)
+// write replicates the MUC's changes and reports whether the replica accepted them.
+func (s *roomState) write(now time.Time, fields []room.Write) bool {
+	effects, err := s.replica.Write(now, fields)
+	if err != nil {
+		s.log.Warn("write room state", "error", err)
 	}
-	c.applyReplica(now, c.replica.SetPeers(now, nodes))
-	c.exchange.reroute(now)
+	s.effects.applyReplica(now, effects)
+	return err == nil
 }
 
-func (c *Conference) reachable(now time.Time, nodes []identity.Name) {
-	c.enforceBinding(now)
-	c.exchange.confine(c.rooms.cfg.Policy().Area(c.jid))
-	c.reach = nodes
-	c.contact.reached(now, nodes, c.remotes)
-	c.applyReplica(now, c.replica.SetReachable(now, nodes))
-	c.exchange.reroute(now)
-}
-
-func (c *Conference) linked(now time.Time, node identity.Name) {
-	c.recollect()
-	c.tellLost(node)
-	c.applyReplica(now, c.replica.LinkUp(now, node))
-	c.exchange.reroute(now)
-}
-
-func (c *Conference) unlinked(now time.Time, node identity.Name) {
-	c.exchange.linkDown(now, node)
-	c.lost(node)
-	c.exchange.reroute(now)
-}
-
-// lead says whether this node's room decides about the header.
-func (c *Conference) lead() { c.muc.SetSequencer(c.replica.Sequencer() == c.self) }
-
-func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
-	changed := false
-	for _, e := range effects {
-		switch e := e.(type) {
-		case room.Send:
-			c.mesh.Send(e.To, wire.Replica{Room: c.jid, Message: e.Message})
-		case room.Appeared:
-			c.appeared(now, room.Member(e))
-		case room.Changed:
-			c.changed(now, room.Member(e))
-		case room.Vanished:
-			c.vanished(now, e.Removal)
-		case room.Heard:
-			c.applyMUC(now, c.withhold(e.Node, c.muc.Hear(now, e.Utterance)))
-		case room.StateChanged:
-			changed = true
-			c.headerVersion++
-			c.applyMUC(now, c.muc.SetState(now, c.replica.Values()))
-			if slices.ContainsFunc(c.rooms.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(e.Keys, key) }) {
-				c.pushRecords(now, nil) // with an older record, those who are in would be asked after a crash
-			}
-			if slices.Contains(e.Keys, room.FieldDestroyed.Key) {
-				c.destroyed(now)
-			}
-		case room.Readmit:
-			c.readmit(now, e.Endpoint, e.Key)
-		case room.Evict:
-			if p := c.byEndpoint[e.Endpoint]; p != nil {
-				c.applyMUC(now, c.muc.Evict(now, e.Removal))
-				if e.Cause == room.Moved || e.Cause == room.Gone {
-					p.session.Close("") // else its client could resume what is out of date here
-				}
-			}
-		case room.Stale:
-			c.tellDeparted(e.Node, e.Tombstone)
-		case room.SequencerChanged:
-			c.lead()
-			c.applySFU(now, c.sfu.SetDominant(now, "", nil))
+// changed applies a change of the replica's room state.
+func (s *roomState) changed(now time.Time, keys []string) {
+	s.changes++
+	s.syncMUC(now)
+	if slices.ContainsFunc(s.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(keys, key) }) {
+		s.standby.pushRecords(now, nil) // with an older record, occupants would face the new restriction after a crash
+	}
+	if slices.Contains(keys, room.FieldDestroyed.Key) { // it may have been destroyed at another node
+		if d := room.FieldDestroyed.Get(s.replica); d.At != 0 {
+			s.effects.applyMUC(now, s.muc.Destroyed(now, d.At, d.Reason))
 		}
 	}
-	if changed {
-		c.register()
-	}
 }
 
-// publish tells the other nodes what p is now.
-func (c *Conference) publish(now time.Time, p *participant) {
-	o, ok := c.muc.Occupant(string(p.endpoint))
+// publish replicates p's current presence, sources and epoch.
+func (s *roomState) publish(now time.Time, p *participant) {
+	o, ok := s.muc.Occupant(string(p.endpoint))
 	if !ok {
 		return
 	}
 	admitted := p.admitted
-	p.admitted = nil // the replica keeps it from here on
-	c.applyReplica(now, c.replica.Put(now, room.Occupant{
+	p.admitted = nil // the replica keeps it from now on
+	s.effects.applyReplica(now, s.replica.Put(now, room.Occupant{
 		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch, Admitted: admitted, Presence: o.Presence, Sources: p.sources,
 	}))
 }
 
-func (c *Conference) destroy(now time.Time, e muc.Destroy) {
-	effects, err := c.replica.Write(now, []room.Write{room.FieldDestroyed.Set(room.Destruction(e))})
-	if err != nil {
-		c.log.Error("write the header", "error", err)
-	}
-	c.applyReplica(now, effects)
+// admit replicates that a local participant has passed the room's current restrictions.
+func (s *roomState) admit(now time.Time, id room.EndpointID) {
+	s.effects.applyReplica(now, s.replica.Admit(now, id))
 }
 
-// destroyed ends the room here when it was destroyed at another node.
-func (c *Conference) destroyed(now time.Time) {
-	if d := room.FieldDestroyed.Get(c.replica); d.At != 0 {
-		c.applyMUC(now, c.muc.Destroyed(now, d.At, d.Reason))
+// destroy replicates that an owner has destroyed the room.
+func (s *roomState) destroy(now time.Time, e muc.Destroy) {
+	effects, err := s.replica.Write(now, []room.Write{room.FieldDestroyed.Set(room.Destruction(e))})
+	if err != nil {
+		s.log.Error("write room state", "error", err)
 	}
+	s.effects.applyReplica(now, effects)
 }

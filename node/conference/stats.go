@@ -5,47 +5,58 @@ import (
 	"time"
 )
 
-// Histogram takes measurements, in seconds. It is called by several goroutines at once.
+// statsInterval is how often round-trip times and packet counters are read.
+const statsInterval = 2 * time.Second
+
+// Histogram takes measurements in seconds. It must be safe for concurrent use.
 type Histogram interface{ Observe(seconds float64) }
 
-// Packets are what went between this node and its clients, to and from them, and what got lost on the way.
+// Packets counts the packets between this node and its clients, and those that were lost in each direction.
 type Packets struct{ Sent, Retransmitted, Received, Missing uint64 }
 
 type packetCounters struct{ sent, retransmitted, received, missing atomic.Uint64 }
 
-// Packets returns what has been counted since the start.
+// Packets returns the counts since the node started.
 func (r *Rooms) Packets() Packets {
 	p := &r.media.packets
 	return Packets{Sent: p.sent.Load(), Retransmitted: p.retransmitted.Load(), Received: p.received.Load(), Missing: p.missing.Load()}
 }
 
-// gauge takes how it goes for the clients: the round trip, and what they and the node had to ask for again.
-func (c *Conference) gauge() {
-	for _, p := range c.byEndpoint {
-		if p.transport == nil || !p.transport.Connected() {
+// add adds what r has counted since the last call.
+func (p *packetCounters) add(r *receiver) {
+	current, previous := r.Counters(), r.counted
+	r.counted = current
+	p.sent.Add(current.ForwardedPackets - previous.ForwardedPackets)
+	p.retransmitted.Add(current.Retransmitted - previous.Retransmitted)
+	p.received.Add(current.Packets - previous.Packets)
+	p.missing.Add(current.NACKsSent - previous.NACKsSent)
+}
+
+// stats feeds the clients' round-trip times and packet counts to the metrics, and the links' round-trip times to the SFU.
+type stats struct {
+	roster     *roster
+	packets    *packetCounters
+	roundTrips Histogram // may be nil
+	remotes    interface{ updateRTTs() }
+	exchange   interface{ updateRTTs() }
+
+	collectedAt time.Time
+}
+
+func (s *stats) collect(now time.Time) {
+	if now.Sub(s.collectedAt) < statsInterval {
+		return
+	}
+	s.collectedAt = now
+	for _, p := range s.roster.local {
+		if !p.isConnected() {
 			continue
 		}
-		if trip := p.media.RTT(); trip > 0 && c.rooms.cfg.RoundTrips != nil {
-			c.rooms.cfg.RoundTrips.Observe(trip.Seconds())
+		if rtt := p.media.RTT(); rtt > 0 && s.roundTrips != nil {
+			s.roundTrips.Observe(rtt.Seconds())
 		}
-		c.rooms.media.packets.add(p.media)
+		s.packets.add(p.media)
 	}
-}
-
-// add counts what is new since the last time.
-func (p *packetCounters) add(r *receiver) {
-	now, was := r.Counters(), r.counted
-	r.counted = now
-	p.sent.Add(now.ForwardedPackets - was.ForwardedPackets)
-	p.retransmitted.Add(now.Retransmitted - was.Retransmitted)
-	p.received.Add(now.Packets - was.Packets)
-	p.missing.Add(now.NACKsSent - was.NACKsSent)
-}
-
-// stands takes that the media of a participant is connected.
-func (r *receiver) stands(now time.Time) {
-	r.c.rooms.media.unreachableStreak.Store(0)
-	if h := r.c.rooms.cfg.ConnectTimes; h != nil && !r.offeredAt.IsZero() {
-		h.Observe(now.Sub(r.offeredAt).Seconds())
-	}
+	s.remotes.updateRTTs()
+	s.exchange.updateRTTs()
 }

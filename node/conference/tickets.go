@@ -2,10 +2,8 @@ package conference
 
 import (
 	"math"
-	"sync"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/ticket"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -13,76 +11,14 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-const (
-	// maxSpentSeats bounds the seats that a node remembers.
-	maxSpentSeats = 1 << 16
-	// successionDelay is how long a successor is the automatic owner before tickets say so. When the nodes of a cluster stop one
-	// after the other, the role passes to whoever is still there.
-	successionDelay = 30 * time.Second
-)
+// successionDelay is how long a successor must have been the automatic owner before tickets name it. When the nodes of
+// a cluster stop one after the other, the role passes to whoever is still connected.
+const successionDelay = 30 * time.Second
 
-// ticketAuthority is what the rooms of a node know together about tickets.
-type ticketAuthority struct {
-	key     ticket.Key
-	self    identity.Name
-	started time.Time
-	serving func(identity.Name, time.Time) bool
-
-	mu sync.Mutex
-	// spent says when the holders of seats have left: their earlier tickets must not bring back a meeting that has ended. Seats are
-	// random, and forgotten after [room.RestoreWindow].
-	spent map[string]time.Time
-}
-
-func newTicketAuthority(cfg Config) *ticketAuthority {
-	if cfg.TicketKey == nil {
-		return nil
-	}
-	return &ticketAuthority{
-		key: ticket.NewKey([32]byte(cfg.TicketKey)), self: identity.Name(cfg.Node), started: time.Now(), serving: cfg.Serving,
-		spent: make(map[string]time.Time),
-	}
-}
-
-// restarted reports whether clients may still be on their way back from before the start.
-func (o *ticketAuthority) restarted(now time.Time) bool {
-	return now.Sub(o.started) < room.RestoreWindow
-}
-
-// interrupted reports whether a restart or a panic may have taken the holder of t out of its meeting.
-func (o *ticketAuthority) interrupted(now time.Time, t ticket.Ticket) bool {
-	switch {
-	case t.Final && now.Sub(t.Issued) < room.RestoreWindow:
-	case !o.restarted(now), t.Issuer == o.self && !t.Issued.Before(o.started.Truncate(time.Millisecond)):
-		return false
-	case t.Issuer != o.self && o.serving != nil && o.serving(t.Issuer, t.Issued):
-		return false
-	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return t.Issued.After(o.spent[t.Seat])
-}
-
-func (o *ticketAuthority) spend(now time.Time, seat string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if _, known := o.spent[seat]; !known {
-		if len(o.spent) >= maxSpentSeats {
-			return
-		}
-		time.AfterFunc(room.RestoreWindow, func() {
-			o.mu.Lock()
-			defer o.mu.Unlock()
-			delete(o.spent, seat)
-		})
-	}
-	o.spent[seat] = now
-}
-
-// issuedTicket is what the last ticket of a participant says.
+// issuedTicket describes a participant's most recent ticket.
 type issuedTicket struct {
 	ticketContent
-	sent     *ticket.Ticket // nil: none
+	sent     *ticket.Ticket // nil if none was sent
 	meeting  string
 	returned bool      // its seat is from an earlier occupancy in that meeting
 	renewAt  time.Time // zero: never
@@ -94,16 +30,16 @@ type ticketContent struct {
 	seniority    room.Time
 }
 
-// succession follows when the automatic owner joined.
+// succession follows the join time of the automatic owner, delaying later ones by successionDelay.
 type succession struct {
 	known     bool
 	seniority room.Time
-	changeAt  time.Time // when a later one counts, zero: none waits
+	changeAt  time.Time // when a later join time takes effect; zero if none is pending
 }
 
 func (s *succession) follow(now time.Time, seniority room.Time) room.Time {
 	switch {
-	case !s.known, seniority <= s.seniority, !s.changeAt.IsZero() && !now.Before(s.changeAt):
+	case !s.known, seniority <= s.seniority, isDue(s.changeAt, now):
 		*s = succession{known: true, seniority: seniority}
 	case s.changeAt.IsZero():
 		s.changeAt = now.Add(successionDelay)
@@ -111,11 +47,29 @@ func (s *succession) follow(now time.Time, seniority room.Time) room.Time {
 	return s.seniority
 }
 
-// redeem returns what the ticket in a join claims, and restores the room from it where a restart has lost that. It returns false
-// when st is no join of a client that asks for tickets.
-func (c *Conference) redeem(now time.Time, jid string, st *stanza.Element) (muc.Claim, bool) {
-	office := c.rooms.tickets
-	if office == nil || st.Local != "presence" || st.Attr("type") != "" || c.byJID[jid] != nil {
+// tickets issues and redeems the tickets of one room.
+type tickets struct {
+	*env
+	muc       *muc.Room
+	replica   *room.Replica
+	roster    *roster
+	effects   effectSink
+	authority *ticketAuthority // nil if the node issues no tickets
+	state     interface {
+		version() uint64
+		syncMUC(time.Time)
+	}
+	access   interface{ mayEnter(jid string) bool }
+	sessions interface{ isStopping() bool }
+	expected interface{ count() int }
+
+	succession succession
+}
+
+// redeem returns the claim of the ticket in a join, and restores the room from the ticket if a restart has lost it. It
+// returns false unless st is the join of a client that asks for tickets.
+func (ts *tickets) redeem(now time.Time, jid string, st *stanza.Element) (muc.Claim, bool) {
+	if ts.authority == nil || st.Local != "presence" || st.Attr("type") != "" || ts.roster.byJID[jid] != nil {
 		return muc.Claim{}, false
 	}
 	x := st.Child("http://jabber.org/protocol/muc", "x")
@@ -126,114 +80,110 @@ func (c *Conference) redeem(now time.Time, jid string, st *stanza.Element) (muc.
 	if presented == nil || presented.Text == "" {
 		return muc.Claim{}, presented != nil
 	}
-	t, err := office.key.Open(now, c.jid, presented.Text)
+	t, err := ts.authority.key.Open(now, ts.jid, presented.Text)
 	if err != nil {
-		c.log.Debug("a room ticket does not count", "error", err)
+		ts.log.Debug("invalid room ticket", "error", err)
 		return muc.Claim{}, true
 	}
-	if c.mayRestore(now, jid, t) {
-		c.restore(now, t)
+	if ts.mayRestore(now, jid, t) {
+		ts.restore(now, t)
 	}
-	if room.FieldMeeting.Get(t.Header.Read(nil)) != room.FieldMeeting.Get(c.replica) || t.Joined <= room.FieldDestroyed.Get(c.replica).At {
+	if room.FieldMeeting.Get(t.Header.Read(nil)) != room.FieldMeeting.Get(ts.replica) || t.Joined <= room.FieldDestroyed.Get(ts.replica).At {
 		return muc.Claim{}, true
 	}
-	return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: c.rooms.cfg.Modules.Credential(t.Header.Read(c.rooms.cfg.Modules.Schema))}, true
+	password := ts.cfg.Modules.Credential(t.Header.Read(ts.cfg.Modules.Schema))
+	return muc.Claim{Seat: t.Seat, Nick: t.Nick, Joined: t.Joined, Password: password}, true
 }
 
-func (c *Conference) mayRestore(now time.Time, jid string, t ticket.Ticket) bool {
-	if len(c.expected) == 0 && c.muc.WouldOwn(jid) {
+func (ts *tickets) mayRestore(now time.Time, jid string, t ticket.Ticket) bool {
+	if ts.expected.count() == 0 && ts.muc.WouldOwn(jid) {
 		return true
 	}
-	// Whatever let the first ticket in, a newer one of its meeting has to be able to correct it.
-	prior, restoring := c.replica.Restoring(now)
-	return c.mayEnter(jid) && (restoring && prior.Meeting == room.FieldMeeting.Get(t.Header.Read(nil)) || c.rooms.tickets.interrupted(now, t))
+	// Whatever let the first ticket restore the room, a newer ticket of the same meeting must be able to correct it.
+	prior, restoring := ts.replica.Restoring(now)
+	return ts.access.mayEnter(jid) && (restoring && prior.Meeting == room.FieldMeeting.Get(t.Header.Read(nil)) || ts.authority.interrupted(now, t))
 }
 
-func (c *Conference) mayEnter(jid string) bool {
-	if c.rooms.cfg.Login == nil {
-		return true
-	}
-	rights, _ := c.rights(jid)
-	return rights.Enter
-}
-
-func (c *Conference) restore(now time.Time, t ticket.Ticket) {
-	before := room.FieldMeeting.Get(c.replica)
-	if room.FieldMeeting.Get(t.Header.Read(nil)) != before && !c.rooms.tickets.interrupted(now, t) {
+func (ts *tickets) restore(now time.Time, t ticket.Ticket) {
+	before := room.FieldMeeting.Get(ts.replica)
+	if room.FieldMeeting.Get(t.Header.Read(nil)) != before && !ts.authority.interrupted(now, t) {
 		t.Seniority = math.MaxUint64 // the holder reopens an empty room, which waits for no moderator
 	}
-	effects := c.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
+	effects := ts.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
 	if len(effects) == 0 {
 		return
 	}
-	c.applyReplica(now, effects)
-	c.applyMUC(now, c.muc.SetState(now, c.replica.Values())) // the room has forgotten it if everybody had to leave
-	if room.FieldMeeting.Get(c.replica) != before {
-		c.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(c.replica) != "")
+	ts.effects.applyReplica(now, effects)
+	ts.state.syncMUC(now) // the MUC has reset its room state if everybody had to leave
+	if room.FieldMeeting.Get(ts.replica) != before {
+		ts.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.replica) != "")
 	}
 }
 
-// issueTickets sends a ticket to every holder whose last one is out of date.
-func (c *Conference) issueTickets(now time.Time) {
-	office := c.rooms.tickets
-	if office == nil || c.stopping || len(c.byEndpoint) == 0 {
-		c.succession = succession{}
+func (ts *tickets) Next(time.Time) time.Time {
+	return earliest(ts.succession.changeAt, ts.roster.earliestOf(func(p *participant) time.Time { return p.ticket.renewAt }))
+}
+
+// Tick sends a new ticket to every holder whose ticket is out of date.
+func (ts *tickets) Tick(now time.Time) {
+	if ts.authority == nil || ts.sessions.isStopping() || len(ts.roster.local) == 0 {
+		ts.succession = succession{}
 		return
 	}
-	meeting := room.FieldMeeting.Get(c.replica)
-	content := ticketContent{stateVersion: c.headerVersion + 1, seniority: c.succession.follow(now, c.muc.Seniority())}
-	var header room.State
-	for _, p := range c.byEndpoint {
+	meeting := room.FieldMeeting.Get(ts.replica)
+	content := ticketContent{stateVersion: ts.state.version() + 1, seniority: ts.succession.follow(now, ts.muc.Seniority())}
+	var state room.State
+	for _, p := range ts.roster.local {
 		last := &p.ticket
-		if last.ticketContent == content && (last.renewAt.IsZero() || now.Before(last.renewAt)) {
+		if last.ticketContent == content && !isDue(last.renewAt, now) {
 			continue
 		}
 		if last.returned && last.meeting != meeting {
-			if _, restoring := c.replica.Restoring(now); restoring { // it has the rank of another meeting: it must join anew
-				c.applyMUC(now, c.muc.Interrupt(now, p.jid))
+			if _, restoring := ts.replica.Restoring(now); restoring { // its rank is from another meeting: it must rejoin
+				ts.effects.applyMUC(now, ts.muc.Interrupt(now, p.jid))
 				continue
 			}
 		}
-		claim, holds := c.muc.Certify(string(p.endpoint))
-		if !holds || meeting == "" {
+		claim, isHolder := ts.muc.Certify(string(p.endpoint))
+		if !isHolder || meeting == "" {
 			last.ticketContent = content
 			continue
 		}
-		if header.Context == nil {
-			header = c.replica.Save()
+		if state.Context == nil {
+			state = ts.replica.Save()
 		}
 		t := &ticket.Ticket{
-			Issuer: c.self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Seniority: content.seniority, Header: header,
-			Provisional: office.restarted(now) && c.replica.Young(now) && room.FieldRestored.Get(c.replica) == (room.Restoration{}),
+			Issuer: ts.self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Seniority: content.seniority, Header: state,
+			Provisional: ts.authority.recentlyStarted(now) && ts.replica.Young(now) && room.FieldRestored.Get(ts.replica) == (room.Restoration{}),
 		}
 		*last = issuedTicket{content, t, meeting, claim.Seat != bare(p.jid), now.Add(ticket.Renewal)}
-		c.sendTicket(p, *t)
+		ts.send(p, *t)
 	}
 }
 
-// issueFinalTickets repeats everybody's last ticket with the word that this node interrupts the meeting, which the other nodes cannot
-// tell from its end. It asks none of the engines.
-func (c *Conference) issueFinalTickets(now time.Time) {
-	for _, p := range c.byEndpoint {
+// issueFinal resends everybody's last ticket, marked to say that this node interrupts the meeting: the other nodes
+// cannot tell that from the meeting's end. It calls none of the engines.
+func (ts *tickets) issueFinal(now time.Time) {
+	for _, p := range ts.roster.local {
 		if p.ticket.sent != nil {
 			t := *p.ticket.sent
 			t.Issued, t.Final = now, true
-			c.sendTicket(p, t)
+			ts.send(p, t)
 		}
 	}
 }
 
-func (c *Conference) sendTicket(p *participant, t ticket.Ticket) {
-	message := stanza.Envelope{Name: "message", From: c.jid, To: p.jid}
-	p.session.Send(message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(c.rooms.tickets.key.Seal(c.jid, t)).Bytes()))
+func (ts *tickets) send(p *participant, t ticket.Ticket) {
+	message := stanza.Envelope{Name: "message", From: ts.jid, To: p.jid}
+	p.session.Send(message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ts.authority.key.Seal(ts.jid, t)).Bytes()))
 }
 
-// spendTickets notes that p has left for a reason after which no restart brings it back.
-func (c *Conference) spendTickets(now time.Time, p *participant, cause muc.Cause) {
+// spend invalidates p's tickets if it has left for a reason after which no restart should bring it back.
+func (ts *tickets) spend(now time.Time, p *participant, cause muc.Cause) {
 	if p.ticket.sent == nil || cause == muc.Gone || cause == muc.Failed || cause == muc.Moved {
 		return
 	}
-	if office := c.rooms.tickets; p.ticket.returned || office.restarted(now) { // else it has no ticket that would restore here
-		office.spend(now, p.ticket.sent.Seat)
+	if p.ticket.returned || ts.authority.recentlyStarted(now) { // otherwise none of its tickets would restore the room here
+		ts.authority.spend(now, p.ticket.sent.Seat)
 	}
 }

@@ -4,32 +4,25 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// tombstones outlive a closed room by a minute. They name the endpoints that were revived from a standby's record and have left since:
-// their former node may only have stalled, and the others from there may come back to this node and still list them.
+// tombstones outlive a closed room by a minute. They name the endpoints that were revived from a standby's record and
+// have left since. Their former node may only have stalled, and its other clients may resume here and still list them.
 type tombstones struct {
 	list   []room.Tombstone
 	expiry *time.Timer
 }
 
-func (c *Conference) revivedAndDeparted(now time.Time) []room.Tombstone {
-	return slices.DeleteFunc(c.replica.Tombstones(now), func(t room.Tombstone) bool { return t.Epoch <= session.JumpEpoch })
+// revivedTombstones returns the tombstones of the occupants that had been revived from a record.
+func revivedTombstones(now time.Time, replica *room.Replica) []room.Tombstone {
+	return slices.DeleteFunc(replica.Tombstones(now), func(t room.Tombstone) bool { return t.Epoch <= session.JumpEpoch })
 }
 
-func (c *Conference) tellDeparted(node identity.Name, all ...room.Tombstone) {
-	for _, t := range all {
-		c.mesh.Send(node, wire.Departed{Room: c.jid, Endpoint: t.Endpoint, Epoch: t.Epoch, Joined: t.Joined, Expires: room.At(t.Expires)})
-	}
-}
-
-// keepTombstones is called with the lock held, by the loop of a room that closes.
+// keepTombstones is called with the lock held, by the loop of a closing room.
 func (r *Rooms) keepTombstones(c *Conference) {
-	list := c.revivedAndDeparted(time.Now())
+	list := revivedTombstones(time.Now(), c.replica)
 	if len(list) == 0 || len(r.tombstones) >= r.cfg.MaxRooms {
 		return
 	}
@@ -44,7 +37,7 @@ func (r *Rooms) keepTombstones(c *Conference) {
 	r.tombstones[id] = kept
 }
 
-// restoreTombstones is called with the lock held, before the loop of a room starts.
+// restoreTombstones is called with the lock held, before the room's loop starts.
 func (r *Rooms) restoreTombstones(c *Conference) {
 	kept := r.tombstones[c.id]
 	if kept == nil {

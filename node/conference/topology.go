@@ -5,37 +5,55 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/cascade/route"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// topologyInterval is how often those who asked are told where everybody is.
 const topologyInterval = 2 * time.Second
 
-// showTopology tells those who asked for it and whose time has come.
-func (c *Conference) showTopology(now time.Time) {
-	var m []byte
-	for _, p := range c.byEndpoint {
-		if p.topologyAt.IsZero() || now.Before(p.topologyAt) {
+// topology tells subscribed clients which node serves each participant, and which path its media takes to this node.
+// It reveals nothing about other rooms.
+type topology struct {
+	*env
+	roster   *roster
+	peers    *peers
+	exchange interface{ upstreamPaths() []route.Upstream }
+}
+
+func (t *topology) subscribe(now time.Time, p *participant, active bool) {
+	p.topologyAt = time.Time{}
+	if active {
+		p.topologyAt = now
+		t.Tick(now)
+	}
+}
+
+func (t *topology) Next(time.Time) time.Time {
+	return t.roster.earliestOf(func(p *participant) time.Time { return p.topologyAt })
+}
+
+func (t *topology) Tick(now time.Time) {
+	var encoded []byte
+	for _, p := range t.roster.local {
+		if !isDue(p.topologyAt, now) {
 			continue
 		}
 		if p.channel == nil {
 			p.topologyAt = time.Time{}
 			continue
 		}
-		if m == nil {
-			m = bridge.Encode(c.topology())
+		if encoded == nil {
+			encoded = bridge.Encode(t.message())
 		}
 		p.topologyAt = now.Add(topologyInterval)
-		p.channel.SendEncoded(m)
+		p.channel.SendEncoded(encoded)
 	}
 }
 
-// topology is where the people of the room are and which way their media takes to this node. It speaks of nobody else.
-func (c *Conference) topology() bridge.Topology {
-	nodes := append([]identity.Name{c.self}, c.others...)
+func (t *topology) message() bridge.Topology {
+	nodes := append([]identity.Name{t.self}, t.peers.holders...)
 	paths := make(map[string][]string)
-	for _, u := range c.exchange.subscriptions.Upstreams() {
+	for _, u := range t.exchange.upstreamPaths() {
 		for _, n := range u.Path {
 			paths[string(u.Source)] = append(paths[string(u.Source)], string(n))
 			if !slices.Contains(nodes, n) { // a transit node does not hold the room
@@ -43,47 +61,44 @@ func (c *Conference) topology() bridge.Topology {
 			}
 		}
 	}
-	t := bridge.Topology{
-		Self: string(c.self), Nodes: []bridge.TopologyNode{}, Links: []bridge.TopologyLink{},
+	m := bridge.Topology{
+		Self: string(t.self), Nodes: []bridge.TopologyNode{}, Links: []bridge.TopologyLink{},
 		Participants: []bridge.TopologyParticipant{}, Sources: []bridge.TopologySource{},
 	}
-	view := c.mesh.View()
+	view := t.cfg.Mesh.View()
 	for _, n := range nodes {
-		one := bridge.TopologyNode{Name: string(n), Region: view.Regions[n], State: "dead"}
-		if n == c.self || slices.Contains(view.Reachable, n) {
-			one.State = "alive"
+		node := bridge.TopologyNode{Name: string(n), Region: view.Regions[n], State: "dead"}
+		if n == t.self || slices.Contains(view.Reachable, n) {
+			node.State = "alive"
 		}
-		if n == c.self {
-			one.Region = c.rooms.cfg.Region
+		if n == t.self {
+			node.Region = t.cfg.Region
 		}
-		t.Nodes = append(t.Nodes, one)
+		m.Nodes = append(m.Nodes, node)
 	}
 	for _, l := range view.Links {
 		if slices.Contains(nodes, l.From) && slices.Contains(nodes, l.To) {
-			t.Links = append(t.Links, bridge.TopologyLink{
+			m.Links = append(m.Links, bridge.TopologyLink{
 				From: string(l.From), To: string(l.To), Up: l.Up,
 				RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: float64(l.Loss) / 1000,
 			})
 		}
 	}
-	for _, p := range c.byEndpoint {
-		t.Participants = append(t.Participants, bridge.TopologyParticipant{Endpoint: p.endpoint, Node: string(c.self)})
+	for _, p := range t.roster.local {
+		m.Participants = append(m.Participants, bridge.TopologyParticipant{Endpoint: p.endpoint, Node: string(t.self)})
 		for _, s := range p.sources {
-			t.Sources = append(t.Sources, bridge.TopologySource{Name: s.Name, Path: []string{string(c.self)}})
+			m.Sources = append(m.Sources, bridge.TopologySource{Name: s.Name, Path: []string{string(t.self)}})
 		}
 	}
-	for _, r := range c.remotes {
-		t.Participants = append(t.Participants, bridge.TopologyParticipant{Endpoint: r.occupant.Endpoint, Node: string(r.node)})
+	for _, r := range t.roster.remote {
+		m.Participants = append(m.Participants, bridge.TopologyParticipant{Endpoint: r.occupant.Endpoint, Node: string(r.node)})
 		for _, s := range r.occupant.Sources {
 			path := paths[string(s.Name)]
 			if path == nil {
 				path = []string{}
 			}
-			t.Sources = append(t.Sources, bridge.TopologySource{Name: s.Name, Path: path})
+			m.Sources = append(m.Sources, bridge.TopologySource{Name: s.Name, Path: path})
 		}
 	}
-	return t
+	return m
 }
-
-// View implements Mesh.
-func (*noMesh) View() mesh.View { return mesh.View{} }

@@ -1,0 +1,240 @@
+package conference
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// Arrival is a participant that another node released, with the session and transport that serve it here.
+type Arrival struct {
+	Participant   *session.Participant
+	Session       Session
+	From          identity.Name // its former node, or "" if that is unknown
+	Subscriptions []wire.Pull   // that node's subscriptions to its sources
+	// AfterCrash means that its node is dead, so no packet can reach the client yet. Media starts when the transport
+	// ticks; an earlier keyframe would be lost.
+	AfterCrash bool
+	// TakenBack means that this node released it, and the other node has not confirmed the adoption.
+	TakenBack bool
+	// Open returns the transport that continues the participant's media. If it is nil, the participant has no media
+	// and is invited once its stream has resumed.
+	Open func(TransportReceiver) (Transport, error)
+}
+
+// Adopt takes participants into a room as if they had always been here. Nobody is notified. Once it has returned,
+// their transports may be given the clients' packets.
+func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error {
+	done := make(chan error, 1)
+	aborted, err := r.request(jid, true, whenOpen(func(c *Conference, now time.Time) { done <- c.participants.arrivals.adopt(now, arrivals) }))
+	if err != nil {
+		return fmt.Errorf("adopt participants: %w", err)
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-aborted:
+		return fmt.Errorf("adopt participants: %w", errAborted)
+	case <-ctx.Done():
+		return fmt.Errorf("adopt participants: %w", ctx.Err())
+	}
+}
+
+// arrivals is the receiving side of a hand-over: it imports participants into the engines and the other parts.
+type arrivals struct {
+	*env
+	muc           *muc.Room
+	sfu           *sfu.Room
+	replica       *room.Replica
+	roster        *roster
+	effects       effectSink
+	channelAccess *channelAccess
+	sessions      interface {
+		newParticipant(time.Time, Session, muc.Occupant) *participant
+		add(*participant)
+	}
+	jingle interface {
+		discoverFeatures(now time.Time, p *participant, presence *stanza.Element)
+		newReceiver(*participant) *receiver
+	}
+	forwarding interface {
+		subscribeVideo(time.Time, *participant)
+		subscribeAudio(time.Time, *participant)
+	}
+	headcount    interface{ update(time.Time) }
+	connectivity interface {
+		unservedSince(room.EndpointID, identity.Name) time.Time
+	}
+	expected interface {
+		remove(time.Time, room.EndpointID)
+	}
+	catchUp interface{ start(time.Time, Arrival) }
+	standby interface{ pushRecords(time.Time, *participant) }
+	state   interface {
+		publish(time.Time, *participant)
+		register()
+	}
+	remotes interface {
+		unlist(room.EndpointID)
+		addIfMoved(time.Time, room.EndpointID)
+	}
+	exchange interface {
+		linger(time.Time, room.EndpointID)
+		importSubscriptions(time.Time, identity.Name, []wire.Pull)
+	}
+}
+
+func (as *arrivals) adopt(now time.Time, all []Arrival) error {
+	var errs []error
+	for _, a := range all {
+		as.roster.withCaller(a.Session, func() {
+			if err := as.importParticipant(now, a); err != nil {
+				errs = append(errs, fmt.Errorf("adopt %s: %w", a.Participant.Endpoint, err))
+			}
+		})
+	}
+	// Sources are set once everybody is here, so that each continues in its former slot.
+	for _, a := range all {
+		p := as.roster.local[a.Participant.Endpoint]
+		if p == nil {
+			continue
+		}
+		if p.transport != nil {
+			as.effects.applySFU(now, as.sfu.SetSources(now, p.endpoint, a.Participant.Jingle.Sources))
+			p.sources = a.Participant.Jingle.Sources
+		}
+		as.state.publish(now, p)
+	}
+	as.state.register()
+	for _, a := range all {
+		if p := as.roster.local[a.Participant.Endpoint]; p != nil && p.transport != nil {
+			as.forwarding.subscribeVideo(now, p)
+			as.forwarding.subscribeAudio(now, p)
+		}
+	}
+	for _, a := range all {
+		id := a.Participant.Endpoint
+		if as.roster.local[id] != nil {
+			as.exchange.importSubscriptions(now, a.From, a.Subscriptions)
+			as.expected.remove(now, id)
+		}
+		as.catchUp.start(now, a)
+		if p := as.roster.local[id]; p != nil {
+			as.standby.pushRecords(now, p)
+		}
+	}
+	as.headcount.update(now)
+	return errors.Join(errs...)
+}
+
+func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
+	state := a.Participant
+	if err := as.checkEpoch(a); err != nil {
+		return err
+	}
+	epoch, claim := as.initialEpoch(a)
+	var presence *stanza.Element
+	for _, e := range as.muc.Admit(now, a.Session.JID(), state.Occupancy) {
+		switch e := e.(type) {
+		case muc.Write:
+			as.effects.applyMUC(now, []muc.Effect{e})
+		case muc.Joined:
+			presence = e.Presence
+		case muc.Updated:
+			presence = e.Presence
+		}
+	}
+	o, ok := as.muc.Occupant(state.Occupancy.Nick)
+	if !ok || !o.Local {
+		return errors.New("the room refused the occupant")
+	}
+	if as.roster.remote[state.Endpoint] != nil {
+		as.remotes.unlist(state.Endpoint)
+		as.exchange.linger(now, state.Endpoint)
+	}
+	p := as.sessions.newParticipant(now, a.Session, o)
+	p.admitted = room.AdmittedUnder(now, state.Occupancy.Passed)
+	p.focus.Import(state.Jingle)
+	p.epoch, p.claim = epoch, claim
+	p.featuresKnown, p.suspendedAt = len(state.Jingle.Features) > 0, now
+	p.preferences.restore(&state.Forwarding)
+	if a.Open == nil {
+		as.effects.applySFU(now, as.sfu.Leave(now, p.endpoint)) // the SFU may have it as a remote participant
+		as.sessions.add(p)
+		if presence != nil && !p.featuresKnown {
+			as.jingle.discoverFeatures(now, p, presence)
+		}
+		return nil
+	}
+	if err := as.importMedia(now, p, a); err != nil {
+		as.effects.applySFU(now, as.sfu.Leave(now, p.endpoint))
+		as.effects.applyMUC(now, as.muc.Remove(now, p.jid, muc.Moved))
+		as.remotes.addIfMoved(now, p.endpoint)
+		return err
+	}
+	as.sessions.add(p)
+	as.channelAccess.grant(p.endpoint, p.channelPassword)
+	as.importSignalledSources(now, p, a)
+	return nil
+}
+
+// importMedia continues p's forwarding state and opens its transport.
+func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error {
+	state := a.Participant
+	p.channelPassword = state.Jingle.BridgePwd
+	// A transport delivers packets as soon as it exists, so the SFU participant has to exist first.
+	var egress deferredEgress
+	r := as.jingle.newReceiver(p)
+	r.Participant = as.sfu.Import(now, p.endpoint, &egress, !p.focus.Rewriting(), &state.Forwarding)
+	r.everConnected.Store(true)
+	if a.AfterCrash {
+		r.MarkJumped()
+	}
+	transport, err := a.Open(r)
+	if err != nil {
+		return err
+	}
+	egress.transport.Store(&transport)
+	p.transport, p.media = transport, r
+	if a.AfterCrash && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
+		p.channelDeadline = now.Add(channelReconnectTimeout)
+	}
+	if len(state.Media.LocalKey) > 0 && !a.AfterCrash {
+		r.Participant.Connected(now)
+		// Chromium sends on the candidate pair on which it last received. This report switches it to the new one.
+		_, ssrc := r.ReportSSRCs()
+		if err := transport.SendRTCP(packet.AppendRR(nil, ssrc, nil)); err != nil {
+			as.log.Warn("send the first receiver report after a hand-over", "participant", p.endpoint, "error", err)
+		}
+	}
+	return nil
+}
+
+// importSignalledSources continues with the SSRCs that were signalled to a client in plain signalling mode. After a
+// crash the record may be older than what the client knows, so they are replaced.
+func (as *arrivals) importSignalledSources(now time.Time, p *participant, a Arrival) {
+	if p.focus.Rewriting() {
+		return
+	}
+	var sources []focus.SignalledSource
+	for _, s := range a.Participant.Forwarding.Slots {
+		if s.Source != "" {
+			sources = append(sources, signalled(room.Source{Name: s.Source}, s.SSRC, s.RTX))
+		}
+	}
+	p.focus.ImportSignalled(sources)
+	if a.AfterCrash {
+		as.effects.applySFU(now, as.sfu.Reannounce(now, p.endpoint))
+	}
+}

@@ -1,0 +1,84 @@
+// Package conference runs the share of a room that lives at one node: one event loop with one mailbox, which orders
+// everything.
+//
+// A [Conference] owns four kinds of engine and calls them from its loop only: the XMPP room (signaling/muc), one Jingle
+// session per participant (signaling/focus), the forwarding decisions (node/sfu) and the room's replica (cascade/room).
+// It owns no socket. A client's XMPP stream, transport and bridge channel put events into the mailbox, and the loop
+// sends to them without blocking.
+//
+//	stream ─────stanza──▶ ┌────────────┐ ──▶ muc ───▶ stanzas to local clients
+//	transport ─connected▶ │ mailbox →  │ ──▶ focus ─▶ Jingle to one client
+//	channel ───message──▶ │   loop     │ ──▶ sfu ───▶ source maps, forwarding tables
+//	                      └────────────┘
+//
+// RTP never passes through the loop. A transport hands packets directly to its SFU participant, and a link does the
+// same for participants of other nodes. [Rooms] finds the conference for a stanza, a bridge channel or a request of the
+// admin API.
+//
+// # Structure
+//
+// The Conference itself only runs the loop (conference.go) and dispatches the engines' effects (effects.go) and the
+// frames of other nodes (frame.go). The state belongs to three groups of parts:
+//
+//   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over;
+//   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets;
+//   - exchange: media subscriptions between nodes.
+//
+// Each part declares what it needs of the others in its fields. parts.go connects them and lists their timers. Effects
+// are applied depth first: whatever an effect causes is applied before the next effect of its batch.
+//
+// # Other nodes
+//
+// A room may span several nodes, each with its own conference for its own clients. The replica carries what the other
+// nodes must know: the occupants, their sources and messages, and the room state. A conference opens once the mesh has
+// reported what the cluster knows of the room and the nodes that hold it have sent their occupants, or after a quarter
+// of a second at the latest. Client stanzas are held until then.
+//
+// The replica's room state is authoritative. At the sequencer's node the MUC writes to it. Other nodes forward stanzas
+// that would change it to the sequencer, and answer the client when the change has come back. A node subscribes to
+// remote media (cascade/route) while a local participant wants it, and sends media to the nodes that subscribe.
+//
+// A participant from whom nothing is received for five seconds, or whose node is unreachable or has restarted, stays in
+// the room until its session ends. The others are told that its connection is lost, and it counts neither as company
+// nor as the room's automatic moderator.
+//
+// A client that resumes here after a crash learns within a second who has left at live nodes in the meantime. It keeps
+// listing the other occupants of its crashed node until they resume or their minute is over, and the automatic
+// moderator's role stays reserved for three seconds.
+//
+// # Admission
+//
+// Where users log in ([Login]), a conference request is answered like the join that follows it: a user who may not
+// open the room waits until it is occupied.
+//
+// Clients that ask for tickets (node/internal/ticket) get them. A ticket returns a client to its seat and restores the
+// room after a restart.
+//
+// A large room admits joins only as fast as the joining clients read everybody's presence (internal/joinqueue).
+//
+// # Panics
+//
+// A panic in a room's loop, or in a call from the edge or a link into its SFU, ends that room at this node and nothing
+// else. It is logged once with its stack and counted ([Rooms.Panics]). The other nodes see this node leave the room.
+// Its clients get a stream error, reconnect and join a new conference, which takes the room state from the nodes that
+// hold the room or, if there are none, from its clients' tickets. A panic while a stanza is routed ends that stream.
+//
+// A panic that starts in code shared by all rooms still ends the process, even if a room made the call: the edge with
+// its send batches, the mesh with its links and directory, the stream server, login and hand-over. So does a panic
+// while a stream or a bridge channel is read and parsed.
+//
+// # Order and choices
+//
+// Clients can rely on this order: an occupant's presence precedes its sources, a source map precedes the media of its
+// slots, and a participant's Jingle session ends before its unavailable presence.
+//
+// These choices are made where the design is silent:
+//
+//   - A participant is invited once its features are known and somebody else is in the room.
+//   - A session that the client terminated without requesting a restart stays ended until the client joins again. An
+//     occupant may do that, and gets a new session.
+//   - A new session replaces a transport that fails while the stream is alive, and an offer that is not accepted
+//     within a minute.
+//   - After four sessions in a row, a participant gets one every ten seconds, so that a client that restarts forever
+//     costs the others little.
+package conference

@@ -1,0 +1,158 @@
+package conference
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+// effectSink applies the effects that an engine returned, before it returns itself. The Conference implements it.
+type effectSink interface {
+	applyMUC(now time.Time, effects []muc.Effect)
+	applyReplica(now time.Time, effects []room.Effect)
+	applySFU(now time.Time, effects []sfu.Effect)
+}
+
+func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) { c.applyMUCFor(now, nil, effects) }
+
+// applyMUCFor applies the MUC's effects. If they result from a remote occupant's command, requester is that occupant
+// and is sent the reply.
+func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc.Effect) {
+	sessions, r := &c.participants.sessions, &c.replication
+	var left []*participant
+	writeFailed := false // another node has become the sequencer
+	for _, e := range effects {
+		switch e := e.(type) {
+		case muc.Deliver:
+			if s := c.roster.session(e.To); s != nil {
+				s.Send(e.Stanza)
+			} else if requester != nil && requester.occupant.JID == e.To {
+				r.commands.reply(requester, e.Stanza)
+			}
+		case muc.Joined:
+			sessions.joined(now, e)
+		case muc.Updated:
+			sessions.presenceUpdated(now, e)
+		case muc.Left:
+			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
+			// from the roster after the batch.
+			if p := c.roster.byJID[e.Occupant.JID]; p != nil {
+				sessions.leaving(now, p, e.Cause)
+				left = append(left, p)
+				c.applyReplica(now, c.replica.Remove(now, removal(e)))
+			}
+		case muc.FocusIQ:
+			c.participants.jingle.handleIQ(now, e)
+		case muc.Said:
+			c.applyReplica(now, c.replica.Say(now, e.Utterance))
+		case muc.Away:
+			r.remotes.sendDirected(e)
+		case muc.Command:
+			r.commands.submit(now, e)
+		case muc.Write:
+			if !r.state.write(now, e.Fields) {
+				writeFailed = true
+			}
+		case muc.Destroy:
+			r.state.destroy(now, e)
+		case muc.Empty:
+			sessions.markEmpty()
+		}
+	}
+	for _, p := range left {
+		sessions.remove(p)
+		r.remotes.addIfMoved(now, p.endpoint)
+	}
+	if len(left) > 0 {
+		c.participants.headcount.update(now)
+	}
+	if writeFailed {
+		r.state.updateSequencer()
+		r.state.syncMUC(now)
+	}
+}
+
+// removal converts a local occupant's departure to its replicated form.
+func removal(e muc.Left) room.Removal {
+	return room.Removal{Endpoint: room.EndpointID(e.Occupant.Nick), Cause: room.Cause(e.Cause), Actor: room.EndpointID(e.Actor), Reason: e.Reason}
+}
+
+func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
+	p, r := &c.participants, &c.replication
+	stateChanged := false
+	for _, e := range effects {
+		switch e := e.(type) {
+		case room.Send:
+			r.peers.send(e.To, wire.Replica{Room: c.jid, Message: e.Message})
+		case room.Appeared:
+			r.remotes.add(now, room.Member(e))
+		case room.Changed:
+			r.remotes.update(now, room.Member(e))
+		case room.Vanished:
+			r.remotes.remove(now, e.Removal)
+		case room.Heard:
+			c.applyMUC(now, p.catchUp.withhold(e.Node, c.muc.Hear(now, e.Utterance)))
+		case room.StateChanged:
+			stateChanged = true
+			r.state.changed(now, e.Keys)
+		case room.Readmit:
+			p.sessions.readmit(now, e.Endpoint, e.Key)
+		case room.Evict:
+			p.sessions.evict(now, e.Removal)
+		case room.Stale:
+			r.remotes.sendTombstones(e.Node, e.Tombstone)
+		case room.SequencerChanged:
+			r.state.updateSequencer()
+			c.applySFU(now, c.sfu.SetDominant(now, "", nil))
+		}
+	}
+	if stateChanged {
+		r.state.register()
+	}
+}
+
+// applySFU signals the SFU's decisions to the participants, and only then lets the signalled media flow.
+func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
+	if len(effects) == 0 {
+		return
+	}
+	updates := make(sourceUpdates)
+	var reorders []sfu.Reorder
+	for _, e := range effects {
+		switch e := e.(type) {
+		case sfu.VideoMap:
+			c.roster.send(e.To, videoMap(e))
+		case sfu.AudioMap:
+			c.roster.send(e.To, audioMap(e))
+		case sfu.Forwarded:
+			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})
+		case sfu.DownlinkStatus:
+			c.roster.send(e.To, connectionStats(e))
+		case sfu.SenderConstraints:
+			c.roster.send(e.Source.Endpoint(), bridge.SenderSourceConstraints{SourceName: e.Source, MaxHeight: e.MaxHeight})
+		case sfu.UpstreamSubscription:
+			c.exchange.setWanted(now, e.Source, e.Heights)
+		case sfu.Speaking:
+			c.replication.speakers.announceSpeaking(e.Sources)
+		case sfu.Dominant:
+			c.replication.speakers.announceDominant(e)
+			c.exchange.setSpeaker(e.Endpoint)
+			c.roster.broadcast(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
+		case sfu.Announce:
+			updates.add(e.To, signalled(e.Source, e.SSRC, e.RTX))
+		case sfu.Withdraw:
+			updates.remove(e.To, signalled(e.Source, e.SSRC, e.RTX))
+		case sfu.Reorder:
+			reorders = append(reorders, e)
+		}
+	}
+	c.participants.jingle.signalSources(now, updates)
+	c.sfu.Open(now)
+	for _, e := range reorders {
+		c.participants.sources.reorder(now, e)
+	}
+}

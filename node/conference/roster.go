@@ -1,0 +1,83 @@
+package conference
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/bridge"
+)
+
+// roster indexes everybody in the room. All parts read it. Only [sessions] adds and removes local participants, and
+// only [remotes] remote ones.
+type roster struct {
+	local  map[room.EndpointID]*participant
+	byJID  map[string]*participant // the local participants by full JID
+	remote map[room.EndpointID]*remote
+	// callers are the streams for which the MUC is being called, by full JID. They need not be occupants, and the MUC
+	// refers to them by JID alone: in replies, and when it asks for their rights.
+	callers map[string]Session
+}
+
+func newRoster() *roster {
+	return &roster{
+		local:   make(map[room.EndpointID]*participant),
+		byJID:   make(map[string]*participant),
+		remote:  make(map[room.EndpointID]*remote),
+		callers: make(map[string]Session),
+	}
+}
+
+// size returns the number of participants at all nodes.
+func (r *roster) size() int { return len(r.local) + len(r.remote) }
+
+func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }
+
+// session returns the stream of a local participant or a caller, or nil.
+func (r *roster) session(jid string) Session {
+	if p := r.byJID[jid]; p != nil {
+		return p.session
+	}
+	return r.callers[jid]
+}
+
+// withCaller lists s as a caller while f runs. After a panic s stays listed, so that the teardown closes it.
+func (r *roster) withCaller(s Session, f func()) {
+	r.callers[s.JID()] = s
+	f()
+	delete(r.callers, s.JID())
+}
+
+// checkServedBy returns an error unless node serves the endpoint.
+func (r *roster) checkServedBy(node identity.Name, id room.EndpointID) error {
+	if remote := r.remote[id]; remote == nil || remote.node != node {
+		return fmt.Errorf("%s sent a frame for %s, which it does not serve", node, id)
+	}
+	return nil
+}
+
+// send sends m on a local participant's bridge channel, if it has one.
+func (r *roster) send(to room.EndpointID, m bridge.Message) {
+	if p := r.local[to]; p != nil && p.channel != nil {
+		p.channel.Send(m)
+	}
+}
+
+// broadcast encodes m once and sends it on every local bridge channel but one.
+func (r *roster) broadcast(except *participant, m bridge.Message) {
+	frame := bridge.Encode(m)
+	for _, p := range r.local {
+		if p != except && p.channel != nil && frame != nil {
+			p.channel.SendEncoded(frame)
+		}
+	}
+}
+
+// earliestOf returns the earliest of a deadline that each local participant has.
+func (r *roster) earliestOf(deadline func(*participant) time.Time) (next time.Time) {
+	for _, p := range r.local {
+		next = earliest(next, deadline(p))
+	}
+	return next
+}

@@ -1,0 +1,71 @@
+package conference
+
+import (
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/internal/ticket"
+)
+
+// maxSpentSeats bounds the seats that a node remembers.
+const maxSpentSeats = 1 << 16
+
+// ticketAuthority is the ticket state that all rooms of a node share.
+type ticketAuthority struct {
+	key     ticket.Key
+	self    identity.Name
+	started time.Time
+	serving func(identity.Name, time.Time) bool
+
+	mu sync.Mutex
+	// spent holds when the holders of seats left: their earlier tickets must not restore a meeting that has ended.
+	// Seats are random, and are forgotten after [room.RestoreWindow].
+	spent map[string]time.Time
+}
+
+func newTicketAuthority(cfg Config) *ticketAuthority {
+	if cfg.TicketKey == nil {
+		return nil
+	}
+	return &ticketAuthority{
+		key: ticket.NewKey([32]byte(cfg.TicketKey)), self: identity.Name(cfg.Node), started: time.Now(), serving: cfg.Serving,
+		spent: make(map[string]time.Time),
+	}
+}
+
+// recentlyStarted reports whether clients from before the node's start may still be reconnecting.
+func (a *ticketAuthority) recentlyStarted(now time.Time) bool {
+	return now.Sub(a.started) < room.RestoreWindow
+}
+
+// interrupted reports whether a restart or a panic may have removed the holder of t from its meeting.
+func (a *ticketAuthority) interrupted(now time.Time, t ticket.Ticket) bool {
+	switch {
+	case t.Final && now.Sub(t.Issued) < room.RestoreWindow:
+	case !a.recentlyStarted(now), t.Issuer == a.self && !t.Issued.Before(a.started.Truncate(time.Millisecond)):
+		return false
+	case t.Issuer != a.self && a.serving != nil && a.serving(t.Issuer, t.Issued):
+		return false
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return t.Issued.After(a.spent[t.Seat])
+}
+
+func (a *ticketAuthority) spend(now time.Time, seat string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if _, known := a.spent[seat]; !known {
+		if len(a.spent) >= maxSpentSeats {
+			return
+		}
+		time.AfterFunc(room.RestoreWindow, func() {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			delete(a.spent, seat)
+		})
+	}
+	a.spent[seat] = now
+}

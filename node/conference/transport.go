@@ -1,0 +1,123 @@
+package conference
+
+import (
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/sfu"
+)
+
+// Transport is the ICE, DTLS and SRTP state of one participant.
+type Transport interface {
+	sfu.Egress
+	SetRemote(ufrag, pwd, fingerprint string) error
+	// Hold buffers what the client sends from now on, for the node that takes the transport over.
+	Hold()
+	Export() (session.Media, error)
+	// Snapshot is like Export, but the transport keeps running.
+	Snapshot() (session.Media, error)
+	// Connected reports whether media flows. Only a connected transport can be exported.
+	Connected() bool
+	// LastReceived returns when the last packet arrived, including STUN, or the zero time while none is expected.
+	LastReceived() time.Time
+	// Close ends the transport and notifies the client.
+	Close()
+	// Abandon ends the transport without notifying the client, because another node has taken over its media.
+	Abandon()
+}
+
+// TransportReceiver takes the packets and events of a [Transport]. The edge's goroutines call it.
+type TransportReceiver interface {
+	Connected()
+	RTP(packet []byte, arrived time.Time) (more bool)
+	Flush()
+	RTCP(compound []byte, arrived time.Time)
+	Tick(now time.Time)
+	Closed(reason error)
+	// SocketURL returns the scheme and host that the client connected to. It may be called while the transport is
+	// being opened.
+	SocketURL() string
+}
+
+// receiver connects a transport to the SFU: packets pass straight through, and state changes become events.
+type receiver struct {
+	*sfu.Participant
+	p            *participant
+	supervisor   *supervisor
+	counters     *mediaCounters
+	connectTimes Histogram // may be nil
+	onClosed     func(reason error)
+
+	offeredAt        time.Time // zero if the transport was handed over
+	everConnected    atomic.Bool
+	iceFailureLogged bool
+	counted          sfu.Counters // what the metrics include already
+}
+
+func (r *receiver) Connected() {
+	now := time.Now()
+	r.everConnected.Store(true)
+	r.counters.unreachableStreak.Store(0)
+	if r.connectTimes != nil && !r.offeredAt.IsZero() {
+		r.connectTimes.Observe(now.Sub(r.offeredAt).Seconds())
+	}
+	r.Participant.Connected(now)
+}
+
+func (r *receiver) SocketURL() string { return r.p.session.SocketURL() }
+
+func (r *receiver) Closed(reason error) { r.onClosed(reason) }
+
+// Panicked implements edge.Supervisor.
+func (r *receiver) Panicked(value any) { r.supervisor.abort(value) }
+
+// failure classifies a session whose packets have stopped.
+func (r *receiver) failure() Failure {
+	if r.everConnected.Load() {
+		return Broken
+	}
+	return Unreachable
+}
+
+// deferredEgress is the egress of a participant whose transport is still being opened. It sends nothing until the
+// transport is set.
+type deferredEgress struct{ transport atomic.Pointer[Transport] }
+
+var errNoTransport = errors.New("the transport is being opened")
+
+func (e *deferredEgress) Buffer() []byte {
+	if t := e.transport.Load(); t != nil {
+		return (*t).Buffer()
+	}
+	return make([]byte, 0, 2048)
+}
+
+func (e *deferredEgress) SendRTP(packets ...[]byte) error {
+	if t := e.transport.Load(); t != nil {
+		return (*t).SendRTP(packets...)
+	}
+	return errNoTransport
+}
+
+func (e *deferredEgress) Repeat(now time.Time, packet []byte, after []time.Duration, keep *[]byte) error {
+	if t := e.transport.Load(); t != nil {
+		return (*t).Repeat(now, packet, after, keep)
+	}
+	return errNoTransport
+}
+
+func (e *deferredEgress) Resend(protected []byte) error {
+	if t := e.transport.Load(); t != nil {
+		return (*t).Resend(protected)
+	}
+	return errNoTransport
+}
+
+func (e *deferredEgress) SendRTCP(compound []byte) error {
+	if t := e.transport.Load(); t != nil {
+		return (*t).SendRTCP(compound)
+	}
+	return errNoTransport
+}
