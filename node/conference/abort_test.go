@@ -28,14 +28,14 @@ func (r *rig) expectPanics(n uint64) {
 	r.rooms.panics.first.Store(nil)
 }
 
-func (c *client) isCutOff() bool {
+func (c *client) isAborted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.ended == "closed internal-server-error"
 }
 
 func (c *client) joinWith(password string) {
-	c.say(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"><password>` + password + `</password></x>` +
+	c.send(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"><password>` + password + `</password></x>` +
 		`<c hash="sha-1" node="n" ver="v` + string(c.id) + `" xmlns="http://jabber.org/protocol/caps"/></presence>`)
 }
 
@@ -63,8 +63,8 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 		},
 		"edge": func(a, b, _ *client) {
 			b.rig.transport(b).setTap(func([]byte) { inject() })
-			for leg, i := a.rig.transport(a), 0; i < 3; i++ { // every packet takes the same locks
-				leg.supervised(func() { leg.to.RTP(a.opus(), time.Now()) })
+			for transport, i := a.rig.transport(a), 0; i < 3; i++ { // every packet takes the same locks
+				transport.supervised(func() { transport.to.RTP(a.opus(), time.Now()) })
 			}
 		},
 		"link": func(_, b, far *client) {
@@ -74,11 +74,11 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 			}
 		},
 		"feedback over a link": func(a, _, far *client) {
-			leg := a.rig.transport(a)
-			leg.to.RTP(a.vp8(1, false), time.Now())
-			leg.mu.Lock()
-			leg.onRTCP = inject
-			leg.mu.Unlock()
+			transport := a.rig.transport(a)
+			transport.to.RTP(a.vp8(1, false), time.Now())
+			transport.mu.Lock()
+			transport.onRTCP = inject
+			transport.mu.Unlock()
 			wait(250 * time.Millisecond)
 			far.rig.transport(far).to.Tick(time.Now()) // it waits for a keyframe
 		},
@@ -105,7 +105,7 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 					t.Errorf("log: %s", text)
 				}
 				for _, x := range []*client{a, b} {
-					if !x.isCutOff() || !x.rig.transport(x).isClosed() {
+					if !x.isAborted() || !x.rig.transport(x).isClosed() {
 						t.Errorf("%s is left in the room that has ended", x.id)
 					}
 				}
@@ -113,14 +113,14 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 					t.Errorf("left: %+v", got)
 				}
 
-				stranger, back := c.nodes[0].client(), c.nodes[0].client()
-				stranger.join()
+				outsider, back := c.nodes[0].client(), c.nodes[0].client()
+				outsider.join()
 				back.joinWith("secret")
 				wait(2 * time.Second)
-				if stranger.sees(stranger) || far.sees(stranger) {
+				if outsider.sees(outsider) || far.sees(outsider) {
 					t.Error("the room is open")
 				}
-				if far.sees(a) || far.sees(b) || !far.sees(back) || far.isCutOff() {
+				if far.sees(a) || far.sees(b) || !far.sees(back) || far.isAborted() {
 					t.Error("the other node's roster is wrong")
 				}
 				heard := talk(time.Second, back, far, near, distant)
@@ -144,7 +144,7 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 }
 
 // TestNobodyWaitsForAnAbortedRoom: neither a join behind the panic nor a request.
-func TestNobodyWaitsForAnAbortedRoom(t *testing.T) {
+func TestAbortedRoomFailsPendingRequests(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, late := r.client(), r.client(), r.client()
 		a.join()
@@ -172,7 +172,7 @@ func TestNobodyWaitsForAnAbortedRoom(t *testing.T) {
 			}
 		}
 		wait(0)
-		if !late.isCutOff() || r.rooms.Counts() != (Counts{}) {
+		if !late.isAborted() || r.rooms.Counts() != (Counts{}) {
 			t.Errorf("the join is left waiting: %+v", r.rooms.Counts())
 		}
 		if err := r.rooms.Close(context.Background()); !errors.Is(err, ErrPanicked) {
@@ -192,9 +192,9 @@ func TestPanicInTheRouterEndsOneStream(t *testing.T) {
 		a.join()
 		b.join()
 		r.router.domain = faultyDomain{}
-		a.say(`<iq type="get" id="1" to="example.org" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
-		if !a.isCutOff() || b.isCutOff() || r.rooms.Counts().Rooms != 1 {
-			t.Errorf("cut off: %v and %v", a.isCutOff(), b.isCutOff())
+		a.send(`<iq type="get" id="1" to="example.org" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
+		if !a.isAborted() || b.isAborted() || r.rooms.Counts().Rooms != 1 {
+			t.Errorf("cut off: %v and %v", a.isAborted(), b.isAborted())
 		}
 		r.expectPanics(1)
 	})

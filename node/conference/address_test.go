@@ -10,12 +10,12 @@ import (
 
 // TestRoomsByEveryAddress: clients that call a room by different addresses meet, and each hears the address that it used. A tenant's
 // room is another one.
-func TestRoomsByEveryAddress(t *testing.T) {
+func TestRoomAddressAliases(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		long := strings.Repeat("%d0%b6", 170)
 		join := func(address string) *client {
 			c := r.client()
-			c.say(`<presence to="` + address + "/" + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+			c.send(`<presence to="` + address + "/" + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 			wait(time.Second)
 			return c
 		}
@@ -30,7 +30,7 @@ func TestRoomsByEveryAddress(t *testing.T) {
 				all = append(all, join(address))
 			}
 			for i, c := range all {
-				c.say(`<message type="groupchat" to="` + room.addresses[i] + `" xmlns="jabber:client"><body>hello</body></message>`)
+				c.send(`<message type="groupchat" to="` + room.addresses[i] + `" xmlns="jabber:client"><body>hello</body></message>`)
 				wait(time.Second)
 			}
 			for i, c := range all {
@@ -56,18 +56,18 @@ func TestRoomsByEveryAddress(t *testing.T) {
 }
 
 // TestARefusalComesFromTheAddressThatWasAsked: clients wait for an answer from there.
-func TestARefusalComesFromTheAddressThatWasAsked(t *testing.T) {
+func TestErrorComesFromTheRequestedAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		for _, to := range []string{"room@muc.example.org/focus", "room@conference.team.example.org/focus"} {
-			a.say(`<presence to="` + to + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+			a.send(`<presence to="` + to + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 			wait(time.Second)
 			if n := a.count(func(st *stanza.Element) bool { return st.Attr("type") == "error" && st.Attr("from") == to }); n != 1 {
 				t.Errorf("%d refusals from %s", n, to)
 			}
 		}
 		for _, to := range []string{"muc.example.org", "conference.team.example.org"} {
-			a.say(`<iq type="get" id="q" to="` + to + `" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
+			a.send(`<iq type="get" id="q" to="` + to + `" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
 			wait(time.Second)
 			if n := a.count(func(st *stanza.Element) bool { return st.Attr("id") == "q" && st.Attr("from") == to }); n != 1 {
 				t.Errorf("%d answers from %s", n, to)

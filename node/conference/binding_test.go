@@ -108,13 +108,13 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 	})
 }
 
-func TestOneStreamKeepsToOneArea(t *testing.T) {
+func TestStreamIsLimitedToOneArea(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		r.rooms.cfg.Policy = binding.NewRegistry("node", "eu", bindToEU("test*")).Policy
 		c := r.client()
 		c.join()
 		for refusals, room := range []string{"test2", "open"} {
-			c.say(`<presence to="` + room + `@conference.example.org/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+			c.send(`<presence to="` + room + `@conference.example.org/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 			wait(time.Second)
 			if got := c.notAllowed(); got != refusals {
 				t.Errorf("%s: %d refusals, want %d", room, got, refusals)

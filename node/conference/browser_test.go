@@ -24,18 +24,18 @@ var simulcastBitrates = [3]int{150_000, 500_000, 1_500_000}
 // and whether it starts a frame and a keyframe.
 type browser struct {
 	*client
-	leg    *fakeTransport
-	index  byte
-	level  uint8
-	rnd    *rand.Rand
-	seq    [4]uint16
-	frames int
+	transport *fakeTransport
+	index     byte
+	level     uint8
+	rnd       *rand.Rand
+	seq       [4]uint16
+	frames    int
 
 	// Guarded by leg.mu.
 	keyframeDue [3]bool
 	decoders    map[byte]*decoder
 	audioSeq    map[byte]uint16
-	received    [8]tally // by sender
+	counts      [8]tally // by sender
 }
 
 // tally counts what came of one sender, by layer.
@@ -49,11 +49,11 @@ type tally struct {
 
 // decoder decodes a frame when all packets since a keyframe are there.
 type decoder struct {
-	ssrc           uint32
-	next, highest  uint16
-	layer          byte
-	buffered       map[uint16]videoPacket
-	decoded, asked time.Time
+	ssrc                 uint32
+	next, highest        uint16
+	layer                byte
+	buffered             map[uint16]videoPacket
+	decoded, requestedAt time.Time
 }
 
 type videoPacket struct {
@@ -90,11 +90,11 @@ func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *brow
 }
 
 func (b *browser) connect() {
-	b.leg, b.decoders, b.audioSeq = b.rig.transport(b.client), map[byte]*decoder{}, map[byte]uint16{}
-	b.leg.mu.Lock()
-	b.leg.browser = b
-	b.leg.mu.Unlock()
-	b.leg.to.Connected()
+	b.transport, b.decoders, b.audioSeq = b.rig.transport(b.client), map[byte]*decoder{}, map[byte]uint16{}
+	b.transport.mu.Lock()
+	b.transport.browser = b
+	b.transport.mu.Unlock()
+	b.transport.to.Connected()
 }
 
 // stream runs cameras and viewers for a multiple of 100 ms.
@@ -107,11 +107,11 @@ func stream(d time.Duration, cameras []*browser, viewers ...*browser) {
 			}
 			if (k+i)%2 == 0 {
 				b.sendAudio()
-				b.leg.to.Tick(time.Now())
+				b.transport.to.Tick(time.Now())
 			}
 		}
 		for _, b := range viewers {
-			b.leg.to.Tick(time.Now())
+			b.transport.to.Tick(time.Now())
 			b.requestRepair()
 		}
 		wait(step)
@@ -131,15 +131,15 @@ func (b *browser) sendAudio() {
 		level = min(level, noiseLevel)
 	}
 	p = append(p, 0xbe, 0xde, 0, 1, 0x10, 127-level, 0, 0)
-	b.leg.to.RTP(append(p[:len(p)+80], b.index, audioLayer, 0, 0), time.Now())
+	b.transport.to.RTP(append(p[:len(p)+80], b.index, audioLayer, 0, 0), time.Now())
 }
 
 // sendFrame sends frames that vary by a quarter. Keyframes are five times as large, and come on request and every 10 s.
 func (b *browser) sendFrame() {
-	b.leg.mu.Lock()
+	b.transport.mu.Lock()
 	due := b.keyframeDue
 	b.keyframeDue = [3]bool{}
-	b.leg.mu.Unlock()
+	b.transport.mu.Unlock()
 	for layer, bitrate := range simulcastBitrates {
 		size, key := bitrate/8/30*(75+b.rnd.IntN(51))/100, byte(0)
 		if due[layer] || b.frames == 0 || b.frames%300 == 50*int(b.index) {
@@ -150,7 +150,7 @@ func (b *browser) sendFrame() {
 			p := b.header(0x80, byte(i/parts)<<7|100, layer, 3000*uint32(b.frames), uint32(firstVideoSSRC+layer))
 			p = append(p, 0x80|start<<4, 0x80, 0x80|byte(b.frames>>8), byte(b.frames), 0x11-key, 0, 0, 0x9d, 0x01, 0x2a)
 			p = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(p, 320<<layer), 180<<layer)
-			b.leg.to.RTP(append(p[:12+size/parts], b.index, byte(layer), start, key), time.Now())
+			b.transport.to.RTP(append(p[:12+size/parts], b.index, byte(layer), start, key), time.Now())
 		}
 	}
 	b.frames++
@@ -178,7 +178,7 @@ func (b *browser) receive(p []byte) {
 	}
 	trailer := p[len(p)-trailerSize:]
 	sender, layer := trailer[0], trailer[1]
-	count := &b.received[sender]
+	count := &b.counts[sender]
 	if h.PayloadType == 96 { // RTX
 		h.Seq = binary.BigEndian.Uint16(p[h.Payload:])
 	} else {
@@ -199,7 +199,7 @@ func (b *browser) receiveAudio(sender byte, seq uint16) {
 	highest, started := b.audioSeq[sender]
 	step := int(int16(seq - highest))
 	if started {
-		b.received[sender].audioLost += max(step, 0) - 1
+		b.counts[sender].audioLost += max(step, 0) - 1
 	}
 	if !started || step > 0 {
 		b.audioSeq[sender] = seq
@@ -249,12 +249,12 @@ func (d *decoder) frameEnd(first uint16) (last uint16, complete bool) {
 // requestRepair sends a NACK for gaps every 100 ms, and a PLI after a second without a frame.
 func (b *browser) requestRepair() {
 	var compound []byte
-	b.leg.mu.Lock()
+	b.transport.mu.Lock()
 	for _, d := range b.decoders {
-		if len(d.buffered) == 0 || time.Since(d.asked) < 100*time.Millisecond {
+		if len(d.buffered) == 0 || time.Since(d.requestedAt) < 100*time.Millisecond {
 			continue
 		}
-		d.asked = time.Now()
+		d.requestedAt = time.Now()
 		var lost []uint16
 		for seq := d.next; seq != d.highest; seq++ {
 			if _, ok := d.buffered[seq]; !ok {
@@ -267,15 +267,15 @@ func (b *browser) requestRepair() {
 			compound = packet.AppendNACK(compound, 1, d.ssrc, lost)
 		}
 	}
-	b.leg.mu.Unlock()
-	b.leg.to.RTCP(compound, time.Now())
+	b.transport.mu.Unlock()
+	b.transport.to.RTCP(compound, time.Now())
 }
 
 // tallies returns what came since the last call.
 func (b *browser) tallies() (all [8]tally) {
-	b.leg.mu.Lock()
-	defer b.leg.mu.Unlock()
-	all, b.received = b.received, all
+	b.transport.mu.Lock()
+	defer b.transport.mu.Unlock()
+	all, b.counts = b.counts, all
 	return all
 }
 

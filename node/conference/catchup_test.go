@@ -9,7 +9,7 @@ import (
 
 // TestNothingIsMissedOnTheWay: what is said, who comes and who goes while a participant belongs to no node is made up for where it goes
 // on, once: at a node that holds the room, and at one that does not.
-func TestNothingIsMissedOnTheWay(t *testing.T) {
+func TestCatchUpAfterHandOver(t *testing.T) {
 	inCluster(t, 31, 4, func(t *testing.T, c *cluster) {
 		a, b, leaver := c.at(0), c.at(1), c.at(1)
 		c.at(3)
@@ -21,14 +21,14 @@ func TestNothingIsMissedOnTheWay(t *testing.T) {
 			}
 			text := "meanwhile " + string(rune('k'+i))
 			a.chat(text)
-			comer := c.at(0)
+			joiner := c.at(0)
 			if leaver != nil {
-				leaver.say(`<presence type="unavailable" to="` + testRoom + `/` + string(leaver.id) + `" xmlns="jabber:client"/>`)
+				leaver.send(`<presence type="unavailable" to="` + testRoom + `/` + string(leaver.id) + `" xmlns="jabber:client"/>`)
 			}
 			wait(time.Second)
 			b.rig = c.nodes[at].rig
 			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeTransport{to: to, heard: make(map[string]int)}
+				l := &fakeTransport{to: to, delivered: make(map[string]int)}
 				b.rig.mu.Lock()
 				b.rig.transports = append(b.rig.transports, l)
 				b.rig.mu.Unlock()
@@ -45,7 +45,7 @@ func TestNothingIsMissedOnTheWay(t *testing.T) {
 					t.Errorf("at node %d: %q read %d times", at, want, n)
 				}
 			}
-			if !b.sees(comer) {
+			if !b.sees(joiner) {
 				t.Errorf("at node %d: who came meanwhile is not seen", at)
 			}
 			if leaver != nil {
@@ -83,7 +83,7 @@ func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.rig.router.Resumed(b)
-		wait(graceOver)
+		wait(afterGracePeriod)
 		if n := b.unavailable(leaver); n != 1 {
 			t.Errorf("it is told %d times of who left", n)
 		}

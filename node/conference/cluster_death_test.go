@@ -60,7 +60,7 @@ func TestLinkCut(t *testing.T) {
 			t.Errorf("a second after the cut %d and %d of 100 packets arrive, %d of the third", got[a][b], got[b][a], got[a][d])
 		}
 		a.chat("over the third")
-		wait(graceOver)
+		wait(afterGracePeriod)
 		if n := b.chats("over the third"); n != 1 {
 			t.Errorf("read %d times", n)
 		}
@@ -95,7 +95,7 @@ func TestPartition(t *testing.T) {
 		a, b, d, e := c.at(0), c.at(1), c.at(3), c.at(4)
 		wait(3 * time.Second)
 		c.net.Partition(sites(c.nodes[:3]), sites(c.nodes[3:]))
-		wait(graceOver + 5*time.Second)
+		wait(afterGracePeriod + 5*time.Second)
 		if a.sees(d) || d.sees(a) || !a.sees(b) || !d.sees(e) {
 			t.Errorf("cut: across %v %v, beside %v %v", a.sees(d), d.sees(a), a.sees(b), d.sees(e))
 		}
@@ -157,7 +157,7 @@ func (c *client) lock(password string) {
 	field := func(name, value string) string {
 		return `<field var="` + name + `"><value>` + value + `</value></field>`
 	}
-	c.say(`<iq type="set" id="lock" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">` +
+	c.send(`<iq type="set" id="lock" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">` +
 		field("FORM_TYPE", "http://jabber.org/protocol/muc#roomconfig") + field("muc#roomconfig_passwordprotectedroom", "1") + field("muc#roomconfig_roomsecret", password) +
 		`</x></query></iq>`)
 	wait(time.Second)

@@ -143,30 +143,30 @@ func (c *cluster) at(i int) *client {
 
 // talk has every client send audio for a while, and returns how many packets of each each got meanwhile.
 func talk(d time.Duration, clients ...*client) map[*client]map[*client]int {
-	legs := make(map[*client]*fakeTransport)
+	transports := make(map[*client]*fakeTransport)
 	for _, cl := range clients {
 		l := cl.rig.transport(cl)
 		l.to.Connected()
 		l.mu.Lock()
-		clear(l.heard)
+		clear(l.delivered)
 		l.mu.Unlock()
-		legs[cl] = l
+		transports[cl] = l
 	}
 	for range d / (20 * time.Millisecond) {
 		for _, cl := range clients {
-			legs[cl].to.RTP(cl.opus(), time.Now())
-			legs[cl].to.Tick(time.Now())
+			transports[cl].to.RTP(cl.opus(), time.Now())
+			transports[cl].to.Tick(time.Now())
 		}
 		wait(20 * time.Millisecond)
 	}
 	got := make(map[*client]map[*client]int)
 	for _, cl := range clients {
 		got[cl] = make(map[*client]int)
-		legs[cl].mu.Lock()
+		transports[cl].mu.Lock()
 		for _, other := range clients {
-			got[cl][other] = legs[cl].heard["of"+string(other.id)]
+			got[cl][other] = transports[cl].delivered["of"+string(other.id)]
 		}
-		legs[cl].mu.Unlock()
+		transports[cl].mu.Unlock()
 	}
 	return got
 }
@@ -186,7 +186,7 @@ func (c *client) sees(other *client) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	here := false
-	for _, st := range c.got {
+	for _, st := range c.received {
 		if st.Local == "presence" && st.Attr("from") == testRoom+"/"+string(other.id) {
 			here = st.Attr("type") == ""
 		}
@@ -199,7 +199,7 @@ func (c *client) role(other *client) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	role := ""
-	for _, st := range c.got {
+	for _, st := range c.received {
 		if st.Local == "presence" && st.Attr("from") == testRoom+"/"+string(other.id) {
 			role = st.Child("http://jabber.org/protocol/muc#user", "x").Child("http://jabber.org/protocol/muc#user", "item").Attr("role")
 		}
@@ -209,7 +209,7 @@ func (c *client) role(other *client) string {
 
 // chat says something to the room.
 func (c *client) chat(text string) {
-	c.say(`<message type="groupchat" to="` + testRoom + `" xmlns="jabber:client"><body>` + text + `</body></message>`)
+	c.send(`<message type="groupchat" to="` + testRoom + `" xmlns="jabber:client"><body>` + text + `</body></message>`)
 }
 
 // chats returns how often the text came.

@@ -47,8 +47,8 @@ func TestRepairAfterReroute(t *testing.T) {
 		wait(time.Second)
 		from, to := a.rig.transport(a), b.rig.transport(b)
 		n := 1000
-		send := func(pictures int) { // the first is a key frame, which is asked for after an outage
-			for i := range pictures {
+		send := func(frames int) { // the first is a key frame, which is asked for after an outage
+			for i := range frames {
 				from.to.RTP(a.vp8(n, i == 0), time.Now())
 				from.to.Tick(time.Now())
 				to.to.Tick(time.Now())
@@ -72,7 +72,7 @@ func TestRepairAfterReroute(t *testing.T) {
 		defer to.mu.Unlock()
 		missing := 0
 		for i := first; i < first+300; i++ {
-			if to.heard[fmt.Sprintf("v%09d", i)] == 0 {
+			if to.delivered[fmt.Sprintf("v%09d", i)] == 0 {
 				missing++
 			}
 		}
@@ -93,9 +93,9 @@ func TestLossyLink(t *testing.T) {
 		}
 		wait(time.Second)
 		c.net.Connect(c.nodes[0].host, c.nodes[1].host, simnet.Link{Delay: 40 * time.Millisecond, Loss: 0.01})
-		const pictures = 300
+		const frames = 300
 		from, to := a.rig.transport(a), b.rig.transport(b)
-		for n := range pictures {
+		for n := range frames {
 			from.to.RTP(a.vp8(n+1000, n == 0), time.Now())
 			from.to.Tick(time.Now())
 			to.to.Tick(time.Now())
@@ -105,8 +105,8 @@ func TestLossyLink(t *testing.T) {
 		to.mu.Lock()
 		defer to.mu.Unlock()
 		missing, twice := 0, 0
-		for n := range pictures {
-			switch k := to.heard[fmt.Sprintf("v%09d", n+1000)]; {
+		for n := range frames {
+			switch k := to.delivered[fmt.Sprintf("v%09d", n+1000)]; {
 			case k == 0:
 				missing++
 			case k > 1:
@@ -114,7 +114,7 @@ func TestLossyLink(t *testing.T) {
 			}
 		}
 		if missing > 0 || twice > 0 {
-			t.Errorf("of %d pictures %d are missing, %d came twice", pictures, missing, twice)
+			t.Errorf("of %d pictures %d are missing, %d came twice", frames, missing, twice)
 		}
 		t.Logf("%+v", c.nodes[0].mesh.Links())
 	})

@@ -16,16 +16,16 @@ func (c *client) answers(id string) int {
 	})
 }
 
-// stranger makes a node tell of somebody who is not there: an occupant with a JID.
-func (n *clusterNode) stranger(id room.EndpointID, jid string) {
-	n.inside(func(c *Conference) {
+// publishOccupant makes a node tell of somebody who is not there: an occupant with a JID.
+func (n *clusterNode) publishOccupant(id room.EndpointID, jid string) {
+	n.onLoop(func(c *Conference) {
 		now := time.Now()
 		c.applyReplica(now, c.replica.Put(now, room.Occupant{Endpoint: id, JID: jid}))
 	})
 }
 
 // TestCommandsOfOthersAreTheirOwn: a node can not speak for a client of another by giving its own the same JID.
-func TestCommandsOfOthersAreTheirOwn(t *testing.T) {
+func TestCommandCannotImpersonateALocalJID(t *testing.T) {
 	inCluster(t, 15, 2, func(t *testing.T, c *cluster) {
 		a := c.nodes[0].client()
 		a.jid = "alice@example.org/r"
@@ -33,7 +33,7 @@ func TestCommandsOfOthersAreTheirOwn(t *testing.T) {
 		wait(time.Second)
 		c.at(1)
 		wait(3 * time.Second)
-		c.nodes[1].stranger("deadbeef", a.jid)
+		c.nodes[1].publishOccupant("deadbeef", a.jid)
 		wait(time.Second)
 		c.nodes[1].mesh.Send(c.nodes[0].mesh.Name(), wire.Command{
 			Room: testRoom, ID: 1, From: "deadbeef",
@@ -47,7 +47,7 @@ func TestCommandsOfOthersAreTheirOwn(t *testing.T) {
 }
 
 // TestNobodyJoinsByCommand: who is not shown here does not get in by what its node says.
-func TestNobodyJoinsByCommand(t *testing.T) {
+func TestCommandCannotJoinAHiddenOccupant(t *testing.T) {
 	inCluster(t, 16, 2, func(t *testing.T, c *cluster) {
 		a := c.nodes[0].client()
 		a.jid = "alice@example.org/r"
@@ -55,7 +55,7 @@ func TestNobodyJoinsByCommand(t *testing.T) {
 		wait(time.Second)
 		c.at(1)
 		wait(3 * time.Second)
-		c.nodes[1].stranger("deadbeef", "no resource@example.org") // never shown
+		c.nodes[1].publishOccupant("deadbeef", "no resource@example.org") // never shown
 		wait(time.Second)
 		c.nodes[1].mesh.Send(c.nodes[0].mesh.Name(), wire.Command{
 			Room: testRoom, ID: 1, From: "deadbeef",
@@ -71,23 +71,23 @@ func TestNobodyJoinsByCommand(t *testing.T) {
 }
 
 // TestCommandsAreCarriedOutOnce: whoever was not asked can not have a command asked again or answered.
-func TestCommandsAreCarriedOutOnce(t *testing.T) {
+func TestUnrequestedCommandReplyIsIgnored(t *testing.T) {
 	inCluster(t, 17, 3, func(t *testing.T, c *cluster) {
 		c.at(0)
 		b := c.nodes[1].client()
 		b.join()
 		c.at(2)
 		wait(3 * time.Second)
-		b.say(`<iq type="set" id="lock" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="cancel" xmlns="jabber:x:data"/></query></iq>`)
+		b.send(`<iq type="set" id="lock" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="cancel" xmlns="jabber:x:data"/></query></iq>`)
 		wait(time.Millisecond)
 		var id uint64
-		c.nodes[1].inside(func(c *Conference) { id = c.replication.commands.lastID })
+		c.nodes[1].onLoop(func(c *Conference) { id = c.replication.commands.lastID })
 		// Node 2 is further from 1 than 0 is, but what it says comes before the answer when it says it in time.
 		c.nodes[2].mesh.Send(c.nodes[1].mesh.Name(), wire.Deliver{
 			Room: testRoom, To: b.id, Stanza: []byte(`<iq type="result" id="lock" from="` + testRoom + `" to="` + b.jid + `" xmlns="jabber:client"/>`),
 		})
 		wait(76 * time.Millisecond)
-		c.nodes[1].inside(func(c *Conference) {
+		c.nodes[1].onLoop(func(c *Conference) {
 			if c.replication.commands.pending[id] == nil {
 				t.Error("a node that was not asked answered")
 			}

@@ -32,12 +32,12 @@ func (r *rig) lost() map[string]bool {
 // fallSilent has nothing come from the client any more, and back has it come back.
 func (c *client) fallSilent() {
 	now := time.Now()
-	c.rig.transport(c).cut.Store(&now)
+	c.rig.transport(c).silentSince.Store(&now)
 	c.rig.router.Suspended(c)
 }
 
-func (c *client) back() {
-	c.rig.transport(c).cut.Store(nil)
+func (c *client) reconnect() {
+	c.rig.transport(c).silentSince.Store(nil)
 	c.rig.router.Resumed(c)
 }
 
@@ -67,7 +67,7 @@ func TestConnectionLost(t *testing.T) {
 			t.Errorf("without it %q and %q", d.role(a), d.role(b))
 		}
 		wait(20 * time.Second)
-		a.back()
+		a.reconnect()
 		wait(4 * time.Second)
 		for i, n := range c.nodes {
 			if got := n.lost(); len(got) != 0 {
@@ -81,14 +81,14 @@ func TestConnectionLost(t *testing.T) {
 }
 
 // TestLostStaysLost: a dead socket is found out long after media stopped, and that is no sign of life.
-func TestLostStaysLost(t *testing.T) {
+func TestSuspensionDoesNotResetALostConnection(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
 		b.join()
 		wait(5 * time.Second)
 		now := time.Now()
-		r.transport(b).cut.Store(&now)
+		r.transport(b).silentSince.Store(&now)
 		wait(connectionLostTimeout + time.Second)
 		for i := range 40 {
 			if i == 30 {
@@ -124,7 +124,7 @@ func TestLostNode(t *testing.T) {
 }
 
 // TestLostIsNoCompany: who has only lost ones about it is alone, and is invited anew when the other is back, whose own media goes on.
-func TestLostIsNoCompany(t *testing.T) {
+func TestLoneSessionEndsWhenOthersAreLost(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
@@ -138,7 +138,7 @@ func TestLostIsNoCompany(t *testing.T) {
 		if n := a.jingles("session-terminate"); n != 1 {
 			t.Errorf("alone: ended %d times", n)
 		}
-		b.back()
+		b.reconnect()
 		wait(time.Second)
 		if a.jingles("session-initiate") != 2 || b.jingles("session-initiate") != 1 {
 			t.Errorf("back: %d and %d offers", a.jingles("session-initiate"), b.jingles("session-initiate"))
@@ -147,7 +147,7 @@ func TestLostIsNoCompany(t *testing.T) {
 }
 
 // TestBackAsSomebodyNew: who left while its connection was lost, and joins again, is not lost.
-func TestBackAsSomebodyNew(t *testing.T) {
+func TestRejoinClearsLostConnection(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
 		b.fallSilent()
@@ -168,7 +168,7 @@ func TestBackAsSomebodyNew(t *testing.T) {
 }
 
 // TestLostRightAfterAnother: in a room without media nothing else wakes the loop.
-func TestLostRightAfterAnother(t *testing.T) {
+func TestConnectivityWakesTheLoopAfterARecentCheck(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	c := &connectivity{roster: &roster{local: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}}
 	c.checkedAt = now.Add(-connectivityInterval / 2)

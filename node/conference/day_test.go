@@ -32,9 +32,9 @@ func TestDay(t *testing.T) {
 		d := day{T: t, cluster: c, random: rand.New(rand.NewPCG(24, 0))}
 		for i := range c.nodes {
 			cl := c.nodes[i].client()
-			cl.deaf.Store(true) // links without media have slower heartbeats
+			cl.ignoresOffers.Store(true) // links without media have slower heartbeats
 			cl.join()
-			d.sitting = append(d.sitting, cl)
+			d.residents = append(d.residents, cl)
 		}
 		wait(time.Minute)
 		d.guests()
@@ -45,7 +45,7 @@ func TestDay(t *testing.T) {
 			d.stalls()
 			d.cut()
 			d.guests()
-			d.together(hour)
+			d.checkResidents(hour)
 			heaps[hour] = heap()
 			wait(time.Hour - time.Since(began))
 		}
@@ -64,15 +64,15 @@ func TestDay(t *testing.T) {
 type day struct {
 	*testing.T
 	*cluster
-	random  *rand.Rand
-	sitting []*client
+	random    *rand.Rand
+	residents []*client
 }
 
-// alone takes one node off the network for a while.
-func (d *day) alone(for_ time.Duration) {
+// isolateNode takes one node off the network for a while.
+func (d *day) isolateNode(duration time.Duration) {
 	i := d.random.IntN(len(d.nodes))
 	d.net.Partition(sites(d.nodes[i:i+1]), slices.Concat(sites(d.nodes[:i]), sites(d.nodes[i+1:])))
-	wait(for_)
+	wait(duration)
 	d.net.Heal()
 	wait(30 * time.Second)
 }
@@ -81,7 +81,7 @@ func (d *day) alone(for_ time.Duration) {
 func (d *day) stalls() {
 	at := d.nodes[0].sequencer()
 	for range 5 {
-		d.alone(100*time.Millisecond + time.Duration(d.random.IntN(300))*time.Millisecond)
+		d.isolateNode(100*time.Millisecond + time.Duration(d.random.IntN(300))*time.Millisecond)
 		if now := d.nodes[0].sequencer(); now != at {
 			d.Errorf("%s decides after a stall, not %s", now, at)
 			at = now
@@ -89,7 +89,7 @@ func (d *day) stalls() {
 	}
 }
 
-func (d *day) cut() { d.alone(2*time.Second + time.Duration(d.random.IntN(300))*time.Second) }
+func (d *day) cut() { d.isolateNode(2*time.Second + time.Duration(d.random.IntN(300))*time.Second) }
 
 // guests are two who come to two nodes, hear each other and go.
 func (d *day) guests() {
@@ -105,36 +105,36 @@ func (d *day) guests() {
 	wait(30 * time.Second)
 }
 
-// together looks whether those who sit there all day see and read each other, and nobody else.
-func (d *day) together(hour int) {
-	d.sitting[hour%len(d.sitting)].chat("still here")
+// checkResidents looks whether those who sit there all day see and read each other, and nobody else.
+func (d *day) checkResidents(hour int) {
+	d.residents[hour%len(d.residents)].chat("still here")
 	wait(time.Second)
-	for _, cl := range d.sitting {
-		if seen, read := len(cl.everybody()), cl.chats("still here"); seen != len(d.sitting) || read != 1 {
+	for _, cl := range d.residents {
+		if seen, read := len(cl.occupants()), cl.chats("still here"); seen != len(d.residents) || read != 1 {
 			d.Errorf("hour %d: %s sees %d and read it %d times", hour, cl.id, seen, read)
 		}
-		cl.forget()
+		cl.trimReceived()
 	}
 }
 
-// forget drops what was told but the last presence of everybody.
-func (c *client) forget() {
+// trimReceived drops what was told but the last presence of everybody.
+func (c *client) trimReceived() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var last []*stanza.Element
-	for i, st := range c.got {
+	for i, st := range c.received {
 		later := func(o *stanza.Element) bool { return o.Local == "presence" && o.Attr("from") == st.Attr("from") }
-		if st.Local == "presence" && st.Attr("type") == "" && !slices.ContainsFunc(c.got[i+1:], later) {
+		if st.Local == "presence" && st.Attr("type") == "" && !slices.ContainsFunc(c.received[i+1:], later) {
 			last = append(last, st)
 		}
 	}
-	c.got = last
+	c.received = last
 }
 
-type figures struct{ bytes, goroutines uint64 }
+type usage struct{ bytes, goroutines uint64 }
 
 // measure returns what the room takes while nothing happens, and what the nodes send in five minutes.
-func (d *day) measure() figures {
+func (d *day) measure() usage {
 	sent := func() (bytes uint64) {
 		for _, from := range d.nodes {
 			for _, to := range d.nodes {
@@ -145,5 +145,5 @@ func (d *day) measure() figures {
 	}
 	before := sent()
 	wait(5 * time.Minute)
-	return figures{sent() - before, uint64(runtime.NumGoroutine())}
+	return usage{sent() - before, uint64(runtime.NumGoroutine())}
 }

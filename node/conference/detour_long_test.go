@@ -68,4 +68,4 @@ func TestBackupCarriesNineMegabits(t *testing.T) {
 
 func TestTransitBottleneckIsShared(t *testing.T) { testTransitBottleneck(t, 0, 2e6, true) }
 
-func TestTransitBottleneckOnBothLegs(t *testing.T) { testTransitBottleneck(t, 3e6, 1e6, false) }
+func TestTransitBottleneckOnBothLinks(t *testing.T) { testTransitBottleneck(t, 3e6, 1e6, false) }

@@ -109,7 +109,7 @@ func testSlowLink(t *testing.T, viewers ...int) {
 func TestFasterDetourIsTaken(t *testing.T) { testSlowLink(t, 1, 2) }
 
 // TestRelayWhoseParticipantArrivesNowhere: the relay closes the room, while the others show its participant for another minute.
-func TestRelayWhoseParticipantArrivesNowhere(t *testing.T) {
+func TestRelayClosesAfterAnUnfinishedHandOver(t *testing.T) {
 	inWAN(t, []string{"eu", "au", "us"}, func(t *testing.T, w *wan) {
 		w.meet(1, 2)
 		w.impair(2, 1, simnet.Link{Delay: -80 * time.Millisecond})
@@ -127,7 +127,7 @@ func TestRelayWhoseParticipantArrivesNowhere(t *testing.T) {
 }
 
 // TestRefusalDoesNotOutlastAVisit: a subscription is refused just before its sender arrives here, and the sender moves back later.
-func TestRefusalDoesNotOutlastAVisit(t *testing.T) {
+func TestRefusedSubscriptionRecoversAfterHandOvers(t *testing.T) {
 	inWAN(t, []string{"eu", "west"}, func(t *testing.T, w *wan) {
 		w.meet(1)
 		w.must(w.nodes[1].rooms.call(t.Context(), testRoom, func(c *Conference, now time.Time) error {

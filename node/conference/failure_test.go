@@ -12,7 +12,7 @@ func (c *client) terminate(reason string) {
 	c.mu.Lock()
 	sid := c.sids[len(c.sids)-1]
 	c.mu.Unlock()
-	c.say(`<iq type="set" id="end" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + sid + `" xmlns="urn:xmpp:jingle:1"><reason><` +
+	c.send(`<iq type="set" id="end" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + sid + `" xmlns="urn:xmpp:jingle:1"><reason><` +
 		reason + `/></reason></jingle></iq>`)
 	synctest.Wait()
 }
@@ -27,7 +27,7 @@ func TestWithoutMedia(t *testing.T) {
 			t.Errorf("%d who are alone count", got)
 		}
 		b.join()
-		r.transport(b).dark.Store(true)
+		r.transport(b).disconnected.Store(true)
 		wait(mediaConnectTimeout - time.Second)
 		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d count before their time", got)
@@ -43,7 +43,7 @@ func TestWithoutMedia(t *testing.T) {
 		if got := r.rooms.Failures(); got != (Failures{Unreachable: 1}) || r.rooms.UnreachableStreak() != 1 {
 			t.Errorf("failures %v, %d in vain", got, r.rooms.UnreachableStreak())
 		}
-		a.say(`<presence type="unavailable" to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"/>`)
+		a.send(`<presence type="unavailable" to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"/>`)
 		wait(time.Second)
 		if got := r.rooms.WithoutMedia(); got != 0 {
 			t.Errorf("%d count and have nobody to hear", got)

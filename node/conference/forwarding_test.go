@@ -9,7 +9,7 @@ import (
 )
 
 // TestWhatAClientIsToldOfItsLine: stock clients read the bandwidth, and take a small one for a weak line.
-func TestWhatAClientIsToldOfItsLine(t *testing.T) {
+func TestConnectionStats(t *testing.T) {
 	for _, c := range []struct {
 		is   sfu.DownlinkStatus
 		told string

@@ -11,7 +11,7 @@ import (
 
 // TestRoomForgetsWhoLeft: a room that is never empty holds no more after many people, all of whom sent, than after the first two hundred.
 // ATOLL_PEOPLE says how many come.
-func TestRoomForgetsWhoLeft(t *testing.T) {
+func TestMemoryIsBoundedUnderTurnover(t *testing.T) {
 	const atOnce, first = 5, 200
 	people := 600
 	if s := os.Getenv("ATOLL_PEOPLE"); s != "" {

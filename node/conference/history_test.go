@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// past returns the bodies of delayed messages, in the order in which they came.
-func (c *client) past() (all []string) {
+// history returns the bodies of delayed messages, in the order in which they came.
+func (c *client) history() (all []string) {
 	c.count(func(st *stanza.Element) bool {
 		if b := st.Child("jabber:client", "body"); b != nil && st.Child("urn:xmpp:delay", "delay") != nil {
 			all = append(all, b.Text)
@@ -35,11 +35,11 @@ func TestHistory(t *testing.T) {
 		b.rig.router.Closed(b, true)
 		wait(time.Second)
 		for _, node := range []int{0, 1, 2} {
-			if got := c.at(node).past(); !slices.Equal(got, said[2:]) {
+			if got := c.at(node).history(); !slices.Equal(got, said[2:]) {
 				t.Errorf("at node %d: %q", node, got)
 			}
 		}
-		if got := a.past(); len(got) > 0 {
+		if got := a.history(); len(got) > 0 {
 			t.Errorf("who was there all the time is told again: %q", got)
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// hold stops the loop of a room, which it makes when there is none, until the function that it returns is called.
-func (r *rig) hold(jid string) (release func()) {
+// blockLoop stops the loop of a room, which it makes when there is none, until the function that it returns is called.
+func (r *rig) blockLoop(jid string) (release func()) {
 	gate := make(chan struct{})
 	if err := r.rooms.post(jid, true, func(*Conference, time.Time) { <-gate }); err != nil {
 		r.t.Fatal(err)
@@ -18,12 +18,12 @@ func (r *rig) hold(jid string) (release func()) {
 }
 
 // TestVanishedBeforeTheJoinWasSeen: the stream ends while its join still waits for the loop. Nobody stays behind.
-func TestVanishedBeforeTheJoinWasSeen(t *testing.T) {
+func TestStreamEndsWhileItsJoinIsQueued(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
-		release := r.hold(testRoom)
-		b.say(`<presence to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+		release := r.blockLoop(testRoom)
+		b.send(`<presence to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		r.router.Closed(b, false)
 		release()
 		wait(time.Second)
@@ -34,14 +34,14 @@ func TestVanishedBeforeTheJoinWasSeen(t *testing.T) {
 }
 
 // TestRoomsPerStreamAtOnce: joins that come faster than the rooms answer do not get around the bound.
-func TestRoomsPerStreamAtOnce(t *testing.T) {
+func TestRoomsPerStreamWithQueuedJoins(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		var releases []func()
 		for i := range 3 * maxRoomsPerStream {
 			room := fmt.Sprintf("r%d@conference.example.org", i)
-			releases = append(releases, r.hold(room))
-			a.say(`<presence to="` + room + `/` + string(a.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+			releases = append(releases, r.blockLoop(room))
+			a.send(`<presence to="` + room + `/` + string(a.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		}
 		for _, release := range releases {
 			release()
@@ -59,11 +59,11 @@ func TestFullMailbox(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		a.join()
-		release := r.hold(testRoom)
+		release := r.blockLoop(testRoom)
 		for r.rooms.post(testRoom, false, func(*Conference, time.Time) {}) == nil {
 		}
-		a.say(`<presence to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"><nick>a</nick></presence>`)
-		a.say(`<iq to="` + testRoom + `" type="get" id="1" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`)
+		a.send(`<presence to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"><nick>a</nick></presence>`)
+		a.send(`<iq to="` + testRoom + `" type="get" id="1" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`)
 		refused := func(name string) int {
 			return a.count(func(st *stanza.Element) bool { return st.Local == name && st.Attr("type") == "error" })
 		}
@@ -76,14 +76,14 @@ func TestFullMailbox(t *testing.T) {
 }
 
 // TestEndsAreNeverLost: a mailbox that is full of what clients said still takes the end of a stream and of a leg.
-func TestEndsAreNeverLost(t *testing.T) {
+func TestFullMailboxAcceptsCloseEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, d := r.client(), r.client(), r.client()
 		a.join()
 		b.join()
 		d.join()
 		offers := d.jingles("session-initiate")
-		release := r.hold(testRoom)
+		release := r.blockLoop(testRoom)
 		for r.rooms.post(testRoom, false, func(*Conference, time.Time) {}) == nil {
 		}
 		r.transport(d).to.Closed(errNoPorts)
@@ -110,7 +110,7 @@ func TestRestartsArePaced(t *testing.T) {
 			a.mu.Lock()
 			sid := a.sids[len(a.sids)-1]
 			a.mu.Unlock()
-			a.say(`<iq type="set" id="t" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + sid +
+			a.send(`<iq type="set" id="t" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + sid +
 				`" xmlns="urn:xmpp:jingle:1"><reason><success/></reason><bridge-session restart="true" xmlns="http://jitsi.org/protocol/focus"/></jingle></iq>`)
 			wait(0)
 		}
@@ -139,16 +139,16 @@ func TestRestartsArePaced(t *testing.T) {
 }
 
 // TestNobodyJoinsWhenClosing: a client that comes back while the node stops does not keep it.
-func TestNobodyJoinsWhenClosing(t *testing.T) {
+func TestJoinIsRefusedDuringShutdown(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		a.join()
-		release := r.hold(testRoom)
+		release := r.blockLoop(testRoom)
 		closed := make(chan error, 1)
 		go func() { closed <- r.rooms.Close(t.Context()) }()
 		wait(0)
-		a.say(`<presence to="` + testRoom + `/` + string(a.id) + `" type="unavailable" xmlns="jabber:client"/>`)
-		a.say(`<presence to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+		a.send(`<presence to="` + testRoom + `/` + string(a.id) + `" type="unavailable" xmlns="jabber:client"/>`)
+		a.send(`<presence to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		release()
 		wait(time.Second)
 		select {

@@ -44,7 +44,7 @@ func TestIngressIsReplaced(t *testing.T) {
 			w.lossless("drain", 4*time.Second)
 		},
 		"leaves the room": func(w *wan, n *clusterNode, v *viewer) {
-			v.say(`<presence type="unavailable" to="` + testRoom + `/` + string(v.id) + `" xmlns="jabber:client"/>`)
+			v.send(`<presence type="unavailable" to="` + testRoom + `/` + string(v.id) + `" xmlns="jabber:client"/>`)
 			w.lossless("leave", 4*time.Second)
 			if len(n.rooms.Reports(w.t.Context())) > 0 {
 				w.t.Error("the empty room stays open")
@@ -143,9 +143,9 @@ func (w *wan) handOver(c *client, to int) {
 	w.must(err)
 	c.rig = w.nodes[to].rig
 	open := func(to TransportReceiver) (Transport, error) {
-		leg, _, err := c.rig.Open(to)
-		leg.(*fakeTransport).tap = tap
-		return leg, err
+		transport, _, err := c.rig.Open(to)
+		transport.(*fakeTransport).tap = tap
+		return transport, err
 	}
 	w.must(c.rig.rooms.Adopt(w.t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: c, From: from, Subscriptions: released.Subscriptions, Open: open}}))
 	c.rig.router.Resumed(c)

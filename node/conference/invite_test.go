@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestNobodyIsInvitedAlone(t *testing.T) {
+func TestLoneParticipantIsNotInvited(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
@@ -21,12 +21,12 @@ func TestNobodyIsInvitedAlone(t *testing.T) {
 }
 
 // TestLeftAlone: the session of somebody left alone ends after 20 s, and a new one begins when somebody comes.
-func TestLeftAlone(t *testing.T) {
+func TestLoneSessionTimesOut(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
 		b.join()
-		b.say(`<presence type="unavailable" to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"/>`)
+		b.send(`<presence type="unavailable" to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"/>`)
 		wait(loneSessionTimeout - time.Millisecond)
 		if n := a.jingles("session-terminate"); n != 0 {
 			t.Errorf("before 20 s: %d ends", n)
@@ -44,12 +44,12 @@ func TestLeftAlone(t *testing.T) {
 }
 
 // TestCompanyComesBackInTime: who comes within the grace finds the session as it was.
-func TestCompanyComesBackInTime(t *testing.T) {
+func TestJoinCancelsTheLoneSessionTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, c := r.client(), r.client(), r.client()
 		a.join()
 		b.join()
-		b.say(`<presence type="unavailable" to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"/>`)
+		b.send(`<presence type="unavailable" to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"/>`)
 		wait(10 * time.Second)
 		c.join()
 		wait(time.Minute)
@@ -66,7 +66,7 @@ func TestRestart(t *testing.T) {
 			a, b := r.client(), r.client()
 			a.join()
 			b.join()
-			a.say(`<iq type="set" id="t" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + a.sids[0] +
+			a.send(`<iq type="set" id="t" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + a.sids[0] +
 				`" xmlns="urn:xmpp:jingle:1"><reason><success/></reason>` + name + `</jingle></iq>`)
 			wait(time.Minute)
 			if n := a.jingles("session-initiate"); n != want || r.openTransports() != want {
@@ -77,7 +77,7 @@ func TestRestart(t *testing.T) {
 }
 
 // TestLegDies: a participant whose leg died gets a fresh session.
-func TestLegDies(t *testing.T) {
+func TestFailedTransportIsReplaced(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
@@ -94,7 +94,7 @@ func TestLegDies(t *testing.T) {
 	})
 }
 
-func TestNoLegToBeHad(t *testing.T) {
+func TestNoOfferWithoutATransport(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		r.fail = errNoPorts
 		a, b := r.client(), r.client()

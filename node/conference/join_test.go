@@ -9,7 +9,7 @@ import (
 
 // TestNewcomersAreNoModerators: who comes to a node that nobody is at finds the room as it is: never a moderator, and the others
 // are told of before itself.
-func TestNewcomersAreNoModerators(t *testing.T) {
+func TestFirstJoinAtANodeSeesTheExistingRoom(t *testing.T) {
 	inCluster(t, 20, 3, func(t *testing.T, c *cluster) {
 		a := c.at(0)
 		wait(3 * time.Second)

@@ -6,7 +6,7 @@ import (
 )
 
 // TestNobodyLeftAtANode: when the last one of a node leaves, the others stop sending media there.
-func TestNobodyLeftAtANode(t *testing.T) {
+func TestMediaStopsToAnEmptyNode(t *testing.T) {
 	inCluster(t, 12, 3, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
 		wait(3 * time.Second)

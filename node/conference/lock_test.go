@@ -9,7 +9,7 @@ import (
 
 // TestLockIsKnownWhereNobodyIsYet: who comes to a node that does not hold the room is asked for the password that was set
 // elsewhere, before seeing anybody.
-func TestLockIsKnownWhereNobodyIsYet(t *testing.T) {
+func TestPasswordAppliesAtANewNode(t *testing.T) {
 	inCluster(t, 11, 3, func(t *testing.T, c *cluster) {
 		a := c.at(0)
 		wait(3 * time.Second)

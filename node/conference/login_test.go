@@ -30,15 +30,15 @@ func (r *rules) Rights(person, _ string) muc.Rights {
 	return rights
 }
 
-func (r *rules) SessionToken(person string) (name, pass string) {
+func (r *rules) SessionToken(person string) (name, token string) {
 	if person == "" {
 		return "", ""
 	}
 	return person, "pass of " + person
 }
 
-func (r *rules) VerifySessionToken(pass string) (string, bool) {
-	return strings.CutPrefix(pass, "pass of ")
+func (r *rules) VerifySessionToken(token string) (string, bool) {
+	return strings.CutPrefix(token, "pass of ")
 }
 
 // request sends a conference request and returns the answer.
@@ -46,7 +46,7 @@ func (c *client) request(id, session string) *stanza.Element {
 	if session != "" {
 		session = ` session-id="` + session + `"`
 	}
-	c.say(`<iq type="set" id="` + id + `" to="focus.example.org" xmlns="jabber:client"><conference room="` + testRoom + `" machine-uid="m"` + session + ` xmlns="http://jitsi.org/protocol/focus"/></iq>`)
+	c.send(`<iq type="set" id="` + id + `" to="focus.example.org" xmlns="jabber:client"><conference room="` + testRoom + `" machine-uid="m"` + session + ` xmlns="http://jitsi.org/protocol/focus"/></iq>`)
 	wait(time.Second)
 	return c.last("iq", id)
 }
@@ -55,8 +55,8 @@ func (c *client) request(id, session string) *stanza.Element {
 func (c *client) last(name, id string) *stanza.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := len(c.got) - 1; i >= 0; i-- {
-		if st := c.got[i]; st.Local == name && (id == "" || st.Attr("id") == id) {
+	for i := len(c.received) - 1; i >= 0; i-- {
+		if st := c.received[i]; st.Local == name && (id == "" || st.Attr("id") == id) {
 			return st
 		}
 	}
@@ -121,7 +121,7 @@ func TestGuestsWaitForTheHost(t *testing.T) {
 		if got := condition(second.request("4", "forged")); got != "not-acceptable" {
 			t.Errorf("a forged pass is answered by %s", got)
 		}
-		second.say(`<iq type="set" id="5" to="focus.example.org" xmlns="jabber:client"><logout session-id="x" xmlns="http://jitsi.org/protocol/focus"/></iq>`)
+		second.send(`<iq type="set" id="5" to="focus.example.org" xmlns="jabber:client"><logout session-id="x" xmlns="http://jitsi.org/protocol/focus"/></iq>`)
 		r.router.Closed(host, true)
 		wait(time.Minute)
 		if condition(second.last("iq", "5")) != "result" || guest.role(second) != "participant" || second.role(guest) != "participant" {
@@ -161,8 +161,8 @@ func TestRefusalsAreReported(t *testing.T) {
 	})
 }
 
-// TestWhoLogsInBeforeTheHost gets a pass, and waits by it.
-func TestWhoLogsInBeforeTheHost(t *testing.T) {
+// TestLoginBeforeTheHost gets a pass, and waits by it.
+func TestLoginBeforeTheHost(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, _ *rules) {
 		fresh, pupil := r.client(), r.client()
 		fresh.SetPerson("pupil")
@@ -177,7 +177,7 @@ func TestWhoLogsInBeforeTheHost(t *testing.T) {
 }
 
 // TestRulesChangeForThoseWhoAreIn, and without a log-in whoever came first moderates.
-func TestRulesChangeForThoseWhoAreIn(t *testing.T) {
+func TestRuleChangesApplyToOccupants(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, rules *rules) {
 		rules.off.Store(true)
 		a, b := r.client(), r.client()
@@ -207,14 +207,14 @@ func TestRulesChangeForThoseWhoAreIn(t *testing.T) {
 	})
 }
 
-// TestNobodyMakesHimselfAHost by what only nodes say.
-func TestNobodyMakesHimselfAHost(t *testing.T) {
+// TestClientCannotClaimToBeAHost by what only nodes say.
+func TestClientCannotClaimToBeAHost(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, _ *rules) {
 		host, guest := r.client(), r.client()
 		host.SetPerson("Ann")
 		host.join()
 		guest.join()
-		guest.say(`<presence to="` + testRoom + `/` + string(guest.id) + `" xmlns="jabber:client"><login as="host" xmlns="urn:atoll:login"/><identity><user><name>Ann</name></user></identity></presence>`)
+		guest.send(`<presence to="` + testRoom + `/` + string(guest.id) + `" xmlns="jabber:client"><login as="host" xmlns="urn:atoll:login"/><identity><user><name>Ann</name></user></identity></presence>`)
 		wait(time.Second)
 		if got := host.role(guest); got != "participant" {
 			t.Errorf("the guest is %s", got)
@@ -230,16 +230,16 @@ func TestNobodyMakesHimselfAHost(t *testing.T) {
 }
 
 // TestLoginOverNodes: who a host is counts at every node, and a node where nobody logs in has no part in it until it has people log in, too.
-func TestLoginOverNodes(t *testing.T) {
+func TestLoginAcrossNodes(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
-		ask := func(n *clusterNode) {
+		enableLogin := func(n *clusterNode) {
 			n.rooms.cfg.Login = &rules{}
 			if err := n.mesh.SetLogin(true); err != nil {
 				t.Fatal(err)
 			}
 		}
-		ask(c.nodes[0])
-		ask(c.nodes[1])
+		enableLogin(c.nodes[0])
+		enableLogin(c.nodes[1])
 		wait(5 * time.Second)
 		guest := c.nodes[1].client()
 		if got := condition(guest.request("1", "")); got != "not-authorized" {
@@ -248,7 +248,7 @@ func TestLoginOverNodes(t *testing.T) {
 		host := c.nodes[0].client()
 		host.SetPerson("Ann")
 		host.join()
-		stranger := c.at(2)
+		outsider := c.at(2)
 		if got := condition(guest.request("2", "")); got != "result" {
 			t.Errorf("with a host at another node a guest is told %s", got)
 		}
@@ -257,22 +257,22 @@ func TestLoginOverNodes(t *testing.T) {
 		if guest.role(host) != "moderator" || host.role(guest) != "participant" {
 			t.Errorf("the host is %s, the guest %s", guest.role(host), host.role(guest))
 		}
-		if stranger.sees(host) || host.sees(stranger) || guest.sees(stranger) {
+		if outsider.sees(host) || host.sees(outsider) || guest.sees(outsider) {
 			t.Error("somebody from a node without a log-in is in the room")
 		}
-		stranger.rig.router.Closed(stranger, true)
+		outsider.rig.router.Closed(outsider, true)
 		wait(time.Second)
-		ask(c.nodes[2])
+		enableLogin(c.nodes[2])
 		wait(10 * time.Second)
-		stranger = c.at(2)
+		outsider = c.at(2)
 		wait(3 * time.Second)
-		if !stranger.sees(host) || !guest.sees(stranger) || stranger.role(host) != "moderator" || guest.role(stranger) != "participant" {
-			t.Errorf("from a node that has people log in, too: %v, %v, %s, %s", stranger.sees(host), guest.sees(stranger), stranger.role(host), guest.role(stranger))
+		if !outsider.sees(host) || !guest.sees(outsider) || outsider.role(host) != "moderator" || guest.role(outsider) != "participant" {
+			t.Errorf("from a node that has people log in, too: %v, %v, %s, %s", outsider.sees(host), guest.sees(outsider), outsider.role(host), guest.role(outsider))
 		}
 		host.rig.router.Closed(host, true)
 		wait(10 * time.Second)
-		if guest.role(stranger) != "participant" || stranger.role(guest) != "participant" {
-			t.Errorf("when the host has gone the guests are %s and %s", stranger.role(guest), guest.role(stranger))
+		if guest.role(outsider) != "participant" || outsider.role(guest) != "participant" {
+			t.Errorf("when the host has gone the guests are %s and %s", outsider.role(guest), guest.role(outsider))
 		}
 	})
 }

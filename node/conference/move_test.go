@@ -27,7 +27,7 @@ func TestMoveBetweenNodes(t *testing.T) {
 				}
 			}
 			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeTransport{to: to, heard: make(map[string]int)}
+				l := &fakeTransport{to: to, delivered: make(map[string]int)}
 				b.rig.mu.Lock()
 				b.rig.transports = append(b.rig.transports, l)
 				b.rig.mu.Unlock()
@@ -56,7 +56,7 @@ func TestMoveBetweenNodes(t *testing.T) {
 }
 
 // TestWhoStaysBehindKeepsMedia: one of two participants of a node is handed to another node. The other one is not alone.
-func TestWhoStaysBehindKeepsMedia(t *testing.T) {
+func TestRemainingParticipantKeepsMedia(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		stays, goes := c.at(0), c.at(0)
 		wait(3 * time.Second)
@@ -132,7 +132,7 @@ func TestRecordFromBeforeAMoveIsRefused(t *testing.T) {
 
 // TestTakingBack: a node takes a participant back without an answer, and the other node adopts it all the same. The copy that the
 // client resumes is the one that stays.
-func TestTakingBack(t *testing.T) {
+func TestTakenBackSessionFollowsTheClient(t *testing.T) {
 	for name, resumedAt := range map[string]int{"the client returns": 0, "the client goes on": 1} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 1, 2, func(t *testing.T, c *cluster) {

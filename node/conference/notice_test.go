@@ -18,7 +18,7 @@ func TestOldUpstreamCannotSuspendVideo(t *testing.T) {
 		w.meet(1, 2)
 		camera := room.SourceName(w.sender.id + "-v0")
 		var old uint32
-		w.nodes[1].inside(func(c *Conference) { old = c.exchange.upstreams(camera)[0].sub })
+		w.nodes[1].onLoop(func(c *Conference) { old = c.exchange.upstreams(camera)[0].sub })
 		w.impair(2, 1, simnet.Link{Delay: -80 * time.Millisecond})
 		for end := time.Now().Add(10 * time.Second); len(w.path(1)) == 2 && time.Now().Before(end); {
 			w.send()
@@ -28,7 +28,7 @@ func TestOldUpstreamCannotSuspendVideo(t *testing.T) {
 		w.nodes[0].mesh.SendMedia(w.nodes[1].key.Name(), old, 0, link.Audio, packet.ShedNotice{Sender: 1, Layers: 0b111}.Append(nil))
 		w.play(time.Second)
 		var forwarded []room.SourceName
-		w.nodes[1].inside(func(c *Conference) {
+		w.nodes[1].onLoop(func(c *Conference) {
 			for _, e := range c.sfu.Describe(w.viewers[0].id) {
 				if f, ok := e.(sfu.Forwarded); ok {
 					forwarded = f.Sources

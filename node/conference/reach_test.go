@@ -10,20 +10,20 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// counted is a room that counts what it is told of links.
-type counted struct{ reachable atomic.Int32 }
+// countingRoom is a room that counts what it is told of links.
+type countingRoom struct{ reachable atomic.Int32 }
 
-func (r *counted) Reachable([]identity.Name)     { r.reachable.Add(1) }
-func (*counted) Claimed(bool, []byte)            {}
-func (*counted) Holders([]identity.Name)         {}
-func (*counted) Linked(identity.Name)            {}
-func (*counted) Unlinked(identity.Name)          {}
-func (*counted) Frame(identity.Name, wire.Frame) {}
+func (r *countingRoom) Reachable([]identity.Name)     { r.reachable.Add(1) }
+func (*countingRoom) Claimed(bool, []byte)            {}
+func (*countingRoom) Holders([]identity.Name)         {}
+func (*countingRoom) Linked(identity.Name)            {}
+func (*countingRoom) Unlinked(identity.Name)          {}
+func (*countingRoom) Frame(identity.Name, wire.Frame) {}
 
 // TestQuietLinksWakeNobody: while links stay as they are, rooms are not told of them.
-func TestQuietLinksWakeNobody(t *testing.T) {
+func TestStableLinksCauseNoEvents(t *testing.T) {
 	inCluster(t, 22, 5, func(t *testing.T, c *cluster) {
-		r := &counted{}
+		r := &countingRoom{}
 		c.nodes[0].mesh.Enter("room", r)
 		wait(10 * time.Second)
 		before := r.reachable.Load()
@@ -41,7 +41,7 @@ func TestQuietLinksWakeNobody(t *testing.T) {
 }
 
 // TestWhoLeftIsNotReachable: a node that said good-bye cannot be reached any more.
-func TestWhoLeftIsNotReachable(t *testing.T) {
+func TestStoppedNodeIsUnreachable(t *testing.T) {
 	inCluster(t, 23, 3, func(t *testing.T, c *cluster) {
 		gone := c.nodes[2].mesh.Name()
 		c.stop(c.nodes[2])
@@ -55,7 +55,7 @@ func TestWhoLeftIsNotReachable(t *testing.T) {
 }
 
 // TestRestartWithoutMemory: who was at a node that started anew leaves after the grace, not later than when it had vanished.
-func TestRestartWithoutMemory(t *testing.T) {
+func TestOccupantsOfARestartedNodeTimeOut(t *testing.T) {
 	inCluster(t, 24, 3, func(t *testing.T, c *cluster) {
 		a, _, d := c.at(0), c.at(1), c.at(2)
 		wait(3 * time.Second)

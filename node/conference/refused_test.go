@@ -8,7 +8,7 @@ import (
 )
 
 // TestRefusedSubscriptionsAreOver: what another node does not send is not waited for under its old number.
-func TestRefusedSubscriptionsAreOver(t *testing.T) {
+func TestRefusedSubscriptionsAreRemoved(t *testing.T) {
 	inCluster(t, 14, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
 		wait(3 * time.Second)
@@ -16,7 +16,7 @@ func TestRefusedSubscriptionsAreOver(t *testing.T) {
 		before := 0
 		for i := range 5 {
 			var subs []uint32
-			c.nodes[1].inside(func(c *Conference) {
+			c.nodes[1].onLoop(func(c *Conference) {
 				for sub := range c.exchange.inbound {
 					subs = append(subs, sub)
 				}
@@ -29,7 +29,7 @@ func TestRefusedSubscriptionsAreOver(t *testing.T) {
 			}
 			wait(6 * time.Second)
 		}
-		c.nodes[1].inside(func(c *Conference) {
+		c.nodes[1].onLoop(func(c *Conference) {
 			if before == 0 || len(c.exchange.inbound) != before {
 				t.Errorf("%d subscriptions, %d before they were refused", len(c.exchange.inbound), before)
 			}

@@ -10,7 +10,7 @@ import (
 )
 
 // TestLegIsAliveWhileItOpens: what an imported leg delivers before its Open has returned has somewhere to go.
-func TestLegIsAliveWhileItOpens(t *testing.T) {
+func TestTransportDeliversWhileItOpens(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, other := r.client(), r.client(), r.client()
 		for _, c := range []*client{a, b, other} {
@@ -51,10 +51,10 @@ func TestLegIsAliveWhileItOpens(t *testing.T) {
 }
 
 // TestReleaseCalledOff: who was not released in time stays.
-func TestReleaseCalledOff(t *testing.T) {
+func TestCancelledReleaseKeepsParticipants(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
-		b.stays = true
+		b.ignoresSuspend = true
 		a.join()
 		b.join()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

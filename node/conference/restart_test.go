@@ -8,15 +8,15 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// elsewhere is a path at another node.
-var elsewhere = focus.Transport{Ufrag: "u", Pwd: "p"}
+// remoteTransport is a path at another node.
+var remoteTransport = focus.Transport{Ufrag: "u", Pwd: "p"}
 
-// end has the client end its last session and ask for a new one, as browsers do whose connection failed.
-func (c *client) end() {
+// requestNewSession has the client end its last session and ask for a new one, as browsers do whose connection failed.
+func (c *client) requestNewSession() {
 	c.mu.Lock()
 	sid := c.sids[len(c.sids)-1]
 	c.mu.Unlock()
-	c.say(`<iq type="set" id="over" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + sid +
+	c.send(`<iq type="set" id="over" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + sid +
 		`" xmlns="urn:xmpp:jingle:1"><reason><connectivity-error/></reason><bridge-session restart="true" xmlns="http://jitsi.org/protocol/focus"/></jingle></iq>`)
 }
 
@@ -29,16 +29,16 @@ func TestNoAnswerToRestart(t *testing.T) {
 				a.join()
 				b.join()
 				wait(time.Second)
-				leg := r.transport(b)
-				if err := r.rooms.Restart(t.Context(), testRoom, b.id, "node", elsewhere, func(Answer) {}); err != nil {
+				transport := r.transport(b)
+				if err := r.rooms.Restart(t.Context(), testRoom, b.id, "node", remoteTransport, func(Answer) {}); err != nil {
 					t.Fatal(err)
 				}
 				wait(200 * time.Millisecond)
 				if ends {
-					b.end()
+					b.requestNewSession()
 				}
 				wait(2 * time.Second)
-				if err := r.rooms.RestartMedia(t.Context(), testRoom, b.id, leg); err != nil { // as handover does
+				if err := r.rooms.RestartMedia(t.Context(), testRoom, b.id, transport); err != nil { // as handover does
 					t.Fatal(err)
 				}
 				wait(time.Hour)
@@ -51,7 +51,7 @@ func TestNoAnswerToRestart(t *testing.T) {
 }
 
 // TestInvitedElsewhereAndStays: who was invited to another node and did not get there is invited here again, whatever it answered.
-func TestInvitedElsewhereAndStays(t *testing.T) {
+func TestReinvitedHereAfterAFailedMove(t *testing.T) {
 	for name, c := range map[string]struct {
 		deaf, ends bool
 		within     time.Duration
@@ -66,8 +66,8 @@ func TestInvitedElsewhereAndStays(t *testing.T) {
 				a.join()
 				b.join()
 				wait(time.Second)
-				b.deaf.Store(c.deaf)
-				if err := r.rooms.Reinvite(t.Context(), testRoom, b.id, "node", elsewhere, func(Answer) {}); err != nil {
+				b.ignoresOffers.Store(c.deaf)
+				if err := r.rooms.Reinvite(t.Context(), testRoom, b.id, "node", remoteTransport, func(Answer) {}); err != nil {
 					t.Fatal(err)
 				}
 				synctest.Wait()
@@ -75,9 +75,9 @@ func TestInvitedElsewhereAndStays(t *testing.T) {
 				if n := b.jingles("session-initiate"); n != 2 {
 					t.Errorf("%d offers of a session, want 2", n)
 				}
-				b.deaf.Store(false)
+				b.ignoresOffers.Store(false)
 				if c.ends {
-					b.end()
+					b.requestNewSession()
 				}
 				wait(c.within)
 				if n := b.jingles("session-initiate"); n != 3 || r.transport(b).isClosed() {
@@ -92,14 +92,14 @@ func TestInvitedElsewhereAndStays(t *testing.T) {
 func TestOfferWithoutAnswer(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
-		b.deaf.Store(true)
+		b.ignoresOffers.Store(true)
 		a.join()
 		b.join()
 		wait(time.Minute + time.Second)
 		if n := b.jingles("session-initiate"); n != 2 {
 			t.Errorf("%d offers of a session after a minute, want 2", n)
 		}
-		b.deaf.Store(false)
+		b.ignoresOffers.Store(false)
 		wait(time.Minute)
 		if n := b.jingles("session-initiate"); n != 3 || r.openTransports() != 2 {
 			t.Errorf("%d offers of a session and %d legs, want 3 and 2", n, r.openTransports())
@@ -113,13 +113,13 @@ func TestOfferWithoutAnswer(t *testing.T) {
 
 // TestJoinsAgain: an occupant that joins once more, because it has no session, gets one. Who has one keeps it: some clients say in each
 // presence that they join.
-func TestJoinsAgain(t *testing.T) {
+func TestRejoinStartsANewSession(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
 		b.join()
 		wait(time.Second)
-		b.say(`<iq type="set" id="over" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + b.sids[0] +
+		b.send(`<iq type="set" id="over" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-terminate" sid="` + b.sids[0] +
 			`" xmlns="urn:xmpp:jingle:1"><reason><success/></reason></jingle></iq>`)
 		wait(time.Minute)
 		if n := b.jingles("session-initiate"); n != 1 {

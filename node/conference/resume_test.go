@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// graceOver is when a node has been dead for so long that its occupants are seen to leave.
-const graceOver = 65 * time.Second
+// afterGracePeriod is when a node has been dead for so long that its occupants are seen to leave.
+const afterGracePeriod = 65 * time.Second
 
 // records returns what a node's clients would go on with if it died now.
 func (n *clusterNode) records() map[string]*session.Participant {
@@ -35,13 +35,13 @@ func (n *clusterNode) revive(c *client, records map[string]*session.Participant)
 }
 
 // TestBackAfterGrace: who was seen to leave because its node died, and comes back, is seen by everybody, at its new node too.
-func TestBackAfterGrace(t *testing.T) {
+func TestResumeAfterTheGracePeriod(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
 		wait(3 * time.Second)
 		records := c.nodes[1].records()
 		c.kill(c.nodes[1])
-		wait(graceOver)
+		wait(afterGracePeriod)
 		if a.sees(b) || d.sees(b) {
 			t.Error("it was not seen to leave")
 		}
@@ -57,7 +57,7 @@ func TestBackAfterGrace(t *testing.T) {
 }
 
 // TestBackOneAfterTheOther: two of one dead node who come to the same node, one much later, see each other.
-func TestBackOneAfterTheOther(t *testing.T) {
+func TestStaggeredResumption(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(1)
 		wait(3 * time.Second)
@@ -65,7 +65,7 @@ func TestBackOneAfterTheOther(t *testing.T) {
 		c.kill(c.nodes[1])
 		wait(3 * time.Second)
 		c.nodes[2].revive(b, records) // where nobody has been
-		wait(graceOver)
+		wait(afterGracePeriod)
 		c.nodes[2].revive(d, records)
 		wait(5 * time.Second)
 		all := []*client{a, b, d}
@@ -81,7 +81,7 @@ func TestBackOneAfterTheOther(t *testing.T) {
 
 // TestOldNodeWakesUp: the node that somebody came from was not dead, only away. When it is back it lets go of them without a word, and
 // nobody sees them leave.
-func TestOldNodeWakesUp(t *testing.T) {
+func TestPartitionedNodeDropsItsStaleSession(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
 		wait(3 * time.Second)
@@ -93,7 +93,7 @@ func TestOldNodeWakesUp(t *testing.T) {
 		wait(time.Second)
 		c.net.Heal()
 		wait(10 * time.Second)
-		if old.mu.Lock(); !old.silent {
+		if old.mu.Lock(); !old.abandoned {
 			t.Error("its client was told that its media ends")
 		}
 		old.mu.Unlock()
@@ -111,7 +111,7 @@ func TestOldNodeWakesUp(t *testing.T) {
 
 // TestMeetingOfADeadNode: those of a room that was at one node alone, which dies, come to other nodes one after the other. Nobody is seen to
 // leave who is back within the minute that its session is kept, and whoever is not leaves then.
-func TestMeetingOfADeadNode(t *testing.T) {
+func TestMeetingSurvivesItsOnlyNode(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(0), c.at(0)
 		wait(3 * time.Second)
@@ -130,7 +130,7 @@ func TestMeetingOfADeadNode(t *testing.T) {
 		if b.chats("hello") != 1 {
 			t.Error("it does not read who came to another node")
 		}
-		wait(graceOver)
+		wait(afterGracePeriod)
 		if a.unavailable(d) != 1 || b.unavailable(d) != 1 || a.unavailable(b)+b.unavailable(a) != 0 {
 			t.Errorf("who did not come back left %d and %d times, the others %d times", a.unavailable(d), b.unavailable(d), a.unavailable(b)+b.unavailable(a))
 		}
@@ -139,7 +139,7 @@ func TestMeetingOfADeadNode(t *testing.T) {
 
 // TestChannelThatFellSilent: whoever came from a dead node and had a bridge channel, which does not come back, is invited anew, once; a client
 // of Jitsi's does not notice that it is gone. Whoever had none needs none.
-func TestChannelThatFellSilent(t *testing.T) {
+func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(1)
 		wait(3 * time.Second)
@@ -154,7 +154,7 @@ func TestChannelThatFellSilent(t *testing.T) {
 				v.Forwarding.Constraints = []byte(`{"colibriClass":"ReceiverVideoConstraints","lastN":-1}`)
 			}
 			err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: v, Session: cl, AfterCrash: true, Open: func(to TransportReceiver) (Transport, error) {
-				l := &fakeTransport{to: to, heard: make(map[string]int)}
+				l := &fakeTransport{to: to, delivered: make(map[string]int)}
 				r.mu.Lock()
 				r.transports = append(r.transports, l)
 				r.mu.Unlock()
@@ -181,7 +181,7 @@ func TestChannelThatFellSilent(t *testing.T) {
 }
 
 // TestChannelOfTheSessionBefore: the time for a channel to come back does not end the next media session.
-func TestChannelOfTheSessionBefore(t *testing.T) {
+func TestChannelTimeoutEndsWithItsSession(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()

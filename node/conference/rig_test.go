@@ -67,7 +67,7 @@ func (r *rig) Open(to TransportReceiver) (Transport, focus.Transport, error) {
 	if r.fail != nil {
 		return nil, focus.Transport{}, r.fail
 	}
-	l := &fakeTransport{to: to, heard: make(map[string]int)}
+	l := &fakeTransport{to: to, delivered: make(map[string]int)}
 	r.transports = append(r.transports, l)
 	return l, focus.Transport{Ufrag: "ufrag", Pwd: "pwd", Fingerprint: "sha-256 AB"}, nil
 }
@@ -99,26 +99,26 @@ func (r *rig) openTransports() int {
 }
 
 type fakeTransport struct {
-	to      TransportReceiver
-	mu      sync.Mutex
-	closed  bool
-	dark    atomic.Bool               // it does not connect
-	silent  bool                      // it was closed without a word
-	cut     atomic.Pointer[time.Time] // since when nothing comes
-	heard   map[string]int            // packets by what stands at the end of them
-	browser *browser                  // takes the packets instead
-	tap     func(packet []byte)       // sees the packets
-	onRTCP  func()                    // is called for every compound
-	pli     atomic.Bool               // a keyframe was requested
+	to           TransportReceiver
+	mu           sync.Mutex
+	closed       bool
+	disconnected atomic.Bool               // it does not connect
+	abandoned    bool                      // it was closed without a word
+	silentSince  atomic.Pointer[time.Time] // since when nothing comes
+	delivered    map[string]int            // packets by what stands at the end of them
+	browser      *browser                  // takes the packets instead
+	tap          func(packet []byte)       // sees the packets
+	onRTCP       func()                    // is called for every compound
+	pli          atomic.Bool               // a keyframe was requested
 }
 
 func (l *fakeTransport) Buffer() []byte                         { return make([]byte, 0, 1500) }
 func (l *fakeTransport) SetRemote(string, string, string) error { return nil }
 func (l *fakeTransport) Hold()                                  {}
-func (l *fakeTransport) Connected() bool                        { return !l.dark.Load() }
+func (l *fakeTransport) Connected() bool                        { return !l.disconnected.Load() }
 
 func (l *fakeTransport) LastReceived() time.Time {
-	if at := l.cut.Load(); at != nil {
+	if at := l.silentSince.Load(); at != nil {
 		return *at
 	}
 	return time.Now()
@@ -138,7 +138,7 @@ func (l *fakeTransport) SendRTP(packets ...[]byte) error {
 		case l.tap != nil:
 			l.tap(packet)
 		case len(packet) > 10:
-			l.heard[string(packet[len(packet)-10:])]++
+			l.delivered[string(packet[len(packet)-10:])]++
 		}
 	}
 	return nil
@@ -174,7 +174,7 @@ func (l *fakeTransport) Close() {
 func (l *fakeTransport) Abandon() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.silent = !l.closed
+	l.abandoned = !l.closed
 	l.closed = true
 }
 
@@ -186,25 +186,25 @@ func (l *fakeTransport) isClosed() bool {
 
 // client is a fake stream whose other end behaves: it answers what the focus asks.
 type client struct {
-	network netip.Prefix
-	rig     *rig
-	id      room.EndpointID
-	jid     string
-	deaf    atomic.Bool // does not accept sessions
+	network       netip.Prefix
+	rig           *rig
+	id            room.EndpointID
+	jid           string
+	ignoresOffers atomic.Bool // does not accept sessions
 	// stays: its stream does not notice that it was cut.
-	stays     bool
-	otherRoom string // that it is in instead of testRoom
-	seq       uint16 // of the last packet that it sent
+	ignoresSuspend bool
+	otherRoom      string // that it is in instead of testRoom
+	seq            uint16 // of the last packet that it sent
 
 	threeLayers bool // its camera has the SSRCs 2 to 4
 	plain       bool // it does not know SSRC rewriting
 
-	mu     sync.Mutex
-	got    []*stanza.Element
-	sids   []string
-	ended  string // how the stream was closed
-	names  mapper.Names
-	person string // set before it joins, or by the router
+	mu       sync.Mutex
+	received []*stanza.Element
+	sids     []string
+	ended    string // how the stream was closed
+	names    mapper.Names
+	person   string // set before it joins, or by the router
 }
 
 var clients = 0
@@ -235,11 +235,11 @@ func (c *client) SetPerson(person string) {
 func (c *client) Export() session.Stream { return session.Stream{JID: c.jid, ResumeToken: "token"} }
 
 func (c *client) Snapshot() (session.Stream, bool) {
-	return session.Stream{JID: c.jid, ResumeToken: "token"}, !c.stays
+	return session.Stream{JID: c.jid, ResumeToken: "token"}, !c.ignoresSuspend
 }
 
 func (c *client) Suspend() {
-	if !c.stays {
+	if !c.ignoresSuspend {
 		go c.rig.router.Suspended(c)
 	}
 }
@@ -272,7 +272,7 @@ func (c *client) Send(raw []byte) {
 		return
 	}
 	c.mu.Lock()
-	c.got = append(c.got, st)
+	c.received = append(c.received, st)
 	c.mu.Unlock()
 	c.react(st)
 }
@@ -287,7 +287,7 @@ func (c *client) react(st *stanza.Element) {
 		if c.plain {
 			rewriting = ""
 		}
-		c.say(`<iq type="result" id="` + st.Attr("id") + `" to="` + testFocus + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info">` +
+		c.send(`<iq type="result" id="` + st.Attr("id") + `" to="` + testFocus + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info">` +
 			rewriting + `<feature var="urn:xmpp:jingle:apps:rtp:audio"/><feature var="urn:xmpp:jingle:apps:rtp:video"/></query></iq>`)
 		return
 	}
@@ -295,8 +295,8 @@ func (c *client) react(st *stanza.Element) {
 	if j == nil {
 		return
 	}
-	c.say(`<iq type="result" id="` + st.Attr("id") + `" to="` + testFocus + `" xmlns="jabber:client"/>`)
-	if j.Attr("action") == "session-initiate" && !c.deaf.Load() {
+	c.send(`<iq type="result" id="` + st.Attr("id") + `" to="` + testFocus + `" xmlns="jabber:client"/>`)
+	if j.Attr("action") == "session-initiate" && !c.ignoresOffers.Load() {
 		c.mu.Lock()
 		c.sids = append(c.sids, j.Attr("sid"))
 		c.mu.Unlock()
@@ -315,13 +315,13 @@ func (c *client) accept(sid string) {
 		camera += source(string(c.id)+"-v0", 3) + source(string(c.id)+"-v0", 4) +
 			`<ssrc-group semantics="SIM" xmlns="urn:xmpp:jingle:apps:rtp:ssma:0"><source ssrc="2"/><source ssrc="3"/><source ssrc="4"/></ssrc-group>`
 	}
-	c.say(`<iq type="set" id="accept" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-accept" sid="` + sid + `" xmlns="urn:xmpp:jingle:1">` +
+	c.send(`<iq type="set" id="accept" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-accept" sid="` + sid + `" xmlns="urn:xmpp:jingle:1">` +
 		`<content creator="responder" name="audio"><description media="audio" xmlns="urn:xmpp:jingle:apps:rtp:1">` + source(string(c.id)+"-a0", 1) + `</description>` + transport + `</content>` +
 		`<content creator="responder" name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">` + camera + `</description>` + transport + `</content></jingle></iq>`)
 }
 
-// say sends a stanza as the stream would hand it over.
-func (c *client) say(xml string) {
+// send sends a stanza as the stream would hand it over.
+func (c *client) send(xml string) {
 	if c.otherRoom != "" {
 		xml = strings.ReplaceAll(xml, testRoom, c.otherRoom)
 	}
@@ -335,7 +335,7 @@ func (c *client) say(xml string) {
 }
 
 func (c *client) join() {
-	c.say(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/>` +
+	c.send(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/>` +
 		`<c hash="sha-1" node="n" ver="v` + string(c.id) + `" xmlns="http://jabber.org/protocol/caps"/></presence>`)
 	synctest.Wait()
 }
@@ -345,7 +345,7 @@ func (c *client) count(ok func(*stanza.Element) bool) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := 0
-	for _, st := range c.got {
+	for _, st := range c.received {
 		if ok(st) {
 			n++
 		}

@@ -15,7 +15,7 @@ func TestRoomsPerStream(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		for i := range maxRoomsPerStream + 1 {
-			a.say(fmt.Sprintf(`<presence to="r%d@conference.example.org/%s" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`, i, a.id))
+			a.send(fmt.Sprintf(`<presence to="r%d@conference.example.org/%s" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`, i, a.id))
 			wait(0)
 		}
 		refused := a.count(func(st *stanza.Element) bool { return st.Local == "presence" && st.Attr("type") == "error" })
@@ -34,7 +34,7 @@ func TestRoomsPerStream(t *testing.T) {
 func TestRefusedJoinLeavesNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
-		a.say(`<presence to="` + testRoom + `/focus" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+		a.send(`<presence to="` + testRoom + `/focus" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		wait(time.Second)
 		refused := a.count(func(st *stanza.Element) bool { return st.Attr("type") == "error" })
 		if c := r.rooms.Counts(); c.Rooms != 0 || refused != 1 {
@@ -54,14 +54,14 @@ func TestEveryRequestIsAnswered(t *testing.T) {
 	} {
 		inBubble(t, func(t *testing.T, r *rig) {
 			a := r.client()
-			a.say(`<iq type="get" id="q" to="` + to + `" xmlns="jabber:client"><query xmlns="urn:example:unknown"/></iq>`)
+			a.send(`<iq type="get" id="q" to="` + to + `" xmlns="jabber:client"><query xmlns="urn:example:unknown"/></iq>`)
 			wait(time.Second)
 			n := a.count(func(st *stanza.Element) bool {
 				e := st.Child("*", "error")
 				return st.Attr("id") == "q" && e != nil && (condition == "" || e.Child("*", condition) != nil)
 			})
 			if n != 1 {
-				t.Errorf("to %s: %d answers with %q, got %v", to, n, condition, a.got)
+				t.Errorf("to %s: %d answers with %q, got %v", to, n, condition, a.received)
 			}
 		})
 	}
@@ -112,7 +112,7 @@ func TestChannelPassword(t *testing.T) {
 }
 
 // A node that stops does not go through what waits in front of a room first, and tells nobody that the others left.
-func TestClosingIsAheadOfWhatWaits(t *testing.T) {
+func TestShutdownPrecedesQueuedEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, late := r.client(), r.client(), r.client()
 		a.join()
@@ -124,7 +124,7 @@ func TestClosingIsAheadOfWhatWaits(t *testing.T) {
 		wait(time.Millisecond)
 		var between int
 		c.mailbox.PutUnbounded(func(c *Conference, _ time.Time) { between = len(c.roster.byJID) })
-		late.say(`<presence to="` + testRoom + `/` + string(late.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+		late.send(`<presence to="` + testRoom + `/` + string(late.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 		closed := make(chan error, 1)
 		go func() { closed <- r.rooms.Close(t.Context()) }()
 		wait(time.Millisecond)
@@ -158,7 +158,7 @@ func TestRoomsPerAddress(t *testing.T) {
 		opens := func(name string, from netip.Prefix) (*client, bool) {
 			c := r.client()
 			c.network = from
-			c.say(`<presence to="` + name + `@conference.example.org/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
+			c.send(`<presence to="` + name + `@conference.example.org/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc"/></presence>`)
 			wait(time.Second)
 			return c, c.count(func(st *stanza.Element) bool { return st.Attr("type") == "error" }) == 0
 		}

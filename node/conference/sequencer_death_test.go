@@ -74,12 +74,12 @@ func TestCommandInAStall(t *testing.T) {
 }
 
 // TestCommandIsLostWithItsLink: it is sent again to the node that decides, which is the same.
-func TestCommandIsLostWithItsLink(t *testing.T) {
+func TestCommandIsResentAfterALinkFailure(t *testing.T) {
 	inCluster(t, 20, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
 		wait(3 * time.Second)
 		b.kick(a)
-		c.nodes[1].inside(func(in *Conference) {
+		c.nodes[1].onLoop(func(in *Conference) {
 			now := time.Now()
 			in.linkDown(now, c.nodes[0].mesh.Name())
 			in.replication.commands.Tick(now)
@@ -98,6 +98,6 @@ func TestCommandIsLostWithItsLink(t *testing.T) {
 
 // kick sends somebody out of the room.
 func (c *client) kick(other *client) {
-	c.say(`<iq type="set" id="kick" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="` +
+	c.send(`<iq type="set" id="kick" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="` +
 		string(other.id) + `" role="none"/></query></iq>`)
 }

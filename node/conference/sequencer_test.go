@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// inside runs f on the loop of the test's room at a node, and returns when it has.
-func (n *clusterNode) inside(f func(c *Conference)) {
+// onLoop runs f on the loop of the test's room at a node, and returns when it has.
+func (n *clusterNode) onLoop(f func(c *Conference)) {
 	done := make(chan struct{})
 	err := n.rooms.post(testRoom, false, func(c *Conference, _ time.Time) {
 		f(c)
@@ -23,12 +23,12 @@ func (n *clusterNode) inside(f func(c *Conference)) {
 
 // sequencer returns who decides, as a node sees it.
 func (n *clusterNode) sequencer() (name identity.Name) {
-	n.inside(func(c *Conference) { name = c.replica.Sequencer() })
+	n.onLoop(func(c *Conference) { name = c.replica.Sequencer() })
 	return name
 }
 
 // TestNewcomersDoNotTakeOver: the node that decides about a room does so until it leaves, whoever comes.
-func TestNewcomersDoNotTakeOver(t *testing.T) {
+func TestSequencerIsStableWhenNodesJoin(t *testing.T) {
 	inCluster(t, 13, 4, func(t *testing.T, c *cluster) {
 		c.at(0)
 		wait(3 * time.Second)

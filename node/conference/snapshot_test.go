@@ -23,7 +23,7 @@ func TestSnapshot(t *testing.T) {
 			t.Errorf("one alone: %+v", got)
 		}
 		b.join()
-		c.stays = true // its stream has no resumption
+		c.ignoresSuspend = true // its stream has no resumption
 		c.join()
 		if take(); len(got) != 2 || got[a.jid].Media.Profile == 0 || got[b.jid].Room != testRoom || got[b.jid].Epoch != 1 || !got[b.jid].Jingle.Active {
 			t.Errorf("three: %+v", got)
@@ -38,36 +38,36 @@ func TestSnapshot(t *testing.T) {
 }
 
 // TestSnapshotOfWhatIsNew: a room where nothing happens costs nothing.
-func TestSnapshotOfWhatIsNew(t *testing.T) {
+func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
 		a.join()
-		looks := func(all bool, also ...string) (n int) {
+		records := func(all bool, also ...string) (n int) {
 			r.rooms.Snapshot(all, also, func(*session.Participant) { n++ })
 			synctest.Wait()
 			return n
 		}
 		time.Sleep(time.Minute)
-		looks(false)
+		records(false)
 		time.Sleep(10 * time.Minute)
-		if n := looks(false); n != 0 {
+		if n := records(false); n != 0 {
 			t.Errorf("%d looks although nothing has happened", n)
 		}
-		if n := looks(false, a.jid); n != 1 {
+		if n := records(false, a.jid); n != 1 {
 			t.Errorf("%d looks at who is asked for", n)
 		}
-		if n := looks(true); n != 1 {
+		if n := records(true); n != 1 {
 			t.Errorf("%d looks at all", n)
 		}
 		a.chat("hello")
-		if n := looks(false); n != 1 {
+		if n := records(false); n != 1 {
 			t.Errorf("%d looks after a message", n)
 		}
 		b := r.client()
 		b.join()
-		looks(false)
+		records(false)
 		time.Sleep(time.Second)
-		if n := looks(false); n != 2 {
+		if n := records(false); n != 2 {
 			t.Errorf("%d looks at two whose media counts on", n)
 		}
 		a.leave()

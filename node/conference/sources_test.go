@@ -44,7 +44,7 @@ func (c *client) sendBridge(m bridge.Message) {
 	})
 }
 
-func (c *client) sayVideoType(suffix string, t bridge.VideoType) {
+func (c *client) sendVideoType(suffix string, t bridge.VideoType) {
 	c.sendBridge(bridge.SourceVideoTypeMessage{SourceName: c.source(suffix), VideoType: t})
 }
 
@@ -85,7 +85,7 @@ func (c *client) sid() (sid string) {
 
 // signalScreen sends a source-add or source-remove for the source v1.
 func (c *client) signalScreen(action string) {
-	c.say(`<iq type="set" id="screen" to="` + testFocus + `" xmlns="jabber:client"><jingle action="` + action + `" sid="` + c.sid() + `" xmlns="` + nsJingle + `">` +
+	c.send(`<iq type="set" id="screen" to="` + testFocus + `" xmlns="jabber:client"><jingle action="` + action + `" sid="` + c.sid() + `" xmlns="` + nsJingle + `">` +
 		`<content name="video"><description media="video" xmlns="` + nsRTP + `"><source name="` + string(c.source("v1")) + `" ssrc="30" xmlns="` + nsSources + `">` +
 		`<parameter name="msid" value="screen t"/></source></description></content></jingle></iq>`)
 	wait(200 * time.Millisecond)
@@ -109,8 +109,8 @@ func (c *client) adopt(value *session.Participant, crashed bool) {
 		value.Jump()
 	}
 	open := func(to TransportReceiver) (Transport, error) {
-		leg, _, err := c.rig.Open(to)
-		return leg, err
+		transport, _, err := c.rig.Open(to)
+		return transport, err
 	}
 	if err := c.rig.rooms.Adopt(context.Background(), testRoom, []Arrival{{Participant: value, Session: c, AfterCrash: crashed, Open: open}}); err != nil {
 		c.rig.t.Fatal(err)
@@ -123,11 +123,11 @@ func (c *client) adopt(value *session.Participant, crashed bool) {
 func TestVideoTypeBeforeItsSource(t *testing.T) {
 	inCluster(t, 3, 2, func(t *testing.T, c *cluster) {
 		off := c.nodes[0].client()
-		off.deaf.Store(true)
+		off.ignoresOffers.Store(true)
 		off.join()
 		wait(time.Second)
 		viewers := []*client{c.at(0), c.at(1)}
-		off.sayVideoType("v0", bridge.None)
+		off.sendVideoType("v0", bridge.None)
 		off.accept(off.sid())
 		wait(time.Second)
 		for i, v := range viewers {
@@ -136,7 +136,7 @@ func TestVideoTypeBeforeItsSource(t *testing.T) {
 				t.Errorf("node %d: %s", i, diff)
 			}
 		}
-		off.sayVideoType("v0", bridge.Camera)
+		off.sendVideoType("v0", bridge.Camera)
 		wait(time.Second)
 		for i, v := range viewers {
 			v.watch()
@@ -148,8 +148,8 @@ func TestVideoTypeBeforeItsSource(t *testing.T) {
 	})
 }
 
-// TestVideoTypesLast over other changes of the sources and over a move, and end with their source.
-func TestVideoTypesLast(t *testing.T) {
+// TestVideoTypesPersist over other changes of the sources and over a move, and end with their source.
+func TestVideoTypesPersist(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, viewer := r.client(), r.client()
 		a.join()
@@ -168,8 +168,8 @@ func TestVideoTypesLast(t *testing.T) {
 			}
 		}
 		v0, v1 := a.source("v0"), a.source("v1")
-		a.sayVideoType("v0", bridge.Desktop)
-		a.sayVideoType("v1", bridge.None)
+		a.sendVideoType("v0", bridge.Desktop)
+		a.sendVideoType("v1", bridge.None)
 		a.signalScreen("source-add")
 		expect("after a source-add", map[room.SourceName]room.VideoType{v0: room.Desktop})
 		a.adopt(a.release(), false)
@@ -180,8 +180,8 @@ func TestVideoTypesLast(t *testing.T) {
 	})
 }
 
-// TestAudioSubscriptionLasts over a move and into a new media session.
-func TestAudioSubscriptionLasts(t *testing.T) {
+// TestAudioSubscriptionPersists over a move and into a new media session.
+func TestAudioSubscriptionPersists(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, listener := r.client(), r.client(), r.client()
 		for _, c := range []*client{a, b, listener} {
@@ -329,9 +329,9 @@ func TestEncodingsInAnyOrder(t *testing.T) {
 			viewers := []*client{c.at(0), c.at(1)}
 			got := make([]uint16, len(viewers))
 			for i, v := range viewers {
-				leg := v.rig.transport(v)
-				leg.tap = func(packet []byte) { got[i] = binary.LittleEndian.Uint16(packet[len(packet)-2:]) }
-				leg.to.Connected()
+				transport := v.rig.transport(v)
+				transport.tap = func(packet []byte) { got[i] = binary.LittleEndian.Uint16(packet[len(packet)-2:]) }
+				transport.to.Connected()
 			}
 			n := 1000
 			expect := func(maxHeight int, limit int64, want uint16) {
@@ -381,7 +381,7 @@ func TestLateViewerOfAStillScreen(t *testing.T) {
 	inCluster(t, 4, 2, func(t *testing.T, c *cluster) {
 		sender := c.at(0)
 		c.at(0)
-		sender.sayVideoType("v0", bridge.Desktop)
+		sender.sendVideoType("v0", bridge.Desktop)
 		from, n := sender.rig.transport(sender), 1000
 		from.to.Connected()
 		from.to.RTP(sender.vp8(n, true), time.Now())

@@ -28,7 +28,7 @@ func TestLateSpeaker(t *testing.T) {
 				muted := c.nodes[1].client()
 				muted.join()
 				wait(100 * time.Millisecond)
-				muted.say(`<presence to="` + testRoom + `/` + string(muted.id) + `" xmlns="jabber:client"><SourceInfo>{&quot;` +
+				muted.send(`<presence to="` + testRoom + `/` + string(muted.id) + `" xmlns="jabber:client"><SourceInfo>{&quot;` +
 					string(muted.id) + `-a0&quot;:{&quot;muted&quot;:true}}</SourceInfo></presence>`)
 			}
 			late := &browser{client: c.at(1), level: 100}

@@ -11,10 +11,10 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// hearsay is a mesh that knows of every room, but nobody who is there.
-type hearsay struct{ noMesh }
+// staleDirectory is a mesh that knows of every room, but nobody who is there.
+type staleDirectory struct{ noMesh }
 
-func (*hearsay) Enter(_ string, r mesh.Room) {
+func (*staleDirectory) Enter(_ string, r mesh.Room) {
 	r.Reachable([]identity.Name{"gone"})
 	r.Holders([]identity.Name{"gone"})
 	r.Claimed(true, nil)
@@ -22,9 +22,9 @@ func (*hearsay) Enter(_ string, r mesh.Room) {
 }
 
 // TestRoomWithoutHeaderGetsOne: of a room that is said to be known somebody decides, also when nobody tells what it is.
-func TestRoomWithoutHeaderGetsOne(t *testing.T) {
+func TestMissingRoomStateIsCreated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "node", &hearsay{})
+		r := newRig(t, "node", &staleDirectory{})
 		a := r.client()
 		a.join()
 		wait(20 * time.Second)

@@ -7,28 +7,28 @@ import (
 	"time"
 )
 
-// noted is a histogram that keeps everything.
-type noted struct {
+// fakeHistogram is a histogram that keeps everything.
+type fakeHistogram struct {
 	mu  sync.Mutex
 	all []float64
 }
 
-func (n *noted) Observe(seconds float64) {
+func (n *fakeHistogram) Observe(seconds float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.all = append(n.all, seconds)
 }
 
-func (n *noted) taken() []float64 {
+func (n *fakeHistogram) values() []float64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.all
 }
 
 // TestMetricsOfClients: how long media took to stand, and how many packets went and got lost.
-func TestMetricsOfClients(t *testing.T) {
+func TestClientMetrics(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
-		var connects noted
+		var connects fakeHistogram
 		r.rooms.cfg.ConnectTimes = &connects
 		a, b := r.client(), r.client()
 		a.join()
@@ -37,7 +37,7 @@ func TestMetricsOfClients(t *testing.T) {
 		from, to := r.transport(a).to, r.transport(b).to
 		from.Connected()
 		to.Connected()
-		if got := connects.taken(); len(got) != 2 || got[0] != 3 {
+		if got := connects.values(); len(got) != 2 || got[0] != 3 {
 			t.Errorf("media took %v, want twice 3 s", got)
 		}
 		for seq := range uint16(100) {

@@ -14,14 +14,14 @@ func (c *client) joinWithTicket(before *client) *client {
 	text := ""
 	if before != nil {
 		before.mu.Lock()
-		for _, st := range slices.Backward(before.got) {
+		for _, st := range slices.Backward(before.received) {
 			if e := st.Child(ticket.Namespace, "ticket"); e != nil && text == "" {
 				text = e.Text
 			}
 		}
 		before.mu.Unlock()
 	}
-	c.say(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc">` +
+	c.send(`<presence to="` + testRoom + `/` + string(c.id) + `" xmlns="jabber:client"><x xmlns="http://jabber.org/protocol/muc">` +
 		`<ticket xmlns="` + ticket.Namespace + `">` + text + `</ticket></x></presence>`)
 	wait(100 * time.Millisecond)
 	return c
@@ -52,8 +52,8 @@ func TestTicketsRestoreARoomAfterAPanic(t *testing.T) {
 
 				first := r.client().joinWithTicket(nil)
 				back := r.client().joinWithTicket(host)
-				stranger := r.client().joinWithTicket(nil)
-				if removed, locked := first.unavailable(first) == 1, !stranger.sees(stranger); !back.sees(back) || removed != test.restored || locked != test.restored {
+				outsider := r.client().joinWithTicket(nil)
+				if removed, locked := first.unavailable(first) == 1, !outsider.sees(outsider); !back.sees(back) || removed != test.restored || locked != test.restored {
 					t.Errorf("the host is back: %t, the first was removed: %t, the room is locked: %t", back.sees(back), removed, locked)
 				}
 			})

@@ -13,15 +13,15 @@ func (c *cluster) setRate(i, j, rate int) {
 }
 
 // testTransitBottleneck sends three cameras from node 0 through node 2 to node 1. Node 2 may send a room of its own there too.
-func testTransitBottleneck(t *testing.T, firstLeg, secondLeg int, ownRoom bool) {
+func testTransitBottleneck(t *testing.T, firstRate, secondRate int, ownRoom bool) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		c.setRate(0, 2, 0)
 		c.setRate(2, 1, 0)
 		cameras, viewer := c.browsers(testRoom, 3)
 		speakers, viewers := []*browser{cameras[0]}, []*browser{viewer}
 		if ownRoom {
-			leg := &cluster{nodes: []*clusterNode{c.nodes[2], c.nodes[1]}}
-			more, other := leg.browsers("other@conference.example.org", 3)
+			pair := &cluster{nodes: []*clusterNode{c.nodes[2], c.nodes[1]}}
+			more, other := pair.browsers("other@conference.example.org", 3)
 			cameras, speakers, viewers = append(cameras, more...), append(speakers, more[0]), append(viewers, other)
 		}
 		stream(time.Second, speakers, viewers...) // at constant audio levels, the first to be heard stays the dominant speaker
@@ -34,8 +34,8 @@ func testTransitBottleneck(t *testing.T, firstLeg, secondLeg int, ownRoom bool) 
 		shed := func() int { return c.nodes[0].mesh.Shed(c.nodes[1].mesh.Name()).Layers }
 		c.net.Partition(sites(c.nodes[:1]), sites(c.nodes[1:2]))
 		measure(4)
-		c.setRate(0, 2, firstLeg)
-		c.setRate(2, 1, secondLeg)
+		c.setRate(0, 2, firstRate)
+		c.setRate(2, 1, secondRate)
 		measure(6)
 		measure(15)
 		for i, v := range viewers {

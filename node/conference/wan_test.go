@@ -313,10 +313,10 @@ func layerAt(node int) int {
 	return 2
 }
 
-func (w *wan) tap(v *viewer, leg *fakeTransport) {
-	leg.mu.Lock()
-	defer leg.mu.Unlock()
-	leg.tap = func(packet []byte) {
+func (w *wan) tap(v *viewer, transport *fakeTransport) {
+	transport.mu.Lock()
+	defer transport.mu.Unlock()
+	transport.tap = func(packet []byte) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		switch id, ok := idOf(packet); {
@@ -340,7 +340,7 @@ func (w *wan) send() {
 	if w.sender.rig.transport(w.sender).pli.Swap(false) {
 		w.keyframes[w.frame+4] = true
 	}
-	leg, n := w.sender.rig.transport(w.sender).to, w.frame
+	transport, n := w.sender.rig.transport(w.sender).to, w.frame
 	header := func(first, second byte, seq, timestamp, ssrc int) []byte {
 		b := binary.BigEndian.AppendUint16([]byte{first, second}, uint16(seq))
 		return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, uint32(timestamp)), uint32(ssrc))
@@ -350,7 +350,7 @@ func (w *wan) send() {
 		level = 90
 	}
 	audio := append(header(0x90, 111, n, n*1200, 1), 0xbe, 0xde, 0, 1, 0x10, level, 0, 0)
-	leg.RTP(packetID{wanAudio, n}.appendTo(append(audio, make([]byte, 80)...)), time.Now())
+	transport.RTP(packetID{wanAudio, n}.appendTo(append(audio, make([]byte, 80)...)), time.Now())
 	for layer, count := range w.packets {
 		for k := range count {
 			b := append(header(0x80, 100, n*count+k, n*2250, 2+layer), 0x80, 0x80, 0x80|byte(n>>8), byte(n), 0x11, 0, 0, 0x9d, 0x01, 0x2a)
@@ -364,10 +364,10 @@ func (w *wan) send() {
 			if w.keyframes[n] {
 				b[16] = 0x10
 			}
-			leg.RTP(packetID{layer, n*count + k}.appendTo(append(b, make([]byte, min(500<<layer, 1100))...)), time.Now())
+			transport.RTP(packetID{layer, n*count + k}.appendTo(append(b, make([]byte, min(500<<layer, 1100))...)), time.Now())
 		}
 	}
-	leg.Tick(time.Now())
+	transport.Tick(time.Now())
 	for _, v := range w.viewers {
 		v.rig.transport(v.client).to.Tick(time.Now())
 	}
@@ -443,7 +443,7 @@ func (p playback) String() string {
 
 // path returns the path of the sender's video to a node, on which the admin API and the page's topology must agree.
 func (w *wan) path(node int) (path []int) {
-	w.nodes[node].inside(func(c *Conference) {
+	w.nodes[node].onLoop(func(c *Conference) {
 		for _, s := range c.report(time.Now()).Sources {
 			if string(s.Name) != string(w.sender.id)+"-v0" {
 				continue

@@ -10,25 +10,25 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestClusterLife is five minutes (two under the race detector) of ten nodes with real gossip and QUIC: people come, leave and talk, nodes die and come
+// TestClusterChurn is five minutes (two under the race detector) of ten nodes with real gossip and QUIC: people come, leave and talk, nodes die and come
 // back with an empty memory, the network falls apart and heals. When all is quiet everybody sees everybody who is there and
 // nobody else, exactly one moderates, and everybody is heard.
-func TestClusterLife(t *testing.T) {
+func TestClusterChurn(t *testing.T) {
 	seeds, seconds := []uint64{1, 2}, 270
 	if underRace {
 		seeds, seconds = seeds[:1], 80
 	}
 	for _, seed := range seeds {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { clusterLife(t, seed, seconds) })
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { clusterChurn(t, seed, seconds) })
 	}
 }
 
-func clusterLife(t *testing.T, seed uint64, seconds int) {
+func clusterChurn(t *testing.T, seed uint64, seconds int) {
 	inCluster(t, seed, 10, func(t *testing.T, c *cluster) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var here []*client
 		where := make(map[*client]*clusterNode)
-		came := func(n *clusterNode) {
+		join := func(n *clusterNode) {
 			cl := n.client()
 			cl.join()
 			here = append(here, cl)
@@ -43,7 +43,7 @@ func clusterLife(t *testing.T, seed uint64, seconds int) {
 			n := living[random.IntN(len(living))]
 			switch roll := random.IntN(100); {
 			case roll < 12 && len(here) < 15:
-				came(n)
+				join(n)
 			case roll < 18 && len(here) > 4:
 				i := random.IntN(len(here))
 				where[here[i]].router.Closed(here[i], random.IntN(2) == 0)
@@ -52,7 +52,7 @@ func clusterLife(t *testing.T, seed uint64, seconds int) {
 				c.kill(n)
 				here = slices.DeleteFunc(here, func(cl *client) bool { return where[cl] == n })
 			case roll < 26 && len(living) < 10:
-				c.rise(random)
+				c.restartDeadNode(random)
 			case roll < 28 && second > healAt:
 				k := 1 + random.IntN(len(living)-1)
 				random.Shuffle(len(living), func(i, j int) { living[i], living[j] = living[j], living[i] })
@@ -64,7 +64,7 @@ func clusterLife(t *testing.T, seed uint64, seconds int) {
 			wait(time.Second)
 		}
 		c.net.Heal()
-		wait(graceOver + 25*time.Second)
+		wait(afterGracePeriod + 25*time.Second)
 		moderators := 0
 		for _, x := range here {
 			for _, y := range here {
@@ -72,7 +72,7 @@ func clusterLife(t *testing.T, seed uint64, seconds int) {
 					t.Errorf("%s at %s does not see %s at %s", x.id, where[x].mesh.Name(), y.id, where[y].mesh.Name())
 				}
 			}
-			if seen := x.everybody(); len(seen) != len(here) {
+			if seen := x.occupants(); len(seen) != len(here) {
 				t.Errorf("%s sees %d, there are %d", x.id, len(seen), len(here))
 			}
 			if here[0].role(x) == "moderator" {
@@ -103,8 +103,8 @@ func clusterLife(t *testing.T, seed uint64, seconds int) {
 	})
 }
 
-// rise starts a dead node again: on the same machine, with its key or with a new one.
-func (c *cluster) rise(random *rand.Rand) {
+// restartDeadNode starts a dead node again: on the same machine, with its key or with a new one.
+func (c *cluster) restartDeadNode(random *rand.Rand) {
 	dead := slices.IndexFunc(c.nodes, func(n *clusterNode) bool { return n.dead })
 	if dead < 0 {
 		return
@@ -119,12 +119,12 @@ func (c *cluster) rise(random *rand.Rand) {
 	c.start(n)
 }
 
-// everybody returns whom the client sees, itself included.
-func (c *client) everybody() map[string]bool {
+// occupants returns whom the client sees, itself included.
+func (c *client) occupants() map[string]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	seen := make(map[string]bool)
-	for _, st := range c.got {
+	for _, st := range c.received {
 		from := st.Attr("from")
 		if st.Local != "presence" || st.Attr("type") == "error" || from == testFocus {
 			continue

@@ -6,7 +6,7 @@ import (
 )
 
 // TestSilent: whose socket is lost and whose media is silent stays for as long as its stream waits for it, and no longer.
-func TestSilent(t *testing.T) {
+func TestSuspendedParticipantStaysUntilItsStreamEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, c := r.client(), r.client(), r.client()
 		a.join()
@@ -28,7 +28,7 @@ func TestSilent(t *testing.T) {
 }
 
 // TestBackInTime: who resumes before is still there, and is invited again when its leg died meanwhile.
-func TestBackInTime(t *testing.T) {
+func TestResumedParticipantIsReinvited(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
@@ -49,7 +49,7 @@ func TestBackInTime(t *testing.T) {
 }
 
 // TestClosed: a stream that is over takes its occupant along, and the last one the room.
-func TestClosed(t *testing.T) {
+func TestClosedStreamRemovesItsOccupant(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
