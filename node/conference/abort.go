@@ -58,6 +58,7 @@ var (
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
 		"node/internal/binding.", "node/internal/replay.", "node/internal/shed.", "node/internal/ticket.",
 		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
+		"node/internal/systest/", // injects panics through callbacks
 	}
 )
 
