@@ -19,7 +19,7 @@ const otherRoom = "other@conference.example.org"
 
 func inject() { panic("injected") }
 
-// expectPanics fails unless the rooms have recovered from so many panics, and lets them close without an error.
+// expectPanics fails unless the rooms have recovered from n panics, and lets them close without an error.
 func (r *rig) expectPanics(n uint64) {
 	r.t.Helper()
 	if err := r.rooms.panics.err(); r.rooms.Panics() != n || !errors.Is(err, ErrPanicked) {
@@ -45,7 +45,7 @@ func (l *fakeTransport) setTap(tap func([]byte)) {
 	l.tap = tap
 }
 
-// supervised calls a leg's receiver as the edge does.
+// supervised calls a transport's receiver as the edge does.
 func (l *fakeTransport) supervised(f func()) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -55,7 +55,8 @@ func (l *fakeTransport) supervised(f func()) {
 	f()
 }
 
-// TestPanicEndsOneRoomAtOneNode, wherever it happens. The room stays locked, and its people are back in it within seconds.
+// TestPanicEndsOneRoomAtOneNode injects a panic at each entry point. The room stays locked, and its clients rejoin
+// within seconds.
 func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 	for name, provoke := range map[string]func(a, b, far *client){
 		"loop": func(a, _, _ *client) {
@@ -106,11 +107,11 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 				}
 				for _, x := range []*client{a, b} {
 					if !x.isAborted() || !x.rig.transport(x).isClosed() {
-						t.Errorf("%s is left in the room that has ended", x.id)
+						t.Errorf("%s is still connected to the aborted room", x.id)
 					}
 				}
 				if got := c.nodes[0].rooms.Counts(); got != (Counts{Rooms: 1, Participants: 1}) {
-					t.Errorf("left: %+v", got)
+					t.Errorf("remaining: %+v", got)
 				}
 
 				outsider, back := c.nodes[0].client(), c.nodes[0].client()
@@ -118,7 +119,7 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 				back.joinWith("secret")
 				wait(2 * time.Second)
 				if outsider.sees(outsider) || far.sees(outsider) {
-					t.Error("the room is open")
+					t.Error("the room is no longer locked")
 				}
 				if far.sees(a) || far.sees(b) || !far.sees(back) || far.isAborted() {
 					t.Error("the other node's roster is wrong")
@@ -143,7 +144,7 @@ func TestPanicEndsOneRoomAtOneNode(t *testing.T) {
 	}
 }
 
-// TestNobodyWaitsForAnAbortedRoom: neither a join behind the panic nor a request.
+// TestAbortedRoomFailsPendingRequests covers a join that is queued behind the panic, and API calls.
 func TestAbortedRoomFailsPendingRequests(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, late := r.client(), r.client(), r.client()
@@ -173,7 +174,7 @@ func TestAbortedRoomFailsPendingRequests(t *testing.T) {
 		}
 		wait(0)
 		if !late.isAborted() || r.rooms.Counts() != (Counts{}) {
-			t.Errorf("the join is left waiting: %+v", r.rooms.Counts())
+			t.Errorf("the queued join was not closed: %+v", r.rooms.Counts())
 		}
 		if err := r.rooms.Close(context.Background()); !errors.Is(err, ErrPanicked) {
 			t.Errorf("close: %v", err)
@@ -194,13 +195,13 @@ func TestPanicInTheRouterEndsOneStream(t *testing.T) {
 		r.router.domain = faultyDomain{}
 		a.send(`<iq type="get" id="1" to="example.org" xmlns="jabber:client"><ping xmlns="urn:xmpp:ping"/></iq>`)
 		if !a.isAborted() || b.isAborted() || r.rooms.Counts().Rooms != 1 {
-			t.Errorf("cut off: %v and %v", a.isAborted(), b.isAborted())
+			t.Errorf("streams closed: %v and %v, want only the first", a.isAborted(), b.isAborted())
 		}
 		r.expectPanics(1)
 	})
 }
 
-// TestPanicInSharedCodeIsNotContained, also when it passes several places that recover.
+// TestPanicInSharedCodeIsNotContained lets the panic pass several deferred recovers.
 func TestPanicInSharedCodeIsNotContained(t *testing.T) {
 	for name, call := range map[string]func(){
 		"mesh": func() { (*mesh.Mesh)(nil).RTT("") },

@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// TestRoomsByEveryAddress: clients that call a room by different addresses meet, and each hears the address that it used. A tenant's
-// room is another one.
+// TestRoomAddressAliases: clients that use different addresses of a room meet, and each gets stanzas from the address
+// that it used. A tenant's room is a separate one.
 func TestRoomAddressAliases(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		long := strings.Repeat("%d0%b6", 170)
@@ -45,7 +45,7 @@ func TestRoomAddressAliases(t *testing.T) {
 				})
 				heard := c.count(func(st *stanza.Element) bool { return st.Local == "message" && st.Child("*", "body") != nil })
 				if other > 0 || own == 0 || heard != len(all) {
-					t.Errorf("%.60s: %d stanzas by its address, %d by others; %d messages heard, want %d", room.addresses[i], own, other, heard, len(all))
+					t.Errorf("%.60s: %d stanzas from its address, %d from others; %d messages received, want %d", room.addresses[i], own, other, heard, len(all))
 				}
 			}
 		}
@@ -55,7 +55,7 @@ func TestRoomAddressAliases(t *testing.T) {
 	})
 }
 
-// TestARefusalComesFromTheAddressThatWasAsked: clients wait for an answer from there.
+// TestErrorComesFromTheRequestedAddress: clients wait for a reply from that address.
 func TestErrorComesFromTheRequestedAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()

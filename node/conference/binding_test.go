@@ -23,8 +23,9 @@ func (c *client) notAllowed() int {
 	})
 }
 
-// TestBoundRoomInFourRegions runs 4 regions of 3. Nodes outside are nearer to those inside than these are to each other, so that every
-// route would prefer them. The control is the same meeting while the rule names another room.
+// TestBoundRoomInFourRegions runs 4 regions of 3 nodes. The nodes outside the area are closer to those inside than
+// these are to each other, so every route would prefer them. The control is the same meeting with a rule for another
+// room.
 func TestBoundRoomInFourRegions(t *testing.T) {
 	inCluster(t, 1, 0, func(t *testing.T, c *cluster) {
 		c.net.SetDefault(simnet.Link{Delay: 5 * time.Millisecond})
@@ -59,7 +60,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 		a, b, _ := c.at(0), c.at(1), c.at(2)
 		check := func(when string, connected, bound bool) {
 			t.Helper()
-			for _, n := range inside[:2] { // as other rooms would, which makes that node a possible transit
+			for _, n := range inside[:2] { // other rooms would do this, which makes that node a possible transit
 				n.mesh.Want(outside[8].mesh.Name())
 			}
 			before := packetsOutside()

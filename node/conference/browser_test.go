@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	audioLayer     = 3 // stands for the microphone where layers are counted
+	audioLayer     = 3 // the microphone's index in per-layer counts
 	firstVideoSSRC = 10
 	trailerSize    = 4
 	noiseLevel     = 40
@@ -31,23 +31,23 @@ type browser struct {
 	seq       [4]uint16
 	frames    int
 
-	// Guarded by leg.mu.
+	// These fields are guarded by transport.mu.
 	keyframeDue [3]bool
 	decoders    map[byte]*decoder
 	audioSeq    map[byte]uint16
 	counts      [8]tally // by sender
 }
 
-// tally counts what came of one sender, by layer.
+// tally counts what was received from one sender, by layer.
 type tally struct {
 	packets   [4]int
 	frames    [3]int // decodable
 	bytes     int
 	switches  int
-	audioLost int // gaps in the numbers
+	audioLost int // gaps in the sequence numbers
 }
 
-// decoder decodes a frame when all packets since a keyframe are there.
+// decoder decodes a frame once all packets since a keyframe have arrived.
 type decoder struct {
 	ssrc                 uint32
 	next, highest        uint16
@@ -61,7 +61,8 @@ type videoPacket struct {
 	start, key, end bool
 }
 
-// browsers brings cameras into a room at node 0 and a viewer, who wants all at 720p, at node 1. The first camera speaks.
+// browsers joins n cameras to a room at node 0, and a viewer who wants all of them at 720p at node 1. The first camera
+// speaks.
 func (c *cluster) browsers(name string, n int) (cameras []*browser, viewer *browser) {
 	var all []*browser
 	for i := range n + 1 {
@@ -271,7 +272,7 @@ func (b *browser) requestRepair() {
 	b.transport.to.RTCP(compound, time.Now())
 }
 
-// tallies returns what came since the last call.
+// tallies returns what was received since the last call.
 func (b *browser) tallies() (all [8]tally) {
 	b.transport.mu.Lock()
 	defer b.transport.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// TestNothingIsMissedOnTheWay: what is said, who comes and who goes while a participant belongs to no node is made up for where it goes
-// on, once: at a node that holds the room, and at one that does not.
+// TestCatchUpAfterHandOver: messages, joins and departures that happen while a participant is at no node are replayed
+// once at its next node, whether or not that node holds the room.
 func TestCatchUpAfterHandOver(t *testing.T) {
 	inCluster(t, 31, 4, func(t *testing.T, c *cluster) {
 		a, b, leaver := c.at(0), c.at(1), c.at(1)
@@ -46,11 +46,11 @@ func TestCatchUpAfterHandOver(t *testing.T) {
 				}
 			}
 			if !b.sees(joiner) {
-				t.Errorf("at node %d: who came meanwhile is not seen", at)
+				t.Errorf("at node %d: the occupant who joined during the hand-over is missing", at)
 			}
 			if leaver != nil {
 				if n := b.unavailable(leaver); n != 1 {
-					t.Errorf("at node %d: who left meanwhile left %d times", at, n)
+					t.Errorf("at node %d: %d unavailable presences of the occupant who left during the hand-over", at, n)
 				}
 				leaver = nil
 			}
@@ -61,8 +61,8 @@ func TestCatchUpAfterHandOver(t *testing.T) {
 	})
 }
 
-// TestMissedLeaveSurvivesASecondMove: a participant of a dead node goes on where the room was not, and moves again while that node
-// still waits for the dead one's part of the room.
+// TestMissedLeaveSurvivesASecondMove: a dead node's participant resumes at a node that did not hold the room, and moves
+// again while that node still waits for the dead node's shard.
 func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		c.at(0)
@@ -85,7 +85,7 @@ func TestMissedLeaveSurvivesASecondMove(t *testing.T) {
 		b.rig.router.Resumed(b)
 		wait(afterGracePeriod)
 		if n := b.unavailable(leaver); n != 1 {
-			t.Errorf("it is told %d times of who left", n)
+			t.Errorf("%d unavailable presences of the occupant who left, want 1", n)
 		}
 	})
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestClusterChurn is five minutes (two under the race detector) of ten nodes with real gossip and QUIC: people come, leave and talk, nodes die and come
-// back with an empty memory, the network falls apart and heals. When all is quiet everybody sees everybody who is there and
-// nobody else, exactly one moderates, and everybody is heard.
+// TestClusterChurn runs ten nodes with real gossip and QUIC for five minutes (two under the race detector). Clients
+// join, leave and chat, nodes crash and restart without state, and the network partitions and heals. Once it has
+// settled, everybody sees exactly the current occupants, there is exactly one moderator, and everybody is heard.
 func TestClusterChurn(t *testing.T) {
 	seeds, seconds := []uint64{1, 2}, 270
 	if underRace {
@@ -88,7 +88,7 @@ func clusterChurn(t *testing.T, seed uint64, seconds int) {
 		got := talk(time.Second, here...)
 		for _, x := range here {
 			for _, y := range here {
-				if x != y && (got[x][y] < 45 || got[x][y] > 50) { // some are on their way
+				if x != y && (got[x][y] < 45 || got[x][y] > 50) { // some are in flight
 					t.Errorf("%s at %s heard %d of 50 packets of %s at %s", x.id, where[x].mesh.Name(), got[x][y], y.id, where[y].mesh.Name())
 				}
 			}
@@ -103,7 +103,7 @@ func clusterChurn(t *testing.T, seed uint64, seconds int) {
 	})
 }
 
-// restartDeadNode starts a dead node again: on the same machine, with its key or with a new one.
+// restartDeadNode restarts a dead node on the same machine, with its old key or a new one.
 func (c *cluster) restartDeadNode(random *rand.Rand) {
 	dead := slices.IndexFunc(c.nodes, func(n *clusterNode) bool { return n.dead })
 	if dead < 0 {
@@ -119,7 +119,7 @@ func (c *cluster) restartDeadNode(random *rand.Rand) {
 	c.start(n)
 }
 
-// occupants returns whom the client sees, itself included.
+// occupants returns the occupants that the client lists, including itself.
 func (c *client) occupants() map[string]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

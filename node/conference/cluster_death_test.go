@@ -8,8 +8,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestNodeDies: who was at a node that vanished leaves once, after the grace; the others go on, and newcomers are seen and
-// heard.
+// TestNodeDies: the occupants of a vanished node leave once, after the grace period. The others continue, and new
+// participants are seen and heard.
 func TestNodeDies(t *testing.T) {
 	inCluster(t, 2, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
@@ -17,7 +17,7 @@ func TestNodeDies(t *testing.T) {
 		c.kill(c.nodes[2])
 		wait(55 * time.Second)
 		if n := a.unavailable(d) + b.unavailable(d); n != 0 {
-			t.Errorf("within the grace: %d departures", n)
+			t.Errorf("within the grace period: %d departures", n)
 		}
 		if got := talk(time.Second, a, b); got[a][b] < 45 || got[b][a] < 45 {
 			t.Errorf("the others hear %d and %d of 50 packets of each other", got[a][b], got[b][a])
@@ -25,7 +25,7 @@ func TestNodeDies(t *testing.T) {
 		wait(12 * time.Second)
 		for _, x := range []*client{a, b} {
 			if n := x.unavailable(d); n != 1 {
-				t.Errorf("after the grace: %d departures", n)
+				t.Errorf("after the grace period: %d departures", n)
 			}
 		}
 		if n := a.count(func(st *stanza.Element) bool {
@@ -42,12 +42,13 @@ func TestNodeDies(t *testing.T) {
 		wait(2 * time.Second)
 		got := talk(time.Second, a, b, e)
 		if !a.sees(e) || !b.sees(e) || !e.sees(a) || e.sees(d) || got[a][e] < 45 || got[e][a] < 45 {
-			t.Errorf("the newcomer: seen %v %v, sees %v and the dead %v, heard %d, hears %d", a.sees(e), b.sees(e), e.sees(a), e.sees(d), got[a][e], got[e][a])
+			t.Errorf("the new client: seen %v %v, sees a live occupant %v and a dead one %v, heard %d, hears %d", a.sees(e), b.sees(e), e.sees(a), e.sees(d), got[a][e], got[e][a])
 		}
 	})
 }
 
-// TestLinkCut: a dead link is not a dead node. Media, chat and presence go over the third node, and back when it heals.
+// TestLinkCut: a dead link is not a dead node. Media, chat and presence go through the third node, and return when the
+// link heals.
 func TestLinkCut(t *testing.T) {
 	inCluster(t, 3, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
@@ -79,17 +80,17 @@ func TestLinkCut(t *testing.T) {
 		}
 		for _, r := range c.nodes[0].rooms.Reports(t.Context())[0].Sources {
 			if len(r.Path) > 2 {
-				t.Errorf("healed: %s still comes by %v", r.Name, r.Path)
+				t.Errorf("healed: %s still takes the path %v", r.Name, r.Path)
 			}
 		}
 		if a.chats("over the third") != 1 || b.chats("over the third") != 1 {
-			t.Error("the chat came again")
+			t.Error("the chat message was delivered again")
 		}
 	})
 }
 
-// TestPartition: both sides of a cut go on. Who came in without the password of a room that was locked meanwhile on the other
-// side is out when it heals; everybody else stays.
+// TestPartition: both sides of a partition continue. A client that joined without the password that the other side set
+// in the meantime is removed when the partition heals. Everybody else stays.
 func TestPartition(t *testing.T) {
 	inCluster(t, 4, 5, func(t *testing.T, c *cluster) {
 		a, b, d, e := c.at(0), c.at(1), c.at(3), c.at(4)
@@ -97,14 +98,14 @@ func TestPartition(t *testing.T) {
 		c.net.Partition(sites(c.nodes[:3]), sites(c.nodes[3:]))
 		wait(afterGracePeriod + 5*time.Second)
 		if a.sees(d) || d.sees(a) || !a.sees(b) || !d.sees(e) {
-			t.Errorf("cut: across %v %v, beside %v %v", a.sees(d), d.sees(a), a.sees(b), d.sees(e))
+			t.Errorf("partitioned: seen across the partition %v %v, within each side %v %v", a.sees(d), d.sees(a), a.sees(b), d.sees(e))
 		}
 		a.lock("secret")
 		wait(5 * time.Second)
 		intruder := c.at(4)
 		wait(35 * time.Second)
 		if !d.sees(intruder) {
-			t.Error("the other side does not take newcomers")
+			t.Error("the other side does not admit new clients")
 		}
 		c.net.Heal()
 		wait(25 * time.Second)
@@ -115,11 +116,11 @@ func TestPartition(t *testing.T) {
 				}
 			}
 			if x.sees(intruder) {
-				t.Errorf("healed: %s sees who came in without the password", x.id)
+				t.Errorf("healed: %s sees the client that joined without the password", x.id)
 			}
 		}
 		if n := intruder.unavailable(intruder); n != 1 {
-			t.Errorf("the intruder was told %d times that it is out", n)
+			t.Errorf("the intruder got its own unavailable presence %d times", n)
 		}
 		moderators := 0
 		for _, x := range []*client{a, b, d, e} {
@@ -139,7 +140,7 @@ func TestPartition(t *testing.T) {
 		late.join()
 		wait(2 * time.Second)
 		if d.sees(late) {
-			t.Error("the room is open again")
+			t.Error("the room is no longer locked")
 		}
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// TestOtherBottlenecks: a meeting in which everybody talks starts on a link of 1 Mbit/s that has further flaws.
+// TestOtherBottlenecks starts a meeting in which everybody talks on a link of 1 Mbit/s with further impairments.
 func TestOtherBottlenecks(t *testing.T) {
 	const delay = 50 * time.Millisecond
 	for name, link := range map[string]simnet.Link{

@@ -28,7 +28,7 @@ func wantFullVideo(t *testing.T, when string, cameras []*browser, viewer *browse
 	t.Logf("%s: %d kbit/s", when, 8*bytes/2000)
 }
 
-// TestBottleneck: six cameras and microphones meet a link of 1 Mbit/s, which then recovers.
+// TestBottleneck sends six cameras and microphones over a link that drops to 1 Mbit/s and then recovers.
 func TestBottleneck(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		c.connect(0, 0)

@@ -39,7 +39,7 @@ func (h hostNetwork) DialContext(ctx context.Context, network, address string) (
 	return h.host.DialContext(ctx, network, address)
 }
 
-// cluster is some nodes with gossip, links and rooms over a simulated network.
+// cluster is a set of nodes with gossip, links and rooms on a simulated network.
 type cluster struct {
 	t      *testing.T
 	net    *simnet.Network
@@ -69,7 +69,7 @@ func inCluster(t *testing.T, seed uint64, n int, test func(t *testing.T, c *clus
 		for _, node := range c.nodes {
 			c.stop(node)
 		}
-		wait(10 * time.Second) // probes of memberlist that were under way end
+		wait(10 * time.Second) // lets memberlist's pending probes end
 		c.net.Close()
 	})
 }
@@ -125,7 +125,7 @@ func (c *cluster) stop(n *clusterNode) {
 	}
 }
 
-// kill takes a node off the network at once, then ends what it was.
+// kill takes a node off the network at once, then stops its goroutines.
 func (c *cluster) kill(n *clusterNode) {
 	n.host.Close()
 	n.dead = true
@@ -133,7 +133,7 @@ func (c *cluster) kill(n *clusterNode) {
 	_ = n.mesh.Close()
 }
 
-// at returns a client of a node that has joined, connected, and talks.
+// at returns a new client that has joined the room at node i.
 func (c *cluster) at(i int) *client {
 	cl := c.nodes[i].client()
 	cl.join()
@@ -141,7 +141,7 @@ func (c *cluster) at(i int) *client {
 	return cl
 }
 
-// talk has every client send audio for a while, and returns how many packets of each each got meanwhile.
+// talk makes every client send audio for d, and returns the packet counts by receiver and sender.
 func talk(d time.Duration, clients ...*client) map[*client]map[*client]int {
 	transports := make(map[*client]*fakeTransport)
 	for _, cl := range clients {
@@ -171,7 +171,7 @@ func talk(d time.Duration, clients ...*client) map[*client]map[*client]int {
 	return got
 }
 
-// opus returns the client's next packet of audio, with its id at the end.
+// opus returns the client's next audio packet, which ends with its ID.
 func (c *client) opus() []byte {
 	c.seq++
 	b := []byte{0x80, 111}
@@ -181,7 +181,7 @@ func (c *client) opus() []byte {
 	return append(append(b, bytes.Repeat([]byte{7}, 40)...), "of"+string(c.id)...)
 }
 
-// sees reports whether the last presence of the other said that it is here.
+// sees reports whether the other client's last presence was an available one.
 func (c *client) sees(other *client) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -194,7 +194,7 @@ func (c *client) sees(other *client) bool {
 	return here
 }
 
-// role returns the role of the other in the last presence of it.
+// role returns the role in the other client's last presence.
 func (c *client) role(other *client) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -207,12 +207,12 @@ func (c *client) role(other *client) string {
 	return role
 }
 
-// chat says something to the room.
+// chat sends a groupchat message.
 func (c *client) chat(text string) {
 	c.send(`<message type="groupchat" to="` + testRoom + `" xmlns="jabber:client"><body>` + text + `</body></message>`)
 }
 
-// chats returns how often the text came.
+// chats returns how many messages with the text were received.
 func (c *client) chats(text string) int {
 	return c.count(func(st *stanza.Element) bool {
 		b := st.Child("jabber:client", "body")
@@ -222,7 +222,7 @@ func (c *client) chats(text string) int {
 
 func addresses(h *simnet.Host) []netip.Addr { return []netip.Addr{h.Addr()} }
 
-// TestThreeNodesOneRoom: who is at different nodes sees, hears and reads each other.
+// TestThreeNodesOneRoom: clients at different nodes get each other's presence, audio and chat.
 func TestThreeNodesOneRoom(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// watch says on the client's behalf that it wants everything in full.
+// watch requests all video at 720p on the client's behalf.
 func (c *client) watch() {
 	_ = c.rig.rooms.post(testRoom, false, func(room *Conference, now time.Time) {
 		room.participants.channels.handleMessage(now, room.roster.local[c.id], bridge.ReceiverVideoConstraints{DefaultConstraints: &bridge.Constraint{MaxHeight: 720, MaxFrameRate: -1}})
@@ -19,7 +19,7 @@ func (c *client) watch() {
 	wait(time.Second)
 }
 
-// vp8 returns the client's n-th picture, in one packet with the number at the end.
+// vp8 returns the client's n-th frame, in one packet that ends with the number.
 func (c *client) vp8(n int, key bool) []byte {
 	b := []byte{0x80, 0x80 | 100}
 	b = binary.BigEndian.AppendUint16(b, uint16(n))
@@ -34,7 +34,7 @@ func (c *client) vp8(n int, key bool) []byte {
 	return fmt.Appendf(append(b, bytes.Repeat([]byte{7}, 500)...), "v%09d", n)
 }
 
-// TestRepairAfterReroute: a link that was gone for a moment is used again, by who asks for what is missing too.
+// TestRepairAfterReroute: after short outages a link is used again, for NACKs too.
 func TestRepairAfterReroute(t *testing.T) {
 	inCluster(t, 7, 3, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -47,7 +47,7 @@ func TestRepairAfterReroute(t *testing.T) {
 		wait(time.Second)
 		from, to := a.rig.transport(a), b.rig.transport(b)
 		n := 1000
-		send := func(frames int) { // the first is a key frame, which is asked for after an outage
+		send := func(frames int) { // the first frame is a keyframe, which is requested after an outage
 			for i := range frames {
 				from.to.RTP(a.vp8(n, i == 0), time.Now())
 				from.to.Tick(time.Now())
@@ -57,7 +57,7 @@ func TestRepairAfterReroute(t *testing.T) {
 			}
 		}
 		send(30)
-		for i := range 6 { // the third node cannot help: what is asked of it is refused
+		for i := range 6 { // the third node cannot help: subscriptions through it are refused
 			c.net.Partition(sites(c.nodes[:1]), sites(c.nodes[1:]))
 			send(5 + 3*i)
 			c.net.Heal()
@@ -77,12 +77,12 @@ func TestRepairAfterReroute(t *testing.T) {
 			}
 		}
 		if missing > 0 {
-			t.Errorf("%d of 300 pictures are missing", missing)
+			t.Errorf("%d of 300 frames are missing", missing)
 		}
 	})
 }
 
-// TestLossyLink: what a link loses is asked for again and comes, without a key frame.
+// TestLossyLink: packets that a link loses are retransmitted, without a keyframe.
 func TestLossyLink(t *testing.T) {
 	inCluster(t, 6, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -114,7 +114,7 @@ func TestLossyLink(t *testing.T) {
 			}
 		}
 		if missing > 0 || twice > 0 {
-			t.Errorf("of %d pictures %d are missing, %d came twice", frames, missing, twice)
+			t.Errorf("of %d frames %d are missing, %d are duplicated", frames, missing, twice)
 		}
 		t.Logf("%+v", c.nodes[0].mesh.Links())
 	})

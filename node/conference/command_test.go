@@ -9,14 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// answers returns how many results and errors with the id came.
+// answers returns how many results and errors with the ID were received.
 func (c *client) answers(id string) int {
 	return c.count(func(st *stanza.Element) bool {
 		return st.Attr("id") == id && (st.Attr("type") == "result" || st.Attr("type") == "error")
 	})
 }
 
-// publishOccupant makes a node tell of somebody who is not there: an occupant with a JID.
+// publishOccupant makes a node replicate an occupant that has no client.
 func (n *clusterNode) publishOccupant(id room.EndpointID, jid string) {
 	n.onLoop(func(c *Conference) {
 		now := time.Now()
@@ -24,7 +24,8 @@ func (n *clusterNode) publishOccupant(id room.EndpointID, jid string) {
 	})
 }
 
-// TestCommandsOfOthersAreTheirOwn: a node can not speak for a client of another by giving its own the same JID.
+// TestCommandCannotImpersonateALocalJID: a node cannot act for another node's client by giving its own occupant the
+// same JID.
 func TestCommandCannotImpersonateALocalJID(t *testing.T) {
 	inCluster(t, 15, 2, func(t *testing.T, c *cluster) {
 		a := c.nodes[0].client()
@@ -41,12 +42,12 @@ func TestCommandCannotImpersonateALocalJID(t *testing.T) {
 		})
 		wait(time.Second)
 		if n := a.unavailable(a); n != 0 {
-			t.Error("another node sent it out of the room")
+			t.Error("another node removed the client from the room")
 		}
 	})
 }
 
-// TestNobodyJoinsByCommand: who is not shown here does not get in by what its node says.
+// TestCommandCannotJoinAHiddenOccupant: an occupant that the MUC hides cannot join by its node's command.
 func TestCommandCannotJoinAHiddenOccupant(t *testing.T) {
 	inCluster(t, 16, 2, func(t *testing.T, c *cluster) {
 		a := c.nodes[0].client()
@@ -65,12 +66,12 @@ func TestCommandCannotJoinAHiddenOccupant(t *testing.T) {
 		a.rig.router.Closed(a, true)
 		wait(time.Second)
 		if n := c.nodes[0].rooms.Counts(); n.Rooms != 0 {
-			t.Errorf("the room goes on for nobody: %+v", n)
+			t.Errorf("the empty room is still open: %+v", n)
 		}
 	})
 }
 
-// TestCommandsAreCarriedOutOnce: whoever was not asked can not have a command asked again or answered.
+// TestUnrequestedCommandReplyIsIgnored: a node that was not sent a command can neither answer it nor cause a retry.
 func TestUnrequestedCommandReplyIsIgnored(t *testing.T) {
 	inCluster(t, 17, 3, func(t *testing.T, c *cluster) {
 		c.at(0)
@@ -82,14 +83,15 @@ func TestUnrequestedCommandReplyIsIgnored(t *testing.T) {
 		wait(time.Millisecond)
 		var id uint64
 		c.nodes[1].onLoop(func(c *Conference) { id = c.replication.commands.lastID })
-		// Node 2 is further from 1 than 0 is, but what it says comes before the answer when it says it in time.
+		// Node 2 is further from node 1 than node 0 is, but its frame is sent early enough to arrive before the real
+		// reply.
 		c.nodes[2].mesh.Send(c.nodes[1].mesh.Name(), wire.Deliver{
 			Room: testRoom, To: b.id, Stanza: []byte(`<iq type="result" id="lock" from="` + testRoom + `" to="` + b.jid + `" xmlns="jabber:client"/>`),
 		})
 		wait(76 * time.Millisecond)
 		c.nodes[1].onLoop(func(c *Conference) {
 			if c.replication.commands.pending[id] == nil {
-				t.Error("a node that was not asked answered")
+				t.Error("the reply of a node that never got the command was accepted")
 			}
 		})
 		wait(10 * time.Second)

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// lost returns whose connection counts as lost at this node.
+// lost returns the endpoints whose connection counts as lost at this node.
 func (r *rig) lost() map[string]bool {
 	found := make(map[string]bool)
 	r.rooms.mu.Lock()
@@ -29,7 +29,7 @@ func (r *rig) lost() map[string]bool {
 	return found
 }
 
-// fallSilent has nothing come from the client any more, and back has it come back.
+// fallSilent stops all traffic from the client. reconnect reverses that.
 func (c *client) fallSilent() {
 	now := time.Now()
 	c.rig.transport(c).silentSince.Store(&now)
@@ -41,46 +41,47 @@ func (c *client) reconnect() {
 	c.rig.router.Resumed(c)
 }
 
-// TestConnectionLost: after five seconds without a packet everybody is told, at all nodes, and somebody else moderates until the participant is
-// back. It never leaves.
+// TestConnectionLost: after five seconds without a packet all nodes report the loss, and somebody else moderates until
+// the participant is back. It never leaves.
 func TestConnectionLost(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(1)
 		wait(5 * time.Second)
 		if b.role(a) != "moderator" || b.role(b) != "participant" {
-			t.Fatalf("at first %q and %q", b.role(a), b.role(b))
+			t.Fatalf("initial roles %q and %q", b.role(a), b.role(b))
 		}
 		a.fallSilent()
 		wait(4 * time.Second)
 		for i, n := range c.nodes {
 			if got := n.lost(); len(got) != 0 {
-				t.Errorf("after 4 s node %d has lost %v", i, got)
+				t.Errorf("after 4 s node %d lists as lost %v", i, got)
 			}
 		}
 		wait(2 * time.Second)
 		for i, n := range c.nodes {
 			if got := n.lost(); len(got) != 1 || !got[string(a.id)] {
-				t.Errorf("after 6 s node %d has lost %v", i, got)
+				t.Errorf("after 6 s node %d lists as lost %v", i, got)
 			}
 		}
 		if d.role(a) != "participant" || d.role(b) != "moderator" {
-			t.Errorf("without it %q and %q", d.role(a), d.role(b))
+			t.Errorf("roles while the connection is lost: %q and %q", d.role(a), d.role(b))
 		}
 		wait(20 * time.Second)
 		a.reconnect()
 		wait(4 * time.Second)
 		for i, n := range c.nodes {
 			if got := n.lost(); len(got) != 0 {
-				t.Errorf("back, node %d has lost %v", i, got)
+				t.Errorf("after reconnecting node %d lists as lost %v", i, got)
 			}
 		}
 		if d.role(a) != "moderator" || d.role(b) != "participant" || d.unavailable(a) != 0 {
-			t.Errorf("back: %q and %q, left %d times", d.role(a), d.role(b), d.unavailable(a))
+			t.Errorf("after reconnecting: roles %q and %q, left %d times", d.role(a), d.role(b), d.unavailable(a))
 		}
 	})
 }
 
-// TestLostStaysLost: a dead socket is found out long after media stopped, and that is no sign of life.
+// TestSuspensionDoesNotResetALostConnection: a dead socket is detected long after media stopped, which is no sign of
+// life.
 func TestSuspensionDoesNotResetALostConnection(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -103,7 +104,7 @@ func TestSuspensionDoesNotResetALostConnection(t *testing.T) {
 	})
 }
 
-// TestLostNode: those whom a dead node served are lost after five seconds, and gone after a minute.
+// TestLostNode: a dead node's participants count as lost after five seconds, and leave after a minute.
 func TestLostNode(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
@@ -114,7 +115,7 @@ func TestLostNode(t *testing.T) {
 			t.Errorf("lost %v", got)
 		}
 		if d.role(b) != "moderator" || d.unavailable(a) != 0 {
-			t.Errorf("%q decides, left %d times", d.role(b), d.unavailable(a))
+			t.Errorf("the successor's role is %q, the lost participant left %d times", d.role(b), d.unavailable(a))
 		}
 		wait(time.Minute)
 		if got := b.rig.lost(); len(got) != 0 || d.unavailable(a) != 1 {
@@ -123,7 +124,8 @@ func TestLostNode(t *testing.T) {
 	})
 }
 
-// TestLostIsNoCompany: who has only lost ones about it is alone, and is invited anew when the other is back, whose own media goes on.
+// TestLoneSessionEndsWhenOthersAreLost: a participant whose company is all lost counts as alone, and is reinvited when
+// the other is back. The other's own session continues.
 func TestLoneSessionEndsWhenOthersAreLost(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -132,21 +134,21 @@ func TestLoneSessionEndsWhenOthersAreLost(t *testing.T) {
 		b.fallSilent()
 		wait(connectionLostTimeout + loneSessionTimeout - time.Second)
 		if n := a.jingles("session-terminate"); n != 0 {
-			t.Errorf("ended %d times too soon", n)
+			t.Errorf("%d early session-terminates", n)
 		}
 		wait(2 * time.Second)
 		if n := a.jingles("session-terminate"); n != 1 {
-			t.Errorf("alone: ended %d times", n)
+			t.Errorf("alone: %d session-terminates", n)
 		}
 		b.reconnect()
 		wait(time.Second)
 		if a.jingles("session-initiate") != 2 || b.jingles("session-initiate") != 1 {
-			t.Errorf("back: %d and %d offers", a.jingles("session-initiate"), b.jingles("session-initiate"))
+			t.Errorf("after reconnecting: %d and %d offers", a.jingles("session-initiate"), b.jingles("session-initiate"))
 		}
 	})
 }
 
-// TestBackAsSomebodyNew: who left while its connection was lost, and joins again, is not lost.
+// TestRejoinClearsLostConnection: a client that left while its connection was lost is not lost when it rejoins.
 func TestRejoinClearsLostConnection(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -161,22 +163,22 @@ func TestRejoinClearsLostConnection(t *testing.T) {
 		wait(time.Second)
 		for i, n := range c.nodes {
 			if got := n.lost(); len(got) != 0 {
-				t.Errorf("node %d has lost %v", i, got)
+				t.Errorf("node %d lists as lost %v", i, got)
 			}
 		}
 	})
 }
 
-// TestLostRightAfterAnother: in a room without media nothing else wakes the loop.
+// TestConnectivityWakesTheLoopAfterARecentCheck: in a room without media nothing else wakes the loop.
 func TestConnectivityWakesTheLoopAfterARecentCheck(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	c := &connectivity{roster: &roster{local: map[room.EndpointID]*participant{"a": {suspendedAt: now.Add(-connectionLostTimeout)}}}}
 	c.checkedAt = now.Add(-connectivityInterval / 2)
 	if next := c.Next(now); !next.Equal(now.Add(connectivityInterval / 2)) {
-		t.Errorf("looks again after %v", next.Sub(now))
+		t.Errorf("next check in %v", next.Sub(now))
 	}
 	c.checkedAt = now
 	if next := c.Next(now); !next.IsZero() {
-		t.Errorf("looks again after %v, and has seen it", next.Sub(now))
+		t.Errorf("next check in %v, although the loss was already detected", next.Sub(now))
 	}
 }

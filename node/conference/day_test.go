@@ -14,11 +14,13 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestDay is a meeting of 2 hours over three nodes, 13 in the long tier, or as many as ATOLL_DAY says. Somebody sits at each node all day. In every hour nodes stall, the network falls
-// apart for up to five minutes, and two guests come, talk and go; certificates are renewed after 12 hours and end after 24, leases every ten seconds.
-// At its end the room takes as much memory and traffic as where it began.
+// TestDay runs a meeting on three nodes for 2 hours, 13 in the long tier, or as many as ATOLL_DAY says. One client
+// stays at each node throughout. Every hour nodes stall, the network partitions for up to five minutes, and two guests
+// join, talk and leave. Certificates are renewed after 12 hours and expire after 24; leases are renewed every ten
+// seconds. At the end the room must use no more memory and traffic than at the start.
 func TestDay(t *testing.T) {
-	// One wait after the other: a second processor, and more collections of so little garbage, cost half as much again.
+	// The test is sequential. A second processor, and frequent collections of so little garbage, would cost 50 % more
+	// time.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	hours := 13
@@ -54,7 +56,8 @@ func TestDay(t *testing.T) {
 		if after.bytes > before.bytes+before.bytes/10 || after.goroutines > before.goroutines+3 { // finalizers count while they run
 			t.Errorf("first %+v, last %+v", before, after)
 		}
-		// What streams remember of those who left comes and goes, a leak only comes: the least of each half tells them apart. Three hours are too few.
+		// What streams remember of departed clients rises and falls, while a leak only rises. The minimum of each half
+		// tells them apart. Three hours are too few for that.
 		if first, last := slices.Min(heaps[:(hours+1)/2]), slices.Min(heaps[(hours+1)/2:]); hours > 3 && last > first+first/10 {
 			t.Errorf("%d KB in the first half, %d KB in the second", first>>10, last>>10)
 		}
@@ -77,13 +80,13 @@ func (d *day) isolateNode(duration time.Duration) {
 	wait(30 * time.Second)
 }
 
-// stalls are short: the same node goes on deciding.
+// stalls causes outages that are too short to change the sequencer.
 func (d *day) stalls() {
 	at := d.nodes[0].sequencer()
 	for range 5 {
 		d.isolateNode(100*time.Millisecond + time.Duration(d.random.IntN(300))*time.Millisecond)
 		if now := d.nodes[0].sequencer(); now != at {
-			d.Errorf("%s decides after a stall, not %s", now, at)
+			d.Errorf("%s is the sequencer after a stall, not %s", now, at)
 			at = now
 		}
 	}
@@ -91,7 +94,7 @@ func (d *day) stalls() {
 
 func (d *day) cut() { d.isolateNode(2*time.Second + time.Duration(d.random.IntN(300))*time.Second) }
 
-// guests are two who come to two nodes, hear each other and go.
+// guests joins two clients at two nodes. They must hear each other, and then leave.
 func (d *day) guests() {
 	i := d.random.IntN(len(d.nodes))
 	a, b := d.at(i), d.at((i+1)%len(d.nodes))
@@ -105,7 +108,7 @@ func (d *day) guests() {
 	wait(30 * time.Second)
 }
 
-// checkResidents looks whether those who sit there all day see and read each other, and nobody else.
+// checkResidents checks that the permanent clients get each other's presence and chat, and list nobody else.
 func (d *day) checkResidents(hour int) {
 	d.residents[hour%len(d.residents)].chat("still here")
 	wait(time.Second)
@@ -117,7 +120,7 @@ func (d *day) checkResidents(hour int) {
 	}
 }
 
-// trimReceived drops what was told but the last presence of everybody.
+// trimReceived drops the received stanzas, except each occupant's last presence.
 func (c *client) trimReceived() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,7 +136,7 @@ func (c *client) trimReceived() {
 
 type usage struct{ bytes, goroutines uint64 }
 
-// measure returns what the room takes while nothing happens, and what the nodes send in five minutes.
+// measure returns the goroutines of the idle room, and the bytes that the nodes send in five minutes.
 func (d *day) measure() usage {
 	sent := func() (bytes uint64) {
 		for _, from := range d.nodes {

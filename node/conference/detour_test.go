@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// cuts cuts the last link of a viewer's path so many times, every fourth time in one direction only. It returns the 95th
+// cuts cuts the last link of a viewer's path count times, every fourth time in one direction only. It returns the 95th
 // percentile of the worst viewer's freeze, and the sum of all losses.
 func (w *wan) cuts(what string, count int, viewers ...int) (p95 playback) {
 	random := rand.New(rand.NewPCG(1, 2))
@@ -108,7 +108,8 @@ func testSlowLink(t *testing.T, viewers ...int) {
 
 func TestFasterDetourIsTaken(t *testing.T) { testSlowLink(t, 1, 2) }
 
-// TestRelayWhoseParticipantArrivesNowhere: the relay closes the room, while the others show its participant for another minute.
+// TestRelayClosesAfterAnUnfinishedHandOver: the relay closes the room, while the other nodes list its participant for
+// another minute.
 func TestRelayClosesAfterAnUnfinishedHandOver(t *testing.T) {
 	inWAN(t, []string{"eu", "au", "us"}, func(t *testing.T, w *wan) {
 		w.meet(1, 2)
@@ -121,12 +122,13 @@ func TestRelayClosesAfterAnUnfinishedHandOver(t *testing.T) {
 		w.must(err)
 		w.play(handOffTimeout + time.Second)
 		if p := w.lossless("closed", 2*time.Second); p.freeze > 2*frameTime {
-			t.Errorf("the video does not go on: %v", p)
+			t.Errorf("the video stalls: %v", p)
 		}
 	})
 }
 
-// TestRefusalDoesNotOutlastAVisit: a subscription is refused just before its sender arrives here, and the sender moves back later.
+// TestRefusedSubscriptionRecoversAfterHandOvers: a subscription is refused just before its sender moves here, and the
+// sender moves back later.
 func TestRefusedSubscriptionRecoversAfterHandOvers(t *testing.T) {
 	inWAN(t, []string{"eu", "west"}, func(t *testing.T, w *wan) {
 		w.meet(1)

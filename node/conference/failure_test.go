@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// terminate ends the client's last media session for a reason, as Jitsi's client does it.
+// terminate ends the client's last media session with a reason, as Jitsi's client does.
 func (c *client) terminate(reason string) {
 	c.mu.Lock()
 	sid := c.sids[len(c.sids)-1]
@@ -17,41 +17,42 @@ func (c *client) terminate(reason string) {
 	synctest.Wait()
 }
 
-// TestWithoutMedia: whoever has no way for media counts after ten seconds, until it has one or there is nobody to hear.
+// TestWithoutMedia: a participant whose media does not connect is counted after ten seconds, until it connects or is
+// alone.
 func TestWithoutMedia(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
 		a.join()
 		wait(time.Minute)
 		if got := r.rooms.WithoutMedia(); got != 0 {
-			t.Errorf("%d who are alone count", got)
+			t.Errorf("%d lone participants count as without media", got)
 		}
 		b.join()
 		r.transport(b).disconnected.Store(true)
 		wait(mediaConnectTimeout - time.Second)
 		if got := r.rooms.WithoutMedia(); got != 0 {
-			t.Errorf("%d count before their time", got)
+			t.Errorf("%d count as without media before the timeout", got)
 		}
 		wait(2 * time.Second)
 		if got := r.rooms.WithoutMedia(); got != 1 {
-			t.Errorf("%d count, want the one without media", got)
+			t.Errorf("%d count as without media, want 1", got)
 		}
 		b.terminate("connectivity-error")
 		if got := r.rooms.WithoutMedia(); got != 1 {
-			t.Errorf("%d count after the client has given up", got)
+			t.Errorf("%d count as without media after the client has given up", got)
 		}
 		if got := r.rooms.Failures(); got != (Failures{Unreachable: 1}) || r.rooms.UnreachableStreak() != 1 {
-			t.Errorf("failures %v, %d in vain", got, r.rooms.UnreachableStreak())
+			t.Errorf("failures %v, unreachable streak %d", got, r.rooms.UnreachableStreak())
 		}
 		a.send(`<presence type="unavailable" to="` + testRoom + `/` + string(a.id) + `" xmlns="jabber:client"/>`)
 		wait(time.Second)
 		if got := r.rooms.WithoutMedia(); got != 0 {
-			t.Errorf("%d count and have nobody to hear", got)
+			t.Errorf("%d count as without media although alone", got)
 		}
 	})
 }
 
-// TestFailures tells what ended a session from the leaving of a client.
+// TestFailures distinguishes the causes of a failed session from each other, and from a client that leaves.
 func TestFailures(t *testing.T) {
 	for name, c := range map[string]struct {
 		end  func(r *rig, c *client)
@@ -64,11 +65,11 @@ func TestFailures(t *testing.T) {
 			wait(reinviteDelay / 2)
 			r.router.Closed(c, true)
 		}, Failures{}},
-		"media broke":             {func(r *rig, c *client) { r.transport(c).to.Connected(); r.transport(c).to.Closed(errors.New("silent")) }, Failures{Broken: 1}},
-		"no media ever came":      {func(r *rig, c *client) { r.transport(c).to.Closed(errors.New("silent")) }, Failures{Unreachable: 1}},
-		"the device sleeps":       {func(r *rig, c *client) { r.router.Suspended(c); r.transport(c).to.Closed(errors.New("silent")) }, Failures{}},
-		"the client gets no way":  {func(_ *rig, c *client) { c.terminate("connectivity-error") }, Failures{Unreachable: 1}},
-		"the client lost its way": {func(r *rig, c *client) { r.transport(c).to.Connected(); c.terminate("connectivity-error") }, Failures{Broken: 1}},
+		"media broke":           {func(r *rig, c *client) { r.transport(c).to.Connected(); r.transport(c).to.Closed(errors.New("silent")) }, Failures{Broken: 1}},
+		"no media ever arrived": {func(r *rig, c *client) { r.transport(c).to.Closed(errors.New("silent")) }, Failures{Unreachable: 1}},
+		"the device sleeps":     {func(r *rig, c *client) { r.router.Suspended(c); r.transport(c).to.Closed(errors.New("silent")) }, Failures{}},
+		"the client reports that ICE never connected": {func(_ *rig, c *client) { c.terminate("connectivity-error") }, Failures{Unreachable: 1}},
+		"the client reports that ICE failed later":    {func(r *rig, c *client) { r.transport(c).to.Connected(); c.terminate("connectivity-error") }, Failures{Broken: 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {
@@ -79,7 +80,7 @@ func TestFailures(t *testing.T) {
 				c.end(r, b)
 				wait(2 * reinviteDelay)
 				if got := r.rooms.UnreachableStreak(); got != int(c.want[Unreachable]) {
-					t.Errorf("%d in vain", got)
+					t.Errorf("unreachable streak %d", got)
 				}
 				if got := r.rooms.Failures(); got != c.want {
 					t.Errorf("%v, want %v", got, c.want)

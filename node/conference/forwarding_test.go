@@ -8,11 +8,11 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// TestWhatAClientIsToldOfItsLine: stock clients read the bandwidth, and take a small one for a weak line.
+// TestConnectionStats: stock clients read the bandwidth estimate, and take a small one for a poor connection.
 func TestConnectionStats(t *testing.T) {
 	for _, c := range []struct {
-		is   sfu.DownlinkStatus
-		told string
+		status sfu.DownlinkStatus
+		want   string
 	}{
 		{sfu.DownlinkStatus{}, `{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":20000000}`},
 		{
@@ -20,8 +20,8 @@ func TestConnectionStats(t *testing.T) {
 			`{"colibriClass":"ConnectionStats","estimatedDownlinkBandwidth":300000,"reducedSources":["00000001-v0"],"suspendedSources":["00000002-v0"]}`,
 		},
 	} {
-		if got := string(bridge.Encode(connectionStats(c.is))); got != c.told {
-			t.Errorf("%s, want %s", got, c.told)
+		if got := string(bridge.Encode(connectionStats(c.status))); got != c.want {
+			t.Errorf("%s, want %s", got, c.want)
 		}
 	}
 }

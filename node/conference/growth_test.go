@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestRoomForgetsWhoLeft: a room that is never empty holds no more after many people, all of whom sent, than after the first two hundred.
-// ATOLL_PEOPLE says how many come.
+// TestMemoryIsBoundedUnderTurnover: a room that is never empty uses no more memory after many senders than after the
+// first two hundred. ATOLL_PEOPLE sets their number.
 func TestMemoryIsBoundedUnderTurnover(t *testing.T) {
 	const atOnce, first = 5, 200
 	people := 600
@@ -24,7 +24,8 @@ func TestMemoryIsBoundedUnderTurnover(t *testing.T) {
 			cl := c.nodes[n%2].client()
 			cl.join()
 			wait(300 * time.Millisecond)
-			if here = append(here, cl); len(here) > 1 {
+			here = append(here, cl)
+			if len(here) > 1 {
 				talk(60*time.Millisecond, here...)
 			}
 			if len(here) == atOnce {
@@ -35,19 +36,19 @@ func TestMemoryIsBoundedUnderTurnover(t *testing.T) {
 				continue
 			}
 			now := heap()
-			t.Logf("%d came: %d KB", n, now>>10)
+			t.Logf("%d joins: %d KB", n, now>>10)
 			if before == 0 {
 				before = now
 			}
 			if now > before+before/10 {
-				t.Errorf("%d KB after %d people, %d KB after %d", now>>10, n, before>>10, first)
+				t.Errorf("%d KB after %d joins, %d KB after %d", now>>10, n, before>>10, first)
 				break
 			}
 		}
 	})
 }
 
-// leave has the client go as somebody who closes the page, and the rig forget it.
+// leave closes the client's stream as closing the page does, and drops its transports from the rig.
 func (c *client) leave() {
 	r := c.rig
 	r.router.Closed(c, true)
@@ -60,7 +61,7 @@ func (c *client) leave() {
 // heap returns the bytes that are in use.
 func heap() uint64 {
 	runtime.GC()
-	runtime.GC() // what pools hold goes with the second
+	runtime.GC() // the second collection frees what pools hold
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc

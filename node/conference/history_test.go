@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// history returns the bodies of delayed messages, in the order in which they came.
+// history returns the bodies of the delayed messages, in the order of their arrival.
 func (c *client) history() (all []string) {
 	c.count(func(st *stanza.Element) bool {
 		if b := st.Child("jabber:client", "body"); b != nil && st.Child("urn:xmpp:delay", "delay") != nil {
@@ -20,7 +20,8 @@ func (c *client) history() (all []string) {
 	return all
 }
 
-// TestHistory: who comes reads the last twenty messages, at a node that has the room and at one that had it never, also of those who have left.
+// TestHistory: a joining client gets the last twenty messages, including those of occupants who have left, whether or
+// not its node has held the room before.
 func TestHistory(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -40,7 +41,7 @@ func TestHistory(t *testing.T) {
 			}
 		}
 		if got := a.history(); len(got) > 0 {
-			t.Errorf("who was there all the time is told again: %q", got)
+			t.Errorf("a client that never left got history: %q", got)
 		}
 	})
 }

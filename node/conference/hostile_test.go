@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// blockLoop stops the loop of a room, which it makes when there is none, until the function that it returns is called.
+// blockLoop blocks a room's loop until release is called. It creates the room if necessary.
 func (r *rig) blockLoop(jid string) (release func()) {
 	gate := make(chan struct{})
 	if err := r.rooms.post(jid, true, func(*Conference, time.Time) { <-gate }); err != nil {
@@ -17,7 +17,7 @@ func (r *rig) blockLoop(jid string) (release func()) {
 	return func() { close(gate) }
 }
 
-// TestVanishedBeforeTheJoinWasSeen: the stream ends while its join still waits for the loop. Nobody stays behind.
+// TestStreamEndsWhileItsJoinIsQueued: no occupant is left behind.
 func TestStreamEndsWhileItsJoinIsQueued(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -33,7 +33,7 @@ func TestStreamEndsWhileItsJoinIsQueued(t *testing.T) {
 	})
 }
 
-// TestRoomsPerStreamAtOnce: joins that come faster than the rooms answer do not get around the bound.
+// TestRoomsPerStreamWithQueuedJoins: joins that arrive faster than the rooms answer do not bypass the limit.
 func TestRoomsPerStreamWithQueuedJoins(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
@@ -54,7 +54,8 @@ func TestRoomsPerStreamWithQueuedJoins(t *testing.T) {
 	})
 }
 
-// TestFullMailbox: whoever asks is told to come later. New presence is lost without a word: an error would end the client's conference.
+// TestFullMailbox: a request is told to retry later. A presence update is dropped silently, because an error would end
+// the client's conference.
 func TestFullMailbox(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
@@ -68,14 +69,15 @@ func TestFullMailbox(t *testing.T) {
 			return a.count(func(st *stanza.Element) bool { return st.Local == name && st.Attr("type") == "error" })
 		}
 		if p, q := refused("presence"), refused("iq"); p != 0 || q != 1 {
-			t.Errorf("%d errors to presence and %d to a question, want 0 and 1", p, q)
+			t.Errorf("%d errors to presence and %d to an IQ, want 0 and 1", p, q)
 		}
 		release()
 		wait(time.Second)
 	})
 }
 
-// TestEndsAreNeverLost: a mailbox that is full of what clients said still takes the end of a stream and of a leg.
+// TestFullMailboxAcceptsCloseEvents: a mailbox full of client events still takes the closing of a stream and of a
+// transport.
 func TestFullMailboxAcceptsCloseEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, d := r.client(), r.client(), r.client()
@@ -94,13 +96,12 @@ func TestFullMailboxAcceptsCloseEvents(t *testing.T) {
 			t.Errorf("seen leaving %d times", n)
 		}
 		if n := d.jingles("session-initiate") - offers; n != 1 {
-			t.Errorf("a dead leg was replaced %d times", n)
+			t.Errorf("a failed transport was replaced %d times", n)
 		}
 	})
 }
 
-// TestRestartsArePaced: every restart is answered, but a client that asks for one after the other does not keep the room
-// busy.
+// TestRestartsArePaced: every restart is answered, but a client that keeps requesting them cannot keep the room busy.
 func TestRestartsArePaced(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -129,16 +130,16 @@ func TestRestartsArePaced(t *testing.T) {
 		if n := a.jingles("session-initiate"); n != inviteBurst+2 {
 			t.Errorf("in the end: %d offers", n)
 		}
-		for range inviteBurst - 1 { // the pace is forgotten
+		for range inviteBurst - 1 { // the rate limit has recovered
 			restart()
 		}
 		if n := a.jingles("session-initiate"); n < 2*inviteBurst {
-			t.Errorf("after a rest: %d offers", n)
+			t.Errorf("after a pause: %d offers", n)
 		}
 	})
 }
 
-// TestNobodyJoinsWhenClosing: a client that comes back while the node stops does not keep it.
+// TestJoinIsRefusedDuringShutdown: a client that rejoins while the node stops does not delay the shutdown.
 func TestJoinIsRefusedDuringShutdown(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()

@@ -160,7 +160,7 @@ func TestLegacyNodeInEveryPosition(t *testing.T) {
 			w.wantPath(0, 1)
 			w.cut(0, 1)
 			if p := w.during(func() { w.play(time.Second) }); p.lostVideo > 0 {
-				t.Errorf("node %d is old: %v", position, p)
+				t.Errorf("node %d has the old version: %v", position, p)
 			}
 			w.wantPath(0, 2, 1)
 		})

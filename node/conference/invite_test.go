@@ -15,12 +15,13 @@ func TestLoneParticipantIsNotInvited(t *testing.T) {
 		}
 		b.join()
 		if a.jingles("session-initiate") != 1 || b.jingles("session-initiate") != 1 || r.openTransports() != 2 {
-			t.Errorf("together: %d and %d offers, %d legs", a.jingles("session-initiate"), b.jingles("session-initiate"), r.openTransports())
+			t.Errorf("together: %d and %d offers, %d transports", a.jingles("session-initiate"), b.jingles("session-initiate"), r.openTransports())
 		}
 	})
 }
 
-// TestLeftAlone: the session of somebody left alone ends after 20 s, and a new one begins when somebody comes.
+// TestLoneSessionTimesOut: the session of a participant who is left alone ends after 20 s, and a new one starts at the
+// next join.
 func TestLoneSessionTimesOut(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -29,21 +30,21 @@ func TestLoneSessionTimesOut(t *testing.T) {
 		b.send(`<presence type="unavailable" to="` + testRoom + `/` + string(b.id) + `" xmlns="jabber:client"/>`)
 		wait(loneSessionTimeout - time.Millisecond)
 		if n := a.jingles("session-terminate"); n != 0 {
-			t.Errorf("before 20 s: %d ends", n)
+			t.Errorf("before 20 s: %d session-terminates", n)
 		}
 		wait(time.Millisecond)
 		if n := a.jingles("session-terminate"); n != 1 || r.openTransports() != 0 {
-			t.Errorf("after 20 s: %d ends, %d legs", n, r.openTransports())
+			t.Errorf("after 20 s: %d session-terminates, %d transports", n, r.openTransports())
 		}
 		c := r.client()
 		c.join()
 		if n := a.jingles("session-initiate"); n != 2 || a.sids[0] == a.sids[1] {
-			t.Errorf("with somebody new: %d offers, sids %v", n, a.sids)
+			t.Errorf("after a new join: %d offers, sids %v", n, a.sids)
 		}
 	})
 }
 
-// TestCompanyComesBackInTime: who comes within the grace finds the session as it was.
+// TestJoinCancelsTheLoneSessionTimeout: the session continues if somebody joins in time.
 func TestJoinCancelsTheLoneSessionTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, c := r.client(), r.client(), r.client()
@@ -54,12 +55,12 @@ func TestJoinCancelsTheLoneSessionTimeout(t *testing.T) {
 		c.join()
 		wait(time.Minute)
 		if a.jingles("session-terminate") != 0 || a.jingles("session-initiate") != 1 {
-			t.Errorf("%d ends, %d offers", a.jingles("session-terminate"), a.jingles("session-initiate"))
+			t.Errorf("%d session-terminates, %d offers", a.jingles("session-terminate"), a.jingles("session-initiate"))
 		}
 	})
 }
 
-// TestRestart: a client that asks for a restart gets a fresh session, one that just ends it does not.
+// TestRestart: a client that requests a restart gets a new session. One that only terminates does not.
 func TestRestart(t *testing.T) {
 	for name, want := range map[string]int{`<bridge-session restart="true" xmlns="http://jitsi.org/protocol/focus"/>`: 2, ``: 1} {
 		inBubble(t, func(t *testing.T, r *rig) {
@@ -70,13 +71,12 @@ func TestRestart(t *testing.T) {
 				`" xmlns="urn:xmpp:jingle:1"><reason><success/></reason>` + name + `</jingle></iq>`)
 			wait(time.Minute)
 			if n := a.jingles("session-initiate"); n != want || r.openTransports() != want {
-				t.Errorf("%q: %d offers, %d legs, want %d of each", name, n, r.openTransports(), want)
+				t.Errorf("%q: %d offers, %d transports, want %d of each", name, n, r.openTransports(), want)
 			}
 		})
 	}
 }
 
-// TestLegDies: a participant whose leg died gets a fresh session.
 func TestFailedTransportIsReplaced(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -89,7 +89,7 @@ func TestFailedTransportIsReplaced(t *testing.T) {
 		}
 		wait(time.Millisecond)
 		if n := a.jingles("session-initiate") + b.jingles("session-initiate"); n != 3 || r.openTransports() != 2 {
-			t.Errorf("%d offers, %d legs; want 3 and 2", n, r.openTransports())
+			t.Errorf("%d offers, %d transports; want 3 and 2", n, r.openTransports())
 		}
 	})
 }
@@ -101,7 +101,7 @@ func TestNoOfferWithoutATransport(t *testing.T) {
 		a.join()
 		b.join()
 		if n := a.jingles("session-initiate"); n != 0 {
-			t.Errorf("%d offers without a leg", n)
+			t.Errorf("%d offers without a transport", n)
 		}
 	})
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// TestJoinsWaitWhileTheNodeIsBusy while much waits for clients: they come in later, in their order, and who goes meanwhile leaves nothing.
+// TestJoinsWaitWhileTheNodeIsBusy: delayed clients join later, in order, and one that disconnects in the meantime
+// leaves nothing behind.
 func TestJoinsWaitWhileTheNodeIsBusy(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		var busy atomic.Bool
@@ -27,7 +28,7 @@ func TestJoinsWaitWhileTheNodeIsBusy(t *testing.T) {
 		wait(time.Second)
 		busy.Store(true)
 		b, gone := join(), join()
-		all[0].join() // who is in need not wait
+		all[0].join() // an occupant does not have to wait
 		wait(time.Second)
 		r.router.Closed(gone, true)
 		wait(time.Second)
@@ -35,22 +36,22 @@ func TestJoinsWaitWhileTheNodeIsBusy(t *testing.T) {
 			return c.count(func(st *stanza.Element) bool { return st.Local == "presence" && st.Attr("type") == "" }) > 0
 		}
 		if joined(b) || joined(gone) {
-			t.Error("somebody comes in while much waits")
+			t.Error("a client joined while the node was busy")
 		}
 		busy.Store(false)
 		wait(time.Second)
 		if n := r.rooms.Counts().Participants; n != minPacedRoomSize+1 || !joined(b) {
-			t.Errorf("%d are in when nothing waits any more, want %d", n, minPacedRoomSize+1)
+			t.Errorf("%d participants once the node is no longer busy, want %d", n, minPacedRoomSize+1)
 		}
 		busy.Store(true)
 		late := join()
 		wait(joinqueue.MaxDelay - time.Second)
 		if joined(late) {
-			t.Error("it did not wait")
+			t.Error("the join did not wait")
 		}
 		wait(2 * time.Second)
 		if !joined(late) {
-			t.Errorf("it still waits after %v", joinqueue.MaxDelay)
+			t.Errorf("the join still waits after %v", joinqueue.MaxDelay)
 		}
 		for _, c := range all {
 			r.router.Closed(c, true)

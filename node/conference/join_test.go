@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// TestNewcomersAreNoModerators: who comes to a node that nobody is at finds the room as it is: never a moderator, and the others
-// are told of before itself.
+// TestFirstJoinAtANodeSeesTheExistingRoom: the client is never made moderator, and gets the others' presence before its
+// own.
 func TestFirstJoinAtANodeSeesTheExistingRoom(t *testing.T) {
 	inCluster(t, 20, 3, func(t *testing.T, c *cluster) {
 		a := c.at(0)
@@ -19,7 +19,7 @@ func TestFirstJoinAtANodeSeesTheExistingRoom(t *testing.T) {
 			x := st.Child("http://jabber.org/protocol/muc#user", "x")
 			return st.Attr("from") == testRoom+"/"+string(b.id) && x != nil && x.Child("http://jabber.org/protocol/muc#user", "item").Attr("role") == "moderator"
 		}); n != 0 {
-			t.Errorf("it was told %d times that it moderates", n)
+			t.Errorf("the joining client got the moderator role in %d presences", n)
 		}
 		first := ""
 		b.count(func(st *stanza.Element) bool {
@@ -29,7 +29,7 @@ func TestFirstJoinAtANodeSeesTheExistingRoom(t *testing.T) {
 			return false
 		})
 		if first != testRoom+"/"+string(a.id) {
-			t.Errorf("the first that it sees is %s", first)
+			t.Errorf("its first presence is from %s", first)
 		}
 	})
 }

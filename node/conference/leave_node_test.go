@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestNobodyLeftAtANode: when the last one of a node leaves, the others stop sending media there.
+// TestMediaStopsToAnEmptyNode: when a node's last participant leaves, the other nodes stop sending media to it.
 func TestMediaStopsToAnEmptyNode(t *testing.T) {
 	inCluster(t, 12, 3, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -20,7 +20,7 @@ func TestMediaStopsToAnEmptyNode(t *testing.T) {
 			wait(20 * time.Millisecond)
 		}
 		if n := c.nodes[0].mediaSent() - before; n != 0 {
-			t.Errorf("%d packets were sent to a node that nobody is at", n)
+			t.Errorf("%d packets were sent to a node without participants", n)
 		}
 	})
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// TestLockIsKnownWhereNobodyIsYet: who comes to a node that does not hold the room is asked for the password that was set
-// elsewhere, before seeing anybody.
+// TestPasswordAppliesAtANewNode: a client that joins at a node that does not hold the room is asked for the password
+// that was set elsewhere, before it sees any presence.
 func TestPasswordAppliesAtANewNode(t *testing.T) {
 	inCluster(t, 11, 3, func(t *testing.T, c *cluster) {
 		a := c.at(0)
@@ -19,7 +19,7 @@ func TestPasswordAppliesAtANewNode(t *testing.T) {
 			late := c.at(i)
 			wait(2 * time.Second)
 			if n := late.count(func(st *stanza.Element) bool { return st.Local == "presence" && st.Attr("type") != "error" }); n != 0 {
-				t.Errorf("node %d: %d presences reached who had no password", i, n)
+				t.Errorf("node %d: %d presences reached a client without the password", i, n)
 			}
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// rules let hosts open rooms, and guests and pupils follow; a pass is the name of a person behind "pass of ".
+// rules let hosts open rooms, and guests and pupils follow. A session token is "token of " and the user's name.
 type rules struct {
 	off, private atomic.Bool
 	denied       atomic.Int32
@@ -34,11 +34,11 @@ func (r *rules) SessionToken(person string) (name, token string) {
 	if person == "" {
 		return "", ""
 	}
-	return person, "pass of " + person
+	return person, "token of " + person
 }
 
 func (r *rules) VerifySessionToken(token string) (string, bool) {
-	return strings.CutPrefix(token, "pass of ")
+	return strings.CutPrefix(token, "token of ")
 }
 
 // request sends a conference request and returns the answer.
@@ -51,7 +51,7 @@ func (c *client) request(id, session string) *stanza.Element {
 	return c.last("iq", id)
 }
 
-// last returns the last stanza with a name and an id, or without one.
+// last returns the last stanza with a name and, unless it is empty, an ID.
 func (c *client) last(name, id string) *stanza.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,14 +78,15 @@ func withLogin(t *testing.T, test func(t *testing.T, r *rig, rules *rules)) {
 	})
 }
 
-// TestGuestsWaitForTheHost as Jitsi's client does it: it asks the focus again and again, and logs in on another stream.
+// TestGuestsWaitForTheHost acts as Jitsi's client does: it polls the focus, and logs in on another stream.
 func TestGuestsWaitForTheHost(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, _ *rules) {
 		guest, second, host := r.client(), r.client(), r.client()
 		if got := condition(guest.request("1", "")); got != "not-authorized" {
 			t.Errorf("a guest is told %s", got)
 		}
-		if guest.join(); condition(guest.last("presence", "")) != "not-allowed" {
+		guest.join()
+		if condition(guest.last("presence", "")) != "not-allowed" {
 			t.Errorf("a guest opens the room: %s", guest.last("presence", "").Bytes())
 		}
 		if n := r.rooms.Counts(); n != (Counts{}) {
@@ -93,7 +94,7 @@ func TestGuestsWaitForTheHost(t *testing.T) {
 		}
 		host.SetPerson("Ann")
 		answer := host.request("1", "").Child("http://jitsi.org/protocol/focus", "conference")
-		if answer == nil || answer.Attr("session-id") != "pass of Ann" || answer.Attr("identity") != "Ann" {
+		if answer == nil || answer.Attr("session-id") != "token of Ann" || answer.Attr("identity") != "Ann" {
 			t.Fatalf("the host is told %v", host.last("iq", "1"))
 		}
 		host.join()
@@ -108,24 +109,24 @@ func TestGuestsWaitForTheHost(t *testing.T) {
 			t.Errorf("host %s, guests %s, %s", guest.role(host), host.role(guest), host.role(second))
 		}
 		if id := guest.last("presence", ""); id == nil || guest.count(func(st *stanza.Element) bool { i := st.Child("*", "identity"); return i != nil && i.Text == "Ann" }) == 0 {
-			t.Error("nobody sees who the host is")
+			t.Error("the guest did not get the host's identity")
 		}
 
-		// The host's own stream is the second guest's from now on.
-		if got := condition(second.request("3", "pass of Bob")); got != "result" {
-			t.Errorf("a pass is answered by %s", got)
+		// The second guest now presents the token of a host who logged in on another stream.
+		if got := condition(second.request("3", "token of Bob")); got != "result" {
+			t.Errorf("a valid session token is answered with %s", got)
 		}
 		if got := guest.role(second); got != "moderator" {
-			t.Errorf("who logged in meanwhile is %s", got)
+			t.Errorf("the guest who logged in has the role %s", got)
 		}
 		if got := condition(second.request("4", "forged")); got != "not-acceptable" {
-			t.Errorf("a forged pass is answered by %s", got)
+			t.Errorf("a forged session token is answered with %s", got)
 		}
 		second.send(`<iq type="set" id="5" to="focus.example.org" xmlns="jabber:client"><logout session-id="x" xmlns="http://jitsi.org/protocol/focus"/></iq>`)
 		r.router.Closed(host, true)
 		wait(time.Minute)
 		if condition(second.last("iq", "5")) != "result" || guest.role(second) != "participant" || second.role(guest) != "participant" {
-			t.Errorf("after the log-out and without a host: %s, %s", guest.role(second), second.role(guest))
+			t.Errorf("after the logout and without a host: %s, %s", guest.role(second), second.role(guest))
 		}
 		for _, c := range []*client{guest, second} {
 			r.router.Closed(c, true)
@@ -133,7 +134,7 @@ func TestGuestsWaitForTheHost(t *testing.T) {
 	})
 }
 
-// TestRefusalsAreReported once each, whether the client asks the focus first or joins at once.
+// TestRefusalsAreReported expects each refusal once, whether the client asks the focus first or joins directly.
 func TestRefusalsAreReported(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, rules *rules) {
 		pupil, host := r.client(), r.client()
@@ -145,12 +146,12 @@ func TestRefusalsAreReported(t *testing.T) {
 				t.Errorf("%s: %d refusals, want %d", after, got, want)
 			}
 		}
-		pupil.request("1", "pass of pupil")
+		pupil.request("1", "token of pupil")
 		expect("a request for an empty room", 1)
 		pupil.join()
 		expect("a join into an empty room", 1)
 		host.join()
-		pupil.request("2", "pass of pupil")
+		pupil.request("2", "token of pupil")
 		expect("the host is there", 0)
 		rules.private.Store(true)
 		pupil.join()
@@ -161,22 +162,22 @@ func TestRefusalsAreReported(t *testing.T) {
 	})
 }
 
-// TestLoginBeforeTheHost gets a pass, and waits by it.
+// TestLoginBeforeTheHost: the user gets a session token, and waits with it.
 func TestLoginBeforeTheHost(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, _ *rules) {
 		fresh, pupil := r.client(), r.client()
 		fresh.SetPerson("pupil")
 		answer := fresh.request("1", "").Child("http://jitsi.org/protocol/focus", "conference")
-		if answer == nil || answer.Attr("ready") != "false" || answer.Attr("session-id") != "pass of pupil" {
+		if answer == nil || answer.Attr("ready") != "false" || answer.Attr("session-id") != "token of pupil" {
 			t.Fatalf("the pupil is told %s", fresh.last("iq", "1").Bytes())
 		}
 		if got := condition(pupil.request("1", answer.Attr("session-id"))); got != "not-authorized" {
-			t.Errorf("by the pass it is told %s", got)
+			t.Errorf("with the session token it is told %s", got)
 		}
 	})
 }
 
-// TestRulesChangeForThoseWhoAreIn, and without a log-in whoever came first moderates.
+// TestRuleChangesApplyToOccupants also checks that without login the first occupant moderates.
 func TestRuleChangesApplyToOccupants(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, rules *rules) {
 		rules.off.Store(true)
@@ -186,28 +187,29 @@ func TestRuleChangesApplyToOccupants(t *testing.T) {
 		b.join()
 		wait(time.Second)
 		if b.role(a) != "moderator" || a.role(b) != "participant" {
-			t.Errorf("without a log-in: %s, %s", b.role(a), a.role(b))
+			t.Errorf("without login: %s, %s", b.role(a), a.role(b))
 		}
 		rules.off.Store(false)
 		r.rooms.RefreshRights()
 		wait(10 * time.Second)
 		if b.role(a) != "participant" || a.role(b) != "moderator" {
-			t.Errorf("with a log-in: %s, %s", b.role(a), a.role(b))
+			t.Errorf("with login: %s, %s", b.role(a), a.role(b))
 		}
 		rules.private.Store(true)
 		r.rooms.RefreshRights()
 		wait(time.Second)
 		if b.unavailable(a) != 1 || a.unavailable(a) != 1 || b.unavailable(b) != 0 {
-			t.Errorf("who may no longer be here: seen to leave %d times", b.unavailable(a))
+			t.Errorf("the occupant who lost its rights was seen to leave %d times", b.unavailable(a))
 		}
-		if a.join(); condition(a.last("presence", "")) != "not-allowed" {
-			t.Errorf("and comes back: %s", a.last("presence", "").Bytes())
+		a.join()
+		if condition(a.last("presence", "")) != "not-allowed" {
+			t.Errorf("its rejoin is answered with %s", a.last("presence", "").Bytes())
 		}
 		r.router.Closed(b, true)
 	})
 }
 
-// TestClientCannotClaimToBeAHost by what only nodes say.
+// TestClientCannotClaimToBeAHost sends presence elements that only nodes may set.
 func TestClientCannotClaimToBeAHost(t *testing.T) {
 	withLogin(t, func(t *testing.T, r *rig, _ *rules) {
 		host, guest := r.client(), r.client()
@@ -229,7 +231,8 @@ func TestClientCannotClaimToBeAHost(t *testing.T) {
 	})
 }
 
-// TestLoginOverNodes: who a host is counts at every node, and a node where nobody logs in has no part in it until it has people log in, too.
+// TestLoginAcrossNodes: a host is a host at every node, and a node without login is excluded from the room until it
+// enables login.
 func TestLoginAcrossNodes(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		enableLogin := func(n *clusterNode) {
@@ -258,7 +261,7 @@ func TestLoginAcrossNodes(t *testing.T) {
 			t.Errorf("the host is %s, the guest %s", guest.role(host), host.role(guest))
 		}
 		if outsider.sees(host) || host.sees(outsider) || guest.sees(outsider) {
-			t.Error("somebody from a node without a log-in is in the room")
+			t.Error("a client of a node without login is in the room")
 		}
 		outsider.rig.router.Closed(outsider, true)
 		wait(time.Second)
@@ -267,7 +270,7 @@ func TestLoginAcrossNodes(t *testing.T) {
 		outsider = c.at(2)
 		wait(3 * time.Second)
 		if !outsider.sees(host) || !guest.sees(outsider) || outsider.role(host) != "moderator" || guest.role(outsider) != "participant" {
-			t.Errorf("from a node that has people log in, too: %v, %v, %s, %s", outsider.sees(host), guest.sees(outsider), outsider.role(host), guest.role(outsider))
+			t.Errorf("after its node enabled login: %v, %v, %s, %s", outsider.sees(host), guest.sees(outsider), outsider.role(host), guest.role(outsider))
 		}
 		host.rig.router.Closed(host, true)
 		wait(10 * time.Second)

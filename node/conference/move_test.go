@@ -9,21 +9,22 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// TestMoveBetweenNodes: who moves to another node, and on, is seen and read all the time, and heard again at once.
+// TestMoveBetweenNodes: the presence and chat of a participant that moves from node to node are never interrupted, and
+// its audio resumes at once.
 func TestMoveBetweenNodes(t *testing.T) {
 	inCluster(t, 21, 4, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
 		wait(3 * time.Second)
-		for _, at := range []int{2, 3, 0, 1} { // to where nobody is, and to where somebody is
+		for _, at := range []int{2, 3, 0, 1} { // to empty nodes and to occupied ones
 			released, err := b.rig.rooms.Release(t.Context(), testRoom, []room.EndpointID{b.id})
 			if err != nil {
 				t.Fatal(err)
 			}
 			b.rig = c.nodes[at].rig
-			if at == 0 { // where somebody is, and it is known who serves it
+			if at == 0 { // this node holds the room, so it knows which node serves the participant
 				forged := Arrival{Participant: released[0].Participant, Session: b, From: "zzzzzzzzzz"}
 				if err := b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{forged}); err == nil {
-					t.Error("taken from a node that does not serve it")
+					t.Error("adopted from a node that does not serve the participant")
 				}
 			}
 			err = b.rig.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released[0].Participant, Session: b, Open: func(to TransportReceiver) (Transport, error) {
@@ -45,7 +46,7 @@ func TestMoveBetweenNodes(t *testing.T) {
 				t.Errorf("node %d: read %d times", at, n)
 			}
 			if got := talk(2*time.Second, a, b); got[a][b] < 90 || got[b][a] < 90 {
-				t.Errorf("node %d: %d of 100 packets of it arrive, %d at it", at, got[a][b], got[b][a])
+				t.Errorf("node %d: %d of 100 packets arrive from it, %d at it", at, got[a][b], got[b][a])
 			}
 			wait(20 * time.Second)
 			if n := a.unavailable(b) + b.unavailable(a) + b.unavailable(b); n != 0 || !a.sees(b) {
@@ -55,7 +56,8 @@ func TestMoveBetweenNodes(t *testing.T) {
 	})
 }
 
-// TestWhoStaysBehindKeepsMedia: one of two participants of a node is handed to another node. The other one is not alone.
+// TestRemainingParticipantKeepsMedia: one of a node's two participants is handed over. The other one does not count as
+// alone.
 func TestRemainingParticipantKeepsMedia(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		stays, goes := c.at(0), c.at(0)
@@ -77,8 +79,8 @@ func TestRemainingParticipantKeepsMedia(t *testing.T) {
 	})
 }
 
-// TestStaleCopyIsRefused: a node stalls, and its participant is revived elsewhere. When the node wakes, it tries to hand the participant
-// over, fails, and takes it back.
+// TestStaleCopyIsRefused: a node stalls, and its participant is revived elsewhere. When the node recovers, it tries to
+// hand the participant over, fails, and takes it back.
 func TestStaleCopyIsRefused(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		c.at(0)
@@ -89,7 +91,7 @@ func TestStaleCopyIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.at(1) // the room stays at that node
+		c.at(1) // keeps the room open at that node
 		c.nodes[0].revive(b, records)
 		wait(time.Second)
 		if err := c.nodes[1].rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: stale.Participant, Session: b, TakenBack: true}}); err == nil {
@@ -102,7 +104,7 @@ func TestStaleCopyIsRefused(t *testing.T) {
 	})
 }
 
-// TestRecordFromBeforeAMoveIsRefused: a node dies between handing a participant over and having its standby wipe the record.
+// TestRecordFromBeforeAMoveIsRefused: a node dies after a hand-over, before its standby has erased the record.
 func TestRecordFromBeforeAMoveIsRefused(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		c.at(0)
@@ -130,10 +132,10 @@ func TestRecordFromBeforeAMoveIsRefused(t *testing.T) {
 	})
 }
 
-// TestTakingBack: a node takes a participant back without an answer, and the other node adopts it all the same. The copy that the
-// client resumes is the one that stays.
+// TestTakenBackSessionFollowsTheClient: a node takes a participant back after an unacknowledged hand-over, and the
+// other node adopts it too. The copy that the client resumes is kept.
 func TestTakenBackSessionFollowsTheClient(t *testing.T) {
-	for name, resumedAt := range map[string]int{"the client returns": 0, "the client goes on": 1} {
+	for name, resumedAt := range map[string]int{"the client returns": 0, "the client moves on": 1} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 				b := c.at(0)
@@ -163,8 +165,8 @@ func TestTakenBackSessionFollowsTheClient(t *testing.T) {
 	}
 }
 
-// TestRevivalWithoutTheClient: a node is cut off just after the client has asked it, takes the holder for dead, and revives the record.
-// The client has gone back to the holder meanwhile.
+// TestRevivalWithoutTheClient: a node is partitioned just after the client's resumption request, takes the holder for
+// dead, and revives the record. The client has returned to the holder in the meantime.
 func TestRevivalWithoutTheClient(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
 		b := c.at(0)
@@ -176,7 +178,7 @@ func TestRevivalWithoutTheClient(t *testing.T) {
 		if err := standby.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: record, Session: b, AfterCrash: true}}); err != nil {
 			t.Fatal(err)
 		}
-		standby.router.Resumed(b) // into a socket that leads nowhere
+		standby.router.Resumed(b) // on a socket that no longer reaches the client
 		holder.router.Resumed(b)
 		wait(time.Second)
 		if len(holder.rooms.RoomsOf(b.jid)) != 1 || len(standby.rooms.RoomsOf(b.jid)) != 0 {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestStopWhileARoomOpens: a node that stops while somebody waits for the room to be known stops.
+// TestStopWhileARoomOpens: a join that waits for the room to open does not block the shutdown.
 func TestStopWhileARoomOpens(t *testing.T) {
 	inCluster(t, 18, 2, func(t *testing.T, c *cluster) {
 		a := c.nodes[0].client()
@@ -20,7 +20,7 @@ func TestStopWhileARoomOpens(t *testing.T) {
 	})
 }
 
-// TestStreamEndsWhileARoomOpens: what became of a stream before the room was known counts afterwards.
+// TestStreamEndsWhileARoomOpens: stream events from before the room opened are applied afterwards.
 func TestStreamEndsWhileARoomOpens(t *testing.T) {
 	inCluster(t, 19, 2, func(t *testing.T, c *cluster) {
 		a, b := c.nodes[0].client(), c.nodes[0].client()
@@ -30,12 +30,12 @@ func TestStreamEndsWhileARoomOpens(t *testing.T) {
 		b.rig.router.Closed(b, false)
 		wait(time.Second)
 		if n := c.nodes[0].rooms.Counts(); n.Participants != 1 {
-			t.Errorf("who was gone before the room was known is in it: %+v", n)
+			t.Errorf("a stream that closed before the room opened is still in it: %+v", n)
 		}
 		a.rig.router.Closed(a, false)
 		wait(5 * time.Second)
 		if n := c.nodes[0].rooms.Counts(); n.Rooms != 0 {
-			t.Errorf("who was lost before is still in it: %+v", n)
+			t.Errorf("a stream that was suspended before the room opened is still in it: %+v", n)
 		}
 	})
 }

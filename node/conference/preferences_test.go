@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 )
 
-// TestAssumedBandwidth stays until the client names another or -1, and travels with a hand-over.
+// TestAssumedBandwidth: the value persists until the client sends another or -1, and survives a hand-over.
 func TestAssumedBandwidth(t *testing.T) {
 	merge := func(w *receiverPreferences, text []byte) int {
 		m, err := bridge.Decode(text)

@@ -2,5 +2,5 @@
 
 package conference
 
-// underRace says that the race detector slows everything down.
+// underRace is true with the race detector, which slows everything down.
 const underRace = true

@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// countingRoom is a room that counts what it is told of links.
+// countingRoom counts the mesh's reachability notifications.
 type countingRoom struct{ reachable atomic.Int32 }
 
 func (r *countingRoom) Reachable([]identity.Name)     { r.reachable.Add(1) }
@@ -20,7 +20,7 @@ func (*countingRoom) Linked(identity.Name)            {}
 func (*countingRoom) Unlinked(identity.Name)          {}
 func (*countingRoom) Frame(identity.Name, wire.Frame) {}
 
-// TestQuietLinksWakeNobody: while links stay as they are, rooms are not told of them.
+// TestStableLinksCauseNoEvents: rooms are not notified while the links do not change.
 func TestStableLinksCauseNoEvents(t *testing.T) {
 	inCluster(t, 22, 5, func(t *testing.T, c *cluster) {
 		r := &countingRoom{}
@@ -29,18 +29,17 @@ func TestStableLinksCauseNoEvents(t *testing.T) {
 		before := r.reachable.Load()
 		wait(20 * time.Second)
 		if n := r.reachable.Load() - before; n != 0 {
-			t.Errorf("told %d times in 20 s", n)
+			t.Errorf("%d notifications in 20 s", n)
 		}
 		c.stop(c.nodes[4])
 		wait(3 * time.Second)
 		if r.reachable.Load() == before {
-			t.Error("not told that a node is gone")
+			t.Error("no notification when a node stopped")
 		}
 		c.nodes[0].mesh.Leave("room", r)
 	})
 }
 
-// TestWhoLeftIsNotReachable: a node that said good-bye cannot be reached any more.
 func TestStoppedNodeIsUnreachable(t *testing.T) {
 	inCluster(t, 23, 3, func(t *testing.T, c *cluster) {
 		gone := c.nodes[2].mesh.Name()
@@ -48,13 +47,13 @@ func TestStoppedNodeIsUnreachable(t *testing.T) {
 		wait(4 * time.Second)
 		for _, n := range c.nodes[:2] {
 			if slices.Contains(n.mesh.View().Reachable, gone) {
-				t.Errorf("%s can reach who left", n.mesh.Name())
+				t.Errorf("%s lists the stopped node as reachable", n.mesh.Name())
 			}
 		}
 	})
 }
 
-// TestRestartWithoutMemory: who was at a node that started anew leaves after the grace, not later than when it had vanished.
+// TestOccupantsOfARestartedNodeTimeOut: they leave after the grace period, no later than if their node had vanished.
 func TestOccupantsOfARestartedNodeTimeOut(t *testing.T) {
 	inCluster(t, 24, 3, func(t *testing.T, c *cluster) {
 		a, _, d := c.at(0), c.at(1), c.at(2)
@@ -66,11 +65,11 @@ func TestOccupantsOfARestartedNodeTimeOut(t *testing.T) {
 		c.start(&clusterNode{host: old.host, key: old.key})
 		wait(55 * time.Second)
 		if n := a.unavailable(d); n != 0 {
-			t.Errorf("%d departures within the grace", n)
+			t.Errorf("%d departures within the grace period", n)
 		}
 		wait(12 * time.Second)
 		if n := a.unavailable(d); n != 1 {
-			t.Errorf("%d departures after it", n)
+			t.Errorf("%d departures after the grace period", n)
 		}
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/wire"
 )
 
-// TestRefusedSubscriptionsAreOver: what another node does not send is not waited for under its old number.
+// TestRefusedSubscriptionsAreRemoved: no state remains under the ID of a refused subscription.
 func TestRefusedSubscriptionsAreRemoved(t *testing.T) {
 	inCluster(t, 14, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -36,7 +36,7 @@ func TestRefusedSubscriptionsAreRemoved(t *testing.T) {
 			c.exchange.upstream.Range(func(_, v any) bool {
 				for _, h := range v.([]*hop) {
 					if _, ok := c.exchange.inbound[h.sub]; !ok {
-						t.Errorf("feedback goes to the subscription %d, which is over", h.sub)
+						t.Errorf("feedback goes to the ended subscription %d", h.sub)
 					}
 				}
 				return true

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// TestLegIsAliveWhileItOpens: what an imported leg delivers before its Open has returned has somewhere to go.
+// TestTransportDeliversWhileItOpens: an imported transport may deliver packets before its Open has returned.
 func TestTransportDeliversWhileItOpens(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, other := r.client(), r.client(), r.client()
@@ -30,7 +30,7 @@ func TestTransportDeliversWhileItOpens(t *testing.T) {
 			return nil, errNoPorts
 		}}
 		if err := r.rooms.Adopt(t.Context(), testRoom, []Arrival{arrival}); !errors.Is(err, errNoPorts) {
-			t.Errorf("a leg that cannot be opened: %v", err)
+			t.Errorf("a transport that cannot be opened: %v", err)
 		}
 		fails := arrival.Open
 		arrival.Open = func(to TransportReceiver) (Transport, error) {
@@ -50,7 +50,6 @@ func TestTransportDeliversWhileItOpens(t *testing.T) {
 	})
 }
 
-// TestReleaseCalledOff: who was not released in time stays.
 func TestCancelledReleaseKeepsParticipants(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()

@@ -8,10 +8,11 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
 
-// remoteTransport is a path at another node.
+// remoteTransport describes a transport at another node.
 var remoteTransport = focus.Transport{Ufrag: "u", Pwd: "p"}
 
-// requestNewSession has the client end its last session and ask for a new one, as browsers do whose connection failed.
+// requestNewSession terminates the client's last session with a restart request, as browsers do after a connection
+// failure.
 func (c *client) requestNewSession() {
 	c.mu.Lock()
 	sid := c.sids[len(c.sids)-1]
@@ -20,9 +21,10 @@ func (c *client) requestNewSession() {
 		`" xmlns="urn:xmpp:jingle:1"><reason><connectivity-error/></reason><bridge-session restart="true" xmlns="http://jitsi.org/protocol/focus"/></jingle></iq>`)
 }
 
-// TestNoAnswerToRestart: who was told of another path and asks for a new session instead, or says nothing, gets one.
+// TestNoAnswerToRestart: a client that answers an ICE restart by requesting a new session, or not at all, gets a new
+// session.
 func TestNoAnswerToRestart(t *testing.T) {
-	for name, ends := range map[string]bool{"it asks for a new session": true, "it says nothing": false} {
+	for name, ends := range map[string]bool{"it asks for a new session": true, "it does not answer": false} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {
 				a, b := r.client(), r.client()
@@ -43,22 +45,23 @@ func TestNoAnswerToRestart(t *testing.T) {
 				}
 				wait(time.Hour)
 				if n := b.jingles("session-initiate"); n != 2 {
-					t.Errorf("%d offers of a session, want 2", n)
+					t.Errorf("%d offers, want 2", n)
 				}
 			})
 		})
 	}
 }
 
-// TestInvitedElsewhereAndStays: who was invited to another node and did not get there is invited here again, whatever it answered.
+// TestReinvitedHereAfterAFailedMove: a client that was invited to another node and did not get there is invited here
+// again, whatever it answered.
 func TestReinvitedHereAfterAFailedMove(t *testing.T) {
 	for name, c := range map[string]struct {
 		deaf, ends bool
 		within     time.Duration
 	}{
-		"it accepts":        {within: leaveTimeout},
-		"it says nothing":   {deaf: true, within: leaveTimeout},
-		"it gives up there": {ends: true, within: time.Second},
+		"it accepts":         {within: leaveTimeout},
+		"it does not answer": {deaf: true, within: leaveTimeout},
+		"it gives up there":  {ends: true, within: time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {
@@ -71,9 +74,9 @@ func TestReinvitedHereAfterAFailedMove(t *testing.T) {
 					t.Fatal(err)
 				}
 				synctest.Wait()
-				r.client().join() // whoever comes meanwhile changes nothing
+				r.client().join() // a join in the meantime changes nothing
 				if n := b.jingles("session-initiate"); n != 2 {
-					t.Errorf("%d offers of a session, want 2", n)
+					t.Errorf("%d offers, want 2", n)
 				}
 				b.ignoresOffers.Store(false)
 				if c.ends {
@@ -81,14 +84,15 @@ func TestReinvitedHereAfterAFailedMove(t *testing.T) {
 				}
 				wait(c.within)
 				if n := b.jingles("session-initiate"); n != 3 || r.transport(b).isClosed() {
-					t.Errorf("%d offers of a session, want 3, and a leg for the last", n)
+					t.Errorf("%d offers, want 3, and an open transport for the last", n)
 				}
 			})
 		})
 	}
 }
 
-// TestOfferWithoutAnswer: an offer that is not accepted within a minute is made again, for as long as the client is there.
+// TestOfferWithoutAnswer: an offer that is not accepted within a minute is repeated, as long as the client is an
+// occupant.
 func TestOfferWithoutAnswer(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -97,12 +101,12 @@ func TestOfferWithoutAnswer(t *testing.T) {
 		b.join()
 		wait(time.Minute + time.Second)
 		if n := b.jingles("session-initiate"); n != 2 {
-			t.Errorf("%d offers of a session after a minute, want 2", n)
+			t.Errorf("%d offers after a minute, want 2", n)
 		}
 		b.ignoresOffers.Store(false)
 		wait(time.Minute)
 		if n := b.jingles("session-initiate"); n != 3 || r.openTransports() != 2 {
-			t.Errorf("%d offers of a session and %d legs, want 3 and 2", n, r.openTransports())
+			t.Errorf("%d offers and %d transports, want 3 and 2", n, r.openTransports())
 		}
 		wait(time.Hour)
 		if n := b.jingles("session-initiate"); n != 3 {
@@ -111,8 +115,8 @@ func TestOfferWithoutAnswer(t *testing.T) {
 	})
 }
 
-// TestJoinsAgain: an occupant that joins once more, because it has no session, gets one. Who has one keeps it: some clients say in each
-// presence that they join.
+// TestRejoinStartsANewSession: an occupant without a session gets one by joining again. One that has a session keeps
+// it: some clients send the join element in every presence.
 func TestRejoinStartsANewSession(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -123,13 +127,13 @@ func TestRejoinStartsANewSession(t *testing.T) {
 			`" xmlns="urn:xmpp:jingle:1"><reason><success/></reason></jingle></iq>`)
 		wait(time.Minute)
 		if n := b.jingles("session-initiate"); n != 1 {
-			t.Errorf("%d offers of a session before it joins again, want 1", n)
+			t.Errorf("%d offers before it joins again, want 1", n)
 		}
 		for range 3 {
 			b.join()
 			wait(time.Second)
 			if n := b.jingles("session-initiate"); n != 2 || r.openTransports() != 2 || a.unavailable(b) != 0 {
-				t.Errorf("%d offers of a session, %d legs, left %d times; want 2, 2, 0", n, r.openTransports(), a.unavailable(b))
+				t.Errorf("%d offers, %d transports, left %d times; want 2, 2, 0", n, r.openTransports(), a.unavailable(b))
 			}
 		}
 	})

@@ -8,10 +8,10 @@ import (
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
-// afterGracePeriod is when a node has been dead for so long that its occupants are seen to leave.
+// afterGracePeriod is long enough for the occupants of a dead node to leave.
 const afterGracePeriod = 65 * time.Second
 
-// records returns what a node's clients would go on with if it died now.
+// records returns the records from which a node's clients would resume if it crashed now.
 func (n *clusterNode) records() map[string]*session.Participant {
 	values := make(chan *session.Participant, 9)
 	n.rooms.Snapshot(true, nil, func(p *session.Participant) { values <- p })
@@ -25,7 +25,7 @@ func (n *clusterNode) records() map[string]*session.Participant {
 	return all
 }
 
-// revive lets a client of a dead node go on at this one, with what is on record.
+// revive resumes a dead node's client at this node, from its record.
 func (n *clusterNode) revive(c *client, records map[string]*session.Participant) {
 	c.rig = n.rig
 	if err := n.rooms.Adopt(n.t.Context(), testRoom, []Arrival{{Participant: records[c.jid], Session: c, AfterCrash: true}}); err != nil {
@@ -34,7 +34,8 @@ func (n *clusterNode) revive(c *client, records map[string]*session.Participant)
 	n.router.Resumed(c)
 }
 
-// TestBackAfterGrace: who was seen to leave because its node died, and comes back, is seen by everybody, at its new node too.
+// TestResumeAfterTheGracePeriod: a client that timed out with its dead node and then resumes is seen by everybody, at
+// its new node too.
 func TestResumeAfterTheGracePeriod(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
@@ -51,12 +52,12 @@ func TestResumeAfterTheGracePeriod(t *testing.T) {
 			t.Errorf("seen at its new node %v, at a third %v; sees them %v %v", a.sees(b), d.sees(b), b.sees(a), b.sees(d))
 		}
 		if got := talk(time.Second, a, b, d); got[a][b] < 45 || got[d][b] < 45 || got[b][a] < 45 || got[b][d] < 45 {
-			t.Errorf("%d and %d of 50 packets of it arrive, %d and %d at it", got[a][b], got[d][b], got[b][a], got[b][d])
+			t.Errorf("%d and %d of 50 packets arrive from it, %d and %d at it", got[a][b], got[d][b], got[b][a], got[b][d])
 		}
 	})
 }
 
-// TestBackOneAfterTheOther: two of one dead node who come to the same node, one much later, see each other.
+// TestStaggeredResumption: two clients of a dead node resume at the same node, one much later, and see each other.
 func TestStaggeredResumption(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(1)
@@ -64,7 +65,7 @@ func TestStaggeredResumption(t *testing.T) {
 		records := c.nodes[1].records()
 		c.kill(c.nodes[1])
 		wait(3 * time.Second)
-		c.nodes[2].revive(b, records) // where nobody has been
+		c.nodes[2].revive(b, records) // this node has never held the room
 		wait(afterGracePeriod)
 		c.nodes[2].revive(d, records)
 		wait(5 * time.Second)
@@ -79,8 +80,8 @@ func TestStaggeredResumption(t *testing.T) {
 	})
 }
 
-// TestOldNodeWakesUp: the node that somebody came from was not dead, only away. When it is back it lets go of them without a word, and
-// nobody sees them leave.
+// TestPartitionedNodeDropsItsStaleSession: a client's former node was only partitioned. When it is back it drops the
+// session silently, and nobody sees the client leave.
 func TestPartitionedNodeDropsItsStaleSession(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(2)
@@ -93,24 +94,25 @@ func TestPartitionedNodeDropsItsStaleSession(t *testing.T) {
 		wait(time.Second)
 		c.net.Heal()
 		wait(10 * time.Second)
-		if old.mu.Lock(); !old.abandoned {
-			t.Error("its client was told that its media ends")
+		old.mu.Lock()
+		if !old.abandoned {
+			t.Error("the stale transport was closed with a notification to the client")
 		}
 		old.mu.Unlock()
 		if b.ended == "" {
-			t.Error("its client can go on there with a stream that is out of date")
+			t.Error("the stale stream can still be resumed")
 		}
 		if n := a.unavailable(b) + d.unavailable(b); n != 0 || !a.sees(b) || !d.sees(b) || !b.sees(a) || !b.sees(d) {
 			t.Errorf("%d departures; seen %v %v, sees %v %v", n, a.sees(b), d.sees(b), b.sees(a), b.sees(d))
 		}
 		if got := talk(time.Second, a, b, d); got[a][b] < 45 || got[d][b] < 45 || got[b][a] < 45 || got[b][d] < 45 {
-			t.Errorf("%d and %d of 50 packets of it arrive, %d and %d at it", got[a][b], got[d][b], got[b][a], got[b][d])
+			t.Errorf("%d and %d of 50 packets arrive from it, %d and %d at it", got[a][b], got[d][b], got[b][a], got[b][d])
 		}
 	})
 }
 
-// TestMeetingOfADeadNode: those of a room that was at one node alone, which dies, come to other nodes one after the other. Nobody is seen to
-// leave who is back within the minute that its session is kept, and whoever is not leaves then.
+// TestMeetingSurvivesItsOnlyNode: the only node of a room dies, and its clients resume at other nodes one by one. A
+// client that resumes within its minute is never seen to leave. One that does not leaves after that minute.
 func TestMeetingSurvivesItsOnlyNode(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(0), c.at(0)
@@ -128,17 +130,17 @@ func TestMeetingSurvivesItsOnlyNode(t *testing.T) {
 		a.chat("hello")
 		wait(time.Second)
 		if b.chats("hello") != 1 {
-			t.Error("it does not read who came to another node")
+			t.Error("chat from the client that resumed at another node is missing")
 		}
 		wait(afterGracePeriod)
 		if a.unavailable(d) != 1 || b.unavailable(d) != 1 || a.unavailable(b)+b.unavailable(a) != 0 {
-			t.Errorf("who did not come back left %d and %d times, the others %d times", a.unavailable(d), b.unavailable(d), a.unavailable(b)+b.unavailable(a))
+			t.Errorf("the client that never resumed left %d and %d times, the others %d times", a.unavailable(d), b.unavailable(d), a.unavailable(b)+b.unavailable(a))
 		}
 	})
 }
 
-// TestChannelThatFellSilent: whoever came from a dead node and had a bridge channel, which does not come back, is invited anew, once; a client
-// of Jitsi's does not notice that it is gone. Whoever had none needs none.
+// TestMissingBridgeChannelRestartsMedia: a dead node's client whose bridge channel does not reconnect is reinvited
+// once, because Jitsi's client does not notice the loss. A client that had no channel needs none.
 func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
 		a, b, d := c.at(0), c.at(1), c.at(1)
@@ -180,7 +182,7 @@ func TestMissingBridgeChannelRestartsMedia(t *testing.T) {
 	})
 }
 
-// TestChannelOfTheSessionBefore: the time for a channel to come back does not end the next media session.
+// TestChannelTimeoutEndsWithItsSession: a channel's reconnect timeout does not end the next media session.
 func TestChannelTimeoutEndsWithItsSession(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()

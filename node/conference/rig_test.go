@@ -31,7 +31,7 @@ const (
 
 var testLimits = stanza.Limits{Bytes: 1 << 20}
 
-// rig is a node's rooms with clients and legs that are made of values.
+// rig is a node's rooms with fake clients and transports.
 type rig struct {
 	t      *testing.T
 	rooms  *Rooms
@@ -42,7 +42,7 @@ type rig struct {
 	fail       error // of the next Open
 }
 
-// inBubble runs a test in virtual time and ends what it started.
+// inBubble runs a test in virtual time and closes the rooms afterwards.
 func inBubble(t *testing.T, test func(t *testing.T, r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "node", nil)
@@ -72,7 +72,7 @@ func (r *rig) Open(to TransportReceiver) (Transport, focus.Transport, error) {
 	return l, focus.Transport{Ufrag: "ufrag", Pwd: "pwd", Fingerprint: "sha-256 AB"}, nil
 }
 
-// transport returns the last leg of a client.
+// transport returns a client's most recent transport.
 func (r *rig) transport(c *client) *fakeTransport {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,11 +81,11 @@ func (r *rig) transport(c *client) *fakeTransport {
 			return l
 		}
 	}
-	r.t.Fatalf("%s has no leg", c.jid)
+	r.t.Fatalf("%s has no transport", c.jid)
 	return nil
 }
 
-// openTransports returns how many legs are open.
+// openTransports returns the number of open transports.
 func (r *rig) openTransports() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,13 +102,13 @@ type fakeTransport struct {
 	to           TransportReceiver
 	mu           sync.Mutex
 	closed       bool
-	disconnected atomic.Bool               // it does not connect
-	abandoned    bool                      // it was closed without a word
-	silentSince  atomic.Pointer[time.Time] // since when nothing comes
-	delivered    map[string]int            // packets by what stands at the end of them
-	browser      *browser                  // takes the packets instead
-	tap          func(packet []byte)       // sees the packets
-	onRTCP       func()                    // is called for every compound
+	disconnected atomic.Bool               // it never connects
+	abandoned    bool                      // it was closed without notifying the client
+	silentSince  atomic.Pointer[time.Time] // when the client's packets stopped
+	delivered    map[string]int            // packet counts by their last ten bytes
+	browser      *browser                  // if set, takes the packets instead
+	tap          func(packet []byte)       // if set, takes the packets instead
+	onRTCP       func()                    // called for every compound RTCP packet
 	pli          atomic.Bool               // a keyframe was requested
 }
 
@@ -184,20 +184,20 @@ func (l *fakeTransport) isClosed() bool {
 	return l.closed
 }
 
-// client is a fake stream whose other end behaves: it answers what the focus asks.
+// client is a fake stream with a well-behaved client at its other end, which answers the focus's requests.
 type client struct {
 	network       netip.Prefix
 	rig           *rig
 	id            room.EndpointID
 	jid           string
-	ignoresOffers atomic.Bool // does not accept sessions
-	// stays: its stream does not notice that it was cut.
+	ignoresOffers atomic.Bool // it does not accept sessions
+	// ignoresSuspend makes Suspend do nothing, and the stream not resumable.
 	ignoresSuspend bool
-	otherRoom      string // that it is in instead of testRoom
+	otherRoom      string // the room that it joins instead of testRoom
 	seq            uint16 // of the last packet that it sent
 
 	threeLayers bool // its camera has the SSRCs 2 to 4
-	plain       bool // it does not know SSRC rewriting
+	plain       bool // it does not support SSRC rewriting
 
 	mu       sync.Mutex
 	received []*stanza.Element
@@ -320,7 +320,7 @@ func (c *client) accept(sid string) {
 		`<content creator="responder" name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">` + camera + `</description>` + transport + `</content></jingle></iq>`)
 }
 
-// send sends a stanza as the stream would hand it over.
+// send passes a stanza to the router as the stream would.
 func (c *client) send(xml string) {
 	if c.otherRoom != "" {
 		xml = strings.ReplaceAll(xml, testRoom, c.otherRoom)
@@ -340,7 +340,7 @@ func (c *client) join() {
 	synctest.Wait()
 }
 
-// count returns how many stanzas came that ok accepts.
+// count returns how many received stanzas satisfy ok.
 func (c *client) count(ok func(*stanza.Element) bool) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -353,7 +353,7 @@ func (c *client) count(ok func(*stanza.Element) bool) int {
 	return n
 }
 
-// jingles returns how many Jingle requests with the action came.
+// jingles returns how many Jingle requests with the action were received.
 func (c *client) jingles(action string) int {
 	return c.count(func(st *stanza.Element) bool {
 		j := st.Child("urn:xmpp:jingle:1", "jingle")
@@ -361,7 +361,7 @@ func (c *client) jingles(action string) int {
 	})
 }
 
-// unavailable returns how often the room said that the occupant left.
+// unavailable returns how many unavailable presences of an occupant were received.
 func (c *client) unavailable(of *client) int {
 	return c.count(func(st *stanza.Element) bool {
 		return st.Local == "presence" && st.Attr("type") == "unavailable" && st.Attr("from") == testRoom+"/"+string(of.id)

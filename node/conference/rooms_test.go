@@ -79,7 +79,7 @@ func TestReports(t *testing.T) {
 	})
 }
 
-// TestChannelPassword: a channel is for who has the password of a session that is open.
+// TestChannelPassword: opening a bridge channel requires the password of a live session.
 func TestChannelPassword(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b := r.client(), r.client()
@@ -106,12 +106,12 @@ func TestChannelPassword(t *testing.T) {
 		r.router.Closed(a, true)
 		wait(time.Second)
 		if _, ok := r.rooms.Lookup(id, string(a.id), pwd); ok {
-			t.Error("the door of somebody who left is open")
+			t.Error("the channel password of a departed participant is still valid")
 		}
 	})
 }
 
-// A node that stops does not go through what waits in front of a room first, and tells nobody that the others left.
+// TestShutdownPrecedesQueuedEvents also checks that a shutdown sends nobody the others' unavailable presence.
 func TestShutdownPrecedesQueuedEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, late := r.client(), r.client(), r.client()
@@ -139,18 +139,19 @@ func TestShutdownPrecedesQueuedEvents(t *testing.T) {
 			t.Fatal("the rooms do not close")
 		}
 		if between != 0 {
-			t.Errorf("%d were in the room when the next letter was read", between)
+			t.Errorf("%d participants were in the room when the next event ran", between)
 		}
 		if a.unavailable(b)+b.unavailable(a) != 0 || a.unavailable(a) != 1 || b.unavailable(b) != 1 {
-			t.Errorf("told of the other: %d, %d; of the own leaving: %d, %d", a.unavailable(b), b.unavailable(a), a.unavailable(a), b.unavailable(b))
+			t.Errorf("unavailable presences of the other: %d, %d; own: %d, %d", a.unavailable(b), b.unavailable(a), a.unavailable(a), b.unavailable(b))
 		}
 		if n := r.openTransports(); n != 0 {
-			t.Errorf("%d legs are open", n)
+			t.Errorf("%d transports are open", n)
 		}
 	})
 }
 
-// TestRoomsPerAddress: whoever opens rooms without end leaves nine tenths of them to others, and may go on when the first are over.
+// TestRoomsPerAddress: one address can open only a tenth of the rooms, and can open more when some of its rooms have
+// ended.
 func TestRoomsPerAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		r.rooms.cfg.MaxRooms = 30
@@ -176,7 +177,7 @@ func TestRoomsPerAddress(t *testing.T) {
 			t.Errorf("one too many: opened %v, %d refusals", ok, r.rooms.Refused())
 		}
 		if _, ok := opens("r1", office); !ok {
-			t.Error("a room that is there is closed to the address")
+			t.Error("the address may not join an existing room")
 		}
 		if _, ok := opens("r4", other); !ok {
 			t.Error("another address may not open a room")
@@ -184,7 +185,7 @@ func TestRoomsPerAddress(t *testing.T) {
 		r.router.Closed(first, true)
 		wait(time.Second)
 		if _, ok := opens("r5", office); !ok {
-			t.Error("the address may not open a room though one of its own is over")
+			t.Error("the address may not open a room although one of its rooms has ended")
 		}
 	})
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestCommandWhileTheSequencerDies: what a moderator asks for when the node that decides has just died is done a moment later, not refused, and
-// who comes meanwhile gets in.
+// TestCommandWhileTheSequencerDies: a moderator's command just after the sequencer's crash is executed a moment later,
+// not refused, and a join in the meantime succeeds.
 func TestCommandWhileTheSequencerDies(t *testing.T) {
 	inCluster(t, 18, 3, func(t *testing.T, c *cluster) {
 		first, b := c.at(0), c.at(1)
@@ -16,7 +16,7 @@ func TestCommandWhileTheSequencerDies(t *testing.T) {
 		first.rig.router.Closed(first, true)
 		wait(3 * time.Second)
 		if at := c.nodes[1].sequencer(); at != c.nodes[0].mesh.Name() || d.role(b) != "moderator" {
-			t.Fatalf("%s decides, %s is %s", at, b.id, d.role(b))
+			t.Fatalf("%s is the sequencer, %s is %s", at, b.id, d.role(b))
 		}
 		c.nodes[0].host.Close()
 		b.kick(d)
@@ -24,7 +24,7 @@ func TestCommandWhileTheSequencerDies(t *testing.T) {
 		e.join()
 		wait(time.Second)
 		if !e.sees(b) || !b.sees(e) {
-			t.Errorf("who came meanwhile sees the others: %v, is seen: %v", e.sees(b), b.sees(e))
+			t.Errorf("the client that joined meanwhile sees the others: %v, is seen: %v", e.sees(b), b.sees(e))
 		}
 		for took := time.Second; ; took += 100 * time.Millisecond {
 			if b.answers("kick") > 0 {
@@ -39,12 +39,13 @@ func TestCommandWhileTheSequencerDies(t *testing.T) {
 		}
 		c.kill(c.nodes[0])
 		if d.unavailable(d) != 1 || b.sees(d) {
-			t.Errorf("it is told to go %d times, and is seen: %v", d.unavailable(d), b.sees(d))
+			t.Errorf("the kicked client got %d unavailable presences, and is seen: %v", d.unavailable(d), b.sees(d))
 		}
 	})
 }
 
-// TestCommandInAStall: the node that decides is out of reach for a moment. It goes on deciding, and what was asked meanwhile is done.
+// TestCommandInAStall: the sequencer is unreachable for a moment. It keeps its role, and executes the command that was
+// sent in the meantime.
 func TestCommandInAStall(t *testing.T) {
 	for _, d := range []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, 1400 * time.Millisecond} {
 		inCluster(t, 19, 3, func(t *testing.T, c *cluster) {
@@ -62,18 +63,18 @@ func TestCommandInAStall(t *testing.T) {
 			c.net.Heal()
 			wait(2 * time.Second)
 			if b.answers("kick") != 1 || gone.unavailable(gone) != 1 || b.sees(gone) {
-				t.Errorf("%v: %d answers, told to go %d times, seen: %v", d, b.answers("kick"), gone.unavailable(gone), b.sees(gone))
+				t.Errorf("%v: %d answers, %d kick notifications, seen: %v", d, b.answers("kick"), gone.unavailable(gone), b.sees(gone))
 			}
 			for _, n := range c.nodes {
 				if at := n.sequencer(); at != c.nodes[0].mesh.Name() {
-					t.Errorf("%v: %s decides for %s", d, at, n.mesh.Name())
+					t.Errorf("%v: %s is the sequencer for %s", d, at, n.mesh.Name())
 				}
 			}
 		})
 	}
 }
 
-// TestCommandIsLostWithItsLink: it is sent again to the node that decides, which is the same.
+// TestCommandIsResentAfterALinkFailure: the command is resent although the sequencer has not changed.
 func TestCommandIsResentAfterALinkFailure(t *testing.T) {
 	inCluster(t, 20, 2, func(t *testing.T, c *cluster) {
 		a, b := c.at(0), c.at(1)
@@ -85,18 +86,18 @@ func TestCommandIsResentAfterALinkFailure(t *testing.T) {
 			in.replication.commands.Tick(now)
 			for _, cmd := range in.replication.commands.pending {
 				if len(cmd.sentTo) != 2 || !cmd.inFlight {
-					t.Errorf("asked %v, sent: %v", cmd.sentTo, cmd.inFlight)
+					t.Errorf("sent to %v, in flight: %v", cmd.sentTo, cmd.inFlight)
 				}
 			}
 			if len(in.replication.commands.pending) != 1 {
-				t.Errorf("%d commands wait", len(in.replication.commands.pending))
+				t.Errorf("%d commands are pending", len(in.replication.commands.pending))
 			}
 		})
 		wait(time.Second)
 	})
 }
 
-// kick sends somebody out of the room.
+// kick removes another occupant from the room.
 func (c *client) kick(other *client) {
 	c.send(`<iq type="set" id="kick" to="` + testRoom + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="` +
 		string(other.id) + `" role="none"/></query></iq>`)

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// onLoop runs f on the loop of the test's room at a node, and returns when it has.
+// onLoop runs f on the loop of the node's test room, and waits for it.
 func (n *clusterNode) onLoop(f func(c *Conference)) {
 	done := make(chan struct{})
 	err := n.rooms.post(testRoom, false, func(c *Conference, _ time.Time) {
@@ -21,13 +21,13 @@ func (n *clusterNode) onLoop(f func(c *Conference)) {
 	<-done
 }
 
-// sequencer returns who decides, as a node sees it.
+// sequencer returns the room's sequencer as this node sees it.
 func (n *clusterNode) sequencer() (name identity.Name) {
 	n.onLoop(func(c *Conference) { name = c.replica.Sequencer() })
 	return name
 }
 
-// TestNewcomersDoNotTakeOver: the node that decides about a room does so until it leaves, whoever comes.
+// TestSequencerIsStableWhenNodesJoin: the sequencer keeps its role until it leaves the room.
 func TestSequencerIsStableWhenNodesJoin(t *testing.T) {
 	inCluster(t, 13, 4, func(t *testing.T, c *cluster) {
 		c.at(0)
@@ -38,7 +38,7 @@ func TestSequencerIsStableWhenNodesJoin(t *testing.T) {
 			wait(3 * time.Second)
 			for _, n := range c.nodes[:i+1] {
 				if now := n.sequencer(); now != first {
-					t.Errorf("after %d came, %s decides for %s, not %s", i, now, n.mesh.Name(), first)
+					t.Errorf("after node %d joined, %s is the sequencer for %s, not %s", i, now, n.mesh.Name(), first)
 				}
 			}
 		}

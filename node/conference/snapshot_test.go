@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// TestSnapshot: everybody whose client could come back is in it, with media when there is media, and nobody notices.
+// TestSnapshot: every resumable participant has a record, with media if it has any, and no client notices.
 func TestSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, c := r.client(), r.client(), r.client()
@@ -19,17 +19,19 @@ func TestSnapshot(t *testing.T) {
 			r.rooms.Snapshot(true, nil, func(p *session.Participant) { got[p.Stream.JID] = p })
 			synctest.Wait()
 		}
-		if take(); len(got) != 1 || got[a.jid].Media.Profile != 0 || got[a.jid].Occupancy.Nick != string(a.id) {
-			t.Errorf("one alone: %+v", got)
+		take()
+		if len(got) != 1 || got[a.jid].Media.Profile != 0 || got[a.jid].Occupancy.Nick != string(a.id) {
+			t.Errorf("one participant: %+v", got)
 		}
 		b.join()
 		c.ignoresSuspend = true // its stream has no resumption
 		c.join()
-		if take(); len(got) != 2 || got[a.jid].Media.Profile == 0 || got[b.jid].Room != testRoom || got[b.jid].Epoch != 1 || !got[b.jid].Jingle.Active {
-			t.Errorf("three: %+v", got)
+		take()
+		if len(got) != 2 || got[a.jid].Media.Profile == 0 || got[b.jid].Room != testRoom || got[b.jid].Epoch != 1 || !got[b.jid].Jingle.Active {
+			t.Errorf("three participants: %+v", got)
 		}
 		if len(r.rooms.RoomsOf(a.jid)) != 1 || len(r.rooms.RoomsOf("nobody")) != 0 {
-			t.Error("who is inside")
+			t.Error("RoomsOf is wrong")
 		}
 		if n := a.unavailable(b) + b.unavailable(a); n != 0 {
 			t.Errorf("%d departures", n)
@@ -37,7 +39,6 @@ func TestSnapshot(t *testing.T) {
 	})
 }
 
-// TestSnapshotOfWhatIsNew: a room where nothing happens costs nothing.
 func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a := r.client()
@@ -51,24 +52,24 @@ func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 		records(false)
 		time.Sleep(10 * time.Minute)
 		if n := records(false); n != 0 {
-			t.Errorf("%d looks although nothing has happened", n)
+			t.Errorf("%d records although nothing has happened", n)
 		}
 		if n := records(false, a.jid); n != 1 {
-			t.Errorf("%d looks at who is asked for", n)
+			t.Errorf("%d records for the requested client", n)
 		}
 		if n := records(true); n != 1 {
-			t.Errorf("%d looks at all", n)
+			t.Errorf("%d records for all rooms", n)
 		}
 		a.chat("hello")
 		if n := records(false); n != 1 {
-			t.Errorf("%d looks after a message", n)
+			t.Errorf("%d records after a message", n)
 		}
 		b := r.client()
 		b.join()
 		records(false)
 		time.Sleep(time.Second)
 		if n := records(false); n != 2 {
-			t.Errorf("%d looks at two whose media counts on", n)
+			t.Errorf("%d records for two participants with active media", n)
 		}
 		a.leave()
 		b.leave()
@@ -79,7 +80,8 @@ func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 	})
 }
 
-// TestMoveWithoutMedia: who is alone in a room moves like anybody, and is invited where it went as soon as it has company and its socket.
+// TestMoveWithoutMedia: a lone participant can be handed over too. The new node invites it once it has company and has
+// resumed.
 func TestMoveWithoutMedia(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		other := newRig(t, "other", nil)
@@ -105,7 +107,7 @@ func TestMoveWithoutMedia(t *testing.T) {
 			t.Errorf("invited %d times", n)
 		}
 		if n := b.jingles("session-initiate"); n != 1 {
-			t.Errorf("its company was invited %d times", n)
+			t.Errorf("the other participant was invited %d times", n)
 		}
 	})
 }

@@ -91,7 +91,7 @@ func (c *client) signalScreen(action string) {
 	wait(200 * time.Millisecond)
 }
 
-// release takes the client out of its room and returns its session as it comes out of the wire.
+// release takes the client out of its room and returns its state after a round trip through the wire encoding.
 func (c *client) release() *session.Participant {
 	released, err := c.rig.rooms.Release(context.Background(), testRoom, []room.EndpointID{c.id})
 	if err != nil {
@@ -148,7 +148,7 @@ func TestVideoTypeBeforeItsSource(t *testing.T) {
 	})
 }
 
-// TestVideoTypesPersist over other changes of the sources and over a move, and end with their source.
+// TestVideoTypesPersist: video types survive other source changes and a hand-over, and end with their source.
 func TestVideoTypesPersist(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, viewer := r.client(), r.client()
@@ -180,7 +180,7 @@ func TestVideoTypesPersist(t *testing.T) {
 	})
 }
 
-// TestAudioSubscriptionPersists over a move and into a new media session.
+// TestAudioSubscriptionPersists: the subscription survives a hand-over and a new media session.
 func TestAudioSubscriptionPersists(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		a, b, listener := r.client(), r.client(), r.client()
@@ -201,7 +201,7 @@ func TestAudioSubscriptionPersists(t *testing.T) {
 	})
 }
 
-// announced returns by SSRC the sources that a client without SSRC rewriting has been told of.
+// announced returns the sources, by SSRC, that were signalled to a client without SSRC rewriting.
 func (c *client) announced() map[string]room.SourceName {
 	known := map[string]room.SourceName{}
 	c.count(func(st *stanza.Element) bool {
@@ -231,14 +231,16 @@ func (c *client) announced() map[string]room.SourceName {
 	return known
 }
 
-// expectAnnounced fails unless the client knows exactly the SSRCs that it is sent, and those are of the sources given.
+// expectAnnounced fails unless the client knows exactly the SSRCs that it is sent, and they belong to the given
+// sources.
 func (c *client) expectAnnounced(want ...room.SourceName) {
 	t := c.rig.t
 	t.Helper()
 	sent := map[string]room.SourceName{}
 	c.onLoop(func(_ *Conference, _ time.Time, p *participant) {
 		for _, s := range p.media.Snapshot().Slots {
-			if sent[fmt.Sprint(s.SSRC)] = s.Source; s.RTX != 0 {
+			sent[fmt.Sprint(s.SSRC)] = s.Source
+			if s.RTX != 0 {
 				sent[fmt.Sprint(s.RTX)] = s.Source
 			}
 		}
@@ -307,7 +309,7 @@ func TestAnnouncementsAfterAMove(t *testing.T) {
 	}
 }
 
-// record returns what a standby would have of the client.
+// record returns the record that a standby would have of the client.
 func (c *client) record() (record *session.Participant) {
 	c.rig.rooms.Snapshot(true, nil, func(p *session.Participant) {
 		if p.Endpoint == c.id {
@@ -371,7 +373,7 @@ func TestEncodingsInAnyOrder(t *testing.T) {
 			if heights[2] == 0 {
 				lowest = 360
 			}
-			expect(720, (int64(lowest)+700)*80, lowest) // room for the smallest alone
+			expect(720, (int64(lowest)+700)*80, lowest) // enough for the lowest layer only
 		})
 	}
 }

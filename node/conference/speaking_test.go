@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// oldPeers is a mesh that takes all other nodes for those of version 4.
+// oldPeers is a mesh that reports wire version 4 for all other nodes.
 type oldPeers struct{ Mesh }
 
 func (oldPeers) PeerVersion(identity.Name) int { return 4 }

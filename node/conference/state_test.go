@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// staleDirectory is a mesh that knows of every room, but nobody who is there.
+// staleDirectory is a mesh that reports every room as known, though no node holds it.
 type staleDirectory struct{ noMesh }
 
 func (*staleDirectory) Enter(_ string, r mesh.Room) {
@@ -21,7 +21,8 @@ func (*staleDirectory) Enter(_ string, r mesh.Room) {
 	r.Holders(nil)
 }
 
-// TestRoomWithoutHeaderGetsOne: of a room that is said to be known somebody decides, also when nobody tells what it is.
+// TestMissingRoomStateIsCreated: a room that the directory reports as known gets a sequencer, even if no node sends its
+// state.
 func TestMissingRoomStateIsCreated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, "node", &staleDirectory{})

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// fakeHistogram is a histogram that keeps everything.
+// fakeHistogram keeps all observations.
 type fakeHistogram struct {
 	mu  sync.Mutex
 	all []float64
@@ -25,7 +25,7 @@ func (n *fakeHistogram) values() []float64 {
 	return n.all
 }
 
-// TestMetricsOfClients: how long media took to stand, and how many packets went and got lost.
+// TestClientMetrics checks the media connect time and the packet counters.
 func TestClientMetrics(t *testing.T) {
 	inBubble(t, func(t *testing.T, r *rig) {
 		var connects fakeHistogram
@@ -38,7 +38,7 @@ func TestClientMetrics(t *testing.T) {
 		from.Connected()
 		to.Connected()
 		if got := connects.values(); len(got) != 2 || got[0] != 3 {
-			t.Errorf("media took %v, want twice 3 s", got)
+			t.Errorf("media took %v, want 3 s twice", got)
 		}
 		for seq := range uint16(100) {
 			if seq == 50 {
@@ -56,7 +56,7 @@ func TestClientMetrics(t *testing.T) {
 		}
 		wait(2 * statsInterval)
 		if got := r.rooms.Packets(); got.Received != 99 || got.Sent != 99 {
-			t.Errorf("%+v, want 99 packets received and sent on", got)
+			t.Errorf("%+v, want 99 packets received and forwarded", got)
 		}
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/ticket"
 )
 
-// joinWithTicket joins with the last ticket that another client got, or with nil asks for a first one.
+// joinWithTicket joins with the last ticket that another client received. With nil it asks for a first ticket.
 func (c *client) joinWithTicket(before *client) *client {
 	text := ""
 	if before != nil {
@@ -32,9 +32,9 @@ func TestTicketsRestoreARoomAfterAPanic(t *testing.T) {
 		between  func(r *rig, host *client)
 		restored bool
 	}{
-		"at once":            {func(*rig, *client) {}, true},
-		"too late":           {func(*rig, *client) { wait(room.RestoreWindow) }, false},
-		"it has ended since": {func(r *rig, host *client) { r.router.Closed(r.client().joinWithTicket(host), true) }, false},
+		"at once":               {func(*rig, *client) {}, true},
+		"too late":              {func(*rig, *client) { wait(room.RestoreWindow) }, false},
+		"the meeting has ended": {func(r *rig, host *client) { r.router.Closed(r.client().joinWithTicket(host), true) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, r *rig) {

@@ -44,7 +44,7 @@ func testTransitBottleneck(t *testing.T, firstRate, secondRate int, ownRoom bool
 				audio, lost = audio+got.packets[audioLayer], lost+got.audioLost
 			}
 			t.Logf("room %d: audio %d of 2250, %d lost, speaker %d fps, %d layers shed", i, audio, lost, all[0].decoded()/15, shed())
-			const queued = 30 // audio packets in the queues of both legs
+			const queued = 30 // audio packets in the queues of both links
 			if lost > 0 || audio < 2250-queued || all[0].decoded() < 150 || shed() == 0 {
 				t.Error("want all audio, the speaker at 10 fps, and layers shed at the origin")
 			}

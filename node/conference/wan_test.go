@@ -47,7 +47,7 @@ type wan struct {
 	legacy        identity.Name
 	subscriptions int
 	copies        map[packetID][][]int // the nodes of each hop
-	trails        map[visit]uint32     // the set of nodes that the packet passed before
+	trails        map[visit]uint32     // the set of nodes that the packet has passed
 	revisits      int
 }
 
@@ -132,7 +132,7 @@ func (w *wan) addNode(i int) {
 	n.rig = newRig(w.t, string(n.key.Name()), tappedMesh{n.mesh, w})
 }
 
-// impair sets a link; its delay is added to that of the distance.
+// impair configures a link. Its delay is added to the regions' base delay.
 func (w *wan) impair(i, j int, l simnet.Link) {
 	a, b := w.regions[i], w.regions[j]
 	l.Delay += max(wanRTT[min(a, b)+" "+max(a, b)], 2) * time.Millisecond / 2
@@ -199,7 +199,7 @@ func (m tappedMesh) Receive(peer identity.Name, sub uint32, to mesh.Sink) {
 	m.Mesh.Receive(peer, sub, tappedSink{to, m, peer, peer})
 }
 
-// tappedSink notes the trail of a packet's first copy, which is the one that the node forwards.
+// tappedSink records the trail of a packet's first copy, which is the one that the node forwards.
 type tappedSink struct {
 	to        mesh.Sink
 	at        tappedMesh
@@ -305,7 +305,7 @@ func (w *wan) otherNodes() (nodes []int) {
 	return nodes
 }
 
-// layerAt gives two of three nodes in a row the top layer, and the third one of the others.
+// layerAt gives the top layer to two of three consecutive nodes, and one of the other layers to the third.
 func layerAt(node int) int {
 	if node%3 == 0 {
 		return node % 2
@@ -375,7 +375,7 @@ func (w *wan) send() {
 	wait(frameTime)
 }
 
-// playback is the worst of what the viewers got.
+// playback is the worst result among the viewers.
 type playback struct {
 	freeze, audioGap                 time.Duration // between two decodable frames, and two audio packets
 	lostVideo, lostAudio, duplicates int
@@ -384,7 +384,7 @@ type playback struct {
 // during returns the playback of what f sends. It sends one more second, in which the last packets arrive.
 func (w *wan) during(f func()) (p playback) {
 	w.locked(func() { clear(w.copies); clear(w.trails) })
-	first := w.frame - int(time.Second/frameTime) // where the call before ended
+	first := w.frame - int(time.Second/frameTime) // where the previous call ended
 	f()
 	end := w.frame
 	w.play(time.Second)
@@ -470,7 +470,7 @@ func (w *wan) wantPath(want ...int) {
 	}
 }
 
-// wantEntries expects that a packet of a layer, sent a second ago, entered a region so many times.
+// wantEntries checks how often a packet of a layer, sent a second ago, entered a region.
 func (w *wan) wantEntries(layer int, region string, want int) {
 	w.t.Helper()
 	if got := w.entries(packetID{layer, (w.frame - int(time.Second/frameTime)) * w.packets[layer]}, region); got != want {
