@@ -8,11 +8,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// shards returns how far the parts of the room are known, for a commit. Who is in them was in when a restriction was
+// admissionVector returns how far the parts of the room are known, for a commit. Who is in them was in when a restriction was
 // written, and stays. Where a restriction follows another that a node is not known to have heard of, only who was in at
 // the first one counts: the node has not asked those who came later yet.
-func (r *Replica) shards(writes []Write) Vector {
-	v := maps.Clone(r.knew)
+func (r *Replica) admissionVector(writes []Write) Vector {
+	v := maps.Clone(r.knownVersions)
 	for _, w := range writes {
 		if !r.store.schema.restricts(w.Key, w.Value) {
 			continue
@@ -33,36 +33,36 @@ func (r *Replica) shards(writes []Write) Vector {
 			}
 		}
 	}
-	v[r.config.Self] = r.own.version
+	v[r.config.Self] = r.local.version
 	return v
 }
 
 // readmit asks for own occupants who came in without a restriction that holds, and notes for the others what they passed.
-func (r *Replica) readmit(brought []Register) {
+func (r *Replica) readmit(added []Register) {
 	restricted := false
-	for _, g := range brought {
+	for _, g := range added {
 		if !r.store.schema.restricts(g.Key, g.Value) {
 			continue
 		}
 		restricted = true
-		for _, o := range r.own.sorted() {
-			if o.Admitted.Has(g.Dot) || r.own.occupants[o.Endpoint].covered(g.Shards[r.config.Self]) {
+		for _, o := range r.local.sorted() {
+			if o.Admitted.Has(g.Dot) || r.local.occupants[o.Endpoint].presentAt(g.Shards[r.config.Self]) {
 				continue
 			}
-			r.stays[o.Endpoint].doubtful = true
+			r.admissions[o.Endpoint].readmitPending = true
 			r.emit(Readmit{o.Endpoint, g.Key})
 		}
 	}
 	if !restricted {
 		return
 	}
-	for id, c := range r.own.occupants {
-		if !r.stays[id].doubtful {
-			r.own.bytes -= c.size()
+	for id, c := range r.local.occupants {
+		if !r.admissions[id].readmitPending {
+			r.local.bytes -= c.size()
 			c.Admitted = r.store.context
-			r.own.bytes += c.size()
-			r.own.occupants[id] = c
-			if s := r.seats[id]; s != nil && s.Node == r.config.Self {
+			r.local.bytes += c.size()
+			r.local.occupants[id] = c
+			if s := r.view[id]; s != nil && s.Node == r.config.Self {
 				s.Admitted = c.Admitted
 			}
 		}
@@ -72,8 +72,8 @@ func (r *Replica) readmit(brought []Register) {
 // Admit notes that an own occupant has passed a [Readmit], so that the next node that serves it does not ask again: that
 // node does not know which password it gave.
 func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
-	c, ok := r.own.occupants[id]
-	if !ok || !r.stays[id].doubtful {
+	c, ok := r.local.occupants[id]
+	if !ok || !r.admissions[id].readmitPending {
 		return nil
 	}
 	c.Admitted = r.store.context
@@ -85,7 +85,7 @@ func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 func (r *Replica) Passed(id EndpointID) (passed []Dot) {
 	for _, key := range r.store.schema.Restricting() {
 		for _, g := range r.store.registers[key] {
-			if r.store.schema.restricts(g.Key, g.Value) && r.own.occupants[id].Admitted.Has(g.Dot) {
+			if r.store.schema.restricts(g.Key, g.Value) && r.local.occupants[id].Admitted.Has(g.Dot) {
 				passed = append(passed, g.Dot)
 			}
 		}
@@ -105,11 +105,11 @@ func AdmittedUnder(now time.Time, passed []Dot) Context {
 	return c
 }
 
-// arrives returns what an occupant from another node counts as admitted under, and the restrictions that it has to be asked
+// checkMovedOccupant returns what an occupant from another node counts as admitted under, and the restrictions that it has to be asked
 // for: those that it was not in at when they were written, as far as the copies of the parts tell.
-func (r *Replica) arrives(o Occupant) (Context, []Effect) {
+func (r *Replica) checkMovedOccupant(o Occupant) (Context, []Effect) {
 	records := make(map[identity.Name]record)
-	if c, ok := r.own.record(o.Endpoint); ok && c.Joined == o.Joined {
+	if c, ok := r.local.record(o.Endpoint); ok && c.Joined == o.Joined {
 		records[r.config.Self] = c
 	}
 	for _, name := range r.order {
@@ -117,29 +117,29 @@ func (r *Replica) arrives(o Occupant) (Context, []Effect) {
 			records[name] = c
 		}
 	}
-	in := func(g Register) bool {
+	passed := func(g Register) bool {
 		if o.Admitted.Has(g.Dot) {
 			return true
 		}
 		for name, c := range records {
-			if c.Admitted.Has(g.Dot) || c.covered(g.Shards[name]) {
+			if c.Admitted.Has(g.Dot) || c.presentAt(g.Shards[name]) {
 				return true
 			}
 		}
 		return false
 	}
-	var doubts []Effect
+	var readmits []Effect
 	for _, key := range r.store.schema.Restricting() {
 		for _, g := range r.store.registers[key] {
-			if r.store.schema.restricts(g.Key, g.Value) && !in(g) {
-				doubts = append(doubts, Readmit{o.Endpoint, g.Key})
+			if r.store.schema.restricts(g.Key, g.Value) && !passed(g) {
+				readmits = append(readmits, Readmit{o.Endpoint, g.Key})
 			}
 		}
 	}
-	if len(doubts) > 0 {
-		return o.Admitted, doubts
+	if len(readmits) > 0 {
+		return o.Admitted, readmits
 	}
-	return r.store.context.with(o.Admitted), nil
+	return r.store.context.union(o.Admitted), nil
 }
 
 // Predates reports whether an occupant is known to have been in the room when the restrictions of a field were
@@ -154,6 +154,6 @@ func (r *Replica) Predates(id EndpointID, key string) bool {
 		c, _ = p.shard.record(id)
 	}
 	return !slices.ContainsFunc(r.store.registers[key], func(g Register) bool {
-		return r.store.schema.restricts(key, g.Value) && m.Joined >= g.Dot.Term.Since && !c.covered(g.Shards[m.Node])
+		return r.store.schema.restricts(key, g.Value) && m.Joined >= g.Dot.Term.Since && !c.presentAt(g.Shards[m.Node])
 	})
 }

@@ -9,52 +9,52 @@ import (
 
 // TestLockWhileCut: the room is locked on one side of a cut, long after that side has given up the other. Who was in before
 // the cut stays, who came in on the other side is asked.
-func TestLockWhileCut(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestLockDuringPartition(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.join(bravo, "00000001")
 	b.settle()
-	b.part()
+	b.partition()
 	b.sleep(40 * time.Second)
-	b.do(alpha, b.rooms[alpha].SetPeers(b.now, nil)) // the leases are over
+	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, nil)) // the leases are over
 	b.sleep(20 * time.Second)
 	b.write(alpha, keyPassword, "secret")
 	b.join(bravo, "00000002")
 	b.take()
-	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
+	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.heal()
-	b.want(bravo, asked(b.take()[bravo]), "readmit 00000002 password")
+	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000002 password")
 	for range 3 {
 		b.settle()
 	}
-	b.want(bravo, asked(b.take()[bravo]))
+	b.want(bravo, readmitEffects(b.take()[bravo]))
 }
 
 // TestLockBehindALock: the second lock knows of somebody who came in after the first, at a node that had not heard of it.
-func TestLockBehindALock(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestSecondLockReadmitsWhoMissedTheFirst(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.join(bravo, "00000001")
 	b.settle()
-	b.cut = true
+	b.partitioned = true
 	b.write(alpha, keyPassword, "first")
-	b.cut = false
+	b.partitioned = false
 	b.join(bravo, "00000002")
-	for _, l := range b.mail[alpha] {
+	for _, l := range b.inboxes[alpha] {
 		if _, ok := l.message.(Ops); ok {
 			if _, err := b.rooms[alpha].Receive(b.now, l.from, l.message); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	b.mail[alpha] = nil
+	b.inboxes[alpha] = nil
 	b.write(alpha, keyPassword, "second")
 	b.take()
 	b.settle()
-	b.want(bravo, asked(b.take()[bravo]), "readmit 00000002 password")
+	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000002 password")
 }
 
 // TestPasswordIsChanged: who came in with the first password stays when it is changed.
-func TestPasswordIsChanged(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestPasswordChangeKeepsOccupants(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "first")
 	b.settle()
 	b.join(bravo, "00000001")
@@ -64,35 +64,35 @@ func TestPasswordIsChanged(t *testing.T) {
 	b.write(alpha, keyMembersOnly, "1")
 	b.write(alpha, keyPassword, "")
 	b.settle()
-	b.want(bravo, asked(b.take()[bravo]))
+	b.want(bravo, readmitEffects(b.take()[bravo]))
 }
 
 // TestRace: who came in while the lock was on its way is asked.
-func TestRace(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestJoinRacingWithLockIsReadmitted(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyMembersOnly, "1")
 	b.join(bravo, "00000001")
 	b.settle()
-	b.want(bravo, asked(b.take()[bravo]), "readmit 00000001 membersonly")
+	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000001 membersonly")
 }
 
 // TestMovesThroughALock: who moves keeps what it passed, and is asked for what it did not.
-func TestMovesThroughALock(t *testing.T) {
-	b := newBench(t, alpha, bravo, delta)
+func TestMoveKeepsPassedRestrictions(t *testing.T) {
+	b := newHarness(t, alpha, bravo, delta)
 	b.join(bravo, "00000001") // in at the lock
 	b.settle()
 	b.write(alpha, keyPassword, "secret")
-	b.cut = true
+	b.partitioned = true
 	b.join(delta, "00000002") // has never heard of the lock
-	b.cut = false
+	b.partitioned = false
 	b.take()
 	for at, id := range map[identity.Name]EndpointID{bravo: "00000001", delta: "00000002"} {
-		o := b.rooms[at].own.occupants[id].Occupant
+		o := b.rooms[at].local.occupants[id].Occupant
 		o.Epoch++
 		o.Admitted = nil
-		b.do(alpha, b.rooms[alpha].Put(b.now, o))
+		b.apply(alpha, b.rooms[alpha].Put(b.now, o))
 	}
-	b.want(alpha, asked(b.take()[alpha]), "readmit 00000002 password")
+	b.want(alpha, readmitEffects(b.take()[alpha]), "readmit 00000002 password")
 	// Who was asked at the node that it came from stays in doubt; who passed has passed.
 	if o, _ := b.rooms[alpha].Occupant("00000001"); !o.Admitted.Covers(b.rooms[alpha].store.context) {
 		t.Errorf("admitted under %v", o.Admitted)
@@ -103,37 +103,37 @@ func TestMovesThroughALock(t *testing.T) {
 }
 
 // TestMovesAheadOfALock: who passed a lock keeps that at a node that has not heard of it yet.
-func TestMovesAheadOfALock(t *testing.T) {
-	b := newBench(t, alpha, bravo)
-	b.cut = true
+func TestMoveToNodeThatMissedTheLock(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
+	b.partitioned = true
 	b.write(alpha, keyPassword, "secret")
 	b.join(alpha, "00000001")
-	o := b.rooms[alpha].own.occupants["00000001"].Occupant
+	o := b.rooms[alpha].local.occupants["00000001"].Occupant
 	o.Epoch++
-	b.do(bravo, b.rooms[bravo].Put(b.now, o))
+	b.apply(bravo, b.rooms[bravo].Put(b.now, o))
 	b.join(bravo, "00000002")
-	b.cut = false
+	b.partitioned = false
 	b.settle()
-	b.want(bravo, asked(b.take()[bravo]), "readmit 00000002 password")
+	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000002 password")
 }
 
 // TestAdmittedAgain: the caller found that the occupant may stay.
-func TestAdmittedAgain(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestReadmissionSurvivesMove(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "secret")
 	b.join(bravo, "00000001")
 	b.settle()
-	o := b.rooms[bravo].own.occupants["00000001"].Occupant
+	o := b.rooms[bravo].local.occupants["00000001"].Occupant
 	o.Admitted = b.rooms[bravo].Snapshot().Context
-	b.do(bravo, b.rooms[bravo].Put(b.now, o))
+	b.apply(bravo, b.rooms[bravo].Put(b.now, o))
 	b.take()
 	o.Epoch++
 	b.settle()
-	b.do(alpha, b.rooms[alpha].Put(b.now, o))
-	b.want(alpha, asked(b.take()[alpha]))
+	b.apply(alpha, b.rooms[alpha].Put(b.now, o))
+	b.want(alpha, readmitEffects(b.take()[alpha]))
 }
 
-func asked(effects []Effect) []Effect {
+func readmitEffects(effects []Effect) []Effect {
 	var out []Effect
 	for _, e := range effects {
 		if _, ok := e.(Readmit); ok {

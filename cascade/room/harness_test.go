@@ -17,60 +17,60 @@ const (
 	delta = identity.Name("deltaaaaaa")
 )
 
-// bench is a few replicas, and messages that a test hands over itself.
-type bench struct {
+// harness is a few replicas, and messages that a test hands over itself.
+type harness struct {
 	*testing.T
-	now   time.Time
-	rooms map[identity.Name]*Replica
-	mail  map[identity.Name][]letter // by receiver
-	// cut drops what is sent.
-	cut     bool
-	digests []Digest                   // that were sent
-	effects map[identity.Name][]Effect // but for Send
+	now     time.Time
+	rooms   map[identity.Name]*Replica
+	inboxes map[identity.Name][]envelope // by receiver
+	// partitioned drops what is sent.
+	partitioned bool
+	digests     []Digest                   // that were sent
+	effects     map[identity.Name][]Effect // but for Send
 }
 
-type letter struct {
+type envelope struct {
 	from    identity.Name
 	message Message
 }
 
-func newBench(t *testing.T, names ...identity.Name) *bench {
-	b := &bench{T: t, now: epoch, rooms: map[identity.Name]*Replica{}, mail: map[identity.Name][]letter{}, effects: map[identity.Name][]Effect{}}
+func newHarness(t *testing.T, names ...identity.Name) *harness {
+	b := &harness{T: t, now: epoch, rooms: map[identity.Name]*Replica{}, inboxes: map[identity.Name][]envelope{}, effects: map[identity.Name][]Effect{}}
 	for _, name := range names {
 		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
 	}
 	for _, name := range names {
-		b.do(name, b.rooms[name].SetReachable(b.now, names))
-		b.do(name, b.rooms[name].SetPeers(b.now, names))
+		b.apply(name, b.rooms[name].SetReachable(b.now, names))
+		b.apply(name, b.rooms[name].SetPeers(b.now, names))
 	}
-	b.do(names[0], b.rooms[names[0]].Found(b.now, "meeting"))
+	b.apply(names[0], b.rooms[names[0]].Found(b.now, "meeting"))
 	b.settle()
 	b.take()
 	return b
 }
 
-func (b *bench) do(name identity.Name, effects []Effect) {
+func (b *harness) apply(name identity.Name, effects []Effect) {
 	for _, e := range effects {
 		if s, ok := e.(Send); !ok {
 			b.effects[name] = append(b.effects[name], e)
-		} else if !b.cut {
+		} else if !b.partitioned {
 			if d, ok := s.Message.(Digest); ok {
 				b.digests = append(b.digests, d)
 			}
-			b.mail[s.To] = append(b.mail[s.To], letter{name, copied(s.Message)})
+			b.inboxes[s.To] = append(b.inboxes[s.To], envelope{name, cloneMessage(s.Message)})
 		}
 	}
 }
 
 // settle delivers all mail, and what follows from it, for three seconds.
-func (b *bench) settle() {
+func (b *harness) settle() {
 	b.Helper()
 	for range 30 {
 		for _, name := range []identity.Name{alpha, bravo, delta} {
 			r := b.rooms[name]
-			for len(b.mail[name]) > 0 {
-				l := b.mail[name][0]
-				b.mail[name] = b.mail[name][1:]
+			for len(b.inboxes[name]) > 0 {
+				l := b.inboxes[name][0]
+				b.inboxes[name] = b.inboxes[name][1:]
 				if r == nil {
 					continue
 				}
@@ -78,18 +78,18 @@ func (b *bench) settle() {
 				if err != nil {
 					b.Errorf("%s refuses %+v: %v", name, l.message, err)
 				}
-				b.do(name, effects)
+				b.apply(name, effects)
 			}
 			if r != nil {
-				b.do(name, r.Tick(b.now))
+				b.apply(name, r.Tick(b.now))
 			}
 		}
 		b.now = b.now.Add(100 * time.Millisecond)
 	}
 }
 
-// pass settles for at least as long.
-func (b *bench) pass(d time.Duration) {
+// runFor settles for at least as long.
+func (b *harness) runFor(d time.Duration) {
 	b.Helper()
 	for end := b.now.Add(d); b.now.Before(end); {
 		b.settle()
@@ -97,36 +97,36 @@ func (b *bench) pass(d time.Duration) {
 }
 
 // sleep lets time pass without any mail.
-func (b *bench) sleep(d time.Duration) {
+func (b *harness) sleep(d time.Duration) {
 	for end := b.now.Add(d); b.now.Before(end); b.now = b.now.Add(100 * time.Millisecond) {
 		for name, r := range b.rooms {
-			b.do(name, r.Tick(b.now))
+			b.apply(name, r.Tick(b.now))
 		}
 	}
-	clear(b.mail)
+	clear(b.inboxes)
 }
 
 // take returns the effects since the last call.
-func (b *bench) take() map[identity.Name][]Effect {
+func (b *harness) take() map[identity.Name][]Effect {
 	e := b.effects
 	b.effects = map[identity.Name][]Effect{}
 	return e
 }
 
 // want compares what a node was told, in short.
-func (b *bench) want(name identity.Name, effects []Effect, want ...string) {
+func (b *harness) want(name identity.Name, effects []Effect, want ...string) {
 	b.Helper()
 	var got []string
 	for _, e := range effects {
-		got = append(got, short(e))
+		got = append(got, describe(e))
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		b.Errorf("%s is told otherwise (-want +got):\n%s", name, d)
 	}
 }
 
-// people leaves out what is about the header.
-func people(effects []Effect) []Effect {
+// occupantEffects leaves out what is about the header.
+func occupantEffects(effects []Effect) []Effect {
 	return slices.DeleteFunc(effects, func(e Effect) bool {
 		switch e.(type) {
 		case StateChanged, SequencerChanged:
@@ -136,7 +136,7 @@ func people(effects []Effect) []Effect {
 	})
 }
 
-func short(e Effect) string {
+func describe(e Effect) string {
 	switch e := e.(type) {
 	case Appeared:
 		return fmt.Sprintf("appeared %s %s", e.Node, e.Endpoint)
@@ -160,31 +160,31 @@ func short(e Effect) string {
 	return fmt.Sprintf("%T", e)
 }
 
-func (b *bench) join(name identity.Name, id EndpointID) {
-	b.do(name, b.rooms[name].Put(b.now, Occupant{Endpoint: id, JID: "user@" + string(id)}))
+func (b *harness) join(name identity.Name, id EndpointID) {
+	b.apply(name, b.rooms[name].Put(b.now, Occupant{Endpoint: id, JID: "user@" + string(id)}))
 }
 
-func (b *bench) write(name identity.Name, key, value string) {
+func (b *harness) write(name identity.Name, key, value string) {
 	b.Helper()
 	effects, err := b.rooms[name].Write(b.now, []Write{{key, value}})
 	if err != nil {
 		b.Fatalf("%s may not write: %v", name, err)
 	}
-	b.do(name, effects)
+	b.apply(name, effects)
 }
 
-// part says that alpha and bravo can not reach each other.
-func (b *bench) part() {
-	b.cut = true
-	b.do(alpha, b.rooms[alpha].SetReachable(b.now, nil))
-	b.do(bravo, b.rooms[bravo].SetReachable(b.now, nil))
+// partition says that alpha and bravo can not reach each other.
+func (b *harness) partition() {
+	b.partitioned = true
+	b.apply(alpha, b.rooms[alpha].SetReachable(b.now, nil))
+	b.apply(bravo, b.rooms[bravo].SetReachable(b.now, nil))
 }
 
-func (b *bench) heal() {
-	b.cut = false
+func (b *harness) heal() {
+	b.partitioned = false
 	for _, pair := range [][2]identity.Name{{alpha, bravo}, {bravo, alpha}} {
-		b.do(pair[0], b.rooms[pair[0]].SetReachable(b.now, []identity.Name{pair[1]}))
-		b.do(pair[0], b.rooms[pair[0]].LinkUp(b.now, pair[1]))
+		b.apply(pair[0], b.rooms[pair[0]].SetReachable(b.now, []identity.Name{pair[1]}))
+		b.apply(pair[0], b.rooms[pair[0]].LinkUp(b.now, pair[1]))
 	}
 	b.settle()
 }

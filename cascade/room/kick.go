@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// kickMemory is how long a kick is kept in the header.
-const kickMemory = 10 * time.Minute
+// kickTTL is how long a kick is kept in the header.
+const kickTTL = 10 * time.Minute
 
 // Kick is what the field [FieldKick] of an endpoint says: its occupancies that joined up to a time are over.
 type Kick struct {
@@ -40,8 +40,8 @@ func ParseKick(value string) (Kick, error) {
 	return Kick{Time(stamp), EndpointID(actor), reason}, nil
 }
 
-// kicked returns the kick that ended the occupancy o.
-func (r *Replica) kicked(o Occupant) (Removal, bool) {
+// kickOf returns the kick that ended the occupancy o.
+func (r *Replica) kickOf(o Occupant) (Removal, bool) {
 	for _, k := range r.store.registers[FieldKick.Key+string(o.Endpoint)] {
 		if kick, err := ParseKick(k.Value); err == nil && o.Joined <= kick.At {
 			return Removal{o.Endpoint, Kicked, kick.Actor, kick.Reason}, true
@@ -50,8 +50,8 @@ func (r *Replica) kicked(o Occupant) (Removal, bool) {
 	return Removal{}, false
 }
 
-// carryOutKicks looks again at who is meant by the kicks among fields that changed.
-func (r *Replica) carryOutKicks(keys []string) {
+// applyKicks looks again at who is meant by the kicks among fields that changed.
+func (r *Replica) applyKicks(keys []string) {
 	for _, key := range keys {
 		id, ok := FieldKick.Subject(key)
 		if !ok {
@@ -59,23 +59,23 @@ func (r *Replica) carryOutKicks(keys []string) {
 		}
 		for _, g := range r.store.registers[key] {
 			if kick, err := ParseKick(g.Value); err == nil {
-				r.learn(kick.At)
-				if r.forgive.IsZero() {
-					r.forgive = kick.At.Clock().Add(kickMemory)
+				r.observeTime(kick.At)
+				if r.nextKickExpiry.IsZero() {
+					r.nextKickExpiry = kick.At.Clock().Add(kickTTL)
 				}
 			}
 		}
-		if r.seats[EndpointID(id)] != nil {
+		if r.view[EndpointID(id)] != nil {
 			r.resolve(EndpointID(id), Removal{})
 		}
 	}
 }
 
-// forgiveKicks writes away kicks that everybody has carried out long ago, if this node writes the header, and notes when
+// expireKicks writes away kicks that everybody has carried out long ago, if this node writes the header, and notes when
 // the next one is due.
-func (r *Replica) forgiveKicks(now time.Time) {
-	r.forgive = time.Time{}
-	if !r.leads() {
+func (r *Replica) expireKicks(now time.Time) {
+	r.nextKickExpiry = time.Time{}
+	if !r.isSequencer() {
 		return
 	}
 	var old []Write
@@ -89,15 +89,15 @@ func (r *Replica) forgiveKicks(now time.Time) {
 				last = max(last, kick.At)
 			}
 		}
-		if due := last.Clock().Add(kickMemory); !due.After(now) {
+		if due := last.Clock().Add(kickTTL); !due.After(now) {
 			old = append(old, Write{Key: key})
-		} else if r.forgive.IsZero() || due.Before(r.forgive) {
-			r.forgive = due
+		} else if r.nextKickExpiry.IsZero() || due.Before(r.nextKickExpiry) {
+			r.nextKickExpiry = due
 		}
 	}
 	if old = sortedWrites(old); len(old) > 0 {
 		if len(old) > maxWrites {
-			old, r.forgive = old[:maxWrites], now
+			old, r.nextKickExpiry = old[:maxWrites], now
 		}
 		r.write(old)
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 func TestKick(t *testing.T) {
-	b := newBench(t, alpha, bravo, delta)
+	b := newHarness(t, alpha, bravo, delta)
 	b.join(bravo, "00000001")
 	b.settle()
 	b.take()
@@ -30,17 +30,17 @@ func TestKick(t *testing.T) {
 		t.Errorf("stamps %v after a kick at %v", at, kick.At)
 	}
 	evict, _ := told[2].(Evict)
-	b.do(bravo, b.rooms[bravo].Remove(b.now, evict.Removal))
+	b.apply(bravo, b.rooms[bravo].Remove(b.now, evict.Removal))
 	b.settle()
 	for _, e := range b.take() {
-		b.want(delta, people(e))
+		b.want(delta, occupantEffects(e))
 	}
 
 	// It comes back, which is another occupancy.
 	b.join(bravo, "00000001")
 	b.settle()
 	b.want(delta, b.take()[delta], "appeared bravoaaaaa 00000001")
-	b.now = b.now.Add(kickMemory)
+	b.now = b.now.Add(kickTTL)
 	for range 3 {
 		b.settle()
 	}
@@ -52,18 +52,18 @@ func TestKick(t *testing.T) {
 }
 
 // TestKickOfSomebodyOutOfReach: it is hidden as soon as it shows up again.
-func TestKickOfSomebodyOutOfReach(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestKickOfUnreachableOccupant(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.join(bravo, "00000001")
 	b.settle()
-	b.part()
+	b.partition()
 	b.write(alpha, FieldKick.Key+"00000001", Kick{At: b.rooms[alpha].Stamp(b.now)}.Value())
 	b.sleep(time.Minute)
 	b.take()
 	b.heal()
 	told := b.take()
-	b.want(alpha, people(told[alpha]))
-	b.want(bravo, people(told[bravo]), "vanished bravoaaaaa 00000001 2", "evict 00000001 2")
+	b.want(alpha, occupantEffects(told[alpha]))
+	b.want(bravo, occupantEffects(told[bravo]), "vanished bravoaaaaa 00000001 2", "evict 00000001 2")
 }
 
 func FuzzParseKick(f *testing.F) {

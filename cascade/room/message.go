@@ -11,8 +11,10 @@ type Digest struct {
 	Sum     uint64       // of the header's context, whether it is left out or not; 0 from nodes that know no sums
 }
 
-// short reports whether the header's context is left out.
-func (d Digest) short() bool { return len(d.Context) == 0 && d.Sum != 0 && d.Sum != Context(nil).sum() }
+// omitsContext reports whether the header's context is left out.
+func (d Digest) omitsContext() bool {
+	return len(d.Context) == 0 && d.Sum != 0 && d.Sum != Context(nil).sum()
+}
 
 // Op is one step of a shard: exactly one field is set.
 type Op struct {

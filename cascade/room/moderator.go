@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// moderatorHold is how long another has to be first before a present moderator hands over.
-const moderatorHold = 2 * time.Second
+// moderatorDebounce is how long another has to be first before a present moderator hands over.
+const moderatorDebounce = 2 * time.Second
 
 // Candidate is an occupant who may be the moderator that a room has by itself.
 type Candidate struct {
@@ -19,8 +19,8 @@ type Candidate struct {
 // Moderator chooses the moderator of a room that has no explicit one. Nodes that see the same occupants choose the same
 // one. The zero value is ready.
 type Moderator struct {
-	shown, first EndpointID
-	since        time.Time // when first became another than shown
+	current, challenger EndpointID
+	since               time.Time // when first became another than shown
 }
 
 // Choose returns the moderator, "" when the room has an owner or nobody. Of the candidates the appointed ones come first,
@@ -36,7 +36,7 @@ func (m *Moderator) Choose(now time.Time, candidates []Candidate) EndpointID {
 		if first == nil || c.before(*first) {
 			first = c
 		}
-		if c.Endpoint == m.shown {
+		if c.Endpoint == m.current {
 			present = c
 		}
 	}
@@ -44,21 +44,21 @@ func (m *Moderator) Choose(now time.Time, candidates []Candidate) EndpointID {
 	case first == nil:
 		*m = Moderator{}
 	case present == nil || first == present:
-		*m = Moderator{shown: first.Endpoint}
-	case first.Endpoint != m.first:
-		m.first, m.since = first.Endpoint, now
-	case now.Sub(m.since) >= moderatorHold:
-		*m = Moderator{shown: first.Endpoint}
+		*m = Moderator{current: first.Endpoint}
+	case first.Endpoint != m.challenger:
+		m.challenger, m.since = first.Endpoint, now
+	case now.Sub(m.since) >= moderatorDebounce:
+		*m = Moderator{current: first.Endpoint}
 	}
-	return m.shown
+	return m.current
 }
 
 // Next returns when Choose will choose another of the same candidates, the zero time when never.
 func (m *Moderator) Next() time.Time {
-	if m.first == "" {
+	if m.challenger == "" {
 		return time.Time{}
 	}
-	return m.since.Add(moderatorHold)
+	return m.since.Add(moderatorDebounce)
 }
 
 func (c Candidate) before(o Candidate) bool {

@@ -11,53 +11,53 @@ import (
 )
 
 const (
-	grace       = time.Minute             // how long occupants of a node that cannot be reached stay: their clients may come back for as long
-	absence     = 90 * time.Second        // how long a node counts that is neither listed nor heard from: longer than its occupants stay
-	stall       = 1500 * time.Millisecond // how long the sequencer may be out of reach before another takes its place
-	digestEvery = 2 * time.Second         // to each node that can be reached
-	silence     = 6 * time.Second         // how long a node that can be reached may say nothing: three digests
-	answerEvery = 200 * time.Millisecond  // to one node
-	onItsWay    = time.Second             // how long nothing is told again
+	gracePeriod      = time.Minute             // how long occupants of a node that cannot be reached stay: their clients may come back for as long
+	peerExpiry       = 90 * time.Second        // how long a node counts that is neither listed nor heard from: longer than its occupants stay
+	sequencerTimeout = 1500 * time.Millisecond // how long the sequencer may be out of reach before another takes its place
+	digestInterval   = 2 * time.Second         // to each node that can be reached
+	silenceTimeout   = 6 * time.Second         // how long a node that can be reached may say nothing: three digests
+	minReplyInterval = 200 * time.Millisecond  // to one node
+	resendDelay      = time.Second             // how long nothing is told again
 )
 
 // peer is another node that holds the room, and the copy of its part.
 type peer struct {
-	name    identity.Name
-	holder  bool      // listed by the directory
-	contact time.Time // when it was last listed or heard from
-	lost    time.Time // since when it can not be reached; zero while it can
-	outage  time.Time // when it was lost last, until it turns out whether it has restarted
-	heard   time.Time // when a message came last, or when it could be reached again
-	met     bool      // a message came
-	silent  bool      // it can be reached and says nothing: it may have started again without the room
-	away    bool      // it is lost for longer than a stall takes
-	shard   shard
-	end     ShardVersion // it left the room with this version
-	ended   bool
+	name             identity.Name
+	listed           bool      // listed by the directory
+	lastContact      time.Time // when it was last listed or heard from
+	unreachableSince time.Time // since when it can not be reached; zero while it can
+	outageStart      time.Time // when it was lost last, until it turns out whether it has restarted
+	lastReceived     time.Time // when a message came last, or when it could be reached again
+	everReceived     bool      // a message came
+	silent           bool      // it can be reached and says nothing: it may have started again without the room
+	timedOut         bool      // it is lost for longer than a stall takes
+	shard            shard
+	endVersion       ShardVersion // it left the room with this version
+	ended            bool
 
 	snapshot snapshotParts
 	state    stateParts
 
 	// What it said that it has, and what it was told last of what it lacks, which may be on its way.
-	has, toldShard                   ShardVersion
-	context, sentContext             Context
-	sum                              uint64 // of the context that it has; 0: it is to be told the whole own one
-	toldAt                           time.Time
-	owesShard, owesState, owesDigest bool // to be told at the next answer
-	answered                         time.Time
+	acked, sentVersion                  ShardVersion
+	context, sentContext                Context
+	sum                                 uint64 // of the context that it has; 0: it is to be told the whole own one
+	sentAt                              time.Time
+	needsShard, needsState, needsDigest bool // to be told at the next answer
+	repliedAt                           time.Time
 }
 
-func (p *peer) owes() bool { return p.owesShard || p.owesState || p.owesDigest }
+func (p *peer) needsReply() bool { return p.needsShard || p.needsState || p.needsDigest }
 
-// forgetAt returns when the copy of the peer's part is to be forgotten if nothing happens, the zero time when it is not to be.
-func (p *peer) forgetAt() time.Time {
+// shardExpiry returns when the copy of the peer's part is to be forgotten if nothing happens, the zero time when it is not to be.
+func (p *peer) shardExpiry() time.Time {
 	switch {
 	case p.shard.version == (ShardVersion{}):
 		return time.Time{}
-	case p.lost.IsZero():
-		return p.heard.Add(silence + grace)
+	case p.unreachableSince.IsZero():
+		return p.lastReceived.Add(silenceTimeout + gracePeriod)
 	}
-	return p.lost.Add(grace)
+	return p.unreachableSince.Add(gracePeriod)
 }
 
 // SetPeers says which nodes hold the room, as far as the directory knows. A node that is no longer listed counts until it
@@ -74,32 +74,32 @@ func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 	}
 	for _, name := range r.order {
 		p := r.peers[name]
-		if p.holder && !listed[name] {
-			p.contact = now
+		if p.listed && !listed[name] {
+			p.lastContact = now
 		}
-		p.holder = listed[name]
+		p.listed = listed[name]
 	}
 	for _, name := range slices.Sorted(maps.Keys(listed)) {
 		if r.peers[name] == nil {
 			r.addPeer(now, name)
 		}
 		p := r.peers[name]
-		p.holder, p.contact = true, now
+		p.listed, p.lastContact = true, now
 	}
 	return r.flush(now)
 }
 
 // addPeer meets a node for the first time.
 func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
-	p := &peer{name: name, contact: now, heard: now, shard: newShard(ShardVersion{})}
-	if !r.reach[name] {
-		p.lost = now
+	p := &peer{name: name, lastContact: now, lastReceived: now, shard: newShard(ShardVersion{})}
+	if !r.reachable[name] {
+		p.unreachableSince = now
 	}
 	r.peers[name] = p
 	at, _ := slices.BinarySearch(r.order, name)
 	r.order = slices.Insert(r.order, at, name)
 	if r.digestAt.IsZero() {
-		r.digestAt = now.Add(digestEvery)
+		r.digestAt = now.Add(digestInterval)
 	}
 	r.sendDigest(p)
 	return p
@@ -117,18 +117,18 @@ func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 	if r.left {
 		return nil
 	}
-	r.reach = make(map[identity.Name]bool, len(names))
+	r.reachable = make(map[identity.Name]bool, len(names))
 	for _, name := range names {
-		r.reach[name] = true
+		r.reachable[name] = true
 	}
 	for _, name := range r.order {
 		p := r.peers[name]
 		switch {
-		case r.reach[name] && !p.lost.IsZero():
-			p.lost, p.heard, p.silent, p.away = time.Time{}, now, false, false
-		case r.reach[name]:
-		case p.lost.IsZero():
-			p.lost, p.outage = now, now
+		case r.reachable[name] && !p.unreachableSince.IsZero():
+			p.unreachableSince, p.lastReceived, p.silent, p.timedOut = time.Time{}, now, false, false
+		case r.reachable[name]:
+		case p.unreachableSince.IsZero():
+			p.unreachableSince, p.outageStart = now, now
 		}
 	}
 	return r.flush(now)
@@ -140,15 +140,15 @@ func (r *Replica) LinkUp(now time.Time, name identity.Name) []Effect {
 	if r.left || p == nil {
 		return nil
 	}
-	p.toldAt, p.sum = time.Time{}, 0 // it may have been started again, in another version
+	p.sentAt, p.sum = time.Time{}, 0 // it may have been started again, in another version
 	if !p.ended {
 		r.sendDigest(p)
 	}
 	return r.flush(now)
 }
 
-// forget drops the copy of a peer's part. Who was in it vanishes, unless another node has it.
-func (r *Replica) forget(p *peer) {
+// dropShard drops the copy of a peer's part. Who was in it vanishes, unless another node has it.
+func (r *Replica) dropShard(p *peer) {
 	touched := p.shard.sorted()
 	for _, m := range p.shard.moving {
 		touched = append(touched, m.Occupant)
@@ -160,19 +160,19 @@ func (r *Replica) forget(p *peer) {
 // advance notes how far the copy of a peer's part has come.
 func (r *Replica) advance(p *peer, v ShardVersion) {
 	p.shard.version = v
-	was, ok := r.knew[p.name]
-	if was.Incarnation == v.Incarnation && was.Seq > v.Seq {
+	previous, ok := r.knownVersions[p.name]
+	if previous.Incarnation == v.Incarnation && previous.Seq > v.Seq {
 		return // a copy that was forgotten had come further
 	}
-	if !ok && len(r.knew) >= maxPeers {
-		for _, name := range r.knew.names() {
+	if !ok && len(r.knownVersions) >= maxPeers {
+		for _, name := range r.knownVersions.names() {
 			if r.peers[name] == nil {
-				delete(r.knew, name)
+				delete(r.knownVersions, name)
 				break
 			}
 		}
 	}
-	r.knew[p.name] = v
+	r.knownVersions[p.name] = v
 }
 
 // newer reports whether a version is after another.
@@ -189,88 +189,88 @@ func (r *Replica) broadcast(m Message) {
 }
 
 func (r *Replica) sendDigest(p *peer) {
-	p.owesDigest = false
+	p.needsDigest = false
 	yours := p.shard.version
 	if p.ended {
-		yours = p.end // whoever came back with a lower clock has to go beyond it
+		yours = p.endVersion // whoever came back with a lower clock has to go beyond it
 	}
-	d := Digest{Mine: r.own.version, Yours: yours, Sum: r.store.context.sum()}
+	d := Digest{Mine: r.local.version, Yours: yours, Sum: r.store.context.sum()}
 	if d.Sum != p.sum {
 		d.Context = r.store.context
 	}
 	r.emit(Send{p.name, d})
 }
 
-// answer tells a peer what it lacks, at most once in a while.
-func (r *Replica) answer(now time.Time, p *peer) {
-	if !p.owes() || now.Sub(p.answered) < answerEvery {
+// reply tells a peer what it lacks, at most once in a while.
+func (r *Replica) reply(now time.Time, p *peer) {
+	if !p.needsReply() || now.Sub(p.repliedAt) < minReplyInterval {
 		return
 	}
-	p.answered = now
-	if p.owesShard {
+	p.repliedAt = now
+	if p.needsShard {
 		r.sendShard(p)
-		p.toldShard, p.toldAt = r.own.version, now
+		p.sentVersion, p.sentAt = r.local.version, now
 	}
-	if p.owesState {
+	if p.needsState {
 		r.sendState(p)
-		p.sentContext, p.toldAt = r.store.context, now
+		p.sentContext, p.sentAt = r.store.context, now
 	}
-	if p.owesDigest {
+	if p.needsDigest {
 		r.sendDigest(p)
 	}
 }
 
 // sendShard tells a peer the steps that it lacks, or else the whole own part.
 func (r *Replica) sendShard(p *peer) {
-	p.owesShard = false
-	if p.has.Incarnation == r.own.version.Incarnation {
-		if ops, ok := r.log.since(p.has.Seq); ok {
-			seq := p.has.Seq + 1
-			for _, some := range chunks(ops, Op.size) {
-				r.emit(Send{p.name, Ops{r.own.version.Incarnation, seq, some}})
-				seq += uint64(len(some))
+	p.needsShard = false
+	if p.acked.Incarnation == r.local.version.Incarnation {
+		if ops, ok := r.log.since(p.acked.Seq); ok {
+			seq := p.acked.Seq + 1
+			for _, chunk := range chunks(ops, Op.size) {
+				r.emit(Send{p.name, Ops{r.local.version.Incarnation, seq, chunk}})
+				seq += uint64(len(chunk))
 			}
 			return
 		}
 	}
-	parts := chunks(r.own.sorted(), Occupant.size)
+	parts := chunks(r.local.sorted(), Occupant.size)
 	if len(parts) == 0 {
 		parts = append(parts, nil)
 	}
-	for i, some := range parts {
-		r.emit(Send{p.name, Snapshot{r.own.version, uint16(i), uint16(len(parts)), some}})
+	for i, chunk := range parts {
+		r.emit(Send{p.name, Snapshot{r.local.version, uint16(i), uint16(len(parts)), chunk}})
 	}
 }
 
 func (r *Replica) sendState(p *peer) {
-	p.owesState = false
+	p.needsState = false
 	whole := r.store.state()
 	parts := chunks(whole.Registers, Register.size)
 	if len(parts) == 0 {
 		parts = append(parts, nil)
 	}
-	for i, some := range parts {
-		r.emit(Send{p.name, State{whole.Context, uint16(i), uint16(len(parts)), some}})
+	for i, chunk := range parts {
+		r.emit(Send{p.name, State{whole.Context, uint16(i), uint16(len(parts)), chunk}})
 	}
 }
 
 // chunks divides items so that each part keeps to the size of a message.
 func chunks[T any](items []T, size func(T) int) [][]T {
 	var parts [][]T
-	room := 0
+	remaining := 0
 	for _, item := range items {
 		n := size(item)
-		if len(parts) == 0 || n > room || len(parts[len(parts)-1]) == maxItems {
-			parts, room = append(parts, nil), maxPart
+		if len(parts) == 0 || n > remaining || len(parts[len(parts)-1]) == maxPartItems {
+			parts, remaining = append(parts, nil), maxPartBytes
 		}
 		parts[len(parts)-1] = append(parts[len(parts)-1], item)
-		room -= n
+		remaining -= n
 	}
 	return parts
 }
 
-// from returns the peer that a message came from. A node that is not listed yet counts from when it speaks of the room.
-func (r *Replica) from(now time.Time, name identity.Name) (*peer, error) {
+// senderPeer returns the peer that a message came from. A node that is not listed yet counts from when it speaks of the room.
+func (r *Replica) senderPeer(now time.Time, name identity.Name) (*peer, error) {
 	if name == r.config.Self || name == "" {
 		return nil, errors.New("this node has the same name")
 	}
@@ -281,9 +281,9 @@ func (r *Replica) from(now time.Time, name identity.Name) (*peer, error) {
 		}
 		p = r.addPeer(now, name)
 	}
-	p.contact, p.heard, p.met, p.silent = now, now, true, false
-	if !p.lost.IsZero() {
-		p.lost, p.away = now, false
+	p.lastContact, p.lastReceived, p.everReceived, p.silent = now, now, true, false
+	if !p.unreachableSince.IsZero() {
+		p.unreachableSince, p.timedOut = now, false
 	}
 	return p, nil
 }

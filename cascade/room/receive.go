@@ -36,90 +36,90 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 	if _, ok := m.(End); ok && r.peers[from] == nil {
 		return nil, nil
 	}
-	p, err := r.from(now, from)
+	p, err := r.senderPeer(now, from)
 	if err != nil {
 		return nil, fmt.Errorf("message from %s: %w", from, err)
 	}
 	switch m := m.(type) {
 	case Digest:
-		r.digest(now, p, m)
+		r.handleDigest(now, p, m)
 	case Ops:
-		r.ops(now, p, m)
+		r.handleOps(now, p, m)
 	case Snapshot:
-		err = r.part(now, p, m)
+		err = r.handleSnapshot(now, p, m)
 	case Commit:
-		err = r.commit(p, m)
+		err = r.handleCommit(p, m)
 	case State:
-		err = r.state(p, m)
+		err = r.handleState(p, m)
 	case End:
-		r.end(now, p, m)
+		r.handleEnd(now, p, m)
 	}
 	if err != nil {
 		return r.flush(now), fmt.Errorf("message from %s: %w", from, err)
 	}
-	r.answer(now, p)
+	r.reply(now, p)
 	return r.flush(now), nil
 }
 
-// stale reports whether what a peer says is from before it left the room. If not, it is back, and knows nothing of what it was told before.
-func (r *Replica) stale(p *peer, v ShardVersion) bool {
-	if p.ended && !newer(v, p.end) {
+// rejectStale reports whether what a peer says is from before it left the room. If not, it is back, and knows nothing of what it was told before.
+func (r *Replica) rejectStale(p *peer, v ShardVersion) bool {
+	if p.ended && !newer(v, p.endVersion) {
 		return true
 	}
 	if p.ended {
-		p.ended, p.toldAt, p.answered = false, time.Time{}, time.Time{}
+		p.ended, p.sentAt, p.repliedAt = false, time.Time{}, time.Time{}
 	}
 	return false
 }
 
-func (r *Replica) digest(now time.Time, p *peer, d Digest) {
-	if r.stale(p, d.Mine) {
-		p.owesDigest = true
+func (r *Replica) handleDigest(now time.Time, p *peer, d Digest) {
+	if r.rejectStale(p, d.Mine) {
+		p.needsDigest = true
 		return
 	}
-	if d.Mine.Incarnation == p.shard.version.Incarnation && p.lost.IsZero() {
-		p.outage = time.Time{}
+	if d.Mine.Incarnation == p.shard.version.Incarnation && p.unreachableSince.IsZero() {
+		p.outageStart = time.Time{}
 	}
 	for id := range p.shard.occupants {
 		r.reportStale(p, id)
 	}
-	p.has, p.sum = d.Yours, d.Sum
-	alike := d.Sum == r.store.context.sum()
+	p.acked, p.sum = d.Yours, d.Sum
+	sameContext := d.Sum == r.store.context.sum()
 	switch {
-	case alike:
+	case sameContext:
 		p.context = r.store.context
-	case !d.short():
+	case !d.omitsContext():
 		p.context = d.Context
 	}
 	for t := range d.Context {
-		r.learn(t.Since)
+		r.observeTime(t.Since)
 	}
-	if r.own.version.Before(d.Yours) {
-		r.raise(now, d.Yours)
+	if r.local.version.Before(d.Yours) {
+		r.raiseIncarnation(now, d.Yours)
 	}
-	told := now.Sub(p.toldAt) < onItsWay
-	if told && newer(p.toldShard, p.has) && !newer(p.toldShard, r.own.version) {
-		p.has = p.toldShard
+	inFlight := now.Sub(p.sentAt) < resendDelay
+	if inFlight && newer(p.sentVersion, p.acked) && !newer(p.sentVersion, r.local.version) {
+		p.acked = p.sentVersion
 	}
-	p.owesShard = newer(r.own.version, p.has)
-	p.owesState = !alike && !d.short() && !d.Context.Covers(r.store.context) && (!told || !p.sentContext.Covers(r.store.context))
-	p.owesDigest = p.owesDigest || newer(d.Mine, p.shard.version) || !alike && (d.short() || !r.store.context.Covers(d.Context))
+	p.needsShard = newer(r.local.version, p.acked)
+	p.needsState = !sameContext && !d.omitsContext() && !d.Context.Covers(r.store.context) && (!inFlight || !p.sentContext.Covers(r.store.context))
+	p.needsDigest = p.needsDigest || newer(d.Mine, p.shard.version) || !sameContext && (d.omitsContext() || !r.store.context.Covers(d.Context))
 }
 
-func (r *Replica) ops(now time.Time, p *peer, m Ops) {
+func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {
 	last := ShardVersion{m.Incarnation, m.First + uint64(len(m.Ops)) - 1}
-	if r.stale(p, last) || !newer(last, p.shard.version) {
+	if r.rejectStale(p, last) || !newer(last, p.shard.version) {
 		return
 	}
 	if m.Incarnation != p.shard.version.Incarnation {
 		if m.First != 1 {
-			p.owesDigest = true
+			p.needsDigest = true
 			return
 		}
-		r.begin(now, p, ShardVersion{Incarnation: m.Incarnation})
+		r.resetShard(now, p, ShardVersion{Incarnation: m.Incarnation})
 	}
 	if m.First > p.shard.version.Seq+1 {
-		p.owesDigest = true
+		p.needsDigest = true
 		return
 	}
 	for i, op := range m.Ops {
@@ -127,36 +127,36 @@ func (r *Replica) ops(now time.Time, p *peer, m Ops) {
 		if v.Seq <= p.shard.version.Seq {
 			continue
 		}
-		known := !r.knew[p.name].Before(v)
+		known := !r.knownVersions[p.name].Before(v)
 		r.advance(p, v)
 		switch {
 		case op.Put != nil:
-			r.learn(op.Put.Joined)
+			r.observeTime(op.Put.Joined)
 			p.shard.put(*op.Put, v)
 			r.resolve(op.Put.Endpoint, Removal{})
 		case op.Remove != nil:
-			r.removed(now, &p.shard, *op.Remove)
-		case !known && r.audible(p.shard.occupants[op.Say.From].Occupant):
+			r.applyRemoval(now, &p.shard, *op.Remove)
+		case !known && r.canSpeak(p.shard.occupants[op.Say.From].Occupant):
 			r.emit(Heard{p.name, *op.Say})
 		}
 	}
 }
 
-// begin starts the copy of a peer's part anew: the peer was started again. Whom it had may come back elsewhere.
-func (r *Replica) begin(now time.Time, p *peer, v ShardVersion) {
+// resetShard starts the copy of a peer's part anew: the peer was started again. Whom it had may come back elsewhere.
+func (r *Replica) resetShard(now time.Time, p *peer, v ShardVersion) {
 	since := now
-	if !p.outage.IsZero() {
-		since, p.outage = p.outage, time.Time{}
+	if !p.outageStart.IsZero() {
+		since, p.outageStart = p.outageStart, time.Time{}
 	}
 	for id, c := range p.shard.occupants {
-		p.shard.moving[id] = move{c, since, now.Add(grace)}
+		p.shard.moving[id] = pendingMove{c, since, now.Add(gracePeriod)}
 	}
 	p.shard = shard{version: v, occupants: make(map[EndpointID]record), moving: p.shard.moving}
 	r.advance(p, v)
 }
 
-func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
-	if r.stale(p, m.Version) || !newer(m.Version, p.shard.version) {
+func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
+	if r.rejectStale(p, m.Version) || !newer(m.Version, p.shard.version) {
 		return nil
 	}
 	if m.Part == 0 {
@@ -164,7 +164,7 @@ func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
 	}
 	s := &p.snapshot
 	if m.Version != s.version || m.Parts != s.parts || m.Part != s.next {
-		p.snapshot, p.owesDigest = snapshotParts{}, true
+		p.snapshot, p.needsDigest = snapshotParts{}, true
 		return nil
 	}
 	s.next++
@@ -172,7 +172,7 @@ func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
 	for _, o := range m.Occupants {
 		s.bytes += o.size()
 	}
-	if len(s.occupants) > maxOccupants || s.bytes > maxShard {
+	if len(s.occupants) > maxOccupants || s.bytes > maxShardBytes {
 		p.snapshot = snapshotParts{}
 		return fmt.Errorf("snapshot: more than %d occupants at one node", maxOccupants)
 	}
@@ -182,19 +182,19 @@ func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
 	occupants := s.occupants
 	p.snapshot = snapshotParts{}
 	var touched []Occupant
-	was := p.shard.occupants
+	previous := p.shard.occupants
 	if m.Version.Incarnation != p.shard.version.Incarnation {
-		r.begin(now, p, m.Version)
+		r.resetShard(now, p, m.Version)
 	} else {
 		touched = p.shard.sorted()
 		p.shard = shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
 		r.advance(p, m.Version)
 	}
 	for _, o := range occupants {
-		r.learn(o.Joined)
+		r.observeTime(o.Joined)
 		p.shard.put(o, m.Version)
-		if c := p.shard.occupants[o.Endpoint]; was[o.Endpoint].Joined == o.Joined && was[o.Endpoint].Epoch == o.Epoch {
-			c.since = append(c.since, was[o.Endpoint].since...)
+		if c := p.shard.occupants[o.Endpoint]; previous[o.Endpoint].Joined == o.Joined && previous[o.Endpoint].Epoch == o.Epoch {
+			c.since = append(c.since, previous[o.Endpoint].since...)
 			c.since = c.since[:min(len(c.since), 8)]
 			p.shard.occupants[o.Endpoint] = c
 		}
@@ -204,31 +204,31 @@ func (r *Replica) part(now time.Time, p *peer, m Snapshot) error {
 	return nil
 }
 
-// end drops the part of a peer that left the room. Without a version the peer says that it does not know the room, after a
+// handleEnd drops the part of a peer that left the room. Without a version the peer says that it does not know the room, after a
 // new start: whom it had may come back elsewhere.
-func (r *Replica) end(now time.Time, p *peer, m End) {
+func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
 	if m.Version != (ShardVersion{}) && newer(p.shard.version, m.Version) {
 		return
 	}
-	if p.end = m.Version; newer(p.shard.version, p.end) {
-		p.end = p.shard.version
-		r.begin(now, p, ShardVersion{})
+	if p.endVersion = m.Version; newer(p.shard.version, p.endVersion) {
+		p.endVersion = p.shard.version
+		r.resetShard(now, p, ShardVersion{})
 	}
 	left := p.shard.sorted()
 	p.ended, p.shard = true, shard{occupants: make(map[EndpointID]record), moving: p.shard.moving}
 	p.snapshot, p.state = snapshotParts{}, stateParts{}
-	p.owesShard, p.owesState, p.owesDigest, p.sum = false, false, false, 0
-	delete(r.knew, p.name)
+	p.needsShard, p.needsState, p.needsDigest, p.sum = false, false, false, 0
+	delete(r.knownVersions, p.name)
 	r.resolveAll(left, Removal{})
 }
 
-func (r *Replica) state(p *peer, m State) error {
+func (r *Replica) handleState(p *peer, m State) error {
 	if m.Part == 0 {
 		p.state = stateParts{context: m.Context, parts: m.Parts}
 	}
 	s := &p.state
 	if m.Parts != s.parts || m.Part != s.next || !maps.Equal(m.Context, s.context) {
-		p.state, p.owesDigest = stateParts{}, true
+		p.state, p.needsDigest = stateParts{}, true
 		return nil
 	}
 	s.next++

@@ -24,38 +24,38 @@ type Replica struct {
 	config Config
 	left   bool
 
-	own      shard
-	log      log
-	stays    map[EndpointID]*stay
-	peers    map[identity.Name]*peer
-	order    []identity.Name // of peers, sorted
-	reach    map[identity.Name]bool
-	knew     Vector // the last versions of others' parts, also of those forgotten since
-	seats    map[EndpointID]*seat
-	digestAt time.Time
-	raisedAt time.Time
+	local         shard
+	log           opLog
+	admissions    map[EndpointID]*admission
+	peers         map[identity.Name]*peer
+	order         []identity.Name // of peers, sorted
+	reachable     map[identity.Name]bool
+	knownVersions Vector // the last versions of others' parts, also of those forgotten since
+	view          map[EndpointID]*viewEntry
+	digestAt      time.Time
+	raisedAt      time.Time
 
 	tombstones map[EndpointID]Tombstone // of seats that were given up lately
 
-	store     store
-	term      Term // the last one that this replica began
-	sequencer identity.Name
-	forgive   time.Time // when a kick is to be written away
+	store          store
+	term           Term // the last one that this replica began
+	sequencer      identity.Name
+	nextKickExpiry time.Time // when a kick is to be written away
 
-	last Time
-	out  []Effect
+	lastStamp Time
+	out       []Effect
 }
 
 // NewReplica returns the replica of a room that nothing is known of.
 func NewReplica(c Config) *Replica {
 	return &Replica{
-		config: c,
-		store:  store{schema: c.Schema},
-		own:    newShard(ShardVersion{Incarnation: c.Incarnation}),
-		stays:  make(map[EndpointID]*stay),
-		peers:  make(map[identity.Name]*peer),
-		knew:   make(Vector),
-		seats:  make(map[EndpointID]*seat),
+		config:        c,
+		store:         store{schema: c.Schema},
+		local:         newShard(ShardVersion{Incarnation: c.Incarnation}),
+		admissions:    make(map[EndpointID]*admission),
+		peers:         make(map[identity.Name]*peer),
+		knownVersions: make(Vector),
+		view:          make(map[EndpointID]*viewEntry),
 	}
 }
 
@@ -63,7 +63,7 @@ func (r *Replica) emit(e Effect) { r.out = append(r.out, e) }
 
 // flush ends a call: who is the sequencer is looked at again, and the effects go out.
 func (r *Replica) flush(now time.Time) []Effect {
-	r.settle(now)
+	r.updateSequencer(now)
 	out := r.out
 	r.out = nil
 	return out
@@ -72,14 +72,14 @@ func (r *Replica) flush(now time.Time) []Effect {
 // Stamp returns a time after all that the replica has seen. While the clock is behind, how far after depends on the
 // incarnation: an earlier replica of this node may have seen the same and stamped what nobody heard of.
 func (r *Replica) Stamp(now time.Time) Time {
-	r.last = max(At(now), r.last+1+Time(mix(r.config.Incarnation)>>54))
-	return r.last
+	r.lastStamp = max(At(now), r.lastStamp+1+Time(mix(r.config.Incarnation)>>54))
+	return r.lastStamp
 }
 
-func (r *Replica) learn(t Time) { r.last = max(r.last, t) }
+func (r *Replica) observeTime(t Time) { r.lastStamp = max(r.lastStamp, t) }
 
 // Version returns how far the own part of the room has come.
-func (r *Replica) Version() ShardVersion { return r.own.version }
+func (r *Replica) Version() ShardVersion { return r.local.version }
 
 // Value returns what a field of the header says, "" when nothing.
 func (r *Replica) Value(key string) string { return r.store.value(key) }
@@ -89,7 +89,7 @@ func (r *Replica) Values() Values { return r.store.values() }
 
 // Has reports whether the header contains all that the sender of a digest has.
 func (r *Replica) Has(d Digest) bool {
-	return d.Sum == r.store.context.sum() || !d.short() && r.store.context.Covers(d.Context)
+	return d.Sum == r.store.context.sum() || !d.omitsContext() && r.store.context.Covers(d.Context)
 }
 
 // Snapshot returns the whole header, for [Replica.Adopt] elsewhere.
@@ -97,9 +97,9 @@ func (r *Replica) Snapshot() State { return r.store.state() }
 
 // Occupants returns who is in the room, in the order of their joining.
 func (r *Replica) Occupants() []Member {
-	all := make([]Member, 0, len(r.seats))
-	for _, s := range r.seats {
-		if s.shown {
+	all := make([]Member, 0, len(r.view))
+	for _, s := range r.view {
+		if s.visible {
 			all = append(all, s.Member)
 		}
 	}
@@ -109,7 +109,7 @@ func (r *Replica) Occupants() []Member {
 
 // Occupant returns the occupant with the id, if it is in the room.
 func (r *Replica) Occupant(id EndpointID) (Member, bool) {
-	if s := r.seats[id]; s != nil && s.shown {
+	if s := r.view[id]; s != nil && s.visible {
 		return s.Member, true
 	}
 	return Member{}, false
@@ -120,7 +120,7 @@ func (r *Replica) Leave(time.Time) []Effect {
 	if r.left {
 		return nil
 	}
-	r.broadcast(End{r.own.version})
+	r.broadcast(End{r.local.version})
 	r.left = true
 	out := r.out
 	r.out = nil
@@ -135,30 +135,30 @@ func (r *Replica) Tick(now time.Time) []Effect {
 	r.expireMoves(now)
 	for _, name := range slices.Clone(r.order) {
 		p := r.peers[name]
-		if !p.holder && now.Sub(p.contact) >= absence {
-			r.forget(p)
+		if !p.listed && now.Sub(p.lastContact) >= peerExpiry {
+			r.dropShard(p)
 			r.removePeer(name)
 			continue
 		}
-		p.silent = p.lost.IsZero() && now.Sub(p.heard) >= silence
-		p.away = !p.lost.IsZero() && now.Sub(p.lost) >= stall
-		if due := p.forgetAt(); !due.IsZero() && !now.Before(due) {
-			r.forget(p)
+		p.silent = p.unreachableSince.IsZero() && now.Sub(p.lastReceived) >= silenceTimeout
+		p.timedOut = !p.unreachableSince.IsZero() && now.Sub(p.unreachableSince) >= sequencerTimeout
+		if due := p.shardExpiry(); !due.IsZero() && !now.Before(due) {
+			r.dropShard(p)
 		}
-		r.answer(now, p)
+		r.reply(now, p)
 	}
 	if !now.Before(r.digestAt) {
-		r.digestAt = now.Add(digestEvery)
-		r.shorten(now)
+		r.digestAt = now.Add(digestInterval)
+		r.compactTerms(now)
 		r.sweepTombstones(now)
 		for _, name := range r.order {
-			if p := r.peers[name]; !p.ended && p.lost.IsZero() {
+			if p := r.peers[name]; !p.ended && p.unreachableSince.IsZero() {
 				r.sendDigest(p)
 			}
 		}
 	}
-	if !r.forgive.IsZero() && !now.Before(r.forgive) {
-		r.forgiveKicks(now)
+	if !r.nextKickExpiry.IsZero() && !now.Before(r.nextKickExpiry) {
+		r.expireKicks(now)
 	}
 	return r.flush(now)
 }
@@ -174,31 +174,31 @@ func (r *Replica) Next() time.Time {
 	if r.left {
 		return next
 	}
-	for _, l := range r.own.moving {
+	for _, l := range r.local.moving {
 		at(l.until)
 	}
 	for _, p := range r.peers {
 		for _, l := range p.shard.moving {
 			at(l.until)
 		}
-		if !p.holder {
-			at(p.contact.Add(absence))
+		if !p.listed {
+			at(p.lastContact.Add(peerExpiry))
 		}
-		at(p.forgetAt())
-		if p.lost.IsZero() && !p.silent && !p.ended {
-			at(p.heard.Add(silence))
+		at(p.shardExpiry())
+		if p.unreachableSince.IsZero() && !p.silent && !p.ended {
+			at(p.lastReceived.Add(silenceTimeout))
 		}
-		if !p.lost.IsZero() && !p.away {
-			at(p.lost.Add(stall))
+		if !p.unreachableSince.IsZero() && !p.timedOut {
+			at(p.unreachableSince.Add(sequencerTimeout))
 		}
-		if p.owes() {
-			at(p.answered.Add(answerEvery))
+		if p.needsReply() {
+			at(p.repliedAt.Add(minReplyInterval))
 		}
-		if !p.ended && p.lost.IsZero() {
+		if !p.ended && p.unreachableSince.IsZero() {
 			at(r.digestAt)
 		}
 	}
-	at(r.forgive)
+	at(r.nextKickExpiry)
 	return next
 }
 

@@ -13,8 +13,8 @@ import (
 // after that newer copies of its header are taken in.
 const RestoreWindow = 2 * time.Minute
 
-// maxSaved bounds a saved header, by [Register.size].
-const maxSaved = 48 << 10
+// maxSavedBytes bounds a saved header, by [Register.size].
+const maxSavedBytes = 48 << 10
 
 const provisionalSuffix = " provisional"
 
@@ -68,25 +68,25 @@ func (m State) store(schema *Schema) *store {
 // Save returns the header for [Replica.Restore]. Of a header that is too large it leaves out members first, then bans, then kicks.
 func (r *Replica) Save() State {
 	s := r.store.state()
-	if r.store.bytes <= maxSaved {
+	if r.store.bytes <= maxSavedBytes {
 		return s
 	}
 	slices.SortStableFunc(s.Registers, func(a, b Register) int {
-		return cmp.Or(cmp.Compare(a.dispensability(), b.dispensability()), b.Dot.Compare(a.Dot))
+		return cmp.Or(cmp.Compare(a.dropPriority(), b.dropPriority()), b.Dot.Compare(a.Dot))
 	})
 	size := 0
 	s.Registers = s.Registers[:slices.IndexFunc(s.Registers, func(g Register) bool {
 		size += g.size()
-		return size > maxSaved
+		return size > maxSavedBytes
 	})]
 	return s
 }
 
-func (r Register) dispensability() int {
+func (r Register) dropPriority() int {
 	switch {
 	case !strings.Contains(r.Key, "/"):
 		return 0
-	case r.grants():
+	case r.grantsModerator():
 		return 1
 	case strings.HasPrefix(r.Key, FieldKick.Key):
 		return 2
@@ -96,8 +96,8 @@ func (r Register) dispensability() int {
 	return 4
 }
 
-// grants reports whether the register makes somebody a moderator.
-func (r Register) grants() bool {
+// grantsModerator reports whether the register makes somebody a moderator.
+func (r Register) grantsModerator() bool {
 	return strings.HasPrefix(r.Key, FieldModerator.Key) || strings.HasPrefix(r.Key, FieldAffiliation.Key) && r.Value == "owner"
 }
 
@@ -119,7 +119,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 		At: At(now), Term: last.Since, Grants: mix(uint64(seniority)), Seniority: seniority, Meeting: want.value(FieldMeeting.Key), Provisional: provisional,
 	}
 	for _, g := range saved.Registers {
-		if g.grants() {
+		if g.grantsModerator() {
 			next.Grants += mix(fnv(g.Key))
 		}
 	}
@@ -213,11 +213,11 @@ func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term
 // undo begins a term with a commit that has seen the void terms only. It takes their values away and leaves the others in
 // place, so that a newer copy of the saved header can still replace those. Nobody counts as in at its restrictions.
 func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) {
-	r.begins(now)
+	r.beginTerm(now)
 	writes := append(r.corrections(void, want), FieldSequencer.Set(string(r.config.Self)))
 	writes = append(writes, more...)
 	before := r.valuesOf(writes)
-	r.brought(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
+	r.stateChanged(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
 }
 
 // corrections returns the writes that take the values of void terms away, and bring back those of want that they replaced.

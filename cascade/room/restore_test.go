@@ -12,8 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// saves returns the header of a meeting at delta after each of the writes, and lets a second pass.
-func (b *bench) saves(meeting string, writes ...Write) (all []State) {
+// savedStates returns the header of a meeting at delta after each of the writes, and lets a second pass.
+func (b *harness) savedStates(meeting string, writes ...Write) (all []State) {
 	r := NewReplica(Config{Schema: testSchema, Self: delta, Room: "room", Incarnation: uint64(At(b.now))})
 	r.Found(b.now, meeting)
 	for _, w := range writes {
@@ -27,26 +27,26 @@ func (b *bench) saves(meeting string, writes ...Write) (all []State) {
 }
 
 // restart replaces alpha and bravo by replicas that each found the room, and have not met.
-func (b *bench) restart() {
-	b.cut = true
+func (b *harness) restart() {
+	b.partitioned = true
 	for _, name := range []identity.Name{alpha, bravo} {
 		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
-		b.do(name, b.rooms[name].Found(b.now, "fresh-"+string(name)))
-		b.do(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
+		b.apply(name, b.rooms[name].Found(b.now, "fresh-"+string(name)))
+		b.apply(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
 }
 
-func (b *bench) restore(name identity.Name, saved State) {
-	b.do(name, b.rooms[name].Restore(b.now, saved, 0, false))
+func (b *harness) restore(name identity.Name, saved State) {
+	b.apply(name, b.rooms[name].Restore(b.now, saved, 0, false))
 	b.settle()
 }
 
-func (b *bench) writeAtSequencer(name identity.Name, key, value string) {
+func (b *harness) writeAtSequencer(name identity.Name, key, value string) {
 	b.write(b.rooms[name].Sequencer(), key, value)
 	b.settle()
 }
 
-func (b *bench) wantFields(want Values) {
+func (b *harness) wantFields(want Values) {
 	b.Helper()
 	for name, r := range b.rooms {
 		got := r.Values()
@@ -62,9 +62,9 @@ func TestRestoreInAnyOrderAtAnyNode(t *testing.T) {
 		for places := range 8 {
 			for _, linked := range []bool{false, true} {
 				t.Run(fmt.Sprint(order, places, linked), func(t *testing.T) {
-					b := newBench(t, alpha, bravo)
-					earlier := b.saves("earlier", Write{keyMembersOnly, "1"})
-					saved := b.saves("ours", Write{keyPassword, "coral"}, Write{FieldAffiliation.Key + "m@x", "owner"},
+					b := newHarness(t, alpha, bravo)
+					earlier := b.savedStates("earlier", Write{keyMembersOnly, "1"})
+					saved := b.savedStates("ours", Write{keyPassword, "coral"}, Write{FieldAffiliation.Key + "m@x", "owner"},
 						Write{FieldAffiliation.Key + "m@x", ""}, Write{keyPassword, ""}, Write{FieldAffiliation.Key + "h@x", "owner"})
 					copies := []State{earlier[0], saved[1], saved[4]}
 					b.restart()
@@ -87,19 +87,19 @@ func TestRestoreInAnyOrderAtAnyNode(t *testing.T) {
 	}
 }
 
-// TestRestoreAMeetingThatTwoNodesFounded at once: the second founding is part of it, and no rival.
-func TestRestoreAMeetingThatTwoNodesFounded(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+// TestRestoreMeetingCreatedAtTwoNodes at once: the second founding is part of it, and no rival.
+func TestRestoreMeetingCreatedAtTwoNodes(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.restart()
 	b.heal()
 	b.writeAtSequencer(alpha, keyPassword, "coral")
 	saved, meeting := b.rooms[alpha].Save(), b.rooms[alpha].Value(FieldMeeting.Key)
 	b.now = b.now.Add(time.Second)
-	b.cut = true
+	b.partitioned = true
 	for _, name := range []identity.Name{alpha, bravo} {
 		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
-		b.do(name, b.rooms[name].Found(b.now, "after-"+string(name)))
-		b.do(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
+		b.apply(name, b.rooms[name].Found(b.now, "after-"+string(name)))
+		b.apply(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
 	b.restore(alpha, saved)
 	b.heal()
@@ -109,12 +109,12 @@ func TestRestoreAMeetingThatTwoNodesFounded(t *testing.T) {
 func TestProvisionalMeetingYields(t *testing.T) {
 	for _, provisionalFirst := range []bool{false, true} {
 		for _, second := range []identity.Name{alpha, bravo} {
-			b := newBench(t, alpha, bravo)
-			copies := map[bool]State{false: b.saves("ours", Write{keyPassword, "coral"})[0]}
-			copies[true] = b.saves("later", Write{keyMembersOnly, "1"})[0]
+			b := newHarness(t, alpha, bravo)
+			copies := map[bool]State{false: b.savedStates("ours", Write{keyPassword, "coral"})[0]}
+			copies[true] = b.savedStates("later", Write{keyMembersOnly, "1"})[0]
 			b.restart()
-			b.do(alpha, b.rooms[alpha].Restore(b.now, copies[provisionalFirst], 0, provisionalFirst))
-			b.do(second, b.rooms[second].Restore(b.now, copies[!provisionalFirst], 0, !provisionalFirst))
+			b.apply(alpha, b.rooms[alpha].Restore(b.now, copies[provisionalFirst], 0, provisionalFirst))
+			b.apply(second, b.rooms[second].Restore(b.now, copies[!provisionalFirst], 0, !provisionalFirst))
 			b.heal()
 			b.wantFields(Values{FieldMeeting.Key: "ours", keyPassword: "coral"})
 		}
@@ -130,8 +130,8 @@ func TestNewerCopyUndoesWritesOnlyWhenModeratorsDiffer(t *testing.T) {
 		"one was demoted": {Write{FieldModerator.Key + "aaaaaaaa", ""}, Values{FieldMeeting.Key: "ours", keyPassword: "coral"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, alpha, bravo)
-			saved := b.saves("ours", Write{keyPassword, "coral"}, Write{FieldModerator.Key + "aaaaaaaa", "1"}, c.newer)
+			b := newHarness(t, alpha, bravo)
+			saved := b.savedStates("ours", Write{keyPassword, "coral"}, Write{FieldModerator.Key + "aaaaaaaa", "1"}, c.newer)
 			b.restart()
 			b.heal()
 			b.restore(alpha, saved[1])
@@ -143,8 +143,8 @@ func TestNewerCopyUndoesWritesOnlyWhenModeratorsDiffer(t *testing.T) {
 }
 
 func TestRestoreReadmitsAtEveryNode(t *testing.T) {
-	b := newBench(t, alpha, bravo)
-	saved := b.saves("ours", Write{keyPassword, "coral"})
+	b := newHarness(t, alpha, bravo)
+	saved := b.savedStates("ours", Write{keyPassword, "coral"})
 	b.restart()
 	b.heal()
 	b.join(alpha, "aaaaaaaa")
@@ -153,38 +153,38 @@ func TestRestoreReadmitsAtEveryNode(t *testing.T) {
 	b.take()
 	b.restore(bravo, saved[0])
 	effects := b.take()
-	b.want(alpha, people(effects[alpha]), "readmit aaaaaaaa password")
-	b.want(bravo, people(effects[bravo]), "readmit bbbbbbbb password")
+	b.want(alpha, occupantEffects(effects[alpha]), "readmit aaaaaaaa password")
+	b.want(bravo, occupantEffects(effects[bravo]), "readmit bbbbbbbb password")
 }
 
 func TestRestoreLeavesAnOldRoomAlone(t *testing.T) {
-	b := newBench(t, alpha, bravo)
-	b.pass(RestoreWindow)
-	b.restore(alpha, b.saves("ours", Write{keyPassword, "coral"})[0])
+	b := newHarness(t, alpha, bravo)
+	b.runFor(RestoreWindow)
+	b.restore(alpha, b.savedStates("ours", Write{keyPassword, "coral"})[0])
 	b.wantFields(Values{FieldMeeting.Key: "meeting"})
 }
 
 // TestRestoreBesideTheLiveMeeting: a node restores by itself what goes on at another.
-func TestRestoreBesideTheLiveMeeting(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestRestoreWhileMeetingIsLiveElsewhere(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "coral")
 	b.write(alpha, FieldAffiliation.Key+"m@x", "owner")
 	saved := b.rooms[alpha].Save()
-	b.part()
+	b.partition()
 	b.write(alpha, keyPassword, "")
 	b.write(alpha, FieldAffiliation.Key+"m@x", "")
 	b.write(alpha, keyMembersOnly, "1")
 	b.sleep(time.Second)
 	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: uint64(At(b.now))})
-	b.do(bravo, b.rooms[bravo].Found(b.now, "fresh"))
+	b.apply(bravo, b.rooms[bravo].Found(b.now, "fresh"))
 	b.restore(bravo, saved)
-	b.do(bravo, b.rooms[bravo].SetPeers(b.now, []identity.Name{alpha}))
+	b.apply(bravo, b.rooms[bravo].SetPeers(b.now, []identity.Name{alpha}))
 	b.heal()
 	b.wantFields(Values{FieldMeeting.Key: "meeting", keyMembersOnly: "1"})
 }
 
 func TestSaveLeavesOutMembersFirst(t *testing.T) {
-	b := newBench(t, alpha)
+	b := newHarness(t, alpha)
 	b.write(alpha, keyPassword, "coral")
 	b.write(alpha, FieldAffiliation.Key+"host@x", "owner")
 	b.write(alpha, FieldAffiliation.Key+"banned@x", "outcast")
@@ -193,7 +193,7 @@ func TestSaveLeavesOutMembersFirst(t *testing.T) {
 	}
 	saved := b.rooms[alpha].Save()
 	got := []string{saved.Read(testSchema).Value(FieldMeeting.Key), saved.Read(testSchema).Value(keyPassword), saved.Read(testSchema).Value(FieldAffiliation.Key + "host@x"), saved.Read(testSchema).Value(FieldAffiliation.Key + "banned@x")}
-	if size := saved.store(testSchema).bytes; size > maxSaved || size < maxSaved-100 || !slices.Equal(got, []string{"meeting", "coral", "owner", "outcast"}) {
+	if size := saved.store(testSchema).bytes; size > maxSavedBytes || size < maxSavedBytes-100 || !slices.Equal(got, []string{"meeting", "coral", "owner", "outcast"}) {
 		t.Errorf("%d bytes with %q", size, got)
 	}
 }

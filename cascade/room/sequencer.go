@@ -18,8 +18,8 @@ var ErrNotSequencer = errors.New("another node writes the header")
 // the first of those that do in an order that all nodes compute alike. It is "" while nothing is known of the room.
 func (r *Replica) Sequencer() identity.Name { return r.elect() }
 
-// leads reports whether this node writes the header, in a term that it began itself.
-func (r *Replica) leads() bool {
+// isSequencer reports whether this node writes the header, in a term that it began itself.
+func (r *Replica) isSequencer() bool {
 	return r.term.Node == r.config.Self && r.elect() == r.config.Self && r.term == r.store.context.last()
 }
 
@@ -28,29 +28,29 @@ func (r *Replica) elect() identity.Name {
 		return ""
 	}
 	last := r.store.context.last().Node
-	if last == r.config.Self || r.present(last) || r.pauses(last) {
+	if last == r.config.Self || r.isAvailable(last) || r.isBrieflyUnreachable(last) {
 		return last
 	}
-	first, least := r.config.Self, r.weight(r.config.Self)
+	first, minWeight := r.config.Self, r.weight(r.config.Self)
 	for _, name := range r.order {
-		if w := r.weight(name); r.present(name) && (w < least || w == least && name < first) {
-			first, least = name, w
+		if w := r.weight(name); r.isAvailable(name) && (w < minWeight || w == minWeight && name < first) {
+			first, minWeight = name, w
 		}
 	}
 	return first
 }
 
-// present reports whether another node holds the room, can be reached and is heard.
-func (r *Replica) present(name identity.Name) bool {
+// isAvailable reports whether another node holds the room, can be reached and is heard.
+func (r *Replica) isAvailable(name identity.Name) bool {
 	p := r.peers[name]
-	return p != nil && !p.ended && !p.silent && p.lost.IsZero()
+	return p != nil && !p.ended && !p.silent && p.unreachableSince.IsZero()
 }
 
-// pauses reports whether another node that holds the room can not be reached for a moment: media takes another way at once, and the header
+// isBrieflyUnreachable reports whether another node that holds the room can not be reached for a moment: media takes another way at once, and the header
 // waits, since each change of the sequencer is remembered for long.
-func (r *Replica) pauses(name identity.Name) bool {
+func (r *Replica) isBrieflyUnreachable(name identity.Name) bool {
 	p := r.peers[name]
-	return p != nil && !p.ended && !p.lost.IsZero() && !p.away
+	return p != nil && !p.ended && !p.unreachableSince.IsZero() && !p.timedOut
 }
 
 // weight orders nodes for a room: FNV-1a over both names, mixed.
@@ -76,39 +76,39 @@ func mix(h uint64) uint64 {
 	return h ^ h>>33
 }
 
-// settle begins a term when this node has become the sequencer, and tells who is.
-func (r *Replica) settle(now time.Time) {
+// updateSequencer begins a term when this node has become the sequencer, and tells who is.
+func (r *Replica) updateSequencer(now time.Time) {
 	r.undoRivals(now)
 	s := r.elect()
-	if s == r.config.Self && r.term != r.store.context.last() && r.metSome() {
-		r.begins(now)
+	if s == r.config.Self && r.term != r.store.context.last() && r.hasSynced() {
+		r.beginTerm(now)
 		r.write([]Write{FieldSequencer.Set(string(s))})
 	}
 	if s != r.sequencer {
 		r.sequencer = s
 		r.emit(SequencerChanged{s})
-		r.forgiveKicks(now)
+		r.expireKicks(now)
 	}
 }
 
 // TakeOver makes this node the sequencer although the present one is alive. Nodes of every release follow the highest
 // term, so the other steps down. It does nothing before the room state is known.
 func (r *Replica) TakeOver(now time.Time) []Effect {
-	if r.left || len(r.store.context) == 0 || r.leads() || !r.metSome() {
+	if r.left || len(r.store.context) == 0 || r.isSequencer() || !r.hasSynced() {
 		return nil
 	}
-	r.begins(now)
+	r.beginTerm(now)
 	r.write([]Write{FieldSequencer.Set(string(r.config.Self))})
 	return r.flush(now)
 }
 
-// metSome reports whether one of those that hold the room and can be reached has been heard, if there are any: a node that
+// hasSynced reports whether one of those that hold the room and can be reached has been heard, if there are any: a node that
 // has just come may not know of the last term yet.
-func (r *Replica) metSome() bool {
+func (r *Replica) hasSynced() bool {
 	alone := true
 	for _, name := range r.order {
-		if r.present(name) {
-			if r.peers[name].met {
+		if r.isAvailable(name) {
+			if r.peers[name].everReceived {
 				return true
 			}
 			alone = false
@@ -117,22 +117,22 @@ func (r *Replica) metSome() bool {
 	return alone
 }
 
-// begins starts a term of this node, above all that it knows. The counter of its beginning is made of the incarnation: an
+// beginTerm starts a term of this node, above all that it knows. The counter of its beginning is made of the incarnation: an
 // earlier replica of this node that nobody heard of may have begun a term in the same millisecond.
-func (r *Replica) begins(now time.Time) {
+func (r *Replica) beginTerm(now time.Time) {
 	since := max(r.Stamp(now), r.store.context.last().Since)
 	since = (since>>16+1)<<16 | Time(mix(r.config.Incarnation)>>48)
-	r.learn(since)
+	r.observeTime(since)
 	r.term = Term{since, r.config.Self}
 }
 
-// shorten makes one of old terms, if this node writes the header. The others learn it as they learn of a commit.
-func (r *Replica) shorten(now time.Time) {
-	if len(r.store.context) <= someTerms || !r.leads() {
+// compactTerms makes one of old terms, if this node writes the header. The others learn it as they learn of a commit.
+func (r *Replica) compactTerms(now time.Time) {
+	if len(r.store.context) <= compactThreshold || !r.isSequencer() {
 		return
 	}
-	if t, ok := r.store.context.old(At(now.Add(-termMemory))); ok {
-		r.store.context = r.store.context.with(Context{t: Whole})
+	if t, ok := r.store.context.compactionPoint(At(now.Add(-termRetention))); ok {
+		r.store.context = r.store.context.union(Context{t: Whole})
 	}
 }
 
@@ -141,7 +141,7 @@ func (r *Replica) Found(now time.Time, meeting string) []Effect {
 	if r.left || len(r.store.context) > 0 {
 		return nil
 	}
-	r.begins(now)
+	r.beginTerm(now)
 	r.write([]Write{FieldMeeting.Set(meeting), FieldSequencer.Set(string(r.config.Self))})
 	return r.flush(now)
 }
@@ -163,25 +163,25 @@ func (r *Replica) Adopt(now time.Time, states []State) []Effect {
 // Write gives fields of the header values. Only the sequencer may; others get [ErrNotSequencer]. An empty value takes a
 // field away.
 func (r *Replica) Write(now time.Time, writes []Write) ([]Effect, error) {
-	if r.left || !r.leads() {
+	if r.left || !r.isSequencer() {
 		return nil, ErrNotSequencer
 	}
-	more, size := 0, 0
+	added, size := 0, 0
 	for _, w := range writes {
 		if err := w.check(now.Add(Drift)); err != nil {
 			return nil, fmt.Errorf("write %.64q: %w", w.Key, err)
 		}
 		if w.Value != "" {
-			more, size = more+1, size+len(w.Key)+len(w.Value)+64
+			added, size = added+1, size+len(w.Key)+len(w.Value)+64
 		}
 	}
 	writes = sortedWrites(writes)
 	switch {
 	case len(writes) == 0 || len(writes) > maxWrites:
 		return nil, fmt.Errorf("write %d fields: want 1 to %d", len(writes), maxWrites)
-	case twice(writes):
+	case hasDuplicateKey(writes):
 		return nil, errors.New("write a field twice at once")
-	case more > 0 && (r.store.count+more > maxRegisters || r.store.bytes+size > maxStateBytes):
+	case added > 0 && (r.store.count+added > maxRegisters || r.store.bytes+size > maxStateBytes):
 		return nil, fmt.Errorf("write %d fields: the header is full", len(writes))
 	}
 	r.write(writes)
@@ -192,7 +192,7 @@ func sortedWrites(writes []Write) []Write {
 	return slices.SortedFunc(slices.Values(writes), func(a, b Write) int { return cmp.Compare(a.Key, b.Key) })
 }
 
-func twice(writes []Write) bool {
+func hasDuplicateKey(writes []Write) bool {
 	keys := make(map[string]bool, len(writes))
 	for _, w := range writes {
 		keys[w.Key] = true
@@ -205,34 +205,34 @@ func (r *Replica) write(writes []Write) {
 	c := Commit{
 		Dot:    Dot{r.term, r.store.context[r.term] + 1},
 		Seen:   r.store.context,
-		Shards: r.shards(writes),
+		Shards: r.admissionVector(writes),
 		Writes: writes,
 	}
 	before := r.valuesOf(writes)
-	r.brought(r.store.commit(c), before, r.valuesOf(writes))
+	r.stateChanged(r.store.commit(c), before, r.valuesOf(writes))
 	r.broadcast(c)
 }
 
-// commit takes in what the sequencer of a term wrote.
-func (r *Replica) commit(p *peer, m Commit) error {
+// handleCommit takes in what the sequencer of a term wrote.
+func (r *Replica) handleCommit(p *peer, m Commit) error {
 	switch {
 	case r.store.context.Has(m.Dot):
 		return nil
-	case r.store.missing(m):
-		p.owesDigest = true
+	case r.store.lacksDependencies(m):
+		p.needsDigest = true
 		return nil
 	case r.store.count+len(m.Writes) > 2*maxRegisters:
 		return errors.New("commit: the header is full")
 	}
 	for t := range r.store.context {
 		if t.Node == m.Dot.Term.Node && t.Compare(m.Dot.Term) > 0 {
-			p.owesDigest = true // of a term that the node has ended since
+			p.needsDigest = true // of a term that the node has ended since
 			return nil
 		}
 	}
-	r.learn(m.Dot.Term.Since)
+	r.observeTime(m.Dot.Term.Since)
 	before := r.valuesOf(m.Writes)
-	r.brought(r.store.commit(m), before, r.valuesOf(m.Writes))
+	r.stateChanged(r.store.commit(m), before, r.valuesOf(m.Writes))
 	return nil
 }
 
@@ -250,11 +250,11 @@ func (r *Replica) fits(registers []Register) bool {
 // adopt joins another header to the own.
 func (r *Replica) adopt(context Context, registers []Register) {
 	for t := range context {
-		r.learn(t.Since)
+		r.observeTime(t.Since)
 	}
 	before := r.store.values()
-	brought := r.store.join(context, registers)
-	r.brought(brought, before, r.store.values())
+	added := r.store.join(context, registers)
+	r.stateChanged(added, before, r.store.values())
 }
 
 func (r *Replica) valuesOf(writes []Write) map[string]string {
@@ -267,8 +267,8 @@ func (r *Replica) valuesOf(writes []Write) map[string]string {
 	return values
 }
 
-// brought tells what a change of the header leads to: values of fields before and after, and the registers that are new.
-func (r *Replica) brought(brought []Register, before, after map[string]string) {
+// stateChanged tells what a change of the header leads to: values of fields before and after, and the registers that are new.
+func (r *Replica) stateChanged(added []Register, before, after map[string]string) {
 	changed := make(map[string]bool)
 	for key, v := range before {
 		if after[key] != v {
@@ -283,9 +283,9 @@ func (r *Replica) brought(brought []Register, before, after map[string]string) {
 	if len(changed) > 0 {
 		r.emit(StateChanged{slices.Sorted(maps.Keys(changed))})
 	}
-	for _, g := range brought {
+	for _, g := range added {
 		changed[g.Key] = true
 	}
-	r.carryOutKicks(slices.Sorted(maps.Keys(changed)))
-	r.readmit(brought)
+	r.applyKicks(slices.Sorted(maps.Keys(changed)))
+	r.readmit(added)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestSequencerIsSticky(t *testing.T) {
-	b := newBench(t, alpha, bravo, delta)
+	b := newHarness(t, alpha, bravo, delta)
 	for name, r := range b.rooms {
 		if r.Sequencer() != alpha || r.Value(FieldSequencer.Key) != string(alpha) || r.Value(FieldMeeting.Key) != "meeting" {
 			t.Errorf("%s: sequencer %s, header %v", name, r.Sequencer(), r.Values())
@@ -25,7 +25,7 @@ func TestSequencerIsSticky(t *testing.T) {
 
 	// The sequencer is lost: all choose the same, who begins a term without being asked.
 	for _, name := range []identity.Name{bravo, delta} {
-		b.do(name, b.rooms[name].SetReachable(b.now, []identity.Name{bravo, delta}))
+		b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{bravo, delta}))
 	}
 	lost := b.rooms[alpha]
 	delete(b.rooms, alpha)
@@ -39,7 +39,7 @@ func TestSequencerIsSticky(t *testing.T) {
 	// It comes back and does not get the header back.
 	b.rooms[alpha] = lost
 	for _, name := range []identity.Name{alpha, bravo, delta} {
-		b.do(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo, delta}))
+		b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo, delta}))
 	}
 	b.settle()
 	for name, r := range b.rooms {
@@ -50,18 +50,18 @@ func TestSequencerIsSticky(t *testing.T) {
 }
 
 // TestStalls: a sequencer that is out of reach for less than a stall takes keeps the header; one that died loses it right after.
-func TestStalls(t *testing.T) {
-	b := newBench(t, alpha, bravo, delta)
+func TestSequencerTimeout(t *testing.T) {
+	b := newHarness(t, alpha, bravo, delta)
 	others := []identity.Name{bravo, delta}
-	for _, d := range []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, stall - time.Millisecond} {
+	for _, d := range []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, sequencerTimeout - time.Millisecond} {
 		for range 20 {
 			for _, name := range others {
-				b.do(name, b.rooms[name].SetReachable(b.now, others))
+				b.apply(name, b.rooms[name].SetReachable(b.now, others))
 			}
 			b.now = b.now.Add(d)
 			for _, name := range others {
-				b.do(name, b.rooms[name].Tick(b.now))
-				b.do(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo, delta}))
+				b.apply(name, b.rooms[name].Tick(b.now))
+				b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo, delta}))
 			}
 			b.settle()
 		}
@@ -70,15 +70,15 @@ func TestStalls(t *testing.T) {
 		}
 	}
 	for _, name := range others {
-		b.do(name, b.rooms[name].SetReachable(b.now, others))
+		b.apply(name, b.rooms[name].SetReachable(b.now, others))
 	}
 	delete(b.rooms, alpha)
-	b.now = b.now.Add(stall)
+	b.now = b.now.Add(sequencerTimeout)
 	for _, name := range others {
 		if next := b.rooms[name].Next(); next.After(b.now) {
 			t.Errorf("%s is to look at %v later", name, next.Sub(b.now))
 		}
-		b.do(name, b.rooms[name].Tick(b.now))
+		b.apply(name, b.rooms[name].Tick(b.now))
 		if s := b.rooms[name].Sequencer(); s == alpha {
 			t.Errorf("%s waits for a dead sequencer", name)
 		}
@@ -88,13 +88,13 @@ func TestStalls(t *testing.T) {
 // TestDigestsDoNotGrow: however often the sequencer changed, what nodes tell each other all the time has the same size. To a node that knows
 // no sums everything is told.
 func TestDigestsDoNotGrow(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+	b := newHarness(t, alpha, bravo)
 	for range 30 {
 		for _, on := range []identity.Name{alpha, bravo} {
-			b.do(on, b.rooms[on].SetReachable(b.now, nil))
-			b.now = b.now.Add(stall)
-			b.do(on, b.rooms[on].Tick(b.now))
-			b.do(on, b.rooms[on].SetReachable(b.now, []identity.Name{alpha, bravo}))
+			b.apply(on, b.rooms[on].SetReachable(b.now, nil))
+			b.now = b.now.Add(sequencerTimeout)
+			b.apply(on, b.rooms[on].Tick(b.now))
+			b.apply(on, b.rooms[on].SetReachable(b.now, []identity.Name{alpha, bravo}))
 			b.settle()
 		}
 	}
@@ -116,7 +116,7 @@ func TestDigestsDoNotGrow(t *testing.T) {
 	if _, err := r.Receive(b.now, bravo, Digest{Mine: b.rooms[bravo].Version(), Yours: r.Version(), Context: r.store.context}); err != nil {
 		t.Fatal(err)
 	}
-	for _, e := range r.Tick(b.now.Add(digestEvery)) {
+	for _, e := range r.Tick(b.now.Add(digestInterval)) {
 		if s, ok := e.(Send); ok && len(s.Message.(Digest).Context) != 60 {
 			t.Errorf("an older node is told %+v", s.Message)
 		}
@@ -124,12 +124,12 @@ func TestDigestsDoNotGrow(t *testing.T) {
 }
 
 // TestOwnTermOfAnEarlierLife: a node that was started again does not go on in a term that it began before.
-func TestOwnTermOfAnEarlierLife(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestRestartedSequencerBeginsNewTerm(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	term := b.rooms[alpha].term
 	b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: uint64(At(b.now))})
-	b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
-	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
+	b.apply(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
+	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.settle()
 	if r := b.rooms[alpha]; r.Sequencer() != alpha || r.term.Compare(term) <= 0 || b.rooms[bravo].store.context.last() != r.term {
 		t.Errorf("sequencer %s in term %v after %v", r.Sequencer(), r.term, term)
@@ -137,13 +137,13 @@ func TestOwnTermOfAnEarlierLife(t *testing.T) {
 }
 
 // TestNewcomerTakesNothing: who adopts an old header waits for those who are there before it begins a term.
-func TestNewcomerTakesNothing(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestNewNodeDoesNotBecomeSequencer(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	old := b.rooms[bravo].Snapshot()
-	b.do(bravo, b.rooms[bravo].SetReachable(b.now, nil))
-	b.now = b.now.Add(stall)
-	b.do(bravo, b.rooms[bravo].Tick(b.now))
-	b.do(bravo, b.rooms[bravo].SetReachable(b.now, []identity.Name{alpha, delta}))
+	b.apply(bravo, b.rooms[bravo].SetReachable(b.now, nil))
+	b.now = b.now.Add(sequencerTimeout)
+	b.apply(bravo, b.rooms[bravo].Tick(b.now))
+	b.apply(bravo, b.rooms[bravo].SetReachable(b.now, []identity.Name{alpha, delta}))
 	b.settle()
 	if b.rooms[bravo].Sequencer() != bravo {
 		t.Fatal("bravo did not take over")
@@ -161,7 +161,7 @@ func TestNewcomerTakesNothing(t *testing.T) {
 		if r.Value(FieldMeeting.Key) != "meeting" {
 			t.Errorf("meeting %q", r.Value(FieldMeeting.Key))
 		}
-		if _, err := r.Receive(b.now, bravo, copied(b.rooms[bravo].Snapshot())); err != nil {
+		if _, err := r.Receive(b.now, bravo, cloneMessage(b.rooms[bravo].Snapshot())); err != nil {
 			t.Fatal(err)
 		}
 		if r.Sequencer() != bravo {
@@ -170,7 +170,7 @@ func TestNewcomerTakesNothing(t *testing.T) {
 	}
 }
 
-func TestNobodyKnowsAnything(t *testing.T) {
+func TestNoSequencerWithoutRoomState(t *testing.T) {
 	r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
 	if r.Tick(epoch); r.Sequencer() != "" {
 		t.Errorf("sequencer %q of a room that nothing is known of", r.Sequencer())
@@ -181,14 +181,14 @@ func TestNobodyKnowsAnything(t *testing.T) {
 }
 
 // TestOldestMeetingCounts: two nodes that founded the room without knowing of each other.
-func TestOldestMeetingCounts(t *testing.T) {
-	b := newBench(t, alpha)
+func TestOldestMeetingWins(t *testing.T) {
+	b := newHarness(t, alpha)
 	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: 1})
-	b.do(bravo, b.rooms[bravo].Found(b.now, "second"))
+	b.apply(bravo, b.rooms[bravo].Found(b.now, "second"))
 	b.take()
 	for _, name := range []identity.Name{alpha, bravo} {
-		b.do(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo}))
-		b.do(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
+		b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo}))
+		b.apply(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
 	b.settle()
 	told := b.take()
@@ -202,9 +202,9 @@ func TestOldestMeetingCounts(t *testing.T) {
 }
 
 func TestWritesAreBounded(t *testing.T) {
-	b := newBench(t, alpha)
+	b := newHarness(t, alpha)
 	r := b.rooms[alpha]
-	long := strings.Repeat("x", maxField+1)
+	long := strings.Repeat("x", maxFieldValue+1)
 	for name, writes := range map[string][]Write{
 		"nothing":            nil,
 		"no key":             {{"", "x"}},

@@ -8,7 +8,7 @@ import (
 
 // How much of the own shard is kept to tell those who missed something.
 const (
-	maxLog      = 256
+	maxLogOps   = 256
 	maxLogBytes = 1 << 20
 )
 
@@ -18,7 +18,7 @@ type shard struct {
 	occupants map[EndpointID]record
 	// moving are those who were said to move to another node and were not seen there yet, and those whom a node that
 	// began anew no longer has: they may be on their way to another. They are shown until the time.
-	moving map[EndpointID]move
+	moving map[EndpointID]pendingMove
 	bytes  int
 }
 
@@ -29,18 +29,18 @@ type record struct {
 	since []ShardVersion
 }
 
-type move struct {
+type pendingMove struct {
 	record
 	since, until time.Time
 }
 
-// covered reports whether the occupant was in at a version of the shard.
-func (c record) covered(v ShardVersion) bool {
+// presentAt reports whether the occupant was in at a version of the shard.
+func (c record) presentAt(v ShardVersion) bool {
 	return slices.ContainsFunc(c.since, func(in ShardVersion) bool { return in.Incarnation == v.Incarnation && in.Seq <= v.Seq })
 }
 
 func newShard(v ShardVersion) shard {
-	return shard{version: v, occupants: make(map[EndpointID]record), moving: make(map[EndpointID]move)}
+	return shard{version: v, occupants: make(map[EndpointID]record), moving: make(map[EndpointID]pendingMove)}
 }
 
 // put takes in an occupant that the shard had at a version.
@@ -90,19 +90,19 @@ func byJoining(a, b Occupant) int {
 	return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Endpoint, b.Endpoint))
 }
 
-// log is the last steps of the own shard.
-type log struct {
+// opLog is the last steps of the own shard.
+type opLog struct {
 	ops   []Op
 	first uint64 // sequence of the first
 	bytes int
 }
 
-func (l *log) append(seq uint64, op Op) {
+func (l *opLog) append(seq uint64, op Op) {
 	if len(l.ops) == 0 {
 		l.first = seq
 	}
 	l.ops, l.bytes = append(l.ops, op), l.bytes+op.size()
-	for len(l.ops) > maxLog || l.bytes > maxLogBytes {
+	for len(l.ops) > maxLogOps || l.bytes > maxLogBytes {
 		l.bytes -= l.ops[0].size()
 		l.ops[0] = Op{}
 		l.ops, l.first = l.ops[1:], l.first+1
@@ -110,7 +110,7 @@ func (l *log) append(seq uint64, op Op) {
 }
 
 // since returns the steps behind a sequence, and whether all of them are there.
-func (l *log) since(seq uint64) ([]Op, bool) {
+func (l *opLog) since(seq uint64) ([]Op, bool) {
 	if len(l.ops) == 0 || seq+1 < l.first || seq+1 > l.first+uint64(len(l.ops)) {
 		return nil, false
 	}
@@ -119,7 +119,7 @@ func (l *log) since(seq uint64) ([]Op, bool) {
 
 // Said returns what own occupants said after one version of the own part up to another, as far as it is remembered.
 func (r *Replica) Said(since, until ShardVersion) []Utterance {
-	if until.Incarnation != r.own.version.Incarnation {
+	if until.Incarnation != r.local.version.Incarnation {
 		return nil
 	}
 	from := uint64(1)
@@ -137,7 +137,7 @@ func (r *Replica) Said(since, until ShardVersion) []Utterance {
 
 // Seen returns how far the parts of the room have come here, the own one included.
 func (r *Replica) Seen() Vector {
-	v := Vector{r.config.Self: r.own.version}
+	v := Vector{r.config.Self: r.local.version}
 	for name, p := range r.peers {
 		if p.shard.version != (ShardVersion{}) {
 			v[name] = p.shard.version
@@ -146,10 +146,10 @@ func (r *Replica) Seen() Vector {
 	return v
 }
 
-// stay is what only the owner remembers of an occupant.
-type stay struct {
-	evicted  bool
-	doubtful bool // asked to be admitted again
+// admission is what only the owner remembers of an occupant.
+type admission struct {
+	evicted        bool
+	readmitPending bool // asked to be admitted again
 }
 
 // Put tells of an own occupant: a new one, or another state of one who is in. Joined, Epoch and Admitted are stamped when
@@ -159,14 +159,14 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	if _, err := ParseEndpointID(string(o.Endpoint)); err != nil || r.left {
 		return nil
 	}
-	old, had := r.own.occupants[o.Endpoint]
-	if !had && len(r.own.occupants) >= maxOccupants {
+	old, had := r.local.occupants[o.Endpoint]
+	if !had && len(r.local.occupants) >= maxOccupants {
 		return nil
 	}
 	moved := o.Joined != 0 && (!had || o.Joined != old.Joined || o.Epoch > old.Epoch)
 	switch {
-	case o.Joined != 0 && !tooLate(o.Joined, now.Add(Drift)):
-		r.learn(o.Joined)
+	case o.Joined != 0 && !isAfter(o.Joined, now.Add(Drift)):
+		r.observeTime(o.Joined)
 	case had:
 		o.Joined = old.Joined
 	default:
@@ -175,111 +175,111 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	if o.Epoch == 0 {
 		o.Epoch = max(old.Epoch, 1)
 	}
-	s := r.stays[o.Endpoint]
+	s := r.admissions[o.Endpoint]
 	if s == nil || o.Joined != old.Joined || o.Epoch != old.Epoch {
-		s = &stay{}
-		r.stays[o.Endpoint] = s
+		s = &admission{}
+		r.admissions[o.Endpoint] = s
 	}
-	var doubts []Effect
+	var readmits []Effect
 	switch {
 	case moved:
-		o.Admitted, doubts = r.arrives(o)
-		s.doubtful = len(doubts) > 0
+		o.Admitted, readmits = r.checkMovedOccupant(o)
+		s.readmitPending = len(readmits) > 0
 	case o.Admitted != nil:
-		s.doubtful = false
+		s.readmitPending = false
 	case had:
 		o.Admitted = old.Admitted
 	default:
 		o.Admitted = r.store.context
 	}
-	if o = o.trimmed(); r.own.bytes-old.size()+o.size() > maxShard {
+	if o = o.trimmed(); r.local.bytes-old.size()+o.size() > maxShardBytes {
 		o.Presence, o.Sources = nil, nil
 	}
-	r.step(Op{Put: &o})
-	r.own.put(o, r.own.version)
+	r.appendOp(Op{Put: &o})
+	r.local.put(o, r.local.version)
 	r.resolve(o.Endpoint, Removal{})
-	r.out = append(r.out, doubts...)
+	r.out = append(r.out, readmits...)
 	return r.flush(now)
 }
 
 // Remove ends the occupancy of an own occupant. One who is Moved is shown until it is seen at another node, for the grace
 // at most.
-func (r *Replica) Remove(now time.Time, why Removal) []Effect {
-	if _, had := r.own.occupants[why.Endpoint]; !had || r.left {
+func (r *Replica) Remove(now time.Time, removal Removal) []Effect {
+	if _, had := r.local.occupants[removal.Endpoint]; !had || r.left {
 		return nil
 	}
-	why = why.trimmed()
-	r.step(Op{Remove: &why})
-	delete(r.stays, why.Endpoint)
-	r.removed(now, &r.own, why)
+	removal = removal.trimmed()
+	r.appendOp(Op{Remove: &removal})
+	delete(r.admissions, removal.Endpoint)
+	r.applyRemoval(now, &r.local, removal)
 	return r.flush(now)
 }
 
 // Say tells everybody what an own occupant says. Nothing is said by one who is not shown.
 func (r *Replica) Say(now time.Time, u Utterance) []Effect {
-	if r.left || u.check() != nil || !r.audible(r.own.occupants[u.From].Occupant) {
+	if r.left || u.check() != nil || !r.canSpeak(r.local.occupants[u.From].Occupant) {
 		return nil
 	}
-	r.step(Op{Say: &u})
+	r.appendOp(Op{Say: &u})
 	r.emit(Heard{r.config.Self, u})
 	return r.flush(now)
 }
 
-// step counts an operation on the own shard, and tells the peers.
-func (r *Replica) step(op Op) {
-	r.own.version.Seq++
-	r.log.append(r.own.version.Seq, op)
-	r.broadcast(Ops{r.own.version.Incarnation, r.own.version.Seq, []Op{op}})
+// appendOp counts an operation on the own shard, and tells the peers.
+func (r *Replica) appendOp(op Op) {
+	r.local.version.Seq++
+	r.log.append(r.local.version.Seq, op)
+	r.broadcast(Ops{r.local.version.Incarnation, r.local.version.Seq, []Op{op}})
 }
 
-// removed carries out a removal from a shard.
-func (r *Replica) removed(now time.Time, s *shard, why Removal) {
-	c, had := s.remove(why.Endpoint)
-	if had && why.Cause == Moved {
-		s.moving[why.Endpoint] = move{c, now, now.Add(grace)}
+// applyRemoval carries out a removal from a shard.
+func (r *Replica) applyRemoval(now time.Time, s *shard, removal Removal) {
+	c, had := s.remove(removal.Endpoint)
+	if had && removal.Cause == Moved {
+		s.moving[removal.Endpoint] = pendingMove{c, now, now.Add(gracePeriod)}
 	}
-	r.resolve(why.Endpoint, why)
+	r.resolve(removal.Endpoint, removal)
 }
 
 // expireMoves ends the occupancies of those who were not seen again.
 func (r *Replica) expireMoves(now time.Time) {
-	shards := []*shard{&r.own}
+	shards := []*shard{&r.local}
 	for _, name := range r.order {
 		shards = append(shards, &r.peers[name].shard)
 	}
 	for _, s := range shards {
-		var over []Occupant
+		var expired []Occupant
 		for _, m := range s.moving {
 			if !m.until.After(now) {
-				over = append(over, m.Occupant)
+				expired = append(expired, m.Occupant)
 			}
 		}
-		slices.SortFunc(over, byJoining)
-		for _, o := range over {
+		slices.SortFunc(expired, byJoining)
+		for _, o := range expired {
 			delete(s.moving, o.Endpoint)
 			r.resolve(o.Endpoint, Removal{})
 		}
 	}
 }
 
-// raise begins the own shard anew, above what a peer has of an earlier life of this node.
-func (r *Replica) raise(now time.Time, above ShardVersion) {
-	if now.Sub(r.raisedAt) < answerEvery {
+// raiseIncarnation begins the own shard anew, above what a peer has of an earlier life of this node.
+func (r *Replica) raiseIncarnation(now time.Time, above ShardVersion) {
+	if now.Sub(r.raisedAt) < minReplyInterval {
 		return
 	}
 	r.raisedAt = now
-	r.own.version = ShardVersion{Incarnation: max(above.Incarnation, r.own.version.Incarnation) + 1}
-	r.log = log{}
-	for _, o := range r.own.sorted() {
-		r.own.version.Seq++
-		r.log.append(r.own.version.Seq, Op{Put: &o})
-		c := r.own.occupants[o.Endpoint]
-		c.since = append(c.since[max(0, len(c.since)-8):len(c.since):len(c.since)], r.own.version)
-		r.own.occupants[o.Endpoint] = c
+	r.local.version = ShardVersion{Incarnation: max(above.Incarnation, r.local.version.Incarnation) + 1}
+	r.log = opLog{}
+	for _, o := range r.local.sorted() {
+		r.local.version.Seq++
+		r.log.append(r.local.version.Seq, Op{Put: &o})
+		c := r.local.occupants[o.Endpoint]
+		c.since = append(c.since[max(0, len(c.since)-8):len(c.since):len(c.since)], r.local.version)
+		r.local.occupants[o.Endpoint] = c
 	}
 	for _, name := range r.order {
 		if p := r.peers[name]; !p.ended {
-			p.has = ShardVersion{}
+			p.acked = ShardVersion{}
 			r.sendShard(p)
 		}
 	}

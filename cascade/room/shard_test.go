@@ -8,12 +8,12 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-func TestOccupantsReachTheOthers(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestOccupantsReplicate(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
-	b.do(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", ID: "hello"}))
-	b.do(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "00000001", JID: "user@00000001", Presence: []byte("<a/>")}))
-	b.do(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Cause: ByItself, Reason: " bye"}))
+	b.apply(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", ID: "hello"}))
+	b.apply(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "00000001", JID: "user@00000001", Presence: []byte("<a/>")}))
+	b.apply(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Cause: ByItself, Reason: " bye"}))
 	want := []string{"appeared alphaaaaaa 00000001", "heard 00000001 hello", "changed alphaaaaaa 00000001", "vanished alphaaaaaa 00000001 1 bye"}
 	b.want(alpha, b.take()[alpha], want...)
 	b.settle()
@@ -28,35 +28,35 @@ func TestOccupantsReachTheOthers(t *testing.T) {
 
 // TestGapIsFilledByTheLog: what was lost with a link comes later, in order, and once.
 func TestGapIsFilledByTheLog(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
 	b.settle()
 	b.take()
-	b.cut = true
+	b.partitioned = true
 	for i := range 5 {
-		b.do(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", ID: fmt.Sprint(i)}))
+		b.apply(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", ID: fmt.Sprint(i)}))
 	}
-	b.cut = false
-	b.do(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", ID: "5"}))
+	b.partitioned = false
+	b.apply(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", ID: "5"}))
 	b.settle()
 	b.want(bravo, b.take()[bravo], "heard 00000001 0", "heard 00000001 1", "heard 00000001 2", "heard 00000001 3", "heard 00000001 4", "heard 00000001 5")
 }
 
 // TestSnapshotBeyondTheLog: who lacks more than the log gets the whole part, in messages of a bounded size.
 func TestSnapshotBeyondTheLog(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "0000ffff")
 	b.settle()
 	b.take()
-	b.cut = true
-	b.do(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "0000ffff", Cause: ByItself}))
+	b.partitioned = true
+	b.apply(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "0000ffff", Cause: ByItself}))
 	for i := range 300 {
 		id := EndpointID(fmt.Sprintf("%08x", i))
-		b.do(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: id, Presence: make([]byte, 5000)}))
+		b.apply(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: id, Presence: make([]byte, 5000)}))
 	}
-	b.cut = false
-	b.do(alpha, b.rooms[alpha].LinkUp(b.now, bravo))
-	b.do(bravo, b.rooms[bravo].LinkUp(b.now, alpha))
+	b.partitioned = false
+	b.apply(alpha, b.rooms[alpha].LinkUp(b.now, bravo))
+	b.apply(bravo, b.rooms[bravo].LinkUp(b.now, alpha))
 	parts := 0
 	effects, err := b.rooms[alpha].Receive(b.now, bravo, Digest{Mine: b.rooms[bravo].Version(), Yours: ShardVersion{uint64(At(epoch)), 1}})
 	if err != nil {
@@ -81,14 +81,14 @@ func TestSnapshotBeyondTheLog(t *testing.T) {
 	}
 	b.settle()
 	told := b.take()[bravo]
-	if len(told) != 301 || short(told[0]) != "vanished alphaaaaaa 0000ffff 4" || short(told[300]) != "appeared alphaaaaaa 0000012b" {
-		t.Errorf("told %d things, first %s, last %s", len(told), short(told[0]), short(told[len(told)-1]))
+	if len(told) != 301 || describe(told[0]) != "vanished alphaaaaaa 0000ffff 4" || describe(told[300]) != "appeared alphaaaaaa 0000012b" {
+		t.Errorf("told %d things, first %s, last %s", len(told), describe(told[0]), describe(told[len(told)-1]))
 	}
 }
 
 // TestPartsThatDoNotFollow: a part that was lost makes the rest useless; nothing of it is applied.
-func TestPartsThatDoNotFollow(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestIncompleteSnapshotIsDiscarded(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	version := ShardVersion{uint64(At(epoch)), 10}
 	o := Occupant{Endpoint: "00000001", Joined: 1, Epoch: 1}
 	effects, err := b.rooms[bravo].Receive(b.now, alpha, Snapshot{version, 0, 3, []Occupant{o}})
@@ -112,28 +112,28 @@ func TestPartsThatDoNotFollow(t *testing.T) {
 }
 
 // TestSlowerClock: a node that was started again with a lower incarnation raises it above what others remember.
-func TestSlowerClock(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestRestartWithSlowerClockRaisesIncarnation(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
 	b.settle()
 	b.take()
 	old := b.rooms[alpha].Version()
 	b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: old.Incarnation - 1<<30})
-	b.do(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
-	b.do(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
+	b.apply(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
+	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
 	b.join(alpha, "00000002")
 	b.settle()
 	if v := b.rooms[alpha].Version(); v.Incarnation <= old.Incarnation {
 		t.Errorf("version %v after %v", v, old)
 	}
 	b.want(bravo, b.take()[bravo], "appeared alphaaaaaa 00000002")
-	b.pass(grace)
+	b.runFor(gracePeriod)
 	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 4")
 }
 
 // TestBegunAnew: who was told again after a new start is told of once, and leaves at once.
-func TestBegunAnew(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestRaisedIncarnationKeepsOccupants(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
 	b.settle()
 	b.take()
@@ -141,7 +141,7 @@ func TestBegunAnew(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.do(alpha, effects)
+	b.apply(alpha, effects)
 	b.settle()
 	b.want(bravo, b.take()[bravo])
 	if v := b.rooms[bravo].peers[alpha].shard.version; v != b.rooms[alpha].Version() || v.Incarnation == uint64(At(epoch)) {
@@ -149,20 +149,20 @@ func TestBegunAnew(t *testing.T) {
 	}
 	// It was in before, and after.
 	for _, v := range []ShardVersion{{uint64(At(epoch)), 1}, b.rooms[alpha].Version()} {
-		for name, c := range map[identity.Name]record{alpha: b.rooms[alpha].own.occupants["00000001"], bravo: b.rooms[bravo].peers[alpha].shard.occupants["00000001"]} {
-			if !c.covered(v) {
+		for name, c := range map[identity.Name]record{alpha: b.rooms[alpha].local.occupants["00000001"], bravo: b.rooms[bravo].peers[alpha].shard.occupants["00000001"]} {
+			if !c.presentAt(v) {
 				t.Errorf("%s: not covered by %v: %v", name, v, c.since)
 			}
 		}
 	}
-	b.do(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Cause: ByItself}))
+	b.apply(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Cause: ByItself}))
 	b.settle()
 	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 1")
 }
 
 // TestToldTwice: operations that are there already change nothing, also when the part was forgotten meanwhile.
-func TestToldTwice(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestDuplicateOpsAreIgnored(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	inc := b.rooms[alpha].Version().Incarnation
 	put := func(presence string) Op {
 		return Op{Put: &Occupant{Endpoint: "00000001", Joined: 1, Epoch: 1, Presence: []byte(presence)}}
@@ -175,13 +175,13 @@ func TestToldTwice(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.do(bravo, effects)
+		b.apply(bravo, effects)
 	}
 	receive(1, put("a"), say("1"), put("b"))
 	receive(1, put("a"), say("1"), put("b"))
 	receive(1, put("a"), say("1"), put("b"), say("2"))
 	b.want(bravo, b.take()[bravo], "appeared alphaaaaaa 00000001", "heard 00000001 1", "changed alphaaaaaa 00000001", "heard 00000001 2")
-	r.forget(r.peers[alpha])
+	r.dropShard(r.peers[alpha])
 	r.out = nil
 	receive(1, put("a"), say("1"), put("b"), say("2"), say("3"))
 	b.want(bravo, b.take()[bravo], "appeared alphaaaaaa 00000001", "changed alphaaaaaa 00000001", "heard 00000001 3")
@@ -189,7 +189,7 @@ func TestToldTwice(t *testing.T) {
 
 // TestDifferenceIsAnswered: who shows that it has more is told what there is here, so that it sends the rest.
 func TestDifferenceIsAnswered(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+	b := newHarness(t, alpha, bravo)
 	r := b.rooms[bravo]
 	none, mine := r.Version(), b.rooms[alpha].Version()
 	for name, c := range map[string]struct {
@@ -198,7 +198,7 @@ func TestDifferenceIsAnswered(t *testing.T) {
 	}{
 		"no difference":        {Digest{mine, none, r.store.context, 0}, 0},
 		"more of its part":     {Digest{ShardVersion{mine.Incarnation, 9}, none, r.store.context, 0}, 1},
-		"more of the header":   {Digest{mine, none, r.store.context.with(Context{Term{5, alpha}: 1}), 0}, 1},
+		"more of the header":   {Digest{mine, none, r.store.context.union(Context{Term{5, alpha}: 1}), 0}, 1},
 		"less of the header":   {Digest{mine, none, nil, 0}, 1},
 		"less of our part":     {Digest{mine, ShardVersion{}, r.store.context, 0}, 1},
 		"the same sum":         {Digest{mine, none, nil, r.store.context.sum()}, 0},

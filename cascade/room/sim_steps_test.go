@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// someNode returns a node that is alive, with the room if there is one that has it.
-func (w *world) someNode(holds bool) *node {
+// randomNode returns a node that is alive, with the room if there is one that has it.
+func (w *world) randomNode(holds bool) *node {
 	var nodes []*node
 	for _, n := range w.nodes {
 		if n.alive && (!holds || n.room != nil) {
@@ -20,8 +20,8 @@ func (w *world) someNode(holds bool) *node {
 	return nodes[w.rand.IntN(len(nodes))]
 }
 
-func (w *world) someClient() (*node, *client) {
-	n := w.someNode(true)
+func (w *world) randomClient() (*node, *client) {
+	n := w.randomNode(true)
 	if n == nil || len(n.clients) == 0 {
 		return nil, nil
 	}
@@ -40,26 +40,26 @@ func (w *world) step() {
 		w.ids++
 		w.join(EndpointID(fmt.Sprintf("%08x", w.ids)))
 	case p < 175:
-		w.twins()
+		w.joinWithSameID()
 	case p < 180:
-		if _, c := w.someClient(); c != nil {
+		if _, c := w.randomClient(); c != nil {
 			w.join(c.id)
 		}
 	case p < 290:
-		if n, c := w.someClient(); c != nil {
+		if n, c := w.randomClient(); c != nil {
 			n.remove(Removal{Endpoint: c.id, Cause: ByItself})
 		}
 	case p < 420:
-		if n, c := w.someClient(); c != nil {
+		if n, c := w.randomClient(); c != nil {
 			w.ids++
-			n.present(c, n.room.own.occupants[c.id].Occupant)
+			n.updatePresence(c, n.room.local.occupants[c.id].Occupant)
 		}
 	case p < 620:
-		if n, c := w.someClient(); c != nil {
+		if n, c := w.randomClient(); c != nil {
 			n.say(c)
 		}
 	case p < 700:
-		w.command(w.someField())
+		w.command(w.randomWrite())
 	case p < 740:
 		w.ids++
 		w.command(func(*node) []Write { return []Write{{keyPassword, fmt.Sprintf("secret-%d", w.ids)}} })
@@ -72,15 +72,15 @@ func (w *world) step() {
 	case p < 880:
 		w.partition()
 	case p < 920:
-		clear(w.cut)
-		w.ways()
+		clear(w.brokenLinks)
+		w.updateRoutes()
 	case p < 950:
 		i, j := w.rand.IntN(len(w.nodes)), w.rand.IntN(len(w.nodes))
 		if i != j && w.rand.IntN(2) == 0 {
 			w.flap(i, j)
 		} else if i != j {
-			w.cut[pair(i, j)] = true
-			w.ways()
+			w.brokenLinks[pair(i, j)] = true
+			w.updateRoutes()
 		}
 	case p < 970:
 		w.crash(w.nodes[w.rand.IntN(len(w.nodes))])
@@ -94,28 +94,28 @@ func (w *world) step() {
 	}
 }
 
-// twins has two people with one id join at once.
-func (w *world) twins() {
+// joinWithSameID has two people with one id join at once.
+func (w *world) joinWithSameID() {
 	w.ids++
 	id := EndpointID(fmt.Sprintf("%08x", w.ids))
 	w.join(id)
 	w.join(id)
 	for _, n := range w.nodes {
 		if c := n.clients[id]; c != nil {
-			c.twin = true
+			c.duplicateID = true
 		}
 	}
 }
 
 func (w *world) join(id EndpointID) {
-	n := w.someNode(false)
+	n := w.randomNode(false)
 	if n == nil || n.clients[id] != nil {
 		return
 	}
 	if n.room == nil {
-		n.enter()
+		n.openRoom()
 	}
-	if n.room.own.occupants[id].Endpoint != "" || n.room.Value(keyPassword) != "" && w.rand.IntN(2) == 0 {
+	if n.room.local.occupants[id].Endpoint != "" || n.room.Value(keyPassword) != "" && w.rand.IntN(2) == 0 {
 		n.leaveLater()
 		return
 	}
@@ -124,8 +124,8 @@ func (w *world) join(id EndpointID) {
 	n.clients[id] = c
 	n.do(func() []Effect {
 		effects := n.room.Put(n.clock(), Occupant{Endpoint: id, JID: "user-" + string(id), Presence: []byte("<x/>")})
-		c.joined, c.epoch = n.room.own.occupants[id].Joined, 1
-		w.people[occupancy{id, c.joined}] = c
+		c.joined, c.epoch = n.room.local.occupants[id].Joined, 1
+		w.clients[occupancy{id, c.joined}] = c
 		return effects
 	})
 	if m, ok := n.room.Occupant(id); n.clients[id] == c && !taken && (!ok || m.Node != n.name) {
@@ -133,8 +133,8 @@ func (w *world) join(id EndpointID) {
 	}
 }
 
-// present changes what a client shows.
-func (n *node) present(c *client, o Occupant) {
+// updatePresence changes what a client shows.
+func (n *node) updatePresence(c *client, o Occupant) {
 	w := n.world
 	o.Presence = fmt.Appendf(nil, "<x n='%d'/>", w.ids)
 	o.Sources = nil
@@ -150,7 +150,7 @@ func (n *node) present(c *client, o Occupant) {
 // say says something, and looks later whether those heard it who could.
 func (n *node) say(c *client) {
 	w := n.world
-	if m, ok := n.room.Occupant(c.id); !ok || m.Joined != c.joined || c.twin {
+	if m, ok := n.room.Occupant(c.id); !ok || m.Joined != c.joined || c.duplicateID {
 		return
 	}
 	c.said++
@@ -160,7 +160,7 @@ func (n *node) say(c *client) {
 	})
 	who := speaker{occupancy{c.id, c.joined}, n.name}
 	for _, o := range w.nodes {
-		if o.room == nil || o != n && !w.steady(n, o, 20*time.Second) {
+		if o.room == nil || o != n && !w.connectedFor(n, o, 20*time.Second) {
 			continue
 		}
 		t, heard := o.trace, o.room
@@ -169,7 +169,7 @@ func (n *node) say(c *client) {
 		}
 		w.after(5*time.Second, func() {
 			s, ok := t.shown[c.id]
-			if o.room != heard || n.room != room || o != n && !w.steady(n, o, 25*time.Second) || !ok || s.Joined != c.joined {
+			if o.room != heard || n.room != room || o != n && !w.connectedFor(n, o, 25*time.Second) || !ok || s.Joined != c.joined {
 				return
 			}
 			if t.heard[who] < number {
@@ -181,7 +181,7 @@ func (n *node) say(c *client) {
 
 // command has the sequencer, as some node knows it, write something.
 func (w *world) command(what func(*node) []Write) {
-	n := w.someNode(true)
+	n := w.randomNode(true)
 	if n == nil || n.room.Sequencer() == "" {
 		return
 	}
@@ -192,7 +192,7 @@ func (w *world) command(what func(*node) []Write) {
 	}
 	if at == n {
 		n.write(what, true)
-	} else if _, ok := w.way(n.index, at.index); ok {
+	} else if _, ok := w.route(n.index, at.index); ok {
 		w.after(w.between(0, 200*time.Millisecond), func() { at.write(what, false) })
 	}
 }
@@ -208,7 +208,7 @@ func (n *node) write(what func(*node) []Write, must bool) {
 	wrote := false
 	n.do(func() []Effect {
 		effects, err := n.room.Write(n.clock(), writes)
-		if wrote = err == nil; !wrote && must && n.room.metSome() {
+		if wrote = err == nil; !wrote && must && n.room.hasSynced() {
 			n.world.fail("%s: is the sequencer and may not write: %v", n.name, err)
 		}
 		return effects
@@ -224,7 +224,7 @@ func (n *node) write(what func(*node) []Write, must bool) {
 	}
 }
 
-func (w *world) someField() func(*node) []Write {
+func (w *world) randomWrite() func(*node) []Write {
 	w.ids++
 	value := fmt.Sprintf("value-%d", w.ids)
 	someone := func(n *node) (Member, bool) {
@@ -273,20 +273,20 @@ func (w *world) kick(n *node) []Write {
 
 // move takes a client to another node, as a hand-over does.
 func (w *world) move() {
-	n, c := w.someClient()
-	to := w.someNode(false)
+	n, c := w.randomClient()
+	to := w.randomNode(false)
 	if c == nil || to == nil || to == n {
 		return
 	}
-	o := n.room.own.occupants[c.id].Occupant
+	o := n.room.local.occupants[c.id].Occupant
 	delete(n.clients, c.id)
-	if !w.steady(n, to, 20*time.Second) {
-		c.rescued = w.now
+	if !w.connectedFor(n, to, 20*time.Second) {
+		c.recoveredAt = w.now
 	}
 	w.arrive(to, c, o)
 	room := n.room
 	w.after(w.between(0, time.Second), func() {
-		if n.room == room && n.clients[c.id] == nil && room.own.occupants[c.id].Epoch == o.Epoch {
+		if n.room == room && n.clients[c.id] == nil && room.local.occupants[c.id].Epoch == o.Epoch {
 			n.do(func() []Effect { return room.Remove(n.clock(), Removal{Endpoint: c.id, Cause: Moved}) })
 			n.leaveLater()
 		}
@@ -295,7 +295,7 @@ func (w *world) move() {
 
 func (w *world) arrive(to *node, c *client, o Occupant) {
 	if to.room == nil {
-		to.enter()
+		to.openRoom()
 	}
 	if to.clients[c.id] != nil {
 		return
@@ -317,12 +317,12 @@ func (w *world) partition() {
 	for i := range w.nodes {
 		for j := range i {
 			if side>>i&1 != side>>j&1 {
-				w.cut[pair(i, j)] = true
+				w.brokenLinks[pair(i, j)] = true
 			}
 		}
 	}
 	w.stats["partitions"]++
-	w.ways()
+	w.updateRoutes()
 }
 
 // crash ends a process. Some of its clients find another node.
@@ -337,11 +337,11 @@ func (w *world) crash(n *node) {
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		c, o := n.clients[id], n.room.own.occupants[id].Occupant
+		c, o := n.clients[id], n.room.local.occupants[id].Occupant
 		if w.rand.IntN(2) == 0 {
 			w.after(w.between(0, 8*time.Second), func() {
-				if to := w.someNode(true); to != nil && to != n {
-					c.rescued = w.now
+				if to := w.randomNode(true); to != nil && to != n {
+					c.recoveredAt = w.now
 					w.arrive(to, c, o)
 				}
 			})
@@ -355,10 +355,10 @@ func (w *world) revive() {
 	for _, n := range w.nodes {
 		if !n.alive {
 			if w.rand.IntN(2) == 0 {
-				n.skew = w.someSkew()
+				n.skew = w.randomSkew()
 			}
 			n.start()
-			w.ways()
+			w.updateRoutes()
 			return
 		}
 	}

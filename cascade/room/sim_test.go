@@ -18,22 +18,22 @@ const simSteps = 300
 func simulate(seed uint64) *world {
 	w := newWorld(seed)
 	for range simSteps {
-		if w.step(); len(w.trouble) > 0 {
+		if w.step(); len(w.failures) > 0 {
 			return w
 		}
 	}
-	w.twins()
-	clear(w.cut)
-	w.ways()
-	w.run(grace + 10*time.Second)
-	w.converged()
-	w.end()
+	w.joinWithSameID()
+	clear(w.brokenLinks)
+	w.updateRoutes()
+	w.run(gracePeriod + 10*time.Second)
+	w.checkConverged()
+	w.checkNoLeaks()
 	return w
 }
 
-// converged holds all nodes against each other and against who is there.
-func (w *world) converged() {
-	if len(w.trouble) > 0 {
+// checkConverged holds all nodes against each other and against who is there.
+func (w *world) checkConverged() {
+	if len(w.failures) > 0 {
 		return
 	}
 	var first *node
@@ -60,12 +60,12 @@ func (w *world) converged() {
 				w.fail("%s: shows %s at %s, it is at %v", n.name, m.Endpoint, m.Node, at)
 			} else if c := at.clients[m.Endpoint]; c.joined != m.Joined || c.epoch != m.Epoch {
 				w.fail("%s: shows another occupancy of %s", n.name, m.Endpoint)
-			} else if own := at.room.own.occupants[m.Endpoint]; !own.looks(m.Occupant) {
+			} else if own := at.room.local.occupants[m.Endpoint]; !own.visiblyEqual(m.Occupant) {
 				w.fail("%s: shows %s otherwise than it is: %s", n.name, m.Endpoint, cmp.Diff(own, m.Occupant))
 			}
 		}
 		w.compare(first, n)
-		w.admitted(n)
+		w.checkAdmission(n)
 	}
 }
 
@@ -82,7 +82,7 @@ func (w *world) compare(a, b *node) {
 	if s := w.node(b.room.Sequencer()); s == nil || s.room == nil {
 		w.fail("sequencer %q does not hold the room", b.room.Sequencer())
 	}
-	x, y := a.moderates(), b.moderates()
+	x, y := a.chooseModerator(), b.chooseModerator()
 	owner := false
 	for _, m := range b.room.Occupants() {
 		owner = owner || b.room.Value(FieldAffiliation.Key+m.JID) == "owner"
@@ -108,8 +108,8 @@ func (w *world) compare(a, b *node) {
 	}
 }
 
-// admitted looks for people who would not be in if everybody had known of the locks.
-func (w *world) admitted(n *node) {
+// checkAdmission looks for people who would not be in if everybody had known of the locks.
+func (w *world) checkAdmission(n *node) {
 	for _, key := range []string{keyPassword, keyMembersOnly} {
 		for _, g := range n.room.store.registers[key] {
 			l := w.locks[g.Dot]
@@ -118,45 +118,45 @@ func (w *world) admitted(n *node) {
 			}
 			for id, c := range n.clients {
 				if !l.admits(c, occupancy{id, c.joined}) {
-					w.fail("%s: %s is in without having passed %s=%s (moved %v, joined %v, first %v, written by %s, stays %v, shards %v)", n.name, id, g.Key, g.Value, c.moved, c.joined, l.first, g.Dot.Term.Node, n.room.own.occupants[id].since, g.Shards)
+					w.fail("%s: %s is in without having passed %s=%s (moved %v, joined %v, first %v, written by %s, stays %v, shards %v)", n.name, id, g.Key, g.Value, c.moved, c.joined, l.first, g.Dot.Term.Node, n.room.local.occupants[id].since, g.Shards)
 				}
 			}
 		}
 	}
 	for _, m := range n.room.Occupants() {
-		if kick, ok := n.room.kicked(m.Occupant); ok {
+		if kick, ok := n.room.kickOf(m.Occupant); ok {
 			w.fail("%s: %s was kicked by %s and is there", n.name, m.Endpoint, kick.Actor)
 		}
 	}
 }
 
-// end lets everybody go, and looks what stays behind.
-func (w *world) end() {
-	if len(w.trouble) > 0 {
+// checkNoLeaks lets everybody go, and looks what stays behind.
+func (w *world) checkNoLeaks() {
+	if len(w.failures) > 0 {
 		return
 	}
-	w.hold = true
+	w.keepRooms = true
 	for _, n := range w.nodes {
 		for id := range n.clients {
 			n.remove(Removal{Endpoint: id, Cause: ByItself})
 		}
 	}
-	w.run(grace + 10*time.Second)
+	w.run(gracePeriod + 10*time.Second)
 	for _, n := range w.nodes {
 		if n.room == nil {
 			continue
 		}
 		r := n.room
-		if len(r.seats)+len(r.stays)+len(r.own.occupants)+len(r.own.moving)+r.own.bytes > 0 {
-			w.fail("%s: %d seats, %d stays, %d occupants, %d moving, %d bytes stay behind", n.name, len(r.seats), len(r.stays), len(r.own.occupants), len(r.own.moving), r.own.bytes)
+		if len(r.view)+len(r.admissions)+len(r.local.occupants)+len(r.local.moving)+r.local.bytes > 0 {
+			w.fail("%s: %d seats, %d stays, %d occupants, %d moving, %d bytes stay behind", n.name, len(r.view), len(r.admissions), len(r.local.occupants), len(r.local.moving), r.local.bytes)
 		}
 		for _, p := range r.peers {
-			if len(p.shard.occupants)+len(p.shard.moving)+p.shard.bytes+len(p.snapshot.occupants)+len(p.state.registers) > 0 || p.owes() {
+			if len(p.shard.occupants)+len(p.shard.moving)+p.shard.bytes+len(p.snapshot.occupants)+len(p.state.registers) > 0 || p.needsReply() {
 				w.fail("%s: of %s %d occupants, %d moving, %d bytes stay behind", n.name, p.name, len(p.shard.occupants), len(p.shard.moving), p.shard.bytes)
 			}
 		}
-		if len(r.peers) > len(w.nodes)+1 || len(r.knew) > len(w.nodes)+1 {
-			w.fail("%s: %d peers, %d known", n.name, len(r.peers), len(r.knew))
+		if len(r.peers) > len(w.nodes)+1 || len(r.knownVersions) > len(w.nodes)+1 {
+			w.fail("%s: %d peers, %d known", n.name, len(r.peers), len(r.knownVersions))
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (n *node) String() string { return string(n.name) }
 func TestSimulation(t *testing.T) {
 	if s := os.Getenv("ATOLL_SEED"); s != "" {
 		seed, _ := strconv.ParseUint(s, 10, 64)
-		for _, line := range simulate(seed).trouble {
+		for _, line := range simulate(seed).failures {
 			t.Error(line)
 		}
 		return
@@ -195,10 +195,10 @@ func TestSimulation(t *testing.T) {
 				for k, v := range w.stats {
 					stats[k] += v
 				}
-				if len(w.trouble) > 0 {
+				if len(w.failures) > 0 {
 					failed.Add(1)
 					t.Errorf("ATOLL_SEED=%d:", seed)
-					for _, line := range w.trouble {
+					for _, line := range w.failures {
 						t.Error(line)
 					}
 				}

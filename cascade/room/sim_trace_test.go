@@ -61,10 +61,10 @@ func (t *trace) follow(effects []Effect) {
 			if !ok || was.Node != e.Node {
 				w.fail("%s: %s vanishes from %s, cause %d, and is not there but at %q", n.name, e.Endpoint, e.Node, e.Cause, was.Node)
 			}
-			t.lost(was, e.Removal)
+			t.checkGone(was, e.Removal)
 			delete(t.shown, e.Endpoint)
 		case Heard:
-			t.listen(e)
+			t.checkMessage(e)
 		case StateChanged:
 			if !slices.IsSorted(e.Keys) || len(e.Keys) == 0 {
 				w.fail("%s: fields changed: %q", n.name, e.Keys)
@@ -82,30 +82,30 @@ func (t *trace) follow(effects []Effect) {
 	}
 }
 
-// lost looks whether the one who vanished is there all the same, at a node that could be reached for long.
-func (t *trace) lost(was Member, why Removal) {
+// checkGone looks whether the one who vanished is there all the same, at a node that could be reached for long.
+func (t *trace) checkGone(was Member, why Removal) {
 	w, n := t.node.world, t.node
 	if why.Cause != Gone {
 		return
 	}
 	for _, o := range w.nodes {
 		c := o.clients[was.Endpoint]
-		if c == nil || c.joined != was.Joined || c.rescued > 0 && w.now-c.rescued < 3*time.Second {
+		if c == nil || c.joined != was.Joined || c.recoveredAt > 0 && w.now-c.recoveredAt < 3*time.Second {
 			continue
 		}
-		if o == n || w.steady(n, o, 20*time.Second) {
+		if o == n || w.connectedFor(n, o, 20*time.Second) {
 			w.fail("%s: %s of %s is gone, and is still at %s", n.name, was.Endpoint, was.Node, o.name)
 		}
 	}
 }
 
-// steady reports whether two nodes have had a way to each other for some time.
-func (w *world) steady(a, b *node, d time.Duration) bool {
+// connectedFor reports whether two nodes have had a way to each other for some time.
+func (w *world) connectedFor(a, b *node, d time.Duration) bool {
 	since, ok := w.since[pair(a.index, b.index)]
 	return ok && since >= 0 && w.now-since >= d
 }
 
-func (t *trace) listen(e Heard) {
+func (t *trace) checkMessage(e Heard) {
 	w, n := t.node.world, t.node
 	w.stats["heard"]++
 	joined, count, _ := strings.Cut(e.ID, ":")
@@ -133,7 +133,7 @@ func (t *trace) check() {
 		w.fail("%s: shows %d occupants, told of %d", n.name, len(members), len(t.shown))
 	}
 	for _, m := range members {
-		if s := t.shown[m.Endpoint]; s.Node != m.Node || !s.looks(m.Occupant) {
+		if s := t.shown[m.Endpoint]; s.Node != m.Node || !s.visiblyEqual(m.Occupant) {
 			w.fail("%s: shows %s at %s otherwise than told: %s", n.name, m.Endpoint, m.Node, cmp.Diff(s, m))
 		}
 	}
@@ -143,10 +143,10 @@ func (t *trace) check() {
 	if s := t.room.Sequencer(); s != t.sequencer {
 		w.fail("%s: sequencer %q, told %q", n.name, s, t.sequencer)
 	}
-	n.moderates()
+	n.chooseModerator()
 }
 
-func (n *node) moderates() EndpointID {
+func (n *node) chooseModerator() EndpointID {
 	var candidates []Candidate
 	for _, m := range n.room.Occupants() {
 		candidates = append(candidates, Candidate{
@@ -158,11 +158,11 @@ func (n *node) moderates() EndpointID {
 	return n.moderator.Choose(n.clock(), candidates)
 }
 
-// wrote holds a commit against those before it: one for each dot, in no term but the last that its writer knows.
-func (n *node) wrote(c Commit) {
+// checkCommit holds a commit against those before it: one for each dot, in no term but the last that its writer knows.
+func (n *node) checkCommit(c Commit) {
 	w := n.world
 	w.stats["commits"]++
-	c, _ = copied(c).(Commit)
+	c, _ = cloneMessage(c).(Commit)
 	if _, ok := w.commits[c.Dot]; ok {
 		w.fail("%s: writes %d of the term of %v again", n.name, c.Dot.Seq, c.Dot.Term.Since)
 	}
@@ -186,7 +186,7 @@ func (n *node) wrote(c Commit) {
 			}
 			l.first = false
 			for o := range l.in {
-				if !was.admits(w.people[o], o) {
+				if !was.admits(w.clients[o], o) {
 					delete(l.in, o)
 				}
 			}
@@ -222,12 +222,12 @@ func (w *world) registers(context Context, key string) map[Dot]string {
 	return left
 }
 
-// asked looks whether somebody is asked for the password who was in when the room was locked.
-func (n *node) asked(e Readmit) {
+// checkReadmit looks whether somebody is asked for the password who was in when the room was locked.
+func (n *node) checkReadmit(e Readmit) {
 	w := n.world
 	w.stats["readmit"]++
 	c := n.clients[e.Endpoint]
-	if c == nil || c.moved || c.twin {
+	if c == nil || c.moved || c.duplicateID {
 		return
 	}
 	certain := true
@@ -241,6 +241,6 @@ func (n *node) asked(e Readmit) {
 		}
 	}
 	if certain {
-		w.fail("%s: %s is to be admitted again, and was in when the room was locked: joined %v, since %v, %+v", n.name, e.Endpoint, c.joined, n.room.own.occupants[e.Endpoint].since, n.room.store.registers[e.Key])
+		w.fail("%s: %s is to be admitted again, and was in when the room was locked: joined %v, since %v, %+v", n.name, e.Endpoint, c.joined, n.room.local.occupants[e.Endpoint].since, n.room.store.registers[e.Key])
 	}
 }

@@ -18,61 +18,61 @@ import (
 // the two, or two links over a third node. What nodes know of each other (who can be reached, who holds the room) is
 // late.
 type world struct {
-	rand  *rand.Rand
-	now   time.Duration
-	nodes []*node
-	queue events
-	count int
-	cut   map[[2]int]bool
+	rand        *rand.Rand
+	now         time.Duration
+	nodes       []*node
+	queue       events
+	count       int
+	brokenLinks map[[2]int]bool
 	// since is from when on two nodes have had a way to each other without a break, -1 while they have none.
 	since map[[2]int]time.Duration
 	last  map[[2]int]time.Duration // when the last message of a direction arrives
 	// polite: nodes answer a digest of a room that they do not hold with an End.
-	polite bool
+	sendsEnd bool
 	// exact: all clocks agree, and everything happens at full tenths of a second, so that times are often the same.
-	exact   bool
-	trouble []string
+	syncedClocks bool
+	failures     []string
 
-	commits map[Dot]Commit
-	locks   map[Dot]*lock
-	people  map[occupancy]*client
-	ids     int
-	hold    bool // nobody gives the room up
-	stats   map[string]int
+	commits   map[Dot]Commit
+	locks     map[Dot]*lock
+	clients   map[occupancy]*client
+	ids       int
+	keepRooms bool // nobody gives the room up
+	stats     map[string]int
 }
 
 // node is one process, or the place where one was.
 type node struct {
-	world       *world
-	index       int
-	name        identity.Name
-	skew        time.Duration
-	alive       bool
-	life        int
-	released    bool // it left the room as it should
-	old         bool // its release knows no sums of contexts
-	incarnation uint64
-	room        *Replica
-	clients     map[EndpointID]*client
-	reach       map[identity.Name]bool
-	leases      map[identity.Name]time.Duration // when the directory last saw a lease
-	copied      []State                         // the header in the node's lease
-	trace       *trace
-	moderator   Moderator
-	todo        []func()
+	world          *world
+	index          int
+	name           identity.Name
+	skew           time.Duration
+	alive          bool
+	generation     int
+	released       bool // it left the room as it should
+	legacy         bool // its release knows no sums of contexts
+	incarnation    uint64
+	room           *Replica
+	clients        map[EndpointID]*client
+	reach          map[identity.Name]bool
+	leases         map[identity.Name]time.Duration // when the directory last saw a lease
+	publishedState []State                         // the header in the node's lease
+	trace          *trace
+	moderator      Moderator
+	todo           []func()
 }
 
 // client is somebody who really is there.
 type client struct {
-	id     EndpointID
-	joined Time
-	epoch  Epoch
-	since  Context // the header when it joined
-	said   int
-	moved  bool
-	twin   bool // another with its id joined at the same time elsewhere
-	// rescued is when it came from a node that crashed.
-	rescued time.Duration
+	id          EndpointID
+	joined      Time
+	epoch       Epoch
+	since       Context // the header when it joined
+	said        int
+	moved       bool
+	duplicateID bool // another with its id joined at the same time elsewhere
+	// recoveredAt is when it came from a node that crashed.
+	recoveredAt time.Duration
 }
 
 type lock struct {
@@ -111,34 +111,34 @@ var epoch = time.Date(2026, 8, 1, 12, 0, 0, 0, time.UTC)
 
 func newWorld(seed uint64) *world {
 	w := &world{
-		rand: rand.New(rand.NewPCG(seed, 4)), cut: map[[2]int]bool{}, since: map[[2]int]time.Duration{}, last: map[[2]int]time.Duration{},
-		commits: map[Dot]Commit{}, locks: map[Dot]*lock{}, people: map[occupancy]*client{}, stats: map[string]int{},
+		rand: rand.New(rand.NewPCG(seed, 4)), brokenLinks: map[[2]int]bool{}, since: map[[2]int]time.Duration{}, last: map[[2]int]time.Duration{},
+		commits: map[Dot]Commit{}, locks: map[Dot]*lock{}, clients: map[occupancy]*client{}, stats: map[string]int{},
 	}
-	w.polite = w.rand.IntN(3) > 0
-	w.exact = w.rand.IntN(3) == 0
+	w.sendsEnd = w.rand.IntN(3) > 0
+	w.syncedClocks = w.rand.IntN(3) == 0
 	for i := range 4 + w.rand.IntN(2) {
 		n := &node{world: w, index: i, name: identity.Name(fmt.Sprintf("%c%c%c%c%c%c%c%c%c2", 'a'+i, 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'))}
-		if !w.exact {
-			n.skew = w.someSkew()
+		if !w.syncedClocks {
+			n.skew = w.randomSkew()
 		}
 		w.nodes = append(w.nodes, n)
 		n.start()
 	}
-	w.ways()
+	w.updateRoutes()
 	for _, n := range w.nodes {
-		n.look()
-		n.refresh()
+		n.updateReachable()
+		n.refreshDirectory()
 	}
 	return w
 }
 
-func (w *world) someSkew() time.Duration {
+func (w *world) randomSkew() time.Duration {
 	return time.Duration(w.rand.Int64N(int64(58*time.Second))) - 29*time.Second
 }
 
 func (w *world) between(a, b time.Duration) time.Duration {
 	d := a + time.Duration(w.rand.Int64N(int64(b-a)))
-	if w.exact {
+	if w.syncedClocks {
 		return d.Round(100 * time.Millisecond)
 	}
 	return d
@@ -150,15 +150,15 @@ func (w *world) after(d time.Duration, do func()) {
 }
 
 func (w *world) fail(format string, args ...any) {
-	if len(w.trouble) < 10 {
-		w.trouble = append(w.trouble, fmt.Sprintf("%8.3fs: ", w.now.Seconds())+fmt.Sprintf(format, args...))
+	if len(w.failures) < 10 {
+		w.failures = append(w.failures, fmt.Sprintf("%8.3fs: ", w.now.Seconds())+fmt.Sprintf(format, args...))
 	}
 }
 
 // run lets time pass.
 func (w *world) run(d time.Duration) {
 	end := w.now + d
-	for len(w.trouble) == 0 {
+	for len(w.failures) == 0 {
 		at := end
 		var due *node
 		for _, n := range w.nodes {
@@ -191,11 +191,11 @@ func (w *world) run(d time.Duration) {
 func pair(i, j int) [2]int { return [2]int{min(i, j), max(i, j)} }
 
 func (w *world) direct(i, j int) bool {
-	return w.nodes[i].alive && w.nodes[j].alive && !w.cut[pair(i, j)]
+	return w.nodes[i].alive && w.nodes[j].alive && !w.brokenLinks[pair(i, j)]
 }
 
-// way returns the links from one node to another.
-func (w *world) way(i, j int) (links [][2]int, ok bool) {
+// route returns the links from one node to another.
+func (w *world) route(i, j int) (links [][2]int, ok bool) {
 	if w.direct(i, j) {
 		return [][2]int{pair(i, j)}, true
 	}
@@ -207,11 +207,11 @@ func (w *world) way(i, j int) (links [][2]int, ok bool) {
 	return nil, false
 }
 
-// ways looks at the network after it changed: who has a way to whom now, and when they will know.
-func (w *world) ways() {
+// updateRoutes looks at the network after it changed: who has a way to whom now, and when they will know.
+func (w *world) updateRoutes() {
 	for i := range w.nodes {
 		for j := range i {
-			_, ok := w.way(i, j)
+			_, ok := w.route(i, j)
 			since, had := w.since[pair(i, j)]
 			had = had && since >= 0
 			switch {
@@ -228,7 +228,7 @@ func (w *world) ways() {
 		}
 	}
 	for _, n := range w.nodes {
-		w.after(w.between(100*time.Millisecond, 2*time.Second), n.look)
+		w.after(w.between(100*time.Millisecond, 2*time.Second), n.updateReachable)
 	}
 }
 
@@ -247,38 +247,38 @@ func (w *world) send(from *node, to identity.Name, m Message) {
 	if n == nil {
 		return
 	}
-	if d, ok := m.(Digest); ok && (from.old || n.old) {
+	if d, ok := m.(Digest); ok && (from.legacy || n.legacy) {
 		d.Sum = 0
 		m = d
 	}
-	links, ok := w.way(from.index, n.index)
+	links, ok := w.route(from.index, n.index)
 	if !ok {
 		return
 	}
 	d := [2]int{from.index, n.index}
 	at := max(w.now+time.Duration(len(links))*w.between(time.Millisecond, 200*time.Millisecond), w.last[d])
 	w.last[d] = at
-	m = copied(m)
-	fromLife, toLife := from.life, n.life
+	m = cloneMessage(m)
+	fromLife, toLife := from.generation, n.generation
 	w.after(at-w.now, func() {
 		for _, l := range links {
-			if !w.direct(l[0], l[1]) || w.flapped(l) > w.now {
+			if !w.direct(l[0], l[1]) || w.lossyUntil(l) > w.now {
 				return
 			}
 		}
-		if from.life == fromLife && n.life == toLife {
+		if from.generation == fromLife && n.generation == toLife {
 			n.receive(from.name, m)
 		}
 	})
 }
 
-// flapped returns until when messages that were on a link are lost.
-func (w *world) flapped(l [2]int) time.Duration { return w.last[[2]int{-1 - l[0], -1 - l[1]}] }
+// lossyUntil returns until when messages that were on a link are lost.
+func (w *world) lossyUntil(l [2]int) time.Duration { return w.last[[2]int{-1 - l[0], -1 - l[1]}] }
 
 // flap breaks a link for a moment.
 func (w *world) flap(i, j int) {
 	w.last[[2]int{-1 - min(i, j), -1 - max(i, j)}] = w.now + w.between(0, 300*time.Millisecond)
-	w.after(300*time.Millisecond, w.ways)
+	w.after(300*time.Millisecond, w.updateRoutes)
 }
 
 func (n *node) clock() time.Time { return epoch.Add(n.world.now + n.skew) }
@@ -286,9 +286,9 @@ func (n *node) clock() time.Time { return epoch.Add(n.world.now + n.skew) }
 // start begins a life of a process.
 func (n *node) start() {
 	n.alive, n.clients, n.leases, n.reach = true, map[EndpointID]*client{}, map[identity.Name]time.Duration{}, nil
-	n.life++
-	n.old = n.world.rand.IntN(4) == 0
-	if n.room, n.moderator = nil, (Moderator{}); !n.world.exact {
+	n.generation++
+	n.legacy = n.world.rand.IntN(4) == 0
+	if n.room, n.moderator = nil, (Moderator{}); !n.world.syncedClocks {
 		n.incarnation = 0
 	}
 }
@@ -296,15 +296,15 @@ func (n *node) start() {
 // crash ends one.
 func (n *node) crash() {
 	n.alive, n.room, n.clients, n.todo = false, nil, nil, nil
-	n.life++
-	n.world.ways()
+	n.generation++
+	n.world.updateRoutes()
 }
 
-// look learns who can be reached.
-func (n *node) look() {
+// updateReachable learns who can be reached.
+func (n *node) updateReachable() {
 	n.reach = map[identity.Name]bool{}
 	for _, o := range n.world.nodes {
-		if _, ok := n.world.way(n.index, o.index); ok && o != n {
+		if _, ok := n.world.route(n.index, o.index); ok && o != n {
 			n.reach[o.name] = true
 		}
 	}
@@ -315,15 +315,15 @@ func (n *node) look() {
 	}
 }
 
-// refresh learns from the directory who holds the room, again and again.
-func (n *node) refresh() {
+// refreshDirectory learns from the directory who holds the room, again and again.
+func (n *node) refreshDirectory() {
 	w := n.world
-	w.after(w.between(300*time.Millisecond, 1500*time.Millisecond), n.refresh)
+	w.after(w.between(300*time.Millisecond, 1500*time.Millisecond), n.refreshDirectory)
 	if !n.alive {
 		return
 	}
 	for _, o := range w.nodes {
-		_, ok := w.way(n.index, o.index)
+		_, ok := w.route(n.index, o.index)
 		switch {
 		case o == n:
 		case ok && o.room != nil:
@@ -336,7 +336,7 @@ func (n *node) refresh() {
 		return
 	}
 	n.do(func() []Effect { return n.room.SetPeers(n.clock(), n.holders()) })
-	n.copied = []State{n.room.Snapshot()}
+	n.publishedState = []State{n.room.Snapshot()}
 }
 
 // holders always has one that nobody reaches and that is told everything.
@@ -352,7 +352,7 @@ func (n *node) linkUp(name identity.Name) {
 
 func (n *node) receive(from identity.Name, m Message) {
 	if n.room == nil {
-		if _, ok := m.(Digest); ok && n.world.polite {
+		if _, ok := m.(Digest); ok && n.world.sendsEnd {
 			n.world.send(n, from, End{})
 		}
 		return
@@ -366,11 +366,11 @@ func (n *node) receive(from identity.Name, m Message) {
 	})
 }
 
-// enter begins to hold the room: a claim at the directory, which does not always answer in time, and then the header that it
+// openRoom begins to hold the room: a claim at the directory, which does not always answer in time, and then the header that it
 // has or a new one.
-func (n *node) enter() {
+func (n *node) openRoom() {
 	w := n.world
-	if n.incarnation++; !w.exact {
+	if n.incarnation++; !w.syncedClocks {
 		n.incarnation = max(uint64(At(n.clock())), n.incarnation)
 	}
 	n.room = NewReplica(Config{Schema: testSchema, Self: n.name, Room: "room", Incarnation: n.incarnation})
@@ -379,8 +379,8 @@ func (n *node) enter() {
 	var states []State
 	if w.rand.IntN(8) > 0 {
 		for _, o := range w.nodes {
-			if _, ok := w.way(n.index, o.index); ok && o != n && o.room != nil && (states == nil || w.rand.IntN(2) == 0) {
-				states = slices.Concat(states, o.copied)
+			if _, ok := w.route(n.index, o.index); ok && o != n && o.room != nil && (states == nil || w.rand.IntN(2) == 0) {
+				states = slices.Concat(states, o.publishedState)
 				n.leases[o.name] = w.now
 			}
 		}
@@ -391,17 +391,17 @@ func (n *node) enter() {
 	w.ids++
 	meeting := fmt.Sprintf("meeting-%d", w.ids)
 	n.do(func() []Effect { return room.Found(n.clock(), meeting) })
-	n.copied = []State{room.Snapshot()}
+	n.publishedState = []State{room.Snapshot()}
 }
 
 // leaveLater gives the room up when nobody is in it here any more.
 func (n *node) leaveLater() {
-	if len(n.clients) > 0 || n.world.hold {
+	if len(n.clients) > 0 || n.world.keepRooms {
 		return
 	}
-	room, life := n.room, n.life
+	room, life := n.room, n.generation
 	n.world.after(n.world.between(0, 3*time.Second), func() {
-		if n.life == life && n.room == room && room != nil && len(n.clients)+len(room.own.occupants) == 0 && !n.world.hold {
+		if n.generation == life && n.room == room && room != nil && len(n.clients)+len(room.local.occupants) == 0 && !n.world.keepRooms {
 			n.do(func() []Effect { return room.Leave(n.clock()) })
 			n.room, n.released = nil, true
 		}
@@ -420,13 +420,13 @@ func (n *node) do(call func() []Effect) {
 		switch e := e.(type) {
 		case Send:
 			if c, ok := e.Message.(Commit); ok && e.To == observer {
-				n.wrote(c)
+				n.checkCommit(c)
 			}
 			n.world.send(n, e.To, e.Message)
 		case Evict:
 			n.later(room, func() { n.remove(e.Removal) })
 		case Readmit:
-			n.asked(e)
+			n.checkReadmit(e)
 			n.later(room, func() { n.remove(Removal{Endpoint: e.Endpoint, Cause: Failed, Reason: "password"}) })
 		}
 	}
@@ -454,8 +454,8 @@ func (n *node) remove(why Removal) {
 	n.leaveLater()
 }
 
-// copied returns what arrives of a message: nothing in it is shared with the sender.
-func copied(m Message) Message {
+// cloneMessage returns what arrives of a message: nothing in it is shared with the sender.
+func cloneMessage(m Message) Message {
 	switch m := m.(type) {
 	case Digest:
 		m.Context = maps.Clone(m.Context)
@@ -464,7 +464,7 @@ func copied(m Message) Message {
 		m.Ops = slices.Clone(m.Ops)
 		for i, op := range m.Ops {
 			if op.Put != nil {
-				o := copiedOccupant(*op.Put)
+				o := cloneOccupant(*op.Put)
 				m.Ops[i].Put = &o
 			}
 		}
@@ -472,7 +472,7 @@ func copied(m Message) Message {
 	case Snapshot:
 		m.Occupants = slices.Clone(m.Occupants)
 		for i, o := range m.Occupants {
-			m.Occupants[i] = copiedOccupant(o)
+			m.Occupants[i] = cloneOccupant(o)
 		}
 		return m
 	case Commit:
@@ -488,7 +488,7 @@ func copied(m Message) Message {
 	return m
 }
 
-func copiedOccupant(o Occupant) Occupant {
+func cloneOccupant(o Occupant) Occupant {
 	o.Admitted, o.Presence, o.Sources = maps.Clone(o.Admitted), slices.Clone(o.Presence), slices.Clone(o.Sources)
 	return o
 }

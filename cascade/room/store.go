@@ -15,13 +15,13 @@ type store struct {
 	bytes     int
 }
 
-// missing reports whether a commit leaves a gap behind what is known, or builds on what is not.
-func (h *store) missing(c Commit) bool {
+// lacksDependencies reports whether a commit leaves a gap behind what is known, or builds on what is not.
+func (h *store) lacksDependencies(c Commit) bool {
 	return c.Dot.Seq > 1 && !h.context.Has(Dot{c.Dot.Term, c.Dot.Seq - 1}) || !h.context.Covers(c.Seen)
 }
 
 // commit applies the next commit of its term, and returns what it brought.
-func (h *store) commit(c Commit) (brought []Register) {
+func (h *store) commit(c Commit) (added []Register) {
 	for _, w := range c.Writes {
 		kept := slices.DeleteFunc(slices.Clone(h.registers[w.Key]), func(r Register) bool { return c.Seen.Has(r.Dot) })
 		if rule := h.schema.Rule(w.Key); rule.keeps(w.Value) {
@@ -30,16 +30,16 @@ func (h *store) commit(c Commit) (brought []Register) {
 				r.Shards = c.Shards
 			}
 			kept = append(kept, r)
-			brought = append(brought, r)
+			added = append(added, r)
 		}
 		h.set(w.Key, kept)
 	}
-	h.context = h.context.with(Context{c.Dot.Term: c.Dot.Seq})
-	return brought
+	h.context = h.context.union(Context{c.Dot.Term: c.Dot.Seq})
+	return added
 }
 
 // join takes in another header whole, and returns what it brought.
-func (h *store) join(context Context, registers []Register) (brought []Register) {
+func (h *store) join(context Context, registers []Register) (added []Register) {
 	theirs := make(map[string][]Register)
 	for _, r := range registers {
 		theirs[r.Key] = append(theirs[r.Key], r)
@@ -53,21 +53,21 @@ func (h *store) join(context Context, registers []Register) (brought []Register)
 	slices.Sort(keys)
 	for _, key := range keys {
 		kept := slices.DeleteFunc(slices.Clone(h.registers[key]), func(r Register) bool {
-			return context.Has(r.Dot) && !slices.ContainsFunc(theirs[key], r.same)
+			return context.Has(r.Dot) && !slices.ContainsFunc(theirs[key], r.sameDot)
 		})
 		for _, r := range theirs[key] {
 			if !h.context.Has(r.Dot) {
 				kept = append(kept, r)
-				brought = append(brought, r)
+				added = append(added, r)
 			}
 		}
 		h.set(key, kept)
 	}
-	h.context = h.context.with(context)
-	return brought
+	h.context = h.context.union(context)
+	return added
 }
 
-func (r Register) same(o Register) bool { return r.Dot == o.Dot }
+func (r Register) sameDot(o Register) bool { return r.Dot == o.Dot }
 
 func (r Register) size() int { return 64 + len(r.Key) + len(r.Value) + 32*len(r.Shards) }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// drawHeaders returns headers that a few sequencers wrote, who knew of each other now and then.
-func drawHeaders(t *rapid.T, n int) []*store {
+// drawStores returns headers that a few sequencers wrote, who knew of each other now and then.
+func drawStores(t *rapid.T, n int) []*store {
 	all := make([]*store, n)
 	for i := range all {
 		all[i] = &store{schema: testSchema}
@@ -33,7 +33,7 @@ func drawHeaders(t *rapid.T, n int) []*store {
 				rapid.SampledFrom([]string{"", "1", "2"}).Draw(t, "value"),
 			})
 		}
-		if twice(c.Writes) {
+		if hasDuplicateKey(c.Writes) {
 			c.Writes = c.Writes[:1]
 		}
 		all[i].commit(c)
@@ -41,9 +41,9 @@ func drawHeaders(t *rapid.T, n int) []*store {
 	return all
 }
 
-func joined(headers ...*store) State {
+func joined(stores ...*store) State {
 	h := &store{schema: testSchema}
-	for _, o := range headers {
+	for _, o := range stores {
 		s := o.state()
 		h.join(s.Context, s.Registers)
 	}
@@ -55,9 +55,9 @@ func joined(headers ...*store) State {
 }
 
 // TestJoin: headers join in any order and as often as one likes.
-func TestJoin(t *testing.T) {
+func TestJoinIsCommutativeAssociativeIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := drawHeaders(t, 3)
+		h := drawStores(t, 3)
 		want := joined(h[0], h[1], h[2])
 		bc := &store{schema: testSchema}
 		s := joined(h[1], h[2])
@@ -78,7 +78,7 @@ func TestJoin(t *testing.T) {
 // TestCommitIsAJoin: who follows the commits of a term has what who joins the whole header has.
 func TestCommitIsAJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := drawHeaders(t, 2)
+		h := drawStores(t, 2)
 		all := joined(h...)
 		follows, joins := &store{schema: testSchema}, &store{schema: testSchema}
 		follows.join(all.Context, all.Registers)
@@ -92,7 +92,7 @@ func TestCommitIsAJoin(t *testing.T) {
 				rapid.SampledFrom([]string{"", "1"}).Draw(t, "value"),
 			}}}
 			writer.commit(c)
-			if follows.missing(c) {
+			if follows.lacksDependencies(c) {
 				t.Fatal("a gap in what follows")
 			}
 			follows.commit(c)
@@ -109,7 +109,7 @@ func TestCommitIsAJoin(t *testing.T) {
 }
 
 // TestResolution: what a field says when it was written on two sides of a cut.
-func TestResolution(t *testing.T) {
+func TestConcurrentWritesResolve(t *testing.T) {
 	for _, c := range []struct{ key, before, older, newer, want string }{
 		{keyPassword, "", "a", "b", "b"},
 		{keyPassword, "a", "b", "", "b"},
@@ -154,10 +154,10 @@ func TestResolution(t *testing.T) {
 }
 
 // TestTermsBecomeOne: a context does not grow for ever, and what was dropped is still contained.
-func TestTermsBecomeOne(t *testing.T) {
+func TestContextIsBounded(t *testing.T) {
 	c := Context{}
 	for i := range uint64(1000) {
-		c = c.with(Context{Term{Time(i + 1), "a"}: 3})
+		c = c.union(Context{Term{Time(i + 1), "a"}: 3})
 		if len(c) > maxTerms || !c.Has(Dot{Term{Time(i + 1), "a"}, 3}) || c.Has(Dot{Term{Time(i + 1), "a"}, 4}) {
 			t.Fatalf("after %d terms: %d", i, len(c))
 		}
@@ -169,21 +169,21 @@ func TestTermsBecomeOne(t *testing.T) {
 		t.Error(err)
 	}
 	whole := Context{Term{3, "a"}: Whole}
-	if small := (Context{Term{1, "a"}: 1, Term{4, "a"}: 1}).with(whole); len(small) != 2 || !small.Covers(whole) {
+	if small := (Context{Term{1, "a"}: 1, Term{4, "a"}: 1}).union(whole); len(small) != 2 || !small.Covers(whole) {
 		t.Errorf("joined %v", small)
 	}
 }
 
 // TestOldTermsAreDropped: the sequencer makes one of old terms, and the others follow.
-func TestOldTermsAreDropped(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestSequencerCompactsOldTerms(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	start := b.now
 	for range 50 {
 		for _, on := range []identity.Name{alpha, bravo} {
-			b.do(on, b.rooms[on].SetReachable(b.now, nil))
-			b.now = b.now.Add(stall)
-			b.do(on, b.rooms[on].Tick(b.now))
-			b.do(on, b.rooms[on].SetReachable(b.now, []identity.Name{alpha, bravo}))
+			b.apply(on, b.rooms[on].SetReachable(b.now, nil))
+			b.now = b.now.Add(sequencerTimeout)
+			b.apply(on, b.rooms[on].Tick(b.now))
+			b.apply(on, b.rooms[on].SetReachable(b.now, []identity.Name{alpha, bravo}))
 			b.settle()
 		}
 	}
@@ -193,8 +193,8 @@ func TestOldTermsAreDropped(t *testing.T) {
 	for _, c := range []struct {
 		after time.Duration
 		terms int
-	}{{time.Minute, 88}, {10 * time.Minute, someTerms}} {
-		b.now = start.Add(termMemory + c.after)
+	}{{time.Minute, 88}, {10 * time.Minute, compactThreshold}} {
+		b.now = start.Add(termRetention + c.after)
 		b.settle()
 		b.settle()
 		for name, r := range b.rooms {
@@ -227,7 +227,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 }
 
 // TestTermsOfTwoLives: two replicas of a node that know the same begin different terms in the same millisecond.
-func TestTermsOfTwoLives(t *testing.T) {
+func TestIncarnationsBeginDistinctTerms(t *testing.T) {
 	var terms []Term
 	for _, incarnation := range []uint64{1, 2} {
 		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: incarnation})

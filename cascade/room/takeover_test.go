@@ -7,10 +7,10 @@ import (
 )
 
 func TestTakeOverFromALiveSequencer(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "secret")
-	b.do(bravo, b.rooms[bravo].TakeOver(b.now)) // the write is still on its way
-	b.pass(time.Minute)
+	b.apply(bravo, b.rooms[bravo].TakeOver(b.now)) // the write is still on its way
+	b.runFor(time.Minute)
 	for name, r := range b.rooms {
 		if r.Sequencer() != bravo || r.Value(keyPassword) != "secret" {
 			t.Errorf("at %s the sequencer is %s and the state %v", name, r.Sequencer(), r.Values())
@@ -28,14 +28,14 @@ func TestTakeOverFromALiveSequencer(t *testing.T) {
 }
 
 func TestPredates(t *testing.T) {
-	b := newBench(t, alpha, bravo)
-	b.pass(time.Second)
+	b := newHarness(t, alpha, bravo)
+	b.runFor(time.Second)
 	b.join(bravo, "00000001")
-	b.pass(time.Second)
+	b.runFor(time.Second)
 	b.write(alpha, keyPassword, "secret")
-	b.pass(time.Second)
+	b.runFor(time.Second)
 	b.join(bravo, "00000002")
-	b.pass(time.Second)
+	b.runFor(time.Second)
 	for id, want := range map[EndpointID]bool{"00000001": true, "00000002": false, "00000003": false} {
 		if got := b.rooms[alpha].Predates(id, keyPassword); got != want {
 			t.Errorf("%s predates the password: %v", id, got)
@@ -45,13 +45,13 @@ func TestPredates(t *testing.T) {
 
 // A node that has not seen an occupant's shard before the write knows only the times.
 func TestPredatesTheTerm(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
-	b.mail[bravo] = nil
+	b.inboxes[bravo] = nil
 	b.now = b.now.Add(time.Second)
-	b.do(bravo, b.rooms[bravo].TakeOver(b.now))
+	b.apply(bravo, b.rooms[bravo].TakeOver(b.now))
 	b.write(bravo, keyPassword, "secret")
-	b.pass(5 * time.Second)
+	b.runFor(5 * time.Second)
 	if !b.rooms[bravo].Predates("00000001", keyPassword) {
 		t.Error("an occupant who joined before the term does not predate its write")
 	}

@@ -40,9 +40,9 @@ const Whole = math.MaxUint64
 // How many terms a context tells apart. Of more than someTerms the sequencer makes one of those that are older than
 // termMemory: whoever grew apart before that loses what it wrote then. More than maxTerms there are never.
 const (
-	someTerms  = 64
-	maxTerms   = 256
-	termMemory = time.Hour
+	compactThreshold = 64
+	maxTerms         = 256
+	termRetention    = time.Hour
 )
 
 // Has reports whether the commit d is contained.
@@ -98,8 +98,8 @@ func (c Context) last() Term {
 	return last
 }
 
-// with returns c and all that is in o.
-func (c Context) with(o Context) Context {
+// union returns c and all that is in o.
+func (c Context) union(o Context) Context {
 	if c.Covers(o) {
 		return c
 	}
@@ -110,12 +110,12 @@ func (c Context) with(o Context) Context {
 	for t, n := range o {
 		joined[t] = max(joined[t], n)
 	}
-	joined.shorten(maxTerms)
+	joined.compact(maxTerms)
 	return joined
 }
 
-// shorten drops what the highest whole term contains, and makes one of the oldest terms where there are more than n.
-func (c Context) shorten(n int) {
+// compact drops what the highest whole term contains, and makes one of the oldest terms where there are more than n.
+func (c Context) compact(n int) {
 	terms := slices.SortedFunc(maps.Keys(c), Term.Compare)
 	floor := max(len(terms)-n, 0)
 	for i, t := range terms {
@@ -132,10 +132,10 @@ func (c Context) shorten(n int) {
 	c[terms[floor]] = Whole
 }
 
-// old returns the newest of the terms that are too many and began before a time.
-func (c Context) old(before Time) (Term, bool) {
+// compactionPoint returns the newest of the terms that are too many and began before a time.
+func (c Context) compactionPoint(before Time) (Term, bool) {
 	terms := slices.SortedFunc(maps.Keys(c), Term.Compare)
-	for i := len(terms) - someTerms; i > 0; i-- {
+	for i := len(terms) - compactThreshold; i > 0; i-- {
 		if terms[i].Since < before {
 			return terms[i], true
 		}

@@ -29,9 +29,9 @@ func (r *Replica) Remember(t Tombstone) {
 func (r *Replica) Tombstones(now time.Time) []Tombstone {
 	r.sweepTombstones(now)
 	all := slices.Collect(maps.Values(r.tombstones))
-	for id, s := range r.seats {
-		if !s.shown {
-			all = append(all, Tombstone{id, s.epoch, s.joined, now.Add(grace)})
+	for id, s := range r.view {
+		if !s.visible {
+			all = append(all, Tombstone{id, s.epoch, s.joined, now.Add(gracePeriod)})
 		}
 	}
 	return all
@@ -41,7 +41,7 @@ func (r *Replica) sweepTombstones(now time.Time) {
 	for id, t := range r.tombstones {
 		switch {
 		case t.Expires.IsZero():
-			t.Expires = now.Add(grace)
+			t.Expires = now.Add(gracePeriod)
 			r.tombstones[id] = t
 		case !now.Before(t.Expires):
 			delete(r.tombstones, id)
@@ -54,28 +54,28 @@ func (r *Replica) sweepTombstones(now time.Time) {
 
 // Departed reports whether an endpoint is known to have left the room in the last minute.
 func (r *Replica) Departed(id EndpointID) bool {
-	if s := r.seats[id]; s != nil {
-		return !s.shown
+	if s := r.view[id]; s != nil {
+		return !s.visible
 	}
-	_, buried := r.tombstones[id]
-	return buried
+	_, found := r.tombstones[id]
+	return found
 }
 
 // reportStale reports an occupant of a peer who has left from another node, which the peer may never have heard of.
 func (r *Replica) reportStale(p *peer, id EndpointID) {
 	c, claimed := p.shard.occupants[id]
-	if s := r.seats[id]; claimed && s != nil && !s.shown && s.leftover(c.Occupant) {
+	if s := r.view[id]; claimed && s != nil && !s.visible && s.isStale(c.Occupant) {
 		r.emit(Stale{p.name, Tombstone{Endpoint: id, Epoch: s.epoch, Joined: s.joined}})
 	}
 }
 
 // Bury takes another node's word that an occupancy has ended. Stale copies of it are not shown, and an own one is evicted.
 func (r *Replica) Bury(now time.Time, t Tombstone) []Effect {
-	switch s := r.seats[t.Endpoint]; {
+	switch s := r.view[t.Endpoint]; {
 	case r.left:
 		return nil
 	case s == nil && t.Epoch > r.tombstones[t.Endpoint].Epoch:
-		t.Expires = now.Add(min(t.Expires.Sub(now), grace))
+		t.Expires = now.Add(min(t.Expires.Sub(now), gracePeriod))
 		r.Remember(t)
 	case s != nil && t.Epoch > s.epoch:
 		s.epoch, s.joined = t.Epoch, t.Joined

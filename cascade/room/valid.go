@@ -11,14 +11,14 @@ import (
 
 // Bounds, in items and bytes. They are within those of the frames between nodes.
 const (
-	maxPeers     = 256
-	maxOccupants = 16384 // of one shard
-	maxShard     = 64 << 20
-	maxPart      = 240 << 10 // of a message in parts, unless it has only one item
-	maxItems     = 4096      // of a part
-	maxParts     = 1024
-	maxSeq       = 1 << 48
-	maxEpoch     = 1 << 40
+	maxPeers      = 256
+	maxOccupants  = 16384 // of one shard
+	maxShardBytes = 64 << 20
+	maxPartBytes  = 240 << 10 // of a message in parts, unless it has only one item
+	maxPartItems  = 4096      // of a part
+	maxParts      = 1024
+	maxSeq        = 1 << 48
+	maxEpoch      = 1 << 40
 
 	maxJID       = 3071
 	maxPresence  = 128 << 10
@@ -32,7 +32,7 @@ const (
 	maxRegisters  = 4096 // that writes lead to; what grew apart may have twice as many when it is joined
 	maxStateBytes = 384 << 10
 	maxWrites     = 256
-	maxField      = 4096
+	maxFieldValue = 4096
 	maxFieldKey   = 3200
 )
 
@@ -56,19 +56,19 @@ func (op Op) size() int {
 	return 0
 }
 
-func tooLate(t Time, limit time.Time) bool { return t.Clock().After(limit) }
+func isAfter(t Time, limit time.Time) bool { return t.Clock().After(limit) }
 
 // check returns why a message is refused.
 func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 	limit := now.Add(Drift)
 	switch m := m.(type) {
 	case Digest:
-		if m.Yours != (ShardVersion{}) && m.Yours.Incarnation > uint64(At(limit)) && r.own.version.Before(m.Yours) {
+		if m.Yours != (ShardVersion{}) && m.Yours.Incarnation > uint64(At(limit)) && r.local.version.Before(m.Yours) {
 			return fmt.Errorf("digest: a version of this node ahead of time, %d", m.Yours.Incarnation)
 		}
 		return errors.Join(m.Mine.check(now), m.Context.check(limit))
 	case Ops:
-		if m.First == 0 || m.First > maxSeq || len(m.Ops) == 0 || len(m.Ops) > maxItems {
+		if m.First == 0 || m.First > maxSeq || len(m.Ops) == 0 || len(m.Ops) > maxPartItems {
 			return fmt.Errorf("ops: %d from %d on", len(m.Ops), m.First)
 		}
 		if err := (ShardVersion{m.Incarnation, m.First + uint64(len(m.Ops))}).check(now); err != nil {
@@ -79,7 +79,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 				return fmt.Errorf("ops: %w", err)
 			}
 		}
-		return r.roomFor(from, m.Ops)
+		return r.checkShardCapacity(from, m.Ops)
 	case Snapshot:
 		return m.check(now)
 	case Commit:
@@ -101,8 +101,8 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 	return fmt.Errorf("a %T", m)
 }
 
-// roomFor returns an error when operations would let a shard grow beyond its bounds.
-func (r *Replica) roomFor(from identity.Name, ops []Op) error {
+// checkShardCapacity returns an error when operations would let a shard grow beyond its bounds.
+func (r *Replica) checkShardCapacity(from identity.Name, ops []Op) error {
 	p := r.peers[from]
 	if p == nil {
 		return nil
@@ -113,7 +113,7 @@ func (r *Replica) roomFor(from identity.Name, ops []Op) error {
 			puts, bytes = puts+1, bytes+op.size()
 		}
 	}
-	if puts > 0 && (len(p.shard.occupants)+puts > 2*maxOccupants || p.shard.bytes+bytes > 2*maxShard) {
+	if puts > 0 && (len(p.shard.occupants)+puts > 2*maxOccupants || p.shard.bytes+bytes > 2*maxShardBytes) {
 		return fmt.Errorf("ops: more than %d occupants at one node", maxOccupants)
 	}
 	return nil
@@ -133,7 +133,7 @@ func (c Context) check(limit time.Time) error {
 	whole := 0
 	for t, n := range c {
 		switch {
-		case t.Node == "" || tooLate(t.Since, limit):
+		case t.Node == "" || isAfter(t.Since, limit):
 			return fmt.Errorf("term of %q at %v", t.Node, t.Since)
 		case n == Whole:
 			whole++
@@ -172,7 +172,7 @@ func (o Occupant) check(limit time.Time) error {
 	switch {
 	case len(o.JID) > maxJID:
 		return fmt.Errorf("occupant %s: JID of %d bytes", o.Endpoint, len(o.JID))
-	case o.Joined == 0 || tooLate(o.Joined, limit):
+	case o.Joined == 0 || isAfter(o.Joined, limit):
 		return fmt.Errorf("occupant %s: joined at %v", o.Endpoint, o.Joined)
 	case o.Epoch == 0 || o.Epoch > maxEpoch:
 		return fmt.Errorf("occupant %s: epoch %d", o.Endpoint, o.Epoch)
@@ -216,7 +216,7 @@ func (s Source) check(owner EndpointID) error {
 func (o Occupant) trimmed() Occupant {
 	o.Epoch = min(o.Epoch, maxEpoch)
 	if len(o.JID) > maxJID {
-		o.JID = cut(o.JID, maxJID)
+		o.JID = truncate(o.JID, maxJID)
 	}
 	if len(o.Presence) > maxPresence {
 		o.Presence = nil
@@ -255,12 +255,12 @@ func (w Removal) trimmed() Removal {
 	if _, err := ParseEndpointID(string(w.Actor)); err != nil {
 		w.Actor = ""
 	}
-	w.Reason = cut(w.Reason, maxReason)
+	w.Reason = truncate(w.Reason, maxReason)
 	return w
 }
 
-// cut shortens text, not within a character.
-func cut(s string, n int) string {
+// truncate shortens text, not within a character.
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}
@@ -281,7 +281,7 @@ func (u Utterance) check() error {
 }
 
 func (m Snapshot) check(now time.Time) error {
-	if m.Version.Incarnation == 0 || m.Parts == 0 || m.Parts > maxParts || m.Part >= m.Parts || len(m.Occupants) > maxItems {
+	if m.Version.Incarnation == 0 || m.Parts == 0 || m.Parts > maxParts || m.Part >= m.Parts || len(m.Occupants) > maxPartItems {
 		return fmt.Errorf("snapshot: part %d of %d, %d occupants", m.Part, m.Parts, len(m.Occupants))
 	}
 	if err := m.Version.check(now); err != nil {
@@ -296,7 +296,7 @@ func (m Snapshot) check(now time.Time) error {
 }
 
 func (w Write) check(limit time.Time) error {
-	if w.Key == "" || len(w.Key) > maxFieldKey || len(w.Value) > maxField {
+	if w.Key == "" || len(w.Key) > maxFieldKey || len(w.Value) > maxFieldValue {
 		return fmt.Errorf("field of %d bytes, value of %d", len(w.Key), len(w.Value))
 	}
 	id, kick := FieldKick.Subject(w.Key)
@@ -310,7 +310,7 @@ func (w Write) check(limit time.Time) error {
 		return nil
 	}
 	k, err := ParseKick(w.Value)
-	if err == nil && tooLate(k.At, limit) {
+	if err == nil && isAfter(k.At, limit) {
 		err = fmt.Errorf("at %v", k.At)
 	}
 	if err != nil {
@@ -327,10 +327,10 @@ func (v Vector) check() error {
 }
 
 func (m Commit) check(limit time.Time) error {
-	if m.Dot.Seq == 0 || m.Dot.Seq > maxSeq || m.Dot.Term.Node == "" || tooLate(m.Dot.Term.Since, limit) {
+	if m.Dot.Seq == 0 || m.Dot.Seq > maxSeq || m.Dot.Term.Node == "" || isAfter(m.Dot.Term.Since, limit) {
 		return fmt.Errorf("dot %d in the term of %q at %v", m.Dot.Seq, m.Dot.Term.Node, m.Dot.Term.Since)
 	}
-	if len(m.Writes) == 0 || len(m.Writes) > maxWrites || twice(m.Writes) {
+	if len(m.Writes) == 0 || len(m.Writes) > maxWrites || hasDuplicateKey(m.Writes) {
 		return fmt.Errorf("%d writes", len(m.Writes))
 	}
 	for _, w := range m.Writes {

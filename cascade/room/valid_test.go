@@ -15,7 +15,7 @@ import (
 )
 
 // TestRefused: what makes no sense is an error, and changes nothing.
-func TestRefused(t *testing.T) {
+func TestInvalidMessagesAreRejected(t *testing.T) {
 	now := epoch
 	late := At(now.Add(Drift + time.Second))
 	inc := uint64(At(now))
@@ -48,7 +48,7 @@ func TestRefused(t *testing.T) {
 		End{},
 		Snapshot{ShardVersion{inc, 5}, 0, 1, nil},
 	} {
-		if _, err := newBench(t, alpha, bravo).rooms[alpha].Receive(now, bravo, m); err != nil {
+		if _, err := newHarness(t, alpha, bravo).rooms[alpha].Receive(now, bravo, m); err != nil {
 			t.Errorf("a sound message is refused: %+v: %v", m, err)
 		}
 	}
@@ -68,7 +68,7 @@ func TestRefused(t *testing.T) {
 		"a removal without cause": Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001"}}}},
 		"a removal by a stranger": Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001", Cause: Gone, Actor: "me"}}}},
 		"a reason too long":       Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001", Cause: Gone, Reason: long}}}},
-		"too many operations":     Ops{inc, 1, make([]Op, maxItems+1)},
+		"too many operations":     Ops{inc, 1, make([]Op, maxPartItems+1)},
 		"one bad of two":          Ops{inc, 1, []Op{occupant(func(*Occupant) {}).Ops[0], {Say: &Utterance{From: "x"}}}},
 
 		"no endpoint":            occupant(func(o *Occupant) { o.Endpoint = "" }),
@@ -125,19 +125,19 @@ func TestRefused(t *testing.T) {
 		"a header of much":       state(func(s *State) { s.Registers = make([]Register, 2*maxRegisters+1) }),
 		"a header of many terms": state(func(s *State) { s.Context = manyTerms() }),
 	} {
-		b := newBench(t, alpha, bravo)
+		b := newHarness(t, alpha, bravo)
 		r := b.rooms[alpha]
-		before := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knew)
+		before := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knownVersions)
 		if effects, err := r.Receive(now, bravo, m); err == nil || len(effects) > 0 {
 			t.Errorf("%s: %v, %v", name, effects, err)
 		} else if len(err.Error()) > 300 {
 			t.Errorf("%s: the error has %d bytes", name, len(err.Error()))
 		}
-		if after := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knew); after != before {
+		if after := fmt.Sprintf("%+v %+v %+v %+v", r.Occupants(), r.store.state(), r.Version(), r.knownVersions); after != before {
 			t.Errorf("%s changes something: %s", name, cmp.Diff(before, after))
 		}
 	}
-	if _, err := newBench(t, alpha, bravo).rooms[alpha].Receive(now, alpha, Digest{}); err == nil {
+	if _, err := newHarness(t, alpha, bravo).rooms[alpha].Receive(now, alpha, Digest{}); err == nil {
 		t.Error("a message from itself is taken")
 	}
 }
@@ -151,18 +151,18 @@ func manyTerms() Context {
 }
 
 // TestOwnIsTrimmed: what a client does can not make its node tell what others refuse.
-func TestOwnIsTrimmed(t *testing.T) {
-	b := newBench(t, alpha, bravo)
+func TestLocalInputIsTrimmed(t *testing.T) {
+	b := newHarness(t, alpha, bravo)
 	long := strings.Repeat("ä", 1<<19)
 	o := Occupant{Endpoint: "00000001", JID: long, Presence: []byte(long), Epoch: math.MaxUint64}
 	for i := range 1000 {
 		o.Sources = append(o.Sources, Source{Name: SourceName(fmt.Sprintf("0000000%d-v%d", 1+i%2, i%150))})
 	}
-	b.do(alpha, b.rooms[alpha].Put(b.now, o))
-	b.do(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "00000002", JID: "a@b", Joined: At(b.now.Add(time.Hour))}))
-	b.do(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "someone", JID: "a@b"}))
-	b.do(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", Inner: []byte(long)}))
-	b.do(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Reason: long, Actor: "nobody", Cause: 77}))
+	b.apply(alpha, b.rooms[alpha].Put(b.now, o))
+	b.apply(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "00000002", JID: "a@b", Joined: At(b.now.Add(time.Hour))}))
+	b.apply(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "someone", JID: "a@b"}))
+	b.apply(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", Inner: []byte(long)}))
+	b.apply(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Reason: long, Actor: "nobody", Cause: 77}))
 	b.settle() // it fails when something is refused
 	if all := b.rooms[bravo].Occupants(); len(all) != 1 || all[0].Endpoint != "00000002" {
 		t.Errorf("%d occupants", len(all))
@@ -170,7 +170,7 @@ func TestOwnIsTrimmed(t *testing.T) {
 }
 
 // TestStrangersMessages: whatever members send, nothing breaks, grows beyond bounds, or is told twice.
-func TestStrangersMessages(t *testing.T) {
+func TestArbitraryPeerMessages(t *testing.T) {
 	id := rapid.SampledFrom([]EndpointID{"00000001", "00000002", "00000003"})
 	inc := rapid.Uint64Range(0, 3)
 	seq := rapid.Uint64Range(0, 6)

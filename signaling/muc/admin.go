@@ -11,8 +11,8 @@ import (
 // maxJID is the longest JID of RFC 7622 3.1.
 const maxJID = 3071
 
-// change is one item of a muc#admin request that was found to be allowed.
-type change struct {
+// adminItem is one item of a muc#admin request that was found to be allowed.
+type adminItem struct {
 	target      *occupant // nil when the item speaks of somebody who is not here
 	bare        string
 	role        string // empty: the affiliation changes
@@ -23,19 +23,19 @@ type change struct {
 // refusal is why an item is not allowed.
 type refusal struct{ kind, condition, text string }
 
-// administer applies a muc#admin request of o: all of its items or none.
-func (r *Room) administer(now time.Time, o *occupant, st, q *stanza.Element) []Effect {
-	var changes []change
+// handleAdminSet applies a muc#admin request of o: all of its items or none.
+func (r *Room) handleAdminSet(now time.Time, o *occupant, st, q *stanza.Element) []Effect {
+	var changes []adminItem
 	for _, item := range q.Children {
 		if item.Space != nsAdmin || item.Local != "item" {
 			continue
 		}
-		c, no := r.change(o, item, len(changes))
-		if no == nil && len(changes) == r.cfg.Limits.Items {
-			no = &refusal{"modify", "policy-violation", "too many items"}
+		c, refused := r.parseAdminItem(o, item, len(changes))
+		if refused == nil && len(changes) == r.cfg.Limits.Items {
+			refused = &refusal{"modify", "policy-violation", "too many items"}
 		}
-		if no != nil {
-			return refuse(o.jid, st, no.kind, no.condition, no.text)
+		if refused != nil {
+			return refuse(o.jid, st, refused.kind, refused.condition, refused.text)
 		}
 		changes = append(changes, c)
 	}
@@ -45,9 +45,9 @@ func (r *Room) administer(now time.Time, o *occupant, st, q *stanza.Element) []E
 	actor := o.nick
 	effects, left := []Effect(nil), false
 	for _, c := range changes {
-		effects, left = r.apply(effects, now, actor, c, left)
+		effects, left = r.applyAdminItem(effects, now, actor, c, left)
 	}
-	effects = r.settle(now, r.reveal(now, effects))
+	effects = r.updateRoles(now, r.reveal(now, effects))
 	effects = append(effects, answer(o.jid, stanza.Result(st))...)
 	if left {
 		effects = r.closeIfEmpty(effects)
@@ -55,9 +55,9 @@ func (r *Room) administer(now time.Time, o *occupant, st, q *stanza.Element) []E
 	return effects
 }
 
-// change reads one item, which so many others of the same request precede, and decides whether o may do what it says.
-func (r *Room) change(o *occupant, item *stanza.Element, earlier int) (change, *refusal) {
-	c := change{role: item.Attr("role"), affiliation: item.Attr("affiliation"), reason: childText(item, nsAdmin, "reason")}
+// parseAdminItem reads one item, which so many others of the same request precede, and decides whether o may do what it says.
+func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, index int) (adminItem, *refusal) {
+	c := adminItem{role: item.Attr("role"), affiliation: item.Attr("affiliation"), reason: childText(item, nsAdmin, "reason")}
 	nick, jid := item.Attr("nick"), item.Attr("jid")
 	if len(jid) > maxJID {
 		return c, &refusal{"modify", "jid-malformed", ""}
@@ -81,7 +81,7 @@ func (r *Room) change(o *occupant, item *stanza.Element, earlier int) (change, *
 	c.bare = bareJID(jid)
 	c.target = r.roster.nicks[nick]
 	if c.target == nil {
-		c.target = r.present(jid)
+		c.target = r.findByJID(jid)
 	}
 	if c.target != nil {
 		c.bare = c.target.bare
@@ -89,13 +89,13 @@ func (r *Room) change(o *occupant, item *stanza.Element, earlier int) (change, *
 		return c, &refusal{"cancel", "item-not-found", ""}
 	}
 	if c.role != "" {
-		return c, r.roleRefusal(o, c, earlier)
+		return c, r.checkRoleChange(o, c, index)
 	}
-	return c, r.affiliationRefusal(o, c, earlier)
+	return c, r.checkAffiliationChange(o, c, index)
 }
 
-// present returns the first occupant with the full or bare JID.
-func (r *Room) present(jid string) *occupant {
+// findByJID returns the first occupant with the full or bare JID.
+func (r *Room) findByJID(jid string) *occupant {
 	if jid == "" {
 		return nil
 	}
@@ -110,10 +110,10 @@ func (r *Room) present(jid string) *occupant {
 	return nil
 }
 
-func (r *Room) roleRefusal(o *occupant, c change, earlier int) *refusal {
+func (r *Room) checkRoleChange(o *occupant, c adminItem, index int) *refusal {
 	switch c.role {
 	case roleModerator:
-		if !r.state.appointed(c.target) && (len(r.state.moderators)+earlier >= r.cfg.Limits.Affiliations || r.full(earlier)) {
+		if !r.state.appointed(c.target) && (len(r.state.moderators)+index >= r.cfg.Limits.Affiliations || r.stateFull(index)) {
 			return &refusal{"wait", "resource-constraint", "too many moderators"}
 		}
 		return nil
@@ -126,7 +126,7 @@ func (r *Room) roleRefusal(o *occupant, c change, earlier int) *refusal {
 	return &refusal{"cancel", "feature-not-implemented", "no such role here"}
 }
 
-func (r *Room) affiliationRefusal(o *occupant, c change, earlier int) *refusal {
+func (r *Room) checkAffiliationChange(o *occupant, c adminItem, index int) *refusal {
 	switch c.affiliation {
 	case affOwner, affMember, affNone, affOutcast:
 	default:
@@ -140,21 +140,21 @@ func (r *Room) affiliationRefusal(o *occupant, c change, earlier int) *refusal {
 		return &refusal{"modify", "jid-malformed", "an affiliation is that of a person"}
 	case c.bare == o.bare && c.affiliation == affOutcast:
 		return &refusal{"cancel", "conflict", "nobody bans himself"}
-	case c.affiliation != affOwner && r.lastOwner(c.bare):
+	case c.affiliation != affOwner && r.isLastOwner(c.bare):
 		return &refusal{"cancel", "conflict", "a room has an owner"}
-	case !known && c.affiliation != affNone && (len(r.state.affiliations)+earlier >= r.cfg.Limits.Affiliations || r.full(earlier)):
+	case !known && c.affiliation != affNone && (len(r.state.affiliations)+index >= r.cfg.Limits.Affiliations || r.stateFull(index)):
 		return &refusal{"wait", "resource-constraint", "too many affiliations"}
 	}
 	return nil
 }
 
-// full tells whether the header has no place for one more field of a person after so many others.
-func (r *Room) full(earlier int) bool {
-	return r.state.size()+(earlier+1)*(maxJID+fieldOverhead) > r.cfg.Limits.State
+// stateFull tells whether the header has no place for one more field of a person after so many others.
+func (r *Room) stateFull(pending int) bool {
+	return r.state.size()+(pending+1)*(maxJID+fieldOverhead) > r.cfg.Limits.State
 }
 
-// lastOwner tells whether everybody here who is owner has the bare JID.
-func (r *Room) lastOwner(bare string) bool {
+// isLastOwner tells whether everybody here who is owner has the bare JID.
+func (r *Room) isLastOwner(bare string) bool {
 	for _, o := range r.roster.order {
 		if o.bare != bare && r.affiliation(o) == affOwner {
 			return false
@@ -163,8 +163,8 @@ func (r *Room) lastOwner(bare string) bool {
 	return true
 }
 
-// apply does what an item says. Earlier items may have removed its target. It returns whether somebody of this node left.
-func (r *Room) apply(effects []Effect, now time.Time, actor string, c change, left bool) ([]Effect, bool) {
+// applyAdminItem does what an item says. Earlier items may have removed its target. It returns whether somebody of this node left.
+func (r *Room) applyAdminItem(effects []Effect, now time.Time, actor string, c adminItem, left bool) ([]Effect, bool) {
 	expel := func(o *occupant, cause Cause) {
 		left = left || o.local
 		effects = r.drop(effects, now, o, departure{cause: cause, actor: actor, reason: c.reason})
@@ -180,12 +180,12 @@ func (r *Room) apply(effects []Effect, now time.Time, actor string, c change, le
 		case roleNone:
 			r.putKick(now, c.target, actor, c.reason)
 			for _, o := range slices.Clone(r.roster.bares[c.target.bare]) {
-				if _, out := r.outlawed(o); out { // the target, and who else has its seat
+				if _, out := r.expulsion(o); out { // the target, and who else has its seat
 					expel(o, Kicked)
 				}
 			}
 		case roleModerator:
-			r.keepOwner()
+			r.persistAutoOwner()
 			r.grant(c.target, true)
 		case roleParticipant:
 			r.grant(c.target, false)
@@ -193,7 +193,7 @@ func (r *Room) apply(effects []Effect, now time.Time, actor string, c change, le
 		return effects, left
 	}
 	if c.affiliation == affOwner {
-		r.keepOwner()
+		r.persistAutoOwner()
 	}
 	r.putAffiliation(c.bare, c.affiliation)
 	for _, o := range slices.Clone(r.roster.order) {
@@ -212,8 +212,8 @@ func (r *Room) apply(effects []Effect, now time.Time, actor string, c change, le
 	return effects, left
 }
 
-// listed answers a request for the occupants with a role or the people with an affiliation.
-func (r *Room) listed(o *occupant, st, q *stanza.Element) []Effect {
+// handleAdminList answers a request for the occupants with a role or the people with an affiliation.
+func (r *Room) handleAdminList(o *occupant, st, q *stanza.Element) []Effect {
 	item := q.Child(nsAdmin, "item")
 	switch {
 	case item == nil || (item.Attr("role") == "") == (item.Attr("affiliation") == ""):
@@ -231,7 +231,7 @@ func (r *Room) listed(o *occupant, st, q *stanza.Element) []Effect {
 				"role", r.role(other), "affiliation", r.affiliation(other)))
 		}
 	}
-	for _, bare := range r.state.with(affiliation) {
+	for _, bare := range r.state.withAffiliation(affiliation) {
 		if !shown[bare] {
 			list.With(stanza.New(nsAdmin, "item", "jid", bare, "affiliation", affiliation))
 		}

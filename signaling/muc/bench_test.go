@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func crowd(b *testing.B, n int) (*fixture, []string) {
+func newCrowdedRoom(b *testing.B, n int) (*fixture, []string) {
 	f := newFixture(b)
 	jids := make([]string, n)
 	for i := range jids {
@@ -17,7 +17,7 @@ func crowd(b *testing.B, n int) (*fixture, []string) {
 
 func benchmark(b *testing.B, text string) {
 	const n = 50
-	f, jids := crowd(b, n)
+	f, jids := newCrowdedRoom(b, n)
 	st := f.parse(jids[0], fmt.Sprintf(text, roomJID))
 	b.ReportAllocs()
 	for b.Loop() {

@@ -6,16 +6,16 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// command applies what o, of another node, asks this one to do because it has the authority: what becomes a [Command] at
+// handleRemoteCommand applies what o, of another node, asks this one to do because it has the authority: what becomes a [Command] at
 // its own node. Everything else is refused.
-func (r *Room) command(now time.Time, o *occupant, nick string, st *stanza.Element) []Effect {
+func (r *Room) handleRemoteCommand(now time.Time, o *occupant, nick string, st *stanza.Element) []Effect {
 	if r.isSequencer && nick == "" && len(st.Children) > 0 {
 		q := st.Children[0]
 		switch kind := st.Attr("type"); {
 		case st.Local == "message" && kind == "groupchat" && st.Child(nsClient, "subject") != nil && st.Child(nsClient, "body") == nil:
-			return r.message(now, o.jid, o, "", st)
+			return r.handleMessage(now, o.jid, o, "", st)
 		case st.Local == "iq" && kind == "set" && q.Local == "query" && (q.Space == nsAdmin || q.Space == nsOwner):
-			return r.iq(now, o.jid, o, "", st)
+			return r.handleIQ(now, o.jid, o, "", st)
 		}
 	}
 	if st.Local == "presence" && st.Attr("type") != "" {

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	kickBob   = `<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="bbbbbbbb" role="none"/></query></iq>`
-	lockRoom  = `<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit"><field var="muc#roomconfig_roomsecret"><value>s</value></field></x></query></iq>`
-	endRoom   = `<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#owner"><destroy><reason>over</reason></destroy></query></iq>`
-	nameRoom  = `<message to="` + roomJID + `" type="groupchat" id="k"><subject>S</subject></message>`
-	nobodyYet = "presence aaaaaaaa owner/moderator 201 100 110"
+	kickBob         = `<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="bbbbbbbb" role="none"/></query></iq>`
+	lockRoom        = `<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#owner"><x xmlns="jabber:x:data" type="submit"><field var="muc#roomconfig_roomsecret"><value>s</value></field></x></query></iq>`
+	destroyRoom     = `<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#owner"><destroy><reason>over</reason></destroy></query></iq>`
+	setSubject      = `<message to="` + roomJID + `" type="groupchat" id="k"><subject>S</subject></message>`
+	creatorPresence = "presence aaaaaaaa owner/moderator 201 100 110"
 )
 
-func TestCommandsGoToTheAuthority(t *testing.T) {
-	for name, text := range map[string]string{"admin": kickBob, "owner": lockRoom, "destroy": endRoom, "subject": nameRoom} {
+func TestCommandsGoToTheSequencer(t *testing.T) {
+	for name, text := range map[string]string{"admin": kickBob, "owner": lockRoom, "destroy": destroyRoom, "subject": setSubject} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice, bob)
@@ -29,8 +29,8 @@ func TestCommandsGoToTheAuthority(t *testing.T) {
 					t.Errorf("effects %+v, delivered %v", f.other, f.inbox)
 				}
 			}
-			f.send(mallo, "%s", text)
-			if len(f.other) != 0 || len(f.inbox[mallo]) != 1 {
+			f.send(mallory, "%s", text)
+			if len(f.other) != 0 || len(f.inbox[mallory]) != 1 {
 				t.Errorf("a stranger: %+v %v", f.other, f.inbox)
 			}
 			f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
@@ -38,7 +38,7 @@ func TestCommandsGoToTheAuthority(t *testing.T) {
 	}
 }
 
-func TestReadsAreAnsweredHere(t *testing.T) {
+func TestReadsAreAnsweredLocally(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.room.SetSequencer(false)
@@ -50,12 +50,12 @@ func TestReadsAreAnsweredHere(t *testing.T) {
 	f.want(bob, "message aaaaaaaa groupchat body=b")
 }
 
-func TestCommandFromAway(t *testing.T) {
+func TestCommandFromRemoteOccupant(t *testing.T) {
 	for name, c := range map[string]struct {
 		text, bob, carol, key string
 	}{
 		"lock":    {lockRoom, "iq room result #k", "message room groupchat 104", module.FieldPassword.Key},
-		"subject": {nameRoom, "", "message bbbbbbbb groupchat #k subject=S", room.FieldSubject.Key},
+		"subject": {setSubject, "", "message bbbbbbbb groupchat #k subject=S", room.FieldSubject.Key},
 		"kick": {
 			`<iq to="` + roomJID + `" type="set" id="k"><query xmlns="http://jabber.org/protocol/muc#admin"><item nick="dddddddd" role="none"><reason>r</reason></item></query></iq>`,
 			"iq room result #k", "presence dddddddd unavailable none/none by bbbbbbbb (r) 307", room.FieldKick.Key + "dddddddd",
@@ -65,7 +65,7 @@ func TestCommandFromAway(t *testing.T) {
 			f := newFixture(t)
 			f.appear(bob, "") // the first, so that it is owner
 			f.join(carol)
-			f.appear(mallo, "")
+			f.appear(mallory, "")
 			f.send(bob, "%s", c.text)
 			if c.bob == "" {
 				f.want(bob)
@@ -78,15 +78,15 @@ func TestCommandFromAway(t *testing.T) {
 				t.Errorf("effects %+v", f.other)
 			}
 			f.room.Handle(f.now, bob, f.parse(bob, lockRoom))
-			f.send(mallo, lockRoom) // who may not, or is out
-			if got := f.inbox[mallo]; len(got) != 1 || got[0] != "iq room error #k forbidden" {
+			f.send(mallory, lockRoom) // who may not, or is out
+			if got := f.inbox[mallory]; len(got) != 1 || got[0] != "iq room error #k forbidden" {
 				t.Errorf("dddddddd received %v", got)
 			}
 		})
 	}
 }
 
-func TestNothingElseIsDoneForAway(t *testing.T) {
+func TestOnlyCommandsAreAppliedForRemoteOccupants(t *testing.T) {
 	f := newFixture(t)
 	f.appear(bob, "")
 	f.join(alice)
@@ -114,11 +114,11 @@ func TestCommandFails(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.take(f.room.Fail(f.now, alice, f.parse(alice, kickBob)))
-	f.take(f.room.Fail(f.now, alice, f.parse(alice, nameRoom)))
+	f.take(f.room.Fail(f.now, alice, f.parse(alice, setSubject)))
 	f.want(alice, "iq room error #k remote-server-timeout")
 }
 
-func TestDestroyedElsewhere(t *testing.T) {
+func TestDestroyedAtAnotherNode(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.appear(carol, "")
@@ -139,15 +139,15 @@ func TestDestroyedElsewhere(t *testing.T) {
 	}
 }
 
-// TestDestroyedMeanwhile has somebody come after the end that is heard of late.
-func TestDestroyedMeanwhile(t *testing.T) {
+// TestDestroySparesLaterJoiners has somebody come after the end that is heard of late.
+func TestDestroySparesLaterJoiners(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
 	at := room.At(f.now)
 	f.now = f.now.Add(1e9)
 	f.join(carol)
-	f.appear(mallo, "")
+	f.appear(mallory, "")
 	f.clear()
 	f.take(f.room.Destroyed(f.now, at, ""))
 	f.want(alice, "presence aaaaaaaa unavailable none/none destroy 110")
@@ -155,19 +155,19 @@ func TestDestroyedMeanwhile(t *testing.T) {
 	f.wantPresent("cccccccc owner/moderator, dddddddd none/participant")
 }
 
-func TestDestroyTellsTheOthers(t *testing.T) {
+func TestDestroyNotifiesOtherNodes(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.send(alice, endRoom)
+	f.send(alice, destroyRoom)
 	d := first[Destroy](f.other)
-	if diff := cmp.Diff(Destroy{At: f.room.stamped, Reason: "over"}, d); diff != "" {
+	if diff := cmp.Diff(Destroy{At: f.room.lastStamp, Reason: "over"}, d); diff != "" {
 		t.Errorf("destroy:\n%s", diff)
 	}
 	f.wantPresent("")
 }
 
-func TestFounded(t *testing.T) {
+func TestStatus201OnlyForTheCreator(t *testing.T) {
 	f := newFixture(t)
 	f.room.SetFounded(false)
 	f.enter(alice, "aaaaaaaa", "", "")
@@ -176,7 +176,7 @@ func TestFounded(t *testing.T) {
 	}
 	f = newFixture(t)
 	f.enter(alice, "aaaaaaaa", "", "")
-	if got := f.inbox[alice][1]; got != nobodyYet {
+	if got := f.inbox[alice][1]; got != creatorPresence {
 		t.Errorf("founded here: %s", got)
 	}
 	f = newFixture(t)

@@ -28,7 +28,7 @@ func newPair(t *testing.T, change ...func(*Config)) *fixture {
 	return f
 }
 
-func TestPrivateMessageAway(t *testing.T) {
+func TestPrivateMessageAcrossNodes(t *testing.T) {
 	f := newPair(t)
 	f.send(alice, `<message to="%s/bbbbbbbb" type="chat" id="7"><body>b</body><subject>no</subject></message>`, roomJID)
 	f.wantAway("message", "chat", "7", "<body>b</body>")
@@ -37,7 +37,7 @@ func TestPrivateMessageAway(t *testing.T) {
 	f.want(alice, "message bbbbbbbb chat #8 body=b")
 }
 
-func TestRequestAway(t *testing.T) {
+func TestIQToRemoteOccupant(t *testing.T) {
 	f := newPair(t)
 	f.send(alice, request, "bbbbbbbb", "j1")
 	f.wantAway("iq", "set", "j1", `<jingle xmlns="urn:xmpp:jingle:1" action="session-initiate" sid="1"/>`)
@@ -49,7 +49,7 @@ func TestRequestAway(t *testing.T) {
 	f.want(alice)
 }
 
-func TestRequestFromAway(t *testing.T) {
+func TestIQFromRemoteOccupant(t *testing.T) {
 	f := newPair(t)
 	f.send(alice, `<iq to="%s/bbbbbbbb" type="result" id="j1"/>`, roomJID) // nobody asked
 	if len(f.other) != 0 {
@@ -76,7 +76,7 @@ func TestResponderVanishes(t *testing.T) {
 	}
 }
 
-func TestRequestsFromAwayAreBounded(t *testing.T) {
+func TestRemoteIQsAreBounded(t *testing.T) {
 	f := newPair(t, func(c *Config) { c.Limits.PendingEach = 1 })
 	f.directed("aaaaaaaa", "iq", "get", "1", "<a/>")
 	f.directed("aaaaaaaa", "iq", "get", "2", "<a/>")

@@ -8,24 +8,24 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// info answers disco#info. Who is not in the room learns what it takes to join, no more.
-func (r *Room) info(from string, o *occupant, st, q *stanza.Element) []Effect {
+// handleDiscoInfo answers disco#info. Who is not in the room learns what it takes to join, no more.
+func (r *Room) handleDiscoInfo(from string, o *occupant, st, q *stanza.Element) []Effect {
 	if q.Attr("node") != "" {
 		return refuse(from, st, "cancel", "item-not-found", "no such node")
 	}
-	answered := stanza.New(nsDiscoInfo, "query").With(
+	result := stanza.New(nsDiscoInfo, "query").With(
 		stanza.New(nsDiscoInfo, "identity", "category", "conference", "type", "text", "name", r.cfg.JID))
 	for _, name := range r.features() {
-		answered.With(stanza.New(nsDiscoInfo, "feature", "var", name))
+		result.With(stanza.New(nsDiscoInfo, "feature", "var", name))
 	}
 	if o != nil {
-		answered.With(form("result", nsRoomInfo,
+		result.With(form("result", nsRoomInfo,
 			field("muc#roominfo_meetingId", "text-single", cmp.Or(room.FieldMeeting.Get(r.state.values), r.cfg.MeetingID)),
 			field("muc#roominfo_created_timestamp", "text-single", strconv.FormatInt(r.created.UnixMilli(), 10)),
 			field("muc#roominfo_occupants", "text-single", strconv.Itoa(len(r.roster.order))),
 		))
 	}
-	return answer(from, stanza.Result(st, answered))
+	return answer(from, stanza.Result(st, result))
 }
 
 func (r *Room) features() []string {
@@ -44,8 +44,8 @@ func (r *Room) features() []string {
 	return all
 }
 
-// items answers disco#items with the occupants, to occupants.
-func (r *Room) items(from string, o *occupant, st, q *stanza.Element) []Effect {
+// handleDiscoItems answers disco#items with the occupants, to occupants.
+func (r *Room) handleDiscoItems(from string, o *occupant, st, q *stanza.Element) []Effect {
 	if q.Attr("node") != "" {
 		return refuse(from, st, "cancel", "item-not-found", "no such node")
 	}

@@ -10,11 +10,11 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// elsewhere is how many times Limits.Occupants may be at other nodes.
-const elsewhere = 4
+// remoteOccupantFactor is how many times Limits.Occupants may be at other nodes.
+const remoteOccupantFactor = 4
 
-// passedOn bounds what other nodes pass on. It is more than clients may send: what a node writes anew has more namespaces.
-var passedOn = stanza.Limits{Bytes: 1 << 20, Depth: 70, Attributes: 200, Elements: 1 << 13, Namespaces: 1 << 13}
+// relayedLimits bounds what other nodes pass on. It is more than clients may send: what a node writes anew has more namespaces.
+var relayedLimits = stanza.Limits{Bytes: 1 << 20, Depth: 70, Attributes: 200, Elements: 1 << 13, Namespaces: 1 << 13}
 
 // Remote is an occupant as another node tells of it.
 type Remote struct {
@@ -33,16 +33,16 @@ func (r *Room) Appear(now time.Time, x Remote) []Effect {
 	}
 	known := r.roster.nicks[x.Nick]
 	if known != nil && !known.local {
-		return r.finish(r.refresh(now, known, x))
+		return r.finish(r.updateRemote(now, known, x))
 	}
-	if r.hidden[x.Nick] == nil && len(r.roster.order)+len(r.hidden) >= elsewhere*r.cfg.Limits.Occupants {
+	if r.hidden[x.Nick] == nil && len(r.roster.order)+len(r.hidden) >= remoteOccupantFactor*r.cfg.Limits.Occupants {
 		return nil
 	}
 	o := &occupant{nick: strings.Clone(x.Nick), jid: strings.Clone(x.JID), joined: x.Joined}
-	o.presence, o.badge = r.readable(x)
+	o.presence, o.credentials = r.parseRemotePresence(x)
 	o.bare = o.person()
 	r.hidden[o.nick] = o
-	return r.finish(r.elect(now, r.reveal(now, nil)))
+	return r.finish(r.updateAutoOwner(now, r.reveal(now, nil)))
 }
 
 // Change is [Room.Appear] for who is known. Of anybody else it is nothing.
@@ -53,44 +53,44 @@ func (r *Room) Change(now time.Time, x Remote) []Effect {
 	return r.Appear(now, x)
 }
 
-// refresh takes what is new of an occupant of another node.
-func (r *Room) refresh(now time.Time, o *occupant, x Remote) []Effect {
+// updateRemote takes what is new of an occupant of another node.
+func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 	if other := r.roster.jids[x.JID]; other != nil && other != o {
 		return nil
 	}
-	o.until = time.Time{}
-	presence, badge := o.presence, o.badge
+	o.moveDeadline = time.Time{}
+	presence, badge := o.presence, o.credentials
 	if !bytes.Equal(x.Presence, presence) {
-		presence, badge = r.readable(x)
+		presence, badge = r.parseRemotePresence(x)
 	}
-	news := x.JID != o.jid || !bytes.Equal(presence, o.presence)
+	presenceChanged := x.JID != o.jid || !bytes.Equal(presence, o.presence)
 	other := badge.host != o.host || badge.follower != o.follower
-	o.presence, o.badge = presence, badge
+	o.presence, o.credentials = presence, badge
 	var effects []Effect
 	if other {
-		effects = r.settle(now, nil)
+		effects = r.updateRoles(now, nil)
 	}
 	if x.JID != o.jid || x.Joined != o.joined || o.bare != o.person() {
 		r.roster.remove(o)
 		o.jid, o.joined = strings.Clone(x.JID), x.Joined
 		o.bare = o.person()
 		r.roster.add(o)
-		effects, _ = r.enforce(effects, now)
-		effects = r.settle(now, r.reveal(now, effects))
+		effects, _ = r.removeExpelled(effects, now)
+		effects = r.updateRoles(now, r.reveal(now, effects))
 	}
-	if news && r.roster.nicks[o.nick] == o {
+	if presenceChanged && r.roster.nicks[o.nick] == o {
 		effects = r.announce(effects, o, "")
 	}
 	return effects
 }
 
-// readable returns the presence of an occupant of another node, without what no client may say, and what its log-in gives it there.
-func (r *Room) readable(x Remote) ([]byte, badge) {
-	st := r.stored(x.JID, x.Nick, x.Presence)
-	b := r.badgeOf(st)
+// parseRemotePresence returns the presence of an occupant of another node, without what no client may say, and what its log-in gives it there.
+func (r *Room) parseRemotePresence(x Remote) ([]byte, credentials) {
+	st := r.parsePresence(x.JID, x.Nick, x.Presence)
+	b := r.parseCredentials(st)
 	b.seat = seatOf(st)
-	b.shows = appendSeat(b.shows, b.seat)
-	return append(joinBytes(believed(st)), b.shows...), b
+	b.elements = appendSeat(b.elements, b.seat)
+	return append(serialize(sanitize(st)), b.elements...), b
 }
 
 // reveal shows the hidden occupants of other nodes whom nothing keeps hidden any more.
@@ -98,19 +98,19 @@ func (r *Room) reveal(now time.Time, effects []Effect) []Effect {
 	if len(r.hidden) == 0 {
 		return effects
 	}
-	var free []*occupant
+	var hidden []*occupant
 	for _, o := range r.hidden {
-		free = append(free, o)
+		hidden = append(hidden, o)
 	}
-	slices.SortFunc(free, compare)
-	for _, o := range free {
-		if _, out := r.outlawed(o); out || r.roster.nicks[o.nick] != nil || r.roster.jids[o.jid] != nil {
+	slices.SortFunc(hidden, compareByJoin)
+	for _, o := range hidden {
+		if _, out := r.expulsion(o); out || r.roster.nicks[o.nick] != nil || r.roster.jids[o.jid] != nil {
 			continue
 		}
 		delete(r.hidden, o.nick)
-		r.enter(o)
-		r.choose(now)
-		o.shown = r.standing(o)
+		r.addOccupant(o)
+		r.chooseAutoOwner(now)
+		o.announced = r.privileges(o)
 		effects = r.announceOthers(effects, o, "")
 	}
 	return effects
@@ -128,7 +128,7 @@ func (r *Room) Vanish(now time.Time, gone room.Removal) []Effect {
 		return nil
 	}
 	effects := r.drop(nil, now, o, departureOf(gone))
-	return r.finish(r.elect(now, r.reveal(now, effects)))
+	return r.finish(r.updateAutoOwner(now, r.reveal(now, effects)))
 }
 
 // Hear delivers what an occupant of another node said to everybody.
@@ -139,33 +139,33 @@ func (r *Room) Hear(now time.Time, u room.Utterance) []Effect {
 	}
 	v := r.envelope("message", o.nick)
 	v.Type, v.ID, v.Lang = "groupchat", u.ID, u.Lang
-	inner := r.heard(v, u.Inner)
+	inner := r.sanitizeRemoteMessage(v, u.Inner)
 	if len(inner) == 0 {
 		return nil
 	}
-	r.remember(now, o, room.Utterance{From: u.From, ID: u.ID, Lang: u.Lang, Inner: inner})
-	return r.spread(nil, v, inner)
+	r.addToHistory(now, o, room.Utterance{From: u.From, ID: u.ID, Lang: u.Lang, Inner: inner})
+	return r.broadcast(nil, v, inner)
 }
 
-// heard returns what stands in a message of an occupant of another node, without what no client may say, nil when it
+// sanitizeRemoteMessage returns what stands in a message of an occupant of another node, without what no client may say, nil when it
 // cannot be read. The stanza id of the other node stays.
-func (r *Room) heard(v stanza.Envelope, inner []byte) []byte {
-	const stanzaID = 1024
-	if len(inner) > r.cfg.Limits.Payload+stanzaID {
+func (r *Room) sanitizeRemoteMessage(v stanza.Envelope, inner []byte) []byte {
+	const maxStanzaIDBytes = 1024
+	if len(inner) > r.cfg.Limits.Payload+maxStanzaIDBytes {
 		return nil
 	}
-	st, err := stanza.Parse(v.Append(nil, inner), passedOn)
+	st, err := stanza.Parse(v.Append(nil, inner), relayedLimits)
 	if err != nil {
 		return nil
 	}
 	var kept []*stanza.Element
 	for _, c := range st.Children {
-		named := c.Is(nsStanzaID, "stanza-id") && c.Attr("by") == r.cfg.JID && len(c.Children) == 0
-		if named || !injected(c) && !reserved(c, "message") && !c.Is(nsClient, "subject") {
+		ownStanzaID := c.Is(nsStanzaID, "stanza-id") && c.Attr("by") == r.cfg.JID && len(c.Children) == 0
+		if ownStanzaID || !isServerOnly(c) && !containsReserved(c, "message") && !c.Is(nsClient, "subject") {
 			kept = append(kept, c)
 		}
 	}
-	return joinBytes(kept)
+	return serialize(kept)
 }
 
 // Directed is what an occupant of another node says to one of this node. Name is "message" or "iq".
@@ -186,29 +186,29 @@ func (r *Room) Directed(now time.Time, m Directed) []Effect {
 	v.Type, v.ID, v.Lang = m.Type, m.ID, m.Lang
 	switch {
 	case m.Name == "message" && m.Type != "groupchat" && m.Type != "error":
-		if inner := r.heard(v, m.Inner); len(inner) > 0 {
-			return []Effect{r.relayed(from, to, v, inner)}
+		if inner := r.sanitizeRemoteMessage(v, m.Inner); len(inner) > 0 {
+			return []Effect{r.relay(from, to, v, inner)}
 		}
 		return nil
 	case m.Name != "iq" || m.ID == "" || len(m.Inner) > r.cfg.Limits.Payload:
 		return nil
 	}
-	st, err := stanza.Parse(v.Append(nil, m.Inner), passedOn)
+	st, err := stanza.Parse(v.Append(nil, m.Inner), relayedLimits)
 	if err != nil {
 		return nil
 	}
 	switch m.Type {
 	case "get", "set":
-		if !r.pending.add(now, route{from.nick, to.nick, strings.Clone(m.ID)}) {
+		if !r.pending.add(now, requestKey{from.nick, to.nick, strings.Clone(m.ID)}) {
 			busy := stanza.ErrorReply(st, "wait", "resource-constraint", "too many requests without an answer")
-			return []Effect{Away{From: r.public(to), To: r.public(from), Name: "iq", Type: "error", ID: m.ID, Inner: busy.Inner()}}
+			return []Effect{Away{From: r.export(to), To: r.export(from), Name: "iq", Type: "error", ID: m.ID, Inner: busy.Inner()}}
 		}
 	case "result", "error":
-		if !r.pending.take(now, route{to.nick, from.nick, m.ID}) {
+		if !r.pending.take(now, requestKey{to.nick, from.nick, m.ID}) {
 			return nil
 		}
 	default:
 		return nil
 	}
-	return []Effect{r.relayed(from, to, v, st.Inner())}
+	return []Effect{r.relay(from, to, v, st.Inner())}
 }

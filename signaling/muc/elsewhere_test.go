@@ -26,7 +26,7 @@ func (f *fixture) vanish(nick string, cause room.Cause, actor, reason string) {
 	f.take(f.room.Vanish(f.now, room.Removal{Endpoint: room.EndpointID(nick), Cause: cause, Actor: room.EndpointID(actor), Reason: reason}))
 }
 
-func TestRemoteComesAndGoes(t *testing.T) {
+func TestRemoteJoinsAndLeaves(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	joined := f.stamp()
@@ -78,7 +78,7 @@ func TestRemoteVanishesOnce(t *testing.T) {
 	}
 }
 
-func TestNobodyElseTakesOutALocal(t *testing.T) {
+func TestRemoteEventsCannotAffectLocalOccupant(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.vanish("bbbbbbbb", room.Gone, "", "")
@@ -125,9 +125,9 @@ func TestRemoteChanges(t *testing.T) {
 func TestOrderIsTheSameEverywhere(t *testing.T) {
 	f := newFixture(t)
 	at := room.At(f.now)
-	for _, jid := range []string{mallo, bob, carol, alice} {
+	for _, jid := range []string{mallory, bob, carol, alice} {
 		x := Remote{Nick: nickOf(jid), JID: jid, Joined: at}
-		if jid == mallo {
+		if jid == mallory {
 			x.Joined = at - 1
 		}
 		f.take(f.room.Appear(f.now, x))
@@ -148,7 +148,7 @@ func TestRemoteRefused(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice)
 			f.enter("plain@meet.test/r", "ffffffff", "", "")
-			before := f.present()
+			before := f.occupantSummary()
 			f.clear()
 			f.take(f.room.Appear(f.now, x))
 			f.want(alice)
@@ -169,7 +169,7 @@ func TestRemotesAreBounded(t *testing.T) {
 	f.want(alice, "presence aaaaaaaa error service-unavailable")
 }
 
-func TestWhoHasTheNickFirst(t *testing.T) {
+func TestNickConflictAcrossNodes(t *testing.T) {
 	const local, remote = "plain@meet.test/r", "other@meet.test/r"
 	f := newFixture(t)
 	f.join(alice)
@@ -185,7 +185,7 @@ func TestWhoHasTheNickFirst(t *testing.T) {
 	}
 }
 
-func TestRemotePresenceIsCleaned(t *testing.T) {
+func TestRemotePresenceIsSanitized(t *testing.T) {
 	for _, presence := range []string{
 		`</presence><iq/>`, `<x`, "\xff", `<x xmlns="http://jabber.org/protocol/muc#user"><status code="110"/></x>`,
 		`<identity><user/></identity>`, fmt.Sprintf("<a>%020000d</a>", 0),

@@ -30,10 +30,10 @@ func (f *fixture) burst(jid string) map[string]string {
 }
 
 // Who enters sees everybody as they are now, whatever who entered before was shown.
-func TestWhoEntersSeesWhatIsNow(t *testing.T) {
+func TestCachedPresenceIsInvalidated(t *testing.T) {
 	const (
 		bobsDouble = "bbbbbbbb-2222-4222-8333-444444444444@meet.test/res5" // with the same nick
-		far        = mallo
+		remoteJID  = mallory
 	)
 	remote := func(f *fixture, jid, presence string) Remote {
 		return Remote{Nick: nickOf(jid), JID: jid, Joined: f.room.roster.nicks[nickOf(jid)].joined, Presence: []byte(presence)}
@@ -67,19 +67,19 @@ func TestWhoEntersSeesWhatIsNow(t *testing.T) {
 			f.take(f.room.Admit(f.now, bob+"9", value))
 		}, bob, "none/participant " + bob + "9 <a/>"},
 		"presence elsewhere": {func(f *fixture) {
-			f.take(f.room.Change(f.now, remote(f, far, "<b/>")))
-		}, far, "none/participant " + far + " <b/>"},
+			f.take(f.room.Change(f.now, remote(f, remoteJID, "<b/>")))
+		}, remoteJID, "none/participant " + remoteJID + " <b/>"},
 		"JID elsewhere": {func(f *fixture) {
-			x := remote(f, far, "<a/>")
+			x := remote(f, remoteJID, "<a/>")
 			x.JID += "9"
 			f.take(f.room.Appear(f.now, x))
-		}, far, "none/participant " + far + "9 <a/>"},
+		}, remoteJID, "none/participant " + remoteJID + "9 <a/>"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice, bob)
 			f.send(bob, `<presence to="%s/bbbbbbbb"><a/></presence>`, roomJID)
-			f.appear(far, "<a/>")
+			f.appear(remoteJID, "<a/>")
 			before := f.burst(carol)
 			f.now = f.now.Add(time.Second)
 			c.change(f)
@@ -100,14 +100,14 @@ func TestWhoEntersSeesWhatIsNow(t *testing.T) {
 }
 
 // Nothing has changed for whoever enters next.
-func TestAPresenceIsKeptReady(t *testing.T) {
+func TestCachedPresenceIsReused(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	o := f.room.roster.nicks[nickOf(bob)]
-	first := f.room.face(o)
+	first := f.room.presenceStanza(o)
 	f.join(carol)
 	f.send(alice, `<presence to="%s/aaaaaaaa"><b/></presence>`, roomJID)
-	if second := f.room.face(o); &first[0] != &second[0] {
+	if second := f.room.presenceStanza(o); &first[0] != &second[0] {
 		t.Error("it was made anew")
 	}
 }

@@ -16,8 +16,8 @@ func field(name, kind, value string) *stanza.Element {
 	return stanza.New(nsData, "field", "var", name, "type", kind).With(stanza.New(nsData, "value").WithText(value))
 }
 
-// submitted returns the first value of each field of a form.
-func submitted(x *stanza.Element) module.Form {
+// parseForm returns the first value of each field of a form.
+func parseForm(x *stanza.Element) module.Form {
 	values := make(module.Form)
 	for _, c := range x.Children {
 		if c.Space != nsData || c.Local != "field" {

@@ -28,7 +28,7 @@ func FuzzHandle(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		fix := newFixture(t)
 		fix.join(alice, bob)
-		for _, from := range []string{bob, mallo, alice} {
+		for _, from := range []string{bob, mallory, alice} {
 			st, err := stanza.Parse(append([]byte(nil), b...), stanza.Limits{Bytes: 1 << 16})
 			if err != nil {
 				return
@@ -59,14 +59,14 @@ func FuzzHandle(f *testing.F) {
 	})
 }
 
-// FuzzElsewhere has another node say anything: of its occupants, of the header, for one of them.
-func FuzzElsewhere(f *testing.F) {
+// FuzzRemoteInput has another node say anything: of its occupants, of the header, for one of them.
+func FuzzRemoteInput(f *testing.F) {
 	for _, s := range []string{
 		"<a/>", "<body>x</body>", `<x xmlns="http://jabber.org/protocol/muc#user"><status code="110"/></x>`, "</presence>",
 		"bbbbbbbb 7 subject", "7 bbbbbbbb reason", "outcast", "1", "18446744073709551615 aaaaaaaa x",
 	} {
 		f.Add("bbbbbbbb", bob, s)
-		f.Add("aaaaaaaa", mallo, s)
+		f.Add("aaaaaaaa", mallory, s)
 	}
 	f.Fuzz(func(t *testing.T, nick, jid, text string) {
 		fix := newFixture(t)
@@ -84,7 +84,7 @@ func FuzzElsewhere(f *testing.F) {
 					}
 				}
 			}
-			if r := fix.room.roster; len(r.nicks) != len(r.order) || len(r.jids) != len(r.order) || len(r.here) > 1 {
+			if r := fix.room.roster; len(r.nicks) != len(r.order) || len(r.jids) != len(r.order) || len(r.local) > 1 {
 				t.Fatal("the indices of the roster disagree")
 			}
 		}

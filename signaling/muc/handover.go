@@ -36,37 +36,37 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 	if !nickAllowed(jid, c.Nick) {
 		return nil
 	}
-	st := r.stored(jid, c.Nick, c.Presence)
-	kept := believed(st)
+	st := r.parsePresence(jid, c.Nick, c.Presence)
+	kept := sanitize(st)
 	o := &occupant{
-		nick: strings.Clone(c.Nick), jid: strings.Clone(jid), to: address(jid), joined: room.At(c.Joined) + room.Time(c.JoinedCounter),
-		presence: joinBytes(kept), local: true, shown: standing{cmp.Or(c.Role, roleParticipant), cmp.Or(c.Affiliation, affNone)},
+		nick: strings.Clone(c.Nick), jid: strings.Clone(jid), toAttr: toAttribute(jid), joined: room.At(c.Joined) + room.Time(c.JoinedCounter),
+		presence: serialize(kept), local: true, announced: privileges{cmp.Or(c.Role, roleParticipant), cmp.Or(c.Affiliation, affNone)},
 	}
 	o.seat = seatOf(st)
 	o.bare = o.person()
-	o.wear(r.rights(o.jid))
+	o.applyRights(r.rights(o.jid))
 	known := r.roster.nicks[o.nick]
 	if known != nil && known.joined.Clock().Equal(o.joined.Clock()) { // older nodes export no counter
 		o.joined = known.joined
-		if o.shown != known.shown { // it and the others saw different things
-			o.shown = standing{}
+		if o.announced != known.announced { // it and the others saw different things
+			o.announced = privileges{}
 		}
 	}
-	if known == nil && len(r.roster.here) > 0 {
-		o.shown = standing{}
+	if known == nil && len(r.roster.local) > 0 {
+		o.announced = privileges{}
 	}
-	if _, out := r.outlawed(o); out {
+	if _, out := r.expulsion(o); out {
 		return nil
 	}
 	for _, old := range []*occupant{known, r.roster.jids[jid]} {
 		if old != nil && r.roster.nicks[old.nick] == old {
 			r.roster.remove(old)
 			if old.nick != o.nick {
-				r.pending.forget(now, old.nick)
+				r.pending.removeOccupant(now, old.nick)
 			}
 		}
 	}
-	if !r.shared && r.isSequencer { // nobody but the occupancy itself tells of its rights
+	if !r.replicated && r.isSequencer { // nobody but the occupancy itself tells of its rights
 		switch {
 		case c.Affiliation == affMember && r.state.affiliation(o.bare) == affNone:
 			r.putAffiliation(o.bare, affMember)
@@ -74,19 +74,19 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 			r.appoint(o.nick, true)
 		}
 	}
-	if c.Affiliation == affOwner && r.automatic == "" && r.state.affiliation(o.bare) != affOwner {
-		r.automatic = o.nick
+	if c.Affiliation == affOwner && r.autoOwner == "" && r.state.affiliation(o.bare) != affOwner {
+		r.autoOwner = o.nick
 	}
-	if nick := string(c.Moderator); len(r.roster.here) == 0 && nick != "" && nick != o.nick && r.roster.nicks[nick] == nil {
+	if nick := string(c.Moderator); len(r.roster.local) == 0 && nick != "" && nick != o.nick && r.roster.nicks[nick] == nil {
 		r.vacancy = vacancy{strings.Clone(nick), now.Add(maxVacancy)}
 	}
 	delete(r.hidden, o.nick)
-	r.enter(o)
-	r.unsettled = now
+	r.addOccupant(o)
+	r.rolesDirtySince = now
 	if known != nil && known.local {
-		return r.finish([]Effect{Updated{Occupant: r.public(o), Presence: view(st, kept)}})
+		return r.finish([]Effect{Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept)}})
 	}
-	return r.finish([]Effect{Joined{Occupant: r.public(o), Presence: view(st, kept)}})
+	return r.finish([]Effect{Joined{Occupant: r.export(o), Presence: visiblePresence(st, kept)}})
 }
 
 // maxVacancy covers the time between the first and the last resumption after a crash.
@@ -99,7 +99,7 @@ type vacancy struct {
 	until time.Time
 }
 
-func (r *Room) vacant(now time.Time) bool {
+func (r *Room) isVacant(now time.Time) bool {
 	if !now.Before(r.vacancy.until) || r.roster.nicks[r.vacancy.nick] != nil {
 		r.vacancy = vacancy{}
 	}
@@ -107,13 +107,13 @@ func (r *Room) vacant(now time.Time) bool {
 }
 
 // AutomaticModerator returns the nick of who moderates because the room has no owner, or is awaited to; "" for nobody.
-func (r *Room) AutomaticModerator() string { return cmp.Or(r.automatic, r.vacancy.nick) }
+func (r *Room) AutomaticModerator() string { return cmp.Or(r.autoOwner, r.vacancy.nick) }
 
 // Seen returns the nicks of those whom the occupants of this node see, but for one of them and the focus.
-func (r *Room) Seen(but string) []string {
+func (r *Room) Seen(except string) []string {
 	all := make([]string, 0, len(r.roster.order))
 	for _, o := range r.roster.order {
-		if o.nick != but {
+		if o.nick != except {
 			all = append(all, o.nick)
 		}
 	}
@@ -133,19 +133,19 @@ func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []
 		}
 		v := r.envelope("presence", o.nick)
 		v.To = to.jid
-		effects = append(effects, deliver(v, append(r.item(o).Bytes(), o.presence...)))
+		effects = append(effects, deliver(v, append(r.mucUserElement(o).Bytes(), o.presence...)))
 	}
 	return append(effects, r.subjectFor(to))
 }
 
 // Missed tells an occupant of this node who of those whom it saw elsewhere is gone.
-func (r *Room) Missed(_ time.Time, nick string, saw []string) []Effect {
+func (r *Room) Missed(_ time.Time, nick string, seen []string) []Effect {
 	to := r.roster.nicks[nick]
 	if to == nil || !to.local {
 		return nil
 	}
 	var effects []Effect
-	for _, n := range saw {
+	for _, n := range seen {
 		if r.roster.nicks[n] != nil || n == nick {
 			continue
 		}
@@ -165,7 +165,7 @@ func (r *Room) Recall(_ time.Time, nick string, u room.Utterance) []Effect {
 	}
 	v := r.envelope("message", string(u.From))
 	v.Type, v.ID, v.Lang = "groupchat", u.ID, u.Lang
-	inner := r.heard(v, u.Inner)
+	inner := r.sanitizeRemoteMessage(v, u.Inner)
 	if len(inner) == 0 {
 		return nil
 	}
@@ -173,16 +173,16 @@ func (r *Room) Recall(_ time.Time, nick string, u room.Utterance) []Effect {
 	return []Effect{deliver(v, inner)}
 }
 
-// stored returns the presence of an occupancy at another node as its owner sent it, without children when it cannot be
+// parsePresence returns the presence of an occupancy at another node as its owner sent it, without children when it cannot be
 // read.
-func (r *Room) stored(jid, nick string, presence []byte) *stanza.Element {
+func (r *Room) parsePresence(jid, nick string, presence []byte) *stanza.Element {
 	v := stanza.Envelope{Name: "presence", From: jid, To: r.cfg.JID + "/" + nick}
-	most := r.cfg.Limits.Presence + maxSeat
+	maxBytes := r.cfg.Limits.Presence + maxSeatBytes
 	if r.cfg.Rights != nil {
-		most += largestBadge
+		maxBytes += maxCredentialsBytes
 	}
-	if len(presence) <= most {
-		if st, err := stanza.Parse(v.Append(nil, presence), passedOn); err == nil {
+	if len(presence) <= maxBytes {
+		if st, err := stanza.Parse(v.Append(nil, presence), relayedLimits); err == nil {
 			return st
 		}
 	}

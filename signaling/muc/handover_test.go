@@ -84,7 +84,7 @@ func TestAdmitUnderAnotherNick(t *testing.T) {
 	}
 }
 
-func TestAdmitIsCareful(t *testing.T) {
+func TestAdmitValidatesInput(t *testing.T) {
 	f := newFixture(t)
 	f.take(f.room.Admit(f.now, alice, session.Occupancy{Nick: "bbbbbbbb"}))
 	f.wantPresent("")
@@ -113,7 +113,7 @@ func TestMovedAway(t *testing.T) {
 	f.want(alice)
 	f.send(alice, `<message to="%s" type="groupchat"><body>x</body></message>`, roomJID)
 	f.want(bob)
-	f.pass(time.Minute)
+	f.advance(time.Minute)
 	f.want(alice)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 	if o, _ := f.room.Occupant("bbbbbbbb"); o.Local {
@@ -121,8 +121,8 @@ func TestMovedAway(t *testing.T) {
 	}
 }
 
-// TestMovedAndAppearedBefore hears of the new node before this one lets go.
-func TestMovedAndAppearedBefore(t *testing.T) {
+// TestAppearBeforeMoveCompletes hears of the new node before this one lets go.
+func TestAppearBeforeMoveCompletes(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	before, _ := f.room.Occupant("bbbbbbbb")
@@ -130,20 +130,20 @@ func TestMovedAndAppearedBefore(t *testing.T) {
 	f.want(alice)
 	f.take(f.room.Evict(f.now, room.Removal{Endpoint: "bbbbbbbb", Cause: room.Moved}))
 	f.want(alice, "presence bbbbbbbb none/participant news")
-	f.pass(time.Minute)
+	f.advance(time.Minute)
 	f.want(alice)
 }
 
-func TestLostOnTheWay(t *testing.T) {
+func TestUnfinishedMoveExpires(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.appear(carol, "")
 	f.clear()
 	f.take(f.room.Remove(f.now, bob, Moved))
 	f.vanish("cccccccc", room.Moved, "", "")
-	f.pass(movedGrace - 1)
+	f.advance(movedGrace - 1)
 	f.want(alice)
-	f.pass(1)
+	f.advance(1)
 	f.want(alice, "presence bbbbbbbb unavailable none/none 333", "presence cccccccc unavailable none/none 333")
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
@@ -161,7 +161,7 @@ func TestMovedHere(t *testing.T) {
 	if j := first[Joined](f.other); len(f.inbox) != 0 || !j.Occupant.Local || j.Occupant.Joined != known.Joined {
 		t.Errorf("%v %+v", f.inbox, f.other)
 	}
-	f.pass(0)
+	f.advance(0)
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: known.Joined, Presence: []byte("<late/>")}))
 	f.vanish("bbbbbbbb", room.Moved, "", "")
 	f.vanish("bbbbbbbb", room.Gone, "", "")
@@ -170,7 +170,7 @@ func TestMovedHere(t *testing.T) {
 }
 
 // TestRightsOfWhoMovedHere: its own node and this one may see different moderators for a moment.
-func TestRightsOfWhoMovedHere(t *testing.T) {
+func TestRoleIsCorrectedAfterMove(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.take(f.room.Admit(f.now, bob, session.Occupancy{Nick: "bbbbbbbb", Role: "moderator", Affiliation: "owner", Joined: f.now}))
@@ -178,18 +178,18 @@ func TestRightsOfWhoMovedHere(t *testing.T) {
 	if next := f.room.Next(); next != f.now {
 		t.Errorf("due %v", next)
 	}
-	f.pass(0)
+	f.advance(0)
 	f.want(bob, "presence bbbbbbbb none/participant 110")
-	f.pass(time.Minute)
+	f.advance(time.Minute)
 	f.want(bob)
 }
 
-func TestAdmitOfWhoIsKicked(t *testing.T) {
+func TestAdmitRefusesBannedOccupant(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	value, _ := f.room.Export(bob)
 	f.take(f.room.Remove(f.now, bob, Moved))
-	f.header(room.FieldAffiliation.Key+bareJID(bob), "outcast")
+	f.setState(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.clear()
 	f.take(f.room.Admit(f.now, bob, value))
 	if len(f.other) != 0 {

@@ -19,10 +19,10 @@ const (
 	roomJID  = "demo@conference.meet.test"
 	focusJID = "focus@auth.meet.test/focus"
 
-	alice = "aaaaaaaa-1111-4222-8333-444444444444@meet.test/res1"
-	bob   = "bbbbbbbb-1111-4222-8333-444444444444@meet.test/res2"
-	carol = "cccccccc-1111-4222-8333-444444444444@meet.test/res3"
-	mallo = "dddddddd-1111-4222-8333-444444444444@meet.test/res4"
+	alice   = "aaaaaaaa-1111-4222-8333-444444444444@meet.test/res1"
+	bob     = "bbbbbbbb-1111-4222-8333-444444444444@meet.test/res2"
+	carol   = "cccccccc-1111-4222-8333-444444444444@meet.test/res3"
+	mallory = "dddddddd-1111-4222-8333-444444444444@meet.test/res4"
 
 	fieldSecret      = "muc#roomconfig_roomsecret"
 	fieldProtected   = "muc#roomconfig_passwordprotectedroom"
@@ -88,7 +88,7 @@ func (f *fixture) take(effects []Effect) {
 			continue
 		}
 		st := f.check(d)
-		f.inbox[d.To] = append(f.inbox[d.To], sketch(st))
+		f.inbox[d.To] = append(f.inbox[d.To], summarize(st))
 		f.last[d.To] = st
 	}
 }
@@ -125,8 +125,8 @@ func (f *fixture) check(d Deliver) *stanza.Element {
 	}
 }
 
-// sketch says what a stanza is in one line.
-func sketch(st *stanza.Element) string {
+// summarize says what a stanza is in one line.
+func summarize(st *stanza.Element) string {
 	words := []string{st.Local}
 	add := func(format string, args ...any) { words = append(words, fmt.Sprintf(format, args...)) }
 	if from := st.Attr("from"); from == roomJID {
@@ -200,7 +200,7 @@ func (f *fixture) enter(jid, nick, password, payload string) {
 	f.send(jid, `<presence to="%s/%s"><x xmlns="http://jabber.org/protocol/muc">%s</x>%s</presence>`, roomJID, nick, password, payload)
 }
 
-func (f *fixture) present() string {
+func (f *fixture) occupantSummary() string {
 	var nicks []string
 	for _, o := range f.room.Occupants() {
 		nicks = append(nicks, fmt.Sprintf("%s %s/%s", o.Nick, o.Affiliation, o.Role))
@@ -210,7 +210,7 @@ func (f *fixture) present() string {
 
 func (f *fixture) wantPresent(want string) {
 	f.t.Helper()
-	if got := f.present(); got != want {
+	if got := f.occupantSummary(); got != want {
 		f.t.Errorf("present: %s\nwant:    %s", got, want)
 	}
 }

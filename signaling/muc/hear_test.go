@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-func TestHear(t *testing.T) {
+func TestRemoteGroupchat(t *testing.T) {
 	const id = `<stanza-id xmlns="urn:xmpp:sid:0" by="` + roomJID + `" id="s1"/>`
 	for name, c := range map[string]struct{ from, inner, want string }{
 		"body":         {"bbbbbbbb", "<body>hi &amp; bye</body>" + id, "message bbbbbbbb groupchat #m1 body=hi & bye stanza-id"},
@@ -41,7 +41,7 @@ func TestHear(t *testing.T) {
 	}
 }
 
-func TestSaid(t *testing.T) {
+func TestGroupchatIsReplicated(t *testing.T) {
 	f := newFixture(t, func(c *Config) { c.StanzaID = func() string { return "s7" } })
 	f.join(alice)
 	f.send(alice, `<message to="%s" type="groupchat" id="m1" xml:lang="fr"><body>b</body></message>`, roomJID)

@@ -13,31 +13,31 @@ import (
 
 // What is remembered of the chat, for who comes later (XEP-0045 7.2.14), as Prosody does: so many messages with a body.
 const (
-	historyLines = 20
-	historyBytes = 128 << 10
-	// sameWithin is how far apart two nodes may have heard the same.
-	sameWithin = time.Minute
+	maxHistoryMessages = 20
+	maxHistoryBytes    = 128 << 10
+	// duplicateWindow is how far apart two nodes may have heard the same.
+	duplicateWindow = time.Minute
 	// The name of the speaker stands first in what is remembered, as XEP-0172 has it.
-	nickOpens, nickEnds = `<nick xmlns="` + nsNick + `">`, "</nick>"
+	nickStartTag, nickEndTag = `<nick xmlns="` + nsNick + `">`, "</nick>"
 )
 
-// remember keeps what an occupant said to all.
-func (r *Room) remember(now time.Time, o *occupant, u room.Utterance) {
+// addToHistory keeps what an occupant said to all.
+func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
 	if !bytes.Contains(u.Inner, []byte("<body>")) && !bytes.Contains(u.Inner, []byte("<body ")) {
 		return
 	}
 	u.Inner = bytes.Clone(u.Inner)
 	if name := nickname(o.presence); name != nil { // who reads it may never have seen o
-		u.Inner = slices.Concat([]byte(nickOpens), name, []byte(nickEnds), u.Inner)
+		u.Inner = slices.Concat([]byte(nickStartTag), name, []byte(nickEndTag), u.Inner)
 	}
 	r.history = append(r.history, room.Past{At: room.At(now), Say: u})
-	r.shorten()
+	r.trimHistory()
 }
 
-func (r *Room) shorten() {
+func (r *Room) trimHistory() {
 	size, from := 0, len(r.history)
-	for from > 0 && len(r.history)-from < historyLines {
-		if size += len(r.history[from-1].Say.Inner); size > historyBytes {
+	for from > 0 && len(r.history)-from < maxHistoryMessages {
+		if size += len(r.history[from-1].Say.Inner); size > maxHistoryBytes {
 			break
 		}
 		from--
@@ -47,8 +47,8 @@ func (r *Room) shorten() {
 
 // nickname returns the text of the first element of XEP-0172, as it is written, nil when there is none.
 func nickname(inner []byte) []byte {
-	_, text, found := bytes.Cut(inner, []byte(nickOpens))
-	text, _, ends := bytes.Cut(text, []byte(nickEnds))
+	_, text, found := bytes.Cut(inner, []byte(nickStartTag))
+	text, _, ends := bytes.Cut(text, []byte(nickEndTag))
 	if !found || !ends || bytes.ContainsRune(text, '<') {
 		return nil
 	}
@@ -66,34 +66,34 @@ func (r *Room) Remember(_ time.Time, past []room.Past) []Effect {
 		if max(len(p.Say.ID), len(p.Say.Lang)) > r.cfg.Limits.ID {
 			continue
 		}
-		if p.Say.Inner = r.heard(v, p.Say.Inner); len(p.Say.Inner) == 0 || slices.ContainsFunc(r.history, func(q room.Past) bool { return same(p, q) }) {
+		if p.Say.Inner = r.sanitizeRemoteMessage(v, p.Say.Inner); len(p.Say.Inner) == 0 || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(r.history, p, func(a, b room.Past) int { return cmp.Compare(a.At, b.At) })
 		r.history = slices.Insert(r.history, at, p)
-		for _, o := range r.roster.here {
-			if o.fresh {
-				effects = append(effects, r.past(o, p))
+		for _, o := range r.roster.local {
+			if o.wantsHistory {
+				effects = append(effects, r.historyMessage(o, p))
 			}
 		}
 	}
-	r.shorten()
+	r.trimHistory()
 	return effects
 }
 
-// same tells whether two nodes heard one message.
-func same(a, b room.Past) bool {
+// sameMessage tells whether two nodes heard one message.
+func sameMessage(a, b room.Past) bool {
 	return a.Say.From == b.Say.From && a.Say.ID == b.Say.ID && bytes.Equal(a.Say.Inner, b.Say.Inner) &&
-		a.At.Clock().Sub(b.At.Clock()).Abs() < sameWithin
+		a.At.Clock().Sub(b.At.Clock()).Abs() < duplicateWindow
 }
 
-// past returns what was said as who comes later gets it.
-func (r *Room) past(to *occupant, p room.Past) Deliver {
+// historyMessage returns what was said as who comes later gets it.
+func (r *Room) historyMessage(to *occupant, p room.Past) Deliver {
 	v := r.envelope("message", string(p.Say.From))
 	v.To, v.Type, v.ID, v.Lang = to.jid, "groupchat", p.Say.ID, p.Say.Lang
 	delay := stanza.New(nsDelay, "delay", "from", r.cfg.JID, "stamp", p.At.Clock().UTC().Format("2006-01-02T15:04:05.000Z"))
 	inner := delay.Append(bytes.Clone(p.Say.Inner))
-	if name := nickname(p.Say.Inner); name != nil && bytes.HasPrefix(p.Say.Inner, []byte(nickOpens)) { // Jitsi's clients read another element
+	if name := nickname(p.Say.Inner); name != nil && bytes.HasPrefix(p.Say.Inner, []byte(nickStartTag)) { // Jitsi's clients read another element
 		inner = slices.Concat(inner, []byte(`<display-name xmlns="`+nsName+`" source="guest">`), name, []byte("</display-name>"))
 	}
 	return deliver(v, inner)
@@ -101,26 +101,26 @@ func (r *Room) past(to *occupant, p room.Past) Deliver {
 
 // historyFor returns what was said last, as far as the one who joins wants to know it.
 func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effect {
-	lines, chars, since := historyLines, historyBytes*2, time.Time{}
-	if wish := x.Child(nsMUC, "history"); wish != nil {
-		if n, err := strconv.Atoi(wish.Attr("maxstanzas")); err == nil && n >= 0 {
-			lines = min(n, lines)
+	stanzas, chars, since := maxHistoryMessages, maxHistoryBytes*2, time.Time{}
+	if request := x.Child(nsMUC, "history"); request != nil {
+		if n, err := strconv.Atoi(request.Attr("maxstanzas")); err == nil && n >= 0 {
+			stanzas = min(n, stanzas)
 		}
-		if n, err := strconv.Atoi(wish.Attr("maxchars")); err == nil && n >= 0 {
+		if n, err := strconv.Atoi(request.Attr("maxchars")); err == nil && n >= 0 {
 			chars = n
 		}
-		if at, err := time.Parse(time.RFC3339, wish.Attr("since")); err == nil {
+		if at, err := time.Parse(time.RFC3339, request.Attr("since")); err == nil {
 			since = at
 		}
-		if n, err := strconv.Atoi(wish.Attr("seconds")); err == nil && n >= 0 && now.Add(-time.Duration(n)*time.Second).After(since) {
+		if n, err := strconv.Atoi(request.Attr("seconds")); err == nil && n >= 0 && now.Add(-time.Duration(n)*time.Second).After(since) {
 			since = now.Add(-time.Duration(n) * time.Second)
 		}
 	}
-	to.fresh = lines > 0 && chars > 0
+	to.wantsHistory = stanzas > 0 && chars > 0
 	var effects []Effect
 	for _, p := range slices.Backward(r.history) {
-		d := r.past(to, p)
-		if chars -= len(d.Stanza); len(effects) == lines || chars < 0 || p.At.Clock().Before(since) {
+		d := r.historyMessage(to, p)
+		if chars -= len(d.Stanza); len(effects) == stanzas || chars < 0 || p.At.Clock().Before(since) {
 			break
 		}
 		effects = append(effects, d)

@@ -43,7 +43,7 @@ func TestHistory(t *testing.T) {
 		f.send(bob, `<presence type="unavailable" to="`+roomJID+`/bbbbbbbb"/>`)
 	}
 	past := f.room.History()
-	d := f.check(f.room.past(f.room.roster.nicks["aaaaaaaa"], past[0]))
+	d := f.check(f.room.historyMessage(f.room.roster.nicks["aaaaaaaa"], past[0]))
 	if stamp := d.Child(nsDelay, "delay").Attr("stamp"); stamp != "2026-08-01T12:00:00.000Z" {
 		t.Errorf("said at %s", stamp)
 	}
@@ -61,7 +61,7 @@ func TestHistory(t *testing.T) {
 	if n := len(g.inbox[bob]); n < 3 {
 		t.Errorf("who came before the history is told %q", g.inbox[bob])
 	}
-	if again := g.room.Remember(g.now, past); len(again) > 0 || !slices.EqualFunc(g.room.History(), past, same) {
+	if again := g.room.Remember(g.now, past); len(again) > 0 || !slices.EqualFunc(g.room.History(), past, sameMessage) {
 		t.Errorf("the same from two nodes: %d effects, %d lines", len(again), len(g.room.History()))
 	}
 }
@@ -76,7 +76,7 @@ func TestHistoryNames(t *testing.T) {
 			f := newFixture(t)
 			f.enter(alice, "aaaaaaaa", "", c.presence)
 			f.send(alice, `<message to="%s" type="groupchat"><body>hi</body><nick xmlns="http://jabber.org/protocol/nick">Bob</nick><x xmlns="urn:x"><nick xmlns="http://jabber.org/protocol/nick">Bob</nick></x></message>`, roomJID)
-			d := f.check(f.room.past(f.room.roster.nicks["aaaaaaaa"], f.room.History()[0]))
+			d := f.check(f.room.historyMessage(f.room.roster.nicks["aaaaaaaa"], f.room.History()[0]))
 			for space, local := range map[string]string{"http://jabber.org/protocol/nick": "nick", nsName: "display-name"} {
 				got := ""
 				if e := d.Child(space, local); e != nil {

@@ -62,7 +62,7 @@ func TestRelayIsBounded(t *testing.T) {
 	f.want(bob, "iq aaaaaaaa set #4 jingle")
 }
 
-func TestWhoIsAskedLeaves(t *testing.T) {
+func TestResponderLeaves(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob, carol)
 	f.send(alice, request, "bbbbbbbb", "1")
@@ -70,7 +70,7 @@ func TestWhoIsAskedLeaves(t *testing.T) {
 	f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable"/>`, roomJID)
 	f.want(alice, "presence bbbbbbbb unavailable none/none", "iq bbbbbbbb error #1 recipient-unavailable")
 	f.want(carol, "presence bbbbbbbb unavailable none/none")
-	if p := f.room.pending; p.order.Len() != 0 || len(p.routes) != 0 || len(p.each) != 0 {
+	if p := f.room.pending; p.order.Len() != 0 || len(p.byKey) != 0 || len(p.perRequester) != 0 {
 		t.Errorf("left behind: %+v", p)
 	}
 }
@@ -79,10 +79,10 @@ func TestEveryRequestIsAnswered(t *testing.T) {
 	ping := `<ping xmlns="urn:xmpp:ping"/>`
 	for name, c := range map[string]struct{ from, to, kind, id, child, want string }{
 		"own ping":                {bob, "/bbbbbbbb", "get", "1", ping, "iq bbbbbbbb result #1"},
-		"ping of a stranger":      {mallo, "/dddddddd", "get", "1", ping, "iq dddddddd error #1 not-acceptable"},
+		"ping of a stranger":      {mallory, "/dddddddd", "get", "1", ping, "iq dddddddd error #1 not-acceptable"},
 		"ping of the room":        {bob, "", "get", "1", ping, "iq room result #1"},
-		"stranger":                {mallo, "/aaaaaaaa", "set", "1", ping, "iq aaaaaaaa error #1 not-acceptable"},
-		"stranger, focus":         {mallo, "/focus", "set", "1", ping, "iq focus error #1 not-acceptable"},
+		"stranger":                {mallory, "/aaaaaaaa", "set", "1", ping, "iq aaaaaaaa error #1 not-acceptable"},
+		"stranger, focus":         {mallory, "/focus", "set", "1", ping, "iq focus error #1 not-acceptable"},
 		"unknown nick":            {bob, "/99999999", "set", "1", ping, "iq 99999999 error #1 item-not-found"},
 		"unknown to the room":     {bob, "", "set", "1", `<query xmlns="urn:unknown"/>`, "iq room error #1 service-unavailable"},
 		"unknown get":             {bob, "", "get", "1", `<vCard xmlns="vcard-temp"/>`, "iq room error #1 service-unavailable"},
@@ -92,14 +92,14 @@ func TestEveryRequestIsAnswered(t *testing.T) {
 		"no type":                 {bob, "/aaaaaaaa", "", "1", ping, "iq aaaaaaaa error #1 bad-request"},
 		"long id":                 {bob, "/aaaaaaaa", "get", strings.Repeat("i", 300), ping, "iq aaaaaaaa error #" + strings.Repeat("i", 300) + " bad-request"},
 		"too large":               {bob, "/aaaaaaaa", "get", "1", "<a>" + strings.Repeat("x", 70_000) + "</a>", "iq aaaaaaaa error #1 policy-violation"},
-		"admin by a stranger":     {mallo, "", "set", "1", `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="aaaaaaaa" role="none"/></query>`, "iq room error #1 forbidden"},
-		"owner's form, stranger":  {mallo, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
+		"admin by a stranger":     {mallory, "", "set", "1", `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="aaaaaaaa" role="none"/></query>`, "iq room error #1 forbidden"},
+		"owner's form, stranger":  {mallory, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
 		"owner's form, listener":  {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
 		"disco of a node":         {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/disco#info" node="x"/>`, "iq room error #1 item-not-found"},
 		"disco items of a node":   {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/disco#items" node="x"/>`, "iq room error #1 item-not-found"},
 		"a result to the room":    {bob, "", "result", "1", "", ""},
 		"a result to nobody":      {bob, "/99999999", "result", "1", "", ""},
-		"a result of a stranger":  {mallo, "/aaaaaaaa", "result", "1", "", ""},
+		"a result of a stranger":  {mallory, "/aaaaaaaa", "result", "1", "", ""},
 		"an error without reason": {bob, "/aaaaaaaa", "error", "1", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestEveryRequestIsAnswered(t *testing.T) {
 	}
 }
 
-func TestFocusIsHandedEverything(t *testing.T) {
+func TestStanzasToFocusArePassedOn(t *testing.T) {
 	for _, text := range []string{
 		`<iq to="%s/focus" type="set" id="1"><mute xmlns="http://jitsi.org/jitmeet/audio" jid="x">true</mute></iq>`,
 		`<iq to="%s/focus" type="result" id="1"/>`,
@@ -160,7 +160,7 @@ func TestRoomDisco(t *testing.T) {
 			case "identity":
 				features += c.Attr("category") + "/" + c.Attr("type") + " "
 			case "x":
-				values := submitted(c)
+				values := parseForm(c)
 				fields = fmt.Sprint(values["muc#roominfo_meetingId"], " ", values["muc#roominfo_created_timestamp"], " ", values["muc#roominfo_occupants"])
 			case "item":
 				items += resource(c.Attr("jid")) + " "
@@ -179,11 +179,11 @@ func TestRoomDisco(t *testing.T) {
 		t.Errorf("items %s", items)
 	}
 	f.configure(alice, fieldSecret, "s", fieldMembersOnly, "true")
-	features, fields, _ = ask(mallo, nsDiscoInfo)
+	features, fields, _ = ask(mallory, nsDiscoInfo)
 	if want := "conference/text muc_hidden muc_nonanonymous muc_temporary muc_unmoderated muc_membersonly muc_passwordprotected "; features != want {
 		t.Errorf("features %s", features)
 	}
-	if _, _, items := ask(mallo, nsDiscoItems); fields != "" || items != "" {
+	if _, _, items := ask(mallory, nsDiscoItems); fields != "" || items != "" {
 		t.Errorf("a stranger learns %q %q", fields, items)
 	}
 }

@@ -14,57 +14,57 @@ import (
 // join admits from under the nick, or refuses it.
 func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kept []*stanza.Element, payload []byte) []Effect {
 	rights := r.rights(from)
-	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), to: address(from), presence: payload, local: true}
-	given := childText(x, nsMUC, "password")
-	o.learn(given)
-	r.seat(o)
-	if refusal := r.admission(o, st, rights); refusal != nil {
+	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), toAttr: toAttribute(from), presence: payload, local: true}
+	password := childText(x, nsMUC, "password")
+	o.setPassword(password)
+	r.applyClaim(o)
+	if refusal := r.checkAdmission(o, st, rights); refusal != nil {
 		return refusal
 	}
 	created := len(r.roster.order) == 0
-	o.wear(rights)
+	o.applyRights(rights)
 	if o.joined == 0 {
 		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // a clock that is behind must not bring the kick back
 	}
-	r.enter(o)
-	r.choose(now)
+	r.addOccupant(o)
+	r.chooseAutoOwner(now)
 	if created {
-		r.reopen(now, o, given)
+		r.reopen(now, o, password)
 	}
-	o.shown = r.standing(o)
+	o.announced = r.privileges(o)
 	var codes []string
 	if created && r.founded && !r.cfg.QuietCreation {
 		codes = append(codes, "201")
 	}
-	effects := r.arrive(nil, o, st.Attr("id"), r.historyFor(now, o, x), codes...)
-	effects = append(effects, Joined{Occupant: r.public(o), Presence: view(st, kept)})
-	return r.elect(now, effects, o)
+	effects := r.sendJoinBurst(nil, o, st.Attr("id"), r.historyFor(now, o, x), codes...)
+	effects = append(effects, Joined{Occupant: r.export(o), Presence: visiblePresence(st, kept)})
+	return r.updateAutoOwner(now, effects, o)
 }
 
-// enter puts o into the roster.
-func (r *Room) enter(o *occupant) {
+// addOccupant puts o into the roster.
+func (r *Room) addOccupant(o *occupant) {
 	if at := o.joined.Clock(); r.created.IsZero() || at.Before(r.created) && r.cfg.Created.IsZero() {
 		r.created = at
 	}
 	r.roster.add(o)
-	if first := r.roster.nicks[r.automatic]; first != nil && o.returned() && o.joined < first.joined && !o.follower {
+	if first := r.roster.nicks[r.autoOwner]; first != nil && o.isReturning() && o.joined < first.joined && !o.follower {
 		r.moderator = room.Moderator{} // who stood in gives the role back at once
 	}
 }
 
-// admission returns the refusal of a join, nil when nothing speaks against it.
-func (r *Room) admission(o *occupant, st *stanza.Element, rights Rights) []Effect {
+// checkAdmission returns the refusal of a join, nil when nothing speaks against it.
+func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []Effect {
 	from, nick, affiliation := o.jid, o.nick, r.state.affiliationOf(o)
 	switch {
 	case nick == FocusNick || !nickAllowed(from, nick):
 		return refuse(from, st, "modify", "not-acceptable", "the nick is the endpoint id")
 	case r.cfg.Focus != "" && bareJID(from) == bareJID(r.cfg.Focus):
 		return refuse(from, st, "cancel", "not-allowed", "the focus is here already")
-	case affiliation == affOutcast, r.revoked(o):
+	case affiliation == affOutcast, r.isClaimRevoked(o):
 		return refuse(from, st, "auth", "forbidden", "")
 	case !rights.Enter:
 		return refuse(from, st, "cancel", "not-allowed", rights.Why, stanza.New(nsJitmeet, "authentication-required"))
-	case !rights.Open && len(r.roster.order) == 0 && !o.returned():
+	case !rights.Open && len(r.roster.order) == 0 && !o.isReturning():
 		return refuse(from, st, "cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"))
 	}
 	if refusal := r.vetoJoin(o); refusal != nil {
@@ -79,22 +79,22 @@ func (r *Room) admission(o *occupant, st *stanza.Element, rights Rights) []Effec
 	return nil
 }
 
-// arrive tells the others that o is here, and o who is and what was said.
-func (r *Room) arrive(effects []Effect, o *occupant, id string, past []Effect, codes ...string) []Effect {
+// sendJoinBurst tells the others that o is here, and o who is and what was said.
+func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, history []Effect, codes ...string) []Effect {
 	effects = slices.Grow(r.announceOthers(effects, o, id), len(r.roster.order)+2)
 	if r.cfg.Focus != "" {
 		v := r.envelope("presence", FocusNick)
 		v.To = o.jid
-		effects = append(effects, deliver(v, r.focusInner()))
+		effects = append(effects, deliver(v, r.focusPayload()))
 	}
 	for _, other := range r.roster.order {
 		if other == o {
 			continue
 		}
-		effects = append(effects, addressed(o, "presence", r.face(other)))
+		effects = append(effects, withRecipient(o, "presence", r.presenceStanza(other)))
 	}
 	effects = append(effects, r.selfPresence(o, id, append(codes, "100")...))
-	effects = append(effects, past...)
+	effects = append(effects, history...)
 	return append(effects, r.subjectFor(o))
 }
 
@@ -114,14 +114,14 @@ func (r *Room) Readmit(now time.Time, nick, key string) []Effect {
 	return nil
 }
 
-// knows tells whether o gave the password when it joined. Of who came from another node that is not known.
-func (o *occupant) knows(password string) bool {
+// knowsPassword tells whether o gave the password when it joined. Of who came from another node that is not known.
+func (o *occupant) knowsPassword(password string) bool {
 	sum := sha256.Sum256([]byte(password))
 	return o.password != nil && subtle.ConstantTimeCompare(sum[:], o.password[:]) == 1
 }
 
-// learn notes that o has a password.
-func (o *occupant) learn(password string) {
+// setPassword notes that o has a password.
+func (o *occupant) setPassword(password string) {
 	if password != "" {
 		sum := sha256.Sum256([]byte(password))
 		o.password = &sum

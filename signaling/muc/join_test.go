@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestBurst(t *testing.T) {
+func TestJoinBurst(t *testing.T) {
 	f := newFixture(t)
 	f.enter(alice, "aaaaaaaa", "", "<stats-id>A</stats-id>")
 	f.want(alice,
@@ -57,14 +57,14 @@ func TestJoinRefused(t *testing.T) {
 		change                    func(*Config)
 		want                      string
 	}{
-		{"focus", mallo, "focus", "secret", nil, "not-acceptable"},
-		{"another's nick", mallo, "aaaaaaaa", "secret", nil, "not-acceptable"},
+		{"focus", mallory, "focus", "secret", nil, "not-acceptable"},
+		{"another's nick", mallory, "aaaaaaaa", "secret", nil, "not-acceptable"},
 		{"no endpoint id", foreign, "mallory1", "secret", nil, "not-acceptable"},
 		{"too long", foreign, "0123456789", "secret", nil, "not-acceptable"},
 		{"nick of somebody else", foreign, "aaaaaaaa", "secret", nil, "conflict"},
-		{"wrong password", mallo, "dddddddd", "secreT", nil, "not-authorized"},
-		{"no password", mallo, "dddddddd", "", nil, "not-authorized"},
-		{"full", mallo, "dddddddd", "secret", func(c *Config) { c.Limits.Occupants = 1 }, "service-unavailable"},
+		{"wrong password", mallory, "dddddddd", "secreT", nil, "not-authorized"},
+		{"no password", mallory, "dddddddd", "", nil, "not-authorized"},
+		{"full", mallory, "dddddddd", "secret", func(c *Config) { c.Limits.Occupants = 1 }, "service-unavailable"},
 		{"the focus' JID", "focus@auth.meet.test/other", "eeeeeeee", "secret", nil, "not-allowed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestJoinAllowed(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.configure(alice, fieldSecret, "secret")
-	f.enter(mallo, "dddddddd", "secret", "")
+	f.enter(mallory, "dddddddd", "secret", "")
 	f.enter("alice@meet.test/phone", "0123abcd", "secret", "")
 	f.wantPresent("aaaaaaaa owner/moderator, dddddddd none/participant, 0123abcd none/participant")
 }
@@ -98,8 +98,8 @@ func TestNotAuthorizedIsOfTypeAuth(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.configure(alice, fieldSecret, "secret")
-	f.enter(mallo, "dddddddd", "", "")
-	if got := f.last[mallo].Child(nsClient, "error").Attr("type"); got != "auth" {
+	f.enter(mallory, "dddddddd", "", "")
+	if got := f.last[mallory].Child(nsClient, "error").Attr("type"); got != "auth" {
 		t.Errorf("type %q", got)
 	}
 }
@@ -116,7 +116,7 @@ func TestPresenceWithoutJoining(t *testing.T) {
 	f.wantPresent("")
 }
 
-func TestJoinAgain(t *testing.T) {
+func TestRejoin(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.enter(bob, "bbbbbbbb", "", "<stats-id>2</stats-id>")

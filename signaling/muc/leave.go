@@ -10,11 +10,11 @@ import (
 
 // departure is how an occupant leaves.
 type departure struct {
-	cause  Cause
-	id     string          // of the stanza that asked for it, empty when none did
-	actor  string          // nick of who removed it
-	reason string          // of who removed it, or what it said on leaving
-	extra  *stanza.Element // goes into the element of the room
+	cause     Cause
+	id        string          // of the stanza that asked for it, empty when none did
+	actor     string          // nick of who removed it
+	reason    string          // of who removed it, or what it said on leaving
+	extension *stanza.Element // goes into the element of the room
 
 	shutdown bool // of the service
 }
@@ -25,19 +25,19 @@ const movedGrace = 60 * time.Second
 // remove takes o, of this node, out of the room, and finds an owner.
 func (r *Room) remove(now time.Time, o *occupant, d departure) []Effect {
 	effects := r.reveal(now, r.drop(nil, now, o, d))
-	return r.closeIfEmpty(r.elect(now, effects))
+	return r.closeIfEmpty(r.updateAutoOwner(now, effects))
 }
 
 // drop takes o out of the room and tells everybody.
 func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) []Effect {
 	if o.local {
-		effects = append(effects, Left{Occupant: r.public(o), Cause: d.cause, Actor: d.actor, Reason: d.reason})
+		effects = append(effects, Left{Occupant: r.export(o), Cause: d.cause, Actor: d.actor, Reason: d.reason})
 	}
 	if d.cause == Moved {
-		r.goAway(now, o)
+		r.markMoved(now, o)
 		if h := r.hidden[o.nick]; h != nil && h.joined >= o.joined { // its new node was faster
 			delete(r.hidden, o.nick)
-			effects = append(effects, r.refresh(now, o, Remote{Nick: h.nick, JID: h.jid, Joined: h.joined, Presence: h.presence})...)
+			effects = append(effects, r.updateRemote(now, o, Remote{Nick: h.nick, JID: h.jid, Joined: h.joined, Presence: h.presence})...)
 		}
 		return effects
 	}
@@ -52,23 +52,23 @@ func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) [
 		if d.shutdown {
 			own = []string{"332", "110"}
 		}
-		effects = append(effects, deliver(v, r.farewell(o, d, own)))
+		effects = append(effects, deliver(v, r.unavailablePayload(o, d, own)))
 	}
 	r.roster.remove(o)
-	effects = r.unseen(effects, now, o, d, codes)
+	effects = r.announceDeparture(effects, now, o, d, codes)
 	if r.isSequencer && d.cause != Gone && d.cause != Failed { // a node that died may come back with its moderators
-		r.release(o)
+		r.releaseRights(o)
 	}
 	return effects
 }
 
-// unseen tells everybody that o, who is in the roster no longer, left, and answers the IQs that o will not answer.
-func (r *Room) unseen(effects []Effect, now time.Time, o *occupant, d departure, codes []string) []Effect {
+// announceDeparture tells everybody that o, who is in the roster no longer, left, and answers the IQs that o will not answer.
+func (r *Room) announceDeparture(effects []Effect, now time.Time, o *occupant, d departure, codes []string) []Effect {
 	v := r.envelope("presence", o.nick)
 	v.Type = "unavailable"
-	effects = r.spread(effects, v, r.farewell(o, d, codes))
-	for _, lost := range r.pending.forget(now, o.nick) {
-		effects = append(effects, r.unanswered(lost)...)
+	effects = r.broadcast(effects, v, r.unavailablePayload(o, d, codes))
+	for _, lost := range r.pending.removeOccupant(now, o.nick) {
+		effects = append(effects, r.failRequest(lost)...)
 	}
 	return effects
 }
@@ -86,17 +86,17 @@ func departureOf(gone room.Removal) departure {
 	return departure{cause: Cause(gone.Cause), actor: string(gone.Actor), reason: gone.Reason}
 }
 
-// goAway makes o an occupant of another node. Its requests stay: who comes back under the nick answers them.
-func (r *Room) goAway(now time.Time, o *occupant) {
+// markMoved makes o an occupant of another node. Its requests stay: who comes back under the nick answers them.
+func (r *Room) markMoved(now time.Time, o *occupant) {
 	r.roster.remove(o)
-	o.local, o.to, o.password = false, nil, nil
-	o.until = now.Add(movedGrace)
+	o.local, o.toAttr, o.password = false, nil, nil
+	o.moveDeadline = now.Add(movedGrace)
 	r.roster.add(o)
 	r.movers = append(r.movers, o)
 }
 
-// lastWords returns what an occupant says on leaving (XEP-0045 7.14), "" when that is too much.
-func (r *Room) lastWords(st *stanza.Element) string {
+// leaveStatus returns what an occupant says on leaving (XEP-0045 7.14), "" when that is too much.
+func (r *Room) leaveStatus(st *stanza.Element) string {
 	text := childText(st, nsClient, "status")
 	if len(text) > r.cfg.Limits.Reason {
 		return ""
@@ -104,8 +104,8 @@ func (r *Room) lastWords(st *stanza.Element) string {
 	return strings.Clone(text)
 }
 
-// farewell returns what stands in the last presence of an occupant.
-func (r *Room) farewell(o *occupant, d departure, codes []string) []byte {
+// unavailablePayload returns what stands in the last presence of an occupant.
+func (r *Room) unavailablePayload(o *occupant, d departure, codes []string) []byte {
 	item := stanza.New(nsUser, "item", "affiliation", r.state.affiliationOf(o), "role", roleNone, "jid", o.jid)
 	if d.actor != "" {
 		item.With(stanza.New(nsUser, "actor", "nick", d.actor))
@@ -114,8 +114,8 @@ func (r *Room) farewell(o *occupant, d departure, codes []string) []byte {
 		item.With(stanza.New(nsUser, "reason").WithText(d.reason))
 	}
 	x := stanza.New(nsUser, "x").With(item)
-	if d.extra != nil {
-		x.With(d.extra)
+	if d.extension != nil {
+		x.With(d.extension)
 	}
 	inner := withStatus(x, codes...).Bytes()
 	if d.reason != "" && d.cause == ByItself {
@@ -124,8 +124,8 @@ func (r *Room) farewell(o *occupant, d departure, codes []string) []byte {
 	return inner
 }
 
-// unanswered tells the requester of a relayed IQ that nobody is left to answer it.
-func (r *Room) unanswered(lost route) []Effect {
+// failRequest tells the requester of a relayed IQ that nobody is left to answer it.
+func (r *Room) failRequest(lost requestKey) []Effect {
 	requester := r.roster.nicks[lost.requester]
 	if requester == nil || !requester.local {
 		return nil
@@ -136,11 +136,11 @@ func (r *Room) unanswered(lost route) []Effect {
 
 // closeIfEmpty is called when an occupant of this node left.
 func (r *Room) closeIfEmpty(effects []Effect) []Effect {
-	if len(r.roster.here) > 0 {
+	if len(r.roster.local) > 0 {
 		return effects
 	}
 	if len(r.roster.order) == 0 {
-		r.forget()
+		r.reset()
 	}
 	return append(effects, Empty{})
 }

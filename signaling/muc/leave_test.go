@@ -24,7 +24,7 @@ func TestLeave(t *testing.T) {
 }
 
 // TestLastWords: why somebody leaves is told to all, also by its node to the others (XEP-0045 7.14).
-func TestLastWords(t *testing.T) {
+func TestLeaveStatus(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob, carol)
 	f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable"><status>changed room</status></presence>`, roomJID)
@@ -87,7 +87,7 @@ func TestNextOwnerIsAModerator(t *testing.T) {
 	f.wantPresent("bbbbbbbb none/participant, cccccccc owner/moderator")
 }
 
-func TestEmptyRoomForgets(t *testing.T) {
+func TestEmptyRoomResets(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.configure(alice, fieldSecret, "secret")

@@ -32,7 +32,7 @@ func newMachine(quiet bool) *machine {
 		room: New(Config{JID: roomJID, Focus: focusJID, QuietCreation: quiet, Limits: Limits{Occupants: 4}}),
 		now:  time.Unix(1_700_000_000, 0),
 		// Two have the same endpoint id, so that nicks collide.
-		people: []string{alice, bob, carol, mallo, "aaaaaaaa-2222-4222-8333-444444444444@meet.test/r", "plain@meet.test/r"},
+		people: []string{alice, bob, carol, mallory, "aaaaaaaa-2222-4222-8333-444444444444@meet.test/r", "plain@meet.test/r"},
 		sees:   map[string]map[string]bool{},
 		open:   map[string]string{},
 	}
@@ -101,7 +101,7 @@ func (m *machine) deliver(t *rapid.T, d Deliver) {
 	if err != nil {
 		t.Fatalf("%s: %v", d.Stanza, err)
 	}
-	line := sketch(st)
+	line := summarize(st)
 	from, kind := resource(st.Attr("from")), st.Attr("type")
 	view := m.sees[d.To]
 	self := from == m.nick(d.To)
@@ -162,7 +162,7 @@ func (m *machine) check(t *rapid.T) {
 	if len(m.sees) != len(m.present) {
 		t.Fatalf("%d have a view, %d are there", len(m.sees), len(m.present))
 	}
-	if len(m.room.pending.routes) != m.room.pending.order.Len() {
+	if len(m.room.pending.byKey) != m.room.pending.order.Len() {
 		t.Fatal("the table of requests disagrees with itself")
 	}
 }
@@ -186,7 +186,7 @@ func (m *machine) join(t *rapid.T) {
 		if d, ok := e.(Deliver); ok && d.To == jid {
 			st, _ := stanza.Parse(d.Stanza, stanza.Limits{})
 			if st.Local != "message" || st.Child(nsClient, "body") == nil { // what was said before
-				own = append(own, sketch(st))
+				own = append(own, summarize(st))
 			}
 		}
 	}

@@ -13,36 +13,36 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-var crowdOfSix = []string{
-	alice, bob, carol, mallo,
+var sixClients = []string{
+	alice, bob, carol, mallory,
 	"eeeeeeee-1111-4222-8333-444444444444@meet.test/res5",
 	"ffffffff-1111-4222-8333-444444444444@meet.test/res6",
 }
 
-// shadow is the same room on one node.
-type shadow struct {
+// referenceRoom is the same room on one node.
+type referenceRoom struct {
 	failer
 	room    *Room
 	clients map[string]*client
 }
 
-func newShadow(t failer, limits Limits) *shadow {
-	return &shadow{failer: t, room: New(Config{JID: roomJID, Focus: focusJID, Limits: limits}), clients: map[string]*client{}}
+func newReferenceRoom(t failer, limits Limits) *referenceRoom {
+	return &referenceRoom{failer: t, room: New(Config{JID: roomJID, Focus: focusJID, Limits: limits}), clients: map[string]*client{}}
 }
 
-func (s *shadow) observe(effects []Effect) {
+func (s *referenceRoom) observe(effects []Effect) {
 	for _, e := range effects {
 		if d, ok := e.(Deliver); ok {
 			st, err := stanza.Parse(d.Stanza, stanza.Limits{})
 			if err != nil {
 				s.Fatalf("%s: %v", d.Stanza, err)
 			}
-			s.clients[d.To].take(s, st)
+			s.clients[d.To].receive(s, st)
 		}
 	}
 }
 
-func (s *shadow) send(now time.Time, jid, format string, args ...any) {
+func (s *referenceRoom) send(now time.Time, jid, format string, args ...any) {
 	if s.room.roster.jids[jid] == nil {
 		return
 	}
@@ -51,7 +51,7 @@ func (s *shadow) send(now time.Time, jid, format string, args ...any) {
 	s.observe(s.room.Handle(now, jid, st))
 }
 
-func (s *shadow) join(now time.Time, jid, password string) {
+func (s *referenceRoom) join(now time.Time, jid, password string) {
 	c := s.clients[jid]
 	if c == nil {
 		c = &client{jid: jid, node: -1}
@@ -72,7 +72,7 @@ func (s *shadow) join(now time.Time, jid, password string) {
 // TestMeshMachine plays random people at three nodes. In one kind of run everything is carried before the next thing
 // happens, and everybody must see what it would see if the room stood on one node; in the other whatever is said is
 // carried at any time, and everybody must see the same in the end. What single people are told is held against the
-// protocol all the time, see [client.take].
+// protocol all the time, see [client.receive].
 func TestMeshMachine(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		eager := rapid.Bool().Draw(t, "eager")
@@ -81,9 +81,9 @@ func TestMeshMachine(t *testing.T) {
 			limits.Occupants = 100
 		}
 		m := newMesh(t, 3, limits)
-		s := newShadow(t, limits)
+		s := newReferenceRoom(t, limits)
 		said := 0
-		anyone := func() string { return rapid.SampledFrom(crowdOfSix).Draw(t, "who") }
+		anyone := func() string { return rapid.SampledFrom(sixClients).Draw(t, "who") }
 		// moderator is somebody who may do what is tried, most of the time.
 		moderator := func() string {
 			for _, n := range m.nodes {
@@ -113,10 +113,10 @@ func TestMeshMachine(t *testing.T) {
 				if !eager {
 					return
 				}
-				m.quiet()
-				m.agreed()
+				m.settle()
+				m.checkConverged()
 				s.observe(s.room.Tick(m.now))
-				for _, jid := range crowdOfSix {
+				for _, jid := range sixClients {
 					a, b := m.clients[jid], s.clients[jid]
 					if a == nil {
 						continue
@@ -127,8 +127,8 @@ func TestMeshMachine(t *testing.T) {
 					if diff := cmp.Diff(b.heard, a.heard); b.view != nil && diff != "" {
 						t.Fatalf("%s hears on three nodes something else than on one (-one +three):\n%s", jid, diff)
 					}
-					if b.view != nil && a.subject != b.subject || a.locks != b.locks {
-						t.Fatalf("%s has subject %q after %d settings, on one node %q after %d", jid, a.subject, a.locks, b.subject, b.locks)
+					if b.view != nil && a.subject != b.subject || a.configChanges != b.configChanges {
+						t.Fatalf("%s has subject %q after %d settings, on one node %q after %d", jid, a.subject, a.configChanges, b.subject, b.configChanges)
 					}
 				}
 			},
@@ -195,7 +195,7 @@ func TestMeshMachine(t *testing.T) {
 			},
 			"move": func(t *rapid.T) {
 				if jid, node := anyone(), rapid.IntRange(0, 2).Draw(t, "node"); m.clients[jid] != nil {
-					m.quiet() // who moves takes nothing along of what it saw
+					m.settle() // who moves takes nothing along of what it saw
 					m.move(jid, node)
 				}
 			},
@@ -211,8 +211,8 @@ func TestMeshMachine(t *testing.T) {
 				}
 			},
 		})
-		m.quiet()
-		if state := m.agreed(); state != "" && !strings.Contains(state, "owner/moderator") {
+		m.settle()
+		if state := m.checkConverged(); state != "" && !strings.Contains(state, "owner/moderator") {
 			t.Fatalf("nobody moderates: %s", state)
 		}
 	})

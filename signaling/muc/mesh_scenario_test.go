@@ -11,7 +11,7 @@ func newMeeting(t *testing.T) *mesh {
 	m := newMesh(t, 3, Limits{})
 	for node, jid := range []string{alice, bob, carol} {
 		m.join(jid, node, "")
-		m.quiet()
+		m.settle()
 	}
 	m.clear()
 	return m
@@ -28,34 +28,34 @@ func TestMeeting(t *testing.T) {
 	m := newMeeting(t)
 	m.want(t, "aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
 	m.send(bob, `<message to="%s" type="groupchat"><body>1</body></message>`, roomJID)
-	m.quiet()
+	m.settle()
 	for _, jid := range []string{alice, bob, carol} {
 		m.received(t, jid, "message bbbbbbbb groupchat body=1")
 	}
 	m.send(bob, request, "cccccccc", "1")
-	m.carry()
+	m.deliverAll()
 	m.received(t, carol, "iq bbbbbbbb set #1 jingle")
 	m.send(carol, `<iq to="%s/bbbbbbbb" type="result" id="1"/>`, roomJID)
-	m.carry()
+	m.deliverAll()
 	m.received(t, bob, "iq cccccccc result #1")
 	m.received(t, alice)
 }
 
-// TestModerationFromAway has the owner at a node that is not the authority.
-func TestModerationFromAway(t *testing.T) {
+// TestModerationFromAnotherNode has the owner at a node that is not the authority.
+func TestModerationFromAnotherNode(t *testing.T) {
 	m := newMeeting(t)
 	m.admin(alice, `<item nick="bbbbbbbb" affiliation="owner"/>`)
-	m.quiet()
+	m.settle()
 	m.clear()
 
 	m.admin(bob, `<item nick="cccccccc" role="none"><reason>noise</reason></item>`)
-	m.carry()
+	m.deliverAll()
 	m.received(t, carol, "presence cccccccc unavailable none/none by bbbbbbbb (noise) 307 110")
 	m.received(t, alice, "presence cccccccc unavailable none/none by bbbbbbbb (noise) 307")
 	m.received(t, bob, "presence cccccccc unavailable none/none by bbbbbbbb (noise) 307", "iq room result #adm") // the answer comes last
 
 	m.configure(bob, fieldSecret, "one")
-	m.carry()
+	m.deliverAll()
 	m.received(t, bob, "message room groupchat 104", "iq room result #cfg")
 	m.received(t, alice, "message room groupchat 104")
 	m.join(carol, 2, "two")
@@ -65,7 +65,7 @@ func TestModerationFromAway(t *testing.T) {
 	m.clear()
 
 	m.send(bob, `<message to="%s" type="groupchat" id="s"><subject>S</subject></message>`, roomJID)
-	m.carry()
+	m.deliverAll()
 	for _, jid := range []string{bob, carol} {
 		m.received(t, jid, "message bbbbbbbb groupchat subject=S")
 	}
@@ -73,11 +73,11 @@ func TestModerationFromAway(t *testing.T) {
 
 	m.admin(carol, `<item nick="aaaaaaaa" role="none"/>`)
 	m.send(carol, `<message to="%s" type="groupchat" id="s"><subject>mine</subject></message>`, roomJID)
-	m.carry()
+	m.deliverAll()
 	m.received(t, carol, "iq room error #adm forbidden", "message room error #s forbidden")
 
 	m.admin(bob, `<item jid="%s" affiliation="outcast"/>`, bareJID(carol))
-	m.carry()
+	m.deliverAll()
 	m.received(t, carol, "presence cccccccc unavailable outcast/none 301 110")
 	m.join(carol, 0, "one")
 	m.received(t, carol, "presence cccccccc error forbidden")
@@ -85,7 +85,7 @@ func TestModerationFromAway(t *testing.T) {
 
 	m.clear()
 	m.send(bob, `<iq to="%s" type="set" id="d"><query xmlns="http://jabber.org/protocol/muc#owner"><destroy/></query></iq>`, roomJID)
-	m.carry()
+	m.deliverAll()
 	m.received(t, bob, "iq room result #d", "presence bbbbbbbb unavailable owner/none destroy 110")
 	m.received(t, alice, "presence aaaaaaaa unavailable owner/none destroy 110")
 	m.want(t, "")
@@ -95,37 +95,37 @@ func TestModerationFromAway(t *testing.T) {
 func TestCrossedKicks(t *testing.T) {
 	m := newMeeting(t)
 	m.admin(alice, `<item nick="bbbbbbbb" affiliation="owner"/><item nick="cccccccc" affiliation="owner"/>`)
-	m.quiet()
+	m.settle()
 	m.admin(bob, `<item nick="cccccccc" role="none"/>`)
 	m.admin(carol, `<item nick="bbbbbbbb" role="none"/>`)
 	m.want(t, "aaaaaaaa owner/moderator, bbbbbbbb owner/moderator")
 }
 
-func TestAuthorityGoes(t *testing.T) {
+func TestSequencerLeaves(t *testing.T) {
 	m := newMeeting(t)
 	m.configure(alice, fieldSecret, "one")
-	m.quiet()
+	m.settle()
 	m.clear()
 	m.send(alice, `<presence to="%s/aaaaaaaa" type="unavailable"/>`, roomJID)
 	m.want(t, "bbbbbbbb owner/moderator, cccccccc none/participant")
 	m.admin(bob, `<item nick="cccccccc" role="moderator"/>`)
-	m.join(mallo, 0, "")
-	m.received(t, mallo, "presence dddddddd error not-authorized")
+	m.join(mallory, 0, "")
+	m.received(t, mallory, "presence dddddddd error not-authorized")
 	m.want(t, "bbbbbbbb owner/moderator, cccccccc none/moderator")
 }
 
 func TestMoveBetweenNodes(t *testing.T) {
 	m := newMeeting(t)
 	m.move(carol, 0)
-	m.quiet()
+	m.settle()
 	m.move(alice, 2)
-	m.quiet()
+	m.settle()
 	for _, jid := range []string{alice, bob, carol} {
 		m.received(t, jid)
 	}
 	m.want(t, "aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
 	m.send(alice, `<message to="%s" type="groupchat"><body>1</body></message>`, roomJID)
-	m.carry()
+	m.deliverAll()
 	for _, jid := range []string{alice, bob, carol} {
 		m.received(t, jid, "message aaaaaaaa groupchat body=1")
 	}

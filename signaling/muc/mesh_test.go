@@ -23,9 +23,9 @@ type mesh struct {
 	limits    Limits
 	nodes     []*meshNode
 	links     map[[2]int][]func()
-	authority int
+	sequencer int
 	seq       int
-	header    map[string]entry // all that was written, also by a node that no longer holds the room
+	state     map[string]entry // all that was written, also by a node that no longer holds the room
 	clients   map[string]*client
 	effects   []Effect // of the last call, of whatever node
 }
@@ -48,20 +48,20 @@ type entry struct {
 
 // client is a person: what it was told so far.
 type client struct {
-	jid     string
-	node    int // where it is in the room, -1: nowhere
-	epoch   int // counts where it was
-	view    map[string]string
-	heard   map[string]int
-	subject string
-	locks   int // times it was told that the settings changed
-	inbox   []string
+	jid           string
+	node          int // where it is in the room, -1: nowhere
+	epoch         int // counts where it was
+	view          map[string]string
+	heard         map[string]int
+	subject       string
+	configChanges int // times it was told that the settings changed
+	inbox         []string
 }
 
 func newMesh(t failer, nodes int, limits Limits) *mesh {
 	m := &mesh{
 		failer: t, now: time.Unix(1_700_000_000, 0), limits: limits,
-		links: map[[2]int][]func(){}, clients: map[string]*client{}, authority: -1,
+		links: map[[2]int][]func(){}, clients: map[string]*client{}, sequencer: -1,
 	}
 	for i := range nodes {
 		n := &meshNode{mesh: m, id: i}
@@ -96,43 +96,43 @@ func (n *meshNode) others() (all []*meshNode) {
 	return all
 }
 
-// tell puts a letter into the queue from n to o.
-func (n *meshNode) tell(o *meshNode, letter func()) {
+// sendTo puts a letter into the queue from n to o.
+func (n *meshNode) sendTo(o *meshNode, event func()) {
 	link := [2]int{n.id, o.id}
 	clock := n.clock
 	n.links[link] = append(n.links[link], func() {
 		o.clock = max(o.clock, clock)
-		letter()
+		event()
 	})
 }
 
-func (n *meshNode) tellAll(letter func(o *meshNode)) {
+func (n *meshNode) broadcast(event func(o *meshNode)) {
 	for _, o := range n.others() {
-		n.tell(o, func() { letter(o) })
+		n.sendTo(o, func() { event(o) })
 	}
 }
 
-// hold makes the room stand on n, as a claim does: n has the header before the first join is decided.
-func (n *meshNode) hold() {
+// openRoom makes the room stand on n, as a claim does: n has the header before the first join is decided.
+func (n *meshNode) openRoom() {
 	if n.holds {
 		return
 	}
 	n.forget()
 	n.holds = true
-	if m := n.mesh; m.authority < 0 {
-		m.authority, m.header = n.id, map[string]entry{}
+	if m := n.mesh; m.sequencer < 0 {
+		m.sequencer, m.state = n.id, map[string]entry{}
 		n.room.SetSequencer(true)
 		n.room.SetFounded(true)
 		return
 	}
-	n.fields = maps.Clone(n.header)
-	n.clock = max(n.clock, n.nodes[n.authority].clock)
+	n.fields = maps.Clone(n.state)
+	n.clock = max(n.clock, n.nodes[n.sequencer].clock)
 	n.apply(n.room.SetState(n.now, n.values()))
 	for _, o := range n.others() {
 		for _, p := range o.room.Occupants() {
 			if p.Local {
 				epoch := n.clients[p.JID].epoch
-				o.tell(n, func() { n.appear(p, epoch) })
+				o.sendTo(n, func() { n.appear(p, epoch) })
 			}
 		}
 	}
@@ -156,8 +156,8 @@ func (n *meshNode) write(fields map[string]entry) {
 	}
 }
 
-// unwrite forgets the fields of a room that was destroyed.
-func (n *meshNode) unwrite(before int) {
+// dropFields forgets the fields of a room that was destroyed.
+func (n *meshNode) dropFields(before int) {
 	maps.DeleteFunc(n.fields, func(_ string, f entry) bool { return f.seq <= before })
 }
 
@@ -179,10 +179,10 @@ func (n *meshNode) apply(effects []Effect) {
 			n.deliver(e)
 		case Joined:
 			epoch := n.clients[e.Occupant.JID].epoch
-			n.tellAll(func(o *meshNode) { o.appear(e.Occupant, epoch) })
+			n.broadcast(func(o *meshNode) { o.appear(e.Occupant, epoch) })
 		case Updated:
 			epoch := n.clients[e.Occupant.JID].epoch
-			n.tellAll(func(o *meshNode) { o.appear(e.Occupant, epoch) })
+			n.broadcast(func(o *meshNode) { o.appear(e.Occupant, epoch) })
 		case Left:
 			if !e.Occupant.Local {
 				n.Fatalf("%s left, of another node", e.Occupant.Nick)
@@ -193,21 +193,21 @@ func (n *meshNode) apply(effects []Effect) {
 					Actor: room.EndpointID(e.Actor), Reason: e.Reason,
 				}
 				epoch := n.clients[e.Occupant.JID].epoch
-				n.tellAll(func(o *meshNode) {
+				n.broadcast(func(o *meshNode) {
 					if epoch >= o.epochs[e.Occupant.Nick] {
 						o.apply(o.room.Vanish(o.now, gone))
 					}
 				})
 			}
 		case Said:
-			n.tellAll(func(o *meshNode) { o.apply(o.room.Hear(o.now, e.Utterance)) })
+			n.broadcast(func(o *meshNode) { o.apply(o.room.Hear(o.now, e.Utterance)) })
 		case Away:
 			c := n.clients[e.To.JID]
 			if c == nil || c.node < 0 {
 				continue
 			}
 			o := n.nodes[c.node]
-			n.tell(o, func() {
+			n.sendTo(o, func() {
 				o.apply(o.room.Directed(o.now, Directed{
 					From: room.EndpointID(e.From.Nick), To: room.EndpointID(e.To.Nick),
 					Name: e.Name, Type: e.Type, ID: e.ID, Lang: e.Lang, Inner: e.Inner,
@@ -217,28 +217,28 @@ func (n *meshNode) apply(effects []Effect) {
 			if i != 0 {
 				n.Fatalf("effect %d is a write", i)
 			}
-			if n.id != n.authority {
-				n.Fatalf("node %d writes and node %d has the authority", n.id, n.authority)
+			if n.id != n.sequencer {
+				n.Fatalf("node %d writes and node %d has the authority", n.id, n.sequencer)
 			}
-			n.wrote(e)
+			n.replicate(e)
 		case Command:
 			n.command(e)
 		case Destroy:
-			clear(n.header)
+			clear(n.state)
 			before := n.seq
-			n.unwrite(before)
-			n.tellAll(func(o *meshNode) {
+			n.dropFields(before)
+			n.broadcast(func(o *meshNode) {
 				o.clock = max(o.clock, e.At)
-				o.unwrite(before)
+				o.dropFields(before)
 				o.apply(o.room.Destroyed(o.now, e.At, e.Reason))
 				o.apply(o.room.SetState(o.now, o.values()))
 			})
 		case Empty:
 			n.forget()
-			if n.authority == n.id {
-				n.mesh.authority = -1
+			if n.sequencer == n.id {
+				n.mesh.sequencer = -1
 				if others := n.others(); len(others) > 0 {
-					n.mesh.authority = others[0].id
+					n.mesh.sequencer = others[0].id
 					others[0].room.SetSequencer(true)
 				}
 			}
@@ -246,7 +246,7 @@ func (n *meshNode) apply(effects []Effect) {
 	}
 }
 
-func (n *meshNode) wrote(w Write) {
+func (n *meshNode) replicate(w Write) {
 	fields := map[string]entry{}
 	for _, f := range w.Fields {
 		if _, twice := fields[f.Key]; twice {
@@ -256,11 +256,11 @@ func (n *meshNode) wrote(w Write) {
 		fields[f.Key] = entry{f.Value, n.mesh.seq}
 	}
 	n.write(fields)
-	maps.Copy(n.header, fields)
+	maps.Copy(n.state, fields)
 	if echo := n.room.SetState(n.now, n.values()); len(echo) > 0 {
 		n.Fatalf("the room finds something new in its own writes %v: %+v", w.Fields, echo)
 	}
-	n.tellAll(func(o *meshNode) {
+	n.broadcast(func(o *meshNode) {
 		o.write(fields)
 		o.apply(o.room.SetState(o.now, o.values()))
 	})
@@ -268,19 +268,19 @@ func (n *meshNode) wrote(w Write) {
 
 // command asks the authority, on behalf of a client.
 func (n *meshNode) command(c Command) {
-	if n.authority == n.id {
+	if n.sequencer == n.id {
 		n.Fatalf("node %d has the authority and asks", n.id)
 	}
-	if n.authority < 0 {
+	if n.sequencer < 0 {
 		n.apply(n.room.Fail(n.now, c.From.JID, c.Stanza))
 		return
 	}
-	o := n.nodes[n.authority]
+	o := n.nodes[n.sequencer]
 	text := c.Stanza.Bytes()
-	n.tell(o, func() {
+	n.sendTo(o, func() {
 		known, ok := o.room.Occupant(c.From.Nick)
-		if o.authority != o.id || !ok || known.Local {
-			o.tell(n, func() { n.apply(n.room.Fail(n.now, c.From.JID, c.Stanza)) })
+		if o.sequencer != o.id || !ok || known.Local {
+			o.sendTo(n, func() { n.apply(n.room.Fail(n.now, c.From.JID, c.Stanza)) })
 			return
 		}
 		st, err := stanza.Parse(text, stanza.Limits{})
@@ -300,18 +300,18 @@ func (n *meshNode) deliver(d Deliver) {
 	}
 	if c.node >= 0 && c.node != n.id {
 		if t := st.Attr("type"); st.Local == "presence" || t != "error" && (st.Local != "iq" || t != "result") || resource(st.Attr("from")) != "" {
-			n.Fatalf("node %d delivers %s, a client of node %d", n.id, sketch(st), c.node)
+			n.Fatalf("node %d delivers %s, a client of node %d", n.id, summarize(st), c.node)
 		}
-		n.tell(n.nodes[c.node], func() { c.take(n.mesh, st) })
+		n.sendTo(n.nodes[c.node], func() { c.receive(n.mesh, st) })
 		return
 	}
-	c.take(n.mesh, st)
+	c.receive(n.mesh, st)
 }
 
-// take holds what a client is told against the protocol.
-func (c *client) take(t failer, st *stanza.Element) {
+// receive holds what a client is told against the protocol.
+func (c *client) receive(t failer, st *stanza.Element) {
 	t.Helper()
-	line := sketch(st)
+	line := summarize(st)
 	c.inbox = append(c.inbox, line)
 	from, kind := resource(st.Attr("from")), st.Attr("type")
 	self := from == nickOf(c.jid)
@@ -339,7 +339,7 @@ func (c *client) take(t failer, st *stanza.Element) {
 	case from != "" && c.view[from] == "":
 		t.Fatalf("%s hears %s from somebody it does not see", c.jid, line)
 	case from == "" && strings.Contains(line, " 104"):
-		c.locks++
+		c.configChanges++
 	case st.Child(nsClient, "subject") != nil:
 		c.subject = st.Child(nsClient, "subject").Text
 	case kind == "groupchat":
@@ -360,13 +360,13 @@ func (m *mesh) join(jid string, node int, password string) {
 	}
 	if c.node < 0 {
 		n := m.nodes[node]
-		n.hold()
+		n.openRoom()
 		c.node, c.view, c.heard = node, map[string]string{}, map[string]int{}
 		c.epoch++
 		m.send(jid, `<presence to="%s/%s"><x xmlns="http://jabber.org/protocol/muc"><password>%s</password></x></presence>`, roomJID, nickOf(jid), password)
 		if o, _ := n.room.Occupant(nickOf(jid)); !o.Local {
 			c.node, c.view = -1, nil
-			if len(n.room.roster.here) == 0 {
+			if len(n.room.roster.local) == 0 {
 				n.apply([]Effect{Empty{}})
 			}
 		}
@@ -410,16 +410,16 @@ func (m *mesh) move(jid string, node int) {
 	if !ok {
 		m.Fatalf("%s cannot be exported", jid)
 	}
-	to.hold()
-	m.carry()
+	to.openRoom()
+	m.deliverAll()
 	from.apply(from.room.Remove(m.now, jid, Moved))
 	c.node = node
 	c.epoch++
 	to.apply(to.room.Admit(m.now, jid, value))
 }
 
-// carry delivers everything that is under way.
-func (m *mesh) carry() {
+// deliverAll delivers everything that is under way.
+func (m *mesh) deliverAll() {
 	for m.step(0) {
 	}
 }
@@ -437,21 +437,21 @@ func (m *mesh) step(n int) bool {
 	}
 	slices.SortFunc(busy, func(a, b [2]int) int { return a[0]*10 + a[1] - b[0]*10 - b[1] })
 	link := busy[n%len(busy)]
-	letter := m.links[link][0]
+	event := m.links[link][0]
 	m.links[link] = m.links[link][1:]
-	letter()
+	event()
 	return true
 }
 
-// quiet delivers everything and lets time pass until nothing is due.
-func (m *mesh) quiet() {
-	m.carry()
+// settle delivers everything and lets time pass until nothing is due.
+func (m *mesh) settle() {
+	m.deliverAll()
 	for range 3 {
 		m.now = m.now.Add(3 * time.Second)
 		for _, n := range m.nodes {
 			n.apply(n.room.Tick(m.now))
 		}
-		m.carry()
+		m.deliverAll()
 	}
 }
 
@@ -469,8 +469,8 @@ func (m *mesh) clear() {
 	}
 }
 
-// agreed returns what everybody sees, after it was made sure that it is the same for all and that the rooms say it too.
-func (m *mesh) agreed() string {
+// checkConverged returns what everybody sees, after it was made sure that it is the same for all and that the rooms say it too.
+func (m *mesh) checkConverged() string {
 	m.Helper()
 	want := map[string]string{}
 	for _, n := range m.nodes {
@@ -495,8 +495,8 @@ func (m *mesh) agreed() string {
 		if diff := cmp.Diff(order, all); diff != "" {
 			m.Fatalf("node %d has another roster than the first (-first +this):\n%s", n.id, diff)
 		}
-		if len(n.room.hidden) > 0 || len(n.room.moving()) > 0 {
-			m.Fatalf("node %d still has %v hidden and %v moving", n.id, n.room.hidden, n.room.moving())
+		if len(n.room.hidden) > 0 || len(n.room.pendingMoves()) > 0 {
+			m.Fatalf("node %d still has %v hidden and %v moving", n.id, n.room.hidden, n.room.pendingMoves())
 		}
 	}
 	for jid, c := range m.clients {
@@ -518,8 +518,8 @@ func (m *mesh) agreed() string {
 
 func (m *mesh) want(t *testing.T, want string) {
 	t.Helper()
-	m.quiet()
-	if got := m.agreed(); got != want {
+	m.settle()
+	if got := m.checkConverged(); got != want {
 		t.Errorf("in the room: %s\nwant:        %s", got, want)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // maxType is the longest type of a message: other nodes take no longer one.
 const maxType = 64
 
-func (r *Room) message(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
+func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
 	kind := st.Attr("type")
 	switch {
 	case kind == "error":
@@ -20,7 +20,7 @@ func (r *Room) message(now time.Time, from string, o *occupant, nick string, st 
 	case o == nil:
 		return refuse(from, st, "cancel", "not-acceptable", "not in the room")
 	case nick == FocusNick && r.cfg.Focus != "":
-		return []Effect{FocusIQ{From: r.public(o), IQ: st}}
+		return []Effect{FocusIQ{From: r.export(o), IQ: st}}
 	case len(kind) > maxType:
 		return refuse(from, st, "modify", "bad-request", "unknown type")
 	case (nick == "") != (kind == "groupchat"):
@@ -33,10 +33,10 @@ func (r *Room) message(now time.Time, from string, o *occupant, nick string, st 
 	if nick != "" && target == nil {
 		return refuse(from, st, "cancel", "item-not-found", "")
 	}
-	kept := believed(st)
+	kept := sanitize(st)
 	subject := st.Child(nsClient, "subject")
-	setting := kind == "groupchat" && subject != nil && st.Child(nsClient, "body") == nil
-	if subject != nil && !setting {
+	setsSubject := kind == "groupchat" && subject != nil && st.Child(nsClient, "body") == nil
+	if subject != nil && !setsSubject {
 		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e.Space == nsClient && e.Local == "subject" })
 	}
 	if kind == "groupchat" { // the name is that of the presence, as in Jitsi
@@ -45,31 +45,31 @@ func (r *Room) message(now time.Time, from string, o *occupant, nick string, st 
 	if len(kept) == 0 {
 		return nil
 	}
-	inner := joinBytes(kept)
+	inner := serialize(kept)
 	if len(inner) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID {
 		return refuse(from, st, "modify", "policy-violation", "message too large")
 	}
-	if setting {
+	if setsSubject {
 		if !r.isSequencer {
-			return []Effect{Command{From: r.public(o), Stanza: st}}
+			return []Effect{Command{From: r.export(o), Stanza: st}}
 		}
 		if refusal := r.setSubject(now, o, subject.Text, st); refusal != nil {
 			return refusal
 		}
 	}
-	v := r.passed("message", o, st)
+	v := r.relayEnvelope("message", o, st)
 	if target != nil {
-		return []Effect{r.relayed(o, target, v, inner)}
+		return []Effect{r.relay(o, target, v, inner)}
 	}
 	if r.cfg.StanzaID != nil {
 		inner = stanza.New(nsStanzaID, "stanza-id", "by", r.cfg.JID, "id", r.cfg.StanzaID()).Append(inner)
 	}
-	effects := r.spread(nil, v, inner)
-	if setting { // the others learn it from the header
+	effects := r.broadcast(nil, v, inner)
+	if setsSubject { // the others learn it from the header
 		return effects
 	}
 	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner}
-	r.remember(now, o, u)
+	r.addToHistory(now, o, u)
 	return append(effects, Said{u})
 }
 
@@ -88,7 +88,7 @@ func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.El
 // subjectFor returns the message that ends the burst of a joiner (XEP-0045 7.2.15).
 func (r *Room) subjectFor(o *occupant) Deliver {
 	subject := room.FieldSubject.Get(r.state.values)
-	v := r.envelope("message", r.speaker(subject.By))
+	v := r.envelope("message", r.nickIfPresent(subject.By))
 	v.To, v.Type = o.jid, "groupchat"
 	inner := subjectElement(subject.Text)
 	if subject.At != 0 {
@@ -102,8 +102,8 @@ func subjectElement(text string) []byte {
 	return stanza.New(nsClient, "subject").WithText(text).Bytes()
 }
 
-// speaker returns the nick, or "" for the room when nobody of that nick is here any more.
-func (r *Room) speaker(nick string) string {
+// nickIfPresent returns the nick, or "" for the room when nobody of that nick is here any more.
+func (r *Room) nickIfPresent(nick string) string {
 	if r.roster.nicks[nick] == nil {
 		return ""
 	}

@@ -61,10 +61,10 @@ func TestPrivateMessage(t *testing.T) {
 
 func TestMessagesRefused(t *testing.T) {
 	for name, c := range map[string]struct{ from, attrs, children, want string }{
-		"stranger":              {mallo, `to="` + roomJID + `" type="groupchat"`, "<body>x</body>", "message room error not-acceptable"},
-		"stranger, private":     {mallo, `to="` + roomJID + `/aaaaaaaa" type="chat"`, "<body>x</body>", "message aaaaaaaa error not-acceptable"},
-		"stranger, focus":       {mallo, `to="` + roomJID + `/focus" type="chat"`, "<body>x</body>", "message focus error not-acceptable"},
-		"stranger's error":      {mallo, `to="` + roomJID + `" type="error"`, "<body>x</body>", ""},
+		"stranger":              {mallory, `to="` + roomJID + `" type="groupchat"`, "<body>x</body>", "message room error not-acceptable"},
+		"stranger, private":     {mallory, `to="` + roomJID + `/aaaaaaaa" type="chat"`, "<body>x</body>", "message aaaaaaaa error not-acceptable"},
+		"stranger, focus":       {mallory, `to="` + roomJID + `/focus" type="chat"`, "<body>x</body>", "message focus error not-acceptable"},
+		"stranger's error":      {mallory, `to="` + roomJID + `" type="error"`, "<body>x</body>", ""},
 		"strange type":          {bob, `to="` + roomJID + `/aaaaaaaa" type="` + strings.Repeat("x", 65) + `"`, "<body>x</body>", "message aaaaaaaa error bad-request"},
 		"unknown nick":          {bob, `to="` + roomJID + `/99999999" type="chat"`, "<body>x</body>", "message 99999999 error item-not-found"},
 		"groupchat to one":      {bob, `to="` + roomJID + `/aaaaaaaa" type="groupchat"`, "<body>x</body>", "message aaaaaaaa error bad-request"},
@@ -107,8 +107,8 @@ func TestSubject(t *testing.T) {
 	f.configure(alice, fieldSubject, "1")
 	f.send(bob, `<message to="%s" type="groupchat"><subject/></message>`, roomJID)
 	f.want(alice, "message bbbbbbbb groupchat subject")
-	f.enter(mallo, "dddddddd", "", "")
-	if got := f.inbox[mallo][5]; got != "message bbbbbbbb groupchat subject delay" {
+	f.enter(mallory, "dddddddd", "", "")
+	if got := f.inbox[mallory][5]; got != "message bbbbbbbb groupchat subject delay" {
 		t.Errorf("joiner got %s", got)
 	}
 }

@@ -41,7 +41,7 @@ func (r *Room) commit(effects []Effect, now time.Time, writes []room.Write) []Ef
 	for _, w := range writes {
 		r.put(w)
 	}
-	return r.notifyChanges(r.settle(now, effects), before)
+	return r.notifyChanges(r.updateRoles(now, effects), before)
 }
 
 // notifyChanges sends status 104 when a field of the configuration form changed, and what the modules have to say of
@@ -59,11 +59,11 @@ func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
 			continue
 		}
 		if payload := m.Changed(r.forModules(), before); payload != nil {
-			effects = r.spread(effects, stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}, payload.Bytes())
+			effects = r.broadcast(effects, stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}, payload.Bytes())
 		}
 	}
 	if reconfigured {
-		effects = r.reconfigured(effects)
+		effects = r.announceConfigChange(effects)
 	}
 	return append(effects, r.sendersChanged(changed)...)
 }
@@ -91,7 +91,7 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 	case len(st.Inner()) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID:
 		return refuse(from, st, "modify", "policy-violation", "request too large")
 	case !r.isSequencer && o.local:
-		return []Effect{Command{From: r.public(o), Stanza: st}}
+		return []Effect{Command{From: r.export(o), Stanza: st}}
 	case !r.isSequencer:
 		return refuse(from, st, "cancel", "conflict", "in the room at another node")
 	}
@@ -113,7 +113,7 @@ func refuseWith(from string, st *stanza.Element, refusal *module.Refusal) []Effe
 // vetoJoin asks all modules about a join.
 func (r *Room) vetoJoin(o *occupant) *module.Refusal {
 	ahead := len(r.roster.order)
-	if o.returned() && len(r.roster.bares[o.bare]) > 0 {
+	if o.isReturning() && len(r.roster.bares[o.bare]) > 0 {
 		ahead-- // its previous occupancy is about to end
 	}
 	for i := range r.cfg.Modules.Modules {
@@ -126,7 +126,7 @@ func (r *Room) vetoJoin(o *occupant) *module.Refusal {
 
 // vetoStay asks the module that owns a field about an occupant who is in the room already.
 func (r *Room) vetoStay(o *occupant, key string) *module.Refusal {
-	ahead, _ := slices.BinarySearchFunc(r.roster.order, o, compare)
+	ahead, _ := slices.BinarySearchFunc(r.roster.order, o, compareByJoin)
 	return r.veto(r.cfg.Modules.Owner(key), o, ahead)
 }
 
@@ -134,7 +134,7 @@ func (r *Room) veto(m *module.Module, o *occupant, ahead int) *module.Refusal {
 	if m == nil || m.Admit == nil {
 		return nil
 	}
-	return m.Admit(r.forModules(), module.Applicant{Occupant: r.moduleOccupant(o), Ahead: ahead, Knows: o.knows})
+	return m.Admit(r.forModules(), module.Applicant{Occupant: r.moduleOccupant(o), Ahead: ahead, Knows: o.knowsPassword})
 }
 
 // kickReason is what an occupant is told who is removed because of a refusal.
@@ -193,8 +193,8 @@ func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
 		return nil
 	}
 	r.putKick(now, o, "", reason)
-	effects, left := r.enforce(nil, now)
-	effects = r.settle(now, effects)
+	effects, left := r.removeExpelled(nil, now)
+	effects = r.updateRoles(now, effects)
 	if left {
 		effects = r.closeIfEmpty(effects)
 	}
@@ -203,7 +203,7 @@ func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
 
 // reopen lets the modules restore what an owner's join tells of the meeting that a restart interrupted.
 func (r *Room) reopen(now time.Time, o *occupant, password string) {
-	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.isSequencer || o.returned() || r.affiliation(o) != affOwner {
+	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.isSequencer || o.isReturning() || r.affiliation(o) != affOwner {
 		return
 	}
 	for _, m := range r.cfg.Modules.Modules {
@@ -221,7 +221,7 @@ func (r *Room) reopen(now time.Time, o *occupant, password string) {
 // moduleDeadline returns when a module's timer is due at this node, the zero time for never.
 func (r *Room) moduleDeadline(i int) time.Time {
 	m := &r.cfg.Modules.Modules[i]
-	if m.Next == nil || !r.isSequencer || len(r.roster.here) == 0 {
+	if m.Next == nil || !r.isSequencer || len(r.roster.local) == 0 {
 		return time.Time{}
 	}
 	due := m.Next(r.forModules())

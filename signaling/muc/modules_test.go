@@ -90,7 +90,7 @@ func TestModuleWritesOnlyAtTheSequencer(t *testing.T) {
 	if len(f.inbox) > 0 || len(f.other) != 1 || count[Command](f.other) != 1 {
 		t.Errorf("delivered %v, effects %v", f.inbox, f.other)
 	}
-	f.header(fieldQuiet.Key, "1", fieldUntil.Key, "1")
+	f.setState(fieldQuiet.Key, "1", fieldUntil.Key, "1")
 	if len(f.inbox[bob]) != 1 || count[SendersChanged](f.other) != 1 || !f.room.Next().IsZero() {
 		t.Errorf("bob got %v, effects %v, timer at %v", f.inbox[bob], f.other, f.room.Next())
 	}
@@ -100,9 +100,9 @@ func TestModuleWritesOnlyAtTheSequencer(t *testing.T) {
 func TestModuleTimerPausesAfterARefusedWrite(t *testing.T) {
 	f := newFixture(t, withQuiet)
 	f.join(alice)
-	f.header(fieldUntil.Key, "1")
+	f.setState(fieldUntil.Key, "1")
 	f.take(f.room.Tick(f.now))
-	f.header(fieldUntil.Key, "1")
+	f.setState(fieldUntil.Key, "1")
 	if want := f.now.Add(moduleRetryInterval); !f.room.Next().Equal(want) {
 		t.Errorf("the timer is due at %v, want %v", f.room.Next(), want)
 	}
@@ -131,7 +131,7 @@ func TestEnforceKicksAVetoedSenderOfAnOlderNode(t *testing.T) {
 func TestReadmitChecksOneField(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
-	f.header(module.FieldPassword.Key, "secret", module.FieldMembersOnly.Key, "1", room.FieldAffiliation.Key+bareJID(bob), affMember)
+	f.setState(module.FieldPassword.Key, "secret", module.FieldMembersOnly.Key, "1", room.FieldAffiliation.Key+bareJID(bob), affMember)
 	f.take(f.room.Readmit(f.now, nickOf(bob), module.FieldMembersOnly.Key))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb member/participant")
 }

@@ -47,18 +47,18 @@ func (r *Room) configure(now time.Time, o *occupant, st, q *stanza.Element) []Ef
 	case x.Attr("type") != "submit":
 		return refuse(o.jid, st, "modify", "bad-request", "the form is not submitted")
 	}
-	writes, refusal := r.formWrites(submitted(x))
+	writes, refusal := r.formWrites(parseForm(x))
 	if refusal != nil {
 		return refuseWith(o.jid, st, refusal)
 	}
 	return r.commit(answer(o.jid, stanza.Result(st)), now, writes)
 }
 
-// reconfigured tells everybody here that the room is set up in another way.
-func (r *Room) reconfigured(effects []Effect) []Effect {
+// announceConfigChange tells everybody here that the room is set up in another way.
+func (r *Room) announceConfigChange(effects []Effect) []Effect {
 	v := r.envelope("message", "")
 	v.Type = "groupchat"
-	return r.spread(effects, v, withStatus(stanza.New(nsUser, "x"), "104").Bytes())
+	return r.broadcast(effects, v, withStatus(stanza.New(nsUser, "x"), "104").Bytes())
 }
 
 // formWrites returns the writes that a submitted form asks for. Absent fields keep their values, unknown ones are ignored.
@@ -98,44 +98,44 @@ func (r *Room) destroy(now time.Time, o *occupant, st, d *stanza.Element) []Effe
 		at = max(at, other.joined)
 	}
 	effects := append(answer(o.jid, stanza.Result(st)), Destroy{At: at, Reason: reason})
-	return append(effects, r.destroyed(now, at, reason)...)
+	return append(effects, r.applyDestroy(now, at, reason)...)
 }
 
 // Destroyed ends the room because an owner destroyed it at another node: who joined up to the time is out, whichever node
 // serves it.
 func (r *Room) Destroyed(now time.Time, at room.Time, reason string) []Effect {
-	return r.finish(r.destroyed(now, at, reason))
+	return r.finish(r.applyDestroy(now, at, reason))
 }
 
-// destroyed removes everybody who joined up to the time. Each is told of itself only (XEP-0045 10.9), who came later of all.
-func (r *Room) destroyed(now time.Time, at room.Time, reason string) []Effect {
-	note := stanza.New(nsUser, "destroy")
+// applyDestroy removes everybody who joined up to the time. Each is told of itself only (XEP-0045 10.9), who came later of all.
+func (r *Room) applyDestroy(now time.Time, at room.Time, reason string) []Effect {
+	destroy := stanza.New(nsUser, "destroy")
 	if reason != "" {
-		note.With(stanza.New(nsUser, "reason").WithText(reason))
+		destroy.With(stanza.New(nsUser, "reason").WithText(reason))
 	}
-	over := func(o *occupant) bool { return o.joined <= at }
-	maps.DeleteFunc(r.hidden, func(_ string, o *occupant) bool { return over(o) })
-	here := len(r.roster.here)
+	ended := func(o *occupant) bool { return o.joined <= at }
+	maps.DeleteFunc(r.hidden, func(_ string, o *occupant) bool { return ended(o) })
+	localBefore := len(r.roster.local)
 	var effects []Effect
 	var gone []*occupant
 	for _, other := range slices.Clone(r.roster.order) {
-		if !over(other) {
+		if !ended(other) {
 			continue
 		}
 		if other.local {
 			v := r.envelope("presence", other.nick)
 			v.Type, v.To = "unavailable", other.jid
-			effects = append(effects, Left{Occupant: r.public(other), Cause: Destroyed, Reason: reason},
-				deliver(v, r.farewell(other, departure{extra: note}, []string{"110"})))
+			effects = append(effects, Left{Occupant: r.export(other), Cause: Destroyed, Reason: reason},
+				deliver(v, r.unavailablePayload(other, departure{extension: destroy}, []string{"110"})))
 		}
 		r.roster.remove(other)
 		gone = append(gone, other)
 	}
 	for _, o := range gone {
-		effects = r.unseen(effects, now, o, departure{cause: Destroyed}, nil)
+		effects = r.announceDeparture(effects, now, o, departure{cause: Destroyed}, nil)
 	}
-	effects = r.settle(now, r.reveal(now, effects))
-	if len(r.roster.here) < here {
+	effects = r.updateRoles(now, r.reveal(now, effects))
+	if len(r.roster.local) < localBefore {
 		effects = r.closeIfEmpty(effects)
 	}
 	return effects

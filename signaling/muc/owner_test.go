@@ -26,7 +26,7 @@ func TestConfigurationForm(t *testing.T) {
 	f.send(alice, `<iq to="%s" type="get" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data"/></query></iq>`, roomJID)
 	f.want(alice, "iq room result #1 query")
 	x := f.last[alice].Child(nsOwner, "query").Child(nsData, "x")
-	got := submitted(x)
+	got := parseForm(x)
 	for name, want := range map[string]string{
 		"FORM_TYPE": nsRoomConfig, fieldSecret: "", fieldProtected: "0", fieldMembersOnly: "0", fieldWhois: "anyone", fieldSubject: "0",
 	} {
@@ -50,7 +50,7 @@ func TestPassword(t *testing.T) {
 	f.enter(carol, "cccccccc", "one", "")
 	f.want(bob, "presence cccccccc none/participant") // and nobody sees the password
 	f.configure(alice, fieldSecret, "", fieldProtected, "0")
-	f.enter(mallo, "dddddddd", "", "")
+	f.enter(mallory, "dddddddd", "", "")
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant, dddddddd none/participant")
 }
 
@@ -67,8 +67,8 @@ func TestMembersOnly(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb member/participant, cccccccc member/participant")
 }
 
-// TestMembersOnlyInACrowd writes no more than a commit has room for.
-func TestMembersOnlyInACrowd(t *testing.T) {
+// TestMembersOnlyEnrollmentIsBounded writes no more than a commit has room for.
+func TestMembersOnlyEnrollmentIsBounded(t *testing.T) {
 	f := newFixture(t)
 	for i := range 2 * module.MaxEnrolled {
 		f.appear(fmt.Sprintf("%08x-1111-4222-8333-444444444444@meet.test/r", i), "")

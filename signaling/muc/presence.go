@@ -9,14 +9,14 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-func (r *Room) presence(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
+func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
 	switch st.Attr("type") {
 	case "":
 	case "unavailable":
 		if o == nil {
 			return nil
 		}
-		return r.remove(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.lastWords(st)})
+		return r.remove(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.leaveStatus(st)})
 	default: // probes, subscriptions and errors mean nothing to a room
 		return nil
 	}
@@ -32,28 +32,28 @@ func (r *Room) presence(now time.Time, from string, o *occupant, nick string, st
 	if len(st.Attr("id")) > r.cfg.Limits.ID {
 		return refuse(from, st, "modify", "policy-violation", "the id is too long")
 	}
-	kept := believed(st)
-	payload := joinBytes(kept)
+	kept := sanitize(st)
+	payload := serialize(kept)
 	if excess := len(payload) - r.cfg.Limits.Presence; excess > 0 {
-		kept = lighter(kept, excess)
-		payload = joinBytes(kept)
+		kept = dropLargest(kept, excess)
+		payload = serialize(kept)
 	}
 	if o == nil {
 		return r.join(now, from, nick, st, x, kept, payload)
 	}
-	o.presence = append(payload, o.shows...)
+	o.presence = append(payload, o.elements...)
 	var effects []Effect
 	if x != nil { // who joins again lost what it knew of the room; but some clients say so in each presence, and show a message as often as it comes
-		effects = r.arrive(effects, o, st.Attr("id"), nil)
+		effects = r.sendJoinBurst(effects, o, st.Attr("id"), nil)
 	} else {
 		effects = r.announce(effects, o, st.Attr("id"))
 	}
-	return append(effects, Updated{Occupant: r.public(o), Presence: view(st, kept), Rejoined: x != nil})
+	return append(effects, Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept), Rejoined: x != nil})
 }
 
-// lighter leaves out the largest elements until there are so many bytes less. An avatar that is a picture in a data URL costs its owner
+// dropLargest leaves out the largest elements until there are so many bytes less. An avatar that is a picture in a data URL costs its owner
 // the avatar: an error would cost the conference, because Jitsi's client ends it over any that answers presence.
-func lighter(kept []*stanza.Element, excess int) []*stanza.Element {
+func dropLargest(kept []*stanza.Element, excess int) []*stanza.Element {
 	size := make(map[*stanza.Element]int, len(kept))
 	for _, e := range kept {
 		size[e] = len(e.Bytes())
@@ -82,35 +82,35 @@ func (r *Room) announce(effects []Effect, o *occupant, id string, except ...*occ
 func (r *Room) announceOthers(effects []Effect, o *occupant, id string, except ...*occupant) []Effect {
 	v := r.envelope("presence", o.nick)
 	v.ID = id
-	return r.spread(effects, v, append(r.item(o).Bytes(), o.presence...), append(except, o)...)
+	return r.broadcast(effects, v, append(r.mucUserElement(o).Bytes(), o.presence...), append(except, o)...)
 }
 
 func (r *Room) selfPresence(o *occupant, id string, codes ...string) Deliver {
 	v := r.envelope("presence", o.nick)
 	v.ID, v.To = id, o.jid
-	return deliver(v, append(r.item(o, append(codes, "110")...).Bytes(), o.presence...))
+	return deliver(v, append(r.mucUserElement(o, append(codes, "110")...).Bytes(), o.presence...))
 }
 
-// face is the presence of an occupant as who enters gets it, but for the address of that one: two hundred who enter at once get it from
+// cachedPresence is the presence of an occupant as who enters gets it, but for the address of that one: two hundred who enter at once get it from
 // each other, and it is the same for all of them until something in it changes.
-type face struct {
-	jid      string
-	standing standing
-	presence []byte
-	whole    []byte
+type cachedPresence struct {
+	jid        string
+	privileges privileges
+	presence   []byte
+	serialized []byte
 }
 
-// face returns that of o.
-func (r *Room) face(o *occupant) []byte {
-	f := &o.face
-	if now := r.standing(o); f.whole == nil || f.jid != o.jid || f.standing != now || !bytes.Equal(f.presence, o.presence) {
-		*f = face{o.jid, now, o.presence, r.envelope("presence", o.nick).Append(nil, append(r.item(o).Bytes(), o.presence...))}
+// presenceStanza returns that of o.
+func (r *Room) presenceStanza(o *occupant) []byte {
+	f := &o.cached
+	if current := r.privileges(o); f.serialized == nil || f.jid != o.jid || f.privileges != current || !bytes.Equal(f.presence, o.presence) {
+		*f = cachedPresence{o.jid, current, o.presence, r.envelope("presence", o.nick).Append(nil, append(r.mucUserElement(o).Bytes(), o.presence...))}
 	}
-	return f.whole
+	return f.serialized
 }
 
-// item returns the element of the room in the presence of o.
-func (r *Room) item(o *occupant, codes ...string) *stanza.Element {
+// mucUserElement returns the element of the room in the presence of o.
+func (r *Room) mucUserElement(o *occupant, codes ...string) *stanza.Element {
 	x := stanza.New(nsUser, "x").With(
 		stanza.New(nsUser, "item", "affiliation", r.affiliation(o), "role", r.role(o), "jid", o.jid))
 	return withStatus(x, codes...)
@@ -123,7 +123,7 @@ func withStatus(x *stanza.Element, codes ...string) *stanza.Element {
 	return x
 }
 
-// view is a presence as others see it, but for the element of the room.
-func view(st *stanza.Element, kept []*stanza.Element) *stanza.Element {
+// visiblePresence is a presence as others see it, but for the element of the room.
+func visiblePresence(st *stanza.Element, kept []*stanza.Element) *stanza.Element {
 	return &stanza.Element{Space: st.Space, Local: st.Local, Attrs: st.Attrs, Children: kept}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestUpdateIsSpreadVerbatim(t *testing.T) {
+func TestUpdateIsBroadcastVerbatim(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	const payload = `<stats-id>X</stats-id><c hash='sha-1' node="https://jitsi.org/jitsi-meet" ver="v=" xmlns="http://jabber.org/protocol/caps"/>` +
@@ -87,7 +87,7 @@ func TestClientsCannotSendWhatServersSend(t *testing.T) {
 	}
 }
 
-func TestElementOfTheRoomComesFirst(t *testing.T) {
+func TestMUCUserElementComesFirst(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.send(bob, `<presence to="%s/bbbbbbbb"><c xmlns="http://jabber.org/protocol/caps" hash="sha-1" node="n" ver="v"/></presence>`, roomJID)

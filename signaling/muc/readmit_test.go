@@ -26,7 +26,7 @@ func TestReadmit(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice)
 			f.enter(bob, "bbbbbbbb", c.given, "")
-			f.header(c.fields...)
+			f.setState(c.fields...)
 			key := append(c.fields, module.FieldPassword.Key)[0]
 			f.clear()
 			f.take(f.room.Readmit(f.now, "bbbbbbbb", key))
@@ -49,11 +49,11 @@ func TestReadmit(t *testing.T) {
 	}
 }
 
-func TestReadmitOnlyHere(t *testing.T) {
+func TestReadmitOnlyLocalOccupants(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.header(module.FieldPassword.Key, "x")
+	f.setState(module.FieldPassword.Key, "x")
 	f.clear()
 	f.take(f.room.Readmit(f.now, "bbbbbbbb", module.FieldPassword.Key))
 	f.take(f.room.Readmit(f.now, "99999999", module.FieldPassword.Key))
@@ -61,14 +61,14 @@ func TestReadmitOnlyHere(t *testing.T) {
 }
 
 // TestReadmitWhoMovedHere: what it gave is not known here.
-func TestReadmitWhoMovedHere(t *testing.T) {
+func TestReadmitAfterMove(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.enter(carol, "cccccccc", "one", "")
 	value, _ := f.room.Export(carol)
 	f.take(f.room.Remove(f.now, carol, Moved))
 	f.take(f.room.Admit(f.now, carol, value))
-	f.header(module.FieldPassword.Key, "one")
+	f.setState(module.FieldPassword.Key, "one")
 	f.take(f.room.Readmit(f.now, "cccccccc", module.FieldPassword.Key))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 }

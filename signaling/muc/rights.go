@@ -20,16 +20,16 @@ type Rights struct {
 	Identity *stanza.Element
 }
 
-// badge is what the log-in of an occupant gives it. It travels in its presence, by elements that only nodes may say.
-type badge struct {
+// credentials is what the log-in of an occupant gives it. It travels in its presence, by elements that only nodes may say.
+type credentials struct {
 	host, follower bool
 	seat           string // bare JID of its first occupancy, "" when it holds no ticket
-	shows          []byte
+	elements       []byte
 }
 
 const (
-	// largestBadge is how many bytes an identity and what stands beside it may add to a presence.
-	largestBadge = 4 << 10
+	// maxCredentialsBytes is how many bytes an identity and what stands beside it may add to a presence.
+	maxCredentialsBytes = 4 << 10
 
 	asHost     = "host"
 	asFollower = "follower"
@@ -43,8 +43,8 @@ func (r *Room) rights(jid string) Rights {
 	return rights
 }
 
-// login reports whether people log in.
-func (r *Room) login() bool {
+// loginEnabled reports whether people log in.
+func (r *Room) loginEnabled() bool {
 	if r.cfg.Rights == nil {
 		return false
 	}
@@ -52,40 +52,40 @@ func (r *Room) login() bool {
 	return login
 }
 
-// wear gives o the badge that fits its rights, and reports whether it is another than before.
-func (o *occupant) wear(rights Rights) bool {
-	b := badge{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat}
+// applyRights gives o the badge that fits its rights, and reports whether it is another than before.
+func (o *occupant) applyRights(rights Rights) bool {
+	b := credentials{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat}
 	if rights.Identity != nil {
-		if b.shows = rights.Identity.Bytes(); len(b.shows) > largestBadge/2 {
-			b.shows = nil
+		if b.elements = rights.Identity.Bytes(); len(b.elements) > maxCredentialsBytes/2 {
+			b.elements = nil
 		}
 	}
 	switch {
 	case b.host:
-		b.shows = stanza.New(nsLogin, "login", "as", asHost).Append(b.shows)
+		b.elements = stanza.New(nsLogin, "login", "as", asHost).Append(b.elements)
 	case b.follower:
-		b.shows = stanza.New(nsLogin, "login", "as", asFollower).Append(b.shows)
+		b.elements = stanza.New(nsLogin, "login", "as", asFollower).Append(b.elements)
 	}
-	b.shows = appendSeat(b.shows, b.seat)
-	if slices.Equal(b.shows, o.shows) {
+	b.elements = appendSeat(b.elements, b.seat)
+	if slices.Equal(b.elements, o.elements) {
 		return false
 	}
-	o.presence = append(slices.Clone(o.presence[:len(o.presence)-len(o.shows)]), b.shows...)
-	o.badge = b
+	o.presence = append(slices.Clone(o.presence[:len(o.presence)-len(o.elements)]), b.elements...)
+	o.credentials = b
 	return true
 }
 
-// badgeOf returns what another node says of its client's log-in. Where nobody logs in there is none: an older node would let clients say it themselves.
-func (r *Room) badgeOf(st *stanza.Element) (b badge) {
-	if !r.login() {
+// parseCredentials returns what another node says of its client's log-in. Where nobody logs in there is none: an older node would let clients say it themselves.
+func (r *Room) parseCredentials(st *stanza.Element) (b credentials) {
+	if !r.loginEnabled() {
 		return b
 	}
 	if id := st.Child("*", "identity"); id != nil {
-		b.shows = id.Bytes()
+		b.elements = id.Bytes()
 	}
 	if l := st.Child(nsLogin, "login"); l != nil {
 		b.host, b.follower = l.Attr("as") == asHost, l.Attr("as") == asFollower
-		b.shows = l.Append(b.shows)
+		b.elements = l.Append(b.elements)
 	}
 	return b
 }
@@ -100,9 +100,9 @@ func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 	if !rights.Enter {
 		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: rights.Why}))
 	}
-	if !o.wear(rights) {
+	if !o.applyRights(rights) {
 		return nil
 	}
-	effects := r.announce(r.settle(now, nil), o, "")
-	return r.finish(append(effects, Updated{Occupant: r.public(o), Presence: r.stored(o.jid, o.nick, o.presence)}))
+	effects := r.announce(r.updateRoles(now, nil), o, "")
+	return r.finish(append(effects, Updated{Occupant: r.export(o), Presence: r.parsePresence(o.jid, o.nick, o.presence)}))
 }

@@ -18,28 +18,28 @@ type Room struct {
 	state   state
 	created time.Time
 	roster  roster
-	pending pending
+	pending pendingRequests
 
 	// authority: this node decides what is in the header. founded: the room began here. shared: the header came from
 	// outside at least once.
-	isSequencer, founded, shared bool
+	isSequencer, founded, replicated bool
 
 	// hidden are the occupants of other nodes whom nobody here may see: kicked and not yet gone, or with the name of
 	// somebody of this node.
 	hidden map[string]*occupant
 	movers []*occupant // see moving
 
-	moderator  room.Moderator
-	candidates []room.Candidate
-	automatic  string   // nick of who is owner because nobody else is
-	stale      []string // nicks that became or ceased to be that since everybody was told
-	vacancy    vacancy
-	unsettled  time.Time // since when somebody who moved here was not told what it is
-	stamped    room.Time // the last, when no [Config].Stamp gives them
-	writes     []room.Write
-	claim      *Claim      // of the client whose stanza is being applied
-	heldUntil  time.Time   // see reserve
-	history    []room.Past // the oldest first
+	moderator          room.Moderator
+	candidates         []room.Candidate
+	autoOwner          string   // nick of who is owner because nobody else is
+	autoOwnerChanges   []string // nicks that became or ceased to be that since everybody was told
+	vacancy            vacancy
+	rolesDirtySince    time.Time // since when somebody who moved here was not told what it is
+	lastStamp          room.Time // the last, when no [Config].Stamp gives them
+	writes             []room.Write
+	claim              *Claim      // of the client whose stanza is being applied
+	ownerReservedUntil time.Time   // see reserve
+	history            []room.Past // the oldest first
 
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
@@ -51,26 +51,26 @@ func New(cfg Config) *Room {
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
 	r := &Room{cfg: cfg, isSequencer: true, founded: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
 	r.listOccupants = r.moduleOccupants
-	r.forget()
+	r.reset()
 	return r
 }
 
-func (r *Room) forget() {
+func (r *Room) reset() {
 	r.state, r.created = newState(), r.cfg.Created
 	r.roster = newRoster()
-	r.pending = newPending(r.cfg.Limits)
+	r.pending = newPendingRequests(r.cfg.Limits)
 	r.hidden = make(map[string]*occupant)
-	r.moderator, r.automatic, r.unsettled, r.heldUntil = room.Moderator{}, "", time.Time{}, time.Time{}
+	r.moderator, r.autoOwner, r.rolesDirtySince, r.ownerReservedUntil = room.Moderator{}, "", time.Time{}, time.Time{}
 	r.vacancy = vacancy{}
-	r.movers, r.stale, r.writes, r.history = nil, nil, nil, nil
+	r.movers, r.autoOwnerChanges, r.writes, r.history = nil, nil, nil, nil
 }
 
 // SetSequencer says whether this node decides what is in the header. Where it does not, a stanza that would change the
 // header becomes a [Command].
-func (r *Room) SetSequencer(here bool) { r.isSequencer = here }
+func (r *Room) SetSequencer(isSequencer bool) { r.isSequencer = isSequencer }
 
 // SetFounded says whether who joins while nobody is here created the room (status 201).
-func (r *Room) SetFounded(here bool) { r.founded = here }
+func (r *Room) SetFounded(founded bool) { r.founded = founded }
 
 // Handle applies a stanza that the full JID from sent to the room or to one of its occupants. It keeps st only inside
 // the effects that it returns. When from is an occupant of another node only its [Command] is applied, and what comes out
@@ -82,15 +82,15 @@ func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 	}
 	nick := resource(st.Attr("to"))
 	if o != nil && !o.local {
-		return r.finish(r.command(now, o, nick, st))
+		return r.finish(r.handleRemoteCommand(now, o, nick, st))
 	}
 	switch st.Local {
 	case "presence":
-		return r.finish(r.presence(now, from, o, nick, st))
+		return r.finish(r.handlePresence(now, from, o, nick, st))
 	case "message":
-		return r.finish(r.message(now, from, o, nick, st))
+		return r.finish(r.handleMessage(now, from, o, nick, st))
 	case "iq":
-		return r.finish(r.iq(now, from, o, nick, st))
+		return r.finish(r.handleIQ(now, from, o, nick, st))
 	}
 	return nil
 }
@@ -110,8 +110,8 @@ func (r *Room) stamp(now time.Time) room.Time {
 	if r.cfg.Stamp != nil {
 		return r.cfg.Stamp(now)
 	}
-	r.stamped = max(room.At(now), r.stamped+1)
-	return r.stamped
+	r.lastStamp = max(room.At(now), r.lastStamp+1)
+	return r.lastStamp
 }
 
 // Remove takes an occupant of this node out of the room. With the cause [Moved] nobody is told, and it stays as an
@@ -139,25 +139,25 @@ func (r *Room) Occupant(nick string) (Occupant, bool) {
 	if o == nil {
 		return Occupant{}, false
 	}
-	return r.public(o), true
+	return r.export(o), true
 }
 
 // Occupants returns everybody in the room but the focus, in the order of joining.
 func (r *Room) Occupants() []Occupant {
 	all := make([]Occupant, len(r.roster.order))
 	for i, o := range r.roster.order {
-		all[i] = r.public(o)
+		all[i] = r.export(o)
 	}
 	return all
 }
 
-func (r *Room) focusInner() []byte {
+func (r *Room) focusPayload() []byte {
 	x := stanza.New(nsUser, "x").With(
 		stanza.New(nsUser, "item", "affiliation", affOwner, "role", roleModerator, "jid", r.cfg.Focus))
 	return stanza.New(nsFocus, "conference-properties").Append(x.Bytes())
 }
 
-func (r *Room) public(o *occupant) Occupant {
+func (r *Room) export(o *occupant) Occupant {
 	return Occupant{
 		Nick: o.nick, JID: o.jid, Role: r.role(o), Affiliation: r.affiliation(o),
 		Joined: o.joined, Local: o.local, Presence: o.presence,
@@ -173,34 +173,34 @@ func (r *Room) envelope(name, nick string) stanza.Envelope {
 	return stanza.Envelope{Name: name, From: from}
 }
 
-// spread appends one copy of the stanza for every occupant of this node but those left out. The envelope's To must be empty: the
+// broadcast appends one copy of the stanza for every occupant of this node but those left out. The envelope's To must be empty: the
 // stanza is built once and the address of each receiver is spliced in behind the name of the element.
-func (r *Room) spread(effects []Effect, v stanza.Envelope, inner []byte, except ...*occupant) []Effect {
-	whole := v.Append(nil, inner)
-	effects = slices.Grow(effects, len(r.roster.here))
-	for _, o := range r.roster.here {
+func (r *Room) broadcast(effects []Effect, v stanza.Envelope, inner []byte, except ...*occupant) []Effect {
+	unaddressed := v.Append(nil, inner)
+	effects = slices.Grow(effects, len(r.roster.local))
+	for _, o := range r.roster.local {
 		if !slices.Contains(except, o) {
-			effects = append(effects, addressed(o, v.Name, whole))
+			effects = append(effects, withRecipient(o, v.Name, unaddressed))
 		}
 	}
 	return effects
 }
 
-// addressed is for o what is whole but for the address.
-func addressed(o *occupant, name string, whole []byte) Deliver {
-	cut := 1 + len(name)
-	b := make([]byte, 0, len(whole)+len(o.to))
-	b = append(b, whole[:cut]...)
-	b = append(b, o.to...)
-	return Deliver{To: o.jid, Stanza: append(b, whole[cut:]...)}
+// withRecipient is for o what is whole but for the address.
+func withRecipient(o *occupant, name string, unaddressed []byte) Deliver {
+	split := 1 + len(name)
+	b := make([]byte, 0, len(unaddressed)+len(o.toAttr))
+	b = append(b, unaddressed[:split]...)
+	b = append(b, o.toAttr...)
+	return Deliver{To: o.jid, Stanza: append(b, unaddressed[split:]...)}
 }
 
 func deliver(v stanza.Envelope, inner []byte) Deliver {
 	return Deliver{To: v.To, Stanza: v.Append(nil, inner)}
 }
 
-// address returns the attribute that names a receiver.
-func address(jid string) []byte {
+// toAttribute returns the attribute that names a receiver.
+func toAttribute(jid string) []byte {
 	var b bytes.Buffer
 	b.WriteString(` to="`)
 	_ = xml.EscapeText(&b, []byte(jid)) // a bytes.Buffer cannot fail
@@ -221,8 +221,8 @@ func answer(to string, reply *stanza.Element) []Effect {
 	return []Effect{Deliver{To: to, Stanza: reply.Bytes()}}
 }
 
-// joinBytes returns the elements one after the other.
-func joinBytes(elements []*stanza.Element) []byte {
+// serialize returns the elements one after the other.
+func serialize(elements []*stanza.Element) []byte {
 	var b []byte
 	for _, e := range elements {
 		b = e.Append(b)

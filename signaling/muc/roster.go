@@ -42,23 +42,23 @@ func (o Occupant) Moderator() bool { return o.Role == roleModerator }
 
 // occupant is one entry of the roster.
 type occupant struct {
-	nick     string
-	jid      string
-	bare     string // by which the header knows it: see person
-	joined   room.Time
-	presence []byte // children that others see, without the element of the room
-	badge           // what its log-in gives it
-	shown    standing
-	local    bool
-	face     face
+	nick        string
+	jid         string
+	bare        string // by which the header knows it: see person
+	joined      room.Time
+	presence    []byte // children that others see, without the element of the room
+	credentials        // what its log-in gives it
+	announced   privileges
+	local       bool
+	cached      cachedPresence
 
 	// Of this node only.
-	to       []byte             // ` to="<jid>"`, ready to be spliced in
-	password *[sha256.Size]byte // hash of what it gave when it joined
-	fresh    bool               // it joined here, wants to know what was said before, and was told no more than was known here
+	toAttr       []byte             // ` to="<jid>"`, ready to be spliced in
+	password     *[sha256.Size]byte // hash of what it gave when it joined
+	wantsHistory bool               // it joined here, wants to know what was said before, and was told no more than was known here
 
 	// Of other nodes only: when one that moved there must have been seen.
-	until time.Time
+	moveDeadline time.Time
 	// passed are the restrictions that this node checked for an older one; see [Room.Enforce].
 	passed []string
 }
@@ -69,7 +69,7 @@ type roster struct {
 	jids  map[string]*occupant
 	bares map[string][]*occupant
 	order []*occupant
-	here  []*occupant // those of this node
+	local []*occupant // those of this node
 }
 
 func newRoster() roster {
@@ -79,7 +79,7 @@ func newRoster() roster {
 func (r *roster) add(o *occupant) {
 	r.order = insert(r.order, o)
 	if o.local {
-		r.here = insert(r.here, o)
+		r.local = insert(r.local, o)
 	}
 	r.nicks[o.nick], r.jids[o.jid] = o, o
 	r.bares[o.bare] = insert(r.bares[o.bare], o)
@@ -88,7 +88,7 @@ func (r *roster) add(o *occupant) {
 func (r *roster) remove(o *occupant) {
 	delete(r.nicks, o.nick)
 	delete(r.jids, o.jid)
-	r.order, r.here = without(r.order, o), without(r.here, o)
+	r.order, r.local = without(r.order, o), without(r.local, o)
 	if rest := without(r.bares[o.bare], o); len(rest) > 0 {
 		r.bares[o.bare] = rest
 	} else {
@@ -97,18 +97,18 @@ func (r *roster) remove(o *occupant) {
 }
 
 func insert(all []*occupant, o *occupant) []*occupant {
-	at, _ := slices.BinarySearchFunc(all, o, compare)
+	at, _ := slices.BinarySearchFunc(all, o, compareByJoin)
 	return slices.Insert(all, at, o)
 }
 
 func without(all []*occupant, o *occupant) []*occupant {
-	if at, found := slices.BinarySearchFunc(all, o, compare); found {
+	if at, found := slices.BinarySearchFunc(all, o, compareByJoin); found {
 		return slices.Delete(all, at, at+1)
 	}
 	return all
 }
 
-func compare(a, b *occupant) int {
+func compareByJoin(a, b *occupant) int {
 	return cmp.Or(cmp.Compare(a.joined, b.joined), cmp.Compare(a.nick, b.nick))
 }
 

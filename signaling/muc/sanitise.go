@@ -7,19 +7,19 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// believed returns the children of a client's stanza that pass, see the package comment.
-func believed(st *stanza.Element) []*stanza.Element {
+// sanitize returns the children of a client's stanza that pass, see the package comment.
+func sanitize(st *stanza.Element) []*stanza.Element {
 	kept := make([]*stanza.Element, 0, len(st.Children))
 	for _, c := range st.Children {
-		if !injected(c) && !reserved(c, st.Local) {
+		if !isServerOnly(c) && !containsReserved(c, st.Local) {
 			kept = append(kept, c)
 		}
 	}
 	return kept
 }
 
-// injected tells whether the direct child c is one that only servers add, by its name.
-func injected(c *stanza.Element) bool {
+// isServerOnly tells whether the direct child c is one that only servers add, by its name.
+func isServerOnly(c *stanza.Element) bool {
 	switch c.Local {
 	case "identity", "permissions":
 		return true
@@ -31,9 +31,9 @@ func injected(c *stanza.Element) bool {
 	return false
 }
 
-// reserved tells whether e or anything in it is an element that clients may not send: what a stock client finds at any
+// containsReserved tells whether e or anything in it is an element that clients may not send: what a stock client finds at any
 // depth must not be found at any depth.
-func reserved(e *stanza.Element, stanzaName string) bool {
+func containsReserved(e *stanza.Element, stanzaName string) bool {
 	switch e.Space {
 	case nsMUC, nsUser, nsDelay, nsOldDelay, nsOccupantID, nsHats, nsOldHats, nsFocus:
 		return true
@@ -49,5 +49,5 @@ func reserved(e *stanza.Element, stanzaName string) bool {
 	if e.Local == "status" && slices.ContainsFunc(e.Attrs, func(a stanza.Attr) bool { return a.Name == "code" }) {
 		return true
 	}
-	return slices.ContainsFunc(e.Children, func(c *stanza.Element) bool { return reserved(c, stanzaName) })
+	return slices.ContainsFunc(e.Children, func(c *stanza.Element) bool { return containsReserved(c, stanzaName) })
 }

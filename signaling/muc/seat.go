@@ -13,8 +13,8 @@ import (
 const (
 	// moderatorWait is how long a restored room waits for its moderators before it chooses another.
 	moderatorWait = 30 * time.Second
-	// maxSeat is how many bytes a seat may add to a presence.
-	maxSeat = 512
+	// maxSeatBytes is how many bytes a seat may add to a presence.
+	maxSeatBytes = 512
 )
 
 // Claim is what a ticket says of its holder. The zero value is that of a client that asks for its first ticket.
@@ -41,16 +41,16 @@ func (r *Room) Certify(nick string) (Claim, bool) {
 		return Claim{}, false
 	}
 	password := r.cfg.Modules.Credential(r.state.values)
-	o.learn(password)
+	o.setPassword(password)
 	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: password}, true
 }
 
 // Seniority returns when the automatic owner joined, or the one that a restored room waits for. It is 0 when there is none.
 func (r *Room) Seniority() room.Time {
-	if o := r.roster.nicks[r.automatic]; o != nil {
+	if o := r.roster.nicks[r.autoOwner]; o != nil {
 		return o.joined
 	}
-	if !r.heldUntil.IsZero() {
+	if !r.ownerReservedUntil.IsZero() {
 		return room.FieldRestored.Get(r.state.values).Seniority
 	}
 	return 0
@@ -62,38 +62,38 @@ func (r *Room) WouldOwn(jid string) bool {
 	return r.founded && len(r.roster.order) == 0 && rights.Enter && rights.Open && (rights.Host || !rights.Follower)
 }
 
-// seat gives o, who asks to join, what its ticket claims.
-func (r *Room) seat(o *occupant) {
+// applyClaim gives o, who asks to join, what its ticket claims.
+func (r *Room) applyClaim(o *occupant) {
 	if c := r.claim; c != nil && validSeat(cmp.Or(c.Seat, bareJID(o.jid))) {
 		o.seat = cmp.Or(c.Seat, bareJID(o.jid))
 		if c.Seat != "" {
 			o.joined = c.Joined - 1 // ahead of its last occupancy, which may still be shown
 		}
 		if c.Password == r.cfg.Modules.Credential(r.state.values) {
-			o.learn(c.Password)
+			o.setPassword(c.Password)
 		}
 	}
 	o.bare = o.person()
 }
 
-// revoked reports whether o asks to join with the ticket of somebody who was kicked.
-func (r *Room) revoked(o *occupant) bool {
+// isClaimRevoked reports whether o asks to join with the ticket of somebody who was kicked.
+func (r *Room) isClaimRevoked(o *occupant) bool {
 	if o.joined == 0 {
 		return false
 	}
-	_, out := r.outlawed(o)
+	_, out := r.expulsion(o)
 	return out || r.state.kicks[r.claim.Nick].At >= o.joined
 }
 
-// release ends the rights that o has no claim to after leaving. A seat keeps them unless its holder was kicked or banned.
-func (r *Room) release(o *occupant) {
-	if _, out := r.outlawed(o); o.seat == "" || out {
+// releaseRights ends the rights that o has no claim to after leaving. A seat keeps them unless its holder was kicked or banned.
+func (r *Room) releaseRights(o *occupant) {
+	if _, out := r.expulsion(o); o.seat == "" || out {
 		r.grant(o, false)
 		if r.state.affiliation(o.seat) == affOwner {
 			r.putAffiliation(o.seat, affNone)
 		}
 	}
-	if o.returned() {
+	if o.isReturning() {
 		r.appoint(o.nick, false)
 		if own := bareJID(o.jid); r.state.affiliation(own) != affOutcast {
 			r.putAffiliation(own, affNone)
@@ -104,12 +104,12 @@ func (r *Room) release(o *occupant) {
 // person returns the bare JID by which the header knows o.
 func (o *occupant) person() string { return cmp.Or(o.seat, bareJID(o.jid)) }
 
-// returned reports whether o took the seat of an earlier occupancy.
-func (o *occupant) returned() bool { return o.seat != "" && o.seat != bareJID(o.jid) }
+// isReturning reports whether o took the seat of an earlier occupancy.
+func (o *occupant) isReturning() bool { return o.seat != "" && o.seat != bareJID(o.jid) }
 
 // nicks returns the nicks by which the header knows o.
 func (o *occupant) nicks() []string {
-	if o.returned() {
+	if o.isReturning() {
 		return []string{o.nick, o.seat[:8]}
 	}
 	return []string{o.nick}
@@ -117,7 +117,7 @@ func (o *occupant) nicks() []string {
 
 // affiliationOf returns the affiliation of the JID of o, which is all that a node without seats writes, or else that of its seat.
 func (h *state) affiliationOf(o *occupant) string {
-	if o.returned() {
+	if o.isReturning() {
 		if a, ok := h.affiliations[bareJID(o.jid)]; ok && h.affiliations[o.seat] != affOutcast {
 			return a
 		}
@@ -126,34 +126,34 @@ func (h *state) affiliationOf(o *occupant) string {
 }
 
 func (h *state) appointed(o *occupant) bool {
-	return h.moderators[o.nick] || o.returned() && h.moderators[o.seat[:8]]
+	return h.moderators[o.nick] || o.isReturning() && h.moderators[o.seat[:8]]
 }
 
-// standReturned adds the moderators who returned to their seats to the candidates.
-func (r *Room) standReturned() {
+// addReturningCandidates adds the moderators who returned to their seats to the candidates.
+func (r *Room) addReturningCandidates() {
 	if len(r.state.moderators)+len(r.state.affiliations) == 0 {
 		return
 	}
 	for _, o := range r.roster.order {
-		if o.returned() && (r.state.appointed(o) || r.state.affiliationOf(o) == affOwner) {
-			r.stand(o)
+		if o.isReturning() && (r.state.appointed(o) || r.state.affiliationOf(o) == affOwner) {
+			r.addCandidate(o)
 		}
 	}
 }
 
-// hold begins the wait for the moderators of a header that was restored.
-func (r *Room) hold(now time.Time) {
-	r.heldUntil = time.Time{}
+// reserveOwnership begins the wait for the moderators of a header that was restored.
+func (r *Room) reserveOwnership(now time.Time) {
+	r.ownerReservedUntil = time.Time{}
 	if until := earlier(room.FieldRestored.Get(r.state.values).At.Clock(), now).Add(moderatorWait); now.Before(until) {
-		r.heldUntil = until
+		r.ownerReservedUntil = until
 	}
 }
 
-// reserve leaves only those among the candidates who moderated before the restart, while the room waits for them. Whoever returns
+// filterReservedCandidates leaves only those among the candidates who moderated before the restart, while the room waits for them. Whoever returns
 // first could make itself an owner for good otherwise.
-func (r *Room) reserve(now time.Time) {
-	if !now.Before(r.heldUntil) {
-		r.heldUntil = time.Time{}
+func (r *Room) filterReservedCandidates(now time.Time) {
+	if !now.Before(r.ownerReservedUntil) {
+		r.ownerReservedUntil = time.Time{}
 		return
 	}
 	seniority := room.FieldRestored.Get(r.state.values).Seniority
@@ -166,7 +166,7 @@ func (r *Room) reserve(now time.Time) {
 func validSeat(bare string) bool {
 	id, _, _ := strings.Cut(bare, "-")
 	_, err := room.ParseEndpointID(id)
-	return err == nil && len(appendSeat(nil, bare)) <= maxSeat
+	return err == nil && len(appendSeat(nil, bare)) <= maxSeatBytes
 }
 
 // appendSeat appends the element that names a seat. Nodes of every release remove it from what clients send.

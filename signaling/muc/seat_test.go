@@ -19,7 +19,7 @@ func (f *fixture) redeem(jid string, claim Claim) Claim {
 	return next
 }
 
-func TestInterruptSaysShutdownToTheOccupantAlone(t *testing.T) {
+func TestInterruptSends332OnlyToTheOccupant(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.take(f.room.Interrupt(f.now, bob))
@@ -27,7 +27,7 @@ func TestInterruptSaysShutdownToTheOccupantAlone(t *testing.T) {
 	f.want(alice, "presence bbbbbbbb unavailable none/none 333")
 }
 
-func TestReturnTakesTheRoleFromTheOwnGhost(t *testing.T) {
+func TestReturningOccupantTakesRoleFromItsGhost(t *testing.T) {
 	f := newFixture(t)
 	claim := f.redeem(alice, Claim{})
 	f.join(bob)
@@ -43,8 +43,8 @@ func TestKickEndsEveryOccupancyOfASeat(t *testing.T) {
 	f.redeem(carol, claim)
 	f.admin(alice, `<item nick="cccccccc" role="none"/>`)
 	f.wantPresent("aaaaaaaa owner/moderator")
-	f.redeem(mallo, claim)
-	f.want(mallo, "presence dddddddd error forbidden")
+	f.redeem(mallory, claim)
+	f.want(mallory, "presence dddddddd error forbidden")
 	f.join(bob)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 }
@@ -53,8 +53,8 @@ func TestClientsCannotNameASeat(t *testing.T) {
 	f := newFixture(t)
 	f.redeem(alice, Claim{})
 	f.admin(alice, `<item nick="aaaaaaaa" affiliation="owner"/>`)
-	f.enter(mallo, nickOf(mallo), "", string(appendSeat(nil, bareJID(alice))))
-	if o, _ := f.room.Occupant(nickOf(mallo)); o.Moderator() || strings.Contains(string(o.Presence), "occupant-id") {
+	f.enter(mallory, nickOf(mallory), "", string(appendSeat(nil, bareJID(alice))))
+	if o, _ := f.room.Occupant(nickOf(mallory)); o.Moderator() || strings.Contains(string(o.Presence), "occupant-id") {
 		t.Errorf("%s with %s", o.Role, o.Presence)
 	}
 }
@@ -65,9 +65,9 @@ func TestNodeWithoutSeatsDecides(t *testing.T) {
 	f.join(alice)
 	f.room.SetSequencer(false)
 	f.redeem(carol, Claim{Seat: bareJID(bob), Nick: nickOf(bob), Joined: room.At(f.now)})
-	f.header(room.FieldAffiliation.Key+bareJID(alice), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOwner)
+	f.setState(room.FieldAffiliation.Key+bareJID(alice), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOwner)
 	f.wantPresent("aaaaaaaa owner/moderator, cccccccc owner/moderator")
-	f.header(room.FieldAffiliation.Key+bareJID(bob), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOutcast)
+	f.setState(room.FieldAffiliation.Key+bareJID(bob), affOwner, room.FieldAffiliation.Key+bareJID(carol), affOutcast)
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 

@@ -7,11 +7,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// standing is what the item of an occupant shows.
-type standing struct{ role, affiliation string }
+// privileges is what the item of an occupant shows.
+type privileges struct{ role, affiliation string }
 
 func (r *Room) affiliation(o *occupant) string {
-	if r.automatic == o.nick || o.host {
+	if r.autoOwner == o.nick || o.host {
 		return affOwner
 	}
 	return r.state.affiliationOf(o)
@@ -24,56 +24,56 @@ func (r *Room) role(o *occupant) string {
 	return roleParticipant
 }
 
-func (r *Room) standing(o *occupant) standing { return standing{r.role(o), r.affiliation(o)} }
+func (r *Room) privileges(o *occupant) privileges { return privileges{r.role(o), r.affiliation(o)} }
 
-// choose finds the automatic owner: nobody while there is an explicit one. Who can become it is the first of all, the
+// chooseAutoOwner finds the automatic owner: nobody while there is an explicit one. Who can become it is the first of all, the
 // moderators, and who is it. Somebody whose connection is lost can't, unless that is so for all, but keeps what it was given.
-func (r *Room) choose(now time.Time) {
+func (r *Room) chooseAutoOwner(now time.Time) {
 	r.candidates = r.candidates[:0]
 	for bare, a := range r.state.affiliations {
 		if a == affOwner && len(r.roster.bares[bare]) > 0 {
-			r.stand(r.roster.bares[bare][0])
+			r.addCandidate(r.roster.bares[bare][0])
 		}
 	}
 	for nick := range r.state.moderators {
-		r.stand(r.roster.nicks[nick])
+		r.addCandidate(r.roster.nicks[nick])
 	}
-	r.stand(r.foremost())
-	if o := r.roster.nicks[r.automatic]; o != nil && !r.lost(o) && !o.follower {
-		r.stand(o)
+	r.addCandidate(r.firstEligible())
+	if o := r.roster.nicks[r.autoOwner]; o != nil && !r.isDisconnected(o) && !o.follower {
+		r.addCandidate(o)
 	}
-	r.standReturned()
-	r.reserve(now)
-	if r.vacant(now) {
+	r.addReturningCandidates()
+	r.filterReservedCandidates(now)
+	if r.isVacant(now) {
 		r.candidates = r.candidates[:0]
 	}
 	next := string(r.moderator.Choose(now, r.candidates))
-	if next != r.automatic {
-		r.stale = append(r.stale, r.automatic, next)
-		r.automatic = next
+	if next != r.autoOwner {
+		r.autoOwnerChanges = append(r.autoOwnerChanges, r.autoOwner, next)
+		r.autoOwner = next
 	}
 }
 
-// foremost returns the first who can become the automatic owner, nil when nobody can. An owner by its log-in comes before all others.
-func (r *Room) foremost() *occupant {
+// firstEligible returns the first who can become the automatic owner, nil when nobody can. An owner by its log-in comes before all others.
+func (r *Room) firstEligible() *occupant {
 	var first *occupant
 	for _, o := range r.roster.order {
 		switch {
 		case o.host:
 			return o
 		case o.follower:
-		case first == nil, r.lost(first) && !r.lost(o):
+		case first == nil, r.isDisconnected(first) && !r.isDisconnected(o):
 			first = o
 		}
-		if r.cfg.Rights == nil && first != nil && !r.lost(first) {
+		if r.cfg.Rights == nil && first != nil && !r.isDisconnected(first) {
 			break
 		}
 	}
 	return first
 }
 
-// stand adds o, when it is somebody, to those who can become owner.
-func (r *Room) stand(o *occupant) {
+// addCandidate adds o, when it is somebody, to those who can become owner.
+func (r *Room) addCandidate(o *occupant) {
 	if o == nil || slices.ContainsFunc(r.candidates, func(c room.Candidate) bool { return string(c.Endpoint) == o.nick }) {
 		return
 	}
@@ -83,52 +83,52 @@ func (r *Room) stand(o *occupant) {
 	})
 }
 
-func (r *Room) lost(o *occupant) bool { return r.cfg.Lost != nil && r.cfg.Lost(o.nick) }
+func (r *Room) isDisconnected(o *occupant) bool { return r.cfg.Lost != nil && r.cfg.Lost(o.nick) }
 
 // Elect finds the automatic owner after [Config].Lost has changed.
-func (r *Room) Elect(now time.Time) []Effect { return r.finish(r.elect(now, nil)) }
+func (r *Room) Elect(now time.Time) []Effect { return r.finish(r.updateAutoOwner(now, nil)) }
 
-// elect finds the automatic owner after somebody came or went and tells everybody, but not who was told just now, when it is
+// updateAutoOwner finds the automatic owner after somebody came or went and tells everybody, but not who was told just now, when it is
 // another.
-func (r *Room) elect(now time.Time, effects []Effect, told ...*occupant) []Effect {
-	if !r.unsettled.IsZero() {
-		return r.settle(now, effects, told...)
+func (r *Room) updateAutoOwner(now time.Time, effects []Effect, except ...*occupant) []Effect {
+	if !r.rolesDirtySince.IsZero() {
+		return r.updateRoles(now, effects, except...)
 	}
-	r.choose(now)
-	for _, nick := range r.stale {
+	r.chooseAutoOwner(now)
+	for _, nick := range r.autoOwnerChanges {
 		if o := r.roster.nicks[nick]; o != nil {
-			effects = r.show(effects, o, told...)
+			effects = r.announceRole(effects, o, except...)
 		}
 	}
-	r.stale = r.stale[:0]
+	r.autoOwnerChanges = r.autoOwnerChanges[:0]
 	return effects
 }
 
-// settle does the same after the header changed or somebody moved here, for everybody's role and affiliation.
-func (r *Room) settle(now time.Time, effects []Effect, told ...*occupant) []Effect {
-	r.choose(now)
-	r.stale, r.unsettled = r.stale[:0], time.Time{}
+// updateRoles does the same after the header changed or somebody moved here, for everybody's role and affiliation.
+func (r *Room) updateRoles(now time.Time, effects []Effect, except ...*occupant) []Effect {
+	r.chooseAutoOwner(now)
+	r.autoOwnerChanges, r.rolesDirtySince = r.autoOwnerChanges[:0], time.Time{}
 	for _, o := range r.roster.order {
-		effects = r.show(effects, o, told...)
+		effects = r.announceRole(effects, o, except...)
 	}
 	return effects
 }
 
-// show tells everybody the role and affiliation of o when they saw another last.
-func (r *Room) show(effects []Effect, o *occupant, told ...*occupant) []Effect {
-	s := r.standing(o)
-	if s == o.shown {
+// announceRole tells everybody the role and affiliation of o when they saw another last.
+func (r *Room) announceRole(effects []Effect, o *occupant, except ...*occupant) []Effect {
+	s := r.privileges(o)
+	if s == o.announced {
 		return effects
 	}
-	o.shown = s
-	effects = r.announce(effects, o, "", told...)
-	return append(effects, RoleChanged{Occupant: r.public(o)})
+	o.announced = s
+	effects = r.announce(effects, o, "", except...)
+	return append(effects, RoleChanged{Occupant: r.export(o)})
 }
 
-// keepOwner makes the automatic owner an explicit one. With the first grant that somebody makes the room has rights of its
+// persistAutoOwner makes the automatic owner an explicit one. With the first grant that somebody makes the room has rights of its
 // own making: they must not push the one out of its place who had it until then.
-func (r *Room) keepOwner() {
-	if o := r.roster.nicks[r.automatic]; o != nil {
+func (r *Room) persistAutoOwner() {
+	if o := r.roster.nicks[r.autoOwner]; o != nil {
 		r.putAffiliation(o.bare, affOwner)
 		r.putAffiliation(bareJID(o.jid), affOwner)
 	}
@@ -141,21 +141,21 @@ func (r *Room) Tick(now time.Time) []Effect {
 		return nil
 	}
 	var effects []Effect
-	for _, o := range r.moving() {
-		if !now.Before(o.until) {
+	for _, o := range r.pendingMoves() {
+		if !now.Before(o.moveDeadline) {
 			effects = r.drop(effects, now, o, departure{cause: Gone})
 		}
 	}
-	return r.finish(r.tickModules(r.elect(now, r.reveal(now, effects)), now))
+	return r.finish(r.tickModules(r.updateAutoOwner(now, r.reveal(now, effects)), now))
 }
 
 // Next returns when [Room.Tick] is due, the zero time for never.
 func (r *Room) Next() time.Time {
 	next := earlier(earlier(r.moderator.Next(), r.vacancy.until), r.nextModuleDeadline())
-	for _, o := range r.moving() {
-		next = earlier(next, o.until)
+	for _, o := range r.pendingMoves() {
+		next = earlier(next, o.moveDeadline)
 	}
-	return earlier(earlier(next, r.heldUntil), r.unsettled)
+	return earlier(earlier(next, r.ownerReservedUntil), r.rolesDirtySince)
 }
 
 func earlier(a, b time.Time) time.Time {
@@ -165,11 +165,11 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// moving returns who moved to another node and was not seen there yet.
-func (r *Room) moving() []*occupant {
+// pendingMoves returns who moved to another node and was not seen there yet.
+func (r *Room) pendingMoves() []*occupant {
 	kept := r.movers[:0]
 	for _, o := range r.movers {
-		if r.roster.nicks[o.nick] == o && !o.until.IsZero() {
+		if r.roster.nicks[o.nick] == o && !o.moveDeadline.IsZero() {
 			kept = append(kept, o)
 		}
 	}

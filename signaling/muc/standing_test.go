@@ -7,26 +7,26 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// pass lets time go by and the room do what is due.
-func (f *fixture) pass(d time.Duration) {
+// advance lets time go by and the room do what is due.
+func (f *fixture) advance(d time.Duration) {
 	f.now = f.now.Add(d)
 	f.clear()
 	f.take(f.room.Tick(f.now))
 }
 
-// TestDamping meets somebody who was first elsewhere: the present moderator gives way after two seconds.
-func TestDamping(t *testing.T) {
+// TestAutoOwnerChangeIsDebounced meets somebody who was first elsewhere: the present moderator gives way after two seconds.
+func TestAutoOwnerChangeIsDebounced(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1}))
 	f.want(alice, "presence bbbbbbbb none/participant")
 	start := f.now
-	f.pass(2*time.Second - 1)
+	f.advance(2*time.Second - 1)
 	f.want(alice)
 	if next := f.room.Next(); next != start.Add(2*time.Second) {
 		t.Errorf("due %v", next)
 	}
-	f.pass(1)
+	f.advance(1)
 	f.want(alice, "presence aaaaaaaa none/participant 110", "presence bbbbbbbb owner/moderator")
 	if count[RoleChanged](f.other) != 2 {
 		t.Errorf("effects %+v", f.other)
@@ -38,13 +38,13 @@ func TestDamping(t *testing.T) {
 	f.want(alice, "presence bbbbbbbb unavailable none/none 333", "presence aaaaaaaa owner/moderator 110") // at once
 }
 
-func TestDampingOfAFlap(t *testing.T) {
+func TestFlappingOccupantDoesNotBecomeOwner(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1}))
-	f.pass(time.Second)
+	f.advance(time.Second)
 	f.vanish("bbbbbbbb", room.Gone, "", "")
-	f.pass(time.Minute)
+	f.advance(time.Minute)
 	f.want(alice)
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
@@ -62,10 +62,10 @@ func TestGrantKeepsTheOwner(t *testing.T) {
 			if len(w) != 2 || w[0] != (room.Write{Key: room.FieldAffiliation.Key + bareJID(bob), Value: affOwner}) {
 				t.Errorf("writes %v", w)
 			}
-			f.pass(time.Minute)
+			f.advance(time.Minute)
 			f.want(bob)
 			if o, _ := f.room.Occupant("bbbbbbbb"); o.Affiliation != affOwner {
-				t.Errorf("present: %s", f.present())
+				t.Errorf("present: %s", f.occupantSummary())
 			}
 		})
 	}
@@ -86,7 +86,7 @@ func TestRoleEndsWithTheOccupancy(t *testing.T) {
 	}
 }
 
-func TestOnlyTheAuthorityWrites(t *testing.T) {
+func TestOnlyTheSequencerWrites(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
 	f.admin(alice, `<item nick="bbbbbbbb" role="moderator"/>`)
@@ -99,7 +99,7 @@ func TestOnlyTheAuthorityWrites(t *testing.T) {
 }
 
 // TestOwnersWhoseConnectionIsLost: another becomes the automatic owner for as long, while rights that somebody was given are nobody else's.
-func TestOwnersWhoseConnectionIsLost(t *testing.T) {
+func TestDisconnectedOwner(t *testing.T) {
 	lost := map[string]bool{}
 	f := newFixture(t, func(c *Config) { c.Lost = func(nick string) bool { return lost[nick] } })
 	told := func(nicks ...string) {
@@ -108,7 +108,7 @@ func TestOwnersWhoseConnectionIsLost(t *testing.T) {
 			lost[nick] = true
 		}
 		f.take(f.room.Elect(f.now))
-		f.pass(3 * time.Second)
+		f.advance(3 * time.Second)
 	}
 	f.join(alice, bob, carol)
 	told("aaaaaaaa")

@@ -78,8 +78,8 @@ func (h *state) affiliation(bare string) string {
 	return affNone
 }
 
-// with returns who has the affiliation, sorted.
-func (h *state) with(affiliation string) []string {
+// withAffiliation returns who has the affiliation, sorted.
+func (h *state) withAffiliation(affiliation string) []string {
 	var all []string
 	for bare, a := range h.affiliations {
 		if a == affiliation {
@@ -112,17 +112,17 @@ func (r *Room) SetState(now time.Time, values room.Values) []Effect {
 	for key, value := range values {
 		r.state.set(room.Write{Key: key, Value: value})
 	}
-	r.shared = true
+	r.replicated = true
 	if room.FieldRestored.Get(values) != room.FieldRestored.Get(before) {
-		r.hold(now)
+		r.reserveOwnership(now)
 	}
-	effects, left := r.enforce(nil, now)
-	effects = r.settle(now, r.reveal(now, effects))
+	effects, left := r.removeExpelled(nil, now)
+	effects = r.updateRoles(now, r.reveal(now, effects))
 	effects = r.notifyChanges(effects, before)
 	if subject := room.FieldSubject.Get(values); subject != room.FieldSubject.Get(before) {
-		v := r.envelope("message", r.speaker(subject.By))
+		v := r.envelope("message", r.nickIfPresent(subject.By))
 		v.Type = "groupchat"
-		effects = r.spread(effects, v, subjectElement(subject.Text))
+		effects = r.broadcast(effects, v, subjectElement(subject.Text))
 	}
 	if left {
 		effects = r.closeIfEmpty(effects)
@@ -130,10 +130,10 @@ func (r *Room) SetState(now time.Time, values room.Values) []Effect {
 	return r.finish(effects)
 }
 
-// enforce removes everybody whom the header does not allow here. It returns whether one of this node was among them.
-func (r *Room) enforce(effects []Effect, now time.Time) (_ []Effect, left bool) {
+// removeExpelled removes everybody whom the header does not allow here. It returns whether one of this node was among them.
+func (r *Room) removeExpelled(effects []Effect, now time.Time) (_ []Effect, left bool) {
 	for _, o := range slices.Clone(r.roster.order) {
-		if d, out := r.outlawed(o); out {
+		if d, out := r.expulsion(o); out {
 			left = left || o.local
 			effects = r.drop(effects, now, o, d)
 			if !o.local {
@@ -144,8 +144,8 @@ func (r *Room) enforce(effects []Effect, now time.Time) (_ []Effect, left bool) 
 	return effects, left
 }
 
-// outlawed returns how o leaves when the header says that it must.
-func (r *Room) outlawed(o *occupant) (departure, bool) {
+// expulsion returns how o leaves when the header says that it must.
+func (r *Room) expulsion(o *occupant) (departure, bool) {
 	if r.state.affiliationOf(o) == affOutcast {
 		return departure{cause: Banned}, true
 	}

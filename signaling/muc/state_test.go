@@ -14,8 +14,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
-// header gives the room the fields, key and value in turn.
-func (f *fixture) header(fields ...string) {
+// setState gives the room the fields, key and value in turn.
+func (f *fixture) setState(fields ...string) {
 	f.t.Helper()
 	values := map[string]string{}
 	for i := 0; i < len(fields); i += 2 {
@@ -28,65 +28,65 @@ func (f *fixture) header(fields ...string) {
 	}
 }
 
-func TestSettingsFromElsewhere(t *testing.T) {
+func TestReplicatedSettings(t *testing.T) {
 	for field, value := range map[string]string{module.FieldPassword.Key: "p", module.FieldMembersOnly.Key: "1", room.FieldOpenSubject.Key: "1"} {
 		f := newFixture(t)
 		f.join(alice)
 		f.appear(bob, "")
-		f.header(field, value)
+		f.setState(field, value)
 		f.want(alice, "message room groupchat 104")
 		f.want(bob)
-		f.header()
+		f.setState()
 		f.want(alice, "message room groupchat 104")
 	}
 	f := newFixture(t)
-	f.header(module.FieldPassword.Key, "secret")
+	f.setState(module.FieldPassword.Key, "secret")
 	f.enter(bob, "bbbbbbbb", "", "")
 	f.want(bob, "presence bbbbbbbb error not-authorized")
 	f.enter(bob, "bbbbbbbb", "secret", "")
 	f.wantPresent("bbbbbbbb owner/moderator")
 }
 
-func TestSubjectFromElsewhere(t *testing.T) {
+func TestReplicatedSubject(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.header(room.FieldSubject.Key, fmt.Sprintf("bbbbbbbb %d two words", room.At(f.now)))
+	f.setState(room.FieldSubject.Key, fmt.Sprintf("bbbbbbbb %d two words", room.At(f.now)))
 	f.want(alice, "message bbbbbbbb groupchat subject=two words")
 	f.enter(carol, "cccccccc", "", "")
 	if got := f.inbox[carol][4]; got != "message bbbbbbbb groupchat subject=two words delay" {
 		t.Errorf("joiner got %s", got)
 	}
-	f.header(room.FieldSubject.Key, "99999999 1 gone")
+	f.setState(room.FieldSubject.Key, "99999999 1 gone")
 	f.want(alice, "message room groupchat subject=gone")
 	for _, broken := range []string{"no subject", "bbbbbbbb x y", "bbbbbbbb 1"} {
-		f.header(room.FieldSubject.Key, broken)
-		f.header()
+		f.setState(room.FieldSubject.Key, broken)
+		f.setState()
 	}
 	f.want(alice)
 }
 
-func TestRightsFromElsewhere(t *testing.T) {
+func TestReplicatedRoles(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol)
 	f.appear(bob, "")
-	f.header(room.FieldModerator.Key+"bbbbbbbb", "1", room.FieldAffiliation.Key+bareJID(carol), "member")
+	f.setState(room.FieldModerator.Key+"bbbbbbbb", "1", room.FieldAffiliation.Key+bareJID(carol), "member")
 	f.want(alice, "presence cccccccc member/participant", "presence bbbbbbbb none/moderator")
 	f.want(carol, "presence cccccccc member/participant 110", "presence bbbbbbbb none/moderator")
 	if count[RoleChanged](f.other) != 2 || len(f.other) != 2 {
 		t.Errorf("effects %+v", f.other)
 	}
-	f.header(room.FieldAffiliation.Key+bareJID(bob), "owner", "unknown", "x", room.FieldAffiliation.Key+"x@y", "emperor")
+	f.setState(room.FieldAffiliation.Key+bareJID(bob), "owner", "unknown", "x", room.FieldAffiliation.Key+"x@y", "emperor")
 	f.want(alice, "presence aaaaaaaa none/participant 110", "presence cccccccc none/participant", "presence bbbbbbbb owner/moderator")
 }
 
-func TestKickFromElsewhere(t *testing.T) {
+func TestReplicatedKick(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol)
 	f.appear(bob, "")
 	at := uint64(room.At(f.now))
 	kicks := []string{room.FieldKick.Key + "cccccccc", fmt.Sprintf("%d bbbbbbbb so it is", at), room.FieldKick.Key + "bbbbbbbb", fmt.Sprintf("%d  ", at)}
-	f.header(kicks...)
+	f.setState(kicks...)
 	f.want(alice, "presence cccccccc unavailable none/none by bbbbbbbb (so it is) 307", "presence bbbbbbbb unavailable none/none 307")
 	f.want(carol, "presence cccccccc unavailable none/none by bbbbbbbb (so it is) 307 110")
 	if l := first[Left](f.other); l.Cause != Kicked || l.Actor != "bbbbbbbb" || l.Reason != "so it is" || count[Left](f.other) != 1 {
@@ -101,29 +101,29 @@ func TestKickFromElsewhere(t *testing.T) {
 	f.enter(carol, "cccccccc", "", "")
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: room.Time(at + 1)}))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
-	f.header(append(kicks, module.FieldPassword.Key, "x")...)
+	f.setState(append(kicks, module.FieldPassword.Key, "x")...)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant, cccccccc none/participant")
 }
 
-func TestBanFromElsewhere(t *testing.T) {
+func TestReplicatedBan(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol)
 	f.appear(bob, "")
-	f.header(room.FieldAffiliation.Key+bareJID(carol), "outcast", room.FieldAffiliation.Key+bareJID(bob), "outcast")
+	f.setState(room.FieldAffiliation.Key+bareJID(carol), "outcast", room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.want(alice, "presence cccccccc unavailable outcast/none 301", "presence bbbbbbbb unavailable outcast/none 301")
 	f.want(carol, "presence cccccccc unavailable outcast/none 301 110")
 	f.take(f.room.Change(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1, Presence: []byte("<late/>")}))
 	f.wantPresent("aaaaaaaa owner/moderator")
 	// Its node never heard of the ban: it is there still.
-	f.header()
+	f.setState()
 	f.want(alice, "presence bbbbbbbb none/participant late")
 	f.vanish("bbbbbbbb", room.ByItself, "", "")
-	f.header(room.FieldAffiliation.Key+bareJID(bob), "outcast")
+	f.setState(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.want(alice)
 }
 
-// TestBanTakenBack has its node hear of the ban and of its end at once.
-func TestBanTakenBack(t *testing.T) {
+// TestBanLifted has its node hear of the ban and of its end at once.
+func TestBanLifted(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
@@ -137,25 +137,25 @@ func TestHiddenUntilGone(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	f.appear(bob, "")
-	f.header(room.FieldAffiliation.Key+bareJID(bob), "outcast")
+	f.setState(room.FieldAffiliation.Key+bareJID(bob), "outcast")
 	f.vanish("bbbbbbbb", room.Banned, "", "")
-	f.header()
+	f.setState()
 	f.want(alice)
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
-func TestMeetingFromElsewhere(t *testing.T) {
+func TestReplicatedMeetingID(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
 	for _, want := range []string{"meeting-2", "meeting-1"} {
 		f.send(alice, `<iq to="%s" type="get" id="d"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`, roomJID)
-		f.header(room.FieldMeeting.Key, "meeting-2")
+		f.setState(room.FieldMeeting.Key, "meeting-2")
 		f.want(alice)
 		if want == "meeting-1" {
-			f.header()
+			f.setState()
 		}
 		f.send(alice, `<iq to="%s" type="get" id="d"><query xmlns="http://jabber.org/protocol/disco#info"/></iq>`, roomJID)
-		if got := submitted(f.last[alice].Child(nsDiscoInfo, "query").Child(nsData, "x"))["muc#roominfo_meetingId"]; got != want {
+		if got := parseForm(f.last[alice].Child(nsDiscoInfo, "query").Child(nsData, "x"))["muc#roominfo_meetingId"]; got != want {
 			t.Errorf("meeting %s, want %s", got, want)
 		}
 	}
@@ -170,7 +170,7 @@ func TestWritesAreTheState(t *testing.T) {
 		f.appear(carol, "")
 		values := map[string]string{}
 		for range rapid.IntRange(1, 20).Draw(t, "n") {
-			nick := nickOf(rapid.SampledFrom([]string{alice, bob, carol, mallo}).Draw(t, "who"))
+			nick := nickOf(rapid.SampledFrom([]string{alice, bob, carol, mallory}).Draw(t, "who"))
 			word := rapid.SampledFrom([]string{"", "x", "a b  c", " "}).Draw(t, "word")
 			flip := rapid.SampledFrom([]string{"0", "1"}).Draw(t, "flip")
 			switch rapid.IntRange(0, 4).Draw(t, "what") {
@@ -185,7 +185,7 @@ func TestWritesAreTheState(t *testing.T) {
 			case 4:
 				f.send(alice, `<message to="%s" type="groupchat"><subject>%s</subject></message>`, roomJID, word)
 			}
-			if len(r.roster.here) == 0 {
+			if len(r.roster.local) == 0 {
 				return
 			}
 			for _, w := range first[Write](f.other).Fields {
