@@ -8,9 +8,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// admissionVector returns how far the parts of the room are known, for a commit. Who is in them was in when a restriction was
-// written, and stays. Where a restriction follows another that a node is not known to have heard of, only who was in at
-// the first one counts: the node has not asked those who came later yet.
+// admissionVector returns the shard versions that a commit carries. Occupants who are in those versions were present
+// when a restriction was written, and may stay. If the restriction replaces one that a node is not known to have
+// received, that node's entry stays at the earlier restriction's version, because the node has not yet checked those
+// who joined since.
 func (r *Replica) admissionVector(writes []Write) Vector {
 	v := maps.Clone(r.knownVersions)
 	for _, w := range writes {
@@ -37,7 +38,8 @@ func (r *Replica) admissionVector(writes []Write) Vector {
 	return v
 }
 
-// readmit asks for own occupants who came in without a restriction that holds, and notes for the others what they passed.
+// readmit emits [Readmit] for each local occupant who joined without knowing of a restriction among the added
+// registers. It records the current context as passed for the other local occupants.
 func (r *Replica) readmit(added []Register) {
 	restricted := false
 	for _, g := range added {
@@ -69,8 +71,8 @@ func (r *Replica) readmit(added []Register) {
 	}
 }
 
-// Admit notes that an own occupant has passed a [Readmit], so that the next node that serves it does not ask again: that
-// node does not know which password it gave.
+// Admit records that a local occupant has passed a [Readmit], so that the next node to serve it does not check again.
+// That node does not know which password the occupant gave.
 func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 	c, ok := r.local.occupants[id]
 	if !ok || !r.admissions[id].readmitPending {
@@ -80,8 +82,8 @@ func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 	return r.Put(now, c.Occupant)
 }
 
-// Passed returns the writes of restrictions that an own occupant was admitted under. They move with it: the next node may never
-// see this node's part of the room.
+// Passed returns the dots of the restrictions that a local occupant was admitted under. They move with the occupant,
+// because the next node may never see this node's shard.
 func (r *Replica) Passed(id EndpointID) (passed []Dot) {
 	for _, key := range r.store.schema.Restricting() {
 		for _, g := range r.store.registers[key] {
@@ -93,7 +95,8 @@ func (r *Replica) Passed(id EndpointID) (passed []Dot) {
 	return passed
 }
 
-// AdmittedUnder returns [Occupant].Admitted for an arrival that has passed the writes, nil when they make no sense.
+// AdmittedUnder returns [Occupant].Admitted for an arriving occupant who has passed the given restrictions, or nil when
+// the dots are invalid.
 func AdmittedUnder(now time.Time, passed []Dot) Context {
 	c := make(Context, len(passed))
 	for _, d := range passed {
@@ -105,8 +108,8 @@ func AdmittedUnder(now time.Time, passed []Dot) Context {
 	return c
 }
 
-// checkMovedOccupant returns what an occupant from another node counts as admitted under, and the restrictions that it has to be asked
-// for: those that it was not in at when they were written, as far as the copies of the parts tell.
+// checkMovedOccupant returns the admission context of an occupant who arrives from another node. It also returns a
+// [Readmit] for each restriction that the occupant neither passed nor predates, as far as the shard copies tell.
 func (r *Replica) checkMovedOccupant(o Occupant) (Context, []Effect) {
 	records := make(map[identity.Name]record)
 	if c, ok := r.local.record(o.Endpoint); ok && c.Joined == o.Joined {

@@ -7,15 +7,15 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestLockWhileCut: the room is locked on one side of a cut, long after that side has given up the other. Who was in before
-// the cut stays, who came in on the other side is asked.
+// The room is locked on one side of a partition, long after that side has given up on the other. Occupants from before
+// the partition stay; those who joined on the other side are checked again.
 func TestLockDuringPartition(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(bravo, "00000001")
 	b.settle()
 	b.partition()
 	b.sleep(40 * time.Second)
-	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, nil)) // the leases are over
+	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, nil)) // the leases have expired
 	b.sleep(20 * time.Second)
 	b.write(alpha, keyPassword, "secret")
 	b.join(bravo, "00000002")
@@ -29,7 +29,7 @@ func TestLockDuringPartition(t *testing.T) {
 	b.want(bravo, readmitEffects(b.take()[bravo]))
 }
 
-// TestLockBehindALock: the second lock knows of somebody who came in after the first, at a node that had not heard of it.
+// The second lock's writer knows of an occupant who joined after the first lock, at a node that had not received it.
 func TestSecondLockReadmitsWhoMissedTheFirst(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(bravo, "00000001")
@@ -52,7 +52,6 @@ func TestSecondLockReadmitsWhoMissedTheFirst(t *testing.T) {
 	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000002 password")
 }
 
-// TestPasswordIsChanged: who came in with the first password stays when it is changed.
 func TestPasswordChangeKeepsOccupants(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "first")
@@ -67,7 +66,6 @@ func TestPasswordChangeKeepsOccupants(t *testing.T) {
 	b.want(bravo, readmitEffects(b.take()[bravo]))
 }
 
-// TestRace: who came in while the lock was on its way is asked.
 func TestJoinRacingWithLockIsReadmitted(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyMembersOnly, "1")
@@ -76,14 +74,14 @@ func TestJoinRacingWithLockIsReadmitted(t *testing.T) {
 	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000001 membersonly")
 }
 
-// TestMovesThroughALock: who moves keeps what it passed, and is asked for what it did not.
+// A moving occupant keeps the restrictions that it passed, and is checked for the others.
 func TestMoveKeepsPassedRestrictions(t *testing.T) {
 	b := newHarness(t, alpha, bravo, delta)
-	b.join(bravo, "00000001") // in at the lock
+	b.join(bravo, "00000001") // predates the lock
 	b.settle()
 	b.write(alpha, keyPassword, "secret")
 	b.partitioned = true
-	b.join(delta, "00000002") // has never heard of the lock
+	b.join(delta, "00000002") // delta has not received the lock
 	b.partitioned = false
 	b.take()
 	for at, id := range map[identity.Name]EndpointID{bravo: "00000001", delta: "00000002"} {
@@ -93,7 +91,7 @@ func TestMoveKeepsPassedRestrictions(t *testing.T) {
 		b.apply(alpha, b.rooms[alpha].Put(b.now, o))
 	}
 	b.want(alpha, readmitEffects(b.take()[alpha]), "readmit 00000002 password")
-	// Who was asked at the node that it came from stays in doubt; who passed has passed.
+	// Only the occupant who passed is recorded as admitted under the current context.
 	if o, _ := b.rooms[alpha].Occupant("00000001"); !o.Admitted.Covers(b.rooms[alpha].store.context) {
 		t.Errorf("admitted under %v", o.Admitted)
 	}
@@ -102,7 +100,7 @@ func TestMoveKeepsPassedRestrictions(t *testing.T) {
 	}
 }
 
-// TestMovesAheadOfALock: who passed a lock keeps that at a node that has not heard of it yet.
+// An occupant who passed a lock is not checked again when the lock arrives at its new node.
 func TestMoveToNodeThatMissedTheLock(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.partitioned = true
@@ -117,7 +115,7 @@ func TestMoveToNodeThatMissedTheLock(t *testing.T) {
 	b.want(bravo, readmitEffects(b.take()[bravo]), "readmit 00000002 password")
 }
 
-// TestAdmittedAgain: the caller found that the occupant may stay.
+// The caller has found that the occupant may stay.
 func TestReadmissionSurvivesMove(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "secret")

@@ -2,54 +2,57 @@ package room
 
 import "github.com/atoll-mesh/atoll/cascade/identity"
 
-// Effect is what follows from a call to a [Replica]. Effects are to be carried out in the order in which they came.
+// Effect is an output of a call to a [Replica]. The caller must apply effects in order.
 type Effect interface{ effect() }
 
-// Send gives a message to the replica of the room at another node.
+// Send asks the caller to send a message to the room's replica at another node.
 type Send struct {
 	To      identity.Name
 	Message Message
 }
 
-// Appeared says that an occupant is in the room now.
+// Appeared reports that an occupant is now in the room.
 type Appeared Member
 
-// Changed says that an occupant who is in the room is told of otherwise, or is served by another node now.
+// Changed reports that an occupant's visible state has changed, or that another node serves it now.
 type Changed Member
 
-// Vanished says that an occupant is no longer in the room. Node is where it was shown last.
+// Vanished reports that an occupant is no longer in the room. Node is where it was last visible.
 type Vanished struct {
 	Node identity.Name
 	Removal
 }
 
-// Heard is a message of an occupant to everybody.
+// Heard is an occupant's groupchat message.
 type Heard struct {
 	Node identity.Name
 	Utterance
 }
 
-// StateChanged names, sorted, the fields of the header whose value is another now.
+// StateChanged lists the sorted keys of the room state whose values have changed.
 type StateChanged struct{ Keys []string }
 
-// Readmit says that an own occupant was admitted without a restriction that turned out to hold: who may not enter under the
-// field has to be removed. It comes once for each write of a restriction.
+// Readmit reports that a local occupant was admitted without a restriction that turned out to apply. The caller must
+// remove the occupant if the field named by Key does not allow it. There is one Readmit for each write of a
+// restriction.
 type Readmit struct {
 	Endpoint EndpointID
 	Key      string
 }
 
-// Evict says that an own occupant lost its place: it was kicked (Kicked), another with its id was here first (Failed),
-// another node serves it now (Moved), or did until it left (Gone). The caller ends its session and removes it, with this removal.
+// Evict reports that a local occupant has lost its place: it was kicked (Kicked), another occupant with its id joined
+// first (Failed), another node serves it now (Moved), or another node served it until it left (Gone). The caller ends
+// its session and removes it with this removal.
 type Evict struct{ Removal }
 
-// Stale says that a node still claims an occupant who has left the room from another node. The caller has it told: [Replica.Bury].
+// Stale reports that a node still claims an occupant who has left the room from another node. The caller sends the
+// tombstone to that node, for [Replica.Bury].
 type Stale struct {
 	Node identity.Name
 	Tombstone
 }
 
-// SequencerChanged says who writes the header now.
+// SequencerChanged reports which node writes the room state now.
 type SequencerChanged struct{ Node identity.Name }
 
 // Member is an occupant and the node that serves it.

@@ -17,16 +17,16 @@ const (
 	delta = identity.Name("deltaaaaaa")
 )
 
-// harness is a few replicas, and messages that a test hands over itself.
+// harness holds a few replicas, whose messages the test delivers itself.
 type harness struct {
 	*testing.T
 	now     time.Time
 	rooms   map[identity.Name]*Replica
 	inboxes map[identity.Name][]envelope // by receiver
-	// partitioned drops what is sent.
+	// partitioned drops every message that is sent.
 	partitioned bool
-	digests     []Digest                   // that were sent
-	effects     map[identity.Name][]Effect // but for Send
+	digests     []Digest                   // every digest that was sent
+	effects     map[identity.Name][]Effect // all effects except Send
 }
 
 type envelope struct {
@@ -62,7 +62,7 @@ func (b *harness) apply(name identity.Name, effects []Effect) {
 	}
 }
 
-// settle delivers all mail, and what follows from it, for three seconds.
+// settle delivers all messages and runs the timers, for three seconds.
 func (b *harness) settle() {
 	b.Helper()
 	for range 30 {
@@ -88,7 +88,7 @@ func (b *harness) settle() {
 	}
 }
 
-// runFor settles for at least as long.
+// runFor calls settle until at least d has passed.
 func (b *harness) runFor(d time.Duration) {
 	b.Helper()
 	for end := b.now.Add(d); b.now.Before(end); {
@@ -96,7 +96,7 @@ func (b *harness) runFor(d time.Duration) {
 	}
 }
 
-// sleep lets time pass without any mail.
+// sleep advances the time and drops all messages.
 func (b *harness) sleep(d time.Duration) {
 	for end := b.now.Add(d); b.now.Before(end); b.now = b.now.Add(100 * time.Millisecond) {
 		for name, r := range b.rooms {
@@ -113,7 +113,7 @@ func (b *harness) take() map[identity.Name][]Effect {
 	return e
 }
 
-// want compares what a node was told, in short.
+// want compares a node's effects with their descriptions.
 func (b *harness) want(name identity.Name, effects []Effect, want ...string) {
 	b.Helper()
 	var got []string
@@ -125,7 +125,7 @@ func (b *harness) want(name identity.Name, effects []Effect, want ...string) {
 	}
 }
 
-// occupantEffects leaves out what is about the header.
+// occupantEffects drops the effects that concern the room state and the sequencer.
 func occupantEffects(effects []Effect) []Effect {
 	return slices.DeleteFunc(effects, func(e Effect) bool {
 		switch e.(type) {
@@ -173,7 +173,7 @@ func (b *harness) write(name identity.Name, key, value string) {
 	b.apply(name, effects)
 }
 
-// partition says that alpha and bravo can not reach each other.
+// partition makes alpha and bravo unreachable for each other.
 func (b *harness) partition() {
 	b.partitioned = true
 	b.apply(alpha, b.rooms[alpha].SetReachable(b.now, nil))

@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-// kickTTL is how long a kick is kept in the header.
+// kickTTL is how long a kick is kept in the room state.
 const kickTTL = 10 * time.Minute
 
-// Kick is what the field [FieldKick] of an endpoint says: its occupancies that joined up to a time are over.
+// Kick is the value of an endpoint's [FieldKick]. It ends the endpoint's occupancies that joined up to its time.
 type Kick struct {
 	At     Time
-	Actor  EndpointID // "" when nobody is named
+	Actor  EndpointID // "" when no occupant is named
 	Reason string
 }
 
-// Value returns the kick as the value of its field.
+// Value encodes the kick as the value of its field.
 func (k Kick) Value() string { return fmt.Sprintf("%d %s %s", uint64(k.At), k.Actor, k.Reason) }
 
-// ParseKick reads the value of a field.
+// ParseKick decodes the value of a [FieldKick].
 func ParseKick(value string) (Kick, error) {
 	at, rest, ok := strings.Cut(value, " ")
 	actor, reason, ok2 := strings.Cut(rest, " ")
@@ -50,7 +50,7 @@ func (r *Replica) kickOf(o Occupant) (Removal, bool) {
 	return Removal{}, false
 }
 
-// applyKicks looks again at who is meant by the kicks among fields that changed.
+// applyKicks resolves the endpoints whose kick fields are among the changed keys.
 func (r *Replica) applyKicks(keys []string) {
 	for _, key := range keys {
 		id, ok := FieldKick.Subject(key)
@@ -71,8 +71,8 @@ func (r *Replica) applyKicks(keys []string) {
 	}
 }
 
-// expireKicks writes away kicks that everybody has carried out long ago, if this node writes the header, and notes when
-// the next one is due.
+// expireKicks removes the kicks that are older than kickTTL, if this node is the sequencer, and schedules the next
+// expiry.
 func (r *Replica) expireKicks(now time.Time) {
 	r.nextKickExpiry = time.Time{}
 	if !r.isSequencer() {

@@ -36,7 +36,7 @@ func TestKick(t *testing.T) {
 		b.want(delta, occupantEffects(e))
 	}
 
-	// It comes back, which is another occupancy.
+	// A rejoin is a new occupancy, to which the kick does not apply.
 	b.join(bravo, "00000001")
 	b.settle()
 	b.want(delta, b.take()[delta], "appeared bravoaaaaa 00000001")
@@ -51,7 +51,7 @@ func TestKick(t *testing.T) {
 	}
 }
 
-// TestKickOfSomebodyOutOfReach: it is hidden as soon as it shows up again.
+// The kicked occupant stays hidden when its node is reachable again.
 func TestKickOfUnreachableOccupant(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(bravo, "00000001")

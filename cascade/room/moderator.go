@@ -5,26 +5,27 @@ import (
 	"time"
 )
 
-// moderatorDebounce is how long another has to be first before a present moderator hands over.
+// moderatorDebounce is how long another candidate must rank first before it replaces a moderator who is still present.
 const moderatorDebounce = 2 * time.Second
 
-// Candidate is an occupant who may be the moderator that a room has by itself.
+// Candidate is an occupant who may become the room's automatic moderator.
 type Candidate struct {
 	Endpoint  EndpointID
 	Joined    Time
-	Appointed bool // by a moderator before
-	Owner     bool // moderator by an explicit grant: then the room needs none by itself
+	Appointed bool // a moderator granted it the role
+	Owner     bool // an explicit owner, so the room needs no automatic moderator
 }
 
-// Moderator chooses the moderator of a room that has no explicit one. Nodes that see the same occupants choose the same
-// one. The zero value is ready.
+// Moderator chooses the automatic moderator of a room that has no explicit owner. Nodes that see the same occupants
+// choose the same one. The zero value is ready to use.
 type Moderator struct {
 	current, challenger EndpointID
-	since               time.Time // when first became another than shown
+	since               time.Time // when challenger began to outrank current
 }
 
-// Choose returns the moderator, "" when the room has an owner or nobody. Of the candidates the appointed ones come first,
-// then who joined first. From one who is present to another it changes only when that holds for two seconds.
+// Choose returns the moderator, or "" when the room has an owner or no candidates. Appointed candidates rank first,
+// then the earliest to join. A moderator who is still present is replaced only after another has ranked first for two
+// seconds.
 func (m *Moderator) Choose(now time.Time, candidates []Candidate) EndpointID {
 	var first, present *Candidate
 	for i := range candidates {
@@ -53,7 +54,7 @@ func (m *Moderator) Choose(now time.Time, candidates []Candidate) EndpointID {
 	return m.current
 }
 
-// Next returns when Choose will choose another of the same candidates, the zero time when never.
+// Next returns when Choose will change its answer for the same candidates, or the zero time for never.
 func (m *Moderator) Next() time.Time {
 	if m.challenger == "" {
 		return time.Time{}

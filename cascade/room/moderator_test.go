@@ -21,15 +21,15 @@ func TestModerator(t *testing.T) {
 	}{
 		{0, nil, "", 0},
 		{0, []Candidate{a}, a.Endpoint, 0},
-		// Another is first: it has to hold.
+		// Another candidate ranks first, and must do so for two seconds.
 		{0, []Candidate{a, d}, a.Endpoint, 2 * time.Second},
 		{time.Second, []Candidate{a, d}, a.Endpoint, time.Second},
-		// Yet another: from the beginning.
+		// A third candidate restarts the wait.
 		{time.Second / 2, []Candidate{d, a, c}, a.Endpoint, 2 * time.Second},
 		{time.Second, []Candidate{a}, a.Endpoint, 0},
 		{time.Minute, []Candidate{d, a, c}, a.Endpoint, 2 * time.Second},
 		{2 * time.Second, []Candidate{d, a, c}, c.Endpoint, 0},
-		// Who is not there any more is replaced at once.
+		// A moderator who has left is replaced at once.
 		{0, []Candidate{d, a}, d.Endpoint, 0},
 		{0, []Candidate{d, a, appointed}, d.Endpoint, 2 * time.Second},
 		{2 * time.Second, []Candidate{d, a, appointed}, appointed.Endpoint, 0},

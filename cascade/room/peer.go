@@ -11,45 +11,46 @@ import (
 )
 
 const (
-	gracePeriod      = time.Minute             // how long occupants of a node that cannot be reached stay: their clients may come back for as long
-	peerExpiry       = 90 * time.Second        // how long a node counts that is neither listed nor heard from: longer than its occupants stay
-	sequencerTimeout = 1500 * time.Millisecond // how long the sequencer may be out of reach before another takes its place
-	digestInterval   = 2 * time.Second         // to each node that can be reached
-	silenceTimeout   = 6 * time.Second         // how long a node that can be reached may say nothing: three digests
-	minReplyInterval = 200 * time.Millisecond  // to one node
-	resendDelay      = time.Second             // how long nothing is told again
+	gracePeriod      = time.Minute             // occupants of an unreachable node stay for as long as their clients may resume
+	peerExpiry       = 90 * time.Second        // for a peer that is neither listed nor heard from; longer than gracePeriod
+	sequencerTimeout = 1500 * time.Millisecond // how long the sequencer may be unreachable before it is replaced
+	digestInterval   = 2 * time.Second         // to each reachable peer
+	silenceTimeout   = 6 * time.Second         // how long a reachable peer may send nothing: three digests
+	minReplyInterval = 200 * time.Millisecond  // per peer
+	resendDelay      = time.Second             // how long sent data is assumed to be in flight
 )
 
-// peer is another node that holds the room, and the copy of its part.
+// peer is another node that holds the room, with this node's copy of its shard.
 type peer struct {
 	name             identity.Name
-	listed           bool      // listed by the directory
+	listed           bool      // by the directory
 	lastContact      time.Time // when it was last listed or heard from
-	unreachableSince time.Time // since when it can not be reached; zero while it can
-	outageStart      time.Time // when it was lost last, until it turns out whether it has restarted
-	lastReceived     time.Time // when a message came last, or when it could be reached again
-	everReceived     bool      // a message came
-	silent           bool      // it can be reached and says nothing: it may have started again without the room
-	timedOut         bool      // it is lost for longer than a stall takes
+	unreachableSince time.Time // zero while it is reachable
+	outageStart      time.Time // start of its last outage, until it is known whether it restarted
+	lastReceived     time.Time // the last message, or when it became reachable again
+	everReceived     bool      // at least one message has arrived
+	silent           bool      // reachable but sends nothing; it may have restarted without the room
+	timedOut         bool      // unreachable for longer than sequencerTimeout
 	shard            shard
-	endVersion       ShardVersion // it left the room with this version
+	endVersion       ShardVersion // its version when it left the room
 	ended            bool
 
 	snapshot snapshotParts
 	state    stateParts
 
-	// What it said that it has, and what it was told last of what it lacks, which may be on its way.
+	// What the peer reported to have, and what it was last sent, which may still be in flight.
 	acked, sentVersion                  ShardVersion
 	context, sentContext                Context
-	sum                                 uint64 // of the context that it has; 0: it is to be told the whole own one
+	sum                                 uint64 // checksum of its context; 0 makes the next digest carry the full context
 	sentAt                              time.Time
-	needsShard, needsState, needsDigest bool // to be told at the next answer
+	needsShard, needsState, needsDigest bool // to be sent with the next reply
 	repliedAt                           time.Time
 }
 
 func (p *peer) needsReply() bool { return p.needsShard || p.needsState || p.needsDigest }
 
-// shardExpiry returns when the copy of the peer's part is to be forgotten if nothing happens, the zero time when it is not to be.
+// shardExpiry returns when the copy of the peer's shard is dropped unless something happens, or the zero time for
+// never.
 func (p *peer) shardExpiry() time.Time {
 	switch {
 	case p.shard.version == (ShardVersion{}):
@@ -60,8 +61,8 @@ func (p *peer) shardExpiry() time.Time {
 	return p.unreachableSince.Add(gracePeriod)
 }
 
-// SetPeers says which nodes hold the room, as far as the directory knows. A node that is no longer listed counts until it
-// has been silent for a minute and a half.
+// SetPeers sets the nodes that hold the room according to the directory. A node that is no longer listed remains a peer
+// until it has been silent for 90 seconds.
 func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 	if r.left {
 		return nil
@@ -89,7 +90,7 @@ func (r *Replica) SetPeers(now time.Time, holders []identity.Name) []Effect {
 	return r.flush(now)
 }
 
-// addPeer meets a node for the first time.
+// addPeer registers a new peer and sends it a digest.
 func (r *Replica) addPeer(now time.Time, name identity.Name) *peer {
 	p := &peer{name: name, lastContact: now, lastReceived: now, shard: newShard(ShardVersion{})}
 	if !r.reachable[name] {
@@ -112,7 +113,7 @@ func (r *Replica) removePeer(name identity.Name) {
 	}
 }
 
-// SetReachable says which nodes can be reached, directly or over one relay.
+// SetReachable sets the nodes that are reachable, directly or over one relay.
 func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 	if r.left {
 		return nil
@@ -134,20 +135,20 @@ func (r *Replica) SetReachable(now time.Time, names []identity.Name) []Effect {
 	return r.flush(now)
 }
 
-// LinkUp says that there is a way to a node again that may have lost what was sent before.
+// LinkUp reports that a node is reachable again and may have missed earlier messages.
 func (r *Replica) LinkUp(now time.Time, name identity.Name) []Effect {
 	p := r.peers[name]
 	if r.left || p == nil {
 		return nil
 	}
-	p.sentAt, p.sum = time.Time{}, 0 // it may have been started again, in another version
+	p.sentAt, p.sum = time.Time{}, 0 // it may have restarted with another release
 	if !p.ended {
 		r.sendDigest(p)
 	}
 	return r.flush(now)
 }
 
-// dropShard drops the copy of a peer's part. Who was in it vanishes, unless another node has it.
+// dropShard drops the copy of a peer's shard. Its occupants vanish, unless another node has them.
 func (r *Replica) dropShard(p *peer) {
 	touched := p.shard.sorted()
 	for _, m := range p.shard.moving {
@@ -157,12 +158,12 @@ func (r *Replica) dropShard(p *peer) {
 	r.resolveAll(touched, Removal{})
 }
 
-// advance notes how far the copy of a peer's part has come.
+// advance records the version that the copy of a peer's shard has reached.
 func (r *Replica) advance(p *peer, v ShardVersion) {
 	p.shard.version = v
 	previous, ok := r.knownVersions[p.name]
 	if previous.Incarnation == v.Incarnation && previous.Seq > v.Seq {
-		return // a copy that was forgotten had come further
+		return // a copy that was dropped had a later version
 	}
 	if !ok && len(r.knownVersions) >= maxPeers {
 		for _, name := range r.knownVersions.names() {
@@ -175,7 +176,7 @@ func (r *Replica) advance(p *peer, v ShardVersion) {
 	r.knownVersions[p.name] = v
 }
 
-// newer reports whether a version is after another.
+// newer reports whether version a is after b.
 func newer(a, b ShardVersion) bool {
 	return b.Before(a)
 }
@@ -192,7 +193,7 @@ func (r *Replica) sendDigest(p *peer) {
 	p.needsDigest = false
 	yours := p.shard.version
 	if p.ended {
-		yours = p.endVersion // whoever came back with a lower clock has to go beyond it
+		yours = p.endVersion // a node that returns with a slower clock must exceed this version
 	}
 	d := Digest{Mine: r.local.version, Yours: yours, Sum: r.store.context.sum()}
 	if d.Sum != p.sum {
@@ -201,7 +202,7 @@ func (r *Replica) sendDigest(p *peer) {
 	r.emit(Send{p.name, d})
 }
 
-// reply tells a peer what it lacks, at most once in a while.
+// reply sends a peer what it lacks, at most once per minReplyInterval.
 func (r *Replica) reply(now time.Time, p *peer) {
 	if !p.needsReply() || now.Sub(p.repliedAt) < minReplyInterval {
 		return
@@ -220,7 +221,7 @@ func (r *Replica) reply(now time.Time, p *peer) {
 	}
 }
 
-// sendShard tells a peer the steps that it lacks, or else the whole own part.
+// sendShard sends a peer the operations that it lacks, or else a snapshot of the local shard.
 func (r *Replica) sendShard(p *peer) {
 	p.needsShard = false
 	if p.acked.Incarnation == r.local.version.Incarnation {
@@ -254,7 +255,7 @@ func (r *Replica) sendState(p *peer) {
 	}
 }
 
-// chunks divides items so that each part keeps to the size of a message.
+// chunks splits items so that each chunk fits into one message.
 func chunks[T any](items []T, size func(T) int) [][]T {
 	var parts [][]T
 	remaining := 0
@@ -269,7 +270,7 @@ func chunks[T any](items []T, size func(T) int) [][]T {
 	return parts
 }
 
-// senderPeer returns the peer that a message came from. A node that is not listed yet counts from when it speaks of the room.
+// senderPeer returns the peer that sent a message. A node that is not listed yet becomes a peer with its first message.
 func (r *Replica) senderPeer(now time.Time, name identity.Name) (*peer, error) {
 	if name == r.config.Self || name == "" {
 		return nil, errors.New("this node has the same name")

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Parts of a message that is not whole yet.
+// Reassembly buffers for chunked messages.
 type (
 	snapshotParts struct {
 		version     ShardVersion
@@ -25,7 +25,8 @@ type (
 	}
 )
 
-// Receive takes a message of another node's replica. What makes no sense is refused with an error and changes nothing.
+// Receive handles a message from another node's replica. An invalid message is rejected with an error and changes
+// nothing.
 func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effect, error) {
 	if r.left {
 		return nil, nil
@@ -61,7 +62,8 @@ func (r *Replica) Receive(now time.Time, from identity.Name, m Message) ([]Effec
 	return r.flush(now), nil
 }
 
-// rejectStale reports whether what a peer says is from before it left the room. If not, it is back, and knows nothing of what it was told before.
+// rejectStale reports whether a peer's message predates its End. A later message means that the peer is back and has
+// lost everything that it was sent before.
 func (r *Replica) rejectStale(p *peer, v ShardVersion) bool {
 	if p.ended && !newer(v, p.endVersion) {
 		return true
@@ -142,7 +144,8 @@ func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {
 	}
 }
 
-// resetShard starts the copy of a peer's part anew: the peer was started again. Whom it had may come back elsewhere.
+// resetShard starts a new copy of a peer's shard after the peer has restarted. Its former occupants may resume
+// elsewhere.
 func (r *Replica) resetShard(now time.Time, p *peer, v ShardVersion) {
 	since := now
 	if !p.outageStart.IsZero() {
@@ -204,8 +207,8 @@ func (r *Replica) handleSnapshot(now time.Time, p *peer, m Snapshot) error {
 	return nil
 }
 
-// handleEnd drops the part of a peer that left the room. Without a version the peer says that it does not know the room, after a
-// new start: whom it had may come back elsewhere.
+// handleEnd drops the shard of a peer that left the room. An End without a version means that the peer has restarted
+// and does not know the room; its former occupants may resume elsewhere.
 func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
 	if m.Version != (ShardVersion{}) && newer(p.shard.version, m.Version) {
 		return

@@ -8,18 +8,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Config is what a [Replica] is made of.
+// Config configures a [Replica].
 type Config struct {
 	Self identity.Name
 	Room string
-	// Incarnation has to grow with every Replica that the node makes of the room. It is meant to be uint64(At(now)):
-	// what lies further ahead of a peer's clock than twice Drift is refused there.
+	// Incarnation must grow with every Replica that the node creates for the room. It is meant to be uint64(At(now)):
+	// peers reject a value that is more than twice Drift ahead of their clock.
 	Incarnation uint64
 	// Schema declares the fields of the room state. Nil: the core fields.
 	Schema *Schema
 }
 
-// Replica is what a node knows of a room: its own part of it, copies of the parts of others, and the header.
+// Replica is one node's copy of a room: the local shard, copies of the peers' shards, and the room state.
 type Replica struct {
 	config Config
 	left   bool
@@ -28,25 +28,25 @@ type Replica struct {
 	log           opLog
 	admissions    map[EndpointID]*admission
 	peers         map[identity.Name]*peer
-	order         []identity.Name // of peers, sorted
+	order         []identity.Name // names of the peers, sorted
 	reachable     map[identity.Name]bool
-	knownVersions Vector // the last versions of others' parts, also of those forgotten since
+	knownVersions Vector // latest versions of other nodes' shards, including dropped copies
 	view          map[EndpointID]*viewEntry
 	digestAt      time.Time
 	raisedAt      time.Time
 
-	tombstones map[EndpointID]Tombstone // of seats that were given up lately
+	tombstones map[EndpointID]Tombstone // of view entries that were removed recently
 
 	store          store
-	term           Term // the last one that this replica began
+	term           Term // the last term that this replica began
 	sequencer      identity.Name
-	nextKickExpiry time.Time // when a kick is to be written away
+	nextKickExpiry time.Time // zero when no kick is waiting to expire
 
 	lastStamp Time
 	out       []Effect
 }
 
-// NewReplica returns the replica of a room that nothing is known of.
+// NewReplica returns an empty replica that knows nothing of the room yet.
 func NewReplica(c Config) *Replica {
 	return &Replica{
 		config:        c,
@@ -61,7 +61,7 @@ func NewReplica(c Config) *Replica {
 
 func (r *Replica) emit(e Effect) { r.out = append(r.out, e) }
 
-// flush ends a call: who is the sequencer is looked at again, and the effects go out.
+// flush ends a call: it re-evaluates the sequencer and returns the queued effects.
 func (r *Replica) flush(now time.Time) []Effect {
 	r.updateSequencer(now)
 	out := r.out
@@ -69,8 +69,9 @@ func (r *Replica) flush(now time.Time) []Effect {
 	return out
 }
 
-// Stamp returns a time after all that the replica has seen. While the clock is behind, how far after depends on the
-// incarnation: an earlier replica of this node may have seen the same and stamped what nobody heard of.
+// Stamp returns a time after every time that the replica has seen. While the clock is behind, the increment depends on
+// the incarnation, because an earlier replica of this node may have seen the same times and issued stamps that no peer
+// received.
 func (r *Replica) Stamp(now time.Time) Time {
 	r.lastStamp = max(At(now), r.lastStamp+1+Time(mix(r.config.Incarnation)>>54))
 	return r.lastStamp
@@ -78,24 +79,24 @@ func (r *Replica) Stamp(now time.Time) Time {
 
 func (r *Replica) observeTime(t Time) { r.lastStamp = max(r.lastStamp, t) }
 
-// Version returns how far the own part of the room has come.
+// Version returns the version of the local shard.
 func (r *Replica) Version() ShardVersion { return r.local.version }
 
-// Value returns what a field of the header says, "" when nothing.
+// Value returns the resolved value of a field, or "" when it is not set.
 func (r *Replica) Value(key string) string { return r.store.value(key) }
 
-// Values returns all fields of the header that say something.
+// Values returns all fields of the room state that are set.
 func (r *Replica) Values() Values { return r.store.values() }
 
-// Has reports whether the header contains all that the sender of a digest has.
+// Has reports whether the room state contains everything that the sender of a digest has.
 func (r *Replica) Has(d Digest) bool {
 	return d.Sum == r.store.context.sum() || !d.omitsContext() && r.store.context.Covers(d.Context)
 }
 
-// Snapshot returns the whole header, for [Replica.Adopt] elsewhere.
+// Snapshot returns the whole room state, for [Replica.Adopt] at another node.
 func (r *Replica) Snapshot() State { return r.store.state() }
 
-// Occupants returns who is in the room, in the order of their joining.
+// Occupants returns the visible occupants in join order.
 func (r *Replica) Occupants() []Member {
 	all := make([]Member, 0, len(r.view))
 	for _, s := range r.view {
@@ -115,7 +116,7 @@ func (r *Replica) Occupant(id EndpointID) (Member, bool) {
 	return Member{}, false
 }
 
-// Leave ends the replica: the peers are told that the node no longer holds the room. Calls after it do nothing.
+// Leave ends the replica and tells the peers that the node no longer holds the room. Later calls do nothing.
 func (r *Replica) Leave(time.Time) []Effect {
 	if r.left {
 		return nil
@@ -127,7 +128,7 @@ func (r *Replica) Leave(time.Time) []Effect {
 	return out
 }
 
-// Tick does what is due; see [Replica.Next].
+// Tick runs the timers that are due; see [Replica.Next].
 func (r *Replica) Tick(now time.Time) []Effect {
 	if r.left {
 		return nil
@@ -163,7 +164,7 @@ func (r *Replica) Tick(now time.Time) []Effect {
 	return r.flush(now)
 }
 
-// Next returns when Tick has something to do, the zero time when never.
+// Next returns when Tick is due, or the zero time for never.
 func (r *Replica) Next() time.Time {
 	var next time.Time
 	at := func(t time.Time) {

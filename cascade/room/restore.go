@@ -9,28 +9,30 @@ import (
 	"time"
 )
 
-// RestoreWindow is how long after its founding a room can turn out to be a meeting that a restart interrupted, and how long
-// after that newer copies of its header are taken in.
+// RestoreWindow is how long after its creation a room can turn out to be a meeting that a restart interrupted. It is
+// also how long after that newer copies of the room state are accepted.
 const RestoreWindow = 2 * time.Minute
 
-// maxSavedBytes bounds a saved header, by [Register.size].
+// maxSavedBytes bounds a saved room state, measured by [Register.size].
 const maxSavedBytes = 48 << 10
 
 const provisionalSuffix = " provisional"
 
-// Restoration is what the field [FieldRestored] says.
+// Restoration is the value of [FieldRestored].
 type Restoration struct {
 	At     Time
-	Term   Time   // when the last term of the saved header began
-	Grants uint64 // checksum of who moderated by the saved header
+	Term   Time   // when the last term of the saved state began
+	Grants uint64 // checksum of the moderators in the saved state
 	// Seniority is when the automatic owner of the saved meeting had joined.
 	Seniority Time
 	Meeting   string
-	// Provisional: the saved meeting had just begun at a node that had just started, perhaps in the place of one that was interrupted.
+	// Provisional says that the saved meeting had just begun at a node that had just started, so it may have taken the
+	// place of an interrupted one.
 	Provisional bool
 }
 
-// outranks reports whether s wins over the restoration of another meeting: the later meeting does, unless only that is provisional.
+// outranks reports whether s wins over the restoration of another meeting. The later meeting wins, unless only that one
+// is provisional.
 func (s Restoration) outranks(o Restoration) bool {
 	if s.Provisional != o.Provisional {
 		return o.Provisional
@@ -38,7 +40,7 @@ func (s Restoration) outranks(o Restoration) bool {
 	return s.Term > o.Term
 }
 
-// Value returns the restoration as the value of its field.
+// Value encodes the restoration as the value of its field.
 func (s Restoration) Value() string {
 	value := fmt.Sprintf("%d %d %d %d %s", uint64(s.At), uint64(s.Term), s.Grants, uint64(s.Seniority), s.Meeting)
 	if s.Provisional {
@@ -47,7 +49,7 @@ func (s Restoration) Value() string {
 	return value
 }
 
-// ParseRestoration reads the value of a field.
+// ParseRestoration decodes the value of [FieldRestored].
 func ParseRestoration(value string) (s Restoration, ok bool) {
 	if _, err := fmt.Sscan(value, &s.At, &s.Term, &s.Grants, &s.Seniority, &s.Meeting); err != nil {
 		return Restoration{}, false
@@ -65,7 +67,8 @@ func (m State) store(schema *Schema) *store {
 	return h
 }
 
-// Save returns the header for [Replica.Restore]. Of a header that is too large it leaves out members first, then bans, then kicks.
+// Save returns the room state for [Replica.Restore]. If the state is too large, Save drops members first, then bans,
+// then kicks.
 func (r *Replica) Save() State {
 	s := r.store.state()
 	if r.store.bytes <= maxSavedBytes {
@@ -96,7 +99,6 @@ func (r Register) dropPriority() int {
 	return 4
 }
 
-// grantsModerator reports whether the register makes somebody a moderator.
 func (r Register) grantsModerator() bool {
 	return strings.HasPrefix(r.Key, FieldModerator.Key) || strings.HasPrefix(r.Key, FieldAffiliation.Key) && r.Value == "owner"
 }
@@ -107,9 +109,9 @@ func (r *Replica) Restoring(now time.Time) (Restoration, bool) {
 	return s, s != (Restoration{}) && now.Sub(s.At.Clock()) < RestoreWindow
 }
 
-// Restore takes in the saved header of a meeting that no node holds any more, and when its automatic owner had joined. Any node
-// may call it. It does nothing in a room that is older than [RestoreWindow], with a header that the room contains already, and
-// with that of a meeting that ranks below the one that was restored.
+// Restore merges the saved room state of a meeting that no node holds any more. seniority is when that meeting's
+// automatic owner had joined. Any node may call Restore. It does nothing if the room is older than [RestoreWindow], if
+// the room already contains the saved state, or if the saved meeting ranks below one that was restored before.
 func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisional bool) []Effect {
 	if r.left || saved.check(now) != nil || !r.fits(saved.Registers) || r.store.context.Covers(saved.Context) {
 		return nil
@@ -130,7 +132,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 		return nil
 	case sameMeeting && next.Grants == prior.Grants:
 		r.adopt(saved.Context, saved.Registers)
-	default: // whoever wrote since the restart may have had no right to
+	default: // whoever wrote since the restart may not have been allowed to
 		void := maps.Clone(r.store.context)
 		maps.DeleteFunc(void, func(t Term, _ uint64) bool {
 			return saved.Context.Has(Dot{t, 1}) || sameMeeting && t.Compare(last) < 0
@@ -142,7 +144,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 	return r.flush(now)
 }
 
-// Young reports whether the room was founded within the [RestoreWindow].
+// Young reports whether the room was created within the [RestoreWindow].
 func (r *Replica) Young(now time.Time) bool {
 	for t := range r.store.context {
 		if now.Sub(t.Since.Clock()) >= RestoreWindow {
@@ -152,8 +154,8 @@ func (r *Replica) Young(now time.Time) bool {
 	return true
 }
 
-// undoRivals undoes what was written beside a restored meeting, at nodes that had not heard of it: in rooms that were founded
-// there, and in earlier meetings that were restored there.
+// undoRivals undoes writes that were concurrent with a restored meeting, at nodes that did not know of it: writes in
+// rooms that were created there, and in earlier meetings that were restored there.
 func (r *Replica) undoRivals(now time.Time) {
 	meetings := r.store.registers[FieldMeeting.Key]
 	if len(meetings) < 2 {
@@ -176,7 +178,7 @@ func (r *Replica) undoRivals(now time.Time) {
 	for _, g := range meetings {
 		t := g.Dot.Term
 		if t.Compare(meetings[founding].Dot.Term) > 0 && t.Since <= latest.Term {
-			continue // the saved meeting was founded at several nodes at once
+			continue // the saved meeting was created at several nodes at once
 		}
 		if g.Value != latest.Meeting && latest.At.Clock().Sub(t.Since.Clock()) < RestoreWindow {
 			rivals = append(rivals, t)
@@ -184,14 +186,14 @@ func (r *Replica) undoRivals(now time.Time) {
 	}
 	void := maps.Clone(r.store.context)
 	maps.DeleteFunc(void, func(t Term, _ uint64) bool { return !slices.Contains(rivals, t) })
-	// A void term must not go on: it would be undone again.
+	// A void term must not continue, or it would be undone again.
 	if len(writes) > 0 || void[r.store.context.last()] > 0 || len(r.corrections(void, nil)) > 0 {
 		r.undo(now, void, nil, writes...)
 		r.broadcastState()
 	}
 }
 
-// restorations returns, of those within the window, that of the highest rank, and the terms that restored other meetings.
+// restorations returns the highest-ranking restoration within the window, and the terms that restored other meetings.
 func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term) {
 	meetings := make(map[Term]string)
 	for _, g := range r.store.registers[FieldRestored.Key] {
@@ -210,8 +212,9 @@ func (r *Replica) restorations(now time.Time) (latest Restoration, rivals []Term
 	return latest, rivals
 }
 
-// undo begins a term with a commit that has seen the void terms only. It takes their values away and leaves the others in
-// place, so that a newer copy of the saved header can still replace those. Nobody counts as in at its restrictions.
+// undo begins a term with a commit that has seen only the void terms. The commit removes their values and leaves the
+// others in place, so that a newer copy of the saved state can still replace those. No occupant predates its
+// restrictions.
 func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) {
 	r.beginTerm(now)
 	writes := append(r.corrections(void, want), FieldSequencer.Set(string(r.config.Self)))
@@ -220,7 +223,8 @@ func (r *Replica) undo(now time.Time, void Context, want *store, more ...Write) 
 	r.stateChanged(r.store.commit(Commit{Dot: Dot{r.term, 1}, Seen: void, Writes: writes}), before, r.valuesOf(writes))
 }
 
-// corrections returns the writes that take the values of void terms away, and bring back those of want that they replaced.
+// corrections returns the writes that remove the values of void terms and bring back the values of want that they
+// replaced.
 func (r *Replica) corrections(void Context, want *store) (writes []Write) {
 	keys := maps.Clone(r.store.registers)
 	if want != nil {
@@ -232,7 +236,7 @@ func (r *Replica) corrections(void Context, want *store) (writes []Write) {
 		value := rule.resolve(rest)
 		switch {
 		case key == FieldSequencer.Key, key == FieldRestored.Key:
-		case key == FieldMeeting.Key: // the younger ones stay: they tell undoRivals of their terms
+		case key == FieldMeeting.Key: // the younger registers stay, because undoRivals finds their terms by them
 			if want != nil && r.store.value(key) != want.value(key) {
 				writes = append(writes, Write{key, want.value(key)})
 			}
@@ -247,7 +251,7 @@ func (r *Replica) corrections(void Context, want *store) (writes []Write) {
 	return writes
 }
 
-// broadcastState tells every peer the whole header: a peer must not see a part of a restoration.
+// broadcastState sends every peer the whole room state, because a peer must not see a partial restoration.
 func (r *Replica) broadcastState() {
 	for _, name := range r.order {
 		if p := r.peers[name]; !p.ended {

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// savedStates returns the header of a meeting at delta after each of the writes, and lets a second pass.
+// savedStates returns the saved state of a meeting at delta after each write, and advances the time by a second.
 func (b *harness) savedStates(meeting string, writes ...Write) (all []State) {
 	r := NewReplica(Config{Schema: testSchema, Self: delta, Room: "room", Incarnation: uint64(At(b.now))})
 	r.Found(b.now, meeting)
@@ -26,7 +26,7 @@ func (b *harness) savedStates(meeting string, writes ...Write) (all []State) {
 	return all
 }
 
-// restart replaces alpha and bravo by replicas that each found the room, and have not met.
+// restart replaces alpha and bravo with replicas that each create the room and have not exchanged messages.
 func (b *harness) restart() {
 	b.partitioned = true
 	for _, name := range []identity.Name{alpha, bravo} {
@@ -87,7 +87,7 @@ func TestRestoreInAnyOrderAtAnyNode(t *testing.T) {
 	}
 }
 
-// TestRestoreMeetingCreatedAtTwoNodes at once: the second founding is part of it, and no rival.
+// The second creation belongs to the saved meeting and is not a rival.
 func TestRestoreMeetingCreatedAtTwoNodes(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.restart()
@@ -164,7 +164,7 @@ func TestRestoreLeavesAnOldRoomAlone(t *testing.T) {
 	b.wantFields(Values{FieldMeeting.Key: "meeting"})
 }
 
-// TestRestoreBesideTheLiveMeeting: a node restores by itself what goes on at another.
+// An isolated node restores a meeting that still runs at another node.
 func TestRestoreWhileMeetingIsLiveElsewhere(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "coral")

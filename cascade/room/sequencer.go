@@ -11,14 +11,15 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// ErrNotSequencer is the error of a write at a node that may not write the header now; see [Replica.Sequencer].
+// ErrNotSequencer is returned for a write at a node that is not the sequencer; see [Replica.Sequencer].
 var ErrNotSequencer = errors.New("another node writes the header")
 
-// Sequencer returns who writes the header: the node of the last term while it holds the room and can be reached, otherwise
-// the first of those that do in an order that all nodes compute alike. It is "" while nothing is known of the room.
+// Sequencer returns the node that writes the room state. That is the node of the last term, while it holds the room and
+// is reachable. Otherwise it is the first such node in an order that all nodes compute alike. It is "" while the room
+// state is unknown.
 func (r *Replica) Sequencer() identity.Name { return r.elect() }
 
-// isSequencer reports whether this node writes the header, in a term that it began itself.
+// isSequencer reports whether this node writes the room state, in a term that this replica began.
 func (r *Replica) isSequencer() bool {
 	return r.term.Node == r.config.Self && r.elect() == r.config.Self && r.term == r.store.context.last()
 }
@@ -40,20 +41,20 @@ func (r *Replica) elect() identity.Name {
 	return first
 }
 
-// isAvailable reports whether another node holds the room, can be reached and is heard.
+// isAvailable reports whether another node holds the room, is reachable and is not silent.
 func (r *Replica) isAvailable(name identity.Name) bool {
 	p := r.peers[name]
 	return p != nil && !p.ended && !p.silent && p.unreachableSince.IsZero()
 }
 
-// isBrieflyUnreachable reports whether another node that holds the room can not be reached for a moment: media takes another way at once, and the header
-// waits, since each change of the sequencer is remembered for long.
+// isBrieflyUnreachable reports whether a peer has been unreachable for less than sequencerTimeout. Media is rerouted at
+// once, but the election waits, because every new term stays in the context for a long time.
 func (r *Replica) isBrieflyUnreachable(name identity.Name) bool {
 	p := r.peers[name]
 	return p != nil && !p.ended && !p.unreachableSince.IsZero() && !p.timedOut
 }
 
-// weight orders nodes for a room: FNV-1a over both names, mixed.
+// weight orders the nodes for the election, by rendezvous hashing: FNV-1a over the room and node names, mixed.
 func (r *Replica) weight(name identity.Name) uint64 {
 	return mix(fnv(r.config.Room, "\x00", string(name)))
 }
@@ -69,14 +70,14 @@ func fnv(text ...string) uint64 {
 	return h
 }
 
-// mix is the finalizer of MurmurHash3: each bit of h changes all.
+// mix is the finalizer of MurmurHash3: each bit of h affects all bits of the result.
 func mix(h uint64) uint64 {
 	h = (h ^ h>>33) * 0xff51afd7ed558ccd
 	h = (h ^ h>>33) * 0xc4ceb9fe1a85ec53
 	return h ^ h>>33
 }
 
-// updateSequencer begins a term when this node has become the sequencer, and tells who is.
+// updateSequencer begins a term if this node has become the sequencer, and reports a change of sequencer.
 func (r *Replica) updateSequencer(now time.Time) {
 	r.undoRivals(now)
 	s := r.elect()
@@ -102,8 +103,8 @@ func (r *Replica) TakeOver(now time.Time) []Effect {
 	return r.flush(now)
 }
 
-// hasSynced reports whether one of those that hold the room and can be reached has been heard, if there are any: a node that
-// has just come may not know of the last term yet.
+// hasSynced reports whether a message has arrived from an available peer, or there is no such peer. A node that has
+// just opened the room may not know the last term yet.
 func (r *Replica) hasSynced() bool {
 	alone := true
 	for _, name := range r.order {
@@ -117,8 +118,9 @@ func (r *Replica) hasSynced() bool {
 	return alone
 }
 
-// beginTerm starts a term of this node, above all that it knows. The counter of its beginning is made of the incarnation: an
-// earlier replica of this node that nobody heard of may have begun a term in the same millisecond.
+// beginTerm starts a term of this node, above every term that it knows. The counter of the start time is derived from
+// the incarnation, because an earlier replica of this node may have begun a term in the same millisecond that no peer
+// received.
 func (r *Replica) beginTerm(now time.Time) {
 	since := max(r.Stamp(now), r.store.context.last().Since)
 	since = (since>>16+1)<<16 | Time(mix(r.config.Incarnation)>>48)
@@ -126,7 +128,7 @@ func (r *Replica) beginTerm(now time.Time) {
 	r.term = Term{since, r.config.Self}
 }
 
-// compactTerms makes one of old terms, if this node writes the header. The others learn it as they learn of a commit.
+// compactTerms merges old terms into one, if this node is the sequencer. Peers learn of it as they learn of a commit.
 func (r *Replica) compactTerms(now time.Time) {
 	if len(r.store.context) <= compactThreshold || !r.isSequencer() {
 		return
@@ -136,7 +138,7 @@ func (r *Replica) compactTerms(now time.Time) {
 	}
 }
 
-// Found gives a room that nothing is known of its header. Of a room that has one already nothing is changed.
+// Found creates the room state of a new room. It does nothing if the room already has state.
 func (r *Replica) Found(now time.Time, meeting string) []Effect {
 	if r.left || len(r.store.context) > 0 {
 		return nil
@@ -146,8 +148,8 @@ func (r *Replica) Found(now time.Time, meeting string) []Effect {
 	return r.flush(now)
 }
 
-// Adopt takes the header in that the directory keeps. Parts that make no sense are left out. SetPeers and SetReachable
-// should come before it: a node that knows of nobody else becomes the sequencer.
+// Adopt merges the copies of the room state that the directory keeps, and skips invalid ones. Call SetPeers and
+// SetReachable first: a node that knows of no other node becomes the sequencer.
 func (r *Replica) Adopt(now time.Time, states []State) []Effect {
 	if r.left {
 		return nil
@@ -160,8 +162,8 @@ func (r *Replica) Adopt(now time.Time, states []State) []Effect {
 	return r.flush(now)
 }
 
-// Write gives fields of the header values. Only the sequencer may; others get [ErrNotSequencer]. An empty value takes a
-// field away.
+// Write sets fields of the room state. An empty value removes a field. A node that is not the sequencer gets
+// [ErrNotSequencer].
 func (r *Replica) Write(now time.Time, writes []Write) ([]Effect, error) {
 	if r.left || !r.isSequencer() {
 		return nil, ErrNotSequencer
@@ -200,7 +202,7 @@ func hasDuplicateKey(writes []Write) bool {
 	return len(keys) < len(writes)
 }
 
-// write commits to the header in the term of this node.
+// write commits to the room state in this node's term.
 func (r *Replica) write(writes []Write) {
 	c := Commit{
 		Dot:    Dot{r.term, r.store.context[r.term] + 1},
@@ -213,7 +215,7 @@ func (r *Replica) write(writes []Write) {
 	r.broadcast(c)
 }
 
-// handleCommit takes in what the sequencer of a term wrote.
+// handleCommit applies a commit from the sequencer of a term.
 func (r *Replica) handleCommit(p *peer, m Commit) error {
 	switch {
 	case r.store.context.Has(m.Dot):
@@ -226,7 +228,7 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 	}
 	for t := range r.store.context {
 		if t.Node == m.Dot.Term.Node && t.Compare(m.Dot.Term) > 0 {
-			p.needsDigest = true // of a term that the node has ended since
+			p.needsDigest = true // the node has ended that term since
 			return nil
 		}
 	}
@@ -236,7 +238,7 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 	return nil
 }
 
-// fits reports whether a header has room for what registers would bring.
+// fits reports whether the room state stays within its bounds when the registers are merged.
 func (r *Replica) fits(registers []Register) bool {
 	count, bytes := r.store.count, r.store.bytes
 	for _, g := range registers {
@@ -247,7 +249,7 @@ func (r *Replica) fits(registers []Register) bool {
 	return count <= 2*maxRegisters && bytes <= 2*maxStateBytes
 }
 
-// adopt joins another header to the own.
+// adopt merges another room state into the local one.
 func (r *Replica) adopt(context Context, registers []Register) {
 	for t := range context {
 		r.observeTime(t.Since)
@@ -267,7 +269,8 @@ func (r *Replica) valuesOf(writes []Write) map[string]string {
 	return values
 }
 
-// stateChanged tells what a change of the header leads to: values of fields before and after, and the registers that are new.
+// stateChanged emits the effects of a change of the room state, given the new registers and the values before and
+// after.
 func (r *Replica) stateChanged(added []Register, before, after map[string]string) {
 	changed := make(map[string]bool)
 	for key, v := range before {

@@ -23,7 +23,7 @@ func TestSequencerIsSticky(t *testing.T) {
 	b.settle()
 	b.want(bravo, b.take()[bravo], "header [subject]")
 
-	// The sequencer is lost: all choose the same, who begins a term without being asked.
+	// The sequencer becomes unreachable. All nodes elect the same successor, which begins a term unprompted.
 	for _, name := range []identity.Name{bravo, delta} {
 		b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{bravo, delta}))
 	}
@@ -36,7 +36,7 @@ func TestSequencerIsSticky(t *testing.T) {
 	}
 	b.write(next, FieldSubject.Key, "y")
 
-	// It comes back and does not get the header back.
+	// The former sequencer returns and does not get the role back.
 	b.rooms[alpha] = lost
 	for _, name := range []identity.Name{alpha, bravo, delta} {
 		b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo, delta}))
@@ -49,7 +49,8 @@ func TestSequencerIsSticky(t *testing.T) {
 	}
 }
 
-// TestStalls: a sequencer that is out of reach for less than a stall takes keeps the header; one that died loses it right after.
+// A sequencer that is unreachable for less than the timeout keeps its role. A dead one loses it right after the
+// timeout.
 func TestSequencerTimeout(t *testing.T) {
 	b := newHarness(t, alpha, bravo, delta)
 	others := []identity.Name{bravo, delta}
@@ -85,8 +86,8 @@ func TestSequencerTimeout(t *testing.T) {
 	}
 }
 
-// TestDigestsDoNotGrow: however often the sequencer changed, what nodes tell each other all the time has the same size. To a node that knows
-// no sums everything is told.
+// Periodic digests keep their size however often the sequencer has changed. A release without checksums gets the full
+// context.
 func TestDigestsDoNotGrow(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	for range 30 {
@@ -123,7 +124,6 @@ func TestDigestsDoNotGrow(t *testing.T) {
 	}
 }
 
-// TestOwnTermOfAnEarlierLife: a node that was started again does not go on in a term that it began before.
 func TestRestartedSequencerBeginsNewTerm(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	term := b.rooms[alpha].term
@@ -136,7 +136,7 @@ func TestRestartedSequencerBeginsNewTerm(t *testing.T) {
 	}
 }
 
-// TestNewcomerTakesNothing: who adopts an old header waits for those who are there before it begins a term.
+// A node that adopts an outdated room state waits to hear from its peers before it begins a term.
 func TestNewNodeDoesNotBecomeSequencer(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	old := b.rooms[bravo].Snapshot()
@@ -149,7 +149,7 @@ func TestNewNodeDoesNotBecomeSequencer(t *testing.T) {
 		t.Fatal("bravo did not take over")
 	}
 	delete(b.rooms, alpha)
-	for _, room := range []string{"room", "a", "b", "c", "d"} { // delta is the first of two in some of them
+	for _, room := range []string{"room", "a", "b", "c", "d"} { // delta wins the election in some of these rooms
 		r := NewReplica(Config{Schema: testSchema, Self: delta, Room: room, Incarnation: 1})
 		r.SetReachable(b.now, []identity.Name{bravo})
 		r.SetPeers(b.now, []identity.Name{bravo})
@@ -180,7 +180,7 @@ func TestNoSequencerWithoutRoomState(t *testing.T) {
 	}
 }
 
-// TestOldestMeetingCounts: two nodes that founded the room without knowing of each other.
+// Two nodes create the room without knowing of each other.
 func TestOldestMeetingWins(t *testing.T) {
 	b := newHarness(t, alpha)
 	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: 1})

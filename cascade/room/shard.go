@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// How much of the own shard is kept to tell those who missed something.
+// Bounds of the operation log, from which peers get the operations that they missed.
 const (
 	maxLogOps   = 256
 	maxLogBytes = 1 << 20
 )
 
-// shard is what the clients of one node are.
+// shard holds the occupants that one node serves.
 type shard struct {
 	version   ShardVersion
 	occupants map[EndpointID]record
-	// moving are those who were said to move to another node and were not seen there yet, and those whom a node that
-	// began anew no longer has: they may be on their way to another. They are shown until the time.
+	// moving holds the occupants who may be on their way to another node: those removed with the cause Moved and not
+	// seen elsewhere yet, and those whom a restarted node no longer has. They stay visible until their deadline.
 	moving map[EndpointID]pendingMove
 	bytes  int
 }
 
-// record is what a shard says of one occupant.
+// record is a shard's entry for one occupant.
 type record struct {
 	Occupant
-	// since are the versions of the shard at which the occupant was there first: one in each incarnation.
+	// since holds the shard version at which the occupant first appeared, one for each incarnation.
 	since []ShardVersion
 }
 
@@ -34,7 +34,7 @@ type pendingMove struct {
 	since, until time.Time
 }
 
-// presentAt reports whether the occupant was in at a version of the shard.
+// presentAt reports whether the occupant had joined by a version of the shard.
 func (c record) presentAt(v ShardVersion) bool {
 	return slices.ContainsFunc(c.since, func(in ShardVersion) bool { return in.Incarnation == v.Incarnation && in.Seq <= v.Seq })
 }
@@ -43,7 +43,7 @@ func newShard(v ShardVersion) shard {
 	return shard{version: v, occupants: make(map[EndpointID]record), moving: make(map[EndpointID]pendingMove)}
 }
 
-// put takes in an occupant that the shard had at a version.
+// put adds or updates an occupant as of a version of the shard.
 func (s *shard) put(o Occupant, v ShardVersion) {
 	c, had := s.occupants[o.Endpoint]
 	if had {
@@ -67,7 +67,7 @@ func (s *shard) remove(id EndpointID) (record, bool) {
 	return c, ok
 }
 
-// record returns what the shard says of an endpoint.
+// record returns the record of an endpoint, even if the endpoint is moving.
 func (s *shard) record(id EndpointID) (record, bool) {
 	if c, ok := s.occupants[id]; ok {
 		return c, true
@@ -76,7 +76,7 @@ func (s *shard) record(id EndpointID) (record, bool) {
 	return m.record, ok
 }
 
-// sorted returns the occupants in the order of their joining.
+// sorted returns the occupants in join order.
 func (s *shard) sorted() []Occupant {
 	all := make([]Occupant, 0, len(s.occupants))
 	for _, c := range s.occupants {
@@ -90,10 +90,10 @@ func byJoining(a, b Occupant) int {
 	return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Endpoint, b.Endpoint))
 }
 
-// opLog is the last steps of the own shard.
+// opLog holds the latest operations on the local shard.
 type opLog struct {
 	ops   []Op
-	first uint64 // sequence of the first
+	first uint64 // sequence number of ops[0]
 	bytes int
 }
 
@@ -109,7 +109,7 @@ func (l *opLog) append(seq uint64, op Op) {
 	}
 }
 
-// since returns the steps behind a sequence, and whether all of them are there.
+// since returns the operations after a sequence number, and whether the log still has all of them.
 func (l *opLog) since(seq uint64) ([]Op, bool) {
 	if len(l.ops) == 0 || seq+1 < l.first || seq+1 > l.first+uint64(len(l.ops)) {
 		return nil, false
@@ -117,7 +117,8 @@ func (l *opLog) since(seq uint64) ([]Op, bool) {
 	return l.ops[seq+1-l.first:], true
 }
 
-// Said returns what own occupants said after one version of the own part up to another, as far as it is remembered.
+// Said returns the groupchat messages of local occupants after one version of the local shard and up to another, as far
+// as the log still has them.
 func (r *Replica) Said(since, until ShardVersion) []Utterance {
 	if until.Incarnation != r.local.version.Incarnation {
 		return nil
@@ -135,7 +136,7 @@ func (r *Replica) Said(since, until ShardVersion) []Utterance {
 	return all
 }
 
-// Seen returns how far the parts of the room have come here, the own one included.
+// Seen returns the version of every shard as this node has it, including the local shard.
 func (r *Replica) Seen() Vector {
 	v := Vector{r.config.Self: r.local.version}
 	for name, p := range r.peers {
@@ -146,15 +147,15 @@ func (r *Replica) Seen() Vector {
 	return v
 }
 
-// admission is what only the owner remembers of an occupant.
+// admission is the state of a local occupant that is not replicated.
 type admission struct {
 	evicted        bool
-	readmitPending bool // asked to be admitted again
+	readmitPending bool // a Readmit was emitted and the occupant has not passed it yet
 }
 
-// Put tells of an own occupant: a new one, or another state of one who is in. Joined, Epoch and Admitted are stamped when
-// they are zero; those of one who is in stay. Who comes with a Joined comes from another node: it was admitted there, and
-// is asked again when it was not in at a restriction that came since.
+// Put adds or updates a local occupant. If Joined, Epoch or Admitted is zero, a new occupant gets a fresh value and an
+// existing one keeps its own. An occupant who arrives with Joined set comes from another node: it was admitted there,
+// and gets a [Readmit] for each later restriction that it does not predate.
 func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	if _, err := ParseEndpointID(string(o.Endpoint)); err != nil || r.left {
 		return nil
@@ -202,8 +203,8 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	return r.flush(now)
 }
 
-// Remove ends the occupancy of an own occupant. One who is Moved is shown until it is seen at another node, for the grace
-// at most.
+// Remove ends the occupancy of a local occupant. With the cause Moved it stays visible until another node has it, for
+// the grace period at most.
 func (r *Replica) Remove(now time.Time, removal Removal) []Effect {
 	if _, had := r.local.occupants[removal.Endpoint]; !had || r.left {
 		return nil
@@ -215,7 +216,7 @@ func (r *Replica) Remove(now time.Time, removal Removal) []Effect {
 	return r.flush(now)
 }
 
-// Say tells everybody what an own occupant says. Nothing is said by one who is not shown.
+// Say broadcasts a local occupant's groupchat message. It drops the message of an occupant who is not visible.
 func (r *Replica) Say(now time.Time, u Utterance) []Effect {
 	if r.left || u.check() != nil || !r.canSpeak(r.local.occupants[u.From].Occupant) {
 		return nil
@@ -225,14 +226,14 @@ func (r *Replica) Say(now time.Time, u Utterance) []Effect {
 	return r.flush(now)
 }
 
-// appendOp counts an operation on the own shard, and tells the peers.
+// appendOp logs an operation on the local shard and sends it to the peers.
 func (r *Replica) appendOp(op Op) {
 	r.local.version.Seq++
 	r.log.append(r.local.version.Seq, op)
 	r.broadcast(Ops{r.local.version.Incarnation, r.local.version.Seq, []Op{op}})
 }
 
-// applyRemoval carries out a removal from a shard.
+// applyRemoval removes an occupant from a shard.
 func (r *Replica) applyRemoval(now time.Time, s *shard, removal Removal) {
 	c, had := s.remove(removal.Endpoint)
 	if had && removal.Cause == Moved {
@@ -241,7 +242,7 @@ func (r *Replica) applyRemoval(now time.Time, s *shard, removal Removal) {
 	r.resolve(removal.Endpoint, removal)
 }
 
-// expireMoves ends the occupancies of those who were not seen again.
+// expireMoves ends the occupancies of moving occupants who did not appear at another node in time.
 func (r *Replica) expireMoves(now time.Time) {
 	shards := []*shard{&r.local}
 	for _, name := range r.order {
@@ -262,7 +263,7 @@ func (r *Replica) expireMoves(now time.Time) {
 	}
 }
 
-// raiseIncarnation begins the own shard anew, above what a peer has of an earlier life of this node.
+// raiseIncarnation restarts the local shard above the version that a peer has from an earlier run of this node.
 func (r *Replica) raiseIncarnation(now time.Time, above ShardVersion) {
 	if now.Sub(r.raisedAt) < minReplyInterval {
 		return

@@ -26,7 +26,7 @@ func TestOccupantsReplicate(t *testing.T) {
 	}
 }
 
-// TestGapIsFilledByTheLog: what was lost with a link comes later, in order, and once.
+// Operations that were lost with a link arrive later, in order and once.
 func TestGapIsFilledByTheLog(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -42,7 +42,7 @@ func TestGapIsFilledByTheLog(t *testing.T) {
 	b.want(bravo, b.take()[bravo], "heard 00000001 0", "heard 00000001 1", "heard 00000001 2", "heard 00000001 3", "heard 00000001 4", "heard 00000001 5")
 }
 
-// TestSnapshotBeyondTheLog: who lacks more than the log gets the whole part, in messages of a bounded size.
+// A peer that lacks more than the log holds gets the whole shard, in messages of bounded size.
 func TestSnapshotBeyondTheLog(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "0000ffff")
@@ -86,7 +86,7 @@ func TestSnapshotBeyondTheLog(t *testing.T) {
 	}
 }
 
-// TestPartsThatDoNotFollow: a part that was lost makes the rest useless; nothing of it is applied.
+// A lost chunk invalidates the rest of the snapshot, and none of it is applied.
 func TestIncompleteSnapshotIsDiscarded(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	version := ShardVersion{uint64(At(epoch)), 10}
@@ -111,7 +111,6 @@ func TestIncompleteSnapshotIsDiscarded(t *testing.T) {
 	b.want(bravo, effects, "appeared alphaaaaaa 00000000", "appeared alphaaaaaa 00000001", "appeared alphaaaaaa 00000002")
 }
 
-// TestSlowerClock: a node that was started again with a lower incarnation raises it above what others remember.
 func TestRestartWithSlowerClockRaisesIncarnation(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -131,7 +130,7 @@ func TestRestartWithSlowerClockRaisesIncarnation(t *testing.T) {
 	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 4")
 }
 
-// TestBegunAnew: who was told again after a new start is told of once, and leaves at once.
+// An occupant who is resent in a new incarnation does not appear twice, and its removal takes effect at once.
 func TestRaisedIncarnationKeepsOccupants(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -147,7 +146,7 @@ func TestRaisedIncarnationKeepsOccupants(t *testing.T) {
 	if v := b.rooms[bravo].peers[alpha].shard.version; v != b.rooms[alpha].Version() || v.Incarnation == uint64(At(epoch)) {
 		t.Errorf("version %v", v)
 	}
-	// It was in before, and after.
+	// The occupant counts as present in both incarnations.
 	for _, v := range []ShardVersion{{uint64(At(epoch)), 1}, b.rooms[alpha].Version()} {
 		for name, c := range map[identity.Name]record{alpha: b.rooms[alpha].local.occupants["00000001"], bravo: b.rooms[bravo].peers[alpha].shard.occupants["00000001"]} {
 			if !c.presentAt(v) {
@@ -160,7 +159,7 @@ func TestRaisedIncarnationKeepsOccupants(t *testing.T) {
 	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 1")
 }
 
-// TestToldTwice: operations that are there already change nothing, also when the part was forgotten meanwhile.
+// Duplicates change nothing, even after the copy of the shard was dropped.
 func TestDuplicateOpsAreIgnored(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	inc := b.rooms[alpha].Version().Incarnation
@@ -187,7 +186,7 @@ func TestDuplicateOpsAreIgnored(t *testing.T) {
 	b.want(bravo, b.take()[bravo], "appeared alphaaaaaa 00000001", "changed alphaaaaaa 00000001", "heard 00000001 3")
 }
 
-// TestDifferenceIsAnswered: who shows that it has more is told what there is here, so that it sends the rest.
+// A peer that shows that it has more gets a digest in reply, so that it sends the rest.
 func TestDifferenceIsAnswered(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	r := b.rooms[bravo]
@@ -217,7 +216,7 @@ func TestDifferenceIsAnswered(t *testing.T) {
 		if again, _ := r.Receive(b.now, alpha, c.message); len(again) > 0 {
 			t.Errorf("%s: answered twice at once: %v", name, again)
 		}
-		r.Tick(b.now.Add(500 * time.Millisecond)) // what is owed is told later
+		r.Tick(b.now.Add(500 * time.Millisecond)) // sends the delayed reply
 	}
 	if v := r.Value("x"); v != "" {
 		t.Errorf("took in a commit, %q", v)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// randomNode returns a node that is alive, with the room if there is one that has it.
+// randomNode returns a live node, or nil if there is none. With holds it considers only nodes that hold the room.
 func (w *world) randomNode(holds bool) *node {
 	var nodes []*node
 	for _, n := range w.nodes {
@@ -33,7 +33,7 @@ func (w *world) randomClient() (*node, *client) {
 	return n, n.clients[ids[w.rand.IntN(len(ids))]]
 }
 
-// step does one thing and lets some time pass.
+// step performs one random action and advances the time.
 func (w *world) step() {
 	switch p := w.rand.IntN(1000); {
 	case p < 170:
@@ -94,7 +94,7 @@ func (w *world) step() {
 	}
 }
 
-// joinWithSameID has two people with one id join at once.
+// joinWithSameID makes two clients with one endpoint id join at once.
 func (w *world) joinWithSameID() {
 	w.ids++
 	id := EndpointID(fmt.Sprintf("%08x", w.ids))
@@ -133,7 +133,7 @@ func (w *world) join(id EndpointID) {
 	}
 }
 
-// updatePresence changes what a client shows.
+// updatePresence changes a client's presence and sources.
 func (n *node) updatePresence(c *client, o Occupant) {
 	w := n.world
 	o.Presence = fmt.Appendf(nil, "<x n='%d'/>", w.ids)
@@ -147,7 +147,7 @@ func (n *node) updatePresence(c *client, o Occupant) {
 	n.do(func() []Effect { return n.room.Put(n.clock(), o) })
 }
 
-// say says something, and looks later whether those heard it who could.
+// say sends a groupchat message, and later checks that every connected node received it.
 func (n *node) say(c *client) {
 	w := n.world
 	if m, ok := n.room.Occupant(c.id); !ok || m.Joined != c.joined || c.duplicateID {
@@ -179,7 +179,7 @@ func (n *node) say(c *client) {
 	}
 }
 
-// command has the sequencer, as some node knows it, write something.
+// command makes the sequencer, as a random node sees it, write fields.
 func (w *world) command(what func(*node) []Write) {
 	n := w.randomNode(true)
 	if n == nil || n.room.Sequencer() == "" {
@@ -271,7 +271,7 @@ func (w *world) kick(n *node) []Write {
 	return []Write{{FieldKick.Key + string(m.Endpoint), Kick{n.room.Stamp(n.clock()), m.Endpoint, "away with you"}.Value()}}
 }
 
-// move takes a client to another node, as a hand-over does.
+// move transfers a client to another node, as a hand-over does.
 func (w *world) move() {
 	n, c := w.randomClient()
 	to := w.randomNode(false)
@@ -311,7 +311,7 @@ func (w *world) arrive(to *node, c *client, o Occupant) {
 	to.do(func() []Effect { return to.room.Put(to.clock(), o) })
 }
 
-// partition divides the nodes in two.
+// partition splits the nodes into two groups.
 func (w *world) partition() {
 	side := w.rand.IntN(1 << len(w.nodes))
 	for i := range w.nodes {
@@ -325,7 +325,7 @@ func (w *world) partition() {
 	w.updateRoutes()
 }
 
-// crash ends a process. Some of its clients find another node.
+// crash kills a node. Some of its clients resume at another node.
 func (w *world) crash(n *node) {
 	if !n.alive {
 		return
@@ -350,7 +350,7 @@ func (w *world) crash(n *node) {
 	n.crash()
 }
 
-// revive starts a process that crashed, perhaps with another clock.
+// revive restarts a crashed node, possibly with another clock skew.
 func (w *world) revive() {
 	for _, n := range w.nodes {
 		if !n.alive {

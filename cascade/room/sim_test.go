@@ -14,7 +14,7 @@ import (
 
 const simSteps = 300
 
-// simulate plays one seed and returns what went wrong.
+// simulate runs one seed and returns the world with its failures.
 func simulate(seed uint64) *world {
 	w := newWorld(seed)
 	for range simSteps {
@@ -31,7 +31,7 @@ func simulate(seed uint64) *world {
 	return w
 }
 
-// checkConverged holds all nodes against each other and against who is there.
+// checkConverged compares all nodes with each other and with the clients that really exist.
 func (w *world) checkConverged() {
 	if len(w.failures) > 0 {
 		return
@@ -108,7 +108,7 @@ func (w *world) compare(a, b *node) {
 	}
 }
 
-// checkAdmission looks for people who would not be in if everybody had known of the locks.
+// checkAdmission looks for occupants who would not be in the room if every node had known of the locks.
 func (w *world) checkAdmission(n *node) {
 	for _, key := range []string{keyPassword, keyMembersOnly} {
 		for _, g := range n.room.store.registers[key] {
@@ -130,7 +130,7 @@ func (w *world) checkAdmission(n *node) {
 	}
 }
 
-// checkNoLeaks lets everybody go, and looks what stays behind.
+// checkNoLeaks removes all clients and checks that no state is left behind.
 func (w *world) checkNoLeaks() {
 	if len(w.failures) > 0 {
 		return
@@ -163,7 +163,7 @@ func (w *world) checkNoLeaks() {
 
 func (n *node) String() string { return string(n.name) }
 
-// TestSimulation plays random meetings. ATOLL_SEEDS says how many, ATOLL_SEED plays one.
+// TestSimulation runs random meetings. ATOLL_SEEDS sets their number; ATOLL_SEED runs a single one.
 func TestSimulation(t *testing.T) {
 	if s := os.Getenv("ATOLL_SEED"); s != "" {
 		seed, _ := strconv.ParseUint(s, 10, 64)

@@ -12,7 +12,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// trace is what the clients of one node were told by effects alone.
+// trace is the view of one node's clients, built from the effects alone.
 type trace struct {
 	node      *node
 	room      *Replica
@@ -35,8 +35,8 @@ func newTrace(n *node) *trace {
 	}
 }
 
-// follow holds effects against the protocol: an occupant is shown once, changed while it is shown, taken away once, and
-// heard in between, in order and not twice.
+// follow checks effects against the protocol: an occupant appears once, changes only while visible and vanishes once.
+// Its messages arrive in between, in order and without duplicates.
 func (t *trace) follow(effects []Effect) {
 	w, n := t.node.world, t.node
 	for _, e := range effects {
@@ -82,7 +82,7 @@ func (t *trace) follow(effects []Effect) {
 	}
 }
 
-// checkGone looks whether the one who vanished is there all the same, at a node that could be reached for long.
+// checkGone fails if an occupant vanished although it is still at a node that has long been reachable.
 func (t *trace) checkGone(was Member, why Removal) {
 	w, n := t.node.world, t.node
 	if why.Cause != Gone {
@@ -99,7 +99,7 @@ func (t *trace) checkGone(was Member, why Removal) {
 	}
 }
 
-// connectedFor reports whether two nodes have had a way to each other for some time.
+// connectedFor reports whether two nodes have had a route to each other for at least d.
 func (w *world) connectedFor(a, b *node, d time.Duration) bool {
 	since, ok := w.since[pair(a.index, b.index)]
 	return ok && since >= 0 && w.now-since >= d
@@ -122,7 +122,7 @@ func (t *trace) checkMessage(e Heard) {
 	t.heard[who] = number
 }
 
-// check holds what the effects said against what the replica says.
+// check compares the view built from effects with the replica's own.
 func (t *trace) check() {
 	w, n := t.node.world, t.node
 	if n.room != t.room {
@@ -158,7 +158,7 @@ func (n *node) chooseModerator() EndpointID {
 	return n.moderator.Choose(n.clock(), candidates)
 }
 
-// checkCommit holds a commit against those before it: one for each dot, in no term but the last that its writer knows.
+// checkCommit checks that a commit's dot is unique and lies in the last term that its writer knows.
 func (n *node) checkCommit(c Commit) {
 	w := n.world
 	w.stats["commits"]++
@@ -196,10 +196,11 @@ func (n *node) checkCommit(c Commit) {
 	w.commits[c.Dot] = c
 }
 
-// admits reports whether somebody may stay: it was in when the lock was written, or knew of the lock when it came in.
+// admits reports whether an occupant may stay: it predates the lock, or its node knew of the lock when it joined.
 func (l *lock) admits(c *client, o occupancy) bool { return l.in[o] || c != nil && c.since.Has(l.dot) }
 
-// registers returns what a header that contains some commits has to hold of a field: what was written and not replaced.
+// registers returns the registers that a room state with the given context must hold for a field: the values that were
+// written and not replaced.
 func (w *world) registers(context Context, key string) map[Dot]string {
 	wrote := map[Dot]string{}
 	for dot, c := range w.commits {
@@ -222,7 +223,7 @@ func (w *world) registers(context Context, key string) map[Dot]string {
 	return left
 }
 
-// checkReadmit looks whether somebody is asked for the password who was in when the room was locked.
+// checkReadmit fails if an occupant who predates the lock is checked again.
 func (n *node) checkReadmit(e Readmit) {
 	w := n.world
 	w.stats["readmit"]++

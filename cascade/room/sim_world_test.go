@@ -12,11 +12,11 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// world is a few nodes that hold, or do not hold, one room, and the network between them. All of it follows from a seed.
+// world simulates a few nodes, one room that they may hold, and the network between them. It is deterministic for a
+// seed.
 //
-// Between two nodes messages keep their order and are lost only with the way that they were on. A way is the link between
-// the two, or two links over a third node. What nodes know of each other (who can be reached, who holds the room) is
-// late.
+// Messages between two nodes keep their order and are lost only when their route fails. A route is the direct link or
+// two links over a third node. Nodes learn with a delay which nodes are reachable and which hold the room.
 type world struct {
 	rand        *rand.Rand
 	now         time.Duration
@@ -24,12 +24,12 @@ type world struct {
 	queue       events
 	count       int
 	brokenLinks map[[2]int]bool
-	// since is from when on two nodes have had a way to each other without a break, -1 while they have none.
+	// since is when two nodes' unbroken connectivity began, or -1 while they have no route.
 	since map[[2]int]time.Duration
-	last  map[[2]int]time.Duration // when the last message of a direction arrives
-	// polite: nodes answer a digest of a room that they do not hold with an End.
+	last  map[[2]int]time.Duration // arrival time of the last message in each direction
+	// sendsEnd makes nodes answer a digest for a room that they do not hold with an End.
 	sendsEnd bool
-	// exact: all clocks agree, and everything happens at full tenths of a second, so that times are often the same.
+	// syncedClocks removes the skew and rounds delays to 100 ms, so that timestamps often collide.
 	syncedClocks bool
 	failures     []string
 
@@ -37,11 +37,11 @@ type world struct {
 	locks     map[Dot]*lock
 	clients   map[occupancy]*client
 	ids       int
-	keepRooms bool // nobody gives the room up
+	keepRooms bool // no node leaves the room
 	stats     map[string]int
 }
 
-// node is one process, or the place where one was.
+// node is one process, running or crashed.
 type node struct {
 	world          *world
 	index          int
@@ -49,37 +49,37 @@ type node struct {
 	skew           time.Duration
 	alive          bool
 	generation     int
-	released       bool // it left the room as it should
-	legacy         bool // its release knows no sums of contexts
+	released       bool // it left the room cleanly
+	legacy         bool // its release has no context checksums
 	incarnation    uint64
 	room           *Replica
 	clients        map[EndpointID]*client
 	reach          map[identity.Name]bool
-	leases         map[identity.Name]time.Duration // when the directory last saw a lease
-	publishedState []State                         // the header in the node's lease
+	leases         map[identity.Name]time.Duration // when the directory last saw each lease
+	publishedState []State                         // the room state in the node's lease
 	trace          *trace
 	moderator      Moderator
 	todo           []func()
 }
 
-// client is somebody who really is there.
+// client is a participant that really exists, whatever the replicas show.
 type client struct {
 	id          EndpointID
 	joined      Time
 	epoch       Epoch
-	since       Context // the header when it joined
+	since       Context // context of the room state when it joined
 	said        int
 	moved       bool
-	duplicateID bool // another with its id joined at the same time elsewhere
-	// recoveredAt is when it came from a node that crashed.
+	duplicateID bool // another client with its id joined elsewhere at the same time
+	// recoveredAt is when it resumed after its node crashed.
 	recoveredAt time.Duration
 }
 
 type lock struct {
 	dot   Dot
 	key   string
-	in    map[occupancy]bool // who was in at it and may stay
-	first bool               // no other lock stood before it
+	in    map[occupancy]bool // the occupancies that predate the lock and may stay
+	first bool               // it replaced no other lock
 }
 
 type occupancy struct {
@@ -155,7 +155,7 @@ func (w *world) fail(format string, args ...any) {
 	}
 }
 
-// run lets time pass.
+// run advances the time by d.
 func (w *world) run(d time.Duration) {
 	end := w.now + d
 	for len(w.failures) == 0 {
@@ -207,7 +207,7 @@ func (w *world) route(i, j int) (links [][2]int, ok bool) {
 	return nil, false
 }
 
-// updateRoutes looks at the network after it changed: who has a way to whom now, and when they will know.
+// updateRoutes recomputes the routes after a network change and schedules when the nodes learn of it.
 func (w *world) updateRoutes() {
 	for i := range w.nodes {
 		for j := range i {
@@ -241,7 +241,7 @@ func (w *world) node(name identity.Name) *node {
 	return nil
 }
 
-// send puts a message on its way, if there is one.
+// send schedules the delivery of a message, if there is a route.
 func (w *world) send(from *node, to identity.Name, m Message) {
 	n := w.node(to)
 	if n == nil {
@@ -272,7 +272,7 @@ func (w *world) send(from *node, to identity.Name, m Message) {
 	})
 }
 
-// lossyUntil returns until when messages that were on a link are lost.
+// lossyUntil returns until when messages on a link are lost.
 func (w *world) lossyUntil(l [2]int) time.Duration { return w.last[[2]int{-1 - l[0], -1 - l[1]}] }
 
 // flap breaks a link for a moment.
@@ -283,7 +283,7 @@ func (w *world) flap(i, j int) {
 
 func (n *node) clock() time.Time { return epoch.Add(n.world.now + n.skew) }
 
-// start begins a life of a process.
+// start starts the process with empty memory.
 func (n *node) start() {
 	n.alive, n.clients, n.leases, n.reach = true, map[EndpointID]*client{}, map[identity.Name]time.Duration{}, nil
 	n.generation++
@@ -293,14 +293,14 @@ func (n *node) start() {
 	}
 }
 
-// crash ends one.
+// crash kills the process.
 func (n *node) crash() {
 	n.alive, n.room, n.clients, n.todo = false, nil, nil, nil
 	n.generation++
 	n.world.updateRoutes()
 }
 
-// updateReachable learns who can be reached.
+// updateReachable tells the node which nodes are reachable.
 func (n *node) updateReachable() {
 	n.reach = map[identity.Name]bool{}
 	for _, o := range n.world.nodes {
@@ -315,7 +315,7 @@ func (n *node) updateReachable() {
 	}
 }
 
-// refreshDirectory learns from the directory who holds the room, again and again.
+// refreshDirectory periodically tells the node which nodes hold the room.
 func (n *node) refreshDirectory() {
 	w := n.world
 	w.after(w.between(300*time.Millisecond, 1500*time.Millisecond), n.refreshDirectory)
@@ -339,7 +339,7 @@ func (n *node) refreshDirectory() {
 	n.publishedState = []State{n.room.Snapshot()}
 }
 
-// holders always has one that nobody reaches and that is told everything.
+// holders always includes an unreachable observer, to which every commit is addressed.
 func (n *node) holders() []identity.Name { return append(slices.Sorted(maps.Keys(n.leases)), observer) }
 
 const observer = "observer22"
@@ -366,8 +366,8 @@ func (n *node) receive(from identity.Name, m Message) {
 	})
 }
 
-// openRoom begins to hold the room: a claim at the directory, which does not always answer in time, and then the header that it
-// has or a new one.
+// openRoom makes the node hold the room. It claims the room at the directory, which does not always answer in time, and
+// then adopts the directory's room state or creates a new one.
 func (n *node) openRoom() {
 	w := n.world
 	if n.incarnation++; !w.syncedClocks {
@@ -394,7 +394,7 @@ func (n *node) openRoom() {
 	n.publishedState = []State{room.Snapshot()}
 }
 
-// leaveLater gives the room up when nobody is in it here any more.
+// leaveLater leaves the room after a delay if the node has no clients in it.
 func (n *node) leaveLater() {
 	if len(n.clients) > 0 || n.world.keepRooms {
 		return
@@ -408,7 +408,7 @@ func (n *node) leaveLater() {
 	})
 }
 
-// do makes a call and carries out what follows.
+// do calls the replica and applies the effects.
 func (n *node) do(call func() []Effect) {
 	if n.room == nil {
 		return
@@ -454,7 +454,7 @@ func (n *node) remove(why Removal) {
 	n.leaveLater()
 }
 
-// cloneMessage returns what arrives of a message: nothing in it is shared with the sender.
+// cloneMessage returns a deep copy, so that the receiver shares nothing with the sender.
 func cloneMessage(m Message) Message {
 	switch m := m.(type) {
 	case Digest:

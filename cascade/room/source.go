@@ -5,10 +5,10 @@ import (
 	"strconv"
 )
 
-// Kind tells audio from video.
+// Kind is the media kind of a source.
 type Kind uint8
 
-// The kinds of media a source can be.
+// The media kinds.
 const (
 	Audio Kind = iota + 1
 	Video
@@ -25,10 +25,10 @@ func (k Kind) String() string {
 	return "kind " + strconv.Itoa(int(k))
 }
 
-// VideoType says what a video source shows. The values are those of the Jitsi signalling.
+// VideoType is the content of a video source. The values are those of Jitsi's signalling.
 type VideoType string
 
-// What a video source can show. An audio source has the empty type.
+// The video types. An audio source has the empty type.
 const (
 	Camera  VideoType = "camera"
 	Desktop VideoType = "desktop"
@@ -53,10 +53,10 @@ func ParseSourceName(s string) (SourceName, error) {
 	return SourceName(s), nil
 }
 
-// Endpoint returns the endpoint that the source belongs to. It is meaningful for parsed names only.
+// Endpoint returns the endpoint that the source belongs to. It is valid for parsed names only.
 func (n SourceName) Endpoint() EndpointID { return EndpointID(n[:8]) }
 
-// Kind returns what the name says the source is.
+// Kind returns the media kind that the name encodes.
 func (n SourceName) Kind() Kind {
 	if n[9] == 'a' {
 		return Audio
@@ -71,19 +71,18 @@ type Encoding struct {
 	RTX uint32
 }
 
-// Source is one microphone, camera or screen as its sender announced it. Sources are values: whoever changes one makes
-// a new one.
+// Source is one microphone, camera or screen as its sender announced it. Sources are immutable values.
 type Source struct {
 	Name      SourceName
 	VideoType VideoType
 	// MSID is the media stream id and track id of the sender, passed through to clients that ask for it.
 	MSID string
-	// Muted says that a video source shows nothing now.
+	// Muted says that a video source is currently turned off.
 	Muted bool
-	// Encodings stand from the lowest to the highest resolution, in the order of the sender's SIM group.
+	// Encodings are ordered from the lowest to the highest resolution, as in the sender's SIM group.
 	Encodings []Encoding
 }
 
-// Epoch counts who serves a participant: the node that takes a participant over uses a higher epoch than the one
-// before it.
+// Epoch orders the nodes that serve a participant: a node that takes a participant over uses a higher epoch than its
+// predecessor.
 type Epoch uint64

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// store is what a room has once: of each field the values that no later write has replaced. The join of headers is
-// commutative, associative and idempotent.
+// store is the room state, a CRDT that maps each key to a multi-value register: the values that no later write has
+// replaced. Its join is commutative, associative and idempotent.
 type store struct {
 	schema    *Schema
 	context   Context
@@ -15,12 +15,12 @@ type store struct {
 	bytes     int
 }
 
-// lacksDependencies reports whether a commit leaves a gap behind what is known, or builds on what is not.
+// lacksDependencies reports whether a commit leaves a gap in its term or has seen a commit that the store lacks.
 func (h *store) lacksDependencies(c Commit) bool {
 	return c.Dot.Seq > 1 && !h.context.Has(Dot{c.Dot.Term, c.Dot.Seq - 1}) || !h.context.Covers(c.Seen)
 }
 
-// commit applies the next commit of its term, and returns what it brought.
+// commit applies the next commit of its term and returns the added registers.
 func (h *store) commit(c Commit) (added []Register) {
 	for _, w := range c.Writes {
 		kept := slices.DeleteFunc(slices.Clone(h.registers[w.Key]), func(r Register) bool { return c.Seen.Has(r.Dot) })
@@ -38,7 +38,7 @@ func (h *store) commit(c Commit) (added []Register) {
 	return added
 }
 
-// join takes in another header whole, and returns what it brought.
+// join merges another whole room state and returns the added registers.
 func (h *store) join(context Context, registers []Register) (added []Register) {
 	theirs := make(map[string][]Register)
 	for _, r := range registers {
@@ -71,7 +71,7 @@ func (r Register) sameDot(o Register) bool { return r.Dot == o.Dot }
 
 func (r Register) size() int { return 64 + len(r.Key) + len(r.Value) + 32*len(r.Shards) }
 
-// set puts the registers of a key in place.
+// set replaces the registers of a key.
 func (h *store) set(key string, registers []Register) {
 	for _, r := range h.registers[key] {
 		h.count, h.bytes = h.count-1, h.bytes-r.size()
@@ -93,7 +93,7 @@ func (h *store) set(key string, registers []Register) {
 // value returns the resolved value of a field.
 func (h *store) value(key string) string { return h.schema.Rule(key).resolve(h.registers[key]) }
 
-// values returns all fields that have one.
+// values returns the resolved values of all fields that are set.
 func (h *store) values() map[string]string {
 	values := make(map[string]string, len(h.registers))
 	for key := range h.registers {
@@ -104,7 +104,7 @@ func (h *store) values() map[string]string {
 	return values
 }
 
-// state returns the whole header, sorted.
+// state returns the whole room state, sorted by key.
 func (h *store) state() State {
 	all := make([]Register, 0, h.count)
 	for _, key := range slices.Sorted(maps.Keys(h.registers)) {

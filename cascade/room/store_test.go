@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// drawStores returns headers that a few sequencers wrote, who knew of each other now and then.
+// drawStores returns the room states of a few sequencers that merged with each other occasionally.
 func drawStores(t *rapid.T, n int) []*store {
 	all := make([]*store, n)
 	for i := range all {
@@ -54,7 +54,6 @@ func joined(stores ...*store) State {
 	return s
 }
 
-// TestJoin: headers join in any order and as often as one likes.
 func TestJoinIsCommutativeAssociativeIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawStores(t, 3)
@@ -75,7 +74,7 @@ func TestJoinIsCommutativeAssociativeIdempotent(t *testing.T) {
 	})
 }
 
-// TestCommitIsAJoin: who follows the commits of a term has what who joins the whole header has.
+// Applying a term's commits one by one gives the same state as joining the writer's whole state.
 func TestCommitIsAJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawStores(t, 2)
@@ -108,7 +107,7 @@ func TestCommitIsAJoin(t *testing.T) {
 	})
 }
 
-// TestResolution: what a field says when it was written on two sides of a cut.
+// Each field is written on both sides of a partition.
 func TestConcurrentWritesResolve(t *testing.T) {
 	for _, c := range []struct{ key, before, older, newer, want string }{
 		{keyPassword, "", "a", "b", "b"},
@@ -153,7 +152,7 @@ func TestConcurrentWritesResolve(t *testing.T) {
 	}
 }
 
-// TestTermsBecomeOne: a context does not grow for ever, and what was dropped is still contained.
+// A context stays bounded and still contains the commits of the terms that it dropped.
 func TestContextIsBounded(t *testing.T) {
 	c := Context{}
 	for i := range uint64(1000) {
@@ -174,7 +173,7 @@ func TestContextIsBounded(t *testing.T) {
 	}
 }
 
-// TestOldTermsAreDropped: the sequencer makes one of old terms, and the others follow.
+// The sequencer merges old terms into one, and the peers follow.
 func TestSequencerCompactsOldTerms(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	start := b.now
@@ -205,7 +204,7 @@ func TestSequencerCompactsOldTerms(t *testing.T) {
 	}
 }
 
-// TestStampsAfterWhatWasSeen: times grow over what others stamped, also when the own clock is behind.
+// A stamp is later than every time received, even when the local clock is behind.
 func TestStampsAfterWhatWasSeen(t *testing.T) {
 	ahead := At(epoch.Add(time.Minute))
 	for name, m := range map[string]Message{
@@ -216,7 +215,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 		"digest":   Digest{Context: Context{Term{ahead, bravo}: 1}},
 	} {
 		r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
-		r.SetReachable(epoch, []identity.Name{bravo}) // the sequencer of what comes
+		r.SetReachable(epoch, []identity.Name{bravo}) // the sequencer in the messages
 		if _, err := r.Receive(epoch, bravo, m); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -226,7 +225,7 @@ func TestStampsAfterWhatWasSeen(t *testing.T) {
 	}
 }
 
-// TestTermsOfTwoLives: two replicas of a node that know the same begin different terms in the same millisecond.
+// Two replicas of a node with the same state begin different terms in the same millisecond.
 func TestIncarnationsBeginDistinctTerms(t *testing.T) {
 	var terms []Term
 	for _, incarnation := range []uint64{1, 2} {

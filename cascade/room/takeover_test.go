@@ -9,7 +9,7 @@ import (
 func TestTakeOverFromALiveSequencer(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.write(alpha, keyPassword, "secret")
-	b.apply(bravo, b.rooms[bravo].TakeOver(b.now)) // the write is still on its way
+	b.apply(bravo, b.rooms[bravo].TakeOver(b.now)) // the write is still in flight
 	b.runFor(time.Minute)
 	for name, r := range b.rooms {
 		if r.Sequencer() != bravo || r.Value(keyPassword) != "secret" {

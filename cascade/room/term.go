@@ -10,42 +10,44 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Term is the time in which one node is the sequencer of a room: the epoch of the header.
+// Term is a period in which one node is the sequencer of a room.
 type Term struct {
 	Since Time
 	Node  identity.Name
 }
 
-// Compare orders terms: by their beginning, then by the node.
+// Compare orders terms by start time, then by node.
 func (t Term) Compare(o Term) int {
 	return cmp.Or(cmp.Compare(t.Since, o.Since), cmp.Compare(t.Node, o.Node))
 }
 
-// Dot names one commit to the header: the Seq-th, from 1, of a term.
+// Dot identifies one commit to the room state. Seq counts the commits of a term from 1.
 type Dot struct {
 	Term Term
 	Seq  uint64
 }
 
-// Compare orders dots: by term, then by sequence.
+// Compare orders dots by term, then by sequence number.
 func (d Dot) Compare(o Dot) int { return cmp.Or(d.Term.Compare(o.Term), cmp.Compare(d.Seq, o.Seq)) }
 
-// Context says which commits a header contains: of each term all up to a sequence. The sequence [Whole] contains the term
-// and all terms before it; one term at most has it. Contexts are values: whoever changes one makes a new one.
+// Context is a causal context: it lists the commits that a room state contains, as the highest sequence number of each
+// term. The number [Whole] covers its term and all earlier terms; at most one term has it. Contexts are immutable
+// values.
 type Context map[Term]uint64
 
-// Whole is the sequence that stands for a whole term and all before it.
+// Whole is the sequence number that stands for a whole term and all earlier terms.
 const Whole = math.MaxUint64
 
-// How many terms a context tells apart. Of more than someTerms the sequencer makes one of those that are older than
-// termMemory: whoever grew apart before that loses what it wrote then. More than maxTerms there are never.
+// Bounds of a context. When it has more than compactThreshold terms, the sequencer merges those older than
+// termRetention into one, so a node that diverged before then loses the writes that it made in that time. A context
+// never has more than maxTerms.
 const (
 	compactThreshold = 64
 	maxTerms         = 256
 	termRetention    = time.Hour
 )
 
-// Has reports whether the commit d is contained.
+// Has reports whether the context contains the commit d.
 func (c Context) Has(d Dot) bool {
 	if d.Seq == 0 {
 		return false
@@ -57,7 +59,7 @@ func (c Context) Has(d Dot) bool {
 	return ok && d.Term.Compare(floor) <= 0
 }
 
-// Covers reports whether all that is in o is in c.
+// Covers reports whether c contains every commit of o.
 func (c Context) Covers(o Context) bool {
 	for t, n := range o {
 		if !c.Has(Dot{t, n}) {
@@ -67,8 +69,9 @@ func (c Context) Covers(o Context) bool {
 	return true
 }
 
-// sum tells contexts apart in eight bytes. It is part of the protocol: FNV-1a over the name of each term's node, joined with its time and
-// sequence, mixed and added up. It is never 0.
+// sum returns an eight-byte checksum of the context, which is never 0. It is part of the protocol: for each term,
+// FNV-1a over the node's name is combined with the start time and the sequence number and mixed, and the results are
+// added up.
 func (c Context) sum() uint64 {
 	all := uint64(1)
 	for t, n := range c {
@@ -77,7 +80,7 @@ func (c Context) sum() uint64 {
 	return max(all, 1)
 }
 
-// floor returns the term up to which all is contained.
+// floor returns the term up to which the context contains every commit.
 func (c Context) floor() (Term, bool) {
 	for t, n := range c {
 		if n == Whole {
@@ -98,7 +101,7 @@ func (c Context) last() Term {
 	return last
 }
 
-// union returns c and all that is in o.
+// union returns a context with the commits of both c and o.
 func (c Context) union(o Context) Context {
 	if c.Covers(o) {
 		return c
@@ -114,7 +117,7 @@ func (c Context) union(o Context) Context {
 	return joined
 }
 
-// compact drops what the highest whole term contains, and makes one of the oldest terms where there are more than n.
+// compact drops the terms that the highest whole term covers, and merges the oldest terms if there are more than n.
 func (c Context) compact(n int) {
 	terms := slices.SortedFunc(maps.Keys(c), Term.Compare)
 	floor := max(len(terms)-n, 0)
@@ -132,7 +135,7 @@ func (c Context) compact(n int) {
 	c[terms[floor]] = Whole
 }
 
-// compactionPoint returns the newest of the terms that are too many and began before a time.
+// compactionPoint returns the newest of the excess terms that began before a time.
 func (c Context) compactionPoint(before Time) (Term, bool) {
 	terms := slices.SortedFunc(maps.Keys(c), Term.Compare)
 	for i := len(terms) - compactThreshold; i > 0; i-- {

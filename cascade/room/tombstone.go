@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Tombstone is the last epoch of an occupancy that has ended. It is kept for the grace: a stalled node may still come up with a record of
-// the occupant.
+// Tombstone records the last epoch of an occupancy that has ended. It is kept for the grace period, because a stalled
+// node may still present a record of the occupant.
 type Tombstone struct {
 	Endpoint EndpointID
 	Epoch    Epoch
@@ -15,7 +15,7 @@ type Tombstone struct {
 	Expires  time.Time // zero until the next sweep
 }
 
-// Remember takes a tombstone, also one of an earlier replica of the room.
+// Remember stores a tombstone, which may come from an earlier replica of the room.
 func (r *Replica) Remember(t Tombstone) {
 	if r.tombstones == nil {
 		r.tombstones = make(map[EndpointID]Tombstone)
@@ -25,7 +25,7 @@ func (r *Replica) Remember(t Tombstone) {
 	}
 }
 
-// Tombstones returns those of the occupants who have left in the last minute.
+// Tombstones returns the tombstones of the occupants who left in the last minute.
 func (r *Replica) Tombstones(now time.Time) []Tombstone {
 	r.sweepTombstones(now)
 	all := slices.Collect(maps.Values(r.tombstones))
@@ -61,7 +61,8 @@ func (r *Replica) Departed(id EndpointID) bool {
 	return found
 }
 
-// reportStale reports an occupant of a peer who has left from another node, which the peer may never have heard of.
+// reportStale emits [Stale] if a peer still claims an occupant who has left from another node. The peer may never have
+// heard of that node.
 func (r *Replica) reportStale(p *peer, id EndpointID) {
 	c, claimed := p.shard.occupants[id]
 	if s := r.view[id]; claimed && s != nil && !s.visible && s.isStale(c.Occupant) {
@@ -69,7 +70,8 @@ func (r *Replica) reportStale(p *peer, id EndpointID) {
 	}
 }
 
-// Bury takes another node's word that an occupancy has ended. Stale copies of it are not shown, and an own one is evicted.
+// Bury applies another node's report that an occupancy has ended. Stale records of it are hidden, and a local one is
+// evicted.
 func (r *Replica) Bury(now time.Time, t Tombstone) []Effect {
 	switch s := r.view[t.Endpoint]; {
 	case r.left:

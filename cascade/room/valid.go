@@ -9,13 +9,13 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// Bounds, in items and bytes. They are within those of the frames between nodes.
+// Limits, in items and bytes. They are within the limits of the frames between nodes.
 const (
 	maxPeers      = 256
-	maxOccupants  = 16384 // of one shard
+	maxOccupants  = 16384 // per shard
 	maxShardBytes = 64 << 20
-	maxPartBytes  = 240 << 10 // of a message in parts, unless it has only one item
-	maxPartItems  = 4096      // of a part
+	maxPartBytes  = 240 << 10 // per chunk of a message, unless the chunk has only one item
+	maxPartItems  = 4096      // per chunk
 	maxParts      = 1024
 	maxSeq        = 1 << 48
 	maxEpoch      = 1 << 40
@@ -29,7 +29,7 @@ const (
 	maxInner     = 256 << 10
 	maxLabel     = 1024
 
-	maxRegisters  = 4096 // that writes lead to; what grew apart may have twice as many when it is joined
+	maxRegisters  = 4096 // reachable by writes; a merge after a partition may yield twice as many
 	maxStateBytes = 384 << 10
 	maxWrites     = 256
 	maxFieldValue = 4096
@@ -58,7 +58,7 @@ func (op Op) size() int {
 
 func isAfter(t Time, limit time.Time) bool { return t.Clock().After(limit) }
 
-// check returns why a message is refused.
+// check validates a message from a peer.
 func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 	limit := now.Add(Drift)
 	switch m := m.(type) {
@@ -101,7 +101,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 	return fmt.Errorf("a %T", m)
 }
 
-// checkShardCapacity returns an error when operations would let a shard grow beyond its bounds.
+// checkShardCapacity returns an error if the operations would let a shard exceed its limits.
 func (r *Replica) checkShardCapacity(from identity.Name, ops []Op) error {
 	p := r.peers[from]
 	if p == nil {
@@ -212,7 +212,7 @@ func (s Source) check(owner EndpointID) error {
 	return nil
 }
 
-// trimmed leaves out what others would refuse.
+// trimmed drops the data that peers would reject.
 func (o Occupant) trimmed() Occupant {
 	o.Epoch = min(o.Epoch, maxEpoch)
 	if len(o.JID) > maxJID {
@@ -259,7 +259,7 @@ func (w Removal) trimmed() Removal {
 	return w
 }
 
-// truncate shortens text, not within a character.
+// truncate shortens s to at most n bytes without splitting a character.
 func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s

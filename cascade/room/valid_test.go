@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestRefused: what makes no sense is an error, and changes nothing.
+// An invalid message is an error and changes nothing.
 func TestInvalidMessagesAreRejected(t *testing.T) {
 	now := epoch
 	late := At(now.Add(Drift + time.Second))
@@ -150,7 +150,7 @@ func manyTerms() Context {
 	return c
 }
 
-// TestOwnIsTrimmed: what a client does can not make its node tell what others refuse.
+// No client input can make a node send what its peers reject.
 func TestLocalInputIsTrimmed(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	long := strings.Repeat("ä", 1<<19)
@@ -163,13 +163,13 @@ func TestLocalInputIsTrimmed(t *testing.T) {
 	b.apply(alpha, b.rooms[alpha].Put(b.now, Occupant{Endpoint: "someone", JID: "a@b"}))
 	b.apply(alpha, b.rooms[alpha].Say(b.now, Utterance{From: "00000001", Inner: []byte(long)}))
 	b.apply(alpha, b.rooms[alpha].Remove(b.now, Removal{Endpoint: "00000001", Reason: long, Actor: "nobody", Cause: 77}))
-	b.settle() // it fails when something is refused
+	b.settle() // fails if a message is rejected
 	if all := b.rooms[bravo].Occupants(); len(all) != 1 || all[0].Endpoint != "00000002" {
 		t.Errorf("%d occupants", len(all))
 	}
 }
 
-// TestStrangersMessages: whatever members send, nothing breaks, grows beyond bounds, or is told twice.
+// Whatever peers send, the replica does not panic, exceed its bounds or emit an effect twice.
 func TestArbitraryPeerMessages(t *testing.T) {
 	id := rapid.SampledFrom([]EndpointID{"00000001", "00000002", "00000003"})
 	inc := rapid.Uint64Range(0, 3)

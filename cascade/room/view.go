@@ -8,19 +8,19 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// viewEntry is what the room shows of one endpoint. It is there as long as some shard has a record of the endpoint.
+// viewEntry is the merged view of one endpoint. It exists as long as some shard has a record of the endpoint.
 type viewEntry struct {
-	Member  // meaningful when shown
+	Member  // valid while visible
 	visible bool
-	// epoch is the highest that was seen here, of the occupancy that joined at the time: what has a lower one and did
-	// not join later is a leftover.
+	// epoch is the highest epoch seen, and joined the join time of that occupancy. A record with a lower epoch that did
+	// not join later is stale.
 	epoch  Epoch
 	joined Time
 }
 
 func (s *viewEntry) isStale(o Occupant) bool { return o.Epoch < s.epoch && o.Joined <= s.joined }
 
-// precedes reports whether a counts rather than b, of two records of one endpoint.
+// precedes reports whether a takes precedence over b, of two records of one endpoint.
 func (r *Replica) precedes(a, b Member) bool {
 	switch {
 	case a.Epoch != b.Epoch:
@@ -31,7 +31,8 @@ func (r *Replica) precedes(a, b Member) bool {
 	return a.Node < b.Node
 }
 
-// resolve looks again at who has the seat of an endpoint, and tells what changed. why is the removal that led to it, if one did.
+// resolve recomputes which record of an endpoint is visible and emits the changes. trigger is the removal that caused
+// the call, if any.
 func (r *Replica) resolve(id EndpointID, trigger Removal) {
 	var records []Member
 	if c, ok := r.local.record(id); ok {
@@ -45,7 +46,7 @@ func (r *Replica) resolve(id EndpointID, trigger Removal) {
 	s := r.view[id]
 	if s == nil {
 		s = &viewEntry{}
-		if t := r.tombstones[id]; len(records) == 0 || records[0].Joined <= t.Joined { // else it has joined anew
+		if t := r.tombstones[id]; len(records) == 0 || records[0].Joined <= t.Joined { // otherwise it has rejoined
 			s.epoch, s.joined = t.Epoch, t.Joined
 		}
 		delete(r.tombstones, id)
@@ -78,7 +79,7 @@ func (r *Replica) resolve(id EndpointID, trigger Removal) {
 	r.evict(id, best)
 }
 
-// setVisible puts a member, or nobody, on a seat.
+// setVisible makes best the visible record of an entry, or hides the entry if best is nil.
 func (r *Replica) setVisible(s *viewEntry, best *Member, trigger Removal) {
 	old := s.Member
 	stays := s.visible && best != nil &&
@@ -105,10 +106,10 @@ func (r *Replica) setVisible(s *viewEntry, best *Member, trigger Removal) {
 	}
 }
 
-// reasonConflict is the reason of who loses its seat to another that was first.
+// reasonConflict is the removal reason of an occupant whose id belongs to another who joined first.
 const reasonConflict = "conflict"
 
-// evict tells the caller once when an own occupant has lost its seat.
+// evict emits [Evict] once when a local occupant's record is no longer the visible one.
 func (r *Replica) evict(id EndpointID, best *Member) {
 	o, ok := r.local.occupants[id]
 	if !ok {
@@ -134,8 +135,8 @@ func (r *Replica) evict(id EndpointID, best *Member) {
 	r.emit(Evict{removal})
 }
 
-// Orphans returns the occupants who are shown although their node no longer has them, each with the time since when it is not served:
-// they have moved away, or the node has restarted, and no other node has them yet.
+// Orphans returns the occupants who are visible although no node serves them, each with the time since when that is so.
+// They have moved away or their node has restarted, and no other node has them yet.
 func (r *Replica) Orphans() map[EndpointID]time.Time {
 	var orphans map[EndpointID]time.Time
 	add := func(node identity.Name, s *shard) {
@@ -155,13 +156,13 @@ func (r *Replica) Orphans() map[EndpointID]time.Time {
 	return orphans
 }
 
-// canSpeak reports whether what the occupant of a shard says is to be heard: it, and nobody else with its id, is in the room.
+// canSpeak reports whether an occupant's messages are delivered: it is the visible occupancy of its endpoint id.
 func (r *Replica) canSpeak(o Occupant) bool {
 	s := r.view[o.Endpoint]
 	return s != nil && s.visible && o.Joined == s.Joined
 }
 
-// visiblyEqual reports whether others see no difference between two states of an occupant.
+// visiblyEqual reports whether two states of an occupant look the same to other participants.
 func (o Occupant) visiblyEqual(p Occupant) bool {
 	return o.JID == p.JID && o.Joined == p.Joined && o.Epoch == p.Epoch && bytes.Equal(o.Presence, p.Presence) &&
 		slices.EqualFunc(o.Sources, p.Sources, func(a, b Source) bool {
@@ -170,7 +171,7 @@ func (o Occupant) visiblyEqual(p Occupant) bool {
 		})
 }
 
-// resolveAll looks again at the seats of several endpoints, in the order of their joining.
+// resolveAll resolves several endpoints in join order.
 func (r *Replica) resolveAll(touched []Occupant, trigger Removal) {
 	slices.SortFunc(touched, byJoining)
 	for i, o := range touched {

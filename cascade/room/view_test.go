@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// TestMove: a higher epoch takes over without a stanza, and what is left of the lower one does not come back.
+// A higher epoch takes over without a stanza, and the record with the lower epoch does not come back.
 func TestMove(t *testing.T) {
 	for name, first := range map[string]identity.Name{"told first": alpha, "seen first": bravo} {
 		t.Run(name, func(t *testing.T) {
@@ -39,7 +39,7 @@ func TestMove(t *testing.T) {
 	}
 }
 
-// TestMoveThatLeavesALeftover: the owner of a lower epoch is told, and nobody shows its record when the higher one ends.
+// The node with the lower epoch is told, and no node shows its record when the higher epoch ends.
 func TestMoveLeavesStaleRecord(t *testing.T) {
 	b := newHarness(t, alpha, bravo, delta)
 	b.join(alpha, "00000001")
@@ -52,13 +52,13 @@ func TestMoveLeavesStaleRecord(t *testing.T) {
 	b.want(alpha, b.take()[alpha], "changed bravoaaaaa 00000001", "evict 00000001 7")
 	b.apply(bravo, b.rooms[bravo].Remove(b.now, Removal{Endpoint: "00000001", Cause: ByItself}))
 	b.settle()
-	b.want(delta, b.take()[delta], "vanished bravoaaaaa 00000001 1", "stale alphaaaaaa 00000001", "stale alphaaaaaa 00000001") // at once, and at a digest
+	b.want(delta, b.take()[delta], "vanished bravoaaaaa 00000001 1", "stale alphaaaaaa 00000001", "stale alphaaaaaa 00000001") // at once, and at the next digest
 	if len(b.rooms[delta].Occupants()) > 0 {
 		t.Error("the leftover is shown")
 	}
 }
 
-// TestBury: only a higher epoch of the same occupancy ends an own occupant.
+// Only a higher epoch of the same occupancy ends a local occupant.
 func TestTombstoneEvictsOnlyLowerEpoch(t *testing.T) {
 	b := newHarness(t, alpha)
 	b.join(alpha, "00000001")
@@ -93,7 +93,7 @@ func TestDeparturesAreRememberedForAMinute(t *testing.T) {
 	}
 }
 
-// TestMovedNowhere: who was said to move and arrives nowhere is gone after the grace.
+// An occupant who moves and arrives nowhere vanishes after the grace period.
 func TestUnfinishedMoveExpires(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -108,7 +108,7 @@ func TestUnfinishedMoveExpires(t *testing.T) {
 	b.want(alpha, told[alpha], "vanished alphaaaaaa 00000001 4")
 }
 
-// TestOneIDTwice: of two with one id who was first stays, on both sides, and the other's node is told.
+// The occupant who joined first stays on both sides, and the other is evicted.
 func TestDuplicateEndpointID(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.partition()
@@ -122,8 +122,7 @@ func TestDuplicateEndpointID(t *testing.T) {
 	b.want(bravo, occupantEffects(told[bravo]))
 }
 
-// TestGrace: a node that can not be reached keeps its occupants for a minute, and one that comes back in time changes
-// nothing.
+// The occupants of an unreachable node stay for a minute. If the node returns in time, nothing changes.
 func TestGracePeriod(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -141,7 +140,8 @@ func TestGracePeriod(t *testing.T) {
 	b.want(bravo, occupantEffects(b.take()[bravo]), "appeared alphaaaaaa 00000001", "appeared alphaaaaaa 00000002")
 }
 
-// TestRestartInTime: whom a node no longer has after a new start is gone after the grace, unless it is elsewhere then.
+// The occupants that a restarted node no longer has vanish after the grace period, unless another node has them by
+// then.
 func TestRestartWithinGracePeriod(t *testing.T) {
 	for name, sendsEnd := range map[string]bool{"with the room": false, "without the room": true} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestRestartWithinGracePeriod(t *testing.T) {
 	}
 }
 
-// TestEnd: a node that leaves the room takes along who is in its part, and is not waited for.
+// When a node leaves the room, its occupants vanish without a grace period.
 func TestPeerLeavesRoom(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -199,7 +199,7 @@ func TestPeerLeavesRoom(t *testing.T) {
 		t.Errorf("remembers %v", v)
 	}
 
-	// It comes back, with a clock that is slower than the one it had.
+	// The node returns with a slower clock.
 	b.rooms[alpha] = NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 7})
 	b.apply(alpha, b.rooms[alpha].SetReachable(b.now, []identity.Name{bravo}))
 	b.apply(alpha, b.rooms[alpha].SetPeers(b.now, []identity.Name{bravo}))
@@ -208,7 +208,7 @@ func TestPeerLeavesRoom(t *testing.T) {
 	b.want(bravo, occupantEffects(b.take()[bravo]), "appeared alphaaaaaa 00000002")
 }
 
-// TestSilence: a node that can be reached and says nothing may have been started again without the room.
+// A reachable node that sends nothing may have restarted without the room.
 func TestSilentPeerTimesOut(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -219,7 +219,7 @@ func TestSilentPeerTimesOut(t *testing.T) {
 	b.want(bravo, b.take()[bravo], "header [sequencer]", "sequencer bravoaaaaa", "vanished alphaaaaaa 00000001 4")
 }
 
-// TestUnlisted: a node that the directory no longer lists counts until it has been silent for longer than its occupants stay.
+// A node that the directory no longer lists remains a peer until it has been silent for longer than the grace period.
 func TestUnlistedPeerExpires(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -237,7 +237,7 @@ func TestUnlistedPeerExpires(t *testing.T) {
 	}
 }
 
-// TestBackInReach: a node that could not be reached for a while is given time to say something.
+// A node that was unreachable for a while gets time to send something.
 func TestReachableAgainResetsSilenceTimeout(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -254,7 +254,7 @@ func TestReachableAgainResetsSilenceTimeout(t *testing.T) {
 	}
 }
 
-// TestEvictedOnce: the caller is told once, whatever happens before it carries it out.
+// The caller gets one Evict, whatever happens before it removes the occupant.
 func TestEvictedOnce(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")
@@ -265,7 +265,7 @@ func TestEvictedOnce(t *testing.T) {
 	b.want(alpha, occupantEffects(b.take()[alpha]))
 }
 
-// TestImpostor: somebody with the id of another is not heard as the other.
+// Messages of an occupant who uses another's id are not delivered.
 func TestImpostor(t *testing.T) {
 	b := newHarness(t, alpha, bravo)
 	b.join(alpha, "00000001")

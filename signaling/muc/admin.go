@@ -11,19 +11,19 @@ import (
 // maxJID is the longest JID of RFC 7622 3.1.
 const maxJID = 3071
 
-// adminItem is one item of a muc#admin request that was found to be allowed.
+// adminItem is one validated item of a muc#admin request.
 type adminItem struct {
-	target      *occupant // nil when the item speaks of somebody who is not here
+	target      *occupant // nil when the item names somebody who is not in the room
 	bare        string
-	role        string // empty: the affiliation changes
+	role        string // empty when the item changes the affiliation
 	affiliation string
 	reason      string
 }
 
-// refusal is why an item is not allowed.
+// refusal is the stanza error for an item that is not allowed.
 type refusal struct{ kind, condition, text string }
 
-// handleAdminSet applies a muc#admin request of o: all of its items or none.
+// handleAdminSet applies a muc#admin request from o atomically: all of its items or none.
 func (r *Room) handleAdminSet(now time.Time, o *occupant, st, q *stanza.Element) []Effect {
 	var changes []adminItem
 	for _, item := range q.Children {
@@ -55,7 +55,7 @@ func (r *Room) handleAdminSet(now time.Time, o *occupant, st, q *stanza.Element)
 	return effects
 }
 
-// parseAdminItem reads one item, which so many others of the same request precede, and decides whether o may do what it says.
+// parseAdminItem parses the item at an index of a request and checks that o may apply it.
 func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, index int) (adminItem, *refusal) {
 	c := adminItem{role: item.Attr("role"), affiliation: item.Attr("affiliation"), reason: childText(item, nsAdmin, "reason")}
 	nick, jid := item.Attr("nick"), item.Attr("jid")
@@ -148,12 +148,12 @@ func (r *Room) checkAffiliationChange(o *occupant, c adminItem, index int) *refu
 	return nil
 }
 
-// stateFull tells whether the header has no place for one more field of a person after so many others.
+// stateFull reports whether the room state has no space for one more per-person field after the pending ones.
 func (r *Room) stateFull(pending int) bool {
 	return r.state.size()+(pending+1)*(maxJID+fieldOverhead) > r.cfg.Limits.State
 }
 
-// isLastOwner tells whether everybody here who is owner has the bare JID.
+// isLastOwner reports whether every owner in the room has the bare JID.
 func (r *Room) isLastOwner(bare string) bool {
 	for _, o := range r.roster.order {
 		if o.bare != bare && r.affiliation(o) == affOwner {
@@ -163,12 +163,13 @@ func (r *Room) isLastOwner(bare string) bool {
 	return true
 }
 
-// applyAdminItem does what an item says. Earlier items may have removed its target. It returns whether somebody of this node left.
+// applyAdminItem applies one item, whose target an earlier item may have removed. It also returns whether a local
+// occupant has left.
 func (r *Room) applyAdminItem(effects []Effect, now time.Time, actor string, c adminItem, left bool) ([]Effect, bool) {
 	expel := func(o *occupant, cause Cause) {
 		left = left || o.local
 		effects = r.drop(effects, now, o, departure{cause: cause, actor: actor, reason: c.reason})
-		if !o.local { // its own node has yet to hear of it
+		if !o.local { // its node does not know yet
 			r.hidden[o.nick] = o
 		}
 	}
@@ -180,7 +181,7 @@ func (r *Room) applyAdminItem(effects []Effect, now time.Time, actor string, c a
 		case roleNone:
 			r.putKick(now, c.target, actor, c.reason)
 			for _, o := range slices.Clone(r.roster.bares[c.target.bare]) {
-				if _, out := r.expulsion(o); out { // the target, and who else has its seat
+				if _, out := r.expulsion(o); out { // the target, and any other occupant of its seat
 					expel(o, Kicked)
 				}
 			}
@@ -200,7 +201,7 @@ func (r *Room) applyAdminItem(effects []Effect, now time.Time, actor string, c a
 		if o.bare != c.bare {
 			continue
 		}
-		r.putAffiliation(bareJID(o.jid), c.affiliation) // for nodes that know no seats
+		r.putAffiliation(bareJID(o.jid), c.affiliation) // for releases without seats
 		switch c.affiliation {
 		case affOwner:
 		case affOutcast:

@@ -43,7 +43,7 @@ func TestGrantModerator(t *testing.T) {
 				t.Errorf("effects %v", f.other)
 			}
 			f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable"/>`, roomJID)
-			f.enter(bob, "bbbbbbbb", "", "") // a grant stays
+			f.enter(bob, "bbbbbbbb", "", "") // the affiliation survives a rejoin
 			f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb owner/moderator")
 		})
 	}

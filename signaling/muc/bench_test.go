@@ -26,7 +26,7 @@ func benchmark(b *testing.B, text string) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/delivery")
 }
 
-// BenchmarkGroupchat delivers one message to 50 occupants, parsing left out.
+// BenchmarkGroupchat delivers one message to 50 occupants, without the cost of parsing.
 func BenchmarkGroupchat(b *testing.B) {
 	benchmark(b, `<message to="%s" type="groupchat" id="m1"><body>Somebody says something of a hundred bytes or so, as people do when they talk.</body></message>`)
 }

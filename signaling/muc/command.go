@@ -6,8 +6,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// handleRemoteCommand applies what o, of another node, asks this one to do because it has the authority: what becomes a [Command] at
-// its own node. Everything else is refused.
+// handleRemoteCommand applies, at the sequencer, a stanza that a remote occupant's node forwarded as a [Command]. It
+// refuses every other stanza.
 func (r *Room) handleRemoteCommand(now time.Time, o *occupant, nick string, st *stanza.Element) []Effect {
 	if r.isSequencer && nick == "" && len(st.Children) > 0 {
 		q := st.Children[0]
@@ -24,8 +24,8 @@ func (r *Room) handleRemoteCommand(now time.Time, o *occupant, nick string, st *
 	return refuse(o.jid, st, "cancel", "conflict", "in the room at another node")
 }
 
-// Fail answers the [Command] of a client of this node that no other node took. A message is not answered: its sender sees
-// that the subject stays.
+// Fail answers a local client's [Command] that no other node accepted. A message gets no answer: its sender sees that
+// the subject has not changed.
 func (r *Room) Fail(_ time.Time, jid string, st *stanza.Element) []Effect {
 	if st.Local != "iq" {
 		return nil

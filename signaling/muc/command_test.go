@@ -23,7 +23,7 @@ func TestCommandsGoToTheSequencer(t *testing.T) {
 			f := newFixture(t)
 			f.join(alice, bob)
 			f.room.SetSequencer(false)
-			for _, from := range []string{alice, bob} { // whether they may is not decided here
+			for _, from := range []string{alice, bob} { // only the sequencer checks permissions
 				f.send(from, "%s", text)
 				if c := first[Command](f.other); c.From.JID != from || c.Stanza == nil || len(f.other) != 1 || len(f.inbox) != 0 {
 					t.Errorf("effects %+v, delivered %v", f.other, f.inbox)
@@ -63,7 +63,7 @@ func TestCommandFromRemoteOccupant(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
-			f.appear(bob, "") // the first, so that it is owner
+			f.appear(bob, "") // the first to join, and so the owner
 			f.join(carol)
 			f.appear(mallory, "")
 			f.send(bob, "%s", c.text)
@@ -78,7 +78,7 @@ func TestCommandFromRemoteOccupant(t *testing.T) {
 				t.Errorf("effects %+v", f.other)
 			}
 			f.room.Handle(f.now, bob, f.parse(bob, lockRoom))
-			f.send(mallory, lockRoom) // who may not, or is out
+			f.send(mallory, lockRoom) // not allowed, or no longer in the room
 			if got := f.inbox[mallory]; len(got) != 1 || got[0] != "iq room error #k forbidden" {
 				t.Errorf("dddddddd received %v", got)
 			}
@@ -139,7 +139,7 @@ func TestDestroyedAtAnotherNode(t *testing.T) {
 	}
 }
 
-// TestDestroySparesLaterJoiners has somebody come after the end that is heard of late.
+// Occupants join after the destruction, of which this node learns late.
 func TestDestroySparesLaterJoiners(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)

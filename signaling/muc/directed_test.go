@@ -6,7 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// directed lets bob, who is at another node, say something to somebody.
+// directed sends a stanza from bob, who is at another node, to a local occupant.
 func (f *fixture) directed(to, name, kind, id, inner string) {
 	f.t.Helper()
 	f.clear()
@@ -41,17 +41,17 @@ func TestIQToRemoteOccupant(t *testing.T) {
 	f := newPair(t)
 	f.send(alice, request, "bbbbbbbb", "j1")
 	f.wantAway("iq", "set", "j1", `<jingle xmlns="urn:xmpp:jingle:1" action="session-initiate" sid="1"/>`)
-	f.directed("aaaaaaaa", "iq", "result", "j2", "") // not what was asked
+	f.directed("aaaaaaaa", "iq", "result", "j2", "") // wrong id
 	f.want(alice)
 	f.directed("aaaaaaaa", "iq", "result", "j1", `<ok xmlns="urn:x"/>`)
 	f.want(alice, "iq bbbbbbbb result #j1 ok")
-	f.directed("aaaaaaaa", "iq", "result", "j1", "") // a second time
+	f.directed("aaaaaaaa", "iq", "result", "j1", "") // duplicate
 	f.want(alice)
 }
 
 func TestIQFromRemoteOccupant(t *testing.T) {
 	f := newPair(t)
-	f.send(alice, `<iq to="%s/bbbbbbbb" type="result" id="j1"/>`, roomJID) // nobody asked
+	f.send(alice, `<iq to="%s/bbbbbbbb" type="result" id="j1"/>`, roomJID) // no such request
 	if len(f.other) != 0 {
 		t.Errorf("effects %+v", f.other)
 	}

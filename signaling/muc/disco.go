@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// handleDiscoInfo answers disco#info. Who is not in the room learns what it takes to join, no more.
+// handleDiscoInfo answers disco#info. A non-occupant learns only what it takes to join.
 func (r *Room) handleDiscoInfo(from string, o *occupant, st, q *stanza.Element) []Effect {
 	if q.Attr("node") != "" {
 		return refuse(from, st, "cancel", "item-not-found", "no such node")
@@ -44,7 +44,7 @@ func (r *Room) features() []string {
 	return all
 }
 
-// handleDiscoItems answers disco#items with the occupants, to occupants.
+// handleDiscoItems answers disco#items. Only occupants get the list of occupants.
 func (r *Room) handleDiscoItems(from string, o *occupant, st, q *stanza.Element) []Effect {
 	if q.Attr("node") != "" {
 		return refuse(from, st, "cancel", "item-not-found", "no such node")

@@ -5,36 +5,36 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Effect is something that the caller must do, in the order of the list: one of [Deliver], [Joined], [Updated],
-// [RoleChanged], [Left], [FocusIQ], [Said], [Away], [Write], [Command], [Destroy], [SendersChanged], [Empty].
+// Effect is an action that the caller must take, in list order: one of [Deliver], [Joined], [Updated], [RoleChanged],
+// [Left], [FocusIQ], [Said], [Away], [Write], [Command], [Destroy], [SendersChanged], [Empty].
 type Effect interface{ effect() }
 
-// Deliver asks for a complete stanza to be sent to a full JID: a client of this node, or the occupant of another node
-// whose command it answers. The bytes belong to the receiver of the effect.
+// Deliver asks the caller to send a complete stanza to a full JID: a local client, or the remote occupant whose command
+// the stanza answers. The caller owns the bytes.
 type Deliver struct {
 	To     string
 	Stanza []byte
 }
 
-// Joined tells that an occupant entered at this node. Presence holds the children that others see.
+// Joined reports that an occupant joined at this node. Presence holds the children that others see.
 type Joined struct {
 	Occupant Occupant
 	Presence *stanza.Element
 }
 
-// Updated tells that an occupant of this node sent new presence. Presence holds the children that others see. Anew: it joined once more,
-// as who lost what it knew of the room.
+// Updated reports that a local occupant sent new presence. Presence holds the children that others see. Rejoined says
+// that it sent a join again, as a client does that has lost its view of the room.
 type Updated struct {
 	Occupant Occupant
 	Presence *stanza.Element
 	Rejoined bool
 }
 
-// RoleChanged tells that the role or affiliation of an occupant, of any node, is another than before.
+// RoleChanged reports that the role or affiliation of a local or remote occupant has changed.
 type RoleChanged struct{ Occupant Occupant }
 
-// Left tells that an occupant of this node is no longer in the room. Occupant is as it was before, Actor the nick of who
-// removed it, Reason what that one said, or the occupant itself when nobody did.
+// Left reports that a local occupant is no longer in the room. Occupant is its last state and Actor the nick of whoever
+// removed it. Reason comes from the actor, or from the occupant itself if it left voluntarily.
 type Left struct {
 	Occupant      Occupant
 	Cause         Cause
@@ -47,37 +47,36 @@ type FocusIQ struct {
 	IQ   *stanza.Element
 }
 
-// Said is what an occupant of this node said to everybody, for the other nodes: it was delivered here.
+// Said is a local occupant's groupchat message, for the other nodes. It has already been delivered locally.
 type Said struct{ Utterance room.Utterance }
 
-// Away is what an occupant of this node says to one of another node. Name is "message" or "iq".
+// Away is a stanza from a local occupant to a remote one. Name is "message" or "iq".
 type Away struct {
 	From, To             Occupant
 	Name, Type, ID, Lang string
 	Inner                []byte
 }
 
-// Write tells what this room, which has the authority, wrote into the header: each field once. It comes first of all
-// effects of a call.
+// Write lists what this node, as the sequencer, wrote to the room state, each field once. It is the first effect of a
+// call.
 type Write struct{ Fields []room.Write }
 
-// Command is a stanza of an occupant of this node that only the node with the authority may apply.
+// Command is a local occupant's stanza that only the sequencer may apply.
 type Command struct {
 	From   Occupant
 	Stanza *stanza.Element
 }
 
-// Destroy tells that an owner destroyed the room: what the other nodes give to [Room.Destroyed].
+// Destroy reports that an owner destroyed the room. The other nodes pass its fields to [Room.Destroyed].
 type Destroy struct {
 	At     room.Time
 	Reason string
 }
 
-// SendersChanged tells that [Room.AllowedSources] may have another answer for any occupant.
+// SendersChanged reports that the result of [Room.AllowedSources] may have changed for any occupant.
 type SendersChanged struct{}
 
-// Empty tells that the last occupant of this node left. When nobody was at another node either, the room forgot
-// everything.
+// Empty reports that the last local occupant has left. If there was no remote occupant either, the room has been reset.
 type Empty struct{}
 
 func (Deliver) effect()        {}
@@ -97,7 +96,7 @@ func (Empty) effect()          {}
 // Cause says why an occupant left.
 type Cause uint8
 
-// Why an occupant left.
+// The causes of leaving.
 const (
 	// ByItself: it sent unavailable presence.
 	ByItself Cause = iota + 1
@@ -111,7 +110,7 @@ const (
 	Failed
 	// Destroyed: an owner destroyed the room.
 	Destroyed
-	// Moved to another node: nobody in the room is told.
+	// Moved to another node: no client is notified.
 	Moved
 )
 

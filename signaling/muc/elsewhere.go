@@ -13,10 +13,11 @@ import (
 // remoteOccupantFactor is how many times Limits.Occupants may be at other nodes.
 const remoteOccupantFactor = 4
 
-// relayedLimits bounds what other nodes pass on. It is more than clients may send: what a node writes anew has more namespaces.
+// relayedLimits bounds the XML that other nodes relay. It exceeds the limits for clients, because a node that
+// serializes a stanza again adds namespace declarations.
 var relayedLimits = stanza.Limits{Bytes: 1 << 20, Depth: 70, Attributes: 200, Elements: 1 << 13, Namespaces: 1 << 13}
 
-// Remote is an occupant as another node tells of it.
+// Remote is an occupant as another node announces it.
 type Remote struct {
 	Nick     string
 	JID      string // real full JID
@@ -24,9 +25,9 @@ type Remote struct {
 	Presence []byte // children that others see
 }
 
-// Appear takes an occupant of another node into the room, or what is new of one that is in it already. Everybody here sees
-// it come, or change. Who moved there from here was seen all the time. Nobody sees it while the header does not allow it
-// here, and while its nick or JID is that of somebody else; it comes when that is over.
+// Appear adds or updates a remote occupant, and announces the join or change to the local occupants. An occupant who
+// moved there from this node stays visible throughout. The occupant is hidden while the room state excludes it or
+// another occupant has its nick or JID, and appears when that ends.
 func (r *Room) Appear(now time.Time, x Remote) []Effect {
 	if !nickAllowed(x.JID, x.Nick) || len(x.JID) > maxJID || resource(x.JID) == "" || r.cfg.Focus != "" && bareJID(x.JID) == bareJID(r.cfg.Focus) {
 		return nil
@@ -45,7 +46,7 @@ func (r *Room) Appear(now time.Time, x Remote) []Effect {
 	return r.finish(r.updateAutoOwner(now, r.reveal(now, nil)))
 }
 
-// Change is [Room.Appear] for who is known. Of anybody else it is nothing.
+// Change is [Room.Appear] for a known remote occupant. It ignores any other.
 func (r *Room) Change(now time.Time, x Remote) []Effect {
 	if known := r.roster.nicks[x.Nick]; r.hidden[x.Nick] == nil && (known == nil || known.local) {
 		return nil
@@ -53,7 +54,7 @@ func (r *Room) Change(now time.Time, x Remote) []Effect {
 	return r.Appear(now, x)
 }
 
-// updateRemote takes what is new of an occupant of another node.
+// updateRemote applies the new state of a remote occupant.
 func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 	if other := r.roster.jids[x.JID]; other != nil && other != o {
 		return nil
@@ -84,7 +85,7 @@ func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 	return effects
 }
 
-// parseRemotePresence returns the presence of an occupant of another node, without what no client may say, and what its log-in gives it there.
+// parseRemotePresence returns the sanitized presence of a remote occupant, and the credentials that its node added.
 func (r *Room) parseRemotePresence(x Remote) ([]byte, credentials) {
 	st := r.parsePresence(x.JID, x.Nick, x.Presence)
 	b := r.parseCredentials(st)
@@ -93,7 +94,7 @@ func (r *Room) parseRemotePresence(x Remote) ([]byte, credentials) {
 	return append(serialize(sanitize(st)), b.elements...), b
 }
 
-// reveal shows the hidden occupants of other nodes whom nothing keeps hidden any more.
+// reveal shows the hidden remote occupants who no longer need to be hidden.
 func (r *Room) reveal(now time.Time, effects []Effect) []Effect {
 	if len(r.hidden) == 0 {
 		return effects
@@ -116,8 +117,8 @@ func (r *Room) reveal(now time.Time, effects []Effect) []Effect {
 	return effects
 }
 
-// Vanish takes an occupant of another node out of the room. Everybody here sees it go, once. With the cause [room.Moved]
-// nobody is told, and it stays for as long as one that moved away from here.
+// Vanish removes a remote occupant and announces its departure once. With the cause [room.Moved] nothing is announced,
+// and the occupant stays for as long as one that moved away from this node.
 func (r *Room) Vanish(now time.Time, gone room.Removal) []Effect {
 	nick := string(gone.Endpoint)
 	if gone.Cause != room.Moved {
@@ -131,7 +132,7 @@ func (r *Room) Vanish(now time.Time, gone room.Removal) []Effect {
 	return r.finish(r.updateAutoOwner(now, r.reveal(now, effects)))
 }
 
-// Hear delivers what an occupant of another node said to everybody.
+// Hear delivers a remote occupant's groupchat message.
 func (r *Room) Hear(now time.Time, u room.Utterance) []Effect {
 	o := r.roster.nicks[string(u.From)]
 	if o == nil || o.local || max(len(u.ID), len(u.Lang)) > r.cfg.Limits.ID {
@@ -147,8 +148,8 @@ func (r *Room) Hear(now time.Time, u room.Utterance) []Effect {
 	return r.broadcast(nil, v, inner)
 }
 
-// sanitizeRemoteMessage returns what stands in a message of an occupant of another node, without what no client may say, nil when it
-// cannot be read. The stanza id of the other node stays.
+// sanitizeRemoteMessage returns the payload of a remote occupant's message without the elements that clients may not
+// send, or nil when it cannot be parsed. It keeps the stanza id that the other node added.
 func (r *Room) sanitizeRemoteMessage(v stanza.Envelope, inner []byte) []byte {
 	const maxStanzaIDBytes = 1024
 	if len(inner) > r.cfg.Limits.Payload+maxStanzaIDBytes {
@@ -168,15 +169,15 @@ func (r *Room) sanitizeRemoteMessage(v stanza.Envelope, inner []byte) []byte {
 	return serialize(kept)
 }
 
-// Directed is what an occupant of another node says to one of this node. Name is "message" or "iq".
+// Directed is a stanza from a remote occupant to a local one. Name is "message" or "iq".
 type Directed struct {
 	From, To             room.EndpointID
 	Name, Type, ID, Lang string
 	Inner                []byte
 }
 
-// Directed delivers what an occupant of another node says to one of this node. A request waits for its answer from then
-// on, an answer passes when a request waits for it.
+// Directed delivers a remote occupant's stanza to a local one. An IQ request becomes pending; a response passes only if
+// its request is pending.
 func (r *Room) Directed(now time.Time, m Directed) []Effect {
 	from, to := r.roster.nicks[string(m.From)], r.roster.nicks[string(m.To)]
 	if from == nil || from.local || to == nil || !to.local || max(len(m.ID), len(m.Lang)) > r.cfg.Limits.ID {

@@ -12,7 +12,7 @@ import (
 
 func (f *fixture) stamp() room.Time { return room.At(f.now) }
 
-// appear lets somebody be at another node.
+// appear adds a remote occupant.
 func (f *fixture) appear(jid, presence string) {
 	f.t.Helper()
 	f.clear()
@@ -41,7 +41,7 @@ func TestRemoteJoinsAndLeaves(t *testing.T) {
 		t.Errorf("occupant %+v", o)
 	}
 	f.join(carol)
-	f.enter(carol, "cccccccc", "", "") // the burst once more
+	f.enter(carol, "cccccccc", "", "") // a rejoin repeats the burst
 	f.want(carol,
 		"presence focus owner/moderator",
 		"presence aaaaaaaa owner/moderator",

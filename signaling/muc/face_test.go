@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// burst lets jid enter, or enter again, and returns what it gets to see of each of the others.
+// burst joins or rejoins jid, and returns the presence that it receives of each other occupant.
 func (f *fixture) burst(jid string) map[string]string {
 	f.t.Helper()
 	seen := map[string]string{}
@@ -29,7 +29,7 @@ func (f *fixture) burst(jid string) map[string]string {
 	return seen
 }
 
-// Who enters sees everybody as they are now, whatever who entered before was shown.
+// A joiner sees every occupant's current state, whatever earlier joiners received.
 func TestCachedPresenceIsInvalidated(t *testing.T) {
 	const (
 		bobsDouble = "bbbbbbbb-2222-4222-8333-444444444444@meet.test/res5" // with the same nick
@@ -99,7 +99,6 @@ func TestCachedPresenceIsInvalidated(t *testing.T) {
 	}
 }
 
-// Nothing has changed for whoever enters next.
 func TestCachedPresenceIsReused(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)

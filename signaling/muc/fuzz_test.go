@@ -9,8 +9,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// FuzzHandle lets an occupant, then a stranger, send anything that parses. Whatever comes out must parse, name its
-// receiver, and leave the room's tables in order; every request is answered or handed on.
+// FuzzHandle lets occupants and a non-occupant send anything that parses. Every output must parse and name its
+// recipient, the roster's indexes must stay consistent, and every request must be answered or passed on.
 func FuzzHandle(f *testing.F) {
 	for _, s := range []string{
 		`<presence to="demo@conference.meet.test/aaaaaaaa"><x xmlns="http://jabber.org/protocol/muc"><password>x</password></x></presence>`,
@@ -59,7 +59,7 @@ func FuzzHandle(f *testing.F) {
 	})
 }
 
-// FuzzRemoteInput has another node say anything: of its occupants, of the header, for one of them.
+// FuzzRemoteInput feeds arbitrary occupants, stanzas and room state from another node.
 func FuzzRemoteInput(f *testing.F) {
 	for _, s := range []string{
 		"<a/>", "<body>x</body>", `<x xmlns="http://jabber.org/protocol/muc#user"><status code="110"/></x>`, "</presence>",

@@ -11,8 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Export returns what another node needs to go on with the occupancy of the full JID. It changes nothing: follow it by
-// Remove with [Moved].
+// Export returns what another node needs to continue the occupancy of the full JID. It changes nothing; the caller
+// follows it with [Room.Remove] and the cause [Moved].
 func (r *Room) Export(jid string) (session.Occupancy, bool) {
 	o := r.roster.jids[jid]
 	if o == nil || !o.local {
@@ -25,13 +25,14 @@ func (r *Room) Export(jid string) (session.Occupancy, bool) {
 	}, true
 }
 
-// Admit takes over an occupancy that another node exported. Nobody is told who sees it already; who does not, because it was never
-// here or was said to have left, sees it come. Nothing is checked but the nick, and that
-// the occupancy was not ended by the header: it was admitted before. Who has the nick or the JID already is replaced. It
-// returns [Joined] for who is new at this node, [Updated] for who is replaced, and nothing when it is refused.
+// Admit takes over an occupancy that another node exported. Clients that already see the occupant are not notified.
+// Those that do not, because it never appeared here or was reported gone, see it join. The occupant was admitted
+// before, so Admit checks only the nick and that the room state has not ended the occupancy. An occupant who already
+// has the nick or the JID is replaced. Admit returns [Joined] for an occupant who is new at this node, [Updated] for
+// one that is replaced, and nothing when it refuses.
 //
-// The other way, from this node to another, is Remove with [Moved]: from then on the occupant is one of another node. When
-// [Room.Appear] has not confirmed that after a minute it is gone.
+// The opposite direction is [Room.Remove] with [Moved], which makes the occupant a remote one. It is gone if
+// [Room.Appear] has not confirmed the move within a minute.
 func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 	if !nickAllowed(jid, c.Nick) {
 		return nil
@@ -48,7 +49,7 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 	known := r.roster.nicks[o.nick]
 	if known != nil && known.joined.Clock().Equal(o.joined.Clock()) { // older nodes export no counter
 		o.joined = known.joined
-		if o.announced != known.announced { // it and the others saw different things
+		if o.announced != known.announced { // the occupant and the local clients saw different roles
 			o.announced = privileges{}
 		}
 	}
@@ -66,7 +67,7 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 			}
 		}
 	}
-	if !r.replicated && r.isSequencer { // nobody but the occupancy itself tells of its rights
+	if !r.replicated && r.isSequencer { // the occupancy is the only source of its rights
 		switch {
 		case c.Affiliation == affMember && r.state.affiliation(o.bare) == affNone:
 			r.putAffiliation(o.bare, affMember)
@@ -92,8 +93,8 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 // maxVacancy covers the time between the first and the last resumption after a crash.
 const maxVacancy = 3 * time.Second
 
-// vacancy keeps the role of an automatic moderator free whom this node knows only from an occupancy that it took over. Otherwise
-// the first to resume after a crash would moderate until the moderator has resumed too.
+// vacancy reserves the role for an automatic moderator whom this node knows only from an occupancy that it took over.
+// Otherwise the first client to resume after a crash would moderate until the moderator has resumed too.
 type vacancy struct {
 	nick  string
 	until time.Time
@@ -106,10 +107,11 @@ func (r *Room) isVacant(now time.Time) bool {
 	return r.vacancy.nick != ""
 }
 
-// AutomaticModerator returns the nick of who moderates because the room has no owner, or is awaited to; "" for nobody.
+// AutomaticModerator returns the nick of the occupant who moderates because the room has no owner, or for whom that
+// role is reserved. It returns "" if there is none.
 func (r *Room) AutomaticModerator() string { return cmp.Or(r.autoOwner, r.vacancy.nick) }
 
-// Seen returns the nicks of those whom the occupants of this node see, but for one of them and the focus.
+// Seen returns the nicks that local occupants see, without the focus and the given nick.
 func (r *Room) Seen(except string) []string {
 	all := make([]string, 0, len(r.roster.order))
 	for _, o := range r.roster.order {
@@ -120,7 +122,8 @@ func (r *Room) Seen(except string) []string {
 	return all
 }
 
-// CatchUp tells an occupant of this node that came from another the presence of those whom pick picks, and the subject.
+// CatchUp sends a local occupant who moved in from another node the presence of the occupants that pick selects, and
+// the subject.
 func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []Effect {
 	to := r.roster.nicks[nick]
 	if to == nil || !to.local {
@@ -138,7 +141,8 @@ func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []
 	return append(effects, r.subjectFor(to))
 }
 
-// Missed tells an occupant of this node who of those whom it saw elsewhere is gone.
+// Missed sends a local occupant unavailable presence for each nick that it saw at its previous node and that has left
+// since.
 func (r *Room) Missed(_ time.Time, nick string, seen []string) []Effect {
 	to := r.roster.nicks[nick]
 	if to == nil || !to.local {
@@ -157,7 +161,8 @@ func (r *Room) Missed(_ time.Time, nick string, seen []string) []Effect {
 	return effects
 }
 
-// Recall delivers to one occupant of this node what somebody said to all while it was on its way here. Who said it may have left since.
+// Recall delivers to one local occupant a groupchat message that it missed while it moved here. The sender may have
+// left since.
 func (r *Room) Recall(_ time.Time, nick string, u room.Utterance) []Effect {
 	to := r.roster.nicks[nick]
 	if to == nil || !to.local || string(u.From) == nick || max(len(u.ID), len(u.Lang)) > r.cfg.Limits.ID {
@@ -173,8 +178,8 @@ func (r *Room) Recall(_ time.Time, nick string, u room.Utterance) []Effect {
 	return []Effect{deliver(v, inner)}
 }
 
-// parsePresence returns the presence of an occupancy at another node as its owner sent it, without children when it cannot be
-// read.
+// parsePresence rebuilds the presence stanza of an occupancy from its serialized children. The stanza has no children
+// when they cannot be parsed.
 func (r *Room) parsePresence(jid, nick string, presence []byte) *stanza.Element {
 	v := stanza.Envelope{Name: "presence", From: jid, To: r.cfg.JID + "/" + nick}
 	maxBytes := r.cfg.Limits.Presence + maxSeatBytes

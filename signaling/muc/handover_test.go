@@ -36,7 +36,7 @@ func TestHandOverIsSilent(t *testing.T) {
 	if j := f.other[0].(Joined); j.Occupant.JID != moved || j.Occupant.Role != "moderator" || childText(j.Presence, nsClient, "SourceInfo") != "{}" {
 		t.Errorf("effects %+v", f.other)
 	}
-	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant") // in its old place
+	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant") // it keeps its place in the join order
 	f.send(bob, `<message to="%s" type="groupchat"><body>x</body></message>`, roomJID)
 	f.want(moved, "message bbbbbbbb groupchat body=x")
 	f.want(alice)
@@ -121,7 +121,7 @@ func TestMovedAway(t *testing.T) {
 	}
 }
 
-// TestAppearBeforeMoveCompletes hears of the new node before this one lets go.
+// The occupant appears at its new node before this node has released it.
 func TestAppearBeforeMoveCompletes(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
@@ -148,7 +148,7 @@ func TestUnfinishedMoveExpires(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
-// TestMovedHere takes over who was seen at another node.
+// This node takes over an occupant that it knew as a remote one.
 func TestMovedHere(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
@@ -169,7 +169,7 @@ func TestMovedHere(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 }
 
-// TestRightsOfWhoMovedHere: its own node and this one may see different moderators for a moment.
+// The previous node and this one may briefly disagree on who moderates.
 func TestRoleIsCorrectedAfterMove(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)

@@ -38,14 +38,14 @@ type failer interface {
 
 func nickOf(jid string) string { return jid[:8] }
 
-// fixture drives a room and keeps what came out of it.
+// fixture drives a room and records its effects.
 type fixture struct {
 	t     failer
 	room  *Room
 	now   time.Time
-	inbox map[string][]string // sketches of what was delivered, by JID
+	inbox map[string][]string // summaries of the delivered stanzas, by JID
 	last  map[string]*stanza.Element
-	other []Effect // everything but Deliver
+	other []Effect // all effects except Deliver
 }
 
 func newFixture(t testing.TB, change ...func(*Config)) *fixture {
@@ -62,7 +62,7 @@ func (f *fixture) clear() {
 	f.inbox, f.last, f.other = map[string][]string{}, map[string]*stanza.Element{}, nil
 }
 
-// send lets from send a stanza and takes what comes out. It forgets what came out before.
+// send clears the recorded effects, handles a stanza from a JID and records the new effects.
 func (f *fixture) send(from, text string, args ...any) {
 	f.t.Helper()
 	f.clear()
@@ -93,7 +93,8 @@ func (f *fixture) take(effects []Effect) {
 	}
 }
 
-// check parses a delivered stanza and holds every element with a namespace of its own against trap T1.
+// check parses a delivered stanza. It requires a literal xmlns attribute on the stanza and on every element outside
+// jabber:client.
 func (f *fixture) check(d Deliver) *stanza.Element {
 	f.t.Helper()
 	st, err := stanza.Parse(d.Stanza, stanza.Limits{Bytes: 1 << 20})
@@ -125,7 +126,7 @@ func (f *fixture) check(d Deliver) *stanza.Element {
 	}
 }
 
-// summarize says what a stanza is in one line.
+// summarize describes a stanza in one line.
 func summarize(st *stanza.Element) string {
 	words := []string{st.Local}
 	add := func(format string, args ...any) { words = append(words, fmt.Sprintf(format, args...)) }
@@ -171,7 +172,7 @@ func summarize(st *stanza.Element) string {
 	return strings.Join(words, " ")
 }
 
-// want compares what one JID received with sketches.
+// want compares the stanzas that a JID received with their summaries.
 func (f *fixture) want(jid string, sketches ...string) {
 	f.t.Helper()
 	if diff := cmp.Diff(sketches, f.inbox[jid]); diff != "" {
@@ -179,7 +180,7 @@ func (f *fixture) want(jid string, sketches ...string) {
 	}
 }
 
-// join lets the JIDs join under their own nicks.
+// join joins the JIDs under their own nicks.
 func (f *fixture) join(jids ...string) {
 	f.t.Helper()
 	for _, jid := range jids {

@@ -11,23 +11,23 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// What is remembered of the chat, for who comes later (XEP-0045 7.2.14), as Prosody does: so many messages with a body.
+// The discussion history for later joiners (XEP-0045 7.2.14) holds the last messages with a body, as in Prosody.
 const (
 	maxHistoryMessages = 20
 	maxHistoryBytes    = 128 << 10
-	// duplicateWindow is how far apart two nodes may have heard the same.
+	// duplicateWindow is how far apart two nodes' timestamps of the same message may be.
 	duplicateWindow = time.Minute
-	// The name of the speaker stands first in what is remembered, as XEP-0172 has it.
+	// A history entry begins with the sender's nickname (XEP-0172).
 	nickStartTag, nickEndTag = `<nick xmlns="` + nsNick + `">`, "</nick>"
 )
 
-// addToHistory keeps what an occupant said to all.
+// addToHistory stores a groupchat message if it has a body.
 func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
 	if !bytes.Contains(u.Inner, []byte("<body>")) && !bytes.Contains(u.Inner, []byte("<body ")) {
 		return
 	}
 	u.Inner = bytes.Clone(u.Inner)
-	if name := nickname(o.presence); name != nil { // who reads it may never have seen o
+	if name := nickname(o.presence); name != nil { // a later reader may never have seen o
 		u.Inner = slices.Concat([]byte(nickStartTag), name, []byte(nickEndTag), u.Inner)
 	}
 	r.history = append(r.history, room.Past{At: room.At(now), Say: u})
@@ -45,7 +45,7 @@ func (r *Room) trimHistory() {
 	r.history = slices.Delete(r.history, 0, from)
 }
 
-// nickname returns the text of the first element of XEP-0172, as it is written, nil when there is none.
+// nickname returns the raw text of the first XEP-0172 nick element, or nil when there is none.
 func nickname(inner []byte) []byte {
 	_, text, found := bytes.Cut(inner, []byte(nickStartTag))
 	text, _, ends := bytes.Cut(text, []byte(nickEndTag))
@@ -55,10 +55,10 @@ func nickname(inner []byte) []byte {
 	return text
 }
 
-// History returns what was said last, for a node that has just opened the room.
+// History returns the discussion history, for a node that has just opened the room.
 func (r *Room) History() []room.Past { return slices.Clone(r.history) }
 
-// Remember takes what another node remembers. Who joined here before it came is told what is new.
+// Remember merges another node's history. Occupants who joined here before it arrived receive the new entries.
 func (r *Room) Remember(_ time.Time, past []room.Past) []Effect {
 	var effects []Effect
 	for _, p := range past {
@@ -81,13 +81,13 @@ func (r *Room) Remember(_ time.Time, past []room.Past) []Effect {
 	return effects
 }
 
-// sameMessage tells whether two nodes heard one message.
+// sameMessage reports whether two history entries from different nodes are the same message.
 func sameMessage(a, b room.Past) bool {
 	return a.Say.From == b.Say.From && a.Say.ID == b.Say.ID && bytes.Equal(a.Say.Inner, b.Say.Inner) &&
 		a.At.Clock().Sub(b.At.Clock()).Abs() < duplicateWindow
 }
 
-// historyMessage returns what was said as who comes later gets it.
+// historyMessage returns a history entry as the delayed message that a joiner receives.
 func (r *Room) historyMessage(to *occupant, p room.Past) Deliver {
 	v := r.envelope("message", string(p.Say.From))
 	v.To, v.Type, v.ID, v.Lang = to.jid, "groupchat", p.Say.ID, p.Say.Lang
@@ -99,7 +99,7 @@ func (r *Room) historyMessage(to *occupant, p room.Past) Deliver {
 	return deliver(v, inner)
 }
 
-// historyFor returns what was said last, as far as the one who joins wants to know it.
+// historyFor returns the history messages for a joiner, within the limits that its join requests.
 func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effect {
 	stanzas, chars, since := maxHistoryMessages, maxHistoryBytes*2, time.Time{}
 	if request := x.Child(nsMUC, "history"); request != nil {

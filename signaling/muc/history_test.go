@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestHistory: who joins is told what was said, between the own presence and the subject, with the time and the name of the speaker, and no
-// more than asked for.
+// A joiner receives the history between its own presence and the subject, with each message's time and sender name, and
+// no more than it asked for.
 func TestHistory(t *testing.T) {
 	f := newFixture(t)
 	f.enter(alice, "aaaaaaaa", "", `<nick xmlns="http://jabber.org/protocol/nick">Alice &amp; Co</nick>`)
@@ -16,7 +16,7 @@ func TestHistory(t *testing.T) {
 		f.send(alice, `<message to="`+roomJID+`" type="groupchat" id="%s"><body>%s</body></message>`, text, text)
 		f.now = f.now.Add(time.Minute)
 	}
-	f.send(alice, `<message to="`+roomJID+`" type="groupchat"><typing xmlns="urn:x"/></message>`) // nothing to read
+	f.send(alice, `<message to="`+roomJID+`" type="groupchat"><typing xmlns="urn:x"/></message>`) // no body, so not stored
 	for _, c := range []struct{ wish, want string }{
 		{``, "one two three"},
 		{`<history maxstanzas="2"/>`, "two three"},
@@ -54,7 +54,7 @@ func TestHistory(t *testing.T) {
 		t.Errorf("said by %+v, by the name that Jitsi's clients read", name)
 	}
 
-	// Another node that has opened the room after bob came to it.
+	// Another node receives the history after bob has joined there.
 	g := newFixture(t)
 	g.join(bob)
 	g.take(g.room.Remember(g.now, past))
@@ -66,7 +66,7 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// TestHistoryNames: the name of the speaker is that of its presence, whatever a message says, and none without one.
+// The sender's name comes from its presence, whatever the message claims. Without one there is no name.
 func TestHistoryNames(t *testing.T) {
 	for name, c := range map[string]struct{ presence, want string }{
 		"named":   {`<nick xmlns="http://jabber.org/protocol/nick">Alice</nick>`, "Alice"},

@@ -43,7 +43,7 @@ func (r *Room) handleIQ(now time.Time, from string, o *occupant, nick string, st
 	return []Effect{r.relay(o, target, r.relayEnvelope("iq", o, st), inner)}
 }
 
-// handleIQResponse passes a result or an error on, when it answers a request that was relayed.
+// handleIQResponse relays a result or an error if it answers a relayed request.
 func (r *Room) handleIQResponse(now time.Time, o *occupant, nick, id string, st *stanza.Element) []Effect {
 	if o == nil {
 		return nil
@@ -58,7 +58,7 @@ func (r *Room) handleIQResponse(now time.Time, o *occupant, nick, id string, st 
 	return []Effect{r.relay(o, target, r.relayEnvelope("iq", o, st), inner)}
 }
 
-// relayEnvelope is the envelope of what o sent, without a receiver.
+// relayEnvelope returns the envelope for relaying a stanza from o, without a recipient.
 func (r *Room) relayEnvelope(name string, o *occupant, st *stanza.Element) stanza.Envelope {
 	v := r.envelope(name, o.nick)
 	v.Type, v.ID, v.Lang = st.Attr("type"), st.Attr("id"), st.Attr("xml:lang")
@@ -68,7 +68,7 @@ func (r *Room) relayEnvelope(name string, o *occupant, st *stanza.Element) stanz
 	return v
 }
 
-// relay passes on what o says to target alone.
+// relay passes a stanza from o to a single local or remote occupant.
 func (r *Room) relay(o, target *occupant, v stanza.Envelope, inner []byte) Effect {
 	if !target.local {
 		return Away{
@@ -80,7 +80,7 @@ func (r *Room) relay(o, target *occupant, v stanza.Envelope, inner []byte) Effec
 	return deliver(v, inner)
 }
 
-// handleRoomIQ answers what is asked of the room itself.
+// handleRoomIQ answers an IQ that is addressed to the room itself.
 func (r *Room) handleRoomIQ(now time.Time, from string, o *occupant, st *stanza.Element) []Effect {
 	if len(st.Children) == 0 {
 		return refuse(from, st, "modify", "bad-request", "nothing is asked")

@@ -15,13 +15,13 @@ func TestRelay(t *testing.T) {
 	f.send(alice, request, "bbbbbbbb", "j1")
 	f.want(bob, "iq aaaaaaaa set #j1 jingle")
 	f.want(alice)
-	f.send(carol, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID) // not the one who was asked
+	f.send(carol, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID) // wrong responder
 	f.want(alice)
-	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j2"/>`, roomJID) // not what was asked
+	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j2"/>`, roomJID) // wrong id
 	f.want(alice)
 	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j1"><ok xmlns="urn:x"/></iq>`, roomJID)
 	f.want(alice, "iq bbbbbbbb result #j1 ok")
-	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID) // a second time
+	f.send(bob, `<iq to="%s/aaaaaaaa" type="result" id="j1"/>`, roomJID) // duplicate
 	f.want(alice)
 	f.want(bob)
 	f.send(alice, request, "bbbbbbbb", "j3")

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// join admits from under the nick, or refuses it.
+// join admits the JID from under the nick, or refuses it.
 func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kept []*stanza.Element, payload []byte) []Effect {
 	rights := r.rights(from)
 	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), toAttr: toAttribute(from), presence: payload, local: true}
@@ -24,7 +24,7 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	created := len(r.roster.order) == 0
 	o.applyRights(rights)
 	if o.joined == 0 {
-		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // a clock that is behind must not bring the kick back
+		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // the kick must not apply again when the clock is behind
 	}
 	r.addOccupant(o)
 	r.chooseAutoOwner(now)
@@ -41,18 +41,18 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	return r.updateAutoOwner(now, effects, o)
 }
 
-// addOccupant puts o into the roster.
+// addOccupant adds o to the roster.
 func (r *Room) addOccupant(o *occupant) {
 	if at := o.joined.Clock(); r.created.IsZero() || at.Before(r.created) && r.cfg.Created.IsZero() {
 		r.created = at
 	}
 	r.roster.add(o)
 	if first := r.roster.nicks[r.autoOwner]; first != nil && o.isReturning() && o.joined < first.joined && !o.follower {
-		r.moderator = room.Moderator{} // who stood in gives the role back at once
+		r.moderator = room.Moderator{} // the interim owner returns the role at once
 	}
 }
 
-// checkAdmission returns the refusal of a join, nil when nothing speaks against it.
+// checkAdmission returns the error reply for a join, or nil when the join is allowed.
 func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []Effect {
 	from, nick, affiliation := o.jid, o.nick, r.state.affiliationOf(o)
 	switch {
@@ -79,7 +79,7 @@ func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []
 	return nil
 }
 
-// sendJoinBurst tells the others that o is here, and o who is and what was said.
+// sendJoinBurst announces o to the others, and sends o the occupants' presence, the history and the subject.
 func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, history []Effect, codes ...string) []Effect {
 	effects = slices.Grow(r.announceOthers(effects, o, id), len(r.roster.order)+2)
 	if r.cfg.Focus != "" {
@@ -114,13 +114,14 @@ func (r *Room) Readmit(now time.Time, nick, key string) []Effect {
 	return nil
 }
 
-// knowsPassword tells whether o gave the password when it joined. Of who came from another node that is not known.
+// knowsPassword reports whether o gave the password when it joined. That is unknown, and so false, for an occupant who
+// moved in from another node.
 func (o *occupant) knowsPassword(password string) bool {
 	sum := sha256.Sum256([]byte(password))
 	return o.password != nil && subtle.ConstantTimeCompare(sum[:], o.password[:]) == 1
 }
 
-// setPassword notes that o has a password.
+// setPassword records the hash of a password that o knows.
 func (o *occupant) setPassword(password string) {
 	if password != "" {
 		sum := sha256.Sum256([]byte(password))

@@ -8,34 +8,35 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// departure is how an occupant leaves.
+// departure describes how an occupant leaves.
 type departure struct {
 	cause     Cause
-	id        string          // of the stanza that asked for it, empty when none did
-	actor     string          // nick of who removed it
-	reason    string          // of who removed it, or what it said on leaving
-	extension *stanza.Element // goes into the element of the room
+	id        string          // of the stanza that requested it, if any
+	actor     string          // nick of whoever removed the occupant
+	reason    string          // from the actor, or the occupant's own status text
+	extension *stanza.Element // added to the muc#user element
 
-	shutdown bool // of the service
+	shutdown bool // the service is shutting down (status 332)
 }
 
-// movedGrace is how long who moved to another node may take to be seen there: as long as its session lives when that node dies.
+// movedGrace is how long a moving occupant may take to appear at its new node. It equals the lifetime of a session
+// whose node has died.
 const movedGrace = 60 * time.Second
 
-// remove takes o, of this node, out of the room, and finds an owner.
+// remove removes a local occupant and updates the automatic owner.
 func (r *Room) remove(now time.Time, o *occupant, d departure) []Effect {
 	effects := r.reveal(now, r.drop(nil, now, o, d))
 	return r.closeIfEmpty(r.updateAutoOwner(now, effects))
 }
 
-// drop takes o out of the room and tells everybody.
+// drop removes o from the room and notifies the local occupants.
 func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) []Effect {
 	if o.local {
 		effects = append(effects, Left{Occupant: r.export(o), Cause: d.cause, Actor: d.actor, Reason: d.reason})
 	}
 	if d.cause == Moved {
 		r.markMoved(now, o)
-		if h := r.hidden[o.nick]; h != nil && h.joined >= o.joined { // its new node was faster
+		if h := r.hidden[o.nick]; h != nil && h.joined >= o.joined { // it has already appeared at its new node
 			delete(r.hidden, o.nick)
 			effects = append(effects, r.updateRemote(now, o, Remote{Nick: h.nick, JID: h.jid, Joined: h.joined, Presence: h.presence})...)
 		}
@@ -56,13 +57,14 @@ func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) [
 	}
 	r.roster.remove(o)
 	effects = r.announceDeparture(effects, now, o, d, codes)
-	if r.isSequencer && d.cause != Gone && d.cause != Failed { // a node that died may come back with its moderators
+	if r.isSequencer && d.cause != Gone && d.cause != Failed { // the moderators of a dead node may return
 		r.releaseRights(o)
 	}
 	return effects
 }
 
-// announceDeparture tells everybody that o, who is in the roster no longer, left, and answers the IQs that o will not answer.
+// announceDeparture broadcasts the unavailable presence of o, who is no longer in the roster, and fails the IQs that o
+// has not answered.
 func (r *Room) announceDeparture(effects []Effect, now time.Time, o *occupant, d departure, codes []string) []Effect {
 	v := r.envelope("presence", o.nick)
 	v.Type = "unavailable"
@@ -73,7 +75,7 @@ func (r *Room) announceDeparture(effects []Effect, now time.Time, o *occupant, d
 	return effects
 }
 
-// Evict takes an occupant of this node out of the room for a reason that another node found.
+// Evict removes a local occupant for a reason that another node determined.
 func (r *Room) Evict(now time.Time, gone room.Removal) []Effect {
 	o := r.roster.nicks[string(gone.Endpoint)]
 	if o == nil || !o.local {
@@ -86,7 +88,7 @@ func departureOf(gone room.Removal) departure {
 	return departure{cause: Cause(gone.Cause), actor: string(gone.Actor), reason: gone.Reason}
 }
 
-// markMoved makes o an occupant of another node. Its requests stay: who comes back under the nick answers them.
+// markMoved turns o into a remote occupant. Its pending IQs stay, because it answers them from its new node.
 func (r *Room) markMoved(now time.Time, o *occupant) {
 	r.roster.remove(o)
 	o.local, o.toAttr, o.password = false, nil, nil
@@ -95,7 +97,7 @@ func (r *Room) markMoved(now time.Time, o *occupant) {
 	r.movers = append(r.movers, o)
 }
 
-// leaveStatus returns what an occupant says on leaving (XEP-0045 7.14), "" when that is too much.
+// leaveStatus returns the status text of an unavailable presence (XEP-0045 7.14), or "" when the text is too long.
 func (r *Room) leaveStatus(st *stanza.Element) string {
 	text := childText(st, nsClient, "status")
 	if len(text) > r.cfg.Limits.Reason {
@@ -104,7 +106,7 @@ func (r *Room) leaveStatus(st *stanza.Element) string {
 	return strings.Clone(text)
 }
 
-// unavailablePayload returns what stands in the last presence of an occupant.
+// unavailablePayload returns the children of an occupant's unavailable presence.
 func (r *Room) unavailablePayload(o *occupant, d departure, codes []string) []byte {
 	item := stanza.New(nsUser, "item", "affiliation", r.state.affiliationOf(o), "role", roleNone, "jid", o.jid)
 	if d.actor != "" {
@@ -124,7 +126,7 @@ func (r *Room) unavailablePayload(o *occupant, d departure, codes []string) []by
 	return inner
 }
 
-// failRequest tells the requester of a relayed IQ that nobody is left to answer it.
+// failRequest tells the requester of a relayed IQ that the responder has left.
 func (r *Room) failRequest(lost requestKey) []Effect {
 	requester := r.roster.nicks[lost.requester]
 	if requester == nil || !requester.local {
@@ -134,7 +136,7 @@ func (r *Room) failRequest(lost requestKey) []Effect {
 	return refuse(requester.jid, request, "wait", "recipient-unavailable", "")
 }
 
-// closeIfEmpty is called when an occupant of this node left.
+// closeIfEmpty emits [Empty] if no local occupant is left, and resets a room without any occupant.
 func (r *Room) closeIfEmpty(effects []Effect) []Effect {
 	if len(r.roster.local) > 0 {
 		return effects

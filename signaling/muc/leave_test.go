@@ -23,7 +23,7 @@ func TestLeave(t *testing.T) {
 	f.want(alice)
 }
 
-// TestLastWords: why somebody leaves is told to all, also by its node to the others (XEP-0045 7.14).
+// The status text of a leaving occupant reaches all occupants, including those at other nodes (XEP-0045 7.14).
 func TestLeaveStatus(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob, carol)
@@ -83,7 +83,7 @@ func TestNextOwnerIsAModerator(t *testing.T) {
 	f.join(alice, bob, carol)
 	f.admin(alice, `<item nick="cccccccc" role="moderator"/>`)
 	f.send(alice, `<presence to="%s/aaaaaaaa" type="unavailable"/>`, roomJID)
-	f.want(bob, "presence aaaaaaaa unavailable owner/none", "presence cccccccc owner/moderator") // who granted is an explicit owner
+	f.want(bob, "presence aaaaaaaa unavailable owner/none", "presence cccccccc owner/moderator") // the grant made alice an explicit owner
 	f.wantPresent("bbbbbbbb none/participant, cccccccc owner/moderator")
 }
 

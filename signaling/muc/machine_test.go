@@ -13,25 +13,25 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// machine plays random people and holds what each of them sees against the protocol: every nick alternates between
-// available (any number) and unavailable (once), nobody is heard who is not seen, the own presence ends the burst, and what
-// everybody sees is who is there.
+// machine is a state-machine test with random clients. It checks each client's view against the protocol: every nick
+// alternates between available presence (any number) and unavailable presence (once), messages come only from visible
+// occupants, the self-presence ends the burst, and every view equals the roster.
 type machine struct {
 	room     *Room
 	now      time.Time
 	people   []string
-	present  []string // model: JIDs in the order of joining
+	present  []string // model: JIDs in join order
 	sees     map[string]map[string]bool
 	password string
 	ids      int
-	open     map[string]string // id of a relayed request to who asked whom: "asker responder"
+	open     map[string]string // "requester responder" by the id of a relayed request
 }
 
 func newMachine(quiet bool) *machine {
 	m := &machine{
 		room: New(Config{JID: roomJID, Focus: focusJID, QuietCreation: quiet, Limits: Limits{Occupants: 4}}),
 		now:  time.Unix(1_700_000_000, 0),
-		// Two have the same endpoint id, so that nicks collide.
+		// Two clients have the same endpoint id, so that nicks collide.
 		people: []string{alice, bob, carol, mallory, "aaaaaaaa-2222-4222-8333-444444444444@meet.test/r", "plain@meet.test/r"},
 		sees:   map[string]map[string]bool{},
 		open:   map[string]string{},
@@ -64,7 +64,7 @@ func (m *machine) send(t *rapid.T, from, format string, args ...any) []Effect {
 	return m.observe(t, m.room.Handle(m.now, from, st))
 }
 
-// observe shows the effects to those they are for.
+// observe applies the effects to the model.
 func (m *machine) observe(t *rapid.T, effects []Effect) []Effect {
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -185,7 +185,7 @@ func (m *machine) join(t *rapid.T) {
 	for _, e := range effects {
 		if d, ok := e.(Deliver); ok && d.To == jid {
 			st, _ := stanza.Parse(d.Stanza, stanza.Limits{})
-			if st.Local != "message" || st.Child(nsClient, "body") == nil { // what was said before
+			if st.Local != "message" || st.Child(nsClient, "body") == nil { // skips the history
 				own = append(own, summarize(st))
 			}
 		}
@@ -287,7 +287,7 @@ func TestMachine(t *testing.T) {
 				m.iq(t, owner(), roomJID, "set", `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="`+nick(t)+`" role="`+role+`"/></query>`)
 			},
 			"affiliation": func(t *rapid.T) {
-				// Bans are left out: the model would have to know who may come back.
+				// Bans are omitted, because the model would have to know who may rejoin.
 				a := rapid.SampledFrom([]string{"owner", "member", "none"}).Draw(t, "affiliation")
 				m.iq(t, owner(), roomJID, "set", `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="`+nick(t)+`" affiliation="`+a+`"/></query>`)
 			},

@@ -19,7 +19,7 @@ var sixClients = []string{
 	"ffffffff-1111-4222-8333-444444444444@meet.test/res6",
 }
 
-// referenceRoom is the same room on one node.
+// referenceRoom is the same room on a single node.
 type referenceRoom struct {
 	failer
 	room    *Room
@@ -69,10 +69,10 @@ func (s *referenceRoom) join(now time.Time, jid, password string) {
 	}
 }
 
-// TestMeshMachine plays random people at three nodes. In one kind of run everything is carried before the next thing
-// happens, and everybody must see what it would see if the room stood on one node; in the other whatever is said is
-// carried at any time, and everybody must see the same in the end. What single people are told is held against the
-// protocol all the time, see [client.receive].
+// TestMeshMachine runs random clients at three nodes. In an eager run all events are delivered before the next action,
+// and every client must see what it would see on a single node. In the other runs events are delivered at any time, and
+// all clients must agree in the end. Each client's stanzas are checked against the protocol throughout; see
+// [client.receive].
 func TestMeshMachine(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		eager := rapid.Bool().Draw(t, "eager")
@@ -84,7 +84,7 @@ func TestMeshMachine(t *testing.T) {
 		s := newReferenceRoom(t, limits)
 		said := 0
 		anyone := func() string { return rapid.SampledFrom(sixClients).Draw(t, "who") }
-		// moderator is somebody who may do what is tried, most of the time.
+		// moderator usually returns a client that is allowed to moderate.
 		moderator := func() string {
 			for _, n := range m.nodes {
 				for _, o := range n.room.Occupants() {
@@ -195,7 +195,7 @@ func TestMeshMachine(t *testing.T) {
 			},
 			"move": func(t *rapid.T) {
 				if jid, node := anyone(), rapid.IntRange(0, 2).Draw(t, "node"); m.clients[jid] != nil {
-					m.settle() // who moves takes nothing along of what it saw
+					m.settle() // this mesh does not transfer a moving client's view
 					m.move(jid, node)
 				}
 			},

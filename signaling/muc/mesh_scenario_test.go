@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// newMeeting has alice, who is owner, at node 0, which has the authority, bob at node 1 and carol at node 2.
+// newMeeting places alice, the owner, at node 0, the sequencer; bob at node 1; and carol at node 2.
 func newMeeting(t *testing.T) *mesh {
 	m := newMesh(t, 3, Limits{})
 	for node, jid := range []string{alice, bob, carol} {
@@ -41,7 +41,7 @@ func TestMeeting(t *testing.T) {
 	m.received(t, alice)
 }
 
-// TestModerationFromAnotherNode has the owner at a node that is not the authority.
+// The moderating owner is at a node that is not the sequencer.
 func TestModerationFromAnotherNode(t *testing.T) {
 	m := newMeeting(t)
 	m.admin(alice, `<item nick="bbbbbbbb" affiliation="owner"/>`)
@@ -91,7 +91,7 @@ func TestModerationFromAnotherNode(t *testing.T) {
 	m.want(t, "")
 }
 
-// TestCrossedKicks has two owners kick each other at the same time: whoever the authority hears first stays.
+// Two owners kick each other at the same time. The one whose command reaches the sequencer first stays.
 func TestCrossedKicks(t *testing.T) {
 	m := newMeeting(t)
 	m.admin(alice, `<item nick="bbbbbbbb" affiliation="owner"/><item nick="cccccccc" affiliation="owner"/>`)

@@ -15,8 +15,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// mesh is a room on several nodes, each of which is a Room: what they tell each other waits in one queue per pair of nodes,
-// in order. A node whose last client left forgets its Room; the next one learns everything from those that are left.
+// mesh is one room on several nodes, each with its own Room. Events between nodes wait in one ordered queue per pair of
+// nodes. A node whose last client has left discards its Room; its next Room learns everything from the remaining nodes.
 type mesh struct {
 	failer
 	now       time.Time
@@ -25,9 +25,9 @@ type mesh struct {
 	links     map[[2]int][]func()
 	sequencer int
 	seq       int
-	state     map[string]entry // all that was written, also by a node that no longer holds the room
+	state     map[string]entry // all writes, including those of nodes that no longer hold the room
 	clients   map[string]*client
-	effects   []Effect // of the last call, of whatever node
+	effects   []Effect // of the last call at any node
 }
 
 type meshNode struct {
@@ -37,24 +37,24 @@ type meshNode struct {
 	holds  bool
 	clock  room.Time
 	fields map[string]entry
-	epochs map[string]int // the highest seen of each nick: what is said of an older occupancy is late
+	epochs map[string]int // highest epoch seen for each nick; events of an older occupancy are stale
 }
 
-// entry is the value of a field of the header and the number of its last write.
+// entry is the value of a field of the room state, with the sequence number of its last write.
 type entry struct {
 	value string
 	seq   int
 }
 
-// client is a person: what it was told so far.
+// client records what one participant has received.
 type client struct {
 	jid           string
-	node          int // where it is in the room, -1: nowhere
-	epoch         int // counts where it was
+	node          int // its node, or -1 when it is not in the room
+	epoch         int // incremented by each join and move
 	view          map[string]string
 	heard         map[string]int
 	subject       string
-	configChanges int // times it was told that the settings changed
+	configChanges int // how often it received status 104
 	inbox         []string
 }
 
@@ -96,7 +96,7 @@ func (n *meshNode) others() (all []*meshNode) {
 	return all
 }
 
-// sendTo puts a letter into the queue from n to o.
+// sendTo queues an event from n to o.
 func (n *meshNode) sendTo(o *meshNode, event func()) {
 	link := [2]int{n.id, o.id}
 	clock := n.clock
@@ -112,7 +112,7 @@ func (n *meshNode) broadcast(event func(o *meshNode)) {
 	}
 }
 
-// openRoom makes the room stand on n, as a claim does: n has the header before the first join is decided.
+// openRoom opens the room at n, as a claim does: n has the room state before it decides the first join.
 func (n *meshNode) openRoom() {
 	if n.holds {
 		return
@@ -156,7 +156,7 @@ func (n *meshNode) write(fields map[string]entry) {
 	}
 }
 
-// dropFields forgets the fields of a room that was destroyed.
+// dropFields deletes the fields of a room that was destroyed.
 func (n *meshNode) dropFields(before int) {
 	maps.DeleteFunc(n.fields, func(_ string, f entry) bool { return f.seq <= before })
 }
@@ -170,7 +170,7 @@ func (n *meshNode) appear(p Occupant, epoch int) {
 	n.apply(n.room.Appear(n.now, Remote{Nick: p.Nick, JID: p.JID, Joined: p.Joined, Presence: p.Presence}))
 }
 
-// apply carries effects out.
+// apply executes effects.
 func (n *meshNode) apply(effects []Effect) {
 	n.mesh.effects = effects
 	for i, e := range effects {
@@ -266,7 +266,7 @@ func (n *meshNode) replicate(w Write) {
 	})
 }
 
-// command asks the authority, on behalf of a client.
+// command forwards a client's command to the sequencer.
 func (n *meshNode) command(c Command) {
 	if n.sequencer == n.id {
 		n.Fatalf("node %d has the authority and asks", n.id)
@@ -291,7 +291,7 @@ func (n *meshNode) command(c Command) {
 	})
 }
 
-// deliver gives a stanza to a client of n, or takes the answer to a command to the node of its client.
+// deliver gives a stanza to a client of n, or returns the answer to a command to the client's node.
 func (n *meshNode) deliver(d Deliver) {
 	c := n.clients[d.To]
 	st, err := stanza.Parse(d.Stanza, stanza.Limits{})
@@ -308,7 +308,7 @@ func (n *meshNode) deliver(d Deliver) {
 	c.receive(n.mesh, st)
 }
 
-// receive holds what a client is told against the protocol.
+// receive checks a stanza for the client against the protocol and updates its view.
 func (c *client) receive(t failer, st *stanza.Element) {
 	t.Helper()
 	line := summarize(st)
@@ -320,7 +320,7 @@ func (c *client) receive(t failer, st *stanza.Element) {
 		return
 	case c.view == nil:
 		t.Fatalf("%s is not in the room and gets %s", c.jid, line)
-	case st.Local == "message" && st.Child(nsClient, "body") != nil && st.Child(nsDelay, "delay") != nil: // what was said before
+	case st.Local == "message" && st.Child(nsClient, "body") != nil && st.Child(nsDelay, "delay") != nil: // history
 		return
 	case st.Local == "presence" && kind == "":
 		item := st.Child(nsUser, "x").Child(nsUser, "item")
@@ -351,7 +351,7 @@ func (c *client) receive(t failer, st *stanza.Element) {
 	}
 }
 
-// join lets a person enter at a node.
+// join joins a client at a node.
 func (m *mesh) join(jid string, node int, password string) {
 	c := m.clients[jid]
 	if c == nil {
@@ -375,7 +375,7 @@ func (m *mesh) join(jid string, node int, password string) {
 	m.send(jid, `<presence to="%s/%s"><x xmlns="http://jabber.org/protocol/muc"/></presence>`, roomJID, nickOf(jid))
 }
 
-// send lets a person who is in the room send a stanza.
+// send sends a stanza from a client that is in the room.
 func (m *mesh) send(jid, format string, args ...any) {
 	c := m.clients[jid]
 	if c == nil || c.node < 0 {
@@ -399,7 +399,7 @@ func (m *mesh) configure(jid, name, value string) {
 		`<field var="%s"><value>%s</value></field></x></query></iq>`, roomJID, name, value)
 }
 
-// move takes a person to another node.
+// move hands a client over to another node.
 func (m *mesh) move(jid string, node int) {
 	c := m.clients[jid]
 	if c == nil || c.node < 0 || c.node == node {
@@ -418,13 +418,13 @@ func (m *mesh) move(jid string, node int) {
 	to.apply(to.room.Admit(m.now, jid, value))
 }
 
-// deliverAll delivers everything that is under way.
+// deliverAll delivers all queued events.
 func (m *mesh) deliverAll() {
 	for m.step(0) {
 	}
 }
 
-// step delivers one letter of the n-th link that has any, and returns whether there was one.
+// step delivers one event from the n-th non-empty link, and reports whether there was one.
 func (m *mesh) step(n int) bool {
 	var busy [][2]int
 	for link, queue := range m.links {
@@ -443,7 +443,7 @@ func (m *mesh) step(n int) bool {
 	return true
 }
 
-// settle delivers everything and lets time pass until nothing is due.
+// settle delivers all events and advances the time until no timer is due.
 func (m *mesh) settle() {
 	m.deliverAll()
 	for range 3 {
@@ -455,7 +455,7 @@ func (m *mesh) settle() {
 	}
 }
 
-// inbox takes what a person received.
+// inbox returns and clears what a client has received.
 func (m *mesh) inbox(jid string) []string {
 	c := m.clients[jid]
 	lines := c.inbox
@@ -469,7 +469,7 @@ func (m *mesh) clear() {
 	}
 }
 
-// checkConverged returns what everybody sees, after it was made sure that it is the same for all and that the rooms say it too.
+// checkConverged checks that all clients and all Rooms have the same view, and returns that view.
 func (m *mesh) checkConverged() string {
 	m.Helper()
 	want := map[string]string{}

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// maxType is the longest type of a message: other nodes take no longer one.
+// maxType is the longest type attribute of a message that other nodes accept.
 const maxType = 64
 
 func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick string, st *stanza.Element) []Effect {
@@ -39,7 +39,7 @@ func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick strin
 	if subject != nil && !setsSubject {
 		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e.Space == nsClient && e.Local == "subject" })
 	}
-	if kind == "groupchat" { // the name is that of the presence, as in Jitsi
+	if kind == "groupchat" { // the sender's name comes from its presence, as in Jitsi
 		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e.Is(nsNick, "nick") })
 	}
 	if len(kept) == 0 {
@@ -65,7 +65,7 @@ func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick strin
 		inner = stanza.New(nsStanzaID, "stanza-id", "by", r.cfg.JID, "id", r.cfg.StanzaID()).Append(inner)
 	}
 	effects := r.broadcast(nil, v, inner)
-	if setsSubject { // the others learn it from the header
+	if setsSubject { // the other nodes learn the subject from the room state
 		return effects
 	}
 	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner}
@@ -73,7 +73,7 @@ func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick strin
 	return append(effects, Said{u})
 }
 
-// setSubject returns the refusal, nil when the subject is set.
+// setSubject writes the subject and returns nil, or returns the error reply.
 func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.Element) []Effect {
 	switch {
 	case r.role(o) != roleModerator && !room.FieldOpenSubject.Get(r.state.values):
@@ -85,7 +85,7 @@ func (r *Room) setSubject(now time.Time, o *occupant, text string, st *stanza.El
 	return nil
 }
 
-// subjectFor returns the message that ends the burst of a joiner (XEP-0045 7.2.15).
+// subjectFor returns the subject message that ends the join burst (XEP-0045 7.2.15).
 func (r *Room) subjectFor(o *occupant) Deliver {
 	subject := room.FieldSubject.Get(r.state.values)
 	v := r.envelope("message", r.nickIfPresent(subject.By))
@@ -102,7 +102,7 @@ func subjectElement(text string) []byte {
 	return stanza.New(nsClient, "subject").WithText(text).Bytes()
 }
 
-// nickIfPresent returns the nick, or "" for the room when nobody of that nick is here any more.
+// nickIfPresent returns the nick, or "" (the room itself) when no occupant has it any more.
 func (r *Room) nickIfPresent(nick string) string {
 	if r.roster.nicks[nick] == nil {
 		return ""

@@ -26,5 +26,5 @@ const (
 	nsName       = "http://jitsi.org/protocol/display-name"
 
 	nsJitmeet = "http://jitsi.org/jitmeet"
-	nsLogin   = "urn:atoll:login" // what a node says of its client's log-in
+	nsLogin   = "urn:atoll:login" // a node's statement about its client's login
 )

@@ -54,7 +54,7 @@ func (r *Room) configure(now time.Time, o *occupant, st, q *stanza.Element) []Ef
 	return r.commit(answer(o.jid, stanza.Result(st)), now, writes)
 }
 
-// announceConfigChange tells everybody here that the room is set up in another way.
+// announceConfigChange broadcasts status 104: the room's configuration has changed.
 func (r *Room) announceConfigChange(effects []Effect) []Effect {
 	v := r.envelope("message", "")
 	v.Type = "groupchat"
@@ -101,13 +101,14 @@ func (r *Room) destroy(now time.Time, o *occupant, st, d *stanza.Element) []Effe
 	return append(effects, r.applyDestroy(now, at, reason)...)
 }
 
-// Destroyed ends the room because an owner destroyed it at another node: who joined up to the time is out, whichever node
-// serves it.
+// Destroyed applies the destruction of the room by an owner at another node. It removes every local and remote occupant
+// who joined up to the time.
 func (r *Room) Destroyed(now time.Time, at room.Time, reason string) []Effect {
 	return r.finish(r.applyDestroy(now, at, reason))
 }
 
-// applyDestroy removes everybody who joined up to the time. Each is told of itself only (XEP-0045 10.9), who came later of all.
+// applyDestroy removes every occupant who joined up to the time. Each of them receives only its own unavailable
+// presence (XEP-0045 10.9); later joiners receive all of them.
 func (r *Room) applyDestroy(now time.Time, at room.Time, reason string) []Effect {
 	destroy := stanza.New(nsUser, "destroy")
 	if reason != "" {

@@ -8,7 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
-// configure submits fields, name and value in turn.
+// configure submits a form with alternating field names and values.
 func (f *fixture) configure(jid string, fields ...string) {
 	f.t.Helper()
 	var b strings.Builder
@@ -22,7 +22,7 @@ func (f *fixture) configure(jid string, fields ...string) {
 func TestConfigurationForm(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
-	// As stock clients ask: with an empty form of the wrong type.
+	// Stock clients ask with an empty form of the wrong type.
 	f.send(alice, `<iq to="%s" type="get" id="1"><query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data"/></query></iq>`, roomJID)
 	f.want(alice, "iq room result #1 query")
 	x := f.last[alice].Child(nsOwner, "query").Child(nsData, "x")
@@ -35,7 +35,7 @@ func TestConfigurationForm(t *testing.T) {
 		}
 	}
 	f.configure(alice, "FORM_TYPE", nsRoomConfig, fieldWhois, "anyone")
-	f.want(alice, "iq room result #cfg") // nothing changed, nobody is told
+	f.want(alice, "iq room result #cfg") // no change, so no status 104
 }
 
 func TestPassword(t *testing.T) {
@@ -46,7 +46,7 @@ func TestPassword(t *testing.T) {
 	f.want(bob, "message room groupchat 104")
 	f.enter(carol, "cccccccc", "", "")
 	f.want(carol, "presence cccccccc error not-authorized")
-	f.configure(alice, fieldMembersOnly, "0") // absent fields stay
+	f.configure(alice, fieldMembersOnly, "0") // absent fields keep their values
 	f.enter(carol, "cccccccc", "one", "")
 	f.want(bob, "presence cccccccc none/participant") // and nobody sees the password
 	f.configure(alice, fieldSecret, "", fieldProtected, "0")
@@ -61,13 +61,13 @@ func TestMembersOnly(t *testing.T) {
 	f.enter(carol, "cccccccc", "", "")
 	f.want(carol, "presence cccccccc error registration-required")
 	f.send(bob, `<presence to="%s/bbbbbbbb" type="unavailable"/>`, roomJID)
-	f.enter(bob, "bbbbbbbb", "", "") // who was in comes back
+	f.enter(bob, "bbbbbbbb", "", "") // a former occupant may rejoin
 	f.admin(alice, `<item affiliation="member" jid="%s"/>`, bareJID(carol))
 	f.enter(carol, "cccccccc", "", "")
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb member/participant, cccccccc member/participant")
 }
 
-// TestMembersOnlyEnrollmentIsBounded writes no more than a commit has room for.
+// The switch makes no more members than fit into one commit.
 func TestMembersOnlyEnrollmentIsBounded(t *testing.T) {
 	f := newFixture(t)
 	for i := range 2 * module.MaxEnrolled {

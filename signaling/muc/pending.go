@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// requestKey is a relayed IQ request: who asked whom, under which id.
+// requestKey identifies a relayed IQ request.
 type requestKey struct{ requester, responder, id string }
 
-// pendingRequests remembers the relayed requests that have no answer yet, oldest first.
+// pendingRequests tracks the relayed IQ requests that have no response yet, oldest first.
 type pendingRequests struct {
 	limits       Limits
-	order        *list.List // of waiting
+	order        *list.List // of pendingRequest
 	byKey        map[requestKey]*list.Element
-	perRequester map[string]int // by requester
+	perRequester map[string]int
 }
 
 type pendingRequest struct {
@@ -25,7 +25,7 @@ func newPendingRequests(l Limits) pendingRequests {
 	return pendingRequests{limits: l, order: list.New(), byKey: make(map[requestKey]*list.Element), perRequester: make(map[string]int)}
 }
 
-// add remembers a request. It returns false when there are too many.
+// add records a request. It returns false when there are too many.
 func (p *pendingRequests) add(now time.Time, r requestKey) bool {
 	p.expire(now)
 	if e := p.byKey[r]; e != nil {
@@ -39,7 +39,7 @@ func (p *pendingRequests) add(now time.Time, r requestKey) bool {
 	return true
 }
 
-// take forgets a request and returns whether it was waiting.
+// take removes a request and reports whether it was pending.
 func (p *pendingRequests) take(now time.Time, r requestKey) bool {
 	p.expire(now)
 	e := p.byKey[r]
@@ -50,7 +50,7 @@ func (p *pendingRequests) take(now time.Time, r requestKey) bool {
 	return true
 }
 
-// removeOccupant drops what the occupant asked or was asked and returns the latter, oldest first.
+// removeOccupant drops the requests from and to an occupant, and returns those to it, oldest first.
 func (p *pendingRequests) removeOccupant(now time.Time, nick string) []requestKey {
 	p.expire(now)
 	var lost []requestKey

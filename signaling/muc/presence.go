@@ -17,7 +17,7 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 			return nil
 		}
 		return r.remove(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.leaveStatus(st)})
-	default: // probes, subscriptions and errors mean nothing to a room
+	default: // a room ignores probes, subscriptions and errors
 		return nil
 	}
 	x := st.Child(nsMUC, "x")
@@ -43,7 +43,7 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 	}
 	o.presence = append(payload, o.elements...)
 	var effects []Effect
-	if x != nil { // who joins again lost what it knew of the room; but some clients say so in each presence, and show a message as often as it comes
+	if x != nil { // A rejoin gets the burst without history: some clients rejoin in every presence, and show a message as often as it arrives.
 		effects = r.sendJoinBurst(effects, o, st.Attr("id"), nil)
 	} else {
 		effects = r.announce(effects, o, st.Attr("id"))
@@ -51,8 +51,8 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 	return append(effects, Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept), Rejoined: x != nil})
 }
 
-// dropLargest leaves out the largest elements until there are so many bytes less. An avatar that is a picture in a data URL costs its owner
-// the avatar: an error would cost the conference, because Jitsi's client ends it over any that answers presence.
+// dropLargest drops the largest elements until it has saved excess bytes. A client whose avatar is a data URL loses
+// only the avatar. An error would cost it the conference, which Jitsi's client ends on any error in reply to presence.
 func dropLargest(kept []*stanza.Element, excess int) []*stanza.Element {
 	size := make(map[*stanza.Element]int, len(kept))
 	for _, e := range kept {
@@ -70,7 +70,7 @@ func dropLargest(kept []*stanza.Element, excess int) []*stanza.Element {
 	return slices.DeleteFunc(kept, func(e *stanza.Element) bool { return size[e] == 0 })
 }
 
-// announce tells everybody here but some, o last, the presence of o.
+// announce sends the presence of o to the local occupants, apart from the exceptions, and to o last.
 func (r *Room) announce(effects []Effect, o *occupant, id string, except ...*occupant) []Effect {
 	effects = r.announceOthers(effects, o, id, except...)
 	if !o.local {
@@ -91,8 +91,8 @@ func (r *Room) selfPresence(o *occupant, id string, codes ...string) Deliver {
 	return deliver(v, append(r.mucUserElement(o, append(codes, "110")...).Bytes(), o.presence...))
 }
 
-// cachedPresence is the presence of an occupant as who enters gets it, but for the address of that one: two hundred who enter at once get it from
-// each other, and it is the same for all of them until something in it changes.
+// cachedPresence is an occupant's serialized presence as joiners receive it, without the recipient. When 200 clients
+// join at once each receives the presence of all others, so it is built once and reused until an input changes.
 type cachedPresence struct {
 	jid        string
 	privileges privileges
@@ -100,7 +100,7 @@ type cachedPresence struct {
 	serialized []byte
 }
 
-// presenceStanza returns that of o.
+// presenceStanza returns the cached presence of o, and rebuilds it if it is outdated.
 func (r *Room) presenceStanza(o *occupant) []byte {
 	f := &o.cached
 	if current := r.privileges(o); f.serialized == nil || f.jid != o.jid || f.privileges != current || !bytes.Equal(f.presence, o.presence) {
@@ -109,7 +109,7 @@ func (r *Room) presenceStanza(o *occupant) []byte {
 	return f.serialized
 }
 
-// mucUserElement returns the element of the room in the presence of o.
+// mucUserElement returns the muc#user element for the presence of o.
 func (r *Room) mucUserElement(o *occupant, codes ...string) *stanza.Element {
 	x := stanza.New(nsUser, "x").With(
 		stanza.New(nsUser, "item", "affiliation", r.affiliation(o), "role", r.role(o), "jid", o.jid))
@@ -123,7 +123,7 @@ func withStatus(x *stanza.Element, codes ...string) *stanza.Element {
 	return x
 }
 
-// visiblePresence is a presence as others see it, but for the element of the room.
+// visiblePresence returns a presence as others see it, without the muc#user element.
 func visiblePresence(st *stanza.Element, kept []*stanza.Element) *stanza.Element {
 	return &stanza.Element{Space: st.Space, Local: st.Local, Attrs: st.Attrs, Children: kept}
 }

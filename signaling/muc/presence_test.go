@@ -35,8 +35,8 @@ func TestUpdateIsBroadcastVerbatim(t *testing.T) {
 	}
 }
 
-// TestLargePresence: a picture in the presence costs the picture, on joining and later, and never an error: Jitsi's client would take it
-// for the end of the conference.
+// An oversized avatar is dropped from the presence, at the join and later. It never causes an error, which Jitsi's
+// client would take for the end of the conference.
 func TestLargePresence(t *testing.T) {
 	picture := "<avatar-url>data:image/png;base64," + strings.Repeat("A", 100<<10) + "</avatar-url>"
 	f := newFixture(t)

@@ -60,7 +60,7 @@ func TestReadmitOnlyLocalOccupants(t *testing.T) {
 	f.want(alice)
 }
 
-// TestReadmitWhoMovedHere: what it gave is not known here.
+// The new node does not know which password the occupant gave.
 func TestReadmitAfterMove(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)

@@ -7,20 +7,21 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// Rights are what a client may do in the room, by its log-in.
+// Rights are what a client's login allows it to do in the room.
 type Rights struct {
-	Open  bool // enter while nobody is there
-	Enter bool // enter while somebody is there
-	Host  bool // it is an owner
-	// Follower: it does not become the automatic owner.
+	Open  bool // may join an empty room
+	Enter bool // may join a room that has occupants
+	Host  bool // is an owner
+	// Follower says that the client never becomes the automatic owner.
 	Follower bool
-	// Why it may not enter, in words for people.
+	// Why is the human-readable reason when the client may not join.
 	Why string
-	// Identity is what others see of who it is (as mod_presence_identity of Jitsi has it), nil for nothing.
+	// Identity is the identity that others see, in the format of Jitsi's mod_presence_identity, or nil.
 	Identity *stanza.Element
 }
 
-// credentials is what the log-in of an occupant gives it. It travels in its presence, by elements that only nodes may say.
+// credentials are what an occupant's login and ticket give it. They travel in its presence, in elements that only nodes
+// may add.
 type credentials struct {
 	host, follower bool
 	seat           string // bare JID of its first occupancy, "" when it holds no ticket
@@ -28,7 +29,7 @@ type credentials struct {
 }
 
 const (
-	// maxCredentialsBytes is how many bytes an identity and what stands beside it may add to a presence.
+	// maxCredentialsBytes is how much the identity and login elements may add to a presence.
 	maxCredentialsBytes = 4 << 10
 
 	asHost     = "host"
@@ -43,7 +44,6 @@ func (r *Room) rights(jid string) Rights {
 	return rights
 }
 
-// loginEnabled reports whether people log in.
 func (r *Room) loginEnabled() bool {
 	if r.cfg.Rights == nil {
 		return false
@@ -52,7 +52,7 @@ func (r *Room) loginEnabled() bool {
 	return login
 }
 
-// applyRights gives o the badge that fits its rights, and reports whether it is another than before.
+// applyRights sets the credentials of o from its rights, and reports whether they changed.
 func (o *occupant) applyRights(rights Rights) bool {
 	b := credentials{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat}
 	if rights.Identity != nil {
@@ -75,7 +75,8 @@ func (o *occupant) applyRights(rights Rights) bool {
 	return true
 }
 
-// parseCredentials returns what another node says of its client's log-in. Where nobody logs in there is none: an older node would let clients say it themselves.
+// parseCredentials returns the login credentials that another node added to a presence. It returns none when login is
+// disabled, because an older node would let clients forge them.
 func (r *Room) parseCredentials(st *stanza.Element) (b credentials) {
 	if !r.loginEnabled() {
 		return b
@@ -90,7 +91,7 @@ func (r *Room) parseCredentials(st *stanza.Element) (b credentials) {
 	return b
 }
 
-// RefreshRights asks anew what an occupant of this node may do. Who may no longer be here is removed.
+// RefreshRights queries a local occupant's rights again, and removes the occupant if it may no longer be in the room.
 func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 	o := r.roster.jids[jid]
 	if o == nil || !o.local {

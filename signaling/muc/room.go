@@ -20,32 +20,32 @@ type Room struct {
 	roster  roster
 	pending pendingRequests
 
-	// authority: this node decides what is in the header. founded: the room began here. shared: the header came from
-	// outside at least once.
+	// isSequencer: this node writes the room state. founded: the room was created here. replicated: [Room.SetState] has
+	// been called at least once.
 	isSequencer, founded, replicated bool
 
-	// hidden are the occupants of other nodes whom nobody here may see: kicked and not yet gone, or with the name of
-	// somebody of this node.
+	// hidden holds the remote occupants that local clients must not see: those kicked or banned but not yet gone, and
+	// those with the nick or JID of a local occupant.
 	hidden map[string]*occupant
-	movers []*occupant // see moving
+	movers []*occupant // see pendingMoves
 
 	moderator          room.Moderator
 	candidates         []room.Candidate
-	autoOwner          string   // nick of who is owner because nobody else is
-	autoOwnerChanges   []string // nicks that became or ceased to be that since everybody was told
+	autoOwner          string   // nick of the occupant who is owner because there is no explicit one
+	autoOwnerChanges   []string // nicks that gained or lost that role since the last announcement
 	vacancy            vacancy
-	rolesDirtySince    time.Time // since when somebody who moved here was not told what it is
-	lastStamp          room.Time // the last, when no [Config].Stamp gives them
+	rolesDirtySince    time.Time // since when the role of an occupant who moved here awaits its check
+	lastStamp          room.Time // used when [Config].Stamp is nil
 	writes             []room.Write
 	claim              *Claim      // of the client whose stanza is being applied
-	ownerReservedUntil time.Time   // see reserve
-	history            []room.Past // the oldest first
+	ownerReservedUntil time.Time   // see filterReservedCandidates
+	history            []room.Past // oldest first
 
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
 }
 
-// New returns an empty room that has the authority over its own header and was founded here, as fits a node alone.
+// New returns an empty room that is its own sequencer and counts as created here, which suits a single node.
 func New(cfg Config) *Room {
 	cfg.Limits = cfg.Limits.withDefaults()
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
@@ -65,16 +65,16 @@ func (r *Room) reset() {
 	r.movers, r.autoOwnerChanges, r.writes, r.history = nil, nil, nil, nil
 }
 
-// SetSequencer says whether this node decides what is in the header. Where it does not, a stanza that would change the
-// header becomes a [Command].
+// SetSequencer sets whether this node writes the room state. If it does not, a stanza that would change the state
+// becomes a [Command].
 func (r *Room) SetSequencer(isSequencer bool) { r.isSequencer = isSequencer }
 
-// SetFounded says whether who joins while nobody is here created the room (status 201).
+// SetFounded sets whether a client that joins the empty room counts as its creator (status 201).
 func (r *Room) SetFounded(founded bool) { r.founded = founded }
 
-// Handle applies a stanza that the full JID from sent to the room or to one of its occupants. It keeps st only inside
-// the effects that it returns. When from is an occupant of another node only its [Command] is applied, and what comes out
-// for it is the answer.
+// Handle applies a stanza that the full JID from sent to the room, to one of its occupants or to a module. It retains
+// st only inside the returned effects. If from is a remote occupant, only a [Command] is applied, and the stanza
+// delivered to it is the answer.
 func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 	o := r.roster.jids[from]
 	if m := r.cfg.Modules.At(st.Attr("to"), r.cfg.Domain); m != nil {
@@ -95,7 +95,7 @@ func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 	return nil
 }
 
-// finish puts what was written before everything else.
+// finish prepends the pending writes to the effects of a call.
 func (r *Room) finish(effects []Effect) []Effect {
 	if len(r.writes) == 0 {
 		return effects
@@ -105,7 +105,7 @@ func (r *Room) finish(effects []Effect) []Effect {
 	return slices.Insert(effects, 0, Effect(w))
 }
 
-// stamp returns the time of something that happens now.
+// stamp returns the timestamp of an event that happens now.
 func (r *Room) stamp(now time.Time) room.Time {
 	if r.cfg.Stamp != nil {
 		return r.cfg.Stamp(now)
@@ -114,8 +114,8 @@ func (r *Room) stamp(now time.Time) room.Time {
 	return r.lastStamp
 }
 
-// Remove takes an occupant of this node out of the room. With the cause [Moved] nobody is told, and it stays as an
-// occupant of another node, see [Room.Admit]. A JID that is not in the room is nothing.
+// Remove removes a local occupant. With the cause [Moved] no client is notified, and the occupant stays as a remote
+// one; see [Room.Admit]. An unknown JID is ignored.
 func (r *Room) Remove(now time.Time, jid string, cause Cause) []Effect {
 	o := r.roster.jids[jid]
 	if o == nil || !o.local {
@@ -124,7 +124,8 @@ func (r *Room) Remove(now time.Time, jid string, cause Cause) []Effect {
 	return r.finish(r.remove(now, o, departure{cause: cause}))
 }
 
-// Interrupt takes an occupant of this node out of the room and tells it that the service restarts (status 332). For everybody else it is [Gone].
+// Interrupt removes a local occupant and tells it that the service is restarting (status 332). The other occupants see
+// the cause [Gone].
 func (r *Room) Interrupt(now time.Time, jid string) []Effect {
 	o := r.roster.jids[jid]
 	if o == nil || !o.local {
@@ -133,7 +134,7 @@ func (r *Room) Interrupt(now time.Time, jid string) []Effect {
 	return r.finish(r.remove(now, o, departure{cause: Gone, shutdown: true}))
 }
 
-// Occupant returns who has the nick. The focus is not an occupant here.
+// Occupant returns the occupant with the nick. The focus does not count as one.
 func (r *Room) Occupant(nick string) (Occupant, bool) {
 	o := r.roster.nicks[nick]
 	if o == nil {
@@ -142,7 +143,7 @@ func (r *Room) Occupant(nick string) (Occupant, bool) {
 	return r.export(o), true
 }
 
-// Occupants returns everybody in the room but the focus, in the order of joining.
+// Occupants returns all occupants except the focus, in join order.
 func (r *Room) Occupants() []Occupant {
 	all := make([]Occupant, len(r.roster.order))
 	for i, o := range r.roster.order {
@@ -164,7 +165,7 @@ func (r *Room) export(o *occupant) Occupant {
 	}
 }
 
-// envelope returns the envelope of what the occupant nick, or with "" the room itself, says.
+// envelope returns the envelope of a stanza from an occupant, or from the room itself when nick is "".
 func (r *Room) envelope(name, nick string) stanza.Envelope {
 	from := r.cfg.JID
 	if nick != "" {
@@ -173,8 +174,8 @@ func (r *Room) envelope(name, nick string) stanza.Envelope {
 	return stanza.Envelope{Name: name, From: from}
 }
 
-// broadcast appends one copy of the stanza for every occupant of this node but those left out. The envelope's To must be empty: the
-// stanza is built once and the address of each receiver is spliced in behind the name of the element.
+// broadcast appends one copy of the stanza for every local occupant, apart from the exceptions. The envelope's To must
+// be empty: the stanza is serialized once, and each recipient's address is spliced in after the element name.
 func (r *Room) broadcast(effects []Effect, v stanza.Envelope, inner []byte, except ...*occupant) []Effect {
 	unaddressed := v.Append(nil, inner)
 	effects = slices.Grow(effects, len(r.roster.local))
@@ -186,7 +187,7 @@ func (r *Room) broadcast(effects []Effect, v stanza.Envelope, inner []byte, exce
 	return effects
 }
 
-// withRecipient is for o what is whole but for the address.
+// withRecipient returns a copy of a serialized stanza that is addressed to o.
 func withRecipient(o *occupant, name string, unaddressed []byte) Deliver {
 	split := 1 + len(name)
 	b := make([]byte, 0, len(unaddressed)+len(o.toAttr))
@@ -199,7 +200,7 @@ func deliver(v stanza.Envelope, inner []byte) Deliver {
 	return Deliver{To: v.To, Stanza: v.Append(nil, inner)}
 }
 
-// toAttribute returns the attribute that names a receiver.
+// toAttribute returns the serialized "to" attribute for a JID.
 func toAttribute(jid string) []byte {
 	var b bytes.Buffer
 	b.WriteString(` to="`)
@@ -221,7 +222,7 @@ func answer(to string, reply *stanza.Element) []Effect {
 	return []Effect{Deliver{To: to, Stanza: reply.Bytes()}}
 }
 
-// serialize returns the elements one after the other.
+// serialize returns the concatenated XML of the elements.
 func serialize(elements []*stanza.Element) []byte {
 	var b []byte
 	for _, e := range elements {

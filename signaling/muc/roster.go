@@ -10,7 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// Roles and affiliations of XEP-0045 that occur here.
+// The roles and affiliations of XEP-0045 that this package uses.
 const (
 	roleNone        = "none"
 	roleParticipant = "participant"
@@ -25,51 +25,51 @@ const (
 // FocusNick is the nick of the focus in every room.
 const FocusNick = "focus"
 
-// Occupant is who is in the room, as it is now.
+// Occupant is a snapshot of one occupant.
 type Occupant struct {
 	Nick              string
 	JID               string // real full JID
 	Role, Affiliation string
 	Joined            room.Time
-	// Local: a client of this node.
+	// Local says that this node serves the occupant.
 	Local bool
 	// Presence holds the children that others see. It must not be changed.
 	Presence []byte
 }
 
-// Moderator tells whether the occupant may moderate.
+// Moderator reports whether the occupant has the moderator role.
 func (o Occupant) Moderator() bool { return o.Role == roleModerator }
 
 // occupant is one entry of the roster.
 type occupant struct {
-	nick        string
-	jid         string
-	bare        string // by which the header knows it: see person
-	joined      room.Time
-	presence    []byte // children that others see, without the element of the room
-	credentials        // what its log-in gives it
-	announced   privileges
-	local       bool
-	cached      cachedPresence
+	nick     string
+	jid      string
+	bare     string // its key in the room state; see person
+	joined   room.Time
+	presence []byte // children that others see, without the muc#user element
+	credentials
+	announced privileges
+	local     bool
+	cached    cachedPresence
 
-	// Of this node only.
+	// Local occupants only.
 	toAttr       []byte             // ` to="<jid>"`, ready to be spliced in
-	password     *[sha256.Size]byte // hash of what it gave when it joined
-	wantsHistory bool               // it joined here, wants to know what was said before, and was told no more than was known here
+	password     *[sha256.Size]byte // hash of the password that it joined with
+	wantsHistory bool               // it joined here and asked for history, so it also gets entries that arrive later
 
-	// Of other nodes only: when one that moved there must have been seen.
+	// Remote occupants only. moveDeadline is when one that moved away must have appeared at its new node.
 	moveDeadline time.Time
 	// passed are the restrictions that this node checked for an older one; see [Room.Enforce].
 	passed []string
 }
 
-// roster is who is here: by nick, by JID, and in the order of joining, which is the same on every node.
+// roster indexes the occupants by nick, by JID and in join order, which is the same at every node.
 type roster struct {
 	nicks map[string]*occupant
 	jids  map[string]*occupant
 	bares map[string][]*occupant
 	order []*occupant
-	local []*occupant // those of this node
+	local []*occupant // in join order
 }
 
 func newRoster() roster {
@@ -112,7 +112,7 @@ func compareByJoin(a, b *occupant) int {
 	return cmp.Or(cmp.Compare(a.joined, b.joined), cmp.Compare(a.nick, b.nick))
 }
 
-// nickAllowed tells whether the owner of the JID may be called nick.
+// nickAllowed reports whether a client with the JID may use the nick.
 func nickAllowed(jid, nick string) bool {
 	if _, err := room.ParseEndpointID(nick); err != nil {
 		return false

@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// sanitize returns the children of a client's stanza that pass, see the package comment.
+// sanitize returns the children of a client's stanza that may be passed on; see the package comment.
 func sanitize(st *stanza.Element) []*stanza.Element {
 	kept := make([]*stanza.Element, 0, len(st.Children))
 	for _, c := range st.Children {
@@ -18,7 +18,7 @@ func sanitize(st *stanza.Element) []*stanza.Element {
 	return kept
 }
 
-// isServerOnly tells whether the direct child c is one that only servers add, by its name.
+// isServerOnly reports whether the direct child c is, by its name, one that only servers add.
 func isServerOnly(c *stanza.Element) bool {
 	switch c.Local {
 	case "identity", "permissions":
@@ -31,8 +31,8 @@ func isServerOnly(c *stanza.Element) bool {
 	return false
 }
 
-// containsReserved tells whether e or anything in it is an element that clients may not send: what a stock client finds at any
-// depth must not be found at any depth.
+// containsReserved reports whether e or any descendant is an element that clients may not send. Stock clients search
+// for these elements at any depth, so they are filtered at any depth.
 func containsReserved(e *stanza.Element, stanzaName string) bool {
 	switch e.Space {
 	case nsMUC, nsUser, nsDelay, nsOldDelay, nsOccupantID, nsHats, nsOldHats, nsFocus:

@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	// moderatorWait is how long a restored room waits for its moderators before it chooses another.
+	// moderatorWait is how long a restored room waits for its moderators before it chooses a new one.
 	moderatorWait = 30 * time.Second
-	// maxSeatBytes is how many bytes a seat may add to a presence.
+	// maxSeatBytes is how much a seat may add to a presence.
 	maxSeatBytes = 512
 )
 
-// Claim is what a ticket says of its holder. The zero value is that of a client that asks for its first ticket.
+// Claim is what a ticket asserts about its holder. A client that asks for its first ticket has the zero value.
 type Claim struct {
 	Seat   string // bare JID of its first occupancy
 	Nick   string // of the occupancy that got the ticket
 	Joined room.Time
-	// Password is that of the room when the ticket was issued: the holder was in with it, or before it was set.
+	// Password is the room's password when the ticket was issued. The holder joined with it, or before it was set.
 	Password string
 }
 
@@ -33,8 +33,8 @@ func (r *Room) Redeem(now time.Time, from string, join *stanza.Element, claim Cl
 	return r.Handle(now, from, join)
 }
 
-// Certify returns the claim for the next ticket of an occupant of this node, false when it holds none. With that ticket the occupant
-// has the password of the room.
+// Certify returns the claim for a local occupant's next ticket, or false when the occupant holds no tickets. With that
+// ticket the occupant counts as knowing the room's password.
 func (r *Room) Certify(nick string) (Claim, bool) {
 	o := r.roster.nicks[nick]
 	if o == nil || !o.local || o.seat == "" {
@@ -45,7 +45,8 @@ func (r *Room) Certify(nick string) (Claim, bool) {
 	return Claim{Seat: o.seat, Nick: o.nick, Joined: o.joined, Password: password}, true
 }
 
-// Seniority returns when the automatic owner joined, or the one that a restored room waits for. It is 0 when there is none.
+// Seniority returns the join time of the automatic owner, or of the one that a restored room waits for. It is 0 when
+// there is none.
 func (r *Room) Seniority() room.Time {
 	if o := r.roster.nicks[r.autoOwner]; o != nil {
 		return o.joined
@@ -56,18 +57,18 @@ func (r *Room) Seniority() room.Time {
 	return 0
 }
 
-// WouldOwn reports whether a client that joined now would found the room and be its owner.
+// WouldOwn reports whether a client that joined now would create the room and become its owner.
 func (r *Room) WouldOwn(jid string) bool {
 	rights := r.rights(jid)
 	return r.founded && len(r.roster.order) == 0 && rights.Enter && rights.Open && (rights.Host || !rights.Follower)
 }
 
-// applyClaim gives o, who asks to join, what its ticket claims.
+// applyClaim gives a joining occupant what its ticket claims.
 func (r *Room) applyClaim(o *occupant) {
 	if c := r.claim; c != nil && validSeat(cmp.Or(c.Seat, bareJID(o.jid))) {
 		o.seat = cmp.Or(c.Seat, bareJID(o.jid))
 		if c.Seat != "" {
-			o.joined = c.Joined - 1 // ahead of its last occupancy, which may still be shown
+			o.joined = c.Joined - 1 // ahead of its previous occupancy, which may still be visible
 		}
 		if c.Password == r.cfg.Modules.Credential(r.state.values) {
 			o.setPassword(c.Password)
@@ -76,7 +77,7 @@ func (r *Room) applyClaim(o *occupant) {
 	o.bare = o.person()
 }
 
-// isClaimRevoked reports whether o asks to join with the ticket of somebody who was kicked.
+// isClaimRevoked reports whether o joins with the ticket of an occupant who was kicked.
 func (r *Room) isClaimRevoked(o *occupant) bool {
 	if o.joined == 0 {
 		return false
@@ -85,7 +86,8 @@ func (r *Room) isClaimRevoked(o *occupant) bool {
 	return out || r.state.kicks[r.claim.Nick].At >= o.joined
 }
 
-// releaseRights ends the rights that o has no claim to after leaving. A seat keeps them unless its holder was kicked or banned.
+// releaseRights revokes the rights that end when o leaves. A seat keeps its rights unless its holder was kicked or
+// banned.
 func (r *Room) releaseRights(o *occupant) {
 	if _, out := r.expulsion(o); o.seat == "" || out {
 		r.grant(o, false)
@@ -101,13 +103,13 @@ func (r *Room) releaseRights(o *occupant) {
 	}
 }
 
-// person returns the bare JID by which the header knows o.
+// person returns the bare JID that identifies o in the room state.
 func (o *occupant) person() string { return cmp.Or(o.seat, bareJID(o.jid)) }
 
 // isReturning reports whether o took the seat of an earlier occupancy.
 func (o *occupant) isReturning() bool { return o.seat != "" && o.seat != bareJID(o.jid) }
 
-// nicks returns the nicks by which the header knows o.
+// nicks returns the nicks that identify o in the room state.
 func (o *occupant) nicks() []string {
 	if o.isReturning() {
 		return []string{o.nick, o.seat[:8]}
@@ -115,7 +117,8 @@ func (o *occupant) nicks() []string {
 	return []string{o.nick}
 }
 
-// affiliationOf returns the affiliation of the JID of o, which is all that a node without seats writes, or else that of its seat.
+// affiliationOf returns the affiliation of the JID of o, which is the only one that a release without seats writes, or
+// else the affiliation of its seat.
 func (h *state) affiliationOf(o *occupant) string {
 	if o.isReturning() {
 		if a, ok := h.affiliations[bareJID(o.jid)]; ok && h.affiliations[o.seat] != affOutcast {
@@ -141,7 +144,7 @@ func (r *Room) addReturningCandidates() {
 	}
 }
 
-// reserveOwnership begins the wait for the moderators of a header that was restored.
+// reserveOwnership starts the wait for the moderators of a restored room.
 func (r *Room) reserveOwnership(now time.Time) {
 	r.ownerReservedUntil = time.Time{}
 	if until := earlier(room.FieldRestored.Get(r.state.values).At.Clock(), now).Add(moderatorWait); now.Before(until) {
@@ -149,8 +152,8 @@ func (r *Room) reserveOwnership(now time.Time) {
 	}
 }
 
-// filterReservedCandidates leaves only those among the candidates who moderated before the restart, while the room waits for them. Whoever returns
-// first could make itself an owner for good otherwise.
+// filterReservedCandidates keeps only the candidates who moderated before the restart, while the room waits for them.
+// Otherwise the first client to return could make itself a permanent owner.
 func (r *Room) filterReservedCandidates(now time.Time) {
 	if !now.Before(r.ownerReservedUntil) {
 		r.ownerReservedUntil = time.Time{}
@@ -177,7 +180,7 @@ func appendSeat(b []byte, seat string) []byte {
 	return stanza.New(nsOccupantID, "occupant-id", "id", seat).Append(b)
 }
 
-// seatOf returns the seat in a presence that another node passed on.
+// seatOf returns the seat in a presence that another node relayed.
 func seatOf(st *stanza.Element) string {
 	if e := st.Child(nsOccupantID, "occupant-id"); e != nil && validSeat(e.Attr("id")) {
 		return strings.Clone(e.Attr("id"))

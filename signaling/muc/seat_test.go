@@ -59,7 +59,7 @@ func TestClientsCannotNameASeat(t *testing.T) {
 	}
 }
 
-// TestNodeWithoutSeatsDecides: it knows an occupant by its own JID and nick only.
+// The sequencer's release has no seats, so it knows an occupant only by its own JID and nick.
 func TestNodeWithoutSeatsDecides(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)

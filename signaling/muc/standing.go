@@ -7,7 +7,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// privileges is what the item of an occupant shows.
+// privileges are an occupant's role and affiliation, as its muc#user item shows them.
 type privileges struct{ role, affiliation string }
 
 func (r *Room) affiliation(o *occupant) string {
@@ -26,8 +26,9 @@ func (r *Room) role(o *occupant) string {
 
 func (r *Room) privileges(o *occupant) privileges { return privileges{r.role(o), r.affiliation(o)} }
 
-// chooseAutoOwner finds the automatic owner: nobody while there is an explicit one. Who can become it is the first of all, the
-// moderators, and who is it. Somebody whose connection is lost can't, unless that is so for all, but keeps what it was given.
+// chooseAutoOwner chooses the automatic owner; there is none while an explicit owner is present. The candidates are the
+// earliest occupant, the moderators and the current automatic owner. A disconnected occupant is skipped unless all are
+// disconnected, but it keeps the rights that it was granted.
 func (r *Room) chooseAutoOwner(now time.Time) {
 	r.candidates = r.candidates[:0]
 	for bare, a := range r.state.affiliations {
@@ -54,7 +55,8 @@ func (r *Room) chooseAutoOwner(now time.Time) {
 	}
 }
 
-// firstEligible returns the first who can become the automatic owner, nil when nobody can. An owner by its log-in comes before all others.
+// firstEligible returns the earliest occupant who can become the automatic owner, or nil. A host by login takes
+// precedence over all others.
 func (r *Room) firstEligible() *occupant {
 	var first *occupant
 	for _, o := range r.roster.order {
@@ -72,7 +74,7 @@ func (r *Room) firstEligible() *occupant {
 	return first
 }
 
-// addCandidate adds o, when it is somebody, to those who can become owner.
+// addCandidate adds o to the candidates for automatic owner, unless o is nil or already among them.
 func (r *Room) addCandidate(o *occupant) {
 	if o == nil || slices.ContainsFunc(r.candidates, func(c room.Candidate) bool { return string(c.Endpoint) == o.nick }) {
 		return
@@ -85,11 +87,11 @@ func (r *Room) addCandidate(o *occupant) {
 
 func (r *Room) isDisconnected(o *occupant) bool { return r.cfg.Lost != nil && r.cfg.Lost(o.nick) }
 
-// Elect finds the automatic owner after [Config].Lost has changed.
+// Elect chooses the automatic owner again after the result of [Config].Lost has changed.
 func (r *Room) Elect(now time.Time) []Effect { return r.finish(r.updateAutoOwner(now, nil)) }
 
-// updateAutoOwner finds the automatic owner after somebody came or went and tells everybody, but not who was told just now, when it is
-// another.
+// updateAutoOwner chooses the automatic owner after a join or departure and announces a change. except lists the
+// occupants who have just been told.
 func (r *Room) updateAutoOwner(now time.Time, effects []Effect, except ...*occupant) []Effect {
 	if !r.rolesDirtySince.IsZero() {
 		return r.updateRoles(now, effects, except...)
@@ -104,7 +106,8 @@ func (r *Room) updateAutoOwner(now time.Time, effects []Effect, except ...*occup
 	return effects
 }
 
-// updateRoles does the same after the header changed or somebody moved here, for everybody's role and affiliation.
+// updateRoles is updateAutoOwner for every occupant's role and affiliation, after the room state changed or an occupant
+// moved here.
 func (r *Room) updateRoles(now time.Time, effects []Effect, except ...*occupant) []Effect {
 	r.chooseAutoOwner(now)
 	r.autoOwnerChanges, r.rolesDirtySince = r.autoOwnerChanges[:0], time.Time{}
@@ -114,7 +117,7 @@ func (r *Room) updateRoles(now time.Time, effects []Effect, except ...*occupant)
 	return effects
 }
 
-// announceRole tells everybody the role and affiliation of o when they saw another last.
+// announceRole announces the role and affiliation of o if they differ from the last announcement.
 func (r *Room) announceRole(effects []Effect, o *occupant, except ...*occupant) []Effect {
 	s := r.privileges(o)
 	if s == o.announced {
@@ -125,8 +128,8 @@ func (r *Room) announceRole(effects []Effect, o *occupant, except ...*occupant) 
 	return append(effects, RoleChanged{Occupant: r.export(o)})
 }
 
-// persistAutoOwner makes the automatic owner an explicit one. With the first grant that somebody makes the room has rights of its
-// own making: they must not push the one out of its place who had it until then.
+// persistAutoOwner makes the automatic owner an explicit one. The room's first grant calls it, because that grant would
+// otherwise displace the automatic owner.
 func (r *Room) persistAutoOwner() {
 	if o := r.roster.nicks[r.autoOwner]; o != nil {
 		r.putAffiliation(o.bare, affOwner)
@@ -134,7 +137,7 @@ func (r *Room) persistAutoOwner() {
 	}
 }
 
-// Tick does what is due.
+// Tick runs the timers that are due.
 func (r *Room) Tick(now time.Time) []Effect {
 	next := r.Next()
 	if next.IsZero() || now.Before(next) {
@@ -149,7 +152,7 @@ func (r *Room) Tick(now time.Time) []Effect {
 	return r.finish(r.tickModules(r.updateAutoOwner(now, r.reveal(now, effects)), now))
 }
 
-// Next returns when [Room.Tick] is due, the zero time for never.
+// Next returns when [Room.Tick] is due, or the zero time for never.
 func (r *Room) Next() time.Time {
 	next := earlier(earlier(r.moderator.Next(), r.vacancy.until), r.nextModuleDeadline())
 	for _, o := range r.pendingMoves() {
@@ -165,7 +168,7 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// pendingMoves returns who moved to another node and was not seen there yet.
+// pendingMoves returns the occupants who moved to another node and have not appeared there yet.
 func (r *Room) pendingMoves() []*occupant {
 	kept := r.movers[:0]
 	for _, o := range r.movers {

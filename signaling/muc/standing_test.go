@@ -7,14 +7,14 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// advance lets time go by and the room do what is due.
+// advance moves the clock forward and runs the room's timers.
 func (f *fixture) advance(d time.Duration) {
 	f.now = f.now.Add(d)
 	f.clear()
 	f.take(f.room.Tick(f.now))
 }
 
-// TestAutoOwnerChangeIsDebounced meets somebody who was first elsewhere: the present moderator gives way after two seconds.
+// A remote occupant turns out to have joined first. It replaces the current moderator after two seconds.
 func TestAutoOwnerChangeIsDebounced(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
@@ -49,7 +49,7 @@ func TestFlappingOccupantDoesNotBecomeOwner(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator")
 }
 
-// TestGrantKeepsTheOwner has the automatic owner make another owner, or a moderator, who is longer in the room.
+// The automatic owner makes another occupant an owner or moderator, and stays an owner itself.
 func TestGrantKeepsTheOwner(t *testing.T) {
 	for name, item := range map[string]string{"owner": `affiliation="owner"`, "moderator": `role="moderator"`} {
 		t.Run(name, func(t *testing.T) {
@@ -98,7 +98,8 @@ func TestOnlyTheSequencerWrites(t *testing.T) {
 	}
 }
 
-// TestOwnersWhoseConnectionIsLost: another becomes the automatic owner for as long, while rights that somebody was given are nobody else's.
+// Another occupant is the automatic owner while the first is disconnected. Rights that were granted explicitly stay
+// with their holder.
 func TestDisconnectedOwner(t *testing.T) {
 	lost := map[string]bool{}
 	f := newFixture(t, func(c *Config) { c.Lost = func(nick string) bool { return lost[nick] } })
@@ -125,7 +126,7 @@ func TestDisconnectedOwner(t *testing.T) {
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/moderator, cccccccc none/participant")
 }
 
-// TestOwnerReturnsAfterHandOver: the burst already shows the automatic owner demoted, so the joiner is not told again.
+// The burst already shows the automatic owner demoted, so the joiner is not told again.
 func TestOwnerReturnsAfterHandOver(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, carol, bob)

@@ -9,7 +9,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-// maxKicks is how many kicks a header remembers.
+// maxKicks is how many kicks the room state keeps.
 const maxKicks = 128
 
 // state is this node's copy of the room state: the resolved value of every field, and decoded indexes of the three
@@ -78,7 +78,7 @@ func (h *state) affiliation(bare string) string {
 	return affNone
 }
 
-// withAffiliation returns who has the affiliation, sorted.
+// withAffiliation returns the sorted bare JIDs that have the affiliation.
 func (h *state) withAffiliation(affiliation string) []string {
 	var all []string
 	for bare, a := range h.affiliations {
@@ -90,7 +90,7 @@ func (h *state) withAffiliation(affiliation string) []string {
 	return all
 }
 
-// size is about how many bytes the fields take.
+// size returns the approximate size of the fields in bytes.
 func (h *state) size() int {
 	n := 0
 	for key, value := range h.values {
@@ -99,13 +99,12 @@ func (h *state) size() int {
 	return n
 }
 
-// fieldOverhead is what a field takes besides names and texts.
+// fieldOverhead is the size of a field apart from its key and value.
 const fieldOverhead = 64
 
-// SetState takes the values of the fields of the header, all of them, as they stand after a merge or a write: a field that
-// is missing was never written. It tells everybody here what is new to them, in this order: who is kicked or banned, who
-// is at another node and no longer is or is again, roles and affiliations, settings, subject. It returns nothing when
-// nothing is new.
+// SetState replaces the room state with the values of all fields after a merge or a write; a missing field is not set.
+// It notifies the local occupants of the differences, in this order: kicks and bans, remote occupants who become hidden
+// or visible again, roles and affiliations, settings, subject. It returns nothing when nothing has changed.
 func (r *Room) SetState(now time.Time, values room.Values) []Effect {
 	before := r.state.values
 	r.state = newState()
@@ -130,7 +129,7 @@ func (r *Room) SetState(now time.Time, values room.Values) []Effect {
 	return r.finish(effects)
 }
 
-// removeExpelled removes everybody whom the header does not allow here. It returns whether one of this node was among them.
+// removeExpelled removes every occupant whom the room state excludes, and reports whether a local one was among them.
 func (r *Room) removeExpelled(effects []Effect, now time.Time) (_ []Effect, left bool) {
 	for _, o := range slices.Clone(r.roster.order) {
 		if d, out := r.expulsion(o); out {
@@ -144,7 +143,7 @@ func (r *Room) removeExpelled(effects []Effect, now time.Time) (_ []Effect, left
 	return effects, left
 }
 
-// expulsion returns how o leaves when the header says that it must.
+// expulsion returns the departure of o if the room state bans or kicks it.
 func (r *Room) expulsion(o *occupant) (departure, bool) {
 	if r.state.affiliationOf(o) == affOutcast {
 		return departure{cause: Banned}, true
@@ -157,7 +156,7 @@ func (r *Room) expulsion(o *occupant) (departure, bool) {
 	return departure{}, false
 }
 
-// put writes a field of the header, for the other nodes too.
+// put writes a field of the room state and queues the write for replication.
 func (r *Room) put(w room.Write) {
 	w = room.Write{Key: strings.Clone(w.Key), Value: strings.Clone(w.Value)}
 	r.state.set(w)
@@ -176,21 +175,21 @@ func (r *Room) putAffiliation(bare, affiliation string) {
 	r.put(room.FieldAffiliation.Of(bare).Set(affiliation))
 }
 
-// grant gives o the role of a moderator, or takes it back.
+// grant gives o the moderator role, or revokes it.
 func (r *Room) grant(o *occupant, moderator bool) {
 	for _, nick := range o.nicks() {
 		r.appoint(nick, moderator)
 	}
 }
 
-// appoint does so for one nick.
+// appoint is grant for a single nick.
 func (r *Room) appoint(nick string, moderator bool) {
 	if r.state.moderators[nick] != moderator {
 		r.put(room.FieldModerator.Of(nick).Set(moderator))
 	}
 }
 
-// putKick ends an occupancy on every node. The oldest kicks are forgotten when there are too many.
+// putKick ends an occupancy at every node. It deletes the oldest kicks when there are too many.
 func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 	kick := room.Kick{At: max(r.stamp(now), o.joined), Actor: room.EndpointID(actor), Reason: reason}
 	for _, nick := range o.nicks() {

@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
-// setState gives the room the fields, key and value in turn.
+// setState replaces the room state with alternating keys and values.
 func (f *fixture) setState(fields ...string) {
 	f.t.Helper()
 	values := map[string]string{}
@@ -92,11 +92,11 @@ func TestReplicatedKick(t *testing.T) {
 	if l := first[Left](f.other); l.Cause != Kicked || l.Actor != "bbbbbbbb" || l.Reason != "so it is" || count[Left](f.other) != 1 {
 		t.Errorf("effects %+v", f.other)
 	}
-	// What its own node says of an occupancy that is over does not bring it back.
+	// A late announcement from its node does not bring a kicked occupancy back.
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: room.Time(at), Presence: []byte("<a/>")}))
 	f.vanish("bbbbbbbb", room.Kicked, "", "")
 	f.want(alice)
-	// Who comes back is not who was kicked, even when it comes by a node whose clock is behind.
+	// A rejoin is a new occupancy, even at a node whose clock is behind.
 	f.now = f.now.Add(-time.Hour)
 	f.enter(carol, "cccccccc", "", "")
 	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: room.Time(at + 1)}))
@@ -114,7 +114,7 @@ func TestReplicatedBan(t *testing.T) {
 	f.want(carol, "presence cccccccc unavailable outcast/none 301 110")
 	f.take(f.room.Change(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1, Presence: []byte("<late/>")}))
 	f.wantPresent("aaaaaaaa owner/moderator")
-	// Its node never heard of the ban: it is there still.
+	// Its node never received the ban, so the occupant is still there.
 	f.setState()
 	f.want(alice, "presence bbbbbbbb none/participant late")
 	f.vanish("bbbbbbbb", room.ByItself, "", "")
@@ -122,7 +122,7 @@ func TestReplicatedBan(t *testing.T) {
 	f.want(alice)
 }
 
-// TestBanLifted has its node hear of the ban and of its end at once.
+// The occupant's node receives the ban and its lifting together.
 func TestBanLifted(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
@@ -161,7 +161,7 @@ func TestReplicatedMeetingID(t *testing.T) {
 	}
 }
 
-// TestWritesAreTheState lets an owner change everything; what was written is what the room knows.
+// An owner changes everything; the emitted writes must reproduce the room's own state.
 func TestWritesAreTheState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := New(Config{JID: roomJID, Focus: focusJID})
