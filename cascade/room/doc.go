@@ -51,7 +51,7 @@
 //	          that in reply to a digest for a room that it does not hold, so that peers notice a restart at once.
 //
 // The sender's name comes from its certificate. Ops, Snapshot and End always concern the sender's shard, and a Commit
-// one of the sender's terms. A message is rejected as a whole if it exceeds a limit (see valid.go), is stamped more
+// one of the sender's terms. A message is rejected as a whole if it exceeds a limit (see validate.go), is stamped more
 // than [Drift] ahead of the clock, or announces another endpoint's sources. A State is trusted from any node that holds
 // the room: a malicious member can change the room state, as it could by becoming the sequencer. Messages from one node
 // must arrive in the order in which they were sent; they may be lost when the link fails.

@@ -19,20 +19,20 @@ var mutants = map[string][]edit{
 	"terms are not fenced": {
 		{"sequencer.go", " && r.term == r.store.context.last()", ""},
 		{"sequencer.go", "last := r.store.context.last().Node", "if r.term.Node == r.config.Self { return r.config.Self }; last := r.store.context.last().Node"},
-		{"sequencer.go", "&& r.metSome() {", `&& r.metSome() && r.term.Node == "" {`},
-		{"valid.go", "m.Seen.last().Compare(m.Dot.Term) > 0", "false"},
+		{"sequencer.go", "&& r.hasSynced() {", `&& r.hasSynced() && r.term.Node == "" {`},
+		{"validate.go", "m.Seen.last().Compare(m.Dot.Term) > 0", "false"},
 	},
 	"ties are not broken": {
 		{"store.go", "return a.Dot.Compare(b.Dot)", "return int(a.Dot.Term.Since - b.Dot.Term.Since)"},
-		{"view.go", "return a.Node < b.Node", "s := r.seats[a.Endpoint]; return s.shown && s.Node == a.Node"},
+		{"view.go", "return a.Node < b.Node", "s := r.view[a.Endpoint]; return s.visible && s.Node == a.Node"},
 	},
 	"occupants vanish twice": {{
 		"peer.go", "r.resolveAll(touched, Removal{})",
 		"r.resolveAll(touched, Removal{}); for _, o := range touched { r.emit(Vanished{p.name, Removal{Endpoint: o.Endpoint, Cause: Gone}}) }",
 	}},
 	"nobody is readmitted": {
-		{"admission.go", "readmit(brought []Register) {", "readmit(brought []Register) { return"},
-		{"admission.go", "&& !in(g) {", "&& !in(g) && false {"},
+		{"admission.go", "readmit(added []Register) {", "readmit(added []Register) { return"},
+		{"admission.go", "&& !passed(g) {", "&& !passed(g) && false {"},
 	},
 }
 

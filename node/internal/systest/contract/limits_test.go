@@ -60,7 +60,7 @@ var promises = []struct {
 
 	// What other nodes keep of a session whose node died, or whose client is on its way from one to another.
 	{
-		"cascade/room", "grace", "60 * time.Second", "=", "60 * time.Second", "Prosody, smacks_hibernation_time", "who comes back has a place in the room",
+		"cascade/room", "gracePeriod", "60 * time.Second", "=", "60 * time.Second", "Prosody, smacks_hibernation_time", "who comes back has a place in the room",
 	},
 	{
 		"signaling/muc", "movedGrace", "60 * time.Second", "=", "60 * time.Second", "Prosody, smacks_hibernation_time", "likewise",
@@ -71,7 +71,7 @@ var promises = []struct {
 
 	// Rooms.
 	{
-		"signaling/muc", "historyLines", "20", "=", "20", "Prosody, default_history_length", "what somebody reads who comes late, or reloads the page",
+		"signaling/muc", "maxHistoryMessages", "20", "=", "20", "Prosody, default_history_length", "what somebody reads who comes late, or reloads the page",
 	},
 	{
 		"signaling/muc", "Subject", "2048", "<", "256 << 10", "Prosody, c2s_stanza_size_limit", "everybody is told it; a longer one is refused, and nothing else happens",
