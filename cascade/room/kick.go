@@ -95,7 +95,8 @@ func (r *Replica) expireKicks(now time.Time) {
 			r.nextKickExpiry = due
 		}
 	}
-	if old = sortedWrites(old); len(old) > 0 {
+	old = sortedWrites(old)
+	if len(old) > 0 {
 		if len(old) > maxWrites {
 			old, r.nextKickExpiry = old[:maxWrites], now
 		}

@@ -213,7 +213,8 @@ func (r *Replica) handleEnd(now time.Time, p *peer, m End) {
 	if m.Version != (ShardVersion{}) && newer(p.shard.version, m.Version) {
 		return
 	}
-	if p.endVersion = m.Version; newer(p.shard.version, p.endVersion) {
+	p.endVersion = m.Version
+	if newer(p.shard.version, p.endVersion) {
 		p.endVersion = p.shard.version
 		r.resetShard(now, p, ShardVersion{})
 	}

@@ -172,7 +172,8 @@ func TestNewNodeDoesNotBecomeSequencer(t *testing.T) {
 
 func TestNoSequencerWithoutRoomState(t *testing.T) {
 	r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
-	if r.Tick(epoch); r.Sequencer() != "" {
+	r.Tick(epoch)
+	if r.Sequencer() != "" {
 		t.Errorf("sequencer %q of a room that nothing is known of", r.Sequencer())
 	}
 	if _, err := r.Write(epoch, []Write{{FieldSubject.Key, "x"}}); !errors.Is(err, ErrNotSequencer) {

@@ -193,7 +193,8 @@ func (r *Replica) Put(now time.Time, o Occupant) []Effect {
 	default:
 		o.Admitted = r.store.context
 	}
-	if o = o.trimmed(); r.local.bytes-old.size()+o.size() > maxShardBytes {
+	o = o.trimmed()
+	if r.local.bytes-old.size()+o.size() > maxShardBytes {
 		o.Presence, o.Sources = nil, nil
 	}
 	r.appendOp(Op{Put: &o})

@@ -104,7 +104,8 @@ func TestIncompleteSnapshotIsDiscarded(t *testing.T) {
 	}
 	for part := range uint16(3) {
 		o.Endpoint = EndpointID(fmt.Sprintf("%08x", part))
-		if effects, err = b.rooms[bravo].Receive(b.now, alpha, Snapshot{version, part, 3, []Occupant{o}}); err != nil {
+		effects, err = b.rooms[bravo].Receive(b.now, alpha, Snapshot{version, part, 3, []Occupant{o}})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

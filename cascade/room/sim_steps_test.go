@@ -208,7 +208,8 @@ func (n *node) write(what func(*node) []Write, must bool) {
 	wrote := false
 	n.do(func() []Effect {
 		effects, err := n.room.Write(n.clock(), writes)
-		if wrote = err == nil; !wrote && must && n.room.hasSynced() {
+		wrote = err == nil
+		if !wrote && must && n.room.hasSynced() {
 			n.world.fail("%s: is the sequencer and may not write: %v", n.name, err)
 		}
 		return effects

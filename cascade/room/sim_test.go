@@ -18,7 +18,8 @@ const simSteps = 300
 func simulate(seed uint64) *world {
 	w := newWorld(seed)
 	for range simSteps {
-		if w.step(); len(w.failures) > 0 {
+		w.step()
+		if len(w.failures) > 0 {
 			return w
 		}
 	}

@@ -237,7 +237,8 @@ func (n *node) checkReadmit(e Readmit) {
 		if l == nil {
 			continue
 		}
-		if certain = certain && l.first; !l.admits(c, occupancy{c.id, c.joined}) {
+		certain = certain && l.first
+		if !l.admits(c, occupancy{c.id, c.joined}) {
 			return
 		}
 	}

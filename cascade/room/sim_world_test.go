@@ -177,7 +177,8 @@ func (w *world) run(d time.Duration) {
 			e.do()
 			continue
 		}
-		if w.now = at; due == nil {
+		w.now = at
+		if due == nil {
 			return
 		}
 		before := due.room.Next()
@@ -288,7 +289,8 @@ func (n *node) start() {
 	n.alive, n.clients, n.leases, n.reach = true, map[EndpointID]*client{}, map[identity.Name]time.Duration{}, nil
 	n.generation++
 	n.legacy = n.world.rand.IntN(4) == 0
-	if n.room, n.moderator = nil, (Moderator{}); !n.world.syncedClocks {
+	n.room, n.moderator = nil, Moderator{}
+	if !n.world.syncedClocks {
 		n.incarnation = 0
 	}
 }
@@ -370,7 +372,8 @@ func (n *node) receive(from identity.Name, m Message) {
 // then adopts the directory's room state or creates a new one.
 func (n *node) openRoom() {
 	w := n.world
-	if n.incarnation++; !w.syncedClocks {
+	n.incarnation++
+	if !w.syncedClocks {
 		n.incarnation = max(uint64(At(n.clock())), n.incarnation)
 	}
 	n.room = NewReplica(Config{Schema: testSchema, Self: n.name, Room: "room", Incarnation: n.incarnation})

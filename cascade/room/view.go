@@ -95,7 +95,8 @@ func (r *Replica) setVisible(s *viewEntry, best *Member, trigger Removal) {
 		}
 		r.emit(Vanished{old.Node, removal})
 	}
-	if s.visible = best != nil; !s.visible {
+	s.visible = best != nil
+	if !s.visible {
 		return
 	}
 	s.Member = *best

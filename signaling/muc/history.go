@@ -37,7 +37,8 @@ func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
 func (r *Room) trimHistory() {
 	size, from := 0, len(r.history)
 	for from > 0 && len(r.history)-from < maxHistoryMessages {
-		if size += len(r.history[from-1].Say.Inner); size > maxHistoryBytes {
+		size += len(r.history[from-1].Say.Inner)
+		if size > maxHistoryBytes {
 			break
 		}
 		from--
@@ -66,7 +67,8 @@ func (r *Room) Remember(_ time.Time, past []room.Past) []Effect {
 		if max(len(p.Say.ID), len(p.Say.Lang)) > r.cfg.Limits.ID {
 			continue
 		}
-		if p.Say.Inner = r.sanitizeRemoteMessage(v, p.Say.Inner); len(p.Say.Inner) == 0 || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
+		p.Say.Inner = r.sanitizeRemoteMessage(v, p.Say.Inner)
+		if len(p.Say.Inner) == 0 || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(r.history, p, func(a, b room.Past) int { return cmp.Compare(a.At, b.At) })
@@ -120,7 +122,8 @@ func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effe
 	var effects []Effect
 	for _, p := range slices.Backward(r.history) {
 		d := r.historyMessage(to, p)
-		if chars -= len(d.Stanza); len(effects) == stanzas || chars < 0 || p.At.Clock().Before(since) {
+		chars -= len(d.Stanza)
+		if len(effects) == stanzas || chars < 0 || p.At.Clock().Before(since) {
 			break
 		}
 		effects = append(effects, d)

@@ -76,7 +76,8 @@ func (p *pendingRequests) expire(now time.Time) {
 func (p *pendingRequests) drop(e *list.Element) {
 	w := p.order.Remove(e).(pendingRequest)
 	delete(p.byKey, w.requestKey)
-	if p.perRequester[w.requester]--; p.perRequester[w.requester] == 0 {
+	p.perRequester[w.requester]--
+	if p.perRequester[w.requester] == 0 {
 		delete(p.perRequester, w.requester)
 	}
 }

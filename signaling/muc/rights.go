@@ -56,7 +56,8 @@ func (r *Room) loginEnabled() bool {
 func (o *occupant) applyRights(rights Rights) bool {
 	b := credentials{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat}
 	if rights.Identity != nil {
-		if b.elements = rights.Identity.Bytes(); len(b.elements) > maxCredentialsBytes/2 {
+		b.elements = rights.Identity.Bytes()
+		if len(b.elements) > maxCredentialsBytes/2 {
 			b.elements = nil
 		}
 	}
