@@ -96,7 +96,7 @@ func TestMoveKeepsPassedRestrictions(t *testing.T) {
 		t.Errorf("admitted under %v", o.Admitted)
 	}
 	if o, _ := b.rooms[alpha].Occupant("00000002"); o.Admitted.Covers(b.rooms[alpha].store.context) {
-		t.Errorf("in doubt, and admitted under %v", o.Admitted)
+		t.Errorf("awaits readmission but is admitted under %v", o.Admitted)
 	}
 }
 

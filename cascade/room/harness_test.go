@@ -76,7 +76,7 @@ func (b *harness) settle() {
 				}
 				effects, err := r.Receive(b.now, l.from, l.message)
 				if err != nil {
-					b.Errorf("%s refuses %+v: %v", name, l.message, err)
+					b.Errorf("%s rejects %+v: %v", name, l.message, err)
 				}
 				b.apply(name, effects)
 			}
@@ -121,7 +121,7 @@ func (b *harness) want(name identity.Name, effects []Effect, want ...string) {
 		got = append(got, describe(e))
 	}
 	if d := cmp.Diff(want, got); d != "" {
-		b.Errorf("%s is told otherwise (-want +got):\n%s", name, d)
+		b.Errorf("effects at %s (-want +got):\n%s", name, d)
 	}
 }
 
@@ -147,7 +147,7 @@ func describe(e Effect) string {
 	case Heard:
 		return fmt.Sprintf("heard %s %s", e.From, e.ID)
 	case StateChanged:
-		return fmt.Sprintf("header %v", e.Keys)
+		return fmt.Sprintf("state %v", e.Keys)
 	case Readmit:
 		return fmt.Sprintf("readmit %s %s", e.Endpoint, e.Key)
 	case Evict:

@@ -16,15 +16,15 @@ func TestKick(t *testing.T) {
 	}
 	b.write(alpha, FieldKick.Key+"00000001", kick.Value())
 	told := b.take()[alpha]
-	b.want(alpha, told, "header [kick/00000001]", "vanished bravoaaaaa 00000001 2spam and ham")
+	b.want(alpha, told, "state [kick/00000001]", "vanished bravoaaaaa 00000001 2spam and ham")
 	if v, _ := told[1].(Vanished); v.Actor != "00000002" {
 		t.Errorf("kicked by %q", v.Actor)
 	}
 	b.settle()
 	told = b.take()[bravo]
-	b.want(bravo, told, "header [kick/00000001]", "vanished bravoaaaaa 00000001 2spam and ham", "evict 00000001 2spam and ham")
+	b.want(bravo, told, "state [kick/00000001]", "vanished bravoaaaaa 00000001 2spam and ham", "evict 00000001 2spam and ham")
 	if b.rooms[bravo].Say(b.now, Utterance{From: "00000001"}) != nil {
-		t.Error("who was kicked speaks")
+		t.Error("a kicked occupant can send a message")
 	}
 	if at := b.rooms[bravo].Stamp(epoch); at <= kick.At {
 		t.Errorf("stamps %v after a kick at %v", at, kick.At)

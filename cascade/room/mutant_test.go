@@ -30,7 +30,7 @@ var mutants = map[string][]edit{
 		"peer.go", "r.resolveAll(touched, Removal{})",
 		"r.resolveAll(touched, Removal{}); for _, o := range touched { r.emit(Vanished{p.name, Removal{Endpoint: o.Endpoint, Cause: Gone}}) }",
 	}},
-	"nobody is readmitted": {
+	"readmission is skipped": {
 		{"admission.go", "readmit(added []Register) {", "readmit(added []Register) { return"},
 		{"admission.go", "&& !passed(g) {", "&& !passed(g) && false {"},
 	},

@@ -273,12 +273,12 @@ func chunks[T any](items []T, size func(T) int) [][]T {
 // senderPeer returns the peer that sent a message. A node that is not listed yet becomes a peer with its first message.
 func (r *Replica) senderPeer(now time.Time, name identity.Name) (*peer, error) {
 	if name == r.config.Self || name == "" {
-		return nil, errors.New("this node has the same name")
+		return nil, errors.New("the sender's name is empty or this node's own")
 	}
 	p := r.peers[name]
 	if p == nil {
 		if len(r.order) >= maxPeers {
-			return nil, fmt.Errorf("one more node: %d hold the room", len(r.order))
+			return nil, fmt.Errorf("too many peers: %d nodes hold the room", len(r.order))
 		}
 		p = r.addPeer(now, name)
 	}

@@ -242,7 +242,7 @@ func (r *Replica) handleState(p *peer, m State) error {
 	}
 	if len(s.registers) > 2*maxRegisters || s.bytes > 2*maxStateBytes || !r.fits(s.registers) {
 		p.state = stateParts{}
-		return errors.New("state: a header that is too big")
+		return errors.New("state: the room state is too large")
 	}
 	if s.next < s.parts {
 		return nil

@@ -52,7 +52,7 @@ func (b *harness) wantFields(want Values) {
 		got := r.Values()
 		maps.DeleteFunc(got, func(key, _ string) bool { return key == FieldSequencer.Key || key == FieldRestored.Key })
 		if diff := cmp.Diff(want, got); diff != "" {
-			b.Errorf("header of %s (-want +got):\n%s", name, diff)
+			b.Errorf("room state of %s (-want +got):\n%s", name, diff)
 		}
 	}
 }

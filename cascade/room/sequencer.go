@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNotSequencer is returned for a write at a node that is not the sequencer; see [Replica.Sequencer].
-var ErrNotSequencer = errors.New("another node writes the header")
+var ErrNotSequencer = errors.New("this node is not the room's sequencer")
 
 // Sequencer returns the node that writes the room state. That is the node of the last term, while it holds the room and
 // is reachable. Otherwise it is the first such node in an order that all nodes compute alike. It is "" while the room
@@ -182,9 +182,9 @@ func (r *Replica) Write(now time.Time, writes []Write) ([]Effect, error) {
 	case len(writes) == 0 || len(writes) > maxWrites:
 		return nil, fmt.Errorf("write %d fields: want 1 to %d", len(writes), maxWrites)
 	case hasDuplicateKey(writes):
-		return nil, errors.New("write a field twice at once")
+		return nil, errors.New("write fields: duplicate key")
 	case added > 0 && (r.store.count+added > maxRegisters || r.store.bytes+size > maxStateBytes):
-		return nil, fmt.Errorf("write %d fields: the header is full", len(writes))
+		return nil, fmt.Errorf("write %d fields: the room state is full", len(writes))
 	}
 	r.write(writes)
 	return r.flush(now), nil
@@ -224,7 +224,7 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 		p.needsDigest = true
 		return nil
 	case r.store.count+len(m.Writes) > 2*maxRegisters:
-		return errors.New("commit: the header is full")
+		return errors.New("commit: the room state is full")
 	}
 	for t := range r.store.context {
 		if t.Node == m.Dot.Term.Node && t.Compare(m.Dot.Term) > 0 {

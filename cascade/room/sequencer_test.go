@@ -13,7 +13,7 @@ func TestSequencerIsSticky(t *testing.T) {
 	b := newHarness(t, alpha, bravo, delta)
 	for name, r := range b.rooms {
 		if r.Sequencer() != alpha || r.Value(FieldSequencer.Key) != string(alpha) || r.Value(FieldMeeting.Key) != "meeting" {
-			t.Errorf("%s: sequencer %s, header %v", name, r.Sequencer(), r.Values())
+			t.Errorf("%s: sequencer %s, room state %v", name, r.Sequencer(), r.Values())
 		}
 	}
 	if _, err := b.rooms[bravo].Write(b.now, []Write{{FieldSubject.Key, "x"}}); !errors.Is(err, ErrNotSequencer) {
@@ -21,7 +21,7 @@ func TestSequencerIsSticky(t *testing.T) {
 	}
 	b.write(alpha, FieldSubject.Key, "x")
 	b.settle()
-	b.want(bravo, b.take()[bravo], "header [subject]")
+	b.want(bravo, b.take()[bravo], "state [subject]")
 
 	// The sequencer becomes unreachable. All nodes elect the same successor, which begins a term unprompted.
 	for _, name := range []identity.Name{bravo, delta} {
@@ -32,7 +32,7 @@ func TestSequencerIsSticky(t *testing.T) {
 	b.settle()
 	next := b.rooms[bravo].Sequencer()
 	if next == alpha || b.rooms[delta].Sequencer() != next || b.rooms[bravo].Value(FieldSequencer.Key) != string(next) {
-		t.Errorf("sequencer %s and %s, header says %s", next, b.rooms[delta].Sequencer(), b.rooms[bravo].Value(FieldSequencer.Key))
+		t.Errorf("sequencer %s and %s, the room state says %s", next, b.rooms[delta].Sequencer(), b.rooms[bravo].Value(FieldSequencer.Key))
 	}
 	b.write(next, FieldSubject.Key, "y")
 
@@ -77,7 +77,7 @@ func TestSequencerTimeout(t *testing.T) {
 	b.now = b.now.Add(sequencerTimeout)
 	for _, name := range others {
 		if next := b.rooms[name].Next(); next.After(b.now) {
-			t.Errorf("%s is to look at %v later", name, next.Sub(b.now))
+			t.Errorf("%s: the next tick is %v late", name, next.Sub(b.now))
 		}
 		b.apply(name, b.rooms[name].Tick(b.now))
 		if s := b.rooms[name].Sequencer(); s == alpha {
@@ -119,7 +119,7 @@ func TestDigestsDoNotGrow(t *testing.T) {
 	}
 	for _, e := range r.Tick(b.now.Add(digestInterval)) {
 		if s, ok := e.(Send); ok && len(s.Message.(Digest).Context) != 60 {
-			t.Errorf("an older node is told %+v", s.Message)
+			t.Errorf("an older node receives %+v", s.Message)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func TestNewNodeDoesNotBecomeSequencer(t *testing.T) {
 		r.Adopt(b.now, []State{old})
 		r.Found(b.now, "another")
 		if r.term != (Term{}) {
-			t.Errorf("%s: a newcomer began a term", room)
+			t.Errorf("%s: the new node began a term", room)
 		}
 		if r.Value(FieldMeeting.Key) != "meeting" {
 			t.Errorf("meeting %q", r.Value(FieldMeeting.Key))
@@ -174,7 +174,7 @@ func TestNoSequencerWithoutRoomState(t *testing.T) {
 	r := NewReplica(Config{Schema: testSchema, Self: alpha, Room: "room", Incarnation: 1})
 	r.Tick(epoch)
 	if r.Sequencer() != "" {
-		t.Errorf("sequencer %q of a room that nothing is known of", r.Sequencer())
+		t.Errorf("sequencer %q of a room without state", r.Sequencer())
 	}
 	if _, err := r.Write(epoch, []Write{{FieldSubject.Key, "x"}}); !errors.Is(err, ErrNotSequencer) {
 		t.Errorf("writes: %v", err)
@@ -193,8 +193,8 @@ func TestOldestMeetingWins(t *testing.T) {
 	}
 	b.settle()
 	told := b.take()
-	b.want(alpha, told[alpha], "header [sequencer]", "sequencer bravoaaaaa")
-	b.want(bravo, told[bravo], "header [meeting]")
+	b.want(alpha, told[alpha], "state [sequencer]", "sequencer bravoaaaaa")
+	b.want(bravo, told[bravo], "state [meeting]")
 	for name, r := range b.rooms {
 		if r.Value(FieldMeeting.Key) != "meeting" {
 			t.Errorf("%s: meeting %s", name, r.Value(FieldMeeting.Key))
@@ -207,15 +207,15 @@ func TestWritesAreBounded(t *testing.T) {
 	r := b.rooms[alpha]
 	long := strings.Repeat("x", maxFieldValue+1)
 	for name, writes := range map[string][]Write{
-		"nothing":            nil,
-		"no key":             {{"", "x"}},
-		"a long value":       {{"a", long}},
-		"a long key":         {{long, "a"}},
-		"a field twice":      {{"a", "1"}, {"a", "2"}},
-		"kick of nobody":     {{FieldKick.Key + "x", ""}},
-		"kick without time":  {{FieldKick.Key + "00000001", "now 00000002 x"}},
-		"kick in the future": {{FieldKick.Key + "00000001", Kick{At: At(b.now.Add(time.Hour))}.Value()}},
-		"too many":           make([]Write, maxWrites+1),
+		"nothing":                nil,
+		"no key":                 {{"", "x"}},
+		"a long value":           {{"a", long}},
+		"a long key":             {{long, "a"}},
+		"a field twice":          {{"a", "1"}, {"a", "2"}},
+		"kick of a malformed id": {{FieldKick.Key + "x", ""}},
+		"kick without time":      {{FieldKick.Key + "00000001", "now 00000002 x"}},
+		"kick in the future":     {{FieldKick.Key + "00000001", Kick{At: At(b.now.Add(time.Hour))}.Value()}},
+		"too many":               make([]Write, maxWrites+1),
 	} {
 		if _, err := r.Write(b.now, writes); err == nil {
 			t.Errorf("%s is written", name)
@@ -230,6 +230,6 @@ func TestWritesAreBounded(t *testing.T) {
 		}
 	}
 	if _, err := r.Write(b.now, []Write{{"k", ""}}); err != nil {
-		t.Errorf("a full header can not be made smaller: %v", err)
+		t.Errorf("a full room state cannot be made smaller: %v", err)
 	}
 }

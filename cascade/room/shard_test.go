@@ -19,7 +19,7 @@ func TestOccupantsReplicate(t *testing.T) {
 	b.settle()
 	b.want(bravo, b.take()[bravo], want...)
 	if b.rooms[alpha].Say(b.now, Utterance{From: "00000001"}) != nil {
-		t.Error("somebody spoke who has left")
+		t.Error("an occupant who has left can send a message")
 	}
 	if v := b.rooms[alpha].Version(); v.Seq != 4 {
 		t.Errorf("version %v after four operations", v)
@@ -82,7 +82,7 @@ func TestSnapshotBeyondTheLog(t *testing.T) {
 	b.settle()
 	told := b.take()[bravo]
 	if len(told) != 301 || describe(told[0]) != "vanished alphaaaaaa 0000ffff 4" || describe(told[300]) != "appeared alphaaaaaa 0000012b" {
-		t.Errorf("told %d things, first %s, last %s", len(told), describe(told[0]), describe(told[len(told)-1]))
+		t.Errorf("%d effects, first %s, last %s", len(told), describe(told[0]), describe(told[len(told)-1]))
 	}
 }
 
@@ -196,18 +196,18 @@ func TestDifferenceIsAnswered(t *testing.T) {
 		message Message
 		answers int
 	}{
-		"no difference":        {Digest{mine, none, r.store.context, 0}, 0},
-		"more of its part":     {Digest{ShardVersion{mine.Incarnation, 9}, none, r.store.context, 0}, 1},
-		"more of the header":   {Digest{mine, none, r.store.context.union(Context{Term{5, alpha}: 1}), 0}, 1},
-		"less of the header":   {Digest{mine, none, nil, 0}, 1},
-		"less of our part":     {Digest{mine, ShardVersion{}, r.store.context, 0}, 1},
-		"the same sum":         {Digest{mine, none, nil, r.store.context.sum()}, 0},
-		"another sum":          {Digest{mine, none, nil, 5}, 1},
-		"nothing, by the sum":  {Digest{mine, none, nil, Context{}.sum()}, 1},
-		"a commit behind gaps": {Commit{Dot{b.rooms[alpha].term, 9}, nil, nil, []Write{{"x", "y"}}}, 1},
-		"one that saw more":    {Commit{Dot{b.rooms[alpha].term, 2}, Context{Term{5, alpha}: 1}, nil, []Write{{"x", "y"}}}, 1},
-		"of a term that ended": {Commit{Dot{Term{b.rooms[alpha].term.Since - 1, alpha}, 1}, nil, nil, []Write{{"x", "y"}}}, 1},
-		"operations in a gap":  {Ops{mine.Incarnation, 9, []Op{{Say: &Utterance{From: "00000001"}}}}, 1},
+		"no difference":               {Digest{mine, none, r.store.context, 0}, 0},
+		"sender's shard is ahead":     {Digest{ShardVersion{mine.Incarnation, 9}, none, r.store.context, 0}, 1},
+		"sender has more state":       {Digest{mine, none, r.store.context.union(Context{Term{5, alpha}: 1}), 0}, 1},
+		"sender has less state":       {Digest{mine, none, nil, 0}, 1},
+		"sender's copy is behind":     {Digest{mine, ShardVersion{}, r.store.context, 0}, 1},
+		"the same sum":                {Digest{mine, none, nil, r.store.context.sum()}, 0},
+		"another sum":                 {Digest{mine, none, nil, 5}, 1},
+		"checksum of empty state":     {Digest{mine, none, nil, Context{}.sum()}, 1},
+		"commit after a gap":          {Commit{Dot{b.rooms[alpha].term, 9}, nil, nil, []Write{{"x", "y"}}}, 1},
+		"commit with unknown context": {Commit{Dot{b.rooms[alpha].term, 2}, Context{Term{5, alpha}: 1}, nil, []Write{{"x", "y"}}}, 1},
+		"commit of an ended term":     {Commit{Dot{Term{b.rooms[alpha].term.Since - 1, alpha}, 1}, nil, nil, []Write{{"x", "y"}}}, 1},
+		"operations after a gap":      {Ops{mine.Incarnation, 9, []Op{{Say: &Utterance{From: "00000001"}}}}, 1},
 	} {
 		b.now = b.now.Add(time.Second)
 		effects, err := r.Receive(b.now, alpha, c.message)
@@ -220,6 +220,6 @@ func TestDifferenceIsAnswered(t *testing.T) {
 		r.Tick(b.now.Add(500 * time.Millisecond)) // sends the delayed reply
 	}
 	if v := r.Value("x"); v != "" {
-		t.Errorf("took in a commit, %q", v)
+		t.Errorf("a commit was applied: %q", v)
 	}
 }

@@ -173,7 +173,7 @@ func (n *node) say(c *client) {
 				return
 			}
 			if t.heard[who] < number {
-				w.fail("%s: did not hear %s say %d at %s", o.name, c.id, number, n.name)
+				w.fail("%s: did not receive from %s message %d, sent at %s", o.name, c.id, number, n.name)
 			}
 		})
 	}

@@ -62,7 +62,7 @@ func (w *world) checkConverged() {
 			} else if c := at.clients[m.Endpoint]; c.joined != m.Joined || c.epoch != m.Epoch {
 				w.fail("%s: shows another occupancy of %s", n.name, m.Endpoint)
 			} else if own := at.room.local.occupants[m.Endpoint]; !own.visiblyEqual(m.Occupant) {
-				w.fail("%s: shows %s otherwise than it is: %s", n.name, m.Endpoint, cmp.Diff(own, m.Occupant))
+				w.fail("%s: has an outdated record of %s: %s", n.name, m.Endpoint, cmp.Diff(own, m.Occupant))
 			}
 		}
 		w.compare(first, n)
@@ -72,7 +72,7 @@ func (w *world) checkConverged() {
 
 func (w *world) compare(a, b *node) {
 	if d := cmp.Diff(a.room.Values(), b.room.Values()); d != "" {
-		w.fail("headers of %s and %s: %s", a.name, b.name, d)
+		w.fail("room states of %s and %s: %s", a.name, b.name, d)
 	}
 	if d := cmp.Diff(a.room.Snapshot(), b.room.Snapshot()); d != "" {
 		w.fail("registers of %s and %s: %s", a.name, b.name, d)
@@ -149,11 +149,11 @@ func (w *world) checkNoLeaks() {
 		}
 		r := n.room
 		if len(r.view)+len(r.admissions)+len(r.local.occupants)+len(r.local.moving)+r.local.bytes > 0 {
-			w.fail("%s: %d seats, %d stays, %d occupants, %d moving, %d bytes stay behind", n.name, len(r.view), len(r.admissions), len(r.local.occupants), len(r.local.moving), r.local.bytes)
+			w.fail("%s: %d view entries, %d admissions, %d occupants, %d moving, %d bytes leaked", n.name, len(r.view), len(r.admissions), len(r.local.occupants), len(r.local.moving), r.local.bytes)
 		}
 		for _, p := range r.peers {
 			if len(p.shard.occupants)+len(p.shard.moving)+p.shard.bytes+len(p.snapshot.occupants)+len(p.state.registers) > 0 || p.needsReply() {
-				w.fail("%s: of %s %d occupants, %d moving, %d bytes stay behind", n.name, p.name, len(p.shard.occupants), len(p.shard.moving), p.shard.bytes)
+				w.fail("%s: of %s %d occupants, %d moving, %d bytes leaked", n.name, p.name, len(p.shard.occupants), len(p.shard.moving), p.shard.bytes)
 			}
 		}
 		if len(r.peers) > len(w.nodes)+1 || len(r.knownVersions) > len(w.nodes)+1 {

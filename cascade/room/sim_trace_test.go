@@ -44,7 +44,7 @@ func (t *trace) follow(effects []Effect) {
 		case Appeared:
 			w.stats["appeared"]++
 			if was, ok := t.shown[e.Endpoint]; ok {
-				w.fail("%s: %s appears at %s and is there, at %s", n.name, e.Endpoint, e.Node, was.Node)
+				w.fail("%s: %s appears at %s but is already visible at %s", n.name, e.Endpoint, e.Node, was.Node)
 			}
 			t.shown[e.Endpoint] = Member(e)
 			t.ever[occupancy{e.Endpoint, e.Joined}] = true
@@ -113,11 +113,11 @@ func (t *trace) checkMessage(e Heard) {
 	number, _ := strconv.Atoi(count)
 	s, ok := t.shown[e.From]
 	if !ok || s.Joined != Time(at) {
-		w.fail("%s: hears %s of %s, who is not there", n.name, e.From, e.Node)
+		w.fail("%s: receives a message from %s at %s, who is not visible", n.name, e.From, e.Node)
 	}
 	who := speaker{occupancy{e.From, Time(at)}, e.Node}
 	if t.heard[who] >= number {
-		w.fail("%s: hears %s say %d at %s after %d", n.name, e.From, number, e.Node, t.heard[who])
+		w.fail("%s: receives from %s message %d at %s after message %d", n.name, e.From, number, e.Node, t.heard[who])
 	}
 	t.heard[who] = number
 }
@@ -130,18 +130,18 @@ func (t *trace) check() {
 	}
 	members := t.room.Occupants()
 	if len(members) != len(t.shown) {
-		w.fail("%s: shows %d occupants, told of %d", n.name, len(members), len(t.shown))
+		w.fail("%s: shows %d occupants, the effects say %d", n.name, len(members), len(t.shown))
 	}
 	for _, m := range members {
 		if s := t.shown[m.Endpoint]; s.Node != m.Node || !s.visiblyEqual(m.Occupant) {
-			w.fail("%s: shows %s at %s otherwise than told: %s", n.name, m.Endpoint, m.Node, cmp.Diff(s, m))
+			w.fail("%s: shows %s at %s unlike the effects: %s", n.name, m.Endpoint, m.Node, cmp.Diff(s, m))
 		}
 	}
 	if values := t.room.Values(); !maps.Equal(values, t.values) {
-		w.fail("%s: header otherwise than told: %s", n.name, cmp.Diff(t.values, values))
+		w.fail("%s: the room state differs from the effects: %s", n.name, cmp.Diff(t.values, values))
 	}
 	if s := t.room.Sequencer(); s != t.sequencer {
-		w.fail("%s: sequencer %q, told %q", n.name, s, t.sequencer)
+		w.fail("%s: sequencer %q, the effects say %q", n.name, s, t.sequencer)
 	}
 	n.chooseModerator()
 }
@@ -243,6 +243,6 @@ func (n *node) checkReadmit(e Readmit) {
 		}
 	}
 	if certain {
-		w.fail("%s: %s is to be admitted again, and was in when the room was locked: joined %v, since %v, %+v", n.name, e.Endpoint, c.joined, n.room.local.occupants[e.Endpoint].since, n.room.store.registers[e.Key])
+		w.fail("%s: %s is checked again although it predates the lock: joined %v, since %v, %+v", n.name, e.Endpoint, c.joined, n.room.local.occupants[e.Endpoint].since, n.room.store.registers[e.Key])
 	}
 }

@@ -184,7 +184,7 @@ func (w *world) run(d time.Duration) {
 		before := due.room.Next()
 		due.do(func() []Effect { return due.room.Tick(due.clock()) })
 		if due.room != nil && due.room.Next().Equal(before) && !before.After(due.clock()) {
-			w.fail("%s: a tick at %v leaves what was due", due.name, before)
+			w.fail("%s: a tick at %v leaves a timer due", due.name, before)
 		}
 	}
 }
@@ -362,7 +362,7 @@ func (n *node) receive(from identity.Name, m Message) {
 	n.do(func() []Effect {
 		effects, err := n.room.Receive(n.clock(), from, m)
 		if err != nil {
-			n.world.fail("%s refuses %T of %s: %v", n.name, m, from, err)
+			n.world.fail("%s rejects %T from %s: %v", n.name, m, from, err)
 		}
 		return effects
 	})

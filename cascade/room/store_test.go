@@ -19,7 +19,7 @@ func drawStores(t *rapid.T, n int) []*store {
 	}
 	seq := map[int]uint64{}
 	for range rapid.IntRange(0, 25).Draw(t, "writes") {
-		i := rapid.IntRange(0, n-1).Draw(t, "header")
+		i := rapid.IntRange(0, n-1).Draw(t, "state")
 		if j := rapid.IntRange(0, n-1).Draw(t, "from"); rapid.IntRange(0, 2).Draw(t, "merge") == 0 {
 			s := all[j].state()
 			all[i].join(s.Context, s.Registers)
@@ -92,7 +92,7 @@ func TestCommitIsAJoin(t *testing.T) {
 			}}}
 			writer.commit(c)
 			if follows.lacksDependencies(c) {
-				t.Fatal("a gap in what follows")
+				t.Fatal("the next commit lacks dependencies")
 			}
 			follows.commit(c)
 		}
@@ -146,7 +146,7 @@ func TestConcurrentWritesResolve(t *testing.T) {
 				h.join(s.Context, s.Registers)
 			}
 			if got := h.value(c.key); got != c.want {
-				t.Errorf("%s: %q, then %q and %q beside each other (order %d): says %q, want %q", c.key, c.before, c.older, c.newer, i, got, c.want)
+				t.Errorf("%s: %q, then %q and %q concurrently (order %d): got %q, want %q", c.key, c.before, c.older, c.newer, i, got, c.want)
 			}
 		}
 	}
@@ -162,7 +162,7 @@ func TestContextIsBounded(t *testing.T) {
 		}
 	}
 	if !c.Has(Dot{Term{1, "a"}, 3}) || !c.Covers(Context{Term{5, "b"}: 9}) || c.Covers(Context{Term{1000, "b"}: 1}) {
-		t.Error("what is old is not contained, or what is new is")
+		t.Error("the context lacks an old commit or contains a new one")
 	}
 	if err := c.check(time.UnixMilli(1)); err != nil {
 		t.Error(err)

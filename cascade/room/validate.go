@@ -64,12 +64,12 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 	switch m := m.(type) {
 	case Digest:
 		if m.Yours != (ShardVersion{}) && m.Yours.Incarnation > uint64(At(limit)) && r.local.version.Before(m.Yours) {
-			return fmt.Errorf("digest: a version of this node ahead of time, %d", m.Yours.Incarnation)
+			return fmt.Errorf("digest: this node's incarnation %d is in the future", m.Yours.Incarnation)
 		}
 		return errors.Join(m.Mine.check(now), m.Context.check(limit))
 	case Ops:
 		if m.First == 0 || m.First > maxSeq || len(m.Ops) == 0 || len(m.Ops) > maxPartItems {
-			return fmt.Errorf("ops: %d from %d on", len(m.Ops), m.First)
+			return fmt.Errorf("ops: invalid range of %d operations from %d", len(m.Ops), m.First)
 		}
 		if err := (ShardVersion{m.Incarnation, m.First + uint64(len(m.Ops))}).check(now); err != nil {
 			return fmt.Errorf("ops: %w", err)
@@ -84,7 +84,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 		return m.check(now)
 	case Commit:
 		if m.Dot.Term.Node != from {
-			return fmt.Errorf("commit: in a term of %s", m.Dot.Term.Node)
+			return fmt.Errorf("commit: the term belongs to %s", m.Dot.Term.Node)
 		}
 		if err := m.check(limit); err != nil {
 			return fmt.Errorf("commit: %w", err)
@@ -98,7 +98,7 @@ func (r *Replica) check(now time.Time, from identity.Name, m Message) error {
 	case End:
 		return m.Version.check(now)
 	}
-	return fmt.Errorf("a %T", m)
+	return fmt.Errorf("unknown message type %T", m)
 }
 
 // checkShardCapacity returns an error if the operations would let a shard exceed its limits.
@@ -160,7 +160,7 @@ func (op Op) check(limit time.Time) error {
 		set, err = set+1, op.Say.check()
 	}
 	if set != 1 {
-		return fmt.Errorf("an operation that says %d things", set)
+		return fmt.Errorf("operation with %d fields set, want 1", set)
 	}
 	return err
 }
@@ -311,7 +311,7 @@ func (w Write) check(limit time.Time) error {
 	}
 	k, err := ParseKick(w.Value)
 	if err == nil && isAfter(k.At, limit) {
-		err = fmt.Errorf("at %v", k.At)
+		err = fmt.Errorf("kick time %v is in the future", k.At)
 	}
 	if err != nil {
 		return fmt.Errorf("field %q: %w", w.Key, err)
@@ -339,7 +339,7 @@ func (m Commit) check(limit time.Time) error {
 		}
 	}
 	if m.Seen.Has(m.Dot) {
-		return errors.New("it has seen itself")
+		return errors.New("its context contains its own dot")
 	}
 	return errors.Join(m.Shards.check(), m.Seen.check(limit))
 }
@@ -357,7 +357,7 @@ func (m State) check(now time.Time) error {
 			return fmt.Errorf("state: %w", err)
 		}
 		if !m.Context.Has(g.Dot) {
-			return fmt.Errorf("state: field %.64q from a commit that it does not contain", g.Key)
+			return fmt.Errorf("state: field %.64q comes from a commit outside the context", g.Key)
 		}
 		if err := g.Shards.check(); err != nil {
 			return fmt.Errorf("state: %w", err)

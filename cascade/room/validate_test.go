@@ -49,7 +49,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		Snapshot{ShardVersion{inc, 5}, 0, 1, nil},
 	} {
 		if _, err := newHarness(t, alpha, bravo).rooms[alpha].Receive(now, bravo, m); err != nil {
-			t.Errorf("a sound message is refused: %+v: %v", m, err)
+			t.Errorf("a valid message is rejected: %+v: %v", m, err)
 		}
 	}
 	long := strings.Repeat("x", 1<<20)
@@ -60,13 +60,13 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		"a sequence out of range": Ops{inc, math.MaxUint64, []Op{{Say: &Utterance{From: "00000001"}}}},
 		"a sequence far ahead":    Ops{inc, maxSeq, []Op{{Say: &Utterance{From: "00000001"}}}},
 		"an incarnation ahead":    Ops{uint64(At(now.Add(time.Hour))), 1, []Op{{Say: &Utterance{From: "00000001"}}}},
-		"an operation of nothing": Ops{inc, 1, []Op{{}}},
-		"an operation of two":     Ops{inc, 1, []Op{{Say: &Utterance{From: "00000001"}, Remove: &Removal{Endpoint: "00000001", Cause: Gone}}}},
+		"an empty operation":      Ops{inc, 1, []Op{{}}},
+		"an ambiguous operation":  Ops{inc, 1, []Op{{Say: &Utterance{From: "00000001"}, Remove: &Removal{Endpoint: "00000001", Cause: Gone}}}},
 		"a message too long":      Ops{inc, 1, []Op{{Say: &Utterance{From: "00000001", Inner: []byte(long)}}}},
-		"a message of nobody":     Ops{inc, 1, []Op{{Say: &Utterance{From: "x"}}}},
-		"a removal of nobody":     Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "x", Cause: Gone}}}},
+		"a malformed sender":      Ops{inc, 1, []Op{{Say: &Utterance{From: "x"}}}},
+		"a malformed removal id":  Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "x", Cause: Gone}}}},
 		"a removal without cause": Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001"}}}},
-		"a removal by a stranger": Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001", Cause: Gone, Actor: "me"}}}},
+		"a malformed actor":       Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001", Cause: Gone, Actor: "me"}}}},
 		"a reason too long":       Ops{inc, 1, []Op{{Remove: &Removal{Endpoint: "00000001", Cause: Gone, Reason: long}}}},
 		"too many operations":     Ops{inc, 1, make([]Op, maxPartItems+1)},
 		"one bad of two":          Ops{inc, 1, []Op{occupant(func(*Occupant) {}).Ops[0], {Say: &Utterance{From: "x"}}}},
@@ -82,48 +82,48 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		"a source twice":         occupant(func(o *Occupant) { o.Sources = []Source{{Name: "00000001-a0"}, {Name: "00000001-a0"}} }),
 		"admitted in the future": occupant(func(o *Occupant) { o.Admitted = Context{Term{late, bravo}: 1} }),
 
-		"a source of another":    source(func(s *Source) { s.Name = "00000002-v0" }),
-		"a source of nobody":     source(func(s *Source) { s.Name = "x" }),
-		"an unknown video type":  source(func(s *Source) { s.VideoType = "x" }),
-		"an msid too long":       source(func(s *Source) { s.MSID = long }),
-		"too many encodings":     source(func(s *Source) { s.Encodings = make([]Encoding, maxEncodings+1) }),
-		"snapshot of no parts":   Snapshot{ShardVersion{inc, 5}, 0, 0, nil},
-		"snapshot beyond parts":  Snapshot{ShardVersion{inc, 5}, 1, 1, nil},
-		"snapshot of many parts": Snapshot{ShardVersion{inc, 5}, 0, maxParts + 1, nil},
-		"snapshot of no life":    Snapshot{ShardVersion{0, 5}, 0, 1, nil},
-		"snapshot from ahead":    Snapshot{ShardVersion{uint64(At(now.Add(time.Hour))), 5}, 0, 1, nil},
-		"snapshot with a bad one": Snapshot{ShardVersion{inc, 5}, 0, 1, []Occupant{
+		"another's source":         source(func(s *Source) { s.Name = "00000002-v0" }),
+		"a malformed source name":  source(func(s *Source) { s.Name = "x" }),
+		"an unknown video type":    source(func(s *Source) { s.VideoType = "x" }),
+		"an msid too long":         source(func(s *Source) { s.MSID = long }),
+		"too many encodings":       source(func(s *Source) { s.Encodings = make([]Encoding, maxEncodings+1) }),
+		"snapshot of no parts":     Snapshot{ShardVersion{inc, 5}, 0, 0, nil},
+		"snapshot beyond parts":    Snapshot{ShardVersion{inc, 5}, 1, 1, nil},
+		"snapshot of many parts":   Snapshot{ShardVersion{inc, 5}, 0, maxParts + 1, nil},
+		"snapshot, incarnation 0":  Snapshot{ShardVersion{0, 5}, 0, 1, nil},
+		"snapshot from the future": Snapshot{ShardVersion{uint64(At(now.Add(time.Hour))), 5}, 0, 1, nil},
+		"snapshot, bad occupant": Snapshot{ShardVersion{inc, 5}, 0, 1, []Occupant{
 			*occupant(func(*Occupant) {}).Ops[0].Put, *occupant(func(o *Occupant) { o.Epoch = 0 }).Ops[0].Put,
 		}},
 
-		"digest from ahead":         Digest{Mine: ShardVersion{uint64(At(now.Add(time.Hour))), 5}},
-		"digest of a later life":    Digest{Yours: ShardVersion{math.MaxUint64, 1}},
+		"digest from the future":    Digest{Mine: ShardVersion{uint64(At(now.Add(time.Hour))), 5}},
+		"digest, future receiver":   Digest{Yours: ShardVersion{math.MaxUint64, 1}},
 		"digest with a term ahead":  Digest{Context: Context{Term{late, bravo}: 1}},
-		"digest with term of none":  Digest{Context: Context{Term{1, ""}: 1}},
+		"digest, term without node": Digest{Context: Context{Term{1, ""}: 1}},
 		"digest with no commits":    Digest{Context: Context{Term{1, bravo}: 0}},
 		"digest with many commits":  Digest{Context: Context{Term{1, bravo}: maxSeq + 1}},
 		"digest with two floors":    Digest{Context: Context{Term{1, bravo}: Whole, Term{2, bravo}: Whole}},
 		"end of a version too late": End{ShardVersion{math.MaxUint64, 1}},
 
-		"a commit of another":       commit(func(c *Commit) { c.Dot.Term.Node = delta }),
-		"a commit from ahead":       commit(func(c *Commit) { c.Dot.Term.Since = late }),
-		"commit 0":                  commit(func(c *Commit) { c.Dot.Seq = 0 }),
-		"a commit that saw itself":  commit(func(c *Commit) { c.Seen = Context{c.Dot.Term: 1} }),
-		"a commit of an old term":   commit(func(c *Commit) { c.Seen = Context{Term{c.Dot.Term.Since + 1, alpha}: 1} }),
-		"a commit of nothing":       commit(func(c *Commit) { c.Writes = nil }),
-		"a commit of too much":      commit(func(c *Commit) { c.Writes = make([]Write, maxWrites+1) }),
-		"a commit of a field twice": commit(func(c *Commit) { c.Writes = append(c.Writes, c.Writes[0]) }),
-		"a value too long":          commit(func(c *Commit) { c.Writes[0].Value = long }),
-		"a kick in the future":      commit(func(c *Commit) { c.Writes = []Write{{FieldKick.Key + "00000001", Kick{At: late}.Value()}} }),
-		"a kick of nothing":         commit(func(c *Commit) { c.Writes = []Write{{FieldKick.Key + "00000001", "x"}} }),
+		"a commit in another's term": commit(func(c *Commit) { c.Dot.Term.Node = delta }),
+		"a commit from the future":   commit(func(c *Commit) { c.Dot.Term.Since = late }),
+		"commit 0":                   commit(func(c *Commit) { c.Dot.Seq = 0 }),
+		"a commit that saw itself":   commit(func(c *Commit) { c.Seen = Context{c.Dot.Term: 1} }),
+		"a commit of an old term":    commit(func(c *Commit) { c.Seen = Context{Term{c.Dot.Term.Since + 1, alpha}: 1} }),
+		"a commit without writes":    commit(func(c *Commit) { c.Writes = nil }),
+		"too many writes":            commit(func(c *Commit) { c.Writes = make([]Write, maxWrites+1) }),
+		"a commit of a field twice":  commit(func(c *Commit) { c.Writes = append(c.Writes, c.Writes[0]) }),
+		"a value too long":           commit(func(c *Commit) { c.Writes[0].Value = long }),
+		"a kick in the future":       commit(func(c *Commit) { c.Writes = []Write{{FieldKick.Key + "00000001", Kick{At: late}.Value()}} }),
+		"a malformed kick":           commit(func(c *Commit) { c.Writes = []Write{{FieldKick.Key + "00000001", "x"}} }),
 
-		"a field from nowhere":   state(func(s *State) { s.Registers[0].Dot.Seq++ }),
-		"a header from ahead":    state(func(s *State) { s.Context = Context{Term{late, bravo}: 1} }),
-		"header of no parts":     state(func(s *State) { s.Parts = 0 }),
-		"header beyond parts":    state(func(s *State) { s.Part = 1 }),
-		"a field too long":       state(func(s *State) { s.Registers[0].Value = long }),
-		"a header of much":       state(func(s *State) { s.Registers = make([]Register, 2*maxRegisters+1) }),
-		"a header of many terms": state(func(s *State) { s.Context = manyTerms() }),
+		"a dot outside the context": state(func(s *State) { s.Registers[0].Dot.Seq++ }),
+		"state from the future":     state(func(s *State) { s.Context = Context{Term{late, bravo}: 1} }),
+		"state of no parts":         state(func(s *State) { s.Parts = 0 }),
+		"state beyond parts":        state(func(s *State) { s.Part = 1 }),
+		"a field too long":          state(func(s *State) { s.Registers[0].Value = long }),
+		"too many registers":        state(func(s *State) { s.Registers = make([]Register, 2*maxRegisters+1) }),
+		"too many terms":            state(func(s *State) { s.Context = manyTerms() }),
 	} {
 		b := newHarness(t, alpha, bravo)
 		r := b.rooms[alpha]
@@ -138,7 +138,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		}
 	}
 	if _, err := newHarness(t, alpha, bravo).rooms[alpha].Receive(now, alpha, Digest{}); err == nil {
-		t.Error("a message from itself is taken")
+		t.Error("a message from the node itself is accepted")
 	}
 }
 
@@ -209,7 +209,7 @@ func TestArbitraryPeerMessages(t *testing.T) {
 		part := rapid.Uint16Range(0, 3)
 		switch rapid.IntRange(0, 5).Draw(t, "message") {
 		case 0:
-			return Digest{Mine: version.Draw(t, "mine"), Yours: version.Draw(t, "yours"), Context: context.Draw(t, "header"), Sum: rapid.Uint64().Draw(t, "sum")}
+			return Digest{Mine: version.Draw(t, "mine"), Yours: version.Draw(t, "yours"), Context: context.Draw(t, "state"), Sum: rapid.Uint64().Draw(t, "sum")}
 		case 1:
 			return Ops{inc.Draw(t, "inc"), seq.Draw(t, "first"), rapid.SliceOfN(op, 0, 4).Draw(t, "ops")}
 		case 2:
@@ -269,7 +269,7 @@ func TestArbitraryPeerMessages(t *testing.T) {
 			case 4:
 				follow(r.Tick(now))
 				if next := r.Next(); !next.IsZero() && !next.After(now) {
-					t.Fatalf("a tick leaves something that is due since %v", now.Sub(next))
+					t.Fatalf("a tick leaves a timer overdue by %v", now.Sub(next))
 				}
 			default:
 				effects, _ := r.Receive(now, name.Draw(t, "from"), message.Draw(t, "message"))
@@ -277,11 +277,11 @@ func TestArbitraryPeerMessages(t *testing.T) {
 			}
 			for _, m := range r.Occupants() {
 				if shown[m.Endpoint] != m.Node {
-					t.Fatalf("%s is at %s, told %q", m.Endpoint, m.Node, shown[m.Endpoint])
+					t.Fatalf("%s is at %s, the effects say %q", m.Endpoint, m.Node, shown[m.Endpoint])
 				}
 			}
 			if n := len(r.Occupants()); n != len(shown) {
-				t.Fatalf("%d occupants, told of %d", n, len(shown))
+				t.Fatalf("%d occupants, the effects say %d", n, len(shown))
 			}
 			if len(r.peers) > 2 || len(r.order) != len(r.peers) || !slices.IsSorted(r.order) {
 				t.Fatalf("peers %v", r.order)

@@ -9,7 +9,7 @@ import (
 
 // A higher epoch takes over without a stanza, and the record with the lower epoch does not come back.
 func TestMove(t *testing.T) {
-	for name, first := range map[string]identity.Name{"told first": alpha, "seen first": bravo} {
+	for name, first := range map[string]identity.Name{"removal first": alpha, "arrival first": bravo} {
 		t.Run(name, func(t *testing.T) {
 			b := newHarness(t, alpha, bravo, delta)
 			b.join(alpha, "00000001")
@@ -54,7 +54,7 @@ func TestMoveLeavesStaleRecord(t *testing.T) {
 	b.settle()
 	b.want(delta, b.take()[delta], "vanished bravoaaaaa 00000001 1", "stale alphaaaaaa 00000001", "stale alphaaaaaa 00000001") // at once, and at the next digest
 	if len(b.rooms[delta].Occupants()) > 0 {
-		t.Error("the leftover is shown")
+		t.Error("the stale record is visible")
 	}
 }
 
@@ -189,10 +189,10 @@ func TestPeerLeavesRoom(t *testing.T) {
 	}
 	delete(b.rooms, alpha)
 	b.settle()
-	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 4", "header [sequencer]", "sequencer bravoaaaaa")
+	b.want(bravo, b.take()[bravo], "vanished alphaaaaaa 00000001 4", "state [sequencer]", "sequencer bravoaaaaa")
 	for _, m := range late {
 		if _, err := b.rooms[bravo].Receive(b.now, alpha, m); err != nil || len(b.rooms[bravo].Occupants()) > 0 || !b.rooms[bravo].peers[alpha].ended {
-			t.Errorf("what was sent before the end brings a node back: %T, %v", m, err)
+			t.Errorf("a message from before the End brings the node back: %T, %v", m, err)
 		}
 	}
 	if v := b.rooms[bravo].knownVersions; len(v) > 0 {
@@ -216,7 +216,7 @@ func TestSilentPeerTimesOut(t *testing.T) {
 	b.take()
 	delete(b.rooms, alpha)
 	b.sleep(silenceTimeout + gracePeriod)
-	b.want(bravo, b.take()[bravo], "header [sequencer]", "sequencer bravoaaaaa", "vanished alphaaaaaa 00000001 4")
+	b.want(bravo, b.take()[bravo], "state [sequencer]", "sequencer bravoaaaaa", "vanished alphaaaaaa 00000001 4")
 }
 
 // A node that the directory no longer lists remains a peer until it has been silent for longer than the grace period.
@@ -250,7 +250,7 @@ func TestReachableAgainResetsSilenceTimeout(t *testing.T) {
 	r.SetReachable(b.now, []identity.Name{alpha})
 	r.Tick(b.now)
 	if !r.isAvailable(alpha) {
-		t.Error("silent although it could say nothing")
+		t.Error("counts as silent for the time when it was unreachable")
 	}
 }
 

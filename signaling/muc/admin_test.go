@@ -65,13 +65,13 @@ func TestGrantRoleAlone(t *testing.T) {
 func TestAdminRefused(t *testing.T) {
 	many := strings.Repeat(`<item nick="bbbbbbbb" role="moderator"/>`, 33)
 	for name, c := range map[string]struct{ from, items, want string }{
-		"kick by a listener":     {bob, `<item nick="aaaaaaaa" role="none"/>`, "forbidden"},
+		"kick by a participant":  {bob, `<item nick="aaaaaaaa" role="none"/>`, "forbidden"},
 		"grant to oneself":       {bob, `<item nick="bbbbbbbb" affiliation="owner"/>`, "forbidden"},
 		"kick the focus":         {alice, `<item nick="focus" role="none"/>`, "not-allowed"},
 		"focus by occupant jid":  {alice, `<item jid="` + roomJID + `/focus" affiliation="none"/>`, "not-allowed"},
 		"ban the focus":          {alice, `<item jid="` + focusJID + `" affiliation="outcast"/>`, "not-allowed"},
 		"kick nobody":            {alice, `<item nick="99999999" role="none"/>`, "item-not-found"},
-		"kick who is elsewhere":  {alice, `<item jid="x@y" role="none"/>`, "item-not-found"},
+		"kick a non-occupant":    {alice, `<item jid="x@y" role="none"/>`, "item-not-found"},
 		"grant to nobody":        {alice, `<item nick="99999999" affiliation="owner"/>`, "item-not-found"},
 		"nothing":                {alice, ``, "bad-request"},
 		"neither":                {alice, `<item nick="bbbbbbbb"/>`, "bad-request"},

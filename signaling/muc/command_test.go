@@ -31,7 +31,7 @@ func TestCommandsGoToTheSequencer(t *testing.T) {
 			}
 			f.send(mallory, "%s", text)
 			if len(f.other) != 0 || len(f.inbox[mallory]) != 1 {
-				t.Errorf("a stranger: %+v %v", f.other, f.inbox)
+				t.Errorf("a non-occupant: %+v %v", f.other, f.inbox)
 			}
 			f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 		})
@@ -172,17 +172,17 @@ func TestStatus201OnlyForTheCreator(t *testing.T) {
 	f.room.SetFounded(false)
 	f.enter(alice, "aaaaaaaa", "", "")
 	if got := f.inbox[alice][1]; got != "presence aaaaaaaa owner/moderator 100 110" {
-		t.Errorf("not founded here: %s", got)
+		t.Errorf("not created here: %s", got)
 	}
 	f = newFixture(t)
 	f.enter(alice, "aaaaaaaa", "", "")
 	if got := f.inbox[alice][1]; got != creatorPresence {
-		t.Errorf("founded here: %s", got)
+		t.Errorf("created here: %s", got)
 	}
 	f = newFixture(t)
 	f.appear(bob, "")
 	f.enter(alice, "aaaaaaaa", "", "")
 	if got := f.inbox[alice][2]; got != "presence aaaaaaaa none/participant 100 110" {
-		t.Errorf("somebody is elsewhere: %s", got)
+		t.Errorf("with a remote occupant: %s", got)
 	}
 }

@@ -88,14 +88,14 @@ func TestRemoteIQsAreBounded(t *testing.T) {
 
 func TestDirectedRefused(t *testing.T) {
 	for name, c := range map[string]struct{ to, name, kind, id, inner string }{
-		"unknown":              {"cccccccc", "message", "chat", "", "<body>x</body>"},
-		"groupchat to one":     {"aaaaaaaa", "message", "groupchat", "", "<body>x</body>"},
-		"bounced":              {"aaaaaaaa", "message", "error", "", "<body>x</body>"},
-		"not readable":         {"aaaaaaaa", "message", "chat", "", "<body>"},
-		"no message":           {"aaaaaaaa", "presence", "", "", "<body>x</body>"},
-		"no id":                {"aaaaaaaa", "iq", "get", "", "<a/>"},
-		"no type":              {"aaaaaaaa", "iq", "", "1", "<a/>"},
-		"request not readable": {"aaaaaaaa", "iq", "get", "1", "<a>"},
+		"unknown":           {"cccccccc", "message", "chat", "", "<body>x</body>"},
+		"groupchat to one":  {"aaaaaaaa", "message", "groupchat", "", "<body>x</body>"},
+		"bounced":           {"aaaaaaaa", "message", "error", "", "<body>x</body>"},
+		"malformed":         {"aaaaaaaa", "message", "chat", "", "<body>"},
+		"no message":        {"aaaaaaaa", "presence", "", "", "<body>x</body>"},
+		"no id":             {"aaaaaaaa", "iq", "get", "", "<a/>"},
+		"no type":           {"aaaaaaaa", "iq", "", "1", "<a/>"},
+		"malformed request": {"aaaaaaaa", "iq", "get", "1", "<a>"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newPair(t)

@@ -10,15 +10,15 @@ import (
 func TestRemoteGroupchat(t *testing.T) {
 	const id = `<stanza-id xmlns="urn:xmpp:sid:0" by="` + roomJID + `" id="s1"/>`
 	for name, c := range map[string]struct{ from, inner, want string }{
-		"body":         {"bbbbbbbb", "<body>hi &amp; bye</body>" + id, "message bbbbbbbb groupchat #m1 body=hi & bye stanza-id"},
-		"unknown":      {"cccccccc", "<body>x</body>", ""},
-		"not readable": {"bbbbbbbb", "<body>x", ""},
-		"injection":    {"bbbbbbbb", "</message><presence/><message>", ""},
-		"forged":       {"bbbbbbbb", `<body>x</body><x xmlns="http://jabber.org/protocol/muc#user"><status code="307"/></x>`, "message bbbbbbbb groupchat #m1 body=x"},
-		"forged id":    {"bbbbbbbb", `<body>x</body><stanza-id xmlns="urn:xmpp:sid:0" by="else@where" id="s1"/>`, "message bbbbbbbb groupchat #m1 body=x"},
-		"subject":      {"bbbbbbbb", `<subject>mine</subject>`, ""},
-		"nothing":      {"bbbbbbbb", ``, ""},
-		"too long":     {"bbbbbbbb", "<body>" + strings.Repeat("x", 70_000) + "</body>", ""},
+		"body":      {"bbbbbbbb", "<body>hi &amp; bye</body>" + id, "message bbbbbbbb groupchat #m1 body=hi & bye stanza-id"},
+		"unknown":   {"cccccccc", "<body>x</body>", ""},
+		"malformed": {"bbbbbbbb", "<body>x", ""},
+		"injection": {"bbbbbbbb", "</message><presence/><message>", ""},
+		"forged":    {"bbbbbbbb", `<body>x</body><x xmlns="http://jabber.org/protocol/muc#user"><status code="307"/></x>`, "message bbbbbbbb groupchat #m1 body=x"},
+		"forged id": {"bbbbbbbb", `<body>x</body><stanza-id xmlns="urn:xmpp:sid:0" by="else@where" id="s1"/>`, "message bbbbbbbb groupchat #m1 body=x"},
+		"subject":   {"bbbbbbbb", `<subject>mine</subject>`, ""},
+		"nothing":   {"bbbbbbbb", ``, ""},
+		"too long":  {"bbbbbbbb", "<body>" + strings.Repeat("x", 70_000) + "</body>", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)

@@ -56,7 +56,7 @@ func TestAdmitReplaces(t *testing.T) {
 	}
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 	if len(f.room.roster.jids) != 2 || len(f.room.roster.nicks) != 2 {
-		t.Error("an index keeps who was replaced")
+		t.Error("an index keeps the replaced occupant")
 	}
 }
 
@@ -117,7 +117,7 @@ func TestMovedAway(t *testing.T) {
 	f.want(alice)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")
 	if o, _ := f.room.Occupant("bbbbbbbb"); o.Local {
-		t.Error("it is here still")
+		t.Error("the occupant is still local")
 	}
 }
 

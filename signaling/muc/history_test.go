@@ -45,13 +45,13 @@ func TestHistory(t *testing.T) {
 	past := f.room.History()
 	d := f.check(f.room.historyMessage(f.room.roster.nicks["aaaaaaaa"], past[0]))
 	if stamp := d.Child(nsDelay, "delay").Attr("stamp"); stamp != "2026-08-01T12:00:00.000Z" {
-		t.Errorf("said at %s", stamp)
+		t.Errorf("delay stamp %s", stamp)
 	}
 	if name := d.Child("http://jabber.org/protocol/nick", "nick"); name == nil || name.Text != "Alice & Co" {
-		t.Errorf("said by %+v", name)
+		t.Errorf("nick element %+v", name)
 	}
 	if name := d.Child(nsName, "display-name"); name == nil || name.Text != "Alice & Co" || name.Attr("source") != "guest" { // Jitsi's clients read this one
-		t.Errorf("said by %+v, by the name that Jitsi's clients read", name)
+		t.Errorf("display-name element %+v", name)
 	}
 
 	// Another node receives the history after bob has joined there.
@@ -59,10 +59,10 @@ func TestHistory(t *testing.T) {
 	g.join(bob)
 	g.take(g.room.Remember(g.now, past))
 	if n := len(g.inbox[bob]); n < 3 {
-		t.Errorf("who came before the history is told %q", g.inbox[bob])
+		t.Errorf("an occupant who joined before the history arrived got %q", g.inbox[bob])
 	}
 	if again := g.room.Remember(g.now, past); len(again) > 0 || !slices.EqualFunc(g.room.History(), past, sameMessage) {
-		t.Errorf("the same from two nodes: %d effects, %d lines", len(again), len(g.room.History()))
+		t.Errorf("the same history twice: %d effects, %d entries", len(again), len(g.room.History()))
 	}
 }
 

@@ -78,29 +78,29 @@ func TestResponderLeaves(t *testing.T) {
 func TestEveryRequestIsAnswered(t *testing.T) {
 	ping := `<ping xmlns="urn:xmpp:ping"/>`
 	for name, c := range map[string]struct{ from, to, kind, id, child, want string }{
-		"own ping":                {bob, "/bbbbbbbb", "get", "1", ping, "iq bbbbbbbb result #1"},
-		"ping of a stranger":      {mallory, "/dddddddd", "get", "1", ping, "iq dddddddd error #1 not-acceptable"},
-		"ping of the room":        {bob, "", "get", "1", ping, "iq room result #1"},
-		"stranger":                {mallory, "/aaaaaaaa", "set", "1", ping, "iq aaaaaaaa error #1 not-acceptable"},
-		"stranger, focus":         {mallory, "/focus", "set", "1", ping, "iq focus error #1 not-acceptable"},
-		"unknown nick":            {bob, "/99999999", "set", "1", ping, "iq 99999999 error #1 item-not-found"},
-		"unknown to the room":     {bob, "", "set", "1", `<query xmlns="urn:unknown"/>`, "iq room error #1 service-unavailable"},
-		"unknown get":             {bob, "", "get", "1", `<vCard xmlns="vcard-temp"/>`, "iq room error #1 service-unavailable"},
-		"ping as set":             {bob, "", "set", "1", ping, "iq room error #1 service-unavailable"},
-		"empty":                   {bob, "", "get", "1", "", "iq room error #1 bad-request"},
-		"no id":                   {bob, "/aaaaaaaa", "get", "", ping, "iq aaaaaaaa error bad-request"},
-		"no type":                 {bob, "/aaaaaaaa", "", "1", ping, "iq aaaaaaaa error #1 bad-request"},
-		"long id":                 {bob, "/aaaaaaaa", "get", strings.Repeat("i", 300), ping, "iq aaaaaaaa error #" + strings.Repeat("i", 300) + " bad-request"},
-		"too large":               {bob, "/aaaaaaaa", "get", "1", "<a>" + strings.Repeat("x", 70_000) + "</a>", "iq aaaaaaaa error #1 policy-violation"},
-		"admin by a stranger":     {mallory, "", "set", "1", `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="aaaaaaaa" role="none"/></query>`, "iq room error #1 forbidden"},
-		"owner's form, stranger":  {mallory, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
-		"owner's form, listener":  {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
-		"disco of a node":         {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/disco#info" node="x"/>`, "iq room error #1 item-not-found"},
-		"disco items of a node":   {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/disco#items" node="x"/>`, "iq room error #1 item-not-found"},
-		"a result to the room":    {bob, "", "result", "1", "", ""},
-		"a result to nobody":      {bob, "/99999999", "result", "1", "", ""},
-		"a result of a stranger":  {mallory, "/aaaaaaaa", "result", "1", "", ""},
-		"an error without reason": {bob, "/aaaaaaaa", "error", "1", "", ""},
+		"own ping":                   {bob, "/bbbbbbbb", "get", "1", ping, "iq bbbbbbbb result #1"},
+		"ping by a non-occupant":     {mallory, "/dddddddd", "get", "1", ping, "iq dddddddd error #1 not-acceptable"},
+		"ping of the room":           {bob, "", "get", "1", ping, "iq room result #1"},
+		"non-occupant":               {mallory, "/aaaaaaaa", "set", "1", ping, "iq aaaaaaaa error #1 not-acceptable"},
+		"non-occupant, focus":        {mallory, "/focus", "set", "1", ping, "iq focus error #1 not-acceptable"},
+		"unknown nick":               {bob, "/99999999", "set", "1", ping, "iq 99999999 error #1 item-not-found"},
+		"unknown to the room":        {bob, "", "set", "1", `<query xmlns="urn:unknown"/>`, "iq room error #1 service-unavailable"},
+		"unknown get":                {bob, "", "get", "1", `<vCard xmlns="vcard-temp"/>`, "iq room error #1 service-unavailable"},
+		"ping as set":                {bob, "", "set", "1", ping, "iq room error #1 service-unavailable"},
+		"empty":                      {bob, "", "get", "1", "", "iq room error #1 bad-request"},
+		"no id":                      {bob, "/aaaaaaaa", "get", "", ping, "iq aaaaaaaa error bad-request"},
+		"no type":                    {bob, "/aaaaaaaa", "", "1", ping, "iq aaaaaaaa error #1 bad-request"},
+		"long id":                    {bob, "/aaaaaaaa", "get", strings.Repeat("i", 300), ping, "iq aaaaaaaa error #" + strings.Repeat("i", 300) + " bad-request"},
+		"too large":                  {bob, "/aaaaaaaa", "get", "1", "<a>" + strings.Repeat("x", 70_000) + "</a>", "iq aaaaaaaa error #1 policy-violation"},
+		"admin by a non-occupant":    {mallory, "", "set", "1", `<query xmlns="http://jabber.org/protocol/muc#admin"><item nick="aaaaaaaa" role="none"/></query>`, "iq room error #1 forbidden"},
+		"owner's form, non-occupant": {mallory, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
+		"owner's form, participant":  {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/muc#owner"/>`, "iq room error #1 forbidden"},
+		"disco of a node":            {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/disco#info" node="x"/>`, "iq room error #1 item-not-found"},
+		"disco items of a node":      {bob, "", "get", "1", `<query xmlns="http://jabber.org/protocol/disco#items" node="x"/>`, "iq room error #1 item-not-found"},
+		"a result to the room":       {bob, "", "result", "1", "", ""},
+		"a result to nobody":         {bob, "/99999999", "result", "1", "", ""},
+		"a non-occupant's result":    {mallory, "/aaaaaaaa", "result", "1", "", ""},
+		"an error without reason":    {bob, "/aaaaaaaa", "error", "1", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
@@ -184,6 +184,6 @@ func TestRoomDisco(t *testing.T) {
 		t.Errorf("features %s", features)
 	}
 	if _, _, items := ask(mallory, nsDiscoItems); fields != "" || items != "" {
-		t.Errorf("a stranger learns %q %q", fields, items)
+		t.Errorf("a non-occupant learns %q %q", fields, items)
 	}
 }

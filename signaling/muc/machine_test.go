@@ -127,7 +127,7 @@ func (m *machine) deliver(t *rapid.T, d Deliver) {
 			delete(m.sees, d.To)
 		}
 	case from != "" && !view[from] && st.Child(nsDelay, "delay") == nil:
-		t.Fatalf("%s hears %s from somebody it does not see", d.To, line)
+		t.Fatalf("%s gets %s from an occupant it does not see", d.To, line)
 	}
 }
 
@@ -163,7 +163,7 @@ func (m *machine) check(t *rapid.T) {
 		t.Fatalf("%d have a view, %d are there", len(m.sees), len(m.present))
 	}
 	if len(m.room.pending.byKey) != m.room.pending.order.Len() {
-		t.Fatal("the table of requests disagrees with itself")
+		t.Fatal("the indexes of the pending requests disagree")
 	}
 }
 

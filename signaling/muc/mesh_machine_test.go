@@ -122,10 +122,10 @@ func TestMeshMachine(t *testing.T) {
 						continue
 					}
 					if diff := cmp.Diff(b.view, a.view); diff != "" {
-						t.Fatalf("%s sees on three nodes something else than on one (-one +three):\n%s", jid, diff)
+						t.Fatalf("%s has a different view on three nodes than on one (-one +three):\n%s", jid, diff)
 					}
 					if diff := cmp.Diff(b.heard, a.heard); b.view != nil && diff != "" {
-						t.Fatalf("%s hears on three nodes something else than on one (-one +three):\n%s", jid, diff)
+						t.Fatalf("%s gets different messages on three nodes than on one (-one +three):\n%s", jid, diff)
 					}
 					if b.view != nil && a.subject != b.subject || a.configChanges != b.configChanges {
 						t.Fatalf("%s has subject %q after %d settings, on one node %q after %d", jid, a.subject, a.configChanges, b.subject, b.configChanges)
@@ -200,7 +200,7 @@ func TestMeshMachine(t *testing.T) {
 				}
 			},
 			"carry": func(t *rapid.T) {
-				for range rapid.IntRange(1, 5).Draw(t, "letters") {
+				for range rapid.IntRange(1, 5).Draw(t, "events") {
 					m.step(rapid.IntRange(0, 5).Draw(t, "link"))
 				}
 			},

@@ -218,7 +218,7 @@ func (n *meshNode) apply(effects []Effect) {
 				n.Fatalf("effect %d is a write", i)
 			}
 			if n.id != n.sequencer {
-				n.Fatalf("node %d writes and node %d has the authority", n.id, n.sequencer)
+				n.Fatalf("node %d writes but node %d is the sequencer", n.id, n.sequencer)
 			}
 			n.replicate(e)
 		case Command:
@@ -269,7 +269,7 @@ func (n *meshNode) replicate(w Write) {
 // command forwards a client's command to the sequencer.
 func (n *meshNode) command(c Command) {
 	if n.sequencer == n.id {
-		n.Fatalf("node %d has the authority and asks", n.id)
+		n.Fatalf("node %d is the sequencer but emits a command", n.id)
 	}
 	if n.sequencer < 0 {
 		n.apply(n.room.Fail(n.now, c.From.JID, c.Stanza))
@@ -337,7 +337,7 @@ func (c *client) receive(t failer, st *stanza.Element) {
 			c.view, c.node = nil, -1
 		}
 	case from != "" && c.view[from] == "":
-		t.Fatalf("%s hears %s from somebody it does not see", c.jid, line)
+		t.Fatalf("%s gets %s from an occupant it does not see", c.jid, line)
 	case from == "" && strings.Contains(line, " 104"):
 		c.configChanges++
 	case st.Child(nsClient, "subject") != nil:
@@ -345,7 +345,7 @@ func (c *client) receive(t failer, st *stanza.Element) {
 	case kind == "groupchat":
 		number, err := strconv.Atoi(childText(st, nsClient, "body"))
 		if err != nil || number <= c.heard[from] {
-			t.Fatalf("%s hears %s after number %d", c.jid, line, c.heard[from])
+			t.Fatalf("%s gets %s after number %d", c.jid, line, c.heard[from])
 		}
 		c.heard[from] = number
 	}

@@ -61,19 +61,19 @@ func TestPrivateMessage(t *testing.T) {
 
 func TestMessagesRefused(t *testing.T) {
 	for name, c := range map[string]struct{ from, attrs, children, want string }{
-		"stranger":              {mallory, `to="` + roomJID + `" type="groupchat"`, "<body>x</body>", "message room error not-acceptable"},
-		"stranger, private":     {mallory, `to="` + roomJID + `/aaaaaaaa" type="chat"`, "<body>x</body>", "message aaaaaaaa error not-acceptable"},
-		"stranger, focus":       {mallory, `to="` + roomJID + `/focus" type="chat"`, "<body>x</body>", "message focus error not-acceptable"},
-		"stranger's error":      {mallory, `to="` + roomJID + `" type="error"`, "<body>x</body>", ""},
-		"strange type":          {bob, `to="` + roomJID + `/aaaaaaaa" type="` + strings.Repeat("x", 65) + `"`, "<body>x</body>", "message aaaaaaaa error bad-request"},
-		"unknown nick":          {bob, `to="` + roomJID + `/99999999" type="chat"`, "<body>x</body>", "message 99999999 error item-not-found"},
-		"groupchat to one":      {bob, `to="` + roomJID + `/aaaaaaaa" type="groupchat"`, "<body>x</body>", "message aaaaaaaa error bad-request"},
-		"chat to all":           {bob, `to="` + roomJID + `" type="chat"`, "<body>x</body>", "message room error feature-not-implemented"},
-		"too large":             {bob, `to="` + roomJID + `" type="groupchat"`, "<body>" + strings.Repeat("x", 2000) + "</body>", "message room error policy-violation"},
-		"private too large":     {bob, `to="` + roomJID + `/aaaaaaaa" type="chat"`, "<body>" + strings.Repeat("x", 2000) + "</body>", "message aaaaaaaa error policy-violation"},
-		"nothing left of it":    {bob, `to="` + roomJID + `" type="groupchat"`, `<delay xmlns="urn:xmpp:delay" stamp="x"/>`, ""},
-		"a bounced message":     {bob, `to="` + roomJID + `/aaaaaaaa" type="error"`, "<body>x</body>", ""},
-		"subject by a listener": {bob, `to="` + roomJID + `" type="groupchat"`, "<subject>mine</subject>", "message room error forbidden"},
+		"non-occupant":             {mallory, `to="` + roomJID + `" type="groupchat"`, "<body>x</body>", "message room error not-acceptable"},
+		"non-occupant, private":    {mallory, `to="` + roomJID + `/aaaaaaaa" type="chat"`, "<body>x</body>", "message aaaaaaaa error not-acceptable"},
+		"non-occupant, focus":      {mallory, `to="` + roomJID + `/focus" type="chat"`, "<body>x</body>", "message focus error not-acceptable"},
+		"non-occupant's error":     {mallory, `to="` + roomJID + `" type="error"`, "<body>x</body>", ""},
+		"strange type":             {bob, `to="` + roomJID + `/aaaaaaaa" type="` + strings.Repeat("x", 65) + `"`, "<body>x</body>", "message aaaaaaaa error bad-request"},
+		"unknown nick":             {bob, `to="` + roomJID + `/99999999" type="chat"`, "<body>x</body>", "message 99999999 error item-not-found"},
+		"groupchat to one":         {bob, `to="` + roomJID + `/aaaaaaaa" type="groupchat"`, "<body>x</body>", "message aaaaaaaa error bad-request"},
+		"chat to all":              {bob, `to="` + roomJID + `" type="chat"`, "<body>x</body>", "message room error feature-not-implemented"},
+		"too large":                {bob, `to="` + roomJID + `" type="groupchat"`, "<body>" + strings.Repeat("x", 2000) + "</body>", "message room error policy-violation"},
+		"private too large":        {bob, `to="` + roomJID + `/aaaaaaaa" type="chat"`, "<body>" + strings.Repeat("x", 2000) + "</body>", "message aaaaaaaa error policy-violation"},
+		"nothing left of it":       {bob, `to="` + roomJID + `" type="groupchat"`, `<delay xmlns="urn:xmpp:delay" stamp="x"/>`, ""},
+		"a bounced message":        {bob, `to="` + roomJID + `/aaaaaaaa" type="error"`, "<body>x</body>", ""},
+		"subject by a participant": {bob, `to="` + roomJID + `" type="groupchat"`, "<subject>mine</subject>", "message room error forbidden"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, func(c *Config) { c.Limits.Payload = 1000 })

@@ -98,7 +98,7 @@ func TestFormsRefused(t *testing.T) {
 			f.want(alice, "iq room error #1 "+c.want)
 			f.want(bob)
 			if module.FieldPassword.Get(f.room.state.values) != "" || module.FieldMembersOnly.Get(f.room.state.values) {
-				t.Errorf("header %+v", f.room.state)
+				t.Errorf("room state %+v", f.room.state)
 			}
 		})
 	}

@@ -66,10 +66,10 @@ func TestCachedPresenceIsInvalidated(t *testing.T) {
 			f.take(f.room.Remove(f.now, bob, Moved))
 			f.take(f.room.Admit(f.now, bob+"9", value))
 		}, bob, "none/participant " + bob + "9 <a/>"},
-		"presence elsewhere": {func(f *fixture) {
+		"remote presence": {func(f *fixture) {
 			f.take(f.room.Change(f.now, remote(f, remoteJID, "<b/>")))
 		}, remoteJID, "none/participant " + remoteJID + " <b/>"},
-		"JID elsewhere": {func(f *fixture) {
+		"remote JID": {func(f *fixture) {
 			x := remote(f, remoteJID, "<a/>")
 			x.JID += "9"
 			f.take(f.room.Appear(f.now, x))
@@ -107,6 +107,6 @@ func TestCachedPresenceIsReused(t *testing.T) {
 	f.join(carol)
 	f.send(alice, `<presence to="%s/aaaaaaaa"><b/></presence>`, roomJID)
 	if second := f.room.presenceStanza(o); &first[0] != &second[0] {
-		t.Error("it was made anew")
+		t.Error("the cached presence was rebuilt")
 	}
 }

@@ -38,13 +38,13 @@ func TestUpdateIsBroadcastVerbatim(t *testing.T) {
 // An oversized avatar is dropped from the presence, at the join and later. It never causes an error, which Jitsi's
 // client would take for the end of the conference.
 func TestLargePresence(t *testing.T) {
-	picture := "<avatar-url>data:image/png;base64," + strings.Repeat("A", 100<<10) + "</avatar-url>"
+	avatar := "<avatar-url>data:image/png;base64," + strings.Repeat("A", 100<<10) + "</avatar-url>"
 	f := newFixture(t)
 	f.join(alice)
-	f.enter(bob, "bbbbbbbb", "", `<nick>bob</nick>`+picture+`<SourceInfo>{}</SourceInfo>`)
+	f.enter(bob, "bbbbbbbb", "", `<nick>bob</nick>`+avatar+`<SourceInfo>{}</SourceInfo>`)
 	f.want(alice, "presence bbbbbbbb none/participant nick=bob SourceInfo={}")
 	f.clear()
-	f.send(bob, `<presence to="%s/bbbbbbbb">%s<nick>bo</nick><a>%s</a><b>%s</b></presence>`, roomJID, picture, strings.Repeat("a", 9<<10), strings.Repeat("b", 8<<10))
+	f.send(bob, `<presence to="%s/bbbbbbbb">%s<nick>bo</nick><a>%s</a><b>%s</b></presence>`, roomJID, avatar, strings.Repeat("a", 9<<10), strings.Repeat("b", 8<<10))
 	f.want(alice, "presence bbbbbbbb none/participant nick=bo b="+strings.Repeat("b", 8<<10))
 	if count[Updated](f.other) != 1 {
 		t.Errorf("effects %v", f.other)
@@ -76,7 +76,7 @@ func TestClientsCannotSendWhatServersSend(t *testing.T) {
 			f.want(alice, "presence bbbbbbbb none/participant nick")
 			f.want(bob, "presence bbbbbbbb none/participant 110 nick")
 			if u := f.other[0].(Updated); len(u.Presence.Children) != 1 {
-				t.Errorf("the presence that is handed out has %d children", len(u.Presence.Children))
+				t.Errorf("the presence in the effect has %d children", len(u.Presence.Children))
 			}
 			if name == "identity" || strings.HasSuffix(name, "token") || strings.HasSuffix(name, "server") || name == "permissions" {
 				return

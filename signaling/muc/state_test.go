@@ -24,7 +24,7 @@ func (f *fixture) setState(fields ...string) {
 	f.clear()
 	f.take(f.room.SetState(f.now, values))
 	if again := f.room.SetState(f.now, maps.Clone(values)); len(again) != 0 {
-		f.t.Errorf("the same header again: %+v", again)
+		f.t.Errorf("the same room state again: %+v", again)
 	}
 }
 
@@ -199,7 +199,7 @@ func TestWritesAreTheState(t *testing.T) {
 				t.Fatalf("%v brings %+v", values, effects)
 			}
 			if diff := cmp.Diff(before, r.state, cmp.AllowUnexported(state{})); diff != "" {
-				t.Fatalf("the header after its writes (-before +after):\n%s", diff)
+				t.Fatalf("the room state after its own writes (-before +after):\n%s", diff)
 			}
 		}
 	})
