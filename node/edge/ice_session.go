@@ -127,13 +127,6 @@ func (s *ICESession) Ready() bool {
 	return s.agent.HasLivePair(time.Now())
 }
 
-// ConsentExpired reports whether the client has not answered for 30 s (RFC 7675).
-func (s *ICESession) ConsentExpired() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.agent.ConsentExpired()
-}
-
 // Redirect passes every protected packet from the client to sink, starting with the buffered ones. The packet is valid
 // only during the call; the calls come one at a time from the edge's goroutines and must not block. With a nil sink, up
 // to 128 packets are buffered until the next Redirect. It must not be called from within a Receiver.

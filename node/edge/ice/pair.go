@@ -24,7 +24,6 @@ type pair struct {
 	valid         bool
 	peerNominated bool      // the peer set USE-CANDIDATE (only when it is controlling)
 	unresponsive  bool      // did not respond while it was suspected
-	created       time.Time // first check from the peer
 	lastReceived  time.Time // last authenticated packet
 	lastResponse  time.Time // last response to one of our checks
 
@@ -70,7 +69,7 @@ func (a *Agent) addPair(now time.Time, at CandidatePair, ufrag string) *pair {
 		}
 		a.removePair(victim)
 	}
-	p := &pair{CandidatePair: at, ufrag: ufrag, created: now, lastReceived: now, nextCheck: now}
+	p := &pair{CandidatePair: at, ufrag: ufrag, lastReceived: now, nextCheck: now}
 	a.pairs = append(a.pairs, p)
 	a.emit(PairAdded, at)
 	if a.selected != nil {
