@@ -60,15 +60,15 @@ func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 		return nil
 	}
 	o.moveDeadline = time.Time{}
-	presence, badge := o.presence, o.credentials
+	presence, login := o.presence, o.credentials
 	if !bytes.Equal(x.Presence, presence) {
-		presence, badge = r.parseRemotePresence(x)
+		presence, login = r.parseRemotePresence(x)
 	}
 	presenceChanged := x.JID != o.jid || !bytes.Equal(presence, o.presence)
-	other := badge.host != o.host || badge.follower != o.follower
-	o.presence, o.credentials = presence, badge
+	loginChanged := login.host != o.host || login.follower != o.follower
+	o.presence, o.credentials = presence, login
 	var effects []Effect
-	if other {
+	if loginChanged {
 		effects = r.updateRoles(now, nil)
 	}
 	if x.JID != o.jid || x.Joined != o.joined || o.bare != o.person() {

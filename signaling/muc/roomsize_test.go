@@ -39,7 +39,7 @@ func TestRoomSizeBecomesRoomState(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, limitedTo(c.setting))
 			f.join(alice)
-			f.header(keyRoomSize, c.stored)
+			f.setState(keyRoomSize, c.stored)
 			if got := f.room.RequiredVersion(); got != c.version {
 				t.Errorf("the sequencer needs version %d, want %d", got, c.version)
 			}
@@ -55,7 +55,7 @@ func TestRoomSizeBecomesRoomState(t *testing.T) {
 func TestRoomSizeOfAnotherNodeApplies(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice, bob)
-	f.header(keyRoomSize, "2")
+	f.setState(keyRoomSize, "2")
 	f.enter(carol, "cccccccc", "", "")
 	f.want(carol, "presence cccccccc error service-unavailable")
 }
@@ -68,15 +68,15 @@ func TestRoomSizeKeepsThePlaceOfAReloadOnce(t *testing.T) {
 	if _, ok := f.room.Occupant("cccccccc"); !ok {
 		t.Errorf("the reload is refused: %v", f.inbox[carol])
 	}
-	f.redeem(mallo, claim)
-	f.want(mallo, "presence dddddddd error service-unavailable")
+	f.redeem(mallory, claim)
+	f.want(mallory, "presence dddddddd error service-unavailable")
 }
 
 func TestRoomSizeIsEnforcedForAnOlderNode(t *testing.T) {
 	f := newFixture(t, limitedTo("2"))
 	f.join(alice)
 	f.take(f.room.Tick(f.now))
-	for _, jid := range []string{bob, carol, mallo} {
+	for _, jid := range []string{bob, carol, mallory} {
 		f.appear(jid, "")
 	}
 	f.clear()
