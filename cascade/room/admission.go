@@ -82,9 +82,9 @@ func (r *Replica) Admit(now time.Time, id EndpointID) []Effect {
 	return r.Put(now, c.Occupant)
 }
 
-// Passed returns the dots of the restrictions that a local occupant was admitted under. They move with the occupant,
-// because the next node may never see this node's shard.
-func (r *Replica) Passed(id EndpointID) (passed []Dot) {
+// PassedRestrictions returns the dots of the restrictions that a local occupant was admitted under. They move with the
+// occupant, because the next node may never see this node's shard.
+func (r *Replica) PassedRestrictions(id EndpointID) (passed []Dot) {
 	for _, key := range r.store.schema.Restricting() {
 		for _, g := range r.store.registers[key] {
 			if r.store.schema.restricts(g.Key, g.Value) && r.local.occupants[id].Admitted.Has(g.Dot) {

@@ -87,7 +87,7 @@
 // was admitted under it nor predates it. When a restriction replaces another that a node is not known to have received,
 // the commit carries that node's version from the earlier restriction. An occupant who moves in from another node is
 // checked for the restrictions that it has not passed there, according to the copy of that node's shard or to the list
-// that moves with the occupant ([Replica.Passed]).
+// that moves with the occupant ([Replica.PassedRestrictions]).
 //
 // # After a restart
 //

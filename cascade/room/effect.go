@@ -23,8 +23,8 @@ type Vanished struct {
 	Removal
 }
 
-// Heard is an occupant's groupchat message.
-type Heard struct {
+// Groupchat is an occupant's groupchat message.
+type Groupchat struct {
 	Node identity.Name
 	Utterance
 }
@@ -46,7 +46,7 @@ type Readmit struct {
 type Evict struct{ Removal }
 
 // Stale reports that a node still claims an occupant who has left the room from another node. The caller sends the
-// tombstone to that node, for [Replica.Bury].
+// tombstone to that node, for [Replica.ApplyTombstone].
 type Stale struct {
 	Node identity.Name
 	Tombstone
@@ -65,7 +65,7 @@ func (Send) effect()             {}
 func (Appeared) effect()         {}
 func (Changed) effect()          {}
 func (Vanished) effect()         {}
-func (Heard) effect()            {}
+func (Groupchat) effect()        {}
 func (StateChanged) effect()     {}
 func (Readmit) effect()          {}
 func (Evict) effect()            {}

@@ -43,7 +43,7 @@ func newHarness(t *testing.T, names ...identity.Name) *harness {
 		b.apply(name, b.rooms[name].SetReachable(b.now, names))
 		b.apply(name, b.rooms[name].SetPeers(b.now, names))
 	}
-	b.apply(names[0], b.rooms[names[0]].Found(b.now, "meeting"))
+	b.apply(names[0], b.rooms[names[0]].Create(b.now, "meeting"))
 	b.settle()
 	b.take()
 	return b
@@ -144,7 +144,7 @@ func describe(e Effect) string {
 		return fmt.Sprintf("changed %s %s", e.Node, e.Endpoint)
 	case Vanished:
 		return fmt.Sprintf("vanished %s %s %d%s", e.Node, e.Endpoint, e.Cause, e.Reason)
-	case Heard:
+	case Groupchat:
 		return fmt.Sprintf("heard %s %s", e.From, e.ID)
 	case StateChanged:
 		return fmt.Sprintf("state %v", e.Keys)

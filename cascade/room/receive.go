@@ -139,7 +139,7 @@ func (r *Replica) handleOps(now time.Time, p *peer, m Ops) {
 		case op.Remove != nil:
 			r.applyRemoval(now, &p.shard, *op.Remove)
 		case !known && r.canSpeak(p.shard.occupants[op.Say.From].Occupant):
-			r.emit(Heard{p.name, *op.Say})
+			r.emit(Groupchat{p.name, *op.Say})
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 	sameMeeting := next.Meeting == FieldMeeting.Get(r)
 	prior, restoring := r.Restoring(now)
 	switch {
-	case !restoring && (sameMeeting || !r.Young(now)), restoring && !sameMeeting && !next.outranks(prior):
+	case !restoring && (sameMeeting || !r.IsRestorable(now)), restoring && !sameMeeting && !next.outranks(prior):
 		return nil
 	case sameMeeting && next.Grants == prior.Grants:
 		r.adopt(saved.Context, saved.Registers)
@@ -144,8 +144,8 @@ func (r *Replica) Restore(now time.Time, saved State, seniority Time, provisiona
 	return r.flush(now)
 }
 
-// Young reports whether the room was created within the [RestoreWindow].
-func (r *Replica) Young(now time.Time) bool {
+// IsRestorable reports whether the room was created within the [RestoreWindow].
+func (r *Replica) IsRestorable(now time.Time) bool {
 	for t := range r.store.context {
 		if now.Sub(t.Since.Clock()) >= RestoreWindow {
 			return false

@@ -15,7 +15,7 @@ import (
 // savedStates returns the saved state of a meeting at delta after each write, and advances the time by a second.
 func (b *harness) savedStates(meeting string, writes ...Write) (all []State) {
 	r := NewReplica(Config{Schema: testSchema, Self: delta, Room: "room", Incarnation: uint64(At(b.now))})
-	r.Found(b.now, meeting)
+	r.Create(b.now, meeting)
 	for _, w := range writes {
 		if _, err := r.Write(b.now, []Write{w}); err != nil {
 			b.Fatal(err)
@@ -31,7 +31,7 @@ func (b *harness) restart() {
 	b.partitioned = true
 	for _, name := range []identity.Name{alpha, bravo} {
 		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
-		b.apply(name, b.rooms[name].Found(b.now, "fresh-"+string(name)))
+		b.apply(name, b.rooms[name].Create(b.now, "fresh-"+string(name)))
 		b.apply(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
 }
@@ -98,7 +98,7 @@ func TestRestoreMeetingCreatedAtTwoNodes(t *testing.T) {
 	b.partitioned = true
 	for _, name := range []identity.Name{alpha, bravo} {
 		b.rooms[name] = NewReplica(Config{Schema: testSchema, Self: name, Room: "room", Incarnation: uint64(At(b.now))})
-		b.apply(name, b.rooms[name].Found(b.now, "after-"+string(name)))
+		b.apply(name, b.rooms[name].Create(b.now, "after-"+string(name)))
 		b.apply(name, b.rooms[name].SetPeers(b.now, []identity.Name{alpha, bravo}))
 	}
 	b.restore(alpha, saved)
@@ -176,7 +176,7 @@ func TestRestoreWhileMeetingIsLiveElsewhere(t *testing.T) {
 	b.write(alpha, keyMembersOnly, "1")
 	b.sleep(time.Second)
 	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: uint64(At(b.now))})
-	b.apply(bravo, b.rooms[bravo].Found(b.now, "fresh"))
+	b.apply(bravo, b.rooms[bravo].Create(b.now, "fresh"))
 	b.restore(bravo, saved)
 	b.apply(bravo, b.rooms[bravo].SetPeers(b.now, []identity.Name{alpha}))
 	b.heal()

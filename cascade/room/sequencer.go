@@ -138,8 +138,8 @@ func (r *Replica) compactTerms(now time.Time) {
 	}
 }
 
-// Found creates the room state of a new room. It does nothing if the room already has state.
-func (r *Replica) Found(now time.Time, meeting string) []Effect {
+// Create creates the room state of a new room. It does nothing if the room already has state.
+func (r *Replica) Create(now time.Time, meeting string) []Effect {
 	if r.left || len(r.store.context) > 0 {
 		return nil
 	}

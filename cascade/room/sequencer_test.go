@@ -154,7 +154,7 @@ func TestNewNodeDoesNotBecomeSequencer(t *testing.T) {
 		r.SetReachable(b.now, []identity.Name{bravo})
 		r.SetPeers(b.now, []identity.Name{bravo})
 		r.Adopt(b.now, []State{old})
-		r.Found(b.now, "another")
+		r.Create(b.now, "another")
 		if r.term != (Term{}) {
 			t.Errorf("%s: the new node began a term", room)
 		}
@@ -185,7 +185,7 @@ func TestNoSequencerWithoutRoomState(t *testing.T) {
 func TestOldestMeetingWins(t *testing.T) {
 	b := newHarness(t, alpha)
 	b.rooms[bravo] = NewReplica(Config{Schema: testSchema, Self: bravo, Room: "room", Incarnation: 1})
-	b.apply(bravo, b.rooms[bravo].Found(b.now, "second"))
+	b.apply(bravo, b.rooms[bravo].Create(b.now, "second"))
 	b.take()
 	for _, name := range []identity.Name{alpha, bravo} {
 		b.apply(name, b.rooms[name].SetReachable(b.now, []identity.Name{alpha, bravo}))

@@ -117,9 +117,9 @@ func (l *opLog) since(seq uint64) ([]Op, bool) {
 	return l.ops[seq+1-l.first:], true
 }
 
-// Said returns the groupchat messages of local occupants after one version of the local shard and up to another, as far
-// as the log still has them.
-func (r *Replica) Said(since, until ShardVersion) []Utterance {
+// MessagesBetween returns the groupchat messages of local occupants after one version of the local shard and up to
+// another, as far as the log still has them.
+func (r *Replica) MessagesBetween(since, until ShardVersion) []Utterance {
 	if until.Incarnation != r.local.version.Incarnation {
 		return nil
 	}
@@ -136,8 +136,8 @@ func (r *Replica) Said(since, until ShardVersion) []Utterance {
 	return all
 }
 
-// Seen returns the version of every shard as this node has it, including the local shard.
-func (r *Replica) Seen() Vector {
+// ShardVersions returns the version of every shard as this node has it, including the local shard.
+func (r *Replica) ShardVersions() Vector {
 	v := Vector{r.config.Self: r.local.version}
 	for name, p := range r.peers {
 		if p.shard.version != (ShardVersion{}) {
@@ -223,7 +223,7 @@ func (r *Replica) Say(now time.Time, u Utterance) []Effect {
 		return nil
 	}
 	r.appendOp(Op{Say: &u})
-	r.emit(Heard{r.config.Self, u})
+	r.emit(Groupchat{r.config.Self, u})
 	return r.flush(now)
 }
 

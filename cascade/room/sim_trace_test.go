@@ -63,7 +63,7 @@ func (t *trace) follow(effects []Effect) {
 			}
 			t.checkGone(was, e.Removal)
 			delete(t.shown, e.Endpoint)
-		case Heard:
+		case Groupchat:
 			t.checkMessage(e)
 		case StateChanged:
 			if !slices.IsSorted(e.Keys) || len(e.Keys) == 0 {
@@ -105,7 +105,7 @@ func (w *world) connectedFor(a, b *node, d time.Duration) bool {
 	return ok && since >= 0 && w.now-since >= d
 }
 
-func (t *trace) checkMessage(e Heard) {
+func (t *trace) checkMessage(e Groupchat) {
 	w, n := t.node.world, t.node
 	w.stats["heard"]++
 	joined, count, _ := strings.Cut(e.ID, ":")

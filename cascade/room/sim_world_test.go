@@ -393,7 +393,7 @@ func (n *node) openRoom() {
 	n.do(func() []Effect { return room.Adopt(n.clock(), states) })
 	w.ids++
 	meeting := fmt.Sprintf("meeting-%d", w.ids)
-	n.do(func() []Effect { return room.Found(n.clock(), meeting) })
+	n.do(func() []Effect { return room.Create(n.clock(), meeting) })
 	n.publishedState = []State{room.Snapshot()}
 }
 

@@ -15,8 +15,8 @@ type Tombstone struct {
 	Expires  time.Time // zero until the next sweep
 }
 
-// Remember stores a tombstone, which may come from an earlier replica of the room.
-func (r *Replica) Remember(t Tombstone) {
+// AddTombstone stores a tombstone, which may come from an earlier replica of the room.
+func (r *Replica) AddTombstone(t Tombstone) {
 	if r.tombstones == nil {
 		r.tombstones = make(map[EndpointID]Tombstone)
 	}
@@ -70,15 +70,15 @@ func (r *Replica) reportStale(p *peer, id EndpointID) {
 	}
 }
 
-// Bury applies another node's report that an occupancy has ended. Stale records of it are hidden, and a local one is
-// evicted.
-func (r *Replica) Bury(now time.Time, t Tombstone) []Effect {
+// ApplyTombstone applies another node's report that an occupancy has ended. Stale records of it are hidden, and a local
+// one is evicted.
+func (r *Replica) ApplyTombstone(now time.Time, t Tombstone) []Effect {
 	switch s := r.view[t.Endpoint]; {
 	case r.left:
 		return nil
 	case s == nil && t.Epoch > r.tombstones[t.Endpoint].Epoch:
 		t.Expires = now.Add(min(t.Expires.Sub(now), gracePeriod))
-		r.Remember(t)
+		r.AddTombstone(t)
 	case s != nil && t.Epoch > s.epoch:
 		s.epoch, s.joined = t.Epoch, t.Joined
 		r.resolve(t.Endpoint, Removal{})

@@ -74,7 +74,7 @@ func (r *Replica) resolve(id EndpointID, trigger Removal) {
 	}
 	if len(records) == 0 {
 		delete(r.view, id)
-		r.Remember(Tombstone{Endpoint: id, Epoch: s.epoch, Joined: s.joined})
+		r.AddTombstone(Tombstone{Endpoint: id, Epoch: s.epoch, Joined: s.joined})
 	}
 	r.evict(id, best)
 }

@@ -67,7 +67,7 @@ func TestTombstoneEvictsOnlyLowerEpoch(t *testing.T) {
 	r := b.rooms[alpha]
 	o := r.local.occupants["00000001"].Occupant
 	bury := func(id EndpointID, epoch Epoch, joined Time) {
-		b.apply(alpha, r.Bury(b.now, Tombstone{Endpoint: id, Epoch: epoch, Joined: joined}))
+		b.apply(alpha, r.ApplyTombstone(b.now, Tombstone{Endpoint: id, Epoch: epoch, Joined: joined}))
 	}
 	bury("00000002", 9, o.Joined)
 	bury(o.Endpoint, o.Epoch, o.Joined)

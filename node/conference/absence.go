@@ -41,7 +41,7 @@ func (as *absentees) await(now time.Time, p *participant, id room.EndpointID, de
 		return
 	}
 	if as.replica.Departed(id) {
-		as.effects.applyMUC(now, as.muc.Missed(now, string(p.endpoint), []string{string(id)}))
+		as.effects.applyMUC(now, as.muc.AnnounceDepartures(now, string(p.endpoint), []string{string(id)}))
 		return
 	}
 	a := as.awaited[id]
@@ -74,7 +74,7 @@ func (as *absentees) Tick(now time.Time) {
 		}
 		delete(as.awaited, id)
 		for client := range a.listedBy {
-			as.effects.applyMUC(now, as.muc.Missed(now, string(client), []string{string(id)}))
+			as.effects.applyMUC(now, as.muc.AnnounceDepartures(now, string(client), []string{string(id)}))
 		}
 	}
 }

@@ -56,8 +56,8 @@ type catchUp struct {
 // It returns false if p is no occupant.
 func (c *catchUp) exportOccupancy(p *participant) (session.Occupancy, bool) {
 	o, present := c.muc.Export(p.jid)
-	o.Node, o.Absent, o.Passed = string(c.self), c.absentees.listedBy(p), c.replica.Passed(p.endpoint)
-	others, seen := c.muc.Seen(o.Nick), c.replica.Seen()
+	o.Node, o.Absent, o.Passed = string(c.self), c.absentees.listedBy(p), c.replica.PassedRestrictions(p.endpoint)
+	others, seen := c.muc.VisibleNicks(o.Nick), c.replica.ShardVersions()
 	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
 		for _, a := range o.Absent {
 			others = append(others, string(a.Endpoint))
@@ -94,7 +94,7 @@ func (c *catchUp) start(now time.Time, a Arrival) {
 	for _, part := range o.Seen {
 		seen[identity.Name(part.Node)] = part.Version
 	}
-	for node := range c.replica.Seen() {
+	for node := range c.replica.ShardVersions() {
 		if _, ok := seen[node]; !ok {
 			seen[node] = room.ShardVersion{}
 		}
@@ -149,7 +149,7 @@ func (c *catchUp) advance(now time.Time, p *participant) {
 	if b == nil {
 		return
 	}
-	have := c.replica.Seen()
+	have := c.replica.ShardVersions()
 	for node, since := range b.seen {
 		version, known := have[node]
 		switch {
@@ -180,8 +180,8 @@ func (c *catchUp) advance(now time.Time, p *participant) {
 // replayShard replays what happened at one node.
 func (c *catchUp) replayShard(now time.Time, p *participant, node identity.Name, since, until room.ShardVersion) {
 	if node == c.self {
-		for _, u := range c.replica.Said(since, until) {
-			c.effects.applyMUC(now, c.muc.Recall(now, string(p.endpoint), u))
+		for _, u := range c.replica.MessagesBetween(since, until) {
+			c.effects.applyMUC(now, c.muc.ReplayGroupchat(now, string(p.endpoint), u))
 		}
 	} else {
 		if p.recallDeadlines == nil {
@@ -220,7 +220,7 @@ func (c *catchUp) handleRecall(from identity.Name, f wire.Recall) {
 	if c.roster.checkServedBy(from, f.To) != nil {
 		return // it has moved on, or has not appeared here yet
 	}
-	for _, u := range c.replica.Said(f.Since, f.Until) {
+	for _, u := range c.replica.MessagesBetween(f.Since, f.Until) {
 		c.peers.send(from, wire.Recalled{Room: c.jid, To: f.To, Say: u})
 	}
 }
@@ -235,7 +235,7 @@ func (c *catchUp) handleRecalled(now time.Time, from identity.Name, f wire.Recal
 	case !requested:
 		return fmt.Errorf("%s resent an unrequested message", from)
 	case now.Before(deadline):
-		c.effects.applyMUC(now, c.muc.Recall(now, string(p.endpoint), f.Say))
+		c.effects.applyMUC(now, c.muc.ReplayGroupchat(now, string(p.endpoint), f.Say))
 	}
 	return nil
 }

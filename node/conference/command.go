@@ -76,7 +76,7 @@ func (c *commands) submit(now time.Time, e muc.Command) {
 		}
 	}
 	if waiting >= maxCommandsPerClient {
-		c.effects.applyMUC(now, c.muc.Fail(now, p.jid, e.Stanza))
+		c.effects.applyMUC(now, c.muc.FailCommand(now, p.jid, e.Stanza))
 		return
 	}
 	c.lastID++
@@ -129,7 +129,7 @@ func (c *commands) Tick(now time.Time) {
 		switch {
 		case !now.Before(cmd.deadline) || !cmd.inFlight && cmd.attempts >= maxCommandAttempts:
 			delete(c.pending, id)
-			c.effects.applyMUC(now, c.muc.Fail(now, cmd.jid, cmd.stanza))
+			c.effects.applyMUC(now, c.muc.FailCommand(now, cmd.jid, cmd.stanza))
 		case cmd.inFlight && (cmd.sequencer == to || cmd.pendingAt() == to), now.Before(cmd.retryAt):
 		case to == c.self:
 			delete(c.pending, id)

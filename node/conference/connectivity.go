@@ -152,7 +152,7 @@ func (c *connectivity) Tick(now time.Time) {
 		c.announced = local
 		c.announce(c.peers.holders...)
 	}
-	c.effects.applyMUC(now, c.muc.Elect(now))
+	c.effects.applyMUC(now, c.muc.ElectOwner(now))
 	c.headcount.update(now)
 }
 

@@ -47,9 +47,9 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			}
 		case muc.FocusIQ:
 			c.participants.jingle.handleIQ(now, e)
-		case muc.Said:
+		case muc.Groupchat:
 			c.applyReplica(now, c.replica.Say(now, e.Utterance))
-		case muc.Away:
+		case muc.DirectedToRemote:
 			r.remotes.sendDirected(e)
 		case muc.Command:
 			r.commands.submit(now, e)
@@ -94,8 +94,8 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 			r.remotes.update(now, room.Member(e))
 		case room.Vanished:
 			r.remotes.remove(now, e.Removal)
-		case room.Heard:
-			c.applyMUC(now, p.catchUp.withhold(e.Node, c.muc.Hear(now, e.Utterance)))
+		case room.Groupchat:
+			c.applyMUC(now, p.catchUp.withhold(e.Node, c.muc.DeliverGroupchat(now, e.Utterance)))
 		case room.StateChanged:
 			stateChanged = true
 			r.state.changed(now, e.Keys)

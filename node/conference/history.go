@@ -45,6 +45,6 @@ func (h *history) handleReply(now time.Time, from identity.Name, f wire.Remember
 	if !slices.Contains(h.asked, from) {
 		return fmt.Errorf("%s sent unrequested chat history", from)
 	}
-	h.effects.applyMUC(now, h.muc.Remember(now, f.Past))
+	h.effects.applyMUC(now, h.muc.MergeHistory(now, f.Past))
 	return nil
 }

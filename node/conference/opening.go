@@ -18,7 +18,7 @@ const (
 // opening holds a new conference's work back until the cluster has said what it knows of the room and the other
 // holders have sent their occupants. A client then sees the room as it is, and not itself as the first occupant.
 type opening struct {
-	muc     interface{ SetFounded(bool) }
+	muc     interface{ SetCreatedHere(bool) }
 	replica *room.Replica
 	effects effectSink
 	peers   *peers
@@ -63,8 +63,8 @@ func (o *opening) claimed(now time.Time, known bool, state []byte) {
 	case len(state) > 0 && err == nil:
 		o.effects.applyReplica(now, o.replica.Adopt(now, states))
 	case !known:
-		o.muc.SetFounded(true)
-		o.effects.applyReplica(now, o.replica.Found(now, randomHex(16)))
+		o.muc.SetCreatedHere(true)
+		o.effects.applyReplica(now, o.replica.Create(now, randomHex(16)))
 	}
 	o.state.updateSequencer()
 	o.deadline = o.enteredAt.Add(openTimeout)
@@ -107,7 +107,7 @@ func (o *opening) Tick(now time.Time) {
 	if o.open {
 		if isDue(o.Next(now), now) {
 			o.enteredAt = time.Time{}
-			o.effects.applyReplica(now, o.replica.Found(now, randomHex(16)))
+			o.effects.applyReplica(now, o.replica.Create(now, randomHex(16)))
 		}
 		return
 	}

@@ -124,7 +124,7 @@ func newMUC(c *Conference) *muc.Room {
 		config.Restarted = c.rooms.tickets.recentlyStarted
 	}
 	m := muc.New(config)
-	m.SetFounded(false)
+	m.SetCreatedHere(false)
 	return m
 }
 

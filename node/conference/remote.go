@@ -130,7 +130,7 @@ func (rs *remotes) updateRTTs() {
 }
 
 // sendDirected forwards a stanza that is addressed to one remote occupant.
-func (rs *remotes) sendDirected(e muc.Away) {
+func (rs *remotes) sendDirected(e muc.DirectedToRemote) {
 	if r := rs.roster.remote[room.EndpointID(e.To.Nick)]; r != nil {
 		rs.peers.send(r.node, wire.Directed{
 			Room: rs.jid, From: room.EndpointID(e.From.Nick), To: r.occupant.Endpoint,
@@ -159,5 +159,5 @@ func (rs *remotes) sendTombstones(node identity.Name, all ...room.Tombstone) {
 
 func (rs *remotes) handleTombstone(now time.Time, f wire.Departed) {
 	t := room.Tombstone{Endpoint: f.Endpoint, Epoch: f.Epoch, Joined: f.Joined, Expires: f.Expires.Clock()}
-	rs.effects.applyReplica(now, rs.replica.Bury(now, t))
+	rs.effects.applyReplica(now, rs.replica.ApplyTombstone(now, t))
 }

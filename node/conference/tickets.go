@@ -144,7 +144,7 @@ func (ts *tickets) Tick(now time.Time) {
 				continue
 			}
 		}
-		claim, isHolder := ts.muc.Certify(string(p.endpoint))
+		claim, isHolder := ts.muc.NextClaim(string(p.endpoint))
 		if !isHolder || meeting == "" {
 			last.ticketContent = content
 			continue
@@ -154,7 +154,7 @@ func (ts *tickets) Tick(now time.Time) {
 		}
 		t := &ticket.Ticket{
 			Issuer: ts.self, Issued: now, Seat: claim.Seat, Nick: claim.Nick, Joined: claim.Joined, Seniority: content.seniority, Header: state,
-			Provisional: ts.authority.recentlyStarted(now) && ts.replica.Young(now) && room.FieldRestored.Get(ts.replica) == (room.Restoration{}),
+			Provisional: ts.authority.recentlyStarted(now) && ts.replica.IsRestorable(now) && room.FieldRestored.Get(ts.replica) == (room.Restoration{}),
 		}
 		*last = issuedTicket{content, t, meeting, claim.Seat != bare(p.jid), now.Add(ticket.Renewal)}
 		ts.send(p, *t)

@@ -46,6 +46,6 @@ func (r *Rooms) restoreTombstones(c *Conference) {
 	kept.expiry.Stop()
 	delete(r.tombstones, c.id)
 	for _, t := range kept.list {
-		c.replica.Remember(t)
+		c.replica.AddTombstone(t)
 	}
 }

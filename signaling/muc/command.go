@@ -24,9 +24,9 @@ func (r *Room) handleRemoteCommand(now time.Time, o *occupant, nick string, st *
 	return refuse(o.jid, st, "cancel", "conflict", "in the room at another node")
 }
 
-// Fail answers a local client's [Command] that no other node accepted. A message gets no answer: its sender sees that
-// the subject has not changed.
-func (r *Room) Fail(_ time.Time, jid string, st *stanza.Element) []Effect {
+// FailCommand answers a local client's [Command] that no other node accepted. A message gets no answer: its sender sees
+// that the subject has not changed.
+func (r *Room) FailCommand(_ time.Time, jid string, st *stanza.Element) []Effect {
 	if st.Local != "iq" {
 		return nil
 	}

@@ -113,8 +113,8 @@ func TestOnlyCommandsAreAppliedForRemoteOccupants(t *testing.T) {
 func TestCommandFails(t *testing.T) {
 	f := newFixture(t)
 	f.join(alice)
-	f.take(f.room.Fail(f.now, alice, f.parse(alice, kickBob)))
-	f.take(f.room.Fail(f.now, alice, f.parse(alice, setSubject)))
+	f.take(f.room.FailCommand(f.now, alice, f.parse(alice, kickBob)))
+	f.take(f.room.FailCommand(f.now, alice, f.parse(alice, setSubject)))
 	f.want(alice, "iq room error #k remote-server-timeout")
 }
 
@@ -169,7 +169,7 @@ func TestDestroyNotifiesOtherNodes(t *testing.T) {
 
 func TestStatus201OnlyForTheCreator(t *testing.T) {
 	f := newFixture(t)
-	f.room.SetFounded(false)
+	f.room.SetCreatedHere(false)
 	f.enter(alice, "aaaaaaaa", "", "")
 	if got := f.inbox[alice][1]; got != "presence aaaaaaaa owner/moderator 100 110" {
 		t.Errorf("not created here: %s", got)

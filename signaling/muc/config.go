@@ -30,7 +30,7 @@ type Config struct {
 	// StanzaID generates the id of a groupchat message (XEP-0359). Nil: messages carry none.
 	StanzaID func() string
 	// Lost reports whether an occupant's connection is lost, which disqualifies it as automatic owner. Nil: no
-	// connection is. See [Room.Elect].
+	// connection is. See [Room.ElectOwner].
 	Lost func(nick string) bool
 	// Rights returns what a local client may do, by its full JID, and whether login is enabled. Nil: login is disabled.
 	Rights func(jid string) (rights Rights, login bool)

@@ -15,7 +15,7 @@ func (f *fixture) directed(to, name, kind, id, inner string) {
 
 func (f *fixture) wantAway(name, kind, id, inner string) {
 	f.t.Helper()
-	a := first[Away](f.other)
+	a := first[DirectedToRemote](f.other)
 	if a.From.JID != alice || a.To.JID != bob || a.Name != name || a.Type != kind || a.ID != id || string(a.Inner) != inner || len(f.other) != 1 {
 		f.t.Errorf("effects %+v", f.other)
 	}

@@ -7,9 +7,9 @@
 // A room's data has two halves. The room state (subject, affiliations, grants, kicks, configuration) applies to the
 // whole room; each of its fields is declared by a [room.Field], with its merge rule. The roster lists the occupants and
 // their presence, and with it goes the table of pending relayed IQs. The history holds the last messages: each node
-// keeps those that it received, and a node that opens the room copies another node's ([Room.History], [Room.Remember]).
-// Nothing else is stored. When the last occupant of the whole room leaves from this node, the room state and the
-// history are dropped too.
+// keeps those that it received, and a node that opens the room copies another node's ([Room.History],
+// [Room.MergeHistory]). Nothing else is stored. When the last occupant of the whole room leaves from this node, the
+// room state and the history are dropped too.
 //
 // # Modules
 //
@@ -26,10 +26,11 @@
 // only. The two halves are replicated differently.
 //
 // The roster is the union of what each node announces about its local occupants. Local events are emitted as [Joined],
-// [Updated], [Left], [Said] and [Away]. Remote events are passed to [Room.Appear], [Room.Change], [Room.Vanish],
-// [Room.Hear] and [Room.Directed]. They are trusted as far as they are well-formed: they are sanitized like client
-// input, what cannot be parsed is ignored, and no other node can act for a local occupant. The caller must ensure that
-// a node acts only for its own occupants. A stanza from an occupant who is not visible at this node is dropped.
+// [Updated], [Left], [Groupchat] and [DirectedToRemote]. Remote events are passed to [Room.Appear], [Room.Change],
+// [Room.Vanish], [Room.DeliverGroupchat] and [Room.Directed]. They are trusted as far as they are well-formed: they are
+// sanitized like client input, what cannot be parsed is ignored, and no other node can act for a local occupant. The
+// caller must ensure that a node acts only for its own occupants. A stanza from an occupant who is not visible at this
+// node is dropped.
 //
 // Only the sequencer ([Room.SetSequencer]) writes the room state. It checks and applies the command of an owner or
 // moderator, and emits [Write] as the first effect of the call. A caller that applies effects in order therefore
@@ -91,7 +92,8 @@
 //
 // The other occupants receive the joiner's presence before the joiner does. [Joined] and [Updated] follow the stanzas
 // that they describe. [Left] precedes them, so that an occupant's sources can be removed before it is seen to leave.
-// [Said] follows the deliveries. A join by a current occupant is answered with the same burst, without the history.
+// [Groupchat] follows the deliveries. A join by a current occupant is answered with the same burst, without the
+// history.
 //
 // # Sanitizing client stanzas
 //

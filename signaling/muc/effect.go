@@ -6,7 +6,7 @@ import (
 )
 
 // Effect is an action that the caller must take, in list order: one of [Deliver], [Joined], [Updated], [RoleChanged],
-// [Left], [FocusIQ], [Said], [Away], [Write], [Command], [Destroy], [SendersChanged], [Empty].
+// [Left], [FocusIQ], [Groupchat], [DirectedToRemote], [Write], [Command], [Destroy], [SendersChanged], [Empty].
 type Effect interface{ effect() }
 
 // Deliver asks the caller to send a complete stanza to a full JID: a local client, or the remote occupant whose command
@@ -47,11 +47,11 @@ type FocusIQ struct {
 	IQ   *stanza.Element
 }
 
-// Said is a local occupant's groupchat message, for the other nodes. It has already been delivered locally.
-type Said struct{ Utterance room.Utterance }
+// Groupchat is a local occupant's groupchat message, for the other nodes. It has already been delivered locally.
+type Groupchat struct{ Utterance room.Utterance }
 
-// Away is a stanza from a local occupant to a remote one. Name is "message" or "iq".
-type Away struct {
+// DirectedToRemote is a stanza from a local occupant to a remote one. Name is "message" or "iq".
+type DirectedToRemote struct {
 	From, To             Occupant
 	Name, Type, ID, Lang string
 	Inner                []byte
@@ -79,19 +79,19 @@ type SendersChanged struct{}
 // Empty reports that the last local occupant has left. If there was no remote occupant either, the room has been reset.
 type Empty struct{}
 
-func (Deliver) effect()        {}
-func (Joined) effect()         {}
-func (Updated) effect()        {}
-func (RoleChanged) effect()    {}
-func (Left) effect()           {}
-func (FocusIQ) effect()        {}
-func (Said) effect()           {}
-func (Away) effect()           {}
-func (Write) effect()          {}
-func (Command) effect()        {}
-func (Destroy) effect()        {}
-func (SendersChanged) effect() {}
-func (Empty) effect()          {}
+func (Deliver) effect()          {}
+func (Joined) effect()           {}
+func (Updated) effect()          {}
+func (RoleChanged) effect()      {}
+func (Left) effect()             {}
+func (FocusIQ) effect()          {}
+func (Groupchat) effect()        {}
+func (DirectedToRemote) effect() {}
+func (Write) effect()            {}
+func (Command) effect()          {}
+func (Destroy) effect()          {}
+func (SendersChanged) effect()   {}
+func (Empty) effect()            {}
 
 // Cause says why an occupant left.
 type Cause uint8

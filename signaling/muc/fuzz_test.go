@@ -91,7 +91,7 @@ func FuzzRemoteInput(f *testing.F) {
 		r, id := fix.room, room.EndpointID(nick)
 		apply(r.Appear(fix.now, Remote{Nick: nick, JID: jid, Joined: 1, Presence: []byte(text)}))
 		apply(r.Change(fix.now, Remote{Nick: "bbbbbbbb", JID: jid, Joined: 2, Presence: []byte(text)}))
-		apply(r.Hear(fix.now, room.Utterance{From: id, ID: nick, Lang: jid, Inner: []byte(text)}))
+		apply(r.DeliverGroupchat(fix.now, room.Utterance{From: id, ID: nick, Lang: jid, Inner: []byte(text)}))
 		for _, name := range []string{"message", "iq"} {
 			for _, kind := range []string{"", "chat", "get", "result"} {
 				apply(r.Directed(fix.now, Directed{From: "bbbbbbbb", To: "aaaaaaaa", Name: name, Type: kind, ID: nick, Lang: jid, Inner: []byte(text)}))

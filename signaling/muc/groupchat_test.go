@@ -25,7 +25,7 @@ func TestRemoteGroupchat(t *testing.T) {
 			f.join(alice)
 			f.appear(bob, "")
 			f.clear()
-			f.take(f.room.Hear(f.now, room.Utterance{From: room.EndpointID(c.from), ID: "m1", Lang: "fr", Inner: []byte(c.inner)}))
+			f.take(f.room.DeliverGroupchat(f.now, room.Utterance{From: room.EndpointID(c.from), ID: "m1", Lang: "fr", Inner: []byte(c.inner)}))
 			if c.want == "" {
 				f.want(alice)
 				return
@@ -45,13 +45,13 @@ func TestGroupchatIsReplicated(t *testing.T) {
 	f := newFixture(t, func(c *Config) { c.StanzaID = func() string { return "s7" } })
 	f.join(alice)
 	f.send(alice, `<message to="%s" type="groupchat" id="m1" xml:lang="fr"><body>b</body></message>`, roomJID)
-	s, last := f.other[0].(Said)
+	s, last := f.other[0].(Groupchat)
 	want := `<body>b</body><stanza-id xmlns="urn:xmpp:sid:0" by="` + roomJID + `" id="s7"/>`
 	if u := s.Utterance; !last || len(f.other) != 1 || u.From != "aaaaaaaa" || u.ID != "m1" || u.Lang != "fr" || string(u.Inner) != want {
 		t.Errorf("effects %+v", f.other)
 	}
 	f.send(alice, `<message to="%s" type="groupchat"><subject>S</subject></message>`, roomJID)
-	if count[Said](f.other) != 0 || count[Write](f.other) != 1 {
+	if count[Groupchat](f.other) != 0 || count[Write](f.other) != 1 {
 		t.Errorf("a subject: %+v", f.other)
 	}
 }

@@ -111,8 +111,8 @@ func (r *Room) isVacant(now time.Time) bool {
 // role is reserved. It returns "" if there is none.
 func (r *Room) AutomaticModerator() string { return cmp.Or(r.autoOwner, r.vacancy.nick) }
 
-// Seen returns the nicks that local occupants see, without the focus and the given nick.
-func (r *Room) Seen(except string) []string {
+// VisibleNicks returns the nicks that local occupants see, without the focus and the given nick.
+func (r *Room) VisibleNicks(except string) []string {
 	all := make([]string, 0, len(r.roster.order))
 	for _, o := range r.roster.order {
 		if o.nick != except {
@@ -141,9 +141,9 @@ func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []
 	return append(effects, r.subjectFor(to))
 }
 
-// Missed sends a local occupant unavailable presence for each nick that it saw at its previous node and that has left
-// since.
-func (r *Room) Missed(_ time.Time, nick string, seen []string) []Effect {
+// AnnounceDepartures sends a local occupant unavailable presence for each nick that it saw at its previous node and
+// that has left since.
+func (r *Room) AnnounceDepartures(_ time.Time, nick string, seen []string) []Effect {
 	to := r.roster.nicks[nick]
 	if to == nil || !to.local {
 		return nil
@@ -161,9 +161,9 @@ func (r *Room) Missed(_ time.Time, nick string, seen []string) []Effect {
 	return effects
 }
 
-// Recall delivers to one local occupant a groupchat message that it missed while it moved here. The sender may have
-// left since.
-func (r *Room) Recall(_ time.Time, nick string, u room.Utterance) []Effect {
+// ReplayGroupchat delivers to one local occupant a groupchat message that it missed while it moved here. The sender may
+// have left since.
+func (r *Room) ReplayGroupchat(_ time.Time, nick string, u room.Utterance) []Effect {
 	to := r.roster.nicks[nick]
 	if to == nil || !to.local || string(u.From) == nick || max(len(u.ID), len(u.Lang)) > r.cfg.Limits.ID {
 		return nil

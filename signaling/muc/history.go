@@ -59,8 +59,8 @@ func nickname(inner []byte) []byte {
 // History returns the discussion history, for a node that has just opened the room.
 func (r *Room) History() []room.Past { return slices.Clone(r.history) }
 
-// Remember merges another node's history. Occupants who joined here before it arrived receive the new entries.
-func (r *Room) Remember(_ time.Time, past []room.Past) []Effect {
+// MergeHistory merges another node's history. Occupants who joined here before it arrived receive the new entries.
+func (r *Room) MergeHistory(_ time.Time, past []room.Past) []Effect {
 	var effects []Effect
 	for _, p := range past {
 		v := r.envelope("message", string(p.Say.From))

@@ -57,11 +57,11 @@ func TestHistory(t *testing.T) {
 	// Another node receives the history after bob has joined there.
 	g := newFixture(t)
 	g.join(bob)
-	g.take(g.room.Remember(g.now, past))
+	g.take(g.room.MergeHistory(g.now, past))
 	if n := len(g.inbox[bob]); n < 3 {
 		t.Errorf("an occupant who joined before the history arrived got %q", g.inbox[bob])
 	}
-	if again := g.room.Remember(g.now, past); len(again) > 0 || !slices.EqualFunc(g.room.History(), past, sameMessage) {
+	if again := g.room.MergeHistory(g.now, past); len(again) > 0 || !slices.EqualFunc(g.room.History(), past, sameMessage) {
 		t.Errorf("the same history twice: %d effects, %d entries", len(again), len(g.room.History()))
 	}
 }

@@ -71,7 +71,7 @@ func (r *Room) relayEnvelope(name string, o *occupant, st *stanza.Element) stanz
 // relay passes a stanza from o to a single local or remote occupant.
 func (r *Room) relay(o, target *occupant, v stanza.Envelope, inner []byte) Effect {
 	if !target.local {
-		return Away{
+		return DirectedToRemote{
 			From: r.export(o), To: r.export(target), Name: v.Name,
 			Type: strings.Clone(v.Type), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner,
 		}

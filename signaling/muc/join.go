@@ -33,7 +33,7 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	}
 	o.announced = r.privileges(o)
 	var codes []string
-	if created && r.founded && !r.cfg.QuietCreation {
+	if created && r.createdHere && !r.cfg.QuietCreation {
 		codes = append(codes, "201")
 	}
 	effects := r.sendJoinBurst(nil, o, st.Attr("id"), r.historyFor(now, o, x), codes...)

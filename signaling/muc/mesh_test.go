@@ -75,7 +75,7 @@ func (n *meshNode) forget() {
 	n.holds, n.fields, n.epochs = false, map[string]entry{}, map[string]int{}
 	n.room = New(Config{JID: roomJID, Focus: focusJID, MeetingID: "meeting-1", Limits: n.limits, Stamp: n.stamp})
 	n.room.SetSequencer(false)
-	n.room.SetFounded(false)
+	n.room.SetCreatedHere(false)
 	for _, other := range n.nodes {
 		delete(n.links, [2]int{other.id, n.id})
 	}
@@ -122,7 +122,7 @@ func (n *meshNode) openRoom() {
 	if m := n.mesh; m.sequencer < 0 {
 		m.sequencer, m.state = n.id, map[string]entry{}
 		n.room.SetSequencer(true)
-		n.room.SetFounded(true)
+		n.room.SetCreatedHere(true)
 		return
 	}
 	n.fields = maps.Clone(n.state)
@@ -199,9 +199,9 @@ func (n *meshNode) apply(effects []Effect) {
 					}
 				})
 			}
-		case Said:
-			n.broadcast(func(o *meshNode) { o.apply(o.room.Hear(o.now, e.Utterance)) })
-		case Away:
+		case Groupchat:
+			n.broadcast(func(o *meshNode) { o.apply(o.room.DeliverGroupchat(o.now, e.Utterance)) })
+		case DirectedToRemote:
 			c := n.clients[e.To.JID]
 			if c == nil || c.node < 0 {
 				continue
@@ -272,7 +272,7 @@ func (n *meshNode) command(c Command) {
 		n.Fatalf("node %d is the sequencer but emits a command", n.id)
 	}
 	if n.sequencer < 0 {
-		n.apply(n.room.Fail(n.now, c.From.JID, c.Stanza))
+		n.apply(n.room.FailCommand(n.now, c.From.JID, c.Stanza))
 		return
 	}
 	o := n.nodes[n.sequencer]
@@ -280,7 +280,7 @@ func (n *meshNode) command(c Command) {
 	n.sendTo(o, func() {
 		known, ok := o.room.Occupant(c.From.Nick)
 		if o.sequencer != o.id || !ok || known.Local {
-			o.sendTo(n, func() { n.apply(n.room.Fail(n.now, c.From.JID, c.Stanza)) })
+			o.sendTo(n, func() { n.apply(n.room.FailCommand(n.now, c.From.JID, c.Stanza)) })
 			return
 		}
 		st, err := stanza.Parse(text, stanza.Limits{})

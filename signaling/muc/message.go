@@ -70,7 +70,7 @@ func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick strin
 	}
 	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner}
 	r.addToHistory(now, o, u)
-	return append(effects, Said{u})
+	return append(effects, Groupchat{u})
 }
 
 // setSubject writes the subject and returns nil, or returns the error reply.

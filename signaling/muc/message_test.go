@@ -118,7 +118,7 @@ func TestLongLanguageIsDropped(t *testing.T) {
 	f.join(alice)
 	f.send(alice, `<message to="%s" type="groupchat" xml:lang="%s"><body>b</body></message>`, roomJID, strings.Repeat("x", 300))
 	f.want(alice, "message aaaaaaaa groupchat body=b")
-	if lang := first[Said](f.other).Utterance.Lang; lang != "" {
+	if lang := first[Groupchat](f.other).Utterance.Lang; lang != "" {
 		t.Errorf("language %s", lang)
 	}
 }

@@ -203,7 +203,7 @@ func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
 
 // reopen lets the modules restore what an owner's join tells of the meeting that a restart interrupted.
 func (r *Room) reopen(now time.Time, o *occupant, password string) {
-	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.founded || !r.isSequencer || o.isReturning() || r.affiliation(o) != affOwner {
+	if r.cfg.Restarted == nil || !r.cfg.Restarted(now) || !r.createdHere || !r.isSequencer || o.isReturning() || r.affiliation(o) != affOwner {
 		return
 	}
 	for _, m := range r.cfg.Modules.Modules {

@@ -61,7 +61,8 @@ func (r *Room) announceConfigChange(effects []Effect) []Effect {
 	return r.broadcast(effects, v, withStatus(stanza.New(nsUser, "x"), "104").Bytes())
 }
 
-// formWrites returns the writes that a submitted form asks for. Absent fields keep their values, unknown ones are ignored.
+// formWrites returns the writes that a submitted form asks for. Absent fields keep their values, unknown ones are
+// ignored.
 func (r *Room) formWrites(form module.Form) ([]room.Write, *module.Refusal) {
 	if t, ok := form["FORM_TYPE"]; ok && t != nsRoomConfig {
 		return nil, module.NotAcceptable("another form")

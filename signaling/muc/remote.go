@@ -132,8 +132,8 @@ func (r *Room) Vanish(now time.Time, gone room.Removal) []Effect {
 	return r.finish(r.updateAutoOwner(now, r.reveal(now, effects)))
 }
 
-// Hear delivers a remote occupant's groupchat message.
-func (r *Room) Hear(now time.Time, u room.Utterance) []Effect {
+// DeliverGroupchat delivers a remote occupant's groupchat message.
+func (r *Room) DeliverGroupchat(now time.Time, u room.Utterance) []Effect {
 	o := r.roster.nicks[string(u.From)]
 	if o == nil || o.local || max(len(u.ID), len(u.Lang)) > r.cfg.Limits.ID {
 		return nil
@@ -202,7 +202,7 @@ func (r *Room) Directed(now time.Time, m Directed) []Effect {
 	case "get", "set":
 		if !r.pending.add(now, requestKey{from.nick, to.nick, strings.Clone(m.ID)}) {
 			busy := stanza.ErrorReply(st, "wait", "resource-constraint", "too many requests without an answer")
-			return []Effect{Away{From: r.export(to), To: r.export(from), Name: "iq", Type: "error", ID: m.ID, Inner: busy.Inner()}}
+			return []Effect{DirectedToRemote{From: r.export(to), To: r.export(from), Name: "iq", Type: "error", ID: m.ID, Inner: busy.Inner()}}
 		}
 	case "result", "error":
 		if !r.pending.take(now, requestKey{to.nick, from.nick, m.ID}) {

@@ -83,7 +83,7 @@ func TestRemoteEventsCannotAffectLocalOccupant(t *testing.T) {
 	f.join(alice, bob)
 	f.vanish("bbbbbbbb", room.Gone, "", "")
 	f.take(f.room.Change(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1, Presence: []byte("<a/>")}))
-	f.take(f.room.Hear(f.now, room.Utterance{From: "bbbbbbbb", Inner: []byte("<body>x</body>")}))
+	f.take(f.room.DeliverGroupchat(f.now, room.Utterance{From: "bbbbbbbb", Inner: []byte("<body>x</body>")}))
 	f.take(f.room.Directed(f.now, Directed{From: "bbbbbbbb", To: "aaaaaaaa", Name: "message", Type: "chat", Inner: []byte("<body>x</body>")}))
 	f.want(alice)
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb none/participant")

@@ -87,8 +87,8 @@ func (r *Room) addCandidate(o *occupant) {
 
 func (r *Room) isDisconnected(o *occupant) bool { return r.cfg.Lost != nil && r.cfg.Lost(o.nick) }
 
-// Elect chooses the automatic owner again after the result of [Config].Lost has changed.
-func (r *Room) Elect(now time.Time) []Effect { return r.finish(r.updateAutoOwner(now, nil)) }
+// ElectOwner chooses the automatic owner again after the result of [Config].Lost has changed.
+func (r *Room) ElectOwner(now time.Time) []Effect { return r.finish(r.updateAutoOwner(now, nil)) }
 
 // updateAutoOwner chooses the automatic owner after a join or departure and announces a change. except lists the
 // occupants who have just been told.

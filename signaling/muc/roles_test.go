@@ -108,7 +108,7 @@ func TestDisconnectedOwner(t *testing.T) {
 		for _, nick := range nicks {
 			lost[nick] = true
 		}
-		f.take(f.room.Elect(f.now))
+		f.take(f.room.ElectOwner(f.now))
 		f.advance(3 * time.Second)
 	}
 	f.join(alice, bob, carol)

@@ -20,9 +20,9 @@ type Room struct {
 	roster  roster
 	pending pendingRequests
 
-	// isSequencer: this node writes the room state. founded: the room was created here. replicated: [Room.SetState] has
-	// been called at least once.
-	isSequencer, founded, replicated bool
+	// isSequencer: this node writes the room state. createdHere: the room was created here. replicated: [Room.SetState]
+	// has been called at least once.
+	isSequencer, createdHere, replicated bool
 
 	// hidden holds the remote occupants that local clients must not see: those kicked or banned but not yet gone, and
 	// those with the nick or JID of a local occupant.
@@ -49,7 +49,7 @@ type Room struct {
 func New(cfg Config) *Room {
 	cfg.Limits = cfg.Limits.withDefaults()
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
-	r := &Room{cfg: cfg, isSequencer: true, founded: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
+	r := &Room{cfg: cfg, isSequencer: true, createdHere: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
 	r.listOccupants = r.moduleOccupants
 	r.reset()
 	return r
@@ -69,8 +69,8 @@ func (r *Room) reset() {
 // becomes a [Command].
 func (r *Room) SetSequencer(isSequencer bool) { r.isSequencer = isSequencer }
 
-// SetFounded sets whether a client that joins the empty room counts as its creator (status 201).
-func (r *Room) SetFounded(founded bool) { r.founded = founded }
+// SetCreatedHere sets whether a client that joins the empty room counts as its creator (status 201).
+func (r *Room) SetCreatedHere(createdHere bool) { r.createdHere = createdHere }
 
 // Handle applies a stanza that the full JID from sent to the room, to one of its occupants or to a module. It retains
 // st only inside the returned effects. If from is a remote occupant, only a [Command] is applied, and the stanza

@@ -26,16 +26,17 @@ type Claim struct {
 	Password string
 }
 
-// Redeem is [Room.Handle] for the join of a client that holds tickets. The caller has checked that the claim is for this meeting.
+// Redeem is [Room.Handle] for the join of a client that holds tickets. The caller has checked that the claim is for
+// this meeting.
 func (r *Room) Redeem(now time.Time, from string, join *stanza.Element, claim Claim) []Effect {
 	r.claim = &claim
 	defer func() { r.claim = nil }()
 	return r.Handle(now, from, join)
 }
 
-// Certify returns the claim for a local occupant's next ticket, or false when the occupant holds no tickets. With that
-// ticket the occupant counts as knowing the room's password.
-func (r *Room) Certify(nick string) (Claim, bool) {
+// NextClaim returns the claim for a local occupant's next ticket, or false when the occupant holds no tickets. With
+// that ticket the occupant counts as knowing the room's password.
+func (r *Room) NextClaim(nick string) (Claim, bool) {
 	o := r.roster.nicks[nick]
 	if o == nil || !o.local || o.seat == "" {
 		return Claim{}, false
@@ -60,7 +61,7 @@ func (r *Room) Seniority() room.Time {
 // WouldOwn reports whether a client that joined now would create the room and become its owner.
 func (r *Room) WouldOwn(jid string) bool {
 	rights := r.rights(jid)
-	return r.founded && len(r.roster.order) == 0 && rights.Enter && rights.Open && (rights.Host || !rights.Follower)
+	return r.createdHere && len(r.roster.order) == 0 && rights.Enter && rights.Open && (rights.Host || !rights.Follower)
 }
 
 // applyClaim gives a joining occupant what its ticket claims.

@@ -15,7 +15,7 @@ func (f *fixture) redeem(jid string, claim Claim) Claim {
 	f.clear()
 	f.take(f.room.Redeem(f.now, jid, f.parse(jid, fmt.Sprintf(`<presence to="%s/%s"><x xmlns="%s"/></presence>`, roomJID, nickOf(jid), nsMUC)), claim))
 	f.now = f.now.Add(time.Second)
-	next, _ := f.room.Certify(nickOf(jid))
+	next, _ := f.room.NextClaim(nickOf(jid))
 	return next
 }
 
