@@ -111,7 +111,8 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 			continue
 		}
 		if p.transport != nil {
-			as.effects.applySFU(now, as.sfu.SetSources(now, p.endpoint, a.Participant.Jingle.Sources))
+			allowed := as.muc.AllowedSources(string(p.endpoint), a.Participant.Jingle.Sources)
+			as.effects.applySFU(now, as.sfu.SetSources(now, p.endpoint, allowed))
 			p.sources = a.Participant.Jingle.Sources
 		}
 		as.state.publish(now, p)

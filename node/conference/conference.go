@@ -60,6 +60,7 @@ type Conference struct {
 	participants participants
 	replication  replication
 	exchange     *exchange
+	modules      modules
 	timers       []timer
 }
 

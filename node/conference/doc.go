@@ -18,11 +18,12 @@
 // # Structure
 //
 // The Conference itself only runs the loop (conference.go) and dispatches the engines' effects (effects.go) and the
-// frames of other nodes (frame.go). The state belongs to three groups of parts:
+// frames of other nodes (frame.go). The state belongs to four groups of parts:
 //
 //   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over;
 //   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets;
-//   - exchange: media subscriptions between nodes.
+//   - exchange: media subscriptions between nodes;
+//   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes.
 //
 // Each part declares what it needs of the others in its fields. parts.go connects them and lists their timers. Effects
 // are applied depth first: whatever an effect causes is applied before the next effect of its batch.

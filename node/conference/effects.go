@@ -59,6 +59,8 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			}
 		case muc.Destroy:
 			r.state.destroy(now, e)
+		case muc.SendersChanged:
+			c.modules.sendersChanged = true
 		case muc.Empty:
 			sessions.markEmpty()
 		}

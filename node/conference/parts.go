@@ -74,6 +74,9 @@ func newConference(r *Rooms, jid, id string) *Conference {
 	wireMedia(c)
 	wireHandOver(c)
 	wireReplication(c)
+	c.modules = modules{
+		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &c.replication.peers, sources: &c.participants.sources,
+	}
 	c.timers = listTimers(c)
 	cfg.Mesh.Enter(jid, meshRoom{c})
 	return c
@@ -89,6 +92,7 @@ func listTimers(c *Conference) []timer {
 		&p.connectivity,
 		&p.health,
 		&p.channels,
+		&c.modules,
 		timerFuncs{c.muc.Next, func(now time.Time) { c.applyMUC(now, c.muc.Tick(now)) }},
 		timerFuncs{c.replica.Next, func(now time.Time) { c.applyReplica(now, c.replica.Tick(now)) }},
 		c.exchange,
@@ -154,7 +158,7 @@ func wireMedia(c *Conference) {
 		counters: &c.rooms.media, supervisor: c.supervisor, post: c.post,
 		headcount: &p.headcount, sources: &p.sources, forwarding: &p.forwarding, state: &r.state,
 	}
-	p.sources = localSources{sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
+	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
 	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle}
 	p.forwarding = forwarding{sfu: c.sfu, roster: c.roster, effects: c}
 	p.channels = channels{

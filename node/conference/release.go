@@ -278,7 +278,8 @@ func (d *departures) makeRemote(now time.Time, p *participant, to identity.Name,
 	p.media = nil
 	d.holdUntil = now.Add(leaveTimeout)
 	r := &remote{node: to, media: media, occupant: room.Occupant{
-		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence, Sources: p.sources,
+		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence,
+		Sources: d.muc.AllowedSources(o.Nick, p.sources),
 	}}
 	d.remotes.list(r)
 	r.media.SetRTT(d.cfg.Mesh.RTT(to))

@@ -2,6 +2,7 @@ package conference
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,7 @@ type Answerer interface {
 	Answer(iq *stanza.Element) *stanza.Element
 }
 
-// Router routes the stanzas of all client streams to the domain, the conference focus or a room.
+// Router routes the stanzas of all client streams to the domain, the conference focus, a room or a room module.
 type Router struct {
 	rooms  *Rooms
 	domain Answerer
@@ -49,6 +50,8 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 		if r.rooms.cfg.Login == nil || !r.handleLogin(s, st) {
 			r.answer(s, st, r.desk.IQ)
 		}
+	case r.rooms.cfg.Modules.At(to, domain) != nil:
+		r.routeToModule(s, st, names)
 	default:
 		r.routeToDomain(s, st, to, names)
 	}
@@ -68,6 +71,31 @@ func (r *Router) routeToDomain(s Session, st *stanza.Element, to string, names m
 		r.answer(s, st, r.domain.Answer)
 	default:
 		refuse(s, st, "cancel", "service-unavailable")
+	}
+}
+
+// routeToModule passes a stanza for the address of a module to the sender's room. Jitsi clients name the room in some
+// requests only, which is enough as long as a stream that is in several rooms does so.
+func (r *Router) routeToModule(s Session, st *stanza.Element, names mapper.Mapper) {
+	if st.Local == "presence" {
+		return
+	}
+	if st.Local == "iq" && st.Child("http://jabber.org/protocol/disco#info", "query") != nil {
+		r.answer(s, st, r.domain.Answer)
+		return
+	}
+	rooms := r.rooms.RoomsOf(s.JID())
+	if request := st.Child("*", "*"); request != nil && request.Attr("room") != "" {
+		named, ok, err := names.Find(request.Attr("room"))
+		rooms = slices.DeleteFunc(rooms, func(room string) bool { return !ok || err != nil || room != named.JID.Bare().String() })
+	}
+	switch len(rooms) {
+	case 0:
+		refuse(s, st, "cancel", "item-not-found")
+	case 1:
+		r.routeToRoom(s, st, rooms[0])
+	default:
+		refuse(s, st, "modify", "bad-request")
 	}
 }
 

@@ -74,7 +74,8 @@ func (s *roomState) publish(now time.Time, p *participant) {
 	admitted := p.admitted
 	p.admitted = nil // the replica keeps it from now on
 	s.effects.applyReplica(now, s.replica.Put(now, room.Occupant{
-		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch, Admitted: admitted, Presence: o.Presence, Sources: p.sources,
+		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch, Admitted: admitted, Presence: o.Presence,
+		Sources: s.muc.AllowedSources(o.Nick, p.sources),
 	}))
 }
 

@@ -65,17 +65,18 @@ func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
 	if reconfigured {
 		effects = r.announceConfigChange(effects)
 	}
-	return append(effects, r.sendersChanged(changed)...)
+	if len(changed) > 0 {
+		effects = r.sendersChanged(effects)
+	}
+	return effects
 }
 
-// sendersChanged returns [SendersChanged] when one of the keys belongs to a module that can veto sources.
-func (r *Room) sendersChanged(keys []string) []Effect {
-	for _, key := range keys {
-		if m := r.cfg.Modules.Owner(key); m != nil && m.MaySend != nil {
-			return []Effect{SendersChanged{}}
-		}
+// sendersChanged appends [SendersChanged] if any module can veto sources.
+func (r *Room) sendersChanged(effects []Effect) []Effect {
+	if slices.ContainsFunc(r.cfg.Modules.Modules, func(m module.Module) bool { return m.MaySend != nil }) {
+		return append(effects, SendersChanged{})
 	}
-	return nil
+	return effects
 }
 
 // handleModule applies a stanza to the address of a module.
@@ -141,7 +142,7 @@ func (r *Room) veto(m *module.Module, o *occupant, ahead int) *module.Refusal {
 func kickReason(refusal *module.Refusal) string { return cmp.Or(refusal.Text, "the room was locked") }
 
 // AllowedSources returns those of an occupant's sources that no module vetoes. It does not change the list. The answer
-// can change with [SendersChanged] and [RoleChanged].
+// can change with [SendersChanged].
 func (r *Room) AllowedSources(nick string, sources []room.Source) []room.Source {
 	o := r.roster.nicks[nick]
 	if o == nil {

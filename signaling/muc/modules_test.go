@@ -135,3 +135,13 @@ func TestReadmitChecksOneField(t *testing.T) {
 	f.take(f.room.Readmit(f.now, nickOf(bob), module.FieldMembersOnly.Key))
 	f.wantPresent("aaaaaaaa owner/moderator, bbbbbbbb member/participant")
 }
+
+func TestRoleChangeReviewsSenders(t *testing.T) {
+	f := newFixture(t, withQuiet)
+	f.join(alice, bob)
+	f.send(alice, askForQuiet)
+	f.admin(alice, `<item nick="%s" role="moderator"/>`, nickOf(bob))
+	if allowed := f.room.AllowedSources(nickOf(bob), sourcesOf(bob)); len(allowed) != 2 || count[SendersChanged](f.other) == 0 {
+		t.Errorf("the new moderator may send %v, effects %v", allowed, f.other)
+	}
+}

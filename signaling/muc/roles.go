@@ -125,7 +125,7 @@ func (r *Room) announceRole(effects []Effect, o *occupant, except ...*occupant) 
 	}
 	o.announced = s
 	effects = r.announce(effects, o, "", except...)
-	return append(effects, RoleChanged{Occupant: r.export(o)})
+	return r.sendersChanged(append(effects, RoleChanged{Occupant: r.export(o)}))
 }
 
 // persistAutoOwner makes the automatic owner an explicit one. The room's first grant calls it, because that grant would

@@ -1,0 +1,185 @@
+package conference
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+var fieldLecture = room.Field[bool]{Key: "lecture", Codec: room.Bool, Restricts: true, MinVersion: wire.Version}
+
+// lecture lets moderators forbid everybody else to send.
+var lecture = module.Module{
+	Address: "lecture",
+	Fields:  []room.Rule{fieldLecture.Rule()},
+	Handle: func(_ time.Time, _ module.Room, from module.Occupant, st *stanza.Element) ([]room.Write, *module.Refusal) {
+		if !from.Moderator {
+			return nil, &module.Refusal{Type: "auth", Condition: "forbidden"}
+		}
+		return []room.Write{fieldLecture.Set(st.Child("*", "on") != nil)}, nil
+	},
+	Changed: func(module.Room, room.Values) *stanza.Element { return stanza.New("urn:test", "changed") },
+	MaySend: func(r module.Room, o module.Occupant, _ room.Source) bool {
+		return o.Moderator || !fieldLecture.Get(r.State)
+	},
+}
+
+// askLecture sends a request to the module and returns the answer's type, or the condition of its error.
+func (c *client) askLecture(id, request string) string {
+	c.send(`<iq to="lecture.example.org" type="set" id="` + id + `" xmlns="jabber:client">` + request + `</iq>`)
+	wait(time.Second)
+	answer := "no answer"
+	c.count(func(st *stanza.Element) bool {
+		if st.Attr("id") == id {
+			answer = st.Attr("type")
+			if e := st.Child("*", "error"); e != nil {
+				answer = e.Child("*", "*").Local
+			}
+		}
+		return false
+	})
+	return answer
+}
+
+func (c *client) wasTold(text string) bool {
+	return c.count(func(st *stanza.Element) bool { return bytes.Contains(st.Bytes(), []byte(text)) }) > 0
+}
+
+// olderPeer is a mesh in which one node announces the previous protocol version.
+type olderPeer struct {
+	Mesh
+	name identity.Name
+}
+
+func (m olderPeer) PeerVersion(peer identity.Name) int {
+	if peer == m.name {
+		return 5
+	}
+	return m.Mesh.PeerVersion(peer)
+}
+
+// downgrade makes node i one that has no modules, and known to be so.
+func (c *cluster) downgrade(i int) {
+	for _, n := range c.nodes {
+		n.rooms.cfg.Mesh = olderPeer{n.rooms.cfg.Mesh, c.nodes[i].mesh.Name()}
+	}
+	c.nodes[i].rooms.cfg.Modules, c.nodes[i].rooms.cfg.Settings = module.NewList(), nil
+}
+
+func TestModuleVetoesSendersAtEveryNode(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		for _, n := range c.nodes {
+			n.rooms.cfg.Modules = module.NewList(lecture)
+		}
+		founder, teacher, pupil, neighbour := c.at(0), c.at(1), c.at(2), c.at(2)
+		founder.send(`<iq to="` + testRoom + `" type="set" id="grant" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/muc#admin">` +
+			`<item nick="` + string(teacher.id) + `" role="moderator"/></query></iq>`)
+		wait(2 * time.Second)
+		wantHeard := func(when string, want bool) {
+			t.Helper()
+			wait(time.Second)
+			got := talk(2*time.Second, teacher, pupil, neighbour)
+			for _, n := range []int{got[teacher][pupil], got[neighbour][pupil]} {
+				if want && n < 90 || !want && n > 0 {
+					t.Errorf("%s: %d of the pupil's 100 packets arrive", when, n)
+				}
+			}
+			if n := got[pupil][teacher]; n < 90 {
+				t.Errorf("%s: %d of the teacher's 100 packets arrive", when, n)
+			}
+		}
+		wantHeard("before", true)
+
+		for request, want := range map[string]string{
+			`<on xmlns="urn:test"/>`: "forbidden", `<on xmlns="urn:test" room="other@conference.example.org"/>`: "item-not-found",
+		} {
+			if got := pupil.askLecture(want, request); got != want {
+				t.Errorf("the pupil's %s: %s, want %s", request, got, want)
+			}
+		}
+		if got := teacher.askLecture("on", `<on xmlns="urn:test" room="`+testRoom+`"/>`); got != "result" || !pupil.wasTold("<changed") {
+			t.Fatalf("the teacher's request through another node: %s", got)
+		}
+		wantHeard("during the lecture", false)
+
+		c.kill(c.nodes[0])
+		wait(10 * time.Second)
+		wantHeard("after the sequencer's death", false)
+		if got := teacher.askLecture("off", `<off xmlns="urn:test"/>`); got != "result" {
+			t.Fatalf("the request to the next sequencer: %s", got)
+		}
+		wantHeard("after the lecture", true)
+	})
+}
+
+func TestVetoedSenderOfAnOlderNodeIsRemoved(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+		c.nodes[1].rooms.cfg.Modules = module.NewList(lecture)
+		c.downgrade(0)
+		teacher, pupil := c.at(1), c.at(0)
+		wait(2 * time.Second)
+		if !teacher.sees(pupil) {
+			t.Fatal("the pupil is removed before the lecture")
+		}
+		teacher.askLecture("on", `<on xmlns="urn:test"/>`)
+		if teacher.sees(pupil) || pupil.sees(pupil) || !pupil.wasTold("sending is not allowed") {
+			t.Error("the older node's participant goes on sending")
+		}
+	})
+}
+
+func TestRoomSizeHoldsAtEveryNode(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		c.nodes[0].rooms.cfg.Settings = module.Settings{"max-room-size": "3"}
+		first, second, third := c.at(0), c.at(1), c.at(1)
+		wantFull := func(nodes ...int) {
+			t.Helper()
+			for _, i := range nodes {
+				if extra := c.at(i); extra.sees(extra) || !extra.wasTold("the room is full") {
+					t.Errorf("node %d admits a fourth", i)
+				}
+			}
+		}
+		wantFull(0, 1, 2)
+
+		first.send(`<presence type="unavailable" to="` + testRoom + `/` + string(first.id) + `" xmlns="jabber:client"/>`)
+		wait(5 * time.Second)
+		if next := c.at(2); !next.sees(second) || !third.sees(next) {
+			t.Error("the free place is not given")
+		}
+		wantFull(1, 2) // although the node with the setting has left the room
+	})
+}
+
+func TestRoomSizeHoldsAtAnOlderSequencer(t *testing.T) {
+	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
+		for _, n := range c.nodes {
+			n.rooms.cfg.Settings = module.Settings{"max-room-size": "4"}
+		}
+		c.downgrade(0)
+		all := []*client{c.at(0), c.at(1), c.at(2), c.at(0)}
+		extra := c.at(0)
+		if extra.sees(extra) || !extra.wasTold("the room is full") {
+			t.Error("the older node admits a fifth")
+		}
+
+		c.kill(c.nodes[1]) // the sequencer; the older node may be next in line
+		all = slices.Delete(all, 1, 2)
+		wait(10 * time.Second)
+		if extra := c.at(0); extra.sees(extra) {
+			t.Error("the older node admits a fifth after the sequencer's death")
+		}
+		for i, a := range all {
+			if slices.ContainsFunc(all, func(b *client) bool { return !a.sees(b) }) {
+				t.Errorf("participant %d has lost somebody", i)
+			}
+		}
+	})
+}
