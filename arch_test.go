@@ -119,7 +119,7 @@ var libraries = map[string]struct {
 	"github.com/pion/turn/v5":                 {[]string{"turn/..."}, "TURN has one driver"},
 	"github.com/pion/webrtc/v4":               {nil, "clients are signalled by SSRC, without SDP: webrtc is the client in tests and tools"},
 	"github.com/pires/go-proxyproto":          {[]string{"node/internal/proxy"}, "whoever takes connections of clients takes what proxies say of them"},
-	"github.com/prometheus":                   {[]string{"node", "node/internal/admin"}, "metrics are read from the parts; no part knows how they are shown"},
+	"github.com/prometheus":                   {[]string{"node/internal/metrics", "node/internal/admin"}, "metrics are read from the parts; no part knows how they are shown"},
 	"github.com/quic-go/quic-go":              {[]string{"cascade/link"}, "QUIC has one driver"},
 	"github.com/stretchr/testify":             {nil, "tests use the standard library and go-cmp"},
 	"google.golang.org/protobuf":              {nil, "frames between nodes are our own (cascade/wire)"},

@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/tools/authority"
 	"github.com/atoll-mesh/atoll/tools/freeport"
 )
@@ -23,7 +24,7 @@ import (
 // shownBy returns the certificate that HTTPS of a node shows to who comes by the domain.
 func shownBy(t *testing.T, n *Node) *x509.Certificate {
 	t.Helper()
-	conn, err := tls.Dial("tcp", n.opened.https.Addr().String(), &tls.Config{ServerName: "meet.example.org", InsecureSkipVerify: true})
+	conn, err := tls.Dial("tcp", n.listeners.Addr(listeners.HTTPS).String(), &tls.Config{ServerName: "meet.example.org", InsecureSkipVerify: true})
 	if err != nil {
 		t.Fatal(err)
 	}

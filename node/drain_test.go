@@ -13,7 +13,9 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/netif"
+	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 	"github.com/atoll-mesh/atoll/tools/tier"
@@ -156,7 +158,7 @@ func TestLateComersWithoutNames(t *testing.T) {
 			second := startPlain(t, append(flags, "--join", first.mesh.Addr().String())...)
 			linked(ctx, t, first, second)
 			first.Drain(ctx)
-			at := first.opened.all()[0].listener.Addr().String()
+			at := first.listeners.Addr(listeners.Name(c.scheme)).String()
 			late, err := participant.Join(ctx, participant.Config{
 				URL: strings.Replace(c.scheme, "http", "ws", 1) + "://" + at + "/xmpp-websocket", Domain: "localhost", Room: "late", Name: "late", SignallingOnly: true,
 			})
@@ -196,38 +198,12 @@ func TestEntrances(t *testing.T) {
 	n := startPlain(t, flags...)
 	other := startPlain(t, append(flags, "--join", n.mesh.Addr().String())...)
 	for _, name := range []identity.Name{other.name, n.name, "aaaaaaaaaa"} {
-		c, err := entrance{other.opened.https.Addr().String(), n.mesh.ClientTLS(name)}.dial(ctx, member.Sockets{})
+		c, err := streamproxy.Upstream{Addr: other.listeners.Addr(listeners.HTTPS).String(), TLS: n.mesh.ClientTLS(name)}.Dial(ctx, member.Sockets{})
 		if (err == nil) != (name == other.name) {
 			t.Errorf("%s at the port of %s: %v", name, other.name, err)
 		}
 		if err == nil {
 			_ = c.Close()
-		}
-	}
-	near, far := netip.MustParseAddrPort("10.0.0.7:7946"), netip.MustParseAddrPort("203.0.113.7:7946")
-	for _, c := range []struct {
-		at          netip.AddrPort
-		https, http uint16
-		page        string
-		secured     bool
-		want        string
-	}{
-		{far, 443, 8080, "https://x.example.org", true, "203.0.113.7:443 with TLS, x.example.org:443 with TLS"},
-		{far, 0, 8080, "http://x.example.org:81", true, ""},
-		{far, 0, 8080, "http://x.example.org", false, "203.0.113.7:8080, x.example.org:80"},
-		{near, 0, 8080, "", true, "10.0.0.7:8080"},
-		{near, 0, 0, "", false, ""},
-		{near, 0, 0, "https://[2001:db8::7]:8443", true, "[2001:db8::7]:8443 with TLS"},
-	} {
-		var got []string
-		for _, e := range n.entrancesOf(member.Member{Addr: c.at, Meta: member.Meta{HTTPS: c.https, HTTP: c.http}}, c.page, c.secured) {
-			if e.tls != nil {
-				e.at += " with TLS"
-			}
-			got = append(got, e.at)
-		}
-		if all := strings.Join(got, ", "); all != c.want {
-			t.Errorf("%+v: %s", c, all)
 		}
 	}
 }
@@ -251,11 +227,11 @@ func TestMembersPassClientsOn(t *testing.T) {
 	second := startPlain(t, append(flags, "--join", first.mesh.Addr().String())...)
 	linked(ctx, t, first, second)
 	for name, n := range map[string]*Node{"of the same cluster": second, "that knows no other": alone} {
-		to := n.opened.http.Addr().String()
+		to := n.listeners.Addr(listeners.HTTP).String()
 		client := httptest.NewRequestWithContext(ctx, http.MethodGet, "https://meet.example.org/config.js", nil)
 		client.Header.Set("X-Forwarded-Prefix", "/site")
 		told := httptest.NewRecorder()
-		first.passOn([]entrance{{at: to}}, told, client)
+		first.streamProxy.Forward([]streamproxy.Upstream{{Addr: to}}, told, client)
 		if !strings.Contains(told.Body.String(), `"wss://meet.example.org/site/xmpp-websocket"`) {
 			t.Errorf("a node %s tells a client that was passed on: %s", name, told.Body)
 		}

@@ -19,7 +19,7 @@ func TestDoctorTriesLoginServers(t *testing.T) {
 	defer broken.Close()
 	n, _ := startNode(t, "--login", fmt.Sprintf(`{"openid": [{"name": "A", "client-id": "a", "issuer": %q}, {"name": "B", "client-id": "b", "issuer": %q}]}`,
 		provider.Start(t).URL, broken.URL))
-	report := n.examine(t.Context())
+	report := n.admin.Doctor(t.Context())
 	checks := slices.DeleteFunc(report.Checks, func(c doctor.Check) bool { return c.Area != "login" })
 	if len(checks) != 2 || checks[0].Status != doctor.OK || checks[1].Status != doctor.Fail || checks[1].Remedy == "" || report.Status != doctor.Fail {
 		t.Errorf("%s: %+v", report.Status, checks)
@@ -34,8 +34,8 @@ func TestDoctorNamesDoubtfulLoginFiles(t *testing.T) {
 		if err := os.WriteFile(accounts, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		n.accounts.Reload()
-		got := n.loginFacts(t.Context())
+		n.access.Accounts().Reload()
+		got := n.access.Facts(t.Context())
 		if !slices.EqualFunc(got, want, func(p doctor.LoginProbe, part string) bool { return strings.Contains(p.Err, part) && p.Remedy != "" }) {
 			t.Errorf("got %+v, want %q", got, want)
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/internal/access"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/node/login/token"
 )
@@ -33,7 +34,8 @@ func TestRefusedLoginsAreCounted(t *testing.T) {
 		r := httptest.NewRequest(http.MethodPost, "/conference-request/v1", strings.NewReader(`{"room": "`+c.room+`@conference.localhost"}`))
 		r.Header.Set("Authorization", "Bearer "+c.bearer)
 		w := httptest.NewRecorder()
-		if n.conferenceRequest(w, r); w.Code != http.StatusForbidden {
+		access.ConferenceHandler{Domain: n.cfg.Domain, Login: n.login, Rooms: n.rooms}.ServeHTTP(w, r)
+		if w.Code != http.StatusForbidden {
 			t.Errorf("%.10s in %s: %d", c.bearer, c.room, w.Code)
 		}
 	}

@@ -19,7 +19,7 @@ type shown map[string]*dto.MetricFamily
 
 func scrape(t *testing.T, n *Node) shown {
 	t.Helper()
-	families, err := n.metrics(nil).Gather()
+	families, err := n.admin.Metrics.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
@@ -70,9 +69,8 @@ func TestMove(t *testing.T) {
 		who      *guest
 		from, to *Node
 	}{{a, first, second}, {a, second, first}, {a, first, second}, {b, first, second}} {
-		who := conference.ParticipantStatus{Room: "moving@conference.localhost", Endpoint: room.EndpointID(m.who.Endpoint())}
 		began := time.Now()
-		outcome, err := m.from.moveAway(ctx, who, m.to.name)
+		outcome, err := m.from.mover.Move(ctx, "moving@conference.localhost", room.EndpointID(m.who.Endpoint()), m.to.name, plan.ICERestart)
 		if err != nil || outcome != plan.Moved {
 			t.Fatalf("move %d: outcome %d, %v", i, outcome, err)
 		}

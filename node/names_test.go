@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/geo/dns/zone"
 	"github.com/atoll-mesh/atoll/geo/place"
+	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/web"
 )
@@ -38,7 +39,7 @@ func TestOnlyNamesThatResolveAreTold(t *testing.T) {
 	for _, c := range []struct{ record, turns, page string }{{"", "meet.test", ""}, {"192.0.2.7", own, "https://" + own}, {"203.0.113.9", "meet.test", ""}} {
 		n.sites.Check(t.Context(), sites.NewCache(resolving(map[string]string{"meet.test": "192.0.2.7", own: c.record})))
 		var turns []string
-		for _, s := range n.services("x") {
+		for _, s := range n.offers.Services("x") {
 			if s.Type == "turns" {
 				turns = append(turns, s.Host)
 			}
@@ -53,10 +54,10 @@ func TestOnlyNamesThatResolveAreTold(t *testing.T) {
 func TestNodeURLsHaveThePortOfHTTPS(t *testing.T) {
 	t.Parallel()
 	n := startPlain(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "off")
-	for _, port := range []string{"", fmt.Sprint(":", tcpPort(n.opened.https))} {
+	for _, port := range []string{"", fmt.Sprint(":", n.listeners.Addr(listeners.HTTPS).Port())} {
 		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/api/v1/nearest", nil), httptest.NewRecorder()
 		r.Host, r.TLS = "meet.test"+port, &tls.ConnectionState{}
-		n.face.ServeHTTP(w, r)
+		n.public.ServeHTTP(w, r)
 		var got web.Nearest
 		want := "https://" + string(n.name) + ".meet.test" + port
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || len(got.Candidates) != 1 || got.Candidates[0].URL != want {
@@ -84,7 +85,7 @@ func TestWhatOthersLearnOfAClustersAddresses(t *testing.T) {
 	private := startPlain(t, append(common, "--media", "10.0.0.2:10002", "--mesh", "10.0.0.2:8946", "--turn", "10.0.0.2:3479", "--join", "192.0.2.7")...)
 	linked(ctx, t, many, private)
 	relays := func(n *Node) (all []string) {
-		for _, s := range n.services("x") {
+		for _, s := range n.offers.Services("x") {
 			if s.Type == "turn" && s.Transport == "udp" {
 				all = append(all, s.Host)
 			}

@@ -1,25 +1,118 @@
 package node
 
 import (
+	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
-	"strings"
+	"net"
+	"net/netip"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
 	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/geo/dns"
 	"github.com/atoll-mesh/atoll/node/cert/acme"
 	"github.com/atoll-mesh/atoll/node/cert/acme/plan"
-	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/data"
+	"github.com/atoll-mesh/atoll/node/doctor/reach"
+	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/edge/socket"
+	"github.com/atoll-mesh/atoll/node/internal/access"
+	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/node/internal/dnszone"
+	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/media"
 	"github.com/atoll-mesh/atoll/node/internal/placement"
+	"github.com/atoll-mesh/atoll/node/internal/relay"
+	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 	"github.com/atoll-mesh/atoll/node/internal/tlscert"
+	"github.com/atoll-mesh/atoll/node/login"
+	"github.com/atoll-mesh/atoll/node/mesh"
 )
 
-// openStore opens the replicated store and the parts that keep their state in it.
-func (n *Node) openStore() (err error) {
+// open acquires everything that another process could hold: the data folder and the ports. It continues after an error where it can, so that the
+// operator sees all problems at once. It reports whether the node knows of a peer.
+func (n *Node) open() (hasPeers bool, err error) {
+	// Files are watched before they are first read, so that no change is missed.
+	n.files.Add(func() { n.certs.Reload() }, n.cfg.TLSCert, n.cfg.TLSKey)
+	n.files.Add(func() { n.records.Reload() }, n.cfg.Records)
+
+	n.addresses, err = discovery.ReadAddresses(addressConfig(&n.cfg))
+	key, folderErr := n.openFolder()
+	err = errors.Join(err, folderErr)
+	n.cluster = cluster.NewView(cluster.Config{
+		Name: n.name, Secret: n.cfg.Secret, Network: n.network, Join: n.cfg.Join, Standalone: n.standaloneMeta, Log: n.log,
+	})
+	if err == nil {
+		hasPeers, err = n.bootstrap()
+		err = errors.Join(err, n.openStore(hasPeers), n.openLogin())
+	}
+	err = errors.Join(err, n.openEdge(), n.openGeoIP(), n.openListeners(), n.openDNS())
+	if err != nil {
+		return false, err
+	}
+
+	n.sites = sites.NewChecker(sites.Config{
+		Name: n.name, Domain: n.cfg.Domain, NodeURL: nodeURL(&n.cfg), HTTPSPort: n.listeners.Addr(listeners.HTTPS).Port(), HasTURNS: n.relay.Ports().TLS != 0,
+		Addresses: n.addresses, Alive: n.cluster.Alive, Certificate: n.certs.Current,
+	})
+	n.zone = &dnszone.Zone{
+		Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
+		Ready: func() bool { return n.cfg.Mesh.Off || n.cluster.Mesh() != nil },
+	}
+	if !n.cfg.Mesh.Off { // peers may call from here on
+		err = flagError("--mesh", n.joinMesh(key))
+	}
+	if err == nil && n.relay != nil {
+		err = flagError("--turn", n.relay.Start(relay.Config{
+			Realm: n.cfg.Domain, Key: relay.CredentialKey(n.cfg.Secret), AllowedPeers: n.cfg.TURNPeers, Listeners: n.listeners, Addresses: n.addresses,
+			MediaSocket: n.edge.Addr(), Candidates: n.media.CandidateAddresses, Members: n.cluster.Gossiped, Log: n.log,
+		}))
+	}
+	return hasPeers, err
+}
+
+// openFolder locks the data folder and loads the node's key, and the cluster's secret unless the settings have it.
+func (n *Node) openFolder() (key identity.Key, err error) {
+	folder, err := data.Open(n.cfg.Data)
+	if err != nil {
+		return key, flagError("--data", err)
+	}
+	n.folder = folder
+	key, keyErr := identity.LoadKey(folder)
+	if keyErr == nil {
+		n.name = key.Name()
+	}
+	if n.cfg.Secret.IsZero() {
+		n.cfg.Secret, err = identity.LoadSecret(folder)
+	}
+	return key, errors.Join(keyErr, err)
+}
+
+// bootstrap asks the cluster for its domain and for this node's public address. It reports whether the node knows of a peer.
+func (n *Node) bootstrap() (hasPeers bool, err error) {
+	cfg := discovery.BootstrapConfig{Domain: n.cfg.Domain, PublicDomain: hasPublicDomain(&n.cfg), Log: n.log}
+	if !n.cfg.Mesh.Off {
+		seeds := n.cluster.Seeds()
+		seeds.Folder = n.folder
+		cfg.QueryCluster = seeds.Meet
+		if !n.cfg.Given("domain") && len(n.cfg.Join) > 0 {
+			cfg.QueryCluster = seeds.MeetAgain
+		}
+	}
+	result := n.addresses.Bootstrap(context.Background(), cfg)
+	if result.Domain != "" {
+		err = n.cfg.Adopt(result.Domain)
+	}
+	return result.HasPeers, err
+}
+
+// openStore opens the replicated store and the parts that keep their state in it: certificates and DNS records.
+func (n *Node) openStore(hasPeers bool) (err error) {
 	onChange := func() {
 		if n.zone != nil {
 			n.zone.Refresh()
@@ -31,7 +124,7 @@ func (n *Node) openStore() (err error) {
 	}
 	options := n.cfg.ACMEOptions
 	n.acme = acme.New(acme.Config{
-		Directory: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, ExpectPeers: n.hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
+		Directory: n.cfg.ACME, Domain: n.cfg.Domain, Self: n.name, ExpectPeers: hasPeers || len(n.cfg.Join) > 0, Store: n.store, Log: n.log,
 		Email: options.Email, Profile: options.Profile, Binding: acme.Binding{KeyID: options.EABID, Key: options.EABKey}, Roots: options.Roots,
 		Nodes: func() []plan.Node { return tlscert.ACMENodes(n.cluster.Alive()) },
 	})
@@ -43,29 +136,68 @@ func (n *Node) openStore() (err error) {
 	return flagError("--records", n.records.Open())
 }
 
-// openGeoIP opens the GeoIP table and fills in the region and location that the operator has not set.
-func (n *Node) openGeoIP() (err error) {
-	n.geoIP, err = country.Open(n.cfg.GeoIP, n.log)
-	if err != nil || n.cfg.Region != "" && n.cfg.Location != nil {
+// openLogin restores the accounts and applies the login settings.
+func (n *Node) openLogin() (err error) {
+	n.login = login.New(n.cfg.Domain, LoginKey(n.cfg.Secret), n.log)
+	n.access, err = access.Open(access.Config{
+		Name: n.name, Login: n.login, Settings: n.cfg.Login, SettingsFile: n.cfg.File, Folder: n.folder, Store: n.store, Log: n.log,
+		Cluster:          cluster.PeerClient{View: n.cluster},
+		OnAccountsChange: func() { n.rooms.RefreshRights() },
+	})
+	return err
+}
+
+// openEdge opens the media port.
+func (n *Node) openEdge() (err error) {
+	n.edge, err = edge.Listen(edge.Config{Listen: n.cfg.Media.String(), ListenPacket: n.network.ListenPacket, Advertise: n.addresses.Advertised(), Log: n.log})
+	n.media = media.Transports{Edge: n.edge, Addresses: n.addresses}
+	return flagError("--media", err)
+}
+
+// openGeoIP opens the GeoIP table, fills in the region and location that the operator has not set, and creates the placement service.
+func (n *Node) openGeoIP() error {
+	var geoIP *country.Book
+	n.files.Add(func() { geoIP.Reload() }, n.cfg.GeoIP)
+	geoIP, err := country.Open(n.cfg.GeoIP, n.log)
+	if err != nil {
 		return flagError("--geoip", err)
 	}
-	ip, where, ok := placement.LocateNode(n.geoIP, n.addresses.Plan())
-	if !ok {
-		return nil
+	if ip, where, ok := placement.LocateNode(geoIP, n.addresses.Plan()); ok && (n.cfg.Region == "" || n.cfg.Location == nil) {
+		defaultLocation(&n.cfg, where)
+		n.log.Info("located the node by its public address", "addr", ip.String(), "country", where.Country, "table", geoIP.String())
 	}
-	if n.cfg.Region == "" {
-		n.cfg.Region = strings.ToLower(where.Country)
-	}
-	if n.cfg.Location == nil && where.Located {
-		n.cfg.Location = &config.Location{Lat: where.Location.Lat, Lon: where.Location.Lon}
-	}
-	n.log.Info("located the node by its public address", "addr", ip.String(), "country", where.Country, "table", n.geoIP.String())
+	n.placement = placement.New(placement.Config{
+		Name: n.name, Region: n.cfg.Region, GeoIP: geoIP, Cluster: n.cluster, Plan: n.addresses.Plan,
+		Site:     func(m member.Member) address.Site { return n.sites.Site(m) },
+		Draining: func() bool { return n.drainer.Started() },
+	})
 	return nil
+}
+
+// openListeners opens the HTTP and TURN ports and loads the certificate.
+func (n *Node) openListeners() error {
+	var httpErr, turnErr, certErr error
+	n.listeners, httpErr = listeners.Open(listeners.Config{
+		Network: n.network, HTTP: n.cfg.HTTP, HTTPS: n.cfg.HTTPS, Admin: n.cfg.Admin, Proxies: n.cfg.Proxies, Log: n.log,
+	})
+	if !n.cfg.TURN.Off {
+		n.relay, turnErr = relay.Listen(n.cfg.TURN.Host, n.cfg.TURN.Port, n.listeners.Addr(listeners.HTTPS).Port())
+	}
+	if !n.cfg.HTTPS.Off && n.certs != nil {
+		var ips []netip.Addr
+		for _, a := range n.cfg.Advertise {
+			ips = append(ips, a.Addr())
+		}
+		var tlsConfig *tls.Config
+		tlsConfig, certErr = n.certs.Open(append(ips, n.addresses.Public()...))
+		n.listeners.SetTLS(tlsConfig)
+	}
+	return errors.Join(httpErr, flagError("--turn", turnErr), flagError("certificate", certErr))
 }
 
 // openDNS opens the DNS ports.
 func (n *Node) openDNS() (err error) {
-	if len(n.cfg.DNS) == 0 {
+	if len(n.cfg.DNS) == 0 || n.placement == nil { // without placement, openGeoIP has reported an error
 		return nil
 	}
 	if n.cfg.Domain == "localhost" {
@@ -79,6 +211,44 @@ func (n *Node) openDNS() (err error) {
 		Listen: listen, Packets: socket.ListenPacket, Domain: n.cfg.Domain, Name: string(n.name), Locate: n.placement.Homing().Locate, Log: n.log,
 	})
 	return flagError("--dns", err)
+}
+
+// joinMesh opens the gossip and link ports and joins the cluster.
+func (n *Node) joinMesh(key identity.Key) error {
+	place, err := n.meshPlace()
+	if err != nil {
+		return err
+	}
+	turnPorts := n.relay.GossipedPorts(n.addresses.Plan())
+	cfg := mesh.Config{
+		Network: n.network, Host: n.cfg.Mesh.Host, Port: n.cfg.Mesh.Port, Key: key, Secret: n.cfg.Secret,
+		Join: n.cfg.Join, Resolver: net.DefaultResolver, Folder: n.folder, Log: n.log,
+
+		// What the node gossips about itself.
+		Domain: n.cfg.Domain, Region: n.cfg.Region, Build: Version, URL: nodeURL(&n.cfg),
+		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, TURN: turnPorts.Plain, TURNS: turnPorts.TLS,
+		HTTP: n.listeners.PortAt(listeners.HTTP, place.Advertise[0]), HTTPS: n.listeners.PortAt(listeners.HTTPS, place.Advertise[0]),
+		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
+
+		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {
+			if response, handled := n.store.Handle(task); handled {
+				return response
+			}
+			if response, handled := n.access.Accounts().Handle(task); handled {
+				return response
+			}
+			return reach.Handle(ctx, cluster.PeerClient{View: n.cluster}, from, task)
+		},
+	}
+	if l := n.cfg.Location; l != nil {
+		cfg.Location, cfg.Located = [2]float64{l.Lat, l.Lon}, true
+	}
+	n.mesh, err = mesh.Start(cfg)
+	if err != nil {
+		return err
+	}
+	n.cluster.Attach(n.mesh)
+	return nil
 }
 
 // flagError prefixes an error with the flag that caused it. It returns nil for nil.

@@ -26,7 +26,7 @@ func TestDoctorNamesARedirectLoop(t *testing.T) {
 		return response
 	}
 	named := func() bool {
-		for _, c := range n.examine(t.Context()).Checks {
+		for _, c := range n.admin.Doctor(t.Context()).Checks {
 			if strings.Contains(c.Text, "redirect loop") && strings.Contains(c.Text, "https://meet.example.org") {
 				return true
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
@@ -67,7 +68,7 @@ func TestClientsAreLedToTheRegion(t *testing.T) {
 		method, path, _ := strings.Cut(c.request, " ")
 		r, w := httptest.NewRequestWithContext(ctx, method, "http://localhost"+path, strings.NewReader(`{"room":"board@conference.localhost"}`)), httptest.NewRecorder()
 		r.Header = http.Header{"Via": {c.via}}
-		c.at.face.ServeHTTP(w, r)
+		c.at.public.ServeHTTP(w, r)
 		if got := fmt.Sprintf("%d %s", w.Code, w.Body); !strings.Contains(got, c.want) {
 			t.Errorf("%s at %s: got %s, want %s", c.request, c.at.cfg.Region, got, c.want)
 		}
@@ -76,13 +77,13 @@ func TestClientsAreLedToTheRegion(t *testing.T) {
 		t.Errorf("join outside: %v", err)
 	}
 	offers := func(n, of *Node) bool {
-		return slices.ContainsFunc(n.services("client"), func(s domain.Service) bool { return s.Port == int(of.relay.clear) })
+		return slices.ContainsFunc(n.offers.Services("client"), func(s domain.Service) bool { return s.Port == int(of.relay.Ports().Plain) })
 	}
 	eventually(ctx, t, "control: a TURN server of another region", func() bool { return offers(us, eu) && eu.mesh.RTT(us.name) > 0 })
 	if offers(eu, us) || !offers(eu, eu) {
-		t.Errorf("TURN servers of eu: %v, of us: %v", eu.services("client"), us.services("client"))
+		t.Errorf("TURN servers of eu: %v, of us: %v", eu.offers.Services("client"), us.offers.Services("client"))
 	}
-	if f := (regions{us}).facts(); fmt.Sprint(f.Rules) != "[{board [eu]} {clinic/* [eu]}]" || f.Nodes[0].Digest != f.Digest || f.Nodes[1].Digest != f.Digest {
+	if f := diagnosis.Regions(us.cluster.Policy(), us.cluster.Members()); fmt.Sprint(f.Rules) != "[{board [eu]} {clinic/* [eu]}]" || f.Nodes[0].Digest != f.Digest || f.Nodes[1].Digest != f.Digest {
 		t.Errorf("the doctor's facts: %+v", f)
 	}
 

@@ -2,12 +2,33 @@ package node
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/geo/country"
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/data"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
+	"github.com/atoll-mesh/atoll/node/internal/store/mirror"
 )
+
+// CheckData returns the reason why a node would refuse to start with its data folder, or nil.
+func CheckData(cfg config.Config) error {
+	needed := []string{"node.key", "notes.json", mirror.StateFile}
+	if cfg.Secret.IsZero() {
+		needed = append(needed, "secret")
+	}
+	if !cfg.HTTPS.Off && cfg.TLSCert == "" {
+		needed = append(needed, "selfsigned.pem")
+	}
+	return data.Check(cfg.Data, needed...)
+}
+
+// LoginKey returns the key with which a cluster signs session tokens.
+func LoginKey(secret identity.Secret) []byte { return secret.Derive("login pass") }
 
 // hasPublicDomain reports whether the operator gave a domain that others can resolve.
 func hasPublicDomain(cfg *config.Config) bool {
@@ -33,4 +54,44 @@ func addressConfig(cfg *config.Config) address.Config {
 		Media:     discovery.BindAddress(cfg.Media), TURN: discovery.BindAddress(cfg.TURN),
 		HTTPS: discovery.BindAddress(cfg.HTTPS), Mesh: discovery.BindAddress(cfg.Mesh),
 	}
+}
+
+// publicHTTPSPort returns the port at which browsers reach the HTTPS listener, or 0 if it is off. The port of --node-url takes precedence,
+// because it may be forwarded to the bound one.
+func publicHTTPSPort(cfg *config.Config, bound uint16) uint16 {
+	switch u := cfg.NodeURL; {
+	case bound == 0 || u == nil || u.Scheme != "https":
+		return bound
+	case u.Port() == "":
+		return 443
+	default:
+		port, _ := strconv.ParseUint(u.Port(), 10, 16) // package config has validated it
+		return uint16(port)
+	}
+}
+
+// publicMediaPort returns the port at which clients reach the media socket.
+func publicMediaPort(cfg *config.Config, bound uint16) uint16 {
+	if len(cfg.Advertise) > 0 && cfg.Advertise[0].Port() != 0 {
+		return cfg.Advertise[0].Port()
+	}
+	return bound
+}
+
+// defaultLocation fills in the region and the location that the operator has not set.
+func defaultLocation(cfg *config.Config, where country.Place) {
+	if cfg.Region == "" {
+		cfg.Region = strings.ToLower(where.Country)
+	}
+	if cfg.Location == nil && where.Located {
+		cfg.Location = &config.Location{Lat: where.Location.Lat, Lon: where.Location.Lon}
+	}
+}
+
+func codecNames() []string {
+	names := make([]string, len(codecs))
+	for i, c := range codecs {
+		names[i] = string(c)
+	}
+	return names
 }

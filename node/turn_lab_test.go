@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/relay"
 )
 
 var (
@@ -19,13 +21,13 @@ var (
 // TestCoturnClients lets 20 clients of coturn talk to each other over a node.
 func TestCoturnClients(t *testing.T) {
 	n, _ := startNode(t, "--turn", "127.0.0.1:0", "--turn-peers", "127.0.0.0/8")
-	port := strconv.Itoa(int(n.relay.clear))
+	port := strconv.Itoa(int(n.relay.Ports().Plain))
 	const clients, messages = 20, 100
-	username, password := n.turnKey().Issue(time.Now(), "ann")
+	username, password := relay.CredentialKey(n.cfg.Secret).Issue(time.Now(), "ann")
 	var running sync.WaitGroup
 	for name, flags := range map[string][]string{
 		"UDP, by our credential":              {"-u", username, "-w", password},
-		"TCP, by one that coturn made itself": {"-t", "-u", "ben", "-W", n.turnKey().Text()},
+		"TCP, by one that coturn made itself": {"-t", "-u", "ben", "-W", relay.CredentialKey(n.cfg.Secret).Text()},
 	} {
 		running.Go(func() {
 			args := append([]string{"-y", "-c", "-m", strconv.Itoa(clients), "-n", strconv.Itoa(messages), "-l", "1000", "-p", port}, flags...)

@@ -55,7 +55,7 @@ func echoPeer(t *testing.T, address string) net.PacketConn {
 // TestEveryWayToTURN takes the servers that a client is told of, and has something relayed over each.
 func TestEveryWayToTURN(t *testing.T) {
 	n, peer := relayNode(t)
-	services := n.services("somebody@localhost/x")
+	services := n.offers.Services("somebody@localhost/x")
 	var forms []string
 	for _, s := range services {
 		forms = append(forms, fmt.Sprintf("%s %s %s", s.Type, s.Host, s.Transport))
@@ -76,7 +76,7 @@ func TestEveryWayToTURN(t *testing.T) {
 	if d := cmp.Diff(want, forms); d != "" {
 		t.Error(d)
 	}
-	if a, b := n.services("somebody@localhost/x"), n.services("else@localhost/x"); a[0].Username == b[0].Username || a[0].Username[10:] != services[0].Username[10:] {
+	if a, b := n.offers.Services("somebody@localhost/x"), n.offers.Services("else@localhost/x"); a[0].Username == b[0].Username || a[0].Username[10:] != services[0].Username[10:] {
 		t.Errorf("users %q and %q, before %q", a[0].Username, b[0].Username, services[0].Username)
 	}
 }
@@ -133,7 +133,7 @@ func relayedEcho(s domain.Service, protocols []string, peer net.Addr) (string, e
 // TestHTTPSBesideTURN asks over HTTP/2, HTTP/1.1, and without ALPN: the page is told that it came by TLS.
 func TestHTTPSBesideTURN(t *testing.T) {
 	n, _ := relayNode(t)
-	at := fmt.Sprintf("https://127.0.0.1:%d/config.js", n.relay.tls)
+	at := fmt.Sprintf("https://127.0.0.1:%d/config.js", n.relay.Ports().TLS)
 	for want, transport := range map[string]*http.Transport{
 		"HTTP/2.0": {ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
 		"HTTP/1.1": {TLSClientConfig: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}}},
@@ -167,7 +167,7 @@ func TestTURNBehindABalancer(t *testing.T) {
 	for _, c := range []struct {
 		way, network string
 		port         uint16
-	}{{"TCP", "203.0.113", n.relay.clear}, {"TLS", "198.51.100", n.relay.tls}} {
+	}{{"TCP", "203.0.113", n.relay.Ports().Plain}, {"TLS", "198.51.100", n.relay.Ports().TLS}} {
 		mappedAt := func(port uint16, client string) string {
 			raw, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
 			if err != nil {
@@ -180,7 +180,7 @@ func TestTURNBehindABalancer(t *testing.T) {
 				t.Fatal(err)
 			}
 			conn := raw
-			if port == n.relay.tls {
+			if port == n.relay.Ports().TLS {
 				conn = tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"stun.turn"}})
 			}
 			if _, err := conn.Write(stun.MustBuild(stun.TransactionID, stun.BindingRequest).Raw); err != nil {
@@ -203,7 +203,7 @@ func TestTURNBehindABalancer(t *testing.T) {
 			client := fmt.Sprintf("%s.5:%d", c.network, 4000+i)
 			port := c.port
 			if i >= 64 { // both ways count against one limit, and handshakes take time
-				port = n.relay.clear
+				port = n.relay.Ports().Plain
 			}
 			if got := mappedAt(port, client); got != client {
 				t.Fatalf("over %s %s is told %s", c.way, client, got)
@@ -221,11 +221,13 @@ func TestTURNBehindABalancer(t *testing.T) {
 // TestRelayIsToldOfMembers: the own media port is a peer without any setting, its neighbour is not.
 func TestRelayIsToldOfMembers(t *testing.T) {
 	n, _ := startNode(t, "--turn", "127.0.0.1:0")
-	media := n.edge.Candidates()[0].Addr
-	if want := []netip.AddrPort{media}; !cmp.Equal(n.relay.told, want, cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })) {
-		t.Errorf("told %v, want %v", n.relay.told, want)
+	s := n.offers.Services("x")[0]
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if err := relayedWord(t, s, net.UDPAddrFromAddrPort(n.edge.Candidates()[0].Addr)); err != nil {
+		t.Fatal(err)
 	}
-	s := n.services("x")[0]
+	eventually(ctx, t, "a packet relayed to the node's own media port", func() bool { return n.relay.Stats().UpPackets > 0 })
 	if _, err := relayedEcho(s, nil, net.UDPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.2:9"))); err == nil || !strings.Contains(err.Error(), "403") {
 		t.Errorf("another address: %v, want 403", err)
 	}
@@ -250,17 +252,17 @@ func TestOneCredentialOpensEveryNode(t *testing.T) {
 		t.Fatalf("%s: not within %v", what, patience)
 	}
 	ports := func(n *Node) (all []int) {
-		for _, s := range n.services("x") {
+		for _, s := range n.offers.Services("x") {
 			if s.Type == "turn" && s.Transport == "tcp" {
 				all = append(all, s.Port)
 			}
 		}
 		return all
 	}
-	at := func(n *Node) int { return int(n.relay.clear) }
+	at := func(n *Node) int { return int(n.relay.Ports().Plain) }
 	eventually("a tells of b first", func() bool { return slices.Equal(ports(a), []int{at(b), at(a)}) })
 	eventually("b tells of a first", func() bool { return slices.Equal(ports(b), []int{at(a), at(b)}) })
-	s := a.services("x")[0]
+	s := a.offers.Services("x")[0]
 	media := net.UDPAddrFromAddrPort(a.edge.Candidates()[0].Addr)
 	eventually("b relays to a's media", func() bool {
 		// Media does not answer a word that is no check; that it was sent on is what counts.

@@ -1,0 +1,267 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/conference"
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/doctor/machine"
+	"github.com/atoll-mesh/atoll/node/handover"
+	"github.com/atoll-mesh/atoll/node/handover/resume"
+	"github.com/atoll-mesh/atoll/node/internal/access"
+	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
+	"github.com/atoll-mesh/atoll/node/internal/discovery"
+	"github.com/atoll-mesh/atoll/node/internal/drain"
+	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/media"
+	"github.com/atoll-mesh/atoll/node/internal/metrics"
+	"github.com/atoll-mesh/atoll/node/internal/portcheck"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
+	"github.com/atoll-mesh/atoll/node/internal/relay"
+	"github.com/atoll-mesh/atoll/node/internal/status"
+	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
+	"github.com/atoll-mesh/atoll/node/internal/tlscert"
+	"github.com/atoll-mesh/atoll/node/mesh"
+	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/signaling/bridge"
+	"github.com/atoll-mesh/atoll/signaling/domain"
+	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/stream"
+)
+
+// codecs are the video codecs that are offered and forwarded, in order of preference. Clients may be configured to prefer others.
+var codecs = []focus.Codec{focus.VP8, focus.VP9, focus.H264, focus.AV1}
+
+// wireConferences creates the rooms, and the XMPP and bridge channel servers that lead to them.
+func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies, rand func() uint32) {
+	rooms := conference.Config{
+		Domain: n.cfg.Domain, Node: string(n.name), Region: n.cfg.Region, Codecs: codecs, Settings: n.cfg.Modules, Rand: rand, Log: n.log,
+		Key: n.cfg.Secret.Derive("conference id"), TicketKey: n.cfg.Secret.Derive("room ticket"),
+		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
+
+		Media:   n.media,
+		Login:   n.login,
+		Policy:  n.cluster.Policy,
+		Serving: n.cluster.ServingSince,
+		Standby: remoteSessions{n}.pusher,
+		Busy:    func() bool { return n.streams.Busy() },
+	}
+	if n.mesh != nil {
+		rooms.Mesh = n.mesh
+		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
+	}
+	n.rooms = conference.NewRooms(rooms)
+	n.SetRegions(n.cfg.Regions)
+
+	n.offers = &relay.Offers{
+		Name: n.name, Secret: n.cfg.Secret, Ports: n.relay.Ports(), Addresses: n.addresses, Cluster: n.cluster, Sites: n.sites,
+		Candidates: n.media.CandidateAddresses,
+		SocketURL: func(client string) string {
+			if s := n.streams.Session(client); s != nil {
+				return s.SocketURL()
+			}
+			return ""
+		},
+	}
+	server := domain.New(domain.Config{
+		Name:  n.cfg.Domain,
+		Items: []string{"conference." + n.cfg.Domain, "focus." + n.cfg.Domain}, Rooms: mapper.Mapper{Domain: n.cfg.Domain}.Serves, Services: n.offers.Services,
+	})
+	router := conference.NewRouter(n.rooms, server, focus.Desk{Domain: n.cfg.Domain})
+	n.streamProxy = &streamproxy.Proxy{
+		Name: n.name, ClientHeaderKey: n.cfg.Secret.Derive("client introduction"), Network: n.network, Cluster: n.cluster,
+		Site: n.sites.Own, Nearest: n.placement.NearestAllowed, Stop: ctx.Done(), Log: n.log,
+	}
+	n.streams = stream.NewServer(stream.Config{
+		Domain:    n.cfg.Domain,
+		Node:      string(n.name),
+		Handler:   streamHandler{n, router},
+		Log:       n.log,
+		Elsewhere: remoteSessions{n},
+		Origins:   []string{"*"}, // node/web has already checked the origin
+		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
+		Instead:   n.streamProxy.Route,
+		Login:     n.login,
+	})
+	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
+}
+
+// wireHandover creates the parts that move sessions between nodes: the mover, the resume service and the drainer.
+func (n *Node) wireHandover() {
+	if n.mesh == nil {
+		n.drainer = drain.New(drain.Config{Rooms: n.rooms, RefuseStreams: n.streams.Refuse, Log: n.log})
+		return
+	}
+	pinSessions := n.cfg.Handover == config.HandoverOff
+	n.mover = handover.New(handover.Config{
+		Mesh: n.mesh, Edge: n.edge, Rooms: n.rooms, Self: n.name, SocketURL: n.sites.SocketURL, PinSessions: pinSessions, Log: n.log,
+		Import: func(value session.Stream, dead bool) (handover.Stream, error) {
+			s, err := n.streams.Arrive(value, dead)
+			if err != nil {
+				return nil, err
+			}
+			return s, nil
+		},
+		OnDeparture: func(s session.Stream, endpoint room.EndpointID, to identity.Name) {
+			n.resume.NoteDeparture(s, endpoint, to)
+		},
+		IsExpected: func(token string) bool { return n.resume != nil && n.resume.IsExpected(token) },
+	})
+	n.resume = resume.New(resume.Config{
+		Self: n.name, Standby: n.cfg.Handover == config.HandoverStandby, PinSessions: pinSessions,
+		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, Log: n.log,
+	})
+	n.drainer = drain.New(drain.Config{
+		Rooms: n.rooms, RefuseStreams: n.streams.Refuse, Log: n.log,
+		Cluster: n.cluster, Mover: n.mover, Announce: n.mesh.SetDraining, PinSessions: pinSessions,
+	})
+	// The mover and the resume service know each other now, so peers may call them.
+	n.mesh.SetMover(n.mover)
+	n.mesh.SetSessions(n.resume)
+}
+
+// wireDiscovery creates the parts that check the node's ports and follow its addresses.
+func (n *Node) wireDiscovery(hasPeers bool) {
+	ports := portcheck.Listeners{
+		HTTP:  portcheck.Listener{Host: n.cfg.HTTP.Host, Port: n.listeners.Addr(listeners.HTTP).Port()},
+		HTTPS: portcheck.Listener{Host: n.cfg.HTTPS.Host, Port: n.listeners.Addr(listeners.HTTPS).Port()},
+		Media: portcheck.Listener{Host: n.cfg.Media.Host, Port: publicMediaPort(&n.cfg, n.edge.Addr().Port())},
+		TURN:  portcheck.Listener{Host: n.cfg.TURN.Host, Port: n.relay.Ports().Plain},
+	}
+	if n.mesh != nil {
+		ports.Gossip = portcheck.Listener{Host: n.cfg.Mesh.Host, Port: n.mesh.Addr().Port()}
+		ports.Links = portcheck.Listener{Host: n.cfg.Mesh.Host, Port: n.mesh.LinkPort()}
+	}
+	for i, a := range n.cfg.DNS {
+		ports.DNS = append(ports.DNS, portcheck.Listener{Host: a.Host, Port: n.dns.Addrs()[i].Port()})
+	}
+	n.ports = &portcheck.Checker{Name: n.name, Domain: n.cfg.Domain, Listeners: ports, Addresses: n.addresses, Cluster: n.cluster, Edge: n.edge, Log: n.log}
+
+	watcher := discovery.WatcherConfig{
+		Name: n.name, HasPeers: hasPeers, Addresses: n.addresses, Cluster: n.cluster, Edge: n.edge, Prober: n.ports, Log: n.log,
+		Announce:     n.announceAddresses,
+		RecoverMedia: func(ctx context.Context) { media.Recover(ctx, n.rooms, n.log) },
+		ResetConns:   n.listeners.ResetConns,
+	}
+	if hasPublicDomain(&n.cfg) && n.dns == nil {
+		watcher.Domain = n.cfg.Domain
+	}
+	n.discovery = discovery.NewWatcher(watcher)
+}
+
+// wireHTTP creates the public handler, and the admin API with its metrics, status and doctor.
+func (n *Node) wireHTTP(latencies metrics.Latencies) {
+	proxyDiagnostics := new(proxy.Diagnostics)
+	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
+	n.public = newPublicHandler(web.Config{
+		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
+		Proxies: n.cfg.Proxies, ClientHeaderKey: n.streamProxy.ClientHeaderKey, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
+		Diagnostics: proxyDiagnostics, Log: n.log,
+	}, web.Services{
+		XMPP:       n.streamProxy.Guard(n.streams),
+		Bridge:     n.channels,
+		Conference: access.ConferenceHandler{Domain: n.cfg.Domain, Login: n.login, Rooms: n.rooms},
+		Homing:     n.placement,
+		Bindings:   n.placement,
+		Login:      n.login,
+		Challenge:  n.acme,
+		Health: func() error {
+			if n.drainer.Started() {
+				return errDraining
+			}
+			return n.failure.get()
+		},
+	})
+
+	n.machine = machine.New(n.folder.Probe, n.log)
+	reporter := status.Reporter{Name: n.name, Region: n.cfg.Region, Version: Version, Rooms: n.rooms}
+	sources := metrics.Sources{
+		Node: string(n.name), Region: n.cfg.Region, Version: Version,
+		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Streams: n.streams.Stats, Channels: n.channels.Stats,
+		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current,
+	}
+	facts := &diagnosis.Collector{
+		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, HTTPSPort: httpsPort, TURN: n.relay.Ports(), Log: n.log,
+		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
+		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State,
+		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked,
+	}
+	if n.mesh != nil {
+		reporter.Mesh, sources.Mesh, sources.Resume, facts.Mesh = n.mesh, n.mesh, n.resume.Stats, n.mesh
+	}
+	if n.relay != nil {
+		sources.Relay = n.relay
+	}
+	if n.dns != nil {
+		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
+	}
+	n.admin = admin.Config{
+		Host:    n.cfg.Admin.Host,
+		Version: Version,
+		Metrics: metrics.NewRegistry(sources),
+		Health:  web.HealthHandler(n.failure.get),
+		Cluster: reporter.Cluster,
+		Rooms:   reporter.RoomList,
+		Drain:   n.drainer.Drain,
+		Doctor:  facts.Examine,
+		Log:     n.log,
+	}
+}
+
+// announceAddresses passes the current addresses to the edge, the TURN relay and the mesh, and reports whether the ICE candidates have changed.
+func (n *Node) announceAddresses() (changed bool) {
+	changed, err := n.edge.SetAdvertised(n.addresses.Advertised())
+	if err != nil {
+		n.log.Warn("cannot advertise this node's addresses to clients", "error", err)
+		return false
+	}
+	if changed {
+		n.log.Info("the addresses advertised to clients have changed", "addresses", n.media.CandidateAddresses())
+	}
+	if n.relay != nil {
+		n.relay.UpdateAddresses()
+	}
+	if n.mesh == nil {
+		return changed
+	}
+	place, err := n.meshPlace()
+	if err == nil {
+		err = n.mesh.SetPlace(place)
+	}
+	if err != nil {
+		n.log.Warn("cannot advertise this node's addresses to peers", "error", err)
+	}
+	return changed
+}
+
+// meshPlace returns the addresses that the node gossips.
+func (n *Node) meshPlace() (mesh.Place, error) {
+	place := mesh.Place{Advertise: n.addresses.Plan().Mesh, Media: n.media.CandidateAddresses()}
+	if len(place.Advertise) == 0 {
+		return mesh.Place{}, errors.New("this machine has no address")
+	}
+	place.DNSAt = n.zone.NameServerAddresses(place.Media)
+	return place, nil
+}
+
+// standaloneMeta returns what the node would gossip about itself if it had a mesh.
+func (n *Node) standaloneMeta() member.Meta {
+	meta := member.Meta{
+		Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), URL: nodeURL(&n.cfg),
+		Media: n.media.CandidateAddresses(),
+	}
+	if l := n.cfg.Location; l != nil {
+		meta.Located, meta.Lat, meta.Lon = true, int16(math.Round(100*l.Lat)), int16(math.Round(100*l.Lon))
+	}
+	meta.DNSAt = n.zone.NameServerAddresses(meta.Media)
+	meta.DNS = len(meta.DNSAt) > 0
+	return meta
+}
