@@ -1,4 +1,4 @@
-# What somebody should look at. page: now; ticket: in the day. Rules are tested by alerts_test.yaml.
+# Alert rules for Atoll. Severity "page" needs attention now, "ticket" within a day. alerts_test.yaml tests the rules.
 groups:
   - name: atoll
     rules:
@@ -7,113 +7,118 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: Its participants have moved or wait for it. Look at the log of the service, then at the machine.
+          summary: "{{ $labels.instance }} is down"
+          description: Its participants have moved to other nodes or are waiting for it. Check the service log, then the machine.
       - alert: AtollWithoutMedia
         expr: atoll_participants_without_media{job="atoll"} > 0
         for: 15s
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} participants at {{ $labels.instance }} have no sound and pictures"
-          description: The port of --media must be open for UDP from everywhere, and clients must be told the right address. atoll doctor there says what is wrong.
+          summary: "{{ $value }} participants at {{ $labels.instance }} have no audio or video"
+          description: The --media port must accept UDP from everywhere, and the node must advertise an address that clients can reach. Run atoll doctor on the node to find the cause.
       - alert: AtollClientsLose
         expr: sum without (direction) (rate(atoll_client_lost_packets_total{job="atoll"}[5m])) > 0.05 * sum without (direction) (rate(atoll_client_packets_total{job="atoll"}[5m]))
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: More than 5 % of the packets between {{ $labels.instance }} and its clients are lost
-          description: One bad line doesn't do that to a busy node. Look at its interface and its provider, and at the kernel's receive buffers.
+          description: On a busy node, one client with a bad connection cannot cause this. Check the node's network interface, its provider and the kernel's receive buffers.
       - alert: AtollClusterInParts
         expr: min(atoll_cluster_members{job="atoll",state="alive"}) < count(up{job="atoll"} == 1)
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: A node sees only {{ $value }} nodes alive
-          description: Nodes run and do not see each other. Ports 7946 (TCP, UDP) and 7947 (UDP) must be open between all nodes; all need the same secret and the right time.
+          summary: The cluster is partitioned, and one node sees only {{ $value }} nodes alive
+          description: Some running nodes cannot reach each other. Ports 7946 (TCP, UDP) and 7947 (UDP) must be open between all nodes, and all nodes need the same secret and a correct clock.
       - alert: AtollMemberDead
         expr: max(atoll_cluster_members{job="atoll",state="dead"}) > 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} nodes are gone without having left"
-          description: Start them again. Ten minutes after its end a node that stays away is no longer listed, and nobody misses it.
+          summary: "{{ $value }} nodes disappeared without leaving the cluster"
+          description: Restart them. After ten minutes the cluster forgets a dead node, and this alert resolves even if the node is still down.
       - alert: AtollLinkDown
         expr: atoll_link_up{job="atoll"} == 0 and on (peer) label_replace(atoll_node_info{job="atoll"}, "peer", "$1", "node", "(.*)")
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: No way from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }}
-          description: Both run. Media goes over a third node meanwhile. Port 7947 (UDP) must be open in both directions.
+          summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} is down
+          description: Both nodes are running. Media is relayed through a third node in the meantime. Port 7947 (UDP) must be open in both directions.
       - alert: AtollLinkLossy
         expr: atoll_link_loss_ratio{job="atoll"} > 0.05 and atoll_link_up{job="atoll"} == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value | humanizePercentage }} lost from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }}"
+          summary: "{{ $value | humanizePercentage }} packet loss on the link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }}"
+          description: The link repairs most losses by itself. If atoll status shows loss after repair, check the network path between the two nodes.
       - alert: AtollLinkDropsAudio
         expr: rate(atoll_link_dropped_packets_total{job="atoll",class="audio"}[5m]) > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} is too thin even for voices
+          summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} is so congested that it drops audio
+          description: Audio is dropped last, so the path has far too little capacity. Add bandwidth between the nodes; atoll status shows the bandwidth estimate.
       - alert: AtollLinkThin
         expr: sum without (class) (rate(atoll_link_dropped_packets_total{job="atoll"}[5m])) > 0.02 * sum without (class) (rate(atoll_link_sent_packets_total{job="atoll"}[5m]))
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} is too thin
+          summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} is congested and drops more than 2 % of its packets
+          description: Add bandwidth between the nodes; atoll status shows the bandwidth estimate.
       - alert: AtollLinkCongested
         expr: atoll_link_shed_layers{job="atoll"} > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: The link from {{ $labels.instance }} to {{ $labels.region }} {{ $labels.peer }} sheds video
-          description: Viewers there get lower layers or no video. Give the path more bandwidth; atoll status shows how much is missing.
+          description: Participants at the receiving node get lower video layers or no video. Add bandwidth between the nodes; atoll status shows how much is missing.
       - alert: AtollLinkRejects
         expr: increase(atoll_link_rejected_frames_total{job="atoll"}[10m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} rejects what {{ $labels.region }} {{ $labels.peer }} says"
-          description: A defect, or a node in wrong hands. Keep the logs of both.
+          summary: "{{ $labels.instance }} rejects control frames from {{ $labels.region }} {{ $labels.peer }}"
+          description: This indicates a bug or a compromised node. Save the logs of both nodes.
       - alert: AtollSendFails
         expr: rate(atoll_media_send_failed_total{job="atoll"}[5m]) > 0.01 * rate(atoll_media_sent_packets_total{job="atoll"}[5m]) and rate(atoll_media_send_failed_total{job="atoll"}[5m]) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot send {{ $value | humanize }} packets a second"
-          description: Raise net.core.wmem_max, look at the firewall and the interface.
+          summary: "{{ $labels.instance }} fails to send {{ $value | humanize }} packets per second"
+          description: Raise net.core.wmem_max, and check the firewall and the network interface.
       - alert: AtollBusy
         expr: rate(process_cpu_seconds_total{job="atoll"}[5m]) > 0.8 * go_sched_gomaxprocs_threads{job="atoll"}
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanize }} cores, nearly all it has"
+          summary: "{{ $labels.instance }} uses {{ $value | humanize }} cores, more than 80 % of its CPU"
           description: Add a node to its region.
       - alert: AtollFiles
         expr: process_open_fds{job="atoll"} > 0.8 * process_max_fds{job="atoll"}
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value }} files open, nearly all it may"
+          summary: "{{ $labels.instance }} has {{ $value }} open files, more than 80 % of its limit"
+          description: When the node runs out of file descriptors, nobody can join. Raise the limit (LimitNOFILE in the systemd unit).
       - alert: AtollFull
         expr: increase(atoll_connections_full_total{job="atoll"}[5m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} turns connections away"
+          summary: "{{ $labels.instance }} has reached a connection limit and refuses new connections"
+          description: Check whether the connections come from real participants. If they do, add a node to the region.
       - alert: AtollNoRoomLeft
         expr: increase(atoll_rooms_refused_total{job="atoll"}[5m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} opens no room for some people"
-          description: It holds as many as it may, or somebody opens them without end. The log says from which address.
+          summary: "{{ $labels.instance }} refuses to open new rooms"
+          description: The node has reached its room limit, or one client address has opened too many rooms. The log names the address.
       - alert: AtollPanicked
         expr: increase(atoll_panics_total{job="atoll"}[15m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} ended a room or a connection because of a bug"
-          description: Its people join again by themselves. Report the log line "recovered from a panic", which has the stack.
+          summary: "{{ $labels.instance }} closed a room or a connection because of a bug"
+          description: The affected participants rejoin automatically. Please report the log line "recovered from a panic", which includes the stack trace.
       - alert: AtollCertificateEnds
-        # A short-lived certificate is always near its end: it counts only in the last quarter of its life, when the renewal is overdue.
+        # A short-lived certificate is always close to expiry, so the alert fires only in the last quarter of its lifetime, when renewal is overdue.
         expr: >-
           atoll_certificate_expiry_timestamp_seconds{job="atoll"} - time() < 7 * 86400
           unless atoll_certificate_expiry_timestamp_seconds{job="atoll"} - time()
@@ -121,17 +126,19 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          description: Replace the certificate, or check the log to see why it was not renewed. atoll doctor on the node checks the certificate.
       - alert: AtollVersionsMixed
         expr: count(count by (version) (atoll_node_info{job="atoll"})) > 1
         for: 1d
         labels: {severity: ticket}
         annotations:
-          summary: The nodes run {{ $value }} versions since a day
-          description: Meant for the time of an upgrade only.
+          summary: The nodes have been running {{ $value }} different versions for a day
+          description: Mixed versions are intended only for the duration of an upgrade. Upgrade the remaining nodes.
       - alert: AtollDrainsForLong
         expr: atoll_draining{job="atoll"} == 1
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} takes nobody new and has not ended"
+          summary: "{{ $labels.instance }} has been draining for 10 minutes and has not exited"
+          description: A drain normally ends within a minute. Check the log of the node, then restart it.

@@ -3,7 +3,7 @@ rule_files:
   - alerts.yaml
 evaluation_interval: 1m
 tests:
-  - name: a node is down, the others miss it, nobody calls that a broken link
+  - name: a node that is down is reported as dead, not as a link failure
     interval: 1m
     input_series:
       - {series: 'up{job="atoll",instance="eu"}', values: 1x20}
@@ -20,18 +20,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: us}
             exp_annotations:
-              summary: us does not answer
-              description: Its participants have moved or wait for it. Look at the log of the service, then at the machine.
+              summary: us is down
+              description: Its participants have moved to other nodes or are waiting for it. Check the service log, then the machine.
       - eval_time: 9m
         alertname: AtollMemberDead
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: 1 nodes are gone without having left
-              description: Start them again. Ten minutes after its end a node that stays away is no longer listed, and nobody misses it.
+              summary: 1 nodes disappeared without leaving the cluster
+              description: Restart them. After ten minutes the cluster forgets a dead node, and this alert resolves even if the node is still down.
       - {eval_time: 15m, alertname: AtollLinkDown}
       - {eval_time: 15m, alertname: AtollClusterInParts}
-  - name: two nodes run and do not see each other
+  - name: two running nodes cannot reach each other
     interval: 1m
     input_series:
       - {series: 'up{job="atoll",instance="eu"}', values: 1x20}
@@ -48,16 +48,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: A node sees only 1 nodes alive
-              description: Nodes run and do not see each other. Ports 7946 (TCP, UDP) and 7947 (UDP) must be open between all nodes; all need the same secret and the right time.
+              summary: The cluster is partitioned, and one node sees only 1 nodes alive
+              description: Some running nodes cannot reach each other. Ports 7946 (TCP, UDP) and 7947 (UDP) must be open between all nodes, and all nodes need the same secret and a correct clock.
       - eval_time: 9m
         alertname: AtollLinkDown
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu, peer: bbbbbbbbbb, region: us}
             exp_annotations:
-              summary: No way from eu to us bbbbbbbbbb
-              description: Both run. Media goes over a third node meanwhile. Port 7947 (UDP) must be open in both directions.
-  - name: a link loses and is too thin, first for pictures, then for voices
+              summary: The link from eu to us bbbbbbbbbb is down
+              description: Both nodes are running. Media is relayed through a third node in the meantime. Port 7947 (UDP) must be open in both directions.
+  - name: a lossy, congested link drops video first, then audio
     interval: 1m
     input_series:
       - {series: 'atoll_link_up{job="atoll",instance="eu",peer="b",region="us"}', values: 1x40}
@@ -75,12 +75,14 @@ tests:
           - exp_labels: {severity: ticket, job: atoll, instance: eu, peer: b, region: us}
             exp_annotations:
               summary: The link from eu to us b sheds video
-              description: Viewers there get lower layers or no video. Give the path more bandwidth; atoll status shows how much is missing.
+              description: Participants at the receiving node get lower video layers or no video. Add bandwidth between the nodes; atoll status shows how much is missing.
       - eval_time: 12m
         alertname: AtollLinkLossy
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu, peer: b, region: us}
-            exp_annotations: {summary: 10% lost from eu to us b}
+            exp_annotations:
+              summary: 10% packet loss on the link from eu to us b
+              description: The link repairs most losses by itself. If atoll status shows loss after repair, check the network path between the two nodes.
       - {eval_time: 12m, alertname: AtollLinkThin}
       - {eval_time: 12m, alertname: AtollLinkDropsAudio}
       - {eval_time: 12m, alertname: AtollLinkRejects}
@@ -88,20 +90,24 @@ tests:
         alertname: AtollLinkThin
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu, peer: b, region: us}
-            exp_annotations: {summary: The link from eu to us b is too thin}
+            exp_annotations:
+              summary: The link from eu to us b is congested and drops more than 2 % of its packets
+              description: Add bandwidth between the nodes; atoll status shows the bandwidth estimate.
       - eval_time: 35m
         alertname: AtollLinkDropsAudio
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu, class: audio, peer: b, region: us}
-            exp_annotations: {summary: The link from eu to us b is too thin even for voices}
+            exp_annotations:
+              summary: The link from eu to us b is so congested that it drops audio
+              description: Audio is dropped last, so the path has far too little capacity. Add bandwidth between the nodes; atoll status shows the bandwidth estimate.
       - eval_time: 35m
         alertname: AtollLinkRejects
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu, peer: b, region: us}
             exp_annotations:
-              summary: eu rejects what us b says
-              description: A defect, or a node in wrong hands. Keep the logs of both.
-  - name: a node that has too much to do
+              summary: eu rejects control frames from us b
+              description: This indicates a bug or a compromised node. Save the logs of both nodes.
+  - name: an overloaded node
     interval: 1m
     input_series:
       - {series: 'process_cpu_seconds_total{job="atoll",instance="eu"}', values: 0+110x30}
@@ -119,37 +125,45 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu}
             exp_annotations:
-              summary: eu uses 1.833 cores, nearly all it has
+              summary: eu uses 1.833 cores, more than 80 % of its CPU
               description: Add a node to its region.
       - eval_time: 15m
         alertname: AtollFiles
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
-            exp_annotations: {summary: "eu has 900 files open, nearly all it may"}
+            exp_annotations:
+              summary: "eu has 900 open files, more than 80 % of its limit"
+              description: When the node runs out of file descriptors, nobody can join. Raise the limit (LimitNOFILE in the systemd unit).
       - eval_time: 15m
         alertname: AtollFull
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu}
-            exp_annotations: {summary: eu turns connections away}
+            exp_annotations:
+              summary: eu has reached a connection limit and refuses new connections
+              description: Check whether the connections come from real participants. If they do, add a node to the region.
       - eval_time: 15m
         alertname: AtollSendFails
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
             exp_annotations:
-              summary: eu cannot send 10 packets a second
-              description: Raise net.core.wmem_max, look at the firewall and the interface.
+              summary: eu fails to send 10 packets per second
+              description: Raise net.core.wmem_max, and check the firewall and the network interface.
       - eval_time: 15m
         alertname: AtollDrainsForLong
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
-            exp_annotations: {summary: eu takes nobody new and has not ended}
+            exp_annotations:
+              summary: eu has been draining for 10 minutes and has not exited
+              description: A drain normally ends within a minute. Check the log of the node, then restart it.
       - {eval_time: 30m, alertname: AtollCertificateEnds}
       - eval_time: 90m
         alertname: AtollCertificateEnds
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
-            exp_annotations: {summary: The certificate of eu ends in 22h 30m 0s}
-  - name: an upgrade that nobody finished
+            exp_annotations:
+              summary: The certificate of eu expires in 22h 30m 0s
+              description: Replace the certificate, or check the log to see why it was not renewed. atoll doctor on the node checks the certificate.
+  - name: an unfinished upgrade
     interval: 1m
     input_series:
       - {series: 'atoll_node_info{job="atoll",instance="eu",node="a",region="eu",version="v1"}', values: 1x1600}
@@ -161,9 +175,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: The nodes run 2 versions since a day
-              description: Meant for the time of an upgrade only.
-  - name: two cannot hear anybody, one gets in late
+              summary: The nodes have been running 2 different versions for a day
+              description: Mixed versions are intended only for the duration of an upgrade. Upgrade the remaining nodes.
+  - name: two participants have no media, and a third connects late
     interval: 10s
     input_series:
       - {series: 'atoll_participants_without_media{job="atoll",instance="eu"}', values: 0x2 2x12}
@@ -174,9 +188,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu}
             exp_annotations:
-              summary: 2 participants at eu have no sound and pictures
-              description: The port of --media must be open for UDP from everywhere, and clients must be told the right address. atoll doctor there says what is wrong.
-  - name: a node is full of rooms
+              summary: 2 participants at eu have no audio or video
+              description: The --media port must accept UDP from everywhere, and the node must advertise an address that clients can reach. Run atoll doctor on the node to find the cause.
+  - name: a node reaches its room limit
     interval: 1m
     input_series:
       - {series: 'atoll_rooms_refused_total{job="atoll",instance="eu"}', values: 0x5 7x10}
@@ -187,8 +201,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: atoll, instance: eu}
             exp_annotations:
-              summary: eu opens no room for some people
-              description: It holds as many as it may, or somebody opens them without end. The log says from which address.
+              summary: eu refuses to open new rooms
+              description: The node has reached its room limit, or one client address has opened too many rooms. The log names the address.
   - name: a room panics
     interval: 1m
     input_series:
@@ -200,8 +214,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
             exp_annotations:
-              summary: eu ended a room or a connection because of a bug
-              description: Its people join again by themselves. Report the log line "recovered from a panic", which has the stack.
+              summary: eu closed a room or a connection because of a bug
+              description: The affected participants rejoin automatically. Please report the log line "recovered from a panic", which includes the stack trace.
   - name: clients of one node lose packets
     interval: 1m
     input_series:
@@ -217,9 +231,9 @@ tests:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
             exp_annotations:
               summary: More than 5 % of the packets between eu and its clients are lost
-              description: One bad line doesn't do that to a busy node. Look at its interface and its provider, and at the kernel's receive buffers.
+              description: On a busy node, one client with a bad connection cannot cause this. Check the node's network interface, its provider and the kernel's receive buffers.
 
-  - name: a certificate for 24 hours that nobody renews
+  - name: a 24-hour certificate is not renewed
     interval: 1m
     input_series:
       - {series: 'atoll_certificate_start_timestamp_seconds{job="atoll",instance="eu"}', values: 0x1260}
@@ -231,4 +245,6 @@ tests:
         alertname: AtollCertificateEnds
         exp_alerts:
           - exp_labels: {severity: ticket, job: atoll, instance: eu}
-            exp_annotations: {summary: The certificate of eu ends in 4h 0m 0s}
+            exp_annotations:
+              summary: The certificate of eu expires in 4h 0m 0s
+              description: Replace the certificate, or check the log to see why it was not renewed. atoll doctor on the node checks the certificate.

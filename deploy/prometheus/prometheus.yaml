@@ -1,5 +1,5 @@
-# A start for Prometheus. The admin API listens on loopback; a node that is scraped from elsewhere gets an address of a
-# private network: --admin 10.0.1.10:9090. Its port must not be reachable from outside.
+# Example Prometheus configuration. The admin API listens on loopback by default. To scrape a node from another machine, give it
+# an address on a private network, such as --admin 10.0.1.10:9090. This port must not be reachable from the internet.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
