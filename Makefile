@@ -1,21 +1,21 @@
-# One line of help per target: "target: ## what it does".
+# "make help" lists every target that has a line of the form "target: ## description".
 
 GO      ?= go
 PAGE    := node/web/client
 BIN     := bin/atoll
-# The releases that nodes of today share a cluster with, by their commits: the last one, and older ones. TestReleases names them too.
+# The commits of the releases that current nodes must share a cluster with: the latest and older ones. TestReleases lists them too.
 RELEASE := 7d28bdc
 OLDER   := 522d914
 LINTER  := .bin/golangci-lint-v2.15.0
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-# ARGS are further flags of `make run`, and of all nodes of `make mesh`: make run ARGS="--http :9000".
+# ARGS holds extra flags for `make run` and for every node of `make mesh`: make run ARGS="--http :9000".
 ARGS    ?=
 
-# The program is static: it runs on any Linux, and in an empty container. The race detector needs the C compiler.
+# The binary is statically linked, so it runs on any Linux and in an empty container. Only the race detector needs cgo.
 export CGO_ENABLED := 0
-# With the same flags, the program, the tests and the linter share what is compiled.
+# Identical flags let the binary, the tests and the linter share the build cache.
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
-# The seed of the property tests. 0 is a random one.
+# The seed of the property tests; 0 selects a random seed.
 export RAPID_SEED ?= 1
 export MAKE
 
@@ -27,33 +27,33 @@ export MAKE
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
-build: $(BIN) ## build bin/atoll, the page inside
+build: $(BIN) ## build bin/atoll with the embedded web client
 
-page: ## build the page, if its source has changed; the result is committed
+page: ## build the web client if its source has changed; commit the result
 	@sh tools/page.sh
 
-dist: $(BIN) ## make what a release has, in bin/dist: programs, Debian packages, images, a Helm chart
+dist: $(BIN) ## build the release artifacts in bin/dist: binaries, Debian packages, images and a Helm chart
 	@sh tools/dist.sh "$(VERSION)" $(BIN)
 
-dist-test: dist page-modules ## install, upgrade and run what a release has, with browsers; needs root
+dist-test: dist page-modules ## install, upgrade and run the release artifacts, with browsers; needs root
 	sh tools/dist-test.sh
 
 run: $(BIN) ## build and run one node: http://localhost:8080, data in ./data
 	$(BIN) run --data ./data $(ARGS)
 
-# The three tiers: tools/README.md says what each holds.
+# The three test tiers are test, ci and long. tools/README.md describes them.
 test: ## run the tests that need only Go and Node.js
 	+@sh tools/steps.sh build vet page-test unit
 
-ci: ## run make test, linters, race detector, browser tests and a short lab; needs root, installs what is missing
+ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
 
 PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test lab-test dist-test bench
 
-long: ## run all other tests, or some: make long PARTS="fuzz lab-test"; needs root and a quiet machine
+long: ## run all other tests, or a selection with PARTS="fuzz lab-test"; needs root and an idle machine
 	+@sh tools/steps.sh --no-skips $(PARTS)
 
-# What needs neither a node nor what install brings: one after the other, they keep the machine busy.
+# The checks that need neither a node nor the tools from `make install`. They run in sequence because each keeps the machine busy.
 code-test:
 	$(MAKE) lint
 	$(MAKE) page-test
@@ -65,28 +65,28 @@ code-test:
 check: ## run the linters and make test; needs no root
 	+@sh tools/steps.sh lint test
 
-# The linter is built and run at the lowest priority: in make ci it takes the CPU that waiting tests leave.
-lint: $(LINTER) ## run the linters and check the format
+# The linter is built and run at the lowest priority, so that in `make ci` it uses only the CPU time that the tests leave idle.
+lint: $(LINTER) ## run the linters and check the formatting
 	nice -n 19 $(LINTER) run ./...
 
-# With these tags no file is left out: nothing says !lab, !load or !long.
+# These tags cover every file, because no build constraint uses !lab, !load or !long.
 vet:
 	$(GO) vet -tags lab,load,long ./...
 
 unit: ## run the Go tests
 	$(GO) test -vet=off -count=1 -p 3 ./...
 
-# The Go tests with random seeds, bars on wall-clock speed, long simulations and mutants.
+# The Go tests with random seeds, wall-clock performance thresholds, long simulations and mutation tests.
 unit-long:
 	RAPID_SEED=0 $(GO) test -tags long -vet=off -count=1 -p 1 -timeout 60m -v ./...
 
-race: ## run the Go tests with the race detector, the long simulations shortened
+race: ## run the Go tests with the race detector and shortened simulations
 	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
 
 # The packages whose goroutines share the state of a meeting.
 SHARED := node node/edge node/edge/socket node/internal/store node/handover node/internal/store/mirror node/handover/resume node/internal/proxy node/web signaling/bridge signaling/stream turn
-# The simulations of these packages take a quarter of an hour with the race detector. CI runs one test for each way in which their goroutines
-# meet, and make race runs all.
+# With the race detector, the simulations in these packages take 15 minutes. CI runs one test for each way in which their goroutines
+# interact, and `make race` runs them all.
 SIMULATED := node/conference cascade/link node/sfu node/mesh
 SIMULATED_RUN := ^Test(Concurrent.*|TablesAreReadWhileTheyGrow|TableGrowsWhileThePacketSideWrites|WhatComesWhileAnArrivalCatchesUp|Sockets|CutWhileBusy|Fallback|ThinLink|Replaced|$\
 	ThreeNodesOneRoom|MoveBetweenNodes|LostNode|TransitNode|TransitBottleneck|FiftyNodes)$$
@@ -98,7 +98,7 @@ race-shared:
 
 page-modules: $(PAGE)/node_modules/.package-lock.json
 
-page-test: page-modules ## run the type checker and the tests of the page
+page-test: page-modules ## type-check and test the web client
 	cd $(PAGE) && npm test
 
 install:
@@ -111,24 +111,24 @@ lab: $(BIN) ## run the whole network lab: real nodes, real browsers, an emulated
 	$(MAKE) install-long
 	$(MAKE) lab-test
 
-# The page in a real browser against a real node.
+# Tests the web client in a real browser against a real node.
 e2e: $(BIN) page-modules
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e
 
-# What a node spends, measured on the real binary.
+# Measures the resource usage of the real binary.
 load-test: $(BIN)
 	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal)' -v ./tools/load ./tools/load/bench
 
-# What a node gives back, and what rooms cost in which nothing happens. It waits for five minutes, works for some seconds, and counts: it may run
-# beside others.
+# Checks that a node releases the resources of vanished clients, and measures the cost of idle rooms. It waits for five minutes and uses
+# the CPU for only a few seconds, so it can run alongside other tests.
 vanish-test: $(BIN)
 	$(GO) test -tags load -count=1 -timeout 20m -run '^Test(Vanished|IdleRooms)' -v ./tools/load
 
-# Whether a node grows. Three minutes at a seventh of a core, which others are to have first.
+# Checks a node for leaks. It uses a seventh of a core for three minutes, at a lower priority than other tests.
 soak-test: $(BIN)
 	nice -n 5 $(GO) test -tags load -count=1 -timeout 20m -run '^TestChurn' -v ./tools/load
 
-# Certificates are renewed while nodes die: six minutes.
+# Checks that certificates are renewed while nodes fail. It takes six minutes.
 renewal-test: $(BIN)
 	$(GO) test -tags load -count=1 -timeout 20m -run '^TestRenewal' -v ./tools/load
 
@@ -144,13 +144,13 @@ lab-short: $(BIN) bin/atoll-$(RELEASE)
 lab-test: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
 	@$(GO) test -tags lab,long -vet=off -count=1 -p 1 -timeout 120m -v -run '$(RUN)' $(LAB_PACKAGES)
 
-lab-clean: ## remove what killed labs left behind; needs root
+lab-clean: ## clean up after lab runs that were killed; needs root
 	$(GO) run ./tools/lab/cmd/lab down
 
 # FUZZTIME is how long each target is fuzzed.
 FUZZTIME ?= 10s
 
-fuzz: ## fuzz every parser for FUZZTIME, 10s
+fuzz: ## fuzz every parser for FUZZTIME (default 10s)
 	@grep -rn --include=*_test.go -o '^func Fuzz[A-Za-z0-9_]*' node cascade signaling turn geo tools | \
 	while IFS=: read -r file line func; do \
 		name=$${func#func }; \
@@ -158,35 +158,35 @@ fuzz: ## fuzz every parser for FUZZTIME, 10s
 		$(GO) test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) ./$$(dirname $$file) </dev/null || exit 1; \
 	done
 
-# What other nodes and strangers send to the mesh ports, each parser for 12 s, six at a time. What they share is compiled
-# before, or each of the six would do it.
+# Fuzzes the parsers of the mesh ports, which other nodes and unauthenticated senders can reach, for 12 s each and six at a time. Shared
+# dependencies are compiled first, or all six processes would compile them.
 fuzz-mesh:
 	$(GO) test -c -fuzz . -o /dev/null ./cascade/link
 	@grep -rn --include=*_test.go -o '^func Fuzz[A-Za-z0-9_]*' cascade/wire cascade/link cascade/member cascade/standby | \
 	sed 's|^\(.*\)/[^/]*:[0-9]*:func \(.*\)$$|./\1 \2|' | grep -v FuzzMemory | \
 	xargs -P 6 -L 1 sh -c 'exec sh tools/fuzz.sh "$$0" "$$1" 12s'
 
-# What is measured: go doc ./tools/load/bench. ARGS are further flags: make bench ARGS="-v --only 1-to-50".
-bench: $(BIN) bin/atoll-$(RELEASE) ## print and judge the benchmark: CPU per packet beside other servers and the last release, memory per participant; needs Debian's janus
+# `go doc ./tools/load/bench` describes the measurements. ARGS holds extra flags: make bench ARGS="-v --only 1-to-50".
+bench: $(BIN) bin/atoll-$(RELEASE) ## run the benchmark and check its targets: CPU per packet against other servers and the last release, memory per participant; needs Debian's janus
 	$(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE) --json bench.json --svg bench.svg $(ARGS)
 
-bench-quick: $(BIN) ## CPU per packet beside plain pion alone, in two minutes
+bench-quick: $(BIN) ## compare CPU per packet with plain pion only; takes two minutes
 	$(GO) run ./tools/load/cmd/load bench --quick --window 2s $(ARGS)
 
-soak: $(BIN) ## let 100 people come to a node and go for an hour, and see whether it grows
+soak: $(BIN) ## let 100 participants join and leave a node for an hour, and check it for leaks
 	$(GO) run ./tools/load/cmd/load soak $(ARGS)
 
 mesh: $(BIN) ## build and run three nodes (eu, us, ap): http://localhost:8080 to 8082, data in ./data/mesh
 	@sh tools/mesh.sh $(BIN) ./data/mesh $(ARGS)
 
-clean: ## remove what was built
+clean: ## remove the build output
 	rm -rf bin
 
-# Go knows best whether the binary is up to date.
+# This rule always runs, and the Go build cache decides what to rebuild.
 $(BIN): page
 	$(GO) build -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$(VERSION)' -o $@ ./node/cmd/atoll
 
-# Its page is today's: what is tested is what nodes say to each other.
+# Older releases are built with the current web client, because the tests cover only the protocol between nodes.
 $(addprefix bin/atoll-,$(RELEASE) $(OLDER)): bin/atoll-%: $(PAGE)/dist.sha256
 	rm -rf bin/source-$* && mkdir -p bin/source-$*
 	git archive $* | tar -x -C bin/source-$*
@@ -194,7 +194,7 @@ $(addprefix bin/atoll-,$(RELEASE) $(OLDER)): bin/atoll-%: $(PAGE)/dist.sha256
 	$(GO) -C bin/source-$* build -ldflags '-X github.com/atoll-mesh/atoll/node.Version=$*' -o $(CURDIR)/$@ ./node/cmd/atoll
 	rm -rf bin/source-$*
 
-# npm leaves a copy of the lock file that says what is installed.
+# npm records the installed packages in this copy of the lock file.
 $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
 	cd $(PAGE) && npm ci --no-audit --no-fund --loglevel=error
 	touch $@

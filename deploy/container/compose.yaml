@@ -1,8 +1,8 @@
-# Three regions on one Linux machine, to look at. From the root of the repository:
+# A demonstration cluster of three regions on one Linux machine. Run from the repository root:
 #   atoll secret >deploy/container/secret && chmod 644 deploy/container/secret
 #   docker compose -f deploy/container/compose.yaml up --build
-# With the image of a release, loaded and called atoll, --build is not needed. Then open http://localhost:8080/demo, and the same on 8081 and
-# 8082. On separate machines each runs its one container, with the default ports: deploy/containers.md.
+# Omit --build if you have loaded a release image and tagged it atoll. Then open http://localhost:8080/demo, and the same URL on ports 8081
+# and 8082. On separate machines, run one container per machine with the default ports: see deploy/containers.md.
 name: atoll
 
 x-node: &node

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: atoll
-description: Video conferencing server whose nodes are one mesh
+description: Video conferencing server whose nodes form a mesh
 type: application
 version: 0.0.0
 appVersion: "0"

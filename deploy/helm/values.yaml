@@ -1,23 +1,23 @@
-# Where you have put the image.
+# The image in your registry.
 image: registry.example.org/atoll:latest
-# For a registry with a password: [{name: registry}]
+# For a registry that requires authentication: [{name: registry}]
 imagePullSecrets: []
 
-# Nodes, each on a machine of its own.
+# The number of nodes. Each runs on a separate machine.
 replicas: 2
 nodeSelector: {}
 tolerations: []
 
-# The Secret with the cluster's secret, the same in every Kubernetes cluster of the mesh:
+# The Secret that holds the cluster secret. It must have the same value in every Kubernetes cluster of the mesh:
 #   kubectl -n atoll create secret generic atoll --from-literal=secret="$(atoll secret)"
-# Each further key of this Secret is a file in /run/atoll/, for the secrets of `settings.login`.
+# Any other key of this Secret becomes a file in /run/atoll/. Use this for the secrets of `settings.login`.
 secretName: atoll
 
-# A Secret of type kubernetes.io/tls with the certificate of the domain; none: self-signed.
+# A Secret of type kubernetes.io/tls with the domain's certificate. If empty, the certificate is self-signed.
 tlsSecretName: ""
 
-# The settings file of the nodes: every flag of `atoll run` is a key. One Kubernetes cluster is one region. The nodes here find each other;
-# `join` names nodes elsewhere. The host ports and probes follow http, https, media, turn, mesh and admin.
+# The nodes' settings file, in which every flag of `atoll run` is a key. One Kubernetes cluster is one region. Its pods find each other
+# automatically; use `join` for nodes elsewhere. The host ports and probes are derived from http, https, media, turn, mesh and admin.
 settings:
   region: eu
   https: ":443"
@@ -27,12 +27,12 @@ resources:
   requests: {cpu: "1", memory: 256Mi}
   limits: {memory: 2Gi}
 
-# Added to the container and the pod, as Kubernetes writes them.
+# Added to the container and the pod, in the usual Kubernetes syntax.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# The volume of each node; "": the default class. Kubernetes refuses to change these two after the installation.
+# Each node's volume. An empty class name selects the default class. Kubernetes does not allow changing either value after installation.
 storageClassName: ""
 storageSize: 64Mi
 

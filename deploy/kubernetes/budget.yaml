@@ -1,4 +1,4 @@
-# When machines are emptied for maintenance, one node after the other: each has the time to hand over.
+# During maintenance, evict one pod at a time, so that each node has time to hand over its participants.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

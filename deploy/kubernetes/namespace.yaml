@@ -3,5 +3,5 @@ kind: Namespace
 metadata:
   name: atoll
   labels:
-    # Pods take the network of their machine.
+    # The pods use the host network.
     pod-security.kubernetes.io/enforce: privileged

@@ -14,19 +14,19 @@ spec:
       app.kubernetes.io/name: atoll
   updateStrategy:
     type: RollingUpdate
-  # A new node must have been well for a while before the next old one is drained.
+  # A new pod must stay ready for this long before the next old one is drained.
   minReadySeconds: 20
   template:
     metadata:
       labels:
         app.kubernetes.io/name: atoll
     spec:
-      # Media goes from the client to this machine, without a proxy or address translation in between.
+      # Clients send media directly to this machine, without a proxy or NAT in between.
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # 60 s of drain, and closing.
+      # Allows 60 s for draining, plus time to shut down.
       terminationGracePeriodSeconds: 90
       affinity:
         podAntiAffinity:
@@ -40,7 +40,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        # Else each start of a pod opens the node's key to the group, and the node refuses a key that others may read.
+        # Otherwise every pod start makes the node's key group-readable, and the node refuses a key that others can read.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -63,7 +63,7 @@ spec:
             - {name: gossip, containerPort: 7946, hostPort: 7946, protocol: TCP}
             - {name: gossip-udp, containerPort: 7946, hostPort: 7946, protocol: UDP}
             - {name: links, containerPort: 7947, hostPort: 7947, protocol: UDP}
-          # The admin API listens on loopback, which is the machine's own.
+          # The admin API listens on loopback, which the pod shares with the host.
           startupProbe:
             httpGet: {host: 127.0.0.1, port: 9090, path: /about/health}
             periodSeconds: 1
@@ -85,7 +85,7 @@ spec:
             requests: {cpu: "1", memory: 256Mi}
             limits: {memory: 2Gi}
           securityContext:
-            # Ports below 1024: the file /atoll carries the capability, and the container is not denied it.
+            # For ports below 1024, /atoll has the file capability NET_BIND_SERVICE, so the container must keep it.
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
@@ -99,7 +99,8 @@ spec:
           secret:
             secretName: atoll
             defaultMode: 0440
-  # The key that names the node. Lost, it comes back under another name; nothing else is lost.
+  # Holds the node's key, which determines its name. If the volume is lost, the node rejoins under a new name and gets the replicated
+  # data from the other nodes.
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,4 +1,4 @@
-# How the secret looks. It is not applied with the rest: make it from a real one, the same in every Kubernetes cluster of the mesh:
+# An example that is not applied with the other manifests. Create the real Secret, with the same value in every Kubernetes cluster of the mesh:
 #   kubectl -n atoll create secret generic atoll --from-literal=secret="$(atoll secret)"
 apiVersion: v1
 kind: Secret

@@ -1,4 +1,4 @@
-# Every flag of `atoll run` is a variable. One Kubernetes cluster is one region.
+# Every flag of `atoll run` has an environment variable. One Kubernetes cluster is one region.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -6,10 +6,10 @@ metadata:
   namespace: atoll
 data:
   ATOLL_REGION: eu
-  # The pods here find each other by the headless service; a list with commas adds nodes elsewhere.
+  # The pods find each other through the headless service. Append nodes in other regions, separated by commas.
   ATOLL_JOIN: atoll-mesh.atoll.svc.cluster.local
-  # With a name the page is on :443 with TLS. ATOLL_TLS_CERT and ATOLL_TLS_KEY name files of a secret that you mount.
-  # ATOLL_ACME has the nodes get a certificate themselves.
+  # With a domain, the web client is served over TLS on :443. Set ATOLL_TLS_CERT and ATOLL_TLS_KEY to files of a Secret that you mount,
+  # or set ATOLL_ACME to let the nodes obtain a certificate.
   #ATOLL_DOMAIN: meet.example.org
   ATOLL_HTTPS: ":443"
   ATOLL_HTTP: "off"

@@ -1,9 +1,9 @@
-{{/* The port of a listener's address, or nothing for one that is off. YAML reads a bare off as false. */}}
+{{/* Returns the port of a listener's address, or nothing if the listener is off. YAML reads an unquoted off as false. */}}
 {{- define "atoll.port" -}}
 {{- regexFind ":[1-9][0-9]*$" (toString . | trim) | trimPrefix ":" -}}
 {{- end -}}
 
-{{/* The settings, with the node's own defaults for the listeners that they leave out. */}}
+{{/* Returns the listener addresses from the settings, with the node's defaults for those that are not set. */}}
 {{- define "atoll.listeners" -}}
 {{- $all := dict "http" ":8080" "https" (ternary ":443" "off" (not (empty .Values.settings.domain))) "media" ":10000" "turn" ":3478" "mesh" ":7946" "admin" "127.0.0.1:9090" -}}
 {{- range $name, $_ := $all }}{{ if hasKey $.Values.settings $name }}{{ $_ := set $all $name (get $.Values.settings $name) }}{{ end }}{{ end -}}
@@ -14,8 +14,8 @@
 {{- include "atoll.port" (include "atoll.listeners" . | fromJson).mesh | required "settings.mesh needs a port, such as :7946: the pods find each other by it" -}}
 {{- end -}}
 
-{{/* The ports of the machine that a pod takes, so that the scheduler keeps it from machines where another pod has them.
-DNS is left out: it listens on one address, and NodeLocal DNSCache claims port 53 of all. */}}
+{{/* Lists the host ports that a pod uses, so that the scheduler avoids machines where another pod has them.
+DNS is omitted: it listens on a single address, and NodeLocal DNSCache claims port 53 on all addresses. */}}
 {{- define "atoll.ports" -}}
 {{- $at := include "atoll.listeners" . | fromJson -}}
 {{- $mesh := include "atoll.meshPort" . -}}
@@ -30,7 +30,7 @@ DNS is left out: it listens on one address, and NodeLocal DNSCache claims port 5
 {{- end }}
 {{- end -}}
 
-{{/* Where the kubelet asks the admin API. */}}
+{{/* Returns the admin API endpoint for the kubelet's probes. */}}
 {{- define "atoll.health" -}}
 {{- $admin := (include "atoll.listeners" . | fromJson).admin -}}
 {{- $port := include "atoll.port" $admin | required "settings.admin needs a port, such as 127.0.0.1:9090: probes and draining use it" -}}

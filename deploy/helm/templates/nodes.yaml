@@ -14,22 +14,22 @@ spec:
       app.kubernetes.io/name: atoll
   updateStrategy:
     type: RollingUpdate
-  # A new node must have been well for a while before the next old one is drained.
+  # A new pod must stay ready for this long before the next old one is drained.
   minReadySeconds: 20
   template:
     metadata:
       labels:
         app.kubernetes.io/name: atoll
       annotations:
-        # Nodes read most settings when they start.
+        # Restarts the pods when the settings change, because nodes read most settings only at startup.
         atoll/settings: {{ .Values.settings | toJson | sha256sum | quote }}
     spec:
-      # Media goes from the client to this machine, without a proxy or address translation in between.
+      # Clients send media directly to this machine, without a proxy or NAT in between.
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # 60 s of drain, and closing.
+      # Allows 60 s for draining, plus time to shut down.
       terminationGracePeriodSeconds: 90
       {{- range $key := list "nodeSelector" "tolerations" "imagePullSecrets" }}
       {{- with get $.Values $key }}
@@ -49,7 +49,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        # Else each start of a pod opens the node's key to the group, and the node refuses a key that others may read.
+        # Otherwise every pod start makes the node's key group-readable, and the node refuses a key that others can read.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -79,7 +79,7 @@ spec:
             {{- end }}
           ports:
             {{- include "atoll.ports" . | trim | nindent 12 }}
-          # The admin API listens on loopback, which is the machine's own.
+          # The admin API listens on loopback, which the pod shares with the host.
           startupProbe:
             httpGet: {{ include "atoll.health" . }}
             periodSeconds: 1
@@ -100,7 +100,7 @@ spec:
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            # Ports below 1024: the file /atoll carries the capability, and the container is not denied it.
+            # For ports below 1024, /atoll has the file capability NET_BIND_SERVICE, so the container must keep it.
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
@@ -133,7 +133,7 @@ spec:
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-  # The key that names the node, and its copy of what all nodes keep: accounts, certificate and records.
+  # Holds the node's key, which determines its name, and its copy of the replicated accounts, certificate and DNS records.
   volumeClaimTemplates:
     - metadata:
         name: data

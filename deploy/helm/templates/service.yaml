@@ -1,4 +1,4 @@
-# A name for the addresses of all nodes here, for joining. Clients do not come through a service: media is UDP to the node itself.
+# A headless service through which the pods find each other. Clients do not use a service: they send media over UDP directly to a node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: atoll
 spec:
   clusterIP: None
-  # A node that starts must find those that start with it.
+  # Pods that start at the same time must find each other before they are ready.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: atoll
