@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -15,8 +14,6 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"golang.org/x/term"
-
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node"
 	"github.com/atoll-mesh/atoll/node/config"
@@ -24,8 +21,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 )
-
-const maxCredentialSize = 64 << 10
 
 type loginCommand struct {
 	Test loginTest `cmd:"" help:"Show the groups and rights of a user or token, or why it is refused."`
@@ -182,26 +177,10 @@ func tokenIn(text string) string {
 
 // readCredential prompts on a terminal without echo, and otherwise reads the first line of standard input.
 func readCredential(prompt io.Writer, what string) (string, error) {
-	var input []byte
-	var err error
-	if fd := int(os.Stdin.Fd()); term.IsTerminal(fd) {
-		_, _ = fmt.Fprint(prompt, what+": ")
-		input, err = term.ReadPassword(fd)
-		_, _ = fmt.Fprintln(prompt)
-	} else {
-		input, err = bufio.NewReader(io.LimitReader(os.Stdin, maxCredentialSize)).ReadBytes('\n')
-		if len(input)%2 == 1 && strings.HasPrefix(string(input), "\xff\xfe") { // the read stopped in the middle of a UTF-16 line feed
-			input = input[:len(input)-1]
-		}
-	}
-	text := ""
-	if err == nil || errors.Is(err, io.EOF) {
-		text, err = plain.Text(input)
-	}
+	text, err := readSecretLine(prompt, what)
 	if err != nil {
 		return "", fmt.Errorf("read the %s: %w", what, err)
 	}
-	text = strings.TrimRight(text, "\n")
 	if text == "" {
 		return "", fmt.Errorf("the %s is empty; want it on the terminal or in the first line of standard input", what)
 	}

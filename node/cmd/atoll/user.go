@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
@@ -17,8 +16,6 @@ import (
 	"text/tabwriter"
 	"time"
 	"unicode/utf8"
-
-	"golang.org/x/term"
 
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/data"
@@ -203,26 +200,19 @@ func serviceOwner() *data.Owner {
 
 // readPassword prompts twice on a terminal, and otherwise reads the first line of standard input.
 func readPassword(prompt io.Writer) (string, error) {
-	in := int(os.Stdin.Fd())
-	if !term.IsTerminal(in) {
-		line, err := bufio.NewReader(os.Stdin).ReadString('\n')
-		if err != nil && !errors.Is(err, io.EOF) {
-			return "", fmt.Errorf("read the password: %w", err)
-		}
-		return strings.TrimRight(line, "\r\n"), nil
+	password, err := readSecretLine(prompt, "password")
+	if err != nil {
+		return "", fmt.Errorf("read the password: %w", err)
 	}
-	var given [2]string
-	for i, ask := range []string{"password: ", "repeat password: "} {
-		_, _ = fmt.Fprint(prompt, ask)
-		text, err := term.ReadPassword(in)
-		_, _ = fmt.Fprintln(prompt)
-		if err != nil {
-			return "", fmt.Errorf("read the password: %w", err)
-		}
-		given[i] = string(text)
+	if !stdinIsTerminal() {
+		return password, nil
 	}
-	if given[0] != given[1] {
+	repeated, err := readSecretLine(prompt, "repeat password")
+	if err != nil {
+		return "", fmt.Errorf("read the password: %w", err)
+	}
+	if password != repeated {
 		return "", errors.New("the passwords differ")
 	}
-	return given[0], nil
+	return password, nil
 }

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+	"unicode/utf16"
 
 	"github.com/atoll-mesh/atoll/node/login/account"
 )
@@ -70,6 +72,50 @@ func TestUsers(t *testing.T) {
 	}
 	if code, _, errs := atoll(t, "check", "--login", `{"accounts": "`+file+`"}`); code != exitFailure || !strings.Contains(errs, "line 1") {
 		t.Errorf("check of a broken file: %d, %s", code, errs)
+	}
+}
+
+// PowerShell and Windows editors write a byte-order mark or UTF-16 into pipes and files.
+func TestUserAddDecodesStandardInput(t *testing.T) {
+	encodeUTF16 := func(order binary.AppendByteOrder, text string) string {
+		var encoded []byte
+		for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
+			encoded = order.AppendUint16(encoded, unit)
+		}
+		return string(encoded)
+	}
+	const (
+		password     = "long pässword"
+		withLineFeed = "long password \u4e0a\u0a05\u0100" // in UTF-16, these characters contain the bytes of a line feed
+	)
+	for name, c := range map[string]struct{ input, password, wantErr string }{
+		"byte-order mark":             {input: "\ufeff" + password + "\r\n", password: password},
+		"UTF-16LE":                    {input: encodeUTF16(binary.LittleEndian, password+"\r\nsecond line\r\n"), password: password},
+		"UTF-16BE":                    {input: encodeUTF16(binary.BigEndian, password+"\r\nsecond line\r\n"), password: password},
+		"UTF-16 without a line end":   {input: encodeUTF16(binary.LittleEndian, password), password: password},
+		"line feed byte in UTF-16LE":  {input: encodeUTF16(binary.LittleEndian, withLineFeed+"\n"), password: withLineFeed},
+		"line feed byte in UTF-16BE":  {input: encodeUTF16(binary.BigEndian, withLineFeed+"\n"), password: withLineFeed},
+		"the mark is not a character": {input: "\ufeff1234567\n", wantErr: "the password is too short"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "accounts")
+			add := command(t, "user", "add", "ann", "--file", file)
+			add.Stdin = strings.NewReader(c.input)
+			out, err := add.CombinedOutput()
+			if (err != nil) != (c.wantErr != "") || !strings.Contains(string(out), c.wantErr) {
+				t.Fatalf("got %v, %q; want the error %q", err, out, c.wantErr)
+			}
+			if c.wantErr != "" {
+				return
+			}
+			accounts, err := account.Open(file, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if accounts.Check("ann", c.password) == nil {
+				t.Errorf("the account does not accept the password %q", c.password)
+			}
+		})
 	}
 }
 
