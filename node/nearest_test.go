@@ -122,7 +122,7 @@ func TestGeoIPThatIsNone(t *testing.T) {
 	if err == nil {
 		t.Fatal("it started", n)
 	}
-	if want := "--geoip: read " + path + ": no mmdb file"; !strings.Contains(err.Error(), want) {
+	if want := "--geoip: read " + path + ": not an mmdb file"; !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q", err, want)
 	}
 }

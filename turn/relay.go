@@ -15,7 +15,7 @@ import (
 
 // Why there is no relay.
 var (
-	errNoTCP  = errors.New("no relays over TCP")
+	errNoTCP  = errors.New("TCP relays are not supported")
 	errClosed = errors.New("the server is closed")
 )
 
@@ -69,7 +69,7 @@ func (p *places) relay(network string) (netip.Addr, error) {
 			return ip, nil
 		}
 	}
-	return netip.Addr{}, fmt.Errorf("no relays on %s", network)
+	return netip.Addr{}, fmt.Errorf("no relay address for %s", network)
 }
 
 // listen opens a socket at an address, or at every one when the machine does not have it: then a NAT stands in front. It returns
@@ -84,7 +84,7 @@ func (s *Server) listen(network string, ip netip.Addr, port int) (net.PacketConn
 	}
 	local, ok := conn.LocalAddr().(*net.UDPAddr)
 	if !ok {
-		return nil, nil, errors.Join(fmt.Errorf("open a relay: it is at %v", conn.LocalAddr()), conn.Close())
+		return nil, nil, errors.Join(fmt.Errorf("open a relay: unexpected local address %v", conn.LocalAddr()), conn.Close())
 	}
 	return conn, &net.UDPAddr{IP: ip.AsSlice(), Port: local.Port}, nil
 }

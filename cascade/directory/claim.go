@@ -61,7 +61,7 @@ func (cl *claim) again(peer identity.Name) []Effect {
 
 func (cl *claim) answer(from identity.Name, f wire.ClaimAnswer) ([]Effect, error) {
 	if _, asked := cl.asked[from]; !asked {
-		return nil, fmt.Errorf("answer of %s, which was not asked", from)
+		return nil, fmt.Errorf("unsolicited answer from %s", from)
 	}
 	if f.Known {
 		return cl.finish(Claimed{Room: cl.room, Known: true, Holders: cl.client.others(cl.room, f.Holders), Header: f.Header}), nil

@@ -66,7 +66,7 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 	switch f := frame.(type) {
 	case wire.ClaimAnswer:
 		if len(f.Holders) > wire.MaxHolders || len(f.Header) > wire.MaxHeader {
-			return nil, fmt.Errorf("answer of %s with %d holders and a header of %d bytes", from, len(f.Holders), len(f.Header))
+			return nil, fmt.Errorf("answer from %s is too large: %d holders and %d bytes of room state", from, len(f.Holders), len(f.Header))
 		}
 		if cl := c.claims[f.Room]; cl != nil && cl.id == f.ID {
 			return cl.answer(from, f)
@@ -74,14 +74,14 @@ func (c *Client) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]
 		return nil, nil // too late
 	case wire.Holders:
 		if len(f.Nodes) > wire.MaxHolders {
-			return nil, fmt.Errorf("%d holders from %s", len(f.Nodes), from)
+			return nil, fmt.Errorf("too many holders (%d) from %s", len(f.Nodes), from)
 		}
 		if t := c.rooms[f.Room]; t != nil {
 			return t.listed(now, from, f.Nodes), nil
 		}
 		return nil, nil // of a room that was dropped
 	}
-	return nil, fmt.Errorf("%T from %s is not for who asks a directory", frame, from)
+	return nil, fmt.Errorf("unexpected %T from %s for a directory client", frame, from)
 }
 
 // Tick ends claims, takes leases again and forgets old lists.

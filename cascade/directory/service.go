@@ -61,7 +61,7 @@ func (s *Service) SetLive(_ time.Time, names []identity.Name) []Effect {
 func (s *Service) Handle(now time.Time, from identity.Name, frame wire.Frame) ([]Effect, error) {
 	room := wire.RoomOf(frame)
 	if room == "" || len(room) > wire.MaxRoom {
-		return nil, fmt.Errorf("%T from %s about a room of %d bytes", frame, from, len(room))
+		return nil, fmt.Errorf("%T from %s has an invalid room name of %d bytes", frame, from, len(room))
 	}
 	switch f := frame.(type) {
 	case wire.Claim:
@@ -75,7 +75,7 @@ func (s *Service) Handle(now time.Time, from identity.Name, frame wire.Frame) ([
 		}
 		return s.end(e, from), nil
 	}
-	return nil, fmt.Errorf("%T from %s is not for a directory server", frame, from)
+	return nil, fmt.Errorf("unexpected %T from %s for a directory server", frame, from)
 }
 
 // Tick forgets leases that were not taken again in time.
@@ -97,10 +97,10 @@ func (s *Service) claim(from identity.Name, f wire.Claim) []Effect {
 
 func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effect, error) {
 	if f.TTL <= 0 {
-		return nil, fmt.Errorf("lease of %s for %v", from, f.TTL)
+		return nil, fmt.Errorf("lease from %s has the invalid TTL %v", from, f.TTL)
 	}
 	if len(f.Header) > wire.MaxHeader {
-		return nil, fmt.Errorf("lease of %s with a header of %d bytes, at most %d", from, len(f.Header), wire.MaxHeader)
+		return nil, fmt.Errorf("lease from %s has %d bytes of room state, the limit is %d", from, len(f.Header), wire.MaxHeader)
 	}
 	e := s.rooms[f.Room]
 	if e == nil {
@@ -119,7 +119,7 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 		case len(e.leases) >= wire.MaxHolders:
 			return nil, fmt.Errorf("%w: %d nodes hold the room", ErrFull, len(e.leases))
 		case s.leases[from] >= maxLeases:
-			return nil, fmt.Errorf("%w: %d leases of %s", ErrFull, s.leases[from], from)
+			return nil, fmt.Errorf("%w: %d leases held by %s", ErrFull, s.leases[from], from)
 		}
 		l = &lease{expiry: deadline{
 			key: f.Room + "\x00" + string(from),
@@ -143,7 +143,7 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 func (s *Service) keep(e *entry, header []byte) error {
 	n := s.headers - len(e.header) + len(header)
 	if n > maxHeaders {
-		return fmt.Errorf("%w: %d bytes of headers", ErrFull, s.headers)
+		return fmt.Errorf("%w: %d bytes of room state", ErrFull, s.headers)
 	}
 	s.headers, e.header = n, header
 	return nil

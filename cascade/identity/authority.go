@@ -20,7 +20,7 @@ const (
 )
 
 // ErrAnotherSecret is the error of a certificate that our own authority did not sign.
-var ErrAnotherSecret = errors.New("the other node has another secret")
+var ErrAnotherSecret = errors.New("the peer has a different secret")
 
 // Authority is the certificate authority of a cluster. It follows from the secret, so every node has it and none must
 // be asked.
@@ -62,7 +62,7 @@ func (s Secret) Authority() Authority {
 func (a Authority) Issue(key Key, now time.Time) (tls.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("draw a serial number: %w", err)
+		return tls.Certificate{}, fmt.Errorf("generate a serial number: %w", err)
 	}
 	name := string(key.Name())
 	template := &x509.Certificate{
@@ -104,7 +104,7 @@ func (a Authority) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
 		return "", ErrAnotherSecret
 	}
 	if err != nil {
-		return "", fmt.Errorf("certificate of the other node: %w", err)
+		return "", fmt.Errorf("peer certificate: %w", err)
 	}
 	name, err := PeerName(leaf)
 	if err != nil {
@@ -112,11 +112,11 @@ func (a Authority) Verify(leaf *x509.Certificate, now time.Time) (Name, error) {
 	}
 	switch {
 	case leaf.IsCA:
-		return "", fmt.Errorf("certificate of %s is one of an authority", name)
+		return "", fmt.Errorf("certificate of %s is a CA certificate", name)
 	case now.Before(leaf.NotBefore.Add(-leafSlack)):
-		return "", fmt.Errorf("certificate of %s is valid in %v: its clock or ours is wrong", name, leaf.NotBefore.Sub(now).Round(time.Second))
+		return "", fmt.Errorf("certificate of %s is not valid for another %v: its clock or ours is wrong", name, leaf.NotBefore.Sub(now).Round(time.Second))
 	case now.After(leaf.NotAfter.Add(leafSlack)):
-		return "", fmt.Errorf("certificate of %s was valid until %v ago: its clock or ours is wrong", name, now.Sub(leaf.NotAfter).Round(time.Second))
+		return "", fmt.Errorf("certificate of %s expired %v ago: its clock or ours is wrong", name, now.Sub(leaf.NotAfter).Round(time.Second))
 	}
 	return name, nil
 }

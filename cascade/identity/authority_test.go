@@ -66,11 +66,11 @@ func TestTimeOfALeaf(t *testing.T) {
 	for after, want := range map[time.Duration]string{
 		0:                             "",
 		-61 * time.Minute:             "",
-		-61*time.Minute - time.Second: "is valid in 1m1s",
+		-61*time.Minute - time.Second: "is not valid for another 1m1s",
 		24*time.Hour + time.Minute:    "",
-		24*time.Hour + 61*time.Second: "was valid until 1m1s ago",
-		-1000 * time.Hour:             "is valid in 999h0m0s",
-		1000 * time.Hour:              "was valid until 976h0m0s ago",
+		24*time.Hour + 61*time.Second: "expired 1m1s ago",
+		-1000 * time.Hour:             "is not valid for another 999h0m0s",
+		1000 * time.Hour:              "expired 976h0m0s ago",
 	} {
 		_, err := a.Verify(leaf, noon.Add(after))
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
@@ -125,10 +125,10 @@ func TestVerifyRefuses(t *testing.T) {
 		"an authority": {func(c *x509.Certificate) (any, *x509.Certificate) {
 			c.IsCA, c.BasicConstraintsValid = true, true
 			return key.Public(), a.certificate
-		}, "is one of an authority"},
+		}, "is a CA certificate"},
 		"a node as issuer": {func(*x509.Certificate) (any, *x509.Certificate) {
 			return key.Public(), issue(t, a, key, noon).Leaf
-		}, "another secret"},
+		}, "different secret"},
 	}
 	for what, c := range cases {
 		t.Run(what, func(t *testing.T) {

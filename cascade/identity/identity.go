@@ -63,7 +63,7 @@ func LoadKey(folder Folder) (Key, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		key := NewKey()
 		if err := folder.Write(keyFile, key.PEM()); err != nil {
-			return Key{}, fmt.Errorf("keep the new node key: %w", err)
+			return Key{}, fmt.Errorf("save the new node key: %w", err)
 		}
 		return key, nil
 	}
@@ -83,7 +83,7 @@ func LoadSecret(folder Folder) (Secret, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		secret := NewSecret()
 		if err := folder.Write(secretFile, []byte(secret.Reveal()+"\n")); err != nil {
-			return Secret{}, fmt.Errorf("keep the new secret: %w", err)
+			return Secret{}, fmt.Errorf("save the new secret: %w", err)
 		}
 		return secret, nil
 	}

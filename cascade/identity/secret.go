@@ -46,18 +46,18 @@ func NewSecret() Secret {
 func ParseSecret(text string) (Secret, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return Secret{}, errors.New("the secret is empty; make one with `atoll secret`")
+		return Secret{}, errors.New("the secret is empty; generate one with `atoll secret`")
 	}
 	letters, ok := strings.CutPrefix(text, prefix)
 	if !ok {
-		return Secret{}, fmt.Errorf("not a secret: it must begin with %q; make one with `atoll secret`", prefix)
+		return Secret{}, fmt.Errorf("not a secret: it must begin with %q; generate one with `atoll secret`", prefix)
 	}
 	if len(letters) != secretLetter {
-		return Secret{}, fmt.Errorf("the secret has %d characters after %q, want %d; was it cut?", len(letters), prefix, secretLetter)
+		return Secret{}, fmt.Errorf("the secret has %d characters after %q, want %d; was it truncated?", len(letters), prefix, secretLetter)
 	}
 	for i := range len(letters) {
 		if c := letters[i]; !('a' <= c && c <= 'z' || '2' <= c && c <= '7') {
-			return Secret{}, fmt.Errorf("character %d of the secret is none of a-z and 2-7", len(prefix)+i+1)
+			return Secret{}, fmt.Errorf("character %d of the secret is invalid; want a-z or 2-7", len(prefix)+i+1)
 		}
 	}
 	decoded, err := encoding.DecodeString(letters)
@@ -70,7 +70,7 @@ func ParseSecret(text string) (Secret, error) {
 		return Secret{}, errors.New("the secret's checksum does not match; a letter was mistyped")
 	}
 	if s.weak() {
-		return Secret{}, errors.New("the secret is not random; make one with `atoll secret`")
+		return Secret{}, errors.New("the secret is not random; generate one with `atoll secret`")
 	}
 	return s, nil
 }

@@ -60,7 +60,7 @@ func TestParseSecretRefuses(t *testing.T) {
 		"another version":   {"atoll2-" + good[7:], `begin with "atoll1-"`},
 		"cut":               {good[:60], "53 characters"},
 		"too long":          {good + "a", "59 characters"},
-		"capital letters":   {"atoll1-" + strings.ToUpper(good[7:]), "none of a-z"},
+		"capital letters":   {"atoll1-" + strings.ToUpper(good[7:]), "is invalid; want a-z"},
 		"a letter outside":  {good[:20] + "0" + good[21:], "character 21"},
 		"a mistyped letter": {good[:20] + other(good[20]) + good[21:], "checksum"},
 		"spare bits set":    {good[:64] + string(encodeAlphabet[strings.IndexByte(encodeAlphabet, good[64])|1]), "checksum"},

@@ -22,10 +22,10 @@ func Verify(name Name, public, message, signature []byte) error {
 		return fmt.Errorf("public key of %s has %d bytes, want %d", name, len(public), ed25519.PublicKeySize)
 	}
 	if other := NameOf(public); other != name {
-		return fmt.Errorf("public key is of %s, not of %s", other, name)
+		return fmt.Errorf("public key belongs to %s, not to %s", other, name)
 	}
 	if !ed25519.Verify(public, append([]byte(signed), message...), signature) {
-		return errors.New("signature is not by " + string(name))
+		return errors.New("invalid signature for node " + string(name))
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func newCarrier(l *control) carrier {
 	return newPlainCarrier(l, []uint16{widePacket, mediaPacket, leastPacket})
 }
 
-var errTooLarge = errors.New("too large for the path")
+var errTooLarge = errors.New("datagram exceeds the path MTU")
 
 // datagramSender sends each datagram in a DATAGRAM frame, or in two when it is too large for one.
 type datagramSender struct {

@@ -206,7 +206,7 @@ func (l *control) listen() {
 		n, err := l.stream.Read(b[:])
 		for _, x := range b[:n] {
 			if x != 0 {
-				l.fail(codeGarbage, errors.New("a second hello"))
+				l.fail(codeGarbage, errors.New("duplicate hello"))
 				return
 			}
 		}
@@ -223,7 +223,7 @@ func (l *control) over(err error) {
 	switch {
 	case l.ctx.Err() != nil:
 	case errors.As(err, &stream), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		l.fail(codeGarbage, errors.New("a stream ended"))
+		l.fail(codeGarbage, errors.New("a control stream ended unexpectedly"))
 	default:
 		l.fail(codeGarbage, explain(err))
 	}
@@ -242,12 +242,12 @@ func (l *control) send(number uint8, f wire.Frame) bool {
 	open := n.open
 	n.mu.Unlock()
 	if added == 0 {
-		l.p.e.trouble.note("a frame is malformed", l.p.name, nil, wire.Valid(f))
+		l.p.e.trouble.note("malformed frame", l.p.name, nil, wire.Valid(f))
 		return false
 	}
 	l.p.tally.framesOut.add(added)
 	if l.queued.Add(int64(added)) > maxQueued {
-		l.fail(codeOverflow, fmt.Errorf("more than %d bytes wait to be sent", maxQueued))
+		l.fail(codeOverflow, fmt.Errorf("send queue exceeds %d bytes", maxQueued))
 		return false
 	}
 	select {
@@ -313,7 +313,7 @@ func (l *control) read(stream *quic.ReceiveStream) {
 	}
 	bit := uint32(1) << number[0]
 	if number[0] >= wire.Lanes || l.opened.Or(bit)&bit != 0 {
-		l.fail(codeGarbage, fmt.Errorf("lane %d does not exist or is open", number[0]))
+		l.fail(codeGarbage, fmt.Errorf("lane %d does not exist or is already open", number[0]))
 		return
 	}
 	r := reader{stream: stream}

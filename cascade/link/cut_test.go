@@ -68,7 +68,7 @@ func TestLongCut(t *testing.T) {
 		if down < 10*time.Second || down > 21*time.Second || up > 1800*time.Millisecond {
 			t.Error("too early or too late")
 		}
-		want := []string{"alive", "up", "dead", "down: nothing heard for 15s"} // then both, in either order
+		want := []string{"alive", "up", "dead", "down: nothing received for 15s"} // then both, in either order
 		if diff := cmp.Diff(want, a.said()[:4]); diff != "" {
 			t.Error(diff)
 		}

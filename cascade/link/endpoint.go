@@ -107,7 +107,7 @@ type server struct {
 func Listen(cfg Config) (*Endpoint, error) {
 	self := cfg.Key.Name()
 	if cfg.Hello.Name != self {
-		return nil, fmt.Errorf("hello says %s, the key is of %s", cfg.Hello.Name, self)
+		return nil, fmt.Errorf("hello names node %s, but the key belongs to %s", cfg.Hello.Name, self)
 	}
 	e := &Endpoint{
 		cfg: cfg, self: self, log: cfg.Log, authority: cfg.Secret.Authority(),
@@ -117,7 +117,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 	e.dials = [2]chan struct{}{make(chan struct{}, maxDials), make(chan struct{}, maxDials)}
 	e.leaf = leaf{authority: e.authority, key: cfg.Key}
 	if _, err := e.leaf.at(time.Now()); err != nil {
-		return nil, fmt.Errorf("make the node's certificate: %w", err)
+		return nil, fmt.Errorf("create the node's certificate: %w", err)
 	}
 	e.peers.Store(&map[identity.Name]*peer{})
 	e.ctx, e.cancel = context.WithCancel(context.Background())
@@ -248,7 +248,7 @@ func (e *Endpoint) accepted(conn *quic.Conn) {
 	state := conn.ConnectionState().TLS
 	name, err := identity.PeerName(state.PeerCertificates[0]) // TLS has verified it
 	if err != nil || name == e.self {
-		_ = conn.CloseWithError(codeMisfit, "a node does not connect to itself")
+		_ = conn.CloseWithError(codeMisfit, "a node cannot connect to itself")
 		return
 	}
 	p, err := e.await(conn, name)
@@ -272,7 +272,7 @@ func (e *Endpoint) await(conn *quic.Conn, name identity.Name) (*peer, error) {
 	e.mu.Lock()
 	if e.waiting >= maxWaiting {
 		e.mu.Unlock()
-		return nil, fmt.Errorf("%s is not a member here, and too many wait to be", name)
+		return nil, fmt.Errorf("%s is not a known member, and too many unknown nodes are waiting", name)
 	}
 	e.waiting++
 	e.mu.Unlock()
@@ -296,7 +296,7 @@ func (e *Endpoint) await(conn *quic.Conn, name identity.Name) (*peer, error) {
 		case <-e.ctx.Done():
 			return nil, errStops
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%s is not a member here", name)
+			return nil, fmt.Errorf("%s is not a known member", name)
 		}
 	}
 }

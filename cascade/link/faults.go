@@ -50,7 +50,7 @@ func (e *Endpoint) Misbehaved(peer identity.Name, what error) {
 	l := p.place
 	p.mu.Unlock()
 	if over {
-		err := fmt.Errorf("more than %d refused frames in a minute, the last: %w", maxFaults, what)
+		err := fmt.Errorf("more than %d refused frames in a minute, most recently: %w", maxFaults, what)
 		e.trouble.note("closed a link", peer, nil, err)
 		if l != nil {
 			l.fail(codeRefused, errors.New("too many refused frames"))

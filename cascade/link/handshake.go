@@ -48,11 +48,11 @@ const (
 )
 
 var (
-	errStops    = errors.New("this node stops")
-	errUnwanted = errors.New("no node wants the link")
+	errStops    = errors.New("the node is shutting down")
+	errUnwanted = errors.New("neither node needs the link")
 	errGone     = errors.New("no longer a member")
 	errNoAnswer = errors.New("no answer")
-	errMoved    = errors.New("the other node has another address")
+	errMoved    = errors.New("the peer's address has changed")
 )
 
 // leaf is the node's certificate, made anew when it is due.
@@ -126,7 +126,7 @@ func (e *Endpoint) ClientTLS(peer identity.Name) *tls.Config {
 		VerifyConnection: func(state tls.ConnectionState) error {
 			name, err := e.verify(state)
 			if err == nil && name != peer {
-				err = fmt.Errorf("%s answers at the address of %s", name, peer)
+				err = fmt.Errorf("found node %s at the address of %s", name, peer)
 			}
 			return err
 		},
@@ -135,7 +135,7 @@ func (e *Endpoint) ClientTLS(peer identity.Name) *tls.Config {
 
 func (e *Endpoint) verify(state tls.ConnectionState) (identity.Name, error) {
 	if len(state.PeerCertificates) == 0 {
-		return "", errors.New("the other node has no certificate")
+		return "", errors.New("the peer sent no certificate")
 	}
 	return e.authority.Verify(state.PeerCertificates[0], time.Now())
 }
@@ -198,13 +198,13 @@ func (e *Endpoint) dial(
 	}
 	if err != nil {
 		if err = explain(err); heard && errors.Is(err, errNoAnswer) {
-			err = fmt.Errorf("heartbeats pass, packets of %d bytes do not: the path has an MTU below 1280, or a firewall drops QUIC", config.InitialPacketSize)
+			err = fmt.Errorf("heartbeats pass but %d-byte packets do not: the path has an MTU below 1280, or a firewall drops QUIC", config.InitialPacketSize)
 		}
 		return nil, err
 	}
 	name, err := e.verify(conn.ConnectionState().TLS)
 	if err == nil && name != peer {
-		err = fmt.Errorf("%s answers at the address of %s", name, peer)
+		err = fmt.Errorf("found node %s at the address of %s", name, peer)
 	}
 	if err != nil {
 		_ = conn.CloseWithError(codeMisfit, err.Error())
@@ -224,15 +224,15 @@ func explain(err error) error {
 	)
 	switch {
 	case errors.As(err, &application) && application.Remote:
-		return fmt.Errorf("closed by the other node: %.200q", application.ErrorMessage)
+		return fmt.Errorf("closed by the peer: %.200q", application.ErrorMessage)
 	case errors.As(err, &transport) && transport.Remote && transport.ErrorCode.IsCryptoError():
-		return errors.New("the other node refuses our certificate: it has another secret, or its clock or ours is wrong")
+		return errors.New("the peer rejected our certificate: it has a different secret, or its clock or ours is wrong")
 	case errors.As(err, &idle):
-		return fmt.Errorf("nothing heard for %v", silence)
+		return fmt.Errorf("nothing received for %v", silence)
 	case errors.As(err, &handshake), errors.Is(err, context.DeadlineExceeded):
 		return errNoAnswer
 	case errors.As(err, &reset):
-		return errors.New("the other node started again")
+		return errors.New("the peer restarted")
 	}
 	return err
 }
@@ -264,7 +264,7 @@ func readHello(r io.Reader) (wire.Hello, error) {
 	}
 	h, ok := frame.(wire.Hello)
 	if !ok {
-		return wire.Hello{}, fmt.Errorf("%T instead of a hello", frame)
+		return wire.Hello{}, fmt.Errorf("got %T, want a hello", frame)
 	}
 	return h, nil
 }
@@ -272,11 +272,11 @@ func readHello(r io.Reader) (wire.Hello, error) {
 // agree returns the version to speak with a peer that says h.
 func (e *Endpoint) agree(peer identity.Name, h wire.Hello, now time.Time) (uint16, error) {
 	if h.Name != peer {
-		return 0, fmt.Errorf("hello of %s with the certificate of %s", h.Name, peer)
+		return 0, fmt.Errorf("hello names node %s, but the certificate belongs to %s", h.Name, peer)
 	}
 	drift := time.UnixMilli(int64(h.Clock)).Sub(now).Round(time.Second)
 	if drift.Abs() > maxDrift {
-		return 0, fmt.Errorf("the clocks of %s and %s differ by %v, at most %v", peer, e.self, drift.Abs(), maxDrift)
+		return 0, fmt.Errorf("the clocks of %s and %s differ by %v, the limit is %v", peer, e.self, drift.Abs(), maxDrift)
 	}
 	return wire.Negotiate(e.cfg.Hello, h)
 }

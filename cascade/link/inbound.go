@@ -21,7 +21,7 @@ func (l *control) receive(conn *quic.Conn) {
 	}
 	defer l.running.Done()
 	if replaced != nil {
-		_ = replaced.CloseWithError(codeReplaced, "a newer media connection")
+		_ = replaced.CloseWithError(codeReplaced, "replaced by a newer media connection")
 	}
 	p := l.p
 	var pieces wire.Pieces

@@ -66,7 +66,7 @@ func TestSendAfterClose(t *testing.T) {
 		e := a.e
 		a.stop()
 		within(t, time.Second, "the other hears of it", func() bool { return !b.linked(a) })
-		if said := b.said(); said[len(said)-1] != `down: closed by the other node: "this node stops"` {
+		if said := b.said(); said[len(said)-1] != `down: closed by the peer: "the node is shutting down"` {
 			t.Errorf("%q", said)
 		}
 		if e.Send(b.name(), 0, wire.Claim{Room: "r"}) || e.SendMedia(b.name(), Audio, []byte("x")) || e.Close() != nil {
@@ -91,7 +91,7 @@ func TestSendRefusesWhatIsNotAFrame(t *testing.T) {
 		if a.e.SendMedia(b.name(), Classes, []byte("x")) || a.e.SendMedia("cccccccccc", Audio, []byte("x")) {
 			t.Error("media sent")
 		}
-		if !strings.Contains(a.logged(), "a frame is malformed") {
+		if !strings.Contains(a.logged(), "malformed frame") {
 			t.Errorf("log %q", a.logged())
 		}
 	})

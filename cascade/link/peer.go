@@ -138,7 +138,7 @@ func (p *peer) restarted(started uint64) {
 	l := p.place
 	p.mu.Unlock()
 	if l != nil && l.hello.Started != started {
-		l.fail(codeReplaced, errors.New("the other node started again"))
+		l.fail(codeReplaced, errors.New("the peer restarted"))
 	}
 }
 
@@ -293,7 +293,7 @@ func (p *peer) connect(ctx context.Context, addr netip.AddrPort) (*control, erro
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.CloseWithError(codeStops, "given up") })
+	stop := context.AfterFunc(ctx, func() { _ = conn.CloseWithError(codeStops, "dial canceled") })
 	defer stop()
 	l, err := p.greet(ctx, conn)
 	if err == nil {
@@ -343,10 +343,10 @@ func (p *peer) acceptControl(conn *quic.Conn) {
 
 func (p *peer) greeted(conn *quic.Conn) (*control, quic.ApplicationErrorCode, error) {
 	if p.name > p.e.self {
-		return nil, codeMisfit, errors.New("the node with the lower name dials")
+		return nil, codeMisfit, errors.New("only the node with the lower name may dial")
 	}
 	if !p.arrive() {
-		return nil, codeReplaced, errors.New("too many connections at once")
+		return nil, codeReplaced, errors.New("too many concurrent connections")
 	}
 	defer p.arrived()
 	ctx, cancel := context.WithTimeout(p.ctx, handshakeSilence)
@@ -413,9 +413,9 @@ func (p *peer) take(l *control) error {
 		p.mu.Unlock()
 		if before.conn.Context().Err() == nil {
 			if !newer(l.hello, before.hello) {
-				return errors.New("there is a newer link")
+				return errors.New("a newer link exists")
 			}
-			before.fail(codeReplaced, errors.New("a newer link took its place"))
+			before.fail(codeReplaced, errors.New("replaced by a newer link"))
 		}
 		<-before.done
 	}
@@ -447,7 +447,7 @@ func (p *peer) acceptMedia(conn *quic.Conn) {
 // link waits for the link that a media connection belongs to.
 func (p *peer) link(conn *quic.Conn) (*control, error) {
 	if !p.arrive() {
-		return nil, errors.New("too many connections at once")
+		return nil, errors.New("too many concurrent connections")
 	}
 	defer p.arrived()
 	ctx, cancel := context.WithTimeout(p.ctx, waitForPlace)
@@ -462,9 +462,9 @@ func (p *peer) link(conn *quic.Conn) (*control, error) {
 		select {
 		case <-changed:
 		case <-conn.Context().Done():
-			return nil, errors.New("closed meanwhile")
+			return nil, errors.New("closed during setup")
 		case <-ctx.Done():
-			return nil, errors.New("no link to carry media for")
+			return nil, errors.New("media connection without a link")
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestAnotherSecret(t *testing.T) {
 			if n == other {
 				other = r.nodes[1]
 			}
-			if len(lines) != 1 || !strings.Contains(lines[0], "the other node has another secret") || !strings.Contains(lines[0], other.addr.String()) {
+			if len(lines) != 1 || !strings.Contains(lines[0], "the peer has a different secret") || !strings.Contains(lines[0], other.addr.String()) {
 				t.Errorf("log %q", lines)
 			}
 			if len(n.said()) != 0 {
@@ -48,9 +48,9 @@ func TestHelloThatDoesNotFit(t *testing.T) {
 		change func(h *wire.Hello)
 		want   string
 	}{
-		"clock ahead":    {func(h *wire.Hello) { h.Clock += 62_080 }, "differ by 1m2s, at most 1m0s"},
-		"clock behind":   {func(h *wire.Hello) { h.Clock -= 61_960 }, "differ by 1m2s, at most 1m0s"},
-		"another name":   {func(h *wire.Hello) { h.Name = "aaaaaaaaaa" }, "hello of aaaaaaaaaa with the certificate of"},
+		"clock ahead":    {func(h *wire.Hello) { h.Clock += 62_080 }, "differ by 1m2s, the limit is 1m0s"},
+		"clock behind":   {func(h *wire.Hello) { h.Clock -= 61_960 }, "differ by 1m2s, the limit is 1m0s"},
+		"another name":   {func(h *wire.Hello) { h.Name = "aaaaaaaaaa" }, "hello names node aaaaaaaaaa, but the certificate belongs to"},
 		"newer versions": {func(h *wire.Hello) { h.Oldest, h.Newest = wire.Version+1, wire.Version+2 }, "no common version"},
 	}
 	for name, c := range cases {
@@ -93,8 +93,8 @@ func TestAnswerThatDoesNotFit(t *testing.T) {
 		change func(h *wire.Hello)
 		want   string
 	}{
-		"clock ahead":  {func(h *wire.Hello) { h.Clock += 62_000 }, "differ by 1m2s, at most 1m0s"},
-		"another name": {func(h *wire.Hello) { h.Name = "aaaaaaaaaa" }, "hello of aaaaaaaaaa with the certificate of"},
+		"clock ahead":  {func(h *wire.Hello) { h.Clock += 62_000 }, "differ by 1m2s, the limit is 1m0s"},
+		"another name": {func(h *wire.Hello) { h.Name = "aaaaaaaaaa" }, "hello names node aaaaaaaaaa, but the certificate belongs to"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +139,7 @@ func TestAnotherNodeAtTheAddress(t *testing.T) {
 		a.e.SetPeers([]Peer{{Name: b.name(), Addrs: []netip.AddrPort{c.addr}, Link: true}})
 		c.knows(false, false, a)
 		time.Sleep(5 * time.Second)
-		if want := string(c.name()) + " answers at the address of " + string(b.name()); !strings.Contains(a.logged(), want) {
+		if want := "found node " + string(c.name()) + " at the address of " + string(b.name()); !strings.Contains(a.logged(), want) {
 			t.Errorf("log %q, want %q", a.logged(), want)
 		}
 		if len(a.said()) != 0 {
@@ -153,7 +153,7 @@ func TestTheLowerNameDials(t *testing.T) {
 		n, f := r.nodes[0], newFake(t, r, false, "10.0.0.100")
 		defer f.close()
 		n.e.SetPeers([]Peer{{Name: f.key.Name()}})
-		if _, _, err := f.link(n, f.hello()); closed(err) != "the node with the lower name dials" {
+		if _, _, err := f.link(n, f.hello()); closed(err) != "only the node with the lower name may dial" {
 			t.Errorf("%v", err)
 		}
 	})
@@ -167,15 +167,15 @@ func TestCertificates(t *testing.T) {
 		"expired": {func(f *fake, r *rig) tls.Certificate {
 			leaf, _ := r.secret.Authority().Issue(f.key, time.Now().Add(-25*time.Hour))
 			return leaf
-		}, "was valid until 1h0m0s ago"},
+		}, "expired 1h0m0s ago"},
 		"not yet valid": {func(f *fake, r *rig) tls.Certificate {
 			leaf, _ := r.secret.Authority().Issue(f.key, time.Now().Add(2*time.Hour))
 			return leaf
-		}, "is valid in 1h0m0s"},
+		}, "is not valid for another 1h0m0s"},
 		"another authority": {func(f *fake, _ *rig) tls.Certificate {
 			leaf, _ := identity.NewSecret().Authority().Issue(f.key, time.Now())
 			return leaf
-		}, "another secret"},
+		}, "different secret"},
 		"none": {func(*fake, *rig) tls.Certificate { return tls.Certificate{} }, ""},
 	}
 	for name, c := range cases {
@@ -185,7 +185,7 @@ func TestCertificates(t *testing.T) {
 				defer f.close()
 				n.e.SetPeers([]Peer{f.peer()})
 				f.leaf = c.leaf(f, r)
-				if _, _, err := f.link(n, f.hello()); err == nil || !strings.Contains(explain(err).Error(), "refuses our certificate") {
+				if _, _, err := f.link(n, f.hello()); err == nil || !strings.Contains(explain(err).Error(), "rejected our certificate") {
 					t.Errorf("%v", err)
 				}
 				if log := n.logged(); !strings.Contains(log, c.want) || strings.Count(log, "\n") != min(len(c.want), 1) {
@@ -209,7 +209,7 @@ func TestFramesThatAreNone(t *testing.T) {
 		"too long":         {[][]byte{{2, 0x7f, 0, 0, 0}}, "frame of 2130706432 bytes", Report{}},
 		"empty":            {[][]byte{{2, 0, 0, 0, 0}}, "frame of 0 bytes", Report{}},
 		"no such lane":     {[][]byte{{8}}, "lane 8 does not exist", Report{}},
-		"a lane twice":     {[][]byte{{3}, {3}}, "lane 3 does not exist or is open", Report{}},
+		"a lane twice":     {[][]byte{{3}, {3}}, "lane 3 does not exist or is already open", Report{}},
 		"the largest lane": {[][]byte{append([]byte{7}, frame...)}, "", Report{}},
 	}
 	for name, c := range cases {
@@ -260,7 +260,7 @@ func TestStreamOfTheHellos(t *testing.T) {
 		if _, err := stream.Write([]byte{0, 1}); err != nil {
 			t.Fatal(err)
 		}
-		if why := ended(t, conn, time.Second); why != "a second hello" {
+		if why := ended(t, conn, time.Second); why != "duplicate hello" {
 			t.Errorf("closed for %q", why)
 		}
 	})

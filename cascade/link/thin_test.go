@@ -81,7 +81,7 @@ func TestOverflow(t *testing.T) {
 			t.Error("closed too early")
 		}
 		within(t, time.Second, "end", func() bool { return !a.linked(b) })
-		if said := a.said(); said[len(said)-1] != "down: more than 8388608 bytes wait to be sent" {
+		if said := a.said(); said[len(said)-1] != "down: send queue exceeds 8388608 bytes" {
 			t.Errorf("%q", said)
 		}
 		close(wait)

@@ -51,5 +51,5 @@ func (t *trouble) note(kind string, peer identity.Name, addr net.Addr, err error
 	if addr != nil {
 		args = append(args, slog.String("address", addr.String()))
 	}
-	t.log.LogAttrs(context.Background(), slog.LevelWarn, "link trouble", append(args, slog.Any("error", err))...)
+	t.log.LogAttrs(context.Background(), slog.LevelWarn, "link error", append(args, slog.Any("error", err))...)
 }

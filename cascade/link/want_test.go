@@ -42,7 +42,7 @@ func TestOneWantsALink(t *testing.T) {
 					t.Error("ended too early or too late")
 				}
 				time.Sleep(time.Minute)
-				if diff := cmp.Diff([]string{"alive", "up", "down: no node wants the link"}, one.said()[:3]); diff != "" && which == 0 {
+				if diff := cmp.Diff([]string{"alive", "up", "down: neither node needs the link"}, one.said()[:3]); diff != "" && which == 0 {
 					t.Error(diff)
 				}
 				if a.linked(b) || !a.report(b).Alive {
@@ -118,7 +118,7 @@ func TestNotAMemberYet(t *testing.T) {
 		a, b := r.nodes[0], r.nodes[1]
 		a.knows(true, false, b)
 		time.Sleep(25 * time.Second)
-		if want := string(a.name()) + " is not a member here"; !strings.Contains(b.logged(), want) || !strings.Contains(a.logged(), want) {
+		if want := string(a.name()) + " is not a known member"; !strings.Contains(b.logged(), want) || !strings.Contains(a.logged(), want) {
 			t.Errorf("logs %q and %q", a.logged(), b.logged())
 		}
 		b.knows(false, false, a)
@@ -150,7 +150,7 @@ func TestWaitingIsBounded(t *testing.T) {
 		for _, conn := range conns {
 			if why := context.Cause(conn.Context()); why != nil {
 				refused++
-				if !strings.Contains(closed(why), "too many wait to be") {
+				if !strings.Contains(closed(why), "too many unknown nodes are waiting") {
 					t.Error(why)
 				}
 			}
@@ -214,10 +214,10 @@ func TestReplaced(t *testing.T) {
 		older := first
 		older.Started--
 		older.Clock++
-		if _, _, err := f.link(n, older); closed(err) != "there is a newer link" {
+		if _, _, err := f.link(n, older); closed(err) != "a newer link exists" {
 			t.Errorf("an older start: %v", err)
 		}
-		if _, _, err := f.link(n, first); closed(err) != "there is a newer link" {
+		if _, _, err := f.link(n, first); closed(err) != "a newer link exists" {
 			t.Errorf("the same: %v", err)
 		}
 		if one.Context().Err() != nil {
@@ -229,7 +229,7 @@ func TestReplaced(t *testing.T) {
 		if err != nil {
 			t.Fatalf("dialled anew: %v", err)
 		}
-		if why := ended(t, one, time.Second); why != "a newer link took its place" {
+		if why := ended(t, one, time.Second); why != "replaced by a newer link" {
 			t.Errorf("closed for %q", why)
 		}
 		newer := first
@@ -246,8 +246,8 @@ func TestReplaced(t *testing.T) {
 			t.Errorf("in an empty place: %v", err)
 		}
 		want := []string{
-			"up", "down: a newer link took its place", "up", "down: a newer link took its place", "up",
-			`down: closed by the other node: "gone"`, "up",
+			"up", "down: replaced by a newer link", "up", "down: replaced by a newer link", "up",
+			`down: closed by the peer: "gone"`, "up",
 		}
 		time.Sleep(time.Second)
 		if diff := cmp.Diff(want, slices.Clone(n.said())); diff != "" {

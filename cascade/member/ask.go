@@ -77,7 +77,7 @@ func (e envelope) write(w io.Writer, before []byte, value any, about []byte) (no
 	}
 	size := len(plain) + e.aead.Overhead()
 	if size > mostSealed {
-		return nil, fmt.Errorf("%d bytes, at most %d", size, mostSealed)
+		return nil, fmt.Errorf("message has %d bytes, the limit is %d", size, mostSealed)
 	}
 	nonce = make([]byte, nonceSize)
 	_, _ = rand.Read(nonce) // never fails
@@ -106,7 +106,7 @@ func (e envelope) read(r io.Reader, value any, about []byte) (nonce []byte, err 
 	}
 	size := int(binary.BigEndian.Uint16(head[nonceSize:]))
 	if size > mostSealed {
-		return nil, fmt.Errorf("%d bytes, at most %d", size, mostSealed)
+		return nil, fmt.Errorf("message has %d bytes, the limit is %d", size, mostSealed)
 	}
 	sealed := make([]byte, size)
 	if _, err := io.ReadFull(r, sealed); err != nil {
@@ -129,14 +129,14 @@ func Ask(ctx context.Context, network Network, secret identity.Secret, addr neti
 	var a Answer
 	e, err := newEnvelope(secret)
 	if err != nil {
-		return a, fmt.Errorf("ask %v: %w", addr, err)
+		return a, fmt.Errorf("query %v: %w", addr, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, questionTime)
 	defer cancel()
 	began := time.Now()
 	conn, err := network.DialContext(ctx, "tcp", addr.String())
 	if err != nil {
-		return a, fmt.Errorf("ask: %w", err) // it names the address
+		return a, fmt.Errorf("query: %w", err) // it names the address
 	}
 	defer func() { _ = conn.Close() }()
 	took := time.Since(began)
@@ -151,9 +151,9 @@ func Ask(ctx context.Context, network Network, secret identity.Secret, addr neti
 	a.RoundTrip, a.Received = took, time.Now()
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return a, fmt.Errorf("ask %v: it does not answer; does it have another secret?", addr)
+		return a, fmt.Errorf("query %v: the node does not answer; does it have a different secret?", addr)
 	case err != nil:
-		return a, fmt.Errorf("ask %v: %w", addr, err)
+		return a, fmt.Errorf("query %v: %w", addr, err)
 	}
 	a.You = a.You.Unmap().WithZone("")
 	return a, nil
@@ -172,7 +172,7 @@ type clerk struct {
 func (d *clerk) serve(ctx context.Context, conn net.Conn) error {
 	if d.busy.Add(1) > mostQuestions {
 		d.busy.Add(-1)
-		return errors.New("too many questions at once")
+		return errors.New("too many concurrent queries")
 	}
 	defer d.busy.Add(-1)
 	ctx, cancel := context.WithTimeout(ctx, questionTime)
@@ -180,13 +180,13 @@ func (d *clerk) serve(ctx context.Context, conn net.Conn) error {
 	var q Question
 	nonce, err := d.read(conn, &q, aboutQuestion)
 	if err != nil {
-		return fmt.Errorf("read a question: %w", err)
+		return fmt.Errorf("read a query: %w", err)
 	}
 	deadline, _ := ctx.Deadline()
 	_ = conn.SetDeadline(deadline)
 	from, err := netip.ParseAddrPort(conn.RemoteAddr().String())
 	if err != nil {
-		return fmt.Errorf("read a question: %w", err)
+		return fmt.Errorf("read a query: %w", err)
 	}
 	a := Answer{From: d.self, Domain: d.domain, You: from.Addr().Unmap().WithZone("")}
 	if d.do != nil && len(q.Task) > 0 {

@@ -176,7 +176,7 @@ func TestAnotherDomainIsSaid(t *testing.T) {
 		c.start(func(c *Config) { c.Domain, c.Join = "a.example", []string{a.address()} })
 		w.within(10*time.Second, "they are one cluster", one(a, b, c))
 		time.Sleep(time.Minute)
-		if got := a.lines.with("serves another domain", "theirs=b.example"); len(got) == 0 {
+		if got := a.lines.with("serves a different domain", "theirs=b.example"); len(got) == 0 {
 			t.Errorf("lines %q", a.lines.String())
 		}
 		if got := a.lines.with("theirs=a.example"); len(got) > 0 {

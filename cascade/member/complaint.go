@@ -29,17 +29,17 @@ var wording = [complaintKinds]struct {
 	level slog.Level
 	text  string
 }{
-	otherSecret:   {slog.LevelWarn, "a node speaks with another secret; it is no member"},
-	notGossip:     {slog.LevelDebug, "something that is not gossip came to the gossip port"},
-	refusedMember: {slog.LevelWarn, "a member is refused for what it says of itself"},
-	copiedKey:     {slog.LevelError, "another node runs with a copy of this node's key; give each its own data folder"},
-	otherClock:    {slog.LevelWarn, "the clock of a member differs from this node's"},
+	otherSecret:   {slog.LevelWarn, "rejected a node that uses a different secret"},
+	notGossip:     {slog.LevelDebug, "received non-gossip traffic on the gossip port"},
+	refusedMember: {slog.LevelWarn, "refused a member because of its metadata"},
+	copiedKey:     {slog.LevelError, "another node is using a copy of this node's key; give each node its own data folder"},
+	otherClock:    {slog.LevelWarn, "a member's clock differs from this node's"},
 	deafSeed:      {slog.LevelWarn, "a node to join does not answer"},
-	deafMember:    {slog.LevelDebug, "a member that was there before does not answer"},
-	noUDP:         {slog.LevelWarn, "a member is reached by TCP but not by UDP; does a firewall drop UDP on the gossip port?"},
-	badQuestion:   {slog.LevelDebug, "a question on the gossip port was not answered"},
-	otherDomain:   {slog.LevelError, "a member serves another domain; they must all have the same --domain"},
-	overload:      {slog.LevelWarn, "gossip comes faster than it can be read"},
+	deafMember:    {slog.LevelDebug, "a previously known member does not answer"},
+	noUDP:         {slog.LevelWarn, "a member is reachable over TCP but not over UDP; does a firewall drop UDP on the gossip port?"},
+	badQuestion:   {slog.LevelDebug, "cannot answer a query on the gossip port"},
+	otherDomain:   {slog.LevelError, "a member serves a different domain; all nodes must have the same --domain"},
+	overload:      {slog.LevelWarn, "gossip arrives faster than the node can process it"},
 }
 
 // complaints says each kind of trouble at most once a minute, with the number of those that were not said.

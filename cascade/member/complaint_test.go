@@ -17,7 +17,7 @@ func TestComplaintsComeOnceAMinuteAndKind(t *testing.T) {
 			c.say(refusedMember, "peer", "y")
 			time.Sleep(time.Second)
 		}
-		if got := out.with("another secret", "addr=x"); len(got) != 3 || strings.Contains(got[0], "unsaid") || !strings.Contains(got[1], "unsaid=59") || !strings.Contains(got[2], "unsaid=59") {
+		if got := out.with("different secret", "addr=x"); len(got) != 3 || strings.Contains(got[0], "unsaid") || !strings.Contains(got[1], "unsaid=59") || !strings.Contains(got[2], "unsaid=59") {
 			t.Errorf("%q", got)
 		}
 		if got := out.with("refused", "peer=y"); len(got) != 3 {
@@ -50,7 +50,7 @@ func TestOperatorsHearOfWhatMatters(t *testing.T) {
 			t.Errorf("%d, %v", n, err)
 		}
 	}
-	if len(out.with("by TCP but not by UDP", "peer=abcdefghij")) != 1 || len(out.with("faster")) != 1 || strings.Count(out.String(), "\n") != 2 {
+	if len(out.with("over TCP but not over UDP", "peer=abcdefghij")) != 1 || len(out.with("faster")) != 1 || strings.Count(out.String(), "\n") != 2 {
 		t.Errorf("%s", out)
 	}
 }

@@ -52,27 +52,27 @@ func TestLiesAreRefused(t *testing.T) {
 		sent  func(*memberlist.Node)
 		wants string
 	}{
-		"no metadata":        {nil, func(n *memberlist.Node) { n.Meta = nil }, "metadata of 0 bytes"},
+		"no metadata":        {nil, func(n *memberlist.Node) { n.Meta = nil }, "invalid size of 0 bytes"},
 		"another's name":     {nil, func(n *memberlist.Node) { n.Name = string(other.Name()) }, "public key"},
 		"a name of no key":   {nil, func(n *memberlist.Node) { n.Name = "host.example" }, "node name"},
-		"another address":    {nil, func(n *memberlist.Node) { n.Addr = []byte{10, 0, 0, 3} }, "signed another address"},
-		"another port":       {nil, func(n *memberlist.Node) { n.Port++ }, "signed another address"},
-		"an address of none": {nil, func(n *memberlist.Node) { n.Addr = []byte{1, 2, 3} }, "signed another address"},
+		"another address":    {nil, func(n *memberlist.Node) { n.Addr = []byte{10, 0, 0, 3} }, "signed for a different address"},
+		"another port":       {nil, func(n *memberlist.Node) { n.Port++ }, "signed for a different address"},
+		"an address of none": {nil, func(n *memberlist.Node) { n.Addr = []byte{1, 2, 3} }, "signed for a different address"},
 		"a changed byte":     {nil, func(n *memberlist.Node) { n.Meta[60] ^= 1 }, "signature"},
 		"a fast clock":       {func(r *record) { r.issued += 2 * minute }, nil, "clock is ahead by 2m0s"},
 		"a start to come":    {func(r *record) { r.boot++ }, nil, "signed before"},
 		"nowhere":            {func(r *record) { r.addr = addrPort("0.0.0.0:1") }, nil, "gossip address"},
 		"a link to nobody":   {func(r *record) { r.meta.Link = []netip.AddrPort{addrPort("224.0.0.1:1")} }, nil, "link addresses"},
 		"media to nobody":    {func(r *record) { r.meta.Media = []netip.AddrPort{addrPort("0.0.0.0:1")} }, nil, "media addresses"},
-		"five of media":      {func(r *record) { r.meta.Media = make([]netip.AddrPort, 5) }, nil, "5 addresses of media"},
-		"five links":         {func(r *record) { r.meta.Link = make([]netip.AddrPort, 5) }, nil, "5 addresses"},
+		"five of media":      {func(r *record) { r.meta.Media = make([]netip.AddrPort, 5) }, nil, "5 media addresses"},
+		"five links":         {func(r *record) { r.meta.Link = make([]netip.AddrPort, 5) }, nil, "5 link addresses"},
 		"a line in its log":  {func(r *record) { r.meta.Region = "a\nb" }, nil, "not printable"},
 		"a long URL":         {func(r *record) { r.meta.URL = strings.Repeat("x", maxURL+1) }, nil, "URL that is too long"},
 		"a line in its URL":  {func(r *record) { r.meta.URL = "http://a\nb" }, nil, "URL that is too long or not printable"},
 		"a long build":       {func(r *record) { r.meta.Build = strings.Repeat("x", maxText+1) }, nil, "too long"},
 		"no UTF-8":           {func(r *record) { r.meta.Build = "\xff" }, nil, "not printable"},
 		"beyond the pole":    {func(r *record) { r.meta.Lat = -9001 }, nil, "location"},
-		"versions reversed":  {func(r *record) { r.meta.Oldest = 1 }, nil, "frame versions"},
+		"versions reversed":  {func(r *record) { r.meta.Oldest = 1 }, nil, "protocol version range"},
 		"a late start":       {func(r *record) { r.boot += 2 * minute; r.issued = r.boot }, nil, "clock is ahead"},
 		"versions of later":  {nil, func(n *memberlist.Node) { n.PMin, n.PMax, n.PCur = 6, 9, 7 }, "versions"},
 		"a delegate's":       {nil, func(n *memberlist.Node) { n.DMax = 1 }, "versions"},
@@ -275,7 +275,7 @@ func TestClockThatIsAheadIsRefused(t *testing.T) {
 		if !one(nodes...)() || len(nodes[0].list.Members()) != 2 {
 			t.Errorf("members %v", nodes[0].list.Members())
 		}
-		if got := nodes[0].lines.with("refused", "its clock is ahead by 2m0s", string(liar.name())); len(got) != 1 {
+		if got := nodes[0].lines.with("refused", "the member's clock is ahead by 2m0s", string(liar.name())); len(got) != 1 {
 			t.Errorf("lines %s", nodes[0].lines)
 		}
 	})

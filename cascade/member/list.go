@@ -220,7 +220,7 @@ func (l *List) Close() error {
 	l.cancel()
 	err := l.gossip.Load().Shutdown()
 	if failed := l.transport.Shutdown(); failed != nil {
-		l.log.Debug("close the sockets of gossip", "error", failed)
+		l.log.Debug("cannot close the gossip sockets", "error", failed)
 	}
 	l.done.Wait()
 	l.memory.keep(time.Now(), l.cfg.Folder, l.log)

@@ -24,7 +24,7 @@ type Stranger struct {
 }
 
 // ErrNobody says that there is nobody to ask: no seeds, and no members that are remembered.
-var ErrNobody = errors.New("nobody to ask")
+var ErrNobody = errors.New("no seeds or known members to query")
 
 // Meet asks seeds and members that are remembered, all at once, and returns the first answer. It is asked before a node knows its
 // own address and domain. The error joins what each said.

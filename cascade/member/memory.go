@@ -56,7 +56,7 @@ func recall(folder Folder, log *slog.Logger) *memory {
 		all, err = parseMemory(contents)
 	}
 	if err != nil {
-		log.Warn("the members that were seen last cannot be read", "file", memoryFile, "error", err)
+		log.Warn("cannot read the list of known members", "file", memoryFile, "error", err)
 	}
 	for _, s := range all {
 		m.seen[s.name] = s
@@ -83,11 +83,11 @@ func parseMemory(contents []byte) ([]sighting, error) {
 		}
 		addr, err := netip.ParseAddrPort(fields[1])
 		if err != nil || !usable(addr) {
-			return all, fmt.Errorf("line %.64q: no address of a node", line)
+			return all, fmt.Errorf("line %.64q: invalid node address", line)
 		}
 		last, err := strconv.ParseUint(fields[2], 10, 40)
 		if err != nil {
-			return all, fmt.Errorf("line %.64q: no time", line)
+			return all, fmt.Errorf("line %.64q: invalid time", line)
 		}
 		all = append(all, sighting{name, addr, time.Unix(int64(last), 0)})
 	}
@@ -158,7 +158,7 @@ func (m *memory) keep(now time.Time, folder Folder, log *slog.Logger) {
 		fmt.Fprintf(b, "%s %s %d\n", s.name, s.addr, s.last.Unix())
 	}
 	if err := folder.Write(memoryFile, b.Bytes()); err != nil {
-		log.Warn("the members that were seen last cannot be kept", "file", memoryFile, "error", err)
+		log.Warn("cannot save the list of known members", "file", memoryFile, "error", err)
 	}
 	m.dirty, m.written = false, now
 }

@@ -110,7 +110,7 @@ func TestBrokenMemoryIsNoHarm(t *testing.T) {
 		if got := m.places(); len(got) != 1 || got[0] != addrPort("10.0.0.1:7946") {
 			t.Errorf("%q: %v", bad, got)
 		}
-		if len(out.with("level=WARN", "cannot be read")) != 1 {
+		if len(out.with("level=WARN", "cannot read")) != 1 {
 			t.Errorf("%q: %s", bad, out)
 		}
 	}

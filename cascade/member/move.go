@@ -30,7 +30,7 @@ var (
 // forgotten is how long members of an earlier era count as alive that were not met in this one.
 const forgotten = 10 * time.Second
 
-var errPast = errors.New("the node has moved since")
+var errPast = errors.New("the node's address has changed")
 
 // NotifyAlive implements memberlist.AliveDelegate.
 func (e *era) NotifyAlive(node *memberlist.Node) error { return e.table.notifyAlive(e.number, node) }
@@ -62,7 +62,7 @@ func (l *List) begin() error {
 	}
 	if past := l.gossip.Swap(next); past != nil {
 		if err := past.Shutdown(); err != nil {
-			l.log.Debug("end gossip from an earlier address", "error", err)
+			l.log.Debug("cannot stop gossip on the previous address", "error", err)
 		}
 	}
 	return nil
@@ -85,7 +85,7 @@ func (l *List) Move(ip netip.Addr, m Meta) error {
 	if err := l.begin(); err != nil {
 		return fmt.Errorf("move to %v: %w", ip, err)
 	}
-	l.log.Info("the node has another address", slog.String("addr", l.Addr().String()))
+	l.log.Info("the node's address changed", slog.String("addr", l.Addr().String()))
 	targets := make([]target, 0, len(known))
 	for _, m := range known {
 		targets = append(targets, target{addr: m.Addr})

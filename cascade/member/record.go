@@ -168,7 +168,7 @@ func open(name identity.Name, b []byte) (record, error) {
 // signer returns the name of the node whose key is in metadata.
 func signer(b []byte) (identity.Name, error) {
 	if len(b) < 1+ed25519.PublicKeySize {
-		return "", fmt.Errorf("metadata of %d bytes", len(b))
+		return "", fmt.Errorf("metadata has an invalid size of %d bytes", len(b))
 	}
 	return identity.NameOf(ed25519.PublicKey(b[1 : 1+ed25519.PublicKeySize])), nil
 }
@@ -177,10 +177,10 @@ func signer(b []byte) (identity.Name, error) {
 func parseRecord(b []byte) (record, error) {
 	const least = 1 + ed25519.PublicKeySize + ed25519.SignatureSize
 	if len(b) < least || len(b) > maxRecord {
-		return record{}, fmt.Errorf("metadata of %d bytes", len(b))
+		return record{}, fmt.Errorf("metadata has an invalid size of %d bytes", len(b))
 	}
 	if b[0] != recordVersion {
-		return record{}, fmt.Errorf("metadata of version %d, want %d", b[0], recordVersion)
+		return record{}, fmt.Errorf("metadata has version %d, want %d", b[0], recordVersion)
 	}
 	d := decoder{b: b[1+ed25519.PublicKeySize : len(b)-ed25519.SignatureSize]}
 	var r record
@@ -194,11 +194,11 @@ func parseRecord(b []byte) (record, error) {
 	r.meta.Oldest, r.meta.Newest = d.uint16(), d.uint16()
 	r.meta.Region, r.meta.Build = d.text(), d.text()
 	if r.meta.Link = d.addrs(maxLinks); d.many > 0 {
-		return record{}, fmt.Errorf("metadata with %d addresses of links, at most %d", d.many, maxLinks)
+		return record{}, fmt.Errorf("metadata has %d link addresses, the limit is %d", d.many, maxLinks)
 	}
 	if len(d.b) > 0 { // older nodes end here
 		if r.meta.Media = d.addrs(maxMedia); d.many > 0 {
-			return record{}, fmt.Errorf("metadata with %d addresses of media, at most %d", d.many, maxMedia)
+			return record{}, fmt.Errorf("metadata has %d media addresses, the limit is %d", d.many, maxMedia)
 		}
 		r.meta.TURN, r.meta.TURNS = d.uint16(), d.uint16()
 	}
@@ -218,7 +218,7 @@ func parseRecord(b []byte) (record, error) {
 		r.meta.Bindings = d.uint32()
 	}
 	if d.short {
-		return record{}, errors.New("metadata is cut short")
+		return record{}, errors.New("metadata is truncated")
 	}
 	return r, r.check()
 }
@@ -227,25 +227,25 @@ func parseRecord(b []byte) (record, error) {
 func (r record) check() error {
 	switch m := r.meta; {
 	case !usable(r.addr):
-		return fmt.Errorf("metadata with gossip address %v", r.addr)
+		return fmt.Errorf("metadata has the invalid gossip address %v", r.addr)
 	case len(m.Link) > maxLinks:
-		return fmt.Errorf("metadata with %d addresses of links, at most %d", len(m.Link), maxLinks)
+		return fmt.Errorf("metadata has %d link addresses, the limit is %d", len(m.Link), maxLinks)
 	case slices.ContainsFunc(m.Link, func(a netip.AddrPort) bool { return !usable(a) }):
-		return fmt.Errorf("metadata with link addresses %v", m.Link)
+		return fmt.Errorf("metadata has invalid link addresses %v", m.Link)
 	case len(m.Media) > maxMedia:
-		return fmt.Errorf("metadata with %d addresses of media, at most %d", len(m.Media), maxMedia)
+		return fmt.Errorf("metadata has %d media addresses, the limit is %d", len(m.Media), maxMedia)
 	case slices.ContainsFunc(m.Media, func(a netip.AddrPort) bool { return !usable(a) }):
-		return fmt.Errorf("metadata with media addresses %v", m.Media)
+		return fmt.Errorf("metadata has invalid media addresses %v", m.Media)
 	case len(m.URL) > maxURL, !plain(m.URL):
-		return errors.New("metadata with a URL that is too long or not printable")
+		return errors.New("metadata has a URL that is too long or not printable")
 	case len(m.Region) > maxText, len(m.Build) > maxText, !plain(m.Region), !plain(m.Build):
-		return errors.New("metadata with a region or build that is too long or not printable")
+		return errors.New("metadata has a region or build that is too long or not printable")
 	case m.Oldest > m.Newest:
-		return fmt.Errorf("metadata with frame versions %d to %d", m.Oldest, m.Newest)
+		return fmt.Errorf("metadata has the invalid protocol version range %d to %d", m.Oldest, m.Newest)
 	case m.Lat < -9000 || m.Lat > 9000 || m.Lon < -18000 || m.Lon > 18000:
-		return fmt.Errorf("metadata with location %d, %d", m.Lat, m.Lon)
+		return fmt.Errorf("metadata has the invalid location %d, %d", m.Lat, m.Lon)
 	case r.boot > r.issued:
-		return errors.New("metadata signed before its node started")
+		return errors.New("metadata was signed before its node started")
 	}
 	return nil
 }

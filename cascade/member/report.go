@@ -12,7 +12,7 @@ func (l *List) report(before, now []Member) {
 		i, known := slices.BinarySearchFunc(before, m, byName)
 		switch {
 		case !known && m.State == Alive, known && before[i].State != Alive && m.State == Alive:
-			l.log.Info("a member is there", args...)
+			l.log.Info("a member joined", args...)
 		case !known, before[i].State == m.State && before[i].Addr == m.Addr:
 		case m.State == Left:
 			l.log.Info("a member left", args...)

@@ -23,7 +23,7 @@ func TestAnotherSecretIsRefusedOnBothSides(t *testing.T) {
 		if !one(nodes...)() {
 			t.Error("the cluster is not what it was")
 		}
-		if got := stranger.lines.with("speaks with another secret", "addr=10.0."); len(got) != 4 {
+		if got := stranger.lines.with("uses a different secret", "addr=10.0."); len(got) != 4 {
 			t.Errorf("%d lines in 3.5 minutes, want 4: %q", len(got), got)
 		}
 		if got := stranger.lines.with("does not answer"); len(got) > 0 {
@@ -38,11 +38,11 @@ func TestAnotherSecretIsRefusedOnBothSides(t *testing.T) {
 			w.within(5*time.Second, "no stream is left", func() bool { return streams(n) == 0 })
 		}
 		for _, n := range nodes[:2] {
-			if got := n.lines.with("speaks with another secret", "addr=10.9.9.9:"); len(got) != 4 {
+			if got := n.lines.with("uses a different secret", "addr=10.9.9.9:"); len(got) != 4 {
 				t.Errorf("%d lines in 3.5 minutes, want 4: %q", len(got), got)
 			}
 		}
-		if got := nodes[2].lines.with("another secret"); len(got) > 0 {
+		if got := nodes[2].lines.with("different secret"); len(got) > 0 {
 			t.Errorf("the node that was not asked says %q", got)
 		}
 	})
@@ -55,7 +55,7 @@ func TestPacketsOfAnotherSecretAreDropped(t *testing.T) {
 		nodes[2].stop()
 		nodes[2].start(func(c *Config) { c.Secret = identity.NewSecret() })
 		w.within(15*time.Second, "who changed its secret is no member", func() bool { return one(nodes[:2]...)() && one(nodes[2])() })
-		if got := nodes[2].lines.with("speaks with another secret", "addr=10.0."); len(got) != 1 {
+		if got := nodes[2].lines.with("uses a different secret", "addr=10.0."); len(got) != 1 {
 			t.Errorf("lines %q", got)
 		}
 		time.Sleep(2 * time.Minute)

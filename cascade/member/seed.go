@@ -29,7 +29,7 @@ type seed struct {
 
 func parseSeeds(texts []string) ([]seed, error) {
 	if len(texts) > mostSeeds {
-		return nil, fmt.Errorf("%d nodes to join, at most %d", len(texts), mostSeeds)
+		return nil, fmt.Errorf("%d nodes to join, the limit is %d", len(texts), mostSeeds)
 	}
 	var all []seed
 	for _, text := range texts {

@@ -179,7 +179,7 @@ func TestAnotherSecretOverTCP(t *testing.T) {
 		defer func() { _ = lists[i].Close() }()
 	}
 	for range 1500 {
-		if len(out[0].with("another secret")) == 1 && len(out[1].with("another secret", lists[0].Addr().String())) == 1 {
+		if len(out[0].with("different secret")) == 1 && len(out[1].with("different secret", lists[0].Addr().String())) == 1 {
 			return
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -13,8 +13,8 @@ import (
 const greetTimeout = 3 * time.Second
 
 var (
-	errOtherSecret = errors.New("it speaks with another secret")
-	errTooLong     = errors.New("more than a mebibyte on one stream")
+	errOtherSecret = errors.New("the peer uses a different secret")
+	errTooLong     = errors.New("stream exceeds 1 MiB")
 )
 
 // stream is a connection that is counted, and bounded in bytes read.

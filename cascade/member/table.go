@@ -173,7 +173,7 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 		return nil
 	}
 	if !speaks(node) {
-		return fmt.Errorf("it speaks versions %d-%d (%d) and %d-%d (%d) of gossip",
+		return fmt.Errorf("incompatible gossip versions: protocol %d-%d (%d), delegate %d-%d (%d)",
 			node.PMin, node.PMax, node.PCur, node.DMin, node.DMax, node.DCur)
 	}
 	if node.Name == string(t.self) && bytes.Equal(node.Meta, t.sealed) {
@@ -188,10 +188,10 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 	case err != nil:
 		return err
 	case r.addr != addr:
-		return fmt.Errorf("it signed another address: %v", r.addr)
+		return fmt.Errorf("metadata is signed for a different address: %v", r.addr)
 	}
 	if limit := uint64(now.Add(ahead).UnixMilli()); r.boot > limit || r.issued > limit {
-		return fmt.Errorf("its clock is ahead by %v", time.UnixMilli(int64(r.issued)).Sub(now).Round(time.Second))
+		return fmt.Errorf("the member's clock is ahead by %v", time.UnixMilli(int64(r.issued)).Sub(now).Round(time.Second))
 	}
 	if name == t.self {
 		t.admitSelf(r)
@@ -199,7 +199,7 @@ func (t *table) admit(node *memberlist.Node, now time.Time) error {
 	}
 	switch {
 	case e == nil && len(t.members) >= most:
-		return fmt.Errorf("%d members are enough", most)
+		return fmt.Errorf("the cluster has reached its limit of %d members", most)
 	case e == nil:
 		return nil // NotifyJoin follows
 	case r.newer(e.record):

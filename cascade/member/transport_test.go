@@ -40,7 +40,7 @@ func TestOnlyPacketsWithTheLabelComeIn(t *testing.T) {
 			t.Errorf("%q came in too", p.Buf)
 		case <-time.After(time.Minute):
 		}
-		if len(out.with("another secret", "addr=10.0.0.2:7")) != 1 || len(out.with("level=DEBUG", "not gossip")) != 1 {
+		if len(out.with("different secret", "addr=10.0.0.2:7")) != 1 || len(out.with("level=DEBUG", "non-gossip")) != 1 {
 			t.Errorf("%s", out)
 		}
 		if err := tr.Shutdown(); err != nil {

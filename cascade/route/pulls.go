@@ -205,7 +205,7 @@ func (p *Pulls) Answer(now time.Time, from identity.Name, f wire.Subscribed) ([]
 		return nil, nil // ended meanwhile
 	}
 	if s.upstream() != from {
-		return nil, fmt.Errorf("answer of %s about subscription %d: it is at another node", from, f.Sub)
+		return nil, fmt.Errorf("answer from %s for subscription %d, which has a different upstream node", from, f.Sub)
 	}
 	u := p.pulls[s.source]
 	switch {

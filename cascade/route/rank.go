@@ -111,7 +111,7 @@ func (p *Pulls) Routed(from identity.Name, f wire.Routed) error {
 	}
 	n := len(f.Path)
 	if s.route != (Route{from, wire.RoleIngress}) || n < 3 || f.Path[n-1] != p.self || f.Path[n-2] != from {
-		return fmt.Errorf("take path %q of subscription %d: %s is not its ingress", f.Path, f.Sub, from)
+		return fmt.Errorf("accept path %q for subscription %d: %s is not its ingress", f.Path, f.Sub, from)
 	}
 	s.path = f.Path
 	return nil

@@ -115,11 +115,11 @@ func (s *Serving) fits(from identity.Name, f wire.Subscribe) error {
 	switch {
 	case n != 2 && n != 3 || f.Path[n-1] != from || Of(f).upstream(f.Path[0]) != s.self || from == s.self ||
 		n == 3 && (f.Path[0] == from || f.Path[0] == f.Path[1] || f.Path[1] == from):
-		return fmt.Errorf("subscribe to %s for %s: path %q", f.Source, from, f.Path)
+		return fmt.Errorf("subscribe to %s for %s: invalid path %q", f.Source, from, f.Path)
 	case f.Height < 0:
-		return fmt.Errorf("subscribe to %s for %s: height %d", f.Source, from, f.Height)
+		return fmt.Errorf("subscribe to %s for %s: invalid height %d", f.Source, from, f.Height)
 	case taken != nil && taken.expires.IsZero():
-		return fmt.Errorf("subscribe to %s for %s: number %d is taken", f.Source, from, f.Sub)
+		return fmt.Errorf("subscribe to %s for %s: subscription ID %d is in use", f.Source, from, f.Sub)
 	}
 	return nil
 }

@@ -115,30 +115,30 @@ func worthTelling(said, l Link) bool {
 func (t *Table) Learn(now time.Time, from identity.Name, f wire.LinkState) error {
 	t.expire(now)
 	if from == t.self {
-		return fmt.Errorf("learn links: said by ourselves")
+		return fmt.Errorf("link state claims to come from this node")
 	}
 	if len(f.Rows) > maxRows {
-		return fmt.Errorf("learn links of %s: %d rows, at most %d are allowed", from, len(f.Rows), maxRows)
+		return fmt.Errorf("link state from %s: %d rows, at most %d are allowed", from, len(f.Rows), maxRows)
 	}
 	rows := make(map[identity.Name]Link, len(f.Rows))
 	for _, r := range f.Rows {
 		switch _, twice := rows[r.Node]; {
 		case r.Node == from:
-			return fmt.Errorf("learn links of %s: one to itself", from)
+			return fmt.Errorf("link state from %s: link to itself", from)
 		case twice:
-			return fmt.Errorf("learn links of %s: two to %s", from, r.Node)
+			return fmt.Errorf("link state from %s: duplicate link to %s", from, r.Node)
 		case r.RTT < 0 || r.RTT > maxRTT || r.Loss > maxLoss:
-			return fmt.Errorf("learn links of %s: round trip %v, loss %d permille", from, r.RTT, r.Loss)
+			return fmt.Errorf("link state from %s: invalid RTT %v or loss %d permille", from, r.RTT, r.Loss)
 		}
 		if _, err := identity.ParseName(string(r.Node)); err != nil {
-			return fmt.Errorf("learn links of %s: %w", from, err)
+			return fmt.Errorf("link state from %s: %w", from, err)
 		}
 		rows[r.Node] = Link{r.RTT, r.Loss, r.Up, r.MinRTT, r.Media}
 	}
 	told := t.told[from]
 	if told == nil {
 		if len(t.told) >= maxNodes {
-			return fmt.Errorf("learn links of %s: %d nodes said theirs already", from, len(t.told))
+			return fmt.Errorf("link state from %s: the table is full with %d nodes", from, len(t.told))
 		}
 		told = &telling{}
 		t.told[from] = told

@@ -34,7 +34,7 @@ var (
 // Decode reads what [Encode] wrote, also that of a newer node. The result shares no memory with b.
 func Decode(b []byte) (*Participant, error) {
 	if len(b) > MaxSize {
-		return nil, fmt.Errorf("decode participant: %d bytes, at most %d", len(b), MaxSize)
+		return nil, fmt.Errorf("decode participant: %d bytes, the limit is %d", len(b), MaxSize)
 	}
 	if len(b) == 0 {
 		return nil, fmt.Errorf("decode participant: %w", errTruncated)
@@ -253,7 +253,7 @@ func source(s *room.Source, b []byte) error {
 		return nil
 	})
 	if err == nil && s.Name == "" {
-		err = errors.New("a source without a name")
+		err = errors.New("source has no name")
 	}
 	return err
 }
@@ -318,7 +318,7 @@ func (m *Media) counter(tag uint64, b []byte) error {
 		return add(&m.Received, maxCounters, ReceivedRTP{SSRC: ssrc, Index: index, Window: window})
 	}
 	if index > 1<<32-1 {
-		return fmt.Errorf("index %d does not fit", index)
+		return fmt.Errorf("index %d is out of range", index)
 	}
 	if tag == tagMediaSentRTCP {
 		return add(&m.SentRTCP, maxCounters, SentRTCP{SSRC: ssrc, Next: uint32(index)})
@@ -439,11 +439,11 @@ func octets(to *[]byte, v []byte) error {
 func number[T ~uint8 | ~uint16 | ~uint32 | ~uint64](to *T, v []byte) error {
 	x, n := binary.Uvarint(v)
 	if n <= 0 || n != len(v) {
-		return errors.New("not a number")
+		return errors.New("invalid number")
 	}
 	*to = T(x)
 	if uint64(*to) != x {
-		return fmt.Errorf("number %d does not fit", x)
+		return fmt.Errorf("number %d is out of range", x)
 	}
 	return nil
 }
@@ -457,7 +457,7 @@ func flag(to *bool, v []byte) error {
 
 func moment(to *time.Time, v []byte) error {
 	if len(v) != 8 {
-		return errors.New("not a time")
+		return errors.New("invalid time")
 	}
 	*to = time.Unix(0, int64(binary.BigEndian.Uint64(v))).UTC()
 	return nil
@@ -465,7 +465,7 @@ func moment(to *time.Time, v []byte) error {
 
 func words(to []uint64, v []byte) error {
 	if len(v)%8 != 0 || len(v)/8 > len(to) {
-		return errors.New("not a window")
+		return errors.New("invalid replay window")
 	}
 	for i := range len(v) / 8 {
 		to[i] = binary.BigEndian.Uint64(v[8*i:])

@@ -95,7 +95,7 @@ func together(prev, next []byte, l, p int) bool {
 	return binary.BigEndian.Uint64(prev[l:]) == binary.BigEndian.Uint64(next[p:])
 }
 
-var errDelta = errors.New("amend record: the change does not fit the value")
+var errDelta = errors.New("amend record: the delta does not match the stored value")
 
 // amend returns what a delta makes of prev, at most limit bytes.
 func amend(prev, delta []byte, limit int) ([]byte, error) {

@@ -38,7 +38,7 @@ func (l Limits) orDefault() Limits {
 }
 
 // ErrFull says that a record is one too many.
-var ErrFull = errors.New("keep record: there is no room for it")
+var ErrFull = errors.New("store record: standby storage is full")
 
 // record is what a holder pushed.
 type record struct {
@@ -100,14 +100,14 @@ func (k *Keeper) Keep(now time.Time, from identity.Name, f wire.Keep) (answer wi
 	t, ok := session.ParseToken(f.Token)
 	if !ok {
 		clear(f.Value)
-		return answer, true, fmt.Errorf("keep record: the token has not the form of one")
+		return answer, true, fmt.Errorf("store record: malformed token")
 	}
 	r := k.records[t.Address]
 	if r != nil && (r.holder != from || !r.token.Equal(t)) {
 		// The session has moved: its new holder pushes from now on, as soon as the old one's word does not count.
 		if !r.token.Equal(t) {
 			clear(f.Value)
-			return answer, true, fmt.Errorf("keep record: another session has its address")
+			return answer, true, fmt.Errorf("store record: the token's address belongs to another session")
 		}
 		k.drop(r)
 		r = nil

@@ -46,7 +46,7 @@ func (c *coder) uvarint(v *uint64) {
 	case n == 0:
 		c.err = errTruncated
 	case n < 0 || n > 1 && c.buf[n-1] == 0:
-		c.fail("not a number")
+		c.fail("invalid varint")
 	default:
 		*v, c.buf = x, c.buf[n:]
 	}
@@ -69,7 +69,7 @@ func number[T ~uint8 | ~uint16 | ~uint32 | ~uint64](c *coder, v *T, least, most 
 
 func (c *coder) height(v *int) {
 	if *v < 0 {
-		c.fail("height %d", *v)
+		c.fail("invalid height %d", *v)
 		return
 	}
 	x := uint64(*v)
@@ -86,14 +86,14 @@ func (c *coder) heights(greatest int, v *[]int) {
 	plain(c, v, maxHeights, (*coder).height)
 	for i, h := range *v {
 		if c.err == nil && (i == 0 && h != greatest || i > 0 && h >= (*v)[i-1]) {
-			c.fail("heights %d below %d", *v, greatest)
+			c.fail("heights %d do not descend from %d", *v, greatest)
 		}
 	}
 }
 
 func duration(c *coder, v *time.Duration, unit, least, most time.Duration) {
 	if *v < 0 {
-		c.fail("duration %v", *v)
+		c.fail("invalid duration %v", *v)
 		return
 	}
 	x := uint64(*v / unit)
@@ -161,7 +161,7 @@ func text[T ~string](c *coder, v *T, limit int) {
 		c.buf = append(c.buf, *v...)
 	}
 	if !utf8.ValidString(string(*v)) {
-		c.fail("text that is not UTF-8")
+		c.fail("text is not UTF-8")
 	}
 }
 
@@ -169,7 +169,7 @@ func text[T ~string](c *coder, v *T, limit int) {
 func (c *coder) room(v *string) {
 	text(c, v, MaxRoom)
 	if *v == "" {
-		c.fail("no room")
+		c.fail("empty room name")
 	}
 }
 

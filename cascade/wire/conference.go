@@ -140,7 +140,7 @@ func (f *Directed) fields(c *coder) {
 	text(c, &f.Lang, maxID)
 	c.bytes(&f.Inner, maxInnerXML)
 	if f.Name != "message" && f.Name != "iq" {
-		c.fail("a stanza called %q", f.Name)
+		c.fail("invalid stanza name %q", f.Name)
 	}
 }
 

@@ -49,7 +49,7 @@ func ParseFlow(b []byte) (f Flow, packet []byte, err error) {
 		id = id<<8 | uint64(x)
 	}
 	if id > maxFlow {
-		return Flow{}, nil, fmt.Errorf("parse datagram: flow %d, at most %d", id, uint64(maxFlow))
+		return Flow{}, nil, fmt.Errorf("parse datagram: flow ID %d, the limit is %d", id, uint64(maxFlow))
 	}
 	return Flow{
 		Sub:      uint32(id / 2 / MaxEncodings),

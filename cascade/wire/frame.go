@@ -125,7 +125,7 @@ var blank = func() map[uint64]Frame {
 }()
 
 // ErrUnknown is the error of a frame whose type is not known: it is from a newer node. The reader skips it.
-var ErrUnknown = errors.New("unknown type of frame")
+var ErrUnknown = errors.New("unknown frame type")
 
 // Append appends f as nodes of the version write it. A frame that [Valid] refuses is left out: dst comes back as it was.
 func Append(dst []byte, f Frame, version uint16) []byte {
@@ -143,7 +143,7 @@ func Valid(f Frame) error {
 	c := coder{version: Version}
 	c.frame(f)
 	if c.err == nil && len(c.buf) > limitOf(f) {
-		c.fail("%d bytes, at most %d", len(c.buf), limitOf(f))
+		c.fail("%d bytes, the limit is %d", len(c.buf), limitOf(f))
 	}
 	if c.err != nil {
 		return fmt.Errorf("%T: %w", f, c.err)
@@ -154,7 +154,7 @@ func Valid(f Frame) error {
 // Parse reads one frame as nodes of the version write it. The result shares no memory with b.
 func Parse(b []byte, version uint16) (Frame, error) {
 	if version < OldestVersion || version > Version {
-		return nil, fmt.Errorf("parse frame: version %d, spoken are %d to %d", version, OldestVersion, Version)
+		return nil, fmt.Errorf("parse frame: unsupported version %d, want %d to %d", version, OldestVersion, Version)
 	}
 	c := coder{buf: b, reading: true, version: version}
 	var number uint64
@@ -166,7 +166,7 @@ func Parse(b []byte, version uint16) (Frame, error) {
 		return nil, fmt.Errorf("parse frame: %w %d", ErrUnknown, number)
 	}
 	if limit := limitOf(f); len(b) > limit {
-		return nil, fmt.Errorf("parse %T: %d bytes, at most %d", f, len(b), limit)
+		return nil, fmt.Errorf("parse %T: %d bytes, the limit is %d", f, len(b), limit)
 	}
 	f = c.body(f)
 	if c.err != nil {

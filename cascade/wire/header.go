@@ -19,12 +19,12 @@ func AppendHeader(dst []byte, parts []room.State) []byte {
 // ParseHeader reads what [AppendHeader] wrote, also that of a node of another version.
 func ParseHeader(b []byte) ([]room.State, error) {
 	if len(b) > MaxHeader {
-		return nil, fmt.Errorf("parse header: %d bytes, at most %d", len(b), MaxHeader)
+		return nil, fmt.Errorf("parse room state: %d bytes, the limit is %d", len(b), MaxHeader)
 	}
 	var parts []room.State
 	c := coder{buf: b, reading: true}
 	if c.header(&parts); c.err != nil {
-		return nil, fmt.Errorf("parse header: %w", c.err)
+		return nil, fmt.Errorf("parse room state: %w", c.err)
 	}
 	return parts, nil
 }

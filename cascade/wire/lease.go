@@ -60,7 +60,7 @@ func (f *ClaimAnswer) fields(c *coder) {
 	nodes(c, &f.Holders)
 	c.bytes(&f.Header, MaxHeader)
 	if !f.Known && (len(f.Holders) > 0 || len(f.Header) > 0) {
-		c.fail("holders of a room that is not known")
+		c.fail("holders or state for an unknown room")
 	}
 }
 
@@ -72,7 +72,7 @@ func (f *Lease) fields(c *coder) {
 	if f.HasHeader {
 		c.bytes(&f.Header, MaxHeader)
 	} else if len(f.Header) > 0 {
-		c.fail("a header that is not to be sent")
+		c.fail("room state is present but HasHeader is false")
 	}
 }
 

@@ -111,7 +111,7 @@ func op(c *coder, o *room.Op) {
 		kind, set = opSay, set+1
 	}
 	if !c.reading && set != 1 {
-		c.fail("an operation that says %d things", set)
+		c.fail("operation has %d kinds set, want 1", set)
 	}
 	number(c, &kind, opPut, opSay)
 	if c.err != nil {
@@ -168,7 +168,7 @@ func occupant(c *coder, o *room.Occupant) {
 
 func (c *coder) key(v *string) {
 	if text(c, v, maxKey); *v == "" {
-		c.fail("a field without a name")
+		c.fail("field has no name")
 	}
 }
 

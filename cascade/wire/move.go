@@ -122,7 +122,7 @@ func (f *Prepare) fields(c *coder) {
 		c.height(&w.Height)
 	})
 	if (f.Ufrag == "") != (f.Pwd == "") {
-		c.fail("half of the credentials")
+		c.fail("incomplete ICE credentials")
 	}
 }
 
@@ -140,7 +140,7 @@ func (f *Prepared) fields(c *coder) {
 	})
 	text(c, &f.Socket, maxText)
 	if f.Code == CodeOK && (f.Ufrag == "" || f.Pwd == "") {
-		c.fail("a path without credentials")
+		c.fail("prepared transport has no ICE credentials")
 	}
 }
 
@@ -150,7 +150,7 @@ func (f *Answered) fields(c *coder) {
 	text(c, &f.Ufrag, maxICE)
 	text(c, &f.Pwd, maxICE)
 	if f.Ufrag == "" || f.Pwd == "" {
-		c.fail("no credentials")
+		c.fail("missing ICE credentials")
 	}
 }
 
@@ -199,7 +199,7 @@ func (c *coder) addr(v *netip.AddrPort) {
 	case err != nil:
 		c.err = err
 	case a.String() != s || a.Addr().Zone() != "":
-		c.fail("address %q", s)
+		c.fail("invalid address %q", s)
 	case c.reading:
 		*v = a
 	}

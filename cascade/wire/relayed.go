@@ -38,11 +38,11 @@ func (f *Relayed) signed(c *coder) {
 	}
 	switch inner, n := binary.Uvarint(f.Frame); {
 	case n <= 0:
-		c.fail("nothing inside")
+		c.fail("empty relayed frame")
 	case inner == typeHello || inner == typeLinkState || inner == typeRelayed || inner == typeTake:
-		c.fail("a frame of type %d inside", inner)
+		c.fail("frame type %d cannot be relayed", inner)
 	case f.Origin == f.Target:
-		c.fail("from %s to itself", f.Origin)
+		c.fail("relayed from %s to itself", f.Origin)
 	}
 }
 

@@ -56,6 +56,6 @@ func (c *coder) path(v *[]identity.Name, limit int) {
 	plain(c, v, limit, name)
 	distinct := len(slices.Compact(slices.Sorted(slices.Values(*v))))
 	if c.err == nil && (distinct < 2 || distinct != len(*v)) {
-		c.fail("no path: %q", *v)
+		c.fail("invalid path %q", *v)
 	}
 }

@@ -82,9 +82,9 @@ func (f *Sought) fields(c *coder) {
 	c.bytes(&f.Value, MaxPiece)
 	switch {
 	case (f.Code == SoughtAt) != (f.At != ""):
-		c.fail("a place with code %d", f.Code)
+		c.fail("node name is inconsistent with code %d", f.Code)
 	case f.Code != SoughtRecord && f.Code != SoughtWhole && (f.Parts != 1 || len(f.Value) > 0):
-		c.fail("a value with code %d", f.Code)
+		c.fail("unexpected value with code %d", f.Code)
 	}
 }
 
@@ -109,7 +109,7 @@ func (f *Wipe) fields(c *coder) { token(c, &f.Token) }
 
 func token(c *coder, v *string) {
 	if text(c, v, maxToken); *v == "" {
-		c.fail("no token")
+		c.fail("missing token")
 	}
 }
 

@@ -43,7 +43,7 @@ func IsTransit(b []byte) bool { return len(b) > 0 && b[0]&0xf0 == transitPrefix 
 // ParseTransit returns the header, the node that it names, and the datagram inside. Both slices are parts of b.
 func ParseTransit(b []byte) (t Transit, node, datagram []byte, err error) {
 	if !IsTransit(b) || len(b) <= transitSize {
-		return Transit{}, nil, nil, errors.New("parse transit header: no header, or no datagram behind it")
+		return Transit{}, nil, nil, errors.New("parse transit header: missing header or payload")
 	}
 	if _, _, err := ParseFlow(b[transitSize:]); err != nil {
 		return Transit{}, nil, nil, err

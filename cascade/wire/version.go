@@ -14,7 +14,7 @@ const (
 func Negotiate(ours, theirs Hello) (uint16, error) {
 	version := min(ours.Newest, theirs.Newest)
 	if version < ours.Oldest || version < theirs.Oldest || version == 0 {
-		return 0, fmt.Errorf("no common version: this node speaks %d to %d, %s speaks %d to %d",
+		return 0, fmt.Errorf("no common version: this node supports %d to %d, %s supports %d to %d",
 			ours.Oldest, ours.Newest, theirs.Name, theirs.Oldest, theirs.Newest)
 	}
 	return version, nil

@@ -49,11 +49,11 @@ func (b *Book) Reload() {
 	}
 	table, err := readFile(b.path)
 	if err != nil {
-		b.log.Warn("--geoip: the file is refused, the table before stays", "error", err)
+		b.log.Warn("--geoip: cannot load the file; keeping the previous database", "error", err)
 		return
 	}
 	b.table.Store(table)
-	b.log.Info("--geoip: the file is read anew", "table", table.String())
+	b.log.Info("--geoip: reloaded the file", "table", table.String())
 }
 
 func readFile(path string) (*Table, error) {

@@ -50,7 +50,7 @@ func TestBook(t *testing.T) {
 		b.Reload()
 		look("FR", 2+i)
 	}
-	if !strings.Contains(log.String(), "--geoip: the file is refused, the table before stays") {
+	if !strings.Contains(log.String(), "--geoip: cannot load the file; keeping the previous database") {
 		t.Errorf("the log says %s", &log)
 	}
 	if err := os.Remove(path); err != nil {

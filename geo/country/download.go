@@ -17,7 +17,7 @@ import (
 const maxUnpacked = 512 << 20
 
 var (
-	errNoDatabase = errors.New("there is no .mmdb file in it; download the database in the format MMDB, not CSV or BIN")
+	errNoDatabase = errors.New("it contains no .mmdb file; download the database in MMDB format, not CSV or BIN")
 	errTooLarge   = fmt.Errorf("it unpacks to more than %d MB", maxUnpacked>>20)
 )
 
@@ -91,14 +91,14 @@ func readBounded(r io.Reader) ([]byte, error) {
 func whyNotMMDB(file []byte) string {
 	for _, magic := range []string{"\xfd7zXZ", "BZh", "\x28\xb5\x2f\xfd", "7z\xbc\xaf"} {
 		if bytes.HasPrefix(file, []byte(magic)) {
-			return "it is compressed, by neither gzip nor zip; unpack it"
+			return "it is compressed in a format other than gzip or zip; unpack it"
 		}
 	}
 	switch firstLine, _, _ := bytes.Cut(file[:min(len(file), 200)], []byte("\n")); {
 	case len(file) == 0:
 		return "it is empty; download it again"
 	case utf8.Valid(firstLine) && len(firstLine) > 0 && !bytes.Contains(file[:min(len(file), 200)], []byte{0}):
-		return fmt.Sprintf("it is text that begins with %.40q, such as CSV or the error page of a download; download the database in the format MMDB", firstLine)
+		return fmt.Sprintf("it is text that begins with %.40q, such as CSV or the error page of a download; download the database in MMDB format", firstLine)
 	}
-	return "it is cut short, or in another format such as BIN or DAT; download the database in the format MMDB"
+	return "it is truncated, or in another format such as BIN or DAT; download the database in MMDB format"
 }

@@ -132,7 +132,7 @@ func TestFilesAsDownloaded(t *testing.T) {
 		"tar.gz":         {gzipped(t, tarred(t, license, entry{"db/City.mmdb", database})), ""},
 		"tar of macOS":   {tarred(t, entry{"db/._City.mmdb", []byte("x")}, entry{"db/City.mmdb", database}, license), ""},
 		"zip":            {zipped(t, license, entry{"DB1.MMDB", database}), ""},
-		"zip with CSV":   {zipped(t, license, entry{"Blocks.csv", []byte("a,b")}), "no .mmdb file in it"},
+		"zip with CSV":   {zipped(t, license, entry{"Blocks.csv", []byte("a,b")}), "contains no .mmdb file"},
 		"half of a gz":   {compressed[:len(compressed)/2], "archive: unexpected EOF"},
 		"xz":             {[]byte("\xfd7zXZ\x00\x00"), "unpack it"},
 		"CSV":            {gzipped(t, []byte("1.0.0.0,1.0.0.255,AU\n")), `text that begins with "1.0.0.0,`},

@@ -41,11 +41,11 @@ const (
 func Parse(packed []byte) (*Table, error) {
 	z, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
-		return nil, fmt.Errorf("unpack a table of countries: %w", err)
+		return nil, fmt.Errorf("unpack the country table: %w", err)
 	}
 	r := reader{from: bufio.NewReader(z)}
 	if string(r.take(len(magic))) != magic {
-		return nil, errors.New("no table of countries")
+		return nil, errors.New("not a country table")
 	}
 	t := &Table{kind: fmt.Sprintf("built in, %d", binary.BigEndian.Uint32(r.take(4))), places: make([]Place, 1)}
 	for range binary.BigEndian.Uint16(r.take(2)) {
@@ -59,16 +59,16 @@ func Parse(packed []byte) (*Table, error) {
 	t.v4, t.v6 = readRanges[uint32](&r), readRanges[uint64](&r)
 	if r.err == nil {
 		if _, err := r.from.ReadByte(); !errors.Is(err, io.EOF) { // which also compares the checksum
-			r.err = fmt.Errorf("there is more behind its end: %w", err)
+			r.err = fmt.Errorf("trailing data: %w", err)
 		}
 	}
 	if r.err != nil {
-		return nil, fmt.Errorf("a table of countries that is broken: %w", r.err)
+		return nil, fmt.Errorf("corrupt country table: %w", r.err)
 	}
 	for _, all := range [][]uint16{t.v4.at, t.v6.at} {
 		for _, at := range all {
 			if int(at) >= len(t.places) {
-				return nil, fmt.Errorf("a table of countries with country %d of %d", at, len(t.places)-1)
+				return nil, fmt.Errorf("corrupt country table: country index %d exceeds %d", at, len(t.places)-1)
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func Parse(packed []byte) (*Table, error) {
 func readRanges[T uint32 | uint64](r *reader) ranges[T] {
 	n := int(binary.BigEndian.Uint32(r.take(4)))
 	if n > mostRanges && r.err == nil {
-		r.err = fmt.Errorf("%d ranges, at most %d", n, mostRanges)
+		r.err = fmt.Errorf("%d ranges, the limit is %d", n, mostRanges)
 	}
 	if r.err != nil {
 		return ranges[T]{}

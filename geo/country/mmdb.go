@@ -20,7 +20,7 @@ func fromMMDB(b []byte) (*Table, error) {
 	}
 	file, err := maxminddb.OpenBytes(b)
 	if err != nil {
-		return nil, fmt.Errorf("no mmdb file: %s (%w)", whyNotMMDB(b), err)
+		return nil, fmt.Errorf("not an mmdb file: %s (%w)", whyNotMMDB(b), err)
 	}
 	t := &Table{kind: fmt.Sprintf("%s, %s", file.Metadata.DatabaseType, file.Metadata.BuildTime().UTC().Format("2006-01-02")), places: make([]Place, 1)}
 	gather := gatherer{table: t, records: make(map[uintptr]uint16), places: make(map[Place]uint16), own: make(map[string]Place)}
@@ -30,14 +30,14 @@ func fromMMDB(b []byte) (*Table, error) {
 	networks := 0
 	for one := range file.Networks() {
 		if networks++; networks > mostNetworks {
-			return nil, fmt.Errorf("mmdb file with more than %d networks", mostNetworks)
+			return nil, fmt.Errorf("mmdb file has more than %d networks", mostNetworks)
 		}
 		if err := gather.add(one); err != nil {
 			return nil, err
 		}
 	}
 	if len(t.places) == 1 {
-		return nil, fmt.Errorf("mmdb file of type %q tells neither countries nor places; download a country or city database", file.Metadata.DatabaseType)
+		return nil, fmt.Errorf("mmdb file of type %q has neither countries nor locations; download a country or city database", file.Metadata.DatabaseType)
 	}
 	if len(t.v4.start) == 0 {
 		t.v4 = borrow(&gather, Embedded().v4)
@@ -60,13 +60,13 @@ type gatherer struct {
 
 func (g *gatherer) add(network maxminddb.Result) error {
 	if err := network.Err(); err != nil {
-		return fmt.Errorf("mmdb file is broken: %w", err)
+		return fmt.Errorf("mmdb file is corrupt: %w", err)
 	}
 	at, known := g.records[network.Offset()]
 	if !known {
 		p, err := decodePlace(network)
 		if err != nil {
-			return fmt.Errorf("mmdb file is broken: %w", err)
+			return fmt.Errorf("mmdb file is corrupt: %w", err)
 		}
 		if own, known := g.own[p.Country]; known && !p.Located {
 			p = own

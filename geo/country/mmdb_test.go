@@ -75,14 +75,14 @@ func TestRefused(t *testing.T) {
 		b    []byte
 		want string
 	}{
-		"empty":             {nil, "no mmdb file"},
-		"text":              {[]byte("a,b,DE\n"), "no mmdb file"},
-		"half":              {whole[:len(whole)/2], "no mmdb file"},
+		"empty":             {nil, "not an mmdb file"},
+		"text":              {[]byte("a,b,DE\n"), "not an mmdb file"},
+		"half":              {whole[:len(whole)/2], "not an mmdb file"},
 		"last byte missing": {whole[:len(whole)-1], "mmdb file"},
-		"hole":              {hole, "mmdb file is broken"},
-		"numbers":           {numbers.bytes(t), `of type "GeoLite2-ASN" tells neither countries nor places`},
-		"other fields":      {other.bytes(t), `of type "Strange" tells neither`},
-		"no networks":       {newMMDB("Country").bytes(t), "tells neither"},
+		"hole":              {hole, "mmdb file is corrupt"},
+		"numbers":           {numbers.bytes(t), `of type "GeoLite2-ASN" has neither countries nor locations`},
+		"other fields":      {other.bytes(t), `of type "Strange" has neither`},
+		"no networks":       {newMMDB("Country").bytes(t), "has neither"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			table, err := fromMMDB(c.b)

@@ -49,7 +49,7 @@ func Ask(ctx context.Context, network string, server netip.AddrPort, name string
 		}
 	}
 	if err != nil {
-		return Reply{}, fmt.Errorf("ask %v by %s for %s: %w", server, network, name, err)
+		return Reply{}, fmt.Errorf("query %v over %s for %s: %w", server, network, name, err)
 	}
 	reply := Reply{Code: answer.Rcode, Authoritative: answer.Authoritative}
 	for _, r := range slices.Concat(answer.Answer, answer.Ns) {

@@ -38,7 +38,7 @@ func Records(domain, text string) ([]zone.Record, error) {
 			kinds[r.Name] = map[uint16]bool{}
 		}
 		if kinds[r.Name][zone.TypeCNAME] || r.Type == zone.TypeCNAME && len(kinds[r.Name]) > 0 {
-			return nil, fmt.Errorf("%s has a CNAME and another record: a name with a CNAME has nothing else", r.Name)
+			return nil, fmt.Errorf("%s has a CNAME and another record: a CNAME must be the only record of its name", r.Name)
 		}
 		kinds[r.Name][r.Type] = true
 		all = append(all, r)
@@ -51,17 +51,17 @@ func record(domain string, rr dns.RR) (zone.Record, error) {
 	r := zone.Record{Name: strings.ToLower(strings.TrimSuffix(h.Name, ".")), Type: h.Rrtype, TTL: h.Ttl}
 	switch below, inside := strings.CutSuffix(r.Name, domain); {
 	case !inside || below != "" && !strings.HasSuffix(below, "."):
-		return r, errors.New("want a name in " + domain + "; other names stay with the server of their own zone")
+		return r, errors.New("want a name in " + domain + "; other names belong on the name server of their own zone")
 	case !slices.Contains([]uint16{dns.TypeTXT, dns.TypeMX, dns.TypeCAA, dns.TypeCNAME, dns.TypeSRV}, h.Rrtype):
 		return r, errors.New("want TXT, MX, CAA, CNAME or SRV; remove the line, or write a CNAME to a name in another zone")
 	case h.Class != dns.ClassINET:
 		return r, errors.New("want the class IN")
 	case below == "" && h.Rrtype == dns.TypeCNAME:
-		return r, errors.New("the domain itself has the addresses of the nodes, and can be no CNAME")
+		return r, errors.New("the domain itself resolves to the nodes and cannot be a CNAME")
 	case strings.HasSuffix("."+below, "._atoll._udp."):
-		return r, errors.New("nodes find each other by this name")
+		return r, errors.New("this name is reserved for node discovery")
 	case strings.Contains(below, "*"):
-		return r, errors.New("want each name by itself: there are no wildcards")
+		return r, errors.New("wildcards are not supported; list each name separately")
 	}
 	packed := make([]byte, dns.Len(rr)+1)
 	end, err := dns.PackRR(rr, packed, 0, nil, false)
@@ -74,7 +74,7 @@ func record(domain string, rr dns.RR) (zone.Record, error) {
 	}
 	const fixed = 10 // type, class, TTL and length
 	if r.Data = string(packed[min(start+fixed, end):end]); r.Data == "" {
-		return r, errors.New("there is nothing behind the type")
+		return r, errors.New("the record has no value")
 	}
 	return r, nil
 }

@@ -68,18 +68,18 @@ func TestRecordsThatAreRefused(t *testing.T) {
 		"@ SOA a. b. 1 2 3 4 5":                "want TXT, MX, CAA, CNAME or SRV",
 		"example.org. TXT x":                   "want a name in meet.example.org",
 		"xmeet.example.org. TXT x":             "want a name in meet.example.org",
-		"@ CNAME elsewhere.example.":           "can be no CNAME",
+		"@ CNAME elsewhere.example.":           "cannot be a CNAME",
 		"a CNAME b\na TXT x":                   "has a CNAME and another record",
 		"a TXT x\na CNAME b":                   "has a CNAME and another record",
 		"a CNAME b\na CNAME c":                 "has a CNAME and another record",
-		"_atoll._udp SRV 1 1 1 a":              "nodes find each other",
-		"a CNAME\n":                            "nothing behind the type",
-		"* TXT x":                              "no wildcards",
+		"_atoll._udp SRV 1 1 1 a":              "reserved for node discovery",
+		"a CNAME\n":                            "the record has no value",
+		"* TXT x":                              "wildcards are not supported",
 		"@ CH TXT x":                           "class IN",
 		"@ MX mail":                            "line: 1",
 		"a TXT x\nb MX ten mail":               "line: 2",
 		"$INCLUDE /etc/passwd":                 "line: 1",
-		"a TXT " + strings.Repeat("x ", 5_000): "at most 10000",
+		"a TXT " + strings.Repeat("x ", 5_000): "the limit is 10000",
 	} {
 		if got, err := Records("meet.example.org", text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v, %v; want %q", text, got, err, want)

@@ -33,7 +33,7 @@ func Normalize(domain, text string) (normal string, remarks []string, err error)
 	if _, refused := Records(domain, text); refused != nil {
 		return "", nil, err
 	}
-	return text, []string{"the file is read to the letter, which may not be what it means; its corrected form fails: " + err.Error()}, nil
+	return text, []string{"the file is read literally, which may not be what you intend, because its corrected form is invalid: " + err.Error()}, nil
 }
 
 func correct(domain, text string) (normal string, remarks []string, err error) {
@@ -126,7 +126,7 @@ func (f *zoneFile) lines(all []dns.RR) (lines []string) {
 			}
 		}
 		if strings.HasPrefix(h.Name, `\052.`) { // an asterisk, as Route 53 writes it
-			f.remark(h.Name + " is left out: there are no wildcards")
+			f.remark(h.Name + " is ignored: wildcards are not supported")
 			continue
 		}
 		owner := strings.TrimSuffix(strings.ToLower(h.Name), "."+f.origin)
@@ -142,7 +142,7 @@ func (f *zoneFile) lines(all []dns.RR) (lines []string) {
 		lines = append(lines, fmt.Sprintln(owner, h.Ttl, data))
 	}
 	if len(dropped) > 0 {
-		f.remark("records of the domain itself are left out, because the nodes give them: " + strings.Join(dropped, ", "))
+		f.remark("these records of the domain itself are ignored, because the nodes provide them: " + strings.Join(dropped, ", "))
 	}
 	return lines
 }
@@ -155,7 +155,7 @@ func (f *zoneFile) name(name string) string {
 		if ascii, err := labels.ToASCII(name); err == nil && utf8.ValidString(name) {
 			name, f.changed = ascii, true
 		} else {
-			f.remark(fmt.Sprintf("%q is no name that anybody can ask for; save the file as UTF-8, or write the name in its xn-- form", name))
+			f.remark(fmt.Sprintf("%q is not a valid DNS name; save the file as UTF-8, or write the name in its xn-- form", name))
 		}
 	}
 	for strings.HasSuffix("."+strings.ToLower(name), "."+f.origin+f.origin) {
@@ -173,7 +173,7 @@ func (f *zoneFile) target(name string) string {
 	if !inside || !strings.Contains(below, ".") || f.owners[lower] || strings.Contains(f.text, strings.TrimSuffix(lower, ".")) {
 		return name
 	}
-	f.remark(fmt.Sprintf("%s is taken for a full name; end it with a dot", below))
+	f.remark(fmt.Sprintf("%s is treated as a fully qualified name; end it with a dot", below))
 	return below + "."
 }
 
@@ -188,7 +188,7 @@ const maxRecords = MostText
 
 func checkSize(text string) error {
 	if len(text) > MostText {
-		return fmt.Errorf("%d bytes, at most %d: all nodes keep them; leave out comments and the records of other domains", len(text), MostText)
+		return fmt.Errorf("%d bytes, the limit is %d because every node stores the file; remove comments and the records of other domains", len(text), MostText)
 	}
 	return nil
 }
@@ -206,9 +206,9 @@ func parseZone(domain, text string) ([]dns.RR, error) {
 	case err == nil:
 		return all, nil
 	case strings.HasPrefix(strings.TrimSpace(text), "{"):
-		return nil, errors.New("it is JSON; want the export in the format of BIND")
+		return nil, errors.New("the file is JSON; want an export in BIND format")
 	default:
-		return nil, fmt.Errorf("%s; want lines of name, type and value as in a zone file of BIND, such as @ MX 10 mail.example.org., and no types of a provider's own, such as ALIAS",
+		return nil, fmt.Errorf("%s; want lines of name, type and value as in a BIND zone file, such as @ MX 10 mail.example.org., and no provider-specific types such as ALIAS",
 			strings.TrimPrefix(err.Error(), "dns: "))
 	}
 }

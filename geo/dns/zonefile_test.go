@@ -29,12 +29,12 @@ $TTL 5m
         1d 2h 4w 1h )
   IN NS ns1.example.org.
   IN A  192.0.2.1
-` + replace("@ MX", "  in mx"), "the nodes give them: SOA, NS, A"},
+` + replace("@ MX", "  in mx"), "the nodes provide them: SOA, NS, A"},
 		"Cloudflare, whose SOA lacks its dot": {";; SOA Record\nmeet.example.org\t3600\tIN\tSOA\ta.ns.example. dns.example. 1 10000 2400 604800 3600\n" +
 			"meet.example.org.\t1\tIN\tAAAA\t2001:db8::1 ; cf_tags=cf-proxied:false\n" + replace("@", "meet.example.org.\t300\tIN"), "SOA, AAAA"},
 		"owners without the dot":    {replace("@", "Meet.Example.org", "_dmarc", "_dmarc.meet.example.org"), ""},
 		"$ORIGIN without the dot":   {"$ORIGIN meet.example.org\n" + replace("_dmarc", "_dmarc.meet.example.org"), ""},
-		"a target without the dot":  {replace("net.", "net"), "mail.example.net is taken for a full name"},
+		"a target without the dot":  {replace("net.", "net"), "mail.example.net is treated as a fully qualified name"},
 		"international names":       {replace("xn--bro-hoa", "Büro", "xn--mller-kva", "müller"), ""},
 		"a space without width":     {replace("_dmarc", "\u200b_dmarc"), ""},
 		"typographic quotes":        {replace(`"v`, "“v", `t"`, "t”"), ""},
@@ -72,12 +72,12 @@ func TestZoneFilesWhoseFaultIsNamed(t *testing.T) {
 		"\n@ TXT v=spf1 mx -all":                "line 2: text without double quotes",
 		"_dmarc TXT v=DMARC1;p=reject":          "put it in quotes",
 		"b\xfcro TXT x":                         "save the file as UTF-8",
-		`{"ResourceRecordSets": [` + "\n]}":     "it is JSON",
-		"Type,Name,Value\nMX,@,10 mail\n":       "as in a zone file of BIND",
+		`{"ResourceRecordSets": [` + "\n]}":     "the file is JSON",
+		"Type,Name,Value\nMX,@,10 mail\n":       "as in a BIND zone file",
 		"@ 60 AWS ALIAS A lb.example. Z1 false": "such as ALIAS",
-		"example.org. SOA a. b. 1 2 3 4 5":      "stay with the server of their own zone",
+		"example.org. SOA a. b. 1 2 3 4 5":      "belong on the name server of their own zone",
 		"www A 192.0.2.1":                       "a CNAME to a name in another zone",
-		`\052.meet.example.org. 60 IN TXT "x"`:  "no wildcards",
+		`\052.meet.example.org. 60 IN TXT "x"`:  "wildcards are not supported",
 		"$GENERATE 1-60000 a$ TXT x":            "more than 10000 records",
 		"@ TXT \"open\nb TXT x\n":               "line",
 		"a TXT x\nb TXT":                        "line: 2",

@@ -105,7 +105,7 @@ func TestSecretFileEncodings(t *testing.T) {
 		"a long hyphen":        {replace("-", "–"), ""},
 		"odd spaces around":    {around("\u00a0\u200b", "\u3000"), ""},
 		"zero width inside":    {replace("-", "-\u200b"), ""},
-		"cut":                  {func(s string) string { return s[:40] }, "was it cut?"},
+		"cut":                  {func(s string) string { return s[:40] }, "was it truncated?"},
 		"letters swapped":      {func(s string) string { return s[:7] + letters[1:] + letters[:1] }, "checksum"},
 		"nothing":              {func(string) string { return "" }, "the secret is empty"},
 		"comments alone":       {func(string) string { return "# here\n" }, "the secret is empty"},

@@ -29,7 +29,7 @@ const (
 )
 
 // ErrInUse is returned by Open when another node runs with the folder.
-var ErrInUse = errors.New("another node runs with this data folder; give each its own --data")
+var ErrInUse = errors.New("another node is using this data folder; give each node its own --data")
 
 // Folder is an open data folder. Its methods may be called at once from several goroutines, for different files.
 type Folder struct {
@@ -44,7 +44,7 @@ func Open(path string) (*Folder, error) {
 		return nil, fmt.Errorf("data folder: %w", err)
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("make data folder: %w", err)
+		return nil, fmt.Errorf("create data folder: %w", err)
 	}
 	lock, err := os.OpenFile(filepath.Join(path, lockFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -193,7 +193,7 @@ func install(temporary, path string) error {
 
 func (f *Folder) file(name string) (string, error) {
 	if !fs.ValidPath(name) || filepath.Base(name) != name || name == "." || name == lockFile {
-		return "", fmt.Errorf("no file of the data folder can be called %q", name)
+		return "", fmt.Errorf("invalid file name %q in the data folder", name)
 	}
 	return filepath.Join(f.path, name), nil
 }

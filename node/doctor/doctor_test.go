@@ -59,7 +59,7 @@ func TestFindings(t *testing.T) {
 	}{
 		"no page":                 {func(f *Facts) { f.NoPage = true }, "page", Fail, "without the web client", "make build"},
 		"no peer probes":          {func(f *Facts) { f.Ports.ProbeErr = "refused" }, "ports", Warn, "refused", ""},
-		"a small MTU":             {func(f *Facts) { f.Links[0] = Link{Node: "x", DownReason: "packets of 1200 bytes do not"} }, "links", Fail, "with x: packets of 1200", "1280"},
+		"a small MTU":             {func(f *Facts) { f.Links[0] = Link{Node: "x", DownReason: "1200-byte packets do not"} }, "links", Fail, "with x: 1200-byte packets", "1280"},
 		"loss without repair":     {func(f *Facts) { f.Links[0].Loss = 0.02 }, "links", Warn, "loses 2.0 %", "upgrade"},
 		"a lossy link":            {func(f *Facts) { f.Links[0].Carrier = &Carrier{LossBeforeRepair: 0.2, LossAfterRepair: 0.003} }, "links", Warn, "20.0 % before repair and 0.3 % after", "mtr"},
 		"a congested link":        {func(f *Facts) { f.Links[0].Carrier = &Carrier{Estimate: 1e6, ShedLayers: 9, ShedBitrate: 8.5e6} }, "links", Warn, "8.5 Mbit/s shed (layers: 9", "bandwidth"},

@@ -96,7 +96,7 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		return nil
 	}
 	if _, ok := f.(wire.LinkState); ok && relayed {
-		return errors.New("the state of links inside a relayed frame")
+		return errors.New("link state must not be relayed")
 	}
 	switch f := f.(type) {
 	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe, wire.ChannelOpen, wire.ChannelOpened, wire.ChannelText, wire.ChannelClosed:
@@ -113,11 +113,11 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		return err
 	case wire.Relayed:
 		if relayed {
-			return fmt.Errorf("a relayed frame inside a relayed frame")
+			return fmt.Errorf("nested relayed frame")
 		}
 		return m.pass(from, f)
 	}
-	return fmt.Errorf("frame %T at the wrong time", f)
+	return fmt.Errorf("unexpected frame %T", f)
 }
 
 // deliver gives a frame to the room that it is about. Who thinks that this node holds a room that it does not is told.
@@ -142,7 +142,7 @@ func (m *Mesh) handle(now time.Time, from identity.Name, f wire.Frame, engine fu
 	effects, err := engine(now, from, f)
 	m.directory(effects)
 	if errors.Is(err, directory.ErrFull) { // ours to be sorry for
-		m.log.Warn("the directory is full", "peer", string(from))
+		m.log.Warn("the room directory is full", "peer", string(from))
 		return nil
 	}
 	return err

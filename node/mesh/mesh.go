@@ -219,7 +219,7 @@ func (m *Mesh) Close() error {
 	close(m.stop)
 	m.done.Wait()
 	if err := m.list.Leave(leavePatience); err != nil { // who did not hear it will see that the heartbeats end
-		m.log.Info("leave the cluster", "error", err)
+		m.log.Info("cannot leave the cluster cleanly", "error", err)
 	}
 	return errors.Join(m.list.Close(), m.links.Close())
 }

@@ -22,7 +22,7 @@ func (m *Mesh) SetMover(to Mover) { m.mover.Store(&to) }
 // moved gives a frame to the mover. What is about keys counts only from the node itself.
 func (m *Mesh) moved(from identity.Name, f wire.Frame, relayed bool) error {
 	if relayed {
-		return fmt.Errorf("a relayed %T", f)
+		return fmt.Errorf("%T must not be relayed", f)
 	}
 	if to := m.mover.Load(); to != nil {
 		(*to).Moved(from, f)

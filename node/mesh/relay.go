@@ -16,7 +16,7 @@ type relayedError struct {
 }
 
 func (e *relayedError) Error() string {
-	return fmt.Sprintf("a relayed frame of %s: %v", e.origin, e.err)
+	return fmt.Sprintf("relayed frame from %s: %v", e.origin, e.err)
 }
 func (e *relayedError) Unwrap() error { return e.err }
 
@@ -53,7 +53,7 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 	if r.Target != m.self {
 		defer m.mu.Unlock()
 		if r.Origin != from {
-			return fmt.Errorf("a frame of %s for %s was relayed twice", r.Origin, r.Target)
+			return fmt.Errorf("frame from %s to %s was relayed twice", r.Origin, r.Target)
 		}
 		if _, member := m.members[r.Target]; member { // the sender chose this node by heartbeats, which need no link
 			m.errands[r.Target] = time.Now().Add(errand)
@@ -69,7 +69,7 @@ func (m *Mesh) pass(from identity.Name, r wire.Relayed) error {
 		return nil // not yet, or not any more
 	}
 	if err := identity.Verify(r.Origin, r.Key, r.Signed(), r.Signature); err != nil {
-		return fmt.Errorf("a relayed frame of %s: %w", r.Origin, err)
+		return fmt.Errorf("relayed frame from %s: %w", r.Origin, err)
 	}
 	if !m.next(r) {
 		return nil // it came before, or was overtaken when the way changed, which is nobody's fault

@@ -101,7 +101,7 @@ func (m *Mesh) directory(effects []directory.Effect) {
 			if e.To == m.self {
 				more, err := m.local(now, e.Frame)
 				if err != nil {
-					m.log.Error("own frame of the directory", "error", err)
+					m.log.Error("cannot handle a local directory frame", "error", err)
 				}
 				effects = append(effects, more...)
 			} else {

@@ -22,7 +22,7 @@ func (m *Mesh) session(from identity.Name, f wire.Frame, relayed bool) error {
 	switch f.(type) {
 	case wire.Seek, wire.Sought, wire.Keep, wire.Amend, wire.Kept, wire.Wipe:
 		if relayed {
-			return fmt.Errorf("a relayed %T", f)
+			return fmt.Errorf("%T must not be relayed", f)
 		}
 	}
 	if to := m.sessions.Load(); to != nil {

@@ -164,7 +164,7 @@ func decodeVideoType(w *struct{ SourceName, VideoType string }) (Message, error)
 	case Camera, Desktop, DesktopHighFPS, None:
 		return SourceVideoTypeMessage{name, t}, nil
 	}
-	return nil, fmt.Errorf("video type %.24q", w.VideoType)
+	return nil, fmt.Errorf("unknown video type %.24q", w.VideoType)
 }
 
 func decodeAudioSubscription(w *struct {
@@ -218,7 +218,7 @@ func decodeStats(b []byte) (Message, error) {
 	m := EndpointStats{Fields: fields}
 	if raw, ok := fields["from"]; ok {
 		if err := json.Unmarshal(raw, &m.From); err != nil || len(m.From) > maxName {
-			return nil, errors.New("from is not a name")
+			return nil, errors.New("from is not a valid endpoint ID")
 		}
 	}
 	maps.DeleteFunc(fields, func(k string, _ json.RawMessage) bool {

@@ -129,7 +129,7 @@ func mapped(source, owner string, ssrc number) (room.SourceName, room.EndpointID
 		return "", "", 0, err
 	}
 	if ssrc < 1 || ssrc > math.MaxUint32 || ssrc != number(math.Floor(float64(ssrc))) {
-		return "", "", 0, fmt.Errorf("ssrc %v", float64(ssrc))
+		return "", "", 0, fmt.Errorf("invalid ssrc %v", float64(ssrc))
 	}
 	return name, id, uint32(ssrc), nil
 }

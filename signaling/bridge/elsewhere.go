@@ -42,7 +42,7 @@ const (
 	incoming    = bucketBurst + 100 // messages of a client at another node that wait for the handler
 )
 
-var errLost = errors.New("the way to the other node is lost")
+var errLost = errors.New("lost the connection to the other node")
 
 // relay is the handler of a channel whose participant is at another node.
 type relay struct {

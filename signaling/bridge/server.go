@@ -140,8 +140,8 @@ func (s *Server) noteBlocked(now time.Time) {
 	}
 	s.mu.Unlock()
 	if warn {
-		s.cfg.Log.Warn("a participant has no audio and video: its bridge channel request came without a WebSocket upgrade. " +
-			"Let the proxy pass on the headers Upgrade and Connection for /colibri-ws too")
+		s.cfg.Log.Warn("a participant has no audio or video: its bridge channel request came without a WebSocket upgrade. " +
+			"Configure the proxy to forward the Upgrade and Connection headers for /colibri-ws too")
 	}
 }
 
@@ -186,7 +186,7 @@ type hijacker struct {
 func (h *hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, rw, err := http.NewResponseController(h.ResponseWriter).Hijack()
 	if err != nil {
-		return nil, nil, fmt.Errorf("take the connection over: %w", err)
+		return nil, nil, fmt.Errorf("hijack the connection: %w", err)
 	}
 	h.conn = conn
 	// What is in rw.Writer is the answer to the upgrade request: it must leave first.

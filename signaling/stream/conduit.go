@@ -83,7 +83,7 @@ type hijacker struct {
 func (h *hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, rw, err := http.NewResponseController(h.ResponseWriter).Hijack()
 	if err != nil {
-		return nil, nil, fmt.Errorf("take the connection over: %w", err)
+		return nil, nil, fmt.Errorf("hijack the connection: %w", err)
 	}
 	h.conduit = newConduit(conn)
 	// What is in rw.Writer is the answer to the upgrade request: it must leave first.

@@ -74,7 +74,7 @@ func (l *ledger) acknowledge(h uint32) error {
 		n = uint32(l.known)
 	}
 	if int64(n) > int64(len(l.unacked)) {
-		return fmt.Errorf("acknowledge %d stanzas: %d were sent", h, l.acked+uint32(len(l.unacked)))
+		return fmt.Errorf("acknowledge %d stanzas: only %d were sent", h, l.acked+uint32(len(l.unacked)))
 	}
 	gone := 0
 	for i, xml := range l.unacked[:n] {

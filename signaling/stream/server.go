@@ -372,7 +372,7 @@ func (s *Server) adopt(value session.Stream, revived, arriving bool) (*Session, 
 	owner, resource, ok := strings.Cut(value.JID, "/")
 	local, domain, at := strings.Cut(owner, "@")
 	if !ok || !at || resource == "" || domain != s.config.Domain || len(local) < 8 {
-		return nil, fmt.Errorf("import session: %.80q is no full JID of %s", value.JID, s.config.Domain)
+		return nil, fmt.Errorf("import session: %.80q is not a full JID in %s", value.JID, s.config.Domain)
 	}
 	endpoint, err := room.ParseEndpointID(local[:8])
 	if err != nil {
@@ -411,7 +411,7 @@ func (s *Server) remember(t *Session) error {
 	case s.closing:
 		return fmt.Errorf("the server is closed")
 	case len(s.jids) >= s.limits.Sessions:
-		return fmt.Errorf("there are %d sessions", len(s.jids))
+		return fmt.Errorf("the limit of %d sessions is reached", len(s.jids))
 	case s.sessions[t.token.Address] != nil, s.jids[t.jid] != nil, s.ids[t.endpoint] != nil:
 		return fmt.Errorf("the token, the JID or the endpoint id is in use")
 	}

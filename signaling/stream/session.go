@@ -494,7 +494,7 @@ func (s *Session) restore(value session.Stream, revived bool) error {
 	}
 	if l.over(s.server.limits) {
 		defer l.drop()
-		return fmt.Errorf("import session of %s: %d stanzas with %d bytes wait", s.endpoint, len(l.unacked), l.weight.bytes)
+		return fmt.Errorf("import session of %s: too many unacknowledged stanzas (%d, with %d bytes)", s.endpoint, len(l.unacked), l.weight.bytes)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,7 +42,7 @@ const (
 var (
 	ErrForm    = errors.New("the username is not expiry:user")
 	ErrExpired = errors.New("the credential has expired")
-	ErrFuture  = errors.New("the credential lasts longer than any that is given out")
+	ErrFuture  = errors.New("the credential expires later than any that the cluster issues")
 )
 
 // Key makes and checks credentials. It shows itself to nobody who formats it.

@@ -24,7 +24,7 @@ const (
 // What is wrong with a stream.
 var (
 	ErrGarbage = errors.New("neither STUN nor ChannelData")
-	ErrLarge   = errors.New("a message that is too large")
+	ErrLarge   = errors.New("message too large")
 )
 
 // Length returns how many bytes the message at the beginning of b takes in a stream, or 0 when b is too short to tell. b may

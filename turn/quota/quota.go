@@ -34,9 +34,9 @@ type Limits struct {
 var (
 	ErrUser      = errors.New("the user has too many allocations")
 	ErrAddress   = errors.New("the address has too many allocations")
-	ErrAddresses = errors.New("the user is at too many addresses")
-	ErrTotal     = errors.New("there are too many allocations")
-	ErrReplay    = errors.New("another client has sent this request before")
+	ErrAddresses = errors.New("the user has allocations from too many addresses")
+	ErrTotal     = errors.New("the server has too many allocations")
+	ErrReplay    = errors.New("replay of another client's request")
 )
 
 // remembered is how long a request is known: as long as a nonce is taken, and the minute that it is rounded by.

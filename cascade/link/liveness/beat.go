@@ -48,7 +48,7 @@ type Beat struct {
 var (
 	ErrForm  = errors.New("not a heartbeat")
 	ErrOther = errors.New("heartbeat for another node")
-	ErrMAC   = errors.New("heartbeat of another cluster")
+	ErrMAC   = errors.New("heartbeat from another cluster")
 )
 
 // Sealer writes and reads heartbeats of one cluster. One goroutine uses it at a time.

@@ -70,7 +70,7 @@ func TestCheckReadsRecords(t *testing.T) {
 		"":                                      "",
 		"@ TXT x\nw A 192.0.2.1":                "w.a.example. 300 IN A 192.0.2.1: want",
 		"meet.example.com. TXT x":               "want a name in a.example",
-		"@ TXT " + strings.Repeat("x ", 50_000): "at most 10000",
+		"@ TXT " + strings.Repeat("x ", 50_000): "the limit is 10000",
 	} {
 		file := filepath.Join(t.TempDir(), "zone")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/config/plain"
 )
 
-var errNoCertificate = errors.New("there is no certificate in it; want PEM (-----BEGIN CERTIFICATE-----), DER (.cer) or PKCS #7 (.p7b)")
+var errNoCertificate = errors.New("the file contains no certificate; want PEM (-----BEGIN CERTIFICATE-----), DER (.cer) or PKCS #7 (.p7b)")
 
 // Parse returns the certificates in the contents of a file, of which there is at least one.
 func Parse(contents []byte) (*x509.CertPool, error) {

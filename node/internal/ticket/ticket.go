@@ -64,8 +64,8 @@ const (
 
 // Errors of [Key.Open].
 var (
-	ErrInvalid = errors.New("open ticket: not of this cluster and room")
-	ErrExpired = errors.New("open ticket: expired")
+	ErrInvalid = errors.New("verify ticket: not issued for this cluster and room")
+	ErrExpired = errors.New("verify ticket: expired")
 )
 
 // Ticket is what a participant holds of its room.
@@ -149,7 +149,7 @@ func (k Key) Open(now time.Time, roomJID, text string) (Ticket, error) {
 	}
 	states, err := wire.ParseHeader([]byte(header))
 	if err != nil {
-		return Ticket{}, fmt.Errorf("open ticket: %w", err)
+		return Ticket{}, fmt.Errorf("verify ticket: %w", err)
 	}
 	if len(states) != 1 {
 		return Ticket{}, ErrInvalid
