@@ -26,14 +26,14 @@ func TestStartWithABrokenAccountsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
-		name, text    string
-		starts, knows bool
+		name, text     string
+		starts, logsIn bool
 	}{
-		{"cut off before the first start", line[:40], false, false},
-		{"whole", line, true, true},
-		{"cut off", line[:40], true, true},
+		{"truncated before the first start", line[:40], false, false},
+		{"complete", line, true, true},
+		{"truncated", line[:40], true, true},
 		{"zeroed by a crash", strings.Repeat("\x00", len(line)), true, true},
-		{"too large for the ledger to know", strings.Repeat("#\n", 2<<20) + line[:40], true, false},
+		{"too large for the ledger", strings.Repeat("#\n", 2<<20) + line[:40], true, false},
 	} {
 		if err := os.WriteFile(path, []byte(step.text), 0o600); err != nil {
 			t.Fatal(err)
@@ -45,13 +45,13 @@ func TestStartWithABrokenAccountsFile(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if _, err := n.login.TryPassword(t.Context(), "ann", "secret"); (err == nil) != step.knows {
-			t.Errorf("%s: log-in: %v", step.name, err)
+		if _, err := n.login.TryPassword(t.Context(), "ann", "secret"); (err == nil) != step.logsIn {
+			t.Errorf("%s: login: %v", step.name, err)
 		}
 		if err := n.Stop(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if read(t, path) != step.text {
+		if readFile(t, path) != step.text {
 			t.Errorf("%s: the file was changed", step.name)
 		}
 	}

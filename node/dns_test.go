@@ -25,8 +25,8 @@ func parseAll(text string) (all []netip.Addr) {
 	return all
 }
 
-// TestADrainingNodeLeavesTheAnswers asks two nodes, of which one says that it drains: it keeps its own name.
-func TestADrainingNodeLeavesTheAnswers(t *testing.T) {
+// Both name servers drop a draining node from the domain's answers, but still answer for its own name.
+func TestDrainingNodeIsRemovedFromDNS(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestADrainingNodeLeavesTheAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
+			ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 			defer cancel()
 			if err := n.Stop(ctx); err != nil {
 				t.Error(err)
@@ -64,14 +64,14 @@ func TestADrainingNodeLeavesTheAnswers(t *testing.T) {
 		t.Helper()
 		start := time.Now()
 		for ; !holds(); time.Sleep(10 * time.Millisecond) {
-			if time.Since(start) > patience {
-				t.Fatalf("%s: not within %v", what, patience)
+			if time.Since(start) > testTimeout {
+				t.Fatalf("%s: not within %v", what, testTimeout)
 			}
 		}
 		t.Logf("%s: %v", what, time.Since(start))
 	}
 	for _, n := range []*Node{stays, drains} {
-		wait("both are given", func() bool { return len(answers(n, "meet.example.org")) == 2 })
+		wait("both nodes are in the answer", func() bool { return len(answers(n, "meet.example.org")) == 2 })
 	}
 	if err := drains.mesh.SetDraining(true); err != nil {
 		t.Fatal(err)
@@ -79,9 +79,9 @@ func TestADrainingNodeLeavesTheAnswers(t *testing.T) {
 	only := []netip.Addr{netip.MustParseAddr("127.0.0.5")}
 	for _, n := range []*Node{stays, drains} {
 		begun := time.Now()
-		wait("the draining one is in no answer", func() bool { return slices.Equal(answers(n, "meet.example.org"), only) })
+		wait("the draining node is in no answer", func() bool { return slices.Equal(answers(n, "meet.example.org"), only) })
 		if took := time.Since(begun); took > 2*time.Second && tier.Long() {
-			t.Errorf("it is given for %v", took)
+			t.Errorf("it stayed in the answers for %v", took)
 		}
 		var own []netip.Addr
 		wait("its own name is answered", func() bool { own = answers(n, string(drains.name)+".meet.example.org"); return len(own) > 0 })

@@ -21,35 +21,35 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestDrain drains a node with four participants: two who follow an ICE restart, one who does not know what that is and is
-// invited anew, one without media. Nobody leaves in anybody's roster, and everybody hears everybody afterwards.
+// The drained node has four participants: two that follow an ICE restart, one that does not support it and is re-invited, and one without media. No
+// client sees another leave, and all receive each other's media afterwards.
 func TestDrain(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	first, second := startTwo(ctx, t)
 	departures := make(chan string, 16)
-	watch := func(c *participant.Config) { c.OnRaw = leaves(departures) }
+	watch := func(c *participant.Config) { c.OnRaw = reportDepartures(departures) }
 	a := join(ctx, t, first.url(), "a", 1000, watch)
 	b := join(ctx, t, first.url(), "b", 2000, watch)
 	old := join(ctx, t, first.url(), "old", 3000, watch, func(c *participant.Config) { c.Old = true })
 	quiet := join(ctx, t, first.url(), "quiet", 4000, watch, func(c *participant.Config) { c.SignallingOnly = true })
-	for _, g := range []*guest{a, b, old} {
-		g.talk(ctx, t)
+	for _, g := range []*client{a, b, old} {
+		g.publish(ctx, t)
 	}
-	for _, g := range []*guest{a, b, old} {
+	for _, g := range []*client{a, b, old} {
 		eventually(ctx, t, "media before the drain", g.received(4, 30))
 	}
-	for _, g := range []*guest{a, b, old} {
-		g.ear.silence()
+	for _, g := range []*client{a, b, old} {
+		g.recorder.takeLongestGap()
 	}
-	all := []*guest{a, b, old, quiet}
+	all := []*client{a, b, old, quiet}
 	followed := make(chan error, len(all))
 	for _, g := range all {
 		go func() { followed <- g.Follow(ctx, second.url()) }()
 	}
 	result := first.Drain(ctx)
 	if result.Moved != 2 || result.Invited != 1 || result.Without != 1 || result.Left != 0 {
-		t.Errorf("drained %+v, want 2 moved, 1 invited anew, 1 without media", result)
+		t.Errorf("drained %+v, want 2 moved, 1 re-invited, 1 without media", result)
 	}
 	if err := first.Wait(ctx); err != nil {
 		t.Error(err)
@@ -62,18 +62,18 @@ func TestDrain(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		if s := g.State(); s.Ended != "" {
-			t.Errorf("the session of one who moved has ended: %q", s.Ended)
+			t.Errorf("the session of a moved participant has ended: %q", s.Ended)
 		}
 	}
-	t.Logf("without a packet, at the longest: %v and %v who moved", a.ear.silence(), b.ear.silence())
-	old.talkAnew(ctx, t)
-	for _, g := range []*guest{a, b, old} {
-		before := g.ear.streams()
+	t.Logf("longest media gaps of the moved participants: %v and %v", a.recorder.takeLongestGap(), b.recorder.takeLongestGap())
+	old.republish(ctx, t)
+	for _, g := range []*client{a, b, old} {
+		before := g.recorder.streams()
 		eventually(ctx, t, "media after the drain", func() bool {
 			n := 0
-			for ssrc, s := range g.ear.streams() {
+			for ssrc, s := range g.recorder.streams() {
 				if s.received > before[ssrc].received+30 {
 					n++
 				}
@@ -81,14 +81,14 @@ func TestDrain(t *testing.T) {
 			return n >= 4
 		})
 	}
-	gap := old.ear.silence()
-	t.Logf("without a packet, at the longest: %v who was invited anew", gap)
+	gap := old.recorder.takeLongestGap()
+	t.Logf("longest media gap of the re-invited participant: %v", gap)
 	if gap > 5*time.Second && tier.Long() {
-		t.Errorf("who was invited anew heard nothing for %v", gap)
+		t.Errorf("the re-invited participant received nothing for %v", gap)
 	}
 	a.Chat("here")
 	for _, g := range all {
-		if err := g.Await(ctx, "chat after the drain", said("here")); err != nil {
+		if err := g.Await(ctx, "chat after the drain", hasChat("here")); err != nil {
 			t.Error(err)
 		}
 		if n := len(g.State().Occupants); n != 5 {
@@ -111,10 +111,9 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// TestLateComersToADrain: who asks the domain's name and still comes to a node that is drained is served by another, also when it
-// resumes there; who asks for that very node is refused.
-func TestLateComersToADrain(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// A client that reaches a draining node by the domain is served by a peer, also when it resumes. A client that uses the node's own name is refused.
+func TestDrainingNodeForwardsLateClients(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	first, second := startTwo(ctx, t)
 	own := first.url()
@@ -125,10 +124,10 @@ func TestLateComersToADrain(t *testing.T) {
 	go func() { resumed <- moved.Follow(ctx, domain) }()
 	first.Drain(ctx)
 	if err := <-resumed; err != nil {
-		t.Errorf("who was moved does not find its session: %v", err)
+		t.Errorf("the moved participant cannot resume: %v", err)
 	}
 	if _, err := participant.Join(ctx, participant.Config{URL: own, Domain: "localhost", Room: "late", Name: "own"}); err == nil {
-		t.Error("somebody new came to the very node that is drained")
+		t.Error("a new client joined by the draining node's own name")
 	}
 	late, err := participant.Join(ctx, participant.Config{URL: domain, Domain: "localhost", Room: "late", Name: "late", SignallingOnly: true})
 	if err != nil {
@@ -140,23 +139,23 @@ func TestLateComersToADrain(t *testing.T) {
 	}
 }
 
-// TestLateComersWithoutNames: the nodes have no names of their own that DNS knows, and certificates of their own making or none.
-func TestLateComersWithoutNames(t *testing.T) {
+// The nodes have no DNS names of their own, and self-signed certificates or none.
+func TestForwardingNeedsNoNodeNames(t *testing.T) {
 	for name, c := range map[string]struct {
 		scheme string
 		flags  []string
 	}{
-		"by TLS":               {"https", []string{"--http", "off", "--https", "127.0.0.1:0", "--turn", "off"}},
-		"by TLS, as TURN does": {"https", []string{"--http", "off", "--https", "127.0.0.1:0", "--turn", "127.0.0.1:0"}},
-		"in clear":             {"http", []string{"--http", "127.0.0.1:0", "--turn", "off"}},
+		"TLS":                  {"https", []string{"--http", "off", "--https", "127.0.0.1:0", "--turn", "off"}},
+		"TLS shared with TURN": {"https", []string{"--http", "off", "--https", "127.0.0.1:0", "--turn", "127.0.0.1:0"}},
+		"plain HTTP":           {"http", []string{"--http", "127.0.0.1:0", "--turn", "off"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 			defer cancel()
 			flags := append(c.flags, "--secret", identity.NewSecret().Reveal())
-			first := startPlain(t, flags...)
-			second := startPlain(t, append(flags, "--join", first.mesh.Addr().String())...)
-			linked(ctx, t, first, second)
+			first := startUnnamedNode(t, flags...)
+			second := startUnnamedNode(t, append(flags, "--join", first.mesh.Addr().String())...)
+			awaitLinked(ctx, t, first, second)
 			first.Drain(ctx)
 			at := first.listeners.Addr(listeners.Name(c.scheme)).String()
 			late, err := participant.Join(ctx, participant.Config{
@@ -190,13 +189,13 @@ func TestLateComersWithoutNames(t *testing.T) {
 	}
 }
 
-// TestEntrances: clients go on to the node that is meant, and not in clear over the Internet when they came by TLS.
-func TestEntrances(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// A forwarded connection succeeds only if the intended peer answers.
+func TestUpstreamAuthenticatesThePeer(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	flags := []string{"--http", "off", "--https", "127.0.0.1:0", "--turn", "off", "--secret", identity.NewSecret().Reveal()}
-	n := startPlain(t, flags...)
-	other := startPlain(t, append(flags, "--join", n.mesh.Addr().String())...)
+	n := startUnnamedNode(t, flags...)
+	other := startUnnamedNode(t, append(flags, "--join", n.mesh.Addr().String())...)
 	for _, name := range []identity.Name{other.name, n.name, "aaaaaaaaaa"} {
 		c, err := streamproxy.Upstream{Addr: other.listeners.Addr(listeners.HTTPS).String(), TLS: n.mesh.ClientTLS(name)}.Dial(ctx, member.Sockets{})
 		if (err == nil) != (name == other.name) {
@@ -208,10 +207,10 @@ func TestEntrances(t *testing.T) {
 	}
 }
 
-// TestMembersPassClientsOn: a node believes what another says of a client that it passes on, whether it knows the other's address or not,
-// and nobody else who comes from that address.
-func TestMembersPassClientsOn(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// A node trusts what a peer says about a forwarded client, whether or not it knows the peer's address. It does not trust other senders at that
+// address.
+func TestOnlySignedClientHeadersAreTrusted(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	machine, err := netif.Read()
 	if err != nil {
@@ -219,21 +218,21 @@ func TestMembersPassClientsOn(t *testing.T) {
 	}
 	here := machine.Usable()[0]
 	if here.IsLoopback() {
-		t.Skip("loopback is believed anyway, and this machine has no other address")
+		t.Skip("loopback is always trusted, and this machine has no other address")
 	}
 	at := netip.AddrPortFrom(here, 0).String()
 	flags := []string{"--http", at, "--mesh", at, "--turn", "off", "--secret", identity.NewSecret().Reveal()}
-	first, alone := startPlain(t, flags...), startPlain(t, flags...)
-	second := startPlain(t, append(flags, "--join", first.mesh.Addr().String())...)
-	linked(ctx, t, first, second)
-	for name, n := range map[string]*Node{"of the same cluster": second, "that knows no other": alone} {
+	first, alone := startUnnamedNode(t, flags...), startUnnamedNode(t, flags...)
+	second := startUnnamedNode(t, append(flags, "--join", first.mesh.Addr().String())...)
+	awaitLinked(ctx, t, first, second)
+	for name, n := range map[string]*Node{"of the same cluster": second, "without peers": alone} {
 		to := n.listeners.Addr(listeners.HTTP).String()
 		client := httptest.NewRequestWithContext(ctx, http.MethodGet, "https://meet.example.org/config.js", nil)
 		client.Header.Set("X-Forwarded-Prefix", "/site")
-		told := httptest.NewRecorder()
-		first.streamProxy.Forward([]streamproxy.Upstream{{Addr: to}}, told, client)
-		if !strings.Contains(told.Body.String(), `"wss://meet.example.org/site/xmpp-websocket"`) {
-			t.Errorf("a node %s tells a client that was passed on: %s", name, told.Body)
+		forwarded := httptest.NewRecorder()
+		first.streamProxy.Forward([]streamproxy.Upstream{{Addr: to}}, forwarded, client)
+		if !strings.Contains(forwarded.Body.String(), `"wss://meet.example.org/site/xmpp-websocket"`) {
+			t.Errorf("a node %s answers a forwarded client with: %s", name, forwarded.Body)
 		}
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+to+"/config.js", nil)
 		if err != nil {
@@ -247,14 +246,14 @@ func TestMembersPassClientsOn(t *testing.T) {
 		answer, err := io.ReadAll(response.Body)
 		_ = response.Body.Close()
 		if err != nil || !strings.Contains(string(answer), `"ws://`+to+`/xmpp-websocket"`) {
-			t.Errorf("a node %s tells somebody at the address of another: %s %v", name, answer, err)
+			t.Errorf("a node %s answers an unsigned request from a peer's address with: %s %v", name, answer, err)
 		}
 	}
 }
 
-// TestDrainAlone: a node without others has nobody to give anybody to.
-func TestDrainAlone(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// A node without peers cannot move its participants, and returns at once.
+func TestDrainWithoutPeers(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	n, url := startNode(t)
 	a := join(ctx, t, url, "a", 1000)
@@ -263,12 +262,12 @@ func TestDrainAlone(t *testing.T) {
 		t.Errorf("drained %+v, want one left, at once", result)
 	}
 	if _, err := participant.Join(ctx, participant.Config{URL: url, Domain: "localhost", Room: "late", Name: "late"}); err == nil {
-		t.Error("somebody new came to a node that is drained")
+		t.Error("a new client joined a draining node")
 	}
 }
 
-// leaves tells of everybody whom a client is told to have left.
-func leaves(seen chan<- string) func(bool, []byte) {
+// reportDepartures reports every unavailable presence that a client receives.
+func reportDepartures(seen chan<- string) func(bool, []byte) {
 	return func(sent bool, raw []byte) {
 		if sent || !strings.HasPrefix(string(raw), "<presence") {
 			return
@@ -282,10 +281,10 @@ func leaves(seen chan<- string) func(bool, []byte) {
 	}
 }
 
-// TestEmptyNodeDrainsAtOnce: somebody without a media session has resumed elsewhere, and left nothing to wait for.
+// A participant without a media session has resumed at a peer, and left nothing to wait for.
 func TestEmptyNodeDrainsAtOnce(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	nodes := startThree(ctx, t)
 	alone := join(ctx, t, nodes[0].url(), "alone", 1000)

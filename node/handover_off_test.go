@@ -14,14 +14,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover"
 )
 
-// customs looks into what other nodes give to a mover.
-type customs struct {
+// inspectingMover records the participants that peers hand to a mover.
+type inspectingMover struct {
 	*handover.Mover
 	mu    sync.Mutex
 	taken []session.Participant
 }
 
-func (c *customs) Moved(from identity.Name, f wire.Frame) {
+func (c *inspectingMover) Moved(from identity.Name, f wire.Frame) {
 	if take, ok := f.(wire.Take); ok {
 		if v, err := session.Decode(take.Value); err == nil {
 			c.mu.Lock()
@@ -32,12 +32,11 @@ func (c *customs) Moved(from identity.Name, f wire.Frame) {
 	c.Mover.Moved(from, f)
 }
 
-// TestHandoverOff: with --handover off no keys leave a node. A client that comes to another node is told that its session is not
-// there, and is still where it was; when the node is drained everybody is invited to a new session at the other, also whose socket is
-// lost.
+// With --handover off no keys leave a node. A client that tries to resume at a peer gets item-not-found, and its session stays where it was. A
+// drain invites every participant to a new session at the peer, including one whose WebSocket is lost.
 func TestHandoverOff(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	secret := identity.NewSecret().Reveal()
 	first, _ := startNode(t, "--secret", secret, "--handover", "off")
@@ -45,14 +44,14 @@ func TestHandoverOff(t *testing.T) {
 	eventually(ctx, t, "the nodes to be linked", func() bool {
 		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
 	})
-	border := &customs{Mover: second.mover}
-	second.mesh.SetMover(border)
+	inspector := &inspectingMover{Mover: second.mover}
+	second.mesh.SetMover(inspector)
 
 	a, b := join(ctx, t, first.url(), "a", 1000), join(ctx, t, first.url(), "b", 2000)
-	for _, g := range []*guest{a, b} {
-		g.talk(ctx, t)
+	for _, g := range []*client{a, b} {
+		g.publish(ctx, t)
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		eventually(ctx, t, "media", g.received(2, 30))
 	}
 	a.Stream().Cut()
@@ -62,7 +61,7 @@ func TestHandoverOff(t *testing.T) {
 	if err := a.Stream().Resume(ctx, first.url()); err != nil {
 		t.Fatalf("resume where the session is: %v", err)
 	}
-	flows(ctx, t, "media after the way back", a, b)
+	awaitMedia(ctx, t, "media after resuming at the first node", a, b)
 
 	b.Stream().Cut()
 	eventually(ctx, t, "a lost socket", func() bool {
@@ -71,7 +70,7 @@ func TestHandoverOff(t *testing.T) {
 	followed := make(chan error, 1)
 	go func() { followed <- a.Follow(ctx, second.url()) }()
 	if result := first.Drain(ctx); result.Moved != 0 || result.Invited != 1 || result.Without != 1 || result.Left != 0 {
-		t.Errorf("drained %+v, want one invited anew and one, whose socket is lost, without media", result)
+		t.Errorf("drained %+v, want one re-invited, and the suspended one moved without media", result)
 	}
 	if err := <-followed; err != nil {
 		t.Error(err)
@@ -79,24 +78,24 @@ func TestHandoverOff(t *testing.T) {
 	if err := b.Stream().Resume(ctx, second.url()); err != nil {
 		t.Errorf("resume where the drained session went: %v", err)
 	}
-	for _, g := range []*guest{a, b} {
-		g.talkAnew(ctx, t)
+	for _, g := range []*client{a, b} {
+		g.republish(ctx, t)
 	}
 	a.Chat("here")
-	if err := b.Await(ctx, "chat", said("here")); err != nil {
+	if err := b.Await(ctx, "chat", hasChat("here")); err != nil {
 		t.Error(err)
 	}
-	border.mu.Lock()
-	defer border.mu.Unlock()
-	if len(border.taken) != 2 {
-		t.Errorf("%d participants came, want 2", len(border.taken))
+	inspector.mu.Lock()
+	defer inspector.mu.Unlock()
+	if len(inspector.taken) != 2 {
+		t.Errorf("%d participants arrived, want 2", len(inspector.taken))
 	}
-	for _, v := range border.taken {
+	for _, v := range inspector.taken {
 		if m := v.Media; len(m.LocalKey)+len(m.RemoteKey)+len(m.LocalSalt)+len(m.RemoteSalt)+len(m.DTLS) != 0 {
-			t.Errorf("%s came with keys", v.Endpoint)
+			t.Errorf("%s arrived with keys", v.Endpoint)
 		}
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
 		g.Leave()

@@ -23,30 +23,30 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// patience is how long something expected may take when others have the machine. A test that passes does not wait for it.
-const patience = 2 * time.Minute
+// testTimeout bounds every wait, generously enough for a loaded machine. A passing test does not wait for it.
+const testTimeout = 2 * time.Minute
 
 // startNode runs a node on loopback, with further flags, and returns it with the URL of its XMPP WebSocket.
 func startNode(t *testing.T, flags ...string) (*Node, string) {
 	t.Helper()
 	addr := freeport.Get(t)
-	return startPlain(t, append([]string{"--http", addr, "--node-url", "http://" + addr, "--turn", "off"}, flags...)...), "ws://" + addr + "/xmpp-websocket"
+	return startUnnamedNode(t, append([]string{"--http", addr, "--node-url", "http://" + addr, "--turn", "off"}, flags...)...), "ws://" + addr + "/xmpp-websocket"
 }
 
-// startPlain runs a node on loopback that has no address of its own for pages.
-func startPlain(t *testing.T, flags ...string) *Node {
+// startUnnamedNode runs a node on loopback without --node-url.
+func startUnnamedNode(t *testing.T, flags ...string) *Node {
 	t.Helper()
 	flags = append([]string{"--mesh", "127.0.0.1:0", "--media", "127.0.0.1:0", "--admin", "off", "--data", t.TempDir()}, flags...)
 	cfg, err := config.Load(flags, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWrap())
+	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWraparound())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		if err := n.Stop(ctx); err != nil {
 			t.Error(err)
@@ -55,46 +55,46 @@ func startPlain(t *testing.T, flags ...string) *Node {
 	return n
 }
 
-// nearWrap returns numbers that differ and whose lower half, which sequences begin with, is soon to wrap.
-func nearWrap() func() uint32 {
+// nearWraparound returns distinct numbers whose lower half, the initial sequence number, is about to wrap.
+func nearWraparound() func() uint32 {
 	var n atomic.Uint32
 	return func() uint32 { return n.Add(1)<<16 | 0xffc0 }
 }
 
-// ear counts what a participant receives: every sequence number once, per SSRC.
-type ear struct {
+// rtpRecorder counts the packets that a client receives, by SSRC and sequence number.
+type rtpRecorder struct {
 	mu   sync.Mutex
 	seen map[uint32]map[uint64]int // SSRC, extended sequence number
 	ts   map[uint32]map[uint64]uint32
 	last map[uint32]uint64
 
-	heard time.Time     // the newest packet
-	still time.Duration // the longest time without one, since silence was asked
+	lastArrival time.Time     // of any packet
+	longestGap  time.Duration // since takeLongestGap
 }
 
-// silence returns the longest time without a packet, of anybody, since it was asked last.
-func (e *ear) silence() time.Duration {
+// takeLongestGap returns the longest time without any packet since the previous call.
+func (e *rtpRecorder) takeLongestGap() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	still := e.still
-	e.still = 0
-	return still
+	gap := e.longestGap
+	e.longestGap = 0
+	return gap
 }
 
-func newEar() *ear {
-	return &ear{seen: make(map[uint32]map[uint64]int), ts: make(map[uint32]map[uint64]uint32), last: make(map[uint32]uint64)}
+func newRTPRecorder() *rtpRecorder {
+	return &rtpRecorder{seen: make(map[uint32]map[uint64]int), ts: make(map[uint32]map[uint64]uint32), last: make(map[uint32]uint64)}
 }
 
-func (e *ear) hear(h *rtp.Header, packet []byte, at time.Time) {
+func (e *rtpRecorder) record(h *rtp.Header, packet []byte, at time.Time) {
 	if h.Padding && len(packet) == h.MarshalSize()+int(packet[len(packet)-1]) {
-		return // no media
+		return // padding only
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.heard.IsZero() {
-		e.still = max(e.still, at.Sub(e.heard))
+	if !e.lastArrival.IsZero() {
+		e.longestGap = max(e.longestGap, at.Sub(e.lastArrival))
 	}
-	e.heard = at
+	e.lastArrival = at
 	last, known := e.last[h.SSRC]
 	seq := uint64(h.SequenceNumber) | 1<<16
 	if known {
@@ -107,20 +107,19 @@ func (e *ear) hear(h *rtp.Header, packet []byte, at time.Time) {
 	e.last[h.SSRC] = max(last, seq)
 }
 
-// streams returns per SSRC how many packets came, how many are missing between first and last, how many came twice, and
-// whether the sequence wrapped.
-func (e *ear) streams() map[uint32]counted {
+// streams returns the statistics of each SSRC.
+func (e *rtpRecorder) streams() map[uint32]streamStats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	out := make(map[uint32]counted)
+	out := make(map[uint32]streamStats)
 	for ssrc, seqs := range e.seen {
-		var s counted
+		var s streamStats
 		first := ^uint64(0)
 		for seq, n := range seqs {
 			first = min(first, seq)
 			s.received += n
 			if n > 1 {
-				s.twice++
+				s.duplicates++
 			}
 		}
 		s.missing = int(e.last[ssrc]-first+1) - len(seqs)
@@ -128,7 +127,7 @@ func (e *ear) streams() map[uint32]counted {
 			switch next, ok := e.ts[ssrc][seq+1]; {
 			case !ok || next == ts || next-ts == 960 || next-ts == 90000/load.FramesPerSecond:
 			case next-ts >= 90000/2 && next-ts < 1<<31:
-				s.anew++
+				s.resyncs++
 			default:
 				s.jumps++
 			}
@@ -139,30 +138,30 @@ func (e *ear) streams() map[uint32]counted {
 	return out
 }
 
-type counted struct {
-	received, missing, twice int
-	jumps                    int // timestamps that are not those of the next packet: something of the source is left out
-	anew                     int // the same after half a second or more without a packet, as pictures begin after an outage
-	wrapped                  bool
+type streamStats struct {
+	received, missing, duplicates int
+	jumps                         int // timestamp jumps between consecutive packets: part of the source was skipped
+	resyncs                       int // jumps of half a second or more, as when video resumes after an outage
+	wrapped                       bool
 }
 
-// guest is a participant that talks and listens.
-type guest struct {
+// client is a participant that sends and receives media.
+type client struct {
 	*participant.Participant
-	ear    *ear
-	source *load.Publisher
-	over   *participant.Transport // what it talks, or talked, over
-	stop   context.CancelFunc
-	done   sync.WaitGroup
+	recorder  *rtpRecorder
+	source    *load.Publisher
+	transport *participant.Transport // on which it last published
+	stop      context.CancelFunc
+	done      sync.WaitGroup
 }
 
-func join(ctx context.Context, t *testing.T, url, name string, ssrc uint32, more ...func(*participant.Config)) *guest {
+func join(ctx context.Context, t *testing.T, url, name string, ssrc uint32, more ...func(*participant.Config)) *client {
 	t.Helper()
-	g := &guest{ear: newEar(), source: load.NewPublisher(ssrc, ssrc+1, 65500)}
+	g := &client{recorder: newRTPRecorder(), source: load.NewPublisher(ssrc, ssrc+1, 65500)}
 	cfg := participant.Config{
 		URL: url, Domain: "localhost", Room: "moving", Name: name,
 		SSRCs: participant.SSRCs{Audio: ssrc, Video: []uint32{ssrc + 1}, RTX: []uint32{ssrc + 2}},
-		OnRTP: g.ear.hear,
+		OnRTP: g.recorder.record,
 	}
 	for _, f := range more {
 		f(&cfg)
@@ -175,33 +174,33 @@ func join(ctx context.Context, t *testing.T, url, name string, ssrc uint32, more
 	return g
 }
 
-func (g *guest) talk(ctx context.Context, t *testing.T) {
+func (g *client) publish(ctx context.Context, t *testing.T) {
 	select {
 	case <-g.Connected():
 	case <-ctx.Done():
 		t.Fatalf("connect: %v, %v", ctx.Err(), g.Err())
 	}
-	g.over = g.Transport()
+	g.transport = g.Transport()
 	ctx, g.stop = context.WithCancel(ctx)
-	g.done.Go(func() { _ = load.Publish(ctx, g.source, g.over, nil, func(time.Time) {}) })
+	g.done.Go(func() { _ = load.Publish(ctx, g.source, g.transport, nil, func(time.Time) {}) })
 }
 
-// talkAnew has a guest whose media session another follows talk over that one.
-func (g *guest) talkAnew(ctx context.Context, t *testing.T) {
+// republish waits for the client's next media session and publishes over it.
+func (g *client) republish(ctx context.Context, t *testing.T) {
 	t.Helper()
 	g.stop()
 	g.done.Wait()
 	eventually(ctx, t, "a new session", func() bool {
 		next := g.Transport()
-		return next != nil && next != g.over
+		return next != nil && next != g.transport
 	})
-	g.talk(ctx, t)
+	g.publish(ctx, t)
 }
 
-func (g *guest) received(ssrcs int, each int) func() bool {
+func (g *client) received(ssrcs int, each int) func() bool {
 	return func() bool {
 		n := 0
-		for _, s := range g.ear.streams() {
+		for _, s := range g.recorder.streams() {
 			if s.received >= each {
 				n++
 			}
@@ -223,58 +222,58 @@ func eventually(ctx context.Context, t *testing.T, what string, ok func() bool) 
 	}
 }
 
-// TestHandover moves two live participants from one node's edge, streams and rooms to another's: their whole state goes
-// through the encoding, their paths stay where they are and carry sealed packets to the new node. Nothing is lost in
-// either direction, across the wrap of every sequence, and the chat goes on.
+// Two live participants move from one node's edge, streams and rooms to another's. Their whole state passes through the encoding. Their ICE
+// sessions stay at the first node and tunnel SRTP to the second. No packet is lost in either direction, across the wraparound of every sequence
+// number, and chat continues.
 func TestHandover(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	first, url1 := startNode(t)
 	second, url2 := startNode(t)
 	a, b := join(ctx, t, url1, "a", 1000), join(ctx, t, url1, "b", 2000)
-	a.talk(ctx, t)
-	b.talk(ctx, t)
+	a.publish(ctx, t)
+	b.publish(ctx, t)
 	eventually(ctx, t, "media before the move", a.received(2, 30))
 	eventually(ctx, t, "media before the move", b.received(2, 30))
 	a.Chat("before")
-	if err := b.Await(ctx, "chat before the move", said("before")); err != nil {
+	if err := b.Await(ctx, "chat before the move", hasChat("before")); err != nil {
 		t.Fatal(err)
 	}
 
 	closePipes := move(ctx, t, first, second, a, b)
 	defer closePipes()
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		g.Stream().Cut() // the old node has cut the socket already; the client notices
 		if err := g.Stream().Resume(ctx, url2); err != nil {
 			t.Fatalf("resume at the second node: %v", err)
 		}
 	}
 	a.Chat("after")
-	if err := b.Await(ctx, "chat after the move", said("after")); err != nil {
+	if err := b.Await(ctx, "chat after the move", hasChat("after")); err != nil {
 		t.Fatal(err)
 	}
 
-	before := b.ear.streams()
+	before := b.recorder.streams()
 	for ssrc, s := range before {
-		eventually(ctx, t, "media after the move", func() bool { return b.ear.streams()[ssrc].received > s.received+100 })
+		eventually(ctx, t, "media after the move", func() bool { return b.recorder.streams()[ssrc].received > s.received+100 })
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
 	}
-	for name, g := range map[string]*guest{"a": a, "b": b} {
-		streams := g.ear.streams()
+	for name, g := range map[string]*client{"a": a, "b": b} {
+		streams := g.recorder.streams()
 		if len(streams) != 2 {
 			t.Errorf("%s received %d streams, want 2: %v", name, len(streams), streams)
 		}
 		for ssrc, s := range streams {
 			t.Logf("%s, ssrc %d: %+v", name, ssrc, s)
-			if s.missing != 0 || s.twice != 0 || !s.wrapped {
-				t.Errorf("%s, ssrc %d: %+v; want nothing missing, nothing twice, a wrap", name, ssrc, s)
+			if s.missing != 0 || s.duplicates != 0 || !s.wrapped {
+				t.Errorf("%s, ssrc %d: %+v; want nothing missing, no duplicates, a wrap", name, ssrc, s)
 			}
 		}
 		if n := g.Transport().Unopened(); n != 0 {
-			t.Errorf("%s could not open %d packets", name, n)
+			t.Errorf("%s could not unprotect %d packets", name, n)
 		}
 		if err := g.Err(); err != nil {
 			t.Error(err)
@@ -290,18 +289,18 @@ func TestHandover(t *testing.T) {
 	b.Leave()
 }
 
-// TestResumeBeforeAdoption: a client comes to the new node when its stream is there and its place in the room is not yet. It waits,
-// and what it says first is heard.
+// A client resumes at the new node after its stream has arrived but before the room has adopted it. The resumption waits, and the client's first
+// message is delivered.
 func TestResumeBeforeAdoption(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	first, url1 := startNode(t)
 	second, url2 := startNode(t)
 	a, b := join(ctx, t, url1, "a", 1000), join(ctx, t, url1, "b", 2000)
-	for _, g := range []*guest{a, b} {
-		g.talk(ctx, t)
+	for _, g := range []*client{a, b} {
+		g.publish(ctx, t)
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		eventually(ctx, t, "media before the move", g.received(2, 1))
 		g.stop()
 		g.done.Wait()
@@ -314,11 +313,11 @@ func TestResumeBeforeAdoption(t *testing.T) {
 		resumed := make(chan error, 1)
 		go func() {
 			resumed <- a.Stream().Resume(ctx, url2)
-			a.Chat("first word")
+			a.Chat("first message")
 		}()
-		select { // it must not have come through
+		select { // the resumption must still be pending
 		case err := <-resumed:
-			t.Errorf("resumed before the room knew: %v", err)
+			t.Errorf("resumed before the adoption: %v", err)
 		case <-time.After(200 * time.Millisecond):
 		}
 	}, a, b)
@@ -327,19 +326,19 @@ func TestResumeBeforeAdoption(t *testing.T) {
 	if err := b.Stream().Resume(ctx, url2); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.Await(ctx, "the first word", said("first word")); err != nil {
+	if err := b.Await(ctx, "the first message", hasChat("first message")); err != nil {
 		t.Error(err)
 	}
 	for _, who := range second.rooms.Participants(ctx) {
 		if who.Suspended {
-			t.Errorf("%s counts as lost", who.Endpoint)
+			t.Errorf("%s is still suspended", who.Endpoint)
 		}
 	}
 	a.Leave()
 	b.Leave()
 }
 
-func said(body string) func(participant.State) bool {
+func hasChat(body string) func(participant.State) bool {
 	return func(s participant.State) bool {
 		for _, c := range s.Chats {
 			if c.Body == body {
@@ -350,18 +349,18 @@ func said(body string) func(participant.State) bool {
 	}
 }
 
-// move takes the guests from one node to the other and returns what closes the paths that stay at the first.
-func move(ctx context.Context, t *testing.T, from, to *Node, guests ...*guest) func() {
+// move hands clients over from one node to another, and returns a function that closes the ICE sessions left at the first.
+func move(ctx context.Context, t *testing.T, from, to *Node, clients ...*client) func() {
 	t.Helper()
-	return moveWith(ctx, t, from, to, func(*stream.Session) {}, guests...)
+	return moveWith(ctx, t, from, to, func(*stream.Session) {}, clients...)
 }
 
-// moveWith is move with something that happens when a stream is there and its place in the room is not.
-func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*stream.Session), guests ...*guest) func() {
+// moveWith is move with a callback that runs after a stream has arrived and before the room adopts it.
+func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*stream.Session), clients ...*client) func() {
 	t.Helper()
 	const jid = "moving@conference.localhost"
 	var endpoints []room.EndpointID
-	for _, g := range guests {
+	for _, g := range clients {
 		endpoints = append(endpoints, room.EndpointID(g.Endpoint()))
 	}
 	released, err := from.rooms.Release(ctx, jid, endpoints)
@@ -369,7 +368,7 @@ func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*s
 		t.Fatal(err)
 	}
 	var arrivals []conference.Arrival
-	legs := make([]*edge.Transport, len(released))
+	transports := make([]*edge.Transport, len(released))
 	for i, r := range released {
 		value, err := session.Decode(session.Encode(r.Participant))
 		if err != nil {
@@ -383,28 +382,28 @@ func moveWith(ctx context.Context, t *testing.T, from, to *Node, between func(*s
 		defer s.Settle()
 		between(s)
 		arrivals = append(arrivals, conference.Arrival{Participant: value, Session: s, Open: func(r conference.TransportReceiver) (conference.Transport, error) {
-			leg, err := to.edge.Import(value.Media, r)
+			transport, err := to.edge.Import(value.Media, r)
 			if err != nil {
-				return nil, fmt.Errorf("import leg: %w", err)
+				return nil, fmt.Errorf("import transport: %w", err)
 			}
-			legs[i] = leg
-			return leg, nil
+			transports[i] = transport
+			return transport, nil
 		}})
 	}
 	if err := to.rooms.Adopt(ctx, jid, arrivals); err != nil {
 		t.Fatal(err)
 	}
-	var paths []*edge.ICESession
+	var sessions []*edge.ICESession
 	for i, r := range released {
-		path := r.Transport.(*edge.Transport).ICESession()
-		legs[i].SetPipe(path)
-		paths = append(paths, path)
+		ice := r.Transport.(*edge.Transport).ICESession()
+		transports[i].SetPipe(ice)
+		sessions = append(sessions, ice)
 	}
-	for i, path := range paths {
-		path.Redirect(func(sealed []byte) { legs[i].Deliver(sealed) })
+	for i, ice := range sessions {
+		ice.Redirect(func(packet []byte) { transports[i].Deliver(packet) })
 	}
 	return func() {
-		for _, p := range paths {
+		for _, p := range sessions {
 			p.Close()
 		}
 	}

@@ -26,11 +26,11 @@ func TestRefusedLoginsAreCounted(t *testing.T) {
 		"openid": {"name": "id", "issuer": "http://localhost", "client-id": "atoll"},
 		"rooms": [{"name": "board", "enter": "board"}, {"open": "teachers"}]}`, accounts))
 	now := time.Now()
-	pass, err := token.Sessions{Key: secret.Derive("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann"}, now, now.Add(time.Hour))
+	sessionToken, err := token.Sessions{Key: secret.Derive("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann"}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ bearer, room string }{{"garbage", "class"}, {pass, "class"}, {pass, "board"}, {"", "board"}} {
+	for _, c := range []struct{ bearer, room string }{{"garbage", "class"}, {sessionToken, "class"}, {sessionToken, "board"}, {"", "board"}} {
 		r := httptest.NewRequest(http.MethodPost, "/conference-request/v1", strings.NewReader(`{"room": "`+c.room+`@conference.localhost"}`))
 		r.Header.Set("Authorization", "Bearer "+c.bearer)
 		w := httptest.NewRecorder()

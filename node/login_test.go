@@ -17,10 +17,9 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// TestHostMovesWithItsLogin: a host whose node is drained stays the host at the next one, and nobody sees anything of it. It comes
-// there without the token that it logged in with.
+// A host whose node is drained remains the host at the next node, and other participants see no change. The host resumes there without its token.
 func TestHostMovesWithItsLogin(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	accounts := filepath.Join(t.TempDir(), "accounts")
 	if err := os.WriteFile(accounts, nil, 0o600); err != nil {
@@ -30,17 +29,17 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 	flags := []string{"--secret", secret.Reveal(), "--login", fmt.Sprintf(`{"accounts": %q, "openid": {"name": "id", "issuer": "https://id.example.org", "client-id": "atoll"}, "rooms": {"enter": "everybody"}}`, accounts)}
 	first, _ := startNode(t, flags...)
 	second, _ := startNode(t, append(flags, "--join", first.mesh.Addr().String())...)
-	linked(ctx, t, first, second)
+	awaitLinked(ctx, t, first, second)
 
 	now := time.Now()
-	pass, err := token.Sessions{Key: secret.Derive("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann"}, now, now.Add(time.Hour))
+	sessionToken, err := token.Sessions{Key: secret.Derive("login pass"), Domain: "localhost"}.Issue(&rights.Person{Method: "openid", ID: "id:ann", Name: "Ann"}, now, now.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
 	quiet := func(c *participant.Config) { c.SignallingOnly = true }
-	host := join(ctx, t, first.url()+"?token="+pass, "host", 1000, quiet)
+	host := join(ctx, t, first.url()+"?token="+sessionToken, "host", 1000, quiet)
 	defer host.Vanish()
-	sees := func(name string, node *Node) (*guest, func() string) {
+	sees := func(name string, node *Node) (*client, func() string) {
 		var seen atomic.Value
 		g := join(ctx, t, node.url(), name, 2000, quiet, func(c *participant.Config) {
 			c.OnStanza = func(_ []byte, st *stanza.Element) {
@@ -62,15 +61,15 @@ func TestHostMovesWithItsLogin(t *testing.T) {
 	}
 	late, seenLate := sees("late", second)
 	defer late.Vanish()
-	eventually(ctx, t, "the host to be seen by who comes later", func() bool { return seenLate() == "owner" })
+	eventually(ctx, t, "a later participant to see the host", func() bool { return seenLate() == "owner" })
 	if seen() != "owner" {
-		t.Errorf("who was there sees %q", seen())
+		t.Errorf("the earlier participant sees %q", seen())
 	}
 }
 
-// TestAccountsAreTheSameEverywhere: who gets an account at one node has it at the others.
-func TestAccountsAreTheSameEverywhere(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// An account that is added at one node appears at its peer.
+func TestAccountsAreReplicated(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	secret := identity.NewSecret().Reveal()
 	files := []string{filepath.Join(t.TempDir(), "accounts"), filepath.Join(t.TempDir(), "accounts")}
@@ -79,7 +78,7 @@ func TestAccountsAreTheSameEverywhere(t *testing.T) {
 	}
 	first, _ := startNode(t, flags(0)...)
 	second, _ := startNode(t, append(flags(1), "--join", first.mesh.Addr().String())...)
-	linked(ctx, t, first, second)
+	awaitLinked(ctx, t, first, second)
 	ann, err := account.New("ann", "secret", nil, "")
 	if err != nil {
 		t.Fatal(err)

@@ -14,10 +14,10 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
-// shown is what a scrape shows: the sum of the series of a metric that have all the labels, and how many there are.
-type shown map[string]*dto.MetricFamily
+// scrapeResult holds metric families by name.
+type scrapeResult map[string]*dto.MetricFamily
 
-func scrape(t *testing.T, n *Node) shown {
+func scrape(t *testing.T, n *Node) scrapeResult {
 	t.Helper()
 	families, err := n.admin.Metrics.Gather()
 	if err != nil {
@@ -27,14 +27,15 @@ func scrape(t *testing.T, n *Node) shown {
 	if err != nil || len(problems) > 0 {
 		t.Errorf("problems with metrics: %v, %v", problems, err)
 	}
-	all := shown{}
+	all := scrapeResult{}
 	for _, f := range families {
 		all[f.GetName()] = f
 	}
 	return all
 }
 
-func (s shown) sum(name string, labels ...string) (sum float64, series int) {
+// sum returns the sum and the number of the series of a metric that have all the given label pairs.
+func (s scrapeResult) sum(name string, labels ...string) (sum float64, series int) {
 	for _, m := range s[name].GetMetric() {
 		has := map[string]string{}
 		for _, l := range m.GetLabel() {
@@ -52,9 +53,9 @@ func (s shown) sum(name string, labels ...string) (sum float64, series int) {
 	return sum, series
 }
 
-// TestMetricsOfACluster: two nodes with a participant each show each other, the link between them and what goes over it.
+// Two nodes with one participant each report each other, their link and its traffic.
 func TestMetricsOfACluster(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
@@ -63,17 +64,17 @@ func TestMetricsOfACluster(t *testing.T) {
 	eu, euURL := startNode(t, "--secret-file", secret, "--region", "eu", "--https", "127.0.0.1:0")
 	us, usURL := startNode(t, "--secret-file", secret, "--region", "us", "--join", eu.mesh.Addr().String())
 	a, b := join(ctx, t, euURL, "a", 1000), join(ctx, t, usURL, "b", 2000)
-	a.talk(ctx, t)
-	b.talk(ctx, t)
+	a.publish(ctx, t)
+	b.publish(ctx, t)
 	eventually(ctx, t, "media over the link", a.received(2, 30))
 	eventually(ctx, t, "media over the link", b.received(2, 30))
 
 	got := scrape(t, eu)
 	peer := []string{"peer", string(us.name), "region", "us"}
 	for _, c := range []struct {
-		name        string
-		labels      []string
-		least, most float64
+		name     string
+		labels   []string
+		min, max float64
 	}{
 		{"atoll_node_info", []string{"node", string(eu.name), "region", "eu", "version", Version}, 1, 1},
 		{"atoll_cluster_members", []string{"state", "alive"}, 2, 2},
@@ -101,19 +102,19 @@ func TestMetricsOfACluster(t *testing.T) {
 		{"atoll_certificate_expiry_timestamp_seconds", nil, float64(time.Now().Unix()), 1e11},
 	} {
 		sum, series := got.sum(c.name, c.labels...)
-		if series == 0 || sum < c.least || sum > c.most {
-			t.Errorf("%s%q is %v in %d series, want %v to %v", c.name, c.labels, sum, series, c.least, c.most)
+		if series == 0 || sum < c.min || sum > c.max {
+			t.Errorf("%s%q is %v in %d series, want %v to %v", c.name, c.labels, sum, series, c.min, c.max)
 		}
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
 		g.Leave()
 	}
 }
 
-// TestMetricsOfOneAlone: a node without a mesh shows no links, and what it answers by DNS.
-func TestMetricsOfOneAlone(t *testing.T) {
+// A node without a mesh reports no links, and counts its DNS answers.
+func TestMetricsOfAStandaloneNode(t *testing.T) {
 	n, _ := startNode(t, "--mesh", "off", "--domain", "meet.example.org", "--https", "off", "--dns", "127.0.0.1:0")
 	got := scrape(t, n)
 	if _, series := got.sum("atoll_link_up"); series != 0 || got["atoll_rooms"] == nil || got["atoll_certificate_expiry_timestamp_seconds"] != nil {
@@ -126,7 +127,7 @@ func TestMetricsOfOneAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 		if after, series := scrape(t, n).sum("atoll_dns_answers_total", "code", code); series != 1 || after != before+1 {
-			t.Errorf("%s was asked once, %s went from %v to %v", name, code, before, after)
+			t.Errorf("%s was queried once, %s went from %v to %v", name, code, before, after)
 		}
 	}
 }

@@ -15,17 +15,17 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// startTwo runs two nodes of one cluster that are linked.
+// startTwo runs a cluster of two nodes and waits for their link.
 func startTwo(ctx context.Context, t *testing.T) (first, second *Node) {
 	t.Helper()
 	secret := identity.NewSecret().Reveal()
 	first, _ = startNode(t, "--secret", secret)
 	second, _ = startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
-	linked(ctx, t, first, second)
+	awaitLinked(ctx, t, first, second)
 	return first, second
 }
 
-func linked(ctx context.Context, t *testing.T, first, second *Node) {
+func awaitLinked(ctx context.Context, t *testing.T, first, second *Node) {
 	t.Helper()
 	eventually(ctx, t, "the nodes to be linked", func() bool {
 		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
@@ -34,13 +34,13 @@ func linked(ctx context.Context, t *testing.T, first, second *Node) {
 
 func (n *Node) url() string { return "ws://" + n.cfg.HTTP.String() + "/xmpp-websocket" }
 
-// flows waits until every stream that a guest hears has brought some more packets.
-func flows(ctx context.Context, t *testing.T, what string, guests ...*guest) {
+// awaitMedia waits until every stream of each client has delivered more packets.
+func awaitMedia(ctx context.Context, t *testing.T, what string, clients ...*client) {
 	t.Helper()
-	for _, g := range guests {
-		before := g.ear.streams()
+	for _, g := range clients {
+		before := g.recorder.streams()
 		eventually(ctx, t, g.Endpoint()+": "+what, func() bool {
-			for ssrc, s := range g.ear.streams() {
+			for ssrc, s := range g.recorder.streams() {
 				if s.received < before[ssrc].received+50 {
 					return false
 				}
@@ -50,23 +50,23 @@ func flows(ctx context.Context, t *testing.T, what string, guests ...*guest) {
 	}
 }
 
-// TestMove moves a live participant from one node to another and back, and then the other one: the new node prepares a path,
-// the client restarts ICE, its packets go both ways, the participant is handed over. Both go on to talk all the time. Nothing
-// is lost or comes twice in either direction, across the wrap of every sequence. (A link drops what it cannot send within 40
-// ms, which happens when the machine has no time for it; that much may be missing.)
+// A live participant moves between two nodes several times, and then the other one moves: the new node prepares an ICE session, the client restarts
+// ICE, packets are tunnelled in both directions, and the participant is handed over. Both publish throughout. No packet is lost or duplicated in
+// either direction, across the wraparound of every sequence number. The exception is what a link drops because it cannot send it within 40 ms,
+// which happens on a loaded machine.
 func TestMove(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	first, second := startTwo(ctx, t)
 	a, b := join(ctx, t, first.url(), "a", 1000), join(ctx, t, first.url(), "b", 2000)
-	a.talk(ctx, t)
-	b.talk(ctx, t)
+	a.publish(ctx, t)
+	b.publish(ctx, t)
 	eventually(ctx, t, "media before the move", a.received(2, 30))
 	eventually(ctx, t, "media before the move", b.received(2, 30))
 
-	overflow := overflowed(t)
+	overflow := udpReceiveErrors(t)
 	for i, m := range []struct {
-		who      *guest
+		who      *client
 		from, to *Node
 	}{{a, first, second}, {a, second, first}, {a, first, second}, {b, first, second}} {
 		began := time.Now()
@@ -78,19 +78,19 @@ func TestMove(t *testing.T) {
 		if err := m.who.Follow(ctx, ""); err != nil {
 			t.Fatal(err)
 		}
-		flows(ctx, t, "media after the move", a, b)
+		awaitMedia(ctx, t, "media after the move", a, b)
 		text := string(rune('a' + i))
 		a.Chat(text)
-		if err := b.Await(ctx, "chat after the move", said(text)); err != nil {
+		if err := b.Await(ctx, "chat after the move", hasChat(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
 	}
-	dropped := overflowed(t) - overflow // by links that were too slow, and by sockets
-	if testing.Short() {                // the race detector: paths that keep 128 packets overflow as well
+	dropped := udpReceiveErrors(t) - overflow // by links that were too slow, and by sockets
+	if testing.Short() {                      // the race detector: the 128-packet buffers of ICE sessions overflow too
 		dropped += 20
 	}
 	for _, n := range []*Node{first, second} {
@@ -100,15 +100,15 @@ func TestMove(t *testing.T) {
 			}
 		}
 	}
-	for name, g := range map[string]*guest{"a": a, "b": b} {
-		streams := g.ear.streams()
+	for name, g := range map[string]*client{"a": a, "b": b} {
+		streams := g.recorder.streams()
 		if len(streams) != 2 {
 			t.Errorf("%s received %d streams, want 2: %v", name, len(streams), streams)
 		}
 		for ssrc, s := range streams {
 			t.Logf("%s, ssrc %d: %+v", name, ssrc, s)
-			if s.missing > dropped || s.twice != 0 || s.jumps+s.anew != 0 || !s.wrapped {
-				t.Errorf("%s, ssrc %d: %+v; want nothing missing (but %d packets that links and sockets had no room for), nothing twice, no jump, a wrap", name, ssrc, s, dropped)
+			if s.missing > dropped || s.duplicates != 0 || s.jumps+s.resyncs != 0 || !s.wrapped {
+				t.Errorf("%s, ssrc %d: %+v; want nothing missing (except %d packets that links and sockets dropped), no duplicates, no jump, a wrap", name, ssrc, s, dropped)
 			}
 		}
 		if err := g.Err(); err != nil {
@@ -128,8 +128,8 @@ func TestMove(t *testing.T) {
 	b.Leave()
 }
 
-// overflowed returns how many datagrams the kernel has dropped because a socket was full, on the whole machine.
-func overflowed(t *testing.T) int {
+// udpReceiveErrors returns how many datagrams the kernel has dropped because a socket buffer was full, on the whole machine.
+func udpReceiveErrors(t *testing.T) int {
 	t.Helper()
 	counters, err := os.ReadFile("/proc/net/snmp")
 	if err != nil {

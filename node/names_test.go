@@ -21,8 +21,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// resolving returns a resolver that knows some names.
-func resolving(table map[string]string) sites.Resolver {
+// staticResolver returns a resolver that answers from a table.
+func staticResolver(table map[string]string) sites.Resolver {
 	return func(_ context.Context, _, host string) ([]netip.Addr, error) {
 		if table[host] == "" {
 			return nil, &net.DNSError{Name: host, IsNotFound: true}
@@ -31,13 +31,13 @@ func resolving(table map[string]string) sites.Resolver {
 	}
 }
 
-// TestOnlyNamesThatResolveAreTold: the certificate covers the node's name in both cases.
-func TestOnlyNamesThatResolveAreTold(t *testing.T) {
+// The certificate covers the node's name in every case.
+func TestOnlyNamesThatResolveAreAdvertised(t *testing.T) {
 	t.Parallel()
-	n := startPlain(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--advertise", "192.0.2.7", "--mesh", "off")
+	n := startUnnamedNode(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "127.0.0.1:0", "--advertise", "192.0.2.7", "--mesh", "off")
 	own := string(n.name) + ".meet.test"
 	for _, c := range []struct{ record, turns, page string }{{"", "meet.test", ""}, {"192.0.2.7", own, "https://" + own}, {"203.0.113.9", "meet.test", ""}} {
-		n.sites.Check(t.Context(), sites.NewCache(resolving(map[string]string{"meet.test": "192.0.2.7", own: c.record})))
+		n.sites.Check(t.Context(), sites.NewCache(staticResolver(map[string]string{"meet.test": "192.0.2.7", own: c.record})))
 		var turns []string
 		for _, s := range n.offers.Services("x") {
 			if s.Type == "turns" {
@@ -45,15 +45,15 @@ func TestOnlyNamesThatResolveAreTold(t *testing.T) {
 			}
 		}
 		if page := n.placement.Nodes()[0].URL; !slices.Equal(turns, []string{c.turns}) || page != c.page {
-			t.Errorf("the name leads to %q: TURN over TLS at %v, the page at %q", c.record, turns, page)
+			t.Errorf("the name resolves to %q: TURN over TLS at %v, the page at %q", c.record, turns, page)
 		}
 	}
 }
 
-// TestNodeURLsHaveThePortOfHTTPS unless the client shows that port 443 is forwarded.
+// A node URL includes the HTTPS port unless the client's request shows that port 443 is forwarded.
 func TestNodeURLsHaveThePortOfHTTPS(t *testing.T) {
 	t.Parallel()
-	n := startPlain(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "off")
+	n := startUnnamedNode(t, "--domain", "meet.test", "--http", "off", "--https", "127.0.0.1:0", "--turn", "off")
 	for _, port := range []string{"", fmt.Sprint(":", n.listeners.Addr(listeners.HTTPS).Port())} {
 		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/api/v1/nearest", nil), httptest.NewRecorder()
 		r.Host, r.TLS = "meet.test"+port, &tls.ConnectionState{}
@@ -64,26 +64,26 @@ func TestNodeURLsHaveThePortOfHTTPS(t *testing.T) {
 			t.Errorf("%s, %v; want %s", w.Body, err, want)
 		}
 		if !slices.Contains(n.placement.URLs(), want) {
-			t.Errorf("%s may open no sockets: %v", want, n.placement.URLs())
+			t.Errorf("%s is not an allowed origin: %v", want, n.placement.URLs())
 		}
 	}
 }
 
-// TestWhatOthersLearnOfAClustersAddresses has a node with more addresses than gossip carries, and one that has only a private address.
-func TestWhatOthersLearnOfAClustersAddresses(t *testing.T) {
-	if !inNetwork(t) {
+// One node has more addresses than gossip carries, and the other has only a private address.
+func TestPeersAdvertisePublicAddresses(t *testing.T) {
+	if !inNetworkNamespace(t) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	set(ctx, t, "ip link set lo up")
+	runCommand(ctx, t, "ip link set lo up")
 	for ip := range strings.FieldsSeq("10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 10.0.0.5 192.0.2.7 2001:db8::7") {
-		set(ctx, t, "ip addr add "+ip+" dev lo")
+		runCommand(ctx, t, "ip addr add "+ip+" dev lo")
 	}
 	common := []string{"--secret", identity.NewSecret().Reveal(), "--http", "127.0.0.1:0"}
-	many := startPlain(t, append(common, "--media", ":10000", "--mesh", ":7946", "--turn", ":3478")...)
-	private := startPlain(t, append(common, "--media", "10.0.0.2:10002", "--mesh", "10.0.0.2:8946", "--turn", "10.0.0.2:3479", "--join", "192.0.2.7")...)
-	linked(ctx, t, many, private)
+	many := startUnnamedNode(t, append(common, "--media", ":10000", "--mesh", ":7946", "--turn", ":3478")...)
+	private := startUnnamedNode(t, append(common, "--media", "10.0.0.2:10002", "--mesh", "10.0.0.2:8946", "--turn", "10.0.0.2:3479", "--join", "192.0.2.7")...)
+	awaitLinked(ctx, t, many, private)
 	relays := func(n *Node) (all []string) {
 		for _, s := range n.offers.Services("x") {
 			if s.Type == "turn" && s.Transport == "udp" {
@@ -92,17 +92,17 @@ func TestWhatOthersLearnOfAClustersAddresses(t *testing.T) {
 		}
 		return all
 	}
-	eventually(ctx, t, "the other node's relay is told at its public addresses", func() bool {
+	eventually(ctx, t, "the peer's TURN server is offered at its public addresses", func() bool {
 		return slices.Equal(relays(private), []string{"192.0.2.7", "[2001:db8::7]", "10.0.0.2"})
 	})
 	if got := relays(many); !slices.Equal(got, []string{"192.0.2.7", "[2001:db8::7]"}) {
-		t.Errorf("clients of the public node are told relays at %v", got)
+		t.Errorf("clients of the public node are offered TURN at %v", got)
 	}
 	z := zone.New("meet.test", 1, private.zone.Nodes())
 	for kind, want := range map[uint16]string{zone.TypeA: "192.0.2.7", zone.TypeAAAA: "2001:db8::7"} {
 		got := z.Answer(zone.Question{Labels: []string{"meet", "test"}, Type: kind}, func() (place.Client, int) { return place.Client{}, 0 }).Answer
 		if len(got) != 1 || got[0].Addr.String() != want {
-			t.Errorf("the domain leads to %+v, want %s", got, want)
+			t.Errorf("the domain resolves to %+v, want %s", got, want)
 		}
 	}
 }

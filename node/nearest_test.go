@@ -16,21 +16,21 @@ import (
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
-// TestPlaceFromTheAddress: what is not configured is taken from where the public address is.
-func TestPlaceFromTheAddress(t *testing.T) {
+// A region or location that is not configured comes from the GeoIP entry of the public address.
+func TestLocationDefaultsToGeoIP(t *testing.T) {
 	for name, c := range map[string]struct {
 		flags  []string
 		region string
 		lat    float64
 		known  bool
 	}{
-		"nothing given":      {[]string{"--advertise", "141.20.1.1"}, "de", 52.5, true},
-		"IPv6":               {[]string{"--advertise", "2001:268::1"}, "jp", 35.65, true},
-		"the first that is":  {[]string{"--advertise", "10.0.0.1,141.20.1.1"}, "de", 52.5, true},
-		"region given":       {[]string{"--advertise", "141.20.1.1", "--region", "eu"}, "eu", 52.5, true},
-		"both given":         {[]string{"--advertise", "141.20.1.1", "--region", "eu", "--location", "1,2"}, "eu", 1, true},
-		"no public address":  {[]string{"--advertise", "10.0.0.1"}, "", 0, false},
-		"of nobody's region": {nil, "", 0, false},
+		"nothing given":        {[]string{"--advertise", "141.20.1.1"}, "de", 52.5, true},
+		"IPv6":                 {[]string{"--advertise", "2001:268::1"}, "jp", 35.65, true},
+		"first public address": {[]string{"--advertise", "10.0.0.1,141.20.1.1"}, "de", 52.5, true},
+		"region given":         {[]string{"--advertise", "141.20.1.1", "--region", "eu"}, "eu", 52.5, true},
+		"both given":           {[]string{"--advertise", "141.20.1.1", "--region", "eu", "--location", "1,2"}, "eu", 1, true},
+		"no public address":    {[]string{"--advertise", "10.0.0.1"}, "", 0, false},
+		"loopback":             {nil, "", 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, _ := startNode(t, c.flags...)
@@ -42,9 +42,9 @@ func TestPlaceFromTheAddress(t *testing.T) {
 	}
 }
 
-// TestNearestOfTwo asks two nodes of one cluster, and reports to one.
+// The nearer of two nodes is offered first, and a measured RTT takes precedence over GeoIP.
 func TestNearestOfTwo(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
@@ -60,19 +60,19 @@ func TestNearestOfTwo(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.Header.Set("X-Forwarded-For", client)
-		answer, err := http.DefaultClient.Do(r)
+		response, err := http.DefaultClient.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer func() { _ = answer.Body.Close() }()
+		defer func() { _ = response.Body.Close() }()
 		var got web.Nearest
-		if err := json.NewDecoder(answer.Body).Decode(&got); err != nil {
+		if err := json.NewDecoder(response.Body).Decode(&got); err != nil {
 			t.Fatal(err)
 		}
 		return got
 	}
 	const berlin, boston = "141.20.1.1", "18.9.22.69"
-	eventually(ctx, t, "both to be there", func() bool { // who asks too often is not answered
+	eventually(ctx, t, "both to be alive", func() bool { // polling the API would hit its rate limit
 		alive, _ := eu.mesh.Alive()
 		return len(alive) == 2
 	})
@@ -92,22 +92,21 @@ func TestNearestOfTwo(t *testing.T) {
 	}
 	r.Header.Set("Origin", "http://us.example:2")
 	r.Header.Set("X-Forwarded-For", boston)
-	answer, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, _ = io.Copy(io.Discard, answer.Body)
-	_ = answer.Body.Close()
-	if answer.StatusCode != http.StatusNoContent {
-		t.Errorf("the report is answered with %s", answer.Status)
+	_, _ = io.Copy(io.Discard, response.Body)
+	_ = response.Body.Close()
+	if response.StatusCode != http.StatusNoContent {
+		t.Errorf("the report is answered with %s", response.Status)
 	}
 	if got := first(boston); got.Node != string(eu.name) {
 		t.Errorf("the first for Boston, measured, is %+v", got)
 	}
 }
 
-// TestGeoIPThatIsNone stops the start with a line that says what is wrong.
-func TestGeoIPThatIsNone(t *testing.T) {
+func TestInvalidGeoIPFileFailsTheStart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "table.mmdb")
 	if err := os.WriteFile(path, []byte("no table"), 0o600); err != nil {
 		t.Fatal(err)
@@ -120,7 +119,7 @@ func TestGeoIPThatIsNone(t *testing.T) {
 	}
 	n, err := Start(cfg, slog.New(slog.DiscardHandler))
 	if err == nil {
-		t.Fatal("it started", n)
+		t.Fatal("the node started", n)
 	}
 	if want := "--geoip: read " + path + ": not an mmdb file"; !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q", err, want)

@@ -20,22 +20,22 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
-// notary is the client's end of every pipe of one leg, wherever the leg lives. It keeps what was sealed for every SSRC and
-// index, the nonce of a packet: the key is one.
-type notary struct {
+// nonceChecker is the client's end of one transport, at whichever node that is. It records the protected packet for each SSRC and index. These form
+// the nonce, and the key never changes.
+type nonceChecker struct {
 	mu      sync.Mutex
-	sealed  map[[2]uint64][]byte
+	rtp     map[[2]uint64][]byte
 	highest map[uint32]uint64
 	packets int
 	rtcp    map[[2]uint64][]byte
 	err     error
 }
 
-func (n *notary) Send(b []byte) error {
+func (n *nonceChecker) Send(b []byte) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.packets++
-	seen := n.sealed
+	seen := n.rtp
 	var at [2]uint64
 	if b[1] >= 192 && b[1] < 224 {
 		seen = n.rtcp
@@ -50,29 +50,29 @@ func (n *notary) Send(b []byte) error {
 		at = [2]uint64{uint64(ssrc), index}
 	}
 	if was, ok := seen[at]; ok && !bytes.Equal(was, b) && n.err == nil {
-		n.err = fmt.Errorf("ssrc %d, index %d: sealed as %d bytes and as %d others", at[0], at[1], len(was), len(b))
+		n.err = fmt.Errorf("ssrc %d, index %d: used for different packets of %d and %d bytes", at[0], at[1], len(was), len(b))
 	}
 	seen[at] = bytes.Clone(b)
 	return nil
 }
 
-// nowhere is a Receiver and an Egress that nothing comes of.
-type nowhere struct{}
+// discard is a Receiver and an Egress that drops everything.
+type discard struct{}
 
-func (nowhere) Connected()                 {}
-func (nowhere) RTP([]byte, time.Time) bool { return false }
-func (nowhere) RTCP([]byte, time.Time)     {}
-func (nowhere) Tick(time.Time)             {}
-func (nowhere) Closed(error)               {}
-func (nowhere) Buffer() []byte             { return nil }
-func (nowhere) Flush()                     {}
-func (nowhere) SendRTP(...[]byte) error    { return nil }
-func (nowhere) SendRTCP([]byte) error      { return nil }
+func (discard) Connected()                 {}
+func (discard) RTP([]byte, time.Time) bool { return false }
+func (discard) RTCP([]byte, time.Time)     {}
+func (discard) Tick(time.Time)             {}
+func (discard) Closed(error)               {}
+func (discard) Buffer() []byte             { return nil }
+func (discard) Flush()                     {}
+func (discard) SendRTP(...[]byte) error    { return nil }
+func (discard) SendRTCP([]byte) error      { return nil }
 
-func (nowhere) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
-func (nowhere) Resend([]byte) error                                      { return nil }
+func (discard) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
+func (discard) Resend([]byte) error                                      { return nil }
 
-// camera is somebody who sends two encodings.
+// camera is a participant that sends two simulcast encodings.
 type camera struct {
 	*sfu.Participant
 	id  room.EndpointID
@@ -82,8 +82,8 @@ type camera struct {
 
 func (c *camera) name() room.SourceName { return room.SourceName(c.id + "-v0") }
 
-// film sends the next packet of an encoding.
-func (c *camera) film(t *testing.T, layer int, key bool, now time.Time) {
+// sendPacket sends the next packet of an encoding.
+func (c *camera) sendPacket(t *testing.T, layer int, key bool, now time.Time) {
 	c.ts += 3000
 	c.seq[layer]++
 	h := rtp.Header{
@@ -105,24 +105,24 @@ func (c *camera) film(t *testing.T, layer int, key bool, now time.Time) {
 	c.RTP(b, now)
 }
 
-// house is a node's part: a room and an edge.
-type house struct {
+// mediaNode is the media half of a node: an SFU room and an edge.
+type mediaNode struct {
 	edge    *edge.Edge
 	room    *sfu.Room
 	cameras []*camera
 }
 
-func newHouse(t *testing.T, rand func() uint32, now time.Time) *house {
+func newMediaNode(t *testing.T, rand func() uint32, now time.Time) *mediaNode {
 	e, err := edge.Listen(edge.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = e.Close() })
-	return &house{edge: e, room: sfu.NewRoom(sfu.Config{Rand: rand})}
+	return &mediaNode{edge: e, room: sfu.NewRoom(sfu.Config{Rand: rand})}
 }
 
-func (h *house) add(c *camera, now time.Time) {
-	c.Participant = h.room.Join(now, c.id, nowhere{})
+func (h *mediaNode) add(c *camera, now time.Time) {
+	c.Participant = h.room.Join(now, c.id, discard{})
 	c.Connected(now)
 	h.room.SetSources(now, c.id, []room.Source{{Name: c.name(), VideoType: room.Camera, Encodings: []room.Encoding{
 		{SSRC: 1000, RTX: 2000}, {SSRC: 1001, RTX: 2001},
@@ -131,30 +131,30 @@ func (h *house) add(c *camera, now time.Time) {
 	h.cameras = append(h.cameras, c)
 }
 
-// A receiver lives through everything that changes what it is sent: layer switches, other sources in its slot, NACKs, wraps
-// of every sequence number, hand-over, take-over after a crash. No SSRC and index is ever sealed twice with different bytes.
+// A receiver goes through everything that changes what it is sent: layer switches, other sources in its slot, NACKs, wraparound of every sequence
+// number, hand-over, and take-over after a crash. No SSRC and index is ever used to protect two different packets.
 func TestNoNonceIsUsedTwice(t *testing.T) {
 	var all [2]int // moves, crashes
 	for seed := range uint64(4) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		n := &notary{sealed: map[[2]uint64][]byte{}, rtcp: map[[2]uint64][]byte{}, highest: map[uint32]uint64{}}
+		n := &nonceChecker{rtp: map[[2]uint64][]byte{}, rtcp: map[[2]uint64][]byte{}, highest: map[uint32]uint64{}}
 		now := time.UnixMilli(1_754_000_000_000)
-		numbers := nearWrap()
-		at := newHouse(t, numbers, now)
+		numbers := nearWraparound()
+		at := newMediaNode(t, numbers, now)
 		a, b := &camera{id: "0000000a", seq: [2]uint16{65000, 100}}, &camera{id: "0000000b", seq: [2]uint16{65500, 65400}}
 		at.add(a, now)
 		at.add(b, now)
-		leg, err := at.edge.Import(session.Media{
+		transport, err := at.edge.Import(session.Media{
 			Profile: 7, LocalKey: make([]byte, 16), LocalSalt: make([]byte, 12), RemoteKey: make([]byte, 16), RemoteSalt: make([]byte, 12),
 			LocalUfrag: "local", LocalPwd: "localpasswordlocalpassword", RemoteUfrag: "remote", RemotePwd: "remotepasswordremotepass",
 			RemoteFingerprint: at.edge.Fingerprint(),
-		}, nowhere{})
+		}, discard{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		leg.SetPipe(n)
+		transport.SetPipe(n)
 		const watcher = room.EndpointID("0000000c")
-		p := at.room.Join(now, watcher, leg)
+		p := at.room.Join(now, watcher, transport)
 		p.Connected(now)
 		slots := func() map[uint32]bool {
 			out := map[uint32]bool{}
@@ -174,21 +174,21 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 			now = now.Add(7 * time.Millisecond)
 			for _, c := range []*camera{a, b} {
 				for layer := range 2 {
-					c.film(t, layer, random.IntN(40) == 0, now)
+					c.sendPacket(t, layer, random.IntN(40) == 0, now)
 				}
 			}
 			if step%3 == 0 {
 				p.Tick(now)
 				at.room.Tick(now)
 			}
-			if random.IntN(20) == 0 { // who is seen, and how large
+			if random.IntN(20) == 0 { // change the receiver constraints
 				who := []room.SourceName{a.name(), b.name()}[random.IntN(2)]
 				at.room.SetConstraints(now, watcher, sfu.Constraints{
 					LastN: 1 + random.IntN(2), Selected: []room.SourceName{who}, OnStage: []room.SourceName{who}, DefaultHeight: []int{180, 720}[random.IntN(2)],
 				})
 				at.room.Open(now)
 			}
-			if random.IntN(4) == 0 { // losses, some told twice
+			if random.IntN(4) == 0 { // NACKs, some of them duplicates
 				for ssrc := range slots() {
 					n.mu.Lock()
 					high := uint16(n.highest[ssrc])
@@ -202,13 +202,13 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 					p.RTCP(raw, now)
 				}
 			}
-			if random.IntN(400) == 0 { // what a standby knows
+			if random.IntN(400) == 0 { // the standby's snapshot
 				known.Forwarding = p.Snapshot()
-				if known.Media, err = leg.Snapshot(); err != nil {
+				if known.Media, err = transport.Snapshot(); err != nil {
 					t.Fatal(err)
 				}
 			}
-			// To another node, where the same people are: handed over, or taken over after a crash.
+			// Move to another node with the same senders: by hand-over, or by take-over after a crash.
 			if crash := random.IntN(1500) == 0 && known.Media.Profile != 0; crash || random.IntN(1500) == 0 {
 				retransmitted += p.Counters().Retransmitted
 				if crash {
@@ -217,7 +217,7 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 				} else {
 					moves++
 					known.Forwarding = p.Export()
-					if known.Media, err = leg.Export(); err != nil {
+					if known.Media, err = transport.Export(); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -226,14 +226,14 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 					t.Fatal(err)
 				}
 				known = session.Participant{}
-				at = newHouse(t, numbers, now)
+				at = newMediaNode(t, numbers, now)
 				at.add(a, now)
 				at.add(b, now)
-				if leg, err = at.edge.Import(carried.Media, nowhere{}); err != nil {
+				if transport, err = at.edge.Import(carried.Media, discard{}); err != nil {
 					t.Fatal(err)
 				}
-				leg.SetPipe(n)
-				p = at.room.Import(now, watcher, leg, false, &carried.Forwarding)
+				transport.SetPipe(n)
+				p = at.room.Import(now, watcher, transport, false, &carried.Forwarding)
 				p.Connected(now)
 				at.room.Open(now)
 			}
@@ -245,7 +245,7 @@ func TestNoNonceIsUsedTwice(t *testing.T) {
 		}
 		wrapped := slices.ContainsFunc(slices.Collect(maps.Keys(n.highest)), func(ssrc uint32) bool { return n.highest[ssrc] > 1<<16 })
 		if n.packets < 5000 || retransmitted < 100 || !wrapped || moves+crashes == 0 || len(n.highest) < 3 {
-			t.Errorf("seed %d: only %d packets, %d again, on %d SSRCs, wrap %v, %d moves, %d crashes", seed, n.packets, retransmitted, len(n.highest), wrapped, moves, crashes)
+			t.Errorf("seed %d: only %d packets, %d retransmitted, on %d SSRCs, wrap %v, %d moves, %d crashes", seed, n.packets, retransmitted, len(n.highest), wrapped, moves, crashes)
 		}
 		n.mu.Unlock()
 		all[0], all[1] = all[0]+moves, all[1]+crashes

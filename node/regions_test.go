@@ -42,9 +42,9 @@ func joinRoom(ctx context.Context, t *testing.T, url, room string) (*participant
 	return p, err
 }
 
-func TestClientsAreLedToTheRegion(t *testing.T) {
+func TestClientsAreDirectedToTheBoundRegion(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	nodes := startRegions(ctx, t, "eu", "us")
 	eu, us := nodes[0], nodes[1]
@@ -96,9 +96,9 @@ func TestClientsAreLedToTheRegion(t *testing.T) {
 	}
 }
 
-func TestDrainKeepsToTheRegion(t *testing.T) {
+func TestDrainRespectsRegionBindings(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	nodes := startRegions(ctx, t, "eu", "eu", "us")
 	first, last, us := nodes[0], nodes[1], nodes[2]
@@ -106,10 +106,10 @@ func TestDrainKeepsToTheRegion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(ctx, t, "a standby inside", func() bool { return last.resume.Stats().Records == 1 })
+	eventually(ctx, t, "a standby inside the region", func() bool { return last.resume.Stats().Records == 1 })
 	bound.Stream().Cut()
 	if err := us.resume.Fetch(ctx, resumeToken(t, first, bound.JID())); err == nil {
-		t.Fatal("the session was resumed outside")
+		t.Fatal("the session was resumed outside the region")
 	}
 	if drained := first.Drain(ctx); drained.Left != 0 {
 		t.Fatalf("drained %+v", drained)
@@ -129,7 +129,7 @@ func TestDrainKeepsToTheRegion(t *testing.T) {
 	eventually(ctx, t, "the unbound room to move", func() bool { return len(us.rooms.RoomsOf(control.JID())) == 1 })
 	time.Sleep(1500 * time.Millisecond) // standbys are chosen once a second
 	bound.Chat("still here")
-	if err := bound.Await(ctx, "chat at the last allowed node", said("still here")); err != nil {
+	if err := bound.Await(ctx, "chat at the last allowed node", hasChat("still here")); err != nil {
 		t.Error(err)
 	}
 	expire()
@@ -150,7 +150,7 @@ func resumeToken(t *testing.T, n *Node, jid string) string {
 
 func TestNewRuleEndsTheMeetingOutside(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	nodes := startRegions(ctx, t, "eu", "us")
 	solo, _ := startNode(t, "--mesh", "off", "--region", "us")

@@ -21,9 +21,9 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// TestFirstReleaseOpensWhole starts a node with testdata/release1, which the binary of 7d28bdc wrote: the settings by check --print, the accounts
-// by user add, the data folder as one of two nodes with a test authority, and Ann's session token at a log-in. Never regenerate these files.
-func TestFirstReleaseOpensWhole(t *testing.T) {
+// The binary of 7d28bdc wrote testdata/release1: the settings with check --print, the accounts with user add, the data folder as one of two nodes
+// with a test CA, and Ann's session token at a login. Never regenerate these files.
+func TestStartWithAllStateOfTheFirstRelease(t *testing.T) {
 	golden, err := filepath.Abs("testdata/release1")
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	other, _ := startNode(t, "--secret-file", "data/secret", "--domain", "meet.example.org", "--https", "off", "--login", `{"accounts": "other"}`)
-	released(t, "data", "members", "data", strings.NewReplacer(
+	copyReleasedFile(t, "data", "members", "data", strings.NewReplacer(
 		"n3dnylz4hx", string(other.name), "127.0.0.1:17956", other.mesh.Addr().String(), "1798235637", fmt.Sprint(time.Now().Unix()),
 	))
 	const anyPort = "127.0.0.1:0"
@@ -49,7 +49,7 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 	if cfg.Domain != "meet.example.org" || cfg.Region != "eu" || cfg.Client.Title != "Example School" || len(cfg.Origins) != 1 || len(cfg.Login.Rules) != 2 {
 		t.Errorf("the settings are %+v", cfg)
 	}
-	cfg.Records = "" // the records have to come from the notes
+	cfg.Records = "" // the records have to come from the replicated store
 	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -60,14 +60,14 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 		}
 	}()
 
-	if secret := strings.TrimSpace(read(t, filepath.Join(golden, "data/secret"))); n.name != "2xeo7oys6h" || n.cfg.Secret.Reveal() != secret {
+	if secret := strings.TrimSpace(readFile(t, filepath.Join(golden, "data/secret"))); n.name != "2xeo7oys6h" || n.cfg.Secret.Reveal() != secret {
 		t.Errorf("the node is %s now, or has another secret", n.name)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	eventually(ctx, t, "the member that it remembers", func() bool { return len(n.cluster.Alive()) == 2 })
-	if shown := shownBy(t, n); !strings.HasPrefix(shown.Issuer.CommonName, "Pebble") || shown.NotAfter.Format(time.DateOnly) != "2027-03-25" {
-		t.Errorf("the certificate is one of %v until %v", shown.Issuer, shown.NotAfter)
+	if shown := servedCertificate(t, n); !strings.HasPrefix(shown.Issuer.CommonName, "Pebble") || shown.NotAfter.Format(time.DateOnly) != "2027-03-25" {
+		t.Errorf("the certificate is issued by %v and expires %v", shown.Issuer, shown.NotAfter)
 	}
 	if records := n.records.Current(); len(records) != 1 {
 		t.Errorf("the records are %v", records)
@@ -77,7 +77,7 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 			t.Errorf("%s cannot log in: %+v", name, verdict)
 		}
 	}
-	token := strings.TrimSpace(read(t, "session-token"))
+	token := strings.TrimSpace(readFile(t, "session-token"))
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC)))
 		person, ok := n.login.VerifySessionToken(token)
@@ -87,11 +87,11 @@ func TestFirstReleaseOpensWhole(t *testing.T) {
 		}
 		time.Sleep(24 * time.Hour)
 		if _, ok := n.login.VerifySessionToken(token); ok {
-			t.Error("the session token never ends")
+			t.Error("the session token never expires")
 		}
 	})
 	for _, file := range []string{"accounts", "node.key", "secret", "notes.json"} {
-		if is := read(t, filepath.Join("data", file)); is != read(t, filepath.Join(golden, "data", file)) {
+		if is := readFile(t, filepath.Join("data", file)); is != readFile(t, filepath.Join(golden, "data", file)) {
 			t.Errorf("%s became %q", file, is)
 		}
 	}

@@ -18,11 +18,11 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// asNode makes the test's program a node that can be killed.
-const asNode = "ATOLL_TEST_NODE"
+// nodeArgsEnv makes the test binary run as a node that can be killed.
+const nodeArgsEnv = "ATOLL_TEST_NODE"
 
 func TestMain(m *testing.M) {
-	if args := os.Getenv(asNode); args != "" {
+	if args := os.Getenv(nodeArgsEnv); args != "" {
 		if err := runNode(strings.Split(args, " ")); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -37,17 +37,17 @@ func runNode(args []string) error {
 	if err != nil {
 		return err
 	}
-	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWrap())
+	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWraparound())
 	if err != nil {
 		return err
 	}
 	fmt.Println(n.url())
-	_, _ = os.Stdin.Read(make([]byte, 1)) // to the end of the test
+	_, _ = os.Stdin.Read(make([]byte, 1)) // until the test ends
 	return n.Stop(context.Background())
 }
 
-// startProcess runs a node in a process of its own and returns the URL of its WebSocket and what kills it.
-func startProcess(ctx context.Context, t *testing.T, flags ...string) (url string, die func()) {
+// startProcess runs a node in its own process, and returns its WebSocket URL and a function that kills it.
+func startProcess(ctx context.Context, t *testing.T, flags ...string) (url string, kill func()) {
 	t.Helper()
 	flags = append(flags, "--http", freeport.Get(t), "--mesh", "127.0.0.1:0", "--turn", "off", "--media", "127.0.0.1:0", "--admin", "off", "--data", t.TempDir())
 	program, err := os.Executable()
@@ -55,7 +55,7 @@ func startProcess(ctx context.Context, t *testing.T, flags ...string) (url strin
 		t.Fatal(err)
 	}
 	p := exec.CommandContext(ctx, program, "-test.run=^$")
-	p.Env = append(os.Environ(), asNode+"="+strings.Join(flags, " "))
+	p.Env = append(os.Environ(), nodeArgsEnv+"="+strings.Join(flags, " "))
 	p.Stderr = os.Stderr
 	in, err := p.StdinPipe()
 	if err != nil {
@@ -68,20 +68,20 @@ func startProcess(ctx context.Context, t *testing.T, flags ...string) (url strin
 	if err := p.Start(); err != nil {
 		t.Fatal(err)
 	}
-	die = func() {
+	kill = func() {
 		_ = p.Process.Kill()
 		_ = p.Wait()
 		_ = in.Close()
 	}
-	t.Cleanup(die)
+	t.Cleanup(kill)
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		t.Fatalf("the node did not start: %v", err)
 	}
-	return strings.TrimSpace(line), die
+	return strings.TrimSpace(line), kill
 }
 
-// startThree runs three nodes of one cluster that are linked.
+// startThree runs a cluster of three nodes and waits for their links.
 func startThree(ctx context.Context, t *testing.T) [3]*Node {
 	t.Helper()
 	secret := identity.NewSecret().Reveal()
@@ -104,8 +104,8 @@ func startThree(ctx context.Context, t *testing.T) [3]*Node {
 	return all
 }
 
-// resumeAt cuts a guest's socket and resumes at a node, as a client does that is sent elsewhere by DNS.
-func resumeAt(ctx context.Context, t *testing.T, g *guest, at *Node) {
+// resumeAt cuts a client's WebSocket and resumes at a node, as happens when DNS directs the client elsewhere.
+func resumeAt(ctx context.Context, t *testing.T, g *client, at *Node) {
 	t.Helper()
 	g.Stream().Cut()
 	if err := g.Stream().Resume(ctx, at.url()); err != nil {
@@ -113,17 +113,17 @@ func resumeAt(ctx context.Context, t *testing.T, g *guest, at *Node) {
 	}
 }
 
-// TestResumeElsewhere: a client's socket comes to another node than before, and then to a third. It is the same session, nobody sees it
-// leave, what was said meanwhile is read once, the bridge channel works, and the media goes on: first over the old path, then over one
-// of the new node, without a new handshake.
-func TestResumeElsewhere(t *testing.T) {
+// A client reconnects to a second node and then to a third. The session stays the same, no client sees it leave, messages sent meanwhile arrive
+// once, and the bridge channel works. Media continues without a new DTLS handshake, first over the old ICE session and then over one with the new
+// node.
+func TestResumeAtAnotherNode(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	nodes := startThree(ctx, t)
 	a, b := join(ctx, t, nodes[0].url(), "a", 1000), join(ctx, t, nodes[1].url(), "b", 2000)
-	a.talk(ctx, t)
-	b.talk(ctx, t)
+	a.publish(ctx, t)
+	b.publish(ctx, t)
 	eventually(ctx, t, "media before", a.received(2, 30))
 	eventually(ctx, t, "media before", b.received(2, 30))
 	jid, transport := a.JID(), a.Transport()
@@ -132,28 +132,28 @@ func TestResumeElsewhere(t *testing.T) {
 		text := string(rune('k' + i))
 		a.Stream().Cut()
 		b.Chat("unread " + text)
-		if err := b.Await(ctx, "own chat", said("unread "+text)); err != nil {
+		if err := b.Await(ctx, "own chat", hasChat("unread "+text)); err != nil {
 			t.Fatal(err)
 		}
 		resumeAt(ctx, t, a, at)
-		if err := a.Await(ctx, "what was said meanwhile", said("unread "+text)); err != nil {
+		if err := a.Await(ctx, "the message sent meanwhile", hasChat("unread "+text)); err != nil {
 			t.Fatal(err)
 		}
-		flows(ctx, t, "media at the new node", a, b)
+		awaitMedia(ctx, t, "media at the new node", a, b)
 		a.Chat("read " + text)
-		if err := b.Await(ctx, "chat from the new node", said("read "+text)); err != nil {
+		if err := b.Await(ctx, "chat from the new node", hasChat("read "+text)); err != nil {
 			t.Fatal(err)
 		}
-		eventually(ctx, t, "a path at the new node", func() bool { return at.mover.AwaitingICERestart() == 0 })
-		flows(ctx, t, "media over the new path", a, b)
+		eventually(ctx, t, "an ICE session at the new node", func() bool { return at.mover.AwaitingICERestart() == 0 })
+		awaitMedia(ctx, t, "media over the new ICE session", a, b)
 	}
-	for _, g := range []*guest{a, b} {
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
-		for ssrc, s := range g.ear.streams() {
+		for ssrc, s := range g.recorder.streams() {
 			t.Logf("%s, ssrc %d: %+v", g.Endpoint(), ssrc, s)
-			if s.twice != 0 || s.jumps != 0 || tier.Long() && s.anew != 0 {
-				t.Errorf("%s, ssrc %d: %+v; want nothing twice and no jump", g.Endpoint(), ssrc, s)
+			if s.duplicates != 0 || s.jumps != 0 || tier.Long() && s.resyncs != 0 {
+				t.Errorf("%s, ssrc %d: %+v; want no duplicates and no jump", g.Endpoint(), ssrc, s)
 			}
 		}
 		if err := g.Err(); err != nil {
@@ -163,20 +163,20 @@ func TestResumeElsewhere(t *testing.T) {
 			t.Errorf("%s sees %v, session ended %q; want both and the focus", g.Endpoint(), s.Occupants, s.Ended)
 		}
 		for _, text := range []string{"unread k", "unread l", "unread m", "read k", "read l", "read m"} {
-			if n := times(g, text); n != 1 {
+			if n := countChats(g, text); n != 1 {
 				t.Errorf("%s read %q %d times", g.Endpoint(), text, n)
 			}
 		}
 	}
 	if a.JID() != jid || a.Transport() != transport {
-		t.Error("it is another session")
+		t.Error("the session has changed")
 	}
 	if s := nodes[2].resume.Stats(); s.Found != 1 || s.Given != 1 {
 		t.Errorf("third node: %+v", s)
 	}
 }
 
-func times(g *guest, text string) (n int) {
+func countChats(g *client, text string) (n int) {
 	for _, c := range g.State().Chats {
 		if c.Body == text {
 			n++
@@ -185,68 +185,68 @@ func times(g *guest, text string) (n int) {
 	return n
 }
 
-// TestResumeOfADeadNode: the node of a client ends without a word. Its record goes on at another, the room sees no leave, and pictures and
-// sound move again, with the same keys and no packet index twice.
-func TestResumeOfADeadNode(t *testing.T) {
+// A client's node is killed. A peer restores the session from its record, the room sees no leave, and audio and video resume with the same keys and
+// without reusing a packet index.
+func TestResumeAfterNodeFailure(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	secret := identity.NewSecret().Reveal()
 	first, _ := startNode(t, "--secret", secret)
 	second, _ := startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
-	url, die := startProcess(ctx, t, "--secret", secret, "--join", first.mesh.Addr().String())
+	url, kill := startProcess(ctx, t, "--secret", secret, "--join", first.mesh.Addr().String())
 	eventually(ctx, t, "the nodes to be linked", func() bool {
 		return len(first.cluster.HandoverTargets()) == 2 && len(second.cluster.HandoverTargets()) == 2
 	})
 	a := join(ctx, t, url, "a", 1000)
 	eventually(ctx, t, "its record", func() bool { return first.resume.Stats().Records+second.resume.Stats().Records == 1 })
 	b := join(ctx, t, first.url(), "b", 2000)
-	a.talk(ctx, t)
-	b.talk(ctx, t)
+	a.publish(ctx, t)
+	b.publish(ctx, t)
 	eventually(ctx, t, "media before", a.received(2, 30))
 	eventually(ctx, t, "media before", b.received(2, 30))
-	look := 1500 * time.Millisecond // records are looked at every second
+	snapshotWait := 1500 * time.Millisecond // records are refreshed every second
 	if testing.Short() {
-		look = 4 * time.Second
+		snapshotWait = 4 * time.Second
 	}
-	time.Sleep(look) // one that has the media in it
+	time.Sleep(snapshotWait) // for a record that includes the media state
 	a.Chat("before")
-	if err := b.Await(ctx, "chat before", said("before")); err != nil {
+	if err := b.Await(ctx, "chat before", hasChat("before")); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(look)
+	time.Sleep(snapshotWait)
 	jid, transport := a.JID(), a.Transport()
 
-	die()
+	kill()
 	began := time.Now()
 	a.Stream().Cut()
-	time.Sleep(1500 * time.Millisecond) // the client's first try
-	// A search has four seconds, of which the dead node's answer takes one: a full machine needs more to see the death.
-	eventually(ctx, t, "the death to be known", func() bool {
+	time.Sleep(1500 * time.Millisecond) // until the client's first attempt
+	// A search has four seconds, and waits one of them for the dead node. A loaded machine needs longer to detect the failure.
+	eventually(ctx, t, "the failure to be detected", func() bool {
 		alive, _ := second.mesh.Alive()
 		return len(alive) == 2
 	})
 	resumeAt(ctx, t, a, second)
 	resumed := time.Now()
-	t.Logf("resumed %v after the death", resumed.Sub(began))
+	t.Logf("resumed %v after the failure", resumed.Sub(began))
 	if err := a.Reopen(ctx, strings.TrimSuffix(second.url(), "/xmpp-websocket")); err != nil {
 		t.Error(err)
 	}
-	flows(ctx, t, "media at the new node", a, b)
+	awaitMedia(ctx, t, "media at the new node", a, b)
 	t.Logf("media %v after the resume", time.Since(resumed))
 	a.Chat("after")
-	if err := b.Await(ctx, "chat after", said("after")); err != nil {
+	if err := b.Await(ctx, "chat after", hasChat("after")); err != nil {
 		t.Fatal(err)
 	}
 	b.Chat("answer")
-	if err := a.Await(ctx, "the answer", said("answer")); err != nil {
+	if err := a.Await(ctx, "the answer", hasChat("answer")); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(12 * time.Second) // the grace for who was at the dead node
-	for _, g := range []*guest{a, b} {
+	time.Sleep(12 * time.Second) // the grace period for participants of the dead node
+	for _, g := range []*client{a, b} {
 		g.stop()
 		g.done.Wait()
-		for ssrc, s := range g.ear.streams() {
+		for ssrc, s := range g.recorder.streams() {
 			t.Logf("%s, ssrc %d: %+v", g.Endpoint(), ssrc, s)
 		}
 		if err := g.Err(); err != nil {
@@ -257,12 +257,12 @@ func TestResumeOfADeadNode(t *testing.T) {
 		}
 	}
 	if a.JID() != jid {
-		t.Error("it is another session")
+		t.Error("the session has changed")
 	}
 	if s := a.State(); s.Ended != "" || a.Transport() != transport {
 		t.Errorf("its media session was not kept: %q", s.Ended)
 	}
 	if n := a.Transport().Unopened(); n != 0 {
-		t.Errorf("%d packets could not be opened", n)
+		t.Errorf("%d packets could not be unprotected", n)
 	}
 }

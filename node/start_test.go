@@ -12,9 +12,8 @@ import (
 	"github.com/atoll-mesh/atoll/tools/freeport"
 )
 
-// TestStartNamesEveryProblem takes all the ports and gives a data folder that is a file: the start stops, says each of it,
-// and leaves nothing open.
-func TestStartNamesEveryProblem(t *testing.T) {
+// All ports are in use and the data folder is a file. The start fails, names each problem, and leaves nothing open.
+func TestStartReportsEveryProblem(t *testing.T) {
 	var taken []string
 	for range 2 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -44,7 +43,7 @@ func TestStartNamesEveryProblem(t *testing.T) {
 
 	n, err := Start(cfg, slog.New(slog.DiscardHandler))
 	if err == nil {
-		t.Fatal("it started", n)
+		t.Fatal("the node started", n)
 	}
 	for _, want := range []string{"--data", "--media", "--http", "--admin"} {
 		if !strings.Contains(err.Error(), want+": ") {

@@ -18,7 +18,7 @@ var (
 	uclientLost   = regexp.MustCompile(`Total lost packets (\d+)`)
 )
 
-// TestCoturnClients lets 20 clients of coturn talk to each other over a node.
+// Twenty coturn clients exchange messages through a node.
 func TestCoturnClients(t *testing.T) {
 	n, _ := startNode(t, "--turn", "127.0.0.1:0", "--turn-peers", "127.0.0.0/8")
 	port := strconv.Itoa(int(n.relay.Ports().Plain))

@@ -24,14 +24,14 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/domain"
 )
 
-// relayNode is a node with TURN and HTTPS, with a peer beside it that is no member.
-func relayNode(t *testing.T) (*Node, net.PacketConn) {
+// startTURNNode runs a node with TURN and HTTPS, and a TURN peer that is not a member.
+func startTURNNode(t *testing.T) (*Node, net.PacketConn) {
 	t.Helper()
 	n, _ := startNode(t, "--turn", "127.0.0.1:0", "--https", "127.0.0.1:0", "--turn-peers", "127.0.0.0/8")
 	return n, echoPeer(t, "127.0.0.1:0")
 }
 
-// echoPeer sends back what it gets.
+// echoPeer echoes every datagram.
 func echoPeer(t *testing.T, address string) net.PacketConn {
 	t.Helper()
 	peer, err := net.ListenPacket("udp", address)
@@ -52,9 +52,8 @@ func echoPeer(t *testing.T, address string) net.PacketConn {
 	return peer
 }
 
-// TestEveryWayToTURN takes the servers that a client is told of, and has something relayed over each.
-func TestEveryWayToTURN(t *testing.T) {
-	n, peer := relayNode(t)
+func TestEveryOfferedTURNTransportRelays(t *testing.T) {
+	n, peer := startTURNNode(t)
 	services := n.offers.Services("somebody@localhost/x")
 	var forms []string
 	for _, s := range services {
@@ -66,7 +65,7 @@ func TestEveryWayToTURN(t *testing.T) {
 			if s.Type == "turn" && protocols != nil {
 				continue
 			}
-			back, err := relayedEcho(s, protocols, peer.LocalAddr())
+			back, err := echoViaRelay(s, protocols, peer.LocalAddr())
 			if err != nil || back != "hello" {
 				t.Errorf("%s over %s, ALPN %q: %q, %v", s.Type, s.Transport, protocols, back, err)
 			}
@@ -81,8 +80,8 @@ func TestEveryWayToTURN(t *testing.T) {
 	}
 }
 
-// relayedEcho sends a word to a peer over a server and returns what comes back.
-func relayedEcho(s domain.Service, protocols []string, peer net.Addr) (string, error) {
+// echoViaRelay sends a message to a peer through a TURN server and returns the reply.
+func echoViaRelay(s domain.Service, protocols []string, peer net.Addr) (string, error) {
 	at := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
 	var conn net.PacketConn
 	switch {
@@ -122,7 +121,7 @@ func relayedEcho(s domain.Service, protocols []string, peer net.Addr) (string, e
 	if _, err := relay.WriteTo([]byte("hello"), peer); err != nil {
 		return "", err
 	}
-	if err := relay.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := relay.SetReadDeadline(time.Now().Add(testTimeout)); err != nil {
 		return "", err
 	}
 	b := make([]byte, 100)
@@ -130,9 +129,9 @@ func relayedEcho(s domain.Service, protocols []string, peer net.Addr) (string, e
 	return string(b[:k]), err
 }
 
-// TestHTTPSBesideTURN asks over HTTP/2, HTTP/1.1, and without ALPN: the page is told that it came by TLS.
-func TestHTTPSBesideTURN(t *testing.T) {
-	n, _ := relayNode(t)
+// Requests work over HTTP/2, HTTP/1.1 and without ALPN, and config.js shows that they arrived over TLS.
+func TestHTTPSSharesItsPortWithTURN(t *testing.T) {
+	n, _ := startTURNNode(t)
 	at := fmt.Sprintf("https://127.0.0.1:%d/config.js", n.relay.Ports().TLS)
 	for want, transport := range map[string]*http.Transport{
 		"HTTP/2.0": {ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
@@ -143,30 +142,30 @@ func TestHTTPSBesideTURN(t *testing.T) {
 			},
 		},
 	} {
-		answer, err := (&http.Client{Transport: transport}).Get(at)
+		response, err := (&http.Client{Transport: transport}).Get(at)
 		if err != nil {
 			t.Errorf("%s: %v", want, err)
 			continue
 		}
-		body, err := io.ReadAll(answer.Body)
+		body, err := io.ReadAll(response.Body)
 		if err != nil {
 			t.Errorf("%s: %v", want, err)
 		}
-		_ = answer.Body.Close()
+		_ = response.Body.Close()
 		transport.CloseIdleConnections()
-		if !strings.HasPrefix(want, answer.Proto) || !strings.Contains(string(body), `"wss://127.0.0.1`) || !strings.Contains(string(body), `"useTurnUdp": true`) {
-			t.Errorf("%s: %s\n%s", want, answer.Proto, body)
+		if !strings.HasPrefix(want, response.Proto) || !strings.Contains(string(body), `"wss://127.0.0.1`) || !strings.Contains(string(body), `"useTurnUdp": true`) {
+			t.Errorf("%s: %s\n%s", want, response.Proto, body)
 		}
 	}
 }
 
-// TestTURNBehindABalancer comes over TCP and TLS through a balancer that says for whom. Each client is told its own address, and one that opens too
-// many streams takes none from another.
+// Clients connect over TCP and TLS through a load balancer that sends a PROXY header. Each gets its own mapped address, and one that exceeds its
+// connection limit does not affect another.
 func TestTURNBehindABalancer(t *testing.T) {
-	n, _ := relayNode(t)
+	n, _ := startTURNNode(t)
 	for _, c := range []struct {
-		way, network string
-		port         uint16
+		transport, network string
+		port               uint16
 	}{{"TCP", "203.0.113", n.relay.Ports().Plain}, {"TLS", "198.51.100", n.relay.Ports().TLS}} {
 		mappedAt := func(port uint16, client string) string {
 			raw, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
@@ -174,7 +173,7 @@ func TestTURNBehindABalancer(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { _ = raw.Close() })
-			_ = raw.SetDeadline(time.Now().Add(patience))
+			_ = raw.SetDeadline(time.Now().Add(testTimeout))
 			from := netip.MustParseAddrPort(client)
 			if _, err := fmt.Fprintf(raw, "PROXY TCP4 %s 192.0.2.1 %d %d\r\n", from.Addr(), from.Port(), port); err != nil {
 				t.Fatal(err)
@@ -198,44 +197,44 @@ func TestTURNBehindABalancer(t *testing.T) {
 			return at.String()
 		}
 		mapped := func(client string) string { return mappedAt(c.port, client) }
-		const most = 800 // streams of one address without an allocation
-		for i := range most {
+		const maxStreams = 800 // connections of one address without an allocation
+		for i := range maxStreams {
 			client := fmt.Sprintf("%s.5:%d", c.network, 4000+i)
 			port := c.port
-			if i >= 64 { // both ways count against one limit, and handshakes take time
+			if i >= 64 { // both transports count against one limit, and handshakes take time
 				port = n.relay.Ports().Plain
 			}
 			if got := mappedAt(port, client); got != client {
-				t.Fatalf("over %s %s is told %s", c.way, client, got)
+				t.Fatalf("over %s %s is mapped to %s", c.transport, client, got)
 			}
 		}
 		if got := mapped(c.network + ".5:5000"); got != "closed" {
-			t.Errorf("over %s one stream too many is told %s", c.way, got)
+			t.Errorf("over %s a connection over the limit gets %s", c.transport, got)
 		}
 		if other := c.network + ".6:5000"; mapped(other) != other {
-			t.Errorf("over %s %s is not served", c.way, other)
+			t.Errorf("over %s %s is not served", c.transport, other)
 		}
 	}
 }
 
-// TestRelayIsToldOfMembers: the own media port is a peer without any setting, its neighbour is not.
-func TestRelayIsToldOfMembers(t *testing.T) {
+// Without --turn-peers, the node's own media port is a permitted peer and another address is not.
+func TestTURNRelaysOnlyToMediaPorts(t *testing.T) {
 	n, _ := startNode(t, "--turn", "127.0.0.1:0")
 	s := n.offers.Services("x")[0]
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	if err := relayedWord(t, s, net.UDPAddrFromAddrPort(n.edge.Candidates()[0].Addr)); err != nil {
+	if err := sendViaRelay(t, s, net.UDPAddrFromAddrPort(n.edge.Candidates()[0].Addr)); err != nil {
 		t.Fatal(err)
 	}
 	eventually(ctx, t, "a packet relayed to the node's own media port", func() bool { return n.relay.Stats().UpPackets > 0 })
-	if _, err := relayedEcho(s, nil, net.UDPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.2:9"))); err == nil || !strings.Contains(err.Error(), "403") {
+	if _, err := echoViaRelay(s, nil, net.UDPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.2:9"))); err == nil || !strings.Contains(err.Error(), "403") {
 		t.Errorf("another address: %v, want 403", err)
 	}
 }
 
-// TestOneCredentialOpensEveryNode joins two nodes: each is told of both, the other one first, relays to the other's media with a
-// credential that the first one gave, and no more once the other has left.
-func TestOneCredentialOpensEveryNode(t *testing.T) {
+// Each of two nodes offers both TURN servers, its peer's first. The second accepts a credential from the first and relays to the first's media
+// port, until the first has left.
+func TestTURNCredentialIsValidAtEveryNode(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
 		t.Fatal(err)
@@ -244,12 +243,12 @@ func TestOneCredentialOpensEveryNode(t *testing.T) {
 	b, _ := startNode(t, "--secret-file", secret, "--turn", "127.0.0.1:0", "--join", a.mesh.Addr().String())
 	eventually := func(what string, yes func() bool) {
 		t.Helper()
-		for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		for end := time.Now().Add(testTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 			if yes() {
 				return
 			}
 		}
-		t.Fatalf("%s: not within %v", what, patience)
+		t.Fatalf("%s: not within %v", what, testTimeout)
 	}
 	ports := func(n *Node) (all []int) {
 		for _, s := range n.offers.Services("x") {
@@ -260,32 +259,32 @@ func TestOneCredentialOpensEveryNode(t *testing.T) {
 		return all
 	}
 	at := func(n *Node) int { return int(n.relay.Ports().Plain) }
-	eventually("a tells of b first", func() bool { return slices.Equal(ports(a), []int{at(b), at(a)}) })
-	eventually("b tells of a first", func() bool { return slices.Equal(ports(b), []int{at(a), at(b)}) })
+	eventually("a offers b first", func() bool { return slices.Equal(ports(a), []int{at(b), at(a)}) })
+	eventually("b offers a first", func() bool { return slices.Equal(ports(b), []int{at(a), at(b)}) })
 	s := a.offers.Services("x")[0]
 	media := net.UDPAddrFromAddrPort(a.edge.Candidates()[0].Addr)
 	eventually("b relays to a's media", func() bool {
-		// Media does not answer a word that is no check; that it was sent on is what counts.
+		// The media port does not answer anything but a connectivity check, so the test counts relayed packets.
 		sent := b.relay.Stats().UpPackets
-		_ = relayedWord(t, s, media)
+		_ = sendViaRelay(t, s, media)
 		return b.relay.Stats().UpPackets > sent
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	if err := a.Stop(ctx); err != nil {
 		t.Error(err)
 	}
-	eventually("b tells of itself alone", func() bool { return slices.Equal(ports(b), []int{at(b)}) })
-	eventually("b relays to a no more", func() bool {
+	eventually("b offers only itself", func() bool { return slices.Equal(ports(b), []int{at(b)}) })
+	eventually("b no longer relays to a", func() bool {
 		before := b.relay.Stats()
-		_ = relayedWord(t, s, media)
+		_ = sendViaRelay(t, s, media)
 		after := b.relay.Stats()
 		return after.UpPackets == before.UpPackets && after.Forbidden > before.Forbidden
 	})
 }
 
-// relayedWord sends a word to a peer over a server's relay.
-func relayedWord(t *testing.T, s domain.Service, peer net.Addr) error {
+// sendViaRelay sends a message to a peer through a TURN server.
+func sendViaRelay(t *testing.T, s domain.Service, peer net.Addr) error {
 	t.Helper()
 	at := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -309,6 +308,6 @@ func relayedWord(t *testing.T, s domain.Service, peer net.Addr) error {
 	if _, err := relay.WriteTo([]byte("hello"), peer); err != nil {
 		return err
 	}
-	time.Sleep(100 * time.Millisecond) // until it is through
+	time.Sleep(100 * time.Millisecond) // until it has been relayed
 	return nil
 }

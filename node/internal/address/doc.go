@@ -1,5 +1,6 @@
 // Package address decides which addresses and names a node tells clients and other nodes: in ICE candidates, TURN and STUN URLs, DNS
-// answers, gossip and node URLs. It is an engine: node/internal/netif reads the [Machine], and package node asks peers and DNS.
+// answers, gossip and node URLs. It is an engine: node/internal/netif reads the [Machine], and node/internal/discovery
+// and node/internal/sites query peers and DNS.
 //
 // # Addresses of the machine
 //

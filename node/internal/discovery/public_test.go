@@ -11,139 +11,138 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/member"
 )
 
-// scene is what surrounds the machine of a test.
-type scene struct {
-	now          time.Time
-	nodes        []member.Member
-	sees         string       // each of them
-	open         bool         // they reach the node there
-	domain, here []netip.Addr // what the domain has in DNS, and at which of these addresses the node answers
+// fakeObserver is the environment of the machine under test.
+type fakeObserver struct {
+	now         time.Time
+	nodes       []member.Member
+	sees        string       // the address at which every peer sees the node
+	reachable   bool         // the peers reach the node there
+	domain, own []netip.Addr // the domain's addresses, and those of them at which the node answers
 
-	asked []netip.Addr
-	tried int // how often another node was to reach this one
+	probed []netip.Addr
+	probes int // how often a peer was asked to probe
 }
 
-func (s *scene) peers() []member.Member { return slices.Clone(s.nodes) }
+func (s *fakeObserver) peers() []member.Member { return slices.Clone(s.nodes) }
 
-func (s *scene) usedByPeer(ip netip.Addr) bool {
+func (s *fakeObserver) usedByPeer(ip netip.Addr) bool {
 	return slices.ContainsFunc(s.nodes, func(m member.Member) bool { return m.Addr == netip.AddrPortFrom(ip, 7946) })
 }
 
-func (s *scene) seenBy(context.Context, member.Member) netip.Addr {
+func (s *fakeObserver) seenBy(context.Context, member.Member) netip.Addr {
 	ip, _ := netip.ParseAddr(s.sees)
 	return ip
 }
 
-func (s *scene) ReachedBy(context.Context, member.Member, netip.Addr) bool {
-	s.tried++
-	return s.open
+func (s *fakeObserver) ReachedBy(context.Context, member.Member, netip.Addr) bool {
+	s.probes++
+	return s.reachable
 }
 
-func (s *scene) domainAddresses(context.Context) []netip.Addr { return slices.Clone(s.domain) }
+func (s *fakeObserver) domainAddresses(context.Context) []netip.Addr { return slices.Clone(s.domain) }
 
-func (s *scene) AnswersAt(_ context.Context, told []netip.Addr) []netip.Addr {
-	s.asked = append(s.asked, told...)
-	return slices.DeleteFunc(slices.Clone(told), func(ip netip.Addr) bool { return !slices.Contains(s.here, ip) })
+func (s *fakeObserver) AnswersAt(_ context.Context, records []netip.Addr) []netip.Addr {
+	s.probed = append(s.probed, records...)
+	return slices.DeleteFunc(slices.Clone(records), func(ip netip.Addr) bool { return !slices.Contains(s.own, ip) })
 }
 
-// finds has a search find some addresses for a machine that has others.
-func (s *scene) finds(t *testing.T, what string, by *publicSearch, mine, before, want string) {
+// expectFound runs a search and checks its result.
+func (s *fakeObserver) expectFound(t *testing.T, what string, search *publicSearch, local, before, want string) {
 	t.Helper()
-	if got := by.find(t.Context(), s.now, parseAll(mine), parseAll(before), s); !slices.Equal(got, parseAll(want)) {
-		t.Errorf("%s: it is at %v, want %q", what, got, want)
+	if got := search.find(t.Context(), s.now, parseAll(local), parseAll(before), s); !slices.Equal(got, parseAll(want)) {
+		t.Errorf("%s: found %v, want %q", what, got, want)
 	}
 }
 
-// TestTheDomainsAddressIsTheFirstNodes until there was another: then it may be the other's, or that of a balancer.
-func TestTheDomainsAddressIsTheFirstNodes(t *testing.T) {
+// The domain's address is adopted without proof only until a peer is known. After that it may belong to the peer or to a load balancer.
+func TestFirstNodeAdoptsTheDomainsAddress(t *testing.T) {
 	t.Parallel()
-	var by publicSearch
-	s := scene{domain: parseAll("198.51.100.7")}
-	s.finds(t, "the first", &by, "10.0.0.5", "", "198.51.100.7")
+	var search publicSearch
+	s := fakeObserver{domain: parseAll("198.51.100.7")}
+	s.expectFound(t, "the first node", &search, "10.0.0.5", "", "198.51.100.7")
 	s.domain = parseAll("198.51.100.8")
-	s.finds(t, "its router has another", &by, "10.0.0.5", "198.51.100.7", "198.51.100.8")
+	s.expectFound(t, "the NAT's address changes", &search, "10.0.0.5", "198.51.100.7", "198.51.100.8")
 	s.nodes, s.domain = []member.Member{{State: member.Dead}}, parseAll("198.51.100.9")
-	s.finds(t, "the others are dead", &by, "10.0.0.5", "198.51.100.8", "198.51.100.8")
+	s.expectFound(t, "the peers are dead", &search, "10.0.0.5", "198.51.100.8", "198.51.100.8")
 	s.nodes = nil
-	s.finds(t, "they are forgotten", &by, "10.0.0.5", "198.51.100.8", "198.51.100.8")
-	s.finds(t, "it starts again", &publicSearch{hadPeers: true}, "10.0.0.5", "", "")
-	s.here = s.domain
-	s.finds(t, "it answers there", &publicSearch{hadPeers: true}, "10.0.0.5", "", "198.51.100.9")
+	s.expectFound(t, "the peers are forgotten", &search, "10.0.0.5", "198.51.100.8", "198.51.100.8")
+	s.expectFound(t, "the node restarts", &publicSearch{hadPeers: true}, "10.0.0.5", "", "")
+	s.own = s.domain
+	s.expectFound(t, "the node answers there", &publicSearch{hadPeers: true}, "10.0.0.5", "", "198.51.100.9")
 }
 
-// TestARouterThatLetsNobodyInIsNoAddress: gossip that moved there would lead nowhere. Somebody may open the ports later.
-func TestARouterThatLetsNobodyInIsNoAddress(t *testing.T) {
+// Gossip would be unreachable at that address. The operator may open the ports later.
+func TestNATWithoutForwardingIsNotAdopted(t *testing.T) {
 	t.Parallel()
-	var by publicSearch
-	s := scene{now: time.Now(), nodes: []member.Member{{Addr: netip.MustParseAddrPort("198.51.100.1:7946")}}, sees: "198.51.100.7"}
+	var search publicSearch
+	s := fakeObserver{now: time.Now(), nodes: []member.Member{{Addr: netip.MustParseAddrPort("198.51.100.1:7946")}}, sees: "198.51.100.7"}
 	for range 10 {
-		s.finds(t, "closed", &by, "10.0.0.5", "", "")
+		s.expectFound(t, "closed", &search, "10.0.0.5", "", "")
 		s.now = s.now.Add(maxSearchInterval)
 	}
-	if s.tried != 1 {
-		t.Errorf("it was tried %d times within minutes", s.tried)
+	if s.probes != 1 {
+		t.Errorf("the address was probed %d times within minutes", s.probes)
 	}
-	s.open = true
+	s.reachable = true
 	for range 10 {
-		s.finds(t, "open", &by, "10.0.0.5", "", "198.51.100.7")
+		s.expectFound(t, "open", &search, "10.0.0.5", "", "198.51.100.7")
 		s.now = s.now.Add(maxSearchInterval)
 	}
-	if s.tried != 2 {
-		t.Errorf("it was tried %d times after it was found", s.tried-1)
+	if s.probes != 2 {
+		t.Errorf("the address was probed %d times after it was found", s.probes-1)
 	}
 	s.nodes = append(s.nodes, member.Member{Addr: netip.MustParseAddrPort("198.51.100.7:7946")})
-	s.finds(t, "another node is there", &publicSearch{}, "10.0.0.5", "", "")
+	s.expectFound(t, "a peer is at that address", &publicSearch{}, "10.0.0.5", "", "")
 }
 
-// TestStrangersAreAskedOnce: what the domain has in DNS may be anybody's.
-func TestStrangersAreAskedOnce(t *testing.T) {
+// The addresses in the domain's DNS records may belong to anybody.
+func TestDomainAddressesAreProbedOnce(t *testing.T) {
 	t.Parallel()
-	by := publicSearch{hadPeers: true}
-	s := scene{now: time.Now(), domain: parseAll("198.51.100.7 ::ffff:198.51.100.8")}
-	asks := func(what, mine, want string) {
+	search := publicSearch{hadPeers: true}
+	s := fakeObserver{now: time.Now(), domain: parseAll("198.51.100.7 ::ffff:198.51.100.8")}
+	expectProbed := func(what, local, want string) {
 		t.Helper()
-		s.asked = nil
+		s.probed = nil
 		for range 10 {
-			s.finds(t, what, &by, mine, "", "")
+			s.expectFound(t, what, &search, local, "", "")
 			s.now = s.now.Add(maxSearchInterval)
 		}
-		if !slices.Equal(s.asked, parseAll(want)) {
-			t.Errorf("%s: %v are asked, want %q", what, s.asked, want)
+		if !slices.Equal(s.probed, parseAll(want)) {
+			t.Errorf("%s: probed %v, want %q", what, s.probed, want)
 		}
 	}
-	asks("a hosted site", "10.0.0.5", "198.51.100.7 198.51.100.8")
+	expectProbed("a hosted site", "10.0.0.5", "198.51.100.7 198.51.100.8")
 	s.domain = append(s.domain, parseAll("198.51.100.9")...)
-	asks("one more", "10.0.0.5", "198.51.100.9")
-	asks("the machine has another address", "10.0.0.6", "198.51.100.7 198.51.100.8 198.51.100.9")
-	asks("a good one of its own", "192.0.2.7 fd00::7", "")
-	s.asked = nil
-	for i := range 200 { // a site that is elsewhere for every question
+	expectProbed("one more", "10.0.0.5", "198.51.100.9")
+	expectProbed("the machine has another address", "10.0.0.6", "198.51.100.7 198.51.100.8 198.51.100.9")
+	expectProbed("a public address of its own", "192.0.2.7 fd00::7", "")
+	s.probed = nil
+	for i := range 200 { // a domain with a new address in every answer
 		s.domain = []netip.Addr{netip.AddrFrom4([4]byte{198, 51, 100, byte(i)})}
-		s.finds(t, "a site with many addresses", &by, "10.0.0.7", "", "")
+		s.expectFound(t, "a site with many addresses", &search, "10.0.0.7", "", "")
 	}
-	if len(s.asked) != maxProbedRecords {
-		t.Errorf("%d addresses are asked, want %d", len(s.asked), maxProbedRecords)
+	if len(s.probed) != maxProbedRecords {
+		t.Errorf("%d addresses are probed, want %d", len(s.probed), maxProbedRecords)
 	}
 	s.domain = parseAll("198.51.100.7 198.51.100.8")
-	s.here = parseAll("198.51.100.8")
+	s.own = parseAll("198.51.100.8")
 	for range 3 {
-		s.finds(t, "it is at one of them", &by, "10.0.0.8", "", "198.51.100.8")
+		s.expectFound(t, "the node is at one of them", &search, "10.0.0.8", "", "198.51.100.8")
 	}
 }
 
-// TestOnlyPublicAddressesAreAsked: whatever stands in a domain's record.
-func TestOnlyPublicAddressesAreAsked(t *testing.T) {
+func TestOnlyPublicAddressesAreProbed(t *testing.T) {
 	t.Parallel()
-	told := parseAll("169.254.7.7 ::ffff:198.51.100.7 10.0.0.5 127.0.0.1 100.64.0.7 fd00::7 fe80::7 0.0.0.0 198.51.100.7 2001:db8::7")
-	if got := unprobed(told, nil); !slices.Equal(got, parseAll("198.51.100.7 2001:db8::7")) {
-		t.Errorf("asked are %v", got)
+	records := parseAll("169.254.7.7 ::ffff:198.51.100.7 10.0.0.5 127.0.0.1 100.64.0.7 fd00::7 fe80::7 0.0.0.0 198.51.100.7 2001:db8::7")
+	if got := unprobed(records, nil); !slices.Equal(got, parseAll("198.51.100.7 2001:db8::7")) {
+		t.Errorf("probed %v", got)
 	}
 	var many []netip.Addr
 	for i := range 100 {
 		many = append(many, netip.AddrFrom4([4]byte{198, 51, 100, byte(i)}))
 	}
 	if got := unprobed(many, nil); len(got) != maxProbedRecords {
-		t.Errorf("%d are asked, want %d", len(got), maxProbedRecords)
+		t.Errorf("%d are probed, want %d", len(got), maxProbedRecords)
 	}
 }
 

@@ -13,10 +13,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/store"
 )
 
-// TestRecordsChangedLastCount has two nodes whose files all have one modification time, and restarts a node for every step.
-func TestRecordsChangedLastCount(t *testing.T) {
+// All files of two nodes have the same modification time, and a node restarts for every step.
+func TestLatestRecordsFileTakesPrecedence(t *testing.T) {
 	folders := map[identity.Name]*data.Folder{}
-	for _, name := range []identity.Name{"a", "b", "notes"} {
+	for _, name := range []identity.Name{"a", "b", "store"} {
 		folder, err := data.Open(t.TempDir())
 		if err != nil {
 			t.Fatal(err)
@@ -25,7 +25,7 @@ func TestRecordsChangedLastCount(t *testing.T) {
 		folders[name] = folder
 	}
 	log := slog.New(slog.DiscardHandler)
-	notes, err := store.Open(store.Config{Self: "a", Folder: folders["notes"], OnChange: func() {}, Log: log})
+	shared, err := store.Open(store.Config{Self: "a", Folder: folders["store"], OnChange: func() {}, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,9 +44,9 @@ func TestRecordsChangedLastCount(t *testing.T) {
 		if err := errors.Join(os.WriteFile(path, []byte("note TXT "+c.text), 0o600), os.Chtimes(path, time.Time{}, time.Unix(1, 0))); err != nil {
 			t.Fatal(err)
 		}
-		records := NewRecords(RecordsConfig{Path: path, Domain: "meet.example.org", Name: c.node, Store: notes, Folder: folders[c.node], Log: log})
+		records := NewRecords(RecordsConfig{Path: path, Domain: "meet.example.org", Name: c.node, Store: shared, Folder: folders[c.node], Log: log})
 		var known version
-		if err := records.Load(); err != nil || !notes.Read(storeKey, &known) || known.Text != "note TXT "+c.want {
+		if err := records.Load(); err != nil || !shared.Read(storeKey, &known) || known.Text != "note TXT "+c.want {
 			t.Errorf("after %s at %s: %q, %v; want %s", c.text, c.node, known.Text, err, c.want)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 )
 
-// TestClientsAreToldTheAddressThatTheyUsed has a machine at 10.0.0.1 and 10.0.0.2 whose clients are told the first.
-func TestClientsAreToldTheAddressThatTheyUsed(t *testing.T) {
+// The machine has 10.0.0.1 and 10.0.0.2, and advertises the first.
+func TestDialedAddressBecomesACandidate(t *testing.T) {
 	known := edge.Candidate{Addr: netip.MustParseAddrPort("10.0.0.1:10000"), Priority: 2130706431, Foundation: "1"}
 	transports := Transports{Addresses: discovery.NewAddresses(address.Config{Media: known.Addr.Addr()}, address.Machine{{IP: known.Addr.Addr()}, {IP: netip.MustParseAddr("10.0.0.2")}})}
 	for socket, want := range map[string]string{

@@ -11,7 +11,7 @@ import (
 	"github.com/atoll-mesh/atoll/geo/place"
 )
 
-func TestByAddress(t *testing.T) {
+func TestFallbackOrigin(t *testing.T) {
 	v4, v6 := []netip.Addr{netip.MustParseAddr("192.0.2.1")}, []netip.Addr{netip.MustParseAddr("2001:db8::1")}
 	m := member.Meta{HTTP: 80}
 	for _, c := range []struct {
@@ -28,7 +28,7 @@ func TestByAddress(t *testing.T) {
 	}
 }
 
-func TestPagesOf(t *testing.T) {
+func TestIPOrigins(t *testing.T) {
 	at := func(s string) netip.AddrPort { return netip.MustParseAddrPort(s) }
 	m := member.Member{Meta: member.Meta{HTTP: 80, HTTPS: 8443, Media: []netip.AddrPort{at("192.0.2.1:10000")}, Link: []netip.AddrPort{at("192.0.2.1:7947"), at("[2001:db8::1]:7947")}}}
 	got := map[string]bool{}
@@ -45,14 +45,14 @@ func TestPagesOf(t *testing.T) {
 	}
 }
 
-// TestPagesOfTheDead: who was at a node that is gone opens sockets elsewhere for as long as a meeting lasts.
-func TestPagesOfTheDead(t *testing.T) {
-	var p originCache
+// A page that was loaded from a node that is gone may connect to other nodes for as long as a meeting can last.
+func TestOriginsOutliveTheirNode(t *testing.T) {
+	var cache originCache
 	start := time.Unix(1e9, 0)
-	p.add(start, []string{"http://a", "http://b"})
-	p.add(start.Add(time.Hour), []string{"http://b"})
+	cache.add(start, []string{"http://a", "http://b"})
+	cache.add(start.Add(time.Hour), []string{"http://b"})
 	for after, want := range map[time.Duration]int{originTTL: 2, originTTL + time.Minute: 1, originTTL + 2*time.Hour: 0} {
-		if got := p.all(start.Add(after)); len(got) != want {
+		if got := cache.all(start.Add(after)); len(got) != want {
 			t.Errorf("%v later: %v, want %d", after, got, want)
 		}
 	}
@@ -60,8 +60,8 @@ func TestPagesOfTheDead(t *testing.T) {
 	for i := range maxOrigins {
 		many = append(many, strconv.Itoa(i))
 	}
-	p.add(start.Add(2*time.Hour), many)
-	if got := p.all(start.Add(2 * time.Hour)); len(got) != maxOrigins || slices.Contains(got, "http://a") || slices.Contains(got, "http://b") {
+	cache.add(start.Add(2*time.Hour), many)
+	if got := cache.all(start.Add(2 * time.Hour)); len(got) != maxOrigins || slices.Contains(got, "http://a") || slices.Contains(got, "http://b") {
 		t.Errorf("%d are kept, want %d, the latest", len(got), maxOrigins)
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/atoll-mesh/atoll/turn/credential"
 )
 
-// TestTURNAnswersFromTheAddressThatWasAsked asks one of several addresses of the machine. A connected socket hears nobody else.
-func TestTURNAnswersFromTheAddressThatWasAsked(t *testing.T) {
+// The client uses one of several addresses of the machine, and its connected socket accepts responses from no other.
+func TestTURNRespondsFromTheRequestedAddress(t *testing.T) {
 	sockets, err := Listen("", 0, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +47,7 @@ func TestTURNAnswersFromTheAddressThatWasAsked(t *testing.T) {
 		}
 		var mapped stun.XORMappedAddress
 		if m := (&stun.Message{Raw: b[:n]}); m.Decode() != nil || mapped.GetFrom(m) != nil || mapped.String() != conn.LocalAddr().String() {
-			t.Errorf("%s: %v is told %v", ip, conn.LocalAddr(), mapped)
+			t.Errorf("%s: %v is mapped to %v", ip, conn.LocalAddr(), mapped)
 		}
 	}
 }

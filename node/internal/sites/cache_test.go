@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// resolving returns a resolver that knows some names.
-func resolving(table map[string]string) Resolver {
+// staticResolver returns a resolver that answers from a table.
+func staticResolver(table map[string]string) Resolver {
 	return func(_ context.Context, _, host string) ([]netip.Addr, error) {
 		if table[host] == "" {
 			return nil, &net.DNSError{Name: host, IsNotFound: true}
@@ -21,25 +21,25 @@ func resolving(table map[string]string) Resolver {
 	}
 }
 
-func TestAFailingResolverChangesNothing(t *testing.T) {
+func TestResolverFailureKeepsTheCachedAnswer(t *testing.T) {
 	cache := NewCache(nil)
 	now, hosts := time.Unix(1e9, 0), []string{"a.test", "", "localhost", "a.test"}
 	refresh := func(at time.Time, resolve Resolver) {
 		cache.resolve = resolve
 		cache.refresh(t.Context(), at, hosts)
 	}
-	refresh(now, resolving(map[string]string{"a.test": "192.0.2.7"}))
-	asked := 0
+	refresh(now, staticResolver(map[string]string{"a.test": "192.0.2.7"}))
+	lookups := 0
 	failing := func(context.Context, string, string) ([]netip.Addr, error) {
-		asked++
+		lookups++
 		return nil, errors.New("timeout")
 	}
 	refresh(now.Add(cacheTTL/2), failing)
 	refresh(now.Add(cacheTTL), failing)
-	if got := cache.entries["a.test"]; asked != 1 || len(cache.entries) != 1 || !slices.Equal(got.Addresses, parseAll("192.0.2.7")) {
-		t.Errorf("asked %d times: %+v", asked, cache.entries)
+	if got := cache.entries["a.test"]; lookups != 1 || len(cache.entries) != 1 || !slices.Equal(got.Addresses, parseAll("192.0.2.7")) {
+		t.Errorf("%d lookups: %+v", lookups, cache.entries)
 	}
-	refresh(now.Add(2*cacheTTL), resolving(nil))
+	refresh(now.Add(2*cacheTTL), staticResolver(nil))
 	if !cache.entries["a.test"].NotFound {
 		t.Errorf("a name that was removed: %+v", cache.entries)
 	}

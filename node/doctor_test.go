@@ -14,7 +14,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
-func TestDoctorTriesLoginServers(t *testing.T) {
+func TestDoctorProbesLoginServers(t *testing.T) {
 	broken := httptest.NewServer(http.NotFoundHandler())
 	defer broken.Close()
 	n, _ := startNode(t, "--login", fmt.Sprintf(`{"openid": [{"name": "A", "client-id": "a", "issuer": %q}, {"name": "B", "client-id": "b", "issuer": %q}]}`,
@@ -26,7 +26,7 @@ func TestDoctorTriesLoginServers(t *testing.T) {
 	}
 }
 
-func TestDoctorNamesDoubtfulLoginFiles(t *testing.T) {
+func TestDoctorWarnsOfLoginFileProblems(t *testing.T) {
 	accounts := filepath.Join(t.TempDir(), "accounts")
 	n, _ := startNode(t, "--login", fmt.Sprintf(`{"accounts": %q, "directory": {"servers": "ldap://localhost", "base": "dc=a", "filter": null}}`, accounts))
 	expect := func(text string, want ...string) {

@@ -12,54 +12,54 @@ import (
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
-// TestICERestartInPlace restarts ICE for a client that asks for it, as Jitsi's do: its session and its keys go on, over another path to the
-// same node. One that does not follow stays where it is.
+// A client requests an ICE restart, as Jitsi's clients do. Its session and keys continue over a new ICE session with the same node. A client that
+// ignores the offer keeps its ICE session.
 func TestICERestartInPlace(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	node, _ := startTwo(ctx, t)
-	told := make(chan struct{}, 9)
+	offered := make(chan struct{}, 9)
 	watch := func(c *participant.Config) {
 		c.OnRaw = func(sent bool, raw []byte) {
 			if !sent && strings.Contains(string(raw), "ice-generation") {
-				told <- struct{}{}
+				offered <- struct{}{}
 			}
 		}
 	}
 	a := join(ctx, t, node.url(), "a", 1000, watch)
 	b := join(ctx, t, node.url(), "b", 2000, watch, func(c *participant.Config) { c.Old = true })
-	all := []*guest{a, b}
-	ufrag := func(g *guest) string {
-		leg, _, err := node.rooms.Media(ctx, g.RoomJID(), room.EndpointID(g.Endpoint()))
+	all := []*client{a, b}
+	ufrag := func(g *client) string {
+		transport, _, err := node.rooms.Media(ctx, g.RoomJID(), room.EndpointID(g.Endpoint()))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return leg.(*edge.Transport).LocalCredentials().Ufrag
+		return transport.(*edge.Transport).LocalCredentials().Ufrag
 	}
 	for _, g := range all {
-		g.talk(ctx, t)
+		g.publish(ctx, t)
 	}
 	for _, g := range all {
 		eventually(ctx, t, "media before", g.received(2, 30))
-		g.ear.silence()
+		g.recorder.takeLongestGap()
 	}
 	before := [2]string{ufrag(a), ufrag(b)}
 	a.Renew()
 	b.Renew()
 	for range all {
 		select {
-		case <-told:
+		case <-offered:
 		case <-ctx.Done():
 			t.Fatal("no transport was offered")
 		}
 	}
-	eventually(ctx, t, "another path", func() bool { return ufrag(a) != before[0] })
-	for range 3 { // until the old path is closed
-		flows(ctx, t, "media after", a, b)
+	eventually(ctx, t, "a new ICE session", func() bool { return ufrag(a) != before[0] })
+	for range 3 { // until the old ICE session is closed
+		awaitMedia(ctx, t, "media after", a, b)
 	}
 	for _, g := range all {
-		if gap := g.ear.silence(); gap > time.Second && tier.Long() {
-			t.Errorf("without a packet for %v", gap)
+		if gap := g.recorder.takeLongestGap(); gap > time.Second && tier.Long() {
+			t.Errorf("no packet for %v", gap)
 		}
 		if s := g.State(); s.Ended != "" {
 			t.Errorf("the session has ended: %q", s.Ended)
@@ -68,7 +68,7 @@ func TestICERestartInPlace(t *testing.T) {
 		g.done.Wait()
 	}
 	if ufrag(b) != before[1] {
-		t.Error("who does not follow has another path")
+		t.Error("the client that ignored the offer has a new ICE session")
 	}
 	a.Leave()
 	b.Leave()

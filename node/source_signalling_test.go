@@ -16,20 +16,20 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// told is what a participant learned of sources by stanzas: name and whether these are retransmissions, by SSRC.
-type told struct {
+// signalledSources holds the sources that a participant learned from stanzas: by SSRC, the source name, with rtxSuffix for an RTX stream.
+type signalledSources struct {
 	mu      sync.Mutex
 	sources map[uint32]string
 	forms   map[string]bool
-	gone    int
-	maps    int // of the bridge channel
+	removed int
+	maps    int // source maps on the bridge channel
 	problem error
 }
 
-const retransmissions = " again"
+const rtxSuffix = " rtx"
 
-// stanza takes sources from source-add and source-remove in either form.
-func (k *told) stanza(raw []byte, st *stanza.Element) {
+// onStanza applies source-add and source-remove in either encoding.
+func (k *signalledSources) onStanza(raw []byte, st *stanza.Element) {
 	jingle := st.Child("urn:xmpp:jingle:1", "jingle")
 	if jingle == nil {
 		return
@@ -57,7 +57,7 @@ func (k *told) stanza(raw []byte, st *stanza.Element) {
 			continue
 		}
 		if k.sources[ssrc] != "" {
-			k.gone++
+			k.removed++
 		}
 		delete(k.sources, ssrc)
 	}
@@ -78,7 +78,7 @@ func readCompact(text string, list map[uint32]string) error {
 					return err
 				}
 				for _, g := range groups {
-					list[uint32(g[2].(float64))] += retransmissions
+					list[uint32(g[2].(float64))] += rtxSuffix
 				}
 				continue
 			}
@@ -99,7 +99,7 @@ func readCompact(text string, list map[uint32]string) error {
 
 func readElements(jingle *stanza.Element, list map[uint32]string) error {
 	const ns = "urn:xmpp:jingle:apps:rtp:ssma:0"
-	var again []uint32
+	var rtxSSRCs []uint32
 	for _, content := range jingle.Children {
 		for _, e := range content.Child("urn:xmpp:jingle:apps:rtp:1", "description").Children {
 			var ssrc uint32
@@ -113,17 +113,17 @@ func readElements(jingle *stanza.Element, list map[uint32]string) error {
 				if _, err := fmt.Sscan(e.Children[1].Attr("ssrc"), &ssrc); err != nil {
 					return err
 				}
-				again = append(again, ssrc)
+				rtxSSRCs = append(rtxSSRCs, ssrc)
 			}
 		}
 	}
-	for _, ssrc := range again {
-		list[ssrc] += retransmissions
+	for _, ssrc := range rtxSSRCs {
+		list[ssrc] += rtxSuffix
 	}
 	return nil
 }
 
-func (k *told) bridge(raw []byte) {
+func (k *signalledSources) onBridgeMessage(raw []byte) {
 	if strings.Contains(string(raw), "SourcesMap") {
 		k.mu.Lock()
 		k.maps++
@@ -131,40 +131,40 @@ func (k *told) bridge(raw []byte) {
 	}
 }
 
-// check checks how the participant was told.
-func (k *told) check(t *testing.T, compact bool) {
+// check verifies how the sources were signalled.
+func (k *signalledSources) check(t *testing.T, compact bool) {
 	t.Helper()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.problem != nil || k.maps != 0 || k.forms["compact"] != compact || k.forms["elements"] == compact {
-		t.Errorf("told in forms %v and by %d maps: %v", k.forms, k.maps, k.problem)
+		t.Errorf("signalled in encodings %v and by %d maps: %v", k.forms, k.maps, k.problem)
 	}
 }
 
-// names returns the names by SSRC, without those of retransmissions.
-func (k *told) names() map[uint32]string {
+// names returns the source names by SSRC, without RTX streams.
+func (k *signalledSources) names() map[uint32]string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	out := make(map[uint32]string)
 	for ssrc, name := range k.sources {
-		if !strings.HasSuffix(name, retransmissions) {
+		if !strings.HasSuffix(name, rtxSuffix) {
 			out[ssrc] = name
 		}
 	}
 	return out
 }
 
-// joinPlain joins a participant that does not rewrite SSRCs, and leaves out the other features named.
-func joinPlain(ctx context.Context, t *testing.T, url, name string, ssrc uint32, without ...string) (*guest, *told) {
+// joinWithoutRewriting joins a participant that does not support SSRC rewriting, nor the other listed features.
+func joinWithoutRewriting(ctx context.Context, t *testing.T, url, name string, ssrc uint32, without ...string) (*client, *signalledSources) {
 	t.Helper()
 	without = append(without, "http://jitsi.org/ssrc-rewriting-1")
-	k := &told{sources: make(map[uint32]string), forms: make(map[string]bool)}
-	g := &guest{ear: newEar(), source: load.NewPublisher(ssrc, ssrc+1, 100)}
+	k := &signalledSources{sources: make(map[uint32]string), forms: make(map[string]bool)}
+	g := &client{recorder: newRTPRecorder(), source: load.NewPublisher(ssrc, ssrc+1, 100)}
 	p, err := participant.Join(ctx, participant.Config{
 		URL: url, Domain: "localhost", Room: "plain", Name: name,
 		SSRCs:    participant.SSRCs{Audio: ssrc, Video: []uint32{ssrc + 1}, RTX: []uint32{ssrc + 2}},
 		Features: slices.DeleteFunc(slices.Clone(participant.Features), func(f string) bool { return slices.Contains(without, f) }),
-		OnRTP:    g.ear.hear, OnStanza: k.stanza, OnBridge: k.bridge,
+		OnRTP:    g.recorder.record, OnStanza: k.onStanza, OnBridge: k.onBridgeMessage,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -173,32 +173,32 @@ func joinPlain(ctx context.Context, t *testing.T, url, name string, ssrc uint32,
 	return g, k
 }
 
-// TestPlainSignalling: two participants that learn sources by source-add, one of them in the compact form, who send the
-// same SSRCs. Each is told of SSRCs that are its leg's own, media arrives on exactly these, and they are taken back when
-// the other leaves.
-func TestPlainSignalling(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// Two participants send the same SSRCs and learn sources by source-add, one of them in the compact encoding. Each is signalled SSRCs that are
+// unique to its transport, media arrives on exactly these, and they are removed when the other leaves.
+func TestSignallingWithoutSSRCRewriting(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	_, url := startNode(t)
-	a, toldA := joinPlain(ctx, t, url, "a", 1000)
-	b, toldB := joinPlain(ctx, t, url, "b", 1000, "http://jitsi.org/json-encoded-sources")
-	for _, g := range []*guest{a, b} {
-		g.talk(ctx, t)
+	a, sourcesA := joinWithoutRewriting(ctx, t, url, "a", 1000)
+	b, sourcesB := joinWithoutRewriting(ctx, t, url, "b", 1000, "http://jitsi.org/json-encoded-sources")
+	for _, g := range []*client{a, b} {
+		g.publish(ctx, t)
 	}
-	for g, k := range map[*guest]*told{a: toldA, b: toldB} {
+	for g, k := range map[*client]*signalledSources{a: sourcesA, b: sourcesB} {
 		eventually(ctx, t, "media", g.received(2, 30))
 		other := a.Endpoint()
 		if g == a {
 			other = b.Endpoint()
 		}
 		names := k.names()
-		heard := make(map[uint32]string)
-		for ssrc := range g.ear.streams() {
-			if heard[ssrc] = names[ssrc]; ssrc >= 1000 && ssrc <= 1002 {
+		received := make(map[uint32]string)
+		for ssrc := range g.recorder.streams() {
+			received[ssrc] = names[ssrc]
+			if ssrc >= 1000 && ssrc <= 1002 {
 				t.Errorf("SSRC %d is the receiver's own", ssrc)
 			}
 		}
-		if diff := cmp.Diff(names, heard); diff != "" || len(names) != 2 {
+		if diff := cmp.Diff(names, received); diff != "" || len(names) != 2 {
 			t.Errorf("announced and received: %s", diff)
 		}
 		for ssrc, name := range names {
@@ -214,10 +214,10 @@ func TestPlainSignalling(t *testing.T) {
 	a.stop()
 	a.done.Wait()
 	a.Leave()
-	eventually(ctx, t, "the sources are taken back", func() bool {
-		toldB.mu.Lock()
-		defer toldB.mu.Unlock()
-		return len(toldB.sources) == 0 && toldB.gone == 3
+	eventually(ctx, t, "the sources to be removed", func() bool {
+		sourcesB.mu.Lock()
+		defer sourcesB.mu.Unlock()
+		return len(sourcesB.sources) == 0 && sourcesB.removed == 3
 	})
 	b.stop()
 	b.done.Wait()

@@ -1,0 +1,63 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/tools/freeport"
+)
+
+// Without node names, a page still learns where it can fail over to, and CORS allows its origin there.
+func TestUnnamedNodesAreOfferedByIPAddress(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	defer cancel()
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	here, there := freeport.Get(t), freeport.Get(t)
+	one := startUnnamedNode(t, "--secret-file", secret, "--turn", "off", "--http", here)
+	two := startUnnamedNode(t, "--secret-file", secret, "--turn", "off", "--http", there, "--join", one.mesh.Addr().String())
+	call := func(method, url, origin string) *http.Response {
+		t.Helper()
+		r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(`{"trips":[]}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Header.Set("Origin", origin)
+		response, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return response
+	}
+	offeredAddress := func() string {
+		response := call(http.MethodGet, "http://"+here+"/api/v1/nearest", "http://"+here)
+		defer func() { _ = response.Body.Close() }()
+		var got web.Nearest
+		if err := json.NewDecoder(response.Body).Decode(&got); err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range got.Candidates {
+			if c.Node == string(two.name) && c.URL == "" {
+				return c.Address
+			}
+		}
+		return ""
+	}
+	eventually(ctx, t, "the peer's address to be offered", func() bool { return offeredAddress() == "http://"+there })
+	for origin, want := range map[string]int{"http://" + here: http.StatusNoContent, "http://127.0.0.2:1": http.StatusForbidden} {
+		eventually(ctx, t, "the response to origin "+origin, func() bool {
+			response := call(http.MethodPost, "http://"+there+"/api/v1/nearest", origin)
+			_ = response.Body.Close()
+			return response.StatusCode == want
+		})
+	}
+}
