@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -17,13 +16,6 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
-
-func parseAll(text string) (all []netip.Addr) {
-	for _, one := range strings.Fields(text) {
-		all = append(all, netip.MustParseAddr(one))
-	}
-	return all
-}
 
 // Both name servers drop a draining node from the domain's answers, but still answer for its own name.
 func TestDrainingNodeIsRemovedFromDNS(t *testing.T) {

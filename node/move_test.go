@@ -9,46 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/handover/plan"
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
-
-// startTwo runs a cluster of two nodes and waits for their link.
-func startTwo(ctx context.Context, t *testing.T) (first, second *Node) {
-	t.Helper()
-	secret := identity.NewSecret().Reveal()
-	first, _ = startNode(t, "--secret", secret)
-	second, _ = startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
-	awaitLinked(ctx, t, first, second)
-	return first, second
-}
-
-func awaitLinked(ctx context.Context, t *testing.T, first, second *Node) {
-	t.Helper()
-	eventually(ctx, t, "the nodes to be linked", func() bool {
-		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
-	})
-}
-
-func (n *Node) url() string { return "ws://" + n.cfg.HTTP.String() + "/xmpp-websocket" }
-
-// awaitMedia waits until every stream of each client has delivered more packets.
-func awaitMedia(ctx context.Context, t *testing.T, what string, clients ...*client) {
-	t.Helper()
-	for _, g := range clients {
-		before := g.recorder.streams()
-		eventually(ctx, t, g.Endpoint()+": "+what, func() bool {
-			for ssrc, s := range g.recorder.streams() {
-				if s.received < before[ssrc].received+50 {
-					return false
-				}
-			}
-			return true
-		})
-	}
-}
 
 // A live participant moves between two nodes several times, and then the other one moves: the new node prepares an ICE session, the client restarts
 // ICE, packets are tunnelled in both directions, and the participant is handed over. Both publish throughout. No packet is lost or duplicated in

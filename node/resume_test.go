@@ -81,29 +81,6 @@ func startProcess(ctx context.Context, t *testing.T, flags ...string) (url strin
 	return strings.TrimSpace(line), kill
 }
 
-// startThree runs a cluster of three nodes and waits for their links.
-func startThree(ctx context.Context, t *testing.T) [3]*Node {
-	t.Helper()
-	secret := identity.NewSecret().Reveal()
-	var all [3]*Node
-	for i := range all {
-		args := []string{"--secret", secret}
-		if i > 0 {
-			args = append(args, "--join", all[0].mesh.Addr().String())
-		}
-		all[i], _ = startNode(t, args...)
-	}
-	eventually(ctx, t, "the nodes to be linked", func() bool {
-		for _, n := range all {
-			if len(n.cluster.HandoverTargets()) != 2 {
-				return false
-			}
-		}
-		return true
-	})
-	return all
-}
-
 // resumeAt cuts a client's WebSocket and resumes at a node, as happens when DNS directs the client elsewhere.
 func resumeAt(ctx context.Context, t *testing.T, g *client, at *Node) {
 	t.Helper()

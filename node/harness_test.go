@@ -1,0 +1,116 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/tools/freeport"
+)
+
+// testTimeout bounds every wait, generously enough for a loaded machine. A passing test does not wait for it.
+const testTimeout = 2 * time.Minute
+
+// startNode runs a node on loopback, with further flags, and returns it with the URL of its XMPP WebSocket.
+func startNode(t *testing.T, flags ...string) (*Node, string) {
+	t.Helper()
+	addr := freeport.Get(t)
+	return startUnnamedNode(t, append([]string{"--http", addr, "--node-url", "http://" + addr, "--turn", "off"}, flags...)...), "ws://" + addr + "/xmpp-websocket"
+}
+
+// startUnnamedNode runs a node on loopback without --node-url.
+func startUnnamedNode(t *testing.T, flags ...string) *Node {
+	t.Helper()
+	flags = append([]string{"--mesh", "127.0.0.1:0", "--media", "127.0.0.1:0", "--admin", "off", "--data", t.TempDir()}, flags...)
+	cfg, err := config.Load(flags, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := start(member.Sockets{}, cfg, slog.New(slog.DiscardHandler), nearWraparound())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+		defer cancel()
+		if err := n.Stop(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+	return n
+}
+
+// nearWraparound returns distinct numbers whose lower half, the initial sequence number, is about to wrap.
+func nearWraparound() func() uint32 {
+	var n atomic.Uint32
+	return func() uint32 { return n.Add(1)<<16 | 0xffc0 }
+}
+
+func eventually(ctx context.Context, t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	ticker := time.NewTicker(10 * time.Millisecond)
+	defer ticker.Stop()
+	for !ok() {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			t.Fatalf("%s: %v", what, ctx.Err())
+		}
+	}
+}
+
+// startTwo runs a cluster of two nodes and waits for their link.
+func startTwo(ctx context.Context, t *testing.T) (first, second *Node) {
+	t.Helper()
+	secret := identity.NewSecret().Reveal()
+	first, _ = startNode(t, "--secret", secret)
+	second, _ = startNode(t, "--secret", secret, "--join", first.mesh.Addr().String())
+	awaitLinked(ctx, t, first, second)
+	return first, second
+}
+
+func awaitLinked(ctx context.Context, t *testing.T, first, second *Node) {
+	t.Helper()
+	eventually(ctx, t, "the nodes to be linked", func() bool {
+		return len(first.cluster.HandoverTargets()) == 1 && len(second.cluster.HandoverTargets()) == 1
+	})
+}
+
+func (n *Node) url() string { return "ws://" + n.cfg.HTTP.String() + "/xmpp-websocket" }
+
+// startThree runs a cluster of three nodes and waits for their links.
+func startThree(ctx context.Context, t *testing.T) [3]*Node {
+	t.Helper()
+	secret := identity.NewSecret().Reveal()
+	var all [3]*Node
+	for i := range all {
+		args := []string{"--secret", secret}
+		if i > 0 {
+			args = append(args, "--join", all[0].mesh.Addr().String())
+		}
+		all[i], _ = startNode(t, args...)
+	}
+	eventually(ctx, t, "the nodes to be linked", func() bool {
+		for _, n := range all {
+			if len(n.cluster.HandoverTargets()) != 2 {
+				return false
+			}
+		}
+		return true
+	})
+	return all
+}
+
+func parseAll(text string) (all []netip.Addr) {
+	for _, one := range strings.Fields(text) {
+		all = append(all, netip.MustParseAddr(one))
+	}
+	return all
+}
