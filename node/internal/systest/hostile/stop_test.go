@@ -31,7 +31,7 @@ func TestStopDoesNotWaitForTheDeaf(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "request under way", func() bool {
-		return strings.Contains(n.get("/debug/pprof/goroutine?debug=1"), "web.readAll")
+		return strings.Contains(n.get("/debug/pprof/goroutine?debug=1"), "web.readBody")
 	})
 	begun := time.Now()
 	stop()
