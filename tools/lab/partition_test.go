@@ -73,7 +73,7 @@ func TestPartition(t *testing.T) {
 		}
 	}
 	t.Logf("each side knows that it is alone, and talks, %.1f s after the cut", time.Since(begun).Seconds())
-	lock(t, listeners["eu"], password)
+	lock(t, listeners["eu"].Participant, password)
 	m.refused("us", room, "")
 	m.refused("ap", room, "wrong")
 	admitted, err := m.listen("us", room, password)
@@ -121,22 +121,6 @@ func TestPartition(t *testing.T) {
 		m.refused(region, room, "")
 	}
 	m.hearEachOther(stay)
-}
-
-// lock gives a room a password.
-func lock(t *testing.T, moderator *listener, password string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	answer, err := moderator.Stream().Request(ctx, moderator.RoomJID(), "set", `<query xmlns="http://jabber.org/protocol/muc#owner"><x type="submit" xmlns="jabber:x:data">`+
-		`<field var="FORM_TYPE"><value>http://jabber.org/protocol/muc#roomconfig</value></field>`+
-		`<field var="muc#roomconfig_roomsecret"><value>`+password+`</value></field></x></query>`)
-	if err == nil && answer.Attr("type") != "result" {
-		err = errors.New(string(answer.Raw))
-	}
-	if err != nil {
-		t.Fatalf("lock the room: %v", err)
-	}
 }
 
 // refused checks that nobody gets in at the node of a region with a password. A node that has not heard yet that the room is locked lets

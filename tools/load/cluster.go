@@ -16,6 +16,7 @@ import (
 type Cluster struct {
 	Nodes  []*Node
 	folder string
+	seed   string // mesh address of the first node
 }
 
 // StartCluster runs a binary n times, all joining the first, and returns once every node knows every other.
@@ -36,29 +37,45 @@ func (c *Cluster) start(ctx context.Context, binary string, n int) error {
 	if err != nil {
 		return fmt.Errorf("make secret: %w", err)
 	}
-	file := filepath.Join(c.folder, "secret")
-	if err := os.WriteFile(file, secret, 0o600); err != nil {
+	if err := os.WriteFile(c.secretFile(), secret, 0o600); err != nil {
 		return fmt.Errorf("keep secret: %w", err)
 	}
-	var seed string
-	for k := range n {
-		mesh, err := freePair()
-		if err != nil {
+	for range n {
+		if err := c.add(ctx, binary); err != nil {
 			return err
 		}
-		args := []string{"--secret-file", file, "--mesh", mesh, "--region", fmt.Sprintf("r%d", k+1)}
-		if seed == "" {
-			seed = mesh
-		} else {
-			args = append(args, "--join", seed)
-		}
-		node, err := startNode(ctx, binary, args...)
-		if err != nil {
-			return fmt.Errorf("node %d: %w", k+1, err)
-		}
-		c.Nodes = append(c.Nodes, node)
 	}
 	return c.whole(ctx)
+}
+
+func (c *Cluster) secretFile() string { return filepath.Join(c.folder, "secret") }
+
+// Add starts one more node, of any binary and with further flags, and returns it once every node knows every other.
+func (c *Cluster) Add(ctx context.Context, binary string, flags ...string) (*Node, error) {
+	if err := c.add(ctx, binary, flags...); err != nil {
+		return nil, err
+	}
+	return c.Nodes[len(c.Nodes)-1], c.whole(ctx)
+}
+
+func (c *Cluster) add(ctx context.Context, binary string, flags ...string) error {
+	mesh, err := freePair()
+	if err != nil {
+		return err
+	}
+	number := len(c.Nodes) + 1
+	args := []string{"--secret-file", c.secretFile(), "--mesh", mesh, "--region", fmt.Sprintf("r%d", number)}
+	if c.seed == "" {
+		c.seed = mesh
+	} else {
+		args = append(args, "--join", c.seed)
+	}
+	node, err := startNode(ctx, binary, append(args, flags...)...)
+	if err != nil {
+		return fmt.Errorf("node %d: %w", number, err)
+	}
+	c.Nodes = append(c.Nodes, node)
+	return nil
 }
 
 // whole waits until every node says that all are alive.
