@@ -3,7 +3,7 @@
 //
 // It is a driver: it owns the socket, its goroutines and the clock. Decisions are made by the engines below it:
 // node/edge/ice (the ICE agent, which selects the candidate pair) and node/edge/counter (packet indices, rollover
-// counters and replay windows). DTLS handshakes use pion/dtls. SRTP with AES-GCM is implemented in gcm.go, and the
+// counters and replay windows). DTLS handshakes use pion/dtls. SRTP with AES-GCM is implemented in srtp_gcm.go; the
 // other profile uses pion/srtp. The socket is node/edge/socket.
 //
 // # ICE sessions and transports
