@@ -189,7 +189,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current,
 	}
 	facts := &diagnosis.Collector{
-		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, HTTPSPort: httpsPort, TURN: n.relay.Ports(), Log: n.log,
+		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, Settings: n.cfg.Modules,
+		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State,
 		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked,

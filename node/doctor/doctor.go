@@ -76,6 +76,8 @@ type Facts struct {
 	Proxy       Proxy
 	Machine     Machine
 	Regions     Regions
+
+	IgnoredSettings []IgnoredSetting
 }
 
 // Clock is how far a peer's clock is ahead of this node's, within a tolerance.
@@ -113,7 +115,22 @@ func Examine(now time.Time, f Facts) Report {
 	for _, area := range []struct {
 		name  string
 		check func(time.Time, Facts) []Check
-	}{{"page", checkPage}, {"ports", checkPorts}, {"links", checkLinks}, {"regions", checkRegions}, {"media", checkMedia}, {"addresses", checkAddresses}, {"addresses", checkAdvertised}, {"clock", checkClocks}, {"certificate", checkCertificate}, {"machine", checkMachine}, {"proxy", checkProxy}, {"login", checkLogin}, {"dns", checkDNS}} {
+	}{
+		{"page", checkPage},
+		{"ports", checkPorts},
+		{"links", checkLinks},
+		{"regions", checkRegions},
+		{"releases", checkReleases},
+		{"media", checkMedia},
+		{"addresses", checkAddresses},
+		{"addresses", checkAdvertised},
+		{"clock", checkClocks},
+		{"certificate", checkCertificate},
+		{"machine", checkMachine},
+		{"proxy", checkProxy},
+		{"login", checkLogin},
+		{"dns", checkDNS},
+	} {
 		for _, c := range area.check(now, f) {
 			c.Area = area.name
 			r.Checks = append(r.Checks, c)

@@ -25,6 +25,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/relay"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/web"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 const (
@@ -82,7 +83,8 @@ type Collector struct {
 	Domain    string
 	Join      []string
 	Origins   []config.Origin
-	HTTPSPort uint16 // as browsers reach it
+	Settings  module.Settings // of room modules
+	HTTPSPort uint16          // as browsers reach it
 	TURN      relay.Ports
 	DNSAddrs  []netip.AddrPort // of the node's DNS server; empty without one
 
@@ -127,6 +129,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.LastTLS = c.Proxy.LastTLS()
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())
+	f.IgnoredSettings = ignoredSettings(c.Settings, c.Cluster.Members())
 	f.Machine = c.machine()
 	f.Advertised = c.advertised()
 	f.Certificate, f.ACME = c.Certificates.Facts()
