@@ -1,36 +1,40 @@
-// Package turn is the TURN server of a node (RFC 8656), for clients whose network lets no UDP through: on UDP, on TCP, and over TLS
-// on the port of HTTPS (see turn/tlsport). It is the driver of pion/turn.
+// Package turn is a node's TURN server (RFC 8656), for clients whose network blocks UDP. It listens on UDP, on TCP, and
+// on TLS on the HTTPS port (see turn/tlsport). It is the driver around pion/turn.
 //
-// # What it is for
+// # Allowed peers
 //
-// It relays to the media ports of the cluster's live nodes and to nothing else, unless the operator opens more (turn/peer). pion asks
-// for permissions by address alone, so every packet of every relay is looked at again, in both directions: see relay.
+// The server relays only to the media ports of the cluster's live nodes, unless the operator opens further ranges
+// (turn/peer). pion checks permissions by IP address alone, so every relayed packet is checked again, in both
+// directions: see the type relay.
 //
-// # Who may
+// # Authentication and quotas
 //
-// Whoever has a credential of the cluster (turn/credential). A credential that is malformed, has expired, whose integrity is wrong, or
-// whose request somebody else has sent before is refused and counted. What a user and an address may have at once is bounded
-// (turn/quota): more is refused with 486 (allocations) or dropped and counted (bytes).
+// A client needs a credential issued by the cluster (turn/credential). A request is rejected and counted if its
+// credential is malformed or expired, if its MESSAGE-INTEGRITY is wrong, or if it replays another client's request.
+// Each user and each address has quotas (turn/quota): excess allocations are rejected with error 486, and excess
+// traffic is dropped and counted.
 //
-// An allocation lives for at most an hour without a refresh, and cannot be refreshed for longer than its credential's grace. It
-// has at most 64 permissions and 64 channels. There are no TCP allocations (RFC 6062).
+// An allocation lasts at most one hour without a refresh, and cannot be refreshed after its credential's grace period.
+// It has at most 64 permissions and 64 channels. TCP allocations (RFC 6062) are not supported.
 //
-// # Strangers
+// # Unauthenticated clients
 //
-// A stream is cut into frames before pion sees it, and ends with the first that is none (turn/frame). One without an allocation is
-// closed after 20 s; an address has at most 800 of those (64 while 5000 streams are open), more are closed at once. A client that takes
-// nothing for 10 s is closed. A datagram that is no STUN and no ChannelData is dropped. Requests are answered 200 times a second per
-// address, after a burst of 1000 over UDP; streams have a budget of their own, with a burst of 8000.
+// A TCP or TLS stream is split into frames before pion reads it, and is closed at the first invalid frame (turn/frame).
+// A stream without an allocation is closed after 20 s, or 10 s after its allocation has ended. One address may have 800
+// such streams, or 64 while at least 5000 streams are open in total; further ones are closed immediately. A client that
+// does not read for 10 s is disconnected. A datagram that is neither STUN nor ChannelData is dropped.
+//
+// Requests are limited to 200 per second and address. Over UDP the burst is 1000. Streams have a separate limiter with
+// a burst of 8000.
 //
 // # Goroutines
 //
-// One for a socket, one for a stream and one for an allocation, all of pion's; they end with what they are for, at the latest
-// with [Server.Close].
+// pion runs one goroutine per socket, one per stream and one per allocation. Each ends with the object that it serves,
+// and at the latest with [Server.Close].
 //
-// # Known limits
+// # Known limitations
 //
-// A frame of ChannelData with less than five bytes waits in a stream for the next
-// one, which is pion's doing.
+// On a stream, pion holds back a ChannelData frame of less than five bytes until the next frame arrives.
 package turn
 
 import (

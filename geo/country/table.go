@@ -1,34 +1,38 @@
-// Package country says which country an address is in, and where that is: from a table inside of the program, or from a
-// file in the format of MaxMind (mmdb) that is read again when it changes.
+// Package country maps an IP address to a country and a location (GeoIP). The data comes from a table that is embedded
+// in the binary, or from a file in MaxMind's mmdb format that is reloaded when it changes.
 //
-// # The table inside
+// # Embedded table
 //
-// table.gz is made by tools/country from two npm packages, @ip-location-db/geo-whois-asn-country and asn-country, made from the statistics of the
-// five regional Internet registries: CC BY 4.0, see ATTRIBUTION. The point that stands for a country is a city of it, from
-// zone.tab of the time zone database (public domain): where people live, not the middle of the land. It is gzip of
+// tools/country generates table.gz from two npm packages, @ip-location-db/geo-whois-asn-country and asn-country. They
+// are derived from the statistics of the five regional Internet registries and licensed under CC BY 4.0; see
+// ATTRIBUTION. A country's location is that of one of its cities in zone.tab of the time zone database (public domain),
+// so it reflects where people live rather than the geographic centre. The table is a gzip stream of:
 //
 //	"atoll country 1\n"
-//	day (4), of the data, as yyyymmdd
-//	count (2) and countries: two letters, latitude (2), longitude (2), hundredths of a degree
+//	date of the data (4), as yyyymmdd
+//	count (2) and countries: two letters, latitude (2), longitude (2), in hundredths of a degree
 //	IPv4: count (4), starts, countries
-//	IPv6: the same; what is counted are networks of 64 bits
+//	IPv6: the same, in units of /64 networks
 //
-//	starts: each is the distance from the one before, as an unsigned varint; the first is 0
-//	countries: for each start the country (1) from there to the next; 0 for none, else counted from 1
+//	starts: the start of each range, as an unsigned varint delta from the previous start; the first is 0
+//	countries: for each start, the country (1) of the range up to the next start; an index from 1, or 0 for none
 //
-// Integers are big-endian. The checksum is gzip's.
+// Numbers in parentheses are sizes in bytes. Integers are big-endian. The only checksum is gzip's.
 //
-// # Files
+// # mmdb files
 //
-// A file may have countries (country_code, country, or country.iso_code and registered_country.iso_code), places (latitude and longitude, lat and
-// lng, or location.latitude and location.longitude, as numbers or strings), or both. It may be packed as it was downloaded: .gz, .tar.gz or .zip.
-// For an address family of which the file has nothing, the table inside answers.
+// A file may hold countries, coordinates or both. Countries are read from country_code, from country, or from
+// country.iso_code and registered_country.iso_code. Coordinates are read from latitude and longitude, from lat and lng,
+// or from location.latitude and location.longitude, as numbers or strings. The file may still be compressed as it was
+// downloaded: .gz, .tar.gz or .zip. If it has no data for an address family, the embedded table is used for that
+// family.
 //
-// Everything is read when the file is opened: so a lookup touches no file, and a file
-// that is cut short, or has neither, is refused before anybody asks. Places are rounded to whole degrees, networks in
-// IPv6 to 64 bits: they are the first guess of something that is measured later.
+// The whole file is loaded when it is opened. So a lookup does no I/O, and a file that is truncated, or has neither
+// countries nor coordinates, is rejected before the first lookup. Coordinates are rounded to whole degrees and IPv6
+// networks to /64, since they only give a first estimate of an RTT that is measured later.
 //
-// The owner of a [Book] watches its file and calls [Book.Reload]. When the file is refused the table before stays, with one line in the log.
+// The owner of a [Book] watches its file and calls [Book.Reload]. If the new file is rejected, the previous table stays
+// in use and one line is logged.
 package country
 
 import (

@@ -1,25 +1,29 @@
-// Package place decides which nodes are near a client. It is an engine: what is known of nodes and of the client comes in
-// as values, an order comes out, and the same values give the same order at every node.
+// Package place ranks nodes by their proximity to a client. It is an engine package: it takes what is known about the
+// nodes and the client as values, and the same values give the same ranking at every node.
 //
-// # The order
+// # Ranking
 //
-// Nodes that are dead or draining, and those that do not speak the version that most of the others speak, are never chosen. The
-// others stand in three tiers: those with room, those of which more than 80 % is used, those of which more than 95 % is used.
-// Within a tier the one with the lowest cost is first:
+// A node is never chosen if it is dead or draining, or if it does not support the protocol version that most nodes
+// support. The other nodes fall into three tiers by load: up to 80 %, above 80 %, and above 95 %. Within a tier, the
+// node with the lowest cost comes first:
 //
-//	cost = round trip + up to 10 ms for load + up to 3 ms that depend on the client's prefix and the node
+//	cost = RTT + up to 10 ms for load + up to 3 ms from a hash of the client's prefix and the node's name
 //
-// The round trip is the one that was measured from the client's prefix (see [Learned]), else an estimate from the distance on
-// the globe: 5 ms and 16 ms for each 1000 km, which is what the public Internet needs in the middle. A node or a client whose
-// place is not known stands for 10000 km. The last part shares clients whose nodes are equally near, and is left out of a
-// round trip that was measured: so all of a prefix go to one node, and prefixes spread over nodes. Whom the order puts before whom
-// depends on these two alone, except for versions: a node that comes or goes moves only its own clients.
+// The RTT is the one measured from the client's prefix (see [Learned]). Without a measurement it is estimated from the
+// great-circle distance as 5 ms plus 16 ms per 1000 km, which is typical of the public Internet. If the location of the
+// node or the client is unknown, the distance is taken as 10000 km.
 //
-// # Where the order is lost
+// The hash term balances clients among equally near nodes: all clients of one prefix go to the same node, and different
+// prefixes spread over the nodes. It is not added to a measured RTT.
 //
-// A resolver may hand addresses on in any order (RFC 1034 3.6), and many turn them round on purpose: each address of an answer gets
-// its share of clients. [Near] returns only nodes that are as good as the first for all of them: of its tier, with a cost that is at most 20
-// ms higher.
+// Apart from the choice of version, the relative order of two nodes does not depend on any other node. So a node that
+// joins or leaves moves only its own clients.
+//
+// # Unordered DNS answers
+//
+// A resolver may return addresses in any order (RFC 1034 3.6), and many rotate them deliberately, so every address in
+// an answer gets a share of the clients. [Near] therefore returns only nodes that are about as good as the best one:
+// they are in its tier, and their cost is at most 20 ms higher.
 package place
 
 import (

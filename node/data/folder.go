@@ -1,14 +1,15 @@
-// Package data is the data folder of a node: its key, certificates and what it remembers of its cluster.
+// Package data manages a node's data folder, which holds its key, its certificates and what it has stored about its
+// cluster.
 //
-// The folder is readable for its owner only (0700, files 0600) and belongs to one running node: it holds the node's key,
-// and two nodes with one name would break the cluster that both join. The lock is advisory (flock on the file "lock")
-// and ends with the process, so a crash leaves nothing to clean up.
+// Only the owner may read the folder (mode 0700, files 0600). Only one running node may use it, because it holds the
+// node's key, and two nodes with the same name would break the cluster that both join. The lock is advisory (flock on
+// the file "lock") and is released when the process exits, so a crash leaves nothing to clean up.
 //
-// A file that others can read is refused. The exception is a folder that its group may write to, as after fsGroup in Kubernetes: there the
-// group's rights are taken from each file that is read.
+// A file that other users can read is rejected. The exception is a group-writable folder, such as Kubernetes creates
+// with fsGroup: there, group permissions are tolerated and are removed from each file when it is read.
 //
-// A file is written whole or not at all: to a temporary file beside it, synced, then renamed. So a full disk destroys nothing, and the folder
-// opens on one.
+// Writes are atomic: the contents go to a temporary file in the same folder, which is synced and then renamed. So a
+// full disk corrupts nothing, and the folder can still be opened on a full disk.
 package data
 
 import (

@@ -1,10 +1,11 @@
-// Package homing says which nodes are near somebody: it brings the engine geo/place together with what it decides from, the nodes
-// of the cluster, the table of countries, and the round trips that pages have measured.
+// Package homing finds the nodes that are nearest to a client. It supplies the engine geo/place with its inputs: the
+// nodes of the cluster, the GeoIP table, and the RTTs that web clients have measured.
 //
-// What is known of an address is, best first: round trips from its network (24 bits in IPv4, 48 in IPv6), and the place that the table
-// has for it. Equally near nodes share clients by networks of at least 16 bits in IPv4 and 32 in IPv6.
+// An address is located by the RTTs measured from its network (IPv4 /24, IPv6 /48), or failing that by its location in
+// the GeoIP table. Clients are balanced among equally near nodes by prefixes of at least 16 bits in IPv4 and 32 bits in
+// IPv6.
 //
-// A [Desk] may be asked by everybody at once. It keeps at most 16384 networks with round trips, which are 8 MB.
+// A [Desk] is safe for concurrent use. It keeps RTTs for at most 16384 networks, which take 8 MB.
 package homing
 
 import (

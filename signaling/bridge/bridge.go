@@ -1,56 +1,63 @@
-// Package bridge is the bridge channel: the WebSocket on which a client and the node that serves its media exchange JSON
-// messages. The messages are those of jitsi-videobridge's EndpointMessageTransport as a lib-jitsi-meet of 2026 uses them.
+// Package bridge implements the bridge channel: the WebSocket on which a client exchanges JSON messages with the node
+// that serves its media. The messages are those of jitsi-videobridge's EndpointMessageTransport, as lib-jitsi-meet uses
+// them in 2026.
 //
 // # Messages
 //
-// Every message is one JSON object in one text frame, and names its type in colibriClass. [Decode] and [Encode] translate
-// between frames and the types here, which bear the names of the classes.
+// Each message is one JSON object in one text frame, and its colibriClass field gives its type. [Decode] and [Encode]
+// convert between frames and the types of this package, which are named after the classes.
 //
 //	client to node                 fields
 //	ReceiverVideoConstraints       lastN, selectedSources, onStageSources, defaultConstraints, constraints{source: {…}},
-//	                               assumedBandwidthBps; an absent field leaves what was set before
+//	                               assumedBandwidthBps; an absent field keeps its previous value
 //	SourceVideoTypeMessage         sourceName, videoType: camera, desktop, desktop_high_fps, none
-//	LastNChangedEvent              lastN, -1 is unlimited
+//	LastNChangedEvent              lastN; -1 means unlimited
 //	ReceiverAudioSubscription      all (default true), include, exclude; or mode (All, None, Include, Exclude) and list
-//	EndpointStats                  anything; sent on to the others with from
-//	EndpointMessage                to ("" is everybody), msgPayload: an object
-//	ClientHello                    nothing
+//	EndpointStats                  any; forwarded to the other endpoints with from added
+//	EndpointMessage                to ("" is a broadcast), msgPayload: an object
+//	ClientHello                    none
 //
 //	node to client                 fields
-//	ServerHello                    version; the first message of a channel
+//	ServerHello                    version; the first message on a channel
 //	DominantSpeakerEndpointChangeEvent  dominantSpeakerEndpoint, previousSpeakers, silence
 //	ForwardedSources               forwardedSources
 //	SenderSourceConstraints        sourceName, maxHeight: a number
-//	ConnectionStats                estimatedDownlinkBandwidth, bit/s; reducedSources and suspendedSources, when there are any: what comes
-//	                               smaller for the line's sake, or not at all
+//	ConnectionStats                estimatedDownlinkBandwidth in bit/s; reducedSources and suspendedSources, if not
+//	                               empty: the sources that are downgraded or paused because of the downlink's bandwidth
 //	VideoSourcesMap                mappedSources: source, owner, ssrc, rtx, videoType
 //	AudioSourcesMap                mappedSources: source, owner, ssrc
 //	EndpointConnectivityStatusChangeEvent  endpoint, active: the string "true" or "false"
 //	EndpointMessage, EndpointStats as above, with from
 //
-// A source without retransmissions has rtx "-1", a string: this is what the client compares with.
+// For a source without an RTX stream, rtx is the string "-1", because that is the value that the client tests for.
+//
+// Atoll's own page uses two more classes: AtollTopologyRequest ([TopologyRequest]) and AtollTopology ([Topology]).
 //
 // # Limits
 //
-// A frame has at most [MaxMessage] bytes of valid UTF-8, brackets nest at most 32 deep, lists have at most 500 entries,
-// names at most 128 bytes. Names of sources that have another form than ours are left out of lists: they can match
-// nothing. A class that is not listed above decodes to [Unknown].
+// A frame holds at most [MaxMessage] bytes of valid UTF-8. Objects and arrays nest at most 32 deep, a list has at most
+// 500 entries, and a name has at most 128 bytes. Source names that are not in Atoll's format are dropped from lists,
+// since they cannot match any source. A class that is not listed above decodes to [Unknown].
 //
-// # The channel
+// # Channels
 //
-// [Server] accepts channels at /colibri-ws/<node>/<conference>/<endpoint>?pwd=<password>. Who may open one is said by
-// [Config].Lookup; <node> is there for proxies in front, and for what is said below. A [Channel] belongs to one endpoint, and an
-// endpoint has one channel: a newer one ends the older one, whose Closed is called before the newer one's Opened.
-// Handler calls of one channel come one at a time and must not block.
+// [Server] accepts channels at /colibri-ws/<node>/<conference>/<endpoint>?pwd=<password>, and [Config].Lookup
+// authorizes them. The <node> segment is for reverse proxies and for the proxying between nodes that is described
+// below.
 //
-// Send never blocks. What waits to be written is bounded by items and bytes; a client that does not read closes its channel
-// ([StatusTryAgainLater]). One that sends more than 250 messages or 64 KiB a second on average is not read until it is within
-// that again; a message to everybody counts for two. A ping goes out every 15 s, and something must come within as long.
+// A [Channel] belongs to one endpoint, and an endpoint has one channel. A new channel replaces the old one, and the
+// handler gets Closed for the old channel before Opened for the new one. Handler calls for one channel are serialized
+// and must not block.
 //
-// # Other nodes
+// Send never blocks. The send queue is bounded in messages and in bytes, and the channel of a client that does not read
+// is closed with [StatusTryAgainLater]. If a client averages more than 250 messages or 64 KiB per second, the node
+// stops reading from it until it is within the limit again. A broadcast counts as two messages. The node sends a ping
+// every 15 s, and must receive the pong or any message within 14 s.
 //
-// A client opens the URL that it was given at any node, for ever. When Lookup does not know the endpoint, the channel is opened at the
-// node that does ([Elsewhere]), and this one passes messages on as they are: the limits are those of both. The node with the
-// participant sees a channel like any other ([Server.Accept]). When the participant moves here the channel is closed, and the client
-// comes back.
+// # Proxying between nodes
+//
+// A client keeps using the URL that it was given, and that URL may reach any node. If Lookup does not know the
+// endpoint, the node opens the channel at the node that does ([Elsewhere]) and proxies the messages unchanged, so the
+// limits of both nodes apply. To the participant's node this is an ordinary channel ([Server.Accept]). If the
+// participant moves to the proxying node, the channel is closed and the client reconnects.
 package bridge

@@ -1,10 +1,11 @@
-// Package domain answers what clients ask the XMPP domain itself: ping (XEP-0199), service discovery (XEP-0030) and
-// external services (XEP-0215). Every other request gets service-unavailable: a client waits for an answer to each.
+// Package domain answers the IQs that clients address to the XMPP domain itself: ping (XEP-0199), service discovery
+// (XEP-0030) and external service discovery (XEP-0215). Any other request gets service-unavailable, because a client
+// waits for a reply to every request.
 //
-// It is an engine package: one request in, one answer out.
+// It is an engine package: it takes one request and returns one reply.
 //
-// The discovery names no shard, region or release: Jitsi's client ends a conference when it finds itself at another shard, and
-// all nodes are one.
+// Service discovery reports no shard, region or release. Jitsi's client ends the conference when it detects that its
+// shard has changed, and all nodes of a cluster act as one server.
 package domain
 
 import (

@@ -1,60 +1,69 @@
-// Package focus is the conference focus: the party that answers conference requests, invites every participant to a media
-// session, keeps the list of what it sends, and passes requests to mute on. Each node is the focus of its own clients.
+// Package focus implements the conference focus, the role that Jicofo has in Jitsi. The focus answers conference
+// requests, invites each participant to a Jingle media session, tracks the sources that the participant sends, and
+// forwards mute requests. Each node is the focus for its own clients.
 //
-// It is an engine package: no sockets, no goroutines, no clocks. Time comes in as an argument, and what is to be done goes
-// out as a list of [Effect], to be done in its order.
+// It is an engine package without sockets, goroutines or clocks. Time is an argument, and the result is a list of
+// [Effect] values that the caller applies in order.
 //
 // # Conference requests
 //
-// Before it joins, a client asks whether the room may be used: by IQ to focus.<domain> ([Desk.IQ]) or by HTTP POST with a
-// JSON body ([Desk.JSON]). Both are answered from the domain alone; nothing is remembered.
+// Before it joins, a client asks whether it may use the room, either with an IQ to focus.<domain> ([Desk.IQ]) or with
+// an HTTP POST that has a JSON body ([Desk.JSON]). Both are stateless: the answer is derived from the domain alone.
 //
 // # Participants
 //
-// A [Participant] is the focus's side of one client. It talks to the client as <room>/focus; the client knows the
-// focus by that nick. The order of things is
+// A [Participant] is the focus's state for one client. It sends its stanzas from <room>/focus, because the client
+// recognises the focus by that nick. The calls come in this order:
 //
-//	Joined     asks the client what it can do (disco#info of the caps node of its presence, XEP-0115), unless the answer is
-//	           in the cache. The result is Features; after 15 s without an answer, the smallest set is assumed.
-//	Invite     sends session-initiate (XEP-0166, 0167, 0176, 0320, 0338, 0339), when the features are known.
-//	HandleIQ   session-accept: Accepted. source-add, source-remove: SourcesAdded, SourcesRemoved. session-terminate:
-//	           Terminated; with Restart set, the client waits for another Invite, which makes a session with a new sid.
-//	Terminate  ends the session from our side.
+//	Joined     queries the client's features (disco#info on the caps node of its presence, XEP-0115), unless they
+//	           are cached, and emits Features. After 15 s without a reply it assumes the minimal set: audio and video.
+//	Invite     sends session-initiate (XEP-0166, 0167, 0176, 0320, 0338, 0339) once the features are known.
+//	HandleIQ   emits Accepted for session-accept, SourcesAdded for source-add, SourcesRemoved for source-remove and
+//	           Terminated for session-terminate. If Terminated has Restart set, the client waits for another Invite,
+//	           which creates a session with a new sid.
+//	Terminate  ends the session from the server's side.
 //
-// Every request of the client is answered with a result or an error, in the first effect. Answers of the client count only
-// when they come from the client itself, bear an id that is waiting, and come within 15 s.
+// Every client request gets a result or an error, which is the first effect. A reply from the client is accepted only
+// if it comes from the client's own JID, has the id of a pending request, and arrives within 15 s.
 //
-// # The offer
+// # Offer
 //
-// One content audio and one content video, creator initiator, senders both, bundled, both with the same transport. Opus is
-// payload type 111; the video codecs are those of [Config].Codecs, in that order, each with its retransmissions:
+// The offer has one audio content and one video content, each only if the client has the matching feature. Both have
+// creator=initiator and senders=both, are bundled, and carry the same transport. Opus has payload type 111. The video
+// codecs are those of [Config].Codecs, in that order, each with a payload type for media and one for RTX:
 //
 //	AV1 41, 42   VP8 100, 96   H264 107, 99   VP9 101, 97
 //
-// Header extensions: 1 audio level, 3 absolute send time, 5 transport-wide sequence number, and, when AV1 is among the
-// codecs, 11 dependency descriptor.
-// Neither mid nor rid: media is told apart by SSRC. We offer setup actpass and need the client to be active. No sources
-// of participants are in the offer: a client that rewrites SSRCs learns them on the bridge channel, any other one by
-// source-add once it has accepted ([Participant.Signal]).
+// The RTP header extensions are 1 (audio level), 3 (absolute send time), 5 (transport-wide sequence number) and, if AV1
+// is offered, 11 (dependency descriptor). The mid and rid extensions are not offered, because media is demultiplexed by
+// SSRC. The offer has setup=actpass, and the client must take the active DTLS role.
 //
-// Each content holds one source that the node itself reports from, owner jvb, msid mixedmslabel, as Jicofo has it. It is
-// not decoration: without any msid in the first offer Chromium finds every later answer wanting and asks for the next
-// negotiation, for ever, and lib-jitsi-meet follows it thirty times a second.
+// The offer contains no participant's sources. A client that supports SSRC rewriting learns them on the bridge channel.
+// Any other client gets them by source-add after it has accepted the session ([Participant.Signal]).
+//
+// Each content has one source for the SSRC from which the node sends its RTCP reports, with owner jvb and msid
+// mixedmslabel, as in Jicofo's offer. This source is required: if the first offer has no msid, Chromium considers every
+// later answer incomplete and requests renegotiation endlessly, and lib-jitsi-meet then renegotiates thirty times a
+// second.
 //
 // # Sources
 //
-// The client announces its sources as SSRCs with groups: FID is a stream and its retransmissions, SIM the simulcast
-// encodings of a source, lowest resolution first. They become one [room.Source] per name. Announcing is all or nothing, and
-// is refused when
+// The client announces its sources as SSRCs and SSRC groups. An FID group pairs a stream with its RTX stream, and a SIM
+// group lists the simulcast encodings of a source, lowest resolution first. The streams of one source name become one
+// [room.Source]. An announcement is atomic, and is rejected in these cases:
 //
-//	the name is not one of this endpoint's, or is of the other kind       forbidden, bad-request
-//	the name or an SSRC is in use by this participant, or comes twice     bad-request
-//	a group refers to streams that are not announced with it, FID has
-//	not two streams, streams of a name do not belong together             bad-request
-//	there are more sources, encodings, SSRCs or groups than [Limits]      resource-constraint
+//	the name belongs to another endpoint                                     forbidden
+//	the name is malformed, or is that of the other media kind                bad-request
+//	this participant already uses the name or an SSRC, or an SSRC repeats    bad-request
+//	a group refers to a stream that is not in the same announcement          bad-request
+//	an FID group does not have exactly two streams                           bad-request
+//	the streams of one name are not tied together by groups                  bad-request
+//	sources, encodings, SSRCs or groups exceed [Limits]                      resource-constraint
 //
-// SSRCs without a name and outside of named groups are placeholders that browsers make: they are left out silently. Groups
-// of other semantics are left out with their second stream. SSRCs are scoped to their participant.
+// An SSRC that has no name and is in no group with a named one is a placeholder that the browser generated, and is
+// silently ignored. A group with other semantics is ignored, as are its streams after the first. SSRCs are scoped to
+// their participant.
 //
-// A removal takes away the SSRCs it lists, with the retransmissions of those that go; a source without encodings is gone.
+// A removal deletes the SSRCs that it lists, together with their RTX streams. A source that has no encoding left is
+// removed.
 package focus

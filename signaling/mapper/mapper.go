@@ -1,14 +1,15 @@
-// Package mapper maps the addresses of rooms as the module muc_domain_mapper of Jitsi's Prosody does. It is an engine package.
+// Package mapper translates room JIDs as the muc_domain_mapper module of Jitsi's Prosody does. It is an engine package.
 //
-//	https://example.org/team/standup        what people open
-//	standup@conference.team.example.org     what clients call the room
-//	[team]standup@conference.example.org    what the nodes call it: a room of its own, apart from standup and from other tenants'
+//	https://example.org/team/standup        the URL that users open
+//	standup@conference.team.example.org     the room JID that clients use
+//	[team]standup@conference.example.org    the room JID that nodes use
 //
-// A tenant is one label. muc.<domain>, the default of Jitsi's Docker images, stands for conference.<domain>, with tenants too: a room
-// is the same by either name.
+// A tenant's room is distinct from the room of the same name without a tenant, and from those of other tenants. A
+// tenant is a single DNS label. muc.<domain>, the default of Jitsi's Docker images, is an alias of conference.<domain>,
+// with or without a tenant: both name the same room.
 //
-// A client knows its room only by the address that it used, so everything that comes from the room has to come from there: [Names]
-// remembers and restores it. Only the sender's address is changed, as Jitsi does it.
+// A client recognises its room only by the JID that it used, so every stanza from the room must come from that JID.
+// [Names] records it and restores it in outgoing stanzas. As in Jitsi, only the from attribute is rewritten.
 package mapper
 
 import (

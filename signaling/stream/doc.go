@@ -1,58 +1,78 @@
-// Package stream is the server's end of client streams: XMPP over WebSocket (RFC 7395) with anonymous log-in, resource
-// binding and stream management (XEP-0198) whose sessions outlive their sockets.
+// Package stream implements the server side of XMPP client streams: XMPP over WebSocket (RFC 7395) with anonymous
+// login, resource binding, and stream management (XEP-0198), which lets a session outlive its socket.
 //
-// # Parts
+// # Structure
 //
-// Engines, without sockets, goroutines and clocks: engine is one stream from <open/> to <close/>, ledger the
-// stream management of one session, queue what waits for a socket. Drivers: [Server] accepts sockets, a
-// socket owns one reader goroutine, and a writer while there is something to write, a [Session] is what stays when the socket is lost.
+// Three types are engines, without sockets, goroutines or clocks: engine is the state machine of one stream from
+// <open/> to <close/>, ledger is the stream management state of one session, and queue holds the output that waits for
+// a socket.
+//
+// Three types are drivers. [Server] accepts WebSockets. A socket owns one reader goroutine, and a writer goroutine
+// while it has something to write. A [Session] is the state that survives the loss of a socket.
 //
 // # Stream
 //
-// One text message is one element. <open/> is answered by <open/> and the features; SASL offers ANONYMOUS, and what [Login] offers beside it; after it the
-// client opens again and binds or resumes. A client that wants no session IQ is not asked for one, a client that sends it is
-// answered. The JID is <uuid>@<domain>/<resource>, a resource that the client asks for is not used; the first eight digits
-// of the UUID are the endpoint id. Stream errors are sent, then <close/>, then the socket is closed. A <close/> of the client is
-// answered by <close/> and ends its session for good, and so does a WebSocket that the client closes with 1001: browsers do that when a page
-// is closed. Characters that XML does not have are left out of what a client sends: people paste them, and browsers do not mind.
+// Each text message holds one element. The server answers <open/> with <open/> and the stream features. SASL offers
+// ANONYMOUS and the mechanisms of [Login]. After authentication the client restarts the stream, then binds a resource
+// or resumes a session. The session IQ is optional, and is answered if the client sends it.
 //
-// Stanzas go to the [Handler] with `from` stamped. A stanza with the `from` of somebody else is the stream error
-// invalid-from. IQs without id or with an unknown type are answered here (bad-request), all others are the handler's.
+// The client's JID is <uuid>@<domain>/<resource>, and a resource that the client requests is ignored. The first eight
+// hex digits of the UUID are the endpoint id.
+//
+// On a stream error the server sends the error, then <close/>, and then closes the socket. A <close/> from the client
+// is answered with <close/> and ends the session permanently. So does a WebSocket close with status 1001, which
+// browsers send when a page is closed.
+//
+// After authentication, characters that are illegal in XML are stripped from the client's messages, because users paste
+// them and browsers send them unchecked.
+//
+// Stanzas are passed to the [Handler] with their from attribute set to the client's full JID. A stanza whose from names
+// somebody else causes the stream error invalid-from. This package answers an IQ of an unknown type or a request
+// without an id with bad-request, and drops a result or error without an id. It also rejects a request that does not
+// have exactly one child, and a second bind. All other IQs go to the handler.
 //
 // # Stream management
 //
-// Counted are iq, message and presence, in both directions, from <enable/> on. Counters never go down and live as long as
-// the session. The server asks for an acknowledgement about every 16 stanzas or 32 KiB, and of what is left with the next ping. A socket that is lost without <close/>
-// leaves the session suspended for Limits.Resume; what is sent meanwhile waits. The client comes back with the token in
-// the URL (?previd=) and in <resume/>: anonymous log-in with a valid previd takes the old identity over, and only the identity that
-// owns a token can resume it. What was not acknowledged is sent again. A second resume wins over the socket of the first, which
-// is closed with conflict.
+// From <enable/> on, iq, message and presence stanzas are counted in both directions. The counters never decrease and
+// last as long as the session. The server requests an acknowledgement about every 16 stanzas or 32 KiB, and for any
+// remainder with the next ping.
 //
-// A token is <node>-<16 characters><32 characters> of [A-Za-z0-9_-]: the node that made it, an address, and 192 random
-// bits that are compared in constant time. It stays valid for the life of the session.
+// If the socket is lost without <close/>, the session is suspended for Limits.Resume, and stanzas for it are queued.
+// The client reconnects with its resume token both in the URL (?previd=) and in <resume/>. An anonymous login with a
+// valid previd takes over the old identity, and only the identity that owns a token can resume its session.
+// Unacknowledged stanzas are then retransmitted. A second resumption replaces the first, whose socket is closed with
+// the stream error conflict.
+//
+// A resume token has the form <node>-<16 characters><32 characters>, in the alphabet [A-Za-z0-9_-]. Its parts are the
+// node that issued it, the session's address, and a secret of 192 random bits that is compared in constant time. The
+// token is valid for the life of the session.
 //
 // # Several servers
 //
-// A token that this server does not know, in the URL and in <resume/> alike, is looked for elsewhere ([Elsewhere]): the socket waits,
-// at most Limits.Fetch, and nothing that the client sends is read meanwhile. Then the session is here or the answer is
-// item-not-found, which is also what a forged token gets. A token stays the same wherever its session is.
+// If the server does not know a token, whether in the URL or in <resume/>, it fetches the session from the other
+// servers ([Elsewhere]). The socket waits for at most Limits.Fetch and is not read meanwhile. After that either the
+// session has moved to this server or the client gets item-not-found, the same answer as for a forged token. The token
+// does not change when its session moves.
 //
-// A server that goes on after the death of another knows the counters of some moment before ([Session.Snapshot], [Server.Revive]).
-// What the client has had since is more than what this server has to send, and is taken. What the client sent since it sends
-// again: as long as somebody keeps snapshots, the client's stanzas are acknowledged only as far as the last one goes
-// ([Session.Guard]), because clients break when a counter goes down. A resumption waits for the next snapshot, 1.5 s at most.
+// A server that takes a session over from a failed server has the counters of an earlier snapshot ([Session.Snapshot],
+// [Server.Revive]). The client may then acknowledge more stanzas than this server knows to have been sent, and the
+// server accepts that. In the other direction, the client retransmits what it sent after the snapshot. To make that
+// possible, the client's stanzas are acknowledged only up to the latest snapshot for as long as snapshots are kept
+// ([Session.Guard]), because clients break when a counter decreases. A resumption waits for the next snapshot, for at
+// most 1.5 s.
 //
-// # Order
+// # Order of handler calls
 //
-// Calls of the handler for one session come one at a time and in this order:
+// Handler calls for one session are serialized and come in this order:
 //
 //	Bound or (after Import) nothing, { Stanza }, { Suspended, Resumed, { Stanza } }, [ Suspended ], Closed
 //
-// A resume waits for the Stanza call that the old socket still runs. Nothing else waits for the handler: Send, Close, Suspend and
-// Export may be called from anywhere, also from inside a call.
+// A resumption waits for a Stanza call that is still running for the old socket. Nothing else waits for the handler:
+// Send, Close, Suspend and Export may be called from any goroutine, including from within a handler call.
 //
 // # Limits
 //
-// See [Limits]. A client that sends faster than its rate is not read until it is within it again. Whoever does not read, so that
-// the queue of what it is to get or to acknowledge grows over its bounds, loses its session with resource-constraint.
+// See [Limits]. If a client exceeds its rate, the server stops reading from it until it is within the rate again. If a
+// client does not read, so that its queue of unsent or of unacknowledged stanzas overflows, its session ends with
+// resource-constraint.
 package stream

@@ -1,19 +1,22 @@
-// Package credential makes and checks the credentials of TURN clients by the coturn REST scheme
-// (draft-uberti-behave-turn-rest-00): no node keeps any, and one from any node opens every node of the cluster.
+// Package credential issues and verifies TURN credentials in coturn's REST API scheme
+// (draft-uberti-behave-turn-rest-00). No node stores credentials, and one issued by any node is valid at every node of
+// the cluster.
 //
-//	username = expiry [":" user]      expiry: unix seconds, decimal; user: whose allocations are counted together
+//	username = expiry [":" user]      expiry: Unix seconds, decimal; user: the name under which quotas are counted
 //	password = base64(HMAC-SHA1(key, username))
 //
-// The key is text, as coturn's static-auth-secret is, so that a coturn with the same text takes our credentials.
+// The key is a text string, like coturn's static-auth-secret, so a coturn server with the same string accepts these
+// credentials.
 //
 // # Lifetime
 //
-// A credential makes allocations for 24 hours. Allocations that are there are kept, refreshed and used for another 24 hours, so
-// that a meeting does not end with the credential it began with; then refreshing is refused too, which bounds an allocation's
-// life. One that lasts longer than what we give out is refused: nobody who has the key made it.
+// A credential can create allocations for 24 hours. Existing allocations can be used and refreshed for another 24
+// hours, so that a meeting does not end when its credential expires. After that, refreshes are rejected too, which
+// bounds the life of an allocation. A credential that expires later than a newly issued one would is rejected, because
+// no holder of the key issued it.
 //
-// It is an engine: the time is an argument. Whether the password was right shows in the integrity of the request (RFC 8489 9.2),
-// which the driver checks with what Check returns.
+// It is an engine package: time is an argument. The password itself is verified through the request's MESSAGE-INTEGRITY
+// (RFC 8489 9.2), which the driver checks with the password that [Key.Check] returns.
 package credential
 
 import (

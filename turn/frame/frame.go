@@ -1,9 +1,11 @@
-// Package frame finds where a TURN message ends in a stream (RFC 8656 12.5 and RFC 8489 6.2.2), and what a datagram is.
+// Package frame finds the boundaries of TURN messages in a TCP or TLS stream (RFC 8656 12.5 and RFC 8489 6.2.2), and
+// classifies datagrams.
 //
-// A stream carries STUN messages, whose length is a multiple of four, and ChannelData, which is padded to one. Anything else, and
-// anything longer than [Largest], ends the connection: no client of ours sends it, and whoever does has no claim on memory.
+// A stream carries STUN messages, whose length is a multiple of four, and ChannelData messages, which are padded to a
+// multiple of four. Any other data, or a message longer than [Largest], ends the connection: no supported client sends
+// it, so no memory is spent on buffering it.
 //
-// It is an engine: bytes in, a length out.
+// It is an engine package: it takes bytes and returns a length.
 package frame
 
 import (

@@ -1,29 +1,33 @@
-// Package offer says which TURN servers a client is told of, and in which order.
+// Package offer decides which TURN servers are advertised to a client, and in which order. It is an engine package.
 //
-// # The order
+// # Order
 //
-// Nearest first, by the round trip of the link from the node that serves the client; but that node itself comes after the nearest
-// other one: when the node of somebody's media dies and their relay with it, no path is left that could take over, because
-// browsers keep the pairs of the first relay alone. Where the relay and the media are two nodes, the death of one leaves the other.
+// Nodes are sorted by the RTT of their link from the client's own node, the one that serves its media. The own node,
+// however, comes after the nearest other node. Browsers keep only the candidate pairs of the first relay, so if one
+// node is both relay and media node and it fails, the client has no pair to fail over to. If they are two nodes, one of
+// them survives.
 //
-// That holds for another node within [Near] alone. Every packet of a relayed client goes the way between relay and media node, so
-// that a relay on another continent would cost the whole call what a crash costs once: then the own node is first, and the other
-// is second, for a client whose own node's TURN it cannot reach.
+// This applies only if the other node is within [Near]. Every packet of a relayed client travels between the relay and
+// the media node, so a relay on another continent would add delay to the whole call to avoid a single interruption. In
+// that case the own node comes first, and the other node is a fallback for a client that cannot reach the own node's
+// TURN server.
 //
-// The order is a wish: media takes the relay whose pair was checked and nominated first, and a relay that is 80 ms farther away is there
-// a quarter of a second later. So it decides between nodes that are close to each other, which is where it costs nothing. And it is one
-// that our own page fulfils: Jitsi's client shuffles the list, so that relay and media of its users may be at one node.
+// The order is only a preference. Media uses the relay whose candidate pair is checked and nominated first, and a relay
+// that is 80 ms farther away is ready a quarter of a second later. So the order decides only between nodes that are
+// close to each other, where the choice costs nothing. Atoll's own page keeps the order. Jitsi's client shuffles the
+// list, so its users may have relay and media on the same node.
 //
-// A client is told of two nodes: each further one costs every client an allocation for nothing.
+// Two nodes are advertised. Each further one would cost every client an allocation that it does not use.
 //
-// # What of a node
+// # Servers of one node
 //
-// The addresses that it is given with, by number: they need no name and no DNS. A client that came by an address that the node does not
-// know, because it is translated, is told that one too. On UDP, on TCP, and over TLS by the names that lead to a certificate, each once. A host is
-// written as in a URI (RFC 7065 3.1), an IPv6 address in brackets: Jitsi's client puts the colon and the port behind it as it is, and a
-// browser that is given one bad URL makes no connection at all.
+// A node is advertised by its IP addresses, which need neither a host name nor DNS. If the client connected through an
+// address that the node does not know because of NAT, that address is advertised too. Each address is listed for UDP
+// and for TCP. For TLS, each host name that a certificate covers is listed once; a node without such names is listed by
+// its addresses. STUN servers come after all TURN servers.
 //
-// It is an engine.
+// A host is formatted as in a URI (RFC 7065 3.1), with an IPv6 address in brackets. Jitsi's client appends the colon
+// and the port to the host as it is, and a browser that is given one invalid URL makes no connection at all.
 package offer
 
 import (

@@ -1,20 +1,21 @@
-// Package peer says what TURN relays to.
+// Package peer decides which peer addresses the TURN server relays to.
 //
-// # The rule
+// # Rules
 //
-//  1. The exact address and port of a live member's media: yes, whatever range it stands in.
-//  2. An address of a range that the operator opened, any port but 0: yes, unless 3 or 4.
-//  3. Multicast, broadcast and unspecified addresses: never.
-//  4. A reserved address (private, loopback, link-local, metadata, documentation, translated: see reserved.go): only when the
-//     opened range lies within the reserved one. So 0.0.0.0/0 opens the internet and not the operator's house; who means
-//     10.0.0.0/8 says so; and who opens 169.254.0.0/16 still does not open 169.254.169.254.
-//  5. An IPv6 address that is another spelling of an IPv4 address (NAT64, 6to4, Teredo, ISATAP, IPv4-compatible): only when the
-//     IPv4 address is open by these rules too. One that is IPv4-mapped is the IPv4 address.
-//  6. Everything else: no. Without opened ranges a node is no relay for anything but meetings.
+//  1. The exact media address and port of a live cluster member is allowed, even in a reserved range.
+//  2. An address in a range that the operator has opened is allowed on any port except 0, subject to rules 3 to 5.
+//  3. Multicast, broadcast and unspecified addresses are never allowed.
+//  4. A reserved address (private, loopback, link-local, cloud metadata, documentation or translation; see reserved.go)
+//     is allowed only if the opened range lies within the reserved range. So 0.0.0.0/0 opens the Internet but not the
+//     operator's private network, 10.0.0.0/8 has to be listed explicitly, and 169.254.0.0/16 still does not open
+//     169.254.169.254.
+//  5. An IPv6 address that embeds an IPv4 address (NAT64, 6to4, Teredo, ISATAP, IPv4-compatible) is allowed only if
+//     these rules allow the IPv4 address too. An IPv4-mapped address is treated as the IPv4 address.
+//  6. Everything else is denied. Without opened ranges, a node relays nothing but conference media.
 //
-// It holds in both directions: what comes from elsewhere does not reach the client.
+// The rules apply in both directions: a packet from a denied peer does not reach the client.
 //
-// It is an engine: a [Policy] never changes, so that every packet can be asked about without a lock.
+// It is an engine package. A [Policy] is immutable, so every packet can be checked without a lock.
 package peer
 
 import (

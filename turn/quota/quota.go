@@ -1,17 +1,19 @@
-// Package quota bounds what one user and one address take of a TURN server: allocations at once, and bytes a second each way. It
-// also notices requests that somebody else has sent before.
+// Package quota limits what one user and one client address may use of a TURN server: concurrent allocations, and bytes
+// per second in each direction. It also detects replayed requests.
 //
-// An address is an IPv4 address or an IPv6 /64, which one subscriber has. A user is who a credential was made for; a credential is
-// shared between at most as many addresses at once as a person with two networks and two families has, so that one that leaks
-// is of little use.
+// An address is an IPv4 address or an IPv6 /64, which is what one subscriber gets. A user is the one for whom a
+// credential was issued. A credential may be in use from only as many addresses at once as a person with two dual-stack
+// networks has, so a leaked credential is of little value.
 //
-// # Replays
+// # Replay protection
 //
-// The integrity of a request says who made it, not who sent it: whoever reads one in clear can send it again, for as long as its
-// nonce is taken. So the transactions of authentic requests are remembered until then, and one that comes again from another
-// address and port is refused. From the same it is a retransmission.
+// MESSAGE-INTEGRITY proves who created a request, but not who sent it: an eavesdropper can replay an unencrypted
+// request for as long as its nonce is valid. The transaction IDs of authenticated Allocate requests are therefore
+// remembered for that long. A repeated ID is rejected if it comes from another address and port, and is a
+// retransmission if it comes from the same.
 //
-// It is an engine. A [Book] belongs to its caller's lock; the buckets that allocations share are taken from without.
+// It is an engine package. The caller must guard a [Book] with its own lock. The token buckets that allocations share
+// are used without that lock.
 package quota
 
 import (

@@ -1,19 +1,20 @@
-// Package tlsport is one TLS port for HTTP and TURN: it shakes hands, finds out which of the two a client speaks, and hands the
-// connection on.
+// Package tlsport multiplexes HTTP and TURN on one TLS port. It performs the TLS handshake, detects the client's
+// protocol, and passes the connection to that protocol's listener.
 //
-// A client says it by ALPN: stun.turn (RFC 7443) is TURN, h2 and http/1.1 are HTTP. Browsers name none for TURN, and some HTTP clients
-// name none either; then the first byte within TLS says it: STUN begins with 0 to 3 (its two first bits are zero, and methods are
-// small), HTTP with a letter. Who says nothing is closed with the handshake's time.
+// ALPN selects the protocol: stun.turn (RFC 7443) is TURN, and h2 and http/1.1 are HTTP. Browsers send no ALPN for
+// TURN, and some HTTP clients send none either. In that case the first byte of application data decides. A STUN message
+// starts with a byte from 0 to 3, because its first two bits are zero and method numbers are small, whereas HTTP starts
+// with a letter. A client that sends nothing is disconnected at the handshake timeout.
 //
-// HTTP gets the [tls.Conn] itself when ALPN named it, as net/http needs it for HTTP/2, else a connection with the byte put back, which
-// has ConnectionState too.
+// If ALPN selected HTTP, the listener returns the [tls.Conn] itself, which net/http needs for HTTP/2. Otherwise it
+// returns a wrapper that replays the first byte and also has a ConnectionState method.
 //
-// A handshake, with the byte, takes at most 10 s; at most 4000 go on at once, and at most 800 of one address (IPv6: one /64). What is
-// one too many is closed at once.
+// The handshake and the first byte must complete within 10 s. At most 4000 handshakes run concurrently, and at most 800
+// per IPv4 address or IPv6 /64. A connection beyond these limits is closed immediately.
 //
 // # Goroutines
 //
-// One that accepts, and one for every connection until it is handed on. They end with Close.
+// One goroutine accepts, and one runs for each connection until it is passed on. Close ends them all.
 package tlsport
 
 import (

@@ -1,46 +1,54 @@
-// Package zone decides what the cluster's own DNS zone says. It is an engine: a [Zone] is a value made of the nodes that are
-// there, and the same question gets the same answer from it at every node.
+// Package zone computes the contents of the cluster's own DNS zone. It is an engine package: a [Zone] is a value built
+// from the current nodes, and it gives the same answer to the same query at every node.
 //
-// # What is in it
+// # Records
 //
-// With the domain meet.example.org:
+// For the domain meet.example.org:
 //
 //	meet.example.org                     SOA, NS, A, AAAA, TXT
 //	_atoll._udp.meet.example.org         SRV
 //	<node>.meet.example.org              A, AAAA, TXT
-//	what the organisation adds           records of its own, see below
+//	names that the operator adds         see "Custom records"
 //
-// A and AAAA of the domain are the first address of each of at most three nodes, those that geo/place has near the client, nearest
-// first: resolvers change the order as they like, so nobody is in an answer who is much farther than the first. NS are the at most four
-// nodes that serve DNS, those that have been running for longest: the set changes slowly. SRV
-// are up to eight nodes with the port of their gossip, for nodes that join; TXT of the domain says how many nodes are alive and of a
-// node its region, for people. NS and SRV bring the addresses of what they name, NS only those at which DNS answers: a resolver
-// would wait in vain at the others.
+// The records are filled as follows:
 //
-// Names that only XMPP has (conference, focus, auth) are not in it: nobody connects to them.
+//   - A and AAAA of the domain hold the first address of each of up to three nodes that geo/place finds near the
+//     client, nearest first. Resolvers may reorder them, so the answer has no node that is much farther away than the
+//     first.
+//   - NS lists up to four nodes that serve DNS. Those with the longest uptime are chosen, so that the set changes
+//     slowly.
+//   - SRV lists up to eight nodes with their gossip port, for nodes that join the cluster.
+//   - TXT is for human readers. That of the domain gives the number of live nodes, and that of a node gives its region.
 //
-// # Who is in it
+// NS and SRV answers carry the addresses of their targets as additional records. For NS these are only the addresses
+// that serve DNS, because a resolver would time out on the others.
 //
-// A dead node is in no answer. A draining one is in no answer but that to its own name, which those who are still connected to it
-// may need; the domain does not send anybody there. When nobody else is left the draining ones are given: an answer without an
-// address would be kept by resolvers, and helps nobody.
+// Names that exist only in XMPP (conference, focus, auth) are not in the zone, since nothing connects to them.
 //
-// # Records of the organisation
+// # Dead, draining and internal nodes
 //
-// Once the domain is delegated nobody else can say anything below it, so the zone takes records for mail, certificates and the like, beside what it
-// has itself. A name with a CNAME answers with it whatever is asked, unless there is a record of the type: the challenges of an authority for
-// certificates stand beside one.
+// A dead node appears in no answer. A draining node appears only in the answer for its own name, which its remaining
+// clients may need; the domain directs no client to it. If only draining nodes are left, they are returned anyway,
+// because an answer without an address is useless and resolvers would cache it. A node that has [Node].Internal set is
+// left out of the domain's A and AAAA records.
+//
+// # Custom records
+//
+// Once the domain is delegated, no other server can publish names below it. The zone therefore accepts the operator's
+// records for mail, certificates and the like, in addition to its own. A name with a CNAME returns it for every query
+// type, unless the name also has a record of the requested type. This lets a CA's challenge records coexist with a
+// CNAME.
 //
 // # Negative answers
 //
-// A name that is not there is NXDOMAIN, one that is there without the type is an empty answer; both bring the SOA, by which
-// resolvers keep them for 10 s (RFC 2308). A name outside the domain is refused. ANY is answered with one HINFO (RFC 8482),
-// transfers are refused.
+// A name that does not exist gets NXDOMAIN, and a name that has no record of the requested type gets an empty answer
+// (NODATA). Both carry the SOA, which lets resolvers cache them for 10 s (RFC 2308). Names outside the domain and zone
+// transfers are refused. ANY is answered with a single HINFO record (RFC 8482).
 //
-// # Client subnets
+// # EDNS Client Subnet
 //
-// Answers with A or AAAA of the domain depend on the client's network, and say how many bits of its address they depend on (RFC
-// 7871 7.2.1); all others hold for everybody: scope 0.
+// The A and AAAA answers for the domain depend on the client's network, and their scope gives the number of address
+// bits that they depend on (RFC 7871 7.2.1). All other answers are valid for every client and have scope 0.
 package zone
 
 import (

@@ -1,5 +1,5 @@
-// Package cafile reads the CA certificates that an operator names for a directory, a provider or an ACME server: PEM, DER or PKCS #7,
-// also as Windows saves them.
+// Package cafile reads the CA certificates that an operator configures for an LDAP directory, an identity provider or
+// an ACME server. It accepts PEM, DER and PKCS #7, including the variants that Windows exports.
 package cafile
 
 import (

@@ -1,5 +1,6 @@
-// Package netif reads the machine's network interfaces for node/internal/address: their addresses with their flags, their carrier, and which
-// of them has the default route. It sends no packet.
+// Package netif reads the machine's network interfaces for node/internal/address: their addresses and address flags,
+// their carrier state, and which of them has the default route. It sends no packets.
 //
-// On Linux it asks the kernel by netlink. Elsewhere it knows what package net knows, which is neither routes nor the flags of addresses.
+// On Linux it queries the kernel over netlink. On other systems it uses package net, which reports neither routes nor
+// address flags.
 package netif

@@ -1,7 +1,8 @@
-// Package replay keeps the packets that a subscription was sent last, so that a backup path can deliver what a failed link lost.
-// It is an engine.
+// Package replay buffers the packets most recently sent to a subscription, so that a backup path can retransmit those
+// that a failed link lost. It is an engine package.
 //
-// A [Buffer] holds 600 ms, at most 1024 packets. It grows to what the stream needs and then allocates nothing.
+// A [Buffer] holds the last 600 ms, up to 1024 packets. It grows to the size that the stream needs and then allocates
+// nothing.
 package replay
 
 import (

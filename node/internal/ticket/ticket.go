@@ -1,34 +1,46 @@
-// Package ticket seals and opens room tickets. Nodes keep nothing of a room on disk, so a meeting outlives a restart of all its nodes only in
-// the tickets that its participants hold.
+// Package ticket encrypts and decrypts room tickets. Nodes store nothing about a room on disk, so only the tickets that
+// its participants hold let a meeting survive a restart of all its nodes.
 //
-// # On the wire
+// # Protocol
 //
-// A client asks for tickets in the presence that joins, and presents the last one that it got there:
+// A client requests tickets in its join presence, where it also presents the last one that it received:
 //
 //	<x xmlns="http://jabber.org/protocol/muc"><ticket xmlns="urn:atoll:ticket">last ticket, or nothing</ticket></x>
 //
-// The room sends a ticket after the join, whenever its header or its automatic owner changes, every [Renewal], and when the node stops or a panic
-// ends the room:
+// The room sends a ticket after the join, whenever the room state or the automatic owner changes, every [Renewal], and
+// when the node stops or a panic ends the room:
 //
 //	<message from="bare JID of the room"><ticket xmlns="urn:atoll:ticket">ticket</ticket></message>
 //
-// A ticket that cannot be opened, has expired, or is for another meeting counts as none.
+// A ticket is ignored if it cannot be decrypted, has expired, or belongs to another meeting.
 //
-// # What a ticket gives
+// # What a ticket grants
 //
-// In its own meeting a ticket returns the holder to its seat (signaling/muc). It names no role: the room's header says what the seat may do,
-// so a later demotion, kick or ban holds. It stands in for the password as long as that is the same.
+// In the meeting that issued it, a ticket returns the holder to its seat, the stable identity that signaling/muc keeps
+// for an occupant. The ticket contains no role. The seat's rights come from the room state, so a later demotion, kick
+// or ban still applies. The ticket replaces the room password for as long as the password is unchanged.
 //
-// A ticket restores its meeting (cascade/room) in a young room, unless the holder has left in order since, in two cases: the ticket is final and
-// fresh, or the node that the holder comes to has just started and the process that issued the ticket is gone.
+// A ticket restores its meeting (cascade/room) in a room that is younger than [room.RestoreWindow], provided that the
+// holder has not left normally since the ticket was issued, and that one of these conditions holds:
 //
-// It also restores its meeting in a room that nobody has entered yet, if the holder may open and own that. The holder could do the same by hand.
+//   - The ticket is final, which means that the issuer interrupted the meeting, and was issued within that window.
+//   - The node that the holder joins started within that window, and the process that issued the ticket is gone.
+//
+// The holder must also be allowed to enter the room. Once a meeting has been restored, a newer ticket of the same
+// meeting can correct the restored state during the window.
+//
+// A ticket also restores its meeting in a room that nobody has joined yet, if the holder is allowed to create and own
+// that room. Such a holder could set up the same state by hand.
 //
 // # Format
 //
-// A ticket is unpadded base64url of the version (1) and an AES-256-GCM message with the bare JID of the room as additional data. Its
-// holder learns nothing from it. It holds the three times of a [Ticket] (8 bytes each), then the issuer, seat, nick and header, each
-// behind its length (4 bytes), and a byte of flags (1 final, 2 provisional). What follows is ignored: padding hides the length of the password.
+// A ticket is the unpadded base64url encoding of a version byte (1) and an AES-256-GCM message whose additional data is
+// the room's bare JID. It is opaque to its holder. The plaintext holds, in order:
+//
+//   - the three timestamps of a [Ticket], 8 bytes each;
+//   - the issuer, seat, nick and room state, each prefixed with its length in 4 bytes;
+//   - one byte of flags: 1 for final, 2 for provisional;
+//   - padding that hides the length of the password, and is ignored on decryption.
 package ticket
 
 import (

@@ -1,5 +1,5 @@
-// Package stanzatest checks XML that is written for clients. It reads with encoding/xml, so that it shares no code with
-// the writer that it judges.
+// Package stanzatest checks the XML that is written for clients. It parses with encoding/xml, so that it shares no code
+// with the writer under test.
 package stanzatest
 
 import (

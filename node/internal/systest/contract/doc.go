@@ -1,27 +1,32 @@
-// Package contract plays the exchanges that a stock client relies on against a node and checks every answer. The table
-// is testdata/contract.txt; the package has tests only.
+// Package contract runs the exchanges that a stock Jitsi client relies on against a node, and checks every response.
+// The scripts are in testdata/contract.txt. The package contains only tests.
 //
-// Whatever comes is also read as lib-jitsi-meet reads it (reading_test.go): URLs that a browser takes, counters that only grow, and no
-// answer over which that client gives up. limits_test.go has the limits and time-outs that a client meets beside those of Jitsi.
+// Every received message is also checked the way lib-jitsi-meet reads it (reading_test.go): URLs must be valid for a
+// browser, counters must never decrease, and no response may make that client give up. limits_test.go compares the
+// limits and timeouts that a client encounters with Jitsi's.
 //
-// A script is a list of steps, one a line; a line that begins with white space continues the one before, # begins a
-// comment. {name} in what is sent is replaced by the variable; in what is expected it is set on first use and compared
-// afterwards; {*} matches anything. The verbs, with A and B standing for any client:
+// A script is a list of steps, one per line. A line that starts with white space continues the previous one, and #
+// starts a comment. In a message to send, {name} is replaced by the value of that variable. In an expected message,
+// {name} is bound on first use and compared afterwards, and {*} matches anything. In the verbs below, A stands for any
+// client:
 //
 //	A open PATH                     opens the XMPP WebSocket
-//	A cut                           drops it without a word
+//	A cut                           drops it without closing the stream
 //	A > XML                         sends one message
-//	A < XML                         takes the first message not yet taken that matches
-//	A none XML                      no message that came so far matches
-//	A forges                        from now on A sends what no stock client does: it may be refused
+//	A < XML                         consumes the first unconsumed message that matches
+//	A none XML                      asserts that no message received so far matches
+//	A forges                        from now on A sends what no stock client would, and may be rejected
 //	A channel URL                   opens the bridge channel
 //	A channel-cut                   drops it
 //	A >> JSON                       sends one message on it
-//	A << JSON                       takes the first message from it that matches
-//	POST PATH JSON -> STATUS JSON   HTTP request and answer
-//	GET PATH -> STATUS              likewise, the body does not matter
+//	A << JSON                       consumes the first message from it that matches
+//	POST PATH JSON -> STATUS JSON   sends an HTTP request and checks the response
+//	GET PATH -> STATUS              likewise, but ignores the body
 //
-// XML matches when name and namespace are equal, every attribute of the pattern is there with its value, the text is
-// equal unless the pattern has none, and every child of the pattern matches a different child. JSON matches when every
-// member of the pattern does; a list matches when each of its items matches a different one.
+// macro_test.go defines further verbs that expand to sequences of these steps.
+//
+// An XML element matches a pattern if its name and namespace are equal, it has every attribute of the pattern with the
+// same value, its text is equal (unless the pattern has none), and each child of the pattern matches a different child.
+// A JSON object matches if every member of the pattern matches. A JSON array matches if each item of the pattern
+// matches a different item.
 package contract

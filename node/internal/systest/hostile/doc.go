@@ -1,4 +1,5 @@
-// Package hostile breaks the rules of every port of a whole node and checks that the node does not break: what is wrong is
-// refused or dropped and counted, only who sent it is affected, and calls go on. The package has tests only; each file
-// is one way to be hostile. The parsers and engines behind have tests of their own in their packages.
+// Package hostile violates the protocol on every port of a whole node and checks that the node withstands it: invalid
+// input is rejected or dropped and is counted, only its sender is affected, and calls continue. The package contains
+// only tests, with one kind of misbehaviour per file. The underlying parsers and engines have their own tests in their
+// packages.
 package hostile
