@@ -1,50 +1,54 @@
-// Package directory knows which nodes hold a room. It is made of engines: time is an argument, what is to be sent or told
-// comes back as a list of effects.
+// Package directory tracks which nodes hold a room. Its types are engines: time is an argument, and frames to send and
+// events to report are returned as a list of effects.
 //
 // # Servers
 //
-// Every room has three directory servers: the first three of all live members in the order of [Rank], rendezvous hashing of
-// the room's name. Nobody assigns them; a member that comes or goes moves only the rooms that it serves. Members whose views
-// differ for a moment ask and tell different servers, of which most are the same. A room that is bound to regions has its
-// servers and holders among the members there ([Client.Restrict]).
+// Every room has three directory servers: the first three live members in the order of [Rank], which is rendezvous
+// hashing of the room's name. No coordinator assigns them, and a member that joins or leaves affects only the rooms
+// that it serves. Members whose views briefly differ use different sets of servers, but those sets mostly overlap. The
+// servers and holders of a room that is bound to regions are members in those regions ([Client.Restrict]).
 //
-// [Rank] is a part of the protocol and does not change: the score of a node is
+// [Rank] is part of the protocol and must not change. The score of a node is
 //
 //	mix(FNV-1a(key) xor mix(FNV-1a(node)))
 //
-// with the 64-bit FNV-1a and mix the finaliser of splitmix64; the highest score is first, equal ones go by name.
+// where FNV-1a is the 64-bit variant and mix is one step of splitmix64: its increment, then its finaliser. The highest
+// score ranks first, and ties are broken by name.
 //
 // # Leases
 //
-// A node that holds a room has a lease at each of the three for 30 s, and takes it again every 10 s. A lease is written for
-// the peer that sent it and for nobody else. When the three change, it takes leases at the new ones at once and then gives
-// back those at the others. A server tells all holders of a room of each other whenever their set changes, and tells a
-// holder again each time it takes its lease anew: whatever is lost, everybody knows of everybody one refresh after the
-// network is well. Nothing is stored; what nobody refreshes is forgotten.
+// A node that holds a room has a 30 s lease at each of the three servers, and renews it every 10 s. A server records a
+// lease only for the peer that sent it. When the set of servers changes, the holder immediately acquires leases at the
+// new servers and then releases those at the former ones. A server sends the list of holders to all holders of a room
+// whenever the list changes, and to a single holder at each of its renewals. Whatever frames are lost, all holders
+// therefore know each other one renewal after the network has recovered. Nothing is persisted, and a lease that is not
+// renewed expires.
 //
-// A lease says the incarnation of its holder's part of the room. A lease or release with a lower one than the lease that the
-// server has is from the past and ignored.
+// A lease carries the incarnation of its holder's shard of the room. A server ignores a lease or release as stale if
+// its incarnation is lower than that of the stored lease.
 //
-// With a lease goes a copy of the room's header, when it changed since the last, and at most once a second; to a server that
-// may not have it (new, or reached by a new link) and once a minute in any case. A server has one copy per room, the last
-// that came, and does not look inside. It is there for the node that comes next: what locks a room must be known where it
-// is entered, also when all who hold the room are out of reach.
+// A lease also carries a copy of the room state (Header in the frames) in three cases: when the state has changed since
+// the last copy, at most once a second; when the server may not have it, because the server or the link to it is new;
+// and once a minute regardless. A server stores one copy per room, the last that it received, and treats it as opaque.
+// The copy is for the next node that opens the room: that node must know the room's restrictions even when all current
+// holders are unreachable.
 //
 // # Claims
 //
-// A node that does not hold a room asks the three before it lets the first participant in. The claim ends with [Claimed]
-// when the first answers that the room is known, when all of them that live have said that it is not, or after 250 ms,
-// whichever is first. A node without other live members asks itself.
+// A node that does not hold a room queries the three servers before it admits the first participant. The claim ends
+// with [Claimed] as soon as one server answers that it knows the room, all live servers have answered that they do not,
+// or 250 ms have passed. A node without other live members queries itself.
 //
-// # What counts
+// # Merging the lists
 //
-// To the holder of a room another node is a holder while at least one server's list has it and it is alive. A list counts
-// until the next one from the same server, and for 30 s. Lists of servers that are no longer one of the three count for as
-// long: so a change of servers does not take anybody away who is still there.
+// A holder considers another node a holder of the room while that node is alive and is on the list of at least one
+// server. A list is valid until the same server sends the next one, and for at most 30 s. The lists of former servers
+// stay valid for just as long, so a change of servers never removes a node that still holds the room.
 //
 // # Limits
 //
-// A [Service] has leases for at most 100,000 rooms, 200 holders of each, 20,000 of one peer, and 128 MiB of headers. What goes
-// beyond is refused with [ErrFull], which is nobody's fault. Other errors of Handle are the sender's: the driver counts
-// them. A lease lasts a minute at most, whatever it asks for.
+// A [Service] stores leases for at most 100,000 rooms, with at most 200 holders per room, 20,000 leases per peer and
+// 128 MiB of room state in total. It refuses anything beyond that with [ErrFull], which is not the sender's fault. All
+// other errors from Handle are the sender's fault, and the driver counts them. A lease lasts at most a minute, whatever
+// TTL it requests.
 package directory

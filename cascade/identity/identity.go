@@ -1,6 +1,7 @@
-// Package identity is what makes a node a member of a cluster: the cluster's [Secret] and the node's own [Key].
+// Package identity holds the credentials that make a node a member of a cluster: the cluster's [Secret] and the node's
+// own [Key].
 //
-// It does no input and no output of its own: what is kept stands in a folder that the caller gives (see [Folder]).
+// It does no I/O of its own: it persists data through a [Folder] that the caller provides.
 //
 // # Secret
 //
@@ -8,33 +9,37 @@
 //
 //	atoll1-<base32 of 32 bytes of secret and 4 bytes of checksum>
 //
-// with the RFC 4648 alphabet in lower case and no padding: 58 characters after the prefix. The checksum is the first
-// four bytes of SHA-256("atoll1" || secret); it finds a mistyped letter before a node is shut out of its cluster.
-// Guests hold values that are derived from the secret (TURN passwords, tokens) and may try to guess it at leisure, so
-// nothing weaker is accepted: no pass phrases, no short values, no bytes with an obvious pattern.
+// in the lower-case RFC 4648 alphabet without padding, which gives 58 characters after the prefix. The checksum is the
+// first four bytes of SHA-256("atoll1" || secret). It catches a typing error before that locks a node out of its
+// cluster. Guests receive values derived from the secret (TURN passwords, tokens) and can attack them offline, so
+// nothing weaker is accepted: no passphrases, no short values and no bytes with an obvious pattern.
 //
 // # Key and name
 //
-// A node makes its own Ed25519 key at first start and keeps it. The node's name is the first ten characters of the
-// lower-case base32 form of SHA-256(public key in PKIX form): 50 bits, a DNS label, and the prefix of the resume tokens
-// that the node hands out.
+// A node generates its Ed25519 key at its first start and stores it. The node's name is the first ten characters of the
+// lower-case base32 encoding of SHA-256(public key in PKIX form). The name has 50 bits, is a valid DNS label, and is
+// the prefix of the resume tokens that the node issues.
 //
-// What it signs with the key ([Key.Sign]) is the message behind "atoll signed message" and a zero byte.
+// [Key.Sign] signs a message prefixed with "atoll signed message" and a zero byte.
 //
 // # Certificates
 //
-// The secret is also the cluster's certificate authority: an Ed25519 key whose seed is Derive("authority"), with the subject
-// "CN=atoll cluster". Every node can issue certificates, so no node must be asked, and who has the secret can be a member.
+// The secret also determines the cluster's certificate authority (CA): an Ed25519 key whose seed is
+// Derive("authority"), with the subject "CN=atoll cluster". Every node can issue certificates without contacting
+// another, and anyone who has the secret can become a member.
 //
-// A node issues one for its own key, for a day: common name and only DNS name are the node's name. A peer takes it when our
-// authority issued it, when the name is that of the key, and within its time, give or take a minute ([Authority.Verify]).
-// It begins an hour before it is made: clocks that differ by less get as far as saying so in their own words. A node with
-// another secret is told apart ([ErrAnotherSecret]) whatever else is wrong.
+// A node issues a certificate for its own key, valid for a day. The common name and the only DNS name are the node's
+// name. A peer accepts a certificate if the cluster's CA issued it, its name matches its key, and it is within its
+// validity period, with a tolerance of one minute ([Authority.Verify]). The validity period starts an hour before
+// issuance, so nodes whose clocks differ by less than that complete the TLS handshake and can report the clock skew
+// explicitly. A certificate from a node with a different secret always yields [ErrAnotherSecret], whatever else is
+// wrong with it.
 //
-// # Keys of the cluster
+// # Derived keys
 //
-// Each is derived from the secret by the name of its purpose ([Secret.Derive]): "authority" above, "gossip" for gossip
-// between nodes ([GossipKey]), "heartbeat" for their heartbeats ([HeartbeatKey]).
+// Each of the cluster's keys is derived from the secret and a label that names its purpose ([Secret.Derive]). This
+// package uses "authority" for the CA, "gossip" for gossip between nodes ([GossipKey]) and "heartbeat" for their
+// heartbeats ([HeartbeatKey]).
 package identity
 
 import (

@@ -1,98 +1,114 @@
-// Package link is the driver of the links between nodes: one UDP port with QUIC and heartbeats, on quic-go. What travels is
-// said in cascade/wire, heartbeats and what they mean in cascade/link/liveness, certificates in cascade/identity.
+// Package link is the driver for the links between nodes. It runs QUIC (quic-go) and heartbeats on one UDP port. The
+// protocol is specified in cascade/wire, heartbeats and failure detection in cascade/link/liveness, and certificates in
+// cascade/identity.
 //
 // # The port
 //
-// The first byte of a datagram tells what it is: below 0x20 a heartbeat, below 0x40 a packet of loss repair, else QUIC. They are
-// told apart beneath quic-go, where heartbeats cost no queue of its own (its ReadNonQUICPacket holds 32 and drops the rest, and 40
-// peers at the fast pace that come in one batch of reads are more). On a [net.UDPConn] quic-go keeps batched reads, and for connections
-// without loss repair also segmentation offload and ECN.
+// Datagrams are demultiplexed by their first byte: below 0x20 is a heartbeat, below 0x40 a loss repair packet, and
+// anything else is QUIC. This happens beneath quic-go, so heartbeats bypass its queue for non-QUIC packets. That queue
+// (ReadNonQUICPacket) holds 32 packets and drops the rest, too few when the fast heartbeats of 40 peers arrive in one
+// read batch. On a [net.UDPConn], quic-go retains batched reads and, for connections without loss repair, also
+// segmentation offload and ECN.
 //
-// Every first packet of QUIC is answered with a Retry, which keeps nothing: only who can be reached at its address gets as
-// far as TLS, 256 at once, 64 of one address. Who has no certificate of the cluster's authority fails there. There is no
-// 0-RTT, no resumption, no version negotiation.
+// Every new QUIC connection is answered with a stateless Retry, so only clients with a validated address reach the TLS
+// handshake. (Connections with loss repair need no Retry, because their packets are already authenticated.) At most 256
+// handshakes run at a time, 64 per address. A client without a certificate from the cluster's CA fails the handshake.
+// 0-RTT, session resumption and version negotiation are disabled.
 //
-// # A link
+// # Links
 //
-// Two nodes have a link while one of them wants it ([Peer].Link, which heartbeats tell the other), and 10 s longer. It is
+// Two nodes have a link while at least one of them wants it, and for 10 s afterwards. [Peer].Link requests a link, and
+// heartbeats convey the request to the peer. A link consists of
 //
 //   - one control connection, ALPN "atoll-control-1", dialled by the node with the lower name;
-//   - two media connections, ALPN "atoll-media-1", each dialled by one node, which sends on it. Media has no part in what
-//     control waits for: quic-go sends datagrams before streams.
+//   - two media connections, ALPN "atoll-media-1", each dialled by the node that sends on it. Media has separate
+//     connections so that it cannot delay control frames: quic-go sends datagrams before stream data.
 //
-// On the control connection the dialler opens a bidirectional stream and sends its Hello, framed as in wire; the other answers
-// with its own. Either closes the connection when the names are not those of the certificates, when there is no common
-// version, or when the clocks differ by more than a minute. Afterwards only zero bytes follow on this stream: a node sends
-// one when a dead link comes alive, so that QUIC does not wait for its own timers, which back off. Then each side opens its
-// lanes, unidirectional streams, when it first needs them: one byte, the number of the lane, then framed frames.
+// On the control connection, the dialler opens a bidirectional stream and sends its Hello, framed as specified in
+// cascade/wire. The peer replies with its own. Either side closes the connection if the name in the Hello does not
+// match the certificate, if there is no common version, or if the clocks differ by more than a minute. After the
+// Hellos, this stream carries only zero bytes. A node sends one when a dead link comes alive again, so that QUIC
+// resumes without waiting for its backed-off timers. Each side opens its lanes on first use. A lane is a unidirectional
+// stream that carries one byte, the lane number, followed by length-prefixed frames.
 //
-// Each lane has its own writer and its own reader, so that a full one holds up no other. What waits to be sent has at most
-// 8 MiB over all lanes of a link; more closes the link, and a new one begins with what is so then. A frame that can not be
-// read is skipped and counted ([Endpoint.Misbehaved]); bytes that are no frames close the link.
+// Each lane has its own writer and reader, so a full lane does not block the others. The send queues of a link hold at
+// most 8 MiB over all lanes. Exceeding that closes the link, and the next link starts from the current state instead of
+// the lost backlog. A frame that cannot be parsed is skipped and counted ([Endpoint.Misbehaved]). A framing error
+// closes the link.
 //
-// QUIC follows a node that dialled and has another address now. One that was dialled is dialled anew, when the address is none of those that
-// it says and heartbeats come from another.
+// When the dialler's address changes, QUIC migrates the connection. When the address of the dialled node changes, the
+// dialler reconnects. It does so once the peer no longer advertises the dialled address and its heartbeats come from a
+// different one.
 //
-// A node that starts again is another one: when its heartbeats or its Hello show a new start, the old link ends. A control
-// connection replaces another of the same peer when that one is over, or by a Hello that is newer (start, then clock);
-// otherwise it is refused. A media connection replaces the one before, or from version 5 on the oldest of four. A node that is not a
-// member yet may connect: it is kept waiting for 10 s, 64 in all.
+// A restarted node is treated as a new peer: the old link ends when the heartbeats or the Hello show a new start time.
+// A new control connection replaces an existing one of the same peer if that one has ended, or if the new Hello is more
+// recent (by start time, then by clock). Otherwise the new connection is refused. A new media connection replaces the
+// previous one; from version 5 on, up to four may be open, and a fifth replaces the oldest. A node that is not yet a
+// known member may connect. Up to 64 such connections wait for 10 s for their node to become a member.
 //
-// Dialling begins at once and again after 100 ms to 2 s, twice as long each time and with jitter, at the address where
-// heartbeats come from and then at the others in turn; when the peer comes alive it begins anew. Four peers are dialled at
-// once, and four more of those whose heartbeats are not heard.
+// Dialling starts immediately and is retried with exponential back-off and jitter, doubling from 100 ms to 2 s. The
+// dialler first tries the source address of the peer's heartbeats, then its other addresses in turn. The back-off is
+// reset when the peer comes alive. At most four peers whose heartbeats arrive are dialled at a time, plus four whose
+// heartbeats do not.
 //
-// Connections end 15 s after the last packet; the dialler of each asks for one every 5 s. They also end with an application
-// error code and a reason for the log:
+// Connections have an idle timeout of 15 s, and the dialler of each sends a keep-alive every 5 s. A node that closes a
+// connection sends a reason for the log and one of these application error codes:
 //
-//	0 the node stops            4 names, versions or clocks do not fit
-//	1 nobody wants the link     5 bytes that are no frames
-//	2 another took its place    6 too much waits to be sent
-//	3 not a member              7 too many frames that are refused
+//	0 the node is shutting down        4 name, version or clock mismatch
+//	1 neither node wants the link      5 framing error
+//	2 replaced by another connection   6 send queue overflow
+//	3 not a member                     7 too many rejected frames
 //
 // # Media
 //
-// A datagram is one packet (wire). QUIC's packets have a fixed size, because quic-go never goes back to a smaller one: 1200 bytes
-// for control, which is what QUIC asks of a path, and 1232 for media, which pass wherever IPv6 does. A datagram that does not fit
-// travels in two pieces. Where packets of 1232 bytes do not pass, the next media connection has 1200. A peer of a version before 3
-// knows no pieces: it gets packets of 1280 bytes where they pass, which hold whatever browsers send.
+// Each QUIC datagram carries one packet (see cascade/wire). The QUIC packet size is fixed, because quic-go never lowers
+// it after raising it. The UDP payload is 1200 bytes for control, the minimum that QUIC requires of a path, and 1232
+// bytes for media, which fits every IPv6 path. A datagram that does not fit is sent in two fragments. If a path drops
+// packets of 1232 bytes, the next media connection uses 1200. Peers below version 3 cannot reassemble fragments. Where
+// the path allows, they get packets of 1280 bytes, which hold any packet that a browser sends.
 //
-// Datagrams wait in an outbox, audio first and all else in order. Past the outbox's limits, the last class that is waiting is dropped
-// whole and refused for 200 ms, and so on up to [Speaker]; of [Audio] the oldest is dropped. quic-go gets about 10 KB ahead, since what is
-// inside cannot be taken back; its qlog tells how much that is.
+// Datagrams wait in a send queue, the outbox. Audio is sent first, and everything else in order of arrival. When the
+// outbox exceeds its limits, it drops all datagrams of the lowest-priority class that is queued, and refuses that class
+// for 200 ms. It repeats this as needed, up to and including [Speaker]. Of [Audio], it drops only the oldest datagrams.
+// Only about 10 KB are handed to quic-go in advance, since they can no longer be dropped there; that backlog is
+// measured from quic-go's qlog events.
 //
-//	carrier   used for                                    outbox   video    audio
-//	repaired  peers of version 5                          4 MiB    400 ms   500 ms
-//	plain     older peers, paths below 1232 bytes of UDP  256 KiB  40 ms    150 ms
+//	carrier   used for                                        max size   max video delay   max audio delay
+//	repaired  peers of version 5 or later                     4 MiB      400 ms            500 ms
+//	plain     older peers, paths below 1232 bytes of payload  256 KiB    40 ms             150 ms
 //
-// When a link comes alive that was dead for a second, a new media connection takes over: the old one's congestion window would take
-// long to grow again.
+// When a link comes alive after it was dead for at least a second, a new media connection takes over, because the old
+// one's congestion window would take long to grow again.
 //
 // # The repaired carrier
 //
-// quic-go's congestion control is Reno and cannot be configured; 0.1 % of random loss at 100 ms holds it to a few Mbit/s. The repaired
-// carrier leaves quic-go unmodified and keeps loss away from it:
+// quic-go's congestion control is Reno and cannot be configured. With 0.1 % random loss and an RTT of 100 ms, it limits
+// a connection to a few Mbit/s. The repaired carrier leaves quic-go unmodified and hides loss from it:
 //
 //	outbox ──▶ pacer ──▶ quic-go ──▶ shim ──UDP──▶ shim ──▶ quic-go ──▶ Handler
 //	             ▲                    │ ▲           │
 //	             └── rate controller ─┘ └─feedback──┘
 //
-// The shim (internal/repair) retransmits lost QUIC packets and holds back the acknowledgements that would show the loss. Its keys are
-// exported from the TLS session of the control connection, and it sends only to the address that the peer's heartbeats or control
-// connection come from. The rate controller (internal/congestion) takes over Reno's job, and tells senders their [Endpoint.Budget].
+// The shim (internal/repair) retransmits lost QUIC packets and delays the acknowledgements that would reveal the loss.
+// Its keys are exported from the TLS session of the control connection, and it sends only to the source address of the
+// peer's heartbeats or control connection. The rate controller (internal/congestion) replaces Reno, and reports the
+// available bitrate to senders ([Endpoint.Budget]).
 //
-// The carrier keeps its connection in slow start, where the window is twice what is in flight:
+// The carrier keeps its connection in slow start, where the congestion window is twice the bytes in flight:
 //
 //   - It trains a new connection, in about eight round trips, to wait two round trips before it declares a packet lost.
-//   - On a link that is to carry media, it then opens the window for 10 Mbit/s with padding: once, about 250 KB per 100 ms of RTT.
-//   - When quic-go backs off for good, as after loss that could not be repaired, the carrier trains a successor and moves the media there.
+//   - On a link that is to carry media, it then sends padding to open the window for 10 Mbit/s. This happens once and
+//     costs about 250 KB per 100 ms of RTT.
+//   - When quic-go backs off permanently, as it does after unrecovered loss, the carrier trains a new connection and
+//     moves the media to it.
 //
-// All three rest on internal behaviour of quic-go v0.65.0. TestRandomLoss and TestLossTable tell whether another version keeps it. Its
-// largest window, 10,000 packets, limits one link to about 300 Mbit/s on a lossy path with 100 ms of RTT.
+// All three depend on internal behaviour of quic-go v0.65.0. TestRandomLoss and TestLossTable show whether another
+// version preserves it. quic-go's maximum window of 10,000 packets limits one link to about 300 Mbit/s on a lossy path
+// with an RTT of 100 ms.
 //
-// # Who calls
+// # Concurrency
 //
-// [Handler] is called by goroutines of the link, one at a time for each lane, for media, and for heartbeats. For one peer
-// LinkUp comes first, LinkDown last, frames and datagrams only in between. What is called there may call the [Endpoint], but
-// for Close.
+// The link's goroutines call the [Handler]. Calls are serialised within each lane, within media, and within heartbeats.
+// For each peer, LinkUp comes first and LinkDown last, and frames and datagrams are delivered only between the two. A
+// handler may call any method of the [Endpoint] except Close.
 package link

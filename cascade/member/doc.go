@@ -1,90 +1,112 @@
-// Package member knows who is in the cluster: gossip by hashicorp/memberlist over a transport of our own. It says who is
-// there, where, and what each node says of itself; rooms and media never go this way, and whoever must know quickly that a
-// node is gone asks the links.
+// Package member tracks cluster membership by gossip, using hashicorp/memberlist over its own transport. It reports
+// which nodes are members, their addresses and the metadata that each publishes. Room data and media never travel by
+// gossip, and callers that need fast failure detection use the link heartbeats instead.
 //
-// # The wire
+// # Wire format
 //
-// Packets (UDP) and streams (TCP) on one port are memberlist's, encrypted with AES-256-GCM under a key that is derived from
-// the cluster's secret ("gossip", see identity.GossipKey). Each packet and each stream begins with memberlist's label header
+// Packets (UDP) and streams (TCP) share one port. They carry memberlist's protocol, encrypted with AES-256-GCM under a
+// key derived from the cluster secret ("gossip", see identity.GossipKey). Every packet and stream begins with
+// memberlist's label header
 //
 //	244, length, label
 //
-// where the label is 16 hex digits derived from the secret ("gossip label"). The transport compares it before memberlist
-// hears of anything: what has another label is dropped. A stream with another label is answered with the receiver's own, so
-// that both sides can say that the other speaks with another secret. Nothing is kept of either.
+// where the label is 16 hex digits derived from the secret ("gossip label"). The transport checks the label before it
+// passes anything to memberlist, and drops traffic with a different label. It answers such a stream with its own label,
+// so that both nodes can report that their secrets differ. It keeps no state for rejected packets or streams.
 //
-// A push/pull carries some bytes of ours beside memberlist's: version (1), the sender's clock (8, unix milliseconds),
-// its name (10) and its domain (the rest). A clock that differs by more than a minute and another domain are complained of.
+// A push/pull carries Atoll's own data beside memberlist's (sizes in bytes): version (1), the sender's clock (8, Unix
+// milliseconds), its name (10) and its domain (the rest). A node logs a different domain, and a clock offset of more
+// than a minute that it sees twice in a row.
 //
-// # Questions
+// # Queries
 //
-// A stream with a third label ("gossip question label") holds one question and its answer, each
+// A stream with a separate label ("gossip question label") carries one query and its response, each as
 //
-//	version (1), nonce (12), length (2), sealed
+//	version (1), nonce (12), length (2), ciphertext
 //
-// sealed is JSON ([Question], [Answer]) under AES-256-GCM with a key of the secret's ("gossip question"). The additional data is
-// "atoll question", and "atoll answer" with the nonce of the question: an answer is to one question. A node asks before it is a
-// member, to learn the domain and by which address others see it ([Stranger.Meet]), and later what others can reach of it
-// (Task). That a question is played again costs the one who answers a connection and tells the one who plays it nothing; eight are
-// answered at once.
+// The ciphertext is JSON ([Question], [Answer]) encrypted with AES-256-GCM under a key derived from the secret
+// ("gossip question"). The additional authenticated data is "atoll question" for a query. For a response it is
+// "atoll answer" followed by the query's nonce, which binds the response to that query.
 //
-// # What a node says of itself
+// Before it joins, a node sends a query to learn the cluster's domain and the address at which others see it
+// ([Stranger.Meet]). Later it sends queries to find out which of its ports others can reach ([Question].Task). A
+// replayed query costs the responder one connection and reveals nothing to the attacker. A node serves at most eight
+// queries at a time.
 //
-// The name of a node is that of its key. Its metadata is at most 512 bytes, integers big-endian:
+// # Metadata
+//
+// A node's name is derived from its public key. Its metadata has at most 512 bytes. Sizes are in bytes, and integers
+// are big-endian:
 //
 //	1   version, 1
 //	32  public key, Ed25519
-//	    body, see below; later versions append to it, and what follows the known fields is skipped
-//	64  signature over "atoll member metadata" and everything before
+//	    body, see below; later versions append fields, and readers skip what follows the known ones
+//	64  signature over "atoll member metadata" and all preceding bytes
 //
-//	body: gossip address; boot (8), issued (8), started (8); flags (1: drain, 2: leaving, 4: located, 8: DNS, 16: people log in); load (1);
-//	      latitude (2), longitude (2); oldest (2), newest (2); region; build; count (1) and addresses of links;
-//	      count (1) and addresses of media, port of TURN (2), port of TURN over TLS (2); older nodes end before this line;
-//	      URL; older nodes end before it
-//	      DNS (1): it answers at the addresses of media (1 to 8) and of links (16 to 128), 255: at all; older nodes end before it
-//	      port of HTTPS (2), port of HTTP (2); older nodes end before this line
-//	      authority (4); older nodes end before it
-//	      digest of bindings (4); left out when it is 0 and nothing follows
-//	address: length of the IP (1, 4 or 16), IP, port (2)
-//	text: length (1), at most 48 bytes of printable UTF-8, 90 for the URL
+//	body: gossip address
+//	      boot (8), issued (8), started (8)
+//	      flags (1): 1 draining, 2 leaving, 4 location known, 8 serves DNS, 16 login enabled
+//	      load (1)
+//	      latitude (2), longitude (2)
+//	      oldest (2) and newest (2) protocol version
+//	      region (text), build (text)
+//	      count (1) and link addresses
+//	    * count (1) and media addresses, TURN port (2), TURN over TLS port (2)
+//	    * URL (text)
+//	    * DNS bitmap (1): the media addresses (bits 1 to 8) and link addresses (bits 16 to 128) at which the node
+//	      serves DNS; 255 means all
+//	    * HTTPS port (2), HTTP port (2)
+//	    * certificate authority (4)
+//	    * digest of the region bindings (4); omitted when it is 0 and nothing follows
+//	address: length of the IP (1 byte: 4 or 16), IP, port (2)
+//	text: length (1), printable UTF-8 of at most 48 bytes, or 90 for the URL
 //
-// All times are unix milliseconds. A message that somebody is alive is refused unless the name in it is that of the key, the
-// signature is right, the address in it is the one that was signed, and boot and issued are not more than a minute ahead
-// of the own clock. So nobody who has the secret can speak for a node, or move it.
+// The body of an older node may end before any line marked with *. All times are Unix milliseconds.
 //
-// # What is newer
+// An alive message is rejected unless its name matches the key, the signature is valid, its address is the signed one,
+// and boot and issued are at most a minute ahead of the local clock. Knowing the cluster secret is therefore not enough
+// to impersonate a node or to change its address.
 //
-// Metadata is ordered by (boot, issued): boot is when the node started, issued is when it signed. The newest wins whatever
-// memberlist's incarnation number says, which orders liveness alone: a node that starts anew begins with a low one.
-// Memberlist refuses a known name with a new address; since the address is signed, newer metadata moves the entry (see
-// table.admit), so that a node whose address changed is itself again at once. A node that hears newer
-// metadata of its own at its own address (its clock went back between two starts) raises boot above it. At another address
-// somebody runs with a copy of its key: it says so, and the one that started last is the member.
+// # Ordering and address changes
 //
-// A machine may get another address while its node runs ([List.Move]). The node goes on there: the same sockets and the same table, metadata
-// with the new address, and a new memberlist, which exchanges states with everybody who was there. Who is not met again in 10 s counts as dead.
+// Metadata is ordered by (boot, issued): boot is when the node started, and issued is when it signed the metadata. The
+// newest metadata wins regardless of memberlist's incarnation number. That number orders liveness only, because a
+// restarted node begins with a low one. Memberlist rejects a known name with a new address. Since the address is
+// signed, newer metadata updates memberlist's entry in place (see table.admit), so a node whose address changed is
+// recognised at once.
 //
-// Two names with one address are an old and a new one after a start with an empty data folder. Both are asked by name;
-// the one that answers is the member and the other counts as dead, long before memberlist finds out. Until one has
-// answered it is the one that has been there for longer. Nobody else is at a node's own address.
+// A node may receive metadata under its own name that is newer than its current metadata. If the address is its own,
+// its clock went back between two starts, and it raises boot above the received value. If the address differs, another
+// node is running with a copy of its key. The node logs an error, and whichever of the two started last is the member.
 //
-// # Coming together
+// A machine's address may change while its node runs ([List.Move]). The node keeps its sockets and its member table,
+// signs metadata with the new address, and starts a new memberlist instance, which exchanges state with all members
+// that were alive. A member that is not contacted again within 10 s is considered dead.
 //
-// For ever, every 5 s (sooner at first, and when somebody came), a node exchanges its state with addresses that belong to no
-// living member: of its seeds, resolved anew each time, and of up to 64 members it remembers (file "members"), the two
-// that were seen last and two at random. So partitions of any length heal. What fails is said once a minute and is never an
-// end. A seed is an address, or a name with or without a port. A name without one is looked up as SRV (_atoll._udp.<name>)
-// and then, when there is none, as an address with port 7946.
+// Two names share an address after a node has restarted with an empty data folder. Both are pinged by name. The one
+// that replies is the member, and the other is considered dead long before memberlist would detect that. Until one
+// replies, the one that has been known for longer is the member. Any other name at the local node's address is
+// considered dead.
 //
-// # Leaving and dying
+// # Joining and healing partitions
 //
-// A node that leaves signs that it does, and sends that metadata to every member itself, twice, as a user message: whoever has
-// it knows that the node left and did not die. A crash is noticed by
-// memberlist's probes after about 9 s. Those who left or died stay listed for ten minutes.
+// Every 5 s, for as long as it runs, a node exchanges state with addresses that belong to no live member. The interval
+// is shorter after the start and after a member has joined. The addresses are those of the seeds, which are resolved
+// again in each round, and four of the up to 64 members saved in the file "members": the two seen most recently and two
+// at random. Partitions of any duration therefore heal. Failures are logged at most once a minute and are never fatal.
 //
-// # Who calls whom
+// A seed is an IP address or a host name, with or without a port. A name without a port is looked up as an SRV record
+// (_atoll._udp.<name>) and, if there is none, as an address with port 7946.
 //
-// Memberlist's callbacks only change a table under a short lock. One goroutine compares it with what was told last and
-// calls [Config.Changed], which may block without harm to gossip; it must not call Close. Everything ends with Close, except
-// that a probe of memberlist's which was under way may take until its end, at most 8 s, and touches nothing.
+// # Leaving and failure detection
+//
+// A leaving node signs metadata with the leaving flag and sends it directly to every member, twice, as a user message.
+// This lets the recipients tell a graceful leave from a crash. Memberlist's probes detect a crash after about 9 s.
+// Members that left or died stay listed for ten minutes.
+//
+// # Concurrency
+//
+// Memberlist's callbacks only update a table under a briefly held lock. One goroutine compares the table with what it
+// last reported and calls [Config.Changed], which may block without affecting gossip but must not call Close. Close
+// stops all goroutines, except that a memberlist probe in progress may run for up to 8 s more, without side effects.
 package member

@@ -1,23 +1,23 @@
-// Package session is the hand-over value of a participant: everything another node needs to go on serving it, media and
-// XMPP, with its own versioned encoding.
+// Package session defines the hand-over state of a participant and its versioned encoding. The state is everything,
+// media and XMPP, that another node needs to continue serving the participant.
 //
-// It is an engine package: values and their encoding ([Encode], [Decode]), nothing else. The parts are filled and read by those who own the
-// state: node/edge the [Media], node/sfu the [Forwarding], signaling/stream the [Stream], signaling/muc the [Occupancy],
-// signaling/focus the [Jingle]. node/conference puts them together.
+// It is an engine package that contains only values and their encoding ([Encode], [Decode]). The package that owns each
+// part of the state exports and restores it: node/edge the [Media], node/sfu the [Forwarding], signaling/stream the
+// [Stream], signaling/muc the [Occupancy] and signaling/focus the [Jingle]. node/conference assembles the parts.
 //
-// The value holds keys. It is pushed to one chosen node over mutual TLS, never written to disk, and wiped with
+// The state contains keys. It is pushed to one chosen node over mutual TLS, is never written to disk, and is wiped with
 // [Participant.Wipe] when it is no longer needed.
 //
 // # Encoding
 //
-// One version byte (1), then fields. A field is a tag, a length and so many bytes; tag and length are unsigned varints
-// (encoding/binary). A structure inside is a field whose bytes are fields again; a list is a field repeated in order.
-// Numbers are unsigned varints, a time is the big-endian 64-bit number of nanoseconds since 1970 in UTC, a window is its
-// words big-endian. A field with the zero value is left out. The tags stand in encode.go; a tag is never used again for
-// something else.
+// The encoding is one version byte (1) followed by fields. A field is a tag, a length and that many bytes; tag and
+// length are unsigned varints (encoding/binary). A nested structure is a field whose bytes are themselves fields, and a
+// list is a field repeated in order. Numbers are unsigned varints. A time is a big-endian 64-bit count of nanoseconds
+// since 1970 UTC, and a packet window is a sequence of big-endian words. A field with the zero value is omitted. The
+// tags are defined in encode.go and are never reused.
 //
-// A reader skips tags that it does not know, so a node reads what a newer node wrote. The version byte changes only when
-// that is not enough; a reader refuses versions that it does not know. A value is at most [MaxSize] bytes and every list
+// A reader skips unknown tags, so a node can read what a newer node wrote. The version byte changes only when that is
+// not sufficient, and a reader rejects unknown versions. An encoded value has at most [MaxSize] bytes, and every list
 // in it is bounded.
 package session
 

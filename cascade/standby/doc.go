@@ -1,30 +1,44 @@
-// Package standby is how a client's session is found again at any node: who keeps a record of it while its holder lives, what is
-// kept and for how long, and whom to ask for it. It is an engine package: time is an argument, values are bytes.
+// Package standby lets a client resume its session at any node. It decides which node keeps a backup record of a
+// session, what is stored and for how long, and which nodes to query for it. It is an engine package: time is an
+// argument, and session values are opaque bytes.
 //
-// # Where a session is
+// # Placement
 //
-// A resume token begins with the name of the node that made it, and its address (all before the secret) is the same for the life of
-// the session, wherever it goes. Its holder pushes a record to one standby: the first by rendezvous hashing of the address over
-// the members that are alive and do not drain, without itself ([Choose]). So everybody can compute where to look. A node that a
-// session left remembers where it went ([Trail]).
+// A resume token begins with the name of the node that issued it. The token's address, which is everything before its
+// secret, stays the same for the life of the session, wherever the session moves. The node that serves the session, its
+// holder, pushes a record to one standby. The standby is the first node by rendezvous hashing of the address over the
+// members that are alive and not draining, excluding the holder ([Choose]). Every node can therefore compute where to
+// look. When a session moves, its previous holder remembers the destination ([Trail]).
 //
 // # Records
 //
-// A [Keeper] holds what others pushed, in memory only. A record comes whole or not at all; a later one of the same holder replaces it.
-// The keeper answers with the sum of what it has, and as long as that is what the holder pushed last ([Copy]), the next value comes as
-// a change of it. A standby that does not answer, because it is older or has lost the record, is sent all of it.
-// It ends when its holder says so, when another node has been given it, when its holder lives and has not said for twice [Repeat] that
-// it is still true, or [keep] after it came last: its client has given up by then.
-// Every way ends with its bytes overwritten. How much one holder, and all together, may leave here is bounded; what is over
-// the bound is refused, and the session then lives and dies with its holder.
+// A [Keeper] stores the records that other nodes push, in memory only. A record is stored completely or not at all, and
+// a later record from the same holder replaces it. The keeper acknowledges with a checksum of what it has stored. As
+// long as that checksum matches the value that the holder pushed last ([Copy]), the holder sends the next value as a
+// delta. If the standby does not confirm the value, because it runs an older release or has lost the record, the holder
+// sends the full value.
 //
-// # The search
+// A record is deleted
 //
-// A node that a client comes to asks, one after the other ([Search]): itself; the node that the token names; whoever is pointed to;
-// and when the last of these is dead or has nothing, the first two standbys. Nobody is asked twice the same: a standby whose record
-// has a living holder points to it, unless the asker says that it has been there. The token goes along, and whoever has something
-// compares the secret in constant time before it says more: a wrong one ends the search.
+//   - when its holder asks for that;
+//   - when it has been handed to another node;
+//   - when its holder is alive but has not refreshed it for twice [Repeat];
+//   - 90 s after its last refresh, by which time the client has given up.
 //
-// A token does not name its room. The standby of a room that is bound to regions ranks first in its own region, so the search also asks the
-// first two of each such region ([View].Regions).
+// In every case its bytes are overwritten. Storage is limited per holder and in total. A record that exceeds a limit is
+// refused, and its session then does not survive a failure of its holder.
+//
+// # Search
+//
+// A node at which a client wants to resume queries these nodes, one at a time ([Search]): itself; the node named in the
+// token; each node that a response redirects to; and, when the last of those is dead or does not have the session, the
+// first two standbys.
+//
+// Each query lists the nodes that are known to be dead or not to have the session. A node is queried again only if that
+// list has grown, since its response may then differ: a standby whose record has a live holder redirects to that
+// holder, unless the holder is on the list. Each query also carries the token. A node that has the session or its
+// record compares the secret in constant time before it reveals anything more, and a wrong secret ends the search.
+//
+// A token does not name its room. If a room is bound to regions, the standby is the highest-ranked node of its own
+// region, so the search also queries the first two nodes of each such region ([View].Regions).
 package standby

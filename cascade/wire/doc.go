@@ -1,41 +1,43 @@
-// Package wire is the protocol between nodes: the frames, their layouts, and how they travel. It is an engine package:
-// values and their encoding, no sockets, no clocks.
+// Package wire defines the protocol between nodes: the frames, their encoding and their transport. It is an engine
+// package: it contains values and their encoding, and has no sockets and no clocks.
 //
-// # A link
+// # Links and lanes
 //
-// Two members that have something to tell each other have a link: QUIC with mutual TLS (cascade/link). Its control
-// connection has [Lanes] streams in each direction, the lanes. On a lane travel frames, each behind its length:
+// Two members that need to communicate have a link, which is QUIC with mutual TLS (cascade/link). Its control
+// connection has [Lanes] streams in each direction, called lanes. A lane carries length-prefixed frames:
 //
 //	length   4 bytes, big-endian: 1 to MaxFrame
-//	frame    so many bytes
+//	frame    that many bytes
 //
-// [AppendFramed] writes this, [Split] cuts it. A length that is out of range ends the link. The frames of a lane arrive in
-// the order in which they were sent; between lanes there is no order. [Lane] says which one a frame takes:
+// [AppendFramed] writes this framing and [Split] parses it. A length that is out of range closes the link. Frames are
+// ordered within a lane, but not across lanes. [Lane] returns the lane of a frame:
 //
-//	lane 0       LinkState (Hello goes on a stream of its own, before any lane)
-//	lane 1 to 6  all frames about a room, chosen by FNV-1a of its name: what concerns one room is in order, and a large
-//	             snapshot of one room does not delay most others. Frames about a session or a channel are about the room ""
-//	lane 7       Relayed
+//	lane 0       LinkState (Hello has its own stream, which precedes all lanes)
+//	lane 1 to 6  all frames about a room, by the FNV-1a hash of its name. The frames of one room thus stay in order,
+//	             and its large snapshots do not delay most other rooms. Frames about a session or a bridge channel
+//	             use the room name ""
+//	lane 7       Relayed, from the relay to the target. The origin sends it on the lane of the inner frame
 //
-// A frame that cannot be sent in time is not dropped from the middle: the link is closed, and everything that is sent here
-// can be said again from the beginning when it is up (digests, leases, subscriptions, link states).
+// A frame that cannot be sent in time is never dropped from the middle of a lane. The link is closed instead, and all
+// state (digests, leases, subscriptions, link states) can be sent again from the start once it is back up.
 //
 // # Frames
 //
 //	frame = type (varint) body
-//	body  = fields, in the order of the struct in this package unless said otherwise
+//	body  = fields, in the order of the struct in this package unless stated otherwise
 //
 //	number    unsigned varint (encoding/binary) in its shortest form
 //	bool      a number, 0 or 1
-//	bytes     a number, and so many bytes
-//	string    bytes that are UTF-8. Names of nodes, endpoint ids and source names have their form, or are empty where said
+//	bytes     a number, then that many bytes
+//	string    bytes that are valid UTF-8. Node names, endpoint IDs and source names must be well-formed, or empty where
+//	          the field allows it
 //	duration  a number: microseconds in a LinkRow, milliseconds in a Lease
 //	fixed     bytes without a length: Relayed.Key (32), Relayed.Signature (64)
-//	list      a number, and so many items. Items that are structs are records; names are plain strings
-//	record    a number, and so many bytes of fields
-//	map       a number, and so many pairs of key and value, plain, in ascending order of the keys, none twice
+//	list      a number, then that many items. Struct items are records; names are plain strings
+//	record    a number, then that many bytes of fields
+//	map       a number, then that many key-value pairs, not wrapped in records, in strictly ascending key order
 //
-// The types are
+// The frame types are
 //
 //	 1 Hello    2 LinkState    3 Relayed
 //	10 Claim   11 ClaimAnswer 12 Lease    13 Release 14 Holders 15 Bindings
@@ -47,140 +49,173 @@
 //	60 ChannelOpen 61 ChannelOpened 62 ChannelText 63 ChannelClosed
 //	70 History 71 Remembered 72 Lost 73 Speaking 74 Departed
 //
-// Five do not follow the order of their struct plainly: Hello has Build last, a LinkRow has Up before Loss, a Lease has
-// Header only when HasHeader is true, Replica has a type number before the fields of its message (1 Digest, 2 Ops, 3
-// Snapshot, 4 Commit, 5 State, 6 End), and a step of Ops is a record of a type number (1 Put, 2 Remove, 3 Say) and the
-// fields of the one that is set. A Term is its time and its node, a Dot its term and its sequence, a ShardVersion its
-// incarnation and its sequence; none of them is a record.
+// These encodings differ from the plain order of their struct:
 //
-// A Digest ends with its Sum when that is not 0. Nodes of before it was there leave it out and skip it.
+//   - A Hello has Build last.
+//   - A LinkRow has Up before Loss.
+//   - A Subscribe has Heights after Standby.
+//   - A Lease has Header only when HasHeader is true.
+//   - A Replica has a type number before the fields of its message: 1 Digest, 2 Ops, 3 Snapshot, 4 Commit, 5 State, 6
+//     End.
+//   - An operation in Ops is a record of a type number (1 Put, 2 Remove, 3 Say) and the fields of the variant that is
+//     set.
 //
-// Addresses in a Prepared are strings as netip writes them.
+// A Term is encoded as its time and its node, a Dot as its term and its sequence number, and a ShardVersion as its
+// incarnation and its sequence number. None of the three is a record.
 //
-// A value has exactly one encoding in each version, so that it can be compared and signed as bytes.
+// A Digest ends with its Sum unless that is 0. Nodes that predate the field omit it when writing and skip it when
+// reading.
+//
+// The addresses in a Prepared are strings in the format of net/netip.
+//
+// A value has exactly one encoding in each version, so it can be compared and signed as bytes.
 //
 // # Versions
 //
-// Each build speaks the versions [OldestVersion] to [Version]; both nodes of a link say theirs in Hello, and speak the
-// newest that both know ([Negotiate]). A build drops a version only when the release before it spoke the next one already,
-// so that neighbouring releases always meet. Without a common version there is no link.
+// Each build supports the versions [OldestVersion] to [Version]. Both nodes of a link announce their range in Hello,
+// and use the newest common version ([Negotiate]). A build drops a version only if the previous release already
+// supported the next one, so consecutive releases always interoperate. Without a common version there is no link.
 //
-// What a reader does not know it steps over, where that is safe:
-//   - a frame of an unknown type is [ErrUnknown]: it is skipped and counted, and is not held against the sender;
-//   - bytes behind the last known field of a frame, or of a record, are skipped.
+// A reader skips unknown data where that is safe:
 //
-// So a newer node may add types of frames and append fields to frames and records without more ado. The version is for what
-// must not be misread: a field is written from the version that brought it, and from then on it must be there. Values that
-// only newer versions know (a cause of removal, a type of message) are not written to older ones.
+//   - A frame of an unknown type yields [ErrUnknown]. It is skipped and counted, but not treated as the sender's fault.
+//   - Bytes after the last known field of a frame or record are skipped.
 //
-//	version 1  everything but
+// A newer node may therefore add frame types, and append fields to frames and records, without a new version. A new
+// version is needed for anything that must not be misread: such a field is written, and required, from the version that
+// introduced it. Values that only newer versions know, such as a removal cause or a message type, are not sent to older
+// nodes.
+//
+//	version 1  everything that is not listed below
 //	version 2  Hello.Build and LinkRow.Loss
-//	version 3  media datagrams in pieces
+//	version 3  fragmented media datagrams
 //	version 4  Heights of Subscribe, Update and Pull
 //	version 5  media connections with loss repair (cascade/link), padding datagrams
 //	           Speaking, shed notices
 //	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
 //	version 6  no new frames. The node enforces the fields of room modules that name this version (signaling/module)
 //
-// Hello comes before there is a common version. It is written in the newest version of its sender and read by the length:
-// fields that are missing at its end are empty. It does not change otherwise, ever.
+// Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
+// its length: missing trailing fields are empty. Its layout never changes in any other way.
 //
-// The copies of headers that directory servers keep pass through nodes of any version: [AppendHeader] puts the version of
-// its writer before a list of records, each one room.State; [ParseHeader] reads those of newer writers as far as it knows
-// their fields.
+// The copies of room state that directory servers store pass through nodes of any version. [AppendHeader] writes the
+// writer's version, followed by a list of records that each hold one room.State. [ParseHeader] reads the fields that it
+// knows from the copies of newer writers.
 //
 // # Limits
 //
-// A frame has at most [MaxFrame] bytes, and at most [MaxInner] unless it is a Relayed, so that every frame can be relayed.
-// Each field has a limit of its own (limits.go), each number a range. What breaks one is refused whole: [Parse] returns
-// an error, and the reader counts it against the peer that sent it. Nothing is allocated that the bytes at hand do not
-// justify: a count reserves nothing. A writer is held to the same limits: [Append] leaves out what [Valid] refuses, so that
-// a client's stanza can not make its node look like a liar.
+// A Relayed has at most [MaxFrame] bytes, and any other frame at most [MaxInner], so that every frame fits into a
+// Relayed. Each field has its own size limit (limits.go), and each number a range. A frame that violates a limit is
+// rejected as a whole: [Parse] returns an error, and the reader counts it against the sending peer. Memory is allocated
+// only for bytes that are actually present, never on the basis of a count. The same limits apply to writers: [Append]
+// omits a frame that [Valid] rejects, so a client's stanza cannot make its node appear to misbehave.
 //
-// The layout says that a frame is well formed, not that it is true. Whoever gets it knows from the link who sent it, and
-// checks that the sender may say so: a lease, a shard, an endpoint is its own; a time is within room.Drift; a path names it.
+// Parsing shows that a frame is well-formed, not that it is authorised. The receiver knows the sender from the link,
+// and checks that a lease, shard or endpoint belongs to the sender, that a time is within room.Drift, and that a path
+// includes the sender.
 //
-// # Order and answers
+// # Requests and responses
 //
-// Hello is the first frame in each direction, and comes once. LinkState comes every two seconds and when something changed
-// by a tenth. Claim is answered with one ClaimAnswer of the same ID, Command with Deliver or with one Refused of the same
-// ID, Subscribe with one Subscribed of the same Sub, Seek with the parts of one Sought and ChannelOpen with one ChannelOpened of
-// the same ID, Amend and the last part of Keep with one Kept of the same token, Recall with as many Recalled as there is to say, History with one Remembered. Nothing else is answered. An answer that does not come is not waited
-// for longer than its asker says; asking again is always allowed.
+// Hello is the first frame in each direction and is sent once. LinkState is sent every two seconds, and when a
+// measurement has changed by a tenth (see cascade/route). Only these frames have a response:
 //
-// Bindings (version 5) comes when a link is up and when the sender's rules change. A frame about a bound room is dropped unless its
-// sender and its receiver may carry the room (node/internal/binding).
+//	Claim                         one ClaimAnswer with the same ID
+//	Command                       Deliver, or one Refused with the same ID
+//	Subscribe                     one Subscribed with the same Sub
+//	Seek                          the parts of one Sought with the same ID
+//	ChannelOpen                   one ChannelOpened with the same ID
+//	Amend, last part of Keep      one Kept with the same token
+//	Recall                        one Recalled for each message to deliver
+//	History                       one Remembered
+//	Prepare, Take                 Prepared, Taken (see Hand-over)
 //
-// # One relay
+// The requester chooses its own timeout, and may always repeat a request.
 //
-// A node that has no link to another sends a frame about a room over a third node: Relayed. The third node checks that
-// Origin is the peer that it came from, and passes it on to Target when it has a link there, and drops it otherwise; it
-// never passes on what came from another than Origin. Target checks that the key has the name Origin, the signature over
-// [Relayed.Signed], that Started is not before the newest it knows of Origin, and that Counter is new: the same frame may
-// not be played twice. It then handles the frame as if it came from Origin. Frame is written in Relayed.Version, which
-// Origin takes from what Target says of itself in gossip; Hello, LinkState, Take and another Relayed are refused
-// inside.
+// Bindings (version 5) is sent when a link comes up and when the sender's rules change. A frame about a room that is
+// bound to regions is dropped unless both its sender and its receiver may carry the room (node/internal/binding).
 //
-// # A participant that moves
+// # Relayed frames
 //
-// A participant is moved by the node that serves it, to a node that it is linked with; nobody can ask for one. Frames of one
-// move are about its room, and so in order with all else about it:
+// A node without a link to another node sends frames about a room through one third node, wrapped in a Relayed. The
+// third node checks that it received the frame from Origin itself, so a frame is never relayed twice. It forwards the
+// frame if it has a link to Target, and drops it otherwise.
 //
-//	sender (serves)                    receiver
-//	Prepare    make a path       ──▶
-//	                             ◀──   Prepared   its credentials and candidates
-//	Answered   the client's      ──▶
-//	                             ◀──   PathState  heard, valid
-//	Take       the participant   ──▶
-//	                             ◀──   Taken
-//	Drop                         ◀─▶   at any time: it is over
+// Target checks that the key matches the name Origin, that the signature over [Relayed.Signed] is valid, that Started
+// is not earlier than the latest that it has seen from Origin, and that Counter is higher than the last one for that
+// start, which prevents replays. It then handles the inner frame as if it had come directly from Origin. Frame is
+// encoded in Relayed.Version, which Origin chooses from the versions in Target's gossip metadata. Hello, LinkState,
+// Take and Relayed are rejected as inner frames. node/mesh also rejects the other hand-over frames and the session
+// frames (Seek to Kept) when they arrive relayed.
 //
-// Take is believed only of the node that asked for the path, about the endpoint that it asked for, with the epoch behind the
-// one that is known. With Prepare in a version that is not spoken yet nobody answers, and the sender looks elsewhere.
+// # Hand-over
 //
-// Sealed packets of the client travel as datagrams on the media connections, both ways, before and after Take: a flow whose
-// Sub is 2^31 and the number of the move. Its encoding is 0 toward the client and 1 from it, its feedback bit is 1 when the
-// number was given by who the datagram is for ([Tunnel]). Who they are for opens or sends them; nobody between could.
+// Only the node that serves a participant can move it, and only to a node that it has a link with; no node can request
+// a participant. The frames of a move belong to the participant's room, so they are ordered with all other frames of
+// that room:
+//
+//	sender (serves the participant)          receiver
+//	Prepare    create an ICE path      ──▶
+//	                                   ◀──   Prepared   its ICE credentials and candidates
+//	Answered   client's credentials    ──▶
+//	                                   ◀──   PathState  heard, valid
+//	Take       the participant         ──▶
+//	                                   ◀──   Taken
+//	Drop                               ◀─▶   at any time: ends the move
+//
+// The receiver accepts a Take only from the node that requested the path, for the endpoint that the path was requested
+// for, and with the epoch that follows the known one. A Take without a Prepare is accepted only for a session that a
+// client is resuming at the receiver. A node that does not support Prepare yet does not respond, and the sender chooses
+// another node.
+//
+// Before and after Take, the client's encrypted packets are tunnelled in both directions as datagrams on the media
+// connections ([Tunnel]). The tunnel is a flow whose Sub is 2^31 plus the number of the move. Its encoding is 0 toward
+// the client and 1 from the client. Its feedback bit is 1 if the receiver of the datagram assigned the number. That
+// receiver decrypts the packet or sends it to the client; no node in between could do so.
 //
 // # Media
 //
-// Media travels on connections of its own, one dialled by each node that sends, in QUIC datagrams (RTP over QUIC):
+// Media travels in QUIC datagrams (RTP over QUIC) on separate connections, one dialled by each sending node:
 //
 //	datagram = flow id (RFC 9000, section 16), one RTP or RTCP packet
 //	flow id  = (Sub * 8 + encoding) * 2 + feedback
 //
-// Sub is the number that the receiver of the media gave in Subscribe; encoding counts the encodings of the source, from 0.
-// With feedback 0 it holds RTP packets and sender reports, on the connection of the sender of the media; with feedback 1 the
-// RTCP feedback of its receiver, on the receiver's connection. [AppendFlow] writes what stands before the packet, [ParseFlow]
-// reads it. RTCP goes one hop and ends there.
+// Sub is the ID that the receiver of the media chose in Subscribe, and encoding is the index of the source's encoding,
+// starting at 0. With feedback 0, a flow carries RTP packets and sender reports on the media sender's connection. With
+// feedback 1, it carries the receiver's RTCP feedback on the receiver's connection. [AppendFlow] writes the flow id and
+// [ParseFlow] reads it. RTCP is terminated at each hop.
 //
-// A datagram that is too large for the path travels in two, to nodes of version 3. No flow id begins like them:
+// From version 3 on, a datagram that is too large for the path is sent in two fragments. No flow id begins with their
+// prefixes:
 //
-//	piece = 0xfe for the first or 0xff for the second, a number of two bytes that both have, bytes of the datagram
+//	fragment = 0xfe (first) or 0xff (second), a 2-byte ID shared by both, bytes of the datagram
 //
-// A datagram that begins with 0xfd is padding, which nodes of version 5 discard.
+// A datagram that begins with 0xfd is padding, which nodes discard from version 5 on.
 //
-// A datagram may travel through one third node, when all three speak version 5 ([Transit]; cascade/route says when):
+// A datagram may pass through one third node if all three nodes support version 5 ([Transit]; cascade/route decides
+// when):
 //
 //	to the third node    0xe0 + class, the receiver's name (10 bytes), the datagram
 //	from the third node  0xe8 + class, the sender's name, the datagram
 //
-// The third node knows no subscription and never forwards what was forwarded. The receiver takes the datagram only from the node that
-// the subscription names, in its path or as its Backup. Class 7 is not forwarded ([ClassPrime]). Nor is class 6 ([ClassBitrate]), which
-// names the receiver both ways and carries flow 0 and 32 bits of bits per second: the sender tells its demand every 100 ms, and while the
-// link to the receiver is limited the third node answers with the sender's share, which holds for 1 s.
+// The third node has no subscription state, and never forwards a datagram that was already forwarded. The receiver
+// accepts the datagram only from the node that the subscription names in its path or as its Backup. Class 7
+// ([ClassPrime]) and class 6 ([ClassBitrate]) are not forwarded. Class 6 names the receiver in both directions, and
+// carries flow 0 and a 32-bit bitrate in bits per second. The sender reports its demand every 100 ms. While the link to
+// the receiver is limited, the third node replies with the sender's share, which is valid for 1 s.
 //
-// The origin of a source, the node that its participant sends to, stamps one header extension on its RTP packets (RFC
-// 8285, one-byte form, id 14, 6 bytes), and nobody behind the origin reads payloads:
+// The origin of a source is the node that its participant sends to. It adds the relay header extension (RFC 8285,
+// one-byte form, id 14, 6 bytes) to the source's RTP packets, so that no downstream node has to parse payloads:
 //
-//	byte 0 to 2  the upper 24 bits of the 40-bit extended sequence number; the lower 16 are the packet's own
-//	byte 3       bit 7: a key frame starts here; bit 6: discardable; bits 5 to 3: spatial id; bits 2 to 0: temporal id
-//	byte 4       bit 7: there is an audio level; bits 6 to 0: the level in -dBov
+//	byte 0 to 2  the upper 24 bits of the 40-bit extended sequence number; the lower 16 are in the RTP header
+//	byte 3       bit 7: start of a keyframe; bit 6: discardable; bits 5 to 3: spatial id; bits 2 to 0: temporal id
+//	byte 4       bit 7: audio level present; bits 6 to 0: the level in -dBov
 //	byte 5       index of the encoding
 //
-// From version 5 on, bit 7 of byte 3 marks the first audio packet after silence that a link shed, and the flow of encoding 0 of a
-// video source carries shed notices: RTCP APP packets named "SHED", with the sender's clock in milliseconds (4 bytes), one bit for
-// each layer that is shed (1 byte), and 3 bytes of zeros. Older nodes ignore both.
+// From version 5 on, bit 7 of byte 3 also marks the first audio packet after silence that a link has shed (dropped to
+// save bandwidth). In addition, the flow of encoding 0 of a video source carries shed notices. These are RTCP APP
+// packets named "SHED" that contain the sender's clock in milliseconds (4 bytes), one bit for each shed layer (1 byte),
+// and 3 zero bytes. Older nodes ignore both.
 //
-// The extended number is given once and never changed between nodes: what comes by two ways is recognised by it.
+// The extended sequence number is assigned once and never rewritten between nodes, so it identifies duplicates that
+// arrive over two paths.
 package wire

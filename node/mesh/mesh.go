@@ -1,32 +1,36 @@
-// Package mesh drives a node's part in the cluster: gossip, links, the directory of rooms and the table of who reaches whom.
-// It decides nothing itself: the engines are cascade/directory and cascade/route, and what is in a room is the room's business.
+// Package mesh is the driver that connects a node to its cluster. It runs gossip, the links, the room directory and the
+// routing table. The decisions are made by the engines in cascade/directory and cascade/route, and the contents of a
+// room are left to the room.
 //
-//	member ──who is there──▶ ┌──────┐ ◀──enter, send── conference
+//	member ──membership────▶ ┌──────┐ ◀──enter, send── conference
 //	link   ──frames────────▶ │ mesh │ ──frames, holders, reachable──▶ [Room]
-//	       ──datagrams─────▶ └──────┘ ──packets──▶ [Sink] (not through a loop)
+//	       ──datagrams─────▶ └──────┘ ──packets──▶ [Sink] (bypassing any event loop)
 //
 // # Frames
 //
-// Frames of a room go to the room that they name, and are ordered per pair of nodes and room: a room always uses the same
-// lane of a link. A frame for a node that cannot be reached directly goes through the member with the shortest way, sealed
-// with the sender's signature ([wire.Relayed]): the member in between can drop it, not change it. Frames are never queued for a
-// node that cannot be reached: replicas repair themselves by their digests.
+// A frame about a room is delivered to the room that it names. Frames are ordered per pair of nodes and room, because a
+// room always uses the same lane of a link. A frame for a node that is not directly reachable is relayed through the
+// member with the cheapest path. The sender signs it ([wire.Relayed]), so the relay can drop the frame but cannot alter
+// it. Frames are never queued for an unreachable node; replicas recover from the loss by exchanging digests.
 //
-// Two nodes are linked only when they share a room, or when one keeps the directory of a room of the other; in a small cluster
-// that is always so.
+// In a cluster of up to eight nodes, all nodes are linked. In a larger one, two nodes are linked only when they share a
+// room or one is a directory server for a room of the other. A link is also opened for a minute on demand ([Mesh.Want])
+// or to relay frames, and to fetch a member's changed region bindings.
 //
-// A frame about a room that is bound to regions is sent to, relayed by and accepted from only nodes there ([Mesh.MayCarry]).
+// A frame about a room that is bound to regions is sent to, relayed by and accepted from nodes in those regions only
+// ([Mesh.MayCarry]).
 //
 // # Media
 //
-// A datagram is for the subscription that its flow id names. Sinks are looked up without a lock and called from the link's
-// goroutine. A datagram with a transit header is forwarded to the member that it names, whether or not this node holds the room.
-// Its sender learns its share of the onward link from this node, and sheds layers to fit ([Mesh.AllocateVia]).
+// A datagram is delivered to the subscription that its flow id names. Sinks are looked up without a lock and are called
+// on the link's goroutine. A datagram with a transit header is forwarded to the member that it names, whether or not
+// this node holds the room. This node tells the sender of such datagrams its share of the onward link, and the sender
+// drops layers to fit that share ([Mesh.AllocateVia]).
 //
-// # Who owns what
+// # Concurrency
 //
-// One mutex guards the engines. It is never held while a [Room] or a [Sink] is called by somebody who may call back; rooms
-// put what they get into their mailbox.
+// One mutex guards the engines. It is held while the methods of a [Room] are called, so they must not block or call
+// back into the mesh; a room only puts the event into its mailbox. The mutex is not held while a [Sink] is called.
 package mesh
 
 import (

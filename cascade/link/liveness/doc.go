@@ -1,55 +1,62 @@
-// Package liveness decides who can be reached: the heartbeats of members, and what is concluded from them. It is an engine:
-// it has no sockets and no clock.
+// Package liveness is the failure detector for links. It defines the heartbeats that members exchange, and derives
+// reachability, RTT and loss from them. It is an engine package: it has no sockets and no clock.
 //
-// # Heartbeat
+// # Heartbeat format
 //
-// Every member sends one datagram to every other member once a second, or every 20 ms. Its first byte is below 0x40, which no
-// packet of QUIC has, so that it can come to the same port. Numbers are big-endian.
+// Every member sends one datagram to every other member once a second (the slow rate) or every 20 ms (the fast rate).
+// The first byte is below 0x40, which is never the case for a QUIC packet, so both can share a port. Numbers are
+// big-endian.
 //
 //	 0      version, 1
-//	 1      flags: 1 I hear you; 2 send me fast; 4 I send fast; 8 I want a link
+//	 1      flags: 1 the sender hears the receiver; 2 it requests the fast rate; 4 it sends at the fast rate;
+//	        8 it wants a link
 //	 2..11  name of the sender
 //	12..21  name of the receiver
-//	22..29  when the sender started, Unix milliseconds
-//	30..33  sequence: counts heartbeats to this receiver
-//	34..41  when it was sent, microseconds: Unix time when the sender started, and a clock that never steps since
-//	42..49  when the last heartbeat that was heard from the receiver was sent, by the receiver's clock; 0: none
-//	50..53  microseconds since that one was heard
-//	54..57  how many heartbeats were heard from the receiver since it started
-//	58..61  the highest sequence among them
-//	..      what later versions add
-//	last 16 HMAC-SHA-256 of all before it, cut to 16 bytes, with a key from the cluster's secret
+//	22..29  start time of the sender, Unix milliseconds
+//	30..33  sequence number, per receiver
+//	34..41  send time, microseconds: the Unix time at the sender's start plus the monotonic time since
+//	42..49  echo: the send time of the last heartbeat from the receiver, by the receiver's clock; 0 if none
+//	50..53  microseconds since that heartbeat arrived
+//	54..57  number of heartbeats received from the receiver since it started
+//	58..61  highest sequence number among them
+//	..      fields added by later versions
+//	last 16 HMAC-SHA-256 of all preceding bytes, truncated, with a key derived from the cluster secret
 //
-// A heartbeat has at most [MaxSize] bytes. What has another form, is for somebody else or is not by a member is dropped
-// ([Sealer.Open]), and nothing is kept of it. A member could send heartbeats in the name of another: the secret makes them
-// true, not the node's key. It gains nothing but a link that is thought to live; a link itself asks for the key.
+// A heartbeat has at most [MaxSize] bytes. One that is malformed, is addressed to another node or does not come from a
+// member is dropped ([Sealer.Open]) and leaves no state. Heartbeats are authenticated by the cluster secret, not by the
+// node's key, so one member could forge those of another. That would only make a link appear alive; establishing a link
+// requires the key.
 //
-// # What counts
+// # Failure detection
 //
-// A heartbeat counts when it was sent later than all that counted before, or when it answers a heartbeat of ours that none
-// before it answered: the second is for nodes that start again with a clock set back. What is played back counts never.
+// A heartbeat is accepted if its send time is later than that of all accepted before, or if it echoes a local heartbeat
+// that none before it has echoed. The second rule covers nodes that restart with their clock set back. A replayed
+// heartbeat is never accepted.
 //
-// A node hears a peer after one heartbeat, until there was silence for 3 s. When the peer sends fast and this node wants that,
-// it does after three, until there was silence for
+// A node hears a peer from its first heartbeat until 3 s pass without one. When this node has requested the fast rate
+// and the peer sends at it, three heartbeats are required, and the timeout is
 //
-//	the mean gap and 6 mean deviations, at least 80 ms, at most 250 ms
+//	the mean interval between heartbeats + 6 mean deviations, at least 80 ms and at most 250 ms
 //
-// A peer that was silent since it was asked to send fast is given two round trips and 250 ms: so a caller that doubts a peer soon knows.
-// Media that arrives from the peer ends silence too. A peer is [Alive] when both hear each other. So both ends find at the
-// same time that one direction is cut, and a sender of media need not be told. When the caller was late to ask, it is given
-// 40 ms to read what came meanwhile, before silence is concluded.
+// A peer that has been silent since it was asked for the fast rate times out after two RTTs plus 250 ms, so a caller
+// that suspects a failure learns the answer quickly. Media from the peer also resets the timeout. A peer is [Alive]
+// when both nodes hear each other. Both ends therefore detect a one-way outage at the same time, and a media sender
+// needs no separate notification. When the caller ticks late, it gets a grace period of 40 ms to read pending datagrams
+// before a timeout is declared.
 //
-// Both send fast when one wants it. Before a node goes back to one a second it says so in ten heartbeats at the fast pace; it
-// also does so when nothing was heard for 30 s. A heartbeat that says something new is sent at once.
+// Both nodes send at the fast rate when either requests it. A node returns to the slow rate when neither does, or when
+// it has received nothing for 30 s. It first announces the change in ten heartbeats at the fast rate. When its flags
+// change, a node sends a heartbeat immediately, but no sooner than 20 ms after the previous one.
 //
-// # Where to
+// # Addresses
 //
-// Heartbeats go to the address that the peer's came from, as long as they do; else to all addresses of the peer that are
-// known, at most [MaxAddrs].
+// While the peer's heartbeats arrive, heartbeats are sent to their source address. Otherwise they are sent to the
+// peer's advertised addresses, at most [MaxAddrs], and to the last source address.
 //
-// # Figures
+// # RTT and loss
 //
-// The round trip is the time between a heartbeat and the first that answers it without the time it waited there: smoothed
-// by 1/8, and the least of the last 10 s. Loss is that of our heartbeats, from what the peer says it heard: averaged over
-// about 64 of them, 256 at the fast pace, leaving out times when the peer was not alive.
+// An RTT sample is the time from sending a heartbeat to receiving the first one that echoes it, minus the time that the
+// peer held it. The package reports the RTT smoothed with a gain of 1/8, and the minimum of the last 10 s. Loss is
+// measured for outgoing heartbeats, from the counts that the peer reports. It is averaged over about 64 heartbeats, or
+// 256 at the fast rate, and excludes periods in which the peer was not alive.
 package liveness
