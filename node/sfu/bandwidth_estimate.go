@@ -10,7 +10,7 @@ import (
 )
 
 // Bandwidth estimation (BWE) itself is in package bwe. This file and twcc.go feed it the receiver's feedback, and
-// allocation.go, pacer.go and probe.go act on its estimate.
+// bitrate_allocation.go, pacer.go and probe.go act on its estimate.
 
 // handleREMB feeds a REMB to the bandwidth estimator. Browsers estimate only what is left for video and list no audio
 // SSRC, so the audio bitrate is added unless one is listed.

@@ -25,7 +25,7 @@ type corsPolicy struct {
 	diagnostics *proxy.Diagnostics
 	log         *slog.Logger
 	origins     []config.Origin
-	homing      Homing // may be nil
+	nodes       Homing // may be nil
 }
 
 // enforce passes requests of one method to next and rejects those from origins that are not allowed.
@@ -74,10 +74,10 @@ func (p corsPolicy) allows(r *http.Request, origin string) (allowed bool) {
 			return true
 		}
 	}
-	if p.homing == nil {
+	if p.nodes == nil {
 		return false
 	}
-	return slices.ContainsFunc(p.homing.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), origin) && origin != "" })
+	return slices.ContainsFunc(p.nodes.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), origin) && origin != "" })
 }
 
 // allowRead lets allowed origins read the response, so that their pages can measure the RTT. It rejects nothing.

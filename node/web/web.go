@@ -106,7 +106,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	if cfg.Diagnostics == nil {
 		cfg.Diagnostics = new(proxy.Diagnostics)
 	}
-	cors := corsPolicy{domain: cfg.Domain, diagnostics: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, homing: services.Homing}
+	cors := corsPolicy{domain: cfg.Domain, diagnostics: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, nodes: services.Homing}
 	page = page.withOrigins(cfg.Origins).withBranding(cfg.Client)
 	page.bindings = services.Bindings
 	mux := http.NewServeMux()
