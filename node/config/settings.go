@@ -231,7 +231,7 @@ var settings = append([]setting{
 		accessor: single(func(c *Config) *string { return &c.secretText }, parseText),
 	}, {
 		name: "handover", placeholder: "off|drain|standby", defaultValue: string(HandoverStandby),
-		help:     "when participants move to another node: never, on a drain, or also when a node fails",
+		help:     "when participants move to another node: never, on a drain, or also on a failure (standby)",
 		accessor: single(func(c *Config) *Handover { return &c.Handover }, parseHandover),
 	}, {
 		name: "data", placeholder: "FOLDER", defaultHelp: "/var/lib/atoll as root, else the XDG state folder",
@@ -239,15 +239,15 @@ var settings = append([]setting{
 		accessor: pathValue(func(c *Config) *string { return &c.Data }),
 	}, {
 		name: "login", placeholder: "JSON", defaultHelp: "no login", isSection: true, reload: reloadValue,
-		help:     "login methods, and rules for who may open, moderate and enter rooms",
+		help:     "login methods, and rules for who may open, moderate and enter rooms (see deploy/login.md)",
 		accessor: loginSetting,
 	}, {
 		name: "regions", placeholder: "JSON", defaultHelp: "rooms may use every node", isSection: true, reload: reloadValue,
-		help:     "rules that keep rooms and tenants on the nodes of certain regions",
+		help:     "rules that keep rooms and tenants on the nodes of certain regions (see deploy/regions.md)",
 		accessor: regionsSetting,
 	}, {
 		name: "client", placeholder: "JSON", defaultHelp: "no branding", isSection: true,
-		help:     "title, logo, colours and links of the page, and extra keys for config.js",
+		help:     "title, logo, colours and links of the page; keys for config.js (see deploy/branding.md)",
 		accessor: clientSetting,
 	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,

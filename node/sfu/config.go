@@ -34,7 +34,7 @@ type Format struct {
 	RTX         uint8 // payload type of its retransmissions (RFC 4588), 0 if there is none
 }
 
-// Config configures a room. The zero value matches what stock clients are offered.
+// Config configures a room. The zero value matches what Jitsi clients are offered.
 type Config struct {
 	// Formats lists the offered payload types. The default is Opus 111, and VP8 100, VP9 101, H264 107 and AV1 41 with
 	// RTX on 96, 97, 99 and 42.
@@ -71,7 +71,7 @@ type payloadTypes struct {
 	audio   uint8 // Opus payload type
 }
 
-// defaultPayloadTypes is the offer to stock clients. All rooms that use it share this table.
+// defaultPayloadTypes is the offer to Jitsi clients. All rooms that use it share this table.
 var defaultPayloadTypes = newPayloadTypes([]Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}})
 
 func newPayloadTypes(offered []Format) *payloadTypes {

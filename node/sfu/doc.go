@@ -37,7 +37,7 @@
 //
 // A camera arrives as several simulcast encodings. Each receiver gets the highest active one that does not exceed the
 // height it wants, or else the lowest one above that height. Heights come from the latest keyframes, or else from the
-// convention of stock clients. The source's layer set holds what is known of its encodings; the packet side replaces it
+// convention of Jitsi clients. The source's layer set holds what is known of its encodings; the packet side replaces it
 // when an encoding starts, stops or changes height.
 //
 // A slot switches at the first packet of a keyframe of its target layer. If the slot already has video, that keyframe is

@@ -8,6 +8,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 )
 
+// Layer selection chooses the encoding or spatial layer that each slot forwards. The rule is [allocate.SelectLayer]; this
+// file applies it under the downlink's bandwidth cap and switches at keyframes. Package rewrite defines a segment.
+
 // selectLayer returns the layer for a receiver that wants the given height, or none if no layer is active.
 func (l *layerSet) selectLayer(height int) int {
 	all := l.encodings[:l.count]

@@ -1,6 +1,7 @@
 // Package module holds the features of a room that go beyond presence, chat and roles, each in one file, and the list
 // of them ([All]). The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings
-// all read that list, so a new feature is one file and one line in list.go. roomsize.go is the shortest example.
+// all read that list, so a new feature is one file and one line in list.go. membersonly.go is an example of a
+// switch for a room's owner, and roomsize.go of one for the operator.
 //
 // It is an engine package. A [Module] has no state of its own: its hooks are pure functions of a [Room] that return
 // writes to the replicated room state (cascade/room). So a feature survives the death of any node, a partition and a
@@ -21,8 +22,8 @@
 //     participants in the room takes the sequencer's role over.
 //   - The sequencer runs Admit and MaySend for the occupants of a node that is too old for a restriction, as soon as it
 //     learns of them, and kicks those whom the module refuses. Admit knows no password then. Such an occupant is in the
-//     room for one round trip between the nodes. Occupants who were there before the restriction are not asked to join
-//     again.
+//     room for one round trip between the nodes. Occupants who were there before the restriction have only their
+//     sources checked.
 //   - A room that only old nodes hold has no such field. When the operator has set something that an old member of the
 //     cluster ignores ([List.Ignored]), atoll doctor says so.
 package module
@@ -46,17 +47,18 @@ type Module struct {
 	Address, Identity string
 	// ClientConfig are keys for config.js.
 	ClientConfig map[string]any
-	// Handle applies a message or an IQ request that an occupant sent to the module's address. An IQ that is not
-	// refused gets an empty result.
+	// Handle applies a message or an IQ request that an occupant sent to the module's address. Any occupant can
+	// send one, so Handle checks from.Moderator where that matters. An IQ that is not refused gets an empty result.
 	Handle func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal)
 	// Changed returns what to tell this node's occupants, from the module's address, after one of Fields changed.
+	// A client that joins later sees the state in Features.
 	Changed func(r Room, before room.Values) *stanza.Element
 
 	// Features returns the module's features in the service discovery of the room (XEP-0045 6.4).
 	Features func(r Room) []string
 	// Form returns the module's fields in the room configuration form (XEP-0045 10.2).
 	Form func(r Room) []FormField
-	// Configure applies the form that an owner submitted. Absent fields keep their values.
+	// Configure applies the form, which only an owner can submit. Absent fields keep their values.
 	Configure func(r Room, form Form) ([]room.Write, *Refusal)
 
 	// Admit may veto a join.
@@ -64,9 +66,10 @@ type Module struct {
 	// MaySend may veto a source. The SFU forwards no packet of a vetoed source.
 	MaySend func(r Room, o Occupant, source room.Source) bool
 
-	// Credential returns the password that a room ticket, issued in the given state, lets its holder join with.
+	// Credential returns the password that a room ticket (node/internal/ticket), issued in the given state, lets its
+	// holder join with.
 	Credential func(state room.Values) string
-	// Reopened runs when an owner without a ticket founds the room just after the node has restarted, with the password
+	// Reopened runs when an owner without a ticket creates the room just after the node has restarted, with the password
 	// of that join.
 	Reopened func(r Room, password string) []room.Write
 

@@ -18,7 +18,7 @@ var fieldRoomSize = room.Field[int]{
 
 var settingRoomSize = Setting{
 	Name: "max-room-size", Placeholder: "NUMBER", Default: strconv.Itoa(maxRoomSize),
-	Help: "most participants in one room, counted over all nodes",
+	Help: "maximum participants per room, counted over all nodes: 2 to 500",
 	Parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 2 || n > maxRoomSize {

@@ -23,7 +23,7 @@ type Config struct {
 	MeetingID string
 	// Created appears in the room's disco form. Zero: the time of the first join.
 	Created time.Time
-	// QuietCreation omits status 201, so that stock clients do not configure the room that they created.
+	// QuietCreation omits status 201, so that Jitsi clients do not configure the room that they created.
 	QuietCreation bool
 	// Stamp returns the timestamp of an event, after every time seen from other nodes. Nil: the wall clock.
 	Stamp func(now time.Time) room.Time

@@ -102,8 +102,8 @@
 // the namespace of the focus, and status codes. The following are removed as direct children: identity, permissions,
 // and region and features in a namespace of Jitsi. Messages also lose forwarded addresses, injected display names and
 // stanza ids. Groupchat messages lose the sender's nickname (XEP-0172) as well; the history takes it from the sender's
-// presence. A subject next to a body, or in a private message, is removed, because stock clients would show it as the
-// room's subject. In presence the room's muc#user element comes first, because stock clients use the first one that
+// presence. A subject next to a body, or in a private message, is removed, because Jitsi clients would show it as the
+// room's subject. In presence the room's muc#user element comes first, because Jitsi clients use the first one that
 // they find at any depth. Everything else passes byte for byte, except the largest elements of a presence that exceeds
 // [Limits].Presence.
 //

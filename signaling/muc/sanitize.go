@@ -31,7 +31,7 @@ func isServerOnly(c *stanza.Element) bool {
 	return false
 }
 
-// containsReserved reports whether e or any descendant is an element that clients may not send. Stock clients search
+// containsReserved reports whether e or any descendant is an element that clients may not send. Jitsi clients search
 // for these elements at any depth, so they are filtered at any depth.
 func containsReserved(e *stanza.Element, stanzaName string) bool {
 	switch e.Space {

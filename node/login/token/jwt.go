@@ -24,9 +24,8 @@
 //
 // # Differences from Jitsi
 //
-// Jitsi refuses a token that is one second too old or too new, a list as aud, and a header without typ. It exempts no
-// token from the claim nbf, and makes everybody a moderator whose token has no claim about it. Here the organisation's
-// rules decide that.
+// Jitsi refuses a token that is one second too old or too new, a list as aud, and a header without typ. It makes
+// everybody a moderator whose token has no claim about it; here the organisation's rules decide that.
 package token
 
 import (

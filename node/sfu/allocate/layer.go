@@ -1,6 +1,6 @@
 package allocate
 
-// NominalHeight returns the height of encoding i of n by the convention of stock clients, which scale a 720p camera
+// NominalHeight returns the height of encoding i of n by the convention of Jitsi clients, which scale a 720p camera
 // down by 4, 2 and 1.
 func NominalHeight(i, n int) int {
 	h := 720 >> max(n-1-i, 0)

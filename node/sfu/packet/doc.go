@@ -13,7 +13,7 @@
 // The payload of every video codec is parsed into the same [Descriptor]:
 //
 //	ParseVP8   RFC 7741 4.2: picture ID, TL0PICIDX, start of frame; from the payload header (4.3) the keyframe bit and
-//	           the size. Stock clients leave these first ten bytes in the clear when they encrypt end to end.
+//	           the size. Jitsi clients leave these first ten bytes in the clear when they encrypt end to end.
 //	ParseVP9   RFC 9628 4.2: the same fields; keyframe and size come from the descriptor alone.
 //	ParseH264  RFC 6184 5.6 to 5.8: nothing to patch; NAL unit types identify a keyframe, and the SPS gives its size.
 //	ParseAV1   the aggregation header: nothing to patch.
