@@ -105,6 +105,9 @@ type Applicant struct {
 	Occupant
 	// Ahead is how many occupants were in the room before the applicant.
 	Ahead int
+	// HasPlace says that admitting the applicant does not make the room larger: it is checked again after a merge, or it
+	// returns with a ticket while its previous occupancy is still shown.
+	HasPlace bool
 	// Knows reports whether the applicant joined with a password. The comparison takes constant time.
 	Knows func(password string) bool
 }

@@ -35,7 +35,8 @@ var roomSize = Module{
 	Settings: []Setting{settingRoomSize},
 
 	Admit: func(r Room, a Applicant) *Refusal {
-		if limit := min(configuredSize(r), storedSize(r)); limit < maxRoomSize && a.Ahead >= limit {
+		limit := min(configuredSize(r), storedSize(r))
+		if limit < maxRoomSize && a.Ahead >= limit && !a.HasPlace {
 			return &Refusal{"wait", "service-unavailable", "the room is full"}
 		}
 		return nil

@@ -108,7 +108,7 @@ func (r *Room) Readmit(now time.Time, nick, key string) []Effect {
 	if r.state.affiliationOf(o) == affOutcast {
 		return r.finish(r.remove(now, o, departure{cause: Banned}))
 	}
-	if refusal := r.vetoStay(o, key); refusal != nil {
+	if refusal := r.vetoStay(o, key, true); refusal != nil {
 		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: kickReason(refusal)}))
 	}
 	return nil

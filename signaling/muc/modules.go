@@ -113,29 +113,47 @@ func refuseWith(from string, st *stanza.Element, refusal *module.Refusal) []Effe
 
 // vetoJoin asks all modules about a join.
 func (r *Room) vetoJoin(o *occupant) *module.Refusal {
-	ahead := len(r.roster.order)
-	if o.isReturning() && len(r.roster.bares[o.bare]) > 0 {
-		ahead-- // its previous occupancy is about to end
-	}
+	a := r.applicant(o)
+	a.Ahead = r.countPlaces(r.roster.order)
+	a.HasPlace = o.isReturning() && len(r.roster.bares[o.bare]) == 1
 	for i := range r.cfg.Modules.Modules {
-		if refusal := r.veto(&r.cfg.Modules.Modules[i], o, ahead); refusal != nil {
+		if refusal := r.veto(&r.cfg.Modules.Modules[i], a); refusal != nil {
 			return refusal
 		}
 	}
 	return nil
 }
 
-// vetoStay asks the module that owns a field about an occupant who is in the room already.
-func (r *Room) vetoStay(o *occupant, key string) *module.Refusal {
-	ahead, _ := slices.BinarySearchFunc(r.roster.order, o, compareByJoin)
-	return r.veto(r.cfg.Modules.Owner(key), o, ahead)
+// vetoStay asks the module that owns a field about an occupant who is in the room already. Without hasPlace, the
+// occupant is judged as it would have been at its join.
+func (r *Room) vetoStay(o *occupant, key string, hasPlace bool) *module.Refusal {
+	position, _ := slices.BinarySearchFunc(r.roster.order, o, compareByJoin)
+	a := r.applicant(o)
+	a.Ahead, a.HasPlace = r.countPlaces(r.roster.order[:position]), hasPlace
+	return r.veto(r.cfg.Modules.Owner(key), a)
 }
 
-func (r *Room) veto(m *module.Module, o *occupant, ahead int) *module.Refusal {
+// countPlaces counts occupants, but not the second one on a seat: a client that returned with its ticket is shown twice
+// until its previous session expires. Further ones count, so that a shared ticket does not lift the limit.
+func (r *Room) countPlaces(occupants []*occupant) int {
+	n := len(occupants)
+	for _, o := range occupants {
+		if sharing := r.roster.bares[o.bare]; o.seat != "" && len(sharing) > 1 && sharing[1] == o {
+			n--
+		}
+	}
+	return n
+}
+
+func (r *Room) applicant(o *occupant) module.Applicant {
+	return module.Applicant{Occupant: r.moduleOccupant(o), Knows: o.knowsPassword}
+}
+
+func (r *Room) veto(m *module.Module, a module.Applicant) *module.Refusal {
 	if m == nil || m.Admit == nil {
 		return nil
 	}
-	return m.Admit(r.forModules(), module.Applicant{Occupant: r.moduleOccupant(o), Ahead: ahead, Knows: o.knowsPassword})
+	return m.Admit(r.forModules(), a)
 }
 
 // kickReason is what an occupant is told who is removed because of a refusal.
@@ -181,7 +199,7 @@ func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
 	}
 	var reason string
 	if !u.Predates && !slices.Contains(o.passed, u.Key) {
-		if refusal := r.vetoStay(o, u.Key); refusal != nil {
+		if refusal := r.vetoStay(o, u.Key, false); refusal != nil {
 			reason = kickReason(refusal)
 		}
 		o.passed = append(o.passed, u.Key)

@@ -86,3 +86,46 @@ func TestRoomSizeIsEnforcedForAnOlderNode(t *testing.T) {
 	}
 	f.want(alice, "presence dddddddd unavailable none/none (the room is full) 307")
 }
+
+// returnTo has a client with a new JID return to a seat whose last occupancy is still shown, and reports whether it may.
+func (f *fixture) returnTo(claim Claim, nick string) bool {
+	f.t.Helper()
+	f.redeem(nick+alice[8:], claim)
+	_, ok := f.room.Occupant(nick)
+	return ok
+}
+
+func TestRoomSizeKeepsThePlacesOfSeveralReturns(t *testing.T) {
+	f := newFixture(t, limitedTo("3"))
+	f.join(alice)
+	claims := []Claim{f.redeem(bob, Claim{}), f.redeem(carol, Claim{})}
+	if !f.returnTo(claims[0], "0000000b") || !f.returnTo(claims[1], "0000000c") {
+		t.Errorf("a return is refused; present: %s", f.occupantSummary())
+	}
+	f.enter(mallory, "dddddddd", "", "")
+	f.want(mallory, "presence dddddddd error service-unavailable")
+}
+
+func TestRoomSizeCountsAReturnOnceForAnOlderNode(t *testing.T) {
+	f := newFixture(t, limitedTo("3"))
+	f.join(alice)
+	f.take(f.room.Tick(f.now))
+	claim := f.redeem(bob, Claim{})
+	f.appear(carol, "")
+	f.returnTo(claim, "0000000b")
+	if effects := f.room.Enforce(f.now, Unchecked{Nick: "cccccccc", Key: keyRoomSize}); len(effects) > 0 {
+		t.Errorf("the third of three is removed; present: %s", f.occupantSummary())
+	}
+}
+
+// Both sides of a partition wrote the limit, so that everybody is checked again when it heals.
+func TestRoomSizeRemovesNobodyAtAMerge(t *testing.T) {
+	f := newFixture(t, limitedTo("2"))
+	f.appear(alice, "")
+	f.join(carol)
+	f.take(f.room.Appear(f.now, Remote{Nick: "bbbbbbbb", JID: bob, Joined: 1}))
+	f.setState(keyRoomSize, "2")
+	if effects := f.room.Readmit(f.now, "cccccccc", keyRoomSize); len(effects) > 0 {
+		t.Errorf("the last of three is removed; present: %s", f.occupantSummary())
+	}
+}
