@@ -80,7 +80,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !allowed:
 		s.stats.refused.Add(1)
 		http.Error(w, "pages of this origin may not connect", http.StatusForbidden)
-	case s.refusing() && s.find(r.URL.Query().Get("previd")) == nil: // also for who went elsewhere: it would come back
+	case s.refusing() && !s.keeps(r.URL.Query().Get("previd")): // also for who went elsewhere: it would come back
 		if s.config.Instead != nil {
 			if other := s.config.Instead(r); other != nil {
 				other.ServeHTTP(w, r)
@@ -245,6 +245,22 @@ func (s *Server) await(text string) *Session {
 		t := s.find(text)
 		if _, ok := session.ParseToken(text); t != nil || !ok || !coming || time.Now().After(until) {
 			return t
+		}
+		time.Sleep(comingLook)
+	}
+}
+
+// exportTimeout is how long a client waits for the export of a session that [Session.Suspend] has cut off.
+const exportTimeout = 500 * time.Millisecond
+
+// keeps reports whether the session of a resume token is here to stay. A client that was let in just before the export
+// would find no session, and a refusing server cannot fetch it back.
+func (s *Server) keeps(token string) bool {
+	deadline := time.Now().Add(exportTimeout)
+	for {
+		t := s.find(token)
+		if t == nil || !t.leaving.Load() || time.Now().After(deadline) {
+			return t != nil
 		}
 		time.Sleep(comingLook)
 	}

@@ -27,6 +27,7 @@ type Session struct {
 	// waiting for a lock.
 	turn     chan struct{}
 	arriving atomic.Bool // the turn is held until Settle
+	leaving  atomic.Bool // suspended for an export, and not resumed since
 
 	mu      sync.Mutex
 	ledger  ledger
@@ -153,6 +154,7 @@ func (s *Session) end(cause Cause, condition string) (suspended bool) {
 // Suspend cuts the socket as if the network had. When the handler is told Suspended, all that the session has counted has been
 // handed to the handler, and Export gives a value that neither loses nor repeats a stanza.
 func (s *Session) Suspend() {
+	s.leaving.Store(true)
 	s.mu.Lock()
 	k := s.socket
 	s.mu.Unlock()
@@ -372,6 +374,7 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 		s.mu.Unlock()
 		return false, detail
 	}
+	s.leaving.Store(false)
 	s.ledger.revived, s.ledger.owed = false, false
 	old := s.socket
 	s.socket, k.session, s.base, s.network = k, s, k.base, k.network
