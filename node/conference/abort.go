@@ -127,6 +127,7 @@ func (r *Router) contain(s Session) {
 // for the replica's leave message.
 func (c *Conference) tearDown() {
 	c.exchange.abandon()
+	c.participants.health.report(0)
 	func() {
 		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one
 		c.applyReplica(time.Now(), c.replica.Leave(time.Now()))

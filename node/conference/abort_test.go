@@ -223,3 +223,20 @@ func TestPanicInSharedCodeIsNotContained(t *testing.T) {
 		}()
 	}
 }
+
+func TestAbortedRoomLeavesNobodyWithoutMedia(t *testing.T) {
+	inBubble(t, func(t *testing.T, r *rig) {
+		a, b := r.client(), r.client()
+		a.join()
+		b.join()
+		r.transport(b).disconnected.Store(true)
+		wait(mediaConnectTimeout + time.Second)
+		before := r.rooms.WithoutMedia()
+		_ = r.rooms.post(testRoom, false, func(*Conference, time.Time) { inject() })
+		wait(time.Second)
+		if after := r.rooms.WithoutMedia(); before != 1 || after != 0 {
+			t.Errorf("%d without media before the panic, %d after it", before, after)
+		}
+		r.expectPanics(1)
+	})
+}

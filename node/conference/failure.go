@@ -102,6 +102,11 @@ func (h *mediaHealth) Tick(now time.Time) {
 			h.log.Warn("a participant has no audio or video; run atoll doctor to see what may block the media port", "participant", p.endpoint)
 		}
 	}
+	h.report(count)
+}
+
+// report sets the room's share of the node's counter.
+func (h *mediaHealth) report(count int) {
 	if count != h.withoutMedia {
 		h.counters.withoutMedia.Add(int64(count - h.withoutMedia))
 		h.withoutMedia = count
