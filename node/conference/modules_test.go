@@ -183,3 +183,38 @@ func TestRoomSizeHoldsAtAnOlderSequencer(t *testing.T) {
 		}
 	})
 }
+
+func TestVetoedSenderStaysSilentAfterAHandOver(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+		for _, n := range c.nodes {
+			n.rooms.cfg.Modules = module.NewList(lecture)
+		}
+		teacher, pupil := c.at(0), c.at(1)
+		wait(2 * time.Second)
+		teacher.askLecture("on", `<on xmlns="urn:test"/>`)
+
+		from, to := c.nodes[1], c.nodes[0]
+		released, err := from.rooms.HandOver(t.Context(), testRoom, pupil.id, to.mesh.Name())
+		if err != nil {
+			t.Fatal(err)
+		}
+		pupil.rig = to.rig
+		open := func(receiver TransportReceiver) (Transport, error) {
+			transport, _, err := to.Open(receiver)
+			return transport, err
+		}
+		if err := to.rooms.Adopt(t.Context(), testRoom, []Arrival{{Participant: released.Participant, Session: pupil, Open: open}}); err != nil {
+			t.Fatal(err)
+		}
+		to.router.Resumed(pupil)
+		wait(2 * time.Second)
+		if got := talk(2*time.Second, teacher, pupil); got[teacher][pupil] > 0 || got[pupil][teacher] < 90 {
+			t.Errorf("of 100 packets, %d of the pupil arrive and %d of the teacher", got[teacher][pupil], got[pupil][teacher])
+		}
+
+		teacher.askLecture("off", `<off xmlns="urn:test"/>`)
+		if got := talk(2*time.Second, teacher, pupil); got[teacher][pupil] < 90 {
+			t.Errorf("after the lecture %d of the pupil's 100 packets arrive", got[teacher][pupil])
+		}
+	})
+}
