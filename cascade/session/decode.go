@@ -352,6 +352,8 @@ func (f *Forwarding) field(tag uint64, v []byte) error {
 			return err
 		}
 		return add(&f.Layers, maxLayers, l)
+	case tagForwardingBandwidthEstimate:
+		return bitrate(&f.BandwidthEstimate, v)
 	}
 	return nil
 }
@@ -446,6 +448,13 @@ func number[T ~uint8 | ~uint16 | ~uint32 | ~uint64](to *T, v []byte) error {
 		return fmt.Errorf("number %d is out of range", x)
 	}
 	return nil
+}
+
+// bitrate limits an excessive value instead of rejecting it, because an estimate is not worth losing the session for.
+func bitrate(to *Bitrate, v []byte) error {
+	err := number(to, v)
+	*to = min(*to, MaxBitrate)
+	return err
 }
 
 func flag(to *bool, v []byte) error {

@@ -122,6 +122,7 @@ const (
 	tagForwardingLayer
 	tagForwardingSentTransportSeq
 	tagForwardingAudioSubscription
+	tagForwardingBandwidthEstimate
 )
 
 const (
@@ -304,6 +305,7 @@ func (w *writer) forwarding(f *Forwarding) {
 			w.flag(tagLayerCurrent, l.Current)
 		})
 	}
+	w.number(tagForwardingBandwidthEstimate, uint64(f.BandwidthEstimate))
 }
 
 func (w *writer) slot(s *Slot) {

@@ -38,6 +38,9 @@ func fill(t *rapid.T, v reflect.Value, path string) {
 			v.Set(reflect.ValueOf(time.Unix(0, rapid.Int64().Draw(t, path)).UTC()))
 		}
 		return
+	case Bitrate:
+		v.SetUint(rapid.Uint64Range(0, uint64(MaxBitrate)).Draw(t, path))
+		return
 	case room.EndpointID:
 		v.SetString(fmt.Sprintf("%08x", rapid.Uint32().Draw(t, path)))
 		return

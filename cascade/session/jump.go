@@ -1,6 +1,9 @@
 package session
 
-import "slices"
+import (
+	"math/bits"
+	"slices"
+)
 
 // How far the counters of a value jump whose holder died after it was taken.
 const (
@@ -57,6 +60,7 @@ func (p *Participant) Jump() {
 }
 
 // Thin takes out of a value what [Participant.Jump] would: of a record that is kept for a jump it need not be sent.
+// It also rounds the bandwidth estimate down, by less than a fifth, so that its fluctuation does not change the record.
 func (p *Participant) Thin() {
 	for i := range p.Media.Sent {
 		p.Media.Sent[i].Window = [8]uint64{}
@@ -65,4 +69,11 @@ func (p *Participant) Thin() {
 		p.Forwarding.Slots[i].Rewrite.InSSRC = 0
 	}
 	p.Forwarding.NextTransportSeq = 0
+	p.Forwarding.BandwidthEstimate = p.Forwarding.BandwidthEstimate.coarse()
+}
+
+// coarse keeps the three most significant bits of b.
+func (b Bitrate) coarse() Bitrate {
+	dropped := max(bits.Len64(uint64(b))-3, 0)
+	return b >> dropped << dropped
 }

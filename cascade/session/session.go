@@ -168,7 +168,15 @@ type Forwarding struct {
 	SentTransportSeq uint16
 	// Layers are where the encodings stand that the participant sends.
 	Layers []Layer
+	// BandwidthEstimate is the estimated capacity of the downlink, or 0 if there is no estimate.
+	BandwidthEstimate Bitrate
 }
+
+// Bitrate is a rate in bits per second. [Decode] reduces a higher one to [MaxBitrate].
+type Bitrate uint64
+
+// MaxBitrate is more than any participant receives, and fits an int on every platform.
+const MaxBitrate Bitrate = 1_000_000_000
 
 // Layer is where one encoding stands that the participant sends, as its node tells the others.
 type Layer struct {
