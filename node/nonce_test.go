@@ -63,6 +63,8 @@ func (discard) Connected()                 {}
 func (discard) RTP([]byte, time.Time) bool { return false }
 func (discard) RTCP([]byte, time.Time)     {}
 func (discard) Tick(time.Time)             {}
+func (discard) Pace(time.Time)             {}
+func (discard) WakeAt(time.Time)           {}
 func (discard) Closed(error)               {}
 func (discard) Buffer() []byte             { return nil }
 func (discard) Flush()                     {}

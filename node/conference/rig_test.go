@@ -161,6 +161,9 @@ func (l *fakeTransport) SendRTCP(compound []byte) error {
 
 func (l *fakeTransport) Resend([]byte) error { return nil }
 
+// WakeAt does nothing, so the pacer is drained on ticks only.
+func (l *fakeTransport) WakeAt(time.Time) {}
+
 func (l *fakeTransport) Repeat(_ time.Time, packet []byte, _ []time.Duration, _ *[]byte) error {
 	return l.SendRTP(packet)
 }

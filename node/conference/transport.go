@@ -35,6 +35,7 @@ type TransportReceiver interface {
 	Flush()
 	RTCP(compound []byte, arrived time.Time)
 	Tick(now time.Time)
+	Pace(now time.Time)
 	Closed(reason error)
 	// SocketURL returns the scheme and host that the client connected to. It may be called while the transport is
 	// being opened.
@@ -120,4 +121,10 @@ func (e *deferredEgress) SendRTCP(compound []byte) error {
 		return (*t).SendRTCP(compound)
 	}
 	return errNoTransport
+}
+
+func (e *deferredEgress) WakeAt(at time.Time) {
+	if t := e.transport.Load(); t != nil {
+		(*t).WakeAt(at)
+	}
 }

@@ -338,6 +338,8 @@ func (r *recorder) RTCP(b []byte, _ time.Time) {
 
 func (r *recorder) Tick(time.Time) { r.note(func() { r.ticks++ }) }
 
+func (*recorder) Pace(time.Time) {}
+
 func (r *recorder) Closed(reason error) {
 	r.note(func() {
 		if r.reason != nil {

@@ -53,12 +53,15 @@
 // is reserved, even if the packet is then not sent. For redundant audio, [Transport.Repeat] protects a packet once and
 // sends it several times.
 //
+// A receiver that paces its output more finely than the 20 ms tick asks for a call of Pace with [Transport.WakeAt]. One
+// timer serves all transports, and it runs only while a request is pending.
+//
 // # Life cycle of a transport
 //
 // The order is NewTransport, SetRemote, and then Receiver.Connected, once the handshake is complete, the client's
 // certificate matches the signalled fingerprint and a candidate pair is valid. RTP and RTCP calls follow one at a time,
-// each kind in order of arrival, with Tick running concurrently. Closed comes last and once, unless the owner has
-// called Close or Export before. The owner must still call Close after Closed.
+// each kind in order of arrival, with Tick and Pace running concurrently. Closed comes last and once, unless the owner
+// has called Close or Export before. The owner must still call Close after Closed.
 //
 // The DTLS handshake is answered as soon as an authenticated connectivity check has arrived, even before the client's
 // credentials are known here, so signalling does not delay its first flight.
@@ -70,10 +73,10 @@
 //
 // # Goroutines
 //
-// An edge has one for the read loop, which also drives the timers, and one for every processor but the first. A
-// transport has four (one of ours, three of pion/dtls) from its first DTLS record until the handshake is complete, and
-// for 2 to 10 s after any later record; otherwise it has none. An ICE session has none. Each goroutine ends when its
-// owner is closed.
+// An edge has one for the read loop, which also drives the ticks, one that calls Pace, and one for every processor but
+// the first. A transport has four (one of ours, three of pion/dtls) from its first DTLS record until the handshake is
+// complete, and for 2 to 10 s after any later record; otherwise it has none. An ICE session has none. Each goroutine
+// ends when its owner is closed.
 package edge
 
 import (
@@ -121,6 +124,8 @@ type Receiver interface {
 	RTCP(compound []byte, arrived time.Time)
 	// Tick is called about every 20 ms once connected.
 	Tick(now time.Time)
+	// Pace is called as requested with [Transport.WakeAt], once connected. It may run concurrently with any other call.
+	Pace(now time.Time)
 	// Closed signals that the client closed, timed out or could not be verified. No call follows it.
 	Closed(reason error)
 }
@@ -146,6 +151,7 @@ type Edge struct {
 	log         *slog.Logger
 	sock        socket.Socket
 	egress      egress
+	waker       *waker
 	frames      frameTracker
 	joinBurst   joinBurst
 	candidates  atomic.Pointer[[]Candidate]
@@ -225,6 +231,8 @@ func Listen(c Config) (*Edge, error) {
 	}
 	e.egress.stats = &e.stats
 	e.egress.start(e.sock)
+	e.waker = newWaker(e)
+	e.work.Go(e.waker.run)
 	e.work.Go(e.readLoop)
 	return e, nil
 }

@@ -18,6 +18,7 @@ func (forwarder) Connected()             {}
 func (forwarder) Flush()                 {}
 func (forwarder) RTCP([]byte, time.Time) {}
 func (forwarder) Tick(time.Time)         {}
+func (forwarder) Pace(time.Time)         {}
 func (forwarder) Closed(error)           {}
 func (f forwarder) RTP(b []byte, _ time.Time) bool {
 	if f.rtp != nil {

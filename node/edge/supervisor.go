@@ -1,7 +1,7 @@
 package edge
 
-// Supervisor is a [Receiver] that can survive a panic in Connected, RTP, Flush, RTCP or Tick. The edge then drops what
-// it was delivering and continues with its batch. With any other Receiver the panic ends the process.
+// Supervisor is a [Receiver] that can survive a panic in Connected, RTP, Flush, RTCP, Tick or Pace. The edge then
+// drops what it was delivering and continues with its batch. With any other Receiver the panic ends the process.
 type Supervisor interface {
 	// Panicked is called on the goroutine that panicked, before its stack is unwound. It must panic again if the cause
 	// lies in a call back into the edge, because a shard may be locked and hold half-sent packets of all clients.

@@ -12,6 +12,7 @@ func (faulty) Connected()             { panic("Connected") }
 func (faulty) Flush()                 { panic("Flush") }
 func (faulty) RTCP([]byte, time.Time) { panic("RTCP") }
 func (faulty) Tick(time.Time)         { panic("Tick") }
+func (faulty) Pace(time.Time)         { panic("Pace") }
 func (faulty) Closed(error)           {}
 
 func (faulty) RTP(b []byte, _ time.Time) bool {
@@ -54,6 +55,8 @@ func TestSupervisorPanicAbortsOneCall(t *testing.T) {
 	}
 	await("Connected")
 	await("Tick")
+	tr.WakeAt(time.Now())
+	await("Pace")
 	c.sendRTP(1, 1)
 	await("Flush")
 	for seq := range uint16(50) {

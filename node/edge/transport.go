@@ -66,6 +66,7 @@ type Transport struct {
 		unprotector *unprotector
 	}
 
+	wake    wakeRequest
 	dtls    *association
 	created time.Time
 	local   ice.Credentials

@@ -45,6 +45,7 @@ func (nopReceiver) RTP([]byte, time.Time) bool { return false }
 func (nopReceiver) Flush()                     {}
 func (nopReceiver) RTCP([]byte, time.Time)     {}
 func (nopReceiver) Tick(time.Time)             {}
+func (nopReceiver) Pace(time.Time)             {}
 func (nopReceiver) SocketURL() string          { return "" }
 func (nopReceiver) Network() netip.Prefix      { return netip.Prefix{} }
 func (nopReceiver) Closed(error)               {}

@@ -16,6 +16,7 @@ type nullEgress struct{ buffer [1500]byte }
 func (s *nullEgress) Buffer() []byte          { return s.buffer[:0] }
 func (s *nullEgress) SendRTP(...[]byte) error { return nil }
 func (s *nullEgress) SendRTCP([]byte) error   { return nil }
+func (s *nullEgress) WakeAt(time.Time)        {}
 
 func (s *nullEgress) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
 func (s *nullEgress) Resend([]byte) error                                      { return nil }

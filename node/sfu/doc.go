@@ -5,7 +5,7 @@
 //
 // [Room] is the control side. Only the conference's loop calls it, and every call that changes something returns
 // effects, which are mostly messages for the participants' bridge channels. [Participant] is the packet side. The
-// edge's goroutines call its RTP, RTCP and Tick methods at any time, and concurrently.
+// edge's goroutines call its RTP, RTCP, Tick and Pace methods at any time, and concurrently.
 //
 // The two sides meet at each source's forwarding table, an immutable list of receiving slots that the control side
 // publishes by an atomic swap.

@@ -24,6 +24,9 @@ type Egress interface {
 	Resend(protected []byte) error
 	// SendRTCP sends a compound packet. It does not retain it.
 	SendRTCP(compound []byte) error
+	// WakeAt asks for one call of [Participant.Pace] at about the given time, with a granularity of 5 ms, so the call may
+	// come slightly early. Only the earliest pending request counts. It does not allocate.
+	WakeAt(at time.Time)
 }
 
 // defaultRTT is assumed until the round-trip time has been measured.
@@ -97,6 +100,7 @@ type discardEgress struct{}
 func (discardEgress) Buffer() []byte          { return nil }
 func (discardEgress) SendRTP(...[]byte) error { return nil }
 func (discardEgress) SendRTCP([]byte) error   { return nil }
+func (discardEgress) WakeAt(time.Time)        {}
 
 func (discardEgress) Repeat(time.Time, []byte, []time.Duration, *[]byte) error { return nil }
 func (discardEgress) Resend([]byte) error                                      { return nil }
@@ -140,6 +144,15 @@ func (p *Participant) Tick(now time.Time) {
 	}
 	if p.uplinkIdle.due(now, time.Second) && p.up.tick(now) {
 		p.uplinkIdle.wake()
+	}
+}
+
+// Pace sends the queued packets that are due. It is called between ticks, as requested with [Egress].WakeAt.
+func (p *Participant) Pace(now time.Time) {
+	p.down.mu.Lock()
+	defer p.down.mu.Unlock()
+	if !p.down.frozen && now.After(p.down.pacedAt) { // a concurrent tick may have read the clock later
+		p.down.drainPacer(now)
 	}
 }
 

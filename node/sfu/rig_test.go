@@ -22,6 +22,8 @@ type recordingEgress struct {
 	mu   sync.Mutex
 	rtp  [][]byte
 	rtcp [][]byte
+	// wakeAt is the earliest time requested with WakeAt. A test that calls Pace resets it first.
+	wakeAt time.Time
 }
 
 func (w *recordingEgress) Buffer() []byte { return make([]byte, 0, 1500) }
@@ -45,6 +47,14 @@ func (w *recordingEgress) Repeat(_ time.Time, b []byte, after []time.Duration, k
 }
 
 func (w *recordingEgress) Resend(b []byte) error { return w.SendRTP(slices.Clone(b)) }
+
+func (w *recordingEgress) WakeAt(at time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.wakeAt.IsZero() || at.Before(w.wakeAt) {
+		w.wakeAt = at
+	}
+}
 
 func (w *recordingEgress) SendRTCP(b []byte) error {
 	w.mu.Lock()
