@@ -2,6 +2,7 @@ package edge
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 	"time"
 )
@@ -46,4 +47,18 @@ func TestRedundantCopies(t *testing.T) {
 	if n := len(tr.out.copies); n > maxRedundantCopies {
 		t.Errorf("%d copies are queued", n)
 	}
+}
+
+// The last packet of a sentence has no successor, so its copies leave with the ticks at 20 and 40 ms.
+func TestLastCopiesLeaveWithTicks(t *testing.T) {
+	simulate(t, func(t *testing.T, e *simulatedEdge) {
+		tr, conn := e.connect(forwarder{})
+		delays := []time.Duration{15 * time.Millisecond, 30 * time.Millisecond}
+		if err := tr.Repeat(time.Now(), packet(tr.Buffer(), 1, 1), delays, nil); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := e.arrivals(conn), []int{0, 20, 40}; !slices.Equal(got, want) {
+			t.Errorf("packets arrived at %v ms, want %v", got, want)
+		}
+	})
 }

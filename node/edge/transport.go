@@ -48,6 +48,7 @@ type Transport struct {
 	lastIdleCheck atomic.Int64               // instant of the last idle check of the association
 	delivering    atomic.Bool                // packets may be delivered
 	mediaStarted  atomic.Bool
+	hasCopies     atomic.Bool // out.copies is not empty
 
 	frameIncomplete bool       // guarded by the edge's frameTracker
 	receiverMu      sync.Mutex // held while the receiver handles a packet, since two ICE sessions may deliver
@@ -335,6 +336,9 @@ func (t *Transport) tick(now time.Time) {
 			t.dtls.suspendIfIdle(now, t.mediaStarted.Load())
 		}
 		if t.hasRoute() {
+			if t.hasCopies.Load() {
+				t.tickCopies(now)
+			}
 			t.callReceiver(func() { t.receiver.Tick(now) })
 		}
 		return
