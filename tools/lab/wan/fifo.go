@@ -17,6 +17,7 @@ type item struct {
 func (f *fifo) len() int    { return len(f.items) - f.first }
 func (f *fifo) empty() bool { return f.len() == 0 }
 func (f *fifo) head() item  { return f.items[f.first] }
+func (f *fifo) tail() item  { return f.items[len(f.items)-1] }
 
 func (f *fifo) push(packet []byte, due time.Time) {
 	// Move to the front before growing, so that a queue in steady use keeps its array.

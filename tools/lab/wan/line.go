@@ -13,7 +13,7 @@ type Line struct {
 
 	waiting  fifo      // at the bottleneck; the head is being sent
 	finished time.Time // when the head is sent
-	flight   fifo      // in the delay line; the head keeps back those behind it, which is what keeps the order
+	flight   fifo      // in the delay line; no packet is due before the one ahead of it
 }
 
 // NewLine makes a line whose random choices follow from seed.
@@ -125,6 +125,9 @@ func (l *Line) launch(at time.Time, packet []byte) {
 	due := at.Add(l.impairment.Delay)
 	if j := l.impairment.Jitter; j > 0 {
 		due = due.Add(time.Duration(l.random.Int64N(int64(j) + 1)))
+	}
+	if !l.flight.empty() && due.Before(l.flight.tail().due) {
+		due = l.flight.tail().due
 	}
 	l.flight.push(packet, due)
 }

@@ -88,6 +88,20 @@ func TestJitterKeepsOrderAndBounds(t *testing.T) {
 	})
 }
 
+// The emulator takes the time since Next for its own lateness, so a packet that waits for its predecessor must not be overdue.
+func TestHeldBackPacketIsNotOverdue(t *testing.T) {
+	l := wan.NewLine(wan.Impairment{Jitter: 60 * ms}, 1)
+	for n := range uint32(100) {
+		l.Push(start, numbered(n, 100))
+	}
+	for now := l.Next(); !now.IsZero(); now = l.Next() {
+		l.Pop(now)
+		if next := l.Next(); !next.IsZero() && next.Before(now) {
+			t.Fatalf("a packet is due %v before its predecessor", now.Sub(next))
+		}
+	}
+}
+
 func TestJitterSpreads(t *testing.T) {
 	l := wan.NewLine(wan.Impairment{Delay: 100 * ms, Jitter: 10 * ms}, 3)
 	var low, high int
