@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/pion/rtp"
+	"golang.org/x/sys/unix"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
 	"github.com/atoll-mesh/atoll/tools/lab/wan"
@@ -61,7 +62,7 @@ func TestLinkBesideTCP(t *testing.T) {
 		t.Errorf("atoll status does not show what is shed: %v", err)
 	}
 	for _, algorithm := range []string{"cubic", "bbr"} {
-		stop := m.download("eu", "us", algorithm, &download)
+		stop := m.download(m.lab.Node("eu"), m.lab.Node("us"), algorithm, &download)
 		if ofVideo, ofDownload := shares(algorithm, time.Minute); min(ofVideo, ofDownload) < 0.25 {
 			t.Errorf("beside %s, one of the two has less than a quarter", algorithm)
 		}
@@ -69,10 +70,15 @@ func TestLinkBesideTCP(t *testing.T) {
 	}
 }
 
-// joinSynthetic brings a client without a browser to the node of its region, until the test ends.
+const syntheticRoom = "synthetic"
+
+// joinSynthetic brings a client without a browser to the node of its region, until the test ends. By default it is at the region's home.
 func (m *mesh) joinSynthetic(region string, cfg participant.Config) *participant.Participant {
 	m.Helper()
-	cfg.Domain, cfg.Room, cfg.Name, cfg.Network = "localhost", "synthetic", region, m.lab.Client(lab.Home(region))
+	cfg.Domain, cfg.Room, cfg.Name = "localhost", syntheticRoom, region
+	if cfg.Network == nil {
+		cfg.Network = m.lab.Client(lab.Home(region))
+	}
 	cfg.URL = fmt.Sprintf("ws://%s/xmpp-websocket?room=%s", strings.TrimPrefix(lab.Origin(m.lab.Node(region)), "http://"), cfg.Room)
 	ctx, cancel := context.WithTimeout(m.Context(), 20*time.Second)
 	defer cancel()
@@ -115,10 +121,10 @@ func (m *mesh) publishVideo(region string) {
 	})
 }
 
-// download sends bulk data between the machines of two nodes, with one of the kernel's congestion controls.
-func (m *mesh) download(from, to, algorithm string, received *atomic.Int64) (stop func()) {
+// download sends bulk data between two hosts, with one of the kernel's congestion controls.
+func (m *mesh) download(from, to *lab.Namespace, algorithm string, received *atomic.Int64) (stop func()) {
 	m.Helper()
-	listener, err := m.lab.Node(to).Listen(netip.AddrPortFrom(m.lab.Node(to).Addr(), 0).String())
+	listener, err := to.Listen(netip.AddrPortFrom(to.Addr(), 0).String())
 	if err != nil {
 		m.Fatal(err)
 	}
@@ -130,11 +136,14 @@ func (m *mesh) download(from, to, algorithm string, received *atomic.Int64) (sto
 		return errors.Join(errControl, err)
 	}}
 	var sender net.Conn
-	if err := m.lab.Node(from).Do(func() (err error) {
+	if err := from.Do(func() (err error) {
 		sender, err = dialer.Dial("tcp", listener.Addr().String())
 		return err
 	}); err != nil {
 		m.Fatalf("dial with %s: %v", algorithm, err)
+	}
+	if used, err := congestionControl(sender.(*net.TCPConn)); err != nil || used != algorithm {
+		m.Fatalf("the download uses %q, want %s: %v", used, algorithm, err)
 	}
 	receiver, err := listener.Accept()
 	if err != nil {
@@ -156,4 +165,16 @@ func (m *mesh) download(from, to, algorithm string, received *atomic.Int64) (sto
 		_ = errors.Join(sender.Close(), receiver.Close())
 		running.Wait()
 	}
+}
+
+// congestionControl returns the algorithm that the kernel runs for an established connection.
+func congestionControl(conn *net.TCPConn) (algorithm string, err error) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return "", err
+	}
+	errControl := raw.Control(func(fd uintptr) {
+		algorithm, err = unix.GetsockoptString(int(fd), unix.IPPROTO_TCP, unix.TCP_CONGESTION)
+	})
+	return algorithm, errors.Join(errControl, err)
 }

@@ -80,6 +80,7 @@ type Inbound struct {
 	PacketsReceived int     `json:"packetsReceived"`
 	PacketsLost     int     `json:"packetsLost"`
 	BytesReceived   int     `json:"bytesReceived"`
+	RTXBytes        int     `json:"retransmittedBytesReceived"` // included in BytesReceived
 	FramesReceived  int     `json:"framesReceived"`
 	FramesDecoded   int     `json:"framesDecoded"`
 	KeyFrames       int     `json:"keyFramesDecoded"`

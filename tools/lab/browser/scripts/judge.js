@@ -1,6 +1,7 @@
 // Gives the page
 //   atollLab.arrived()           how many <video> elements show a picture that was received
 //   atollLab.look(picture)       the strip of every received picture that is shown now
+//   atollLab.streams()           the statistics of everything that is received and sent
 //   atollLab.judge(ms, picture)  watches every <video> and listens to every <audio> and <video> for ms, and returns what was
 //                                seen and heard; what it means is decided in Go
 // Reading a picture converts the whole of it, so the judge looks only at received ones, every GAP ms: looking at all would cost
@@ -105,7 +106,7 @@
 
   // What is read of a stream's statistics; what a browser does not have is left out.
   const names = {
-    'inbound-rtp': ['kind', 'ssrc', 'trackIdentifier', 'timestamp', 'packetsReceived', 'packetsLost', 'bytesReceived',
+    'inbound-rtp': ['kind', 'ssrc', 'trackIdentifier', 'timestamp', 'packetsReceived', 'packetsLost', 'bytesReceived', 'retransmittedBytesReceived',
       'framesReceived', 'framesDecoded', 'keyFramesDecoded', 'framesDropped', 'freezeCount', 'totalFreezesDuration',
       'jitterBufferDelay', 'jitterBufferEmittedCount', 'pliCount', 'nackCount', 'concealedSamples', 'totalSamplesReceived', 'frameWidth', 'frameHeight'],
     'outbound-rtp': ['kind', 'ssrc', 'timestamp', 'packetsSent', 'bytesSent', 'framesEncoded', 'keyFramesEncoded', 'pliCount', 'nackCount',
@@ -130,6 +131,8 @@
     }
     return found;
   }
+
+  atollLab.streams = streams;
 
   atollLab.arrived = () =>
     [...document.querySelectorAll('video')].filter((v) => v.videoWidth > 0 && isRemote(track(v, 'video'))).length;

@@ -1,6 +1,6 @@
 // Replaces what getUserMedia and getDisplayMedia give: a tone of the participant's own as microphone, and canvases that this
 // script paints as camera and screen. What config does not name stays the browser's. The pictures are described in the Go
-// package picture.
+// package picture. A test can change the tone through atollLab.microphone.
 //
 // config: { hertz, camera, screen, blocks, stripHeight }, camera and screen each
 // { participant, clock, colour: 'rgb(...)', width, height, fps }; with clock the strip is the wall clock, else participant and frame
@@ -16,6 +16,7 @@
       const oscillator = new OscillatorNode(context, { frequency: config.hertz });
       oscillator.connect(context.tone);
       oscillator.start();
+      atollLab.microphone = { context, frequency: oscillator.frequency, gain: context.tone.gain };
     }
     context.resume();
     const out = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
