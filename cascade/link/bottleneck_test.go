@@ -50,6 +50,22 @@ func TestBottleneck(t *testing.T) {
 	}
 }
 
+// TestWindowOfALimitedLink guards what repair.WindowOpener assumes of quic-go's slow start, which alone opens the window for 0.4 s.
+func TestWindowOfALimitedLink(t *testing.T) {
+	meet(t, cleanPath, wire.Version, func(t *testing.T, m *meeting) {
+		const capacity = 1e6
+		m.adaptive = true
+		m.setPath(bottleneck(capacity, 2*time.Second))
+		m.run(5*time.Second, 1.5*capacity)
+		l := m.from.e.peer(m.to.name()).up.Load()
+		l.media.renew()
+		m.run(5*time.Second, 1.5*capacity)
+		if lasts := 8 * float64(l.shim.current.Load().tracer.windowSize.Load()) / capacity; lasts < 0.7 {
+			t.Errorf("the window of a new connection lasts for %.2f s, less than a repair may take", lasts)
+		}
+	})
+}
+
 // TestNoCongestion changes the path in ways that look like congestion and are none.
 func TestNoCongestion(t *testing.T) {
 	outage := func(d time.Duration) func(*meeting) {

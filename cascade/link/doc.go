@@ -99,12 +99,14 @@
 //   - It trains a new connection, in about eight round trips, to wait two round trips before it declares a packet lost.
 //   - On a link that is to carry media, it then sends padding to open the window for 10 Mbit/s. This happens once and
 //     costs about 250 KB per 100 ms of RTT.
+//   - A link that sends at its limit has no room for padding. It withholds acknowledgements from quic-go instead, until
+//     the window is large enough to keep sending while the shim repairs a packet.
 //   - When quic-go backs off permanently, as it does after unrecovered loss, the carrier trains a new connection and
 //     moves the media to it.
 //
-// All three depend on internal behaviour of quic-go v0.65.0. TestRandomLoss and TestLossTable show whether another
-// version preserves it. quic-go's maximum window of 10,000 packets limits one link to about 300 Mbit/s on a lossy path
-// with an RTT of 100 ms.
+// All four depend on internal behaviour of quic-go v0.65.0. TestRandomLoss, TestLossTable and TestWindowOfALimitedLink
+// show whether another version preserves it. quic-go's maximum window of 10,000 packets limits one link to about
+// 300 Mbit/s on a lossy path with an RTT of 100 ms.
 //
 // # Concurrency
 //

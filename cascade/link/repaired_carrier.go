@@ -29,7 +29,6 @@ type repairedCarrier struct {
 	fallback *plainCarrier
 	failing  bool // the last dial
 
-	current  atomic.Pointer[repairedConn]
 	previous atomic.Pointer[repairedConn] // takes what does not yet fit into the window of the current one
 }
 
@@ -37,7 +36,7 @@ func newRepairedCarrier(l *control) *repairedCarrier {
 	return &repairedCarrier{l: l, renewal: make(chan struct{}, 1), fallback: newPlainCarrier(l, []uint16{leastPacket})}
 }
 
-func (c *repairedCarrier) ready() bool { return c.current.Load() != nil || c.fallback.ready() }
+func (c *repairedCarrier) ready() bool { return c.l.shim.current.Load() != nil || c.fallback.ready() }
 
 func (c *repairedCarrier) renew() { signal(c.renewal) }
 
@@ -52,7 +51,7 @@ func (c *repairedCarrier) budget() int {
 }
 
 func (c *repairedCarrier) report() CarrierReport {
-	if c.current.Load() == nil {
+	if c.l.shim.current.Load() == nil {
 		return CarrierReport{}
 	}
 	return c.l.shim.out.report()
@@ -111,8 +110,8 @@ func (c *repairedCarrier) dial(ctx context.Context) *repairedConn {
 func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 	c.l.p.lack(nil)
 	c.l.p.out.setLimits(repairedLimits)
-	c.current.Store(conn)
-	defer func() { c.current.Swap(nil).close() }()
+	c.l.shim.current.Store(conn)
+	defer func() { c.l.shim.current.Swap(nil).close() }()
 	defer background(ctx, c.pump)()
 
 	if conn.train(ctx) {
@@ -141,7 +140,7 @@ func (c *repairedCarrier) serve(ctx context.Context, conn *repairedConn) {
 // replace moves the media to the next connection, and closes the previous one once its last packets have had time to be repaired.
 func (c *repairedCarrier) replace(ctx context.Context, previous, next *repairedConn) {
 	c.previous.Store(previous)
-	c.current.Store(next)
+	c.l.shim.current.Store(next)
 	signal(c.l.p.out.wake)
 	sleep(ctx, slowStartRoundTrips*next.roundTrip())
 	c.previous.Store(nil)
@@ -171,7 +170,7 @@ func (c *repairedCarrier) pump(ctx context.Context) {
 
 // sendNext sends one datagram, or returns how long the pacer holds the next one back.
 func (c *repairedCarrier) sendNext() (sent bool, delay time.Duration) {
-	conn := c.current.Load()
+	conn := c.l.shim.current.Load()
 	if previous := c.previous.Load(); previous != nil && !conn.tracer.hasRoom() && previous.tracer.hasRoom() {
 		conn = previous
 	}

@@ -3,6 +3,7 @@ package link
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -17,9 +18,13 @@ const shimKeyLabel = "EXPERIMENTAL atoll link repair"
 type shim struct {
 	peer    *peer
 	control *quic.Conn
-	inbound *repair.Codec // used by the socket's goroutine alone
+	current atomic.Pointer[repairedConn] // sends the media; set by the carrier
 	out     shimSender
 	in      shimReceiver
+
+	// Only the socket's goroutine uses these.
+	inbound *repair.Codec
+	opener  repair.WindowOpener
 }
 
 // newShim derives the keys of both directions from the link's control connection.
@@ -63,16 +68,29 @@ func (s *shim) receive(datagram []byte) bool {
 	if !ok {
 		return false
 	}
-	mux := s.peer.e.mux
 	switch p.Kind {
 	case repair.KindFeedback:
 		s.out.handleFeedback(p)
+		s.deliverAcks(s.opener.Release(time.Now(), s.roundTrip(), s.window()))
 	case repair.KindAcks:
-		for ack := range repair.Acks(p.Body) {
-			mux.deliver(ack, &s.in)
-		}
+		s.deliverAcks(s.opener.Push(time.Now(), s.roundTrip(), s.window(), p.Body))
 	default:
-		mux.deliver(s.in.receive(p), &s.in)
+		s.peer.e.mux.deliver(s.in.receive(p), &s.in)
 	}
 	return true
+}
+
+func (s *shim) deliverAcks(bundle []byte) {
+	for ack := range repair.Acks(bundle) {
+		s.peer.e.mux.deliver(ack, &s.in)
+	}
+}
+
+// window returns the congestion window while it can be opened: the link sends at its limit, and a trained connection is in slow start.
+func (s *shim) window() repair.Window {
+	conn, budget := s.current.Load(), s.out.budget.Load()
+	if conn == nil || s.peer.demand.Load() <= budget || !conn.tracer.trained.Load() || conn.tracer.degraded.Load() {
+		return repair.Window{}
+	}
+	return repair.Window{Size: int(conn.tracer.windowSize.Load()), InFlight: int(conn.tracer.inFlight.Load()), Bitrate: int(budget)}
 }

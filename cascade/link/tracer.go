@@ -22,11 +22,13 @@ type tracer struct {
 	changed  chan struct{} // signalled when degraded or trained change
 	onGap    func()        // called for an acknowledgement with a gap, before quic-go answers it; may be nil
 
-	backlog  atomic.Int64 // bytes of datagrams that quic-go has not sent; several share a packet, so packet counts do not tell
-	frames   atomic.Int64 // how many datagrams those are
-	window   atomic.Int64 // free bytes of the congestion window, less a reserve for audio
-	degraded atomic.Bool  // congestion control has left slow start
-	trained  atomic.Bool  // loss detection is as tolerant as it gets
+	backlog    atomic.Int64 // bytes of datagrams that quic-go has not sent; several share a packet, so packet counts do not tell
+	frames     atomic.Int64 // how many datagrams those are
+	window     atomic.Int64 // free bytes of the congestion window, less a reserve for audio
+	windowSize atomic.Int64 // bytes
+	inFlight   atomic.Int64 // bytes
+	degraded   atomic.Bool  // congestion control has left slow start
+	trained    atomic.Bool  // loss detection is as tolerant as it gets
 }
 
 func newTracer(progress chan struct{}) *tracer {
@@ -72,6 +74,8 @@ func (t *tracer) RecordEvent(event qlogwriter.Event) {
 			t.dequeued(e.Raw.Length)
 		}
 	case qlog.MetricsUpdated:
+		t.windowSize.Store(int64(e.CongestionWindow))
+		t.inFlight.Store(int64(e.BytesInFlight))
 		t.setWindow(e.CongestionWindow*7/8 - e.BytesInFlight)
 	case qlog.PacketLost:
 		t.setWindow(1) // the loss timer frees the window without reporting metrics; the next packet brings them

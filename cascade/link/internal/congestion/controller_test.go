@@ -106,3 +106,19 @@ func TestSlowKeepAlivesSetNoLimit(t *testing.T) {
 		t.Errorf("an idle link is limited to %d bit/s", c.Estimate())
 	}
 }
+
+// TestPauseIsNotCapacity has the sender pause during heavy loss, as it does when QUIC's window is full.
+func TestPauseIsNotCapacity(t *testing.T) {
+	const capacity = 2e6
+	now, c := time.Unix(1_800_000_000, 0), Controller{estimator: estimator{estimate: 1.1 * capacity, delivered: capacity, capacity: capacity}}
+	c.SetDemand(demand)
+	full := Report{Duration: interval, Packets: 23, Lost: 2, Bytes: capacity / 80}
+	paused := Report{Duration: interval, Packets: 5, Bytes: 500}
+	for _, r := range []Report{full, full, paused, paused, full, paused} {
+		now = now.Add(r.Duration)
+		c.OnReport(now, 100*ms, r)
+	}
+	if c.Estimate() != backoffFactor*capacity {
+		t.Errorf("the estimate is %d on a path that carries %.0f", c.Estimate(), capacity)
+	}
+}

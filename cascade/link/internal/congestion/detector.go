@@ -68,6 +68,8 @@ type lossDetector struct {
 	sample    Report
 	heavy     Report // the samples in a row with heavy loss
 	samples   int
+	highest   float64 // bitrate of an interval in the current sample
+	carried   float64 // highest bitrate of an interval in the heavy samples
 	usual     float64 // smoothed loss below the capacity
 	tolerated float64 // loss that sending less did not lower
 	suspect   bool    // the last sample had heavy loss
@@ -76,6 +78,7 @@ type lossDetector struct {
 // add takes a report. Probing says that the link sends a little more than it did at the last congestion, where less loss tells.
 func (d *lossDetector) add(r Report, probing bool) {
 	d.sample.add(r)
+	d.highest = max(d.highest, r.bitrate())
 	if d.sample.Packets < minLossPackets {
 		return
 	}
@@ -93,10 +96,14 @@ func (d *lossDetector) add(r Report, probing bool) {
 		d.heavy.add(d.sample)
 		d.samples++
 	}
+	if d.samples <= 2 { // the first sample may have begun before the path narrowed
+		d.carried = 0
+	}
+	d.carried = max(d.carried, d.highest)
 	if loss < d.tolerated/2 {
 		d.tolerated *= 0.9
 	}
-	d.sample = Report{}
+	d.sample, d.highest = Report{}, 0
 }
 
 func (d *lossDetector) overusing(probing bool) bool {
@@ -108,4 +115,4 @@ func (d *lossDetector) overusing(probing bool) bool {
 }
 
 // restart forgets the packets that were sent before a back-off.
-func (d *lossDetector) restart() { d.sample, d.heavy, d.samples = Report{}, Report{}, 0 }
+func (d *lossDetector) restart() { d.sample, d.heavy, d.samples, d.highest = Report{}, Report{}, 0, 0 }

@@ -15,10 +15,11 @@
 //     starts from the delivered bitrate. An unlimited link backs off only after two such intervals in a row, and only
 //     if the delay keeps rising or loss is heavy, because a single step in delay indicates a route change. Below
 //     150 kbit/s, delay does not cause it to be limited.
-//   - Heavy loss, as behind a policer or a shallow queue, causes the same back-off. Loss is heavy when it exceeds 12 %
-//     in six consecutive samples of 80 packets, or in three that average 18 %. Just above the bitrate of the last
-//     congestion, 300 ms with more than 3 % plus twice the usual loss are enough. Lower loss without queuing delay is
-//     treated as random.
+//   - Heavy loss, as behind a policer or a shallow queue, causes the same back-off. It starts from the highest
+//     bitrate of an interval, because the sender may have paused in others. Loss is heavy when it exceeds 12 % in six
+//     consecutive samples of 80 packets, or in three that average 18 %. Just above the bitrate of the last congestion,
+//     300 ms with more than 3 % plus twice the usual loss are enough. Lower loss without queuing delay is treated as
+//     random.
 //   - Otherwise an estimate that is in use grows by 8 % per second, or by 60 % once it is well above the bitrate of the
 //     last congestion.
 //

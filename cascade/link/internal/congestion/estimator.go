@@ -68,7 +68,7 @@ func (e *estimator) update(now time.Time, rtt time.Duration, report Report) {
 	e.loss.add(r, probing)
 	switch {
 	case e.loss.overusing(probing):
-		e.onHeavyLoss(now, r)
+		e.onHeavyLoss(now)
 	case e.competing:
 		e.compete(now, rtt, r)
 	case e.delay.overused > 0:
@@ -81,9 +81,9 @@ func (e *estimator) update(now time.Time, rtt time.Duration, report Report) {
 	}
 }
 
-func (e *estimator) onHeavyLoss(now time.Time, r Report) {
+func (e *estimator) onHeavyLoss(now time.Time) {
 	if e.backoffs < maxFutileBackoffs {
-		e.backOff(now, max(e.loss.heavy.bitrate(), r.bitrate()))
+		e.backOff(now, e.loss.carried)
 		e.peak = max(backoffFactor*e.peak, e.capacity)
 		return
 	}

@@ -1,6 +1,6 @@
 // Package repair recovers the QUIC packets that are lost between two nodes, before QUIC's congestion control reacts to
 // the loss. It is an engine package: it has no sockets and no clocks, and is not safe for concurrent use. Each
-// direction of a link has a [Sender] at one node, and a [Receiver] and an [AckQueue] at the other.
+// direction of a link has a [Sender] and a [WindowOpener] at one node, and a [Receiver] and an [AckQueue] at the other.
 //
 // # Packet format
 //
