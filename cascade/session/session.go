@@ -183,7 +183,7 @@ type Layer struct {
 	SSRC     uint32
 	Extended uint64 // sequence number of 40 bits (cascade/wire), the highest received
 	Height   uint16 // of its last key frame, 0: not known
-	Current  bool   // it is the one that is forwarded
+	Current  bool   // it is the one that is forwarded; false for a silent microphone
 }
 
 // Slot is one outgoing SSRC of the receiving leg and the rewriting state behind it (node/sfu/rewrite).

@@ -211,10 +211,12 @@
 //	byte 4       bit 7: audio level present; bits 6 to 0: the level in -dBov
 //	byte 5       index of the encoding
 //
-// From version 5 on, bit 7 of byte 3 also marks the first audio packet after silence that a link has shed (dropped to
-// save bandwidth). In addition, the flow of encoding 0 of a video source carries shed notices. These are RTCP APP
-// packets named "SHED" that contain the sender's clock in milliseconds (4 bytes), one bit for each shed layer (1 byte),
-// and 3 zero bytes. Older nodes ignore both.
+// From version 5 on, a node may omit audio packets, and bit 7 of byte 3 marks the first one after them. Bits 5 to 0
+// then number that packet and the next 62 from 1, in case it is lost; they are 0 otherwise, and not every node sets or
+// reads them. A Height of 2 in a subscription to audio asks for the source even if others are louder. In addition, the
+// flow of encoding 0 of a video source carries shed notices. These are RTCP APP packets named "SHED" that contain the
+// sender's clock in milliseconds (4 bytes), one bit for each shed layer (1 byte), and 3 zero bytes. Older nodes ignore
+// all of these.
 //
 // The extended sequence number is assigned once and never rewritten between nodes, so it identifies duplicates that
 // arrive over two paths.

@@ -15,7 +15,7 @@ const (
 	audioLayer     = 3 // the microphone's index in per-layer counts
 	firstVideoSSRC = 10
 	trailerSize    = 4
-	noiseLevel     = 40
+	noiseLevel     = 62 // audible, and therefore forwarded
 )
 
 var simulcastBitrates = [3]int{150_000, 500_000, 1_500_000}

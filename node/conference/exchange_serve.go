@@ -64,6 +64,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 			x.relays[from] = r
 			r.media = x.sfu.JoinRelay(now, string(from), r)
 			r.media.SetCarrierRetransmits(x.mesh.PeerVersion(from) >= repairVersion)
+			r.media.SetForwardsSilence(x.mesh.PeerVersion(from) < talkspurtVersion)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
 		if r.hops[f.Sub] == nil { // otherwise this is a renewal

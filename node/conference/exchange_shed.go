@@ -12,6 +12,8 @@ const (
 	shedInterval = tickInterval - inboundTickInterval/2
 	// repairVersion is the first wire version whose links retransmit lost packets.
 	repairVersion = 5
+	// talkspurtVersion is the first wire version whose nodes close the gap that omitted audio leaves.
+	talkspurtVersion = 5
 )
 
 // shed fits what the room sends to each node into its share of the link.

@@ -22,8 +22,8 @@ func TestAudioSubscription(t *testing.T) {
 		{AudioSubscription{}, []byte{1, 2}},
 	} {
 		r.apply(r.room.SetAudioSubscription(r.now, c.id, step.subscription))
-		a.sendAudio(1)
-		b.sendAudio(1)
+		a.sendAudio(100)
+		b.sendAudio(100)
 		var got []byte
 		for _, m := range c.egress.takeRTP(t) {
 			got = append(got, m.sender)

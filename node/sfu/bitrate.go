@@ -52,7 +52,7 @@ func (s *slot) layerBitrate(layer int) bwe.Bitrate {
 // audioBitrate returns the bitrate of all forwarded audio, without redundancy.
 func (d *downlink) audioBitrate() (total bwe.Bitrate) {
 	for _, s := range d.slots {
-		if s.open && s.kind == room.Audio {
+		if s.open && s.kind == room.Audio && s.entryLevel == 0 {
 			total += s.source.measuredBitrate(0)
 		}
 	}

@@ -34,7 +34,7 @@ func (d *downlink) allocate(now time.Time) {
 		return
 	}
 	var buf [maxSlots]*slot
-	videos, audio := buf[:0], d.audioBitrate()
+	videos, audio := buf[:0], d.fitAudio(limit)
 	for _, s := range d.slots {
 		if s.open && s.kind == room.Video {
 			videos = append(videos, s)

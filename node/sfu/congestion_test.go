@@ -116,7 +116,7 @@ func (p *client) sendCameraFrames(k int) {
 		}
 	}
 	if k%2 == 0 {
-		p.send(append(p.audioPacket(50), make([]byte, 120)...))
+		p.send(append(p.audioPacket(100), make([]byte, 120)...))
 	}
 }
 

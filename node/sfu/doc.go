@@ -88,6 +88,28 @@
 // After a receiver's first audio NACK, the last 128 audio packets sent to it are cached, and each can be retransmitted
 // up to three times.
 //
+// # Silence and the loudest speakers
+//
+// Audio is gated at its source, once per packet, by the audio level extension alone (RFC 6464). A microphone is
+// forwarded, to clients and to other nodes, from its first packet of at least -67 dBov until 2 s after its last. What
+// precedes that packet is inaudible, so there is no pre-roll, and audible background noise is not switched on and off.
+// Packets without a level always pass, as do those that claim 0 dBov, which is what a sender reports that leaves the
+// byte zero. A sender that marks its speech as silence is not heard, as with the Videobridge.
+//
+// A room with more than 10 microphones forwards the 6 loudest. Loudness is the peak level, which is held for 400 ms and
+// then falls by 40 dB per second. Any other microphone passes from its first packet that is 6 dB above the quietest of
+// the six, and the next [Room.Tick] drops the one that it displaced. The dominant speaker, a participant who shares a
+// screen, and a microphone that a receiver has asked for by name ([AudioSubscription]) are forwarded in addition, to
+// everyone. Each node ranks the microphones that reach it. A downlink that cannot carry them all gets the loudest that
+// fit, at least one, by the same rules.
+//
+// An unbroken run of forwarded packets is a talkspurt. Receivers see no gap in the sequence numbers between two
+// talkspurts, while timestamps advance in real time. Their jitter buffers treat this like discontinuous transmission,
+// and only packets that were really lost leave a gap. Sender reports to a receiver pause with the audio. Between nodes
+// the numbers stay the sender's, and the relay header extension of the first 63 packets says where their talkspurt
+// started. Nodes with a wire version below 5 cannot close the gap and are sent everything
+// ([Relay.SetForwardsSilence]).
+//
 // # Codecs
 //
 // VP8, VP9, H264 and AV1 are forwarded as their senders produce them: as encodings on separate SSRCs (simulcast), or as
@@ -200,14 +222,10 @@
 //
 //  1. higher layers of cameras, the highest first, and within each layer the speaker's last
 //  2. higher layers of screens
-//  3. silent microphones beyond the first eight
-//  4. the lowest layers of other cameras
-//  5. the other silent microphones
-//  6. the lowest layers of screens and of the speaker, who is the latest dominant speaker with a camera on this link
+//  3. the lowest layers of other cameras
+//  4. the lowest layers of screens and of the speaker, who is the latest dominant speaker with a camera on this link
 //
-// Speech and the dominant speaker's microphone are never shed. A microphone is silent after 2 s below -50 dBov. Its
-// first louder packet passes, and receivers see no gap in the sequence numbers. The layers above are simulcast encodings
-// or spatial layers; temporal layers are not shed.
+// Audio is never shed. The layers above are simulcast encodings or spatial layers; temporal layers are not shed.
 //
 // The highest remaining layer replaces a shed one, whatever heights were subscribed to, and a relay subscribes to it
 // upstream. A [packet.ShedNotice] informs the nodes behind the link. They then send no NACK or PLI for shed encodings,

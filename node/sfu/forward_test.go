@@ -45,9 +45,9 @@ func TestTWCCAndSendTimeAreRewritten(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
 	c := r.join(3, 1)
-	a.sendAudio(1)
+	a.sendAudio(100)
 	a.sendFrames(true, 0)
-	c.sendAudio(1)
+	c.sendAudio(100)
 	c.sendFrames(true, 0)
 	var first uint16
 	for i, m := range b.egress.takeRTP(t) {
@@ -71,7 +71,7 @@ func TestNoMediaBeforeTransportIsUp(t *testing.T) {
 	b.Participant = r.room.Join(r.now, b.id, b.egress)
 	b.setConstraints(-1, 720)
 	a.sendFrames(true, 0)
-	a.sendAudio(1)
+	a.sendAudio(100)
 	if len(b.egress.takeRTP(t)) != 0 {
 		t.Error("media before the transport is up")
 	}
@@ -101,12 +101,12 @@ func TestEffectsComeBeforeMedia(t *testing.T) {
 		t.Fatalf("unchanged constraints caused effects: %+v", fx)
 	}
 	a.sendFrames(true, 0)
-	a.sendAudio(1)
+	a.sendAudio(100)
 	if len(b.egress.takeRTP(t)) != 0 {
 		t.Error("media before Open")
 	}
 	r.room.Open(r.now)
-	a.sendAudio(1)
+	a.sendAudio(100)
 	a.sendFrames(true, 0)
 	if n := len(b.egress.takeRTP(t)); n != 4 {
 		t.Errorf("%d packets after Open, want 4", n)

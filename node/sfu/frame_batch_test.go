@@ -55,7 +55,7 @@ func TestFrameIsForwardedAsOneBatch(t *testing.T) {
 		t.Error("nothing is queued")
 	}
 	expect("incomplete frame", 0)
-	if more := send(a.audioPacket(40)); !more {
+	if more := send(a.audioPacket(100)); !more {
 		t.Error("audio flushed the batch")
 	}
 	expect("audio", 1)

@@ -39,8 +39,12 @@ func (r *Room) Depart(now time.Time, id room.EndpointID, up Upstream) (*Remote, 
 				if !enc.stats.Started() {
 					continue
 				}
+				current := enc.index == best
+				if s.kind == room.Audio {
+					current = s.gate.flowing(now)
+				}
 				layers = append(layers, session.Layer{
-					SSRC: enc.ssrc, Extended: enc.extendedSeq, Height: uint16(min(enc.height, 1<<16-1)), Current: enc.index == best,
+					SSRC: enc.ssrc, Extended: enc.extendedSeq, Height: uint16(min(enc.height, 1<<16-1)), Current: current,
 				})
 				enc.stats.Rebase(enc.extendedSeq)
 			}
@@ -80,6 +84,7 @@ func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bo
 				enc.extendedSeq = enc.stats.Extended()
 			}
 		}
+		s.forgetIdleAudio(now)
 	}
 	p.up.ingest = newLocalIngest(&p.up)
 	p.remote.Store(false)
@@ -103,6 +108,9 @@ func (p *Participant) resumeSource(s *source, now time.Time) {
 			enc.stats.Resume(a.Extended, now)
 			enc.missing.Reset()
 			enc.extendedSeq, enc.lastPacket = enc.stats.Extended(), now
+		}
+		if s.kind == room.Audio {
+			s.gate.resume(a, now)
 		}
 		if enc.height == 0 {
 			enc.height = int(a.Height)
@@ -176,6 +184,9 @@ func (d *downlink) replayCache(s *slot, now time.Time) {
 		return
 	}
 	enc := from.encoding
+	if s.kind == room.Audio {
+		last = enc.replayPosition(last)
+	}
 	var b []byte
 	for n := range uint16(maxHandoverGap) {
 		var in inbound

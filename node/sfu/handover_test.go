@@ -49,11 +49,11 @@ func TestHandoverIsSeamless(t *testing.T) {
 			mic, _ := b.ssrc(a.mic())
 			a.sendFrames(true, 2)
 			a.sendFrames(false, 2)
-			a.sendAudio(1)
+			a.sendAudio(100)
 			b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: []rtcp.NackPair{{PacketID: 0}}})
 			before := b.egress.takeRTP(t)
 			for range 10 {
-				b.sendAudio(1)
+				b.sendAudio(100)
 			}
 			r.wait(100 * time.Millisecond)
 			f := b.Export()
@@ -72,7 +72,7 @@ func TestHandoverIsSeamless(t *testing.T) {
 				t.Fatalf("SSRCs %d, %d, %d, were %d, %d, %d", s2, x2, m2, ssrc, rtx, mic)
 			}
 			a2.sendFrames(false, 2)
-			a2.sendAudio(1)
+			a2.sendAudio(100)
 			after := b2.egress.takeRTP(t)
 			video, was := withSSRC(after, ssrc), withSSRC(before, ssrc)
 			if len(video) != 3 {
@@ -211,7 +211,7 @@ func TestTWCCReferenceTimeJumpsOnHandover(t *testing.T) {
 	b := r.join(2, 3)
 	reference := func(p *client) (ref uint32, base uint16, count uint8) {
 		for range 10 {
-			p.sendAudio(1)
+			p.sendAudio(100)
 		}
 		p.r.wait(100 * time.Millisecond)
 		for _, f := range p.egress.takeRTCP(t) {
@@ -271,7 +271,7 @@ func TestIdleStreamsFollowJumps(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 3), r.join(2, 3)
 	a.sendFrames(true, 2)
-	a.sendAudio(1)
+	a.sendAudio(100)
 	first := b.egress.takeRTP(t)[0]
 	b.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: first.SSRC, Nacks: []rtcp.NackPair{{PacketID: first.SequenceNumber}}})
 	last := map[uint32]uint16{}

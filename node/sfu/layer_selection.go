@@ -44,7 +44,7 @@ func (s *slot) lowestLayer() int {
 func (s *slot) classify(in *inbound) (from origin, startsSegment, needed bool) {
 	from = in.origin
 	if s.kind == room.Audio {
-		return from, !in.late, true
+		return from, !in.late, s.admitAudio(in)
 	}
 	current := s.currentLayer.Load()
 	if in.layers&svcPacket == 0 {

@@ -8,16 +8,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
-// maxEarlySilent is the number of silent microphones that rank above the cameras of non-speakers.
-const maxEarlySilent = 8
-
 // Tiers order a room's steps, the most important first.
 const (
 	tierSpeech = iota
 	tierPrimaryBase
-	tierEarlySilent
 	tierBase
-	tierSilent
 	tierScreenHigh
 	tierHigh // two per layer: the speaker's, then everyone else's
 	tiers    = tierHigh + 2*maxEncodings
@@ -28,15 +23,10 @@ type demand [tiers][]shed.Step
 // Demand returns what the room would send to a node if nothing were shed, the most important step first.
 func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 	var d demand
-	var microphones []*source
 	for _, s := range r.audioSources {
-		if rl.sheddableSubscription(s) != nil && s.measuredBitrate(0) > 0 {
-			microphones = append(microphones, s)
+		if bitrate := s.measuredBitrate(0); bitrate > 0 && rl.sheddableSubscription(s) != nil {
+			d[tierSpeech] = append(d[tierSpeech], shed.Step{Source: s.name, Bitrate: int(bitrate), Priority: shed.Speech})
 		}
-	}
-	slices.SortStableFunc(microphones, func(a, b *source) int { return b.owner.dominantAt.Compare(a.owner.dominantAt) })
-	for _, s := range microphones {
-		d.addAudio(s, rl.sheddableSubscription(s).speaking(now))
 	}
 	speaker := true // true until the camera of the latest dominant speaker on this link is found
 	for _, s := range r.videoSources {
@@ -67,17 +57,6 @@ func (rl *Relay) sheddableSubscription(s *source) *subscription {
 		return sub
 	}
 	return nil
-}
-
-func (d *demand) addAudio(s *source, speaking bool) {
-	tier, priority := tierSilent, shed.Optional
-	switch {
-	case speaking || s.owner.dominant.Load():
-		tier, priority = tierSpeech, shed.Speech
-	case len(d[tierEarlySilent]) < maxEarlySilent:
-		tier, priority = tierEarlySilent, shed.Silence
-	}
-	d[tier] = append(d[tier], shed.Step{Source: s.name, Bitrate: int(s.measuredBitrate(0)), Priority: priority})
 }
 
 func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {

@@ -92,7 +92,7 @@ func TestLipSyncAcrossLink(t *testing.T) {
 		a.ts[0] = uint32(videoBase) + rtpTicks(m.now.Sub(start), 90000) - 3000
 		a.sendFrames(m.now.Equal(start), 0)
 		a.ts[3] = audioBase + rtpTicks(m.now.Sub(start), 48000) - 960
-		a.sendAudio(10)
+		a.sendAudio(100)
 	}
 	sendVideo()
 	ntp := func() uint64 { return packet.NTP(m.now.Add(26 * time.Hour)) }

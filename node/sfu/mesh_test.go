@@ -315,7 +315,7 @@ func (m *mesh) play(a *client, d time.Duration, layers ...int) {
 			a.sendFrames(slices.Contains(asked, cameraSSRC(l)), l)
 		}
 		for range 2 {
-			a.sendAudio(50)
+			a.sendAudio(100)
 			m.wait(20 * time.Millisecond)
 		}
 	}

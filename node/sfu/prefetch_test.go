@@ -45,7 +45,7 @@ func TestPacketDuringCacheReplayIsNotLost(t *testing.T) {
 	send := func(key bool, clients ...*client) {
 		for _, p := range clients {
 			p.sendFrames(key, 0)
-			p.sendAudio(9)
+			p.sendAudio(100)
 		}
 	}
 	send(true, a, c, a2, c2)
@@ -59,7 +59,7 @@ func TestPacketDuringCacheReplayIsNotLost(t *testing.T) {
 
 	send(false, a2, c2) // during the hand-over
 	last, _ := b.ssrc(c.mic())
-	w := &interleavingEgress{ssrc: last, concurrently: func() { a2.sendAudio(9) }, done: make(chan struct{})}
+	w := &interleavingEgress{ssrc: last, concurrently: func() { a2.sendAudio(100) }, done: make(chan struct{})}
 	b2 := to.newClient(2)
 	b2.Participant = to.room.Import(to.now, b.id, w, false, &f)
 	b2.Connected(to.now)

@@ -46,11 +46,14 @@ func TestRedundantAudioOnLossyDownlink(t *testing.T) {
 	if lost, toB, toC := play(60*time.Second, 100); lost > 0.01 || toB < 2.5 || toC != 1 {
 		t.Errorf("%.1f %% lost, each sent %.2f times to the lossy receiver and %.2f to the other", 100*lost, toB, toC)
 	}
-	if _, toB, _ := play(10*time.Second, 20); toB != 1 {
+	if _, toB, _ := play(hangover-time.Second/10, 20); toB != 1 {
 		t.Errorf("silence is sent %.2f times", toB)
 	}
 	loss = 0
-	play(20*time.Second, 20)
+	for range 20 {
+		play(20*time.Millisecond, 100)
+		play(time.Second, 20)
+	}
 	if _, toB, _ := play(10*time.Second, 100); toB != 1 {
 		t.Errorf("sent %.2f times after the loss ended", toB)
 	}

@@ -45,6 +45,7 @@ type Relay struct {
 	out                RelayEgress
 	rtt                atomic.Int64
 	carrierRetransmits atomic.Bool
+	forwardsSilence    atomic.Bool
 
 	mu            sync.Mutex
 	subscriptions map[room.SourceName]*subscription // written by the control side
@@ -78,7 +79,6 @@ type subscription struct {
 	blocked layerMask   // shed layers and those that need a grant first; written like shed
 	notice  sentNotice  // guarded by mu
 	primary atomic.Bool // the link sheds this video last
-	gate    silenceGate
 
 	mu             sync.Mutex
 	source         *source // nil while the source does not exist; written by the control side
@@ -102,7 +102,7 @@ func (sub *subscription) forward(in *inbound) {
 	switch {
 	case in.from == sub.relay.node: // after a hand-over, two nodes briefly subscribe to each other
 	case enc.source.kind == room.Audio:
-		m, ok = sub.gate.filter(m, in.at)
+		ok = !in.gated || sub.needsSilence()
 	case sub.single != nil:
 		m, ok = sub.single.filter(enc, m)
 	case sub.layerMask() == 0:

@@ -117,7 +117,7 @@ func TestLayersAndClassesByCodec(t *testing.T) {
 	out.clear()
 	a.codec = VP8
 	a.sendFrames(true, 0)
-	a.sendAudio(9)
+	a.sendAudio(100)
 	if diff := cmp.Diff([]Class{ClassSpeaker, ClassSpeaker, ClassSpeaker, ClassAudio}, out.classes); diff != "" {
 		t.Errorf("classes of the dominant speaker: %s", diff)
 	}

@@ -34,6 +34,7 @@ type Room struct {
 	dominant           room.EndpointID
 	previous           []room.EndpointID // previous dominant speakers, latest first
 	levels             []participantLevel
+	contenders         []contender             // scratch space for rankSpeakers
 	names              []room.SourceName       // scratch space for slot assignment
 	wants              []allocate.Subscription // scratch space for slot assignment
 	round              uint64                  // counts calls of assignSlots
@@ -242,6 +243,7 @@ func (r *Room) Open(now time.Time) {
 func (r *Room) Tick(now time.Time) []Effect {
 	r.Open(now)
 	fx := r.announceSpeaking(r.detectSpeaker(now), now)
+	r.rankSpeakers(now)
 	if r.assignmentDeferred {
 		fx = append(fx, r.assign(now, nil)...)
 	}

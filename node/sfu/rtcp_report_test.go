@@ -24,7 +24,7 @@ func TestLipSync(t *testing.T) {
 	r.wait(time.Second)
 	sendVideo(1, true) // a switch makes the offsets non-zero
 	a.ts[3] = audioBase + rtpTicks(r.now.Sub(startTime), 48000) - 960
-	a.sendAudio(10)
+	a.sendAudio(100)
 	got := b.egress.takeRTP(t)
 	camera, _ := b.ssrc(a.camera())
 	mic, _ := b.ssrc(a.mic())
@@ -88,7 +88,7 @@ func TestOneSenderReportPerSecond(t *testing.T) {
 	a.sendRTCP(&rtcp.SenderReport{SSRC: micSSRC, NTPTime: packet.NTP(r.now), RTPTime: 1})
 	n := 0
 	for range 250 {
-		a.sendAudio(1)
+		a.sendAudio(100)
 		r.wait(20 * time.Millisecond)
 		for _, p := range b.egress.takeRTCP(t) {
 			if _, ok := p.(*rtcp.SenderReport); ok {
@@ -142,7 +142,7 @@ func TestReceiverReports(t *testing.T) {
 func TestRoundTripTime(t *testing.T) {
 	r := newRig(t)
 	a, b := r.join(1, 1), r.join(2, 1)
-	a.sendAudio(1)
+	a.sendAudio(100)
 	mic, _ := b.ssrc(a.mic())
 	sent := uint32(packet.NTP(r.now) >> 16)
 	r.now = r.now.Add(250 * time.Millisecond)

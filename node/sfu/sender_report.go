@@ -56,10 +56,14 @@ func (c *clockOffset) toLocal(senderTime, now time.Time) time.Time {
 func (d *downlink) sendSenderReport(s *slot, now time.Time) {
 	from, _ := s.stream.Running()
 	offset, last := s.stream.TimestampOffset()
+	if now.Sub(last) > 2*time.Second {
+		s.reportedAt = instantOf(now) // a silent microphone is not looked at in every tick
+		return
+	}
 	enc := from.encoding
 	var r senderReport
 	withLock(&enc.mu, func() { r = enc.report })
-	if !r.valid || now.Sub(last) > 2*time.Second {
+	if !r.valid {
 		return
 	}
 	s.reportedAt = instantOf(now)

@@ -63,10 +63,13 @@ func TestSequenceNumbersAreNeverReused(t *testing.T) {
 				packets := p.frame(layer, rapid.Bool().Draw(rt, "key"))
 				p.send(packets[2], packets[0], packets[1])
 			case 8:
-				p.sendAudio(50)
-			case 9: // NACK everything
+				p.sendAudio(rapid.SampledFrom([]uint8{0, 100}).Draw(rt, "level"))
+			case 9: // NACK all video; audio is retransmitted as the same protected bytes
 				var ps []rtcp.Packet
 				for _, s := range p.down.slots {
+					if s.rtx == 0 {
+						continue
+					}
 					n := uint16(s.stream.State().LastSeq)
 					ps = append(ps, &rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: []rtcp.NackPair{{PacketID: n - 16, LostPackets: 0xffff}}})
 				}

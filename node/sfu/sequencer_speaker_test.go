@@ -66,7 +66,9 @@ func TestSequencerOverridesDetectedSpeaker(t *testing.T) {
 
 // The detector uses the audio level in the relay header extension, or the client's own if that extension is absent.
 func TestRemoteAudioLevelsAreDetected(t *testing.T) {
-	for name, hasExt := range map[string]bool{"with relay extension": true, "without relay extension": false} {
+	for name, tc := range map[string]struct{ hasExt, silence bool }{
+		"with relay extension": {true, true}, "without relay extension": {false, true}, "after omitted silence": {true, false},
+	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.join(2, 1)
@@ -79,7 +81,7 @@ func TestRemoteAudioLevelsAreDetected(t *testing.T) {
 			out := &relayRecorder{}
 			o := newRig(t)
 			there := o.join(1, 1)
-			o.room.JoinRelay(o.now, "far", out)
+			o.room.JoinRelay(o.now, "far", out).SetForwardsSilence(tc.silence)
 			o.apply(o.room.Subscribe(o.now, "far", a.mic(), []int{1}))
 			for i := range 150 {
 				level := uint8(20)
@@ -87,11 +89,13 @@ func TestRemoteAudioLevelsAreDetected(t *testing.T) {
 					level = 110
 				}
 				there.sendAudio(level)
-				b := out.rtp[len(out.rtp)-1]
-				if !hasExt {
-					packet.DropRelayExtension(b)
+				for _, b := range out.rtp {
+					if !tc.hasExt {
+						packet.DropRelayExtension(b)
+					}
+					m.RTP("upstream", a.mic(), 0, b, r.now)
 				}
-				m.RTP("upstream", a.mic(), 0, b, r.now)
+				out.rtp = nil
 				r.sendSpeech(20*time.Millisecond, 0)
 			}
 			if diff := cmp.Diff([]DetectedSpeaker{{a.id}}, effectsOf[DetectedSpeaker](r.effects())); diff != "" {

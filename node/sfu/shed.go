@@ -1,20 +1,15 @@
 package sfu
 
 import (
-	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
 const (
 	allLayers layerMask = 1<<maxEncodings - 1
-
-	speechLevel    = 77 // -50 dBov
-	speechHangover = 2 * time.Second
 
 	// While a link sheds, a room's retransmissions are limited to its grant divided by retransmitDivisor.
 	retransmitDivisor = 4
@@ -27,11 +22,6 @@ func layersAbove(layer int) layerMask { return allLayers &^ (1<<(layer+1) - 1) }
 func (r *Room) Grant(now time.Time, rl *Relay, steps []shed.Step) []Effect {
 	grants, bitrate, congested := summarize(steps)
 	withLock(&rl.mu, func() { rl.congested, rl.granted = congested, bitrate })
-	for _, s := range r.audioSources {
-		if sub := rl.sheddableSubscription(s); sub != nil {
-			sub.gate.enabled.Store(grants[s.name].denied)
-		}
-	}
 	changed := false
 	for _, s := range r.videoSources {
 		sub := rl.sheddableSubscription(s)
@@ -106,33 +96,4 @@ func (rl *Relay) retransmitLimit() (rate, burst int) {
 	}
 	rate = min(int(rl.granted)/8/retransmitDivisor, relayRTXRate)
 	return rate, rate
-}
-
-// speaking reports whether the microphone carried speech recently.
-func (sub *subscription) speaking(now time.Time) bool {
-	sub.mu.Lock()
-	defer sub.mu.Unlock()
-	return now.Sub(sub.gate.lastSpeech) < speechHangover
-}
-
-// silenceGate drops the silence of a shed microphone. The first packet of speech passes.
-type silenceGate struct {
-	enabled    atomic.Bool
-	dropped    bool // the subscription's lock guards this and lastSpeech
-	lastSpeech time.Time
-}
-
-// filter reports whether an audio packet is forwarded, and returns its relay header extension.
-func (g *silenceGate) filter(m packet.RelayExtension, now time.Time) (packet.RelayExtension, bool) {
-	if level, known := m.Level(); !known || level >= speechLevel {
-		g.lastSpeech = now
-	}
-	if g.enabled.Load() && now.Sub(g.lastSpeech) >= speechHangover {
-		g.dropped = true
-		return m, false
-	}
-	if g.dropped {
-		g.dropped, m = false, m.WithResume()
-	}
-	return m, true
 }

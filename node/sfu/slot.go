@@ -31,16 +31,17 @@ type slot struct {
 	rank            atomic.Int32 // lower is more important
 	maxFrameRate    atomic.Int32 // 0 for no limit
 	currentLayer    atomic.Int32 // layer being forwarded, or none
-	lastTarget      int8         // target layer at the last tick; down.mu guards this and the next six
+	lastTarget      int8         // target layer at the last tick; down.mu guards this and the next eight
 	maxTemporal     uint8        // highest temporal layer being forwarded
 	droppedTemporal uint8        // temporal layers dropped for lack of bandwidth
 	rtxSeq          uint16
 	kind            room.Kind
-	open            bool // packets are forwarded
-	needsKeyframe   bool // packets arrive that cannot be forwarded without a keyframe
-	needsReplay     bool // packets arrived during the hand-over
-	enabled         bool // selected for forwarding; this and the rest are control side only
-	opening         bool // waits for Open
+	entryLevel      uint8 // audio below this level is withheld for lack of bandwidth
+	open            bool  // packets are forwarded
+	needsKeyframe   bool  // packets arrive that cannot be forwarded without a keyframe
+	needsReplay     bool  // packets arrived during the hand-over
+	enabled         bool  // selected for forwarding; this and the rest are control side only
+	opening         bool  // waits for Open
 	forwardMask     layerMask
 }
 

@@ -187,7 +187,7 @@ func TestLargeRoomCoalescesAssignments(t *testing.T) {
 		t.Error("a participant that left still has a slot")
 	}
 	stays.egress.takeRTP(t)
-	r.clients[10].sendAudio(20)
+	r.clients[10].sendAudio(100)
 	if len(stays.egress.takeRTP(t)) != 1 {
 		t.Error("a remaining participant is not forwarded")
 	}
@@ -290,7 +290,7 @@ func TestSlotOpensAtOnceWithoutEffects(t *testing.T) {
 	if fx := to.room.SetSources(to.now, a.id, a.sources(1)); len(fx) != 0 {
 		t.Fatalf("effects %+v", fx)
 	}
-	a.sendAudio(1)
+	a.sendAudio(100)
 	if n := len(b.egress.takeRTP(t)); n != 1 {
 		t.Errorf("%d audio packets, want 1", n)
 	}

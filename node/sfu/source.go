@@ -44,6 +44,7 @@ type source struct {
 	encodings   []*encodingState
 	table       atomic.Pointer[forwardingTable]
 	layerSet    atomic.Pointer[layerSet]   // video only
+	gate        *audioGate                 // audio only
 	forwardMask atomic.Uint32              // union of all destinations' masks
 	bitrates    [maxEncodings]atomic.Int32 // recently measured, per layer, in bits per second
 	// lowerOnRequest is set if layers below those that arrive can be obtained by subscribing to them.
@@ -72,6 +73,8 @@ type source struct {
 	lastVoice        time.Time
 	announcedAt      instant // last listed in a Speaking
 	monitored        bool
+	explicit         bool    // a receiver has asked for this microphone by name
+	ranked           bool    // scratch space of rankSpeakers
 	ordered          bool    // the order of the encodings needs no further check
 	misorderedSince  instant // since when their heights contradict that order
 	fallback         fallback
@@ -135,6 +138,9 @@ func newSource(owner *Participant, desc room.Source, now time.Time) *source {
 			source: s, index: i, ssrc: e.SSRC, rtx: e.RTX,
 			stats: reception.NewStream(clockRate(s.kind)), cache: cache.New(cache.Video),
 		})
+	}
+	if s.kind == room.Audio {
+		s.gate = new(audioGate)
 	}
 	s.table.Store(&forwardingTable{})
 	s.layerSet.Store(&layerSet{count: len(s.encodings), desktop: s.desktop})

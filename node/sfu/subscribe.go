@@ -37,8 +37,9 @@ func (r *Room) LeaveRelay(now time.Time, node string) []Effect {
 	return r.flushEffects(now, fx)
 }
 
-// Subscribe sets the heights at which a node wants a source; an empty list unsubscribes. For audio any height will do.
-// The node gets every encoding that one of the heights needs. A source that does not exist yet is sent once it appears.
+// Subscribe sets the heights at which a node wants a source; an empty list unsubscribes. The node gets every encoding
+// that one of the heights needs. For audio the height is 1, or 2 if a receiver has asked for it by name. A source that
+// does not exist yet is sent once it appears.
 func (r *Room) Subscribe(now time.Time, node string, name room.SourceName, heights []int) []Effect {
 	return r.subscribe(now, node, name, heights, nil)
 }

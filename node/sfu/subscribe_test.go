@@ -78,7 +78,7 @@ func TestSubscriptionWaitsForSource(t *testing.T) {
 	sent := func() int {
 		out.clear()
 		a.sendFrames(true, 0)
-		a.sendAudio(1)
+		a.sendAudio(100)
 		return len(out.rtp)
 	}
 	a.Participant = r.room.Join(r.now, a.id, a.egress)

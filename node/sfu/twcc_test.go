@@ -14,7 +14,7 @@ func TestTWCCFeedbackToSender(t *testing.T) {
 	a := r.join(1, 3)
 	for range 50 {
 		a.sendFrames(true, 0, 1, 2)
-		a.sendAudio(1)
+		a.sendAudio(100)
 		r.wait(20 * time.Millisecond)
 	}
 	unknown := a.packet(0, false, false, false)

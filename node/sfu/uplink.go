@@ -75,6 +75,8 @@ type inbound struct {
 	hasRelayExt bool      // bytes may contain the relay header extension, which clients must not get
 	keyframe    bool      // the packet starts a keyframe
 	late        bool      // later packets arrived before it
+	gated       bool      // audio that goes only to the nodes that need silence
+	level       uint8     // of audio
 	layers      layerMask // layers that need it
 	origin      origin
 	rtp         rewrite.Packet
@@ -97,8 +99,12 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		return false
 	}
 	src := enc.source
+	in.late = verdict == reception.Late
+	if src.kind == room.Audio {
+		return u.acceptAudio(enc, b, now, in)
+	}
 	key := false
-	if src.kind == room.Video && !h.PaddingOnly() {
+	if !h.PaddingOnly() {
 		var dependency packet.Dependency
 		if c != AV1 {
 			if c == VP8 { // browsers that send a dependency descriptor omit the layers from the VP8 descriptor
@@ -139,19 +145,8 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 			src.octets[i] += len(b) + packetOverheadBytes
 		}
 	}
-	if src.kind == room.Video && !src.forwardsAny(in.layers) {
+	if !src.forwardsAny(in.layers) {
 		return false
-	}
-	in.rtp = in.video.rewriteInput(h)
-	level, hasLevel := uint8(0), false
-	if src.kind == room.Audio {
-		level, hasLevel = in.relayExt.Level()
-		if !hasLevel {
-			level, hasLevel = h.Level(b)
-		}
-		if hasLevel {
-			u.recordLevel(src, level, now)
-		}
 	}
 	t := src.table.Load()
 	in.table = t
@@ -160,22 +155,28 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	}
 	if len(t.subscriptions) > 0 && !in.hasRelayExt {
 		in.relayExt = enc.relayExtension(h.Seq, key, &in.video.Descriptor)
-		if hasLevel {
-			in.relayExt = in.relayExt.WithLevel(level)
-		}
 	}
 	if src.caches(enc) {
 		enc.cachePacket(h.Seq, b, in.relayExt, in.hasRelayExt, now)
 	}
+	in.keyframe = key
+	in.complete(enc, b, now)
+	return true
+}
+
+// complete fills in what the fan-out needs of any packet.
+func (in *inbound) complete(enc *encodingState, b []byte, now time.Time) {
+	in.rtp = in.video.rewriteInput(&in.header)
 	in.bytes, in.at = b, now
 	in.absSendTime = packet.SendTime(now)
 	in.origin = origin{enc, enc.generation, int32(enc.index)}
-	in.keyframe, in.late = key, verdict == reception.Late
-	return true
 }
 
 // recordArrival updates the reception statistics and classifies the packet as new, late, duplicate or a restart.
 func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.RelayExtension, now time.Time, recovered bool) reception.Verdict {
+	if enc.source.kind == room.Audio {
+		u.skipUpstreamSilence(enc, m, h.Seq, now)
+	}
 	started, before, skipped := enc.stats.Started(), enc.stats.Highest(), 0
 	if enc.source.kind == room.Video {
 		skipped = m.Skipped()
@@ -189,9 +190,6 @@ func (u *uplink) recordArrival(enc *encodingState, h *packet.Header, m packet.Re
 	switch verdict {
 	case reception.Newest:
 		enc.advanceExtendedSeq(started, h.Seq-before, now)
-		if enc.source.kind == room.Audio && m.Resumes() {
-			enc.restart() // receivers would mistake the gap for loss
-		}
 		if started && enc.source.kind == room.Video && enc.source.caches(enc) && !enc.interrupted && !enc.trackGap(before, h.Seq-uint16(skipped), recovered, now) {
 			enc.keyframePending = true
 		}

@@ -52,21 +52,28 @@ func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 		}
 		s.updateForwardMasks(now)
 	}
+	r.findExplicitAudio()
 	for _, s := range r.audioSources {
 		if !s.owner.isRemote() {
 			continue
 		}
-		if s.listeners+len(s.subscriptions) > 0 || s.monitored && len(r.audioSources) > maxSlots {
+		switch {
+		case s.explicit:
+			fx = s.subscribeUpstream(fx, explicitAudioHeights)
+		case s.listeners+len(s.subscriptions) > 0 || s.monitored && len(r.audioSources) > maxSlots:
 			fx = s.subscribeUpstream(fx, audioHeights)
-		} else {
+		default:
 			fx = s.subscribeUpstream(fx, nil)
 		}
 	}
 	return fx
 }
 
-// audioHeights is the Heights of an UpstreamSubscription to audio.
-var audioHeights = []int{1}
+// The Heights of an UpstreamSubscription to audio.
+var (
+	audioHeights         = []int{1}
+	explicitAudioHeights = []int{explicitAudioHeight}
+)
 
 // subscribeUpstream emits an [UpstreamSubscription] if the wanted heights of a remote source have changed.
 func (s *source) subscribeUpstream(fx []Effect, heights []int) []Effect {

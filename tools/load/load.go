@@ -27,17 +27,18 @@ const (
 	OpusPayload      = 90
 	PacketsPerSecond = FramesPerSecond*PacketsPerFrame + OpusPerSecond
 
-	payloadOpus     = 111
-	payloadVP8      = 100
-	payloadAV1      = 41
-	extensionLevel  = 1
-	extensionTCC    = 5
-	keyframePeriod  = 3 * FramesPerSecond
-	firstPictureID  = 100
-	clockVideo      = 90000
-	clockAudio      = 48000
-	oneByteProfile  = 0xBEDE
-	audioLevelSpeak = 30
+	payloadOpus    = 111
+	payloadVP8     = 100
+	payloadAV1     = 41
+	extensionLevel = 1
+	extensionTCC   = 5
+	keyframePeriod = 3 * FramesPerSecond
+	firstPictureID = 100
+	clockVideo     = 90000
+	clockAudio     = 48000
+	oneByteProfile = 0xBEDE
+	// audioLevelSpeak is 0 dBov, which a node takes for no measurement. It forwards such audio however many send it.
+	audioLevelSpeak = 0
 	stampOffset     = 16 // of the time of sending in a payload, behind every codec's descriptor
 	minStamped      = stampOffset + 8
 )

@@ -93,7 +93,7 @@ func TestOpusCarriesLevelAndSharesTheTransportNumbers(t *testing.T) {
 		t.Fatalf("sequence numbers %d, %d, timestamps %d, %d", a.SequenceNumber, b.SequenceNumber, a.Timestamp, b.Timestamp)
 	}
 	var level rtp.AudioLevelExtension
-	if err := level.Unmarshal(a.GetExtension(1)); err != nil || !level.Voice || level.Level != 30 {
+	if err := level.Unmarshal(a.GetExtension(1)); err != nil || !level.Voice || level.Level != 0 {
 		t.Fatalf("audio level %+v, %v", level, err)
 	}
 	if ext := b.GetExtension(5); ext[1] != load.PacketsPerFrame+1 {

@@ -11,7 +11,7 @@
 //   - A room takes bitrate from another only when the other has 30 % more.
 //   - Every 200 ms one step returns, or several that add up to a tenth of the budget: each of them starts with a keyframe.
 //
-// A [Primary] or [Silence] step stays up to 110 % of the budget, since bitrates are measured with more overhead than the budget counts,
+// A [Primary] step stays up to 110 % of the budget, since bitrates are measured with more overhead than the budget counts,
 // and for 2 s up to twice the budget. It returns below 85 %, and its time off does not double.
 package shed
 
@@ -47,7 +47,6 @@ type Priority uint8
 const (
 	Speech   Priority = iota // never shed
 	Primary                  // the lowest layer of a room's speaker or of a screen
-	Silence                  // the first few silent microphones of a room
 	Optional                 // everything else
 )
 
@@ -63,9 +62,9 @@ type Step struct {
 // Report says what a link sheds.
 type Report struct {
 	Layers  int    // video layers that are shed now, those of Sources included
-	Sources int    // video sources and silent microphones of which nothing is sent now
+	Sources int    // video sources of which nothing is sent now
 	Bitrate int    // bits a second that are shed now
-	Total   uint64 // how often a layer or a microphone was shed; never falls
+	Total   uint64 // how often a layer was shed; never falls
 }
 
 // Allocator is the engine of one link. The zero value is ready to use.

@@ -11,8 +11,9 @@ const RelayExtensionID = 14
 // extension.
 //
 //	byte 0-2  sequence number cycle: the upper 24 bits of a 40-bit extended sequence number
-//	byte 3    bit 7: first packet of a keyframe or of resumed audio; bit 6: discardable;
-//	          bits 5-3: spatial layer; bits 2-0: temporal layer
+//	byte 3    audio: bit 7: first packet of a talkspurt; bits 5-0: one more than the packet's offset in it, or 0
+//	          video: bit 7: first packet of a keyframe; bit 6: discardable; bits 5-3: spatial layer;
+//	          bits 2-0: temporal layer
 //	byte 4    audio: bit 7: a level is present; bits 6-0: the level as in RFC 6464 (0 loud, 127 silent)
 //	          video: bit 0: each encoding has its own sequence numbers, and any of them may arrive;
 //	          bits 7-1: packets skipped directly before this one, because no receiver behind the link needs them
@@ -23,6 +24,7 @@ const (
 	presentBit     RelayExtension = 1 << 48
 	keyframeBit    RelayExtension = 1 << 23
 	discardableBit RelayExtension = 1 << 22
+	talkspurtBits  RelayExtension = 0x3f << 16
 	levelBit       RelayExtension = 1 << 15
 	perEncodingBit RelayExtension = 1 << 8
 
@@ -65,11 +67,26 @@ func (m RelayExtension) WithSkipped(n int) RelayExtension {
 // Keyframe reports whether the packet is the first of a keyframe.
 func (m RelayExtension) Keyframe() bool { return m&keyframeBit != 0 }
 
-// Resumes reports whether an audio packet is the first after silence that a link shed.
-func (m RelayExtension) Resumes() bool { return m&keyframeBit != 0 }
+// MaxTalkspurtOffset is the largest talkspurt offset that the extension can express.
+const MaxTalkspurtOffset = 62
 
-// WithResume returns m with the Resumes bit set.
-func (m RelayExtension) WithResume() RelayExtension { return m | keyframeBit }
+// TalkspurtOffset returns by how many sequence numbers an audio packet follows the first one after omitted packets. It
+// returns false if none were omitted that recently.
+func (m RelayExtension) TalkspurtOffset() (uint16, bool) {
+	if n := uint16(m & talkspurtBits >> 16); n > 0 {
+		return n - 1, true
+	}
+	return 0, m&keyframeBit != 0
+}
+
+// WithTalkspurtOffset returns m with the talkspurt offset n, at most MaxTalkspurtOffset.
+func (m RelayExtension) WithTalkspurtOffset(n uint16) RelayExtension {
+	m = m&^(talkspurtBits|keyframeBit) | RelayExtension(n+1)<<16
+	if n == 0 {
+		m |= keyframeBit
+	}
+	return m
+}
 
 // Discardable reports whether no other frame references the packet's frame.
 func (m RelayExtension) Discardable() bool { return m&discardableBit != 0 }

@@ -23,6 +23,8 @@
 // undecodable frames and are dropped. Late packets of an earlier segment get the numbers that were reserved for them,
 // and are dropped if there are none.
 //
+// [Stream.SkipTo] starts a segment of the same incoming stream after a silence. It keeps the timestamp offset.
+//
 // # History
 //
 // The last 8 segments are remembered. [Stream.Locate] maps an outgoing sequence number back to the incoming stream and

@@ -95,3 +95,14 @@ func (s *Stream[O]) Skip(origin O, seq uint16) bool {
 	s.skipped.add(i, g.off)
 	return true
 }
+
+// SkipTo omits all packets of origin between the last one and the one with the sequence number next, however many they
+// are, and leaves no gap in the outgoing numbers. Timestamps keep their offset.
+func (s *Stream[O]) SkipTo(origin O, next uint16) {
+	if s.history == nil || !s.running || s.segments[s.newest].origin != origin {
+		return
+	}
+	off := s.segments[s.newest].off
+	off.seq = uint16(s.highest+1) - next
+	s.addSegment(segment[O]{origin: origin, first: s.highest + 1, last: s.highest, off: off})
+}

@@ -171,17 +171,21 @@ func (s *Stream[O]) startSegment(origin O, p *Packet, length int, at time.Time) 
 		off.tl0 = s.last.TL0 + 1 - p.TL0
 		off.frame = s.last.FrameNumber + 1 - p.FrameNumber
 	}
-	s.newest = (s.newest + 1) % maxSegments
-	s.count = min(s.count+1, maxSegments)
-	s.segments[s.newest] = segment[O]{origin: origin, first: next, last: next, off: off}
-	if s.skipped != nil {
-		s.skipped.add(next, off)
-	}
+	s.addSegment(segment[O]{origin: origin, first: next, last: next, off: off})
 	s.running, s.started = true, true
 	m := off.add(p)
 	s.advance(next)
 	s.recordHighest(m, false, length, at)
 	return m
+}
+
+func (s *Stream[O]) addSegment(g segment[O]) {
+	s.newest = (s.newest + 1) % maxSegments
+	s.count = min(s.count+1, maxSegments)
+	s.segments[s.newest] = g
+	if s.skipped != nil {
+		s.skipped.add(g.first, g.off)
+	}
 }
 
 // mapLate maps p into an earlier segment of its origin.

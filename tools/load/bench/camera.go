@@ -110,7 +110,8 @@ type microphone struct {
 const (
 	audioPeriod = 20 * time.Millisecond
 	audioSize   = 90
-	audioLevel  = 0x80 | 30
+	// audioLevel is 0 dBov, which a node takes for no measurement. It forwards such audio however many send it.
+	audioLevel = 0x80
 )
 
 func (m *microphone) packet(buf []byte, transport uint16, now time.Time) []byte {

@@ -123,8 +123,11 @@ func (s *sender) active(e *encoding, want intent) bool {
 // audio returns an Opus packet. A muted microphone sends silence, and an open one pauses, or it would count as noise.
 func (e *encoding) audio(endpoint string, tick uint32, open bool) []byte {
 	level := byte(127)
-	if open && (tick+uint32(endpoint[0]))%30 < 20 {
+	switch {
+	case open && (tick+uint32(endpoint[0]))%30 < 20:
 		level = 0x80 | 30
+	case open:
+		level = 65 // background noise
 	}
 	h := rtp.Header{PayloadType: payloadOpus, Timestamp: tick * 4800}
 	if err := h.SetExtension(1, []byte{level}); err != nil {
