@@ -94,6 +94,7 @@
 //	           Speaking, shed notices
 //	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
 //	version 6  no new frames. The node enforces the fields of room modules that name this version (signaling/module)
+//	version 7  no new frames. The node accepts omitted spatial layers also in a source with several encodings (node/sfu)
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

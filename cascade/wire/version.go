@@ -6,7 +6,7 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 6
+	Version       = 7
 	OldestVersion = 1
 )
 

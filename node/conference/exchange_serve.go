@@ -12,6 +12,9 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu"
 )
 
+// layoutVersion is the first wire version whose nodes find spatial layers in a source that has several encodings.
+const layoutVersion = 7
+
 // relay is another node that subscribes to sources here.
 type relay struct {
 	node     identity.Name
@@ -65,6 +68,7 @@ func (x *exchange) handleSubscribe(now time.Time, from identity.Name, f wire.Sub
 			r.media = x.sfu.JoinRelay(now, string(from), r)
 			r.media.SetCarrierRetransmits(x.mesh.PeerVersion(from) >= repairVersion)
 			r.media.SetForwardsSilence(x.mesh.PeerVersion(from) < talkspurtVersion)
+			r.media.SetWholeSVC(x.mesh.PeerVersion(from) < layoutVersion)
 		}
 		r.media.SetRTT(x.mesh.RTT(from))
 		if r.hops[f.Sub] == nil { // otherwise this is a renewal

@@ -134,7 +134,7 @@ func TestStreamIsContinuousAcrossSources(t *testing.T) {
 		var clients []*client
 		for n := range byte(3) {
 			p := r.join(n+1, 3)
-			p.codec = codec.Draw(rt, "codec")
+			p.codec, p.noSpatialLayers = codec.Draw(rt, "codec"), true
 			for l := range p.frameNum {
 				p.frameNum[l], p.pictureID[l] = rapid.Uint16().Draw(rt, "frame number"), rapid.Uint16().Draw(rt, "picture ID")
 			}

@@ -26,7 +26,7 @@
 //     downlink and of each subscription is taken in turn. All other locks are held only briefly.
 //   - An uplink or downlink lock is never held while another participant's uplink or downlink lock is taken. Within one
 //     participant, the uplink's comes first.
-//   - A subscription's lock comes before its relay's.
+//   - A subscription's lock comes after an uplink's and before its relay's.
 //   - An encoding's lock is the innermost. Any participant or subscription may take it.
 //
 // An [Egress], a [RelayEgress] and an [Upstream] are called under the lock of their own participant or subscription,
@@ -119,6 +119,11 @@
 // packet of the frame as the receiver gets it. If a number was reserved for a packet that is then omitted, a NACK for it
 // is answered with an empty packet.
 //
+// Keyframes decide between simulcast and SVC, because lib-jitsi-meet signals three SSRCs for both. A source is SVC from
+// a keyframe with several spatial layers on its first encoding, until a keyframe with one layer or on another encoding.
+// When the codec or the number of spatial layers changes, the old layers end at once, and receivers and links switch at
+// that same keyframe. If a VP9 sender announces more layers without a keyframe, one is requested.
+//
 // A keyframe starts
 //
 //	VP8   at the start of a frame whose payload header says so
@@ -129,7 +134,8 @@
 // All of this lies in the bytes that clients leave unencrypted under end-to-end encryption. Besides the sequence number
 // and timestamp, the picture ID and TL0PICIDX of VP8 and VP9 and the frame number of AV1 stay continuous across every
 // switch, even if the slot carried other codecs in between. Template IDs are not rewritten, because every keyframe
-// carries the structure that defines them.
+// carries the structure that defines them. Dropped temporal layers leave gaps in the picture IDs of VP9, whose frames
+// name their references by distance.
 //
 // The temporal layer of VP8 is read from its payload descriptor, or else from the dependency descriptor. Once that
 // extension is negotiated, browsers attach it to every codec, while other clients attach it to none. It reaches
@@ -189,7 +195,8 @@
 // one received is still accepted. A packet without the extension is judged by its own header and payload.
 //
 // Of an SVC stream, a link carries the layers that are needed behind it. Sequence numbers are unchanged; the extension
-// says how many packets directly before each one were omitted.
+// says how many packets directly before each one were omitted. Nodes with a wire version below 7 recognize SVC only in a
+// source with one encoding. Of other sources they get all spatial layers ([Relay.SetWholeSVC]).
 //
 // Nodes with a wire version below 4 (cascade/wire) handle one encoding at a time, which the origin chooses for all
 // receivers. They get the encoding for the greatest height that they request, and an encoding that they switch to is

@@ -96,7 +96,7 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 	}
 	from, startsSegment, needed := s.classify(in)
 	if needed && s.dropsTemporalLayer(in) {
-		s.stream.SkipFrame(from, &in.rtp)
+		s.skipTemporalLayer(from, in)
 		return nil
 	}
 	if in.layers&svcPacket != 0 && !in.late {

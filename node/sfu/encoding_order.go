@@ -16,6 +16,9 @@ func (s *source) checkOrder(fx []Effect, now time.Time) []Effect {
 		return fx
 	}
 	l := s.layerSet.Load()
+	if l.scalable {
+		return fx
+	}
 	known := make([]int, 0, maxEncodings)
 	for i, e := range l.encodings[:l.count] {
 		if e.Active && e.Height > 0 {

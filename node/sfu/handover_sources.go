@@ -34,7 +34,8 @@ func (r *Room) Depart(now time.Time, id room.EndpointID, up Upstream) (*Remote, 
 	var layers []session.Layer
 	withLock(&p.up.mu, func() {
 		for _, s := range p.sources {
-			best := s.layerSet.Load().selectLayer(s.maxHeight)
+			l := s.layerSet.Load()
+			best := l.encodingIndex(l.selectLayer(s.maxHeight))
 			for _, enc := range s.encodings {
 				if !enc.stats.Started() {
 					continue
@@ -115,7 +116,7 @@ func (p *Participant) resumeSource(s *source, now time.Time) {
 		if enc.height == 0 {
 			enc.height = int(a.Height)
 		}
-		if s.kind == room.Video && s.activity[enc.index].lastPacket.IsZero() {
+		if s.kind == room.Video && s.spatialLayers == 0 && s.activity[enc.index].lastPacket.IsZero() {
 			s.activity[enc.index] = layerActivity{lastPacket: now, height: enc.height}
 		}
 	}

@@ -137,3 +137,9 @@ func TestNoPLIToIdleSender(t *testing.T) {
 		t.Errorf("%d requests to a sender that went idle", n)
 	}
 }
+
+// requestKeyframe sends a PLI for the camera of another client.
+func (p *client) requestKeyframe(of *client) {
+	ssrc, _ := p.ssrc(of.camera())
+	p.sendRTCP(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
+}

@@ -11,9 +11,10 @@ const fallbackTimeout = 1500 * time.Millisecond
 
 // fallback is the subscription to the lower layers of a remote source. It belongs to the control side.
 type fallback struct {
-	needed bool
-	since  instant
-	layers *layerSet // the layer set that the heights were derived from
+	needed   bool
+	since    instant
+	layers   *layerSet // the layer set that the heights were derived from
+	wholeSVC *layerSet // the same for a subscriber that gets SVC streams whole; nil if there is none
 }
 
 // wantLowerLayers subscribes to all layers below a height, so that a congested downlink or link has the same choice as
@@ -37,7 +38,7 @@ func (s *source) tickFallback(now time.Time) (stale bool) {
 	}
 	l := s.layerSet.Load()
 	s.lowerOnRequest.Store(s.owner.isRemote() && !l.desktop && (l.singleEncoding || f.since.age(now) < fallbackTimeout))
-	return f.needed && f.layers != l
+	return f.needed && f.layers != l || f.wholeSVC != nil && f.wholeSVC != l
 }
 
 // availableLayers returns the layer set of s with every obtainable layer marked active, whether or not it is subscribed

@@ -85,10 +85,23 @@ func (s *slot) dropsTemporalLayer(in *inbound) bool {
 	return tid > s.maxTemporal
 }
 
+// skipTemporalLayer omits in, a packet of a dropped temporal layer, from the outgoing numbering. Only VP8 also closes
+// the gap in the picture IDs, because VP9 names its references by their distance in picture IDs (RFC 9628 4.2).
+func (s *slot) skipTemporalLayer(from origin, in *inbound) {
+	if in.layers&svcPacket != 0 && !in.late {
+		s.skip(in, in.relayExt.Skipped(), true) // by an upstream node
+	}
+	if s.down.p.settings.formats[in.header.PayloadType].codec == VP8 {
+		s.stream.SkipFrame(from, &in.rtp)
+	} else {
+		s.stream.Skip(from, in.header.Seq)
+	}
+}
+
 // forwardMask returns the layers whose packets must reach a receiver's slot: the current layer, the target layer, and
 // better layers that are inactive. Those can start at any time, and their first packet starts a keyframe.
 func (l *layerSet) forwardMask(height, targetLayer, current int) layerMask {
-	if l.singleEncoding || l.scalable || l.count == 1 { // a single encoding may turn out to be SVC
+	if l.singleEncoding || l.scalable || l.count == 1 {
 		return ^layerMask(0)
 	}
 	maxLayer := l.maxLayerFor(height)

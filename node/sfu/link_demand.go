@@ -34,7 +34,7 @@ func (r *Room) Demand(now time.Time, rl *Relay) []shed.Step {
 		if sub == nil {
 			continue
 		}
-		l := s.availableLayers()
+		l := sub.visibleLayers(s.availableLayers())
 		primary := l.desktop || speaker
 		sub.primary.Store(primary)
 		d.addVideo(sub, &l, primary)
@@ -84,6 +84,9 @@ func (d *demand) addVideo(sub *subscription, l *layerSet, primary bool) {
 
 // bitrate returns the subscription's bitrate when no layer above maxLayer is sent.
 func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total bwe.Bitrate) {
+	if actual := sub.source.layerSet.Load(); actual.scalable && !l.scalable {
+		return sub.source.wholeSVCBitrate(actual)
+	}
 	if l.scalable && sub.source.encodings[0].structure.Load() == nil { // a VP9 layer includes the layers below it
 		return sub.source.bitrate(maxLayer)
 	}
@@ -93,6 +96,17 @@ func (sub *subscription) bitrate(l *layerSet, maxLayer int) (total bwe.Bitrate) 
 			counted = counted.with(layer)
 			total += sub.source.bitrate(layer)
 		}
+	}
+	return total
+}
+
+// wholeSVCBitrate returns the bitrate of all spatial layers together. It counts twice what AV1 layers have in common.
+func (s *source) wholeSVCBitrate(l *layerSet) (total bwe.Bitrate) {
+	if s.encodings[0].structure.Load() == nil {
+		return s.bitrate(l.count - 1)
+	}
+	for layer := range l.count {
+		total += s.measuredBitrate(layer)
 	}
 	return total
 }

@@ -45,6 +45,12 @@ func (p *client) codecPacket(layer, i int, key bool) []byte {
 // L3T3_KEY.
 func (p *client) payloadVP9(layer, i int, key bool) []byte {
 	pic := p.pictureID[layer] & 0x7fff
+	if p.noSpatialLayers {
+		part := layerPacket{key: key, start: i == 0, announce: key && i == 0, heights: []int{180 << layer}, active: 1}
+		head := part.headerVP9(pic | 0x8000)
+		head[0], head[4] = head[0]&^bitIf(i == 1, 0x04), byte(pic) // only the third packet ends the frame
+		return append(head, byte(i), p.n, byte(layer))
+	}
 	first, above := byte(0xac), byte(0) // I, L, B, E
 	if !key {
 		first |= 0x40

@@ -46,6 +46,7 @@ type Relay struct {
 	rtt                atomic.Int64
 	carrierRetransmits atomic.Bool
 	forwardsSilence    atomic.Bool
+	wholeSVC           atomic.Bool
 
 	mu            sync.Mutex
 	subscriptions map[room.SourceName]*subscription // written by the control side
@@ -107,6 +108,8 @@ func (sub *subscription) forward(in *inbound) {
 		m, ok = sub.single.filter(enc, m)
 	case sub.layerMask() == 0:
 		ok = false
+	case in.layers&svcPacket != 0 && sub.getsWholeSVC(enc.source):
+		ok = true
 	case in.layers&svcPacket != 0:
 		m, ok = sub.streams[enc.index].filterSVC(in, sub.layerMask())
 	default:
@@ -182,6 +185,10 @@ func (rl *Relay) SetRTT(d time.Duration) { rl.rtt.Store(int64(d)) }
 
 // SetCarrierRetransmits sets whether the carrier to the other node retransmits lost packets itself.
 func (rl *Relay) SetCarrierRetransmits(on bool) { rl.carrierRetransmits.Store(on) }
+
+// SetWholeSVC sets whether the other node overlooks spatial layers in a source that has several encodings. It could not
+// close the gaps that omitted layers leave, so it gets them all.
+func (rl *Relay) SetWholeSVC(on bool) { rl.wholeSVC.Store(on) }
 
 // Counters returns the current statistics.
 func (rl *Relay) Counters() RelayCounters {

@@ -11,7 +11,8 @@ const switchOverlap = time.Second
 // selectLayers updates the layers that the subscriber receives. It reports whether they are exactly the wanted ones, so
 // that no switch is in progress.
 func (sub *subscription) selectLayers(full *layerSet, now time.Time) (steady bool) {
-	allowed := full.without(sub.blocked)
+	visible := sub.visibleLayers(*full)
+	allowed := visible.without(sub.blocked)
 	l := &allowed
 	var set layerMask
 	current, targetLayer := none, none

@@ -183,6 +183,7 @@ type client struct {
 	tcc              uint16
 	tid              byte // VP8 temporal layer
 	noTemporalLayers bool
+	noSpatialLayers  bool // VP9 is sent as simulcast
 
 	codec Codec  // 0 means VP8
 	tail  []byte // appended to the payloads of codecs other than VP8

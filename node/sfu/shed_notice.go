@@ -77,16 +77,11 @@ func (u *uplink) handleShedNotice(name room.SourceName, n packet.ShedNotice, now
 	if n.Layers == last.Layers {
 		return nil
 	}
-	if i := bits.TrailingZeros8(n.Layers) - 1; len(s.encodings) > 1 && 0 <= i && i < len(s.encodings) {
+	if i := bits.TrailingZeros8(n.Layers) - 1; len(s.encodings) > 1 && s.spatialLayers == 0 && 0 <= i && i < len(s.encodings) {
 		enc := s.encodings[i]
 		enc.interrupted = enc.interrupted || enc.codec != 0 && now.Sub(enc.lastPacket) > minPause
 	}
-	// The keyframe of the new layer may arrive before the control side updates the forward masks.
-	targets := s.table.Load().targets
-	for i := range targets {
-		targets[i].setMask(^layerMask(0))
-		s.forwardMask.Store(^uint32(0))
-	}
+	s.forwardAllToSlots()
 	return s.table.Load().subscriptions
 }
 

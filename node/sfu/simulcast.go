@@ -38,7 +38,8 @@ type layerSet struct {
 	count          int
 	shed           layerMask // shed by an upstream link, and so inactive
 	maxTemporal    uint8     // highest temporal layer
-	scalable       bool      // SVC: the layers are spatial layers of the only encoding
+	layoutChanges  uint8     // makes each new layout a new layer set, so that the forward masks are updated
+	scalable       bool      // SVC: the layers are spatial layers of the first encoding
 	desktop        bool      // screen share: the sender chooses the encoding itself
 	singleEncoding bool      // the upstream node chooses one encoding and sends no other
 }
@@ -66,6 +67,8 @@ func (l *layerSet) layersNeeding(from *encodingState, h *packet.Header, v *video
 	}
 	all := layerMask(1)<<l.count - 1
 	switch {
+	case from.index > 0:
+		return 0
 	case h.PaddingOnly():
 		return svcPacket | all
 	case v.dependency.Offset != 0:
@@ -84,27 +87,27 @@ func (l *layerSet) encodingIndex(layer int) int {
 
 // encodingOf returns the encoding that carries a layer.
 func (s *source) encodingOf(layer int) *encodingState {
-	return s.encodings[min(layer, len(s.encodings)-1)]
+	return s.encodings[min(s.layerSet.Load().encodingIndex(layer), len(s.encodings)-1)]
 }
 
 // observePacket updates layer activity with a packet of enc. key is true if the packet starts a keyframe.
 func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now time.Time) {
+	if key {
+		s.observeKeyframeLayout(enc, v, now)
+	} else {
+		s.observeDeltaLayout(enc, v, now)
+	}
 	index := enc.index
-	switch {
-	case len(s.encodings) > 1:
-	case key:
-		s.setSpatialLayers(&v.Sizes, now)
-		index = 0
-	case s.spatialLayers > 0:
+	if s.spatialLayers > 0 {
+		if index > 0 {
+			return // a late packet of the previous layout
+		}
 		index = min(int(v.SID), s.spatialLayers-1)
 	}
 	if now.Sub(s.activity[index].lastPacket) >= inactiveTimeout {
 		s.activity[index].activeSince = instantOf(now)
 	}
 	s.activity[index].lastPacket = now
-	if key && s.spatialLayers == 0 {
-		s.activity[index].height = enc.height
-	}
 	changed := false
 	if active := v.dependency.ActiveLayers; active != 0 {
 		for i := range s.spatialLayers {
@@ -121,26 +124,12 @@ func (s *source) observePacket(enc *encodingState, v *videoInfo, key bool, now t
 	}
 }
 
-// setSpatialLayers takes the spatial layers from the start of a keyframe and assumes that all are active. For a remote
-// source it assumes so only when their number changes, because the upstream node may omit layers that are not
-// subscribed to.
-func (s *source) setSpatialLayers(sizes *packet.Sizes, now time.Time) {
-	fresh := s.spatialLayers != sizes.Layers
-	s.spatialLayers = 0
-	if sizes.Layers > 1 {
-		s.spatialLayers = sizes.Layers
-	}
-	for i := range s.spatialLayers {
-		s.activity[i].height = int(sizes.Heights[i])
-		if fresh || s.owner.up.ingest.deliversAllLayers() {
-			s.activity[i].lastPacket = now
-		}
-	}
-}
-
 // updateLayerSet publishes a new layer set if anything has changed.
 func (s *source) updateLayerSet(now time.Time) {
-	next := layerSet{count: len(s.encodings), maxTemporal: s.maxTemporal, desktop: s.desktop, singleEncoding: s.singleEncoding, shed: s.notice.shed(now)}
+	next := layerSet{
+		count: len(s.encodings), shed: s.notice.shed(now), maxTemporal: s.maxTemporal, layoutChanges: s.layoutChanges,
+		desktop: s.desktop, singleEncoding: s.singleEncoding,
+	}
 	if s.spatialLayers > 0 {
 		next.count, next.scalable = s.spatialLayers, true
 	}
@@ -191,7 +180,10 @@ func (s *source) forwardsAny(layers layerMask) bool {
 	return mask&layers != 0 || mask != 0 && layers&svcPacket != 0
 }
 
-// forwardsEncoding reports whether any receiver gets packets of enc.
+// forwardsEncoding reports whether any receiver gets packets of enc. The caller holds the owner's up.mu.
 func (s *source) forwardsEncoding(enc *encodingState) bool {
-	return len(s.encodings) == 1 && s.forwardMask.Load() != 0 || s.forwardsAny(layerMask(0).with(enc.index))
+	if len(s.encodings) == 1 || s.spatialLayers > 0 {
+		return enc.index == 0 && s.forwardMask.Load() != 0
+	}
+	return s.forwardsAny(layerMask(0).with(enc.index))
 }

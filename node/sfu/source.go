@@ -54,9 +54,10 @@ type source struct {
 	desktop       bool
 	activity      [maxEncodings]layerActivity
 	octets        [maxEncodings]int // since the bitrates were last measured
-	spatialLayers int               // of the only encoding; 0 without SVC
-	maxTemporal   uint8             // highest temporal layer seen
-	prefetchers   int               // arriving participants that receive this source
+	spatialLayers int               // of the first encoding; 0 without SVC
+	layoutChanges uint8
+	maxTemporal   uint8 // highest temporal layer seen
+	prefetchers   int   // arriving participants that receive this source
 	// singleEncoding is set if the upstream node sends one encoding at a time, namely chosenEncoding.
 	singleEncoding bool
 	chosenEncoding int
@@ -98,6 +99,8 @@ type encodingState struct {
 	// Guarded by the owner's up.mu.
 	generation      uint32 // incremented when the sequence restarts or the codec changes
 	codec           Codec  // of the last packet, 0 before the first
+	keyframeCodec   Codec  // of the last keyframe
+	keyframeLayers  int    // spatial layers of the last keyframe
 	hasFrameEnd     bool   // frameEndSeq is valid
 	frameEndSeq     uint16
 	stats           *reception.Stream

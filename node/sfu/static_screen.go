@@ -10,12 +10,15 @@ func (s *source) staticEncodings(now time.Time) (set layerMask) {
 		return 0
 	}
 	var newest time.Time
-	for _, enc := range s.encodings {
-		newest = later(newest, s.activity[enc.index].lastPacket)
+	for i := range s.activity {
+		newest = later(newest, s.activity[i].lastPacket)
 	}
 	starting := newest.IsZero() && !s.owner.isRemote() && now.Sub(s.createdAt) < inactiveTimeout
 	if starting || now.Sub(newest) < inactiveTimeout {
 		return 0
+	}
+	if s.spatialLayers > 0 {
+		return set.with(0)
 	}
 	for _, enc := range s.encodings {
 		if newest.Sub(s.activity[enc.index].lastPacket) < inactiveTimeout {

@@ -141,7 +141,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	layerSet := src.layerSet.Load()
 	in.layers = layerSet.layersNeeding(enc, h, &in.video)
 	for i := range layerSet.count {
-		if in.layers.has(i) {
+		if in.layers.has(i) && (!layerSet.scalable || layerSet.encodings[i].Active) { // a stopped layer still needs the lower ones
 			src.octets[i] += len(b) + packetOverheadBytes
 		}
 	}

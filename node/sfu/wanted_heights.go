@@ -9,8 +9,11 @@ import (
 // updates the forward masks.
 func (r *Room) updateWantedHeights(fx []Effect, now time.Time) []Effect {
 	for _, s := range r.videoSources {
-		s.heights, s.fallback.needed = s.heights[:0], false
+		s.heights, s.fallback.needed, s.fallback.wholeSVC = s.heights[:0], false, nil
 		for _, p := range s.subscriptions {
+			if p.getsWholeSVC(s) {
+				s.wantWholeSVC()
+			}
 			for _, h := range p.heights {
 				s.wantHeight(h)
 				if p.shed != 0 {
