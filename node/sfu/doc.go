@@ -163,8 +163,9 @@
 //
 // Senders of video get generic NACKs for gaps (node/sfu/reception), a receiver report every second, TWCC feedback
 // (node/sfu/twcc) and picture loss indications (PLI). PLIs are at least 200 ms apart per encoding and are repeated after
-// 500 ms while a receiver waits. An idle camera gets no PLI. An idle screen does, because many send nothing while their
-// content is static.
+// 500 ms while a receiver waits. libwebrtc ignores a PLI within 300 ms of the last one for any encoding of the source,
+// so such a PLI is repeated as soon as that time is over, unless a keyframe has arrived. An idle camera gets no PLI. An
+// idle screen does, because many send nothing while their content is static.
 //
 // A receiver's NACKs are answered with RTX (RFC 4588) from the encoding's cache. A packet is retransmitted at most once
 // in three quarters of a round trip (20 to 200 ms), since both ends measure the round trip separately. Each receiver has

@@ -10,6 +10,11 @@ const (
 	minPLIInterval      = 200 * time.Millisecond // between two PLIs for one encoding
 	pliRetryInterval    = 500 * time.Millisecond // an unanswered PLI is repeated while a receiver waits
 	receiverPLIInterval = time.Second            // a receiver's requests are honored this often per SSRC
+
+	// libwebrtc ignores a PLI within 300 ms of the last one that it took for any encoding of the source. The rest of
+	// senderPLIInterval allows for jitter.
+	senderPLIInterval = 320 * time.Millisecond
+	encodeDelay       = 80 * time.Millisecond // from a PLI's arrival at the sender to the start of its keyframe
 )
 
 // sendRepairRequests sends the NACKs and keyframe requests that are due.
@@ -24,11 +29,14 @@ func (u *uplink) sendRepairRequests(now time.Time) {
 		for _, enc := range s.encodings {
 			if !hasReceivers || !s.caches(enc) || enc.isShed() {
 				enc.missing.Reset()
-				enc.keyframePending = false
+				enc.keyframePending, enc.repeatPLIAt = false, 0
 				continue
 			}
 			if enc.missing.HasMissing() {
 				u.sendNACK(enc, rtt, now)
+			}
+			if enc.repeatPLIAt != 0 && enc.repeatPLIAt <= instantOf(now) {
+				u.writePLI(enc, now)
 			}
 			if enc.keyframePending {
 				u.requestKeyframe(enc, now, now)

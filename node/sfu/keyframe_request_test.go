@@ -143,3 +143,51 @@ func (p *client) requestKeyframe(of *client) {
 	ssrc, _ := p.ssrc(of.camera())
 	p.sendRTCP(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 }
+
+// joinerDelay returns the time to a joiner's first picture. The joiner discards what arrives while it sets up the SSRC,
+// and then sends a PLI every 200 ms, as libwebrtc does.
+func joinerDelay(t *testing.T, where placement, setup time.Duration) time.Duration {
+	r := newLayoutRoom(where.rig(t), vp8Simulcast, 720)
+	r.settle(time.Second)
+	r.sender.rtt.Store(int64(10 * time.Millisecond))
+	r.sender.throttled = true
+	start, joiner := r.now, r.sender.newDecoder(r.join(9, 1))
+	r.sender.play(setup)
+	joiner.egress.takeRTP(t)
+	for frame := range 50 {
+		if frame%5 == 0 {
+			joiner.requestKeyframe(r.sender.client)
+		}
+		r.sender.play(layeredFrameInterval)
+		if len(joiner.decode(t).heights) > 0 {
+			break
+		}
+	}
+	return r.now.Sub(start)
+}
+
+// A joiner that misses its first keyframe asks for another so soon that libwebrtc would ignore the request.
+func TestJoinerThatMissesItsKeyframe(t *testing.T) {
+	for _, where := range []placement{sameNode, oneLink} {
+		for _, setup := range []time.Duration{120 * time.Millisecond, 240 * time.Millisecond} {
+			if got := joinerDelay(t, where, setup); got > 500*time.Millisecond {
+				t.Errorf("%s, ready after %v: first picture after %v", where.name, setup, got)
+			}
+		}
+	}
+}
+
+// libwebrtc also ignores a PLI that closely follows one for another encoding.
+func TestIgnoredPLIForAnotherEncodingIsRepeated(t *testing.T) {
+	r := newLayoutRoom(newRig(t), vp8Simulcast, 180, 720)
+	r.settle(time.Second)
+	r.sender.throttled, r.sender.plis = true, nil
+	for _, receiver := range r.receivers {
+		receiver.requestKeyframe(r.sender.client)
+		r.sender.play(120 * time.Millisecond)
+	}
+	r.sender.play(2 * time.Second)
+	if diff := cmp.Diff([]uint32{cameraSSRC(0), cameraSSRC(2), cameraSSRC(2)}, r.sender.plis); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -29,6 +29,9 @@ type layeredEncoder struct {
 	references  [3][2]int // per layer, the last frames of temporal layers 0 and 1
 	frames      []encodedFrame
 	plis        []uint32
+
+	throttled bool // like libwebrtc, it takes one PLI per 300 ms and answers on all SSRCs
+	lastPLI   time.Time
 }
 
 // encodedFrame is one layer of one picture.
@@ -65,7 +68,12 @@ func (e *layeredEncoder) play(d time.Duration) {
 // encode returns the packets of the next picture.
 func (e *layeredEncoder) encode() (packets [][]byte) {
 	for _, ssrc := range e.egress.takePLIs(e.r.t) {
-		e.keyframeDue[ssrc-cameraSSRC(0)] = true
+		switch {
+		case !e.throttled:
+			e.keyframeDue[ssrc-cameraSSRC(0)] = true
+		case e.r.now.Sub(e.lastPLI) >= 300*time.Millisecond:
+			e.keyframeDue, e.lastPLI = [3]bool{true, true, true}, e.r.now
+		}
 		e.plis = append(e.plis, ssrc)
 	}
 	if !e.config.simulcast {

@@ -14,12 +14,25 @@ func (u *uplink) sendPLI(enc *encodingState, since, now time.Time) bool {
 	if enc.isShed() || !enc.lastPLI.IsZero() && (age < minInterval || age < retryInterval && !enc.lastPLI.Before(since)) {
 		return false
 	}
-	enc.lastPLI, enc.keyframePending = now, false
+	u.writePLI(enc, now)
+	return true
+}
+
+// writePLI sends a PLI regardless of the rate limit. If the sender may ignore it, it is due again when the sender takes
+// requests again, unless a keyframe has arrived by then.
+func (u *uplink) writePLI(enc *encodingState, now time.Time) {
+	enc.lastPLI, enc.keyframePending, enc.repeatPLIAt = now, false, 0
+	switch taken := enc.source.takenPLI; {
+	case u.p.isRemote():
+	case taken.age(now) >= senderPLIInterval:
+		enc.source.takenPLI = instantOf(now)
+	case enc.lastKeyframe >= taken: // otherwise the keyframe for the earlier PLI answers this one too
+		enc.repeatPLIAt = instantOf(later(taken.time().Add(senderPLIInterval), now.Add(u.p.rttOrDefault()+encodeDelay)))
+	}
 	u.counters.PLIsSent++
 	u.rtcp = packet.AppendRR(u.rtcp[:0], u.p.ssrc, nil)
 	u.rtcp = packet.AppendPLI(u.rtcp, u.p.ssrc, enc.ssrc)
 	u.sendFeedback(enc)
-	return true
 }
 
 // handlePLI passes a receiver's keyframe request, PLI or FIR, on to the sender behind the outgoing SSRC.

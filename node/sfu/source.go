@@ -62,6 +62,7 @@ type source struct {
 	singleEncoding bool
 	chosenEncoding int
 	notice         receivedNotice
+	takenPLI       instant // the last PLI that the sender cannot have ignored
 
 	// The remaining fields belong to the control side.
 	desc             room.Source
@@ -109,6 +110,8 @@ type encodingState struct {
 	lastOriginal    time.Time // last packet that was not a retransmission
 	height          int
 	lastPLI         time.Time
+	repeatPLIAt     instant // when to repeat a PLI that the sender may have ignored; 0 for never
+	lastKeyframe    instant
 	keyframePending bool // a keyframe request is waiting for the next PLI
 	interrupted     bool // an outage occurred and no keyframe has arrived since
 	// extendedSeq is the 40-bit form of stats.HighestSeq that other nodes see. It is maintained for local participants.

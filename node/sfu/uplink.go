@@ -134,7 +134,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		}
 		u.ingest.observeRelayExtension(enc, in.relayExt, now)
 		if key {
-			enc.observeKeyframe(&in.video, dependency.Structure)
+			enc.observeKeyframe(&in.video, dependency.Structure, now)
 		}
 		src.observePacket(enc, &in.video, key, now)
 	}
@@ -230,14 +230,14 @@ func (enc *encodingState) trackGap(before, seq uint16, recovered bool, now time.
 }
 
 // observeKeyframe handles the first packet of a keyframe.
-func (enc *encodingState) observeKeyframe(v *videoInfo, structure *packet.Structure) {
+func (enc *encodingState) observeKeyframe(v *videoInfo, structure *packet.Structure, now time.Time) {
 	if h := v.Height(); h > 0 {
 		enc.height = h
 	}
 	if s := cmp.Or(v.dependency.Structure, structure); s != nil {
 		enc.structure.Store(s)
 	}
-	enc.keyframePending = false
+	enc.keyframePending, enc.repeatPLIAt, enc.lastKeyframe = false, 0, instantOf(now)
 }
 
 // recordLevel buffers an audio level for the room's next tick.
@@ -270,7 +270,7 @@ func (u *uplink) tick(now time.Time) bool {
 			if measure && !enc.lastPacket.IsZero() && now.Sub(enc.lastPacket) > idleTimeout {
 				enc.releaseCache()
 			}
-			waiting = waiting || enc.keyframePending || enc.missing.HasMissing()
+			waiting = waiting || enc.keyframePending || enc.repeatPLIAt != 0 || enc.missing.HasMissing()
 		}
 	}
 	return waiting
