@@ -71,11 +71,18 @@ func (m *mesh) serveStock(home, library string) {
 // openStock opens lib-jitsi-meet, which asks to come into a room, with a token or without.
 func (m *mesh) openStock(v *visitor, library, origin, room, token string) {
 	m.Helper()
-	m.serveStock(v.home, library)
-	query := url.Values{"node": {origin}, "room": {room}, "name": {name(v.number)}}
+	query := url.Values{"node": {origin}, "room": {room}}
 	if token != "" {
 		query.Set("token", token)
 	}
+	m.openStockWith(v, library, query)
+}
+
+// openStockWith opens lib-jitsi-meet with the parameters that testdata/stock.html describes.
+func (m *mesh) openStockWith(v *visitor, library string, query url.Values) {
+	m.Helper()
+	m.serveStock(v.home, library)
+	query.Set("name", name(v.number))
 	var err error
 	if v.page, err = v.browser.Open(stockOrigin + "/?" + query.Encode()); err != nil {
 		m.Fatal(err)
