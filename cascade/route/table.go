@@ -262,6 +262,9 @@ func (t *Table) Reachable(now time.Time) []identity.Name {
 	return t.reach
 }
 
+// ReachableStale reports whether a link has gone up or down, or was forgotten, since the last call of Reachable.
+func (t *Table) ReachableStale() bool { return t.reach == nil }
+
 // Links returns what is known of all links, sorted: the own ones first.
 func (t *Table) Links(now time.Time) []Edge {
 	t.expire(now)

@@ -108,8 +108,10 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		err := m.table.Learn(now, from, f)
-		m.reachDue = true
-		m.settle(now)
+		if m.table.ReachableStale() { // most frames only update RTT and loss, which the rooms poll
+			m.reachDue = true
+			m.settle(now)
+		}
 		return err
 	case wire.Relayed:
 		if relayed {

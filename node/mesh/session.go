@@ -42,8 +42,11 @@ func (m *Mesh) Want(peer identity.Name) bool {
 	if _, member := m.members[peer]; !member {
 		return false
 	}
+	_, wanted := m.errands[peer]
 	m.errands[peer] = now.Add(errand)
-	m.settle(now)
+	if !wanted { // it is called for every standby record, and settle looks through all rooms
+		m.settle(now)
+	}
 	_, linked := m.linked[peer]
 	return linked && !m.dead[peer]
 }
