@@ -2,6 +2,7 @@ package session
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -164,6 +165,29 @@ const (
 func Encode(p *Participant) []byte {
 	w := writer{buf: make([]byte, 1, 4096)}
 	w.buf[0] = version
+	w.participant(p)
+	return w.buf
+}
+
+// EncodeOthers returns the beginning of an encoding: the version byte, Others and RemoteOthers. It holds no keys, and
+// is the same for all participants that list the same occupants. [AppendRest] completes it.
+func EncodeOthers(o *Occupancy) []byte {
+	w := writer{buf: []byte{version}}
+	w.record(tagOccupancy, func(w *writer) { w.occupancy(&Occupancy{Others: o.Others, RemoteOthers: o.RemoteOthers}) })
+	return w.buf
+}
+
+// AppendRest appends what follows [EncodeOthers] in an encoding of p. Its size does not depend on that of the room. The
+// result holds keys: wipe it when it was sent. If dst is too small, it is wiped.
+func AppendRest(dst []byte, p *Participant) []byte {
+	rest := *p
+	rest.Occupancy.Others, rest.Occupancy.RemoteOthers = nil, 0
+	w := writer{buf: dst}
+	w.participant(&rest)
+	return w.buf
+}
+
+func (w *writer) participant(p *Participant) {
 	w.text(tagRoom, p.Room)
 	w.text(tagEndpoint, string(p.Endpoint))
 	w.number(tagEpoch, uint64(p.Epoch))
@@ -173,7 +197,6 @@ func Encode(p *Participant) []byte {
 	w.record(tagJingle, func(w *writer) { w.jingle(&p.Jingle) })
 	w.record(tagMedia, func(w *writer) { w.media(&p.Media) })
 	w.record(tagForwarding, func(w *writer) { w.forwarding(&p.Forwarding) })
-	return w.buf
 }
 
 func (w *writer) stream(s *Stream) {
@@ -338,9 +361,24 @@ func (w *writer) slot(s *Slot) {
 // writer appends fields.
 type writer struct{ buf []byte }
 
-func (w *writer) item(tag uint64, v []byte) {
+// reserve makes room for n more bytes. It wipes a buffer that it replaces, which may hold keys.
+func (w *writer) reserve(n int) {
+	if n > cap(w.buf)-len(w.buf) {
+		old := w.buf
+		w.buf = append(make([]byte, 0, 2*len(old)+n), old...)
+		clear(old)
+	}
+}
+
+// header begins a field, and makes room for its bytes.
+func (w *writer) header(tag uint64, size int) {
+	w.reserve(2*binary.MaxVarintLen64 + size)
 	w.buf = binary.AppendUvarint(w.buf, tag)
-	w.buf = binary.AppendUvarint(w.buf, uint64(len(v)))
+	w.buf = binary.AppendUvarint(w.buf, uint64(size))
+}
+
+func (w *writer) item(tag uint64, v []byte) {
+	w.header(tag, len(v))
 	w.buf = append(w.buf, v...)
 }
 
@@ -354,7 +392,8 @@ func (w *writer) text(tag uint64, v string) { w.bytes(tag, []byte(v)) }
 
 func (w *writer) number(tag, v uint64) {
 	if v != 0 {
-		w.item(tag, binary.AppendUvarint(nil, v))
+		var b [binary.MaxVarintLen64]byte
+		w.item(tag, binary.AppendUvarint(b[:0], v))
 	}
 }
 
@@ -366,26 +405,28 @@ func (w *writer) flag(tag uint64, v bool) {
 
 func (w *writer) time(tag uint64, v time.Time) {
 	if !v.IsZero() {
-		w.item(tag, binary.BigEndian.AppendUint64(nil, uint64(v.UnixNano())))
+		w.header(tag, 8)
+		w.buf = binary.BigEndian.AppendUint64(w.buf, uint64(v.UnixNano()))
 	}
 }
 
 func (w *writer) words(tag uint64, v []uint64) {
-	var b []byte
-	union := uint64(0)
-	for _, word := range v {
-		b = binary.BigEndian.AppendUint64(b, word)
-		union |= word
+	if !slices.ContainsFunc(v, func(word uint64) bool { return word != 0 }) {
+		return
 	}
-	if union != 0 {
-		w.item(tag, b)
+	w.header(tag, 8*len(v))
+	for _, word := range v {
+		w.buf = binary.BigEndian.AppendUint64(w.buf, word)
 	}
 }
 
-// record writes a structure. What it wrote is wiped: it may hold keys.
+// record writes a structure in place, and then inserts its length before it.
 func (w *writer) record(tag uint64, fill func(*writer)) {
-	var inner writer
-	fill(&inner)
-	w.item(tag, inner.buf)
-	clear(inner.buf)
+	w.header(tag, 0)
+	start := len(w.buf)
+	fill(w)
+	var b [binary.MaxVarintLen64]byte
+	length := binary.AppendUvarint(b[:0], uint64(len(w.buf)-start))
+	w.reserve(len(length))
+	w.buf = slices.Replace(w.buf, start-1, start, length...)
 }

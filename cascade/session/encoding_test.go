@@ -178,3 +178,30 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// Each half holds a part of the occupancy, and the second does not depend on who is listed.
+func TestSplitEncodingIsReadAsOne(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var want Participant
+		fill(t, reflect.ValueOf(&want).Elem(), "")
+		got, err := Decode(AppendRest(EncodeOthers(&want.Occupancy), &want))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(&want, got, cmpopts.EquateEmpty()); diff != "" {
+			t.Fatal(diff)
+		}
+		got.Occupancy.Others = append(got.Occupancy.Others, "0123abcd")
+		if !bytes.Equal(AppendRest(nil, got), AppendRest(nil, &want)) {
+			t.Fatal("another occupant changed the rest")
+		}
+	})
+}
+
+func TestOutgrownBufferIsWiped(t *testing.T) {
+	small := make([]byte, 0, 128)
+	AppendRest(small, &Participant{Media: Media{LocalKey: []byte("secret"), DTLS: make([]byte, 1000)}})
+	if bytes.Contains(small[:cap(small)], []byte("secret")) {
+		t.Error("the key is still there")
+	}
+}

@@ -14,7 +14,8 @@
 // length are unsigned varints (encoding/binary). A nested structure is a field whose bytes are themselves fields, and a
 // list is a field repeated in order. Numbers are unsigned varints. A time is a big-endian 64-bit count of nanoseconds
 // since 1970 UTC, and a packet window is a sequence of big-endian words. A field with the zero value is omitted. The
-// tags are defined in encode.go and are never reused.
+// tags are defined in encode.go and are never reused. The five parts of a participant may each be split over several
+// fields, which a reader merges; [EncodeOthers] relies on that.
 //
 // A reader skips unknown tags, so a node can read what a newer node wrote. The version byte changes only when that is
 // not sufficient, and a reader rejects unknown versions. An encoded value has at most [MaxSize] bytes, and every list
@@ -71,7 +72,7 @@ type Occupancy struct {
 	Passed            []room.Dot      // the writes of restrictions that it has passed, or was in at
 	Node              string          // that made the value
 	// Others are who the client has seen in the room, and Seen how far the parts of the room had come that it was told of: what
-	// came after is made up for where it goes on.
+	// came after is made up for where it goes on. Others may include the participant itself.
 	Others []room.EndpointID
 	Seen   []Part
 	// RemoteOthers is how many of Others, the first ones, were not at Node.

@@ -2,7 +2,6 @@ package session
 
 import (
 	"crypto/subtle"
-	"regexp"
 	"strings"
 )
 
@@ -21,11 +20,15 @@ const (
 	SecretLength  = 32
 )
 
-var tokenForm = regexp.MustCompile(`^[A-Za-z0-9_-]{50,120}$`)
+const minTokenLength, maxTokenLength = 50, 120
+
+func outsideTokenAlphabet(r rune) bool {
+	return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '_' && r != '-'
+}
 
 // ParseToken splits a token that any node made, and reports whether it is one.
 func ParseToken(s string) (Token, bool) {
-	if !tokenForm.MatchString(s) {
+	if len(s) < minTokenLength || len(s) > maxTokenLength || strings.ContainsFunc(s, outsideTokenAlphabet) {
 		return Token{}, false
 	}
 	at := len(s) - SecretLength

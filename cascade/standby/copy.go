@@ -19,7 +19,8 @@ const refusal = time.Minute
 // Copy is what a holder knows of its standby's record of one session: what it sent last, and whether that is there.
 type Copy struct {
 	token   string
-	value   []byte
+	prefix  *Prefix
+	value   []byte // what follows the prefix
 	sum     uint64
 	at      time.Time
 	asked   time.Time // when the first was sent that is not answered
@@ -31,39 +32,42 @@ type Copy struct {
 // NewCopy returns the copy of a session at a standby that was sent nothing yet.
 func NewCopy(token string) *Copy { return &Copy{token: token} }
 
-// Push returns the frames that bring the standby to value, none when nothing is to be sent now: a change of what is surely there, or
-// all of it. The value is the Copy's from then on, what the frames hold the caller's, who overwrites it; a value that is longer than
-// they may be is not sent.
-func (c *Copy) Push(now time.Time, value []byte) []wire.Frame {
-	sum := Sum(value)
+// Push returns the frames that bring the standby to prefix followed by value: a change of what it surely has, or else all
+// of it. There are none if nothing is to be sent now, or if the value is too long. Push copies value. The caller owns
+// what the frames hold, and overwrites it.
+func (c *Copy) Push(now time.Time, prefix *Prefix, value []byte) []wire.Frame {
+	sum, size := prefix.state.add(value).sum(), len(prefix.bytes)+len(value)
 	idle := c.value != nil && !c.Due(now)
-	switch {
-	case len(value) > wire.MaxPiece*wire.MaxPieces, idle && sum == c.sum:
-		clear(value)
-		return nil
-	case idle && c.refused:
-		clear(c.value)
-		c.value, c.sum = value, sum // for the next attempt
+	if size > wire.MaxPiece*wire.MaxPieces || idle && sum == c.sum {
 		return nil
 	}
-	prev, base, amends := c.value, c.sum, c.sure
-	if amends || prev == nil {
+	defer c.remember(prefix, value, sum)
+	if idle && c.refused {
+		return nil // it is remembered for the next attempt
+	}
+	amends := c.sure
+	if amends || c.value == nil {
 		c.asked = now
 	}
-	c.value, c.sum, c.at, c.amended, c.sure, c.refused = value, sum, now, amends, false, false
-	defer clear(prev)
+	c.at, c.amended, c.sure, c.refused = now, amends, false, false
 	if amends {
-		if delta := appendDelta(make([]byte, 0, 512), prev, value); len(delta) < len(value)/2 && len(delta) <= wire.MaxPiece {
-			return []wire.Frame{wire.Amend{Token: c.token, Base: base, Delta: delta}}
+		delta := appendDelta(append(make([]byte, 0, 512), prefix.deltaFrom(c.prefix)...), c.value, value)
+		if len(delta) < size/2 && len(delta) <= wire.MaxPiece {
+			return []wire.Frame{wire.Amend{Token: c.token, Base: c.sum, Delta: delta}}
 		}
+		clear(delta)
 	}
 	c.amended = false
-	parts := slices.Collect(slices.Chunk(slices.Clone(value), wire.MaxPiece))
+	parts := slices.Collect(slices.Chunk(slices.Concat(prefix.bytes, value), wire.MaxPiece))
 	frames := make([]wire.Frame, len(parts))
 	for i, part := range parts {
 		frames[i] = wire.Keep{Token: c.token, Part: uint16(i), Parts: uint16(len(parts)), Value: part}
 	}
 	return frames
+}
+
+func (c *Copy) remember(prefix *Prefix, value []byte, sum uint64) {
+	c.prefix, c.value, c.sum = prefix, splice(c.value, 0, value), sum
 }
 
 // Due reports whether the standby is to be told of the value once more, although it has not changed.
@@ -83,10 +87,12 @@ func (c *Copy) Again(now time.Time) []wire.Frame {
 	case c.value == nil:
 		return nil
 	case !c.sure:
-		return c.Push(now, slices.Clone(c.value))
+		value := slices.Clone(c.value)
+		defer clear(value)
+		return c.Push(now, c.prefix, value)
 	}
 	c.at, c.asked, c.amended, c.sure = now, now, true, false
-	return []wire.Frame{wire.Amend{Token: c.token, Base: c.sum, Delta: appendDelta(nil, c.value, c.value)}}
+	return []wire.Frame{wire.Amend{Token: c.token, Base: c.sum, Delta: appendStep(nil, len(c.prefix.bytes)+len(c.value), 0, nil)}}
 }
 
 // Kept takes the standby's answer, and reports whether it has what was sent last.

@@ -1,7 +1,10 @@
 package standby
 
 import (
+	"bytes"
 	"fmt"
+	"hash/fnv"
+	"slices"
 	"testing"
 	"time"
 
@@ -43,7 +46,7 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 			if rapid.Bool().Draw(t, "changed") {
 				value = fmt.Sprintf("%s of %v", value, now)
 			}
-			frames := c.Push(now, []byte("value "+value))
+			frames := c.Push(now, NewPrefix(nil), []byte("value "+value))
 			undisturbed++
 			switch rapid.IntRange(0, 6).Draw(t, "what") {
 			case 0: // frames lost
@@ -62,7 +65,7 @@ func TestCopyIsWhatTheKeeperHas(t *testing.T) {
 		}
 		for range 4 { // one of these is more than unsure away
 			now = now.Add(unsure)
-			if answer, due := give(t, k, now, c.Push(now, []byte("value "+value+" end"))); due {
+			if answer, due := give(t, k, now, c.Push(now, NewPrefix(nil), []byte("value "+value+" end"))); due {
 				c.Kept(answer.Sum)
 			}
 		}
@@ -85,14 +88,14 @@ func TestChangesAreAmended(t *testing.T) {
 			k.Close()
 			value = long(2)
 		case 4:
-			if got := c.Push(now, value); fmt.Sprintf("%T", got[0]) != "wire.Amend" {
+			if got := c.Push(now, NewPrefix(nil), value); fmt.Sprintf("%T", got[0]) != "wire.Amend" {
 				t.Fatalf("%T", got[0])
 			}
 			c.Kept(0)
 			now = now.Add(time.Second)
 			value = long(4)
 		}
-		frames := c.Push(now, value)
+		frames := c.Push(now, NewPrefix(nil), value)
 		got := ""
 		if len(frames) > 0 {
 			got = fmt.Sprintf("%T", frames[0])[len("wire."):]
@@ -104,7 +107,7 @@ func TestChangesAreAmended(t *testing.T) {
 			t.Fatalf("second %d: the keeper does not have it", n)
 		}
 	}
-	if frames := c.Push(start.Add(Repeat+5*time.Second), long(5)); len(frames) != 1 {
+	if frames := c.Push(start.Add(Repeat+5*time.Second), NewPrefix(nil), long(5)); len(frames) != 1 {
 		t.Error("what does not change is not repeated")
 	}
 }
@@ -112,12 +115,12 @@ func TestChangesAreAmended(t *testing.T) {
 // TestRefusedRecordIsNotPushedEverySecond.
 func TestRefusedRecordIsNotPushedEverySecond(t *testing.T) {
 	k := NewKeeper(Limits{All: 1})
-	give(t, k, start, NewCopy(tokenOf(nodeA, 1).String()).Push(start, []byte("first")))
+	give(t, k, start, NewCopy(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
 	c := NewCopy(tokenOf(nodeA, 2).String())
 	pushes := 0
 	for n := range 180 {
 		now := start.Add(time.Duration(n) * time.Second)
-		frames := c.Push(now, fmt.Appendf(nil, "value %d", n))
+		frames := c.Push(now, NewPrefix(nil), fmt.Appendf(nil, "value %d", n))
 		pushes += len(frames)
 		if answer, due := give(t, k, now, frames); due && c.Kept(answer.Sum) {
 			t.Fatal("it was kept")
@@ -134,12 +137,12 @@ func TestRefusedRecordIsNotPushedEverySecond(t *testing.T) {
 // TestRefusedRecordIsTheLast that was pushed, when there is room for it again.
 func TestRefusedRecordIsTheLast(t *testing.T) {
 	full, free := NewKeeper(Limits{All: 1}), NewKeeper(Limits{})
-	give(t, full, start, NewCopy(tokenOf(nodeA, 1).String()).Push(start, []byte("first")))
+	give(t, full, start, NewCopy(tokenOf(nodeA, 1).String()).Push(start, NewPrefix(nil), []byte("first")))
 	token := tokenOf(nodeA, 2)
 	c := NewCopy(token.String())
-	answer, _ := give(t, full, start, c.Push(start, []byte("old")))
+	answer, _ := give(t, full, start, c.Push(start, NewPrefix(nil), []byte("old")))
 	c.Kept(answer.Sum)
-	c.Push(start.Add(time.Second), []byte("new"))
+	c.Push(start.Add(time.Second), NewPrefix(nil), []byte("new"))
 	if c.Due(start.Add(refusal-1)) || !c.Due(start.Add(refusal)) {
 		t.Error("it is not tried again when it is time")
 	}
@@ -154,7 +157,7 @@ func TestSilentStandby(t *testing.T) {
 	c := NewCopy(tokenOf(nodeA, 1).String())
 	for n := range 10 {
 		now := start.Add(time.Duration(n) * time.Second)
-		for _, f := range c.Push(now, fmt.Appendf(nil, "%0100d", n)) {
+		for _, f := range c.Push(now, NewPrefix(nil), fmt.Appendf(nil, "%0100d", n)) {
 			if _, whole := f.(wire.Keep); !whole {
 				t.Fatalf("%T", f)
 			}
@@ -170,8 +173,8 @@ func TestUnansweredValueIsSentAgain(t *testing.T) {
 	c := NewCopy(tokenOf(nodeA, 1).String())
 	for after, want := range map[time.Duration]int{unsure - time.Second: 0, unsure: 1} {
 		c.Wipe()
-		c.Push(start, []byte("value"))
-		if got := len(c.Push(start.Add(after), []byte("value"))); got != want {
+		c.Push(start, NewPrefix(nil), []byte("value"))
+		if got := len(c.Push(start.Add(after), NewPrefix(nil), []byte("value"))); got != want {
 			t.Errorf("%d frames after %v, want %d", got, after, want)
 		}
 	}
@@ -201,7 +204,7 @@ func TestSecondOfAMeeting(t *testing.T) {
 		p.Thin()
 		value := session.Encode(p)
 		all := len(value)
-		frames := c.Push(now, value)
+		frames := c.Push(now, NewPrefix(nil), value)
 		if len(frames) != 1 {
 			t.Fatalf("%d frames", len(frames))
 		}
@@ -241,7 +244,7 @@ func TestLateRefusalOfAChange(t *testing.T) {
 	}
 	push := func(n int) (wire.Kept, bool) {
 		now, value := second(n)
-		return give(t, k, now, c.Push(now, value))
+		return give(t, k, now, c.Push(now, NewPrefix(nil), value))
 	}
 	answer, _ := push(0)
 	c.Kept(answer.Sum)
@@ -258,5 +261,58 @@ func TestLateRefusalOfAChange(t *testing.T) {
 	push(3)
 	if _, want := second(3); string(k.Take(token)) != string(want) {
 		t.Error("what changed is not pushed")
+	}
+}
+
+// The frames and checksums are those of the whole value, as a standby of any release computes them.
+func TestPrefixedValueArrivesWhole(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
+		c := NewCopy(token.String())
+		parts := [2][]byte{bytes.Repeat([]byte("occupant "), 100), bytes.Repeat([]byte("counter "), 100)}
+		now := start
+		for range 10 {
+			now = now.Add(Repeat)
+			for i, part := range parts {
+				from := rapid.IntRange(0, len(part)).Draw(t, "from")
+				to := rapid.IntRange(from, len(part)).Draw(t, "to")
+				put := bytes.Repeat(rapid.SliceOfN(rapid.Byte(), 0, 8).Draw(t, "put"), rapid.IntRange(0, 100).Draw(t, "times"))
+				parts[i] = slices.Concat(part[:from], put, part[to:])
+			}
+			parts[1] = append(parts[1], 1) // a value is never empty
+			frames := c.Push(now, NewPrefix(parts[0]), parts[1])
+			if rapid.Bool().Draw(t, "repeated") {
+				answer, _ := give(t, k, now, frames)
+				c.Kept(answer.Sum)
+				frames = c.Again(now)
+			}
+			answer, _ := give(t, k, now, frames)
+			want, h := slices.Concat(parts[0], parts[1]), fnv.New64a()
+			h.Write(want)
+			if !bytes.Equal(k.Peek(token), want) || answer.Sum != h.Sum64() || !c.Kept(answer.Sum) {
+				t.Fatalf("the keeper has %q with sum %x, want %q with %x", k.Peek(token), answer.Sum, want, h.Sum64())
+			}
+			if _, size := k.Len(); size != len(want) {
+				t.Fatalf("the keeper counts %d bytes of %d", size, len(want))
+			}
+		}
+	})
+}
+
+// Overwriting the prefix at both ends goes unnoticed, so neither reads it for a change behind it.
+func TestUnchangedPrefixIsNotReadAgain(t *testing.T) {
+	k, token := NewKeeper(Limits{}), tokenOf(nodeA, 1)
+	c, prefix := NewCopy(token.String()), NewPrefix(bytes.Repeat([]byte("occupant"), 1000))
+	for n := range 5 {
+		now := start.Add(time.Duration(n) * time.Second)
+		answer, _ := give(t, k, now, c.Push(now, prefix, fmt.Appendf(nil, "counter %d", n)))
+		if !c.Kept(answer.Sum) {
+			t.Fatalf("second %d: the checksums differ", n)
+		}
+		if n == 1 {
+			for i := range len(prefix.bytes) - checkpointInterval {
+				prefix.bytes[i], k.Peek(token)[i] = 1, 2
+			}
+		}
 	}
 }

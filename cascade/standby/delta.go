@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/fnv"
 )
 
 // A delta makes one value of another. It is steps of three numbers (unsigned varints, encoding/binary): how many bytes of the old
@@ -15,15 +14,9 @@ import (
 const (
 	anchor = 8  // equal bytes after which two values go on together
 	near   = 80 // how far the two are searched for them, byte by byte: more than a window of a counter
+	drift  = 2  // by how many bytes a run of counters usually grows or shrinks at most
 	far    = 16 // as many equal bytes when they are searched further away
 )
-
-// Sum tells values apart; it is never 0.
-func Sum(value []byte) uint64 {
-	h := fnv.New64a()
-	_, _ = h.Write(value)
-	return max(h.Sum64(), 1)
-}
 
 // work is how much is compared for one delta, in about nanoseconds: a client must not make its node busy by what it lets its value be.
 const work = 4 << 20
@@ -43,36 +36,43 @@ func compare(dst, prev, next []byte, budget int) (delta []byte, rest int) {
 		if left, put = len(prev), len(next); left > 0 && put > 0 {
 			left, put, budget = apart(prev, next, budget)
 		}
-		dst = binary.AppendUvarint(dst, uint64(same))
-		dst = binary.AppendUvarint(dst, uint64(left))
-		dst = binary.AppendUvarint(dst, uint64(put))
-		dst = append(dst, next[:put]...)
+		dst = appendStep(dst, same, left, next[:put])
 		prev, next = prev[left:], next[put:]
 	}
 	return dst, budget
 }
 
-func common(a, b []byte) int {
-	n := min(len(a), len(b))
-	for i := range n {
-		if a[i] != b[i] {
-			return i
-		}
-	}
-	return n
+func appendStep(dst []byte, same, left int, put []byte) []byte {
+	dst = binary.AppendUvarint(dst, uint64(same))
+	dst = binary.AppendUvarint(dst, uint64(left))
+	dst = binary.AppendUvarint(dst, uint64(len(put)))
+	return append(dst, put...)
 }
 
-// apart returns how many bytes of both differ before they go on together, and what is left of the budget.
+func common(a, b []byte) int {
+	n := min(len(a), len(b))
+	i := 0
+	for i+8 <= n && binary.LittleEndian.Uint64(a[i:]) == binary.LittleEndian.Uint64(b[i:]) {
+		i += 8
+	}
+	for i < n && a[i] == b[i] {
+		i++
+	}
+	return i
+}
+
+// apart returns how many bytes of both differ before they go on together, and what is left of the budget. It tries the
+// cheap searches first.
 func apart(prev, next []byte, budget int) (left, put, rest int) {
-	for sum := 1; sum <= 2*near && budget > 0; sum++ {
-		for l := max(0, sum-near); l <= min(sum, near); l++ {
+	for l := 0; l <= near && budget > 0; l++ { // counters, whose lengths hardly change
+		for p := max(0, l-drift); p <= l+drift; p++ {
 			budget--
-			if together(prev, next, l, sum-l) {
-				return l, sum - l, budget
+			if together(prev, next, l, p) {
+				return l, p, budget
 			}
 		}
 	}
-	for skip := 0; skip <= near && budget > 0; skip += far / 4 {
+	for skip := 0; skip <= near && budget > 0; skip += far / 4 { // a long item that came or went
 		budget -= (len(prev) + len(next)) / 8
 		if skip+far <= len(prev) {
 			if at := bytes.Index(next, prev[skip:skip+far]); at >= 0 {
@@ -82,6 +82,14 @@ func apart(prev, next []byte, budget int) (left, put, rest int) {
 		if skip+far <= len(next) {
 			if at := bytes.Index(prev, next[skip:skip+far]); at >= 0 {
 				return at, skip, budget
+			}
+		}
+	}
+	for sum := 1; sum <= 2*near && budget > 0; sum++ { // a short item among counters
+		for l := max(0, sum-near); l <= min(sum, near); l++ {
+			budget--
+			if together(prev, next, l, sum-l) {
+				return l, sum - l, budget
 			}
 		}
 	}
@@ -97,30 +105,35 @@ func together(prev, next []byte, l, p int) bool {
 
 var errDelta = errors.New("amend record: the delta does not match the stored value")
 
-// amend returns what a delta makes of prev, at most limit bytes.
-func amend(prev, delta []byte, limit int) ([]byte, error) {
-	next := make([]byte, 0, min(len(prev)+len(delta), limit))
+// amend applies a delta to prev. The result, of at most limit bytes, is the first kept bytes of prev followed by tail.
+func amend(prev, delta []byte, limit int) (kept int, tail []byte, err error) {
 	for len(delta) > 0 {
 		var step [3]uint64
 		for i := range step {
 			v, n := binary.Uvarint(delta)
 			if n <= 0 {
-				return nil, errDelta
+				return 0, nil, errDelta
 			}
 			step[i], delta = v, delta[n:]
 		}
 		same, left, put := step[0], step[1], step[2]
 		if same > uint64(len(prev)) || left > uint64(len(prev))-same || put > uint64(len(delta)) {
-			return nil, errDelta
+			return 0, nil, errDelta
 		}
-		if uint64(len(next))+same+put > uint64(limit) {
-			return nil, fmt.Errorf("amend record: more than %d bytes", limit)
+		if uint64(kept+len(tail))+same+put > uint64(limit) {
+			return 0, nil, fmt.Errorf("amend record: more than %d bytes", limit)
 		}
-		next = append(append(next, prev[:same]...), delta[:put]...)
+		if tail == nil {
+			kept = int(same)
+			tail = make([]byte, 0, min(len(prev)+len(delta), limit)-kept)
+		} else {
+			tail = append(tail, prev[:same]...)
+		}
+		tail = append(tail, delta[:put]...)
 		prev, delta = prev[same+left:], delta[put:]
 	}
 	if len(prev) > 0 {
-		return nil, errDelta
+		return 0, nil, errDelta
 	}
-	return next, nil
+	return kept, tail, nil
 }

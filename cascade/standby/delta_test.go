@@ -22,12 +22,12 @@ func TestDeltaMakesTheNextValue(t *testing.T) {
 			}
 		}
 		delta := appendDelta(nil, prev, next)
-		got, err := amend(prev, delta, len(next))
+		got, err := amended(prev, delta, len(next))
 		if err != nil || !bytes.Equal(got, next) {
 			t.Fatalf("%x by %x is %x (%v), want %x", prev, delta, got, err, next)
 		}
 		if len(next) > 0 {
-			if _, err := amend(prev, delta, len(next)-1); err == nil {
+			if _, err := amended(prev, delta, len(next)-1); err == nil {
 				t.Fatal("a value above the limit")
 			}
 		}
@@ -58,7 +58,7 @@ func TestDeltaIsAsShortAsTheChange(t *testing.T) {
 		case "window":
 			most += 64
 		}
-		if got, err := amend(prev, delta, 1<<20); err != nil || !bytes.Equal(got, next) || len(delta) > most {
+		if got, err := amended(prev, delta, 1<<20); err != nil || !bytes.Equal(got, next) || len(delta) > most {
 			t.Errorf("%s: %d bytes, want at most %d (%v)", name, len(delta), most, err)
 		}
 	}
@@ -70,14 +70,14 @@ func TestDeltaOfHostileValuesIsCheap(t *testing.T) {
 	prev, next := make([]byte, 1<<20), make([]byte, 1<<20)
 	for i := range prev {
 		prev[i], next[i] = byte(r.Uint32()), byte(r.Uint32())
-		if i%90 < 15 {
-			next[i] = prev[i]
+		if i%90 < 15 && i >= 90 { // by turns ahead and behind, so that the two never go on together at the same offset
+			next[i] = prev[i-30-i/90%2*30]
 		}
 	}
 	if _, rest := compare(nil, prev, next, work); rest > 0 || rest < -len(prev) {
 		t.Errorf("%d of %d are left, want all spent and little more", rest, work)
 	}
-	if got, err := amend(prev, appendDelta(nil, prev, next), 1<<21); err != nil || !bytes.Equal(got, next) {
+	if got, err := amended(prev, appendDelta(nil, prev, next), 1<<21); err != nil || !bytes.Equal(got, next) {
 		t.Errorf("the change does not make the value: %v", err)
 	}
 }
@@ -91,7 +91,7 @@ func TestDeltaThatDoesNotFit(t *testing.T) {
 		"ends early":           {3, 0, 0},
 		"is cut off":           {4, 0},
 	} {
-		if next, err := amend([]byte("prev"), delta, 100); err == nil {
+		if next, err := amended([]byte("prev"), delta, 100); err == nil {
 			t.Errorf("a change that %s makes %q", name, next)
 		}
 	}
@@ -103,7 +103,7 @@ func FuzzAmend(f *testing.F) {
 	f.Add([]byte("prev"), []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0, 0})
 	f.Fuzz(func(t *testing.T, prev, delta []byte) {
 		const limit = 1000
-		next, err := amend(prev, delta, limit)
+		next, err := amended(prev, delta, limit)
 		if err == nil && len(next) > limit {
 			t.Fatalf("%d bytes", len(next))
 		}
@@ -111,4 +111,13 @@ func FuzzAmend(f *testing.F) {
 			t.Fatal("a value and an error")
 		}
 	})
+}
+
+// amended returns the whole value that a delta makes of prev.
+func amended(prev, delta []byte, limit int) ([]byte, error) {
+	kept, tail, err := amend(prev, delta, limit)
+	if err != nil {
+		return nil, err
+	}
+	return append(prev[:kept:kept], tail...), nil
 }

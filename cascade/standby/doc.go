@@ -18,6 +18,9 @@
 // delta. If the standby does not confirm the value, because it runs an older release or has lost the record, the holder
 // sends the full value.
 //
+// Values may begin with a shared [Prefix], which the holder hashes and compares once for all of them. The keeper
+// rewrites and hashes a value only from its first changed byte on. Neither shows in the frames.
+//
 // A record is deleted
 //
 //   - when its holder asks for that;

@@ -44,9 +44,8 @@ var ErrFull = errors.New("store record: standby storage is full")
 type record struct {
 	holder identity.Name
 	token  session.Token
-	value  []byte // nil: no whole value has come
-	sum    uint64
 	at     time.Time
+	storedValue
 
 	coming [][]byte // the parts so far of the next value
 	parts  uint16
@@ -60,14 +59,8 @@ func (r *record) size() int {
 	return n
 }
 
-func (r *record) set(now time.Time, value []byte) {
-	clear(r.value)
-	r.value, r.sum, r.at = value, Sum(value), now
-}
-
 func (r *record) wipe() {
-	clear(r.value)
-	r.value = nil
+	r.storedValue.wipe()
 	r.wipeComing()
 }
 
@@ -149,7 +142,8 @@ func (k *Keeper) Keep(now time.Time, from identity.Name, f wire.Keep) (answer wi
 	}
 	r.coming, r.parts = nil, 0
 	k.count(from, 0, -len(r.value)) // the parts are counted
-	r.set(now, value)
+	r.replace(0, value)
+	r.at = now
 	answer.Sum = r.sum
 	return answer, true, nil
 }
@@ -162,19 +156,21 @@ func (k *Keeper) Amend(now time.Time, from identity.Name, f wire.Amend) (wire.Ke
 	if !ok || r == nil || r.holder != from || !r.token.Equal(t) || r.value == nil || r.sum != f.Base {
 		return answer, nil
 	}
-	value, err := amend(r.value, f.Delta, wire.MaxPiece*wire.MaxPieces)
+	kept, tail, err := amend(r.value, f.Delta, wire.MaxPiece*wire.MaxPieces)
+	growth := kept + len(tail) - len(r.value)
 	switch {
 	case err != nil:
-	case k.over(from, len(value)-len(r.value)):
-		clear(value)
+	case k.over(from, growth):
+		clear(tail)
 		err = ErrFull
 	}
 	if err != nil {
 		k.drop(r)
 		return answer, err
 	}
-	k.count(from, 0, len(value)-len(r.value))
-	r.set(now, value)
+	k.count(from, 0, growth)
+	r.replace(kept, tail)
+	r.at = now
 	answer.Sum = r.sum
 	return answer, nil
 }

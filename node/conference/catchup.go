@@ -52,13 +52,48 @@ type catchUp struct {
 	}
 }
 
+// roomView is what a client has seen of the room. The exported values share its lists, so they must not change.
+type roomView struct {
+	others       []room.EndpointID // those at other nodes first
+	remoteOthers uint32
+	seen         []session.Part
+}
+
+// currentView returns the view of every local client that has missed nothing. It is valid during the current event.
+func (c *catchUp) currentView() roomView {
+	return c.newView(c.muc.VisibleNicks(), c.replica.ShardVersions())
+}
+
+func (c *catchUp) newView(nicks []string, seen room.Vector) roomView {
+	v := roomView{others: make([]room.EndpointID, 0, len(nicks))}
+	var local []room.EndpointID
+	for _, nick := range nicks {
+		if id := room.EndpointID(nick); c.roster.local[id] != nil {
+			local = append(local, id)
+		} else {
+			v.others = append(v.others, id)
+		}
+	}
+	v.remoteOthers, v.others = uint32(len(v.others)), append(v.others, local...)
+	for node, version := range seen {
+		v.seen = append(v.seen, session.Part{Node: string(node), Version: version})
+	}
+	slices.SortFunc(v.seen, func(a, b session.Part) int { return cmp.Compare(a.Node, b.Node) })
+	return v
+}
+
+// hasOwnView reports whether p's client may have missed something, or lists occupants that no node serves.
+func (c *catchUp) hasOwnView(p *participant) bool {
+	return p.backlog != nil || len(c.absentees.listedBy(p)) > 0
+}
+
 // exportOccupancy returns what another node needs to continue p's occupancy, including how much of the room p has seen.
-// It returns false if p is no occupant.
-func (c *catchUp) exportOccupancy(p *participant) (session.Occupancy, bool) {
+// view is [catchUp.currentView]. It returns false if p is no occupant.
+func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupancy, bool) {
 	o, present := c.muc.Export(p.jid)
 	o.Node, o.Absent, o.Passed = string(c.self), c.absentees.listedBy(p), c.replica.PassedRestrictions(p.endpoint)
-	others, seen := c.muc.VisibleNicks(o.Nick), c.replica.ShardVersions()
 	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
+		others, seen := c.muc.VisibleNicks(), c.replica.ShardVersions()
 		for _, a := range o.Absent {
 			others = append(others, string(a.Endpoint))
 		}
@@ -66,21 +101,9 @@ func (c *catchUp) exportOccupancy(p *participant) (session.Occupancy, bool) {
 			others = append(others, p.backlog.others...)
 			maps.Copy(seen, p.backlog.seen)
 		}
-		others = slices.Compact(slices.Sorted(slices.Values(others)))
+		view = c.newView(slices.Compact(slices.Sorted(slices.Values(others))), seen)
 	}
-	var local []room.EndpointID
-	for _, nick := range others {
-		if id := room.EndpointID(nick); c.roster.local[id] != nil {
-			local = append(local, id)
-		} else {
-			o.Others = append(o.Others, id)
-		}
-	}
-	o.RemoteOthers, o.Others = uint32(len(o.Others)), append(o.Others, local...)
-	for node, v := range seen {
-		o.Seen = append(o.Seen, session.Part{Node: string(node), Version: v})
-	}
-	slices.SortFunc(o.Seen, func(a, b session.Part) int { return cmp.Compare(a.Node, b.Node) })
+	o.Others, o.RemoteOthers, o.Seen = view.others, view.remoteOthers, view.seen
 	return o, present
 }
 

@@ -62,6 +62,7 @@ type participant struct {
 	admitted        room.Context                // the restrictions that it passed at its former node; kept until it is published
 	backlog         *backlog                    // nil if it has missed nothing
 	recallDeadlines map[identity.Name]time.Time // until when each node may resend the messages that it missed
+	recorded        *recordMark                 // of its last standby record; nil if the next round must make one
 	ticket          issuedTicket
 }
 

@@ -192,7 +192,7 @@ func wireHandOver(c *Conference) {
 	p.absentees = absentees{muc: c.muc, replica: c.replica, roster: c.roster, effects: c, connectivity: &p.connectivity}
 	p.standby = standby{
 		env: c.env, roster: c.roster, catchUp: &p.catchUp,
-		postReadOnly: func(f func()) { c.mailbox.PutReadOnly(func(*Conference, time.Time) { f() }) },
+		postReadOnly: func(t task) { c.mailbox.PutReadOnly(func(_ *Conference, now time.Time) { t(now) }) },
 	}
 }
 

@@ -123,7 +123,8 @@ type departures struct {
 	headcount     interface{ update(time.Time) }
 	connectivity  interface{ hasOrphans() bool }
 	catchUp       interface {
-		exportOccupancy(*participant) (session.Occupancy, bool)
+		currentView() roomView
+		exportOccupancy(*participant, roomView) (session.Occupancy, bool)
 	}
 	remotes interface {
 		list(*remote)
@@ -244,7 +245,7 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 
 func (d *departures) export(p *participant) Released {
 	state := &session.Participant{Room: d.jid, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
-	state.Occupancy, _ = d.catchUp.exportOccupancy(p)
+	state.Occupancy, _ = d.catchUp.exportOccupancy(p, d.catchUp.currentView())
 	if p.transport != nil {
 		state.Forwarding = p.media.Export()
 		var err error

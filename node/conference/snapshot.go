@@ -8,19 +8,22 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// Snapshot calls each with the record of every resumable participant: the state from which another node would continue
-// if this one crashed. It covers all rooms, or those that have changed since the last call plus the rooms of the
-// clients in also, given by full JID. The calls come later, from the rooms' loops, so each must not block. It owns the
-// records, which contain keys.
+// Snapshot calls each with the records of resumable participants: the state from which another node would continue if
+// this one crashed. It covers all participants, or those whose last record is outdated plus the clients in also, given
+// by full JID. The calls come later, from the rooms' loops, so each must not block. It owns the records, which contain
+// keys, except for the lists Others and Seen: the records of a room share those.
 func (r *Rooms) Snapshot(all bool, also []string, each func(*session.Participant)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	requested := make(map[string]bool, len(also))
 	for _, jid := range also {
+		requested[jid] = true
 		for c := range r.streams[jid] {
 			c.mailbox.MarkChanged()
 		}
 	}
-	snapshot := func(c *Conference, _ time.Time) { c.participants.standby.snapshot(c.roster.local, each) }
+	forced := func(p *participant) bool { return all || requested[p.jid] }
+	snapshot := func(c *Conference, _ time.Time) { c.participants.standby.snapshot(c.roster.local, forced, each) }
 	changed := r.changed.take()
 	if all {
 		for _, c := range r.rooms {
@@ -62,12 +65,10 @@ func (s *changedRooms) take() map[*Conference]struct{} {
 	return all
 }
 
-// A record lists every occupant, so the cost of a room's records grows with the square of its size. pushRecords spends
-// a fiftieth of the loop's time on them.
+// pushRecords spends at most a fiftieth of the loop's time on the records of everybody.
 const (
-	recordEntryBudget = 50 * time.Microsecond // fifty times the cost of one list entry
-	recordBaseEntries = 100                   // the rest of a record costs as much as this many entries
-	maxRecordBurst    = 500 * time.Millisecond
+	recordBudget   = 5 * time.Millisecond // fifty times the cost of one record
+	maxRecordBurst = 500 * time.Millisecond
 )
 
 // standby produces the records that the participants' standby nodes keep.
@@ -75,9 +76,11 @@ type standby struct {
 	*env
 	roster  *roster
 	catchUp interface {
-		exportOccupancy(*participant) (session.Occupancy, bool)
+		currentView() roomView
+		hasOwnView(*participant) bool
+		exportOccupancy(*participant, roomView) (session.Occupancy, bool)
 	}
-	postReadOnly func(func()) // runs on the loop, after the events that are queued now
+	postReadOnly func(task) // runs on the loop, after the events that are queued now
 
 	debtUntil time.Time // when the records pushed so far are paid off
 }
@@ -90,7 +93,7 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 		return
 	}
 	selected := s.roster.local
-	cost := time.Duration(len(selected)*(s.roster.size()+recordBaseEntries)) * recordEntryBudget
+	cost := time.Duration(len(selected)) * recordBudget
 	switch debt := max(s.debtUntil.Sub(now), 0) + cost; {
 	case debt <= maxRecordBurst:
 		s.debtUntil = now.Add(debt)
@@ -100,48 +103,76 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 		return
 	}
 	if push := s.cfg.Standby(); push != nil {
-		s.snapshot(selected, push)
+		s.snapshot(selected, func(*participant) bool { return true }, push)
 	}
 }
 
 // snapshot works in two steps. It reads the streams' stanza counts now and the rest in a later event, when all counted
-// stanzas have been applied. A record therefore never counts a stanza that is still in the mailbox.
-func (s *standby) snapshot(selected map[room.EndpointID]*participant, each func(*session.Participant)) {
+// stanzas have been applied. A record therefore never counts a stanza that is still in the mailbox. A
+// participant that is not forced gets no record while its last one is good enough.
+func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced func(*participant) bool, each func(*session.Participant)) {
 	received := make(map[*participant]uint32, len(selected))
 	for _, p := range selected {
 		if stream, ok := p.session.Snapshot(); ok && p.claim != claimContested {
 			received[p] = stream.Received
 		}
 	}
-	s.postReadOnly(func() {
+	s.postReadOnly(func(now time.Time) {
+		view := s.catchUp.currentView()
 		for p, count := range received {
-			if record := s.record(p, count); record != nil {
+			if forced(p) {
+				p.recorded = nil
+			}
+			if record := s.record(now, p, count, view); record != nil {
 				each(record)
 			}
 		}
 	})
 }
 
-// record returns p's record, or nil if p has left or cannot resume.
-func (s *standby) record(p *participant, received uint32) *session.Participant {
+// record returns p's record, or nil if p has left, cannot resume or needs no new record.
+func (s *standby) record(now time.Time, p *participant, received uint32, view roomView) *session.Participant {
 	stream, resumable := p.session.Snapshot()
-	occupancy, present := s.catchUp.exportOccupancy(p)
-	if !resumable || !present || s.roster.local[p.endpoint] != p {
+	if !resumable || s.roster.local[p.endpoint] != p {
 		return nil
 	}
 	stream.Received = received
+	signalling := markSignalling(p, &stream)
+	// A room with media is looked at every second, so a record that is put off now is made when it is due.
+	settled := p.hasMedia() && !s.catchUp.hasOwnView(p)
+	if settled && p.recorded.covers(now, signalling, view.seen) {
+		if forwarding := p.forwardingState(); p.recorded.forwarding.Covers(&forwarding) {
+			return nil
+		}
+	}
+	p.recorded = nil
+	occupancy, present := s.catchUp.exportOccupancy(p, view)
+	if !present {
+		return nil
+	}
 	record := &session.Participant{
 		Room: s.jid, Endpoint: p.endpoint, Epoch: p.epoch, Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
 	}
 	if p.transport != nil && p.focus.Active() {
+		// The slots are read after the transport, so that no slot is behind the last index that its stream has used.
 		if m, err := p.transport.Snapshot(); err == nil { // otherwise it is not connected yet
-			record.Media, record.Forwarding = m, p.media.Snapshot()
+			record.Media, record.Forwarding = m, p.forwardingState()
 		}
 	}
-	record.Jingle.Sources = p.completeSources(record.Jingle.Sources)
-	record.Forwarding.AudioSubscription = p.preferences.audioSubscription()
 	if record.Media.Profile == 0 {
 		record.Jingle.Sources = nil // its sources end with this node
+		record.Forwarding.AudioSubscription = p.preferences.audioSubscription()
+		return record
+	}
+	record.Jingle.Sources = p.completeSources(record.Jingle.Sources)
+	if settled {
+		p.recorded = &recordMark{at: now, signalling: signalling, seen: view.seen, forwarding: record.Forwarding.Mark()}
 	}
 	return record
+}
+
+func (p *participant) forwardingState() session.Forwarding {
+	f := p.media.Snapshot()
+	f.AudioSubscription = p.preferences.audioSubscription()
+	return f
 }

@@ -67,7 +67,7 @@ func TestSnapshotSkipsUnchangedRooms(t *testing.T) {
 		b := r.client()
 		b.join()
 		records(false)
-		time.Sleep(time.Second)
+		time.Sleep(maxRecordAge)
 		if n := records(false); n != 2 {
 			t.Errorf("%d records for two participants with active media", n)
 		}

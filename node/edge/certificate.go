@@ -77,17 +77,13 @@ func parseFingerprint(s string) (fingerprint, error) {
 }
 
 func (f fingerprint) String() string {
-	parts := make([]string, len(f.sum))
-	for i, b := range f.sum {
-		parts[i] = fmt.Sprintf("%02X", b)
-	}
 	name := "sha-256"
 	for n, h := range fingerprintHashes {
 		if h == f.hash {
 			name = n
 		}
 	}
-	return name + " " + strings.Join(parts, ":")
+	return name + " " + strings.ReplaceAll(fmt.Sprintf("% X", f.sum), " ", ":")
 }
 
 // matches reports whether f is the fingerprint of the certificate.

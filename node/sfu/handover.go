@@ -32,13 +32,15 @@ func (p *Participant) Snapshot() session.Forwarding {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	f.SentTransportSeq = p.down.nextTWCCSeq
+	f.Slots = slices.Grow(f.Slots, len(p.down.slots))
+	plain := slices.Sorted(maps.Keys(p.plainSlots)) // a stable order keeps the changes of a standby record small
 	for _, k := range []room.Kind{room.Audio, room.Video} {
 		b := p.slotTable(k)
 		for i, s := range b.slots {
 			f.Slots = append(f.Slots, s.export(b.assignment.Source(i)))
 		}
-		for name, s := range p.plainSlots {
-			if s.kind == k {
+		for _, name := range plain {
+			if s := p.plainSlots[name]; s.kind == k {
 				f.Slots = append(f.Slots, s.export(name))
 			}
 		}

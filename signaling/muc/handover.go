@@ -111,13 +111,11 @@ func (r *Room) isVacant(now time.Time) bool {
 // role is reserved. It returns "" if there is none.
 func (r *Room) AutomaticModerator() string { return cmp.Or(r.autoOwner, r.vacancy.nick) }
 
-// VisibleNicks returns the nicks that local occupants see, without the focus and the given nick.
-func (r *Room) VisibleNicks(except string) []string {
+// VisibleNicks returns the nicks that local occupants see, without the focus.
+func (r *Room) VisibleNicks() []string {
 	all := make([]string, 0, len(r.roster.order))
 	for _, o := range r.roster.order {
-		if o.nick != except {
-			all = append(all, o.nick)
-		}
+		all = append(all, o.nick)
 	}
 	return all
 }

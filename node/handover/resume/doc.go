@@ -19,11 +19,14 @@
 //
 // # Standby records
 //
-// With standby enabled, every resumable participant of every room that has changed is snapshotted once a second, and
-// immediately when somebody joins ([Service.Pusher]). Changes are pushed to the participant's standby ([standby.Copy]),
+// With standby enabled, the rooms are asked once a second for the records that are outdated, and they push records
+// themselves when somebody joins ([Service.Pusher]). Changes are pushed to the participant's standby ([standby.Copy]),
 // usually a few hundred bytes; unchanged records are refreshed every 10 s. The client's stanzas are acknowledged only
 // as far as the record that the standby has confirmed ([stream.Session.Guard]). The standby is told when the session
 // ends or gets another standby; if it misses that, the record expires there.
+//
+// Every record lists the room's occupants. The list comes first and is encoded once per room and round
+// ([standby.Prefix]), so the holder's work for one record does not depend on the size of the room.
 //
 // # Bridge channels
 //

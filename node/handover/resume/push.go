@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
@@ -88,10 +89,37 @@ func (s *Service) Pusher() func(*session.Participant) {
 }
 
 func (s *Service) pusher(open []identity.Name) func(*session.Participant) {
+	round := &pushRound{open: open, prefixes: make(map[listKey]*standby.Prefix)}
 	return func(p *session.Participant) {
 		defer p.Wipe()
-		s.push(time.Now(), p, open)
+		s.push(time.Now(), p, round)
 	}
+}
+
+// pushRound is what the pushes of one round share. It is guarded by the service's lock.
+type pushRound struct {
+	open     []identity.Name
+	buffer   []byte
+	prefixes map[listKey]*standby.Prefix
+}
+
+// listKey identifies a list of occupants by its address, because the records of a room share one list.
+type listKey struct {
+	first  *room.EndpointID
+	length int
+	remote uint32
+}
+
+// prefix returns the encoding of o's list of occupants, which is made once per list.
+func (r *pushRound) prefix(o *session.Occupancy) *standby.Prefix {
+	key := listKey{length: len(o.Others), remote: o.RemoteOthers}
+	if len(o.Others) > 0 {
+		key.first = &o.Others[0]
+	}
+	if r.prefixes[key] == nil {
+		r.prefixes[key] = standby.NewPrefix(session.EncodeOthers(o))
+	}
+	return r.prefixes[key]
 }
 
 func (s *Service) alone(open []identity.Name) bool {
@@ -109,7 +137,7 @@ func (s *Service) dropIfRoomless(p *standbyRecord) bool {
 }
 
 // push sends a participant's changes to its standby.
-func (s *Service) push(now time.Time, value *session.Participant, open []identity.Name) {
+func (s *Service) push(now time.Time, value *session.Participant, round *pushRound) {
 	token := value.Stream.ResumeToken
 	t, ok := session.ParseToken(token)
 	sess := s.cfg.Streams.Session(value.Stream.JID)
@@ -117,7 +145,7 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 		return
 	}
 	var to identity.Name
-	if likely := standby.Choose(t.Address, s.allowedNodes(value.Stream.JID, open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
+	if likely := standby.Choose(t.Address, s.allowedNodes(value.Stream.JID, round.open...), []identity.Name{s.cfg.Self}); len(likely) > 0 {
 		to = likely[0]
 	}
 	linked := to != "" && s.cfg.Mesh.Want(to)
@@ -143,14 +171,16 @@ func (s *Service) push(now time.Time, value *session.Participant, open []identit
 	full := false
 	if linked {
 		p.standby = to
-		encoded := session.Encode(value)
-		size := len(encoded)
-		frames = p.copy.Push(now, encoded)
+		round.buffer = session.AppendRest(round.buffer[:0], value)
+		frames = p.copy.Push(now, round.prefix(&value.Occupancy), round.buffer)
+		clear(round.buffer)
 		if len(frames) > 0 {
 			p.received = value.Stream.Received
 			_, full = frames[0].(wire.Keep)
-			if full {
-				s.bytesThisRound += size
+		}
+		for _, f := range frames {
+			if keep, ok := f.(wire.Keep); ok {
+				s.bytesThisRound += len(keep.Value)
 			}
 		}
 	}

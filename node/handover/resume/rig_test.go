@@ -50,6 +50,7 @@ type node struct {
 	drains    bool
 	idle      bool              // its rooms do not change
 	snapshots int               // participants snapshotted
+	occupants []room.EndpointID // that the records list
 	rooms     map[string]string // full JID to room
 	serving   map[string]identity.Name
 	recorder  *channelRecorder
@@ -211,6 +212,7 @@ func (n *node) Snapshot(every bool, also []string, each func(*session.Participan
 		return
 	}
 	var all []*session.Participant
+	others := slices.Clone(n.occupants)
 	for jid, in := range n.rooms {
 		if n.idle && !every && !slices.Contains(also, jid) {
 			continue
@@ -218,7 +220,7 @@ func (n *node) Snapshot(every bool, also []string, each func(*session.Participan
 		n.snapshots++
 		if s := n.streams.Session(jid); s != nil {
 			if v, ok := s.Snapshot(); ok {
-				all = append(all, &session.Participant{Room: in, Endpoint: s.Endpoint(), Epoch: 1, Stream: v, Media: session.Media{
+				all = append(all, &session.Participant{Room: in, Endpoint: s.Endpoint(), Epoch: 1, Stream: v, Occupancy: session.Occupancy{Others: others}, Media: session.Media{
 					LocalKey: []byte("key"), Sent: []session.SentRTP{{SSRC: 1, Index: 2, Window: [8]uint64{3}}},
 				}})
 			}

@@ -40,8 +40,8 @@ type Streams interface {
 
 // Rooms are the rooms of this node.
 type Rooms interface {
-	// Snapshot calls each for the participants of all rooms or, unless all is set, of the rooms that changed since the
-	// last call or contain a client listed in also.
+	// Snapshot calls each for the participants of all rooms or, unless all is set, for those whose last record is
+	// outdated and the clients listed in also.
 	Snapshot(all bool, also []string, each func(*session.Participant))
 	// RoomsOf returns the rooms that a client is in.
 	RoomsOf(jid string) []string
