@@ -38,6 +38,8 @@ type Report struct {
 	Offload  bool      `json:"offload,omitempty"`
 	Outcomes []Outcome `json:"scenarios"`
 	Weights  []Weight  `json:"memory,omitempty"`
+
+	Standby *StandbyCost `json:"standby,omitempty"`
 }
 
 // Outcome is what came out of one scenario.
@@ -83,6 +85,14 @@ const leastWindows = 3
 func (b Bench) Run(ctx context.Context) (Report, error) {
 	report := Report{Begun: time.Now(), Cores: runtime.NumCPU(), Prompt: b.Prompt, Offload: b.Offload, Machine: machine(), Version: version(ctx, b.Node)}
 	for _, s := range b.Scenarios {
+		if s.StandbyBar > 0 {
+			cost, err := b.measureStandby(ctx, s)
+			if err != nil {
+				return report, fmt.Errorf("%s: %w", s.Name, err)
+			}
+			report.Standby = &cost
+			continue
+		}
 		o, err := b.play(ctx, s)
 		if o.Results != nil {
 			report.Outcomes = append(report.Outcomes, o)
@@ -279,6 +289,9 @@ func (r Report) Err() error {
 	}
 	for _, w := range r.Weights {
 		add("MISSED", w.Load.scenario(), w.Missed())
+	}
+	if r.Standby != nil {
+		all = append(all, r.Standby.Err())
 	}
 	return errors.Join(all...)
 }

@@ -38,6 +38,8 @@
 //   - CPU per packet against plain pion: a third, in the scenarios with a [Scenario.Bar].
 //   - CPU per packet against [Bench.Release]: 1.3 times at one node; over a link 1.5 times, at the sending node and at both together.
 //   - Memory: see [Weigh].
+//   - Standby records: under 5 % of the nodes' CPU time in a room of 450 on three nodes. The share is read from CPU profiles, so
+//     it leaves out what the links spend on the records' frames, and the background work of the garbage collector.
 //
 // With fewer than three windows that count, a scenario is inconclusive. That fails the run as a missed bar does ([Report.Err]).
 package bench

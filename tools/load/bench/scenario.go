@@ -24,6 +24,8 @@ type Scenario struct {
 	LatencyBar float64 `json:"latency_bar,omitempty"`
 	// RelayBar is what a relayed packet may cost, as a multiple of its cost in [Bench.Release].
 	RelayBar float64 `json:"relay_bar,omitempty"`
+	// StandbyBar is the share of the nodes' CPU time that standby records may take. With it, nothing else is measured.
+	StandbyBar float64 `json:"standby_bar,omitempty"`
 }
 
 // Where sizes and times of the video's packets are from.
@@ -118,7 +120,7 @@ func long() []Scenario {
 
 // Choose returns the scenarios and loads of those names, of the short run or of the long one. Without names it returns all.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []Load, err error) {
-	all, weighed := long(), Loads
+	all, weighed := append(long(), standbyScenario()), Loads
 	if short {
 		all, weighed = quick(), nil
 	}
