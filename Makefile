@@ -116,7 +116,7 @@ e2e: $(BIN) page-modules
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e
 
 # Measures the resource usage of the real binary.
-load-test: $(BIN)
+load-test: $(BIN) bin/atoll-$(RELEASE)
 	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal)' -v ./tools/load ./tools/load/bench
 
 # Checks that a node releases the resources of vanished clients, and measures the cost of idle rooms. It waits for five minutes and uses
