@@ -100,6 +100,9 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 	case joiner != nil:
 		selected = map[room.EndpointID]*participant{joiner.endpoint: joiner}
 	default:
+		for _, p := range selected {
+			p.recorded = nil // the next periodic snapshot renews it
+		}
 		return
 	}
 	if push := s.cfg.Standby(); push != nil {
@@ -108,8 +111,8 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 }
 
 // snapshot works in two steps. It reads the streams' stanza counts now and the rest in a later event, when all counted
-// stanzas have been applied. A record therefore never counts a stanza that is still in the mailbox. A
-// participant that is not forced gets no record while its last one is good enough.
+// stanzas have been applied. A record therefore never counts a stanza that is still in the mailbox. A participant
+// that is not forced gets no record while its last one is good enough.
 func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced func(*participant) bool, each func(*session.Participant)) {
 	received := make(map[*participant]uint32, len(selected))
 	for _, p := range selected {
