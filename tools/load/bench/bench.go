@@ -184,7 +184,11 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 				r.Unfinished = firstLine(err)
 				continue
 			}
-			if w.Thrown = w.starved(); w.Thrown == "" {
+			// An overloaded release spends less than the load needs, which only makes a bar on the total harder to meet.
+			if rooms[i].kind != b.Release || rooms[i].scenario.TotalBar == 0 {
+				w.Thrown = w.starved()
+			}
+			if w.Thrown == "" {
 				r.Counted++
 			}
 			r.Windows = append(r.Windows, w)

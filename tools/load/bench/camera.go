@@ -102,22 +102,40 @@ func (c *camera) av1(b []byte, s shot) {
 
 // microphone makes the audio packets of one publisher.
 type microphone struct {
-	ssrc uint32
-	seq  uint16
-	ts   uint32
+	ssrc     uint32
+	seq      uint16
+	ts       uint32
+	muted    bool
+	measured bool // its speech has a realistic level
 }
 
 const (
 	audioPeriod = 20 * time.Millisecond
 	audioSize   = 90
-	// audioLevel is 0 dBov, which a node takes for no measurement. It forwards such audio however many send it.
-	audioLevel = 0x80
+
+	// Bytes of the audio level extension. A node takes 0 dBov for no measurement, and forwards such audio however many send it.
+	unmeasuredLevel = 0x80
+	speechLevel     = 0x80 | 30
+	mutedLevel      = 127
 )
 
+// opusSilence is the frame that Opus makes of 20 ms of digital silence. It has no room for a time stamp, so receivers do not count it.
+const opusSilence = "\xf8\xff\xfe"
+
 func (m *microphone) packet(buf []byte, transport uint16, now time.Time) []byte {
+	level := uint8(unmeasuredLevel)
+	switch {
+	case m.muted:
+		level = mutedLevel
+	case m.measured:
+		level = speechLevel
+	}
 	m.ts += 960
-	buf = header(buf, payloadOpus, false, m.seq, m.ts, m.ssrc, transport, audioLevel)
+	buf = header(buf, payloadOpus, false, m.seq, m.ts, m.ssrc, transport, level)
 	m.seq++
+	if m.muted {
+		return append(buf, opusSilence...)
+	}
 	at := len(buf)
 	buf = append(buf, make([]byte, audioSize)...)
 	buf[at] = 0x78

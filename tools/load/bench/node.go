@@ -63,6 +63,7 @@ func (n *node) join(ctx context.Context, c client) (seat, error) {
 	}
 	cfg := participant.Config{
 		URL: at.URL, Domain: at.Domain, Room: "load", Name: fmt.Sprintf("p%d", c.at), Network: c.line, OnRTCP: c.onRTCP,
+		Muted: c.muted(),
 	}
 	if c.sends() {
 		cfg.SSRCs = c.ssrcs

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// maxRegression is what a node may spend per packet as a multiple of the earlier release, unless the scenario has a RelayBar.
-// It is well above the noise of one run, and well below a doubling.
-const maxRegression = 1.3
+// maxRegression is what a node may spend per packet as a multiple of the earlier release, unless the scenario has a RelayBar or a
+// TotalBar.
+const maxRegression = 1.1
 
 // judgeRelease compares the CPU per packet with that of an earlier release: of all nodes together, and of a cluster's sending node.
 func (o *Outcome) judgeRelease(release Kind) {
@@ -18,6 +18,12 @@ func (o *Outcome) judgeRelease(release Kind) {
 	}
 	if control.Unfinished != "" {
 		o.Inconclusive = append(o.Inconclusive, fmt.Sprintf("%s: %s", release, control.Unfinished))
+		return
+	}
+	if o.TotalBar > 0 {
+		if ratio := node.Core / control.Core; ratio > o.TotalBar {
+			o.Missed = append(o.Missed, fmt.Sprintf("cpu is %.2f times that of %s, the limit is %.2f", ratio, release, o.TotalBar))
+		}
 		return
 	}
 	ratio := float64(node.CPU.Median) / float64(control.CPU.Median)

@@ -105,6 +105,7 @@ func (r *room) fill(ctx context.Context) error {
 	}()
 	// Who sends comes first. Nobody has media before there are two.
 	var waiting []func() error
+	var muted []*performer // they start last, or a server that forwards them would be too busy for the joins
 	whole := ctx
 	for at := range r.scenario.people() {
 		begun := time.Now()
@@ -126,7 +127,11 @@ func (r *room) fill(ctx context.Context) error {
 			}
 			if performer != nil {
 				performer.to = out
-				r.show.add(performer)
+				if performer.voice.muted {
+					muted = append(muted, performer)
+				} else {
+					r.show.add(performer)
+				}
 			}
 			return nil
 		})
@@ -158,8 +163,8 @@ func (r *room) fill(ctx context.Context) error {
 			r.joins = append(r.joins, join{first.Sub(begun), picture.Sub(begun)})
 		}
 	}
-	if r.scenario.Gallery {
-		if err := r.gallery(); err != nil {
+	if r.scenario.sized() {
+		if err := r.chooseSizes(); err != nil {
 			return err
 		}
 	}
@@ -175,14 +180,22 @@ func (r *room) fill(ctx context.Context) error {
 			break
 		}
 	}
+	for _, f := range muted {
+		r.show.add(f)
+	}
 	return nil
 }
 
-// gallery has everybody look at the next one in a large window, and at the others in small ones.
-func (r *room) gallery() error {
+// chooseSizes has everybody look at one camera in a large window, and at the others in small ones. In a gallery that is the next
+// one's, otherwise the first.
+func (r *room) chooseSizes() error {
 	for i, s := range r.seats {
 		o, ok := s.(*occupant)
-		next, there := r.seats[(i+1)%len(r.seats)].(*occupant)
+		large := 0
+		if r.scenario.Gallery {
+			large = (i + 1) % len(r.seats)
+		}
+		next, there := r.seats[large].(*occupant)
 		if !ok || !there {
 			return fmt.Errorf("%s has no sizes", r.kind)
 		}
@@ -226,6 +239,9 @@ func (r *room) client(at int, p plan) (client, *performer, *ear) {
 	c := client{scenario: r.scenario, at: at, codec: p.codec, line: &line{Pool: r.pool}}
 	var f *performer
 	if c.sends() {
+		if c.muted() {
+			p = plan{}
+		}
 		ssrc := uint32(100 * (at + 1))
 		c.ssrcs = participant.SSRCs{Audio: ssrc}
 		for i := range p.encodings {
@@ -233,9 +249,12 @@ func (r *room) client(at int, p plan) (client, *performer, *ear) {
 			c.ssrcs.RTX = append(c.ssrcs.RTX, ssrc+2+2*uint32(i))
 		}
 		f = newPerformer(at, r.scenario.Senders, p, r.server.payload(p.codec), ssrc, c.ssrcs.Video)
-		f.listeners = r.scenario.listeners()
+		f.voice.muted, f.voice.measured = c.muted(), r.scenario.Muted > 0
+		if !c.muted() {
+			f.listeners = r.scenario.listeners()
+		}
 		for i := range f.viewers {
-			f.viewers[i] = r.scenario.viewers(i, p.encodings)
+			f.viewers[i] = r.scenario.viewers(at, i, p.encodings)
 		}
 		c.onRTCP = f.feedback
 	}

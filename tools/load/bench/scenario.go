@@ -16,6 +16,9 @@ type Scenario struct {
 	Trace     string `json:"packets"`           // where sizes and times of the video's packets are from: "equal", "vp8", "av1"
 	Nodes     int    `json:"nodes"`             // of the cluster; with two, who only receives is at the second
 	Gallery   bool   `json:"gallery,omitempty"` // everybody looks at the next one in a large window and at all others in small ones
+	// Muted is how many of the senders, the last ones, send a muted microphone and no camera. Everybody then looks at the first sender
+	// in a large window and at the other cameras in small ones.
+	Muted int `json:"muted,omitempty"`
 	// Without names a server that is not measured: Janus negotiates anew for each pair of people, which takes fifty of them minutes.
 	Without Kind `json:"without,omitempty"`
 	// Bar is what the node may spend in what plain pion without interceptors spends, 0 for no limit.
@@ -26,6 +29,8 @@ type Scenario struct {
 	RelayBar float64 `json:"relay_bar,omitempty"`
 	// StandbyBar is the share of the nodes' CPU time that standby records may take. With it, nothing else is measured.
 	StandbyBar float64 `json:"standby_bar,omitempty"`
+	// TotalBar is what the whole scenario may cost, as a multiple of its cost in [Bench.Release].
+	TotalBar float64 `json:"total_bar,omitempty"`
 }
 
 // Where sizes and times of the video's packets are from.
@@ -41,22 +46,33 @@ func (s Scenario) people() int { return s.Senders + s.Receivers }
 // listeners returns how many get what one sender sends.
 func (s Scenario) listeners() int { return s.people() - 1 }
 
+// isMuted reports whether the client at an index is one of the muted senders.
+func (s Scenario) isMuted(at int) bool { return s.Senders-s.Muted <= at && at < s.Senders }
+
 // viewers returns how many get one of several encodings of a sender.
-func (s Scenario) viewers(encoding, encodings int) int {
+func (s Scenario) viewers(sender, encoding, encodings int) int {
+	large := s.listeners()
 	switch {
-	case !s.Gallery && encoding == encodings-1:
-		return s.listeners()
-	case s.Gallery && encoding == encodings-1:
-		return 1
-	case s.Gallery && encoding == 0:
-		return s.listeners() - 1
+	case s.Gallery:
+		large = 1
+	case s.Muted > 0 && sender > 0:
+		large = 0
+	}
+	switch encoding {
+	case encodings - 1:
+		return large
+	case 0:
+		return s.listeners() - large
 	}
 	return 0
 }
 
+// sized reports whether the receivers ask for different sizes.
+func (s Scenario) sized() bool { return s.Gallery || s.Muted > 0 }
+
 // of returns the servers that can play the scenario.
 func (s Scenario) of(kinds []Kind) []Kind {
-	return slices.DeleteFunc(slices.Clone(kinds), func(k Kind) bool { return (s.Nodes > 1 || s.Gallery) && !k.node() || k == s.Without })
+	return slices.DeleteFunc(slices.Clone(kinds), func(k Kind) bool { return (s.Nodes > 1 || s.sized()) && !k.node() || k == s.Without })
 }
 
 func (s Scenario) plan() (plan, error) {
@@ -76,6 +92,7 @@ const (
 	audioOfPion = 1 / 1.5
 
 	maxRelayCost = 1.5
+	maxClassCost = 0.5
 )
 
 func toMany(n int, trace string) Scenario {
@@ -112,6 +129,7 @@ func long() []Scenario {
 		toMany(50, AV1).barred(thirdOfPion, 0),
 		{Name: "10-gallery-vp8", Senders: 10, Encodings: 3, Trace: VP8, Nodes: 1, Gallery: true},
 		{Name: "audio-50-all-to-all", Senders: 50, Mute: true, Nodes: 1, Without: Janus, Bar: audioOfPion},
+		{Name: "class-100-97-muted", Senders: 100, Muted: 97, Encodings: 3, Trace: VP8, Nodes: 1, TotalBar: maxClassCost},
 		{Name: "1-to-50-relayed", Senders: 1, Receivers: 50, Encodings: 1, Trace: Equal, Nodes: 2, RelayBar: maxRelayCost},
 		{Name: "1-to-1-relayed-vp8", Senders: 1, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},
 		{Name: "6-to-1-relayed-vp8", Senders: 6, Receivers: 1, Encodings: 1, Trace: VP8, Nodes: 2, RelayBar: maxRelayCost},

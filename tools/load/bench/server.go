@@ -59,6 +59,8 @@ type client struct {
 
 func (c client) sends() bool { return c.at < c.scenario.Senders }
 
+func (c client) muted() bool { return c.scenario.isMuted(c.at) }
+
 func (c client) receives() bool { return !c.sends() || c.scenario.Senders > 1 }
 
 // seat is a client's place in the room.
