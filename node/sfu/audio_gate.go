@@ -38,9 +38,11 @@ type audioGate struct {
 	paused      bool   // packets were omitted since the last one passed
 	marking     bool   // the talkspurt is young enough for its packets to say where it started
 	unmeasured  bool   // the last packet had no usable level
+	slotless    bool   // the room has more microphones than slots
 	meter       peakMeter
 
-	loudness atomic.Int32 // the meter's last reading
+	prerollSince atomic.Int64 // an instant: the start of the last talkspurt while slotless
+	loudness     atomic.Int32 // the meter's last reading
 	// entryLevel is the level at which an outranked microphone is forwarded again. It is 0 if it is not outranked.
 	entryLevel atomic.Int32
 }
@@ -65,6 +67,9 @@ func (g *audioGate) admit(seq uint16, level uint8, measured bool, now time.Time)
 		g.paused, g.marking = false, true
 		if seq-g.start > packet.MaxTalkspurtOffset { // an outage during the silence
 			g.start = seq
+		}
+		if g.slotless {
+			g.prerollSince.Store(int64(instantOf(now)))
 		}
 	}
 	g.marking = g.marking && seq-g.start <= packet.MaxTalkspurtOffset
@@ -127,10 +132,11 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 		in.layers = layerMask(0).with(0)
 		src.countAudio(len(b), !flowed && !in.late, now)
 	}
-	if in.table.empty() {
+	prerolling := g.prerolling(now)
+	if in.table.empty() && !prerolling {
 		return false
 	}
-	if len(in.table.subscriptions) > 0 && !in.hasRelayExt {
+	if (len(in.table.subscriptions) > 0 || prerolling) && !in.hasRelayExt {
 		in.relayExt = enc.relayExtension(h.Seq, false, &in.video.Descriptor)
 		if hasLevel {
 			in.relayExt = in.relayExt.WithLevel(level)
@@ -144,7 +150,7 @@ func (u *uplink) acceptAudio(enc *encodingState, b []byte, now time.Time, in *in
 	if in.hasRelayExt {
 		packet.SetRelayExtension(b, in.relayExt)
 	}
-	if src.caches(enc) {
+	if src.caches(enc) || prerolling {
 		enc.cachePacket(h.Seq, b, in.relayExt, in.hasRelayExt, now)
 	}
 	return true
@@ -229,17 +235,4 @@ func (g *audioGate) resume(at session.Layer, now time.Time) {
 	default:
 		g.pause(uint16(at.Extended) + 1)
 	}
-}
-
-// replayPosition returns the sequence number after which the cached audio is replayed to a receiver whose last packet
-// was last. It skips the silence before a talkspurt that has just started.
-func (enc *encodingState) replayPosition(last uint16) uint16 {
-	enc.mu.Lock()
-	defer enc.mu.Unlock()
-	newest := uint16(enc.cachedSeq)
-	_, meta, _ := enc.cache.Get(newest)
-	if offset, marked := packet.RelayExtension(meta).TalkspurtOffset(); marked && last+1-(newest-offset) > maxHandoverGap {
-		return newest - offset - 1
-	}
-	return last
 }

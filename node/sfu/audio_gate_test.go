@@ -422,3 +422,24 @@ func TestAudioFitsTheDownlink(t *testing.T) {
 		t.Errorf("after the quietest became the loudest: heard %v, %d missing", got, missing(t, quietest))
 	}
 }
+
+// In a room with more microphones than slots, one that has no slot is heard from its first packet too.
+func TestFirstSyllableWithoutSlot(t *testing.T) {
+	atEachPlacement(t, func(t *testing.T, r *rig) {
+		c, all := r.join(1, 1), r.joinSenders(maxSlots+5)
+		r.apply(r.room.SetDominant(r.now, c.id, nil))
+		abrupt, unmuting := all[len(all)-1], all[len(all)-2]
+		r.talk(5, mutedLevel, abrupt, unmuting)
+		if c.slot(abrupt.mic()) != nil || c.slot(unmuting.mic()) != nil {
+			t.Fatal("the last microphones have slots")
+		}
+		r.talk(25, speechLevel, abrupt)
+		if got := c.heard(); len(got) != 25 || missing(t, got) != 0 {
+			t.Errorf("%d of 25 packets", len(got))
+		}
+		r.talk(15, hissLevel, unmuting)
+		if c.slot(unmuting.mic()) == nil {
+			t.Error("a microphone that was unmuted has no slot")
+		}
+	})
+}

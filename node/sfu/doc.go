@@ -92,7 +92,7 @@
 //
 // Audio is gated at its source, once per packet, by the audio level extension alone (RFC 6464). A microphone is
 // forwarded, to clients and to other nodes, from its first packet of at least -67 dBov until 2 s after its last. What
-// precedes that packet is inaudible, so there is no pre-roll, and audible background noise is not switched on and off.
+// precedes that packet is inaudible, so no syllable is clipped, and audible background noise is not switched on and off.
 // Packets without a level always pass, as do those that claim 0 dBov, which is what a sender reports that leaves the
 // byte zero. A sender that marks its speech as silence is not heard, as with the Videobridge.
 //
@@ -221,7 +221,9 @@
 //
 // A receiver gets the 50 most recently active microphones, and a node subscribes to no others. In a larger room each
 // node therefore announces its active microphones, at once and then every second ([Speaking]). The microphones of an
-// older node are subscribed to instead ([Room.Monitor]).
+// older node are subscribed to instead ([Room.Monitor]). A microphone counts as active from the moment that it is
+// unmuted. If it gets its slots and subscriptions within the first 600 ms of a talkspurt, they are sent that talkspurt
+// from its start.
 //
 // # Congested links
 //

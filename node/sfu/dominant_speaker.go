@@ -85,7 +85,9 @@ func (r *Room) detectSpeaker(now time.Time) []Effect {
 		withLock(&u.mu, func() {
 			for _, l := range u.levels {
 				r.levels = append(r.levels, participantLevel{l, p})
-				if s := u.voiceSource; s != nil && l.level >= voiceActivityLevel {
+				unmutes := u.lastLevel == 0 && l.level > 0 // speech is likely to follow, and should find a slot
+				u.lastLevel = l.level
+				if s := u.voiceSource; s != nil && (l.level >= voiceActivityLevel || unmutes) {
 					becameActive = becameActive || now.Sub(s.lastVoice) > time.Second
 					s.lastVoice = l.at
 				}

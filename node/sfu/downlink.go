@@ -251,6 +251,8 @@ func (d *downlink) openSlot(s *slot, now time.Time) (continues bool) {
 	if s.needsReplay {
 		s.needsReplay = false
 		d.replayCache(s, now)
+	} else if s.kind == room.Audio {
+		d.replayAudio(s, now)
 	}
 	d.p.downlinkIdle.wake()
 	_, continues = s.stream.Running()

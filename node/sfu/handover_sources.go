@@ -184,18 +184,27 @@ func (d *downlink) replayCache(s *slot, now time.Time) {
 	if !running || from.encoding == nil {
 		return
 	}
-	enc := from.encoding
+	next := last + 1
 	if s.kind == room.Audio {
-		last = enc.replayPosition(last)
+		if _, start, length := from.encoding.cachedTalkspurt(); length > 0 && next-start > maxHandoverGap {
+			next = start // a silence lies in between
+		}
 	}
+	d.replay(s, from, next, maxHandoverGap, now, now)
+}
+
+// replay sends those of count packets, from the sequence number first on, that are cached. The first one arrived at
+// firstAt.
+func (d *downlink) replay(s *slot, from origin, first, count uint16, firstAt, now time.Time) {
+	enc := from.encoding
 	var b []byte
-	for n := range uint16(maxHandoverGap) {
+	for n := range count {
 		var in inbound
 		var meta uint64
 		var found bool
 		withLock(&enc.mu, func() {
 			var stored []byte
-			stored, meta, found = enc.cache.Get(last + 1 + n)
+			stored, meta, found = enc.cache.Get(first + n)
 			found = found && enc.cacheGeneration == from.generation
 			if found {
 				b = append(b[:0], stored...)
@@ -209,9 +218,12 @@ func (d *downlink) replayCache(s *slot, now time.Time) {
 			in.video.parse(f.codec, b, &in.header, in.header.Payload, enc.structure.Load()) != nil {
 			in.video = videoInfo{}
 		}
+		in.bytes, in.at, in.origin = b, now, from
+		if n == 0 {
+			in.at = firstAt
+		}
 		in.layers = s.source.layerSet.Load().layersNeeding(enc, &in.header, &in.video)
 		in.rtp = in.video.rewriteInput(&in.header)
-		in.bytes, in.at, in.origin = b, now, from
 		if b := d.rewritePacket(s, &in); b != nil {
 			d.stampExtensions(b, in.header.TransportSeq, in.header.SendTime, packet.SendTime(now))
 			d.sendOne(b)

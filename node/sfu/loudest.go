@@ -76,6 +76,7 @@ func (r *Room) rankSpeakers(now time.Time) {
 			audible, unmeasured, flowing = g.lastAudible.age(now) < hangover, g.unmeasured, g.flowing(now)
 			loudness = g.meter.read(now)
 			g.loudness.Store(loudness)
+			g.slotless = len(r.audioSources) > maxSlots
 		})
 		s.ranked = len(r.audioSources) > maxUnrankedMicrophones && !unmeasured && !s.exemptFromRanking()
 		if s.ranked && audible {

@@ -58,6 +58,7 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 		return r.flushEffects(now, nil)
 	}
 	sub := rl.subscriptions[name]
+	isNew := sub == nil
 	switch {
 	case len(heights) == 0 && sub == nil:
 		return r.flushEffects(now, nil)
@@ -81,6 +82,9 @@ func (r *Room) subscribe(now time.Time, node string, name room.SourceName, heigh
 		sub.heights = append(sub.heights, min(max(h, 0), allocate.Unlimited))
 	}
 	fx := r.updateWantedHeights(nil, now)
+	if isNew {
+		sub.replayAudio(now)
+	}
 	r.publish()
 	return r.flushEffects(now, fx)
 }

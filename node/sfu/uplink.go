@@ -39,6 +39,7 @@ type uplink struct {
 	ingest      ingest
 	offset      clockOffset
 	levels      []levelSample // grows once, up to maxLevels
+	lastLevel   uint8         // the last that the room has taken from levels
 	voiceSource *source
 	measuredAt  time.Time
 	counters    Counters
@@ -265,6 +266,7 @@ func (u *uplink) tick(now time.Time) bool {
 	for _, s := range u.sources {
 		if measure {
 			s.measureBitrates(now, elapsed)
+			s.expirePreroll(now)
 		}
 		for _, enc := range s.encodings {
 			if measure && !enc.lastPacket.IsZero() && now.Sub(enc.lastPacket) > idleTimeout {
