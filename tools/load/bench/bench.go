@@ -57,7 +57,7 @@ type Result struct {
 	Windows    []Window             `json:"windows"`
 	Counted    int                  `json:"windows_counted"`
 	CPU        Range[time.Duration] `json:"cpu_ns_per_packet"`
-	Core       float64              `json:"cores"`                               // that it kept busy, in the middle
+	Core       float64              `json:"cores"`                               // that the load needs, in the middle
 	Relayed    time.Duration        `json:"cpu_ns_per_relayed_packet,omitempty"` // of the first node of a cluster, above what it spends on nothing, by what was sent to it
 	Idle       time.Duration        `json:"cpu_ns_per_idle_second,omitempty"`    // of the first node of a cluster before anybody came
 	P50        time.Duration        `json:"latency_p50_ns"`
@@ -184,7 +184,7 @@ func (b Bench) rounds(ctx context.Context, rooms []*room, results []Result) erro
 				r.Unfinished = firstLine(err)
 				continue
 			}
-			// An overloaded release spends less than the load needs, which only makes a bar on the total harder to meet.
+			// The release may be unable to carry a load whose total is compared; Window.Cores allows for that.
 			if rooms[i].kind != b.Release || rooms[i].scenario.TotalBar == 0 {
 				w.Thrown = w.starved()
 			}
@@ -216,7 +216,7 @@ func (r *Result) sum(of *room) error {
 		}
 		loss = append(loss, w.Loss())
 		allocs = append(allocs, float64(w.Allocated)/float64(max(1, w.Delivered)))
-		core = append(core, w.CPU.Seconds()/w.Elapsed.Seconds())
+		core = append(core, w.Cores())
 	}
 	r.CPU, r.Relayed = rangeOf(costs), rangeOf(relayed).Median
 	r.P50, r.P99 = rangeOf(p50).Median, rangeOf(p99).Median

@@ -39,7 +39,7 @@
 //   - CPU per packet against [Bench.Release]: 1.1 times at one node; over a link 1.5 times, at the sending node and at both together.
 //   - CPU in total against [Bench.Release]: half, in the class of 100. Three speak and have a camera, of which everybody sees the
 //     first at 720p and the others at 180p. The other 97 send 50 packets of silence a second, as a muted Chromium does. The release's
-//     windows count here even if it is overloaded.
+//     windows count here even if it is overloaded ([Window.Cores]).
 //   - Memory: see [Weigh].
 //   - Standby records: under 5 % of the nodes' CPU time in a room of 450 on three nodes. The share is read from CPU profiles, so
 //     it leaves out what the links spend on the records' frames, and the background work of the garbage collector.

@@ -41,19 +41,25 @@ func (n *node) payload(codec uint8) uint8 { return codec }
 
 func (n *node) feedback() bool { return true }
 
-func (n *node) allocated(ctx context.Context) (sum uint64, ok bool, err error) {
+func (n *node) allocated(ctx context.Context) (uint64, bool, error) {
+	sum, err := n.counter(ctx, "go_memstats_mallocs_total")
+	return sum, err == nil, err
+}
+
+// counter returns the sum of a metric over the nodes.
+func (n *node) counter(ctx context.Context, name string) (sum uint64, err error) {
 	for _, one := range n.nodes {
 		raw, err := one.Get(ctx, "/metrics")
 		if err != nil {
-			return 0, false, err
+			return 0, err
 		}
-		count, err := load.Metric(raw, "go_memstats_mallocs_total")
+		count, err := load.Metric(raw, name)
 		if err != nil {
-			return 0, false, err
+			return 0, err
 		}
 		sum += uint64(count)
 	}
-	return sum, true, nil
+	return sum, nil
 }
 
 func (n *node) join(ctx context.Context, c client) (seat, error) {

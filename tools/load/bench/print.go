@@ -17,6 +17,9 @@ func millis(d time.Duration) float64 { return float64(d) / float64(time.Millisec
 func (w Window) line(kind Kind, round int) string {
 	s := fmt.Sprintf("round %2d %-17s %6.2f us  %5.1f %% of a core, %5.0f packets/s, p50/p99 %5.2f/%5.2f ms, waited %4.1f %%", round+1, kind, micros(w.PerPacket()),
 		100*w.CPU.Seconds()/w.Elapsed.Seconds(), float64(w.Delivered)/w.Elapsed.Seconds(), millis(w.P50), millis(w.P99), 100*w.Waited.Seconds()/w.Elapsed.Seconds())
+	if 0 < w.Read && w.Read < w.Sent {
+		s += fmt.Sprintf(", read %.0f %% of the packets", 100*float64(w.Read)/float64(w.Sent))
+	}
 	if w.Thrown != "" {
 		s += "  THROWN AWAY: " + w.Thrown
 	}

@@ -33,3 +33,11 @@ func TestBarsAgainstTheRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestOverloadedServerIsScaledUp(t *testing.T) {
+	for read, want := range map[int64]float64{0: 0.5, 120: 0.5, 100: 0.5, 25: 2} {
+		if got := (Window{CPU: time.Second, Elapsed: 2 * time.Second, Sent: 100, Read: read}).Cores(); got != want {
+			t.Errorf("%d of 100 packets read: %v cores, want %v", read, got, want)
+		}
+	}
+}

@@ -309,6 +309,10 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 	if err != nil {
 		return w, err
 	}
+	readBefore, err := r.datagramsRead(ctx)
+	if err != nil {
+		return w, err
+	}
 	waited := r.waited()
 	from := r.show.open()
 	for _, e := range r.ears {
@@ -334,6 +338,11 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 		w.CPU += spent[i]
 	}
 	w = Window{CPU: w.CPU, Each: spent, Elapsed: to.Sub(from), Sent: sent, Expected: heard, Slipped: slipped, Waited: r.waited() - waited}
+	read, err := r.datagramsRead(ctx)
+	if err != nil {
+		return w, err
+	}
+	w.Read = int64(read - readBefore)
 	later, _, err := r.server.allocated(ctx)
 	if err != nil {
 		return w, err
@@ -350,6 +359,14 @@ func (r *room) window(ctx context.Context, warm time.Duration, during func(conte
 	}
 	w.P50, w.P99 = latency.Quantile(0.5), latency.Quantile(0.99)
 	return w, nil
+}
+
+// datagramsRead returns how many datagrams a node has read from its clients, or 0 if the scenario does not need to know.
+func (r *room) datagramsRead(ctx context.Context) (uint64, error) {
+	if n, ok := r.server.(*node); ok && r.scenario.TotalBar > 0 {
+		return n.counter(ctx, "atoll_media_received_packets_total")
+	}
+	return 0, nil
 }
 
 // answer lets each receiver report once a second and give feedback ten times, one after the other.

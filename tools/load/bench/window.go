@@ -11,9 +11,10 @@ type Window struct {
 	CPU       time.Duration   `json:"cpu_ns"`      // of the server
 	Each      []time.Duration `json:"cpu_each_ns"` // of its processes; of a cluster the first is where who sends is
 	Elapsed   time.Duration   `json:"elapsed_ns"`
-	Sent      int64           `json:"sent"`      // packets sent in the window
-	Expected  int64           `json:"expected"`  // copies of them that receivers should get
-	Delivered int64           `json:"delivered"` // copies of them that arrived, at whatever time
+	Sent      int64           `json:"sent"`           // packets sent in the window
+	Read      int64           `json:"read,omitempty"` // datagrams that a node read meanwhile, including RTCP
+	Expected  int64           `json:"expected"`       // copies of them that receivers should get
+	Delivered int64           `json:"delivered"`      // copies of them that arrived, at whatever time
 	Slipped   time.Duration   `json:"slipped_ns"`
 	Waited    time.Duration   `json:"waited_ns"` // by the server's threads, for a core
 	Allocated int64           `json:"allocated"` // objects, by the server
@@ -37,6 +38,16 @@ func (w Window) PerPacket() time.Duration {
 		return 0
 	}
 	return w.CPU / time.Duration(w.Delivered)
+}
+
+// Cores returns how many cores the load needs. If the server was too busy to read all packets, its CPU time is scaled up by the share
+// that it read. That is a lower bound, because the datagrams that it read include feedback.
+func (w Window) Cores() float64 {
+	cores := w.CPU.Seconds() / w.Elapsed.Seconds()
+	if 0 < w.Read && w.Read < w.Sent {
+		cores *= float64(w.Sent) / float64(w.Read)
+	}
+	return cores
 }
 
 // Loss returns the part of the packets that did not arrive.
