@@ -64,3 +64,24 @@ func TestNoCapOutlastsItsLimit(t *testing.T) {
 		}
 	}
 }
+
+// The downlink is congested, and recovers while the camera is off and no video could show that it has.
+func TestDownlinkRecoversWhileCameraIsOff(t *testing.T) {
+	r := newRig(t)
+	a, c := r.join(1, 3), r.join(2, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 30_000))
+	r.runWithViewer(v, 3*time.Second, a)
+	v.rate = 300_000
+	r.runWithViewer(v, 4*time.Second, a)
+	if status := c.lastStatus(); status.unconstrained() {
+		t.Fatal("the congestion has no effect")
+	}
+	v.rate = 20e6
+	r.apply(r.room.SetVideoType(r.now, a.camera(), room.Camera, true))
+	r.runWithViewer(v, 8*time.Second)
+	r.apply(r.room.SetVideoType(r.now, a.camera(), room.Camera, false))
+	r.runWithViewer(v, 15*time.Second, a)
+	if bitrate, status := r.forwardedBitrate(v, a), c.lastStatus(); bitrate < 1_500_000 || !status.unconstrained() {
+		t.Errorf("%d bit/s, %+v", bitrate, status)
+	}
+}
