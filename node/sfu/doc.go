@@ -73,7 +73,7 @@
 // Video resyncs on a keyframe when nothing has got through for half a second, either to a receiver or from a sender.
 // Packets lost in that time are not NACKed or retransmitted. Nor are they forwarded when the sender's browser uses them
 // as probes, because a receiver that played old frames late would play all later ones late too. An outage is not
-// treated as congestion.
+// treated as congestion. Packets that overtake the start of the keyframe by up to 200 ms are requested again.
 //
 // # Lossy downlinks
 //

@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -189,5 +190,37 @@ func TestIgnoredPLIForAnotherEncodingIsRepeated(t *testing.T) {
 	r.sender.play(2 * time.Second)
 	if diff := cmp.Diff([]uint32{cameraSSRC(0), cameraSSRC(2), cameraSSRC(2)}, r.sender.plis); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// After an outage, packets are discarded until a keyframe starts. If they have overtaken its first packet, they are
+// requested again, because on a path that reorders the next keyframe would fare no better. A keyframe from within the
+// outage is too old for that.
+func TestOvertakenKeyframeEndsOutage(t *testing.T) {
+	r := newRig(t)
+	a, b := r.join(1, 1), r.join(2, 1)
+	a.sendFrames(true, 0)
+	stale := a.frame(0, true)
+	for range 20 {
+		a.frame(0, false)
+		r.wait(33 * time.Millisecond)
+	}
+	b.egress.takeRTP(t)
+	a.sendFrames(false, 0)
+	a.send(stale...)
+	packets := slices.Concat(a.frame(0, true), a.frame(0, false))
+	a.send(packets[2], packets[3], packets[0], packets[1], packets[4], packets[5])
+	a.egress.takeRTCP(t)
+	r.wait(20 * time.Millisecond)
+	for _, p := range a.egress.takeRTCP(t) {
+		if nack, ok := p.(*rtcp.TransportLayerNack); ok {
+			for _, seq := range nack.Nacks[0].PacketList() {
+				a.send(packets[seq-(a.seq[0]-6)])
+			}
+		}
+	}
+	ssrc, _ := b.ssrc(a.camera())
+	if got := checkReceived(t, b.egress.takeRTP(t), ssrc, 0); len(got) != 6 || !startsKeyframe(&got[0]) {
+		t.Errorf("%d packets, want the keyframe and the frame after it", len(got))
 	}
 }

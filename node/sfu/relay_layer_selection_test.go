@@ -161,6 +161,9 @@ func TestStreamIsContinuousAcrossLink(t *testing.T) {
 		checkNoRelayExtension(rt, got)
 		ssrc, _ := bs[0].ssrc(a.camera())
 		all := checkReceived(rt, got, ssrc, 1<<16)
+		if len(all) < 60 {
+			rt.Fatalf("only %d packets arrived", len(all))
+		}
 		// The last second has no gaps.
 		tail := all[len(all)-60:]
 		checkReceived(rt, tail, ssrc, 0)

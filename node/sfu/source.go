@@ -103,6 +103,7 @@ type encodingState struct {
 	keyframeCodec   Codec  // of the last keyframe
 	keyframeLayers  int    // spatial layers of the last keyframe
 	hasFrameEnd     bool   // frameEndSeq is valid
+	newestTS        uint32 // RTP timestamp of the newest video packet
 	frameEndSeq     uint16
 	stats           *reception.Stream
 	missing         reception.NACKTracker
@@ -170,22 +171,32 @@ func (enc *encodingState) startsKeyframe(h *packet.Header, v *videoInfo) bool {
 	return v.Keyframe && first
 }
 
-// acceptCodec reports whether a packet of codec c continues the encoding. Senders may change codec at any time. The new
+// maxOvertaking is how much newer, in RTP clock ticks, the packets that overtook a keyframe may be: 200 ms. A keyframe
+// that is older still would be played late.
+const maxOvertaking = 18_000
+
+// acceptFrame reports whether a packet of codec c continues the encoding. Senders may change codec at any time. The new
 // codec starts with a keyframe, as does any stream after an outage. Packets before that keyframe, and late packets of
 // the old codec, cannot be decoded.
-func (enc *encodingState) acceptCodec(c Codec, seq uint16, key bool) bool {
+func (enc *encodingState) acceptFrame(c Codec, h *packet.Header, key, late bool, now time.Time) bool {
+	if !late {
+		enc.newestTS = h.TS
+	}
 	switch {
 	case c == enc.codec && !enc.interrupted:
 		return true
 	case enc.codec == 0:
-	case key:
+	case !key || late && int32(enc.newestTS-h.TS) > maxOvertaking:
+		enc.keyframePending = enc.keyframePending || !late
+		return false
+	default:
 		enc.restart()
 		if c != enc.codec {
 			enc.structure.Store(nil)
 		}
-	default:
-		enc.keyframePending = enc.keyframePending || seq == enc.stats.Highest()
-		return false
+		if late && enc.missing.OnNewest(h.Seq, enc.stats.Highest()+1, now) { // the packets that overtook it were discarded
+			enc.stats.ForgetAfter(h.Seq)
+		}
 	}
 	enc.codec, enc.interrupted = c, false
 	return true

@@ -127,10 +127,7 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 		default:
 			key = enc.startsKeyframe(h, &in.video)
 		}
-		if enc.interrupted && verdict == reception.Late { // the packets that overtook a late keyframe were discarded
-			return false
-		}
-		if !enc.acceptCodec(c, h.Seq, key) {
+		if !enc.acceptFrame(c, h, key, verdict == reception.Late, now) {
 			return false
 		}
 		u.ingest.observeRelayExtension(enc, in.relayExt, now)

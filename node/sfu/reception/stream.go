@@ -141,6 +141,14 @@ func (s *Stream) accept(i uint64, ts uint32, at time.Time, recovered bool) Verdi
 	return Late
 }
 
+// ForgetAfter forgets that the packets after seq, a late packet, have arrived. They count as late if they arrive again.
+func (s *Stream) ForgetAfter(seq uint16) {
+	for n := range uint64(min(s.Highest()-seq, historySize)) {
+		i := s.highest - n
+		s.seen[i/64%(historySize/64)] &^= 1 << (i % 64)
+	}
+}
+
 // Started reports whether any packet has arrived.
 func (s *Stream) Started() bool { return s.started }
 
