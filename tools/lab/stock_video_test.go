@@ -3,6 +3,7 @@
 package lab_test
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"slices"
@@ -12,7 +13,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
-	"github.com/atoll-mesh/atoll/tools/lab/picture"
 )
 
 // stockPlacement says where the sender is. Receivers are in eu.
@@ -52,7 +52,7 @@ func newStockRoom(t *testing.T, where stockPlacement, codec string) *stockRoom {
 	if err := r.cluster.Await(t.Context(), 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	r.sender = r.visitor(1, where.region, lab.Media{Format: picture.Format{Width: 1280, Height: 720, FPS: 15}})
+	r.sender = r.visitor(1, where.region, lab.Media{Device: true}) // the lab's own picture compresses too well to compare bitrates
 	r.watchers = r.visitor(2, "eu", lab.Media{}).browser
 	r.join(r.sender, "camera", 720)
 	return r
@@ -79,7 +79,7 @@ func (r *stockRoom) inboundVideo(v *visitor) (stats lab.Inbound) {
 	r.Helper()
 	const read = `atollLab.connections[0].getStats().then((all) => {
 		const video = [...all.values()].find((s) => s.type === 'inbound-rtp' && s.kind === 'video' && s.framesDecoded > 0);
-		return { ...video, codec: all.get(video.codecId).mimeType.split('/')[1] };
+		return { ...video, codec: all.get(video?.codecId)?.mimeType.split('/')[1] };
 	})`
 	if err := v.page.Eval(read, &stats); err != nil {
 		r.Fatal(err)
@@ -140,6 +140,33 @@ func TestStockClientSendsSVC(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// TestStockClientChangesCodec has lib-jitsi-meet change between SVC and simulcast on the same SSRCs. One receiver gets half the frame rate.
+func TestStockClientChangesCodec(t *testing.T) {
+	r := newStockRoom(t, stockRemote, "VP9")
+	receivers := []*visitor{r.watch(2, 720), r.watch(3, 360)}
+	if err := receivers[1].page.Eval("stock.watch(360, 15)", nil); err != nil {
+		t.Fatal(err)
+	}
+	r.expectHeights(receivers, 720, 360)
+	for _, codec := range []string{"VP8", "AV1", "VP8", "VP9"} {
+		r.codec = codec
+		if err := r.sender.page.Eval(fmt.Sprintf("stock.conference.jvbJingleSession.setVideoCodecs([%q])", strings.ToLower(codec)), nil); err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range receivers {
+			if err := lab.Eventually(t.Context(), 10*time.Second, func(context.Context) error {
+				if got := r.inboundVideo(v).Codec; got != codec {
+					return fmt.Errorf("%s decodes %s, want %s", v, got, codec)
+				}
+				return nil
+			}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r.expectHeights(receivers, 720, 360)
 	}
 }
 
