@@ -20,7 +20,7 @@ func TestFirstSyllable(t *testing.T) {
 		syllables      = 5
 		syllableLength = 200 * ms
 		maxClipped     = 15 * ms // of the median: less than a packet
-		maxClippedOnce = 40 * ms // the jitter buffer also shortens audio to catch up
+		minOnset       = 10 * ms // of every syllable's first 20
 		maxExtraDelay  = 60 * ms
 	)
 	atBothNodes(t, func(t *testing.T, senders string) {
@@ -34,15 +34,16 @@ func TestFirstSyllable(t *testing.T) {
 		c.eval(c.viewer, syllableScript+".listen()", nil)
 		c.eval(speaker, syllableScript+".open()", nil)
 		measure(t, c.lab, func() (wrong complaints) {
-			lengths, delays := c.saySyllables(speaker, syllables, true, 4*time.Second)
-			controlLengths, controlDelays := c.saySyllables(speaker, syllables, false, time.Second)
+			lengths, onsets, delays := c.saySyllables(speaker, syllables, true, 4*time.Second)
+			controlLengths, controlOnsets, controlDelays := c.saySyllables(speaker, syllables, false, time.Second)
 			length, delay := medianDuration(controlLengths), medianDuration(controlDelays)
-			t.Logf("RESULT %s: after silence %v are played after %v; in the control %v after %v", t.Name(), lengths, delays, controlLengths, controlDelays)
+			t.Logf("RESULT %s: after silence %v are played, with onsets of %v, after %v; in the control %v with %v after %v",
+				t.Name(), lengths, onsets, delays, length, medianDuration(controlOnsets), delay)
 			if (length - syllableLength).Abs() > maxClipped {
 				wrong.add("the control plays %v of %v", length, syllableLength)
 			}
-			if usual, shortest := medianDuration(lengths), slices.Min(lengths); usual < length-maxClipped || shortest < length-maxClippedOnce {
-				wrong.add("of a first syllable of %v, %v are played, and once %v", length, usual, shortest)
+			if usual, onset := medianDuration(lengths), slices.Min(onsets); usual < length-maxClipped || onset < minOnset {
+				wrong.add("of a first syllable of %v, %v are played, and once %v of its onset", length, usual, onset)
 			}
 			if extra := medianDuration(delays) - delay; extra > maxExtraDelay {
 				wrong.add("a first syllable is %v later than others, want %v at most", extra, maxExtraDelay)
@@ -53,27 +54,34 @@ func TestFirstSyllable(t *testing.T) {
 	})
 }
 
-// saySyllables returns how much of each syllable the viewer played, and how long after its start.
-func (c *call) saySyllables(speaker *visitor, count int, muted bool, pause time.Duration) (lengths, delays []time.Duration) {
+// saySyllables returns how much of each syllable and of its onset the viewer played, and how long after its start.
+func (c *call) saySyllables(speaker *visitor, count int, muted bool, pause time.Duration) (lengths, onsets, delays []time.Duration) {
 	c.Helper()
 	for range count {
 		before := c.sample()
 		var began float64
 		c.eval(speaker, fmt.Sprintf("%s.say(%t, %d)", syllableScript, muted, pause.Milliseconds()), &began)
-		var heard [][2]float64
+		var heard []struct {
+			At, MS float64
+			Onset  bool
+		}
 		c.eval(c.viewer, "atollLab.heard.splice(0)", &heard)
-		var length, delay time.Duration
+		var length, onset, delay time.Duration
 		for _, block := range heard {
-			length += time.Duration(block[1] * float64(ms))
+			duration := time.Duration(block.MS * float64(ms))
+			length += duration
+			if block.Onset {
+				onset += duration
+			}
 		}
 		if len(heard) > 0 {
-			delay = time.Duration(heard[0][0]-began) * ms
+			delay = time.Duration(heard[0].At-began) * ms
 		}
 		got := c.sample().since(before)
 		c.Logf("muted before: %t; %v played after %v; %d audio packets in %.1f s, %d lost", muted, length, delay, got.audioPackets, got.seconds, got.audioLost)
-		lengths, delays = append(lengths, length), append(delays, delay)
+		lengths, onsets, delays = append(lengths, length), append(onsets, onset), append(delays, delay)
 	}
-	return lengths, delays
+	return lengths, onsets, delays
 }
 
 func medianDuration(values []time.Duration) time.Duration {

@@ -1,6 +1,7 @@
-// A syllable is 200 ms of a high tone, followed by a low one, so that concealment at its end cannot make up for a clipped start.
+// A syllable is 20 ms of an onset tone and 180 ms of a high one, followed by a low one. The onset has a tone of its own because a jitter
+// buffer stretches audio, which could make up for a clipped start.
 (() => {
-  const [HIGH, LOW, GAIN, SECONDS] = [2000, 400, 0.2, 0.2];
+  const [ONSET, HIGH, LOW, GAIN] = [1200, 2000, 400, 0.2];
   const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
   async function setMicrophone(on) {
@@ -27,13 +28,18 @@
     const lead = 0.05;
     const [start, began] = [context.currentTime + lead, Date.now() + 1000 * lead];
     gain.setValueAtTime(GAIN, start);
-    frequency.setValueAtTime(HIGH, start).setValueAtTime(LOW, start + SECONDS);
+    frequency.setValueAtTime(ONSET, start).setValueAtTime(HIGH, start + 0.02).setValueAtTime(LOW, start + 0.2);
     await sleep(800);
     gain.cancelScheduledValues(0);
     return began;
   }
 
-  // listen fills atollLab.heard with [wall clock, duration] in ms of every 2.5 ms in which the high tone plays at half its amplitude or more.
+  function amplitude(samples, cyclesPerSample) {
+    const correlate = (wave) => samples.reduce((sum, sample, k) => sum + sample * wave(2 * Math.PI * cyclesPerSample * k), 0);
+    return (2 * Math.hypot(correlate(Math.cos), correlate(Math.sin))) / samples.length;
+  }
+
+  // listen adds to atollLab.heard every 2.5 ms in which a syllable plays at half its amplitude or more.
   function listen() {
     atollLab.heard = [];
     async function follow({ track }) {
@@ -43,14 +49,11 @@
         const { numberOfFrames, sampleRate } = next.value;
         const samples = new Float32Array(numberOfFrames);
         next.value.copyTo(samples, { planeIndex: 0, format: 'f32-planar' });
-        const block = sampleRate / LOW; // whole periods of both tones
+        const block = sampleRate / LOW; // whole periods of all tones
         for (let first = 0; first + block <= numberOfFrames; first += block) {
-          let [re, im] = [0, 0];
-          for (let k = 0; k < block; k++) {
-            re += samples[first + k] * Math.cos((2 * Math.PI * HIGH * k) / sampleRate);
-            im += samples[first + k] * Math.sin((2 * Math.PI * HIGH * k) / sampleRate);
-          }
-          if ((2 * Math.hypot(re, im)) / block >= GAIN / 2) atollLab.heard.push([Date.now() + (1000 * first) / sampleRate, 1000 / LOW]);
+          const [onset, high] = [ONSET, HIGH].map((hertz) => amplitude(samples.subarray(first, first + block), hertz / sampleRate));
+          if (onset + high < GAIN / 2) continue;
+          atollLab.heard.push({ at: Date.now() + (1000 * first) / sampleRate, ms: 1000 / LOW, onset: onset > high });
         }
       }
     }
