@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/cryptotest"
 	"testing/synctest"
 	"time"
 
@@ -49,6 +50,11 @@ func directoryEntries(nodes []*Mesh, room string) (n int) {
 
 // TestBoundDirectoryAndFrames runs 4 regions of 3. Only one node, outside, has the rule in its settings.
 func TestBoundDirectoryAndFrames(t *testing.T) {
+	cryptotest.SetGlobalRandom(t, 1) // names decide which nodes keep a directory entry
+	var keys [12]identity.Key
+	for i := range keys {
+		keys[i] = identity.NewKey()
+	}
 	synctest.Test(t, func(t *testing.T) {
 		network, secret := simnet.New(1), identity.NewSecret()
 		network.SetDefault(simnet.Link{Delay: 10 * time.Millisecond})
@@ -61,10 +67,10 @@ func TestBoundDirectoryAndFrames(t *testing.T) {
 			time.Sleep(10 * time.Second) // for memberlist's probes
 			network.Close()
 		}()
-		for i := range 12 {
+		for i, key := range keys {
 			host := network.Host(fmt.Sprint("10.0.0.", i+1))
 			cfg := Config{
-				Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: identity.NewKey(), Secret: secret, Join: []string{"10.0.0.1"},
+				Network: simnet.Sockets{Host: host}, Host: host.Addr().String(), Port: 7946, Key: key, Secret: secret, Join: []string{"10.0.0.1"},
 				Region: []string{"eu", "us", "ap", "sa"}[i/3], Advertise: []netip.Addr{host.Addr()}, Log: slog.New(slog.DiscardHandler),
 			}
 			if i == 11 {
