@@ -42,8 +42,9 @@ type Ring struct {
 	written uint64 // total bytes written, including the gaps left at each wrap
 
 	// The traffic of the current second.
-	windowStart                time.Time
-	windowPackets, windowBytes int
+	windowStart   time.Time
+	windowPackets int
+	windowOffset  uint64 // written at its start
 }
 
 // New returns an empty ring. It allocates no buffers before the first Put.
@@ -66,23 +67,28 @@ func (r *Ring) Put(seq uint16, packet []byte, meta uint64, now time.Time) {
 		return
 	}
 	if now.Sub(r.windowStart) >= retention || now.Before(r.windowStart) {
-		r.windowStart, r.windowPackets, r.windowBytes = now, 0, 0
+		r.windowStart, r.windowPackets, r.windowOffset = now, 0, r.written
 	}
 	r.windowPackets++
-	r.windowBytes += len(packet)
 	if n := r.grownSize(len(r.index), initialPackets, r.windowPackets, r.limits.Packets); n != len(r.index) {
 		r.growIndex(n)
 	}
-	if n := r.grownSize(len(r.bytes), initialBytes, r.windowBytes, r.limits.Bytes); n != len(r.bytes) {
+	need := int(r.written-r.windowOffset+r.gapBefore(len(packet))) + len(packet)
+	if n := r.grownSize(len(r.bytes), initialBytes, need, r.limits.Bytes); n != len(r.bytes) {
 		r.growBytes(n)
 	}
-	size := uint64(len(r.bytes))
-	if free := size - r.written%size; free < uint64(len(packet)) {
-		r.written += free
-	}
-	copy(r.bytes[r.written%size:], packet)
+	r.written += r.gapBefore(len(packet))
+	copy(r.bytes[r.written%uint64(len(r.bytes)):], packet)
 	r.index[int(seq)&(len(r.index)-1)] = entry{r.written, meta, uint16(len(packet)), seq}
 	r.written += uint64(len(packet))
+}
+
+// gapBefore returns the bytes to skip at the end of the buffer, because a packet of that length is not split.
+func (r *Ring) gapBefore(length int) uint64 {
+	if size := uint64(len(r.bytes)); size > 0 && size-r.written%size < uint64(length) {
+		return size - r.written%size
+	}
+	return 0
 }
 
 // grownSize doubles have until it holds need, staying between initial and limit.
@@ -123,7 +129,7 @@ func (r *Ring) growIndex(n int) {
 
 func (r *Ring) growBytes(n int) {
 	old := *r
-	r.bytes, r.written = make([]byte, n), 0
+	r.bytes, r.written, r.windowOffset = make([]byte, n), 0, 0
 	for i := range r.index {
 		e := &r.index[i]
 		if e.length == 0 {

@@ -122,3 +122,21 @@ func BenchmarkPut(b *testing.B) {
 		r.Put(seq, p, 0, now)
 	}
 }
+
+// A layer that resumes starts with a keyframe, whose first packet must survive the ring's growth.
+func TestGrowthKeepsTheFirstPacketsAfterAPause(t *testing.T) {
+	for earlier := range uint16(8) {
+		for _, size := range []int{300, 700, 1100} {
+			r, now := New(Video), time.UnixMilli(1e12)
+			for seq := range earlier {
+				r.Put(seq, make([]byte, 900), 0, now)
+			}
+			for seq := uint16(1000); seq < 1100; seq++ {
+				r.Put(seq, make([]byte, size), 0, now.Add(5*time.Second))
+				if _, _, ok := r.Get(1000); !ok {
+					t.Fatalf("%d earlier packets: the first of %d bytes is lost to packet %d", earlier, size, seq)
+				}
+			}
+		}
+	}
+}
