@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 	"github.com/atoll-mesh/atoll/tools/simnet"
@@ -30,7 +29,7 @@ func TestBoundRoomInFourRegions(t *testing.T) {
 	inCluster(t, 1, 0, func(t *testing.T, c *cluster) {
 		c.net.SetDefault(simnet.Link{Delay: 5 * time.Millisecond})
 		for i := range 12 {
-			c.start(&clusterNode{host: c.net.Host(fmt.Sprint("10.0.0.", i+1)), key: identity.NewKey(), region: []string{"eu", "us", "ap", "sa"}[i/3]})
+			c.start(&clusterNode{host: c.net.Host(fmt.Sprint("10.0.0.", i+1)), key: c.newKey(), region: []string{"eu", "us", "ap", "sa"}[i/3]})
 		}
 		inside, outside := c.nodes[:3], c.nodes[3:]
 		for i, n := range inside {

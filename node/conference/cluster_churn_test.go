@@ -6,8 +6,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/atoll-mesh/atoll/cascade/identity"
 )
 
 // TestClusterChurn runs ten nodes with real gossip and QUIC for five minutes (two under the race detector). Clients
@@ -114,7 +112,7 @@ func (c *cluster) restartDeadNode(random *rand.Rand) {
 	n := &clusterNode{host: old.host, key: old.key}
 	n.host.Open()
 	if random.IntN(2) == 0 {
-		n.key = identity.NewKey()
+		n.key = c.newKey()
 	}
 	c.start(n)
 }

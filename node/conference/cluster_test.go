@@ -4,7 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"crypto/x509"
 	"encoding/binary"
+	"encoding/pem"
 	"fmt"
 	"log/slog"
 	"net"
@@ -45,6 +49,7 @@ type cluster struct {
 	net    *simnet.Network
 	secret identity.Secret
 	nodes  []*clusterNode
+	keys   byte // how many were made
 }
 
 type clusterNode struct {
@@ -86,7 +91,22 @@ func (c *cluster) add() *clusterNode {
 		}
 		c.net.Connect(host, other.host, simnet.Link{Delay: delay})
 	}
-	return c.start(&clusterNode{host: host, key: identity.NewKey()})
+	return c.start(&clusterNode{host: host, key: c.newKey()})
+}
+
+// newKey returns the same keys in every run, because names decide which node dials, keeps a directory entry or is an ingress.
+func (c *cluster) newKey() identity.Key {
+	seed := sha256.Sum256([]byte{c.keys})
+	c.keys++
+	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed[:]))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	key, err := identity.ParseKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return key
 }
 
 func (c *cluster) start(n *clusterNode) *clusterNode {

@@ -1,11 +1,7 @@
 package conference
 
 import (
-	"crypto/ed25519"
-	"crypto/sha256"
-	"crypto/x509"
 	"encoding/binary"
-	"encoding/pem"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -110,20 +106,15 @@ func (w *wan) must(err error) {
 	}
 }
 
-// addNode derives the key from the index: names decide which node is an ingress.
 func (w *wan) addNode(i int) {
-	seed := sha256.Sum256([]byte{byte(i)})
-	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed[:]))
-	w.must(err)
-	n := &clusterNode{host: w.net.Host(fmt.Sprintf("10.0.0.%d", i+1))}
-	n.key, err = identity.ParseKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
-	w.must(err)
+	n := &clusterNode{host: w.net.Host(fmt.Sprintf("10.0.0.%d", i+1)), key: w.newKey()}
 	w.nodes, w.index[n.key.Name()] = append(w.nodes, n), i
 	var join []string
 	for j := range i {
 		w.impair(i, j, simnet.Link{})
 		join = append(join, w.nodes[j].host.Addr().String())
 	}
+	var err error
 	n.mesh, err = mesh.Start(mesh.Config{
 		Network: hostNetwork{n.host}, Host: n.host.Addr().String(), Port: meshPort, Key: n.key, Secret: w.secret,
 		Region: w.regions[i], Advertise: addresses(n.host), Join: join, Log: slog.New(slog.DiscardHandler),
