@@ -17,6 +17,9 @@ export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
 # The seed of the property tests; 0 selects a random seed.
 export RAPID_SEED ?= 1
+# A directory with cellular traces for TestCellularTraces, which is skipped without them. tools/README.md says which.
+TRACES  ?= ../shared/samples/cellular
+export ATOLL_TRACES ?= $(abspath $(TRACES))
 export MAKE
 
 .DEFAULT_GOAL := help

@@ -59,7 +59,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 		env:           &env{jid: jid, id: id, self: identity.Name(cfg.Node), cfg: cfg, log: cfg.Log.With("conference", id)},
 		rooms:         r,
 		joinedStreams: make(map[string]Session),
-		sfu:           sfu.NewRoom(sfu.Config{Rand: cfg.Rand}),
+		sfu:           sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true}),
 		roster:        newRoster(),
 	}
 	c.mailbox = mailbox.New[event](maxQueuedEvents, func() { r.changed.add(c) })

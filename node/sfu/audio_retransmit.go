@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	audioCacheSize      = 128         // packets; half a second of five speakers
-	maxAudioAge         = time.Second // no jitter buffer waits longer
-	maxAudioRetransmits = 3           // per packet
-	audioCacheTimeout   = time.Minute // since the last audio NACK
+	audioCacheSize      = 128                    // packets; half a second of five speakers
+	maxAudioAge         = time.Second            // no jitter buffer waits longer
+	maxAudioQueue       = 150 * time.Millisecond // behind a longer queue a retransmission would come too late
+	maxAudioRetransmits = 3                      // per packet
+	audioCacheTimeout   = time.Minute            // since the last audio NACK
 )
 
 // audioCache holds the latest audio packets sent to a receiver that sends NACKs for audio. Audio has no RTX stream and
@@ -66,7 +67,7 @@ func (d *downlink) retransmitAudio(s *slot, seq uint16, now time.Time) {
 	d.audioCache.lastNACK = instantOf(now)
 	e := d.audioCache.find(s.ssrc, seq)
 	if e == nil || e.retransmits == maxAudioRetransmits || e.sentAt.age(now) > maxAudioAge ||
-		e.retransmittedAt.age(now) < d.minRetransmitInterval() || d.estimator.Overusing() {
+		e.retransmittedAt.age(now) < d.minRetransmitInterval() || d.estimator.QueueDelay() > maxAudioQueue {
 		d.counters.RetransmitsRefused++
 		return
 	}
@@ -75,7 +76,7 @@ func (d *downlink) retransmitAudio(s *slot, seq uint16, now time.Time) {
 	}
 	e.retransmittedAt, e.retransmits = instantOf(now), e.retransmits+1
 	d.counters.Retransmitted++
-	d.chargePacer(len(e.protected))
+	d.pacer.charge(len(e.protected))
 	if err := d.p.out.Resend(e.protected); err != nil {
 		d.counters.SendErrors++
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Bandwidth estimation (BWE) itself is in package bwe. This file and twcc.go feed it the receiver's feedback, and
-// bitrate_allocation.go, pacer.go and probe.go act on its estimate.
+// bitrate_allocation.go and pacing.go act on its estimate.
 
 // handleREMB feeds a REMB to the bandwidth estimator. Browsers estimate only what is left for video and list no audio
 // SSRC, so the audio bitrate is added unless one is listed.
@@ -25,16 +25,31 @@ func (d *downlink) handleREMB(remb bwe.Bitrate, ssrcs []byte, now time.Time) {
 		}
 	}
 	d.estimator.OnREMB(remb, audio, now)
-	d.reallocateOnDecrease(before, now)
+	d.applyEstimate(before, now)
 }
 
-// reallocateOnDecrease runs the allocation at once if the bandwidth estimate is new or has dropped.
-func (d *downlink) reallocateOnDecrease(before bwe.Bitrate, now time.Time) {
+// handleReceiverReport feeds the circuit breaker with the mean fraction lost of so many outgoing streams.
+func (d *downlink) handleReceiverReport(loss float64, streams int, now time.Time) {
+	rtt := d.p.rttOrDefault()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before := d.estimator.Estimate()
+	d.estimator.OnReceiverReport(loss, streams, rtt, now)
+	d.applyEstimate(before, now)
+}
+
+// applyEstimate acts on feedback. The allocation runs at once if the bandwidth estimate is new or has dropped.
+func (d *downlink) applyEstimate(before bwe.Bitrate, now time.Time) {
+	if d.frozen {
+		return
+	}
 	if estimate := d.estimator.Estimate(); estimate > 0 && (before == 0 || estimate < before) {
-		d.allocatedAt = time.Time{}
+		d.allocatedAt = 0
 		d.allocate(now)
 		d.p.downlinkIdle.wake()
 	}
+	d.updatePacer(now)
+	d.drainPacer(now)
 }
 
 // setAssumedBitrate sets the receiver's own bitrate limit. 0 means no limit.

@@ -41,14 +41,6 @@ func (s *source) bitrate(layer int) bwe.Bitrate {
 	return s.layerSet.Load().typicalBitrate(layer)
 }
 
-// layerBitrate returns the measured or typical bitrate of a layer, and 0 for none.
-func (s *slot) layerBitrate(layer int) bwe.Bitrate {
-	if layer == none {
-		return 0
-	}
-	return s.source.bitrate(layer)
-}
-
 // audioBitrate returns the bitrate of all forwarded audio, without redundancy.
 func (d *downlink) audioBitrate() (total bwe.Bitrate) {
 	for _, s := range d.slots {

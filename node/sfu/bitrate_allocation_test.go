@@ -6,41 +6,6 @@ import (
 	"time"
 )
 
-// A lower cap applies at once, and a higher one a second after the last change.
-func TestDowngradeIsImmediateUpgradeIsDelayed(t *testing.T) {
-	r := newRig(t)
-	r.join(1, 3).sendFrames(true, 0, 1, 2)
-	r.join(2, 3).sendFrames(true, 0, 1, 2)
-	c := r.join(3, 1)
-	var videos []*slot
-	for _, s := range c.down.slots {
-		if s.source != nil && s.source.layerSet.Load().count == 3 {
-			videos = append(videos, s)
-		}
-	}
-	if len(videos) != 2 {
-		t.Fatalf("%d video slots", len(videos))
-	}
-	for i, step := range []struct {
-		after      time.Duration
-		caps, want []int
-	}{
-		{0, []int{1, 0}, []int{1, 0}},
-		{100 * time.Millisecond, []int{2, 0}, []int{1, 0}},
-		{100 * time.Millisecond, []int{1, none}, []int{1, none}},
-		{900 * time.Millisecond, []int{2, 0}, []int{1, none}},
-		{200 * time.Millisecond, []int{2, 0}, []int{2, 0}},
-	} {
-		r.now = r.now.Add(step.after)
-		c.down.mu.Lock()
-		c.down.applyCaps(videos, step.caps, r.now)
-		c.down.mu.Unlock()
-		if got := []int{int(videos[0].maxLayer.Load()), int(videos[1].maxLayer.Load())}; !slices.Equal(got, step.want) {
-			t.Errorf("step %d: %v, want %v", i, got, step.want)
-		}
-	}
-}
-
 // However many heights are wanted, a subscription lists eight, including the greatest and the smallest.
 func TestSubscribedHeightsAreBounded(t *testing.T) {
 	var s source

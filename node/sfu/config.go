@@ -46,6 +46,8 @@ type Config struct {
 	// numbers in the lower half of their range, because a receiver that loses the packets around an early wrap cannot
 	// recover (RFC 3711 3.3.1).
 	Rand func() uint32
+	// SlowStart paces the first packets to a receiver, before its feedback has shown what the downlink carries.
+	SlowStart bool
 }
 
 // format describes one payload type.
@@ -62,6 +64,7 @@ type settings struct {
 	extensions packet.Extensions
 	rand       func() uint32
 	firstSeq   func() uint16
+	slowStart  bool
 }
 
 // payloadTypes is a lookup table by payload type.
@@ -93,7 +96,7 @@ func newPayloadTypes(offered []Format) *payloadTypes {
 }
 
 func (c *Config) settings() *settings {
-	s := &settings{payloadTypes: defaultPayloadTypes, extensions: c.Extensions, rand: c.Rand}
+	s := &settings{payloadTypes: defaultPayloadTypes, extensions: c.Extensions, rand: c.Rand, slowStart: c.SlowStart}
 	s.firstSeq = func() uint16 { return uint16(s.rand()) }
 	if c.Formats != nil {
 		s.payloadTypes = newPayloadTypes(c.Formats)

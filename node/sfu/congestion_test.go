@@ -11,19 +11,23 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
-// simDownlink simulates the bottleneck in front of one receiver. Packets queue, are dropped when the queue is full, and
-// are reported by TWCC on arrival.
+// simDownlink simulates the network between the node and one receiver, who reports arrivals by TWCC.
 type simDownlink struct {
 	*client
-	rate, queue   int           // bits per second including headers; bytes
+	*simPath
 	delay         time.Duration // extra delay in each direction
 	jitter        time.Duration // maximum random delay on top; packets are not reordered
 	loss          float64       // random loss rate
-	busyUntil     time.Time
-	stalledUntil  time.Time
-	recorder      *twcc.Recorder
+	reordered     float64       // share of packets that arrive 30 ms late
+	feedbackDelay time.Duration // extra delay of RTCP
+	feedbackLoss  float64
 	noTWCC        bool // the receiver sends no TWCC feedback
+	downloads     []*cubicFlow
+	observe       func(b []byte, departed time.Time, ok bool)
+
+	recorder      *twcc.Recorder
 	inFlight      []timedPacket
+	lastArrival   time.Time
 	feedback      []timedPacket // RTCP on its way to the node
 	rnd           *rand.Rand
 	got           []receivedPacket
@@ -39,48 +43,37 @@ type timedPacket struct {
 const oneWayDelay = 20 * time.Millisecond
 
 func newSimDownlink(p *client, rate, queue int) *simDownlink {
-	return &simDownlink{client: p, rate: rate, queue: queue, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
+	return &simDownlink{client: p, simPath: &simPath{rate: rate, queue: queue}, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
+}
+
+// setRTT sets the round-trip time of the empty path, and lets the node know it as receiver reports would.
+func (l *simDownlink) setRTT(rtt time.Duration) {
+	l.delay = (rtt - oneWayDelay) / 2
+	l.rtt.Store(int64(rtt))
 }
 
 func (l *simDownlink) sendRTCPToNode(b []byte, now time.Time) {
-	l.feedback = append(l.feedback, timedPacket{now.Add(l.delay), b})
+	if l.feedbackLoss == 0 || l.rnd.Float64() >= l.feedbackLoss {
+		l.feedback = append(l.feedback, timedPacket{now.Add(l.delay + l.feedbackDelay), b})
+	}
 }
 
 // advance moves packets along the downlink up to now.
 func (l *simDownlink) advance(t testing.TB, now time.Time) {
-	l.egress.mu.Lock()
-	sent := l.egress.rtp
-	l.egress.rtp = nil
-	l.egress.mu.Unlock()
-	for _, b := range sent {
-		start := now // when the queue starts to drain
-		if start.Before(l.stalledUntil) {
-			start = l.stalledUntil
-		}
-		if l.busyUntil.Before(start) {
-			l.busyUntil = start
-		}
-		if int(l.busyUntil.Sub(start).Seconds()*float64(l.rate)/8) > l.queue || l.loss > 0 && l.rnd.Float64() < l.loss {
-			l.lost++
-			continue
-		}
-		l.busyUntil = l.busyUntil.Add(time.Duration(float64(8*(len(b)+packetOverheadBytes)) / float64(l.rate) * 1e9))
-		if b[1]&0x7f == payloadType(Opus) {
-			l.maxAudioDelay = max(l.maxAudioDelay, l.busyUntil.Sub(now))
-		}
-		at := l.busyUntil.Add(oneWayDelay + l.delay)
-		if l.jitter > 0 {
-			at = at.Add(time.Duration(l.rnd.Int64N(int64(l.jitter))))
-		}
-		if n := len(l.inFlight); n > 0 && at.Before(l.inFlight[n-1].at) {
-			at = l.inFlight[n-1].at
-		}
-		l.inFlight = append(l.inFlight, timedPacket{at, b})
+	for _, f := range l.downloads {
+		f.advance(now)
 	}
+	if !l.egress.wakeAt.IsZero() && l.egress.wakeAt.Sub(now) < simStep/2 {
+		l.egress.wakeAt = time.Time{}
+		l.Pace(now)
+	}
+	for _, b := range l.egress.rtp {
+		l.transmit(b, now)
+	}
+	l.egress.rtp = l.egress.rtp[:0]
 	for len(l.inFlight) > 0 && !l.inFlight[0].at.After(now) {
-		b := l.inFlight[0].b
 		var m receivedPacket
-		if err := m.Unmarshal(b); err != nil {
+		if err := m.Unmarshal(l.inFlight[0].b); err != nil {
 			t.Fatal(err)
 		}
 		m.parsePayload(t)
@@ -97,6 +90,37 @@ func (l *simDownlink) advance(t testing.TB, now time.Time) {
 		l.RTCP(l.feedback[0].b, now)
 		l.feedback = l.feedback[1:]
 	}
+}
+
+func (l *simDownlink) transmit(b []byte, now time.Time) {
+	departed, ok := now, l.loss == 0 || l.rnd.Float64() >= l.loss
+	if ok {
+		departed, ok = l.transit(len(b)+packetOverheadBytes, now)
+	}
+	if l.observe != nil {
+		l.observe(b, departed, ok)
+	}
+	if !ok {
+		l.lost++
+		return
+	}
+	if b[1]&0x7f == payloadType(Opus) {
+		l.maxAudioDelay = max(l.maxAudioDelay, departed.Sub(now))
+	}
+	at := departed.Add(oneWayDelay + l.delay)
+	if l.jitter > 0 {
+		at = at.Add(time.Duration(l.rnd.Int64N(int64(l.jitter))))
+	}
+	at = later(at, l.lastArrival)
+	l.lastArrival = at
+	if l.reordered > 0 && l.rnd.Float64() < l.reordered {
+		at = at.Add(30 * time.Millisecond)
+	}
+	i := len(l.inFlight)
+	for i > 0 && l.inFlight[i-1].at.After(at) {
+		i--
+	}
+	l.inFlight = slices.Insert(l.inFlight, i, timedPacket{at, b})
 }
 
 // temporalPattern lists the temporal layers of consecutive frames, as browsers encode VP8.
@@ -134,7 +158,7 @@ func testCongestedDownlink(t *testing.T, where placement) {
 			a.sendCameraFrames(k)
 			b.sendCameraFrames(k)
 			for range 8 {
-				r.wait(5 * time.Millisecond)
+				r.step()
 				link.advance(t, r.now)
 				fast.advance(t, r.now)
 			}
@@ -173,9 +197,8 @@ func testCongestedDownlink(t *testing.T, where placement) {
 	link.rate, link.queue = 8e6, 60_000
 	for i := range 10 {
 		play(time.Second)
-		limit, known := c.down.estimator.TargetBitrate()
 		_, _, layers := count(link.got)
-		t.Logf("recovered for %d s: %v, target bitrate %d %v, delay %v", i+1, layers, limit, known, link.maxAudioDelay)
+		t.Logf("recovered for %d s: %v, target bitrate %d, delay %v", i+1, layers, c.down.estimator.TargetBitrate(), link.maxAudioDelay)
 	}
 	play(time.Second)
 	if frames, _, layers := count(link.got); layers[2] < 48 {
@@ -194,11 +217,11 @@ func TestNothingIsSentAfterExport(t *testing.T) {
 		}
 		a.sendCameraFrames(k)
 		for range 8 {
-			r.wait(5 * time.Millisecond)
+			r.step()
 			link.advance(t, r.now)
 		}
 	}
-	for len(c.down.pacerQueue) == 0 {
+	for len(c.down.pacer.queue) == 0 {
 		r.wait(20 * time.Millisecond)
 		a.sendCameraFrames(1000)
 	}
@@ -206,42 +229,11 @@ func TestNothingIsSentAfterExport(t *testing.T) {
 	link.advance(t, r.now)
 	link.inFlight, link.got, link.lost = nil, nil, 0
 	for range 400 {
-		r.wait(5 * time.Millisecond)
+		r.step()
 		link.advance(t, r.now)
 	}
 	if n := len(link.got) + link.lost; n > 0 {
 		t.Errorf("%d packets after the export", n)
-	}
-}
-
-// Packets that wait too long in the pacer are dropped, and the video resyncs.
-func TestPacerDropsQueueAfterMaxDelay(t *testing.T) {
-	r := newRig(t)
-	a, c := r.join(1, 3), r.join(3, 1)
-	link := newSimDownlink(c, 300_000, 30_000)
-	play := func(d time.Duration, send bool) {
-		for end, k := r.now.Add(d), 0; r.now.Before(end); k++ {
-			if send {
-				a.sendCameraFrames(k)
-			}
-			for range 8 {
-				r.wait(5 * time.Millisecond)
-				link.advance(t, r.now)
-			}
-		}
-	}
-	play(4*time.Second, true)
-	s := c.slot(a.camera())
-	for range 300 {
-		c.down.pacerQueue = append(c.down.pacerQueue, pacedPacket{b: make([]byte, 1200), twccOffset: 20, queuedAt: r.now, slot: s})
-	}
-	play(900*time.Millisecond, false)
-	if len(c.down.pacerQueue) == 0 {
-		t.Fatal("nothing is queued")
-	}
-	play(300*time.Millisecond, false)
-	if len(c.down.pacerQueue) > 0 || s.currentLayer.Load() != none {
-		t.Errorf("%d packets are queued after %v", len(c.down.pacerQueue), maxQueueDelay)
 	}
 }
 
@@ -252,19 +244,20 @@ func testDownlinkOutage(t *testing.T, where placement) {
 	a, c := r.joinSender(1, 3), r.join(3, 1)
 	l := newSimDownlink(c, 20e6, 200_000)
 	s := c.slot(a.camera())
+	var lastSent uint16
 	for k := range 180 {
 		switch k {
 		case 125:
 			l.loss = 1
 		case 165:
-			l.loss, l.got = 0, nil
+			l.loss, l.got, lastSent = 0, nil, s.stream.State().LastSeq
 		}
 		a.sendCameraFrames(k)
 		for range 8 {
-			r.wait(5 * time.Millisecond)
+			r.step()
 			l.advance(t, r.now)
 			if k >= 165 && s.currentLayer.Load() == none {
-				c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{l.got[0].SequenceNumber - 10})})
+				c.sendRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers([]uint16{lastSent})})
 			}
 		}
 	}
@@ -280,7 +273,7 @@ func testDownlinkOutage(t *testing.T, where placement) {
 	if n := c.Counters(); n.Retransmitted != 0 || n.RetransmitsRefused == 0 {
 		t.Errorf("%d packets retransmitted, %d refused", n.Retransmitted, n.RetransmitsRefused)
 	}
-	if limit, known := c.down.estimator.TargetBitrate(); known {
+	if limit := c.down.estimator.Estimate(); limit > 0 {
 		t.Errorf("target bitrate %d after the outage, want no limit", limit)
 	}
 }
@@ -294,7 +287,7 @@ func TestRTXLongAfterLastKeyframe(t *testing.T) {
 	for k, since := 0, 0; since < 1<<15+5000; k++ {
 		a.sendCameraFrames(k)
 		for range 8 {
-			r.wait(5 * time.Millisecond)
+			r.step()
 			link.advance(t, r.now)
 		}
 		if k%100 != 99 {

@@ -49,21 +49,25 @@
 // Here and between nodes, encodings are numbered smallest first. If keyframes show that a sender lists them in another
 // order, its node sorts them ([Reorder]) and the source resyncs on a keyframe.
 //
-// # Bandwidth estimation, allocation and pacing
+// # Congestion control
 //
-// The bandwidth of each downlink is estimated (BWE, node/sfu/bwe) from the receiver's TWCC feedback or REMB. Nothing
-// changes until the downlink shows a limit. A receiver may also set a limit itself (the assumed bandwidth of stock
-// clients); the lower of the two applies.
+// Each downlink has an estimator with its prober (node/sfu/bwe), an allocator ([allocate.Allocator]) and a pacer. A
+// receiver may also set a limit itself (the assumed bandwidth of stock clients); the lower of that and the estimate
+// applies. Nothing that happens on one downlink changes the video that other receivers get.
 //
-// Under a limit, the allocation gives each video its lowest layer while bandwidth remains, the most important first and
-// with fewer temporal layers if necessary. The remainder upgrades the most important videos. A video that does not fit
-// is suspended and does not block the others. While queuing delay is high, a downgraded video pauses until the keyframe
-// of its new layer arrives, because nothing else would get through complete.
+// Without a limit, every video is forwarded as wanted. Under a limit, audio comes first, and the allocator divides the
+// rest among the videos every 100 ms. If the videos take more than twice the limit, a downgraded one pauses until the
+// keyframe of its new layer arrives, because nothing else would get through in time.
 //
-// The pacer sends audio at once and queues video for at most a second. The most important video keeps its bitrate while
-// a queue in the network drains, which therefore takes a few seconds. Packets that are still queued when a video resyncs
-// are dropped. Retransmissions get at most a quarter of the bandwidth. While a receiver gets less than it wants, padding
-// probes for more bandwidth. None of this changes the video that other receivers get.
+// The pacer is a token bucket at the estimator's pacing rate. It sends audio at once, then retransmissions, then video,
+// and padding for a probe only while nothing waits. Bursts are 6 ms long under an estimate. Without one they are 40 ms
+// long, so that ordinary frames leave in one piece. Between ticks the pacer asks for calls of [Participant.Pace].
+// Camera video waits for at most 1 s, and a screen's for 5 s. Packets that would hold up a keyframe for over 400 ms are
+// dropped. Audio and the lowest layer of the most important video keep their bitrate while a queue in the network
+// drains. Retransmissions get at most half of the estimate.
+//
+// When feedback stops, video is held back after 120 ms and stops after 700 ms, and no keyframes are requested for it.
+// Audio stops when there has been no RTCP for 15 s. Four packets per second continue, to find out when the path is back.
 //
 // The receiver is told which videos are reduced and which are suspended ([DownlinkStatus]). Suspended videos do not
 // count as forwarded.
@@ -80,10 +84,12 @@
 // A receiver that loses more than 3 % of its packets is sent each audio packet three times, until the loss has almost
 // stopped. The copies are sent at once if losses are isolated, and spaced by the burst duration if they come in bursts.
 // On a congested downlink the copies must leave a sixth of the bandwidth for video. Video is retransmitted on request,
-// and to such a receiver twice, because a second loss would cost another round trip.
+// and to such a receiver twice unless there is a queue, because a second loss would cost another round trip. Loss that turns out to be
+// congestion starts none of this.
 //
 // The copies take the place of RED (RFC 2198). They leave no more loss to conceal, need no longer jitter buffer, and
-// also work with end-to-end encryption and in clients without RED. Each copy costs a packet header.
+// also work with end-to-end encryption and in clients without RED. Each copy costs a packet header. Copies share
+// their TWCC sequence number, because an SRTP index must not be protected twice with different bytes.
 //
 // After a receiver's first audio NACK, the last 128 audio packets sent to it are cached, and each can be retransmitted
 // up to three times.
@@ -172,7 +178,8 @@
 // a budget of 256 KB per second plus half of its first transmissions, with bursts of 128 KB. Its keyframe requests are
 // honored once per second and SSRC, and are merged with those of other receivers.
 //
-// Every second, a sender report for each outgoing SSRC maps its timestamps to this node's clock. All streams of one
+// Every second, a sender report for each outgoing SSRC in use, RTX included, maps its timestamps to this node's clock.
+// All streams of one
 // sender use the same clock offset, which preserves lip sync.
 //
 // # Other nodes
@@ -253,6 +260,7 @@
 //
 // [Participant.Export] stops all sending to a participant and returns the state of its streams. [Room.Import] continues
 // them at another node without a gap in the numbering. A stream whose encoding is unknown there waits for a keyframe.
+// The bandwidth estimate travels with them.
 //
 // After a crash the numbers jump, and every stream sends one padding packet so that its receiver follows
 // ([Participant.MarkJumped]). A receiver in plain mode then gets new SSRCs for all sources ([Room.Reannounce]). SSRCs

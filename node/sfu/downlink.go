@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/allocate"
 	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
@@ -19,30 +20,27 @@ type downlink struct {
 	mu          sync.Mutex
 	connected   bool
 	frozen      bool // the participant left or moved to another node; nothing more is sent
-	limited     bool // a bandwidth limit applies, so video is allocated and paced
+	limited     bool // a bandwidth limit applies, so video is allocated
+	state       bwe.State
 	jumped      bool // see Participant.MarkJumped
 	nextTWCCSeq uint16
-	packets     uint64        // forwarded packets
-	octets      uint64        // forwarded bytes
+	packets     uint64 // forwarded packets
+	octets      uint64 // forwarded bytes
+	pacer       pacer
 	estimator   bwe.Estimator // BWE
 
-	slots           []*slot
-	bySSRC          map[uint32]*slot
-	assumedBitrate  bwe.Bitrate // limit set by the receiver, 0 for none
-	allocatedAt     time.Time
-	minPacingRate   bwe.Bitrate // audio plus the most important video, which continue while a queue drains
-	paddingBytesDue int         // probe padding that is still to be sent
-	bytesSinceProbe int         // bytes sent since padding was last computed
-	layersChangedAt instant     // when the allocator last changed a layer cap
-	upgradedAt      instant     // when it last raised one; 0 if that upgrade failed
-	failedUpgrades  uint8       // consecutive upgrades that had to be taken back
-	pacerQueue      []pacedPacket
-	pacerTokens     float64 // bytes that the pacer may send now
-	pacedAt         time.Time
-	rtxBudget       rtxBudget
-	redundancy      redundancy
-	audioCache      *audioCache // nil unless the receiver sends NACKs for audio
-	counters        Counters
+	slots          []*slot
+	bySSRC         map[uint32]*slot
+	assumedBitrate bwe.Bitrate // limit set by the receiver, 0 for none
+	allocator      allocate.Allocator
+	allocatedAt    instant
+	minPacingRate  bwe.Bitrate // audio plus the most important video, which continue while a queue drains
+	nackedAt       instant
+	keptAliveAt    instant
+	rtxBudget      rtxBudget
+	redundancy     redundancy
+	audioCache     *audioCache // nil unless the receiver sends NACKs for audio
+	counters       Counters
 
 	ntpBase time.Time // wall-clock base of sender reports, which advance by the monotonic clock
 	rtcp    []byte
@@ -57,6 +55,10 @@ func (d *downlink) connect(now time.Time) {
 		return
 	}
 	d.connected = true
+	if d.p.settings.slowStart {
+		d.estimator.SlowStart()
+	}
+	d.updatePacer(now)
 	for _, s := range d.slots {
 		s.waitingSince = instantOf(now)
 	}
@@ -69,17 +71,23 @@ func (d *downlink) connect(now time.Time) {
 func (d *downlink) forward(s *slot, mask layerMask, packets []inbound, out [][]byte) [][]byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	last := &packets[len(packets)-1] // the batch leaves when its last packet has arrived
+	if d.videoHalted() && (s.kind == room.Video || d.state == bwe.NoRTCP && !d.keepAliveDue(last.at)) {
+		return out
+	}
+	d.pacer.refill(last.at)
 	for i := range packets {
 		if mask&packets[i].layers == 0 {
 			continue
 		}
-		b := d.rewritePacket(s, &packets[i])
+		b, h := d.rewritePacket(s, &packets[i]), &packets[i].header
 		switch {
 		case b == nil:
-		case d.enqueue(s, b, &packets[i].header, packets[i].at):
+		case s.kind == room.Video && !d.pacer.admits() && d.isPaced(h.TransportSeq):
+			d.enqueue(s, b, h, last.at)
 		default:
-			d.stampExtensions(b, packets[i].header.TransportSeq, packets[i].header.SendTime, packets[i].absSendTime)
-			if s.kind != room.Audio || !d.sendRedundantAudio(b, &packets[i].header, packets[i].at) {
+			d.stampExtensions(b, h.TransportSeq, h.SendTime, last.absSendTime, last.at)
+			if s.kind != room.Audio || !d.sendRedundantAudio(b, h, last.at) {
 				out = append(out, b)
 			}
 		}
@@ -122,7 +130,7 @@ func (d *downlink) rewritePacket(s *slot, in *inbound) []byte {
 			running, _ := s.stream.Running()
 			s.currentLayer.Store(running.layer)
 			if d.limited && s.kind == room.Video && !in.late {
-				d.discardBefore(s, m.Seq)
+				d.discardBefore(s, m.Seq, in.at)
 			}
 		}
 		s.needsKeyframe = s.needsKeyframe && in.late
@@ -162,7 +170,7 @@ func (d *downlink) sendOne(b []byte) {
 	d.single[0] = nil
 }
 
-// tick runs the pacer, allocation and probing, sends sender reports and requests the keyframes that slots wait for. It
+// tick runs the allocation and the pacer, sends sender reports and requests the keyframes that slots wait for. It
 // reports whether the next tick has work to do. No keyframe is requested from an idle source; its first packet wakes
 // the tick.
 func (d *downlink) tick(now time.Time) (waiting bool) {
@@ -176,22 +184,21 @@ func (d *downlink) tick(now time.Time) (waiting bool) {
 	return waiting || len(requests) > 0
 }
 
-// tickLocked is the part of tick that takes d.mu. It appends to requests and reports whether a bandwidth limit applies.
-func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyframeNeed, limited bool) {
+// tickLocked is the part of tick that takes d.mu. It appends to requests and reports whether the next tick has work to do.
+func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyframeNeed, busy bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.frozen {
 		return nil, false
 	}
-	elapsed := min(now.Sub(d.pacedAt), 2*pacerBurstInterval)
-	d.drainPacer(now)
 	d.allocate(now)
-	d.probe(now, elapsed)
+	d.updatePacer(now)
+	d.drainPacer(now)
 	for _, s := range d.slots {
 		if !s.open {
 			continue
 		}
-		if s.kind == room.Video {
+		if s.kind == room.Video && !d.videoHalted() {
 			if n, ok := s.neededKeyframe(now); ok {
 				requests = append(requests, n)
 			}
@@ -202,20 +209,17 @@ func (d *downlink) tickLocked(requests []keyframeNeed, now time.Time) (_ []keyfr
 			}
 		}
 	}
-	return requests, d.limited
+	return requests, d.limited || len(d.pacer.queue) > 0
 }
 
 // resyncVideo restarts all video at a keyframe after an outage, instead of waiting for the receiver to give up on the
 // lost packets.
 func (d *downlink) resyncVideo(now time.Time) {
 	for _, s := range d.slots {
-		if s.open && s.kind == room.Video && s.currentLayer.Load() != none {
-			d.dropQueued(s)
-			s.resync()
-			s.waitingSince = instantOf(now)
+		if s.open && s.kind == room.Video {
+			d.restartAtKeyframe(s, now)
 		}
 	}
-	d.p.downlinkIdle.wake()
 }
 
 // addSlot registers s with the packet side.

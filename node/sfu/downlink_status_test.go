@@ -7,7 +7,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // The downlink of one of three participants loses bandwidth in steps. The receiver is told that videos are reduced,
@@ -17,7 +16,7 @@ func testDownlinkStatus(t *testing.T, where placement) {
 	a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
 	r.apply(r.room.SetDominant(r.now, b.id, nil))
 	r.apply(r.room.SetConstraints(r.now, c.id, Constraints{LastN: -1, DefaultHeight: 720, OnStage: []room.SourceName{a.camera()}}))
-	link := &simDownlink{client: c, rate: 20e6, queue: 200_000, recorder: twcc.New(9)}
+	link := newSimDownlink(c, 20e6, 200_000)
 	var last DownlinkStatus
 	var gets []room.SourceName
 	told := 0
@@ -27,7 +26,7 @@ func testDownlinkStatus(t *testing.T, where placement) {
 			a.sendCameraFrames(k)
 			b.sendCameraFrames(k)
 			for range 8 {
-				r.wait(5 * time.Millisecond)
+				r.step()
 				link.advance(t, r.now)
 			}
 			fx := r.effects()

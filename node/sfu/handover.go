@@ -7,6 +7,8 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/node/sfu/allocate"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/rewrite"
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
@@ -31,9 +33,9 @@ func (p *Participant) Snapshot() session.Forwarding {
 	f.NextTransportSeq, f.FeedbackCount, f.FeedbackMoves = st.Next, st.Count, st.Moves
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
-	f.SentTransportSeq = p.down.nextTWCCSeq
 	f.Slots = slices.Grow(f.Slots, len(p.down.slots))
 	plain := slices.Sorted(maps.Keys(p.plainSlots)) // a stable order keeps the changes of a standby record small
+	f.SentTransportSeq, f.BandwidthEstimate = p.down.nextTWCCSeq, session.Bitrate(p.down.estimator.Estimate())
 	for _, k := range []room.Kind{room.Audio, room.Video} {
 		b := p.slotTable(k)
 		for i, s := range b.slots {
@@ -68,9 +70,19 @@ func (s *slot) export(name room.SourceName) session.Slot {
 func (p *Participant) freeze() {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
-	p.down.frozen = true
-	clear(p.down.pacerQueue)
-	p.down.pacerQueue = p.down.pacerQueue[:0]
+	d := &p.down
+	if !d.frozen && len(d.pacer.queue) > 0 { // its packets have their numbers, and no other node could send them
+		now := d.pacer.refilledAt.time()
+		d.pacer.setRates(0, 0, 0, now)
+		d.drainPacer(now)
+	}
+	d.frozen, d.pacer = true, pacer{}
+}
+
+// forgetPath discards what an earlier stay on this node has left behind.
+func (d *downlink) forgetPath() {
+	d.estimator, d.pacer, d.allocator, d.redundancy, d.audioCache = bwe.Estimator{}, pacer{}, allocate.Allocator{}, redundancy{}, nil
+	d.state, d.minPacingRate = bwe.Open, 0
 }
 
 // Import adds a participant from another node, with the state that [Participant.Export] returned there. Its outgoing
@@ -94,7 +106,12 @@ func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool,
 			p.up.ingest = local
 		})
 	}
-	withLock(&p.down.mu, func() { p.down.nextTWCCSeq = f.SentTransportSeq })
+	withLock(&p.down.mu, func() {
+		p.down.nextTWCCSeq = f.SentTransportSeq
+		if len(f.Slots) > 0 {
+			p.down.estimator.Resume(bwe.Bitrate(f.BandwidthEstimate), now)
+		}
+	})
 	for i := range f.Slots {
 		p.restoreSlot(&f.Slots[i])
 	}

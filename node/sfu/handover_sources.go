@@ -6,7 +6,6 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
-	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -76,7 +75,7 @@ func (r *Room) makeLocal(now time.Time, id room.EndpointID, out Egress, plain bo
 	withLock(&p.down.mu, func() {
 		p.out = out
 		p.down.connected, p.down.frozen, p.down.bySSRC = false, false, map[uint32]*slot{}
-		p.down.estimator, p.down.audioCache = bwe.Estimator{}, nil // left over from an earlier stay on this node
+		p.down.forgetPath()
 	})
 	for _, s := range p.sources {
 		s.singleEncoding, s.signaledHeight, s.notice = false, none, receivedNotice{}
@@ -225,7 +224,7 @@ func (d *downlink) replay(s *slot, from origin, first, count uint16, firstAt, no
 		in.layers = s.source.layerSet.Load().layersNeeding(enc, &in.header, &in.video)
 		in.rtp = in.video.rewriteInput(&in.header)
 		if b := d.rewritePacket(s, &in); b != nil {
-			d.stampExtensions(b, in.header.TransportSeq, in.header.SendTime, packet.SendTime(now))
+			d.stampExtensions(b, in.header.TransportSeq, in.header.SendTime, packet.SendTime(now), now)
 			d.sendOne(b)
 		}
 	}

@@ -55,7 +55,8 @@ func TestNoBufferIsSentTwiceAfterAPanic(t *testing.T) {
 	viewer.Participant = r.room.Join(r.now, viewer.id, egress)
 	r.apply(r.room.SetConstraints(r.now, viewer.id, Constraints{LastN: -1, DefaultHeight: 720, MaxBitrate: 5_000_000}))
 	r.wait(time.Second)
-	a.sendFrames(true, 0) // queued in the pacer
+	viewer.down.pacer.setRates(1, 0, 0, r.now) // holds the frame until the next tick
+	a.sendFrames(true, 0)
 	func() {
 		defer func() {
 			if recover() == nil {

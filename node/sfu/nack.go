@@ -30,6 +30,7 @@ func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time
 	if s == nil || !d.connected || d.frozen {
 		return
 	}
+	d.nackedAt = instantOf(now)
 	if !d.limited {
 		d.rtxBudget.credit(uint32(d.octets), downlinkRTXBurst)
 	}
@@ -39,6 +40,7 @@ func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time
 			d.retransmit(s, first+1+i, now)
 		}
 	}
+	d.drainPacer(now)
 }
 
 // handleNACK answers one NACK pair (packet ID and bitmask) for an encoding.

@@ -1,96 +1,167 @@
 package sfu
 
 import (
+	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
 )
 
 const (
-	pacingFactor        = 1.3         // pacing rate relative to the target bitrate
-	maxQueueDelay       = time.Second // older video is dropped and resyncs on a keyframe
-	pacerBurstInterval  = 20 * time.Millisecond
-	maxPacerDebt        = 100 * time.Millisecond // longest that video waits to make up for unpaced packets
-	packetOverheadBytes = 44                     // IPv4, UDP and SRTP; a third of an audio packet
+	packetOverheadBytes = 44 // IPv4, UDP and SRTP; a third of an audio packet
+
+	// A downlink without a limit gets ordinary frames in one piece, which is what makes sending them cheap. One with a
+	// limit may have a short queue or a policer.
+	openBurst    = 40 * time.Millisecond
+	limitedBurst = 6 * time.Millisecond
+
+	maxPacerDebt   = 100 * time.Millisecond // longest that video waits to make up for audio
+	maxPaddingDebt = 500 * time.Millisecond
 )
 
-// pacedPacket is a video packet in the pacer's queue. The pacer is a token bucket that is drained on each tick and only
-// while a bandwidth limit applies. Audio is never queued.
+// pacedPacket is a video packet or retransmission that is ready but for the extensions that are written at send time.
 type pacedPacket struct {
 	b              []byte
-	twccOffset     int // of the extensions that are written at send time
+	twccOffset     int
 	sendTimeOffset int
-	queuedAt       time.Time
+	deadline       instant
 	slot           *slot
 }
 
-// enqueue queues b, a packet for s, in the pacer and reports whether it did. Nothing is queued without a bandwidth
-// limit.
-func (d *downlink) enqueue(s *slot, b []byte, h *packet.Header, now time.Time) bool {
-	if !d.limited || s.kind == room.Audio {
-		return false
+// pacer decides when a downlink's packets leave. Audio leaves at once but is charged. Retransmissions come next, then
+// video in order of arrival, and padding only while nothing waits. The zero value sends everything at once.
+type pacer struct {
+	media       tokenBucket
+	padding     tokenBucket // is charged for all packets, so padding only fills up
+	refilledAt  instant
+	queuedBytes int
+	retransmits int // at the head of the queue
+	queue       []pacedPacket
+}
+
+// tokenBucket allows a packet while it has any tokens, and so goes into debt.
+type tokenBucket struct {
+	rate            float64 // bytes per nanosecond; 0 turns the bucket off
+	tokens          float64
+	maxDebt, filled float64
+}
+
+func (b *tokenBucket) set(rate bwe.Bitrate, burst, maxDebt time.Duration) {
+	wasOff := b.rate == 0
+	// The debt of one packet is never forgiven, or low rates would be exceeded.
+	b.rate, b.filled, b.maxDebt = rate.Bytes(time.Nanosecond), rate.Bytes(burst), max(rate.Bytes(maxDebt), 1500)
+	if wasOff {
+		b.tokens = b.filled
 	}
-	d.pacerQueue = append(d.pacerQueue, pacedPacket{b, h.TransportSeq, h.SendTime, now, s})
-	d.p.downlinkIdle.wake()
-	return true
 }
 
-// chargePacer deducts a sent packet from the pacer's tokens, which delays queued video.
-func (d *downlink) chargePacer(size int) {
-	if d.limited {
-		d.pacerTokens -= float64(size + packetOverheadBytes)
-		d.bytesSinceProbe += size + packetOverheadBytes
+func (b *tokenBucket) refill(elapsed instant) {
+	b.tokens = min(max(b.tokens, -b.maxDebt)+b.rate*float64(elapsed), b.filled)
+}
+
+// wait returns the time until the bucket allows a packet.
+func (b *tokenBucket) wait() time.Duration { return time.Duration(max(-b.tokens, 0)/b.rate) + 1 }
+
+// setRates sets the pacing rate, of which 0 means unpaced, and the bitrate up to which padding is due.
+func (p *pacer) setRates(pacing, padding bwe.Bitrate, burst time.Duration, now time.Time) {
+	p.refill(now)
+	if pacing > 0 {
+		pacing = max(pacing, padding)
+	}
+	p.media.set(pacing, burst, maxPacerDebt)
+	p.padding.set(padding, limitedBurst, maxPaddingDebt)
+}
+
+func (p *pacer) refill(now time.Time) {
+	// Goroutines read the clock before they take the lock, so it may seem to run backwards a little.
+	elapsed := instantOf(now) - p.refilledAt
+	if elapsed > 0 {
+		p.media.refill(elapsed)
+		p.padding.refill(elapsed)
+	}
+	if elapsed > 0 || elapsed < -instant(time.Second) {
+		p.refilledAt += elapsed
 	}
 }
 
-// discardBefore drops the queued packets of s when it resyncs at sequence number first. The receiver no longer needs
-// them, and NACKs for them are refused.
-func (d *downlink) discardBefore(s *slot, first uint16) {
-	s.stream.ExpireBefore(first)
-	d.dropQueued(s)
+// charge accounts for a packet that is being sent.
+func (p *pacer) charge(size int) {
+	p.media.tokens -= float64(size + packetOverheadBytes)
+	p.padding.tokens -= float64(size + packetOverheadBytes)
 }
 
-// dropQueued removes the packets of s from the pacer's queue.
-func (d *downlink) dropQueued(s *slot) {
-	kept := d.pacerQueue[:0]
-	for _, q := range d.pacerQueue {
-		if q.slot != s {
-			kept = append(kept, q)
+func (p *pacer) hasTokens() bool { return p.media.rate == 0 || p.media.tokens > 0 }
+
+// admits reports whether a video packet may leave without being queued.
+func (p *pacer) admits() bool { return len(p.queue) == 0 && p.hasTokens() }
+
+func (p *pacer) push(q pacedPacket, isRetransmit bool) {
+	at := len(p.queue)
+	if isRetransmit {
+		at = p.retransmits
+		p.retransmits++
+	}
+	p.queue = slices.Insert(p.queue, at, q)
+	p.queuedBytes += len(q.b) + packetOverheadBytes
+}
+
+// pop returns the next packet that is due.
+func (p *pacer) pop() (q pacedPacket, ok bool) {
+	if len(p.queue) == 0 || !p.hasTokens() {
+		return q, false
+	}
+	q, p.queue[0] = p.queue[0], pacedPacket{}
+	if len(p.queue) == 1 {
+		p.queue = p.queue[:0] // keeps the capacity
+	} else {
+		p.queue = p.queue[1:]
+	}
+	p.retransmits, p.queuedBytes = max(p.retransmits-1, 0), p.queuedBytes-len(q.b)-packetOverheadBytes
+	return q, true
+}
+
+// backlog returns the time that the queued packets take to leave.
+func (p *pacer) backlog() time.Duration {
+	if p.media.rate == 0 {
+		return 0
+	}
+	return time.Duration(float64(p.queuedBytes) / p.media.rate)
+}
+
+func (p *pacer) paddingDue() bool { return p.padding.rate > 0 && p.padding.tokens > 0 && p.admits() }
+
+// nextSend returns the time until a queued packet or padding is due, and false if none will be.
+func (p *pacer) nextSend() (time.Duration, bool) {
+	switch {
+	case p.media.rate == 0:
+		return 0, false
+	case len(p.queue) > 0:
+		return p.media.wait(), true
+	case p.padding.rate > 0:
+		return max(p.media.wait(), p.padding.wait()), true
+	}
+	return 0, false
+}
+
+// overdue returns the slot of the next retransmission or video packet if that has missed its deadline, or nil.
+func (p *pacer) overdue(now time.Time) *slot {
+	for _, i := range [...]int{0, p.retransmits} {
+		if i < len(p.queue) && instantOf(now) > p.queue[i].deadline {
+			return p.queue[i].slot
 		}
 	}
-	clear(d.pacerQueue[len(kept):])
-	d.pacerQueue = kept
+	return nil
 }
 
-// drainPacer sends as many queued packets as the pacing rate allows.
-func (d *downlink) drainPacer(now time.Time) {
-	target, known := d.estimator.TargetBitrate()
-	if !known && len(d.pacerQueue) == 0 {
-		d.pacedAt = now
-		return
-	}
-	rate := max(pacingFactor*float64(target), float64(d.minPacingRate)) / 8
-	d.pacerTokens = max(d.pacerTokens, -rate*maxPacerDebt.Seconds())
-	d.pacerTokens = min(d.pacerTokens+rate*now.Sub(d.pacedAt).Seconds(), rate*pacerBurstInterval.Seconds()+1500)
-	d.pacedAt = now
-	sent := 0
-	for ; sent < len(d.pacerQueue) && (!known || d.pacerTokens > 0); sent++ {
-		q := &d.pacerQueue[sent]
-		if b := q.b; b != nil {
-			q.b = nil // after a panic in this loop, the next tick must not send a buffer that the egress has reused
-			d.stampExtensions(b, q.twccOffset, q.sendTimeOffset, packet.SendTime(now))
-			d.sendOne(b)
+// drop removes the packets of s from the queue.
+func (p *pacer) drop(s *slot) {
+	for i, q := range slices.Backward(p.queue) {
+		if q.slot == s {
+			p.queuedBytes -= len(q.b) + packetOverheadBytes
+			if i < p.retransmits {
+				p.retransmits--
+			}
 		}
 	}
-	d.pacerQueue = append(d.pacerQueue[:0], d.pacerQueue[sent:]...)
-	clear(d.pacerQueue[len(d.pacerQueue):cap(d.pacerQueue)])
-	if len(d.pacerQueue) > 0 && now.Sub(d.pacerQueue[0].queuedAt) > maxQueueDelay {
-		for i := range d.pacerQueue {
-			d.pacerQueue[i].slot.resync()
-			d.pacerQueue[i].slot.needsKeyframe = true
-		}
-		clear(d.pacerQueue)
-		d.pacerQueue = d.pacerQueue[:0]
-	}
+	p.queue = slices.DeleteFunc(p.queue, func(q pacedPacket) bool { return q.slot == s })
 }

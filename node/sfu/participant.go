@@ -151,7 +151,8 @@ func (p *Participant) Tick(now time.Time) {
 func (p *Participant) Pace(now time.Time) {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
-	if !p.down.frozen && now.After(p.down.pacedAt) { // a concurrent tick may have read the clock later
+	if !p.down.frozen {
+		p.down.updatePacer(now)
 		p.down.drainPacer(now)
 	}
 }

@@ -78,7 +78,7 @@ func (d *downlink) sendWithCopies(b []byte, h *packet.Header, copies int, keep *
 		d.estimator.OnDuplicatesSent(d.nextTWCCSeq-1, copies)
 	}
 	for range copies {
-		d.chargePacer(len(b))
+		d.pacer.charge(len(b))
 	}
 	d.counters.Retransmitted += uint64(copies)
 	if err := d.p.out.Repeat(now, b, d.redundancy.delays[:copies], keep); err != nil {

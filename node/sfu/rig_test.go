@@ -164,6 +164,7 @@ type rig struct {
 	room    *Room
 	clients map[byte]*client
 	fx      []Effect
+	steps   int
 
 	upstream *chain       // nil unless the senders are at another node
 	observe  func(Effect) // set in a chain

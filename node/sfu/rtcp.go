@@ -9,6 +9,7 @@ import (
 
 // RTCP handles a compound packet from the participant. The packet is only used during the call.
 func (p *Participant) RTCP(compound []byte, arrived time.Time) {
+	withLock(&p.down.mu, p.down.estimator.OnRTCP)
 	for len(compound) > 0 {
 		r, rest, err := packet.NextRTCP(compound)
 		if err != nil {
@@ -89,27 +90,38 @@ func (p *Participant) handleFeedback(r *packet.RTCP, media uint32, now time.Time
 	}
 }
 
-// handleReportBlocks derives the round-trip time from report blocks about the outgoing streams.
+// handleReportBlocks takes the round-trip time and the loss from report blocks about the outgoing streams.
 func (p *Participant) handleReportBlocks(r *packet.RTCP, now time.Time) {
+	streams, lost := 0, 0
 	for i := 0; ; i++ {
 		b, ok := r.Block(i)
 		if !ok {
-			return
+			break
 		}
 		sent, ours := p.down.reportClock(b.SSRC, now)
-		if b.LSR == 0 || !ours {
+		if !ours {
 			continue
 		}
-		units := packet.ShortNTP(sent) - b.LSR - b.DLSR
-		if units > 10<<16 {
-			continue // negative or implausibly large
+		streams, lost = streams+1, lost+int(b.FractionLost)
+		if b.LSR != 0 {
+			p.sampleRTT(packet.ShortNTP(sent) - b.LSR - b.DLSR)
 		}
-		rtt := max(time.Duration(units)*time.Second>>16, time.Millisecond)
-		if old := time.Duration(p.rtt.Load()); old > 0 {
-			rtt = (7*old + rtt) / 8
-		}
-		p.rtt.Store(int64(rtt))
 	}
+	if streams > 0 {
+		p.down.handleReceiverReport(float64(lost)/256/float64(streams), streams, now)
+	}
+}
+
+// sampleRTT takes a round-trip time in units of 1/65536 s.
+func (p *Participant) sampleRTT(units uint32) {
+	if units > 10<<16 {
+		return // negative or implausibly large
+	}
+	rtt := max(time.Duration(units)*time.Second>>16, time.Millisecond)
+	if old := time.Duration(p.rtt.Load()); old > 0 {
+		rtt = (7*old + rtt) / 8
+	}
+	p.rtt.Store(int64(rtt))
 }
 
 func (d *downlink) countMalformedRTCP() {

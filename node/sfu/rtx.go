@@ -11,12 +11,31 @@ const (
 	rtxHistorySize   = 256
 	downlinkRTXRate  = 256 << 10 // bytes per second
 	downlinkRTXBurst = 128 << 10
+	minRTXBurst      = 8 << 10
 )
 
 // rtxRecord records when a packet was last retransmitted.
 type rtxRecord struct {
 	at  time.Time
 	seq uint16
+}
+
+// rtxStream is the state of a slot's RTX SSRC.
+type rtxStream struct {
+	history         *[rtxHistorySize]rtxRecord // nil while it has carried only padding
+	packets, octets uint32                     // for sender reports
+	reported        uint32                     // packets at the last report
+}
+
+// nextRTXSeq counts a packet of the RTX stream with so many payload bytes, and returns its sequence number.
+func (s *slot) nextRTXSeq(payload int) uint16 {
+	if s.rtxStream == nil {
+		s.rtxStream = new(rtxStream)
+	}
+	s.rtxStream.packets++
+	s.rtxStream.octets += uint32(payload)
+	s.rtxSeq++
+	return s.rtxSeq - 1
 }
 
 // rtxBudget is a token bucket that bounds the retransmissions to one receiver. It refills with time and with first
@@ -96,29 +115,31 @@ func (d *downlink) retransmit(s *slot, seq uint16, now time.Time) {
 	m := place.Map(&in.rtp)
 	in.video.patch(b, &m)
 	in.layers = from.encoding.source.layerSet.Load().layersNeeding(from.encoding, &h, &in.video)
-	if in.layers&svcPacket != 0 && !in.layers.has(int(from.layer)) || in.video.TID > s.maxTemporal {
+	if in.layers&svcPacket != 0 && !in.layers.has(int(from.layer)) || in.video.TID > s.maxTemporal && !place.Sent {
 		b = b[:h.Payload+packet.OSNSize] // its number was reserved, but the packet is not in the receiver's layers
 	}
 	in.fixMarker(b, from)
-	packet.Patch(b, s.rtxSeq, m.TS, s.rtx)
-	s.rtxSeq++
-	s.recordRetransmit(seq, now)
-	d.counters.Retransmitted++
 	if hasExt {
 		packet.DropRelayExtension(b)
 	}
-	d.stampExtensions(b, h.TransportSeq, h.SendTime, packet.SendTime(now))
-	if d.redundancy.copies > 0 && d.rtxBudget.bytes > burst/2 && d.rtxBudget.take(len(b), rate, burst, now) {
-		d.sendWithCopies(b, &h, 1, nil, now) // a second loss would cost another round trip
-		return
+	if d.redundancy.copies > 0 && !d.estimator.Congested() && d.rtxBudget.bytes > burst/2 && d.rtxBudget.take(len(b), rate, burst, now) {
+		d.enqueueRTX(s, append(d.p.out.Buffer(), b...), &h, m.TS, now) // a second loss would cost another round trip
 	}
-	d.sendOne(b)
+	d.enqueueRTX(s, b, &h, m.TS, now)
+	s.recordRetransmit(seq, now)
+}
+
+func (d *downlink) enqueueRTX(s *slot, b []byte, h *packet.Header, ts uint32, now time.Time) {
+	packet.Patch(b, s.nextRTXSeq(len(b)-h.Payload), ts, s.rtx)
+	d.counters.Retransmitted++
+	d.pacer.push(s.paced(b, h, now), true)
 }
 
 // minRetransmitInterval returns the minimum time between two retransmissions of a packet. It is below the RTT because a
 // receiver NACKs once per RTT as measured on its own side.
 func (d *downlink) minRetransmitInterval() time.Duration {
-	return min(max(3*d.p.rttOrDefault()/4, 20*time.Millisecond), 200*time.Millisecond)
+	rtt := max(d.p.rttOrDefault(), d.estimator.QueuedRTT()) // reports follow a new queue only slowly
+	return min(max(3*rtt/4, 20*time.Millisecond), 200*time.Millisecond)
 }
 
 // resyncing reports whether s waits for a keyframe, which makes earlier packets useless.
@@ -128,25 +149,26 @@ func (d *downlink) resyncing(s *slot) bool {
 
 // mayRetransmit reports whether seq was not retransmitted within minInterval.
 func (s *slot) mayRetransmit(seq uint16, minInterval time.Duration, now time.Time) bool {
-	if s.rtxHistory == nil {
+	if s.rtxStream == nil || s.rtxStream.history == nil {
 		return true
 	}
-	e := &s.rtxHistory[seq%rtxHistorySize]
+	e := &s.rtxStream.history[seq%rtxHistorySize]
 	return e.at.IsZero() || e.seq != seq || now.Sub(e.at) >= minInterval
 }
 
 func (s *slot) recordRetransmit(seq uint16, now time.Time) {
-	if s.rtxHistory == nil {
-		s.rtxHistory = new([rtxHistorySize]rtxRecord)
+	if s.rtxStream.history == nil {
+		s.rtxStream.history = new([rtxHistorySize]rtxRecord)
 	}
-	s.rtxHistory[seq%rtxHistorySize] = rtxRecord{now, seq}
+	s.rtxStream.history[seq%rtxHistorySize] = rtxRecord{now, seq}
 }
 
 // rtxLimit returns the retransmission budget in bytes per second and its burst size in bytes.
 func (d *downlink) rtxLimit() (rate, burst int) {
-	target, known := d.estimator.TargetBitrate()
-	if !known {
+	estimate := d.estimator.Estimate()
+	if estimate == 0 {
 		return downlinkRTXRate, downlinkRTXBurst
 	}
-	return min(int(target)/8/4, downlinkRTXRate), min(int(target)/8/8, downlinkRTXBurst)
+	perSecond := int(estimate.Bytes(time.Second))
+	return min(perSecond/2, downlinkRTXRate), min(max(perSecond/4, minRTXBurst), downlinkRTXBurst)
 }

@@ -69,7 +69,12 @@ func (d *downlink) sendSenderReport(s *slot, now time.Time) {
 	s.reportedAt = instantOf(now)
 	rtp := r.rtp + offset + rtpTicks(now.Sub(r.at), clockRate(s.kind))
 	packets, octets := s.stream.Counts()
-	d.rtcp = packet.AppendSR(d.rtcp[:0], s.ssrc, d.ntp(now), rtp, packets, octets, string(s.source.name.Endpoint()))
+	cname := string(s.source.name.Endpoint())
+	d.rtcp = packet.AppendSR(d.rtcp[:0], s.ssrc, d.ntp(now), rtp, packets, octets, cname)
+	if x := s.rtxStream; x != nil && x.packets != x.reported { // RFC 3550 6.4
+		x.reported = x.packets
+		d.rtcp = packet.AppendSR(d.rtcp, s.rtx, d.ntp(now), rtp, x.packets, x.octets, cname)
+	}
 	if err := d.p.out.SendRTCP(d.rtcp); err != nil {
 		d.counters.SendErrors++
 	}

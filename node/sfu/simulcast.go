@@ -18,10 +18,10 @@ const (
 	idleTimeout = 5 * time.Second
 
 	// none means no layer, encoding or height.
-	none = -1
+	none = allocate.NoLayer
 
 	// maxEncodings bounds the encodings of a source.
-	maxEncodings = 8
+	maxEncodings = allocate.MaxLayers
 )
 
 // layerActivity tracks one layer of a video source. A layer is a simulcast encoding, or a spatial layer of an SVC

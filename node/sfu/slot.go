@@ -16,7 +16,7 @@ type slot struct {
 	// Guarded by down.mu. Only the control side writes source, so it may read it without the lock.
 	source       *source
 	stream       rewrite.Stream[origin]
-	rtxHistory   *[rtxHistorySize]rtxRecord
+	rtxStream    *rtxStream // nil until something is sent on the RTX SSRC
 	waitingSince instant
 	reportedAt   instant
 	lastPLI      instant // when the receiver's last keyframe request was honored

@@ -8,30 +8,31 @@ import (
 
 // handleTWCC feeds transport-wide congestion control feedback to the bandwidth estimator (BWE).
 func (d *downlink) handleTWCC(body []byte, now time.Time) {
-	rtt := d.p.rttOrDefault()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.counters.Feedback++
 	before := d.estimator.Estimate()
-	if len(body) < 8 || !d.estimator.OnFeedback(body[8:], rtt, now) {
+	if len(body) < 8 || !d.estimator.OnFeedback(body[8:], now) {
 		d.counters.MalformedRTCP++
 	}
 	if d.estimator.OutageEnded() {
 		d.resyncVideo(now)
 	}
-	d.reallocateOnDecrease(before, now)
 	d.redundancy.update(d.estimator.Loss())
+	d.applyEstimate(before, now)
 }
 
 // stampExtensions writes the TWCC sequence number and abs-send-time at the given offsets, where 0 means absent. It also
 // reports the packet to the bandwidth estimator and the pacer.
-func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, absSendTime uint32) {
+func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, absSendTime uint32, now time.Time) {
 	if twccOffset != 0 {
 		packet.PatchTransportSeq(b, twccOffset, d.nextTWCCSeq)
-		d.estimator.OnPacketSent(d.nextTWCCSeq, len(b)+packetOverheadBytes, absSendTime)
+		d.estimator.OnPacketSent(d.nextTWCCSeq, len(b)+packetOverheadBytes, now)
 		d.nextTWCCSeq++
 	}
-	d.chargePacer(len(b))
+	if d.isPaced(twccOffset) {
+		d.pacer.charge(len(b))
+	}
 	if sendTimeOffset != 0 {
 		packet.PatchSendTime(b, sendTimeOffset, absSendTime)
 	}

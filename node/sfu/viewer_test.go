@@ -23,9 +23,11 @@ type decoder struct {
 	next        uint16 // first packet of the next frame
 	missing     map[uint16]*nackState
 	shown       int
+	keyframes   int // received
 	lastFrameAt time.Time
 	lastPLI     time.Time
 	maxFreeze   time.Duration // longest time without a new frame
+	frozen      time.Duration // sum of such times above minFreeze
 }
 
 type nackState struct {
@@ -34,6 +36,7 @@ type nackState struct {
 }
 
 const (
+	minFreeze       = 200 * time.Millisecond
 	maxNACKs        = 10                     // per packet
 	keyframeTimeout = 500 * time.Millisecond // freeze after which a PLI is sent
 )
@@ -78,6 +81,9 @@ func (s *decoder) insert(seq uint16, m receivedPacket) {
 	delete(s.missing, seq)
 	if int16(seq-s.next) >= 0 {
 		s.packets[seq] = m
+		if !m.isRTX && m.vp8.S == 1 && m.body[0]&1 == 0 {
+			s.keyframes++
+		}
 	}
 }
 
@@ -85,7 +91,7 @@ func (s *decoder) insert(seq uint16, m receivedPacket) {
 func (s *decoder) completeFrame(seq uint16) (end uint16, ok bool) {
 	for first := seq; ; seq++ {
 		m, came := s.packets[seq]
-		if !came || (seq == first) != (m.vp8.S == 1) {
+		if !came || len(m.body) == 0 || (seq == first) != (m.vp8.S == 1) {
 			return 0, false
 		}
 		if m.Marker {
@@ -106,7 +112,11 @@ func (s *decoder) decode(now time.Time) {
 		if !ok {
 			return
 		}
-		s.maxFreeze = max(s.maxFreeze, now.Sub(s.lastFrameAt))
+		gap := now.Sub(s.lastFrameAt)
+		s.maxFreeze = max(s.maxFreeze, gap)
+		if gap > minFreeze {
+			s.frozen += gap
+		}
 		for ; s.next != end; s.next++ {
 			delete(s.packets, s.next)
 			delete(s.missing, s.next)
@@ -136,7 +146,7 @@ func (v *viewer) sendFeedback(s *decoder, now time.Time) {
 }
 
 // sendPacedFrames sends one frame of each encoding, sized for 150, 500 and 1500 kbit/s at 30 fps. Keyframes are four
-// times as large.
+// times as large. Every packet ends with its capture time in milliseconds.
 func (p *client) sendPacedFrames(first bool) {
 	asked := p.egress.takePLIs(p.r.t)
 	for l, rate := range []int{150_000, 500_000, 1_500_000} {
@@ -153,7 +163,9 @@ func (p *client) sendPacedFrames(first bool) {
 		for begins := true; size > 0; begins = false {
 			n := min(size, 1100)
 			size -= n
-			p.send(append(p.packet(l, begins, key, size == 0), make([]byte, n)...))
+			b := append(p.packet(l, begins, key, size == 0), make([]byte, n)...)
+			binary.BigEndian.PutUint32(b[len(b)-4:], uint32(p.r.now.Sub(startTime).Milliseconds()))
+			p.RTP(b, p.r.now)
 		}
 	}
 }
@@ -248,34 +260,48 @@ func testVideoOverLossyDownlink(t *testing.T, where placement) {
 	}
 }
 
-// runWithViewer runs the cameras for d, at the tick rates of real nodes and browsers, and returns the number of frames
-// captured.
+// runWithViewer runs the cameras for d and returns the number of frames captured.
 func (r *rig) runWithViewer(v *viewer, d time.Duration, cameras ...*client) (taken int) {
-	const step = 5 * time.Millisecond
-	for k := range int(d / step) {
+	return r.runViewers([]*viewer{v}, d, cameras...)
+}
+
+func (r *rig) runViewers(viewers []*viewer, d time.Duration, cameras ...*client) (taken int) {
+	for k := range int(d / simStep) {
 		for _, p := range cameras {
 			if k%20 == 0 || k%20 == 7 || k%20 == 14 {
-				p.sendPacedFrames(len(v.decoders) == 0)
+				p.sendPacedFrames(len(viewers[0].decoders) == 0 && k == 0)
 				taken++
 			}
 			if k%4 == 0 {
 				p.send(append(p.audioPacket(100), make([]byte, 80)...))
 			}
 		}
-		r.now = r.now.Add(step)
-		r.upstream.advance(r.now)
-		if k%4 == 0 {
-			for _, n := range r.clientNumbers() {
-				r.clients[n].Tick(r.now)
-			}
+		r.step()
+		for i := range viewers {
+			v := viewers[(i+k)%len(viewers)] // none is always first at a shared queue
+			v.advance(r.t, r.now)
+			v.process(r.now)
 		}
-		if k%20 == 0 {
-			r.apply(r.room.Tick(r.now))
-		}
-		v.advance(r.t, r.now)
-		v.process(r.now)
 	}
 	return taken
+}
+
+// simStep is the resolution of simulated networks, and of the pacer's timer.
+const simStep = 5 * time.Millisecond
+
+// step advances time by simStep. It ticks participants every 20 ms and the room every 100 ms, as a node does.
+func (r *rig) step() {
+	r.now = r.now.Add(simStep)
+	r.upstream.advance(r.now)
+	if r.steps%4 == 0 {
+		for _, n := range r.clientNumbers() {
+			r.clients[n].Tick(r.now)
+		}
+	}
+	if r.steps%20 == 0 {
+		r.apply(r.room.Tick(r.now))
+	}
+	r.steps++
 }
 
 // takeStats returns the number of frames shown and the longest freeze since the last call.

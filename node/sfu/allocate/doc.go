@@ -1,6 +1,7 @@
 // Package allocate decides which sources a receiver gets. [Subscriptions] turns a receiver's constraints into a
 // subscription per source, [Slots] maps the subscribed sources to SSRCs, and [SelectLayer] does the layer selection: it
-// picks the simulcast encoding of a source that serves the most demanding receiver.
+// picks the simulcast encoding of a source that serves the most demanding receiver. An [Allocator] divides a receiver's
+// bitrate among its videos.
 //
 // # Constraints
 //
@@ -17,5 +18,15 @@
 // there are fewer than the limit, else the one whose source has been unsubscribed the longest. An unsubscribed source
 // keeps its slot until another source needs it.
 //
-// The package is an engine: its results depend on its arguments alone.
+// # Bitrate
+//
+// In order of importance, each video gets its lowest spatial layer if that fits, with fewer temporal layers if necessary.
+// A video that does not fit is suspended and does not block the others. The remainder upgrades the most important videos.
+//
+// Every change of a spatial layer costs all its receivers a keyframe, so short shortages are met by dropping temporal
+// layers, of the least important videos first. A layer is given up when it has not fitted for 1.5 s, does not fit at half
+// its frame rate, or keeps the pacer backlogged. An upgrade that fails is not repeated at about the same limit for 4 to
+// 16 s.
+//
+// The package is an engine: it has no clocks and no locks.
 package allocate

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
@@ -26,17 +25,16 @@ func BenchmarkPacket(b *testing.B) {
 		}
 	}
 	b.ReportAllocs()
-	seq, sent := uint16(0), packet.SendTime(now)
+	seq := uint16(0)
 	for i := 0; b.Loop(); i++ {
 		l := &all[i%downlinks]
-		l.OnPacketSent(seq, 1100, sent)
+		l.OnPacketSent(seq, 1100, now)
 		if i%downlinks == downlinks-1 {
 			seq++
 			if seq%reported == 0 {
 				now = now.Add(50 * time.Millisecond)
-				sent = packet.SendTime(now)
 				for k := range all {
-					all[k].OnFeedback(reports[int(seq)/reported%len(reports)], 50*time.Millisecond, now)
+					all[k].OnFeedback(reports[int(seq)/reported%len(reports)], now)
 				}
 			}
 		}

@@ -3,80 +3,115 @@ package bwe
 import "time"
 
 const (
-	risingDelay  = 35 * time.Millisecond // queuing delay that signals congestion if it keeps rising
-	overuseDelay = 75 * time.Millisecond // queuing delay that always signals congestion
-	baseWindow   = 5 * time.Second       // minimum time for which the lowest transit time is remembered
-	groupSize    = 4                     // packets of a group, of which only the fastest counts
-	groupSpan    = 40 * time.Millisecond // longest span of their arrivals
+	trendWindow = 20 // groups
+
+	minThreshold      = 30 * time.Millisecond
+	maxThreshold      = 100 * time.Millisecond
+	jitterFactor      = 1.5
+	thresholdRiseTime = time.Second
+	thresholdFallTime = 10 * time.Second
+
+	// A gradient this many times the one before does not continue its rise.
+	stepFactor    = 8
+	stallFactor   = 3
+	maxClockDrift = 0.001
 )
 
-// delayDetector derives the queuing delay from the transit times of packets.
-type delayDetector struct {
-	rawTransit   uint16 // receiver's clock minus sender's clock for the last packet, in ticks
-	transitTicks int64  // the same, unwrapped beyond 16 s
+// overuseDetector finds a growing queue in the one-way delays of groups.
+type overuseDetector struct {
+	groups  [trendWindow]group // a ring
+	count   int                // groups so far
+	fresh   int                // those since the last restart
+	stepped bool               // the delay has not fallen since its last large step
+	rising  int                // consecutive groups whose delay exceeded that of the group before
 
-	groupMin   [2]time.Duration // minimum transit time of the current and the previous group
-	groupCount int32
-	groupStart int64            // arrival of the first packet of the current group
-	baseMin    [2]time.Duration // minimum transit time of the current and the previous base window
-	baseStart  time.Time
-	delay      time.Duration // queuing delay at the last feedback
-	draining   bool          // the delay fell since the previous feedback
-
-	plateau      time.Duration // the level at which the delay has stayed
-	plateauStart time.Time
-	plateauRate  float64 // received bitrate in the first window of the plateau
+	jitter    time.Duration // smoothed change of the delay gradient
+	threshold time.Duration
+	trough    time.Duration // least delay since the last restart
 }
 
-// transit returns the transit time of a packet that was sent at the time sent and arrived at the time at, in
-// microseconds on the receiver's clock. The two clocks differ, so only differences between packets are meaningful.
-func (q *delayDetector) transit(sent uint16, at int64) time.Duration {
-	raw := uint16(at*ticksPerSecond/1e6) - sent
-	q.transitTicks += int64(int16(raw - q.rawTransit))
-	q.rawTransit = raw
-	return time.Duration(q.transitTicks) * time.Second / ticksPerSecond
-}
-
-// addTransit records the transit time of a packet that arrived at the time at, in microseconds. Only the minimum of a
-// group counts, because radio links delay single packets at random.
-func (q *delayDetector) addTransit(transit time.Duration, at int64) {
-	q.groupCount++
-	switch {
-	case q.baseStart.IsZero() && q.groupCount == 1:
-		q.groupMin, q.groupStart = [2]time.Duration{transit, transit}, at
-	case q.groupCount > groupSize || q.groupCount > 2 && at-q.groupStart > groupSpan.Microseconds():
-		q.groupMin[1], q.groupMin[0], q.groupCount, q.groupStart = q.groupMin[0], transit, 1, at
+// add takes a group and reports whether the path is overused.
+func (d *overuseDetector) add(g group) (overuse bool) {
+	d.groups[d.count%trendWindow] = g
+	d.count++
+	d.fresh++
+	gradient, previous := g.delay-d.group(1).delay, d.group(1).delay-d.group(2).delay
+	if d.count >= 3 {
+		d.jitter += (min((gradient-previous).Abs(), 2*minThreshold) - d.jitter) / 16
 	}
-	q.groupMin[0] = min(q.groupMin[0], transit)
+	d.trough = min(d.trough+time.Duration(maxClockDrift*float64(g.arrivalSpan)), g.delay)
+	if d.fresh == 1 {
+		d.trough = g.delay
+	}
+	trend := d.trend()
+	threshold := max(d.threshold, minThreshold+time.Duration(jitterFactor*float64(d.jitter)))
+	d.adaptThreshold(trend.Abs(), g.arrivalSpan)
+	// A queue that grows too slowly for the trend shows in the end against the trough.
+	return d.keepsGrowing(gradient, previous) && (trend > threshold || g.delay-d.trough > maxThreshold)
 }
 
-// updateDelay computes the queuing delay, given the received bitrate in bits per second. The clocks of the two ends
-// differ and drift, so the baseline is the minimum of the last few seconds. It reports whether the delay turned out to
-// come from a longer route.
-func (q *delayDetector) updateDelay(rate float64, now time.Time) (routeChanged bool) {
-	transit := min(q.groupMin[0], q.groupMin[1])
+// keepsGrowing takes the last two delay gradients, and reports whether the delay has risen twice without falling in
+// between. A single step is a stall or a new route.
+func (d *overuseDetector) keepsGrowing(gradient, previous time.Duration) bool {
 	switch {
-	case q.baseStart.IsZero():
-		q.baseMin, q.baseStart = [2]time.Duration{transit, transit}, now
-	case now.Sub(q.baseStart) > baseWindow:
-		q.baseMin[1], q.baseMin[0], q.baseStart = q.baseMin[0], transit, now
+	case gradient <= 0:
+		d.rising = 0
+	case gradient > stepFactor*previous:
+		d.rising = 1
+	default:
+		d.rising++
 	}
-	q.baseMin[0] = min(q.baseMin[0], transit)
-	delay := transit - min(q.baseMin[0], q.baseMin[1])
-	q.delay, q.draining = delay, delay < q.delay-risingDelay/3
-	switch {
-	case q.delay < risingDelay || (q.delay-q.plateau).Abs() > max(risingDelay, q.plateau)/4:
-		q.plateau, q.plateauStart, q.plateauRate = q.delay, now, rate
-	case now.Sub(q.plateauStart) <= rateWindow: // the window still includes earlier arrivals
-		q.plateauRate = rate
-	case rate < 0.7*q.plateauRate: // a lower bitrate with the same delay: the route became longer
-		q.baseMin, q.baseStart, q.delay = [2]time.Duration{transit, transit}, now, 0
-		return true
-	}
-	return false
+	isStep, afterStep := gradient > minThreshold, d.stepped
+	d.stepped = isStep || d.stepped && gradient > -time.Millisecond
+	return d.rising >= 2 || isStep && afterStep
 }
 
-// hasQueue reports whether the last packets were queued at the bottleneck.
-func (q *delayDetector) hasQueue() bool {
-	return !q.baseStart.IsZero() && min(q.groupMin[0], q.groupMin[1])-min(q.baseMin[0], q.baseMin[1]) > risingDelay
+// group returns the group so many before the newest, or the oldest one known.
+func (d *overuseDetector) group(age int) *group {
+	return &d.groups[max(d.count-1-age, 0)%trendWindow]
+}
+
+// trend returns the growth of the delay across the window, by linear regression. Groups from before the last restart
+// count as the first one after it.
+func (d *overuseDetector) trend() time.Duration {
+	const middle, variance = (trendWindow - 1) / 2.0, trendWindow * (trendWindow*trendWindow - 1) / 12.0
+	newest, covariance := d.group(0).delay, 0.0
+	for age := range trendWindow {
+		covariance += (middle - float64(age)) * float64(d.group(min(age, d.fresh-1)).delay-newest)
+	}
+	return time.Duration(covariance / variance * trendWindow)
+}
+
+// adaptThreshold moves the threshold towards the magnitude of the trend, upwards faster than downwards.
+func (d *overuseDetector) adaptThreshold(magnitude, elapsed time.Duration) {
+	timeConstant := thresholdFallTime
+	if magnitude > d.threshold {
+		timeConstant = thresholdRiseTime
+	}
+	weight := float64(min(elapsed, 2*groupSpan)) / float64(timeConstant)
+	d.threshold += time.Duration(weight * float64(min(magnitude, maxThreshold)-d.threshold))
+}
+
+// restart forgets the growth so far, to which the rate controller has reacted.
+func (d *overuseDetector) restart() { d.fresh = 0 }
+
+// busyRate returns the throughput of the latest n groups, during which the bottleneck was busy. A group that was far
+// slower than the newest one is left out, because it includes a stall.
+func (d *overuseDetector) busyRate(n int) Bitrate {
+	var t throughput
+	newest := d.throughput(1).acked()
+	for age := range min(n, d.count) {
+		if g := d.group(age); Rate(g.bytes, g.arrivalSpan) >= newest/stallFactor {
+			t.add(g)
+		}
+	}
+	return t.acked()
+}
+
+// throughput sums the latest groups, at most n.
+func (d *overuseDetector) throughput(n int) (t throughput) {
+	for age := range min(n, d.count, trendWindow) {
+		t.add(d.group(age))
+	}
+	return t
 }

@@ -1,38 +1,65 @@
 // Package bwe is the send-side bandwidth estimator (BWE) of one downlink. Its input is the receiver's transport-wide
 // congestion control (TWCC) feedback (draft-holmer-rmcat-transport-wide-cc-extensions-01 3.1).
 //
-// # Congestion signals
+// The design is Google Congestion Control (GCC, draft-ietf-rmcat-gcc-02) in the form that libwebrtc gives it: a trendline
+// of the one-way delay against an adaptive threshold, a loss-based estimate with inherent loss, probes, and a congestion
+// window. The handling of competing flows follows the idea of SCReAM (RFC 8298 4.1.2.3). The constants are this
+// package's own, and the scenario table of package sfu checks them.
 //
-// There is no estimate, and so no limit, until the downlink shows congestion. There are two signals:
+// GCC steers an encoder, whereas an SFU can only choose among layers, and every change costs a keyframe. Two differences
+// follow. There is no estimate, and so no limit, until the downlink shows one. And the estimate grows mainly by probes,
+// because the bitrate does not follow it in small steps.
 //
-//	delay  The queuing delay, which is the transit time above the minimum of the last seconds, exceeds 35 ms and is
-//	       rising, or exceeds 75 ms. Only the minimum of a few packets is used, because radio links delay single
-//	       packets at random. If the bitrate falls and the delay does not, the route has become longer and there is
-//	       no queue.
-//	loss   25 % of the packets are lost, or 5 % once there is an estimate. Random loss, which a bad radio link has at
-//	       any bitrate, is no signal: the loss that remains after two back-offs is taken to be random, and only loss
-//	       above it is congestion.
+// # Start
 //
-// # Back-off
+// A downlink without an estimate is in slow start. It is paced at 2.5 times the highest throughput that it has shown,
+// and at first at 1.25 Mbit/s. A receiver that has sent no feedback after a second is not paced. An estimate that has
+// covered the demand for 30 s is lifted, and [Estimator.Resume] takes one over from another node.
 //
-// On congestion the estimate becomes 85 % of the received bitrate of the last 0.3 s. When a queue builds up the window
-// is 0.15 s, because the capacity may have just dropped; the bitrate received while packets were queued is used if it
-// is higher. Stalls, which radio links have now and then, are excluded, and so are outages, in which every packet is
-// lost for half a second. There is at most one back-off in the time that a back-off needs to take effect.
+// # Delay-based control
 //
-// # Increase
+// Arrivals are divided into groups of at least 40 ms and 3 packets, and the least delay of a group stands for it. The
+// trend is the growth of that delay across 20 groups, by linear regression. The path is overused if the delay keeps
+// rising and the trend exceeds the threshold, or the delay has risen by 100 ms in all. A single step is a stall or a new
+// route. The threshold follows the magnitude of the trend, up within a second and down within ten, to at most 100 ms. It
+// is at least 30 ms plus 1.5 times the jitter.
 //
-// While there is no congestion the estimate grows by 8 % per second. It also rises to the bitrate that was received
-// during a probe ([Estimator.ProbeBitrate]). If a probe saturates the downlink, 85 % of the bitrate received then is
-// known to fit, and so is nearly all of the previous estimate. An estimate far above the demand expires.
+// Overuse lowers the estimate to 90 % of the throughput while the queue grew. If the sender was application-limited and
+// nearly everything arrived, the estimate is at most halved. Without a queue it grows by 15 % per second, up to 1.25
+// times the throughput and 94 % of the capacity that was last measured.
 //
-// # Random loss and REMB
+// # Queues and competing flows
 //
-// [Estimator.Loss] reports the random loss, for the code that repairs it. It excludes packets that are lost while there
-// is a queue.
+// The queuing delay is the delay above the minimum of the last 30 to 60 s. While it exceeds 60 ms, the target bitrate
+// lies below the throughput so that the queue drains, and the bytes in flight are limited to what fills the path and
+// 120 ms of queue ([Estimator.State]). If the delay then stays level for 400 ms, another flow is keeping the queue
+// filled, and sending less would only give way to it. That part of the delay is ignored until the queue has emptied.
+//
+// # Loss-based control
+//
+// A packet is lost once one that was sent 60 ms later has arrived, so reordering is no loss. Neither is an outage, in
+// which every packet is lost for half a second. A path has an inherent loss, which does not depend on the bitrate. Loss
+// beyond 2 % plus 1.5 times the inherent loss lowers the estimate to 90 % of the throughput, as a test. If the loss stays,
+// it is inherent, up to 40 %, and the previous estimate returns. If it ends, a policer or a shallow queue caused it, and
+// the estimate is held for 2 s, or up to 32 s if that happens again. While there is a queue, the test starts at
+// 10 % in place of 2 %, and in between only probes raise the estimate. [Estimator.Loss] reports loss for the code that
+// repairs it.
+//
+// # Probes
+//
+// While the estimate is below 1.3 times the demand, a probe has 1.5 times the estimate sent for 130 ms, and the estimate
+// rises to what arrived. A probe that gets through is followed at once by one at twice the estimate. Otherwise the next
+// one follows after 0.6 to 4 s. The steps are smaller behind a policer and in a shared queue.
+//
+// # Receivers without TWCC feedback, and circuit breakers
 //
 // For a receiver that sends no TWCC feedback its own estimate is used, starting with the first REMB that decreases
-// ([Estimator.OnREMB]).
+// ([Estimator.OnREMB]). Its receiver reports feed the congestion circuit breaker of RFC 8083 4.3. If they show more than
+// 50 % loss, or a loss at which TCP would send less than a tenth as much, the estimate falls to a tenth of the bitrate.
+// It doubles every 3 s after that.
+// With TWCC feedback this breaker is off, because it would trip on inherent loss. The RTCP timeout (4.1) applies to every
+// receiver that has ever reported, and overdue TWCC feedback takes the place of the media timeout (4.2).
 //
-// An Estimator is an engine: it has no clocks and no locks, and does not allocate after the first packet.
+// An Estimator is an engine: it has no clocks and no locks. After the first feedback it allocates only when more packets
+// are in flight than ever before, up to 16,384.
 package bwe

@@ -1,20 +1,20 @@
 package bwe
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
 // estimator is an Estimator, or another implementation to compare it with.
 type estimator interface {
-	OnPacketSent(seq uint16, size int, sent uint32)
-	OnFeedback(b []byte, rtt time.Duration, now time.Time) bool
-	TargetBitrate() (target Bitrate, known bool)
+	OnPacketSent(seq uint16, size int, now time.Time)
+	OnFeedback(b []byte, now time.Time) bool
+	TargetBitrate() Bitrate
 	ProbeBitrate(now time.Time) Bitrate
 	SetDemand(demand Bitrate, now time.Time)
 }
@@ -34,12 +34,11 @@ type simulation struct {
 	busyUntil    time.Time
 	seq          uint16
 	recorder     *twcc.Recorder
-	arrivals     []inFlight
-	feedback     []inFlight
+	arrivals     []timed
+	feedback     []timed
 	demand       Bitrate // what the sender would send without a limit
-	probeBytes   float64
-	paced        []int
-	tokens       float64
+	bytesDue     float64
+	packetSize   int
 	dropped      int
 	sent         int
 	maxDelay     time.Duration // longest queuing delay since the last measurement
@@ -48,7 +47,7 @@ type simulation struct {
 	measuredAt   time.Time
 }
 
-type inFlight struct {
+type timed struct {
 	at  time.Time
 	seq uint16
 	b   []byte
@@ -58,7 +57,7 @@ func newSimulation() *simulation {
 	return &simulation{
 		estimator: new(Estimator), clock: func(time.Duration) {},
 		now: time.UnixMilli(1e12), rnd: rand.New(rand.NewPCG(1, 2)), rate: 5e6, queue: 30_000, delay: 20 * time.Millisecond,
-		recorder: twcc.New(1), demand: 2e6,
+		recorder: twcc.New(1), demand: 2e6, packetSize: 1140,
 	}
 }
 
@@ -66,7 +65,7 @@ func newSimulation() *simulation {
 func (w *simulation) send(size int) {
 	w.seq++
 	w.sent++
-	w.OnPacketSent(w.seq, size, packet.SendTime(w.now))
+	w.OnPacketSent(w.seq, size, w.now)
 	if w.busyUntil.Before(w.now) {
 		w.busyUntil = w.now
 	}
@@ -85,52 +84,29 @@ func (w *simulation) send(size int) {
 	if n := len(w.arrivals); n > 0 && at.Before(w.arrivals[n-1].at) {
 		at = w.arrivals[n-1].at
 	}
-	w.arrivals = append(w.arrivals, inFlight{at: at, seq: w.seq})
+	w.arrivals = append(w.arrivals, timed{at: at, seq: w.seq})
 }
 
-// run sends 30 frames per second for d, as large as the estimate allows, and probes while the demand is higher.
+// run sends at the target bitrate for d, as an ideal encoder would, or at that of a probe. The scenarios of package sfu
+// have real layers and the real pacer.
 func (w *simulation) run(d time.Duration) {
 	const step = 5 * time.Millisecond
-	frame := w.now
 	for end := w.now.Add(d); w.now.Before(end); w.now = w.now.Add(step) {
 		w.clock(step)
-		rate := w.demand
-		limit, known := w.TargetBitrate()
-		if known {
-			rate = min(rate, limit)
-		}
-		if !w.now.Before(frame) {
-			frame = frame.Add(time.Second / 30)
-			for left := int(rate) / 8 / 30; left > 0; left -= 1100 {
-				w.paced = append(w.paced, min(left, 1100)+40)
-			}
-		}
-		// With an estimate, packets are paced.
-		w.tokens = min(w.tokens+1.3*float64(limit)/8*step.Seconds(), 1.3*float64(limit)/8*0.02)
-		for len(w.paced) > 0 && (!known || w.tokens > 0) {
-			w.tokens -= float64(w.paced[0])
-			w.send(w.paced[0])
-			w.paced = w.paced[1:]
-		}
-		if !known {
-			w.tokens = 0
-		}
-		if known && limit < w.demand {
-			w.probeBytes += float64(w.ProbeBitrate(w.now)) * step.Seconds() / 8
-		}
-		if w.probeBytes >= 200 {
-			w.send(int(w.probeBytes))
-			w.probeBytes = 0
+		rate := max(min(w.demand, cmp.Or(w.TargetBitrate(), w.demand)), w.ProbeBitrate(w.now))
+		size := int(min(rate.Bytes(time.Second/30), float64(w.packetSize)))
+		for w.bytesDue += rate.Bytes(step); w.bytesDue >= float64(size); w.bytesDue -= float64(size) {
+			w.send(size)
 		}
 		for len(w.arrivals) > 0 && !w.arrivals[0].at.After(w.now) {
 			w.recorder.Record(w.arrivals[0].seq, w.arrivals[0].at)
 			w.arrivals = w.arrivals[1:]
 		}
 		for w.recorder.Due(w.now) {
-			w.feedback = append(w.feedback, inFlight{at: w.now.Add(w.delay), b: w.recorder.AppendFeedback(nil, 2, w.now)})
+			w.feedback = append(w.feedback, timed{at: w.now.Add(w.delay), b: w.recorder.AppendFeedback(nil, 2, w.now)})
 		}
 		for len(w.feedback) > 0 && !w.feedback[0].at.After(w.now) {
-			w.OnFeedback(w.feedback[0].b[12:], 2*w.delay, w.now)
+			w.OnFeedback(w.feedback[0].b[12:], w.now)
 			w.feedback = w.feedback[1:]
 		}
 		w.SetDemand(w.demand, w.now)
@@ -158,7 +134,7 @@ func (w *simulation) measure() measurement {
 func TestCapacityDropAndRecovery(t *testing.T) {
 	w := newSimulation()
 	w.run(10 * time.Second)
-	if _, known := w.TargetBitrate(); known || w.measure().dropped > 0 {
+	if w.TargetBitrate() > 0 || w.measure().dropped > 0 {
 		t.Fatal("an estimate on an uncongested link")
 	}
 	w.rate = 300_000
@@ -176,7 +152,7 @@ func TestCapacityDropAndRecovery(t *testing.T) {
 	back := w.now
 	for {
 		w.run(100 * time.Millisecond)
-		if limit, known := w.TargetBitrate(); !known || limit >= w.demand {
+		if limit := w.TargetBitrate(); limit == 0 || limit >= w.demand {
 			break
 		}
 		if w.now.Sub(back) > 15*time.Second {
@@ -194,7 +170,7 @@ func TestRandomLossDoesNotLowerEstimate(t *testing.T) {
 		w := newSimulation()
 		w.loss, w.delay = loss, 50*time.Millisecond
 		w.run(30 * time.Second)
-		if limit, known := w.TargetBitrate(); known && limit < w.demand*8/10 {
+		if limit := w.TargetBitrate(); limit > 0 && limit < w.demand*8/10 {
 			t.Errorf("loss %v: limit %d of %d", loss, limit, w.demand)
 		}
 	}

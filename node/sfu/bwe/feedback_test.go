@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/sfu/packet"
-
 	"github.com/atoll-mesh/atoll/node/sfu/twcc"
 )
 
@@ -32,16 +30,16 @@ func TestTotalLoss(t *testing.T) {
 	for i := range uint16(3000) {
 		now = now.Add(64 * time.Millisecond)
 		for k := range uint16(20) {
-			l.OnPacketSent(20*i+k, 1000, packet.SendTime(now))
+			l.OnPacketSent(20*i+k, 1000, now)
 		}
 		symbol := uint16(0)
 		if i < 10 || i%100 == 0 {
 			symbol = 1
 		}
-		if !l.OnFeedback(buildFeedback(20*i, 20, uint32(i), symbol), 50*time.Millisecond, now) {
+		if !l.OnFeedback(buildFeedback(20*i, 20, uint32(i), symbol), now) {
 			t.Fatal("feedback rejected")
 		}
-		if limit, _ := l.TargetBitrate(); limit < 0 || limit > 100e6 || l.Estimate() < 0 || l.ProbeBitrate(now) < 0 {
+		if limit := l.TargetBitrate(); limit < 0 || limit > 100e6 || l.Estimate() < 0 || l.ProbeBitrate(now) < 0 {
 			t.Fatalf("after %d: target %d, estimate %d", i, limit, l.Estimate())
 		}
 	}
@@ -57,18 +55,18 @@ func TestReceiverClockWrapIsNotDelay(t *testing.T) {
 	for i := range uint16(400) {
 		now = now.Add(64 * time.Millisecond)
 		for k := range uint16(20) {
-			l.OnPacketSent(20*i+k, 1000, packet.SendTime(now.Add(time.Duration(k)*time.Millisecond)))
+			l.OnPacketSent(20*i+k, 1000, now.Add(time.Duration(k)*time.Millisecond))
 		}
-		l.OnFeedback(buildFeedback(20*i, 20, (1<<23-200+uint32(i))&(1<<24-1), 1), 50*time.Millisecond, now)
-		if l.delay > 5*time.Millisecond {
-			t.Fatalf("after %d: %v", i, l.delay)
+		l.OnFeedback(buildFeedback(20*i, 20, (1<<23-200+uint32(i))&(1<<24-1), 1), now)
+		if l.QueueDelay() > 5*time.Millisecond {
+			t.Fatalf("after %d: %v", i, l.QueueDelay())
 		}
-		if _, known := l.TargetBitrate(); known {
+		if l.Estimate() > 0 {
 			t.Fatalf("after %d: an estimate", i)
 		}
 	}
-	if l.receivedRate < 2e6 || l.receivedRate > 3e6 {
-		t.Errorf("received %v bit/s", l.receivedRate)
+	if rate := l.twcc.detector.throughput(throughputGroups).acked(); rate < 2e6 || rate > 3e6 {
+		t.Errorf("received %v bit/s", rate)
 	}
 }
 
@@ -80,12 +78,12 @@ func FuzzFeedback(f *testing.F) {
 		now := time.UnixMilli(1e12)
 		for i := range uint16(200) {
 			now = now.Add(20 * time.Millisecond)
-			l.OnPacketSent(i, 100+int(seed)%1300, packet.SendTime(now))
+			l.OnPacketSent(i, 100+int(seed)%1300, now)
 			if len(b) > 0 {
-				l.OnFeedback(b[int(i*seed)%len(b):], 50*time.Millisecond, now)
+				l.OnFeedback(b[int(i*seed)%len(b):], now)
 			}
-			l.OnFeedback(b, 50*time.Millisecond, now)
-			limit, _ := l.TargetBitrate()
+			l.OnFeedback(b, now)
+			limit := l.TargetBitrate()
 			loss, burst := l.Loss()
 			if limit < 0 || limit > 1e9 || l.Estimate() < 0 || l.ProbeBitrate(now) < 0 || loss < 0 || loss > 1 || burst < 0 {
 				t.Fatalf("target %d, estimate %d, loss %v for %v", limit, l.Estimate(), loss, burst)
@@ -99,7 +97,7 @@ func TestRetransmittedPacketIsLostOnce(t *testing.T) {
 	var l Estimator
 	now := time.UnixMilli(1e12)
 	for seq := range uint16(4) {
-		l.OnPacketSent(seq, 100, 0)
+		l.OnPacketSent(seq, 100, now)
 	}
 	l.OnRetransmit(1)
 	for _, received := range [][]uint16{{0, 1, 2}, {1, 2, 3}} {
@@ -107,7 +105,7 @@ func TestRetransmittedPacketIsLostOnce(t *testing.T) {
 		for _, seq := range received {
 			recorder.Record(seq, now)
 		}
-		l.OnFeedback(recorder.AppendFeedback(nil, 2, now)[12:], 0, now)
+		l.OnFeedback(recorder.AppendFeedback(nil, 2, now)[12:], now)
 		if ratio, _ := l.Loss(); ratio < 0.9/lossWindow || ratio > 1.0/lossWindow {
 			t.Errorf("after %v: %.1f packets lost", received, ratio*lossWindow)
 		}
@@ -125,12 +123,12 @@ func TestOneLateReportIsNotCongestion(t *testing.T) {
 		for _, late := range c.late {
 			for range 20 {
 				now, seq = now.Add(10*time.Millisecond), seq+1
-				l.OnPacketSent(seq, 150, packet.SendTime(now))
+				l.OnPacketSent(seq, 150, now)
 				recorder.Record(seq, now.Add(late*time.Millisecond))
 			}
-			l.OnFeedback(recorder.AppendFeedback(nil, 2, now)[12:], 0, now)
+			l.OnFeedback(recorder.AppendFeedback(nil, 2, now)[12:], now)
 		}
-		if limit, known := l.TargetBitrate(); known != c.limited {
+		if limit := l.TargetBitrate(); limit > 0 != c.limited {
 			t.Errorf("%d: limit %d", c.late, limit)
 		}
 	}

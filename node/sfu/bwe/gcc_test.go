@@ -33,7 +33,7 @@ func newPionGCC(t testing.TB) *pionGCC {
 	return &pionGCC{t, bwe, out}
 }
 
-func (c *pionGCC) OnPacketSent(seq uint16, size int, _ uint32) {
+func (c *pionGCC) OnPacketSent(seq uint16, size int, _ time.Time) {
 	h := &rtp.Header{Version: 2, SSRC: 2, SequenceNumber: seq}
 	if err := h.SetExtension(transportID, binary.BigEndian.AppendUint16(nil, seq)); err != nil {
 		c.t.Fatal(err)
@@ -43,7 +43,7 @@ func (c *pionGCC) OnPacketSent(seq uint16, size int, _ uint32) {
 	}
 }
 
-func (c *pionGCC) OnFeedback(b []byte, _ time.Duration, _ time.Time) bool {
+func (c *pionGCC) OnFeedback(b []byte, _ time.Time) bool {
 	head := []byte{0x80 | 15, 205, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2}
 	packet := append(head, b...)
 	binary.BigEndian.PutUint16(packet[2:], uint16(len(packet)/4-1))
@@ -54,7 +54,7 @@ func (c *pionGCC) OnFeedback(b []byte, _ time.Duration, _ time.Time) bool {
 	return c.bwe.WriteRTCP(all, nil) == nil
 }
 
-func (c *pionGCC) TargetBitrate() (Bitrate, bool) { return Bitrate(c.bwe.GetTargetBitrate()), true }
+func (c *pionGCC) TargetBitrate() Bitrate         { return Bitrate(c.bwe.GetTargetBitrate()) }
 func (c *pionGCC) ProbeBitrate(time.Time) Bitrate { return 0 }
 func (c *pionGCC) SetDemand(Bitrate, time.Time)   {}
 

@@ -2,24 +2,26 @@ package bwe
 
 import "time"
 
-const (
-	twccTimeout  = 3 * time.Second // REMB is used after this long without TWCC feedback
-	rembDecrease = 0.97            // a REMB below this fraction of the previous one means that the receiver saw a queue
-)
+// rembDecrease is the fraction of the previous REMB below which a REMB means that the receiver saw a queue.
+const rembDecrease = 0.97
 
 // OnREMB processes the receiver's own estimate (draft-alvestrand-rmcat-remb-03). uncovered is the bitrate of the
 // streams that the REMB does not cover. A receiver's estimate starts at whatever happens to arrive, so only a decrease
 // shows a limit.
-func (e *Estimator) OnREMB(remb, uncovered Bitrate, now time.Time) {
-	if now.Sub(e.lastUpdate) < twccTimeout {
+func (e *Estimator) OnREMB(remb, uncovered Bitrate, t time.Time) {
+	now := e.clock(t)
+	if e.usesTWCC(now) {
 		return
 	}
-	if e.estimate > 0 || float64(remb) < rembDecrease*float64(e.remb) {
-		e.estimate = max(float64(remb+uncovered), minBitrate)
+	if e.rate.estimate > 0 || remb < e.remb.Times(rembDecrease) {
+		if e.rate.estimate == 0 {
+			e.rate.limitingAt = now
+		}
+		e.rate.estimate = min(max(remb+uncovered, MinBitrate), maxBitrate)
 	}
 	e.remb = max(remb, 1)
 }
 
 // UsesREMB reports whether the estimate comes from the receiver. Such an estimate stays near the received bitrate and
-// grows only while it is fully used; a probe ([Estimator.ProbeBitrate]) is too short to move it.
+// grows only while it is fully used; a probe is too short to move it.
 func (e *Estimator) UsesREMB() bool { return e.remb > 0 }

@@ -72,7 +72,10 @@ func (p *RTCP) SenderInfo() (ssrc uint32, ntp uint64, rtp uint32, ok bool) {
 }
 
 // Block holds the fields of a received report block that the SFU needs.
-type Block struct{ SSRC, LSR, DLSR uint32 }
+type Block struct {
+	SSRC, LSR, DLSR uint32
+	FractionLost    uint8 // in 256ths
+}
 
 // Block returns report block i of a sender or receiver report.
 func (p *RTCP) Block(i int) (Block, bool) {
@@ -89,7 +92,7 @@ func (p *RTCP) Block(i int) (Block, bool) {
 		return Block{}, false
 	}
 	b := p.Body[at:]
-	return Block{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[16:]), binary.BigEndian.Uint32(b[20:])}, true
+	return Block{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[16:]), binary.BigEndian.Uint32(b[20:]), b[4]}, true
 }
 
 // MediaSSRC returns the media source SSRC of a feedback packet.

@@ -55,7 +55,7 @@ func TestPionReadsWhatIsWritten(t *testing.T) {
 
 func TestReadsWhatPionWrites(t *testing.T) {
 	b, err := rtcp.Marshal([]rtcp.Packet{
-		&rtcp.SenderReport{SSRC: 7, NTPTime: 8, RTPTime: 9, Reports: []rtcp.ReceptionReport{{SSRC: 1, LastSenderReport: 2, Delay: 3}}},
+		&rtcp.SenderReport{SSRC: 7, NTPTime: 8, RTPTime: 9, Reports: []rtcp.ReceptionReport{{SSRC: 1, LastSenderReport: 2, Delay: 3, FractionLost: 4}}},
 		&rtcp.TransportLayerNack{MediaSSRC: 5, Nacks: []rtcp.NackPair{{PacketID: 3, LostPackets: 4}, {PacketID: 5}}},
 		&rtcp.FullIntraRequest{MediaSSRC: 0, FIR: []rtcp.FIREntry{{SSRC: 11, SequenceNumber: 1}, {SSRC: 12}}},
 	})
@@ -69,7 +69,7 @@ func TestReadsWhatPionWrites(t *testing.T) {
 	if ssrc, ntp, ts, ok := p.SenderInfo(); !ok || ssrc != 7 || ntp != 8 || ts != 9 {
 		t.Error("sender report is wrong")
 	}
-	if block, ok := p.Block(0); !ok || block != (Block{1, 2, 3}) {
+	if block, ok := p.Block(0); !ok || block != (Block{SSRC: 1, LSR: 2, DLSR: 3, FractionLost: 4}) {
 		t.Errorf("block %+v", block)
 	}
 	if _, ok := p.Block(1); ok {

@@ -42,6 +42,7 @@ const (
 
 // Location identifies the incoming packet behind an outgoing sequence number.
 type Location[O comparable] struct {
+	Sent   bool // the packet is known to have been forwarded, so its number was not merely reserved
 	Origin O
 	Seq    uint16 // in the incoming stream
 	off    offsets
@@ -288,7 +289,8 @@ func (s *Stream[O]) Locate(seq uint16) (Location[O], bool) {
 			if s.skipped != nil {
 				off = s.skipped.offset(i, off)
 			}
-			return Location[O]{Origin: g.origin, Seq: seq - off.seq, off: off}, true
+			sent := back < windowSize && s.sent[i/64%(windowSize/64)]&(1<<(i%64)) != 0
+			return Location[O]{Origin: g.origin, Seq: seq - off.seq, Sent: sent, off: off}, true
 		}
 	}
 	return Location[O]{}, false

@@ -1,0 +1,192 @@
+package sfu
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/pion/rtcp"
+)
+
+// countSent runs the cameras for d, and returns the audio packets and the bitrate of all else that the node sends.
+func (r *rig) countSent(v *viewer, d time.Duration, cameras ...*client) (audio, other int) {
+	v.observe = func(b []byte, _ time.Time, _ bool) {
+		if b[1]&0x7f == payloadType(Opus) {
+			audio++
+		} else {
+			other += 8 * len(b)
+		}
+	}
+	r.runWithViewer(v, d, cameras...)
+	return audio, int(float64(other) / d.Seconds())
+}
+
+// When all RTCP stops, video stops within a second and audio after 15 s. Both return with the feedback.
+func TestRTCPTimeout(t *testing.T) {
+	r := newRig(t)
+	a, c := r.join(1, 3), r.join(2, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	r.runWithViewer(v, 2*time.Second, a)
+	v.feedbackLoss = 1
+	r.runWithViewer(v, time.Second, a)
+	plis := a.Counters().PLIsSent
+	if audio, other := r.countSent(v, 13*time.Second, a); audio != 13*50 || other > 10_000 || a.Counters().PLIsSent != plis {
+		t.Errorf("without feedback: %d audio packets, %d bit/s besides, %d PLIs", audio, other, a.Counters().PLIsSent-plis)
+	}
+	r.runWithViewer(v, 2*time.Second, a)
+	if audio, other := r.countSent(v, 5*time.Second, a); audio > 5*4 || other > 10_000 {
+		t.Errorf("after the timeout: %d audio packets, %d bit/s besides", audio, other)
+	}
+	v.feedbackLoss = 0
+	r.runWithViewer(v, time.Second, a)
+	if audio, other := r.countSent(v, time.Second, a); audio != 50 || other < 1.4e6 {
+		t.Errorf("with feedback again: %d audio packets, %d bit/s besides", audio, other)
+	}
+}
+
+// A receiver that has never sent RTCP is not cut off, and after a second no longer paced.
+func TestReceiverWithoutRTCP(t *testing.T) {
+	r := newRig(t)
+	r.room.settings.slowStart = true
+	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	v.feedbackLoss = 1
+	taken := r.runWithViewer(v, 17*time.Second, a, b)
+	if shown, _ := v.takeStats(); shown < taken-4 || c.down.pacer.media.rate != 0 {
+		t.Errorf("%d of %d frames shown, pacing rate %v", shown, taken, c.down.pacer.media.rate)
+	}
+}
+
+// Without TWCC feedback, receiver reports of heavy loss cut the bitrate tenfold, and clean ones restore it.
+func TestCongestionCircuitBreaker(t *testing.T) {
+	r := newRig(t)
+	a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	v.noTWCC = true
+	for _, step := range []struct {
+		lost, seconds    int
+		minRate, maxRate int
+	}{{5, 8, 3e6, 4e6}, {88, 5, 0, 340e3}, {0, 30, 3e6, 4e6}} {
+		bitrate := 0
+		for range step.seconds {
+			block := rtcp.ReceptionReport{SSRC: c.slot(a.camera()).ssrc, FractionLost: uint8(step.lost * 256 / 100)}
+			c.sendRTCP(&rtcp.ReceiverReport{Reports: []rtcp.ReceptionReport{block}})
+			_, bitrate = r.countSent(v, time.Second, a, b)
+		}
+		if bitrate < step.minRate || bitrate > step.maxRate {
+			t.Errorf("%+v: %d bit/s", step, bitrate)
+		}
+	}
+}
+
+// The next node starts at the estimate of the last, and so loses nothing.
+func TestEstimateTravelsWithHandover(t *testing.T) {
+	r := newRig(t)
+	a, c := r.join(1, 3), r.join(2, 3)
+	r.runWithViewer(newViewer(newSimDownlink(c, 800_000, 20_000)), 5*time.Second, a)
+	f := c.Export()
+	there, a, c := importAtNewNode(r, &f, c, true)
+	v := newViewer(newSimDownlink(c, 800_000, 20_000))
+	there.runWithViewer(v, 3*time.Second, a)
+	if shown, _ := v.takeStats(); v.lost > 0 || shown < 75 {
+		t.Errorf("%d packets lost and %d frames shown after a hand-over at %d bit/s", v.lost, shown, f.BandwidthEstimate)
+	}
+}
+
+// Neither reordering nor congestion loss is answered with more traffic.
+func TestOnlyInherentLossAddsRedundancy(t *testing.T) {
+	for name, change := range map[string]func(*viewer){
+		"reordering": func(v *viewer) { v.reordered = 0.05 },
+		"policer":    func(v *viewer) { v.rate, v.policerBurst = 1e6, 10_000 },
+	} {
+		r := newRig(t)
+		a, c := r.join(1, 3), r.join(2, 1)
+		v := newViewer(newSimDownlink(c, 20e6, 200_000))
+		change(v)
+		r.runWithViewer(v, 3*time.Second, a)
+		if audio, _ := r.countSent(v, 10*time.Second, a); audio > 10*55 {
+			t.Errorf("%s: %d audio packets in 10 s", name, audio)
+		}
+	}
+}
+
+// Finding out whether loss is inherent costs no speaker a packet.
+func TestLossTestSparesAudio(t *testing.T) {
+	r := newRig(t)
+	speakers, c := []*client{r.join(1, 1), r.join(2, 1), r.join(3, 1)}, r.join(4, 1)
+	l := newSimDownlink(c, 20e6, 200_000)
+	l.loss = 0.1
+	const packets, warmUp = 3000, 100
+	for i := range packets {
+		if i == warmUp {
+			l.got = nil
+		}
+		for _, p := range speakers {
+			p.send(append(p.audioPacket(100), make([]byte, 80)...))
+		}
+		for range 4 {
+			r.step()
+			l.advance(t, r.now)
+		}
+	}
+	heard := map[[2]uint32]bool{}
+	for _, m := range l.got {
+		if m.codec == Opus {
+			heard[[2]uint32{m.SSRC, m.Timestamp}] = true
+		}
+	}
+	if want := len(speakers) * (packets - warmUp); len(heard) < want*994/1000 {
+		t.Errorf("%d of %d packets heard", len(heard), want)
+	}
+}
+
+// One packet of 1,200 bytes takes 87 ms on such a downlink, which is no stall.
+func TestVerySlowDownlink(t *testing.T) {
+	for _, rate := range []int{110_000, 120_000} {
+		r := newRig(t)
+		a, c := r.join(1, 3), r.join(2, 1)
+		r.apply(r.room.SetAudioSubscription(r.now, c.id, AudioSubscription{IncludeOnly: true}))
+		v := newViewer(newSimDownlink(c, 5e6, 30_000))
+		r.runWithViewer(v, 3*time.Second, a)
+		v.rate = rate
+		r.runWithViewer(v, 2*time.Second, a)
+		for second := range 15 {
+			r.runWithViewer(v, time.Second, a)
+			if estimate := int(c.down.estimator.Estimate()); estimate < rate/2 || estimate > rate*6/5 {
+				t.Errorf("%d bit/s, second %d: estimate %d", rate, second, estimate)
+			}
+		}
+	}
+}
+
+// A busy receiver reads its socket late, which looks like a queue. While little flows, that must not reduce any video.
+func TestSparseVideoToBusyReceiver(t *testing.T) {
+	for seed := range uint64(5) {
+		r, rnd := newRig(t), rand.New(rand.NewPCG(seed, 1))
+		r.room.settings.slowStart = true
+		var cameras []*client
+		for n := range byte(5) {
+			cameras = append(cameras, r.join(1+n, 1))
+		}
+		c := r.join(9, 1)
+		l := newSimDownlink(c, 100e6, 1e6)
+		for k := range 90 * 200 {
+			if n := k % 66; n%13 == 0 && n/13 < len(cameras) { // 3 fps and 12 kbit/s each
+				p := cameras[n/13]
+				p.ts[0] += 30_000
+				p.send(append(p.packet(0, true, true, true), make([]byte, 450)...))
+			}
+			if rnd.IntN(60) == 0 {
+				l.stalledUntil = later(l.stalledUntil, r.now.Add(time.Duration(rnd.IntN(250))*ms))
+			}
+			r.step()
+			l.advance(t, r.now)
+			if k%200 != 0 {
+				continue
+			}
+			if status := c.downlinkStatus(); !status.unconstrained() {
+				t.Fatalf("seed %d, after %v: %+v", seed, r.now.Sub(startTime), status)
+			}
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package bwe
+
+import "time"
+
+const (
+	// reorderWindow is how much later than a missing packet another one must have been sent, and then received, before
+	// the missing one counts as lost. RACK (RFC 8985) does the same.
+	reorderWindow = 60 * time.Millisecond
+
+	maxFeedbackInterval = 250 * time.Millisecond // of browsers
+)
+
+// twccState is the part of an Estimator that only a receiver with TWCC feedback needs.
+type twccState struct {
+	arrivals arrivalFilter
+	detector overuseDetector
+	queue    queueMeter
+	prober   prober
+	// reacting is set from a decrease until the packets sent after it arrive.
+	reacting       bool
+	groupsMeasured int // since the last decrease
+
+	run          lossRun
+	stats        lossStats
+	loss         lossController
+	beforeTest   Bitrate       // the estimate that the running loss test replaced
+	congestiveAt time.Duration // when a test last found loss to be congestion without a queue
+	outageEnded  bool
+
+	newestSent       time.Duration // of the received packets
+	lastFeedback     time.Duration
+	feedbackInterval time.Duration
+	rtt              time.Duration // from sending the newest received packet to its feedback
+}
+
+// OnFeedback processes the feedback control information of a TWCC feedback packet and reports whether it is
+// well-formed.
+func (e *Estimator) OnFeedback(b []byte, t time.Time) bool {
+	now, reported := e.clock(t), false
+	if e.twcc != nil {
+		e.twcc.outageEnded = false
+	}
+	ok := parseFeedback(b, func(a arrival) {
+		p := e.history.pending(a.seq)
+		if p == nil { // it was reported before, or sent by another node
+			return
+		}
+		if e.twcc == nil {
+			e.twcc = &twccState{lastFeedback: now - maxFeedbackInterval/2, feedbackInterval: maxFeedbackInterval / 2}
+		}
+		reported = true
+		e.history.markReported(a.seq)
+		e.onReport(p, a, now)
+	})
+	if !reported {
+		return ok
+	}
+	s := e.twcc
+	elapsed := min(now-s.lastFeedback, maxFeedbackInterval)
+	s.feedbackInterval += (elapsed - s.feedbackInterval) / 8
+	s.lastFeedback, s.rtt = now, now-s.newestSent
+	e.remb, e.breaker.reporting = 0, true
+	e.settleLosses(now)
+	e.applyLossVerdict(now)
+	e.increase(elapsed, now)
+	return ok
+}
+
+func (e *Estimator) onReport(p *sentPacket, a arrival, now time.Duration) {
+	s, sentAt, arrivedAt := e.twcc, p.sendTime(now), time.Duration(a.at)*time.Microsecond
+	if p.status == inFlight && s.prober.bitrate > 0 && s.prober.covers(sentAt) {
+		s.prober.add(sentAt, arrivedAt, int(p.size), a.at == lost)
+	}
+	switch {
+	case p.status != inFlight && p.status != missing: // after a late packet, browsers report all that follow it again
+	case a.at == lost:
+		p.status = missing
+	default:
+		p.status, s.newestSent = received, max(s.newestSent, sentAt)
+		size := int(p.size)
+		if p.duplicated { // the copies are assumed to be lost as often as other packets
+			size = int(float64(size) * (1 - s.loss.inherent))
+		}
+		if g, complete := s.arrivals.add(sentAt, arrivedAt, size); complete {
+			e.onGroup(g, now)
+		}
+	}
+}
+
+// withLoss converts a received bitrate to the bitrate that was sent for it.
+func (e *Estimator) withLoss(b Bitrate) Bitrate { return b.Times(1 / (1 - e.twcc.loss.inherent)) }
+
+// settleLosses passes packets to the loss statistics in the order in which they were sent, once their fate is known.
+func (e *Estimator) settleLosses(now time.Duration) {
+	s, h := e.twcc, &e.history
+	for ; h.unsettled != h.unreported; h.unsettled++ {
+		p := h.at(h.unsettled)
+		sentAt := p.sendTime(now)
+		switch {
+		case p.status == missing && s.newestSent-sentAt < reorderWindow:
+			return
+		case p.status == received:
+			e.endRun(p, sentAt)
+		case p.status != inFlight && !p.duplicated:
+			wasOutage := s.run.isOutage()
+			s.run.add(sentAt)
+			s.outageEnded = s.outageEnded || s.run.isOutage() && !wasOutage
+		}
+	}
+}
+
+// endRun counts a received packet and the losses before it. An outage says nothing about the downlink afterwards, and
+// a probe nothing about the bitrate without it.
+func (e *Estimator) endRun(p *sentPacket, sentAt time.Duration) {
+	s := e.twcc
+	run := s.run
+	if p.duplicated {
+		run = lossRun{}
+	} else {
+		s.run = lossRun{}
+	}
+	if run.isOutage() || s.prober.mayHaveDropped(sentAt) || run.packets > 0 && s.prober.mayHaveDropped(run.first) {
+		s.loss.restart(s.loss.since)
+		return
+	}
+	s.loss.add(run, p, sentAt, e.Congested())
+	if !p.duplicated && sentAt >= s.loss.since {
+		s.stats.add(run)
+	}
+}

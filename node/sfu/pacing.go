@@ -1,0 +1,139 @@
+package sfu
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu/bwe"
+	"github.com/atoll-mesh/atoll/node/sfu/packet"
+)
+
+// This file sets a downlink's [pacer] from the estimator, and sends what the pacer releases.
+
+const (
+	maxQueueDelay = time.Second // older video is dropped and resyncs on a keyframe
+	// maxScreenQueueDelay lets a single large frame through a slow downlink.
+	maxScreenQueueDelay = 5 * time.Second
+	maxSwitchDelay      = 400 * time.Millisecond // by which the previous layer may hold up a keyframe
+	// keepAliveInterval spaces the packets that ask a silent receiver for feedback.
+	keepAliveInterval = 250 * time.Millisecond
+)
+
+// updatePacer applies the estimator's latest decisions.
+func (d *downlink) updatePacer(now time.Time) {
+	state := d.estimator.State(now)
+	if (state >= bwe.NoFeedback) != d.videoHalted() { // nothing before or from an outage is worth sending afterwards
+		d.resyncVideo(now)
+	}
+	d.state = state
+	pacing, burst, padding := d.estimator.PacingRate(now), openBurst, bwe.Bitrate(0)
+	switch estimate := d.estimator.Estimate(); {
+	case state != bwe.Open:
+		pacing, burst = max(d.minPacingRate, bwe.MinBitrate), limitedBurst
+	case estimate > 0:
+		pacing, burst = max(pacing, d.minPacingRate), limitedBurst
+		if d.availableBitrate() == estimate && d.paddingSlot() != nil {
+			padding = d.estimator.ProbeBitrate(now)
+		}
+	}
+	d.pacer.setRates(pacing, padding, burst, now)
+}
+
+// videoHalted reports whether video is dropped, and no keyframes are requested, until feedback arrives.
+func (d *downlink) videoHalted() bool { return d.state >= bwe.NoFeedback }
+
+// keepAliveDue reports whether a downlink that waits for feedback may send a packet now. Without one, the loss of the last packets would
+// never be reported.
+func (d *downlink) keepAliveDue(now time.Time) bool {
+	if d.keptAliveAt.age(now) < keepAliveInterval {
+		return false
+	}
+	d.keptAliveAt = instantOf(now)
+	return true
+}
+
+func (s *slot) paced(b []byte, h *packet.Header, now time.Time) pacedPacket {
+	maxDelay := maxQueueDelay
+	if s.source != nil && s.source.layerSet.Load().desktop {
+		maxDelay = maxScreenQueueDelay
+	}
+	return pacedPacket{b, h.TransportSeq, h.SendTime, instantOf(now.Add(maxDelay)), s}
+}
+
+// isPaced reports whether a packet with the given offset of the TWCC extension counts for the pacer. Feedback never
+// covers a packet without one, so the pacing rate of a downlink without a limit would not grow with it.
+func (d *downlink) isPaced(twccOffset int) bool { return twccOffset != 0 || d.limited }
+
+// enqueue hands b, a packet of the video slot s, to the pacer.
+func (d *downlink) enqueue(s *slot, b []byte, h *packet.Header, now time.Time) {
+	d.pacer.push(s.paced(b, h, now), false)
+	if len(d.pacer.queue) == 1 {
+		d.schedulePacer(now)
+	}
+}
+
+// drainPacer sends the packets and the padding that are due.
+func (d *downlink) drainPacer(now time.Time) {
+	d.pacer.refill(now)
+	for s := d.pacer.overdue(now); s != nil; s = d.pacer.overdue(now) {
+		d.restartAtKeyframe(s, now)
+	}
+	for q, ok := d.pacer.pop(); ok; q, ok = d.pacer.pop() {
+		d.stampExtensions(q.b, q.twccOffset, q.sendTimeOffset, packet.SendTime(now), now)
+		d.sendOne(q.b)
+	}
+	if d.pacer.paddingDue() || d.state != bwe.Open && len(d.pacer.queue) == 0 && d.paddingSlot() != nil && d.keepAliveDue(now) {
+		d.sendPadding(now)
+	}
+	d.schedulePacer(now)
+}
+
+func (d *downlink) schedulePacer(now time.Time) {
+	if wait, ok := d.pacer.nextSend(); ok {
+		d.p.out.WakeAt(now.Add(wait))
+	}
+}
+
+// sendPadding sends one padding packet, and as many more as are due.
+func (d *downlink) sendPadding(now time.Time) {
+	s, set := d.paddingSlot(), d.p.settings
+	for due := s != nil; due; due = d.pacer.paddingDue() {
+		ts, _ := s.stream.LastTimestamp()
+		b, twccOffset, sendTimeOffset := packet.AppendPadding(d.p.out.Buffer(), set.extensions, set.padding, s.nextRTXSeq(0), ts, s.rtx)
+		d.stampExtensions(b, twccOffset, sendTimeOffset, packet.SendTime(now), now)
+		d.sendOne(b)
+	}
+}
+
+// paddingSlot returns a slot whose RTX stream can carry padding, preferably one that forwards video, or nil.
+func (d *downlink) paddingSlot() (found *slot) {
+	if d.p.settings.padding == 0 {
+		return nil
+	}
+	for _, s := range d.slots {
+		if s.kind == room.Video && s.open {
+			if _, running := s.stream.LastTimestamp(); running {
+				return s
+			}
+			found = s
+		}
+	}
+	return found
+}
+
+// discardBefore refuses NACKs for the packets of s before its keyframe at sequence number first. Those that are still
+// queued are dropped if they would hold the keyframe up for long, or if loss has probably made them undecodable.
+func (d *downlink) discardBefore(s *slot, first uint16, now time.Time) {
+	s.stream.ExpireBefore(first)
+	if d.pacer.backlog() > maxSwitchDelay || d.nackedAt.age(now) < maxSwitchDelay {
+		d.pacer.drop(s)
+	}
+}
+
+// restartAtKeyframe drops what is queued for s, which then waits for a keyframe.
+func (d *downlink) restartAtKeyframe(s *slot, now time.Time) {
+	d.pacer.drop(s)
+	s.resync()
+	s.waitingSince = instantOf(now)
+	d.p.downlinkIdle.wake()
+}
