@@ -71,7 +71,7 @@ func (d *downlink) retransmitAudio(s *slot, seq uint16, now time.Time) {
 		d.counters.RetransmitsRefused++
 		return
 	}
-	if e.twccOffset != 0 {
+	if e.twccOffset != 0 && !d.estimator.IgnoresAudio() {
 		d.estimator.OnRetransmit(binary.BigEndian.Uint16(e.protected[e.twccOffset:]))
 	}
 	e.retransmittedAt, e.retransmits = instantOf(now), e.retransmits+1

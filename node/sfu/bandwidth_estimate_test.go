@@ -190,3 +190,64 @@ func TestSparseVideoToBusyReceiver(t *testing.T) {
 		}
 	}
 }
+
+// With all video suspended and nobody speaking, no feedback would ever show that the downlink has recovered.
+func TestSuspendedVideoReturnsInSilentRoom(t *testing.T) {
+	for _, handOver := range []bool{false, true} {
+		r := newRig(t)
+		a, c := r.join(1, 3), r.join(2, 3)
+		a.silent, a.noTemporalLayers = true, true
+		v := newViewer(newSimDownlink(c, 5e6, 30_000))
+		r.runWithViewer(v, 2*time.Second, a)
+		v.rate = 60_000
+		r.runWithViewer(v, 8*time.Second, a)
+		if status := c.downlinkStatus(); len(status.Suspended) != 1 {
+			t.Fatalf("%+v", status)
+		}
+		if handOver {
+			f := c.Export()
+			r, a, c = importAtNewNode(r, &f, c, true)
+			a.silent, a.noTemporalLayers = true, true
+			v = newViewer(newSimDownlink(c, 0, 30_000))
+		}
+		v.rate = 5e6
+		r.runWithViewer(v, 12*time.Second, a)
+		if status := c.downlinkStatus(); !status.unconstrained() {
+			t.Errorf("hand-over %v: %+v", handOver, status)
+		}
+	}
+}
+
+// A video that has nothing to drop but itself keeps flowing while its loss is tested.
+func TestLossTestSuspendsNoVideo(t *testing.T) {
+	r := newRig(t)
+	a, c := r.join(1, 3), r.join(2, 1)
+	a.silent, a.noTemporalLayers = true, true
+	c.setConstraints(-1, 180)
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	v.setRTT(2 * oneWayDelay)
+	r.runWithViewer(v, 2*time.Second, a)
+	v.loss = 0.08
+	v.takeStats()
+	taken := r.runWithViewer(v, 30*time.Second, a)
+	if shown, freeze := v.takeStats(); shown < taken*97/100 || freeze > 600*ms || c.down.estimator.InherentLoss() == 0 {
+		t.Errorf("%d of %d frames, longest freeze %v, inherent loss %v", shown, taken, freeze, c.down.estimator.InherentLoss())
+	}
+}
+
+// A receiver may negotiate TWCC for video only. Its audio is then not taken for lost.
+func TestReceiverThatReportsNoAudio(t *testing.T) {
+	r := newRig(t)
+	a, c := r.join(1, 3), r.join(2, 1)
+	c.setConstraints(-1, 180)
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	v.noAudioTWCC = true
+	audio, _ := r.countSent(v, 10*time.Second, a)
+	if loss, _ := c.down.estimator.Loss(); audio != 10*50 || loss > 0 || c.down.estimator.Estimate() > 0 {
+		t.Errorf("%d audio packets, loss %v, estimate %d", audio, loss, c.down.estimator.Estimate())
+	}
+	a.sendAudio(100)
+	if m := c.egress.takeRTP(t)[0]; m.GetExtension(5) != nil || m.GetExtension(1) == nil {
+		t.Errorf("extensions %v", m.GetExtensionIDs())
+	}
+}

@@ -47,7 +47,7 @@ func (d *downlink) allocate(now time.Time) {
 		demand, sending = demand+videos[i].Demand(), sending+videos[i].Bitrate()
 	}
 	d.estimator.SetDemand(demand, now)
-	d.allocator.Allocate(videos, d.videoBudget(limit, audio), now)
+	d.allocator.Allocate(videos, d.videoBudget(limit, audio, now), now)
 	if len(videos) > 0 {
 		d.minPacingRate = min(audio+videos[0].Floor(), limit)
 	}
@@ -79,12 +79,15 @@ func (s *slot) describe() allocate.Video {
 	return v
 }
 
-func (d *downlink) videoBudget(limit, audio bwe.Bitrate) allocate.Budget {
+func (d *downlink) videoBudget(limit, audio bwe.Bitrate, now time.Time) allocate.Budget {
 	if limit == d.assumedBitrate {
 		return allocate.Budget{Limit: limit - audio}
 	}
 	limit = limit.Times(1 / (1 + d.estimator.InherentLoss())) // leaves room for retransmissions
-	return allocate.Budget{Limit: limit - audio, Tolerance: limit.Times(estimateTolerance), Backlog: d.pacer.queuedBytes}
+	return allocate.Budget{
+		Limit: limit - audio, Tolerance: limit.Times(estimateTolerance),
+		Backlog: d.pacer.queuedBytes, Provisional: d.estimator.Provisional(now),
+	}
 }
 
 // applyCap moves s to the layers that were allocated to it. If the downlink is overloaded, no frame of a higher layer

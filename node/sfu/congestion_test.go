@@ -21,6 +21,7 @@ type simDownlink struct {
 	reordered     float64       // share of packets that arrive 30 ms late
 	feedbackDelay time.Duration // extra delay of RTCP
 	feedbackLoss  float64
+	noAudioTWCC   bool // its feedback covers only video
 	noTWCC        bool // the receiver sends no TWCC feedback
 	downloads     []*cubicFlow
 	observe       func(b []byte, departed time.Time, ok bool)
@@ -77,7 +78,7 @@ func (l *simDownlink) advance(t testing.TB, now time.Time) {
 			t.Fatal(err)
 		}
 		m.parsePayload(t)
-		if e := m.GetExtension(5); len(e) == 2 && !l.noTWCC {
+		if e := m.GetExtension(5); len(e) == 2 && !l.noTWCC && (m.codec != Opus || !l.noAudioTWCC) {
 			l.recorder.Record(uint16(e[0])<<8|uint16(e[1]), l.inFlight[0].at)
 		}
 		l.got = append(l.got, m)

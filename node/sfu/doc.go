@@ -68,6 +68,7 @@
 //
 // When feedback stops, video is held back after 120 ms and stops after 700 ms, and no keyframes are requested for it.
 // Audio stops when there has been no RTCP for 15 s. Four packets per second continue, to find out when the path is back.
+// So they do when all video is suspended and nobody speaks.
 //
 // The receiver is told which videos are reduced and which are suspended ([DownlinkStatus]). Suspended videos do not
 // count as forwarded.

@@ -83,7 +83,7 @@ func (d *downlink) forward(s *slot, mask layerMask, packets []inbound, out [][]b
 		b, h := d.rewritePacket(s, &packets[i]), &packets[i].header
 		switch {
 		case b == nil:
-		case s.kind == room.Video && !d.pacer.admits() && d.isPaced(h.TransportSeq):
+		case d.mustWait(s, h):
 			d.enqueue(s, b, h, last.at)
 		default:
 			d.stampExtensions(b, h.TransportSeq, h.SendTime, last.absSendTime, last.at)
@@ -235,6 +235,7 @@ func (d *downlink) setSlotSource(s *slot, src *source) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s.source, s.open, s.needsKeyframe = src, false, false
+	d.pacer.drop(s)
 	s.resync()
 }
 
@@ -269,6 +270,7 @@ func (d *downlink) removeSlot(s *slot) {
 	defer d.mu.Unlock()
 	d.slots = slices.DeleteFunc(d.slots, func(o *slot) bool { return o == s })
 	delete(d.bySSRC, s.ssrc)
+	d.pacer.drop(s)
 }
 
 func (d *downlink) canSend() bool {

@@ -71,10 +71,8 @@ func (p *Participant) freeze() {
 	p.down.mu.Lock()
 	defer p.down.mu.Unlock()
 	d := &p.down
-	if !d.frozen && len(d.pacer.queue) > 0 { // its packets have their numbers, and no other node could send them
-		now := d.pacer.refilledAt.time()
-		d.pacer.setRates(0, 0, 0, now)
-		d.drainPacer(now)
+	if !d.frozen && len(d.pacer.queue) > 0 {
+		d.flushPacer()
 	}
 	d.frozen, d.pacer = true, pacer{}
 }

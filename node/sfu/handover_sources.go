@@ -195,6 +195,7 @@ func (d *downlink) replayCache(s *slot, now time.Time) {
 // replay sends those of count packets, from the sequence number first on, that are cached. The first one arrived at
 // firstAt.
 func (d *downlink) replay(s *slot, from origin, first, count uint16, firstAt, now time.Time) {
+	d.pacer.refill(now)
 	enc := from.encoding
 	var b []byte
 	for n := range count {
@@ -223,7 +224,11 @@ func (d *downlink) replay(s *slot, from origin, first, count uint16, firstAt, no
 		}
 		in.layers = s.source.layerSet.Load().layersNeeding(enc, &in.header, &in.video)
 		in.rtp = in.video.rewriteInput(&in.header)
-		if b := d.rewritePacket(s, &in); b != nil {
+		switch b := d.rewritePacket(s, &in); {
+		case b == nil:
+		case d.mustWait(s, &in.header):
+			d.enqueue(s, b, &in.header, now)
+		default:
 			d.stampExtensions(b, in.header.TransportSeq, in.header.SendTime, packet.SendTime(now), now)
 			d.sendOne(b)
 		}

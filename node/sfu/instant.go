@@ -13,11 +13,12 @@ func instantOf(t time.Time) instant { return instant(t.UnixNano()) }
 
 func (s instant) time() time.Time { return time.Unix(0, int64(s)) }
 
-// age returns the time since s. It is maximal if s is unset, or lies in the future because the clock was set back.
+// age returns the time since s. It is maximal if s is unset, or lies far in the future because the clock was set back.
+// It is 0 if s is slightly ahead, because another goroutine read the clock later.
 func (s instant) age(now time.Time) time.Duration {
 	age := now.UnixNano() - int64(s)
-	if s == 0 || age < 0 {
+	if s == 0 || age < -int64(time.Second) {
 		return math.MaxInt64
 	}
-	return time.Duration(age)
+	return time.Duration(max(age, 0))
 }

@@ -16,6 +16,7 @@ func TestInstantAge(t *testing.T) {
 		{"none", 0, math.MaxInt64},
 		{"just now", instantOf(now), 0},
 		{"before", instantOf(now.Add(-time.Second)), time.Second},
+		{"ahead, because another goroutine was later", instantOf(now.Add(time.Millisecond)), 0},
 		{"ahead, because the clock was set back", instantOf(now.Add(time.Hour)), math.MaxInt64},
 	} {
 		if got := c.s.age(now); got != c.want {

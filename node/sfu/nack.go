@@ -31,6 +31,7 @@ func (d *downlink) handleNACK(media uint32, first, bitmask uint16, now time.Time
 		return
 	}
 	d.nackedAt = instantOf(now)
+	d.pacer.refill(now)
 	if !d.limited {
 		d.rtxBudget.credit(uint32(d.octets), downlinkRTXBurst)
 	}

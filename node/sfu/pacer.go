@@ -15,6 +15,7 @@ const (
 	openBurst    = 40 * time.Millisecond
 	limitedBurst = 6 * time.Millisecond
 
+	maxTimerDelay  = 20 * time.Millisecond
 	maxPacerDebt   = 100 * time.Millisecond // longest that video waits to make up for audio
 	maxPaddingDebt = 500 * time.Millisecond
 )
@@ -35,8 +36,9 @@ type pacer struct {
 	padding     tokenBucket // is charged for all packets, so padding only fills up
 	refilledAt  instant
 	queuedBytes int
-	retransmits int // at the head of the queue
-	queue       []pacedPacket
+	retransmits int           // at the head of the queue
+	queue       []pacedPacket // a window that moves through storage
+	storage     []pacedPacket
 }
 
 // tokenBucket allows a packet while it has any tokens, and so goes into debt.
@@ -55,8 +57,13 @@ func (b *tokenBucket) set(rate bwe.Bitrate, burst, maxDebt time.Duration) {
 	}
 }
 
-func (b *tokenBucket) refill(elapsed instant) {
-	b.tokens = min(max(b.tokens, -b.maxDebt)+b.rate*float64(elapsed), b.filled)
+// refill adds tokens. While packets wait for them, a late timer must not cost any.
+func (b *tokenBucket) refill(elapsed instant, waiting bool) {
+	limit := b.filled
+	if waiting {
+		limit = max(limit, b.rate*float64(min(elapsed, instant(maxTimerDelay))))
+	}
+	b.tokens = min(max(b.tokens, -b.maxDebt)+b.rate*float64(elapsed), limit)
 }
 
 // wait returns the time until the bucket allows a packet.
@@ -76,8 +83,8 @@ func (p *pacer) refill(now time.Time) {
 	// Goroutines read the clock before they take the lock, so it may seem to run backwards a little.
 	elapsed := instantOf(now) - p.refilledAt
 	if elapsed > 0 {
-		p.media.refill(elapsed)
-		p.padding.refill(elapsed)
+		p.media.refill(elapsed, len(p.queue) > 0 || p.padding.rate > 0)
+		p.padding.refill(elapsed, true)
 	}
 	if elapsed > 0 || elapsed < -instant(time.Second) {
 		p.refilledAt += elapsed
@@ -96,6 +103,9 @@ func (p *pacer) hasTokens() bool { return p.media.rate == 0 || p.media.tokens > 
 func (p *pacer) admits() bool { return len(p.queue) == 0 && p.hasTokens() }
 
 func (p *pacer) push(q pacedPacket, isRetransmit bool) {
+	if len(p.queue) == cap(p.queue) {
+		p.rewind()
+	}
 	at := len(p.queue)
 	if isRetransmit {
 		at = p.retransmits
@@ -105,17 +115,24 @@ func (p *pacer) push(q pacedPacket, isRetransmit bool) {
 	p.queuedBytes += len(q.b) + packetOverheadBytes
 }
 
+// rewind moves the queue to the start of its storage, which grows if that would not free half of it.
+func (p *pacer) rewind() {
+	const minStorage = 16
+	if 2*len(p.queue) >= len(p.storage) {
+		p.storage = make([]pacedPacket, max(2*len(p.storage), minStorage))
+	}
+	n := copy(p.storage, p.queue)
+	clear(p.storage[n:])
+	p.queue = p.storage[:n]
+}
+
 // pop returns the next packet that is due.
 func (p *pacer) pop() (q pacedPacket, ok bool) {
 	if len(p.queue) == 0 || !p.hasTokens() {
 		return q, false
 	}
 	q, p.queue[0] = p.queue[0], pacedPacket{}
-	if len(p.queue) == 1 {
-		p.queue = p.queue[:0] // keeps the capacity
-	} else {
-		p.queue = p.queue[1:]
-	}
+	p.queue = p.queue[1:]
 	p.retransmits, p.queuedBytes = max(p.retransmits-1, 0), p.queuedBytes-len(q.b)-packetOverheadBytes
 	return q, true
 }

@@ -168,3 +168,42 @@ func TestRTXOfDroppedTemporalLayer(t *testing.T) {
 		t.Error("no sender report for the RTX stream")
 	}
 }
+
+// The pacer keeps its rate when its timer is late, and its queue stops allocating.
+func TestPacerUnderLoad(t *testing.T) {
+	var p pacer
+	now, sent, b := startTime, 0, make([]byte, 1000-packetOverheadBytes)
+	p.setRates(8e6, 0, limitedBurst, now)
+	second := func() {
+		for range time.Second / (15 * ms) {
+			for len(p.queue) < 40 {
+				p.push(pacedPacket{b: b}, len(p.queue)%7 == 0)
+			}
+			now = now.Add(15 * ms)
+			p.refill(now)
+			for _, ok := p.pop(); ok; _, ok = p.pop() {
+				p.charge(len(b))
+				sent++
+			}
+		}
+	}
+	if allocs := testing.AllocsPerRun(1, second); allocs > 0 || sent < 2*950 || sent > 2*1010 {
+		t.Errorf("%d packets in 2 s, %v allocations", sent, allocs)
+	}
+}
+
+// What is queued of one source does not follow the announcement of the next.
+func TestQueueIsDroppedWhenSlotChangesSource(t *testing.T) {
+	r := newRig(t)
+	r.room.settings.slowStart = true
+	a, c := r.join(1, 3), r.join(2, 1)
+	a.sendPacedFrames(true)
+	s := c.slot(a.camera())
+	if len(c.down.pacer.queue) == 0 {
+		t.Fatal("nothing is queued")
+	}
+	c.down.setSlotSource(s, nil)
+	if len(c.down.pacer.queue) > 0 || c.down.pacer.queuedBytes != 0 {
+		t.Errorf("%d packets, %d bytes", len(c.down.pacer.queue), c.down.pacer.queuedBytes)
+	}
+}

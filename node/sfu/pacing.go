@@ -42,8 +42,8 @@ func (d *downlink) updatePacer(now time.Time) {
 // videoHalted reports whether video is dropped, and no keyframes are requested, until feedback arrives.
 func (d *downlink) videoHalted() bool { return d.state >= bwe.NoFeedback }
 
-// keepAliveDue reports whether a downlink that waits for feedback may send a packet now. Without one, the loss of the last packets would
-// never be reported.
+// keepAliveDue reports whether a downlink that waits for feedback may send a packet now. Without one, neither
+// the loss of the last packets nor the end of a congestion would ever be reported.
 func (d *downlink) keepAliveDue(now time.Time) bool {
 	if d.keptAliveAt.age(now) < keepAliveInterval {
 		return false
@@ -58,6 +58,11 @@ func (s *slot) paced(b []byte, h *packet.Header, now time.Time) pacedPacket {
 		maxDelay = maxScreenQueueDelay
 	}
 	return pacedPacket{b, h.TransportSeq, h.SendTime, instantOf(now.Add(maxDelay)), s}
+}
+
+// mustWait reports whether a packet of s with the header h goes into the pacer's queue.
+func (d *downlink) mustWait(s *slot, h *packet.Header) bool {
+	return s.kind == room.Video && !d.pacer.admits() && d.isPaced(h.TransportSeq)
 }
 
 // isPaced reports whether a packet with the given offset of the TWCC extension counts for the pacer. Feedback never
@@ -82,10 +87,22 @@ func (d *downlink) drainPacer(now time.Time) {
 		d.stampExtensions(q.b, q.twccOffset, q.sendTimeOffset, packet.SendTime(now), now)
 		d.sendOne(q.b)
 	}
-	if d.pacer.paddingDue() || d.state != bwe.Open && len(d.pacer.queue) == 0 && d.paddingSlot() != nil && d.keepAliveDue(now) {
+	needsFeedback := d.state != bwe.Open || d.estimator.Idle(now)
+	if d.pacer.paddingDue() || needsFeedback && len(d.pacer.queue) == 0 && d.paddingSlot() != nil && d.keepAliveDue(now) {
 		d.sendPadding(now)
 	}
 	d.schedulePacer(now)
+}
+
+// flushPacer empties the queue before a hand-over. Its packets have their numbers and no other node could send them,
+// so they leave at once, unless that would flood the downlink.
+func (d *downlink) flushPacer() {
+	now := d.pacer.refilledAt.time()
+	for d.pacer.backlog() > maxSwitchDelay {
+		d.restartAtKeyframe(d.pacer.queue[0].slot, now)
+	}
+	d.pacer.setRates(0, 0, 0, now)
+	d.drainPacer(now)
 }
 
 func (d *downlink) schedulePacer(now time.Time) {

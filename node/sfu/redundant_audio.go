@@ -65,16 +65,21 @@ func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time)
 	}
 	copies := int(d.redundancy.copies)
 	d.redundancy.count++
-	if d.redundancy.count%lossSampleInterval == 0 && h.TransportSeq != 0 {
+	if d.redundancy.count%lossSampleInterval == 0 && d.isNumbered(h) {
 		copies = 0
 	}
 	d.sendWithCopies(b, h, copies, d.nextAudioCacheEntry(h, now), now)
 	return true
 }
 
+// isNumbered reports whether the audio packet with the header h has been given a TWCC sequence number.
+func (d *downlink) isNumbered(h *packet.Header) bool {
+	return h.TransportSeq != 0 && !d.estimator.IgnoresAudio()
+}
+
 // sendWithCopies sends the stamped packet b and the given number of duplicates.
 func (d *downlink) sendWithCopies(b []byte, h *packet.Header, copies int, keep *[]byte, now time.Time) {
-	if copies > 0 && h.TransportSeq != 0 {
+	if copies > 0 && d.isNumbered(h) {
 		d.estimator.OnDuplicatesSent(d.nextTWCCSeq-1, copies)
 	}
 	for range copies {

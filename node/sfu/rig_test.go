@@ -184,6 +184,7 @@ type client struct {
 	tcc              uint16
 	tid              byte // VP8 temporal layer
 	noTemporalLayers bool
+	silent           bool // runViewers sends no audio
 	noSpatialLayers  bool // VP9 is sent as simulcast
 
 	codec Codec  // 0 means VP8

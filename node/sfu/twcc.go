@@ -25,9 +25,19 @@ func (d *downlink) handleTWCC(body []byte, now time.Time) {
 // stampExtensions writes the TWCC sequence number and abs-send-time at the given offsets, where 0 means absent. It also
 // reports the packet to the bandwidth estimator and the pacer.
 func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, absSendTime uint32, now time.Time) {
-	if twccOffset != 0 {
+	isAudio, size := b[1]&0x7f == d.p.settings.audio, len(b)+packetOverheadBytes
+	if twccOffset != 0 && isAudio && d.estimator.IgnoresAudio() { // its number would be reported as lost
+		packet.DropTransportSeq(b, twccOffset)
+		twccOffset = 0
+	}
+	if twccOffset == 0 {
+		d.estimator.OnUnnumberedSent(size, now)
+	} else {
 		packet.PatchTransportSeq(b, twccOffset, d.nextTWCCSeq)
-		d.estimator.OnPacketSent(d.nextTWCCSeq, len(b)+packetOverheadBytes, now)
+		d.estimator.OnPacketSent(d.nextTWCCSeq, size, now)
+		if isAudio {
+			d.estimator.MarkAudio(d.nextTWCCSeq)
+		}
 		d.nextTWCCSeq++
 	}
 	if d.isPaced(twccOffset) {

@@ -272,7 +272,7 @@ func (r *rig) runViewers(viewers []*viewer, d time.Duration, cameras ...*client)
 				p.sendPacedFrames(len(viewers[0].decoders) == 0 && k == 0)
 				taken++
 			}
-			if k%4 == 0 {
+			if k%4 == 0 && !p.silent {
 				p.send(append(p.audioPacket(100), make([]byte, 80)...))
 			}
 		}

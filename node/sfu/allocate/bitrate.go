@@ -80,6 +80,8 @@ type Budget struct {
 	// fall below half its frame rate. It is 0 if the limit is firm and not an estimate.
 	Tolerance bwe.Bitrate
 	Backlog   int // bytes that wait in the pacer
+	// Provisional is set if the limit is likely to rise again in a moment. No video is suspended for it.
+	Provisional bool
 }
 
 // target returns the bitrate at which the backlog drains down to the given time.
@@ -115,14 +117,21 @@ func (a *Allocator) Allocate(videos []Video, b Budget, now time.Time) {
 	planHigherLayers(videos, higher, planLowestLayers(videos, b, now.Before(a.retryAt)))
 	if !a.defersDowngrade(videos, higher, now) {
 		if a.downgrade(videos, now) && (overcommitted || current > b.Limit && now.Sub(a.upgradedAt) < upgradeProbation) {
-			a.retryDelay = min(max(2*a.retryDelay, minRetryDelay), maxRetryDelay)
-			a.retryAt, a.upgradedAt = now.Add(a.retryDelay), time.Time{}
-			a.failedLimit, a.failedTotal = b.Limit, current
+			a.recordFailure(b.Limit, current, now)
 		}
 		a.upgrade(videos, now)
 	}
 	a.trackShortage(allocated(videos) > b.target(fittingBacklog), now)
 	thin(videos, b.target(thinningBacklog))
+}
+
+// recordFailure postpones the next attempt at layers whose bitrate has not fitted under the limit.
+func (a *Allocator) recordFailure(limit, bitrate bwe.Bitrate, now time.Time) {
+	if limit > a.failedLimit.Times(retryGrowth) || a.failedLimit > limit.Times(retryGrowth) { // it is not the same failure
+		a.retryDelay = 0
+	}
+	a.retryDelay = min(max(2*a.retryDelay, minRetryDelay), maxRetryDelay)
+	a.retryAt, a.upgradedAt, a.failedLimit, a.failedTotal = now.Add(a.retryDelay), time.Time{}, limit, bitrate
 }
 
 func (a *Allocator) trackShortage(short bool, now time.Time) {
@@ -167,6 +176,9 @@ func planLowestLayers(videos []Video, b Budget, afterFailure bool) bwe.Bitrate {
 			if i == 0 && (v.planned == NoLayer || v.Dropped > 1) {
 				v.fitLowestLayer(remaining + b.Tolerance)
 			}
+		}
+		if b.Provisional && v.planned == NoLayer && v.Cap != NoLayer && !v.Static {
+			v.planned, v.Dropped = v.Lowest, uint8(min(i+1, len(temporalShare)-1))
 		}
 		remaining -= v.cost(v.planned, v.Dropped)
 	}

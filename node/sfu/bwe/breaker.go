@@ -26,7 +26,7 @@ type circuitBreaker struct {
 	reports        int
 	lossSum        float64
 	streams        int
-	tripped        bool
+	trippedAt      time.Duration // or when the estimate last doubled since; 0 once it has recovered
 }
 
 func (b *circuitBreaker) onSent(size int, now time.Duration) {
@@ -63,13 +63,22 @@ func (e *Estimator) OnReceiverReport(loss float64, streams int, rtt time.Duratio
 	now, b := e.clock(t), &e.breaker
 	b.reporting = true
 	sent, excessive := b.onReport(loss, streams, rtt, now)
-	switch {
-	case e.usesTWCC(now):
-		b.tripped = false
-	case excessive:
+	if excessive && (e.twcc == nil || e.UsesREMB()) {
 		e.rate.decrease(sent/breakerFactor, now)
-		b.tripped = true
-	case sent > 0 && b.tripped && !e.UsesREMB():
-		e.rate.raise(2*e.rate.estimate, now)
+		b.trippedAt = now
+	}
+}
+
+// recoverFromBreaker doubles the estimate whenever an interval has passed without the breaker tripping, until it covers
+// the demand.
+func (e *Estimator) recoverFromBreaker(now time.Duration) {
+	b := &e.breaker
+	if b.trippedAt == 0 || now-b.trippedAt < breakerInterval+time.Second {
+		return
+	}
+	e.rate.raise(2*e.rate.estimate, now)
+	b.trippedAt = now
+	if e.rate.estimate == 0 || e.rate.estimate > 2*e.demand {
+		b.trippedAt, e.rate.estimate = 0, 0
 	}
 }

@@ -72,7 +72,7 @@ func (e *Estimator) applyLossVerdict(now time.Duration) {
 		e.rate.estimate = s.beforeTest
 	case lossCongestive:
 		s.stats = lossStats{ratio: s.loss.inherent}
-		if e.QueueDelay() < minThreshold {
+		if !o.queued && e.QueueDelay() < minThreshold {
 			s.congestiveAt = now
 			e.rate.holdAfterLoss(now)
 		}

@@ -55,10 +55,10 @@
 //
 // For a receiver that sends no TWCC feedback its own estimate is used, starting with the first REMB that decreases
 // ([Estimator.OnREMB]). Its receiver reports feed the congestion circuit breaker of RFC 8083 4.3. If they show more than
-// 50 % loss, or a loss at which TCP would send less than a tenth as much, the estimate falls to a tenth of the bitrate.
-// It doubles every 3 s after that.
-// With TWCC feedback this breaker is off, because it would trip on inherent loss. The RTCP timeout (4.1) applies to every
-// receiver that has ever reported, and overdue TWCC feedback takes the place of the media timeout (4.2).
+// 50 % loss, or a loss at which TCP would send less than a tenth as much, the estimate falls to a tenth of the bitrate,
+// and then doubles every 4 s. With TWCC feedback this breaker is off, because it would trip on inherent loss. The RTCP
+// timeout (4.1) applies to every receiver that has ever reported, and overdue TWCC feedback takes the place of the media
+// timeout (4.2). A receiver that reports only video is recognized, and its audio is then not numbered.
 //
 // An Estimator is an engine: it has no clocks and no locks. After the first feedback it allocates only when more packets
 // are in flight than ever before, up to 16,384.

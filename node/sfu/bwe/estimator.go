@@ -20,6 +20,9 @@ const (
 	// resumedPeak is assumed to fit after a hand-over from a node that had found no limit.
 	resumedPeak Bitrate = 10_000_000
 
+	provisionalTime = 1500 * time.Millisecond
+	shortQueue      = 150 * time.Millisecond
+
 	twccTimeout = 3 * time.Second
 )
 
@@ -68,11 +71,23 @@ func (e *Estimator) OnPacketSent(seq uint16, size int, t time.Time) {
 	e.breaker.onSent(size, now)
 }
 
+// OnUnnumberedSent records a packet without a transport-wide sequence number.
+func (e *Estimator) OnUnnumberedSent(size int, t time.Time) { e.breaker.onSent(size, e.clock(t)) }
+
+// MarkAudio records that packet seq, which was just sent, is audio.
+func (e *Estimator) MarkAudio(seq uint16) { e.history.at(seq).flags |= audio }
+
+// IgnoresAudio reports whether the receiver leaves audio out of its feedback, because it has negotiated TWCC for video
+// only.
+func (e *Estimator) IgnoresAudio() bool {
+	return e.twcc != nil && !e.twcc.audioReceived && e.twcc.audioMissing >= maxAudioMissing
+}
+
 // OnDuplicatesSent records that the given number of extra copies of packet seq were sent.
 func (e *Estimator) OnDuplicatesSent(seq uint16, copies int) {
 	if p := e.history.pending(seq); p != nil && p.status == inFlight {
 		e.history.bytesInFlight += int(p.size) * copies
-		p.size, p.duplicated = uint16(int(p.size)*(1+copies)), true
+		p.size, p.flags = uint16(int(p.size)*(1+copies)), p.flags|duplicated
 	}
 }
 
@@ -88,12 +103,23 @@ func (e *Estimator) OnRetransmit(seq uint16) {
 func (e *Estimator) SetDemand(demand Bitrate, t time.Time) {
 	now := e.clock(t)
 	e.demand = demand
-	if e.twcc == nil && !e.UsesREMB() && !e.breaker.tripped && now-e.firstSentAt > twccTimeout && e.firstSentAt != 0 {
+	if e.twcc == nil && !e.UsesREMB() && e.breaker.trippedAt == 0 && now-e.firstSentAt > twccTimeout && e.firstSentAt != 0 {
 		e.rate.estimate = 0 // it came from another node, and nothing here would ever correct it
 	}
+	e.recoverFromBreaker(now)
 	if e.rate.estimate > 0 {
 		e.rate.expire(demand, now)
 	}
+}
+
+// Idle reports whether the estimate is below the demand while nothing is sent that could correct it. The caller then
+// sends a packet.
+func (e *Estimator) Idle(t time.Time) bool {
+	if e.rate.estimate == 0 || e.rate.estimate >= e.demand {
+		return false
+	}
+	now := e.clock(t)
+	return e.firstSentAt == 0 || now-e.history.at(e.history.next-1).sendTime(now) >= maxFeedbackInterval
 }
 
 // Estimate returns the estimated bandwidth, or 0 if the downlink has shown no limit.
@@ -101,6 +127,12 @@ func (e *Estimator) Estimate() Bitrate { return e.rate.estimate }
 
 // Tentative reports whether the estimate is only lowered to find out whether loss then ends.
 func (e *Estimator) Tentative() bool { return e.twcc != nil && e.twcc.loss.testing() }
+
+// Provisional reports whether the estimate is tentative, or has just fallen far although the queue is short. A TCP
+// download causes such a fall when it starts, and the estimate soon recovers.
+func (e *Estimator) Provisional(t time.Time) bool {
+	return e.Tentative() || e.rate.plungedAt != 0 && e.clock(t)-e.rate.plungedAt < provisionalTime && e.QueueDelay() < shortQueue
+}
 
 // QueueDelay returns the time that packets wait at the bottleneck.
 func (e *Estimator) QueueDelay() time.Duration {

@@ -23,9 +23,17 @@ type sentPacket struct {
 	sentAt uint32 // microseconds; wraps after 71 minutes
 	size   uint16 // bytes, including duplicates
 	status packetStatus
-	// duplicated is set if copies were sent with the same number, which hides the packet's loss.
-	duplicated bool
+	flags  packetFlags
 }
+
+type packetFlags uint8
+
+const (
+	duplicated packetFlags = 1 << iota // copies were sent with the same number, which hides the packet's loss
+	audio
+)
+
+func (p *sentPacket) is(flag packetFlags) bool { return p.flags&flag != 0 }
 
 // sendTime returns the time at which the packet was sent, which lies shortly before now.
 func (p *sentPacket) sendTime(now time.Duration) time.Duration {

@@ -14,6 +14,7 @@ const (
 	alarmRuns        = 3
 	minObservation   = 150 * time.Millisecond
 	maxObservation   = 3 * time.Second
+	minReduction     = 0.9 // of the bitrate, for a test to blame it
 	minTestLosses    = 4
 	testLosses       = 15 // that a test would see if the loss were inherent
 )
@@ -32,6 +33,10 @@ type observation struct {
 func (o *observation) loss() float64           { return float64(o.lost) / float64(max(o.packets, 1)) }
 func (o *observation) duration() time.Duration { return o.end - o.start }
 
+func (o *observation) sent() Bitrate {
+	return Rate(o.ackedBytes, o.duration()).Times(1 / (1 - o.loss()))
+}
+
 // lossVerdict is what a lossController has found out.
 type lossVerdict int
 
@@ -41,7 +46,7 @@ const (
 	lossSuspected
 	// lossCongestive means that the lower bitrate ended the loss.
 	lossCongestive
-	// lossInherent means that it did not.
+	// lossInherent means that the bitrate is not the cause.
 	lossInherent
 )
 
@@ -70,7 +75,7 @@ func (c *lossController) add(run lossRun, p *sentPacket, sentAt time.Duration, q
 		o.start = sentAt
 	}
 	o.end, o.ackedBytes = sentAt, o.ackedBytes+int(p.size)
-	if p.duplicated {
+	if p.is(duplicated) {
 		return
 	}
 	o.packets, o.lost, o.runs = o.packets+run.packets+1, o.lost+run.packets, o.runs+min(run.packets, 1)
@@ -88,14 +93,15 @@ func (c *lossController) add(run lossRun, p *sentPacket, sentAt time.Duration, q
 	}
 }
 
-// verdict evaluates the packets so far, and returns the observation on which it rests.
+// verdict evaluates the packets so far, and returns the observation that raised the suspicion.
 func (c *lossController) verdict() (lossVerdict, observation) {
 	o := c.current
 	switch {
 	case o.duration() < minObservation:
 		return noVerdict, o
 	case c.testing():
-		return c.testVerdict(), o
+		suspect := c.suspect
+		return c.testVerdict(), suspect
 	case o.lostBalance < alarmPackets+alarmSlope*c.inherent || o.runs < alarmRuns:
 		return noVerdict, o
 	case o.queued && o.duration() < queueObservation:
@@ -116,7 +122,9 @@ func (c *lossController) testVerdict() lossVerdict {
 	case expected < minTestLosses: // so little is sent that it cannot be the cause
 		c.inherent = min(before.loss(), maxInherentLoss)
 	case o.loss() < min(before.loss()/2, c.inherent+(before.loss()-c.inherent)/3):
-		return lossCongestive
+		if o.sent() < before.sent().Times(minReduction) { // otherwise the loss has ended by itself
+			return lossCongestive
+		}
 	default:
 		// The first observation was selected for its high loss, so it may raise the second only a little.
 		c.inherent = min(1.25*o.loss(), (o.loss()+before.loss())/2, maxInherentLoss)

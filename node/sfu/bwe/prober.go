@@ -42,7 +42,7 @@ func (p *prober) begin(estimate, demand Bitrate, sharedQueue, policed bool, now 
 	bitrate := max(estimate.Times(firstProbeFactor), estimate+minProbeStep)
 	switch {
 	case policed:
-		bitrate = estimate.Times(policedProbeFactor)
+		bitrate = max(estimate.Times(policedProbeFactor), estimate+minProbeStep/2)
 	case p.succeeded:
 		bitrate = max(bitrate, estimate.Times(nextProbeFactor))
 	}

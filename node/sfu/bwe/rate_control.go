@@ -28,6 +28,7 @@ type rateController struct {
 	capacity    Bitrate // measured when the downlink was last full; 0 if it has carried more since
 	peak        Bitrate // decaying maximum of the throughput
 	decreasedAt time.Duration
+	plungedAt   time.Duration // when overuse last set the estimate, or lowered it by more than a third
 	limitingAt  time.Duration // when the estimate was last lowered, or below the demand
 
 	hold      time.Duration // length of the last hold
@@ -67,6 +68,9 @@ func (c *rateController) onOveruse(sent, acked Bitrate, shared bool, now time.Du
 		to = max(to, c.validated()/2)
 	case shared:
 		to = max(to, c.estimate.Times(decreaseFactor))
+	}
+	if c.estimate == 0 || to < c.estimate.Times(appLimited) {
+		c.plungedAt = now
 	}
 	c.decrease(to, now)
 	c.capacity = c.estimate.Times(1 / decreaseFactor)

@@ -13,7 +13,9 @@ func (e *Estimator) OnREMB(remb, uncovered Bitrate, t time.Time) {
 	if e.usesTWCC(now) {
 		return
 	}
-	if e.rate.estimate > 0 || remb < e.remb.Times(rembDecrease) {
+	if e.breaker.trippedAt != 0 {
+		e.rate.decrease(remb+uncovered, now)
+	} else if e.rate.estimate > 0 || remb < e.remb.Times(rembDecrease) {
 		if e.rate.estimate == 0 {
 			e.rate.limitingAt = now
 		}

@@ -7,6 +7,11 @@ const (
 	// the missing one counts as lost. RACK (RFC 8985) does the same.
 	reorderWindow = 60 * time.Millisecond
 
+	// maxLossAge excludes the packets that have waited out an outage in a queue.
+	maxLossAge = 2500 * time.Millisecond
+	// maxAudioMissing is the number of audio packets after which a receiver that has reported none counts as ignoring them.
+	maxAudioMissing = 25
+
 	maxFeedbackInterval = 250 * time.Millisecond // of browsers
 )
 
@@ -26,6 +31,9 @@ type twccState struct {
 	beforeTest   Bitrate       // the estimate that the running loss test replaced
 	congestiveAt time.Duration // when a test last found loss to be congestion without a queue
 	outageEnded  bool
+
+	audioReceived bool
+	audioMissing  int // until then
 
 	newestSent       time.Duration // of the received packets
 	lastFeedback     time.Duration
@@ -77,8 +85,9 @@ func (e *Estimator) onReport(p *sentPacket, a arrival, now time.Duration) {
 		p.status = missing
 	default:
 		p.status, s.newestSent = received, max(s.newestSent, sentAt)
+		s.audioReceived = s.audioReceived || p.is(audio)
 		size := int(p.size)
-		if p.duplicated { // the copies are assumed to be lost as often as other packets
+		if p.is(duplicated) { // the copies are assumed to be lost as often as other packets
 			size = int(float64(size) * (1 - s.loss.inherent))
 		}
 		if g, complete := s.arrivals.add(sentAt, arrivedAt, size); complete {
@@ -100,8 +109,10 @@ func (e *Estimator) settleLosses(now time.Duration) {
 		case p.status == missing && s.newestSent-sentAt < reorderWindow:
 			return
 		case p.status == received:
-			e.endRun(p, sentAt)
-		case p.status != inFlight && !p.duplicated:
+			e.endRun(p, sentAt, now)
+		case p.status == missing && p.is(audio) && !s.audioReceived:
+			s.audioMissing++
+		case p.status != inFlight && !p.is(duplicated):
 			wasOutage := s.run.isOutage()
 			s.run.add(sentAt)
 			s.outageEnded = s.outageEnded || s.run.isOutage() && !wasOutage
@@ -111,20 +122,20 @@ func (e *Estimator) settleLosses(now time.Duration) {
 
 // endRun counts a received packet and the losses before it. An outage says nothing about the downlink afterwards, and
 // a probe nothing about the bitrate without it.
-func (e *Estimator) endRun(p *sentPacket, sentAt time.Duration) {
+func (e *Estimator) endRun(p *sentPacket, sentAt, now time.Duration) {
 	s := e.twcc
 	run := s.run
-	if p.duplicated {
+	if p.is(duplicated) {
 		run = lossRun{}
 	} else {
 		s.run = lossRun{}
 	}
-	if run.isOutage() || s.prober.mayHaveDropped(sentAt) || run.packets > 0 && s.prober.mayHaveDropped(run.first) {
+	if run.isOutage() || now-sentAt > maxLossAge || s.prober.mayHaveDropped(sentAt) || run.packets > 0 && s.prober.mayHaveDropped(run.first) {
 		s.loss.restart(s.loss.since)
 		return
 	}
 	s.loss.add(run, p, sentAt, e.Congested())
-	if !p.duplicated && sentAt >= s.loss.since {
+	if !p.is(duplicated) && sentAt >= s.loss.since {
 		s.stats.add(run)
 	}
 }

@@ -177,6 +177,16 @@ func SetMarker(b []byte) { b[1] |= 0x80 }
 // PatchTransportSeq writes n into the transport-wide sequence number at offset at.
 func PatchTransportSeq(b []byte, at int, n uint16) { binary.BigEndian.PutUint16(b[at:], n) }
 
+// DropTransportSeq overwrites the extension whose transport-wide sequence number is at offset at with padding (RFC 8285
+// 4.1.2).
+func DropTransportSeq(b []byte, at int) {
+	head := 2
+	if binary.BigEndian.Uint16(b[fixedHeaderSize+4*int(b[0]&0x0f):]) == oneByteProfile {
+		head = 1
+	}
+	clear(b[at-head : at+2])
+}
+
 // PatchSendTime writes the 24 bits of t into the abs-send-time at offset at.
 func PatchSendTime(b []byte, at int, t uint32) {
 	b[at], b[at+1], b[at+2] = byte(t>>16), byte(t>>8), byte(t)
