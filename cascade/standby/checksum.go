@@ -5,7 +5,7 @@ type checksum uint64
 
 const (
 	emptyChecksum checksum = 14695981039346656037
-	fnvPrime               = 1099511628211
+	fnvPrime      checksum = 1099511628211
 )
 
 func (c checksum) add(b []byte) checksum {
