@@ -251,3 +251,27 @@ func TestReceiverThatReportsNoAudio(t *testing.T) {
 		t.Errorf("extensions %v", m.GetExtensionIDs())
 	}
 }
+
+// Two speakers and the lowest layer of a busy camera take more than all of 300 kbit/s. The queue that the drop has filled
+// must still drain, and its loss must not be answered with redundant audio.
+func TestFullQueueDrainsAtTheLowestLayer(t *testing.T) {
+	for seed := range 24 {
+		r := newRig(t)
+		a, b, c := r.join(1, 3), r.join(2, 3), r.join(3, 1)
+		a.lowestBitrate, a.keyframeFactor, b.lowestBitrate = 170_000+10_000*(seed%6), 4+4*(seed%4), 60_000
+		v := newViewer(newSimDownlink(c, 5e6, 60_000))
+		v.setRTT(80 * ms)
+		v.jitter, v.rnd = 20*ms, rand.New(rand.NewPCG(uint64(seed), 1))
+		r.runWithViewer(v, 4*time.Second+time.Duration(seed)*35*ms, a, b)
+		v.rate, v.queue = 300_000, 30_000
+		r.runWithViewer(v, 2*time.Second, a, b)
+		v.lost = 0
+		r.runWithViewer(v, 4*time.Second, a, b)
+		v.maxAudioDelay = 0
+		v.takeStats()
+		audio, _ := r.countSent(v, 10*time.Second, a, b)
+		if shown, _ := v.takeStats(); v.lost > 0 || audio > 2*10*50 || v.maxAudioDelay > 400*ms || shown < 10*10 {
+			t.Errorf("seed %d: %d lost, %d audio packets delayed by up to %v, %d frames", seed, v.lost, audio, v.maxAudioDelay, shown)
+		}
+	}
+}

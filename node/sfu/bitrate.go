@@ -16,12 +16,17 @@ func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
 			extrapolated := 8 * float64(n) / max(flowed, time.Millisecond).Seconds()
 			rate = max(rate, int32(min(extrapolated, float64(s.layerSet.Load().typicalBitrate(i)), 1e9)))
 		}
-		if before := s.bitrates[i].Load(); s.kind == room.Video && n > 0 && rate < before {
+		switch before := s.bitrates[i].Load(); {
+		case s.kind == room.Audio || n == 0 || before == 0:
+		case rate < before:
 			rate = before - (before-rate)/4
+		case s.keyframed.has(i) && !s.desktop: // else the keyframe of a switch would make its layer too dear to keep
+			rate = before + (rate-before)/4
 		}
 		s.bitrates[i].Store(rate)
 		s.octets[i] = 0
 	}
+	s.keyframed = 0
 }
 
 // measuredBitrate returns the recent bitrate of a layer, or 0 if nothing arrived. Audio has only layer 0.

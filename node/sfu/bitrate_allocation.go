@@ -27,8 +27,8 @@ func (d *downlink) allocate(now time.Time) {
 	}
 	d.allocatedAt, d.limited = instantOf(now), limit > 0
 	audioLimit := limit
-	if d.estimator.Tentative() && limit != d.assumedBitrate { // video alone pays for the test
-		audioLimit = 0
+	if limit != d.assumedBitrate {
+		audioLimit = d.estimator.SettledEstimate()
 	}
 	audio := d.fitAudio(audioLimit.Times(maxAudioShare))
 	d.redundancy.fit(audio, audioLimit)

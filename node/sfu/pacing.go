@@ -27,11 +27,12 @@ func (d *downlink) updatePacer(now time.Time) {
 	}
 	d.state = state
 	pacing, burst, padding := d.estimator.PacingRate(now), openBurst, bwe.Bitrate(0)
+	floor := min(d.minPacingRate, d.estimator.MaxFloor())
 	switch estimate := d.estimator.Estimate(); {
 	case state != bwe.Open:
-		pacing, burst = max(d.minPacingRate, bwe.MinBitrate), limitedBurst
+		pacing, burst = max(floor, bwe.MinBitrate), limitedBurst
 	case estimate > 0:
-		pacing, burst = max(pacing, d.minPacingRate), limitedBurst
+		pacing, burst = max(pacing, floor), limitedBurst
 		if d.availableBitrate() == estimate && d.paddingSlot() != nil {
 			padding = d.estimator.ProbeBitrate(now)
 		}

@@ -173,19 +173,20 @@ type rig struct {
 // client is a participant with a microphone and a camera of up to three encodings.
 type client struct {
 	*Participant
-	r                *rig
-	n                byte
-	id               room.EndpointID
-	egress           *recordingEgress
-	seq              [4]uint16 // by encoding; 3 is audio
-	ts               [4]uint32
-	pictureID        [4]uint16
-	frameNum         [4]uint16
-	tcc              uint16
-	tid              byte // VP8 temporal layer
-	noTemporalLayers bool
-	silent           bool // runViewers sends no audio
-	noSpatialLayers  bool // VP9 is sent as simulcast
+	r                             *rig
+	n                             byte
+	id                            room.EndpointID
+	egress                        *recordingEgress
+	seq                           [4]uint16 // by encoding; 3 is audio
+	ts                            [4]uint32
+	pictureID                     [4]uint16
+	frameNum                      [4]uint16
+	tcc                           uint16
+	tid                           byte // VP8 temporal layer
+	noTemporalLayers              bool
+	lowestBitrate, keyframeFactor int  // replace the defaults of sendPacedFrames
+	silent                        bool // runViewers sends no audio
+	noSpatialLayers               bool // VP9 is sent as simulcast
 
 	codec Codec  // 0 means VP8
 	tail  []byte // appended to the payloads of codecs other than VP8

@@ -197,7 +197,7 @@ func TestShedSilence(t *testing.T) {
 	}
 	r.upstream.setDominant(speaker)
 	b, last := r.upstream.limit(0), silent[39]
-	b.budget = 500e3
+	b.budget = 400e3
 	play := func(packets int, level uint8) []receivedPacket {
 		for k := range packets {
 			if k%2 == 0 {

@@ -54,6 +54,7 @@ type source struct {
 	desktop       bool
 	activity      [maxEncodings]layerActivity
 	octets        [maxEncodings]int // since the bitrates were last measured
+	keyframed     layerMask         // layers that have had a keyframe since then
 	spatialLayers int               // of the first encoding; 0 without SVC
 	layoutChanges uint8
 	maxTemporal   uint8 // highest temporal layer seen

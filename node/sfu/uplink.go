@@ -138,6 +138,9 @@ func (u *uplink) accept(enc *encodingState, c Codec, b []byte, now time.Time, in
 	}
 	layerSet := src.layerSet.Load()
 	in.layers = layerSet.layersNeeding(enc, h, &in.video)
+	if key {
+		src.keyframed |= in.layers
+	}
 	for i := range layerSet.count {
 		if in.layers.has(i) && (!layerSet.scalable || layerSet.encodings[i].Active) { // a stopped layer still needs the lower ones
 			src.octets[i] += len(b) + packetOverheadBytes

@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"testing"
@@ -149,14 +150,14 @@ func (v *viewer) sendFeedback(s *decoder, now time.Time) {
 // times as large. Every packet ends with its capture time in milliseconds.
 func (p *client) sendPacedFrames(first bool) {
 	asked := p.egress.takePLIs(p.r.t)
-	for l, rate := range []int{150_000, 500_000, 1_500_000} {
+	for l, rate := range []int{cmp.Or(p.lowestBitrate, 150_000), 500_000, 1_500_000} {
 		key, size := first || slices.Contains(asked, cameraSSRC(l)), rate/8/30
 		p.tid = temporalPattern[p.pictureID[l]%4]
 		if p.noTemporalLayers || key {
 			p.tid = 0
 		}
 		if key {
-			size *= 4
+			size *= cmp.Or(p.keyframeFactor, 4)
 		}
 		p.ts[l] += 3000
 		p.pictureID[l]++

@@ -65,7 +65,10 @@ func (e *Estimator) applyLossVerdict(now time.Duration) {
 	s.loss.follow(s.stats.ratio)
 	switch verdict, o := s.loss.verdict(); verdict {
 	case lossSuspected:
-		s.beforeTest, s.stats.ratio = e.rate.estimate, max(s.stats.ratio, o.loss())
+		s.beforeTest = e.rate.estimate
+		if !o.queued {
+			s.stats.ratio = max(s.stats.ratio, o.loss())
+		}
 		e.rate.decrease(e.withLoss(Rate(o.ackedBytes, o.duration())).Times(decreaseFactor), now)
 		s.onDecrease(now)
 	case lossInherent:
@@ -92,6 +95,9 @@ func (e *Estimator) increase(elapsed, now time.Duration) {
 	if s.prober.bitrate > 0 && s.newestSent >= s.prober.end {
 		result := s.prober.finish(e.rate.estimate, s.loss.inherent, s.queue.shared(), now)
 		e.rate.onProbe(result, now)
+		if result.saturated {
+			s.queue.foreign = 0
+		}
 		if result.lossy && e.QueueDelay() < minThreshold {
 			e.rate.holdAfterLoss(now)
 		}

@@ -32,8 +32,9 @@
 //
 // The queuing delay is the delay above the minimum of the last 30 to 60 s. While it exceeds 60 ms, the target bitrate
 // lies below the throughput so that the queue drains, and the bytes in flight are limited to what fills the path and
-// 120 ms of queue ([Estimator.State]). If the delay then stays level for 400 ms, another flow is keeping the queue
-// filled, and sending less would only give way to it. That part of the delay is ignored until the queue has emptied.
+// 120 ms of queue ([Estimator.State]). If the delay then stays level for 400 to 650 ms, another flow is keeping the queue
+// filled, and sending less would only give way to it. That part of the delay is ignored until the queue has emptied,
+// sending less does drain it, or sending more gains no share of it.
 //
 // # Loss-based control
 //

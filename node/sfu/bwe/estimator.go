@@ -125,13 +125,21 @@ func (e *Estimator) Idle(t time.Time) bool {
 // Estimate returns the estimated bandwidth, or 0 if the downlink has shown no limit.
 func (e *Estimator) Estimate() Bitrate { return e.rate.estimate }
 
-// Tentative reports whether the estimate is only lowered to find out whether loss then ends.
-func (e *Estimator) Tentative() bool { return e.twcc != nil && e.twcc.loss.testing() }
+// tentative reports whether the estimate is only lowered to find out whether loss then ends.
+func (e *Estimator) tentative() bool { return e.twcc != nil && e.twcc.loss.testing() }
+
+// SettledEstimate is Estimate without the effect of a running loss test, for which audio is not to be cut.
+func (e *Estimator) SettledEstimate() Bitrate {
+	if e.tentative() {
+		return e.twcc.beforeTest
+	}
+	return e.rate.estimate
+}
 
 // Provisional reports whether the estimate is tentative, or has just fallen far although the queue is short. A TCP
 // download causes such a fall when it starts, and the estimate soon recovers.
 func (e *Estimator) Provisional(t time.Time) bool {
-	return e.Tentative() || e.rate.plungedAt != 0 && e.clock(t)-e.rate.plungedAt < provisionalTime && e.QueueDelay() < shortQueue
+	return e.tentative() || e.rate.plungedAt != 0 && e.clock(t)-e.rate.plungedAt < provisionalTime && e.QueueDelay() < shortQueue
 }
 
 // QueueDelay returns the time that packets wait at the bottleneck.
@@ -166,11 +174,22 @@ func (e *Estimator) TargetBitrate() Bitrate {
 	return max(min(estimate, acked).Times(s.queue.drainFactor()), estimate.Times(minDrainFactor))
 }
 
+// MaxFloor returns the most that the caller may send regardless of the pacing rate. While a queue has to drain, that
+// lies below the throughput too, or the queue would stay and be taken for another flow's.
+func (e *Estimator) MaxFloor() Bitrate {
+	estimate, s := e.rate.estimate, e.twcc
+	if s == nil || !s.queue.draining() {
+		return estimate
+	}
+	acked := e.withLoss(s.detector.busyRate(throughputGroups))
+	return max(min(estimate, acked).Times(maxDrainFactor), estimate.Times(minDrainFactor))
+}
+
 // PacingRate returns the bitrate at which packets may leave, or 0 if they need no pacing.
 func (e *Estimator) PacingRate(t time.Time) Bitrate {
 	rate := e.rate.validated().Times(openPacingFactor)
 	switch {
-	case e.rate.estimate > 0 && (e.Tentative() || e.twcc != nil && e.twcc.queue.draining()):
+	case e.rate.estimate > 0 && (e.tentative() || e.twcc != nil && e.twcc.queue.draining()):
 		return e.TargetBitrate()
 	case e.rate.estimate > 0:
 		return e.rate.estimate.Times(limitedPacingFactor)
@@ -204,7 +223,7 @@ func (e *Estimator) ProbeBitrate(t time.Time) Bitrate {
 		return 0
 	}
 	if now >= e.rate.holdUntil && !s.loss.testing() && !s.queue.draining() {
-		s.prober.begin(estimate, e.demand, s.queue.shared(), e.rate.policed(now), now)
+		s.prober.begin(estimate, e.demand, s.detector.throughput(throughputGroups).acked(), s.queue.shared(), e.rate.policed(now), now)
 	}
 	return s.prober.sending(now)
 }

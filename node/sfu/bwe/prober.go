@@ -11,7 +11,8 @@ const (
 	policedProbeFactor         = 1.2
 	minProbeStep       Bitrate = 150_000
 	maxSharedStep      Bitrate = 350_000
-	probeHeadroom              = 1.3 // probes go on until the estimate is this multiple of the demand
+	probeHeadroom              = 1.3  // probes go on until the estimate is this multiple of the demand
+	minSharedGain              = 1.15 // times the throughput before the probe
 	minProbePackets            = 5
 	minProbeInterval           = 600 * time.Millisecond
 	maxProbeInterval           = 4 * time.Second
@@ -21,6 +22,7 @@ const (
 // prober finds out whether the downlink carries more than the estimate, by having a higher bitrate sent for a moment.
 type prober struct {
 	bitrate     Bitrate       // of the probe that is being sent or awaits feedback; 0 if there is none
+	before      Bitrate       // the throughput when it began
 	seriesStart time.Duration // of the probes that have followed each other at once
 	start, end  time.Duration
 	nextAt      time.Duration
@@ -35,7 +37,7 @@ type prober struct {
 }
 
 // begin starts a probe if one is due. A policer's bucket lets a short probe pass, so behind one the steps stay small.
-func (p *prober) begin(estimate, demand Bitrate, sharedQueue, policed bool, now time.Duration) {
+func (p *prober) begin(estimate, demand, acked Bitrate, sharedQueue, policed bool, now time.Duration) {
 	if p.bitrate > 0 && now < p.end+probeTimeout || now < max(p.nextAt, p.notBefore) || estimate >= demand.Times(probeHeadroom) {
 		return
 	}
@@ -55,7 +57,7 @@ func (p *prober) begin(estimate, demand Bitrate, sharedQueue, policed bool, now 
 		if p.succeeded && now < p.end+probeTimeout {
 			seriesStart = p.seriesStart
 		}
-		*p = prober{bitrate: bitrate, seriesStart: seriesStart, start: now, end: now + probeDuration, interval: p.interval}
+		*p = prober{bitrate: bitrate, before: acked, seriesStart: seriesStart, start: now, end: now + probeDuration, interval: p.interval}
 	}
 }
 
@@ -102,9 +104,12 @@ type probeResult struct {
 func (p *prober) finish(estimate Bitrate, inherentLoss float64, sharedQueue bool, now time.Duration) (r probeResult) {
 	if sendSpan := p.lastSent - p.firstSent; p.packets >= minProbePackets && sendSpan >= probeDuration/2 {
 		share := min((1-float64(p.lost)/float64(p.packets))/(1-inherentLoss), 1)
-		r.delivered = Rate(p.bytes, max(p.lastArrival-p.firstArrival, sendSpan)).Times(share)
-		// In a queue that another flow keeps filled, more traffic always gets a larger share.
-		r.saturated = !sharedQueue && r.delivered < Rate(p.bytes, sendSpan).Times(saturation)
+		span := max(p.lastArrival-p.firstArrival, sendSpan)
+		r.delivered = Rate(p.bytes, span).Times(share)
+		sent := Rate(p.bytes, sendSpan)
+		// In a queue that another flow keeps filled, more traffic gets a larger share. If it does not, there is no such flow.
+		sharedQueue = sharedQueue && (sent < p.before.Times(probeHeadroom) || Rate(p.bytes, span) > p.before.Times(minSharedGain))
+		r.saturated = !sharedQueue && r.delivered < sent.Times(saturation)
 		r.lossy = !sharedQueue && share < saturation
 	}
 	p.bitrate, p.succeeded = 0, r.delivered > estimate && !r.saturated

@@ -9,8 +9,9 @@ const (
 	maxDrainFactor = 0.85
 
 	// A queue belongs to another flow if the slope of its delay lies between these bounds while packets are sent at the
-	// drain rate for drainTest.
+	// drain rate for as long as the queue is, within these limits.
 	drainTest       = 400 * time.Millisecond
+	maxDrainTest    = 650 * time.Millisecond
 	minForeignSlope = -0.03
 	maxForeignSlope = 0.08
 )
@@ -46,8 +47,11 @@ func (q *queueMeter) add(delay, sentAt, now time.Duration) {
 	case sentAt < q.drainingSince:
 	case q.testStart == 0:
 		q.testStart, q.testDelay = sentAt, q.total
-	case elapsed >= drainTest:
-		if slope := float64(q.total-q.testDelay) / float64(elapsed); minForeignSlope < slope && slope < maxForeignSlope {
+	case elapsed >= max(drainTest, min(q.testDelay, maxDrainTest)):
+		switch slope := float64(q.total-q.testDelay) / float64(elapsed); {
+		case slope < -maxForeignSlope:
+			q.foreign = 0
+		case minForeignSlope < slope && slope < maxForeignSlope:
 			q.foreign = q.total
 		}
 		q.testStart, q.testDelay = sentAt, q.total

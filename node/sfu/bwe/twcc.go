@@ -135,7 +135,7 @@ func (e *Estimator) endRun(p *sentPacket, sentAt, now time.Duration) {
 		return
 	}
 	s.loss.add(run, p, sentAt, e.Congested())
-	if !p.is(duplicated) && sentAt >= s.loss.since {
+	if !p.is(duplicated) && sentAt >= s.loss.since && (run.packets == 0 || !s.queue.draining()) {
 		s.stats.add(run)
 	}
 }
