@@ -31,7 +31,7 @@ func (d *downlink) allocate(now time.Time) {
 		audioLimit = d.estimator.SettledEstimate()
 	}
 	audio := d.fitAudio(audioLimit.Times(maxAudioShare))
-	d.redundancy.fit(audio, audioLimit)
+	d.redundancy.fit(audio, limit)
 	if !d.limited {
 		d.minPacingRate = 0
 		d.uncap()

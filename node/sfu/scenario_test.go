@@ -370,6 +370,7 @@ func everydayPaths() []scenario {
 		},
 		{name: "policer at 3 Mbit/s", path: simPath{rate: 3e6, policerBurst: 15_000}, warmUp: 5, seconds: 40, bars: bars{utilization: 0.6, loss: 0.03}},
 		{name: "policer at 1 Mbit/s", path: simPath{rate: 1e6, policerBurst: 10_000}, warmUp: 5, seconds: 40, bars: bars{utilization: 0.6, loss: 0.03}},
+		{name: "policer at 300 kbit/s", path: simPath{rate: 300e3, policerBurst: 8000}, warmUp: 5, seconds: 40, bars: bars{video: 70e3, loss: 0.03}},
 		{name: "policer with a large bucket", path: simPath{rate: 1.5e6, policerBurst: 150_000}, warmUp: 5, seconds: 60, bars: bars{utilization: 0.6, loss: 0.03}},
 		{name: "5 KB queue on 3 Mbit/s", path: simPath{rate: 3e6, queue: 5000}, warmUp: 5, seconds: 35, bars: bars{utilization: 0.6, loss: 0.03}},
 		{name: "joining on 500 kbit/s", path: simPath{rate: 500e3, queue: 30_000}, seconds: 3, bars: bars{loss: 0.03, delay: 600 * ms}},

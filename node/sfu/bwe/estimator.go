@@ -128,7 +128,7 @@ func (e *Estimator) Estimate() Bitrate { return e.rate.estimate }
 // tentative reports whether the estimate is only lowered to find out whether loss then ends.
 func (e *Estimator) tentative() bool { return e.twcc != nil && e.twcc.loss.testing() }
 
-// SettledEstimate is Estimate without the effect of a running loss test, for which audio is not to be cut.
+// SettledEstimate is Estimate without the effect of a running loss test, for which no speaker is to be left out.
 func (e *Estimator) SettledEstimate() Bitrate {
 	if e.tentative() {
 		return e.twcc.beforeTest
