@@ -1,9 +1,13 @@
 package bwe
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 const (
-	toleratedLoss = 0.02 // on top of one and a half times the inherent loss
+	toleratedLoss  = 0.02 // on top of inherentMargin times the inherent loss
+	inherentMargin = 1.3
 	// queueLoss is tolerated in its place while there is a queue, which the delay-based controller looks after. A TCP
 	// flow makes the queue overflow for about a round trip now and then.
 	queueLoss        = 0.1
@@ -16,7 +20,7 @@ const (
 	maxObservation   = 3 * time.Second
 	minReduction     = 0.9 // of the bitrate, for a test to blame it
 	minTestLosses    = 4
-	testLosses       = 15 // that a test would see if the loss were inherent
+	testLosses       = 20 // that a test would see if the loss were inherent
 )
 
 // observation counts the packets that were sent in a period.
@@ -35,6 +39,12 @@ func (o *observation) duration() time.Duration { return o.end - o.start }
 
 func (o *observation) sent() Bitrate {
 	return Rate(o.ackedBytes, o.duration()).Times(1 / (1 - o.loss()))
+}
+
+// clearlyBelow reports whether the loss is lower than that of other by two standard errors.
+func (o *observation) clearlyBelow(other *observation) bool {
+	pooled := float64(o.lost+other.lost) / float64(o.packets+other.packets)
+	return other.loss()-o.loss() > 2*math.Sqrt(pooled*(1-pooled)*(1/float64(o.packets)+1/float64(other.packets)))
 }
 
 // lossVerdict is what a lossController has found out.
@@ -87,7 +97,7 @@ func (c *lossController) add(run lossRun, p *sentPacket, sentAt time.Duration, q
 	if queued {
 		tolerated, o.queued = queueLoss, true
 	}
-	o.lostBalance += float64(run.packets) - float64(run.packets+1)*(tolerated+1.5*c.inherent)
+	o.lostBalance += float64(run.packets) - float64(run.packets+1)*(tolerated+inherentMargin*c.inherent)
 	if o.lostBalance <= 0 {
 		*o = observation{}
 	}
@@ -125,9 +135,14 @@ func (c *lossController) testVerdict() lossVerdict {
 		if o.sent() < before.sent().Times(minReduction) { // otherwise the loss has ended by itself
 			return lossCongestive
 		}
+	case o.loss() > maxInherentLoss:
+		return lossCongestive
+	case o.sent() < before.sent().Times(minReduction) && o.clearlyBelow(&before): // there is loss of both kinds
+		c.inherent = o.loss()
+		return lossCongestive
 	default:
 		// The first observation was selected for its high loss, so it may raise the second only a little.
-		c.inherent = min(1.25*o.loss(), (o.loss()+before.loss())/2, maxInherentLoss)
+		c.inherent = min(1.1*o.loss(), (o.loss()+before.loss())/2, maxInherentLoss)
 	}
 	return lossInherent
 }
