@@ -266,9 +266,14 @@ func TestFullQueueDrainsAtTheLowestLayer(t *testing.T) {
 		v.rate, v.queue = 300_000, 30_000
 		r.runWithViewer(v, 2*time.Second, a, b)
 		v.lost = 0
-		r.runWithViewer(v, 4*time.Second, a, b)
-		v.maxAudioDelay = 0
 		v.takeStats()
+		for second := range 8 {
+			r.runWithViewer(v, time.Second, a, b)
+			if shown, _ := v.takeStats(); shown < 10 && a.keyframeFactor == 4 {
+				t.Errorf("seed %d: %d frames in second %d", seed, shown, 3+second)
+			}
+		}
+		v.maxAudioDelay = 0
 		audio, _ := r.countSent(v, 10*time.Second, a, b)
 		if shown, _ := v.takeStats(); v.lost > 0 || audio > 2*10*50 || v.maxAudioDelay > 400*ms || shown < 10*10 {
 			t.Errorf("seed %d: %d lost, %d audio packets delayed by up to %v, %d frames", seed, v.lost, audio, v.maxAudioDelay, shown)

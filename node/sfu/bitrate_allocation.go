@@ -33,7 +33,7 @@ func (d *downlink) allocate(now time.Time) {
 	audio := d.fitAudio(audioLimit.Times(maxAudioShare))
 	d.redundancy.fit(audio, limit)
 	if !d.limited {
-		d.minPacingRate = 0
+		d.floor = pacingFloor{}
 		d.uncap()
 		return
 	}
@@ -49,7 +49,7 @@ func (d *downlink) allocate(now time.Time) {
 	d.estimator.SetDemand(demand, now)
 	d.allocator.Allocate(videos, d.videoBudget(limit, audio, now), now)
 	if len(videos) > 0 {
-		d.minPacingRate = min(audio+videos[0].Floor(), limit)
+		d.floor = pacingFloor{audio + videos[0].Floor(0), audio + videos[0].Floor(1)}
 	}
 	for i, s := range slots {
 		d.applyCap(s, &videos[i], sending > 2*limit, now)

@@ -34,7 +34,7 @@ type downlink struct {
 	assumedBitrate bwe.Bitrate // limit set by the receiver, 0 for none
 	allocator      allocate.Allocator
 	allocatedAt    instant
-	minPacingRate  bwe.Bitrate // audio plus the most important video, which continue while a queue drains
+	floor          pacingFloor
 	nackedAt       instant
 	keptAliveAt    instant
 	rtxBudget      rtxBudget

@@ -80,7 +80,7 @@ func (p *Participant) freeze() {
 // forgetPath discards what an earlier stay on this node has left behind.
 func (d *downlink) forgetPath() {
 	d.estimator, d.pacer, d.allocator, d.redundancy, d.audioCache = bwe.Estimator{}, pacer{}, allocate.Allocator{}, redundancy{}, nil
-	d.state, d.minPacingRate = bwe.Open, 0
+	d.state, d.floor = bwe.Open, pacingFloor{}
 }
 
 // Import adds a participant from another node, with the state that [Participant.Export] returned there. Its outgoing

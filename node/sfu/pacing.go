@@ -19,6 +19,13 @@ const (
 	keepAliveInterval = 250 * time.Millisecond
 )
 
+// pacingFloor is the bitrate of audio plus the lowest layer of the most important video, which continue while a queue
+// drains.
+type pacingFloor struct {
+	wanted bwe.Bitrate // at the full frame rate
+	needed bwe.Bitrate // at half of it
+}
+
 // updatePacer applies the estimator's latest decisions.
 func (d *downlink) updatePacer(now time.Time) {
 	state := d.estimator.State(now)
@@ -27,7 +34,7 @@ func (d *downlink) updatePacer(now time.Time) {
 	}
 	d.state = state
 	pacing, burst, padding := d.estimator.PacingRate(now), openBurst, bwe.Bitrate(0)
-	floor := min(d.minPacingRate, d.estimator.MaxFloor())
+	floor := d.estimator.Floor(d.floor.wanted, d.floor.needed)
 	switch estimate := d.estimator.Estimate(); {
 	case state != bwe.Open:
 		pacing, burst = max(floor, bwe.MinBitrate), limitedBurst

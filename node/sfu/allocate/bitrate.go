@@ -27,6 +27,7 @@ const (
 	// averaged over shortageWindow.
 	backlogDrainTime = 700 * time.Millisecond
 	thinningBacklog  = 400 * time.Millisecond
+	urgentBacklog    = 550 * time.Millisecond
 	fittingBacklog   = 100 * time.Millisecond
 	maxShortage      = 0.1
 	shortageWindow   = 3 * time.Second
@@ -65,8 +66,8 @@ func (v *Video) cost(limit int8, dropped uint8) bwe.Bitrate {
 // Demand returns the bitrate of the video without a limit.
 func (v *Video) Demand() bwe.Bitrate { return v.cost(MaxLayers, 0) }
 
-// Floor returns the bitrate of the video's lowest layer.
-func (v *Video) Floor() bwe.Bitrate { return v.cost(v.Lowest, 0) }
+// Floor returns the bitrate of the video's lowest layer without so many temporal layers.
+func (v *Video) Floor(dropped uint8) bwe.Bitrate { return v.cost(v.Lowest, dropped) }
 
 // Bitrate returns the bitrate that is allocated to the video.
 func (v *Video) Bitrate() bwe.Bitrate { return v.cost(v.Cap, v.Dropped) }
@@ -122,7 +123,7 @@ func (a *Allocator) Allocate(videos []Video, b Budget, now time.Time) {
 		a.upgrade(videos, now)
 	}
 	a.trackShortage(allocated(videos) > b.target(fittingBacklog), now)
-	thin(videos, b.target(thinningBacklog))
+	thin(videos, b.target(thinningBacklog), allocated(videos) > b.target(urgentBacklog))
 }
 
 // recordFailure postpones the next attempt at layers whose bitrate has not fitted under the limit.
@@ -258,12 +259,12 @@ func (a *Allocator) upgrade(videos []Video, now time.Time) {
 }
 
 // thin drops temporal layers, of the least important videos first, until all fit the target. The most important video
-// keeps half the frame rate of its lowest layer.
-func thin(videos []Video, target bwe.Bitrate) {
+// keeps half the frame rate of its lowest layer, unless its packets are about to be too late.
+func thin(videos []Video, target bwe.Bitrate, urgent bool) {
 	excess := allocated(videos) - target
 	for dropped := uint8(1); int(dropped) < len(temporalShare); dropped++ {
 		for i := len(videos) - 1; i >= 0 && excess > 0; i-- {
-			if v := &videos[i]; v.Dropped < dropped && (i > 0 || dropped == 1 || min(v.Cap, v.Wanted) > v.Lowest) {
+			if v := &videos[i]; v.Dropped < dropped && (i > 0 || dropped == 1 || urgent || min(v.Cap, v.Wanted) > v.Lowest) {
 				excess -= v.Bitrate() - v.cost(v.Cap, dropped)
 				v.Dropped = dropped
 			}

@@ -174,15 +174,17 @@ func (e *Estimator) TargetBitrate() Bitrate {
 	return max(min(estimate, acked).Times(s.queue.drainFactor()), estimate.Times(minDrainFactor))
 }
 
-// MaxFloor returns the most that the caller may send regardless of the pacing rate. While a queue has to drain, that
-// lies below the throughput too, or the queue would stay and be taken for another flow's.
-func (e *Estimator) MaxFloor() Bitrate {
+// Floor returns the bitrate that the caller may send regardless of the pacing rate, given what it would like to keep and
+// what it needs. While a queue has to drain, the floor lies below the throughput, or the queue would stay and be taken
+// for another flow's.
+func (e *Estimator) Floor(wanted, needed Bitrate) Bitrate {
 	estimate, s := e.rate.estimate, e.twcc
 	if s == nil || !s.queue.draining() {
-		return estimate
+		return min(wanted, estimate)
 	}
 	acked := e.withLoss(s.detector.busyRate(throughputGroups))
-	return max(min(estimate, acked).Times(maxDrainFactor), estimate.Times(minDrainFactor))
+	draining := max(min(estimate, acked).Times(maxDrainFactor), estimate.Times(minDrainFactor))
+	return max(min(wanted, draining), min(needed, estimate, acked.Times(slowDrainFactor)))
 }
 
 // PacingRate returns the bitrate at which packets may leave, or 0 if they need no pacing.

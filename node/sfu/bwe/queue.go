@@ -3,16 +3,17 @@ package bwe
 import "time"
 
 const (
-	tolerableQueue = 60 * time.Millisecond
-	drainTime      = 400 * time.Millisecond
-	minDrainFactor = 0.6
-	maxDrainFactor = 0.85
+	tolerableQueue  = 60 * time.Millisecond
+	drainTime       = 400 * time.Millisecond
+	minDrainFactor  = 0.6
+	maxDrainFactor  = 0.85
+	slowDrainFactor = 0.94 // for what the sender cannot do without
 
 	// A queue belongs to another flow if the slope of its delay lies between these bounds while packets are sent at the
 	// drain rate for as long as the queue is, within these limits.
 	drainTest       = 400 * time.Millisecond
 	maxDrainTest    = 650 * time.Millisecond
-	minForeignSlope = -0.03
+	minForeignSlope = -0.02
 	maxForeignSlope = 0.08
 )
 
