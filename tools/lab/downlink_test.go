@@ -86,6 +86,42 @@ func besideDownload(t *testing.T, senders string, capacity int) {
 	c.checkPlacement(2)
 }
 
+// TestDropTo300 narrows a downlink with two cameras and two speakers from 5 Mbit/s to 300 kbit/s. Unlike in TestRecovery, the cameras
+// keep their frame rate on a busy machine. After 2 s the pinned one has 10 fps and no audio is lost, and it returns to 720p.
+func TestDropTo300(t *testing.T) {
+	atBothNodes(t, func(t *testing.T, senders string) {
+		c := newCall(t, senders, fullScreen)
+		c.impairDownlink(func(i *wan.Impairment) { i.Rate, i.Queue = 5_000_000, 60_000 })
+		speaker := c.replay(c.speakingMicrophone(), simulcast(720)...)
+		c.replay(c.speakingMicrophone(), simulcast(180)...)
+		c.pin(speaker)
+		c.awaitHeight(speaker, 720)
+		c.follow("settling", 2*time.Second)
+		measure(t, c.lab, func() (wrong complaints) {
+			c.impairDownlink(func(i *wan.Impairment) { i.Rate, i.Queue = 300_000, 30_000 })
+			c.follow("drop", 2*time.Second)
+			var fps []int
+			audioLost := 0
+			for range 12 {
+				got := c.follow("congested", time.Second)
+				fps, audioLost = append(fps, slices.Max(append(got.fps, 0))), audioLost+got.audioLost
+			}
+			c.impairDownlink(func(i *wan.Impairment) { i.Rate, i.Queue = 5_000_000, 60_000 })
+			widened := time.Now()
+			c.awaitHeight(speaker, 720)
+			recovery := time.Since(widened)
+			t.Logf("RESULT %s: %d fps, %d audio packets lost; 720p after %.1f s", t.Name(), fps, audioLost, recovery.Seconds())
+			if slices.Min(fps) > 20 {
+				wrong.add("the downlink was not limited")
+			}
+			if slices.Min(fps) < 10 || audioLost > 0 || recovery > 10*time.Second {
+				wrong.add("want 10 fps, no audio lost and 720p within 10 s")
+			}
+			return wrong
+		})
+	})
+}
+
 // TestMutedClass adds 39 muted people to a speaker, on a downlink of 1 Mbit/s. The viewer keeps 90 % of the video and loses no audio.
 func TestMutedClass(t *testing.T) {
 	const muted = 39
