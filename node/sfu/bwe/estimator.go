@@ -20,8 +20,8 @@ const (
 	// resumedPeak is assumed to fit after a hand-over from a node that had found no limit.
 	resumedPeak Bitrate = 10_000_000
 
-	provisionalTime = 1500 * time.Millisecond
-	shortQueue      = 150 * time.Millisecond
+	provisionalTime = 4 * time.Second
+	shortQueue      = 500 * time.Millisecond
 
 	twccTimeout = 3 * time.Second
 )
@@ -137,7 +137,7 @@ func (e *Estimator) SettledEstimate() Bitrate {
 }
 
 // Provisional reports whether the estimate is tentative, or has just fallen far although the queue is short. A TCP
-// download causes such a fall when it starts, and the estimate soon recovers.
+// download causes such a fall when it starts, as does a receiver that is short of CPU, and the estimate soon recovers.
 func (e *Estimator) Provisional(t time.Time) bool {
 	return e.tentative() || e.rate.plungedAt != 0 && e.clock(t)-e.rate.plungedAt < provisionalTime && e.QueueDelay() < shortQueue
 }
