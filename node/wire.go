@@ -57,6 +57,7 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 	if n.mesh != nil {
 		rooms.Mesh = n.mesh
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
+		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
 	n.rooms = conference.NewRooms(rooms)
 	n.SetRegions(n.cfg.Regions)
@@ -109,9 +110,6 @@ func (n *Node) wireHandover() {
 				return nil, err
 			}
 			return s, nil
-		},
-		OnDeparture: func(s session.Stream, endpoint room.EndpointID, to identity.Name) {
-			n.resume.NoteDeparture(s, endpoint, to)
 		},
 		IsExpected: func(token string) bool { return n.resume != nil && n.resume.IsExpected(token) },
 	})

@@ -221,6 +221,9 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 	}
 	var released []Released
 	for _, p := range leaving {
+		if to != "" && d.cfg.OnHandOver != nil {
+			d.cfg.OnHandOver(p.jid, to)
+		}
 		released = append(released, d.export(p))
 	}
 	for i, p := range leaving {

@@ -3,9 +3,11 @@ package conference
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
@@ -65,6 +67,25 @@ func TestCancelledReleaseKeepsParticipants(t *testing.T) {
 		wait(time.Second)
 		if c := r.rooms.Counts(); c.Participants != 2 {
 			t.Errorf("%d participants are left", c.Participants)
+		}
+	})
+}
+
+// The node must know where a session goes before its client can ask, which is as soon as the stream is exported.
+func TestHandOverIsAnnouncedBeforeTheExport(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, c *cluster) {
+		rooms, target := c.nodes[0].rooms, c.nodes[1].key.Name()
+		var events []string
+		rooms.cfg.OnHandOver = func(jid string, to identity.Name) { events = append(events, jid+" to "+string(to)) }
+		a := c.nodes[0].client()
+		a.onExport = func() { events = append(events, "export") }
+		a.join()
+		c.at(1)
+		if _, err := rooms.HandOver(t.Context(), testRoom, a.id, target); err != nil {
+			t.Fatal(err)
+		}
+		if want := []string{a.jid + " to " + string(target), "export"}; !slices.Equal(events, want) {
+			t.Errorf("got %q, want %q", events, want)
 		}
 	})
 }

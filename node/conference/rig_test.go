@@ -196,6 +196,7 @@ type client struct {
 	ignoresOffers atomic.Bool // it does not accept sessions
 	// ignoresSuspend makes Suspend do nothing, and the stream not resumable.
 	ignoresSuspend bool
+	onExport       func()
 	otherRoom      string // the room that it joins instead of testRoom
 	seq            uint16 // of the last packet that it sent
 
@@ -235,7 +236,12 @@ func (c *client) SetPerson(person string) {
 	c.person = person
 }
 
-func (c *client) Export() session.Stream { return session.Stream{JID: c.jid, ResumeToken: "token"} }
+func (c *client) Export() session.Stream {
+	if c.onExport != nil {
+		c.onExport()
+	}
+	return session.Stream{JID: c.jid, ResumeToken: "token"}
+}
 
 func (c *client) Snapshot() (session.Stream, bool) {
 	return session.Stream{JID: c.jid, ResumeToken: "token"}, !c.ignoresSuspend

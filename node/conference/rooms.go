@@ -71,6 +71,9 @@ type Config struct {
 	// Renew restarts ICE for a participant that requests it. If it is nil, the client is told to start a new session
 	// instead.
 	Renew func(jid string, endpoint room.EndpointID)
+	// OnHandOver is called with a client's full JID just before its stream is exported for another node. The export cuts
+	// the client's WebSocket, and the client may ask for its session before [Rooms.HandOver] returns. It may be nil.
+	OnHandOver func(jid string, to identity.Name)
 	// Busy reports that so much output is queued for clients that joins of large rooms should wait. Nil means never.
 	Busy func() bool
 	// Standby returns a function that sends a participant's record to its standby, as for [Rooms.Snapshot]. If either

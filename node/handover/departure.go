@@ -156,9 +156,6 @@ func (d *departure) release(ctx context.Context) (plan.Event, error) {
 		return plan.ReleaseFailed, err
 	}
 	d.released = released
-	if d.m.cfg.OnDeparture != nil {
-		d.m.cfg.OnDeparture(released.Participant.Stream, d.endpoint, d.to)
-	}
 	if t, ok := released.Transport.(*edge.Transport); ok && t != nil && t.ICESession() != nil {
 		d.session.Store(t.ICESession())
 		if len(released.Participant.Media.LocalKey) == 0 { // the client never connected

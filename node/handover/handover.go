@@ -103,8 +103,6 @@ type Config struct {
 	// Import imports a stream that another node exported or, if dead is set, one from the standby record of a dead
 	// node.
 	Import func(value session.Stream, dead bool) (Stream, error)
-	// OnDeparture is called for a participant that is leaving for another node, before that node has it. It may be nil.
-	OnDeparture func(stream session.Stream, endpoint room.EndpointID, to identity.Name)
 	// IsExpected reports whether a client has presented this resume token here and waits for its session. Nil means
 	// that none does.
 	IsExpected func(token string) bool

@@ -63,6 +63,9 @@ func (s *Session) JID() string { return s.jid }
 // Endpoint returns the endpoint id that the JID begins with.
 func (s *Session) Endpoint() room.EndpointID { return s.endpoint }
 
+// TokenAddress returns the part of the resume token that other nodes may see.
+func (s *Session) TokenAddress() string { return s.token.Address }
+
 // SocketURL returns scheme, host and path of the site by which the client came last, as the beginning of a WebSocket URL: other sockets that the
 // client is told of repeat it.
 func (s *Session) SocketURL() string {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
-	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/cascade/standby"
 	"github.com/atoll-mesh/atoll/cascade/wire"
@@ -461,13 +460,16 @@ func (s *Service) noteTransfer(address string, sess *stream.Session, to identity
 	s.SessionEnded(sess.JID())
 }
 
-// NoteDeparture records that a session moved to a node in a drain, rather than by following its client.
-func (s *Service) NoteDeparture(stream session.Stream, endpoint room.EndpointID, to identity.Name) {
-	s.mu.Lock()
-	if t, ok := session.ParseToken(stream.ResumeToken); ok {
-		s.trail.Left(t.Address, to)
+// NoteDeparture records that a local session is about to move to a node. It must precede the export: in between, this
+// node would deny the session, and the node that asked would revive the standby record or turn the client away.
+func (s *Service) NoteDeparture(jid string, to identity.Name) {
+	sess := s.cfg.Streams.Session(jid)
+	if sess == nil {
+		return
 	}
-	s.moved.Left(string(endpoint), to)
+	s.mu.Lock()
+	s.trail.Left(sess.TokenAddress(), to)
+	s.moved.Left(string(sess.Endpoint()), to)
 	s.mu.Unlock()
-	s.SessionEnded(stream.JID)
+	s.SessionEnded(jid)
 }

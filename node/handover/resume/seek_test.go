@@ -393,3 +393,27 @@ func TestRestartedNodeUsesNewRequestIDs(t *testing.T) {
 		}
 	})
 }
+
+// The export of a drained session cuts its WebSocket, so the client may ask for it before it has arrived anywhere. The
+// search waits for the session and leaves the standby record alone.
+func TestSeekOvertakesADrainedSession(t *testing.T) {
+	for at := 1; at <= 2; at++ {
+		inCluster(t, 3, func(t *testing.T, c *cluster) {
+			const in = "room@conference.meet.test"
+			from, to := c.nodes[0], c.nodes[at]
+			jid, token := from.session(1, in)
+			wait(2 * time.Second)
+			from.service.NoteDeparture(jid, to.name)
+			value := from.streams.Session(jid).Export()
+			found := make(chan error)
+			go func() { found <- to.fetch(token) }()
+			wait(500 * time.Millisecond)
+			if err := to.Restore(t.Context(), &session.Participant{Room: in, Stream: value}, false); err != nil {
+				t.Errorf("the session cannot arrive: %v", err)
+			}
+			if err := <-found; err != nil || to.service.Stats().Revived != 0 {
+				t.Errorf("the search ends with %v after %d revivals", err, to.service.Stats().Revived)
+			}
+		})
+	}
+}
