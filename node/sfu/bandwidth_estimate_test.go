@@ -280,3 +280,23 @@ func TestFullQueueDrainsAtTheLowestLayer(t *testing.T) {
 		}
 	}
 }
+
+// Firefox reports the packets of a new video SSRC as lost until it has a decoder, which takes about half a second. That
+// is no loss of the path, neither when the receiver joins nor when a sender does.
+func TestReceiverThatIsSlowToSetUpStreams(t *testing.T) {
+	for _, setupTime := range []time.Duration{300 * ms, 500 * ms, 3 * time.Second} {
+		r := newRig(t)
+		r.room.settings.slowStart = true
+		cameras, c := []*client{r.join(1, 3), r.join(2, 3)}, r.join(9, 1)
+		c.setConstraints(-1, 180)
+		v := newViewer(newSimDownlink(c, 20e6, 200_000))
+		v.setupTime = setupTime
+		for n := range byte(3) {
+			r.runWithViewer(v, 5*time.Second, cameras...)
+			if loss, _ := c.down.estimator.Loss(); loss > 0 || c.down.estimator.Estimate() > 0 {
+				t.Errorf("setup time %v, %d cameras: loss %.2f, estimate %d", setupTime, len(cameras), loss, c.down.estimator.Estimate())
+			}
+			cameras = append(cameras, r.join(3+n, 3))
+		}
+	}
+}

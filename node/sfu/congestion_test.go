@@ -23,10 +23,13 @@ type simDownlink struct {
 	feedbackLoss  float64
 	noAudioTWCC   bool // its feedback covers only video
 	noTWCC        bool // the receiver sends no TWCC feedback
-	downloads     []*cubicFlow
-	observe       func(b []byte, departed time.Time, ok bool)
+	// setupTime is how long the receiver discards the packets of a new video SSRC without reporting them.
+	setupTime time.Duration
+	downloads []*cubicFlow
+	observe   func(b []byte, departed time.Time, ok bool)
 
 	recorder      *twcc.Recorder
+	firstArrivals map[uint32]time.Time // by SSRC
 	inFlight      []timedPacket
 	lastArrival   time.Time
 	feedback      []timedPacket // RTCP on its way to the node
@@ -44,7 +47,10 @@ type timedPacket struct {
 const oneWayDelay = 20 * time.Millisecond
 
 func newSimDownlink(p *client, rate, queue int) *simDownlink {
-	return &simDownlink{client: p, simPath: &simPath{rate: rate, queue: queue}, recorder: twcc.New(9), rnd: rand.New(rand.NewPCG(1, 2))}
+	return &simDownlink{
+		client: p, simPath: &simPath{rate: rate, queue: queue},
+		recorder: twcc.New(9), firstArrivals: map[uint32]time.Time{}, rnd: rand.New(rand.NewPCG(1, 2)),
+	}
 }
 
 // setRTT sets the round-trip time of the empty path, and lets the node know it as receiver reports would.
@@ -78,6 +84,10 @@ func (l *simDownlink) advance(t testing.TB, now time.Time) {
 			t.Fatal(err)
 		}
 		m.parsePayload(t)
+		if l.discards(&m, now) {
+			l.inFlight = l.inFlight[1:]
+			continue
+		}
 		if e := m.GetExtension(5); len(e) == 2 && !l.noTWCC && (m.codec != Opus || !l.noAudioTWCC) {
 			l.recorder.Record(uint16(e[0])<<8|uint16(e[1]), l.inFlight[0].at)
 		}
@@ -91,6 +101,17 @@ func (l *simDownlink) advance(t testing.TB, now time.Time) {
 		l.RTCP(l.feedback[0].b, now)
 		l.feedback = l.feedback[1:]
 	}
+}
+
+// discards reports whether the receiver is still setting up the stream of m.
+func (l *simDownlink) discards(m *receivedPacket, now time.Time) bool {
+	if l.setupTime == 0 || m.codec == Opus || m.isRTX {
+		return false
+	}
+	if _, known := l.firstArrivals[m.SSRC]; !known {
+		l.firstArrivals[m.SSRC] = now
+	}
+	return now.Sub(l.firstArrivals[m.SSRC]) < l.setupTime
 }
 
 func (l *simDownlink) transmit(b []byte, now time.Time) {

@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"encoding/binary"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
@@ -35,9 +36,7 @@ func (d *downlink) stampExtensions(b []byte, twccOffset, sendTimeOffset int, abs
 	} else {
 		packet.PatchTransportSeq(b, twccOffset, d.nextTWCCSeq)
 		d.estimator.OnPacketSent(d.nextTWCCSeq, size, now)
-		if isAudio {
-			d.estimator.MarkAudio(d.nextTWCCSeq)
-		}
+		d.estimator.SetStream(d.nextTWCCSeq, binary.BigEndian.Uint32(b[8:]), isAudio)
 		d.nextTWCCSeq++
 	}
 	if d.isPaced(twccOffset) {

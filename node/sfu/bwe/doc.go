@@ -39,10 +39,11 @@
 // # Loss-based control
 //
 // A packet is lost once one that was sent 60 ms later has arrived, so reordering is no loss. Neither is an outage, in
-// which every packet is lost for half a second. A path has an inherent loss, which does not depend on the bitrate. Loss
-// beyond 2 % plus 1.3 times the inherent loss lowers the estimate to 90 % of the throughput, as a test. If the loss stays,
-// it is inherent, up to 40 %, and the previous estimate returns. If it falls, a policer or a shallow queue caused it, and
-// the estimate is held for 2 s, or up to 32 s if that happens again. While there is a queue, the test starts at
+// which every packet is lost for half a second, nor the start of a stream up to its first received packet: Firefox
+// reports a new video as lost until it has a decoder. A path has an inherent loss, which does not depend on the bitrate.
+// Loss beyond 2 % plus 1.3 times the inherent loss lowers the estimate to 90 % of the throughput, as a test. If the loss
+// stays, it is inherent, up to 40 %, and the previous estimate returns. If it falls, a policer or a shallow queue caused
+// it, and the estimate is held for 2 s, or up to 32 s if that happens again. While there is a queue, the test starts at
 // 10 % in place of 2 %, and in between only probes raise the estimate. [Estimator.Loss] reports loss for the code that
 // repairs it.
 //

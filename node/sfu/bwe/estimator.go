@@ -20,8 +20,8 @@ const (
 	// resumedPeak is assumed to fit after a hand-over from a node that had found no limit.
 	resumedPeak Bitrate = 10_000_000
 
-	provisionalTime = 4 * time.Second
-	shortQueue      = 500 * time.Millisecond
+	provisionalTime = 1500 * time.Millisecond
+	shortQueue      = 150 * time.Millisecond
 
 	twccTimeout = 3 * time.Second
 )
@@ -74,8 +74,14 @@ func (e *Estimator) OnPacketSent(seq uint16, size int, t time.Time) {
 // OnUnnumberedSent records a packet without a transport-wide sequence number.
 func (e *Estimator) OnUnnumberedSent(size int, t time.Time) { e.breaker.onSent(size, e.clock(t)) }
 
-// MarkAudio records that packet seq, which was just sent, is audio.
-func (e *Estimator) MarkAudio(seq uint16) { e.history.at(seq).flags |= audio }
+// SetStream records the stream of packet seq, which was just sent.
+func (e *Estimator) SetStream(seq uint16, ssrc uint32, isAudio bool) {
+	flags := packetFlags(ssrc << ssrcShift)
+	if isAudio {
+		flags |= audio
+	}
+	e.history.at(seq).flags = flags
+}
 
 // IgnoresAudio reports whether the receiver leaves audio out of its feedback, because it has negotiated TWCC for video
 // only.
@@ -137,7 +143,7 @@ func (e *Estimator) SettledEstimate() Bitrate {
 }
 
 // Provisional reports whether the estimate is tentative, or has just fallen far although the queue is short. A TCP
-// download causes such a fall when it starts, as does a receiver that is short of CPU, and the estimate soon recovers.
+// download causes such a fall when it starts, and the estimate soon recovers.
 func (e *Estimator) Provisional(t time.Time) bool {
 	return e.tentative() || e.rate.plungedAt != 0 && e.clock(t)-e.rate.plungedAt < provisionalTime && e.QueueDelay() < shortQueue
 }

@@ -14,6 +14,7 @@ const (
 	unused packetStatus = iota
 	inFlight
 	missing // reported as not received; it may still arrive
+	ignored // the same, of a stream that the receiver may not have set up yet
 	received
 	resent // NACKed and sent again unchanged, so it was lost whatever the feedback says
 )
@@ -26,12 +27,17 @@ type sentPacket struct {
 	flags  packetFlags
 }
 
+// packetFlags holds the low bits of the SSRC above its flags.
 type packetFlags uint8
 
 const (
 	duplicated packetFlags = 1 << iota // copies were sent with the same number, which hides the packet's loss
 	audio
+	ssrcShift = iota
 )
+
+// stream includes the audio flag, so that audio and video never share an ID.
+func (p *sentPacket) stream() streamID { return streamID(p.flags >> 1) }
 
 func (p *sentPacket) is(flag packetFlags) bool { return p.flags&flag != 0 }
 

@@ -32,6 +32,7 @@ type twccState struct {
 	congestiveAt time.Duration // when a test last found loss to be congestion without a queue
 	outageEnded  bool
 
+	streams       knownStreams
 	audioReceived bool
 	audioMissing  int // until then
 
@@ -76,15 +77,20 @@ func (e *Estimator) OnFeedback(b []byte, t time.Time) bool {
 
 func (e *Estimator) onReport(p *sentPacket, a arrival, now time.Duration) {
 	s, sentAt, arrivedAt := e.twcc, p.sendTime(now), time.Duration(a.at)*time.Microsecond
+	if p.status == inFlight && a.at == lost && !s.streams.has(p.stream()) {
+		p.status = ignored
+	}
 	if p.status == inFlight && s.prober.bitrate > 0 && s.prober.covers(sentAt) {
 		s.prober.add(sentAt, arrivedAt, int(p.size), a.at == lost)
 	}
 	switch {
-	case p.status != inFlight && p.status != missing: // after a late packet, browsers report all that follow it again
+	case p.status == ignored && a.at == lost:
+	case p.status != inFlight && p.status != missing && p.status != ignored: // after a late packet, browsers report all that follow it again
 	case a.at == lost:
 		p.status = missing
 	default:
 		p.status, s.newestSent = received, max(s.newestSent, sentAt)
+		s.streams.add(p.stream(), now)
 		s.audioReceived = s.audioReceived || p.is(audio)
 		size := int(p.size)
 		if p.is(duplicated) { // the copies are assumed to be lost as often as other packets
@@ -110,8 +116,10 @@ func (e *Estimator) settleLosses(now time.Duration) {
 			return
 		case p.status == received:
 			e.endRun(p, sentAt, now)
-		case p.status == missing && p.is(audio) && !s.audioReceived:
-			s.audioMissing++
+		case p.status == ignored:
+			if p.is(audio) && !s.audioReceived {
+				s.audioMissing++
+			}
 		case p.status != inFlight && !p.is(duplicated):
 			wasOutage := s.run.isOutage()
 			s.run.add(sentAt)
