@@ -12,12 +12,14 @@ import (
 func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
 	for i, n := range s.octets {
 		rate := int32(min(8*float64(n)/elapsed.Seconds(), 1e9))
-		if flowed := s.activity[i].activeSince.age(now); n > 0 && flowed < elapsed { // the sample is too short, and mostly a keyframe
+		flowed := s.activity[i].activeSince.age(now)
+		if n > 0 && flowed < elapsed { // the sample is too short, and mostly a keyframe
 			extrapolated := 8 * float64(n) / max(flowed, time.Millisecond).Seconds()
 			rate = max(rate, int32(min(extrapolated, float64(s.layerSet.Load().typicalBitrate(i)), 1e9)))
 		}
 		switch before := s.bitrates[i].Load(); {
 		case s.kind == room.Audio || n == 0 || before == 0:
+		case rate < before && elapsed <= flowed && flowed < 2*elapsed: // the first whole sample replaces the extrapolation
 		case rate < before:
 			rate = before - (before-rate)/4
 		case s.keyframed.has(i) && !s.desktop: // else the keyframe of a switch would make its layer too dear to keep
@@ -32,10 +34,11 @@ func (s *source) measureBitrates(now time.Time, elapsed time.Duration) {
 // measuredBitrate returns the recent bitrate of a layer, or 0 if nothing arrived. Audio has only layer 0.
 func (s *source) measuredBitrate(layer int) bwe.Bitrate { return bwe.Bitrate(s.bitrates[layer].Load()) }
 
-// typicalBitrate estimates a layer's bitrate from its height.
+// typicalBitrate estimates a layer's bitrate from its height. Small layers have more bits per pixel: clients allow
+// 200 kbit/s at 180p, and guessing less would flood a downlink that has just fallen back to it.
 func (l *layerSet) typicalBitrate(layer int) bwe.Bitrate {
 	h := l.height(layer)
-	return bwe.Bitrate(h * h * 7 / 2)
+	return bwe.Bitrate(max(h*h*7/2, min(h, 180)*1200))
 }
 
 // bitrate returns the measured bitrate of a video layer, or the typical one if there is no measurement.

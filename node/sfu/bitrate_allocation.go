@@ -104,6 +104,7 @@ func (d *downlink) applyCap(s *slot, v *allocate.Video, overloaded bool, now tim
 	switch layer := s.targetLayer(); {
 	case layer >= before:
 	case layer == none:
+		d.pacer.drop(s)
 		s.resync()
 	default:
 		s.source.forwardLayerNow(s, layer)

@@ -244,7 +244,10 @@ func TestNothingIsSentAfterExport(t *testing.T) {
 		}
 	}
 	for len(c.down.pacer.queue) == 0 {
-		r.wait(20 * time.Millisecond)
+		for range 4 {
+			r.step()
+			link.advance(t, r.now)
+		}
 		a.sendCameraFrames(1000)
 	}
 	c.Export()

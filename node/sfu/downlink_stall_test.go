@@ -10,7 +10,7 @@ import (
 // not be reduced.
 func testStallingDownlink(t *testing.T, where placement) {
 	taken, shown, freezes := 0, 0, 0
-	for seed := range uint64(6) {
+	for seed := range uint64(20) {
 		rnd := rand.New(rand.NewPCG(seed+10, 7))
 		r := where.rig(t)
 		a, b, c := r.joinSender(1, 3), r.joinSender(2, 3), r.join(3, 1)
@@ -29,7 +29,7 @@ func testStallingDownlink(t *testing.T, where placement) {
 			}
 		}
 	}
-	t.Logf("%d of %d frames shown, %d freezes of over a second in 90 s", shown, taken, freezes)
+	t.Logf("%d of %d frames shown, %d freezes of over a second", shown, taken, freezes)
 	if float64(shown) < 0.97*float64(taken) || freezes > 0 {
 		t.Error("too few frames, or a freeze")
 	}

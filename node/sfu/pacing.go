@@ -29,7 +29,7 @@ type pacingFloor struct {
 // updatePacer applies the estimator's latest decisions.
 func (d *downlink) updatePacer(now time.Time) {
 	state := d.estimator.State(now)
-	if (state >= bwe.NoFeedback) != d.videoHalted() { // nothing before or from an outage is worth sending afterwards
+	if (state >= bwe.Flooded) != d.videoHalted() { // nothing from before or during a halt is worth sending afterwards
 		d.resyncVideo(now)
 	}
 	d.state = state
@@ -48,7 +48,7 @@ func (d *downlink) updatePacer(now time.Time) {
 }
 
 // videoHalted reports whether video is dropped, and no keyframes are requested, until feedback arrives.
-func (d *downlink) videoHalted() bool { return d.state >= bwe.NoFeedback }
+func (d *downlink) videoHalted() bool { return d.state >= bwe.Flooded }
 
 // keepAliveDue reports whether a downlink that waits for feedback may send a packet now. Without one, neither
 // the loss of the last packets nor the end of a congestion would ever be reported.

@@ -37,6 +37,7 @@ func TestScenarios(t *testing.T) {
 		{"BandwidthForOneVideo", testBandwidthForOneVideo, both},
 		{"VideoOverLossyDownlink", testVideoOverLossyDownlink, both},
 		{"VideoWhileQueueDrains", testVideoWhileQueueDrains, both},
+		{"CapacityCollapse", testCapacityCollapse, both},
 		{"StallingDownlink", testStallingDownlink, both},
 		{"DownlinkStatus", testDownlinkStatus, both},
 		{"AssumedBandwidth", testAssumedBandwidth, both},

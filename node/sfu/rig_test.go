@@ -185,6 +185,7 @@ type client struct {
 	tid                           byte // VP8 temporal layer
 	noTemporalLayers              bool
 	lowestBitrate, keyframeFactor int  // replace the defaults of sendPacedFrames
+	layeredSizes                  bool // the temporal layers get 48, 22 and 30 % of the bitrate, much as from libvpx
 	silent                        bool // runViewers sends no audio
 	noSpatialLayers               bool // VP9 is sent as simulcast
 

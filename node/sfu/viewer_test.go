@@ -156,8 +156,11 @@ func (p *client) sendPacedFrames(first bool) {
 		if p.noTemporalLayers || key {
 			p.tid = 0
 		}
-		if key {
+		switch {
+		case key:
 			size *= cmp.Or(p.keyframeFactor, 4)
+		case p.layeredSizes:
+			size = size * [...]int{19, 9, 6}[p.tid] / 10
 		}
 		p.ts[l] += 3000
 		p.pictureID[l]++

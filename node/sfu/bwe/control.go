@@ -12,6 +12,8 @@ const (
 	drainingFactor = 1.1
 	// Until a decrease has taken effect, only a throughput below this share of the estimate causes another.
 	furtherDecrease = 2.0 / 3
+	// The capacity has collapsed if collapseFactor times the throughput was sent.
+	collapseFactor = 4
 	// reactionDelay is the time that the allocation and the pacer need to follow a lower estimate.
 	reactionDelay = 100 * time.Millisecond
 )
@@ -40,6 +42,9 @@ func (e *Estimator) onOveruse(sentAt, now time.Duration) {
 	s := e.twcc
 	rising := min(s.detector.rising, throughputGroups)
 	sent, acked := e.withLoss(s.detector.throughput(rising).sent()), e.withLoss(s.detector.busyRate(rising))
+	if sentAt > s.collapsedAt && sent > acked.Times(collapseFactor) {
+		s.collapsedAt = now
+	}
 	if s.reacting && acked > e.rate.estimate.Times(furtherDecrease) {
 		return
 	}

@@ -36,6 +36,9 @@
 // filled, and sending less would only give way to it. That part of the delay is ignored until the queue has emptied,
 // sending less does drain it, or sending more gains no share of it.
 //
+// If overuse shows a throughput below a quarter of what was sent, the capacity has collapsed. While packets from before
+// are still in flight and the queue exceeds 200 ms, no video is sent ([Flooded]).
+//
 // # Loss-based control
 //
 // A packet is lost once one that was sent 60 ms later has arrived, so reordering is no loss. Neither is an outage, in

@@ -23,7 +23,8 @@ type twccState struct {
 	prober   prober
 	// reacting is set from a decrease until the packets sent after it arrive.
 	reacting       bool
-	groupsMeasured int // since the last decrease
+	groupsMeasured int           // since the last decrease
+	collapsedAt    time.Duration // when overuse last showed a throughput far below the bitrate that was sent
 
 	run          lossRun
 	stats        lossStats

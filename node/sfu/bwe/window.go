@@ -5,6 +5,8 @@ import "time"
 const (
 	// maxOwnQueue is the queuing delay that the packets in flight may cause.
 	maxOwnQueue = 120 * time.Millisecond
+	// floodedQueue is the queuing delay beyond which video waits out a collapse.
+	floodedQueue = 200 * time.Millisecond
 	// feedbackTimeout is how long feedback must be overdue before the path counts as dead.
 	feedbackTimeout = 700 * time.Millisecond
 )
@@ -17,6 +19,9 @@ const (
 	Open State = iota
 	// WindowFull lets only the most important packets be sent, because others would wait in the network.
 	WindowFull
+	// Flooded stops video for a moment after the capacity has collapsed. Video would wait behind the packets from before,
+	// and at a bitrate that barely fits they would take many seconds to drain, with audio delayed all that time.
+	Flooded
 	// NoFeedback stops video.
 	NoFeedback
 	// NoRTCP stops audio too: the circuit breaker has tripped.
@@ -36,6 +41,8 @@ func (e *Estimator) State(t time.Time) State {
 	switch overdue := now - oldest.sendTime(now) - s.rtt - s.feedbackInterval; {
 	case overdue > feedbackTimeout:
 		return NoFeedback
+	case oldest.sendTime(now) <= s.collapsedAt && s.queue.own() > floodedQueue:
+		return Flooded
 	case overdue > maxOwnQueue, s.queue.draining() && e.history.bytesInFlight > e.congestionWindow():
 		return WindowFull
 	}
