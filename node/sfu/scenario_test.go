@@ -28,6 +28,8 @@ type scenario struct {
 	path            simPath
 	rtt             time.Duration // default 40 ms
 	warmUp, seconds int           // the figures leave out the first warmUp of the seconds
+	// runs is the number of seeds, for an outcome that varies widely. The run with the median video bitrate counts.
+	runs int
 	// script is called at the start of every second.
 	script func(s *scenarioRun, second int)
 	bars
@@ -81,7 +83,12 @@ func (f figures) String() string {
 }
 
 func (c scenario) check(t *testing.T, where placement) {
-	f := c.run(t, where, 0)
+	var all []figures
+	for seed := range max(c.runs, 1) {
+		all = append(all, c.run(t, where, uint64(seed)))
+	}
+	slices.SortFunc(all, func(a, b figures) int { return a.video - b.video })
+	f := all[len(all)/2]
 	t.Logf("%-44s %v", c.name, f)
 	if !f.meets(c.bars) {
 		t.Errorf("want %+v", c.bars)
@@ -318,8 +325,9 @@ func rfc8867() []scenario {
 			script: download(0, rtt), bars: bars{video: 300e3, freeze: 2 * time.Second},
 		},
 		{
-			name: "5.6 long TCP flow, 1 s queue", cameras: 1, path: queued(2e6, time.Second), rtt: rtt, warmUp: 15, seconds: 60,
-			script: download(0, rtt), bars: bars{video: 150e3},
+			name: "5.6 long TCP flow, 1 s queue", cameras: 1, path: queued(2e6, time.Second), rtt: rtt, warmUp: 15, seconds: 60, runs: 9,
+			script: func(s *scenarioRun, second int) { download(0, rtt+time.Duration(s.rnd.IntN(10))*ms)(s, second) },
+			bars:   bars{video: 150e3},
 		},
 		{
 			name: "5.7 short TCP flows", viewers: 2, cameras: 1, path: queued(2e6, queue), rtt: rtt, warmUp: 5, seconds: 60,
