@@ -15,16 +15,17 @@ const (
 	maxLossBurst        = 100 * time.Millisecond
 
 	minRedundantLevel  = 57 // -70 dBov; the loss of quieter packets is inaudible
-	lossSampleInterval = 50 // every nth audio packet is sent once, to measure loss
+	lossSampleInterval = 50 // after so many duplicated packets in a row one is sent once, to measure loss
 )
 
 // redundancy controls how many duplicates of each audio packet a lossy receiver is sent, and how far apart. Exact
 // duplicates work for any codec and client, with or without end-to-end encryption, because an SRTP receiver discards
 // replays.
 type redundancy struct {
-	copies   int8 // in addition to the original
-	withheld int8 // copies omitted for lack of bandwidth
-	count    uint8
+	copies   int8   // in addition to the original
+	withheld int8   // copies omitted for lack of bandwidth
+	run      uint8  // duplicated packets with consecutive TWCC sequence numbers
+	lastSeq  uint16 // the number of the last
 	delays   [2]time.Duration
 }
 
@@ -54,6 +55,16 @@ func (r *redundancy) fit(audio, limit bwe.Bitrate) {
 	r.copies = min(r.copies, 2-r.withheld)
 }
 
+// needsSample reports whether the packet with the TWCC sequence number seq has to be sent without copies. Copies hide
+// loss, so some packets must go without, but any packet in between will do.
+func (r *redundancy) needsSample(seq uint16) bool {
+	if seq != r.lastSeq+1 || r.run == lossSampleInterval {
+		r.run = 0
+	}
+	r.run, r.lastSeq = r.run+1, seq
+	return r.run == lossSampleInterval
+}
+
 // sendRedundantAudio sends the stamped audio packet b if it needs to be duplicated or cached, and reports whether it
 // did.
 func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time) bool {
@@ -64,8 +75,7 @@ func (d *downlink) sendRedundantAudio(b []byte, h *packet.Header, now time.Time)
 		return false
 	}
 	copies := int(d.redundancy.copies)
-	d.redundancy.count++
-	if d.redundancy.count%lossSampleInterval == 0 && d.isNumbered(h) {
+	if d.isNumbered(h) && d.redundancy.needsSample(d.nextTWCCSeq-1) {
 		copies = 0
 	}
 	d.sendWithCopies(b, h, copies, d.nextAudioCacheEntry(h, now), now)

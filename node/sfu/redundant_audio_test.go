@@ -111,3 +111,15 @@ func TestRedundancySurvivesDelayIncrease(t *testing.T) {
 		}
 	}
 }
+
+// A packet that is sent only once is concealed if it is lost. While video measures the loss, audio need not.
+func TestAllAudioIsRedundantBesideVideo(t *testing.T) {
+	r := newRig(t)
+	a, c := r.join(1, 3), r.join(2, 1)
+	v := newViewer(newSimDownlink(c, 20e6, 200_000))
+	v.loss = 0.1
+	r.runWithViewer(v, 5*time.Second, a)
+	if audio, _ := r.countSent(v, 10*time.Second, a); audio != 3*10*50 {
+		t.Errorf("%d audio packets in 10 s, want 3 times 500", audio)
+	}
+}
