@@ -57,7 +57,8 @@
 //
 // Without a limit, every video is forwarded as wanted. Under a limit, audio comes first, and the allocator divides the
 // rest among the videos every 100 ms. If the videos take more than twice the limit, a downgraded one pauses until the
-// keyframe of its new layer arrives, because nothing else would get through in time.
+// keyframe of its new layer arrives, because nothing else would get through in time. If the capacity has fallen below a
+// quarter, all video pauses until the receiver has reported the packets from before, so that their queue drains.
 //
 // The pacer is a token bucket at the estimator's pacing rate. It sends audio at once, then retransmissions, then video,
 // and padding for a probe only while nothing waits. Bursts are 6 ms long under an estimate. Without one they are 40 ms
