@@ -274,7 +274,7 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 				heard[of]++
 				for _, other := range people {
 					if got, want := s.Hears(other.number), other.number == of; got != want {
-						wrong.add("%v: in the sound of %s hears the tone of %d: %v, want %v", self, name(of), other.number, got, want)
+						wrong.add("%v: in the sound of %s hears the tone of %d: %v, want %v; %s", self, name(of), other.number, got, want, describeAudio(reports[k], s))
 					}
 				}
 			}
@@ -290,6 +290,23 @@ func (m *mesh) meet(people []*visitor, fps float64) verdict {
 		}
 		return wrong
 	}
+}
+
+// describeAudio tells audio that did not arrive from audio that a browser short of CPU played badly.
+func describeAudio(r lab.Report, s lab.Sound) string {
+	var packets []int
+	for _, stats := range r.Stats {
+		if i := slices.IndexFunc(stats.Inbound, func(in lab.Inbound) bool { return in.Track == s.Track }); i >= 0 {
+			packets = append(packets, stats.Inbound[i].PacketsReceived)
+		}
+	}
+	strongest := make([]float64, len(s.Reads))
+	for i, peaks := range s.Reads {
+		if len(peaks) > 0 {
+			strongest[i] = peaks[0][0]
+		}
+	}
+	return fmt.Sprintf("packets received %d, strongest tones %.0f Hz", packets, strongest)
 }
 
 // openChat opens the chat of a visitor's page and returns what finds its input.
