@@ -8,7 +8,7 @@ fail() { echo "tools/lab/install.sh: $*" >&2; exit 1; }
 # program:package
 needed='
 	ip:iproute2 nft:nftables ping:iputils-ping pgrep:procps
-	chromium:chromium firefox-esr:firefox-esr
+	chromium:chromium firefox-esr:firefox-esr pulseaudio:pulseaudio
 	kdig:knot-dnsutils
 	turnutils_uclient:coturn
 	janus:janus

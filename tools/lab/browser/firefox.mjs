@@ -1,5 +1,7 @@
 // Firefox by Puppeteer, over WebDriver BiDi: its socket listens on the loopback of the namespace that both run in.
+import { dirname } from 'node:path';
 import puppeteer from 'puppeteer-core';
+import { startSpeaker } from './speaker.mjs';
 
 const prefs = {
   // No questions, no sound that waits for a click.
@@ -7,8 +9,6 @@ const prefs = {
   'media.navigator.streams.fake': true,
   'media.autoplay.default': 0,
   'media.autoplay.blocking_policy': 0,
-  // On a machine without a sound device an AudioContext waits for one for ever; this way the system's clock drives it.
-  'media.cubeb.force_mock_context': true,
   // Host candidates with their addresses.
   'media.peerconnection.ice.obfuscate_host_addresses': false,
   // The lab reaches nobody outside: do not try.
@@ -21,8 +21,11 @@ const prefs = {
 };
 
 export async function firefox({ executable, args, profile, scripts, secure, viewport }) {
+  // Without an audio device an AudioContext never starts, and Firefox's mock device runs at a third of real time on a busy machine.
+  // The buffer lets Firefox catch up after a stall.
+  const env = { ...process.env, PULSE_SERVER: await startSpeaker(dirname(profile)), PULSE_LATENCY_MSEC: '200' };
   const browser = await puppeteer.launch({
-    browser: 'firefox', executablePath: executable, headless: true, args, userDataDir: profile, acceptInsecureCerts: true,
+    browser: 'firefox', executablePath: executable, headless: true, args, env, userDataDir: profile, acceptInsecureCerts: true,
     defaultViewport: viewport, protocolTimeout: 120_000,
     extraPrefsFirefox: {
       ...prefs,
