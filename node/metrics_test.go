@@ -87,6 +87,7 @@ func TestMetricsOfACluster(t *testing.T) {
 		{"atoll_sources_pulled", nil, 2, 2},
 		{"atoll_sources_served", nil, 2, 2},
 		{"atoll_link_up", peer, 1, 1},
+		{"atoll_link_outages_total", peer, 0, 100},
 		{"atoll_link_connected", peer, 1, 1},
 		{"atoll_link_round_trip_seconds", peer, 1e-9, 5},
 		{"atoll_link_loss_ratio", peer, 0, 1},

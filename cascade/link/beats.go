@@ -175,6 +175,9 @@ func (b *beats) tick(now time.Time, letters []letter, turns []turn) ([]letter, [
 		}
 		w.watch.Tick(now, late)
 		state, changed := w.watch.State()
+		if changed && state != Alive {
+			w.p.tally.outages.Add(1)
+		}
 		if news := w.news(); changed || news != w.told {
 			turns = append(turns, turn{w.p, state, changed, news, w.told})
 			w.told = news

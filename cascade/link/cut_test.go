@@ -48,6 +48,9 @@ func TestShortCut(t *testing.T) {
 		if diff := cmp.Diff([]string{"dead", "alive"}, a.said()); diff != "" {
 			t.Error(diff)
 		}
+		if atA, atB := a.report(b).Outages, b.report(a).Outages; atA != 1 || atB != 1 {
+			t.Errorf("the ends count %d and %d outages, want 1", atA, atB)
+		}
 	})
 }
 

@@ -13,6 +13,7 @@ type Report struct {
 	Name    identity.Name
 	Addr    netip.AddrPort // that heartbeats come from, or the first that was said
 	Alive   bool           // heartbeats go both ways
+	Outages uint64         // how often Alive became false
 	RTT     time.Duration  // smoothed; 0: not known
 	MinRTT  time.Duration  // of the last 10 s
 	Loss    float64        // of heartbeats to the peer, 0 to 1
@@ -48,7 +49,7 @@ func (e *Endpoint) Peers() []Report {
 	for _, w := range e.beats.all {
 		p := w.p
 		r := Report{
-			Name: p.name, Addr: w.watch.Path(), Loss: w.watch.Loss(),
+			Name: p.name, Addr: w.watch.Path(), Loss: w.watch.Loss(), Outages: p.tally.outages.Load(),
 			Received: p.tally.mediaIn.count(), FramesOut: p.tally.framesOut.count(), FramesIn: p.tally.framesIn.count(),
 			Unknown: p.tally.unknown.Load(), Misbehaved: p.tally.refused.Load(), Repair: p.tally.repair.count(),
 		}

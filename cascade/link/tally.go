@@ -25,6 +25,7 @@ type tally struct {
 	framesIn  counter
 	unknown   atomic.Uint64
 	refused   atomic.Uint64
+	outages   atomic.Uint64
 }
 
 // outcome counts a datagram that left the outbox.

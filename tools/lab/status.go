@@ -31,6 +31,7 @@ type LinkStatus struct {
 	Media   bool    `json:"media"`
 	RTT     float64 `json:"rtt_ms"`
 	Loss    float64 `json:"loss"`
+	Outages uint64  `json:"outages"`
 	Sent    uint64  `json:"sent_bytes"`
 	Dropped struct {
 		Audio, Speaker, Video, Discardable uint64

@@ -4,9 +4,9 @@ package lab_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,7 +40,7 @@ func TestThreeNodes(t *testing.T) {
 	m.chat("good morning", m.people...)
 	m.roundTrips()
 	m.panel(m.people[1], room)
-	m.ways(room)
+	m.checkRoutes(room)
 	if tier.Long() {
 		m.carriedOnce(room)
 	}
@@ -65,18 +65,29 @@ func (m *mesh) roundTrips() {
 			if a == b {
 				continue
 			}
-			l, err := a.Link(m.Context(), b)
+			l, err := m.linkWhenUp(a, b)
 			if err != nil {
 				m.Error(err)
 				continue
 			}
 			want := 2 * float64(between(a.Region, b.Region).Milliseconds())
 			m.Logf("%s to %s: %+v", a.Region, b.Region, l)
-			if !l.Up || !l.Control || !l.Media || l.RTT < want || tier.Long() && (l.RTT > want+30 || l.Loss > 0.02) {
+			if !l.Control || !l.Media || l.RTT < want || tier.Long() && (l.RTT > want+30 || l.Loss > 0.02) {
 				m.Errorf("%s to %s: %+v, want it up with a round trip of %.0f to %.0f ms", a.Region, b.Region, l, want, want+30)
 			}
 		}
 	}
+}
+
+// linkWhenUp returns the state of a link, outside the outages that a stalling machine causes.
+func (m *mesh) linkWhenUp(from, to *lab.Member) (l lab.LinkStatus, err error) {
+	err = lab.Eventually(m.Context(), 5*time.Second, func(ctx context.Context) (err error) {
+		if l, err = from.Link(ctx, to); err == nil && !l.Up {
+			err = fmt.Errorf("%s to %s is down: %+v", from.Region, to.Region, l)
+		}
+		return err
+	})
+	return l, err
 }
 
 // openNetwork opens the page's table of nodes and links.
@@ -87,7 +98,7 @@ func openNetwork(p *lab.Page) error {
 	return p.Click("[data-testid=do-network]")
 }
 
-// panel checks that a page tells of the network what the lab knows.
+// panel checks that a page shows the nodes and links of the lab, and the routes that its node reports.
 func (m *mesh) panel(v *visitor, room string) {
 	m.Helper()
 	if err := openNetwork(v.page); err != nil {
@@ -108,99 +119,27 @@ func (m *mesh) panel(v *visitor, room string) {
 		m.Errorf("%v is told of %d links, want 3", v, n)
 	}
 	for _, of := range m.people {
-		want := []string{name(of.number), of.home, of.home + " → " + v.home}
-		if of == v {
-			want = []string{"You", of.home, "from you"}
-		}
-		if got := texts(fmt.Sprintf("[data-of='%s'] :is(th, td)", of.endpoint)); !slices.Equal(got, want) {
-			m.Errorf("%v is told %q of %v, want %q", v, got, of, want)
+		// The panel is updated every 2 s.
+		if err := lab.Eventually(m.Context(), 10*time.Second, func(ctx context.Context) error {
+			want := []string{"You", of.home, "from you"}
+			if of != v {
+				s, err := source(ctx, m.cluster.Member(v.home), room, of.endpoint+"-v0")
+				if err != nil {
+					return err
+				}
+				want = []string{name(of.number), of.home, strings.Join(m.regions(s.Path), " → ")}
+			}
+			if got := texts(fmt.Sprintf("[data-of='%s'] :is(th, td)", of.endpoint)); !slices.Equal(got, want) {
+				return fmt.Errorf("%v is told %q of %v, want %q", v, got, of, want)
+			}
+			return nil
+		}); err != nil {
+			m.Error(err)
 		}
 	}
 	if err := v.page.Click("[data-testid=network-done]"); err != nil {
 		m.Fatal(err)
 	}
-}
-
-// rooms asks every node of a room.
-func (m *mesh) rooms(ctx context.Context, room string) (map[string]lab.RoomStatus, error) {
-	rooms := map[string]lab.RoomStatus{}
-	var errs []error
-	for _, n := range m.cluster.Members {
-		status, err := n.Room(ctx, room)
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		rooms[n.Name] = status
-	}
-	return rooms, errors.Join(errs...)
-}
-
-// ways checks that every source comes directly to every node, and over each link once, by what all nodes say.
-func (m *mesh) ways(room string) {
-	m.Helper()
-	if err := lab.Eventually(m.Context(), 10*time.Second, func(ctx context.Context) error {
-		rooms, err := m.rooms(ctx, room)
-		if err != nil {
-			return err
-		}
-		return m.direct(rooms)
-	}); err != nil {
-		m.Error(err)
-	}
-}
-
-func (m *mesh) direct(rooms map[string]lab.RoomStatus) error {
-	var wrong complaints
-	for self, status := range rooms {
-		at := m.cluster.Region(self)
-		if status.Sequencer != rooms[m.cluster.Members[0].Name].Sequencer || status.Sequencer == "" {
-			wrong.add("%s believes that %q is the sequencer, %s believes %q", at, m.cluster.Region(status.Sequencer), m.cluster.Members[0].Region,
-				m.cluster.Region(rooms[m.cluster.Members[0].Name].Sequencer))
-		}
-		if len(status.Nodes) != len(rooms) || len(status.Participants) != len(m.people) {
-			wrong.add("%s knows %d nodes and %d participants, want %d and %d", at, len(status.Nodes), len(status.Participants), len(rooms), len(m.people))
-		}
-		for _, v := range m.people {
-			for _, kind := range []string{"a0", "v0"} {
-				s, err := status.Source(v.endpoint + "-" + kind)
-				if err != nil {
-					wrong.add("%s: %v", at, err)
-					continue
-				}
-				owner := m.cluster.Member(v.home).Name
-				path, to := []string{owner, self}, []string(nil)
-				if self == owner {
-					path = []string{owner}
-					for other := range rooms {
-						if other != self {
-							to = append(to, other)
-						}
-					}
-				}
-				got := slices.Clone(s.Path)
-				if self == owner && len(got) == 0 {
-					got = path // of its own
-				}
-				handed := slices.Sorted(slices.Values(s.RelayedTo))
-				slices.Sort(to)
-				if s.Node != owner || !slices.Equal(got, path) || !slices.Equal(handed, to) || self != owner && s.Upstream != owner || self == owner && s.Upstream != "" {
-					wrong.add("%s: %s of %s comes by %v from %q and goes to %v, want %v and %v", at, s.Name, v.home, m.regions(s.Path), m.cluster.Region(s.Upstream), m.regions(handed), m.regions(path), m.regions(to))
-				}
-			}
-		}
-	}
-	if len(wrong) > 0 {
-		return fmt.Errorf("%d things are wrong: %q", len(wrong), wrong)
-	}
-	return nil
-}
-
-func (m *mesh) regions(names []string) (regions []string) {
-	for _, n := range names {
-		regions = append(regions, m.cluster.Region(n))
-	}
-	return regions
 }
 
 // traffic returns the bits that the network carried each second between regions while f ran.
@@ -290,14 +229,14 @@ func received(r lab.Report, of *visitor, kind string) (rate float64) {
 // unwanted lets everybody else refuse somebody's picture: it leaves that one's node no more, and comes back when it is wanted again.
 func (m *mesh) unwanted(of *visitor, room string) {
 	m.Helper()
-	source, owner := of.endpoint+"-v0", m.cluster.Member(of.home)
+	camera := of.endpoint + "-v0"
 	want := func(height int) {
 		for _, v := range m.people {
 			if v == of {
 				continue
 			}
 			say := fmt.Sprintf(`atollLab.sockets.filter((s) => s.url.includes('/colibri-ws') && s.readyState === 1).forEach((s) => s.send(JSON.stringify(
-				{ colibriClass: 'ReceiverVideoConstraints', lastN: -1, defaultConstraints: { maxHeight: 360 }, constraints: { %q: { maxHeight: %d } } })))`, source, height)
+				{ colibriClass: 'ReceiverVideoConstraints', lastN: -1, defaultConstraints: { maxHeight: 360 }, constraints: { %q: { maxHeight: %d } } })))`, camera, height)
 			if err := v.page.Eval(say, nil); err != nil {
 				m.Fatal(err)
 			}
@@ -306,15 +245,18 @@ func (m *mesh) unwanted(of *visitor, room string) {
 	wait := func(nodes int) {
 		m.Helper()
 		if err := lab.Eventually(m.Context(), 10*time.Second, func(ctx context.Context) error {
-			status, err := owner.Room(ctx, room)
-			if err != nil {
-				return err
+			var receivers []string
+			for _, node := range m.cluster.Members {
+				s, err := source(ctx, node, room, camera)
+				if err != nil {
+					return err
+				}
+				receivers = append(receivers, s.RelayedTo...)
 			}
-			s, err := status.Source(source)
-			if err == nil && len(s.RelayedTo) != nodes {
-				err = fmt.Errorf("%s goes to %v", source, m.regions(s.RelayedTo))
+			if len(receivers) != nodes {
+				return fmt.Errorf("%s goes to %v", camera, m.regions(receivers))
 			}
-			return err
+			return nil
 		}); err != nil {
 			m.Errorf("with %d nodes that want it: %v", nodes, err)
 		}
@@ -328,7 +270,8 @@ func (m *mesh) unwanted(of *visitor, room string) {
 		}
 		rate := rates[emulator.Direction{From: of.home, To: v.home}]
 		m.Logf("without the picture %.0f kbit/s go from %s to %s", rate/1000, of.home, v.home)
-		if rate > 300_000 {
+		// A detour to v's node carries the third camera in this direction.
+		if rate > 300_000 && !m.mayDetour(m.cluster.Member(v.home), m.third(of, v)) {
 			m.Errorf("%.0f kbit/s go from %s to %s, where nobody wants the picture", rate/1000, of.home, v.home)
 		}
 	}
@@ -336,6 +279,11 @@ func (m *mesh) unwanted(of *visitor, room string) {
 	wait(len(m.people) - 1)
 	time.Sleep(2 * time.Second) // a key frame
 	m.judged(5*time.Second, m.people, m.meet(m.people, 20))
+}
+
+// third returns the node at which neither of two visitors is.
+func (m *mesh) third(a, b *visitor) *lab.Member {
+	return m.cluster.Members[slices.IndexFunc(m.cluster.Members, func(n *lab.Member) bool { return n.Region != a.home && n.Region != b.home })]
 }
 
 // fourth adds a node and a participant there. Nothing else is told of them.

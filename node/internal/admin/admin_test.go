@@ -31,7 +31,7 @@ func testHandler(host string) http.Handler {
 					{Name: "aaaaaaaaaa", Region: "us", State: "dead", Address: "[2001:db8::1]:7946", Version: "v0", Drain: true},
 				},
 				Links: []Link{{
-					To: "aaaaaaaaaa", Up: true, Control: true, Media: true, RTTms: 80.5, Loss: 0.01,
+					To: "aaaaaaaaaa", Up: true, Control: true, Media: true, RTTms: 80.5, Loss: 0.01, Outages: 9,
 					SentPackets: 1, SentBytes: 2, ReceivedPackets: 3, ReceivedBytes: 4,
 					Dropped: Dropped{Audio: 5, Speaker: 6, Video: 7, Discardable: 8},
 				}},
@@ -96,7 +96,7 @@ func TestAdminJSON(t *testing.T) {
 			"members":[
 				{"name":"ubiig7mfa4","region":"eu","state":"alive","address":"192.0.2.1:7946","self":true,"version":"v1","drain":false},
 				{"name":"aaaaaaaaaa","region":"us","state":"dead","address":"[2001:db8::1]:7946","self":false,"version":"v0","drain":true}],
-			"links":[{"to":"aaaaaaaaaa","up":true,"control":true,"media":true,"rtt_ms":80.5,"loss":0.01,
+			"links":[{"to":"aaaaaaaaaa","up":true,"control":true,"media":true,"rtt_ms":80.5,"loss":0.01,"outages":9,
 				"sent_packets":1,"sent_bytes":2,"received_packets":3,"received_bytes":4,
 				"dropped":{"audio":5,"speaker":6,"video":7,"discardable":8}}],
 			"here":{"participants":3,"without_media":1}}`,

@@ -32,7 +32,8 @@ type Link struct {
 	Control bool    `json:"control"` // the control connection is established
 	Media   bool    `json:"media"`   // a media connection is established, dialled by either side
 	RTTms   float64 `json:"rtt_ms"`
-	Loss    float64 `json:"loss"` // 0 to 1
+	Loss    float64 `json:"loss"`    // 0 to 1
+	Outages uint64  `json:"outages"` // how often Up became false
 
 	SentPackets     uint64  `json:"sent_packets"` // media and its feedback
 	SentBytes       uint64  `json:"sent_bytes"`

@@ -27,6 +27,7 @@ var (
 	servedDesc        = desc("atoll_sources_served", "Subscriptions of peers to sources that this node originates or relays.")
 
 	linkUpDesc        = linkDesc("atoll_link_up", "1 while heartbeats flow in both directions.")
+	linkOutagesDesc   = linkDesc("atoll_link_outages_total", "Times that heartbeats stopped, also for less than a second. Media takes a detour for 2 to 30 s after each.")
 	linkConnectedDesc = linkDesc("atoll_link_connected", "1 while the control connection is open. Small clusters connect all nodes, large ones only those that share a room.")
 	linkRTTDesc       = linkDesc("atoll_link_round_trip_seconds", "Smoothed round-trip time of heartbeats, 0 when unknown.")
 	linkLossDesc      = linkDesc("atoll_link_loss_ratio", "Fraction of the heartbeats to the peer that were lost, 0 to 1.")
@@ -122,6 +123,7 @@ func collectLinks(out sink, mesh Mesh) {
 	for _, l := range mesh.Links() {
 		peer, region := string(l.Name), regions[l.Name]
 		out.gauge(linkUpDesc, float64(boolToInt(l.Alive)), peer, region)
+		out.counter(linkOutagesDesc, l.Outages, peer, region)
 		out.gauge(linkConnectedDesc, float64(boolToInt(l.Control)), peer, region)
 		out.gauge(linkRTTDesc, l.RTT.Seconds(), peer, region)
 		out.gauge(linkLossDesc, l.Loss, peer, region)

@@ -57,7 +57,7 @@ func (r Reporter) Cluster() admin.Cluster {
 			sent.Bytes += class.Bytes
 		}
 		c.Links = append(c.Links, admin.Link{
-			To: string(l.Name), Up: l.Alive, Control: l.Control, Media: l.Media, RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: l.Loss,
+			To: string(l.Name), Up: l.Alive, Control: l.Control, Media: l.Media, RTTms: float64(l.RTT) / float64(time.Millisecond), Loss: l.Loss, Outages: l.Outages,
 			SentPackets: sent.Packets, SentBytes: sent.Bytes, ReceivedPackets: l.Received.Packets, ReceivedBytes: l.Received.Bytes,
 			Carrier: Carrier(l.Carrier, r.Mesh.Shed(l.Name)),
 			Dropped: admin.Dropped{
