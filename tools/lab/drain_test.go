@@ -116,6 +116,8 @@ func TestDrain(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.people = append(m.people, v)
+	}
+	for _, v := range m.people {
 		m.enter(v, from, room)
 	}
 	m.met(m.people...)

@@ -77,6 +77,14 @@ func newMesh(t *testing.T, topology lab.Topology, regions ...string) *mesh {
 // visitor starts a browser at the home of a region.
 func (m *mesh) visitor(number uint8, region string, media lab.Media) *visitor {
 	m.Helper()
+	v := m.latecomer(number, region, media)
+	m.people = append(m.people, v)
+	return v
+}
+
+// latecomer starts the browser of a visitor who is not yet one of the people. Beside a running meeting that takes five times as long.
+func (m *mesh) latecomer(number uint8, region string, media lab.Media) *visitor {
+	m.Helper()
 	media.Participant = number
 	b, err := m.lab.Browser(m.lab.Client(lab.Home(region)), lab.BrowserOptions{
 		Media: forTier(media), Secure: m.origins, Window: lab.Window{Width: 800, Height: 600},
@@ -84,9 +92,7 @@ func (m *mesh) visitor(number uint8, region string, media lab.Media) *visitor {
 	if err != nil {
 		m.Fatal(err)
 	}
-	v := &visitor{number: number, home: region, browser: b}
-	m.people = append(m.people, v)
-	return v
+	return &visitor{number: number, home: region, browser: b}
 }
 
 // enter lets a visitor come into a room through the page of a node. Parameters are further ones of the page's link.

@@ -33,7 +33,11 @@ func TestThreeNodes(t *testing.T) {
 	}
 	const room = "files"
 	for k, region := range []string{"eu", "us", "ap"} {
-		m.enter(m.visitor(uint8(k+1), region, lab.Media{}), m.cluster.Member(region), room)
+		m.visitor(uint8(k+1), region, lab.Media{})
+	}
+	late := m.latecomer(4, "sa", lab.Media{})
+	for _, v := range m.people {
+		m.enter(v, m.cluster.Member(v.home), room)
 	}
 	m.met(m.people...)
 	m.judged(6*time.Second, m.people, m.meet(m.people, 20))
@@ -45,7 +49,7 @@ func TestThreeNodes(t *testing.T) {
 		m.carriedOnce(room)
 	}
 	m.unwanted(m.people[2], room)
-	m.fourth(room)
+	m.fourth(late, room)
 	if !tier.Long() {
 		return
 	}
@@ -287,7 +291,7 @@ func (m *mesh) third(a, b *visitor) *lab.Member {
 }
 
 // fourth adds a node and a participant there. Nothing else is told of them.
-func (m *mesh) fourth(room string) {
+func (m *mesh) fourth(v *visitor, room string) {
 	m.Helper()
 	begun := time.Now()
 	before := slices.Clone(m.people)
@@ -299,7 +303,7 @@ func (m *mesh) fourth(room string) {
 		m.Error(err)
 	}
 	m.Logf("the fourth node is one of the cluster after %.1f s", time.Since(begun).Seconds())
-	v := m.visitor(4, "sa", lab.Media{})
+	m.people = append(m.people, v)
 	begun = time.Now()
 	m.enter(v, node, room)
 	m.met(m.people...)
