@@ -28,8 +28,9 @@ if [ -n "$missing" ]; then
 	command -v apt-get >/dev/null || fail "missing$missing; only Debian's apt-get is known here"
 	export DEBIAN_FRONTEND=noninteractive
 	apt-get update -qq || fail "apt-get update failed"
+	# Without --no-remove, pulseaudio would replace the PipeWire of a desktop.
 	# shellcheck disable=SC2086 # a list
-	apt-get install -y -qq --no-install-recommends $missing || fail "apt-get install$missing failed"
+	apt-get install -y -qq --no-remove --no-install-recommends $missing || fail "apt-get install$missing failed"
 	for pair in $needed; do
 		command -v "${pair%%:*}" >/dev/null || fail "${pair%%:*} is still missing after installing ${pair##*:}"
 	done
