@@ -248,7 +248,8 @@ func (m *mesh) unwanted(of *visitor, room string) {
 	}
 	wait := func(nodes int) {
 		m.Helper()
-		if err := lab.Eventually(m.Context(), 10*time.Second, func(ctx context.Context) error {
+		// A node unsubscribes after 5 s without demand, and on a detour two nodes do so in turn.
+		if err := lab.Eventually(m.Context(), 15*time.Second, func(ctx context.Context) error {
 			var receivers []string
 			for _, node := range m.cluster.Members {
 				s, err := source(ctx, node, room, camera)
