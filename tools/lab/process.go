@@ -134,20 +134,25 @@ func (p *Process) Ready(patience time.Duration, check func(context.Context) erro
 	return fmt.Errorf("%s is not ready: %w\n%s", p.Name, err, tail(p.Log(), 30))
 }
 
-// Eventually calls check every 100 ms until it succeeds, and returns its last error when patience or ctx is over.
-func Eventually(ctx context.Context, patience time.Duration, check func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// Eventually calls check every 100 ms until it succeeds, and returns its last error when the timeout or ctx ends. A check that was
+// interrupted counts only if it was the first.
+func Eventually(ctx context.Context, timeout time.Duration, check func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
+	var last error
 	for {
 		err := check(ctx)
 		if err == nil {
 			return nil
 		}
+		if last == nil || ctx.Err() == nil {
+			last = err
+		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("within %v: %w", patience, err)
+			return fmt.Errorf("within %v: %w", timeout, last)
 		case <-tick.C:
 		}
 	}
