@@ -43,7 +43,8 @@ func (m *mesh) mayDetour(subscriber, origin *lab.Member) bool {
 	return err == nil && l.Outages > 0 && !tier.Long()
 }
 
-// checkRoutes checks that all nodes agree on a room, and that each receives every source once and directly.
+// checkRoutes checks that all nodes agree on a room, and that each receives every source once: directly, unless
+// [mesh.mayDetour] excuses a detour.
 func (m *mesh) checkRoutes(room string) {
 	m.Helper()
 	if err := lab.Eventually(m.Context(), 10*time.Second, func(ctx context.Context) error {

@@ -27,7 +27,7 @@ var (
 	servedDesc        = desc("atoll_sources_served", "Subscriptions of peers to sources that this node originates or relays.")
 
 	linkUpDesc        = linkDesc("atoll_link_up", "1 while heartbeats flow in both directions.")
-	linkOutagesDesc   = linkDesc("atoll_link_outages_total", "Times that heartbeats stopped, also for less than a second. Media takes a detour for 2 to 30 s after each.")
+	linkOutagesDesc   = linkDesc("atoll_link_outages_total", "Times that heartbeats stopped, also for less than a second. If a third node is available, media takes a detour for 2 to 30 s after each.")
 	linkConnectedDesc = linkDesc("atoll_link_connected", "1 while the control connection is open. Small clusters connect all nodes, large ones only those that share a room.")
 	linkRTTDesc       = linkDesc("atoll_link_round_trip_seconds", "Smoothed round-trip time of heartbeats, 0 when unknown.")
 	linkLossDesc      = linkDesc("atoll_link_loss_ratio", "Fraction of the heartbeats to the peer that were lost, 0 to 1.")
