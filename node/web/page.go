@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
-	"path"
 	"strconv"
 	"strings"
 	"time"
@@ -34,9 +33,10 @@ func HasPage() bool { return embeddedPage().index != nil }
 
 // page serves the built page: its files, and index.html for the start page and for rooms.
 type page struct {
-	files fs.FS
-	index []byte // nil if the page is not built
-	etag  string // of index
+	files   fs.FS
+	gzipped map[string]func() []byte // by file name
+	index   []byte                   // nil if the page is not built
+	etag    string                   // of index
 
 	logo     config.Image
 	logoPath string // empty without a logo
@@ -69,7 +69,7 @@ func newPage(files fs.FS) *page {
 	if err != nil {
 		return &page{files: files}
 	}
-	return &page{files: files, index: index, etag: computeETag(index)}
+	return &page{files: files, gzipped: gzipLazily(files), index: index, etag: computeETag(index)}
 }
 
 func computeETag(index []byte) string {
@@ -128,67 +128,6 @@ func pathDepth(path string) int {
 		return len(path) - len(room)
 	}
 	return 0
-}
-
-// hasFile reports whether the built page has a file at path.
-func (p *page) hasFile(path string) bool {
-	name := strings.TrimPrefix(path, "/")
-	if name != "" && name == p.logoPath {
-		return true
-	}
-	if !fs.ValidPath(name) || name == "." || name == "index.html" {
-		return false
-	}
-	info, err := fs.Stat(p.files, name)
-	return err == nil && info.Mode().IsRegular()
-}
-
-// serveFile serves one of the page's files.
-func (p *page) serveFile(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(r.URL.Path, "/")
-	if name == p.logoPath {
-		serveLogo(w, r, p.logo)
-		return
-	}
-	contents, err := fs.ReadFile(p.files, name)
-	if err != nil {
-		http.NotFound(w, r)
-		return
-	}
-	header := w.Header()
-	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Cache-Control", "no-cache")
-	if strings.HasPrefix(name, "assets/") {
-		header.Set("Cache-Control", "public, max-age=31536000, immutable") // asset names contain a content hash
-	}
-	if contentType := contentTypes[path.Ext(name)]; contentType != "" {
-		header.Set("Content-Type", contentType)
-	}
-	dropMultiRange(r)
-	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(contents))
-}
-
-// dropMultiRange makes a request for several ranges get the whole file. Each range would have its own header, which can
-// amplify the response a hundredfold.
-func dropMultiRange(r *http.Request) {
-	if strings.Contains(r.Header.Get("Range"), ",") {
-		r.Header.Del("Range")
-	}
-}
-
-// contentTypes covers the files of a built page. The system's MIME table is not used because it may be wrong.
-var contentTypes = map[string]string{
-	".css":   "text/css; charset=utf-8",
-	".html":  "text/html; charset=utf-8",
-	".ico":   "image/x-icon",
-	".js":    "text/javascript; charset=utf-8",
-	".json":  "application/json",
-	".mp3":   "audio/mpeg",
-	".png":   "image/png",
-	".svg":   "image/svg+xml",
-	".txt":   "text/plain; charset=utf-8",
-	".wasm":  "application/wasm",
-	".woff2": "font/woff2",
 }
 
 // homingSources returns the origins to which the page may measure the RTT, and their WebSocket origins, where it can
