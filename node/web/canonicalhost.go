@@ -24,20 +24,43 @@ type canonicalHostRedirect struct {
 const redirectedParam = "led=1"
 
 func (c canonicalHostRedirect) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !isCertifiableName(c.domain) || strings.EqualFold(proxy.Hostname(r.Host), c.domain) || strings.HasSuffix(r.URL.RawQuery, redirectedParam) || strings.HasSuffix(r.URL.Path, "/callback") || !c.isNodeOrigin(r) {
+	if !isNodeOrigin(r, c.domain, c.homing) || strings.HasSuffix(r.URL.RawQuery, redirectedParam) || strings.HasSuffix(r.URL.Path, "/callback") {
 		c.next.ServeHTTP(w, r)
 		return
 	}
-	location := "https://" + c.domain
-	if c.httpsPort != 0 && c.httpsPort != 443 {
-		location += ":" + strconv.Itoa(int(c.httpsPort))
-	}
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Location", location+r.Header.Get(proxy.PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+redirectedParam)
+	w.Header().Set("Location", canonicalOrigin(c.domain, c.httpsPort)+r.Header.Get(proxy.PrefixHeader)+r.URL.EscapedPath()+"?"+r.URL.RawQuery+"&"+redirectedParam)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// isNodeOrigin reports whether the request was made to a node's own origin.
-func (c canonicalHostRedirect) isNodeOrigin(r *http.Request) bool {
-	return c.homing != nil && slices.ContainsFunc(c.homing.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), r.URL.Scheme+"://"+r.Host) })
+// canonicalOrigin returns the origin of the cluster's domain.
+func canonicalOrigin(domain string, httpsPort uint16) string {
+	if httpsPort == 0 || httpsPort == 443 {
+		return "https://" + domain
+	}
+	return "https://" + domain + ":" + strconv.Itoa(int(httpsPort))
+}
+
+// inviteURL returns the base of invitation links for a request to a node's own origin, and "" for any other request.
+// A link with the name of a node would stop working when that node is gone.
+func inviteURL(r *http.Request, cfg Config, homing Homing) string {
+	host := proxy.Hostname(r.Host)
+	// Somebody who reaches a node by its IP address may not be able to resolve the domain.
+	if !isCertifiableName(host) || !isNodeOrigin(r, cfg.Domain, homing) {
+		return ""
+	}
+	// A name below the domain has the domain's scheme and port, whatever is between the browser and the node.
+	if strings.HasSuffix(strings.ToLower(host), "."+strings.ToLower(cfg.Domain)) {
+		return r.URL.Scheme + "://" + cfg.Domain + strings.TrimPrefix(r.Host, host)
+	}
+	return canonicalOrigin(cfg.Domain, cfg.HTTPSPort)
+}
+
+// isNodeOrigin reports whether the request was made to a node's own origin, in a cluster that browsers can also reach
+// by its domain.
+func isNodeOrigin(r *http.Request, domain string, homing Homing) bool {
+	if homing == nil || !isCertifiableName(domain) || strings.EqualFold(proxy.Hostname(r.Host), domain) {
+		return false
+	}
+	return slices.ContainsFunc(homing.URLs(), func(node string) bool { return strings.EqualFold(originOf(node), r.URL.Scheme+"://"+r.Host) })
 }

@@ -27,3 +27,24 @@ func TestLoginRedirectsToCanonicalHost(t *testing.T) {
 		t.Errorf("POST: %d", w.Code)
 	}
 }
+
+func TestInvitationsNameTheCluster(t *testing.T) {
+	with := services
+	with.Homing = &fakeHoming{}
+	for _, c := range []struct {
+		domain, origin string
+		want           any
+	}{
+		{"example.org", "http://a.example.org", "http://example.org"},
+		{"example.org", "https://b.example.org:8443", "https://example.org:8443"},
+		{"meet.example", "http://a.example.org", "https://meet.example:4443"},
+		{"example.org", "https://example.org", nil},
+		{"example.org", "https://intranet.example.org", nil},
+		{"localhost", "http://a.example.org", nil},
+	} {
+		h := newPublicHandler(Config{Domain: c.domain, Log: discardLog, HTTPSPort: 4443}, with, newPage(testFiles))
+		if got := parseConfigJS(t, request(h, "GET", c.origin+"/team/config.js", nil))["inviteUrl"]; got != c.want {
+			t.Errorf("%s with domain %s: %v, want %v", c.origin, c.domain, got, c.want)
+		}
+	}
+}

@@ -22,6 +22,7 @@ import (
 //	tenant    the tenant, below a tenant's path; hosts.muc then names the tenant's rooms
 //	branding  the organisation's look of the page
 //	login     the available login methods
+//	inviteUrl the base of invitation links, at a node's own origin
 //
 // The organisation's other client settings are merged in and take precedence. Jitsi Meet supports one OpenID Connect
 // provider, through "tokenAuthUrl", into which it substitutes the room and its own settings. It gets the first
@@ -53,6 +54,7 @@ type (
 		Binding               *Placement     `json:"binding,omitempty"`
 		Branding              branding       `json:"branding,omitzero"`
 		Login                 *Login         `json:"login,omitempty"`
+		InviteURL             string         `json:"inviteUrl,omitempty"`
 		TokenAuthURL          string         `json:"tokenAuthUrl,omitempty"`
 	}
 	hostNames struct {
@@ -112,6 +114,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		UseTurnUDP:            true,
 		DeploymentInfo:        deploymentInfo{Region: c.cfg.Region},
 		Tenant:                label,
+		InviteURL:             inviteURL(r, c.cfg, c.homing),
 	}
 	if c.homing != nil {
 		if near := nearestFor(c.homing, r); near.hasAlternative() {
