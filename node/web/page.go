@@ -28,6 +28,12 @@ func embeddedPage() *page {
 	return newPage(dist)
 }
 
+// Notices returns the licence notices of the software that the page contains.
+func Notices() string {
+	text, _ := embedded.ReadFile("client/dist/licences.txt") // absent if the page is not built
+	return string(text)
+}
+
 // HasPage reports whether the binary embeds the page. Without it, browsers get an error.
 func HasPage() bool { return embeddedPage().index != nil }
 
@@ -159,6 +165,7 @@ func (n Nearest) connectSources() string {
 func setSecurityHeaders(header http.Header, host, connectSources string) {
 	header.Set("Content-Security-Policy", strings.Join([]string{
 		"default-src 'self'",
+		"script-src 'self' 'wasm-unsafe-eval'", // for noise suppression; this does not allow eval
 		"connect-src 'self' ws://" + host + " wss://" + host + connectSources,
 		"img-src 'self' data: blob:",
 		"media-src 'self' blob: mediastream:",

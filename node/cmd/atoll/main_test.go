@@ -103,6 +103,7 @@ func TestCommandLine(t *testing.T) {
 		"a bare number":      {[]string{"drain", "--deadline", "5"}, exitUsage, "", "5: want a unit, such as 5s"},
 		"no duration":        {[]string{"drain", "--deadline=soon"}, exitUsage, "", "\"soon\" is not a duration; want one such as 90s or 2m"},
 		"notices":            {[]string{"version", "--notices"}, 0, country.Attribution, ""},
+		"client notices":     {[]string{"version", "--notices"}, 0, "RNNoise", ""},
 		"drain of nobody":    {[]string{"drain", "--admin", "127.0.0.1:1", "--deadline", "5s"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
 		"doctor of nobody":   {[]string{"doctor", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1; is it running, and is this its --admin? "},
 		"doctor, bad flag":   {[]string{"doctor", "--nope"}, exitUsage, "", "--nope"},

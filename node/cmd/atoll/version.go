@@ -16,7 +16,7 @@ import (
 const noPage = "this binary was built without the web page, so browsers get an error; build it with `make build`"
 
 type versionCommand struct {
-	Notices bool `help:"Show the licence notices of embedded data."`
+	Notices bool `help:"Show the licence notices of embedded data and of the web client."`
 	JSON    bool `name:"json" help:"Print JSON."`
 }
 
@@ -61,7 +61,7 @@ func (v version) String() string {
 // Run prints the version.
 func (c versionCommand) Run(s streams) error {
 	if c.Notices {
-		_, err := fmt.Fprint(s.out, country.Attribution)
+		_, err := fmt.Fprint(s.out, country.Attribution, "\n", web.Notices())
 		return err
 	}
 	info, _ := debug.ReadBuildInfo()

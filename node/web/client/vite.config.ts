@@ -1,14 +1,46 @@
+import { readFileSync } from 'node:fs';
+import type { Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
+import { BLUR_FILES, BLUR_PACKAGE } from './src/effects/blurassets.ts';
 
 /** The node behind `npm run dev`. */
 const NODE = 'http://localhost:8080';
+const LICENCES = 'licences.txt';
 
-export default defineConfig({
+/** The names of the blur's files are fixed, so their folder has the version that lets browsers cache them for good. */
+const blurFolder = `blur-${(JSON.parse(readFileSync(`${BLUR_PACKAGE}/package.json`, 'utf8')) as { version: string }).version}/`;
+
+const blurFiles: Plugin = {
+  name: 'blur-files',
+  generateBundle() {
+    for (const name of BLUR_FILES) {
+      this.emitFile({ type: 'asset', fileName: `assets/${blurFolder}${name}`, source: readFileSync(`${BLUR_PACKAGE}/dist/build/${name}`) });
+    }
+  },
+};
+
+/** Vite lists the licences of the bundled packages. NOTICES.txt adds those of the binaries inside them. */
+const notices: Plugin = {
+  name: 'notices',
+  generateBundle: {
+    order: 'post',
+    handler(_, bundle) {
+      const licences = bundle[LICENCES];
+      if (licences?.type !== 'asset') throw new Error(`${LICENCES} is not in the bundle`);
+      licences.source = `${String(licences.source)}\n${readFileSync('NOTICES.txt', 'utf8')}`;
+    },
+  },
+};
+
+export default defineConfig(({ command }) => ({
   base: './',
+  plugins: [blurFiles, notices],
+  define: { BLUR_FOLDER: JSON.stringify(command === 'build' ? blurFolder : `/${BLUR_PACKAGE}/dist/build/`) },
   build: {
     target: 'es2022',
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
+    license: { fileName: LICENCES },
   },
   server: {
     proxy: {
@@ -21,4 +53,4 @@ export default defineConfig({
     include: ['test/**/*.test.{ts,tsx}'],
     setupFiles: ['test/setup.ts'],
   },
-});
+}));

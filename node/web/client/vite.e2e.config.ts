@@ -1,12 +1,13 @@
 import { defineConfig } from 'vitest/config';
 
-export default defineConfig({
+/** `--mode long` runs the tests that are slow or judge speed. */
+export default defineConfig(({ mode }) => ({
   test: {
-    include: ['e2e/**/*.test.ts'],
+    include: [mode === 'long' ? 'e2e/long/*.test.ts' : 'e2e/*.test.ts'],
     globalSetup: ['e2e/setup.ts'],
     // One meeting at a time: they share a machine.
     fileParallelism: false,
     testTimeout: 120_000,
     hookTimeout: 20_000,
   },
-});
+}));

@@ -45,7 +45,7 @@ test.each(colours)('axe finds nothing in a meeting in %s colours, whatever is op
     expect(await ann.violations()).toEqual([]);
     await ann.page.keyboard.press('Escape');
   }
-  for (const dialog of ['devices', 'lock', 'network']) {
+  for (const dialog of ['devices', 'rename', 'lock', 'network']) {
     await ann.more(dialog);
     expect(await ann.violations()).toEqual([]);
     await ann.page.keyboard.press('Escape');

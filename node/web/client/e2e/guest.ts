@@ -2,11 +2,14 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import { chromium, type Browser, type BrowserContext, type BrowserContextOptions, type Page, type Request } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, inject } from 'vitest';
+import { launchOptions } from './chromium';
 import { pretend, type Look } from './person';
 
 const PATIENCE = 30_000;
+/** The options of expect.poll for something that media has to bring about. */
+export const SOON = { timeout: PATIENCE };
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** The colours and tones by which video and audio are told apart. */
@@ -20,10 +23,13 @@ let browser: Browser;
 let rooms = 0;
 const present: Guest[] = [];
 
-/** To be called once in every test file. */
-export function useBrowser(): void {
+/**
+ * To be called once in every test file.
+ * @param flags if given, the file gets its own Chromium with these flags instead of the shared one
+ */
+export function useBrowser(flags?: () => string[]): void {
   beforeAll(async () => {
-    browser = await chromium.connect(inject('browser'));
+    browser = await (flags ? chromium.launch(launchOptions(flags())) : chromium.connect(inject('browser')));
   });
   afterEach(async () => {
     const all = present.splice(0);
@@ -45,12 +51,24 @@ export interface Visit {
   site?: string;
   /** further parameters of the link's hash */
   hash?: string;
-  look?: Look;
+  /** 'devices' leaves getUserMedia and getDisplayMedia to the browser */
+  look?: Look | 'devices';
+  /** runs in the page before its own scripts */
+  script?: () => void;
+  /** opens the page as another tab of this guest's browser */
+  beside?: Guest;
+  options?: BrowserContextOptions;
   viewport?: { width: number; height: number };
   colorScheme?: 'light' | 'dark';
 }
 
+function newContext({ viewport = { width: 1280, height: 720 }, colorScheme = 'light', options }: Visit): Promise<BrowserContext> {
+  return browser.newContext({ viewport, colorScheme, permissions: ['camera', 'microphone'], ...options });
+}
+
 export class Guest {
+  /** everything that the page has requested */
+  readonly requests: Request[] = [];
   /** errors of the page */
   readonly complaints: string[] = [];
 
@@ -58,6 +76,7 @@ export class Guest {
     readonly name: string,
     readonly page: Page,
   ) {
+    page.on('request', (request) => this.requests.push(request));
     page.on('pageerror', (error) => this.complaints.push(String(error)));
     page.on('console', (message) => {
       if (message.type() === 'error') this.complaints.push(message.text());
@@ -66,14 +85,11 @@ export class Guest {
 
   /** Opens the page before joining. */
   static async at(name: string, visit: Visit = {}): Promise<Guest> {
-    const context = await browser.newContext({
-      viewport: visit.viewport ?? { width: 1280, height: 720 },
-      colorScheme: visit.colorScheme ?? 'light',
-      permissions: ['camera', 'microphone'],
-    });
-    const page = await context.newPage();
+    const page = await (visit.beside?.page.context() ?? (await newContext(visit))).newPage();
     page.setDefaultTimeout(PATIENCE);
-    await page.addInitScript(pretend, visit.look ?? LOOKS[0]!);
+    if (visit.look !== 'devices') await page.addInitScript(pretend, visit.look ?? LOOKS[0]!);
+    if (visit.script) await page.addInitScript(visit.script);
+    await page.addInitScript(keepConnection);
     await page.addInitScript(axe);
     await page.addInitScript(keepSockets);
     const guest = new Guest(name, page);
@@ -157,6 +173,41 @@ export class Guest {
       .toSatisfy((heard: number) => Math.abs(heard - tone) < 30);
   }
 
+  /** Waits for a notice that contains a text. */
+  async notice(text: string): Promise<void> {
+    await this.page.locator('[role=status] .notice', { hasText: text }).waitFor();
+  }
+
+  /** Changes something in the settings dialog. */
+  async settings(change: (page: Page) => Promise<unknown>): Promise<void> {
+    await this.more('devices');
+    await change(this.page);
+    await this.click('devices-done');
+    await this.page.waitForSelector('dialog', { state: 'detached' });
+  }
+
+  /** The bytes of one kind of media that the page receives within half a second. */
+  receives(kind: 'audio' | 'video'): Promise<number> {
+    return this.page.evaluate(async (of) => {
+      const total = async (): Promise<number> => {
+        let bytes = 0;
+        (await window.connection.getStats()).forEach((one: RTCInboundRtpStreamStats) => (bytes += one.type === 'inbound-rtp' && one.kind === of ? one.bytesReceived! : 0));
+        return bytes;
+      };
+      const before = await total();
+      await new Promise((resolve) => setTimeout(resolve, 500));
+      return (await total()) - before;
+    }, kind);
+  }
+
+  /** Puts the page into the background or brings it back. A headless browser hides no tab by itself. */
+  hide(hidden: boolean): Promise<void> {
+    return this.page.evaluate((value) => {
+      Object.defineProperty(document, 'hidden', { value, configurable: true });
+      document.dispatchEvent(new Event('visibilitychange'));
+    }, hidden);
+  }
+
   /** Waits until every video has the height of its tile. */
   async sharp(): Promise<void> {
     await this.page.waitForFunction(() => [...document.querySelectorAll<HTMLVideoElement>('.tile video:not([hidden])')].every((video) => video.videoHeight >= video.clientHeight * 0.9));
@@ -213,6 +264,24 @@ export class Guest {
     const { length } = await this.page.screenshot({ path: join(folder, file) });
     expect(length).toBeLessThan(300_000);
   }
+}
+
+declare global {
+  interface Window {
+    /** the page's latest peer connection */
+    connection: RTCPeerConnection;
+  }
+}
+
+/** Runs in the page. */
+function keepConnection(): void {
+  if (!window.RTCPeerConnection) return;
+  window.RTCPeerConnection = class extends RTCPeerConnection {
+    constructor(configuration?: RTCConfiguration) {
+      super(configuration);
+      window.connection = this;
+    }
+  };
 }
 
 /** Runs in the page: its sockets, for tests that cut them, and what they ask the node for. */

@@ -26,6 +26,12 @@ test('a moderator mutes, makes moderators and removes; others are not offered it
   await ann.act('Bob', 'grant');
   await ann.page.waitForSelector(`${ann.tile('Bob')} [aria-label=Moderator]`);
   await bob.act('Ann', 'kick');
+  await bob.page.waitForSelector('[data-testid=confirm-cancel]:focus');
+  expect(await bob.violations()).toEqual([]);
+  await bob.page.keyboard.press('Enter');
+  await bob.act('Ann', 'kick');
+  await bob.click('confirm');
   await ann.page.waitForSelector('text=You were removed from the meeting.');
+  expect(await ann.page.locator('[data-testid=rejoin]').count()).toBe(0);
   await expect.poll(() => bob.tiles()).toBe(1);
 });

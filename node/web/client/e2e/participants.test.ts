@@ -42,6 +42,7 @@ test('the list tells who is there, hands first; a moderator mutes the others, ma
   expect(await cid.page.locator('[data-testid=mute-others]').count()).toBe(0);
   await bob.page.click(`${row('Cid')} [data-testid=menu]`);
   await bob.page.click('.menu:popover-open [data-testid=do-kick]');
+  await bob.click('confirm');
   await cid.page.waitForSelector('text=You were removed from the meeting.');
   await expect.poll(names).toEqual(['Ann', 'Bob']);
 

@@ -9,10 +9,14 @@ export interface Look {
   blind?: boolean;
   /** of the video; 360 where it only has to be recognised, which saves CPU */
   lines?: number;
+  /** The camera is held upright. */
+  upright?: boolean;
+  /** The room behind the person is in focus, and has a patterned wall. */
+  sharp?: boolean;
 }
 
 /** Runs in the page before its own scripts. */
-export function pretend({ hue, tone, blind, lines = 360 }: Look): void {
+export function pretend({ hue, tone, blind, upright, sharp, lines = 360 }: Look): void {
   if (!navigator.mediaDevices) return;
   const moving = (width: number, height: number, paint: (on: CanvasRenderingContext2D, time: number) => void): MediaStreamTrack => {
     const canvas = Object.assign(document.createElement('canvas'), { width, height });
@@ -64,9 +68,11 @@ export function pretend({ hue, tone, blind, lines = 360 }: Look): void {
 
   const room = (on: CanvasRenderingContext2D): void => {
     const side = choose([1, -1], 50);
-    on.filter = `blur(${Math.round(lines / 45)}px)`;
+    if (!sharp) on.filter = `blur(${Math.round(lines / 45)}px)`;
     on.fillStyle = shade(on, `hsl(${(hue + 30) % 360} 14% 80%)`, `hsl(${(hue + 30) % 360} 16% 46%)`, side * 0.6, 0.2, 1.5);
     on.fillRect(-1, -0.1, 2, 1.2);
+    on.fillStyle = '#59606b';
+    for (let x = -1; sharp && x < 1; x += 0.05) on.fillRect(x, 0, 0.015, 1);
     on.fillStyle = '#fdf8ec';
     on.fillRect(side * 0.62 - 0.16, 0.06, 0.32, 0.5);
     on.fillStyle = '#7a6250';
@@ -100,8 +106,8 @@ export function pretend({ hue, tone, blind, lines = 360 }: Look): void {
     on.stroke(new Path2D('M.008 .46C.016 .5 .02 .515 .012 .525C.004 .53-.008 .53-.014 .526'));
   };
 
+  const width = Math.round(upright ? (lines * 9) / 16 : (lines * 16) / 9);
   const person = (): ((on: CanvasRenderingContext2D, time: number) => void) => {
-    const width = Math.round((lines * 16) / 9);
     const [behind, before] = [drawn(width, lines, room), drawn(width, lines, portrait)];
     return (on, time) => {
       on.resetTransform();
@@ -154,7 +160,7 @@ export function pretend({ hue, tone, blind, lines = 360 }: Look): void {
     if (constraints.video && blind) throw new DOMException('Requested device not found', 'NotFoundError');
     return new MediaStream([
       ...(constraints.audio ? [sound()] : []),
-      ...(constraints.video ? [moving(Math.round((lines * 16) / 9), lines, person())] : []),
+      ...(constraints.video ? [moving(width, lines, person())] : []),
     ]);
   };
   navigator.mediaDevices.getDisplayMedia = async () => new MediaStream([moving(1280, 720, slide)]);

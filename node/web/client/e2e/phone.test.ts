@@ -10,7 +10,7 @@ function outside(): string[] {
   const wrong: string[] = [];
   if (document.documentElement.scrollWidth > innerWidth) wrong.push(`${document.documentElement.scrollWidth} wide`);
   for (const element of document.querySelectorAll<HTMLElement>('button, input, select, textarea, .tile')) {
-    if (element.closest('[popover], dialog') || element.closest('.strip')) continue;
+    if (element.closest('[popover], dialog')) continue;
     const { left, right, top, bottom, width, height } = element.getBoundingClientRect();
     if (width === 0) continue;
     const name = element.getAttribute('aria-label') ?? element.id;
@@ -50,12 +50,18 @@ test('at 360 x 640 everything is in reach', async () => {
   expect(await ann.page.evaluate(outside)).toEqual([]);
   await ann.picture('phone-screen.png');
 
-  // Of the strip only who is in sight is asked for.
-  await ann.page.setViewportSize({ width: 150, height: 640 });
-  const strip = ann.page.locator('.strip');
-  for (const name of ['Bob', 'Cid']) {
-    await strip.evaluate((element, tile) => (element.scrollLeft = element.querySelector<HTMLElement>(tile)!.offsetLeft), ann.tile(name));
-    const camera = `${await ann.page.getAttribute(ann.tile(name), 'data-endpoint')}-v0`;
-    await expect.poll(async () => Object.keys((await ann.asked()).at(-1)!.constraints).filter((source) => source.endsWith('-v0')), { timeout: 10_000 }).toEqual([camera]);
+  // Of the strip only the current page is asked for.
+  await ann.page.setViewportSize({ width: 300, height: 640 });
+  const asked = async (): Promise<string[]> => Object.keys((await ann.asked()).at(-1)!.constraints).filter((source) => source.endsWith('-v0'));
+  const shown = (): Promise<string[]> => ann.page.locator('[data-endpoint]:not([hidden], [data-local])').evaluateAll((tiles) => tiles.map((tile) => `${tile.dataset['endpoint']}-v0`));
+  for (const page of ['1 of 2', '2 of 2']) {
+    await ann.page.waitForSelector(`[data-testid=page]:text("${page}")`);
+    await expect.poll(async () => [(await shown()).length, (await shown()).join() === (await asked()).join()], { timeout: 10_000 }).toEqual([1, true]);
+    expect(await ann.page.isVisible(ann.tile('Ann'))).toBe(true);
+    await ann.page.press('[data-testid=page-next]', 'Enter');
   }
+  expect(await ann.violations()).toEqual([]);
+
+  // Somebody on another page is still heard.
+  await Promise.all([ann.hears('Bob', LOOKS[1]!.tone), ann.hears('Cid', LOOKS[2]!.tone)]);
 });

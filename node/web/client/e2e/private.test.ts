@@ -41,3 +41,36 @@ test('what was meant for somebody who left is not sent to all', async () => {
   await cid.reads('public');
   expect(await cid.page.locator('[data-testid=chat-body]').allInnerTexts()).not.toContain('secret');
 });
+
+test('a reply to a private message is private, a draft survives the panel, and a reader keeps their place', async () => {
+  const room = newRoom();
+  const hash = 'config.startWithAudioMuted=true&config.startWithVideoMuted=true';
+  const ann = await Guest.in(room, 'Ann', { hash });
+  const bob = await Guest.in(room, 'Bob', { hash });
+  const cid = await Guest.in(room, 'Cid', { hash });
+  await ann.act('Bob', 'write');
+  await ann.write('your mark?');
+  await bob.notice('Ann sent you a private message.');
+  await bob.write('a five');
+  await ann.reads('a five');
+  await bob.page.selectOption('[data-testid=chat-to]', '');
+  await bob.page.press('[data-testid=chat-reply]', 'Enter');
+  await bob.page.waitForSelector('[data-testid=chat-input]:focus');
+  await bob.page.keyboard.type('sadly');
+  await bob.click('people');
+  await bob.click('chat');
+  await bob.page.press('[data-testid=chat-input]', 'Enter');
+  await ann.reads('sadly');
+  expect(await bob.violations()).toEqual([]);
+
+  await cid.write(`مرحبا Atoll بكم${'\n.'.repeat(60)}`);
+  const log = bob.page.locator('.chat-log');
+  await expect.poll(() => log.evaluate(({ scrollTop }) => scrollTop)).toBeGreaterThan(0);
+  expect(await bob.page.locator('[data-testid=chat-body]').last().evaluate((body) => getComputedStyle(body).direction)).toBe('rtl');
+  await log.evaluate((element) => new Promise((resolve) => Object.assign(element, { onscrollend: resolve, scrollTop: 0 })));
+  await cid.write('last');
+  await bob.reads('last');
+  expect(await log.evaluate(({ scrollTop }) => scrollTop)).toBe(0);
+  await cid.reads('last');
+  expect(await cid.page.locator('[data-testid=chat-body]').count()).toBe(2);
+});

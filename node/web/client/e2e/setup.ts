@@ -1,8 +1,9 @@
 /**
- * Starts what all tests share: a node and a Chromium (ATOLL_CHROMIUM, else /usr/bin/chromium).
+ * Starts what all tests share: a node and a Chromium.
  */
 import { chromium } from 'playwright-core';
 import type { TestProject } from 'vitest/node';
+import { launchOptions } from './chromium';
 import { startNode } from './node';
 
 declare module 'vitest' {
@@ -16,20 +17,7 @@ declare module 'vitest' {
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const node = await startNode();
-  const browser = await chromium.launchServer({
-    executablePath: process.env['ATOLL_CHROMIUM'] ?? '/usr/bin/chromium',
-    headless: true,
-    args: [
-      '--no-sandbox',
-      '--use-fake-device-for-media-stream',
-      '--use-fake-ui-for-media-stream',
-      '--autoplay-policy=no-user-gesture-required',
-      '--disable-features=WebRtcHideLocalIpsWithMdns',
-      '--disable-renderer-backgrounding',
-      '--disable-background-timer-throttling',
-      '--disable-backgrounding-occluded-windows',
-    ],
-  });
+  const browser = await chromium.launchServer(launchOptions(['--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream']));
   project.provide('origin', node.origin);
   project.provide('browser', browser.wsEndpoint());
   return async () => {

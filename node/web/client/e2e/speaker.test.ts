@@ -7,7 +7,8 @@ useBrowser();
 function watch(): void {
   const noted: string[] = [];
   for (const element of document.querySelectorAll<HTMLMediaElement>('.tile :is(video, audio)')) {
-    for (const event of ['pause', 'emptied']) element.addEventListener(event, () => noted.push(`${element.ariaLabel}: ${event}`));
+    const name = element.closest('.tile')!.ariaLabel;
+    for (const event of ['pause', 'emptied']) element.addEventListener(event, () => noted.push(`${name}: ${event}`));
   }
   Object.assign(window, { noted });
 }
@@ -47,6 +48,9 @@ test('a pinned video is shown and received large, the others small, and nobody e
   }
 
   await ann.act('Cid', 'pin');
+  await expect.poll(() => ann.page.locator('.large[data-pinned]').count()).toBe(2);
+  await expect.poll(() => ann.lines(), { timeout: 30_000 }).toEqual({ Bob: 720, Cid: 360 });
+  await ann.act('Bob', 'pin');
   await expect.poll(() => ann.lines(), { timeout: 30_000 }).toEqual({ Bob: 180, Cid: 360 });
   await unmoved();
   expect([await noted(cid), (await cid.asked()).length]).toEqual([[], others]);
@@ -78,6 +82,14 @@ test('the speaker view follows the dominant speaker and is remembered; its large
   await ann.click('full-screen');
   await expect.poll(() => ann.page.locator(ann.tile('Bob')).boundingBox()).toEqual({ x: 0, y: 0, width: 1280, height: 720 });
   expect(await ann.page.locator(ann.tile('Cid')).isVisible()).toBe(false);
+  await bob.click('hand');
+  await ann.page.waitForSelector('[data-notice=hand]');
+  await ann.page.waitForSelector('.room.idle');
+  await ann.page.mouse.move(600, 600);
+  await ann.click('mute');
+  await bob.hears('Ann', LOOKS[0]!.tone);
+  expect(await ann.violations()).toEqual([]);
+  await ann.picture('full-screen.png');
   await keyboard.press('w');
   await ann.page.waitForSelector('[data-testid=view][aria-pressed=false]');
   await expect.poll(() => ann.page.evaluate(() => document.fullscreenElement === null)).toBe(true);

@@ -1,9 +1,11 @@
 import { render } from 'preact';
 import { loadLanguage } from './settings/language';
 import { base } from './settings/basepath';
+import { explainUnsupported } from './settings/support';
 import { takeToken } from './settings/token';
 import { App } from './ui/app';
 import { applyBranding } from './ui/branding';
+import { Unsupported } from './ui/unsupported';
 import './ui/styles/index.css';
 
 declare global {
@@ -15,5 +17,7 @@ declare global {
 
 const token = takeToken();
 document.documentElement.lang = await loadLanguage(navigator.languages);
-applyBranding(window.config, base());
-render(<App token={token} />, document.getElementById('app')!);
+const unsupported = explainUnsupported();
+if (unsupported === '') applyBranding(window.config, base());
+document.getElementById('no-script')?.remove();
+render(unsupported === '' ? <App token={token} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);

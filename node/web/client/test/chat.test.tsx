@@ -5,7 +5,7 @@ import { Chat, TooLong } from '../src/ui/chat';
 import { joined } from './meeting';
 
 const shown = (meeting: Meeting) =>
-  renderToString(<Chat meeting={meeting} to="" onTo={() => undefined} focused={false} onClose={() => undefined} />);
+  renderToString(<Chat meeting={meeting} onClose={() => undefined} />);
 
 test('the input accepts any length and warns when the text is too long', () => {
   expect(shown(joined()).toLowerCase()).not.toContain('maxlength');

@@ -12,6 +12,10 @@ test('without config.js everything is derived from the address', () => {
     prejoin: true,
     startWithAudioMuted: false,
     startWithVideoMuted: false,
+    startAudioMuted: 10,
+    startVideoMuted: Infinity,
+    audioQuality: { stereo: false, bitrate: 0 },
+    inviteUrl: '',
     resolution: 720,
     subject: '',
     tenant: false,
@@ -96,4 +100,11 @@ test('ways to log in are those of the web, and a proxy may take their path off',
     passwords: true,
     openid: [{ name: 'School', url: 'https://meet.example/site/login/school' }, { name: 'Far', url: 'https://id.example/?a=b' }],
   });
+});
+
+test('a link can change the audio quality and the size of a large room, but not the invitation link', () => {
+  const base = { audioQuality: { stereo: true, opusMaxAverageBitrate: 96_000 }, startAudioMuted: false, startVideoMuted: 0, inviteUrl: 'https://meet.example' };
+  expect(readConfig(base, new Map(), here)).toMatchObject({ audioQuality: { stereo: true, bitrate: 96_000 }, startAudioMuted: Infinity, startVideoMuted: 0 });
+  const hash = new Map<string, unknown>([['config.audioQuality.opusMaxAverageBitrate', 1e9], ['config.startAudioMuted', 3], ['config.inviteUrl', 'https://evil.example']]);
+  expect(readConfig(base, hash, here)).toMatchObject({ audioQuality: { stereo: true, bitrate: 0 }, startAudioMuted: 3, inviteUrl: 'https://meet.example' });
 });

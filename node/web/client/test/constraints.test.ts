@@ -66,16 +66,24 @@ test('while a window is dragged the node is told every 300 ms at most, and how i
   expect(told.at(-1)![1]).toBe(180);
 });
 
-test('what is out of sight is asked for no more after a moment, and again at once', () => {
+test('a hidden tab stops asking after a moment, and asks again at once', () => {
   const constraints = new Constraints();
   constraints.want({ heights: { a: 360, b: 360 }, onStage: [] }, 0);
   expect(run(constraints, 1000)).toEqual([[50, 360]]);
-  constraints.want({ heights: { a: 0, b: 360 }, onStage: [] }, 1000);
+  constraints.want({ heights: { a: 0, b: 0 }, onStage: [] }, 1000);
   constraints.want({ heights: { a: 360, b: 360 }, onStage: [] }, 2000);
-  constraints.want({ heights: { a: 0, b: 360 }, onStage: [] }, 3000);
+  constraints.want({ heights: { a: 0, b: 0 }, onStage: [] }, 3000);
   expect(run(constraints, 9000)).toEqual([[5000, 0]]);
   constraints.want({ heights: { a: 360, b: 360 }, onStage: [] }, 9000);
   expect(run(constraints, 9999)).toEqual([[9050, 360]]);
+});
+
+test('turning a page ends its videos at once, so that two pages are never received together', () => {
+  const constraints = new Constraints();
+  constraints.want({ heights: { a: 180, b: 0 }, onStage: [] }, 0);
+  run(constraints, 1000);
+  constraints.want({ heights: { a: 0, b: 180 }, onStage: [] }, 1000);
+  expect(run(constraints, 9000)).toEqual([[1050, 0]]);
 });
 
 test('a node that has forgotten is told all again', () => {

@@ -9,12 +9,15 @@ let state: State;
 let sent: Element[];
 let conversation: Conversation;
 
+let alerted: string[];
+
 const start = (subject = '') => {
   state = new State();
   state.endpoint.value = 'aaaaaaaa';
   state.displayName.value = 'Ann';
   sent = [];
-  conversation = new Conversation(state, ROOM, subject, (stanza) => sent.push(stanza));
+  alerted = [];
+  conversation = new Conversation(state, ROOM, subject, (stanza) => sent.push(stanza), { message: (line) => alerted.push(line.body), messagesRead: () => undefined });
 };
 const comes = (inner: string, type = 'groupchat', nick = 'bbbbbbbb') =>
   conversation.take(parseXml(`<message xmlns="jabber:client" type="${type}" from="${ROOM}/${nick}">${inner}</message>`));
@@ -36,7 +39,7 @@ test('a private message goes only to its recipient and is shown at once', () => 
 });
 
 test('a private message keeps the name of its recipient', () => {
-  state.setParticipant({ id: 'bbbbbbbb', name: 'Bob', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, hand: 0 });
+  state.setParticipant({ id: 'bbbbbbbb', name: 'Bob', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, camera: '', screen: '', hand: 0 });
   conversation.sendMessage('psst', 'bbbbbbbb');
   state.removeParticipant('bbbbbbbb');
   expect(state.chat.value[0]!.reader).toBe('Bob');
@@ -87,4 +90,30 @@ test('history is shown once, with its time and the name of a sender who may have
   conversation.take(parseXml(`<message xmlns="jabber:client" type="groupchat" id="3" from="${ROOM}/cccccccc"><body>now</body></message>`));
   for (const id of ['1', '2', '3']) past(id, 'again');
   expect(state.chat.value).toHaveLength(3);
+});
+
+test('messages are announced and counted until the chat is open', () => {
+  start();
+  comes('<body>old</body><delay xmlns="urn:xmpp:delay" stamp="2026-01-01T00:00:00Z"/>');
+  comes('<body>own</body>', 'groupchat', 'aaaaaaaa');
+  for (let count = 0; count < 600; count++) comes('<body>new</body>');
+  expect([state.unread.value, new Set(alerted)]).toEqual([601, new Set(['new'])]);
+  conversation.open();
+  comes('<body>seen</body>');
+  expect([state.unread.value, alerted.at(-1)]).toEqual([0, 'new']);
+});
+
+test('the next message after a private one goes to its sender, but a draft keeps its recipient', () => {
+  start();
+  const { composer } = conversation;
+  composer.draft.value = 'for the class';
+  comes('<body>psst</body>', 'chat');
+  expect(composer.to.value).toBe('');
+  composer.sent();
+  expect([composer.draft.value, composer.to.value]).toEqual(['', 'bbbbbbbb']);
+  comes('<body>psst</body>', 'chat', 'cccccccc');
+  expect(composer.to.value).toBe('bbbbbbbb');
+  composer.address('');
+  composer.sent();
+  expect(composer.to.value).toBe('');
 });

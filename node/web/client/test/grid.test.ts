@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { layout, places } from '../src/ui/grid';
+import { layout, places } from '../src/layout/grid';
 
 test('tiles are as large as the box lets them be', () => {
   expect(layout(1, 1600, 900, 8)).toEqual({ columns: 1, width: 1600, height: 900 });

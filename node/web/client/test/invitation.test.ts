@@ -6,7 +6,7 @@ let state: State;
 let done: string[];
 let end: () => void;
 
-const ann = { id: 'a', name: 'Ann', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, hand: 0 };
+const ann = { id: 'a', name: 'Ann', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, camera: '', screen: '', hand: 0 };
 
 beforeEach(() => {
   vi.useFakeTimers();

@@ -10,17 +10,15 @@ export const PAGE = new URL('https://meet.example/team/Reef%20survey?jwt=secret#
 export function joined(...others: Partial<Participant>[]): Meeting {
   vi.stubGlobal('location', PAGE);
   vi.stubGlobal('HTMLMediaElement', class {});
-  vi.stubGlobal('ResizeObserver', class {});
-  vi.stubGlobal('IntersectionObserver', class {});
+  vi.stubGlobal('document', { querySelector: () => null });
   vi.stubGlobal('navigator', {});
-  vi.stubGlobal('devicePixelRatio', 1);
   const meeting = new Meeting(readConfig(undefined, new Map(), PAGE), 'reef');
   const { state } = meeting;
   state.phase.value = 'joined';
   state.endpoint.value = 'aaaaaaaa';
   state.displayName.value = 'Ann';
   others.forEach((other, index) =>
-    state.setParticipant({ id: `bbbbbbb${index}`, name: '', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, hand: 0, ...other }),
+    state.setParticipant({ id: `bbbbbbb${index}`, name: '', moderator: false, jid: '', audioMuted: false, videoMuted: false, sharing: false, camera: `bbbbbbb${index}-v0`, screen: `bbbbbbb${index}-v1`, hand: 0, ...other }),
   );
   return meeting;
 }

@@ -47,7 +47,7 @@ afterEach(() => {
 /** Loads the page and clicks on join. */
 function load(room = 'reef', elsewhere: string[] = []): Meeting {
   const meeting = new Meeting({ ...readConfig(undefined, new Map(), PAGE), elsewhere }, room);
-  vi.spyOn(meeting.devices, 'start').mockResolvedValue();
+  vi.spyOn(meeting.local.devices, 'start').mockResolvedValue();
   meeting.join('Ann');
   return meeting;
 }

@@ -13,8 +13,7 @@ test('the chat is closed at the start, on large screens too', () => {
 
 test('what the page learns of devices comes below the button that joins', () => {
   const meeting = joined();
-  const { devices } = meeting;
-  devices.known.value = [{ kind: 'videoinput', deviceId: 'c', label: 'Front', groupId: '', toJSON: () => '' }];
+  meeting.local.list.all.value = [{ kind: 'camera', id: 'c', label: 'Front', group: '' }];
   const page = renderToString(<Prejoin meeting={meeting} title="Reef" name="Ann" arrived="" />);
   expect(page.indexOf('data-testid="join"')).toBeGreaterThan(0);
   expect(page.indexOf('data-testid="join"')).toBeLessThan(page.indexOf('data-testid="pick-camera"'));

@@ -35,8 +35,10 @@ test('small video has fewer encodings, always including full height', () => {
   expect(scales(540)).toEqual([4, 2, 1]);
   expect(scales(360)).toEqual([2, 1]);
   expect(scales(180)).toEqual([1]);
-  const upright = sendParameters(three, { ...camera(1280), captured: { width: 720, height: 1280 } });
+  const upright = sendParameters(three, { ...camera(720), captured: { width: 720, height: 1280 } });
   expect(active(upright)).toEqual([true, true, true]);
+  expect(upright!.encodings.map(({ maxBitrate }) => maxBitrate)).toEqual([200_000, 500_000, 1_500_000]);
+  expect(first(sendParameters(current({}), { ...camera(720, 720, 'VP9'), captured: { width: 720, height: 1280 } }))).toMatchObject({ scaleResolutionDownBy: 1 });
 });
 
 test('the smallest encoding goes on as long as anybody looks', () => {

@@ -32,12 +32,13 @@ test('our own camera and silence are not followed; a speaker who leaves is repla
 
 test('large is what is pinned, else a screen, else the speaker', () => {
   const large = (choice: object, screens: string[] = []) =>
-    onStage({ speakerView: true, pinned: '', among: [], ...choice }, ['bob', 'cid'], screens, 'bob');
-  expect(large({ pinned: 'cid' }, ['screen'])).toEqual(['cid']);
-  expect(large({ pinned: 'gone' }, ['one', 'two'])).toEqual(['two']);
+    onStage({ speakerView: true, pinned: [], among: [], ...choice }, ['bob', 'cid'], screens, 'bob');
+  expect(large({ pinned: ['cid'] }, ['screen'])).toEqual(['cid']);
+  expect(large({ pinned: ['screen', 'gone', 'cid'] }, ['screen'])).toEqual(['screen', 'cid']);
+  expect(large({ pinned: ['gone'] }, ['one', 'two'])).toEqual(['two']);
   expect(large({ among: ['one'] }, ['one'])).toEqual(['bob']);
   expect(large({ speakerView: false })).toEqual([]);
-  expect(large({ speakerView: false, pinned: 'cid' })).toEqual(['cid']);
+  expect(large({ speakerView: false, pinned: ['cid'] })).toEqual(['cid']);
   expect(large({ speakerView: false }, ['one', 'two'])).toEqual(['one', 'two']);
   expect(large({ speakerView: false, among: ['one'] }, ['one', 'two'])).toEqual(['two']);
 });
@@ -58,9 +59,9 @@ test('the next speaker is large when the two seconds are over', () => {
 });
 
 test('a pinned participant who leaves is unpinned, but not while we reconnect', () => {
-  const { state, stage } = joined({ name: 'Bob' }, { name: 'Cid' });
-  stage.pinAt(2);
-  stage.pinAt(3);
+  const { state, stage, gallery } = joined({ name: 'Bob' }, { name: 'Cid' });
+  gallery.pinAt(2);
+  gallery.pinAt(3);
   expect(stage.large.value).toEqual(['bbbbbbb1-v0']);
   const everybody = state.participants.value;
   state.reconnecting.value = true;
@@ -71,7 +72,7 @@ test('a pinned participant who leaves is unpinned, but not while we reconnect', 
   expect(stage.large.value).toEqual(['bbbbbbb1-v0']);
   state.removeParticipant('bbbbbbb1');
   state.participants.value = everybody;
-  expect([stage.pinned.value, stage.large.value]).toEqual(['', []]);
+  expect([stage.pinned.value, stage.large.value]).toEqual([[], []]);
 });
 
 test('the tiles are back with one press, screens among them until the next is shared', () => {
@@ -89,5 +90,11 @@ test('the tiles are back with one press, screens among them until the next is sh
   expect(stage.large.value).toEqual(['bbbbbbb0-v1']);
   stage.pin('bbbbbbb1-v0');
   stage.toggle();
-  expect([stage.pinned.value, stage.large.value]).toEqual(['', []]);
+  expect([stage.pinned.value, stage.large.value]).toEqual([[], []]);
+});
+
+test('up to four videos are pinned at once, and a fifth replaces the oldest', () => {
+  const { stage, gallery } = joined({}, {}, {}, {}, {});
+  for (const position of [1, 2, 3, 4, 5, 3]) gallery.pinAt(position);
+  expect(stage.large.value).toEqual(['bbbbbbb1-v0', 'bbbbbbb3-v0', 'bbbbbbb4-v0']);
 });

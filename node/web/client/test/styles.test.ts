@@ -23,7 +23,7 @@ test('colours and durations stand in tokens.css alone', () => {
 test('the page loads every stylesheet, and every token that one uses exists', () => {
   const loaded = [...read('index.css').matchAll(/@import '\.\/([^']+)';/g)].map(([, name]) => name);
   expect([...loaded, 'index.css'].sort()).toEqual([...sheets].sort());
-  const scripts = readdirSync('src/ui').filter((name) => name.endsWith('.tsx')).map((name) => readFileSync(`src/ui/${name}`, 'utf8')).join();
+  const scripts = readdirSync('src/ui').filter((name) => /\.tsx?$/.test(name)).map((name) => readFileSync(`src/ui/${name}`, 'utf8')).join();
   const known = new Set([...`${sheets.map(read).join()}${scripts}`.matchAll(/(--[\w-]+)'?[:,]/g)].map(([, name]) => name));
   const used = new Set(sheets.flatMap((name) => [...read(name).matchAll(/var\((--[\w-]+)/g)].map(([, token]) => token)));
   expect([...used].filter((token) => !known.has(token))).toEqual([]);

@@ -2,8 +2,8 @@
  * Receiver video constraints: one message requests every video source at the height at which it is displayed.
  *
  * The first message after a pause is sent as soon as the new layout has settled. Further ones are rate-limited, because
- * a window that is being resized changes with every frame. A hidden source keeps its height briefly, so that video does
- * not drop out of a strip that is scrolled back and forth.
+ * a window that is being resized changes with every frame. When all videos are hidden at once they keep their heights
+ * briefly, so that a glance at another tab does not interrupt them.
  */
 export interface Wanted {
   /** requested height by video source, 0 if it is not visible */
@@ -55,15 +55,12 @@ export class Constraints {
   #lastSentAt = -Infinity;
   /** the last requested height of each source */
   #requested: Wanted['heights'] = {};
-  /** when each hidden source became hidden */
-  readonly #hiddenSince = new Map<string, number>();
+  /** since when no source is visible */
+  #hiddenSince: number | undefined;
 
   want(wanted: Wanted, now: number): void {
     this.#wanted = wanted;
-    for (const source of this.#hiddenSince.keys()) if (wanted.heights[source] !== 0) this.#hiddenSince.delete(source);
-    for (const [source, height] of Object.entries(wanted.heights)) {
-      if (height === 0 && !this.#hiddenSince.has(source)) this.#hiddenSince.set(source, now);
-    }
+    this.#hiddenSince = Object.values(wanted.heights).some((height) => height > 0) ? undefined : (this.#hiddenSince ?? now);
     this.due = Math.min(this.due, Math.max(now + SETTLE_TIME, this.#lastSentAt + INTERVAL));
   }
 
@@ -88,7 +85,7 @@ export class Constraints {
 
   /** Returns the height to request for a hidden source. */
   #retainedHeight(source: string, now: number): number {
-    const until = this.#hiddenSince.get(source)! + HIDDEN_GRACE;
+    const until = (this.#hiddenSince ?? -Infinity) + HIDDEN_GRACE;
     const height = this.#requested[source] ?? 0;
     if (height === 0 || now >= until) return 0;
     this.due = Math.min(this.due, until);

@@ -17,7 +17,12 @@ export type BridgeMessage =
   | { class: 'connectivity'; endpoint: string; active: boolean }
   | { class: 'constraints'; source: string; maxHeight: number }
   | { class: 'reactions'; endpoint: string; reactions: Reaction[] }
+  /** a participant asks us to lower our hand */
+  | { class: 'lower-hand'; endpoint: string }
   | { class: 'topology'; topology: Topology };
+
+/** Jitsi Meet's name for this endpoint message. */
+const LOWER_HAND = 'lower-hand-message';
 
 /** Parses a message. Returns undefined for an unknown class or a malformed message. */
 export function readMessage(data: unknown): BridgeMessage | undefined {
@@ -62,8 +67,9 @@ export function readMessage(data: unknown): BridgeMessage | undefined {
     }
     case 'EndpointMessage': {
       const { from, msgPayload } = message;
-      const { type, values } = (msgPayload ?? {}) as { type?: unknown; values?: unknown };
+      const { type, values, name } = (msgPayload ?? {}) as { type?: unknown; values?: unknown; name?: unknown };
       if (type === 'stats') return lossOf(from, values);
+      if (name === LOWER_HAND && typeof from === 'string') return { class: 'lower-hand', endpoint: from };
       const reactions = readReactions(msgPayload);
       if (typeof from !== 'string' || reactions.length === 0) return undefined;
       return { class: 'reactions', endpoint: from, reactions };
@@ -93,6 +99,11 @@ export function cameraOf(endpoint: string): string {
 
 export function screenOf(endpoint: string): string {
   return `${endpoint}-v1`;
+}
+
+/** @param to an endpoint id, '' for everyone */
+export function lowerHandMessage(to: string): object {
+  return { colibriClass: 'EndpointMessage', to, msgPayload: { name: LOWER_HAND } };
 }
 
 export function sourceVideoType(sourceName: string, videoType: 'camera' | 'desktop' | 'none'): object {

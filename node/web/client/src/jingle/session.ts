@@ -7,9 +7,11 @@
 import type { Slot } from '../bridge/slots';
 import type { Received } from '../media/flow';
 import { sendParameters, audioParameters } from '../media/sending';
+import type { AudioQuality } from '../settings/config';
 import { restartAnswer, screenSource, sessionAccept } from './accept';
 import { preferring } from './codecs';
 import type { Offer, Transport } from './offer';
+import { withAudioQuality, withStereoPlayback } from './opus';
 import { AUDIO, CAMERA, SCREEN, candidateLine, remoteDescription, slotOfMid } from './remote';
 import { byRids, extraSsrcs, hasStreamPerEncoding, ridLines, withEncodings } from './simulcast';
 
@@ -29,25 +31,34 @@ export interface SessionConfig {
   iceServers: RTCIceServer[];
   /** video codecs, the preferred first */
   codecs: readonly string[];
+  audioQuality: AudioQuality;
 }
+
+/** No event says that a track's size has changed, so it is read at this interval, in ms. */
+const SIZE_INTERVAL = 1_000;
 
 export class Session {
   readonly offer: Offer;
   readonly #connection: RTCPeerConnection;
   readonly #rids = byRids(navigator.userAgent);
   readonly #extraSsrcs = extraSsrcs();
+  readonly #stereo: boolean;
+  readonly #sizeTimer = setInterval(() => this.#checkSize(), SIZE_INTERVAL);
   #queue: Promise<void> = Promise.resolve();
   #slots: readonly Slot[] = [];
   #negotiated = 0;
   #version = 1;
   #transport: Transport;
   #maxHeight: Record<'camera' | 'screen', number | undefined> = { camera: undefined, screen: undefined };
+  #cameraLimit = Infinity;
+  #cameraSize = '';
   #tracks: LocalTracks = { audio: null, camera: null, screen: null };
   #layers = true;
   #closed = false;
 
-  constructor(offer: Offer, events: SessionEvents, { iceServers, codecs }: SessionConfig) {
-    this.offer = { ...offer, video: preferring(offer.video, codecs) };
+  constructor(offer: Offer, events: SessionEvents, { iceServers, codecs, audioQuality }: SessionConfig) {
+    this.offer = { ...offer, audio: withAudioQuality(offer.audio, audioQuality), video: preferring(offer.video, codecs) };
+    this.#stereo = audioQuality.stereo;
     this.#transport = offer.transport;
     this.#connection = new RTCPeerConnection({ bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', iceServers });
     this.#connection.ontrack = ({ track, transceiver }) => {
@@ -98,7 +109,13 @@ export class Session {
   /** Sets the greatest height that any receiver wants of one of our videos. 0 means that nobody is watching. */
   constrain(kind: 'camera' | 'screen', maxHeight: number): void {
     this.#maxHeight[kind] = maxHeight;
-    void this.#run(() => this.#applyParameters()).catch(report('sender constraints'));
+    this.#updateParameters();
+  }
+
+  /** Limits the height of our camera, whatever the receivers want. */
+  limitCamera(maxHeight: number): void {
+    this.#cameraLimit = maxHeight;
+    this.#updateParameters();
   }
 
   /**
@@ -148,9 +165,21 @@ export class Session {
 
   close(): void {
     this.#closed = true;
+    clearInterval(this.#sizeTimer);
     this.#connection.ontrack = null;
     this.#connection.onconnectionstatechange = null;
     this.#connection.close();
+  }
+
+  #checkSize(): void {
+    const { width, height } = this.#tracks.camera?.getSettings() ?? {};
+    const size = `${width}x${height}`;
+    if (size !== this.#cameraSize) this.#updateParameters();
+    this.#cameraSize = size;
+  }
+
+  #updateParameters(): void {
+    void this.#run(() => this.#applyParameters()).catch(report('sender parameters'));
   }
 
   async #negotiateSlots(): Promise<void> {
@@ -175,7 +204,8 @@ export class Session {
   }
 
   async #answer(): Promise<string> {
-    const { sdp = '' } = await this.#connection.createAnswer();
+    const { sdp: created = '' } = await this.#connection.createAnswer();
+    const sdp = this.#stereo ? withStereoPlayback(created) : created;
     const widened = this.#streamPerEncoding() ? withEncodings(sdp, CAMERA, this.#extraSsrcs) : sdp;
     try {
       await this.#connection.setLocalDescription({ type: 'answer', sdp: widened });
@@ -226,10 +256,11 @@ export class Session {
     const sender = this.#sender(mid);
     if (!sender?.track) return;
     const { width = 0, height = 0 } = sender.track.getSettings();
+    const limit = kind === 'camera' ? this.#cameraLimit : Infinity;
     const wanted = {
       kind,
       codec: this.#codec(),
-      maxHeight: this.#maxHeight[kind],
+      maxHeight: limit === Infinity ? this.#maxHeight[kind] : Math.min(this.#maxHeight[kind] ?? limit, limit),
       captured: { width, height },
     };
     const changed = sendParameters(sender.getParameters(), wanted, this.#layers);

@@ -1,236 +1,218 @@
 /**
- * Microphone, camera, speaker and the shared screen. A camera that is off is released, so that its light goes out; a
- * muted microphone is kept.
+ * Captures the microphone and the camera. A camera that is off is released, so that its light goes out; a muted
+ * microphone is kept. A device that is lost is replaced by the browser's choice.
  */
-import { computed, signal, type Signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import { remember, remembered } from '../settings/storage';
-import { causeOf, explainProblems, type Cause } from './problems';
-import { t } from '../settings/language';
+import { capture, type CaptureSettings, type Facing, type Selection } from './capture';
+import { causeOf, explainProblems, type Captured, type Cause } from './problems';
 
-/** The kinds of device that the user can choose. */
-export type DeviceKind = 'microphone' | 'camera' | 'speaker';
+export type Track = MediaStreamTrack | null;
 
-const KINDS: Readonly<Record<DeviceKind, MediaDeviceKind>> = {
-  microphone: 'audioinput',
-  camera: 'videoinput',
-  speaker: 'audiooutput',
-};
+export interface DeviceEvents {
+  /** The browser reveals the labels of devices only after a capture. */
+  captured(): void;
+  /** @param label of the device that took the place of a lost one */
+  replaced(kind: Captured, label: string): void;
+}
 
-type Track = MediaStreamTrack | null;
+const CAPTURED: readonly Captured[] = ['microphone', 'camera'];
+/** A replacement that is lost within this many ms is not replaced in turn. */
+const REPLACE_INTERVAL = 3_000;
+
+class Input {
+  /** what the user wants */
+  readonly on = signal(true);
+  readonly track = signal<Track>(null);
+  /** id of the device, '' for the browser's choice */
+  readonly chosen = signal('');
+  /** why the device is unavailable */
+  readonly cause = signal<Cause | null>(null);
+  /** The system withholds the device's media, as a phone does during a call. */
+  readonly interrupted = signal(false);
+  replacedAt = -Infinity;
+
+  constructor(kind: Captured) {
+    this.on.value = remembered(`${kind}Off`) === '';
+    this.chosen.value = remembered(kind);
+  }
+
+  release(): void {
+    this.track.peek()?.stop();
+    this.track.value = null;
+    this.interrupted.value = false;
+  }
+}
 
 export class Devices {
-  /** what the user wants */
-  readonly microphoneOn = signal(true);
-  readonly cameraOn = signal(true);
-  /** the captured tracks */
-  readonly microphone = signal<Track>(null);
-  readonly camera = signal<Track>(null);
-  readonly screen = signal<Track>(null);
-  /** ids of the chosen devices, '' for the browser's choice */
-  readonly chosen: Readonly<Record<DeviceKind, Signal<string>>> = {
-    microphone: signal(remembered('microphone')),
-    camera: signal(remembered('camera')),
-    speaker: signal(remembered('speaker')),
-  };
-  /** all devices that the browser lists; labels appear once a permission is granted */
-  readonly known = signal<readonly MediaDeviceInfo[]>([]);
-  /** why a wanted device is unavailable */
-  readonly #causes = { camera: signal<Cause | null>(null), microphone: signal<Cause | null>(null) };
-  readonly #screenProblem = signal('');
-  /** all problems, as messages for the user */
-  readonly problems = computed(() => [
-    ...explainProblems({ camera: this.#causes.camera.value, microphone: this.#causes.microphone.value }),
-    ...(this.#screenProblem.value === '' ? [] : [this.#screenProblem.value]),
-  ]);
+  readonly #inputs = { microphone: new Input('microphone'), camera: new Input('camera') };
+  readonly microphoneOn = this.#inputs.microphone.on;
+  readonly cameraOn = this.#inputs.camera.on;
+  /** the captured tracks, before any effect */
+  readonly microphone = this.#inputs.microphone.track;
+  readonly camera = this.#inputs.camera.track;
+  readonly chosen = { microphone: this.#inputs.microphone.chosen, camera: this.#inputs.camera.chosen };
+  readonly interrupted = { microphone: this.#inputs.microphone.interrupted, camera: this.#inputs.camera.interrupted };
+  /** undefined unless the camera is part of a phone, a tablet or a laptop that reports it */
+  readonly facing = computed(() => this.camera.value?.getSettings().facingMode || undefined);
+  /** as messages for the user */
+  readonly problems = computed(() => explainProblems({ camera: this.#inputs.camera.cause.value, microphone: this.#inputs.microphone.cause.value }));
   #queue: Promise<void> = Promise.resolve();
 
-  constructor(private readonly height: number) {
-    if (!navigator.mediaDevices) return;
-    navigator.mediaDevices.addEventListener('devicechange', () => void this.#list());
-    void this.#list();
-  }
-
-  /** Whether the speaker can be chosen here. */
-  static get speakers(): boolean {
-    return 'setSinkId' in HTMLMediaElement.prototype;
-  }
-
-  /** Whether screens can be shared here: phones cannot. */
-  static get screens(): boolean {
-    return typeof navigator.mediaDevices?.getDisplayMedia === 'function';
-  }
-
-  of(kind: DeviceKind): MediaDeviceInfo[] {
-    return this.known.value.filter((device) => device.kind === KINDS[kind] && device.deviceId !== '');
-  }
+  constructor(
+    private readonly settings: CaptureSettings,
+    private readonly events: DeviceEvents,
+  ) {}
 
   /** Captures the wanted devices with one permission prompt. Never rejects: an unavailable device is turned off. */
   start(): Promise<void> {
     return this.#run(async () => {
-      const audio = this.microphoneOn.value && !this.microphone.value;
-      const video = this.cameraOn.value && !this.camera.value;
-      if (!audio && !video) return;
-      if (audio && video) {
+      const missing = CAPTURED.filter((kind) => this.#inputs[kind].on.value && !this.#inputs[kind].track.value);
+      if (missing.length === CAPTURED.length) {
         try {
-          this.#adopt(await this.#getUserMedia(true, true));
+          this.#adopt(await capture({ microphone: this.chosen.microphone.value, camera: this.chosen.camera.value }, this.settings));
           return;
         } catch {
           // One of the two may still work alone.
         }
       }
-      if (audio) await this.#acquire('audio');
-      if (video) await this.#acquire('video');
+      for (const kind of missing) await this.#acquire(kind);
     });
   }
 
   setMicrophone(on: boolean): Promise<void> {
-    this.microphoneOn.value = on;
+    this.#want('microphone', on);
+    const track = this.microphone.peek();
+    // Muting must not wait for a permission prompt in the queue.
+    if (track) track.enabled = on;
     return this.#run(async () => {
-      const wanted = this.microphoneOn.value;
-      if (wanted && !this.microphone.value) await this.#acquire('audio');
-      if (this.microphone.value) this.microphone.value.enabled = wanted;
+      if (this.microphoneOn.value && !this.microphone.value) await this.#acquire('microphone');
     });
   }
 
   setCamera(on: boolean): Promise<void> {
-    this.cameraOn.value = on;
+    this.#want('camera', on);
     return this.#run(async () => {
-      const wanted = this.cameraOn.value;
-      if (wanted && !this.camera.value) await this.#acquire('video');
-      else if (!wanted) this.#release(this.camera);
+      if (!this.cameraOn.value) this.#inputs.camera.release();
+      else if (!this.camera.value) await this.#acquire('camera');
     });
   }
 
   /** @param id of the device, '' for the browser's choice */
-  choose(kind: DeviceKind, id: string): Promise<void> {
+  choose(kind: Captured, id: string): Promise<void> {
     this.chosen[kind].value = id;
     remember(kind, id);
-    if (kind === 'speaker') return Promise.resolve();
+    return this.#run(() => this.#reacquire(kind));
+  }
+
+  /**
+   * Switches between the front and the back camera, or else to the next camera. The next meeting does not remember it.
+   * @param cameras ids of all cameras
+   */
+  switchCamera(cameras: readonly string[]): Promise<void> {
     return this.#run(async () => {
-      const held = kind === 'camera' ? this.camera : this.microphone;
-      if (!held.value) return;
-      // Release first: some browsers open only one microphone at a time.
-      this.#release(held);
-      await this.#acquire(kind === 'camera' ? 'video' : 'audio');
+      const current = (): string => this.camera.value?.getSettings().deviceId ?? '';
+      const before = current();
+      const facing = this.facing.value;
+      if (facing) await this.#reacquire('camera', facing === 'user' ? 'environment' : 'user');
+      if (current() === before) {
+        this.chosen.camera.value = cameras[(cameras.indexOf(before) + 1) % cameras.length] ?? '';
+        await this.#reacquire('camera');
+      }
+      this.chosen.camera.value = current();
     });
   }
 
-  /** Lets the user pick a screen and shares it. Does nothing if the user cancels. */
-  async shareScreen(): Promise<void> {
-    if (this.screen.value) return;
-    try {
-      const stream = await navigator.mediaDevices.getDisplayMedia({ video: { frameRate: { max: 30 } }, audio: false });
-      const [track] = stream.getVideoTracks();
-      if (!track) return;
-      track.contentHint = 'detail';
-      track.onended = () => {
-        if (this.screen.value === track) this.screen.value = null;
-      };
-      this.#release(this.screen);
-      this.screen.value = track;
-      this.#screenProblem.value = '';
-    } catch (error) {
-      // Browsers report a cancelled picker as NotAllowedError.
-      if (nameOf(error) !== 'NotAllowedError') this.#screenProblem.value = t('The screen could not be shared.');
-    }
+  /** Handles a device that is no longer listed. Not every browser ends its track. */
+  disconnected(kind: Captured, id: string): void {
+    const track = this.#inputs[kind].track.value;
+    if (this.chosen[kind].value === id) this.chosen[kind].value = '';
+    if (track?.getSettings().deviceId === id) this.#replace(kind, track);
+  }
+
+  /** Captures interrupted devices again. After a phone call, iOS sometimes leaves a track muted for good. */
+  recover(): Promise<void> {
+    return this.#run(async () => {
+      for (const kind of CAPTURED) if (this.interrupted[kind].value) await this.#reacquire(kind);
+    });
   }
 
   /** Clears the problems after the user has read them. */
   forgetProblems(): void {
-    this.#causes.camera.value = null;
-    this.#causes.microphone.value = null;
-    this.#screenProblem.value = '';
-  }
-
-  stopScreen(): void {
-    this.#release(this.screen);
+    for (const kind of CAPTURED) this.#inputs[kind].cause.value = null;
   }
 
   stop(): void {
-    this.stopScreen();
     void this.#run(async () => {
-      this.#release(this.microphone);
-      this.#release(this.camera);
+      for (const kind of CAPTURED) this.#inputs[kind].release();
     });
   }
 
-  #release(held: Signal<Track>): void {
-    held.value?.stop();
-    held.value = null;
+  /** Only "off" survives a reload: any site can send this tab to a meeting's link. */
+  #want(kind: Captured, on: boolean): void {
+    this.#inputs[kind].on.value = on;
+    remember(`${kind}Off`, on ? '' : 'true');
   }
 
-  async #list(): Promise<void> {
+  async #acquire(kind: Captured, facing?: Facing): Promise<void> {
+    const input = this.#inputs[kind];
+    const selection: Selection = { [kind]: input.chosen.value, ...(facing ? { facing } : {}) };
     try {
-      this.known.value = await navigator.mediaDevices.enumerateDevices();
-    } catch {
-      this.known.value = [];
-    }
-  }
-
-  async #acquire(kind: 'audio' | 'video'): Promise<void> {
-    try {
-      this.#adopt(await this.#getUserMedia(kind === 'audio', kind === 'video'));
+      this.#adopt(await capture(selection, this.settings));
     } catch (error) {
-      (kind === 'audio' ? this.microphoneOn : this.cameraOn).value = false;
-      this.#causes[kind === 'audio' ? 'microphone' : 'camera'].value = causeOf(error);
+      input.on.value = false;
+      input.cause.value = causeOf(error);
     }
   }
 
-  #getUserMedia(audio: boolean, video: boolean): Promise<MediaStream> {
-    if (!navigator.mediaDevices) throw new DOMException('no media devices', 'SecurityError');
-    const { microphone, camera } = this.chosen;
-    const device = (id: string): { deviceId?: ConstrainDOMString } => (id === '' ? {} : { deviceId: { ideal: id } });
-    return navigator.mediaDevices.getUserMedia({
-      audio: audio && {
-        ...device(microphone.value),
-        echoCancellation: true,
-        noiseSuppression: true,
-        autoGainControl: true,
-      },
-      video: video && {
-        ...device(camera.value),
-        height: { ideal: this.height },
-        width: { ideal: Math.round((this.height * 16) / 9) },
-        frameRate: { ideal: 30, max: 30 },
-      },
+  /** Releases first, because phones open only one camera and some browsers only one microphone at a time. */
+  async #reacquire(kind: Captured, facing?: Facing): Promise<void> {
+    if (!this.#inputs[kind].track.value) return;
+    this.#inputs[kind].release();
+    await this.#acquire(kind, facing);
+  }
+
+  #replace(kind: Captured, lost: MediaStreamTrack): void {
+    const input = this.#inputs[kind];
+    void this.#run(async () => {
+      if (input.track.value !== lost) return;
+      const now = performance.now();
+      if (now - input.replacedAt < REPLACE_INTERVAL) input.release();
+      else await this.#reacquire(kind);
+      input.replacedAt = now;
+      const track = input.track.peek();
+      if (!track) {
+        input.on.value = false;
+        if (input.cause.value !== 'refused') input.cause.value = 'disconnected';
+      } else if (track.label !== lost.label) {
+        input.chosen.value = '';
+        this.events.replaced(kind, track.label);
+      }
     });
   }
 
   #adopt(stream: MediaStream): void {
-    const [audio] = stream.getAudioTracks();
-    const [video] = stream.getVideoTracks();
-    if (audio) {
-      this.#causes.microphone.value = null;
-      audio.enabled = this.microphoneOn.value;
-      audio.onended = () => {
-        if (this.microphone.value !== audio) return;
-        this.microphone.value = null;
-        this.microphoneOn.value = false;
-        this.#causes.microphone.value = 'disconnected';
+    for (const track of stream.getTracks()) {
+      const kind = track.kind === 'audio' ? 'microphone' : 'camera';
+      const input = this.#inputs[kind];
+      input.cause.value = null;
+      if (kind === 'camera' && !input.on.value) {
+        track.stop();
+        continue;
+      }
+      track.enabled = input.on.value;
+      track.onended = () => this.#replace(kind, track);
+      track.onmute = track.onunmute = () => {
+        if (input.track.value === track) input.interrupted.value = track.muted;
       };
-      this.microphone.value = audio;
+      input.track.value = track;
+      input.interrupted.value = track.muted;
     }
-    if (video) {
-      this.#causes.camera.value = null;
-      video.onended = () => {
-        if (this.camera.value !== video) return;
-        this.camera.value = null;
-        this.cameraOn.value = false;
-        this.#causes.camera.value = 'disconnected';
-      };
-      if (this.cameraOn.value) this.camera.value = video;
-      else video.stop();
-    }
-    // The browser reveals device labels only now.
-    void this.#list();
+    this.events.captured();
   }
 
   #run(task: () => Promise<void>): Promise<void> {
     this.#queue = this.#queue.then(task).catch((error: unknown) => console.error('devices', error));
     return this.#queue;
   }
-}
-
-function nameOf(error: unknown): string {
-  return error instanceof Error ? error.name : '';
 }

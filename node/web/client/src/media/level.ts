@@ -1,40 +1,41 @@
 /** The audio level of a microphone. */
+import { runningContext } from './audiocontext';
+
+/** In milliseconds. */
+const LEVEL_INTERVAL = 100;
 
 /**
- * @param onLevel is called several times a second with a level from 0 (silence) to 1
+ * @param onLevel is called every LEVEL_INTERVAL with the level in dBFS
  * @returns a function that stops watching
  */
-export function watchLevel(track: MediaStreamTrack, onLevel: (level: number) => void): () => void {
+export function watchLevel(track: MediaStreamTrack, onLevel: (decibels: number) => void): () => void {
   if (typeof AudioContext === 'undefined') return () => undefined;
-  const context = new AudioContext();
-  const analyser = context.createAnalyser();
-  analyser.fftSize = 1024;
+  const { context, close } = runningContext();
+  // The window is longer than the interval, so that no sound is missed.
+  const analyser = new AnalyserNode(context, { fftSize: 8192 });
   context.createMediaStreamSource(new MediaStream([track])).connect(analyser);
   const samples = new Float32Array(analyser.fftSize);
   const timer = setInterval(() => {
+    if (context.state !== 'running') return;
     analyser.getFloatTimeDomainData(samples);
-    onLevel(loudness(samples));
-  }, 100);
-  // Some browsers suspend an AudioContext until the user interacts with the page.
-  const wake = (): void => void context.resume();
-  wake();
-  addEventListener('pointerdown', wake);
-  addEventListener('keydown', wake);
+    onLevel(decibels(samples));
+  }, LEVEL_INTERVAL);
   return () => {
     clearInterval(timer);
-    removeEventListener('pointerdown', wake);
-    removeEventListener('keydown', wake);
-    void context.close();
+    close();
   };
 }
 
-const MIN_DECIBELS = -60;
-
-/** The loudness of samples on a scale of decibels: 0 at 60 dB below full scale and less, 1 at full scale. */
-export function loudness(samples: Float32Array): number {
+/** Returns the RMS level in dBFS, -Infinity for silence. */
+export function decibels(samples: Float32Array): number {
   let sum = 0;
   for (const sample of samples) sum += sample * sample;
-  const power = sum / Math.max(samples.length, 1);
-  if (power === 0) return 0;
-  return Math.min(1, Math.max(0, 1 - (10 * Math.log10(power)) / MIN_DECIBELS));
+  return 10 * Math.log10(sum / Math.max(samples.length, 1));
+}
+
+const METER_FLOOR = -60;
+
+/** Maps a level in dBFS to a meter from 0 to 1. */
+export function loudness(level: number): number {
+  return Math.min(1, Math.max(0, 1 - level / METER_FLOOR));
 }

@@ -15,9 +15,14 @@ const ENCODINGS = 3;
 const SCREEN_BITRATE = 2_500_000;
 
 /** Returns the maximum bitrate in bit/s for a video height. */
-function bitrate(height: number): number {
+export function cameraBitrate(height: number): number {
   if (height <= 180) return 200_000;
   return height <= 360 ? 500_000 : 1_500_000;
+}
+
+/** The node takes the shorter side for a video's height, so 720 x 1280 is 720p. */
+function shorterSide({ width, height }: Wanted['captured']): number {
+  return Math.min(width, height);
 }
 
 /**
@@ -67,18 +72,19 @@ export function audioParameters(current: RTCRtpSendParameters): RTCRtpSendParame
 function simulcast(index: number, { maxHeight, captured, codec }: Wanted, layers: boolean): RTCRtpEncodingParameters {
   const scale = scales(captured)[index];
   if (scale === undefined) return { active: false, scaleResolutionDownBy: 1 };
-  const height = (captured.height || 720) / scale;
+  const height = (shorterSide(captured) || 720) / scale;
   // The smallest encoding stays active as long as anybody is watching.
   const active = maxHeight === undefined || (maxHeight > 0 && (index === 0 || height <= maxHeight));
-  const encoding = { active, scaleResolutionDownBy: scale, maxBitrate: bitrate(height) };
+  const encoding = { active, scaleResolutionDownBy: scale, maxBitrate: cameraBitrate(height) };
   return layers && /^vp8$/i.test(codec) ? ({ ...encoding, scalabilityMode: 'L1T3' } as RTCRtpEncodingParameters) : encoding;
 }
 
 function single({ maxHeight, captured, codec }: Wanted, layers: boolean): RTCRtpEncodingParameters {
   const active = maxHeight !== 0;
-  const height = maxHeight ? Math.min(maxHeight, captured.height || maxHeight) : captured.height || 720;
-  const scale = captured.height > height ? captured.height / height : 1;
-  const maxBitrate = bitrate(height);
+  const full = shorterSide(captured);
+  const height = maxHeight ? Math.min(maxHeight, full || maxHeight) : full || 720;
+  const scale = full > height ? full / height : 1;
+  const maxBitrate = cameraBitrate(height);
   if (!layers || !/^(vp9|av1)$/i.test(codec)) return { active, scaleResolutionDownBy: scale, maxBitrate };
   const spatial = height > 360 ? 3 : height > 180 ? 2 : 1;
   const scalabilityMode = spatial === 1 ? 'L1T3' : `L${spatial}T3_KEY`;

@@ -2,18 +2,19 @@
  * The media of a meeting: at most one Jingle session with its bridge channel at a time. The node starts it and may end
  * it at any time; when it fails we end it ourselves and ask for a fresh one.
  */
-import { effect } from '@preact/signals';
+import { effect, type ReadonlySignal } from '@preact/signals';
 import { Channel } from '../bridge/channel';
-import { cameraOf, screenOf, sourceVideoType, type BridgeMessage } from '../bridge/messages';
+import { cameraOf, lowerHandMessage, screenOf, sourceVideoType, type BridgeMessage } from '../bridge/messages';
 import { reactionsMessage } from '../bridge/reactions';
 import { applyMap } from '../bridge/slots';
 import { topologyRequest } from '../bridge/topology';
 import { iceRestart, sessionTerminate } from '../jingle/accept';
 import { readOffer, readTransport, type Offer, type Transport } from '../jingle/offer';
 import { Closed, Session, type LocalTracks } from '../jingle/session';
-import type { Devices } from '../media/devices';
 import { watchFlow } from '../media/flow';
+import type { LocalMedia } from '../media/local';
 import { base, underBase } from '../settings/basepath';
+import type { Config } from '../settings/config';
 import { NS } from '../xmpp/names';
 import { answer, refuse } from '../xmpp/iq';
 import { attribute, child, x } from '../xmpp/xml';
@@ -40,6 +41,8 @@ const RESTART_MAX = 60_000;
 const STABLE_AFTER = 30_000;
 /** How long an ICE restart may take. A node that takes over a session starts one by itself. */
 const ICE_RESTART_TIMEOUT = 3_000;
+/** The greatest height that the camera sends while the data saver is on. */
+const DATA_SAVER_HEIGHT = 360;
 
 /** What the media session needs from the meeting. */
 export interface MediaHost {
@@ -51,6 +54,9 @@ export interface MediaHost {
   moves(base: string): void;
   /** Incoming media has stopped or resumed. */
   flows(flowing: boolean): void;
+  /** A participant asks us to lower our hand. */
+  lowerHand(by: string): void;
+  readonly dataSaver: ReadonlySignal<boolean>;
 }
 
 export class MediaRoom {
@@ -73,8 +79,8 @@ export class MediaRoom {
 
   constructor(
     private readonly state: State,
-    private readonly devices: Devices,
-    private readonly codecs: readonly string[],
+    private readonly local: LocalMedia,
+    private readonly config: Pick<Config, 'codecs' | 'audioQuality'>,
     private readonly host: MediaHost,
   ) {
     this.#quality = new ConnectionQuality(state);
@@ -111,6 +117,11 @@ export class MediaRoom {
       this.#channel?.send(topologyRequest(false));
       this.state.topology.value = null;
     };
+  }
+
+  /** Asks a participant to lower their hand. Clients obey only moderators. @param endpoint '' for everyone */
+  askToLowerHand(endpoint: string): void {
+    this.#channel?.send(lowerHandMessage(endpoint));
   }
 
   /** Frees the slots of a participant who has left. */
@@ -172,8 +183,8 @@ export class MediaRoom {
     if (offer.transport.socket !== '') this.host.moves(offer.transport.socket);
     this.end();
     this.#context = context;
-    if (offer.startMuted.audio) void this.devices.setMicrophone(false);
-    if (offer.startMuted.video) void this.devices.setCamera(false);
+    if (offer.startMuted.audio) void this.local.devices.setMicrophone(false);
+    if (offer.startMuted.video) void this.local.devices.setCamera(false);
     const session: Session = new Session(
       offer,
       {
@@ -184,7 +195,7 @@ export class MediaRoom {
           if (session === this.#session) this.#connectionState(session, state);
         },
       },
-      { iceServers: this.iceServers, codecs: this.codecs },
+      { iceServers: this.iceServers, codecs: this.config.codecs, audioQuality: this.config.audioQuality },
     );
     this.#session = session;
     this.#stop.push(watchFlow(() => session.received(), (flowing) => this.#flows(flowing)));
@@ -195,17 +206,14 @@ export class MediaRoom {
   }
 
   async #accept(session: Session, context: Context): Promise<void> {
-    const { devices } = this;
-    const tracks = (): LocalTracks => ({
-      audio: devices.microphone.value,
-      camera: devices.camera.value,
-      screen: devices.screen.value,
-    });
+    const { audio, camera, screen } = this.local;
+    const tracks = (): LocalTracks => ({ audio: audio.value, camera: camera.value, screen: screen.video.value });
     try {
       const first = tracks();
       const accept = await session.accept(context.endpoint, context.responder, first);
       if (session !== this.#session) return;
       this.#stop.push(effect(() => session.setTracks(tracks())));
+      this.#stop.push(effect(() => session.limitCamera(this.host.dataSaver.value ? DATA_SAVER_HEIGHT : Infinity)));
       await this.#request(context, accept);
       if (session === this.#session) this.#followScreen(session, context, first.screen !== null);
     } catch (error) {
@@ -220,7 +228,7 @@ export class MediaRoom {
     let last: Promise<unknown> = Promise.resolve();
     this.#stop.push(
       effect(() => {
-        const sharing = this.devices.screen.value !== null;
+        const sharing = this.local.screen.video.value !== null;
         if (sharing === announced) return;
         announced = sharing;
         last = last.then(async () => {
@@ -242,9 +250,9 @@ export class MediaRoom {
     if (url === '') return;
     const camera = cameraOf(context.endpoint);
     const screen = screenOf(context.endpoint);
-    const announceCamera = (): void => channel.send(sourceVideoType(camera, this.devices.camera.value ? 'camera' : 'none'));
+    const announceCamera = (): void => channel.send(sourceVideoType(camera, this.local.camera.value ? 'camera' : 'none'));
     const announceScreen = (): void => {
-      if (this.devices.screen.value) channel.send(sourceVideoType(screen, 'desktop'));
+      if (this.local.screen.video.value) channel.send(sourceVideoType(screen, 'desktop'));
     };
     const channel: Channel = new Channel(url, {
       blocked: () => (this.state.channelBlocked.value = true),
@@ -284,6 +292,9 @@ export class MediaRoom {
         return;
       case 'reactions':
         if (this.state.participants.value.some(({ id }) => id === message.endpoint)) this.reactions.show(message.endpoint, message.reactions);
+        return;
+      case 'lower-hand':
+        this.host.lowerHand(message.endpoint);
         return;
       case 'topology':
         if (this.#watching) this.state.topology.value = message.topology;

@@ -14,33 +14,31 @@
  */
 import { batch, effect } from '@preact/signals';
 import { receivable, supportedCodecs } from '../jingle/codecs';
-import { Devices } from '../media/devices';
+import { LocalMedia } from '../media/local';
+import { Notices } from '../notices/notices';
 import { roomTitle } from '../settings/address';
 import type { Config } from '../settings/config';
+import { remember } from '../settings/storage';
 import type { Muted } from '../xmpp/moderation';
-import {
-  isMuted,
-  isSharing,
-  leavePresence,
-  ownPresence,
-  readPresence,
-  type RoomPresence,
-  type SourceInfo,
-} from '../xmpp/muc';
+import { leavePresence, ownPresence, readPresence, type RoomPresence, type SourceInfo } from '../xmpp/muc';
 import { configurationIq, passwordIq, readPassword } from '../xmpp/lock';
 import { bare, endpointOf, resource } from '../xmpp/names';
 import { readServices, servicesIq } from '../xmpp/services';
 import { RequestError, refuse } from '../xmpp/iq';
 import { Stream } from '../xmpp/stream';
 import { attribute } from '../xmpp/xml';
+import { Alerts } from './alerts';
 import { Conversation } from './conversation';
 import { explain } from './endings';
+import { Gallery } from './gallery';
 import { JoinFlow } from './join';
 import { awaitInvitation } from './invitation';
 import { MediaRoom } from './media';
 import { Moderation, explainMuted } from './moderation';
+import { markTabJoined } from './othertabs';
 import { Person } from './person';
 import { FOCUS, answerTo } from './requests';
+import { updateRoster } from './roster';
 import { Stage } from './stage';
 import { State } from './state';
 import { Ticket } from './ticket';
@@ -49,7 +47,6 @@ import { t } from '../settings/language';
 /** Well below the 30 s for which a restored room waits for its moderator. */
 const REJOIN_MAX = 10_000;
 const LEAVE_WAIT = 1_000;
-const NOTICE_DURATION = 6_000;
 /** A stream that was opened on the prejoin screen is closed after this time. */
 const PREPARED_TIMEOUT = 300_000;
 /** XEP-0045: removed because the service shuts down */
@@ -58,13 +55,16 @@ const SHUTDOWN = '332';
 export class Meeting {
   readonly state = new State();
   readonly stage = new Stage(this.state);
-  readonly devices: Devices;
+  readonly gallery = new Gallery(this.state, this.stage, () => this.local.screen.video.value !== null);
+  readonly notices = new Notices();
+  readonly alerts = new Alerts(this.state, this.notices, (tone) => this.local.speaker.play(tone));
+  readonly local: LocalMedia;
+  readonly conversation: Conversation;
   readonly media: MediaRoom;
   readonly moderation: Moderation;
   readonly person: Person;
   /** JID of the room */
   readonly room: string;
-  readonly #conversation: Conversation;
   readonly #joinFlow: JoinFlow;
   readonly #ticket: Ticket;
   readonly #codecs: readonly string[];
@@ -73,8 +73,9 @@ export class Meeting {
   #prepared: ReturnType<typeof setTimeout> | undefined;
   #failures = 0;
   #rejoin: ReturnType<typeof setTimeout> | undefined;
-  #notice: ReturnType<typeof setTimeout> | undefined;
   #joined = false;
+  /** We were in this meeting before a reload or a lost connection. */
+  #returning: boolean;
   /** our sources as last announced in presence */
   #announced = '';
   #left: (() => void) | undefined;
@@ -88,6 +89,7 @@ export class Meeting {
   ) {
     this.room = `${roomNode}@${config.hosts.muc}`;
     this.#ticket = new Ticket(this.room);
+    this.#returning = this.#ticket.value !== '';
     this.person = new Person(config, this.room, token, {
       request: (iq) => this.#request(iq),
       changed: () => {
@@ -102,21 +104,23 @@ export class Meeting {
       closed: (reason) => this.#end(reason),
       failed: () => this.#rejoinLater(explain('conference-request')),
     });
-    this.#conversation = new Conversation(this.state, this.room, config.subject, (stanza) => this.#stream?.send(stanza));
+    this.conversation = new Conversation(this.state, this.room, config.subject, (stanza) => this.#stream?.send(stanza), this.alerts);
     this.moderation = new Moderation(this.state, this.room, (iq) => {
       this.#request(iq).catch(() => this.#notify(t('That was not possible.')));
     });
     this.#codecs = supportedCodecs(config.codecs, receivable());
-    this.devices = new Devices(config.resolution);
-    this.devices.microphoneOn.value = !config.startWithAudioMuted;
-    this.devices.cameraOn.value = !config.startWithVideoMuted;
-    this.media = new MediaRoom(this.state, this.devices, config.codecs, {
+    this.local = new LocalMedia({ height: config.resolution, stereo: config.audioQuality.stereo }, this.notices);
+    if (config.startWithAudioMuted) this.local.devices.microphoneOn.value = false;
+    if (config.startWithVideoMuted) this.local.devices.cameraOn.value = false;
+    this.media = new MediaRoom(this.state, this.local, config, {
+      dataSaver: this.gallery.dataSaver,
+      lowerHand: (by) => this.#handLowered(by),
       request: (iq) => this.#request(iq),
       moves: (base) => this.#stream?.move(base),
       // A machine that is down or hangs closes no socket.
       flows: (flowing) => (flowing ? this.#stream?.trust() : this.#stream?.suspect()),
       screenRefused: () => {
-        this.devices.stopScreen();
+        this.local.screen.stop();
         this.#notify(t('The screen cannot be shared in this meeting.'));
       },
     });
@@ -142,9 +146,12 @@ export class Meeting {
     clearTimeout(this.#prepared);
     name.value = displayName.trim();
     phase.value = 'joining';
-    void this.devices.start();
+    void this.local.devices.start();
+    this.local.speaker.prepare();
     this.#stop.push(
+      markTabJoined(this.room),
       effect(() => this.#announce(this.#sources())),
+      effect(() => this.media.sizes.want(this.gallery.wanted.value)),
       // Like Jitsi clients, lower our hand when we become the dominant speaker.
       effect(() => {
         const { dominant, endpoint, hand } = this.state;
@@ -175,11 +182,22 @@ export class Meeting {
    * @returns whether the message was sent
    */
   submit(body: string, to = ''): boolean {
-    return this.#joined && this.#conversation.sendMessage(body, to);
+    return this.#joined && this.conversation.sendMessage(body, to);
   }
 
   raiseHand(up: boolean): void {
     this.state.hand.value = up ? Date.now() : 0;
+    if (this.#joined) this.#sendPresence(false);
+  }
+
+  lowerAllHands(): void {
+    if (this.state.hand.value) this.raiseHand(false);
+    this.media.askToLowerHand('');
+  }
+
+  rename(name: string): void {
+    this.state.displayName.value = name.trim();
+    remember('displayName', name.trim());
     if (this.#joined) this.#sendPresence(false);
   }
 
@@ -199,7 +217,7 @@ export class Meeting {
     const joined = this.#joined;
     this.state.phase.value = 'left';
     this.#ticket.forget();
-    this.devices.stop();
+    this.local.stop();
     // End the media session last: a node that sees it end before we leave would offer another one.
     if (joined) {
       this.#stream?.send(leavePresence(this.room, this.state.endpoint.value));
@@ -237,7 +255,7 @@ export class Meeting {
     this.media.end();
     this.#stream?.close();
     this.#stream = undefined;
-    this.devices.stop();
+    this.local.stop();
     batch(() => {
       this.state.participants.value = [];
       this.state.reconnecting.value = false;
@@ -307,12 +325,12 @@ export class Meeting {
   }
 
   #sources(): SourceInfo {
-    const { microphoneOn, microphone, camera, screen } = this.devices;
+    const { muted, camera, screen } = this.local;
     const endpoint = this.state.endpoint.value;
     return {
-      [`${endpoint}-a0`]: { muted: !microphoneOn.value || microphone.value === null },
+      [`${endpoint}-a0`]: { muted: muted.value },
       [`${endpoint}-v0`]: { muted: camera.value === null },
-      ...(screen.value ? { [`${endpoint}-v1`]: { muted: false, videoType: 'desktop' } } : {}),
+      ...(screen.video.value ? { [`${endpoint}-v1`]: { muted: false, videoType: 'desktop' } } : {}),
     };
   }
 
@@ -370,7 +388,7 @@ export class Meeting {
 
   #roomMessage(message: Element): void {
     if (this.state.phase.value !== 'left') this.#ticket.take(message);
-    this.#conversation.take(message);
+    this.conversation.take(message);
   }
 
   #roomPresence(presence: RoomPresence): void {
@@ -388,16 +406,7 @@ export class Meeting {
       this.media.gone(presence.nick);
       return;
     }
-    this.state.setParticipant({
-      id: presence.nick,
-      name: presence.displayName,
-      moderator: presence.moderator,
-      jid: presence.jid,
-      audioMuted: isMuted(presence.sources, 'a'),
-      videoMuted: isMuted(presence.sources, 'v'),
-      sharing: isSharing(presence.sources),
-      hand: presence.hand,
-    });
+    updateRoster(this.state, this.alerts, presence, this.#joined);
   }
 
   #selfPresence(presence: RoomPresence): void {
@@ -414,6 +423,7 @@ export class Meeting {
         this.#rejoinLater(explain('locked-out'));
         return;
       }
+      this.state.removed.value = presence.kicked;
       const what = presence.destroyed ? 'destroyed' : presence.statuses.includes('307') ? 'kicked' : 'removed';
       this.#end(explain(what, presence.reason));
       return;
@@ -427,8 +437,21 @@ export class Meeting {
       this.state.reconnecting.value = false;
       this.state.ending.value = '';
     });
+    if (!this.#returning) this.#quietenInLargeRoom();
+    this.#returning = true;
     // Announce what changed while the join was pending.
     this.#announce(this.#sources());
+  }
+
+  #quietenInLargeRoom(): void {
+    const { devices } = this.local;
+    const present = this.state.participants.value.length;
+    const mute = devices.microphoneOn.value && present >= this.config.startAudioMuted;
+    const hide = devices.cameraOn.value && present >= this.config.startVideoMuted;
+    if (mute) void devices.setMicrophone(false);
+    if (hide) void devices.setCamera(false);
+    const said = [mute && t('You joined muted, because this is a large meeting.'), hide && t('Your camera is off, because this is a large meeting.')];
+    if (mute || hide) this.#notify(said.filter(Boolean).join(' '));
   }
 
   #iq(iq: Element, from: string): void {
@@ -450,15 +473,19 @@ export class Meeting {
   /** A moderator muted us. Nobody can unmute somebody else. */
   #muted(what: Muted, actor: string): void {
     this.#notify(explainMuted(this.state, what, resource(actor)));
-    if (what === 'audio') void this.devices.setMicrophone(false);
-    if (what === 'video') void this.devices.setCamera(false);
-    if (what === 'screen') this.devices.stopScreen();
+    if (what === 'audio') void this.local.devices.setMicrophone(false);
+    if (what === 'video') void this.local.devices.setCamera(false);
+    if (what === 'screen') this.local.screen.stop();
   }
 
-  #notify(notice: string): void {
-    this.state.notice.value = notice;
-    clearTimeout(this.#notice);
-    this.#notice = setTimeout(() => (this.state.notice.value = ''), NOTICE_DURATION);
+  #handLowered(by: string): void {
+    if (!this.state.hand.value || !this.state.participants.value.some(({ id, moderator }) => id === by && moderator)) return;
+    this.raiseHand(false);
+    this.#notify(t('{name} lowered your hand.', { name: this.state.name(by) || t('A moderator') }));
+  }
+
+  #notify(text: string): void {
+    this.notices.show({ topic: 'meeting', text });
   }
 
   #request(iq: Element): Promise<Element> {

@@ -1,16 +1,16 @@
 /**
- * Decides which videos are large. The speaker view shows one: the pinned video, else a shared screen, else the dominant
- * speaker's camera. In the tile view shared screens are large until the user puts them among the tiles.
+ * Decides which videos are large. Pinned videos always are. Otherwise the speaker view shows a shared screen, or else
+ * the dominant speaker's camera. In the tile view shared screens are large until the user puts them among the tiles.
  *
  * Videos are identified by source name.
  */
 import { computed, effect, signal } from '@preact/signals';
-import { cameraOf, screenOf } from '../bridge/messages';
 import { remember, remembered } from '../settings/storage';
 import type { State } from './state';
 
 /** A speaker's video stays large for at least this many ms. */
 const SPEAKER_HOLD = 2_000;
+const MAX_LARGE = 4;
 
 export interface Followed {
   /** camera of the last speaker, never our own; '' if we are alone */
@@ -35,8 +35,8 @@ export function follow(before: Followed, speaker: string, cameras: readonly stri
 
 export interface Choice {
   speakerView: boolean;
-  /** '' for none */
-  pinned: string;
+  /** in the order in which they were pinned */
+  pinned: readonly string[];
   /** screens that were put among the tiles */
   among: readonly string[];
 }
@@ -48,21 +48,24 @@ export interface Choice {
  * @returns the large videos, none if all tiles have the same size
  */
 export function onStage({ speakerView, pinned, among }: Choice, cameras: readonly string[], screens: readonly string[], speaker: string): readonly string[] {
-  if (cameras.includes(pinned) || screens.includes(pinned)) return [pinned];
+  const present = pinned.filter((source) => cameras.includes(source) || screens.includes(source));
+  if (present.length > 0) return present;
   const shown = screens.filter((screen) => !among.includes(screen));
-  if (shown.length > 0) return speakerView ? shown.slice(-1) : shown;
+  if (shown.length > 0) return shown.slice(speakerView ? -1 : -MAX_LARGE);
   return speakerView && speaker !== '' ? [speaker] : [];
 }
 
 export class Stage {
-  readonly #choice = signal<Choice>({ speakerView: remembered('view') === 'speaker', pinned: '', among: [] });
+  readonly #choice = signal<Choice>({ speakerView: remembered('view') === 'speaker', pinned: [], among: [] });
   readonly #screens = signal<readonly string[]>([]);
   readonly #followed = signal<Followed>({ source: '', since: 0 });
   #next: ReturnType<typeof setTimeout> | undefined;
 
-  readonly #cameras = computed(() => this.state.participants.value.map(({ id }) => cameraOf(id)));
+  readonly #cameras = computed(() => this.state.participants.value.map(({ camera }) => camera));
   readonly large = computed(() => onStage(this.#choice.value, this.#cameras.value, this.#screens.value, this.#followed.value.source));
   readonly pinned = computed(() => this.#choice.value.pinned);
+  /** the camera of the last speaker, '' if we are alone */
+  readonly speaker = computed(() => this.#followed.value.source);
   /** whether there is a speaker view, or will be as soon as others are there */
   readonly on = computed(() => this.#choice.value.speakerView || this.large.value.length > 0);
 
@@ -74,39 +77,36 @@ export class Stage {
   /** Switches between speaker view and tile view. */
   toggle(): void {
     const speakerView = !this.on.value;
-    this.#choice.value = { speakerView, pinned: '', among: speakerView ? [] : this.#screens.value };
+    this.#choice.value = { speakerView, pinned: [], among: speakerView ? [] : this.#screens.value };
     remember('view', speakerView ? 'speaker' : '');
   }
 
-  /** Pins a video, or unpins it if it is pinned. */
+  /** Pins a video, or unpins it if it is pinned. One pin too many replaces the oldest. */
   pin(source: string): void {
-    this.#choice.value = { ...this.#choice.value, pinned: this.pinned.value === source ? '' : source };
-  }
-
-  /** @param place of the camera among those of the others, from 1 */
-  pinAt(place: number): void {
-    const camera = this.#cameras.value[place - 1];
-    if (camera) this.pin(camera);
+    const before = this.pinned.value;
+    const pinned = before.includes(source) ? before.filter((other) => other !== source) : [...before, source].slice(-MAX_LARGE);
+    this.#choice.value = { ...this.#choice.value, pinned };
   }
 
   /** Forgets the choices for videos that are gone. While we reconnect, absent participants have not really left. */
   #prune(): void {
     const { participants, reconnecting } = this.state;
-    const sharing = participants.value.filter((participant) => participant.sharing).map(({ id }) => screenOf(id));
+    const sharing = participants.value.filter((participant) => participant.sharing).map(({ screen }) => screen);
     const before = this.#screens.peek();
     const screens = [...before.filter((screen) => sharing.includes(screen)), ...sharing.filter((screen) => !before.includes(screen))];
     if (screens.join() !== before.join()) this.#screens.value = screens;
     if (reconnecting.value) return;
     const { pinned, among, speakerView } = this.#choice.peek();
-    const there = pinned === '' || screens.includes(pinned) || this.#cameras.value.includes(pinned);
-    if (there && among.every((screen) => screens.includes(screen))) return;
-    this.#choice.value = { speakerView, pinned: there ? pinned : '', among: among.filter((screen) => screens.includes(screen)) };
+    const present = pinned.filter((source) => screens.includes(source) || this.#cameras.value.includes(source));
+    if (present.length === pinned.length && among.every((screen) => screens.includes(screen))) return;
+    this.#choice.value = { speakerView, pinned: present, among: among.filter((screen) => screens.includes(screen)) };
   }
 
   #follow(): void {
     clearTimeout(this.#next);
     const now = performance.now();
-    const speaker = cameraOf(this.state.dominant.value);
+    const dominant = this.state.dominant.value;
+    const speaker = this.state.participants.value.find(({ id }) => id === dominant)?.camera ?? '';
     const cameras = this.#cameras.value;
     const followed = follow(this.#followed.peek(), speaker, cameras, now);
     this.#followed.value = followed;

@@ -1,4 +1,4 @@
-/** All that the page shows of a meeting, as signals. Only the meeting writes them. */
+/** All that the page shows of a meeting, as signals. Only the meeting writes them, except for `panel`. */
 import { computed, signal } from '@preact/signals';
 import type { Reaction } from '../bridge/reactions';
 import type { Kind, Slot } from '../bridge/slots';
@@ -29,6 +29,9 @@ export interface Participant {
   readonly videoMuted: boolean;
   /** whether they share their screen */
   readonly sharing: boolean;
+  /** the source names of their camera and their screen */
+  readonly camera: string;
+  readonly screen: string;
   /** when the hand was raised, in ms since 1970; 0 when it is not up */
   readonly hand: number;
 }
@@ -100,7 +103,11 @@ export class State {
   readonly tracks = signal<ReadonlyMap<number, MediaStreamTrack>>(new Map());
   readonly chat = signal<readonly ChatLine[]>([]);
   readonly reactions = signal<readonly Floating[]>([]);
-  readonly notice = signal('');
+  readonly unread = signal(0);
+  /** the side panel that is open */
+  readonly panel = signal<'chat' | 'people' | ''>('');
+  /** A moderator has removed us. */
+  readonly removed = signal(false);
   /** the nodes behind the meeting while the network dialog is open; null until the node has responded */
   readonly topology = signal<Topology | null>(null);
 

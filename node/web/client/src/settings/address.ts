@@ -2,6 +2,8 @@
  * What the address bar says: the room is the path, Jitsi's URL parameters are in the hash
  * (`#config.startWithAudioMuted=true&userInfo.displayName="Ann"`).
  */
+import { pathAtOtherNode } from './basepath';
+import type { Config } from './config';
 
 /** Characters that Jitsi clients strip from a path before they look for the room. */
 const IGNORED = /[:?#[\]@!$&'()*+,;=><"]/g;
@@ -57,9 +59,12 @@ export function roomTitle(node: string): string {
   return decoded(node);
 }
 
-/** Returns the link to share, without the user's own name, settings or token. */
-export function meetingLink(page: Pick<URL, 'origin' | 'pathname'>): string {
-  return page.origin + page.pathname;
+/**
+ * Returns the link to share, without the user's own name, settings or token.
+ * @param folder see baseOf
+ */
+export function meetingLink(page: Location | URL, folder: URL, { inviteUrl, tenant }: Pick<Config, 'inviteUrl' | 'tenant'>): string {
+  return inviteUrl === '' ? page.origin + page.pathname : inviteUrl.replace(/\/+$/, '') + pathAtOtherNode(folder, page, tenant);
 }
 
 /** The hash as dotted name to value; values are JSON, or taken as they stand when they are not. */
@@ -94,5 +99,5 @@ function decoded(text: string): string {
 
 /** Replaces lone surrogates, on which encodeURIComponent throws. */
 function wellFormed(text: string): string {
-  return text.replace(/[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]/g, '\uFFFD');
+  return text.replace(/\p{Cs}/gu, '\uFFFD');
 }

@@ -17,6 +17,13 @@ export interface Config {
   prejoin: boolean;
   startWithAudioMuted: boolean;
   startWithVideoMuted: boolean;
+  /** Whoever joins when this many people are present starts muted. */
+  startAudioMuted: number;
+  /** Whoever joins when this many people are present starts with the camera off. */
+  startVideoMuted: number;
+  audioQuality: AudioQuality;
+  /** The base of invitation links, '' for the page's own address. */
+  inviteUrl: string;
   /** Height of the captured video in pixels. */
   resolution: number;
   subject: string;
@@ -24,6 +31,12 @@ export interface Config {
   tenant: boolean;
   /** How people log in. */
   login: LoginMethods;
+}
+
+export interface AudioQuality {
+  stereo: boolean;
+  /** of the Opus encoder in bit/s, 0 for the browser's default */
+  bitrate: number;
 }
 
 export interface LoginMethods {
@@ -50,6 +63,9 @@ function boolean(value: unknown, fallback: boolean): boolean {
 function number(value: unknown, fallback: number, min: number, max: number): number {
   return typeof value === 'number' && value >= min && value <= max ? value : fallback;
 }
+
+/** Above this number of microphones, the node no longer forwards all of them. */
+const LARGE_ROOM = 10;
 
 const CODECS: readonly string[] = ['VP8', 'VP9', 'H264', 'AV1'];
 
@@ -101,6 +117,8 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     const link = boolean(hash.get(`config.${name}`), own);
     return prejoin ? link : own || link || ownPrejoin;
   };
+  const threshold = (name: string, fallback: number): number => (override(name) === false ? Infinity : number(override(name), fallback, 0, Infinity));
+  const audio = (name: string): unknown => hash.get(`config.audioQuality.${name}`) ?? object(override('audioQuality'))[name];
   const websocket = absolute(underBase(folder, string(config['websocket'], 'xmpp-websocket')), location);
   const ownPrejoin = boolean(object(config['prejoinConfig'])['enabled'] ?? config['prejoinPageEnabled'], true);
   const prejoin = boolean(hash.get('config.prejoinConfig.enabled') ?? hash.get('config.prejoinPageEnabled'), ownPrejoin);
@@ -118,6 +136,10 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     prejoin,
     startWithAudioMuted: startsMuted('startWithAudioMuted'),
     startWithVideoMuted: startsMuted('startWithVideoMuted'),
+    startAudioMuted: threshold('startAudioMuted', LARGE_ROOM),
+    startVideoMuted: threshold('startVideoMuted', Infinity),
+    audioQuality: { stereo: boolean(audio('stereo'), false), bitrate: Math.round(number(audio('opusMaxAverageBitrate'), 0, 6_000, 510_000)) },
+    inviteUrl: string(config['inviteUrl'], ''),
     resolution: number(override('resolution'), 720, 90, 2160),
     subject: string(override('subject'), ''),
     tenant: string(config['tenant'], '') !== '',

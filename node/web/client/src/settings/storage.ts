@@ -1,9 +1,19 @@
 /** Settings that persist between meetings. If storage is blocked, nothing is kept. */
-export type Remembered = 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session';
+import { signal, type Signal } from '@preact/signals';
+
+type Switch = 'blur' | 'noiseSuppression' | 'sounds' | 'dataSaver';
+export type Remembered = Switch | 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff';
+
+/** These survive a reload, but not the tab. */
+const PER_TAB: readonly Remembered[] = ['microphoneOff', 'cameraOff'];
+
+function storageOf(what: Remembered): Storage {
+  return PER_TAB.includes(what) ? sessionStorage : localStorage;
+}
 
 export function remembered(what: Remembered): string {
   try {
-    return localStorage.getItem(`atoll.${what}`) ?? '';
+    return storageOf(what).getItem(`atoll.${what}`) ?? '';
   } catch {
     return '';
   }
@@ -11,8 +21,16 @@ export function remembered(what: Remembered): string {
 
 export function remember(what: Remembered, value: string): void {
   try {
-    localStorage.setItem(`atoll.${what}`, value);
+    storageOf(what).setItem(`atoll.${what}`, value);
   } catch {
     // Storage is blocked.
   }
+}
+
+/** Returns a signal whose changes are remembered. */
+export function rememberedSwitch(what: Switch, fallback: boolean): Signal<boolean> {
+  const stored = remembered(what);
+  const on = signal(stored === '' ? fallback : stored === 'on');
+  on.subscribe((value) => remember(what, value === fallback ? '' : value ? 'on' : 'off'));
+  return on;
 }

@@ -1,8 +1,11 @@
 /** Which screen is shown: the start page without a room, else what the meeting's phase says. */
+import { effect } from '@preact/signals';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { readBinding } from '../homing/binding';
 import { findHome, type Home } from '../homing/home';
 import { Meeting } from '../meeting/meeting';
+import { joinedInOtherTab } from '../meeting/othertabs';
+import { DECISION_TIME } from '../notices/notices';
 import { displayName, hashParameters, isOneRoom, roomOfPath, roomTitle } from '../settings/address';
 import { readConfig } from '../settings/config';
 import { remembered } from '../settings/storage';
@@ -60,8 +63,17 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
   const title = subject.value || roomTitle(room);
 
   useEffect(() => {
-    document.title = `${title} · ${branding.title}`;
-  }, [title]);
+    const { unread, participants } = meeting.state;
+    // Somebody who is in another tab sees what they are missing.
+    return effect(() => {
+      const hand = participants.value.some((other) => other.hand > 0) ? '✋ ' : '';
+      document.title = `${hand}${unread.value > 0 ? `(${unread.value}) ` : ''}${title} · ${branding.title}`;
+    });
+  }, [meeting, title]);
+  useEffect(() => {
+    const text = t('You are already in this meeting in another tab. Joining twice causes an echo.');
+    void joinedInOtherTab(meeting.room).then((twice) => twice && meeting.notices.show({ topic: 'other-tab', text, duration: DECISION_TIME }));
+  }, [meeting]);
   useEffect(() => {
     addEventListener('pagehide', () => meeting.leaveAtOnce());
     addEventListener('online', () => meeting.reconnectNow());

@@ -9,8 +9,10 @@ export function Avatar({ name, endpoint }: { name: string; endpoint: string }) {
   );
 }
 
-function initials(name: string): string {
-  const words = name.trim().split(/\s+/).filter(Boolean);
+/** Remarks in brackets are skipped, as in "Ann Ray (7b)". A name without letters or digits gives its first character. */
+export function initials(name: string): string {
+  const named = name.replace(/[([{（].*?[)\]}）]/g, ' ').split(/\s+/).flatMap((word) => /[\p{L}\p{N}].*/u.exec(word) ?? []);
+  const words = named.length > 0 ? named : (/[\p{L}\p{N}]/u.exec(name) ?? /\S/u.exec(name) ?? []);
   const letters = words.length > 1 ? [words[0]!, words.at(-1)!] : words;
   return letters.map((word) => [...word][0]!.toUpperCase()).join('') || '?';
 }

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { MAX_MESSAGE_LENGTH } from '../meeting/conversation';
 import type { Meeting } from '../meeting/meeting';
 import type { ChatLine } from '../meeting/state';
@@ -7,39 +7,37 @@ import { Icon } from './icons';
 import { Linked } from './links';
 import { Name } from './name';
 import { Panel } from './panel';
-import { nameOrDefault } from './people';
+import { nameOrDefault } from '../meeting/names';
 import { t } from '../settings/language';
 
-interface Chat {
-  meeting: Meeting;
-  /** endpoint id of a private message's recipient, '' for everyone */
-  to: string;
-  onTo(to: string): void;
-  /** whether to focus the input */
-  focused: boolean;
-  onClose(): void;
-}
+/** A reader who is within this many pixels of the end follows new messages. */
+const FOLLOW_DISTANCE = 40;
 
-export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
-  const [typed, setTyped] = useState('');
+export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
   const log = useRef<HTMLDivElement>(null);
   const input = useRef<HTMLTextAreaElement>(null);
-  const { state } = meeting;
+  const following = useRef(true);
+  const { state, conversation: { composer } } = meeting;
+  const [typed, to] = [composer.draft.value, composer.to.value];
   const lines = state.chat.value;
   const others = state.participants.value;
+  const present = (endpoint: string): boolean => others.some(({ id }) => id === endpoint);
   // A recipient who has left stays selected, so that a private message never goes to everyone.
-  const gone = to !== '' && !others.some(({ id }) => id === to);
+  const gone = to !== '' && !present(to);
+  const opened = meeting.conversation.opened.value;
 
-  useEffect(() => {
-    if (log.current) log.current.scrollTop = log.current.scrollHeight;
+  useLayoutEffect(() => {
+    if (log.current && (following.current || lines.at(-1)?.own)) log.current.scrollTop = log.current.scrollHeight;
   }, [lines]);
-  useEffect(() => {
-    if (focused) input.current?.focus();
-  }, [focused, to]);
+  useEffect(() => input.current?.focus(), [opened]);
 
+  const scrolled = (): void => {
+    const { scrollHeight, scrollTop, clientHeight } = log.current!;
+    following.current = scrollHeight - scrollTop - clientHeight < FOLLOW_DISTANCE;
+  };
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (!gone && meeting.submit(typed, to)) setTyped('');
+    if (!gone && meeting.submit(typed, to)) composer.sent();
   };
   const key = (event: KeyboardEvent): void => {
     if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) submit(event);
@@ -47,15 +45,15 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
 
   return (
     <Panel title={t('Chat')} name="chat" onClose={onClose}>
-      <div class="chat-log" role="log" aria-label={t('Messages')} tabIndex={0} ref={log}>
+      <div class="chat-log" role="log" aria-label={t('Messages')} tabIndex={0} ref={log} onScroll={scrolled}>
         {lines.length === 0 && <p class="hint">{t('No messages yet.')}</p>}
         {lines.map((line) => (
-          <Line key={line.key} line={line} />
+          <Line key={line.key} line={line} onReply={line.private && present(line.from) ? () => meeting.conversation.open(line.from) : undefined} />
         ))}
       </div>
-      <form class="chat-form" onSubmit={submit}>
+      <form class={`chat-form${to === '' ? '' : ' private'}`} onSubmit={submit}>
         <label for="chat-to">{t('To')}</label>
-        <select id="chat-to" data-testid="chat-to" value={to} onChange={({ currentTarget }) => onTo(currentTarget.value)}>
+        <select id="chat-to" data-testid="chat-to" value={to} onChange={({ currentTarget }) => composer.address(currentTarget.value)}>
           <option value="">{t('Everyone')}</option>
           {others.map(({ id, name }) => (
             <option key={id} value={id}>
@@ -72,9 +70,10 @@ export function Chat({ meeting, to, onTo, focused, onClose }: Chat) {
           data-testid="chat-input"
           ref={input}
           rows={1}
+          dir="auto"
           placeholder={to === '' ? t('Message') : t('Private message')}
           value={typed}
-          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          onInput={({ currentTarget }) => (composer.draft.value = currentTarget.value)}
           onKeyDown={key}
         />
         <button type="submit" class="round small" data-testid="chat-send" aria-label={t('Send')} title={t('Send')} disabled={gone || typed.length > MAX_MESSAGE_LENGTH}>
@@ -96,7 +95,7 @@ export function TooLong({ text }: { text: string }) {
   );
 }
 
-function Line({ line }: { line: ChatLine }) {
+function Line({ line, onReply }: { line: ChatLine; onReply: (() => void) | undefined }) {
   return (
     <div
       class={`line${line.own ? ' own' : ''}${line.private ? ' private' : ''}`}
@@ -111,9 +110,14 @@ function Line({ line }: { line: ChatLine }) {
         {line.private && <span>{line.own ? <>{t('privately to')} <Name name={nameOrDefault(line.reader, line.to)} /></> : t('privately')}</span>}
         <time dateTime={isoTime(line.time)}>{timeOfDay(line.time)}</time>
       </div>
-      <div class="line-body" data-testid="chat-body">
+      <div class="line-body" data-testid="chat-body" dir="auto">
         <Linked text={line.body} />
       </div>
+      {onReply && (
+        <button type="button" class="reply" data-testid="chat-reply" onClick={onReply}>
+          {t('Reply privately')}
+        </button>
+      )}
     </div>
   );
 }

@@ -1,12 +1,12 @@
 /** The buttons of a meeting. A pressed microphone or camera button means: muted, off. */
-import { Devices } from '../media/devices';
+import { ScreenShare } from '../media/screen';
 import type { Meeting } from '../meeting/meeting';
 import { Icon } from './icons';
 import { More } from './more';
 import { ReactionsButton } from './reactions';
 import { t } from '../settings/language';
 
-export function MicrophoneButton({ meeting: { devices } }: { meeting: Meeting }) {
+export function MicrophoneButton({ meeting: { local: { devices } } }: { meeting: Meeting }) {
   const on = devices.microphoneOn.value;
   return (
     <button
@@ -23,7 +23,7 @@ export function MicrophoneButton({ meeting: { devices } }: { meeting: Meeting })
   );
 }
 
-export function CameraButton({ meeting: { devices } }: { meeting: Meeting }) {
+export function CameraButton({ meeting: { local: { devices } } }: { meeting: Meeting }) {
   const on = devices.cameraOn.value;
   return (
     <button
@@ -40,8 +40,19 @@ export function CameraButton({ meeting: { devices } }: { meeting: Meeting }) {
   );
 }
 
-function ScreenButton({ meeting: { devices } }: { meeting: Meeting }) {
-  const sharing = devices.screen.value !== null;
+/** Shown if there is another camera to switch to. */
+export function SwitchCameraButton({ meeting: { local: { devices, list } } }: { meeting: Meeting }) {
+  const cameras = list.of('camera').map(({ id }) => id);
+  if (cameras.length < 2 || !devices.cameraOn.value) return null;
+  return (
+    <button type="button" class="round switch-camera" data-testid="switch-camera" aria-label={t('Switch camera')} title={t('Switch camera')} onClick={() => void devices.switchCamera(cameras)}>
+      <Icon name="switch" />
+    </button>
+  );
+}
+
+function ScreenButton({ meeting: { local: { screen } } }: { meeting: Meeting }) {
+  const sharing = screen.video.value !== null;
   return (
     <button
       type="button"
@@ -50,7 +61,7 @@ function ScreenButton({ meeting: { devices } }: { meeting: Meeting }) {
       aria-label={t('Share screen')}
       title={sharing ? t('Stop sharing') : t('Share screen')}
       aria-pressed={sharing}
-      onClick={() => (sharing ? devices.stopScreen() : void devices.shareScreen())}
+      onClick={() => (sharing ? screen.stop() : void screen.start())}
     >
       <Icon name="screen" />
     </button>
@@ -85,7 +96,7 @@ export function Controls({ meeting, measured }: Controls) {
     <div class="controls">
       <MicrophoneButton meeting={meeting} />
       <CameraButton meeting={meeting} />
-      {Devices.screens && <ScreenButton meeting={meeting} />}
+      {ScreenShare.supported && <ScreenButton meeting={meeting} />}
       <ReactionsButton meeting={meeting} />
       <HandButton meeting={meeting} />
       <More meeting={meeting} measured={measured} />

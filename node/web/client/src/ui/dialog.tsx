@@ -1,6 +1,7 @@
 /** A modal dialog. It is open for as long as it is mounted. */
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { useBack } from './back';
 import { releaseTool } from './keys';
 
 interface Dialog {
@@ -8,12 +9,15 @@ interface Dialog {
   /** CSS class */
   name?: string;
   onClose(): void;
+  /** whether the browser's Back button closes the dialog */
+  backCloses?: boolean;
   children: ComponentChildren;
 }
 
-export function Dialog({ title, name = '', onClose, children }: Dialog) {
+export function Dialog({ title, name = '', onClose, backCloses = true, children }: Dialog) {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
+  useBack(backCloses, onClose);
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();

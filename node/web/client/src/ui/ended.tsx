@@ -5,7 +5,9 @@ import { useAutofocus } from './focus';
 import { t } from '../settings/language';
 
 export function Ended({ meeting, title }: { meeting: Meeting; title: string }) {
+  const removed = meeting.state.removed.value;
   const first = useAutofocus<HTMLButtonElement>();
+  const home = useAutofocus<HTMLAnchorElement>(removed);
   const left = meeting.state.phase.value === 'left';
   return (
     <main class="card">
@@ -13,10 +15,12 @@ export function Ended({ meeting, title }: { meeting: Meeting; title: string }) {
       <p role="status" data-testid="ending">
         {left ? t('You left the meeting.') : meeting.state.ending.value}
       </p>
-      <button type="button" class="primary" data-testid="rejoin" ref={first} onClick={() => location.reload()}>
-        {t('Join again')}
-      </button>
-      <a href={new URL(meeting.config.tenant ? '..' : '.', base()).href}>{t('Start page')}</a>
+      {!removed && (
+        <button type="button" class="primary" data-testid="rejoin" ref={first} onClick={() => location.reload()}>
+          {t('Join again')}
+        </button>
+      )}
+      <a ref={home} href={new URL(meeting.config.tenant ? '..' : '.', base()).href}>{t('Start page')}</a>
       <Legal />
     </main>
   );

@@ -1,19 +1,21 @@
 /** The invitation link. */
 import { useId, useRef, useState } from 'preact/hooks';
 import { meetingLink } from '../settings/address';
+import { base } from '../settings/basepath';
+import type { Config } from '../settings/config';
 import { t } from '../settings/language';
 
 /** Shown while the user is alone. */
-export function Invite() {
+export function Invite({ config }: { config: Config }) {
   return (
     <section class="invite" aria-labelledby="invite-title">
       <h2 id="invite-title">{t('You are the only one here')}</h2>
-      <InviteLink />
+      <InviteLink config={config} />
     </section>
   );
 }
 
-export function InviteLink() {
+export function InviteLink({ config }: { config: Config }) {
   const id = useId();
   const link = useRef<HTMLInputElement>(null);
   const [result, setResult] = useState('');
@@ -25,7 +27,7 @@ export function InviteLink() {
   return (
     <div class="invite-link">
       <label for={id}>{t('Share this link to invite others:')}</label>
-      <input id={id} data-testid="invite-link" ref={link} readOnly value={meetingLink(location)} />
+      <input id={id} data-testid="invite-link" ref={link} readOnly value={meetingLink(location, base(), config)} />
       <button type="button" class="primary" data-testid="invite-copy" onClick={() => void copy()}>
         {t('Copy link')}
       </button>

@@ -5,11 +5,14 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Devices } from '../media/devices';
-import type { Stage } from '../meeting/stage';
 import { remember, remembered } from '../settings/storage';
 
 type Switches = Pick<Devices, 'microphoneOn' | 'cameraOn' | 'setMicrophone' | 'setCamera'>;
-type Views = Pick<Stage, 'toggle' | 'pinAt'>;
+
+interface Views {
+  toggle(): void;
+  pinAt(position: number): void;
+}
 
 /** Elements that take typed characters. */
 const TYPING = 'input, select, textarea, dialog, [popover]';
@@ -24,9 +27,9 @@ export function setKeys(on: boolean): void {
   remember('keys', on ? '' : 'off');
 }
 
-/** @param stage in a meeting */
+/** @param stage in a meeting; only its first value is used */
 export function useKeys(devices: Switches, stage?: Views): void {
-  useEffect(() => listenToKeys(window, devices, stage), [devices, stage]);
+  useEffect(() => listenToKeys(window, devices, stage), [devices]);
 }
 
 /** @returns a function that removes the listeners */

@@ -9,23 +9,16 @@ import { InviteLink } from './invite';
 import { Menu } from './menu';
 import { Name } from './name';
 import { Panel } from './panel';
-import { nameOrDefault } from './people';
+import { nameOrDefault } from '../meeting/names';
 import { t } from '../settings/language';
 
-interface Participants {
-  meeting: Meeting;
-  /** Starts a private message. */
-  onWrite(endpoint: string): void;
-  onClose(): void;
-}
-
-export function Participants({ meeting, onWrite, onClose }: Participants) {
+export function Participants({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
   const { state, moderation } = meeting;
   const others = state.participants.value;
   const sorted = others.map((participant) => ({ ...participant, name: nameOrDefault(participant.name, participant.id) })).sort((a, b) => a.name.localeCompare(b.name));
   const rows = [own(meeting), ...sorted.map((participant) => ({
     ...participant,
-    menu: <Menu label={t('Actions for {name}', { name: participant.name })} actions={actionsFor(meeting, participant, onWrite)} />,
+    menu: <Menu label={t('Actions for {name}', { name: participant.name })} actions={actionsFor(meeting, participant)} />,
   }))].map((row) => ({ ...row, hand: state.hands.value.indexOf(row.id) + 1 }));
   const place = ({ hand }: Row): number => hand || rows.length + 1;
   return (
@@ -35,12 +28,17 @@ export function Participants({ meeting, onWrite, onClose }: Participants) {
           {t('Mute everybody else')}
         </button>
       )}
+      {state.moderator.value && others.some(({ hand }) => hand > 0) && (
+        <button type="button" class="secondary" data-testid="lower-hands" onClick={() => meeting.lowerAllHands()}>
+          {t('Lower all hands')}
+        </button>
+      )}
       <ul aria-label={t('People')} tabIndex={0}>
         {rows.sort((a, b) => place(a) - place(b)).map((row) => (
           <Person key={row.id} {...row} speaking={state.dominant.value === row.id} />
         ))}
       </ul>
-      <InviteLink />
+      <InviteLink config={meeting.config} />
     </Panel>
   );
 }
@@ -52,13 +50,13 @@ interface Row extends Pick<Participant, 'id' | 'name' | 'moderator' | 'audioMute
   menu?: ComponentChildren;
 }
 
-function own({ state, devices }: Meeting): Row {
+function own({ state, local }: Meeting): Row {
   return {
     id: state.endpoint.value,
     name: nameOrDefault(state.displayName.value, state.endpoint.value),
     moderator: state.moderator.value,
-    audioMuted: !devices.microphoneOn.value || devices.microphone.value === null,
-    videoMuted: devices.camera.value === null,
+    audioMuted: local.muted.value,
+    videoMuted: local.camera.value === null,
     hand: 0,
     local: true,
   };

@@ -1,40 +1,38 @@
-/** The device pickers and the microphone level meter. */
+/** The device pickers, their options and the microphone level meter. */
 import { useEffect, useRef } from 'preact/hooks';
-import { Devices, type DeviceKind } from '../media/devices';
-import { watchLevel } from '../media/level';
+import type { DeviceKind } from '../media/devicelist';
+import { loudness, watchLevel } from '../media/level';
+import type { LocalMedia } from '../media/local';
+import { Speaker } from '../media/speaker';
 import { t } from '../settings/language';
+import { Checkbox } from './checkbox';
 
 export const LABELS: Readonly<Record<DeviceKind, string>> = { camera: 'Camera', microphone: 'Microphone', speaker: 'Speaker' };
 
 /** A picker is omitted if the browser lists no device of its kind. */
-export function Pickers({ devices }: { devices: Devices }) {
+export function Pickers({ local }: { local: LocalMedia }) {
   return (
     <>
-      <Picker devices={devices} kind="camera" />
-      <Picker devices={devices} kind="microphone" />
-      {Devices.speakers && <Picker devices={devices} kind="speaker" />}
+      <Picker local={local} kind="camera" />
+      <Picker local={local} kind="microphone" />
+      {Speaker.selectable && <Picker local={local} kind="speaker" />}
     </>
   );
 }
 
-function Picker({ devices, kind }: { devices: Devices; kind: DeviceKind }) {
-  const known = devices.of(kind);
-  const chosen = devices.chosen[kind].value;
+function Picker({ local, kind }: { local: LocalMedia; kind: DeviceKind }) {
+  const known = local.list.of(kind);
+  const chosen = local.chosen(kind);
   if (known.length === 0) return null;
   const id = `pick-${kind}`;
   return (
     <div class="picker">
       <label for={id}>{t(LABELS[kind])}</label>
-      <select
-        id={id}
-        data-testid={id}
-        value={known.some(({ deviceId }) => deviceId === chosen) ? chosen : ''}
-        onChange={({ currentTarget }) => void devices.choose(kind, currentTarget.value)}
-      >
+      <select id={id} data-testid={id} value={known.some((device) => device.id === chosen) ? chosen : ''} onChange={({ currentTarget }) => local.choose(kind, currentTarget.value)}>
         <option value="">{t('Automatic')}</option>
-        {known.map(({ deviceId, label }, index) => (
-          <option key={deviceId} value={deviceId}>
-            {label || `${t(LABELS[kind])} ${index + 1}`}
+        {known.map((device, index) => (
+          <option key={device.id} value={device.id}>
+            {device.label || `${t(LABELS[kind])} ${index + 1}`}
           </option>
         ))}
       </select>
@@ -42,19 +40,30 @@ function Picker({ devices, kind }: { devices: Devices; kind: DeviceKind }) {
   );
 }
 
-export function Level({ devices }: { devices: Devices }) {
+export function DeviceOptions({ local }: { local: LocalMedia }) {
+  return (
+    <div class="options">
+      <Checkbox name="blur" on={local.blur.on} label={t('Blur my background')} />
+      <Checkbox name="noise-suppression" on={local.noiseSuppression.on} label={t('Suppress noise')} />
+      <button type="button" class="secondary" data-testid="test-speaker" onClick={() => local.speaker.play('test')}>
+        {t('Test speaker')}
+      </button>
+    </div>
+  );
+}
+
+export function Level({ local }: { local: LocalMedia }) {
   const bar = useRef<HTMLDivElement>(null);
-  const track = devices.microphone.value;
-  const on = devices.microphoneOn.value;
+  const track = local.muted.value ? null : local.voice.value;
   useEffect(() => {
     const show = (level: number): void => {
-      const percent = Math.round(level * 100);
+      const percent = Math.round(loudness(level) * 100);
       bar.current?.style.setProperty('--level', `${percent}%`);
       bar.current?.setAttribute('aria-valuenow', String(percent));
     };
-    show(0);
-    return track && on ? watchLevel(track, show) : undefined;
-  }, [track, on]);
+    show(-Infinity);
+    return track ? watchLevel(track, show) : undefined;
+  }, [track]);
   return (
     <div
       ref={bar}

@@ -1,36 +1,25 @@
 /** Plays one audio or video track. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { forget, play } from './autoplay';
+import type { Speaker } from '../media/speaker';
+import { play } from './autoplay';
 
-interface Media {
-  kind: 'audio' | 'video';
+interface Video {
   track: MediaStreamTrack | null;
   mirrored?: boolean;
   label: string;
-  /** id of the speaker, '' for the browser's choice */
-  speaker?: string;
   /** placeholder until the first frame has arrived */
   children?: ComponentChildren;
 }
 
-export function Media({ kind, track, mirrored = false, label, speaker = '', children }: Media) {
-  const element = useRef<HTMLVideoElement & HTMLAudioElement>(null);
+export function Video({ track, mirrored = false, label, children }: Video) {
+  const element = useRef<HTMLVideoElement>(null);
   const [seen, setSeen] = useState(false);
+  const [portrait, setPortrait] = useState(false);
   useEffect(() => {
-    const media = element.current;
     setSeen(false);
-    if (!media) return undefined;
-    media.srcObject = track ? new MediaStream([track]) : null;
-    if (track) play(media);
-    return () => forget(media);
+    return element.current && track ? play(element.current, track) : undefined;
   }, [track]);
-  useEffect(() => {
-    const media = element.current;
-    if (!media || kind !== 'audio' || !('setSinkId' in media) || media.sinkId === speaker) return;
-    media.setSinkId(speaker).catch((error: unknown) => console.warn('speaker not used', error));
-  }, [kind, speaker]);
-  if (kind === 'audio') return <audio ref={element} aria-label={label} />;
   return (
     <>
       <video
@@ -38,11 +27,27 @@ export function Media({ kind, track, mirrored = false, label, speaker = '', chil
         muted
         playsInline
         hidden={track === null}
+        class={portrait ? 'portrait' : undefined}
         style={{ transform: mirrored ? 'scaleX(-1)' : '' }}
         aria-label={label}
         onLoadedData={() => setSeen(true)}
+        onResize={({ currentTarget }) => setPortrait(currentTarget.videoHeight > currentTarget.videoWidth)}
       />
       {!(seen && track) && children}
     </>
   );
+}
+
+export function Audio({ track, speaker }: { track: MediaStreamTrack; speaker: Speaker }) {
+  const holder = useRef<HTMLSpanElement>(null);
+  useEffect(() => {
+    const player = speaker.borrow();
+    holder.current?.append(player);
+    const stop = play(player, track);
+    return () => {
+      stop();
+      speaker.giveBack(player);
+    };
+  }, [track, speaker]);
+  return <span ref={holder} hidden />;
 }

@@ -9,7 +9,7 @@ import { LogInButton } from './login';
 import { t } from '../settings/language';
 
 export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; title: string; name: string; arrived: string }) {
-  const { devices, person } = meeting;
+  const { local: { devices }, person } = meeting;
   const [typed, setTyped] = useState<string | null>(name === '' ? null : name);
   const shown = typed ?? person.name.value;
   const first = useAutofocus<HTMLInputElement>(shown === '');

@@ -1,29 +1,33 @@
 /** The camera and microphone preview, next to the prejoin or waiting screen. */
 import type { ComponentChildren } from 'preact';
 import type { Meeting } from '../meeting/meeting';
-import { CameraButton, MicrophoneButton } from './controls';
+import { CameraButton, MicrophoneButton, SwitchCameraButton } from './controls';
 import { useKeys } from './keys';
-import { Level, Pickers } from './pickers';
-import { Media } from './player';
+import { NoticeList } from './notices';
+import { DeviceOptions, Level, Pickers } from './pickers';
+import { Video } from './player';
 import { t } from '../settings/language';
 
 export function Preview({ meeting, children }: { meeting: Meeting; children: ComponentChildren }) {
-  const { devices } = meeting;
+  const { local } = meeting;
+  const { devices } = local;
   useKeys(devices);
-  const camera = devices.camera.value;
+  const camera = local.camera.value;
   return (
     <main class="card before">
       <div class="frame">
-        <Media kind="video" track={camera} mirrored label={t('Your video')} />
+        <Video track={camera} mirrored={local.mirrored.value} label={t('Your video')} />
         {camera === null && <p>{devices.cameraOn.value ? t('Starting the camera …') : t('Your camera is off.')}</p>}
         <div class="row">
           <MicrophoneButton meeting={meeting} />
           <CameraButton meeting={meeting} />
         </div>
+        <SwitchCameraButton meeting={meeting} />
       </div>
       {children}
       <div class="pickers">
-        <Level devices={devices} />
+        <Level local={local} />
+        <DeviceOptions local={local} />
         <div class="problems" role="status">
           {devices.problems.value.map((problem) => (
             <p key={problem} class="problem">
@@ -31,8 +35,9 @@ export function Preview({ meeting, children }: { meeting: Meeting; children: Com
             </p>
           ))}
         </div>
-        <Pickers devices={devices} />
+        <Pickers local={local} />
       </div>
+      <NoticeList notices={meeting.notices} />
     </main>
   );
 }

@@ -3,7 +3,7 @@ import { REACTIONS, type Reaction } from '../bridge/reactions';
 import type { Meeting } from '../meeting/meeting';
 import type { Floating } from '../meeting/state';
 import { Menu } from './menu';
-import { nameOrDefault } from './people';
+import { nameOrDefault } from '../meeting/names';
 import { t } from '../settings/language';
 
 export const REACTION_LABELS: Readonly<Record<Reaction, string>> = {

@@ -1,85 +1,78 @@
 /** The meeting screen: tiles, chat, controls and notices. */
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
+import { useBack } from './back';
 import { Chat } from './chat';
 import { Clock } from './clock';
+import { Confirm, Confirmation } from './confirm';
 import { Controls } from './controls';
 import { useAutofocus } from './focus';
+import { useFullScreen } from './fullscreen';
 import { Icon } from './icons';
 import { useKeys } from './keys';
+import { RoomNotices } from './notices';
 import { Participants } from './participants';
 import { ReactionAnnouncement } from './reactions';
 import { Tiles } from './tiles';
+import { useWakeLock } from './wakelock';
 import { Weak } from './weak';
-import { playRefused, autoplayBlocked } from './autoplay';
 import { t } from '../settings/language';
 
-type Beside = 'chat' | 'people' | '';
-
 export function Room({ meeting, title, measured }: { meeting: Meeting; title: string; measured: string }) {
-  const { state } = meeting;
-  const [beside, setBeside] = useState<Beside>('');
-  const [chatFocused, setChatFocused] = useState(false);
-  const [to, setTo] = useState('');
-  const [seen, setSeen] = useState(0);
-  const heading = useAutofocus<HTMLHeadingElement>();
-  useKeys(meeting.devices, meeting.stage);
-  const written = state.chat.value.filter(({ own }) => !own).length;
-  useEffect(() => {
-    if (beside === 'chat') setSeen(written);
-  }, [beside, written]);
-  const unread = beside === 'chat' ? 0 : written - seen;
+  const { state, stage, gallery } = meeting;
+  const panel = state.panel.value;
+  const unread = state.unread.value;
   const present = state.participants.value.length + 1;
-
-  const write = (reader: string): void => {
-    setTo(reader);
-    setChatFocused(true);
-    setBeside('chat');
-  };
   const close = (): void => {
-    setBeside('');
-    setChatFocused(false);
-    document.getElementById(`${beside}-button`)?.focus();
+    state.panel.value = '';
+    document.getElementById(`${panel}-button`)?.focus();
   };
+  const toggle = (name: 'people' | 'chat') => (): void => {
+    if (panel === name) close();
+    else state.panel.value = name;
+  };
+
+  const heading = useAutofocus<HTMLHeadingElement>();
+  const [leaving, setLeaving] = useState(false);
+  useKeys(meeting.local.devices, { toggle: () => stage.toggle(), pinAt: (position) => gallery.pinAt(position) });
+  useWakeLock();
+  useBack(!leaving, () => setLeaving(true));
+  useBack(panel !== '', close);
+  const idle = useFullScreen(gallery);
 
   return (
-    <div class={`room${beside === '' ? '' : ' with-panel'}`} data-phase={state.phase.value}>
+    <div class={`room${panel === '' ? '' : ' with-panel'}${gallery.fullScreen.value ? ' full' : ''}${idle ? ' idle' : ''}`} data-phase={state.phase.value}>
       <header>
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
         <Clock />
       </header>
-      <Notices meeting={meeting} />
+      <RoomNotices meeting={meeting} />
       <ReactionAnnouncement meeting={meeting} />
       <Weak meeting={meeting} />
       <main>
-        <Tiles meeting={meeting} onWrite={write} />
-        {beside === 'people' && <Participants meeting={meeting} onWrite={write} onClose={close} />}
-        {beside === 'chat' && <Chat meeting={meeting} to={to} onTo={setTo} focused={chatFocused} onClose={close} />}
+        <Tiles meeting={meeting} />
+        {panel === 'people' && <Participants meeting={meeting} onClose={close} />}
+        {panel === 'chat' && <Chat meeting={meeting} onClose={close} />}
       </main>
       <footer>
         <Controls meeting={meeting} measured={measured} />
         <div class="panels">
           <ViewButton meeting={meeting} />
-          <PanelButton
-            name="people"
-            label={t('People: {count}', { count: present })}
-            count={present}
-            counted="present"
-            open={beside === 'people'}
-            onClick={() => (beside === 'people' ? close() : setBeside('people'))}
-          />
+          <PanelButton name="people" label={t('People: {count}', { count: present })} count={present} counted="present" open={panel === 'people'} onClick={toggle('people')} />
           <PanelButton
             name="chat"
             label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')}
             count={unread}
             counted="unread"
-            open={beside === 'chat'}
-            onClick={() => (beside === 'chat' ? close() : write(to))}
+            open={panel === 'chat'}
+            onClick={toggle('chat')}
           />
         </div>
       </footer>
+      <Confirmation />
+      {leaving && <Confirm title={t('Leave the meeting?')} label={t('Leave')} onConfirm={() => void meeting.leave()} onClose={() => setLeaving(false)} backCloses={false} />}
     </div>
   );
 }
@@ -121,45 +114,5 @@ function PanelButton({ name, label, count, counted, open, onClick }: PanelButton
         </span>
       )}
     </button>
-  );
-}
-
-function Notices({ meeting }: { meeting: Meeting }) {
-  const { state, devices } = meeting;
-  const reconnecting = state.reconnecting.value;
-  const notices = [
-    state.unreachable.value,
-    state.channelBlocked.value && !reconnecting ? t('No audio or video: the connection to /colibri-ws does not open. A proxy may be blocking WebSockets. Please tell the operator.') : '',
-    state.mediaLost.value && !reconnecting && state.unreachable.value === '' ? t('Audio and video are interrupted …') : '',
-    state.late.value && state.unreachable.value === '' ? t('No audio or video yet. Reconnecting …') : '',
-    state.phase.value === 'joining' && !reconnecting ? t('Joining …') : '',
-    state.notice.value,
-  ].filter((notice) => notice !== '');
-  return (
-    <div class="notices" role="status">
-      {reconnecting && (
-        <p class="banner" data-testid="reconnecting">
-          {state.ending.value || t('The connection is interrupted. Reconnecting …')}
-        </p>
-      )}
-      {notices.map((notice) => (
-        <p key={notice}>{notice}</p>
-      ))}
-      {devices.problems.value.map((problem) => (
-        <p key={problem} class="problem">
-          {problem}
-        </p>
-      ))}
-      {devices.problems.value.length > 0 && (
-        <button type="button" class="primary" data-testid="problems-read" onClick={() => devices.forgetProblems()}>
-          {t('OK')}
-        </button>
-      )}
-      {autoplayBlocked.value && (
-        <button type="button" class="primary" data-testid="sound" onClick={playRefused}>
-          {t('Turn on audio')}
-        </button>
-      )}
-    </div>
   );
 }

@@ -1,28 +1,14 @@
 /** The tile of one participant or one shared screen. */
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
 import { Avatar } from './avatar';
+import type { Place } from '../layout/grid';
 import type { Floating } from '../meeting/state';
-import type { Place } from './grid';
 import { Icon } from './icons';
 import { Name } from './name';
+import { placeStyle } from './place';
 import { FloatingReactions } from './reactions';
-import { Media } from './player';
-import type { VisibilityObserver } from './visibility';
+import { Video } from './player';
 import { t } from '../settings/language';
-
-/** How a remote video is displayed. */
-export interface VideoView {
-  /** name of its source */
-  source: string;
-  /** observes the tile's size */
-  visibility: VisibilityObserver;
-  /** position on the stage if the video is large */
-  place: Place | undefined;
-  pinned: boolean;
-  /** Pins or unpins the video. */
-  onPin(): void;
-}
 
 interface Tile {
   endpoint: string;
@@ -30,9 +16,14 @@ interface Tile {
   local?: boolean;
   /** a shared screen, not its owner's camera */
   screen?: boolean;
-  /** absent for our own tiles */
-  view?: VideoView;
-  audio?: MediaStreamTrack | null;
+  /** undefined if the tile is on another page, where it only plays its audio */
+  place: Place | undefined;
+  large?: boolean;
+  pinned?: boolean;
+  /** Pins or unpins the video. */
+  onPin?(): void;
+  audio?: ComponentChildren;
+  mirrored?: boolean;
   video: MediaStreamTrack | null;
   audioMuted?: boolean;
   speaking?: boolean;
@@ -46,34 +37,12 @@ interface Tile {
   /** position among the raised hands, 0 if not raised */
   hand?: number;
   reactions?: readonly Floating[];
-  /** id of the speaker that plays it */
-  speaker?: string;
-  /** the tile's menu */
+  /** the tile's button */
   children?: ComponentChildren;
 }
 
-export function Tile({
-  endpoint,
-  name,
-  local = false,
-  screen = false,
-  view,
-  audio = null,
-  video,
-  audioMuted = false,
-  speaking = false,
-  lost = false,
-  weak = false,
-  suspended = false,
-  moderator = false,
-  hand = 0,
-  reactions = [],
-  speaker = '',
-  children,
-}: Tile) {
-  const tile = useRef<HTMLDivElement>(null);
-  const { source = '', visibility, place, pinned = false, onPin } = view ?? {};
-  useEffect(() => (tile.current ? visibility?.watch(tile.current, source, screen) : undefined), [visibility, source, screen]);
+export function Tile(tile: Tile) {
+  const { endpoint, name, local = false, screen = false, place, large = false, pinned = false, onPin, audio, audioMuted = false, speaking = false, lost = false } = tile;
   const doubled = ({ target }: Event): void => {
     if (!(target as Element).closest('button, [popover]')) onPin?.();
   };
@@ -81,9 +50,9 @@ export function Tile({
   const identity = screen ? { 'data-screen': endpoint } : { 'data-endpoint': endpoint };
   return (
     <div
-      ref={tile}
-      class={`tile${speaking ? ' speaking' : ''}${screen ? ' screen' : ''}${lost ? ' away' : ''}${place ? ' large' : ''}`}
-      style={placeStyle(place)}
+      class={`tile placed${speaking ? ' speaking' : ''}${screen ? ' screen' : ''}${lost ? ' away' : ''}${large ? ' large' : ''}`}
+      style={place && placeStyle(place)}
+      hidden={!place}
       role="group"
       aria-label={speaking ? t('{label}, speaking', { label }) : label}
       aria-current={local || undefined}
@@ -94,10 +63,35 @@ export function Tile({
       {...identity}
       onDblClick={doubled}
     >
-      <Media kind="video" track={suspended ? null : video} mirrored={local && !screen} label={t('Video of {label}', { label })}>
+      {audio}
+      {place && <Contents {...tile} label={label} />}
+    </div>
+  );
+}
+
+function Contents({
+  endpoint,
+  name,
+  label,
+  local = false,
+  screen = false,
+  pinned = false,
+  video,
+  mirrored = false,
+  audioMuted = false,
+  lost = false,
+  weak = false,
+  suspended = false,
+  moderator = false,
+  hand = 0,
+  reactions = [],
+  children,
+}: Tile & { label: string }) {
+  return (
+    <>
+      <Video track={suspended ? null : video} mirrored={mirrored} label={t('Video of {label}', { label })}>
         <Avatar name={name} endpoint={endpoint} />
-      </Media>
-      {!local && !screen && <Media kind="audio" track={audio} label={t('Audio of {label}', { label })} speaker={speaker} />}
+      </Video>
       {hand > 0 && (
         <div class="hand" role="img" aria-label={t('Hand raised, number {hand}', { hand })}>
           <Icon name="hand" />
@@ -132,12 +126,6 @@ export function Tile({
         )}
       </div>
       {children}
-    </div>
+    </>
   );
-}
-
-function placeStyle(place: Place | undefined): Record<string, string> {
-  if (!place) return {};
-  const { left, top, width, height } = place;
-  return { '--left': `${left}px`, '--top': `${top}px`, '--tile-width': `${width}px`, '--tile-height': `${height}px` };
 }

@@ -1,167 +1,140 @@
-/** All participants as equal tiles, or some videos large and the rest in a strip beside them. */
-import { useMemo, useRef } from 'preact/hooks';
-import { wantedHeight } from '../bridge/constraints';
-import { cameraOf, screenOf } from '../bridge/messages';
+/** The videos of the meeting, at the places that the gallery has chosen. */
+import type { RefObject } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { Place } from '../layout/grid';
+import type { Gallery, Video } from '../meeting/gallery';
 import type { Meeting } from '../meeting/meeting';
+import { nameOrDefault } from '../meeting/names';
 import type { Participant } from '../meeting/state';
+import { t } from '../settings/language';
 import { actionsFor, pinning } from './actions';
-import { useSize } from './size';
-import { FullScreen } from './fullscreen';
-import { layout, places, type Layout } from './grid';
+import { SwitchCameraButton } from './controls';
+import { FullScreenButton } from './fullscreen';
 import { Invite } from './invite';
 import { Menu } from './menu';
-import { nameOrDefault } from './people';
-import { VisibilityObserver } from './visibility';
-import { Tile, type VideoView } from './tile';
-import { t } from '../settings/language';
+import { Pager } from './pager';
+import { Audio } from './player';
+import { Tile } from './tile';
 
-const GAP = 8;
-/** Cameras are cropped at the sides rather than shrunk. Screens are never cropped. */
-const SQUARE = 1;
-/** The height of a strip tile as a fraction of the stage's, within limits in pixels. */
-const STRIP = 0.15;
-const STRIP_MIN = 108;
-const STRIP_MAX = 200;
+/** A window whose shorter side has fewer CSS pixels than this is treated as a phone. */
+const PHONE_SIZE = 480;
 
-interface Tiles {
-  meeting: Meeting;
-  /** Starts a private message. */
-  onWrite(endpoint: string): void;
-}
+export function Tiles({ meeting }: { meeting: Meeting }) {
+  const { state, gallery } = meeting;
+  const box = useRef<HTMLDivElement>(null);
+  useViewport(box, gallery);
+  const alone = state.phase.value === 'joined' && !state.reconnecting.value && state.participants.value.length === 0;
+  const tiles = gallery.tiles.value;
+  const first = tiles[0]?.large ? tiles[0].place : undefined;
 
-export function Tiles({ meeting, onWrite }: Tiles) {
-  const { state, devices, stage } = meeting;
-  const whole = useRef<HTMLDivElement>(null);
-  const front = useRef<HTMLDivElement>(null);
-  const people = useRef<HTMLDivElement>(null);
-  const [all, before, beside] = [useSize(whole), useSize(front), useSize(people)];
-  const visibility = useMemo(() => new VisibilityObserver((tiles) => {
-    const heights = Object.fromEntries(tiles.map(({ source, height, screen }) => [source, wantedHeight(height, screen)]));
-    meeting.media.sizes.want({ heights, onStage: stage.large.value });
-  }), [meeting]);
-  const participants = state.participants.value;
-  const ownScreen = devices.screen.value;
-  const alone = state.phase.value === 'joined' && !state.reconnecting.value && participants.length === 0;
-
-  const large = stage.large.value;
-  const split = large.length > 0;
-  const camera = participants.some(({ id }) => cameraOf(id) === large[0]);
-  const where = places(large.length, before, GAP, layout(large.length, before.width, before.height, GAP, camera ? SQUARE : undefined));
-  const view = (source: string): VideoView => ({
-    source,
-    visibility,
-    place: where[large.indexOf(source)],
-    pinned: stage.pinned.value === source,
-    onPin: () => stage.pin(source),
-  });
-
-  const tiles = [
-    ...participants.map((participant) => (
-      <Remote key={participant.id} meeting={meeting} view={view(cameraOf(participant.id))} participant={participant} onWrite={onWrite} />
-    )),
-    ...participants.filter(({ sharing }) => sharing).map((participant) => (
-      <Screen key={`screen-${participant.id}`} meeting={meeting} view={view(screenOf(participant.id))} participant={participant} />
-    )),
-    ...(ownScreen ? [<Tile key="own-screen" endpoint={state.endpoint.value} name={nameOrDefault(state.displayName.value, state.endpoint.value)} local screen video={ownScreen} />] : []),
-    <Own key="own" meeting={meeting} />,
-  ];
-  const strip = Math.round(Math.min(STRIP_MAX, Math.max(STRIP_MIN, all.height * STRIP)));
-
-  // A tile that becomes large keeps its element and its position in the DOM, so that video and audio are not interrupted.
+  // Every participant keeps one element, on any page and at any size, so that audio and video are not interrupted.
   return (
-    <div class={`stage${split ? ' split' : ''}`} ref={whole}>
-      {alone && <Invite />}
-      <div class="front" ref={front} hidden={!split}>
-        {split && <FullScreen stage={whole} place={where[0]} />}
-      </div>
-      <div class="people" ref={people}>
-        <div
-          class={split ? 'strip' : 'tiles'}
-          role={split ? 'group' : undefined}
-          aria-label={split ? t('People') : undefined}
-          tabIndex={split ? 0 : undefined}
-          style={split ? stripStyle(strip) : gridStyle(layout(tiles.length, beside.width, beside.height, GAP, SQUARE))}
-        >
-          {tiles}
-        </div>
+    <div class="stage">
+      {alone && <Invite config={meeting.config} />}
+      <div class="tiles" ref={box}>
+        {first && <FullScreenButton gallery={gallery} place={first} />}
+        {tiles.map(({ video, ...position }) =>
+          video.owner ? (
+            <Remote key={video.source} meeting={meeting} video={video} owner={video.owner} {...position} />
+          ) : (
+            <OwnScreen key={video.source} meeting={meeting} place={position.place} />
+          ),
+        )}
+        <SelfView meeting={meeting} />
+        <Pager gallery={gallery} />
       </div>
     </div>
   );
 }
 
-function gridStyle({ columns, width, height }: Layout): Record<string, string> {
-  return {
-    '--tile-width': `${width}px`,
-    '--tile-height': `${height}px`,
-    width: `${columns * (width + GAP) - GAP}px`,
-  };
+function useViewport(element: RefObject<HTMLElement | null>, gallery: Gallery): void {
+  useLayoutEffect(() => {
+    const box = element.current;
+    if (!box) return undefined;
+    const measure = (): void =>
+      gallery.setViewport({
+        box: { width: box.clientWidth, height: box.clientHeight },
+        pixelRatio: devicePixelRatio,
+        phone: Math.min(innerWidth, innerHeight) < PHONE_SIZE,
+      });
+    // A hidden tab gets no resize notifications.
+    measure();
+    const observer = new ResizeObserver(measure);
+    observer.observe(box);
+    return () => observer.disconnect();
+  }, [element, gallery]);
 }
 
-function stripStyle(height: number): Record<string, string> {
-  return { '--tile-width': `${Math.round((height * 16) / 9)}px`, '--tile-height': `${height}px`, width: '' };
-}
-
-function Own({ meeting: { state, devices } }: { meeting: Meeting }) {
+function SelfView({ meeting }: { meeting: Meeting }) {
+  const { state, local, gallery } = meeting;
+  const endpoint = state.endpoint.value;
   return (
     <Tile
-      endpoint={state.endpoint.value}
-      name={nameOrDefault(state.displayName.value, state.endpoint.value)}
+      endpoint={endpoint}
+      name={nameOrDefault(state.displayName.value, endpoint)}
+      place={gallery.selfView.value}
       local
-      video={devices.camera.value}
-      audioMuted={!devices.microphoneOn.value || devices.microphone.value === null}
+      mirrored={local.mirrored.value}
+      video={local.camera.value}
+      audioMuted={local.muted.value}
       moderator={state.moderator.value}
-      hand={state.hands.value.indexOf(state.endpoint.value) + 1}
-      reactions={state.reactions.value.filter(({ from }) => from === state.endpoint.value)}
-      speaking={state.dominant.value !== '' && state.dominant.value === state.endpoint.value}
-    />
+      hand={state.hands.value.indexOf(endpoint) + 1}
+      reactions={state.reactions.value.filter(({ from }) => from === endpoint)}
+      speaking={state.dominant.value !== '' && state.dominant.value === endpoint}
+    >
+      <SwitchCameraButton meeting={meeting} />
+    </Tile>
   );
+}
+
+function OwnScreen({ meeting: { state, local }, place }: { meeting: Meeting; place: Place | undefined }) {
+  const endpoint = state.endpoint.value;
+  return <Tile endpoint={endpoint} name={nameOrDefault(state.displayName.value, endpoint)} place={place} local screen video={local.screen.video.value} />;
 }
 
 interface Remote {
   meeting: Meeting;
-  view: VideoView;
-  participant: Participant;
-  onWrite(endpoint: string): void;
+  video: Video;
+  owner: Participant;
+  large: boolean;
+  place: Place | undefined;
 }
 
-function Remote({ meeting, view, participant, onWrite }: Remote) {
-  const { state, devices } = meeting;
-  const { id, audioMuted, videoMuted, moderator } = participant;
-  const name = nameOrDefault(participant.name, id);
+function Remote({ meeting, video: { source, screen, video }, owner, large, place }: Remote) {
+  const { state, stage, local } = meeting;
+  const { id } = owner;
+  const name = nameOrDefault(owner.name, id);
+  const common = {
+    endpoint: id,
+    name,
+    place,
+    large,
+    pinned: stage.pinned.value.includes(source),
+    onPin: () => stage.pin(source),
+    video: video && place ? state.trackOf(id, 'video', screen) : null,
+    suspended: state.suspended.value.has(source),
+  };
+  if (screen) {
+    return (
+      <Tile {...common} screen>
+        <Menu label={t('Actions for {name}', { name: t("{name}'s screen", { name }) })} actions={[pinning(meeting, source)]} />
+      </Tile>
+    );
+  }
+  const audio = state.trackOf(id, 'audio');
   return (
     <Tile
-      endpoint={id}
-      name={name}
-      view={view}
-      audio={state.trackOf(id, 'audio')}
-      video={videoMuted ? null : state.trackOf(id, 'video')}
-      audioMuted={audioMuted}
-      moderator={moderator}
+      {...common}
+      audio={audio && <Audio track={audio} speaker={local.speaker} />}
+      audioMuted={owner.audioMuted}
+      moderator={owner.moderator}
       hand={state.hands.value.indexOf(id) + 1}
       reactions={state.reactions.value.filter(({ from }) => from === id)}
       speaking={state.dominant.value === id}
       lost={state.lost.value.has(id)}
       weak={state.weak.value.has(id)}
-      suspended={state.suspended.value.has(view.source)}
-      speaker={devices.chosen.speaker.value}
     >
-      <Menu label={t('Actions for {name}', { name })} actions={actionsFor(meeting, participant, onWrite)} />
-    </Tile>
-  );
-}
-
-function Screen({ meeting, view, participant: { id, name: chosen } }: Omit<Remote, 'onWrite'>) {
-  const name = nameOrDefault(chosen, id);
-  return (
-    <Tile
-      endpoint={id}
-      name={name}
-      screen
-      view={view}
-      video={meeting.state.trackOf(id, 'video', true)}
-      suspended={meeting.state.suspended.value.has(view.source)}
-    >
-      <Menu label={t('Actions for {name}', { name: t("{name}'s screen", { name }) })} actions={[pinning(meeting, view.source)]} />
+      <Menu label={t('Actions for {name}', { name })} actions={actionsFor(meeting, owner)} />
     </Tile>
   );
 }

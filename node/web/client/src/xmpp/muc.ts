@@ -86,6 +86,8 @@ export interface RoomPresence {
   destroyed: boolean;
   /** The room itself removed us, because it turned out to have been locked when we joined. */
   lockedOut: boolean;
+  /** A moderator removed the occupant. */
+  kicked: boolean;
 }
 
 /** the reason that signaling/muc gives */
@@ -114,6 +116,7 @@ export function readPresence(stanza: Element): RoomPresence {
     reason: error ? errorText(stanza) : text((item && child(item, 'reason')) ?? (destroy && child(destroy, 'reason'))).slice(0, 200),
     destroyed: destroy !== undefined,
     lockedOut: statuses.includes('307') && byRoom && text(child(item, 'reason')) === WAS_LOCKED,
+    kicked: statuses.includes('307') && item !== undefined && !byRoom,
   };
 }
 

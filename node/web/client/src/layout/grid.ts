@@ -24,15 +24,18 @@ export function layout(tiles: number, width: number, height: number, gap: number
   return best;
 }
 
-export interface Place {
-  left: number;
-  top: number;
+export interface Size {
   width: number;
   height: number;
 }
 
+export interface Place extends Size {
+  left: number;
+  top: number;
+}
+
 /** Returns the positions of a layout's tiles, centred in the box. The last row is centred too. */
-export function places(tiles: number, box: { width: number; height: number }, gap: number, { columns, width, height }: Layout): Place[] {
+export function places(tiles: number, box: Size, gap: number, { columns, width, height }: Layout): Place[] {
   const rows = Math.ceil(tiles / columns);
   const before = (all: number, count: number, size: number): number => Math.round((all - count * (size + gap) + gap) / 2);
   return Array.from({ length: tiles }, (_, index) => {

@@ -1,0 +1,1 @@
+(function(){addEventListener(`message`,({data:e})=>setTimeout(()=>postMessage(null),e))})();

@@ -1,0 +1,133 @@
+/**
+ * The user's own media, from the devices to the tracks that are sent:
+ *
+ *   camera      → background blur                             → camera
+ *   microphone  → noise suppression → mixed with a tab's audio → audio
+ */
+import { computed, effect, signal } from '@preact/signals';
+import { DECISION_TIME, type Notices } from '../notices/notices';
+import { t } from '../settings/language';
+import { rememberedSwitch } from '../settings/storage';
+import { pageHidden } from '../settings/visibility';
+import type { CaptureSettings } from './capture';
+import { DeviceList, type Changes, type DeviceKind } from './devicelist';
+import { Devices, type Track } from './devices';
+import { Effect } from './effect';
+import { showMicrophoneHints } from './microphonehints';
+import { mix } from './mixer';
+import { ScreenShare } from './screen';
+import { Speaker } from './speaker';
+
+/** The time in ms that the system gets to end an interruption by itself, once the user is back on the page. */
+const RECOVERY_DELAY = 2_000;
+
+export class LocalMedia {
+  readonly list = new DeviceList((changes) => this.#devicesChanged(changes));
+  readonly speaker = new Speaker();
+  readonly screen = new ScreenShare(() => this.notices.show({ topic: 'screen', text: t('The screen could not be shared.') }));
+  readonly devices: Devices;
+  readonly blur: Effect;
+  readonly noiseSuppression: Effect;
+  /** While blur is on, the raw camera is never sent, not even while the blur is loading. */
+  readonly camera = computed(() => {
+    // A phone stops the camera of a page in the background. The others should see initials, not a frozen frame.
+    if (this.devices.interrupted.camera.value && pageHidden.value) return null;
+    return this.blur.on.value ? this.blur.output.value : this.devices.camera.value;
+  });
+  readonly voice = computed(() => this.noiseSuppression.output.value ?? this.devices.microphone.value);
+  readonly audio = computed(() => this.#mixed.value ?? this.voice.value);
+  readonly muted = computed(() => !this.devices.microphoneOn.value || this.devices.microphone.value === null || this.devices.interrupted.microphone.value);
+  /** A back camera is not mirrored, so that text in front of it is readable. */
+  readonly mirrored = computed(() => this.devices.facing.value !== 'environment');
+  readonly #mixed = signal<Track>(null);
+
+  constructor(
+    settings: CaptureSettings,
+    private readonly notices: Notices,
+  ) {
+    this.devices = new Devices(settings, {
+      captured: () => void this.list.refresh(),
+      replaced: (kind, device) => {
+        const text = kind === 'camera' ? t('The camera was disconnected. Now using {device}.', { device }) : t('The microphone was disconnected. Now using {device}.', { device });
+        notices.show({ topic: `lost-${kind}`, text });
+      },
+    });
+    this.blur = this.#createBlur();
+    this.noiseSuppression = this.#createNoiseSuppression();
+    showMicrophoneHints(this.devices, notices);
+    effect(() => this.#mix());
+    pageHidden.subscribe((hidden) => {
+      const { microphone, camera } = this.devices.interrupted;
+      if (!hidden && (microphone.value || camera.value)) setTimeout(() => void this.devices.recover(), RECOVERY_DELAY);
+    });
+  }
+
+  /** Returns the id of the chosen device, '' for the browser's choice. */
+  chosen(kind: DeviceKind): string {
+    return (kind === 'speaker' ? this.speaker.chosen : this.devices.chosen[kind]).value;
+  }
+
+  /** Call this from a click handler. */
+  choose(kind: DeviceKind, id: string): void {
+    if (kind === 'speaker') this.speaker.choose(id);
+    else void this.devices.choose(kind, id);
+  }
+
+  stop(): void {
+    this.screen.stop();
+    this.devices.stop();
+  }
+
+  #createBlur(): Effect {
+    const on = rememberedSwitch('blur', false);
+    const report = (text: string): void => {
+      const run = (): void => {
+        on.value = false;
+        void this.devices.setCamera(true);
+      };
+      this.notices.show({ topic: 'blur', text, action: { label: t('Show video without blur'), run }, duration: DECISION_TIME });
+    };
+    return new Effect(on, this.devices.camera, () => import('../effects/blur'), {
+      slow: () => report(t('This device is too slow for background blur, so your video stutters.')),
+      failed: () => {
+        void this.devices.setCamera(false);
+        report(t('Background blur does not work, so your camera was turned off.'));
+      },
+    });
+  }
+
+  #createNoiseSuppression(): Effect {
+    const on = rememberedSwitch('noiseSuppression', false);
+    const turnOff = (text: string): void => {
+      on.value = false;
+      this.notices.show({ topic: 'noise', text, duration: DECISION_TIME });
+    };
+    return new Effect(on, this.devices.microphone, () => import('../effects/denoise'), {
+      slow: () => turnOff(t('This device is too slow for noise suppression, so it was turned off.')),
+      failed: () => turnOff(t('Noise suppression does not work, so it was turned off.')),
+    });
+  }
+
+  #mix(): (() => void) | undefined {
+    const shared = this.screen.audio.value;
+    const mixed = shared ? mix([shared, this.voice.value].filter((track) => track !== null)) : undefined;
+    this.#mixed.value = mixed?.track ?? null;
+    return mixed?.stop;
+  }
+
+  #devicesChanged({ added, removed }: Changes): void {
+    for (const { kind, id } of removed) {
+      this.notices.dismiss('new-device');
+      if (kind !== 'speaker') this.devices.disconnected(kind, id);
+      else if (this.speaker.chosen.value === id) this.speaker.fallBack();
+    }
+    const [first] = added;
+    if (!first) return;
+    // The parts of one headset can be listed one after the other.
+    const run = (): void => {
+      const audio = first.kind === 'camera' || first.group === '' ? [] : this.list.all.value.filter(({ kind, group }) => kind !== 'camera' && group === first.group);
+      for (const { kind, id } of new Map([...audio, ...added].map((device) => [device.kind, device])).values()) this.choose(kind, id);
+    };
+    this.notices.show({ topic: 'new-device', text: t('New device: {device}', { device: first.label }), action: { label: t('Use it'), run }, duration: DECISION_TIME });
+  }
+}

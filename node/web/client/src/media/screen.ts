@@ -1,0 +1,57 @@
+/** Captures a screen, a window or a tab, with its audio if the user shares that too. */
+import { batch, signal } from '@preact/signals';
+import { audioProcessing } from './capture';
+import type { Track } from './devices';
+
+export class ScreenShare {
+  readonly video = signal<Track>(null);
+  readonly audio = signal<Track>(null);
+
+  constructor(private readonly failed: () => void) {}
+
+  /** Phones cannot share their screen. */
+  static get supported(): boolean {
+    return typeof navigator.mediaDevices?.getDisplayMedia === 'function';
+  }
+
+  /** Lets the user pick what to share. Does nothing if the user cancels. */
+  async start(): Promise<void> {
+    if (this.video.value) return;
+    try {
+      const stream = await navigator.mediaDevices.getDisplayMedia(options());
+      const [video] = stream.getVideoTracks();
+      if (!video) return;
+      video.contentHint = 'detail';
+      video.onended = () => {
+        if (this.video.value === video) this.stop();
+      };
+      batch(() => {
+        this.stop();
+        this.video.value = video;
+        this.audio.value = stream.getAudioTracks()[0] ?? null;
+      });
+    } catch (error) {
+      // Browsers report a cancelled picker as NotAllowedError.
+      if (!(error instanceof Error) || error.name !== 'NotAllowedError') this.failed();
+    }
+  }
+
+  stop(): void {
+    for (const held of [this.video, this.audio]) {
+      held.peek()?.stop();
+      held.value = null;
+    }
+  }
+}
+
+/** Voice processing would distort music. The meeting's own audio must stay out of the capture, or everybody would hear an echo. */
+function options(): DisplayMediaStreamOptions {
+  const canExcludeMeeting = 'restrictOwnAudio' in navigator.mediaDevices.getSupportedConstraints();
+  return {
+    video: { frameRate: { max: 30 } },
+    audio: { ...audioProcessing(false), restrictOwnAudio: true },
+    systemAudio: canExcludeMeeting ? 'include' : 'exclude',
+    selfBrowserSurface: 'exclude',
+    surfaceSwitching: 'include',
+  } as DisplayMediaStreamOptions;
+}

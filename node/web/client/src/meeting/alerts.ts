@@ -1,0 +1,69 @@
+/** Notices and sounds for arrivals, raised hands and chat messages. */
+import type { Tone } from '../media/tones';
+import type { Notices } from '../notices/notices';
+import { t } from '../settings/language';
+import { rememberedSwitch } from '../settings/storage';
+import { nameOrDefault } from './names';
+import type { ChatLine, Participant, State } from './state';
+
+/** The least time between two sounds of one kind, in ms. */
+const SOUND_INTERVAL = 3_000;
+/** In a meeting with more people than this, arrivals make no sound. */
+const MAX_AUDIBLE_ARRIVALS = 10;
+/** In characters. */
+const PREVIEW_LENGTH = 80;
+
+export class Alerts {
+  readonly sounds = rememberedSwitch('sounds', true);
+  readonly #playedAt = new Map<Tone, number>();
+  /** how many events the shown notice of each kind stands for */
+  readonly #counts = new Map<Tone, number>();
+
+  constructor(
+    private readonly state: State,
+    private readonly notices: Notices,
+    private readonly play: (tone: Tone) => void,
+  ) {}
+
+  arrived({ id, name }: Participant): void {
+    const count = this.#count('arrival');
+    const text = count === 1 ? t('{name} joined.', { name: nameOrDefault(name, id) }) : t('{count} people joined.', { count });
+    this.notices.show({ topic: 'arrival', text });
+    if (this.state.participants.peek().length < MAX_AUDIBLE_ARRIVALS) this.#sound('arrival');
+  }
+
+  handRaised({ id, name }: Participant): void {
+    const count = Math.min(this.#count('hand'), this.state.hands.peek().length);
+    const text = count === 1 ? t('{name} raised a hand.', { name: nameOrDefault(name, id) }) : t('{count} people raised their hands.', { count });
+    this.notices.show({ topic: 'hand', text });
+    this.#sound('hand');
+  }
+
+  /** The notice does not quote a private message, because the reader may be sharing this screen. */
+  message(line: Pick<ChatLine, 'from' | 'name' | 'body' | 'private'>, open: () => void): void {
+    const name = nameOrDefault(line.name, line.from);
+    const characters = [...line.body];
+    const preview = characters.length > PREVIEW_LENGTH ? `${characters.slice(0, PREVIEW_LENGTH).join('')}…` : line.body;
+    const text = line.private ? t('{name} sent you a private message.', { name }) : t('{name} wrote: {preview}', { name, preview });
+    this.notices.show({ topic: 'message', text, action: { label: t('Open chat'), run: open } });
+    this.#sound('message');
+  }
+
+  /** The user is looking at the chat. */
+  messagesRead(): void {
+    this.notices.dismiss('message');
+  }
+
+  #count(kind: Tone): number {
+    const count = this.notices.isShown(kind) ? (this.#counts.get(kind) ?? 0) + 1 : 1;
+    this.#counts.set(kind, count);
+    return count;
+  }
+
+  #sound(tone: Tone): void {
+    const now = performance.now();
+    if (!this.sounds.peek() || now - (this.#playedAt.get(tone) ?? -Infinity) < SOUND_INTERVAL) return;
+    this.#playedAt.set(tone, now);
+    this.play(tone);
+  }
+}

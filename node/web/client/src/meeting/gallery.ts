@@ -1,0 +1,152 @@
+/** Decides which videos are on the screen, where they are, and at which height they are requested. */
+import { computed, effect, signal } from '@preact/signals';
+import { wantedHeight, type Wanted } from '../bridge/constraints';
+import { arrange } from '../layout/arrange';
+import { DATA_SAVER, DESKTOP, fit, PHONE } from '../layout/budget';
+import type { Place, Size } from '../layout/grid';
+import { order, page, type Candidate } from '../layout/pages';
+import { rememberedSwitch } from '../settings/storage';
+import { pageHidden } from '../settings/visibility';
+import type { Stage } from './stage';
+import type { Participant, State } from './state';
+
+/** A remote camera or screen, or our own screen. */
+export interface Video extends Candidate {
+  readonly source: string;
+  /** undefined for our own screen */
+  readonly owner: Participant | undefined;
+}
+
+export interface Viewport {
+  /** the space for the videos in CSS pixels, 0 x 0 while a panel covers it */
+  readonly box: Size;
+  readonly pixelRatio: number;
+  readonly phone: boolean;
+}
+
+const MAX_RECENT_SPEAKERS = DESKTOP.tiles;
+const PICTURE_IN_PICTURE_HEIGHT = 360;
+const OWN_SCREEN = 'own-screen';
+
+export class Gallery {
+  readonly dataSaver = rememberedSwitch('dataSaver', (navigator as { connection?: { saveData?: boolean } }).connection?.saveData ?? false);
+  readonly fullScreen = signal(false);
+  readonly pictureInPicture = signal(false);
+  readonly #viewport = signal<Viewport>({ box: { width: 1280, height: 720 }, pixelRatio: 1, phone: false });
+  readonly #covered = signal(true);
+  readonly #page = signal(0);
+  /** endpoint ids, the latest first */
+  readonly #speakers = signal<readonly string[]>([]);
+
+  readonly #budget = computed(() => (this.dataSaver.value ? DATA_SAVER : this.#viewport.value.phone ? PHONE : DESKTOP));
+  readonly #videos = computed(() => this.#list());
+  readonly #large = computed(() => this.stage.large.value.flatMap((source) => this.#videos.value.find((video) => video.source === source) ?? []));
+  readonly #arrangement = computed(() => {
+    const large = this.#large.value;
+    return arrange(this.#viewport.value.box, {
+      large: large.length,
+      cameras: large.every(({ screen }) => !screen),
+      tiles: this.#videos.value.length - large.length + 1,
+      limit: this.#budget.value.tiles,
+      fullScreen: this.fullScreen.value,
+    });
+  });
+  readonly #perPage = computed(() => Math.max(0, this.#arrangement.value.tiles.length - 1));
+  readonly #small = computed(() => order(this.#videos.value.filter((video) => !this.#large.value.includes(video)), this.#perPage.value));
+
+  /** undefined if all tiles fit; `index` counts from 0 */
+  readonly pager = computed(() => {
+    const place = this.#arrangement.value.pager;
+    if (!place) return undefined;
+    const count = Math.ceil(this.#small.value.length / this.#perPage.value);
+    return { place, count, index: Math.min(this.#page.value, count - 1) };
+  });
+
+  /** every video in reading order, with a place if it is on the screen */
+  readonly tiles = computed((): readonly { video: Video; large: boolean; place: Place | undefined }[] => {
+    const { large, tiles } = this.#arrangement.value;
+    const shown = page(this.#small.value, this.#perPage.value, this.pager.value?.index ?? 0);
+    return [
+      ...this.#large.value.map((video, index) => ({ video, large: true, place: large[index] })),
+      ...this.#small.value.map((video) => ({ video, large: false, place: tiles[shown.indexOf(video)] })),
+    ];
+  });
+
+  readonly selfView = computed(() => this.#arrangement.value.tiles.at(-1));
+
+  /** the video for picture-in-picture */
+  readonly featured = computed(() => this.#large.value[0] ?? this.#videos.value.find(({ source }) => source === this.stage.speaker.value));
+
+  readonly wanted = computed((): Wanted => {
+    const visible = !this.#covered.value && !pageHidden.value;
+    const floating = this.pictureInPicture.value ? this.featured.value : undefined;
+    const requests = this.tiles.value.filter(({ video }) => video.owner).map(({ video, large, place }) => {
+      const pixels = visible && place ? place.height * this.#viewport.value.pixelRatio : 0;
+      return { video, large: large || video === floating, height: wantedHeight(Math.max(pixels, video === floating ? PICTURE_IN_PICTURE_HEIGHT : 0), video.screen) };
+    });
+    // A camera that is off keeps its request, so that it appears without a round trip when it is turned on.
+    const cameras = requests.filter(({ video, height }) => !video.screen && height > 0);
+    const sending = cameras.filter(({ video }) => video.video);
+    for (const counted of [sending, ...cameras.filter(({ video }) => !video.video).map((camera) => [camera])]) {
+      fit(counted, this.#budget.value.bitrate).forEach((height, index) => (counted[index]!.height = height));
+    }
+    return { heights: Object.fromEntries(requests.map(({ video, height }) => [video.source, height])), onStage: this.stage.large.value };
+  });
+
+  /** @param sharing returns whether we share our screen */
+  constructor(
+    private readonly state: State,
+    private readonly stage: Stage,
+    private readonly sharing: () => boolean,
+  ) {
+    state.dominant.subscribe((speaker) => {
+      if (speaker === '' || speaker === state.endpoint.value) return;
+      this.#speakers.value = [speaker, ...this.#speakers.value.filter((id) => id !== speaker)].slice(0, MAX_RECENT_SPEAKERS);
+    });
+    stage.on.subscribe(() => (this.#page.value = 0));
+    effect(() => {
+      if (stage.large.value.length === 0) this.fullScreen.value = false;
+    });
+  }
+
+  /** While the videos are covered they keep their layout, so that they return unchanged. */
+  setViewport(viewport: Viewport): void {
+    const covered = viewport.box.width === 0 || viewport.box.height === 0;
+    if (!covered) this.#viewport.value = viewport;
+    this.#covered.value = covered;
+  }
+
+  /** Turns the page, and wraps around at both ends. */
+  turn(pages: number): void {
+    const pager = this.pager.value;
+    if (pager) this.#page.value = (pager.index + pages + pager.count) % pager.count;
+  }
+
+  /** Pins or unpins a camera. @param position in the tile view, from 1 */
+  pinAt(position: number): void {
+    const cameras = this.#videos.value.filter(({ owner, screen }) => owner && !screen);
+    const { tiles } = arrange(this.#viewport.value.box, { large: 0, cameras: true, tiles: cameras.length + 1, limit: this.#budget.value.tiles, fullScreen: false });
+    const camera = order(cameras, tiles.length - 1)[position - 1];
+    if (camera) this.stage.pin(camera.source);
+  }
+
+  #list(): Video[] {
+    const positions = (ids: readonly string[]): Map<string, number> => new Map(ids.map((id, index) => [id, index]));
+    const [hands, speakers] = [positions(this.state.hands.value), positions(this.#speakers.value)];
+    const participants = this.state.participants.value;
+    const screen = { screen: true, hand: Infinity, spoke: Infinity, video: true };
+    return [
+      ...participants.map((owner) => ({
+        source: owner.camera,
+        owner,
+        screen: false,
+        hand: hands.get(owner.id) ?? Infinity,
+        spoke: speakers.get(owner.id) ?? Infinity,
+        video: !owner.videoMuted,
+      })),
+      ...participants.filter(({ sharing }) => sharing).map((owner) => ({ ...screen, source: owner.screen, owner })),
+      // The presenter's own screen is only a confirmation, so it does not displace a face.
+      ...(this.sharing() ? [{ ...screen, screen: false, video: false, source: OWN_SCREEN, owner: undefined }] : []),
+    ];
+  }
+}

@@ -1,0 +1,41 @@
+/** Short messages that appear over the page and disappear by themselves. */
+import { signal } from '@preact/signals';
+
+export interface Notice {
+  /** A notice replaces an earlier one with the same topic. */
+  readonly topic: string;
+  readonly text: string;
+  readonly action?: { readonly label: string; run(): void };
+  /** in ms; Infinity keeps the notice until it is dismissed */
+  readonly duration?: number;
+}
+
+const DEFAULT_DURATION = 6_000;
+/** The duration of a notice that asks for a decision. */
+export const DECISION_TIME = 20_000;
+const MAX_SHOWN = 3;
+
+export class Notices {
+  readonly shown = signal<readonly Notice[]>([]);
+  readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
+
+  show(notice: Notice): void {
+    const { topic, duration = DEFAULT_DURATION } = notice;
+    this.dismiss(topic);
+    const others = this.shown.peek();
+    // A busy chat must not push out a warning about the microphone.
+    if (others.length === MAX_SHOWN) this.dismiss((others.find((other) => other.duration === undefined) ?? others[0]!).topic);
+    this.shown.value = [...this.shown.peek(), notice];
+    if (duration < Infinity) this.#timers.set(topic, setTimeout(() => this.dismiss(topic), duration));
+  }
+
+  isShown(topic: string): boolean {
+    return this.shown.peek().some((notice) => notice.topic === topic);
+  }
+
+  dismiss(topic: string): void {
+    clearTimeout(this.#timers.get(topic));
+    this.#timers.delete(topic);
+    if (this.isShown(topic)) this.shown.value = this.shown.peek().filter((notice) => notice.topic !== topic);
+  }
+}

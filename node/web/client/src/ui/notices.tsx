@@ -1,0 +1,81 @@
+/** The notices over the page. Screen readers announce each one when it appears. */
+import type { ComponentChildren } from 'preact';
+import type { Meeting } from '../meeting/meeting';
+import type { Notice, Notices } from '../notices/notices';
+import { t } from '../settings/language';
+import { autoplayBlocked, playRefused } from './autoplay';
+import { Icon } from './icons';
+
+export function NoticeList({ notices, children }: { notices: Notices; children?: ComponentChildren }) {
+  return (
+    <div class="notices" role="status" aria-atomic="false">
+      {children}
+      {notices.shown.value.map((notice) => (
+        <Item key={notice.topic} notice={notice} onDismiss={() => notices.dismiss(notice.topic)} />
+      ))}
+    </div>
+  );
+}
+
+function Item({ notice: { topic, text, action, duration }, onDismiss }: { notice: Notice; onDismiss(): void }) {
+  const act = (): void => {
+    onDismiss();
+    action?.run();
+  };
+  return (
+    <div class="notice" data-notice={topic}>
+      <span key={text}>{text}</span>
+      {action && (
+        <button type="button" class="primary" data-testid="notice-action" onClick={act}>
+          {action.label}
+        </button>
+      )}
+      {duration !== undefined && (
+        <button type="button" class="plain" data-testid="notice-close" aria-label={t('Close')} title={t('Close')} onClick={onDismiss}>
+          <Icon name="close" />
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** Adds the conditions of the meeting, which are shown for as long as they last. */
+export function RoomNotices({ meeting: { state, notices, local: { devices } } }: { meeting: Meeting }) {
+  const reconnecting = state.reconnecting.value;
+  const conditions = [
+    state.unreachable.value,
+    state.channelBlocked.value && !reconnecting ? t('No audio or video: the connection to /colibri-ws does not open. A proxy may be blocking WebSockets. Please tell the operator.') : '',
+    state.mediaLost.value && !reconnecting && state.unreachable.value === '' ? t('Audio and video are interrupted …') : '',
+    state.late.value && state.unreachable.value === '' ? t('No audio or video yet. Reconnecting …') : '',
+    state.phase.value === 'joining' && !reconnecting ? t('Joining …') : '',
+  ].filter((condition) => condition !== '');
+  return (
+    <NoticeList notices={notices}>
+      {reconnecting && (
+        <p class="notice banner" data-testid="reconnecting">
+          {state.ending.value || t('The connection is interrupted. Reconnecting …')}
+        </p>
+      )}
+      {conditions.map((condition) => (
+        <p key={condition} class="notice">
+          {condition}
+        </p>
+      ))}
+      {devices.problems.value.map((problem) => (
+        <p key={problem} class="problem">
+          {problem}
+        </p>
+      ))}
+      {devices.problems.value.length > 0 && (
+        <button type="button" class="primary" data-testid="problems-read" onClick={() => devices.forgetProblems()}>
+          {t('OK')}
+        </button>
+      )}
+      {autoplayBlocked.value && (
+        <button type="button" class="primary" data-testid="sound" onClick={playRefused}>
+          {t('Turn on audio')}
+        </button>
+      )}
+    </NoticeList>
+  );
+}
