@@ -25,7 +25,7 @@ export MAKE
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 .PHONY: help build page dist dist-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install install-long
-.PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test e2e mesh clean
+.PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test e2e e2e-long mesh clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -51,7 +51,7 @@ test: ## run the tests that need only Go and Node.js
 ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
 
-PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test lab-test dist-test bench
+PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test e2e-long lab-test dist-test bench
 
 long: ## run all other tests, or a selection with PARTS="fuzz lab-test"; needs root and an idle machine
 	+@sh tools/steps.sh --no-skips $(PARTS)
@@ -117,6 +117,10 @@ lab: $(BIN) ## run the whole network lab: real nodes, real browsers, an emulated
 # Tests the web client in a real browser against a real node.
 e2e: $(BIN) page-modules
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e
+
+# Measures background blur and noise suppression at the receiver.
+e2e-long: $(BIN) page-modules
+	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e -- --mode long
 
 # Measures the resource usage of the real binary.
 load-test: $(BIN) bin/atoll-$(RELEASE)

@@ -60,6 +60,9 @@
 // keyframe of its new layer arrives, because nothing else would get through in time. If the capacity has fallen below a
 // quarter, all video pauses until the receiver has reported the packets from before, so that their queue drains.
 //
+// The estimator sees only packets whose sender included the TWCC extension, as browsers do. If the video has none, probes
+// measure their padding alone, and a lowered estimate recovers slowly.
+//
 // The pacer is a token bucket at the estimator's pacing rate. It sends audio at once, then retransmissions, then video,
 // and padding for a probe only while nothing waits. Bursts are 6 ms long under an estimate. Without one they are 40 ms
 // long, so that ordinary frames leave in one piece. Between ticks the pacer asks for calls of [Participant.Pace].

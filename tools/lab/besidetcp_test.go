@@ -3,6 +3,7 @@
 package lab_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,7 +76,7 @@ const syntheticRoom = "synthetic"
 // joinSynthetic brings a client without a browser to the node of its region, until the test ends. By default it is at the region's home.
 func (m *mesh) joinSynthetic(region string, cfg participant.Config) *participant.Participant {
 	m.Helper()
-	cfg.Domain, cfg.Room, cfg.Name = "localhost", syntheticRoom, region
+	cfg.Domain, cfg.Room, cfg.Name = "localhost", syntheticRoom, cmp.Or(cfg.Name, region)
 	if cfg.Network == nil {
 		cfg.Network = m.lab.Client(lab.Home(region))
 	}

@@ -27,6 +27,8 @@ type BrowserOptions struct {
 type Window struct {
 	Width  int `json:"width"`
 	Height int `json:"height"`
+	// Phone emulates a touch screen with three device pixels per pixel. Chromium only.
+	Phone bool `json:"phone,omitempty"`
 }
 
 // engines are the programs by their engine.
@@ -73,7 +75,7 @@ func (l *Lab) browser(n *Namespace, o BrowserOptions) (*Browser, error) {
 		o.Engine = "chromium"
 	}
 	if o.Window == (Window{}) {
-		o.Window = Window{1280, 720}
+		o.Window = Window{Width: 1280, Height: 720}
 	}
 	if engines[o.Engine] == "" {
 		return nil, fmt.Errorf("no engine %q: want chromium or firefox", o.Engine)

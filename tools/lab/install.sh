@@ -14,9 +14,9 @@ needed='
 	janus:janus
 	systemd-analyze:systemd
 '
-# make long logs in at real directories.
+# make long logs in at real directories, and has flite speak into a microphone.
 if [ "${1-}" = long ]; then
-	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision"
+	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite"
 fi
 
 missing=

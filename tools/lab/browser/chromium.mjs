@@ -9,12 +9,12 @@ const flags = [
   '--autoplay-policy=no-user-gesture-required', '--disable-features=WebRtcHideLocalIpsWithMdns', '--ignore-certificate-errors',
 ];
 
-export async function chromium({ executable, args, profile, scripts, secure, camera, viewport }) {
+export async function chromium({ executable, args, profile, scripts, secure, camera, viewport: { phone, ...viewport } }) {
   const all = [...flags, ...args];
   if (secure.length > 0) all.push(`--unsafely-treat-insecure-origin-as-secure=${secure.join(',')}`);
   if (camera) all.push(`--use-file-for-fake-video-capture=${camera}`);
   const context = await playwright.launchPersistentContext(profile, {
-    executablePath: executable, headless: true, args: all, viewport,
+    executablePath: executable, headless: true, args: all, viewport, ...(phone && { deviceScaleFactor: 3, isMobile: true, hasTouch: true }),
   });
   for (const content of scripts) await context.addInitScript({ content });
   return {

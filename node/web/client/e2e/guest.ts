@@ -90,7 +90,6 @@ export class Guest {
     if (visit.look !== 'devices') await page.addInitScript(pretend, visit.look ?? LOOKS[0]!);
     if (visit.script) await page.addInitScript(visit.script);
     await page.addInitScript(keepConnection);
-    await page.addInitScript(axe);
     await page.addInitScript(keepSockets);
     const guest = new Guest(name, page);
     present.push(guest);
@@ -240,6 +239,7 @@ export class Guest {
 
   /** What axe finds wrong with what is on the screen. */
   async violations(): Promise<string[]> {
+    if (!(await this.page.evaluate(() => 'axe' in window))) await this.page.evaluate(axe);
     return this.page.evaluate(async () => {
       const { axe: tool } = window as unknown as { axe: { run(): Promise<{ violations: { id: string; nodes: { html: string }[] }[] }> } };
       const { violations } = await tool.run();

@@ -3,11 +3,13 @@ import { Guest, newRoom, useBrowser } from './guest';
 
 useBrowser();
 
+const hash = 'config.startWithAudioMuted=true&config.startWithVideoMuted=true';
+
 test('a private message reaches one person, marked as private; a closed chat shows the unread count', async () => {
   const room = newRoom();
-  const ann = await Guest.in(room, 'Ann');
-  const bob = await Guest.in(room, 'Bob');
-  const cid = await Guest.in(room, 'Cid');
+  const ann = await Guest.in(room, 'Ann', { hash });
+  const bob = await Guest.in(room, 'Bob', { hash });
+  const cid = await Guest.in(room, 'Cid', { hash });
   await expect.poll(() => ann.tiles()).toBe(3);
 
   await ann.act('Bob', 'write');
@@ -27,9 +29,9 @@ test('a private message reaches one person, marked as private; a closed chat sho
 
 test('what was meant for somebody who left is not sent to all', async () => {
   const room = newRoom();
-  const ann = await Guest.in(room, 'Ann');
-  const bob = await Guest.in(room, 'Bob');
-  const cid = await Guest.in(room, 'Cid');
+  const ann = await Guest.in(room, 'Ann', { hash });
+  const bob = await Guest.in(room, 'Bob', { hash });
+  const cid = await Guest.in(room, 'Cid', { hash });
   await expect.poll(() => ann.tiles()).toBe(3);
   await ann.act('Bob', 'write');
   await bob.click('leave');
@@ -44,7 +46,6 @@ test('what was meant for somebody who left is not sent to all', async () => {
 
 test('a reply to a private message is private, a draft survives the panel, and a reader keeps their place', async () => {
   const room = newRoom();
-  const hash = 'config.startWithAudioMuted=true&config.startWithVideoMuted=true';
   const ann = await Guest.in(room, 'Ann', { hash });
   const bob = await Guest.in(room, 'Bob', { hash });
   const cid = await Guest.in(room, 'Cid', { hash });

@@ -4,16 +4,19 @@ import { cameraBitrate } from '../media/sending';
 export interface Budget {
   /** the most tiles at once, with the self view */
   readonly tiles: number;
-  /** of all cameras together, in bit/s */
+  /** of all cameras and microphones on the wire, in bit/s; shared screens are not counted */
   readonly bitrate: number;
 }
 
-export const DESKTOP: Budget = { tiles: 24, bitrate: 8_000_000 };
-/** With packet headers and audio, this stays below 2 Mbit/s. */
-export const PHONE: Budget = { tiles: 8, bitrate: 1_500_000 };
-export const DATA_SAVER: Budget = { tiles: 4, bitrate: 700_000 };
+export const DESKTOP: Budget = { tiles: 24, bitrate: 9_000_000 };
+export const PHONE: Budget = { tiles: 6, bitrate: 1_900_000 };
+export const DATA_SAVER: Budget = { tiles: 4, bitrate: 1_200_000 };
 
 const SMALLEST = 180;
+/** These three are explained in deploy/bandwidth.md. */
+const VIDEO_OVERHEAD = 1.1;
+const AUDIO_BITRATE = 64_000;
+const FORWARDED_MICROPHONES = 7;
 
 export interface Request {
   readonly height: number;
@@ -21,11 +24,13 @@ export interface Request {
 }
 
 /**
- * Halves the heights of cameras until they fit the bitrate: tiles before large videos, higher before lower, later before
+ * Halves the heights of cameras until they fit the budget: tiles before large videos, higher before lower, later before
  * earlier.
+ * @param others the number of other participants, any of whom may speak
  * @returns the height of each camera
  */
-export function fit(cameras: readonly Request[], bitrate: number): number[] {
+export function fit(cameras: readonly Request[], budget: Budget, others: number): number[] {
+  const bitrate = (budget.bitrate - Math.min(others, FORWARDED_MICROPHONES) * AUDIO_BITRATE) / VIDEO_OVERHEAD;
   const all = cameras.map((camera) => ({ ...camera }));
   while (all.reduce((sum, { height }) => sum + cameraBitrate(height), 0) > bitrate) {
     const next = all.filter(({ height }) => height > SMALLEST).sort((a, b) => Number(b.large) - Number(a.large) || a.height - b.height).at(-1);

@@ -88,7 +88,7 @@ export class Gallery {
     const cameras = requests.filter(({ video, height }) => !video.screen && height > 0);
     const sending = cameras.filter(({ video }) => video.video);
     for (const counted of [sending, ...cameras.filter(({ video }) => !video.video).map((camera) => [camera])]) {
-      fit(counted, this.#budget.value.bitrate).forEach((height, index) => (counted[index]!.height = height));
+      fit(counted, this.#budget.value, this.state.participants.value.length).forEach((height, index) => (counted[index]!.height = height));
     }
     return { heights: Object.fromEntries(requests.map(({ video, height }) => [video.source, height])), onStage: this.stage.large.value };
   });

@@ -111,7 +111,7 @@ function Contents({
           </span>
         )}
         {moderator && (
-          <span role="img" aria-label={t('Moderator')}>
+          <span class="minor" role="img" aria-label={t('Moderator')}>
             <Icon name="star" />
           </span>
         )}
