@@ -32,7 +32,8 @@ test.each(colours)('axe finds nothing outside a meeting in %s colours', async (c
 test.each(colours)('axe finds nothing in a meeting in %s colours, whatever is open', async (colorScheme) => {
   const room = newRoom();
   const ann = await Guest.in(room, 'Ann', { colorScheme, hash: silent });
-  const bob = await Guest.in(room, 'Bob Ray', { look: LOOKS[1]! });
+  // A hand goes down when its owner becomes the dominant speaker.
+  const bob = await Guest.in(room, 'Bob Ray', { look: LOOKS[1]!, hash: 'config.startWithAudioMuted=true' });
   await ann.sees('Bob Ray', LOOKS[1]!.hue);
   await bob.click('hand');
   await ann.page.waitForSelector(`${ann.tile('Bob Ray')} .hand`);

@@ -8,7 +8,7 @@ const MAX_FIRST_LOAD = 150_000;
 test('the first load is small; effects come from the node when they are switched on', async () => {
   const room = newRoom();
   const bob = await Guest.in(room, 'Bob', { hash: 'config.startWithAudioMuted=true&config.startWithVideoMuted=true' });
-  const ann = await Guest.in(room, 'Ann', { look: { ...LOOKS[0]!, lines: 180 }, options: { locale: 'fr' } });
+  const ann = await Guest.in(room, 'Ann', { look: { ...LOOKS[0]!, lines: 180 }, options: { locale: 'fr' }, script: () => void Reflect.deleteProperty(window, 'VideoFrame') });
   await bob.sees('Ann', LOOKS[0]!.hue);
   const sizes = await Promise.all(ann.requests.map((request) => request.sizes()));
   const bytes = sizes.reduce((sum, { responseBodySize, responseHeadersSize }) => sum + responseBodySize + responseHeadersSize, 0);
@@ -16,7 +16,7 @@ test('the first load is small; effects come from the node when they are switched
   expect(bytes).toBeLessThan(MAX_FIRST_LOAD);
   expect(ann.requests.map((request) => request.url()).filter((url) => /blur|denoise|wasm/.test(url))).toEqual([]);
 
-  // A blur that cannot be loaded turns the camera off. It works at the next attempt.
+  // A blur that cannot be loaded turns the camera off. It works at the next attempt, also without WebCodecs.
   await ann.page.route('**/*.tflite', (route) => route.abort(), { times: 1 });
   await ann.settings((page) => page.check('[data-testid=blur]'));
   await ann.page.waitForSelector('[data-notice=blur]');

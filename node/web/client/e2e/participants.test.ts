@@ -8,7 +8,8 @@ test('the list tells who is there, hands first; a moderator mutes the others, ma
   const hash = 'config.startWithVideoMuted=true';
   const ann = await Guest.in(room, 'Ann', { hash });
   const bob = await Guest.in(room, 'Bob', { hash });
-  const cid = await Guest.in(room, 'Cid', { hash });
+  // A hand goes down when its owner becomes the dominant speaker.
+  const cid = await Guest.in(room, 'Cid', { hash: `${hash}&config.startWithAudioMuted=true` });
   await expect.poll(() => ann.tiles()).toBe(3);
   const { keyboard } = ann.page;
   const names = (): Promise<string[]> => ann.page.locator('[data-testid=participant] bdi').allInnerTexts();
@@ -24,6 +25,8 @@ test('the list tells who is there, hands first; a moderator mutes the others, ma
   await ann.page.waitForSelector(`${row('Bob')} [aria-label="Camera off"]`);
   expect(await ann.violations()).toEqual([]);
 
+  await cid.click('mute');
+  await ann.page.waitForSelector(`${row('Cid')} [aria-label="Microphone on"]`);
   await ann.page.focus('[data-testid=mute-others]');
   await keyboard.press('Enter');
   for (const other of [bob, cid]) {

@@ -64,6 +64,14 @@ test('a reply to a private message is private, a draft survives the panel, and a
   await ann.reads('sadly');
   expect(await bob.violations()).toEqual([]);
 
+  // A draft to everyone is sent only after a question, if a private message arrived meanwhile.
+  await bob.page.selectOption('[data-testid=chat-to]', '');
+  await bob.page.fill('[data-testid=chat-input]', 'an old draft');
+  await ann.write('and in maths?');
+  await bob.reads('and in maths?');
+  await bob.write('a six');
+  await bob.click('confirm-cancel');
+
   await cid.write(`مرحبا Atoll بكم${'\n.'.repeat(60)}`);
   const log = bob.page.locator('.chat-log');
   await expect.poll(() => log.evaluate(({ scrollTop }) => scrollTop)).toBeGreaterThan(0);

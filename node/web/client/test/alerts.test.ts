@@ -40,6 +40,10 @@ test('a class that arrives at once makes one notice and one sound, and latecomer
   vi.advanceTimersByTime(60_000);
   presence('Late');
   expect([texts(), sounds]).toEqual([['Late joined.'], ['arrival']]);
+  for (let index = 0; index < 20; index++) presence(`parent${index}`);
+  vi.advanceTimersByTime(60_000);
+  presence('Unnoticed');
+  expect(texts()).toEqual([]);
 });
 
 test('sounds can be turned off, and a private message is not quoted', () => {
@@ -54,4 +58,15 @@ test('passing notices do not push out a warning', () => {
   expect(texts()).toEqual(['warning', 'c', 'd']);
   vi.advanceTimersByTime(3_600_000);
   expect([texts(), vi.getTimerCount()]).toEqual([['warning'], 0]);
+});
+
+test('a notice stays while its button has the focus', () => {
+  const notice = { topic: 'message', text: 'hello' };
+  meeting.notices.show(notice);
+  meeting.notices.stopTimer(notice);
+  vi.advanceTimersByTime(60_000);
+  expect(texts()).toEqual(['hello']);
+  meeting.notices.restartTimer(notice);
+  vi.advanceTimersByTime(6_000);
+  expect(texts()).toEqual([]);
 });

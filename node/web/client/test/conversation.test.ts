@@ -106,14 +106,25 @@ test('messages are announced and counted until the chat is open', () => {
 test('the next message after a private one goes to its sender, but a draft keeps its recipient', () => {
   start();
   const { composer } = conversation;
-  composer.draft.value = 'for the class';
+  composer.edit('for the class');
   comes('<body>psst</body>', 'chat');
-  expect(composer.to.value).toBe('');
-  composer.sent();
-  expect([composer.draft.value, composer.to.value]).toEqual(['', 'bbbbbbbb']);
+  expect([composer.to.value, composer.ambiguous]).toEqual(['', true]);
+  composer.edit(' ');
+  expect([composer.to.value, composer.ambiguous]).toEqual(['bbbbbbbb', false]);
+  composer.edit('for Bob');
   comes('<body>psst</body>', 'chat', 'cccccccc');
+  composer.edit('');
   expect(composer.to.value).toBe('bbbbbbbb');
-  composer.address('');
-  composer.sent();
-  expect(composer.to.value).toBe('');
+});
+
+test('a closed chat opens with the latest private sender; an open one keeps the selected person', () => {
+  start();
+  const { composer } = conversation;
+  composer.edit(' ');
+  comes('<body>psst</body>', 'chat');
+  comes('<body>psst</body>', 'chat', 'cccccccc');
+  conversation.open();
+  expect(composer.to.value).toBe('cccccccc');
+  comes('<body>psst</body>', 'chat');
+  expect(composer.to.value).toBe('cccccccc');
 });

@@ -126,3 +126,17 @@ test('only connecting and disconnecting changes the list, not a permission', () 
   expect(changes(laptop, [device('microphone', '', '')])).toEqual(none);
   expect(changes([...laptop, device('camera', '', '')], [...laptop, device('camera', 'usb')])).toEqual(none);
 });
+
+test('turning off and leaving do not wait for an unanswered prompt', async () => {
+  browser(WORKING);
+  for (const turnOff of [(devices: Devices) => devices.setCamera(false), (devices: Devices) => devices.stop()]) {
+    const devices = create();
+    await devices.setCamera(true);
+    const stop = vi.spyOn(devices.camera.value!, 'stop');
+    vi.spyOn(navigator.mediaDevices, 'getUserMedia').mockReturnValueOnce(new Promise(() => undefined));
+    void devices.setMicrophone(true);
+    await Promise.resolve();
+    void turnOff(devices);
+    expect([devices.camera.value, stop.mock.calls.length]).toEqual([null, 1]);
+  }
+});

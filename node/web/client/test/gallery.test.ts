@@ -23,7 +23,9 @@ function room(others: number, viewport: Viewport): Meeting {
   return meeting;
 }
 
-const shown = ({ gallery }: Meeting): number[] => gallery.tiles.value.filter(({ place }) => place).map(({ video }) => Number(video.owner?.name));
+/** In reading order. */
+const shown = ({ gallery }: Meeting): number[] =>
+  gallery.tiles.value.filter(({ place }) => place).sort((a, b) => a.place!.top - b.place!.top || a.place!.left - b.place!.left).map(({ video }) => Number(video.owner?.name));
 const heights = ({ gallery }: Meeting): number[] => Object.values(gallery.wanted.value.heights).filter((height) => height > 0);
 /** On the wire, if everybody speaks. */
 const bitrate = (meeting: Meeting): number => heights(meeting).reduce((sum, height) => sum + 1.1 * cameraBitrate(height), 64_000 * Math.min(7, meeting.state.participants.value.length));

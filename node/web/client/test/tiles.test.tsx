@@ -14,11 +14,11 @@ test('a lone participant sees the meeting link, without personal parameters', ()
   expect(shown(meeting)).not.toContain('invite');
 });
 
-test('raised hands are first, and numbered in the order in which they went up', () => {
+test('raised hands are numbered in the order in which they went up', () => {
   const meeting = joined({ name: 'Bob', hand: 3_000 }, { name: 'Cid' }, { name: 'Dee', hand: 1_000 });
   meeting.state.hand.value = 2_000;
   const tiles = shown(meeting).split('class="tile placed"').slice(1);
-  expect(tiles.map((tile) => /Hand raised, number (\d)/.exec(tile)?.[1])).toEqual(['1', '3', undefined, '2']);
+  expect(tiles.map((tile) => /Hand raised, number (\d)/.exec(tile)?.[1])).toEqual(['3', undefined, '1', '2']);
 });
 
 test('at the address of one node, the link names the cluster', () => {

@@ -17,6 +17,9 @@ const MIN_FRAME_RATE = 10;
 /** The blur's radius as a fraction of the shorter side. */
 const RADIUS = 1 / 45;
 
+// The package tests for instances of this class, which Firefox for Android lacks.
+globalThis.VideoFrame ??= class {} as never;
+
 /** The package starts a worker for each processor and cannot end it, so there is only one. */
 let loaded: Promise<GaussianBlurBackgroundProcessor> | undefined;
 /** Resolves when the previous camera has stopped using the processor. */

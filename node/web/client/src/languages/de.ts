@@ -243,4 +243,6 @@ export default {
   '{name} sent you a private message.': '{name} hat Ihnen eine private Nachricht gesendet.',
   '{name} wrote: {preview}': '{name} schreibt: {preview}',
   '{page} of {count}': '{page} von {count}',
+  'Send this to everyone?': 'An alle senden?',
+  'A private message arrived while you were writing.': 'Während Sie geschrieben haben, ist eine private Nachricht angekommen.',
 } satisfies Table;

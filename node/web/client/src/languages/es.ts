@@ -243,4 +243,6 @@ export default {
   '{name} sent you a private message.': '{name} le ha enviado un mensaje privado.',
   '{name} wrote: {preview}': '{name} ha escrito: {preview}',
   '{page} of {count}': '{page} de {count}',
+  'Send this to everyone?': '¿Enviar esto a todos?',
+  'A private message arrived while you were writing.': 'Ha llegado un mensaje privado mientras escribía.',
 } satisfies Table;

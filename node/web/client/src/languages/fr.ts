@@ -243,4 +243,6 @@ export default {
   '{name} sent you a private message.': '{name} vous a envoyé un message privé.',
   '{name} wrote: {preview}': '{name} a écrit : {preview}',
   '{page} of {count}': '{page} sur {count}',
+  'Send this to everyone?': 'Envoyer à tout le monde ?',
+  'A private message arrived while you were writing.': 'Un message privé est arrivé pendant que vous écriviez.',
 } satisfies Table;

@@ -1,6 +1,9 @@
 /**
  * Captures the microphone and the camera. A camera that is off is released, so that its light goes out; a muted
  * microphone is kept. A device that is lost is replaced by the browser's choice.
+ *
+ * Captures run one after the other. Turning a device off never waits for them, because a permission prompt can stay
+ * open for any time.
  */
 import { computed, signal } from '@preact/signals';
 import { remember, remembered } from '../settings/storage';
@@ -83,7 +86,6 @@ export class Devices {
   setMicrophone(on: boolean): Promise<void> {
     this.#want('microphone', on);
     const track = this.microphone.peek();
-    // Muting must not wait for a permission prompt in the queue.
     if (track) track.enabled = on;
     return this.#run(async () => {
       if (this.microphoneOn.value && !this.microphone.value) await this.#acquire('microphone');
@@ -92,9 +94,9 @@ export class Devices {
 
   setCamera(on: boolean): Promise<void> {
     this.#want('camera', on);
+    if (!on) this.#inputs.camera.release();
     return this.#run(async () => {
-      if (!this.cameraOn.value) this.#inputs.camera.release();
-      else if (!this.camera.value) await this.#acquire('camera');
+      if (this.cameraOn.value && !this.camera.value) await this.#acquire('camera');
     });
   }
 
@@ -143,9 +145,10 @@ export class Devices {
   }
 
   stop(): void {
-    void this.#run(async () => {
-      for (const kind of CAPTURED) this.#inputs[kind].release();
-    });
+    const release = async (): Promise<void> => CAPTURED.forEach((kind) => this.#inputs[kind].release());
+    void release();
+    // A capture may still be pending.
+    void this.#run(release);
   }
 
   /** Only "off" survives a reload: any site can send this tab to a meeting's link. */

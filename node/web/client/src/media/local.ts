@@ -36,7 +36,8 @@ export class LocalMedia {
   });
   readonly voice = computed(() => this.noiseSuppression.output.value ?? this.devices.microphone.value);
   readonly audio = computed(() => this.#mixed.value ?? this.voice.value);
-  readonly muted = computed(() => !this.devices.microphoneOn.value || this.devices.microphone.value === null || this.devices.interrupted.microphone.value);
+  /** An interrupted microphone is not muted: it comes back by itself, so moderators must be able to mute it. */
+  readonly muted = computed(() => !this.devices.microphoneOn.value || this.devices.microphone.value === null);
   /** A back camera is not mirrored, so that text in front of it is readable. */
   readonly mirrored = computed(() => this.devices.facing.value !== 'environment');
   readonly #mixed = signal<Track>(null);

@@ -10,6 +10,8 @@ import type { ChatLine, Participant, State } from './state';
 const SOUND_INTERVAL = 3_000;
 /** In a meeting with more people than this, arrivals make no sound. */
 const MAX_AUDIBLE_ARRIVALS = 10;
+/** With more than this they are not announced at all, because a screen reader would hardly pause. */
+const MAX_ANNOUNCED_ARRIVALS = 50;
 /** In characters. */
 const PREVIEW_LENGTH = 80;
 
@@ -26,10 +28,12 @@ export class Alerts {
   ) {}
 
   arrived({ id, name }: Participant): void {
+    const others = this.state.participants.peek().length;
+    if (others >= MAX_ANNOUNCED_ARRIVALS) return;
     const count = this.#count('arrival');
     const text = count === 1 ? t('{name} joined.', { name: nameOrDefault(name, id) }) : t('{count} people joined.', { count });
     this.notices.show({ topic: 'arrival', text });
-    if (this.state.participants.peek().length < MAX_AUDIBLE_ARRIVALS) this.#sound('arrival');
+    if (others < MAX_AUDIBLE_ARRIVALS) this.#sound('arrival');
   }
 
   handRaised({ id, name }: Participant): void {

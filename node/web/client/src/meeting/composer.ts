@@ -8,24 +8,32 @@ export class Composer {
   readonly draft = signal('');
   /** endpoint id of a private message's recipient, '' for everyone */
   readonly to = signal('');
-  /** the sender of a private message that arrived while there was a draft */
+  /** the sender of a private message that arrived during a draft to everyone */
   #waiting = '';
+
+  /** Whether the draft is to everyone, but could be meant as a reply to a private message. */
+  get ambiguous(): boolean {
+    return this.#waiting !== '';
+  }
 
   address(to: string): void {
     this.to.value = to;
     this.#waiting = '';
   }
 
-  /** Clears the draft after it was sent. */
-  sent(): void {
-    this.draft.value = '';
-    if (this.#waiting !== '') this.receivedPrivately(this.#waiting);
+  edit(draft: string): void {
+    this.draft.value = draft;
+    if (this.ambiguous && this.#blank()) this.address(this.#waiting);
   }
 
-  /** A recipient that is already chosen stays, or a secret for one person could go to another. */
-  receivedPrivately(from: string): void {
-    if (this.to.value !== '') return;
-    if (this.draft.value === '') this.address(from);
-    else this.#waiting = from;
+  /** @param reading whether the user is looking at the chat, and so may be about to write to the selected person */
+  receivedPrivately(from: string, reading: boolean): void {
+    const toEveryone = this.to.value === '';
+    if (this.#blank() && (toEveryone || !reading)) this.address(from);
+    else if (toEveryone) this.#waiting = from;
+  }
+
+  #blank(): boolean {
+    return this.draft.value.trim() === '';
   }
 }

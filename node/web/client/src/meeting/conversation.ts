@@ -85,7 +85,7 @@ export class Conversation {
     const line = { from, name: state.name(from), own, private: to !== '', to: reader, reader: state.name(reader), body, time: new Date(), id };
     this.#append(line);
     if (own) return;
-    if (line.private && from !== '') this.composer.receivedPrivately(from);
+    if (line.private && from !== '') this.composer.receivedPrivately(from, this.#reading());
     if (!this.#reading()) this.alerts.message(line, () => this.open());
   }
 

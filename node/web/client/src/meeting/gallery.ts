@@ -62,15 +62,18 @@ export class Gallery {
     return { place, count, index: Math.min(this.#page.value, count - 1) };
   });
 
-  /** every video in reading order, with a place if it is on the screen */
+  /** every video in the order of arrival, with a place if it is on the screen */
   readonly tiles = computed((): readonly { video: Video; large: boolean; place: Place | undefined }[] => {
     const { large, tiles } = this.#arrangement.value;
     const shown = page(this.#small.value, this.#perPage.value, this.pager.value?.index ?? 0);
-    return [
-      ...this.#large.value.map((video, index) => ({ video, large: true, place: large[index] })),
-      ...this.#small.value.map((video) => ({ video, large: false, place: tiles[shown.indexOf(video)] })),
-    ];
+    return this.#videos.value.map((video) => {
+      const enlarged = large[this.#large.value.indexOf(video)];
+      return { video, large: enlarged !== undefined, place: enlarged ?? tiles[shown.indexOf(video)] };
+    });
   });
+
+  /** the place of the first large video */
+  readonly front = computed(() => this.#arrangement.value.large[0]);
 
   readonly selfView = computed(() => this.#arrangement.value.tiles.at(-1));
 

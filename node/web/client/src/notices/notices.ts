@@ -20,13 +20,23 @@ export class Notices {
   readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
 
   show(notice: Notice): void {
-    const { topic, duration = DEFAULT_DURATION } = notice;
-    this.dismiss(topic);
-    const others = this.shown.peek();
+    const others = this.shown.peek().filter(({ topic }) => topic !== notice.topic);
     // A busy chat must not push out a warning about the microphone.
     if (others.length === MAX_SHOWN) this.dismiss((others.find((other) => other.duration === undefined) ?? others[0]!).topic);
-    this.shown.value = [...this.shown.peek(), notice];
-    if (duration < Infinity) this.#timers.set(topic, setTimeout(() => this.dismiss(topic), duration));
+    const shown = this.shown.peek();
+    this.shown.value = this.isShown(notice.topic) ? shown.map((other) => (other.topic === notice.topic ? notice : other)) : [...shown, notice];
+    this.restartTimer(notice);
+  }
+
+  /** Keeps a notice while the user is on one of its buttons. */
+  stopTimer({ topic }: Pick<Notice, 'topic'>): void {
+    clearTimeout(this.#timers.get(topic));
+    this.#timers.delete(topic);
+  }
+
+  restartTimer({ topic, duration = DEFAULT_DURATION }: Notice): void {
+    this.stopTimer({ topic });
+    if (duration < Infinity && this.isShown(topic)) this.#timers.set(topic, setTimeout(() => this.dismiss(topic), duration));
   }
 
   isShown(topic: string): boolean {
@@ -34,8 +44,7 @@ export class Notices {
   }
 
   dismiss(topic: string): void {
-    clearTimeout(this.#timers.get(topic));
-    this.#timers.delete(topic);
+    this.stopTimer({ topic });
     if (this.isShown(topic)) this.shown.value = this.shown.peek().filter((notice) => notice.topic !== topic);
   }
 }

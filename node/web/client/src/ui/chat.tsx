@@ -3,6 +3,7 @@ import { MAX_MESSAGE_LENGTH } from '../meeting/conversation';
 import type { Meeting } from '../meeting/meeting';
 import type { ChatLine } from '../meeting/state';
 import { timeOfDay } from './clock';
+import { confirm } from './confirm';
 import { Icon } from './icons';
 import { Linked } from './links';
 import { Name } from './name';
@@ -37,7 +38,11 @@ export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }
   };
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (!gone && meeting.submit(typed, to)) composer.sent();
+    const send = (): void => {
+      if (!gone && meeting.submit(typed, to)) composer.edit('');
+    };
+    if (composer.ambiguous) confirm({ title: t('Send this to everyone?'), text: t('A private message arrived while you were writing.'), label: t('Send'), onConfirm: send });
+    else send();
   };
   const key = (event: KeyboardEvent): void => {
     if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) submit(event);
@@ -73,7 +78,7 @@ export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }
           dir="auto"
           placeholder={to === '' ? t('Message') : t('Private message')}
           value={typed}
-          onInput={({ currentTarget }) => (composer.draft.value = currentTarget.value)}
+          onInput={({ currentTarget }) => composer.edit(currentTarget.value)}
           onKeyDown={key}
         />
         <button type="submit" class="round small" data-testid="chat-send" aria-label={t('Send')} title={t('Send')} disabled={gone || typed.length > MAX_MESSAGE_LENGTH}>

@@ -11,19 +11,23 @@ export function NoticeList({ notices, children }: { notices: Notices; children?:
     <div class="notices" role="status" aria-atomic="false">
       {children}
       {notices.shown.value.map((notice) => (
-        <Item key={notice.topic} notice={notice} onDismiss={() => notices.dismiss(notice.topic)} />
+        <Item key={notice.topic} notice={notice} notices={notices} />
       ))}
     </div>
   );
 }
 
-function Item({ notice: { topic, text, action, duration }, onDismiss }: { notice: Notice; onDismiss(): void }) {
+function Item({ notice, notices }: { notice: Notice; notices: Notices }) {
+  const { topic, text, action, duration } = notice;
+  const hold = (): void => notices.stopTimer(notice);
+  const release = (): void => notices.restartTimer(notice);
+  const onDismiss = (): void => notices.dismiss(topic);
   const act = (): void => {
     onDismiss();
     action?.run();
   };
   return (
-    <div class="notice" data-notice={topic}>
+    <div class="notice" data-notice={topic} onFocusIn={hold} onFocusOut={release}>
       <span key={text}>{text}</span>
       {action && (
         <button type="button" class="primary" data-testid="notice-action" onClick={act}>

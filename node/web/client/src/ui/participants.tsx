@@ -12,15 +12,22 @@ import { Panel } from './panel';
 import { nameOrDefault } from '../meeting/names';
 import { t } from '../settings/language';
 
+const COLLATOR = new Intl.Collator();
+
 export function Participants({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
   const { state, moderation } = meeting;
   const others = state.participants.value;
-  const sorted = others.map((participant) => ({ ...participant, name: nameOrDefault(participant.name, participant.id) })).sort((a, b) => a.name.localeCompare(b.name));
-  const rows = [own(meeting), ...sorted.map((participant) => ({
-    ...participant,
-    menu: <Menu label={t('Actions for {name}', { name: participant.name })} actions={actionsFor(meeting, participant)} />,
-  }))].map((row) => ({ ...row, hand: state.hands.value.indexOf(row.id) + 1 }));
-  const place = ({ hand }: Row): number => hand || rows.length + 1;
+  const hands = new Map(state.hands.value.map((id, index) => [id, index + 1]));
+  const sorted = others.map((participant) => ({ participant, name: nameOrDefault(participant.name, participant.id) })).sort((a, b) => COLLATOR.compare(a.name, b.name));
+  const own = state.endpoint.value;
+  const rows = [
+    { id: own, row: <Own key="own" meeting={meeting} hand={hands.get(own) ?? 0} /> },
+    ...sorted.map(({ participant }) => ({
+      id: participant.id,
+      row: <Other key={participant.id} meeting={meeting} participant={participant} hand={hands.get(participant.id) ?? 0} speaking={state.dominant.value === participant.id} />,
+    })),
+  ];
+  const place = ({ id }: { id: string }): number => hands.get(id) ?? rows.length + 1;
   return (
     <Panel title={t('People')} name="participants" onClose={onClose}>
       {state.moderator.value && others.length > 0 && (
@@ -34,9 +41,7 @@ export function Participants({ meeting, onClose }: { meeting: Meeting; onClose()
         </button>
       )}
       <ul aria-label={t('People')} tabIndex={0}>
-        {rows.sort((a, b) => place(a) - place(b)).map((row) => (
-          <Person key={row.id} {...row} speaking={state.dominant.value === row.id} />
-        ))}
+        {rows.sort((a, b) => place(a) - place(b)).map(({ row }) => row)}
       </ul>
       <InviteLink config={meeting.config} />
     </Panel>
@@ -46,23 +51,35 @@ export function Participants({ meeting, onClose }: { meeting: Meeting; onClose()
 interface Row extends Pick<Participant, 'id' | 'name' | 'moderator' | 'audioMuted' | 'videoMuted'> {
   /** position among the raised hands, 0 if not raised */
   hand: number;
+  speaking: boolean;
   local?: boolean;
   menu?: ComponentChildren;
 }
 
-function own({ state, local }: Meeting): Row {
-  return {
-    id: state.endpoint.value,
-    name: nameOrDefault(state.displayName.value, state.endpoint.value),
-    moderator: state.moderator.value,
-    audioMuted: local.muted.value,
-    videoMuted: local.camera.value === null,
-    hand: 0,
-    local: true,
-  };
+function Own({ meeting: { state, local }, hand }: { meeting: Meeting; hand: number }) {
+  const id = state.endpoint.value;
+  return (
+    <Person
+      id={id}
+      name={nameOrDefault(state.displayName.value, id)}
+      moderator={state.moderator.value}
+      audioMuted={local.muted.value}
+      videoMuted={local.camera.value === null}
+      hand={hand}
+      speaking={state.dominant.value === id}
+      local
+    />
+  );
 }
 
-function Person({ id, name, moderator, audioMuted, videoMuted, hand, speaking, local = false, menu }: Row & { speaking: boolean }) {
+/** Its props are stable, so one participant's change renders one row. */
+function Other({ meeting, participant, hand, speaking }: { meeting: Meeting; participant: Participant; hand: number; speaking: boolean }) {
+  const name = nameOrDefault(participant.name, participant.id);
+  const menu = <Menu label={t('Actions for {name}', { name })} actions={actionsFor(meeting, participant)} />;
+  return <Person {...participant} name={name} hand={hand} speaking={speaking} menu={menu} />;
+}
+
+function Person({ id, name, moderator, audioMuted, videoMuted, hand, speaking, local = false, menu }: Row) {
   return (
     <li data-testid="participant" data-of={id} data-speaking={speaking ? '' : undefined}>
       <Avatar name={name} endpoint={id} />

@@ -2,7 +2,7 @@
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Place } from '../layout/grid';
-import type { Gallery, Video } from '../meeting/gallery';
+import type { Gallery } from '../meeting/gallery';
 import type { Meeting } from '../meeting/meeting';
 import { nameOrDefault } from '../meeting/names';
 import type { Participant } from '../meeting/state';
@@ -24,18 +24,17 @@ export function Tiles({ meeting }: { meeting: Meeting }) {
   const box = useRef<HTMLDivElement>(null);
   useViewport(box, gallery);
   const alone = state.phase.value === 'joined' && !state.reconnecting.value && state.participants.value.length === 0;
-  const tiles = gallery.tiles.value;
-  const first = tiles[0]?.large ? tiles[0].place : undefined;
+  const front = gallery.front.value;
 
-  // Every participant keeps one element, on any page and at any size, so that audio and video are not interrupted.
+  // Every participant keeps one element at one position in the DOM. Moving it would interrupt its media and drop the focus.
   return (
     <div class="stage">
       {alone && <Invite config={meeting.config} />}
       <div class="tiles" ref={box}>
-        {first && <FullScreenButton gallery={gallery} place={first} />}
-        {tiles.map(({ video, ...position }) =>
+        {front && <FullScreenButton gallery={gallery} place={front} />}
+        {gallery.tiles.value.map(({ video, ...position }) =>
           video.owner ? (
-            <Remote key={video.source} meeting={meeting} video={video} owner={video.owner} {...position} />
+            <Remote key={video.source} meeting={meeting} screen={video.screen} owner={video.owner} {...position} />
           ) : (
             <OwnScreen key={video.source} meeting={meeting} place={position.place} />
           ),
@@ -94,16 +93,21 @@ function OwnScreen({ meeting: { state, local }, place }: { meeting: Meeting; pla
 
 interface Remote {
   meeting: Meeting;
-  video: Video;
+  screen: boolean;
   owner: Participant;
   large: boolean;
   place: Place | undefined;
 }
 
-function Remote({ meeting, video: { source, screen, video }, owner, large, place }: Remote) {
+/** A tile on another page has stable props and reads only its audio track, so a change in a large room does not render it. */
+function Remote({ meeting, screen, owner, large, place }: Remote) {
   const { state, stage, local } = meeting;
   const { id } = owner;
   const name = nameOrDefault(owner.name, id);
+  const track = screen ? null : state.trackOf(id, 'audio');
+  const audio = track && <Audio track={track} speaker={local.speaker} />;
+  if (!place) return <Tile endpoint={id} name={name} screen={screen} place={undefined} video={null} audio={audio} />;
+  const source = screen ? owner.screen : owner.camera;
   const common = {
     endpoint: id,
     name,
@@ -111,7 +115,7 @@ function Remote({ meeting, video: { source, screen, video }, owner, large, place
     large,
     pinned: stage.pinned.value.includes(source),
     onPin: () => stage.pin(source),
-    video: video && place ? state.trackOf(id, 'video', screen) : null,
+    video: screen || !owner.videoMuted ? state.trackOf(id, 'video', screen) : null,
     suspended: state.suspended.value.has(source),
   };
   if (screen) {
@@ -121,11 +125,10 @@ function Remote({ meeting, video: { source, screen, video }, owner, large, place
       </Tile>
     );
   }
-  const audio = state.trackOf(id, 'audio');
   return (
     <Tile
       {...common}
-      audio={audio && <Audio track={audio} speaker={local.speaker} />}
+      audio={audio}
       audioMuted={owner.audioMuted}
       moderator={owner.moderator}
       hand={state.hands.value.indexOf(id) + 1}
