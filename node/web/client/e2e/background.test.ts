@@ -37,7 +37,7 @@ test('a hidden tab receives audio only, unless picture-in-picture is open', asyn
   await expect.poll(floating, SOON).toEqual({ remote: true, playing: true });
   await ann.hide(true);
   await expect.poll(async () => (await ann.asked()).at(-1)!.defaultConstraints.maxHeight, SOON).toBe(360);
-  expect(await ann.receives('video')).toBeGreaterThan(0);
+  await expect.poll(() => ann.receives('video'), SOON).toBeGreaterThan(0);
   await bob.click('camera');
   await expect.poll(floating, SOON).toEqual({ remote: false, playing: true });
   await ann.hide(false);

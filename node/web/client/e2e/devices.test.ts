@@ -81,6 +81,7 @@ test('the other side gets the chosen camera and microphone, also after a reload,
   await ann.click('join');
   await ann.bridged();
   await bob.page.waitForSelector(`${bob.tile('Ann')}[data-audio-muted] .avatar`);
+  await ann.page.waitForFunction(() => window.connection.connectionState === 'connected');
   expect(await sent(ann)).toEqual([undefined, undefined]);
   await expect.poll(() => bob.receives('audio'), SOON).toBe(0);
   await ann.click('mute');
