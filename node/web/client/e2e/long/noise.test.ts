@@ -105,6 +105,8 @@ test('a device that is too slow for noise suppression says so, and is heard with
   await ann.settings((page) => page.check('[data-testid=noise-suppression]'));
   await ann.notice('too slow for noise suppression');
   expect((await bob.page.locator(`${bob.tile('Ann')} audio`).evaluate(levels, LOOP_SECONDS)).speech).toBeGreaterThan(-30);
+  // Chromium itself may report the audio thread that this test has overloaded.
+  expect(ann.complaints.splice(0).filter((complaint) => !complaint.startsWith('The AudioContext encountered an error'))).toEqual([]);
 });
 
 test('a silent microphone is reported before joining', async () => {
