@@ -31,7 +31,7 @@
 // the last copy, at most once a second; when the server may not have it, because the server or the link to it is new;
 // and once a minute regardless. A server stores one copy per room, the last that it received, and treats it as opaque.
 // The copy is for the next node that opens the room: that node must know the room's restrictions even when all current
-// holders are unreachable.
+// holders are unreachable. The answer to a renewal names the checksum of the copy that it brought.
 //
 // # Claims
 //

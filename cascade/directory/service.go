@@ -137,7 +137,11 @@ func (s *Service) lease(now time.Time, from identity.Name, f wire.Lease) ([]Effe
 	if fresh {
 		return s.tell(e, from), err
 	}
-	return []Effect{Send{from, wire.Holders{Room: e.name, Nodes: e.holders()}}}, err
+	answer := wire.Holders{Room: e.name, Nodes: e.holders()}
+	if f.HasHeader && err == nil {
+		answer.Stored = wire.HeaderSum(f.Header)
+	}
+	return []Effect{Send{from, answer}}, err
 }
 
 func (s *Service) keep(e *entry, header []byte) error {

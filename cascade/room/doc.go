@@ -34,7 +34,9 @@
 // the first protocol version that acts on it. Concurrent values are resolved when the field is read, by the field's
 // rank and then by its [Merge] rule, for which the highest dot is the latest write. The core fields are declared in
 // corefields.go. Room modules (signaling/module) declare the others, among them the password and members-only, and a
-// [Schema] collects them. A key that no field declares is replicated by [SetWins] and restricts nothing.
+// [Schema] collects them. A field may instead combine concurrent values, so that neither is lost. A node answers a
+// commit of a confirmed field with a digest, from which the sequencer learns that the write would survive its death.
+// A key that no field declares is replicated by [SetWins] and restricts nothing.
 //
 // # Messages
 //

@@ -17,12 +17,18 @@ type Field[T comparable] struct {
 	Merge Merge
 	// Rank, if set, takes precedence over Merge: the concurrent value with the highest rank wins.
 	Rank func(T) int
+	// Combine, if set, replaces Merge and Rank: it makes one value of two concurrent ones, of which later has the higher dot.
+	Combine func(earlier, later T) T
 	// Restricts says that a value other than zero limits who may be in the room or send to it. Occupants who joined
 	// without knowing of such a value are checked again ([Readmit]). A family cannot restrict.
 	Restricts bool
 	// MinVersion is the first version of the protocol between nodes (cascade/wire) whose nodes act on the field. Older
 	// nodes replicate it by [SetWins] and otherwise ignore it.
 	MinVersion int
+	// Confirmed says that clients are told of a write only when a second node has it ([Replica.Confirmed]).
+	Confirmed bool
+	// Expendable says that [Replica.Save] drops the field first.
+	Expendable bool
 }
 
 // Merge says which of several concurrent writes of a field wins.
@@ -81,9 +87,24 @@ func (f Field[T]) Of(subject string) Field[T] {
 // Subject returns whom a key of the family is about, and false for a key of any other field.
 func (f Field[T]) Subject(key string) (string, bool) { return strings.CutPrefix(key, f.Key) }
 
+// Subjects returns the subjects of the family's members that are set, sorted.
+func (f Field[T]) Subjects(v Values) []string {
+	var all []string
+	for key := range v {
+		if subject, ok := f.Subject(key); ok {
+			all = append(all, subject)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
 // Rule returns the declaration without its type, for a [Schema].
 func (f Field[T]) Rule() Rule {
-	rule := Rule{Key: f.Key, MinVersion: f.MinVersion, merge: f.Merge}
+	rule := Rule{Key: f.Key, MinVersion: f.MinVersion, Confirmed: f.Confirmed, merge: f.Merge, expendable: f.Expendable}
+	if f.Combine != nil {
+		rule.combine = func(earlier, later string) string { return f.Set(f.Combine(f.Decode(earlier), f.Decode(later))).Value }
+	}
 	if f.Rank != nil {
 		rule.rank = func(text string) int { return f.Rank(f.Decode(text)) }
 	}

@@ -1,6 +1,10 @@
 package room
 
-import "github.com/atoll-mesh/atoll/cascade/identity"
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+)
 
 // Occupant is a participant as its serving node announces it to the other nodes. Occupants are immutable values.
 type Occupant struct {
@@ -52,6 +56,22 @@ type Utterance struct {
 type Past struct {
 	At  Time
 	Say Utterance
+}
+
+// Attendee is a person who is or was in the room.
+type Attendee struct {
+	ID              EndpointID // of the person's first occupancy
+	Name            string
+	Joined, Left    Time // Left is 0 while the person is present
+	Attended, Spoke time.Duration
+}
+
+// Guest is somebody who waits in the room's lobby.
+type Guest struct {
+	Nick        EndpointID // in the lobby
+	JID         string     // real full JID
+	Name, Email string
+	Since       Time
 }
 
 // ShardVersion is the version of a node's shard. The zero value is before every other version.

@@ -67,15 +67,15 @@ func (m State) store(schema *Schema) *store {
 	return h
 }
 
-// Save returns the room state for [Replica.Restore]. If the state is too large, Save drops members first, then bans,
-// then kicks.
+// Save returns the room state for [Replica.Restore]. If the state is too large, Save drops the expendable
+// fields first, then the other families of modules, then members, bans and kicks.
 func (r *Replica) Save() State {
 	s := r.store.state()
 	if r.store.bytes <= maxSavedBytes {
 		return s
 	}
 	slices.SortStableFunc(s.Registers, func(a, b Register) int {
-		return cmp.Or(cmp.Compare(a.dropPriority(), b.dropPriority()), b.Dot.Compare(a.Dot))
+		return cmp.Or(cmp.Compare(a.dropPriority(r.store.schema), b.dropPriority(r.store.schema)), b.Dot.Compare(a.Dot))
 	})
 	size := 0
 	s.Registers = s.Registers[:slices.IndexFunc(s.Registers, func(g Register) bool {
@@ -85,7 +85,7 @@ func (r *Replica) Save() State {
 	return s
 }
 
-func (r Register) dropPriority() int {
+func (r Register) dropPriority(schema *Schema) int {
 	switch {
 	case !strings.Contains(r.Key, "/"):
 		return 0
@@ -95,8 +95,12 @@ func (r Register) dropPriority() int {
 		return 2
 	case r.Value == "outcast":
 		return 3
+	case strings.HasPrefix(r.Key, FieldAffiliation.Key):
+		return 4
+	case !schema.Rule(r.Key).expendable:
+		return 5
 	}
-	return 4
+	return 6
 }
 
 func (r Register) grantsModerator() bool {

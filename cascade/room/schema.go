@@ -10,10 +10,13 @@ import (
 type Rule struct {
 	Key        string
 	MinVersion int
+	Confirmed  bool
 
-	merge     Merge
-	rank      func(text string) int
-	restricts func(text string) bool
+	merge      Merge
+	expendable bool
+	combine    func(earlier, later string) string
+	rank       func(text string) int
+	restricts  func(text string) bool
 }
 
 // Restricts reports whether an encoded value limits who may be in the room or send to it.
@@ -29,6 +32,10 @@ func (r Rule) resolve(registers []Register) string {
 	}
 	best := registers[0].Value
 	for _, g := range registers[1:] {
+		if r.combine != nil {
+			best = r.combine(best, g.Value)
+			continue
+		}
 		lead := 0
 		if r.rank != nil {
 			lead = r.rank(g.Value) - r.rank(best)

@@ -235,7 +235,24 @@ func (r *Replica) handleCommit(p *peer, m Commit) error {
 	r.observeTime(m.Dot.Term.Since)
 	before := r.valuesOf(m.Writes)
 	r.stateChanged(r.store.commit(m), before, r.valuesOf(m.Writes))
+	if slices.ContainsFunc(m.Writes, func(w Write) bool { return r.store.schema.Rule(w.Key).Confirmed }) {
+		p.needsDigest = true
+	}
 	return nil
+}
+
+// Context returns the commits that the room state contains.
+func (r *Replica) Context() Context { return r.store.context }
+
+// Confirmed reports whether a peer's digest has shown that it has the commits of c. If none has, possible reports
+// whether there is a peer that still could.
+func (r *Replica) Confirmed(c Context) (confirmed, possible bool) {
+	for name, p := range r.peers {
+		if r.isAvailable(name) {
+			confirmed, possible = confirmed || p.context.Covers(c), true
+		}
+	}
+	return confirmed, possible
 }
 
 // fits reports whether the room state stays within its bounds when the registers are merged.

@@ -36,6 +36,13 @@ const (
 	maxFieldKey   = 3200
 )
 
+// Limits that writers of the room state must keep to.
+const (
+	MaxWrites     = maxWrites     // per commit
+	MaxFieldValue = maxFieldValue // bytes
+	MaxFields     = maxRegisters
+)
+
 func (o Occupant) size() int {
 	n := 64 + len(o.JID) + len(o.Presence) + 32*len(o.Admitted)
 	for _, s := range o.Sources {

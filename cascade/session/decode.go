@@ -83,6 +83,9 @@ func (p *Participant) field(tag uint64, v []byte) error {
 		return number(&p.Epoch, v)
 	case tagContested:
 		return flag(&p.Contested, v)
+	case tagMain:
+		p.Main = new(Membership)
+		return fields(v, p.Main.field)
 	case tagStream:
 		return fields(v, p.Stream.field)
 	case tagOccupancy:
@@ -93,6 +96,16 @@ func (p *Participant) field(tag uint64, v []byte) error {
 		return fields(v, p.Media.field)
 	case tagForwarding:
 		return fields(v, p.Forwarding.field)
+	}
+	return nil
+}
+
+func (m *Membership) field(tag uint64, v []byte) error {
+	switch tag {
+	case tagMembershipEpoch:
+		return number(&m.Epoch, v)
+	case tagMembershipOccupancy:
+		return fields(v, m.Occupancy.field)
 	}
 	return nil
 }
@@ -155,6 +168,8 @@ func (o *Occupancy) field(tag uint64, v []byte) error {
 			return err
 		}
 		return add(&o.Passed, maxParts, d)
+	case tagOccupancyLobby:
+		return add(&o.Lobby, maxOthers, room.EndpointID(v))
 	case tagOccupancyAbsentee:
 		var a Absentee
 		if err := fields(v, a.field); err != nil {

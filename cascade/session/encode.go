@@ -21,6 +21,12 @@ const (
 	tagMedia
 	tagForwarding
 	tagContested
+	tagMain
+)
+
+const (
+	tagMembershipEpoch = iota + 1
+	tagMembershipOccupancy
 )
 
 const (
@@ -49,6 +55,7 @@ const (
 	tagOccupancyRemoteOthers
 	tagOccupancyAbsentee
 	tagOccupancyPassed
+	tagOccupancyLobby
 )
 
 const (
@@ -197,6 +204,12 @@ func (w *writer) participant(p *Participant) {
 	w.record(tagJingle, func(w *writer) { w.jingle(&p.Jingle) })
 	w.record(tagMedia, func(w *writer) { w.media(&p.Media) })
 	w.record(tagForwarding, func(w *writer) { w.forwarding(&p.Forwarding) })
+	if m := p.Main; m != nil {
+		w.record(tagMain, func(w *writer) {
+			w.number(tagMembershipEpoch, uint64(m.Epoch))
+			w.record(tagMembershipOccupancy, func(w *writer) { w.occupancy(&m.Occupancy) })
+		})
+	}
 }
 
 func (w *writer) stream(s *Stream) {
@@ -241,6 +254,9 @@ func (w *writer) occupancy(o *Occupancy) {
 			w.text(tagDotNode, string(d.Term.Node))
 			w.number(tagDotSeq, d.Seq)
 		})
+	}
+	for _, nick := range o.Lobby {
+		w.item(tagOccupancyLobby, []byte(nick))
 	}
 	for _, a := range o.Absent {
 		w.record(tagOccupancyAbsentee, func(w *writer) {

@@ -49,6 +49,11 @@ func fill(t *rapid.T, v reflect.Value, path string) {
 		return
 	}
 	switch v.Kind() {
+	case reflect.Pointer:
+		if rapid.Bool().Draw(t, path) {
+			v.Set(reflect.New(v.Type().Elem()))
+			fill(t, v.Elem(), path)
+		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			fill(t, v.Field(i), path+"."+v.Type().Field(i).Name)

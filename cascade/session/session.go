@@ -41,6 +41,15 @@ type Participant struct {
 	Jingle     Jingle
 	Media      Media
 	Forwarding Forwarding
+
+	// Main is nil unless Room is a breakout room.
+	Main *Membership
+}
+
+// Membership is the place that a participant of a breakout room keeps in the main room.
+type Membership struct {
+	Epoch     room.Epoch
+	Occupancy Occupancy
 }
 
 // Stream is the XMPP session of a client: its address and its stream management state (XEP-0198).
@@ -79,6 +88,8 @@ type Occupancy struct {
 	RemoteOthers uint32
 	// Absent are those of Others whom no node served: theirs had failed, and they had not resumed yet.
 	Absent []Absentee
+	// Lobby holds a moderator's nick in the room's lobby, followed by the nicks of the guests that it was shown.
+	Lobby []room.EndpointID
 }
 
 // Absentee is an occupant who may resume its session until a deadline.

@@ -11,8 +11,8 @@ type Replica struct {
 	Message room.Message
 }
 
-// Command is a stanza of a client of the sender that only the room's sequencer may carry out. It is answered with Deliver
-// or Refused.
+// Command is a stanza of a client of the sender that only the room's sequencer may carry out. It is answered with Deliver,
+// Done or Refused.
 type Command struct {
 	Room   string
 	ID     uint64
@@ -25,6 +25,12 @@ type Refused struct {
 	Room      string
 	ID        uint64
 	Sequencer identity.Name // ask that one; "": nobody known
+}
+
+// Done answers a Command whose stanza was carried out and has no reply.
+type Done struct {
+	Room string
+	ID   uint64
 }
 
 // Deliver is a complete stanza for one client of the receiver, the answer to its Command.
@@ -100,6 +106,7 @@ func (f *Recalled) fields(c *coder) {
 func (Replica) frame() uint64  { return typeReplica }
 func (Command) frame() uint64  { return typeCommand }
 func (Refused) frame() uint64  { return typeRefused }
+func (Done) frame() uint64     { return typeDone }
 func (Deliver) frame() uint64  { return typeDeliver }
 func (Directed) frame() uint64 { return typeDirected }
 func (Note) frame() uint64     { return typeNote }
@@ -122,6 +129,11 @@ func (f *Refused) fields(c *coder) {
 	c.room(&f.Room)
 	number(c, &f.ID, 0, anything)
 	optional(c, &f.Sequencer, name)
+}
+
+func (f *Done) fields(c *coder) {
+	c.room(&f.Room)
+	number(c, &f.ID, 0, anything)
 }
 
 func (f *Deliver) fields(c *coder) {

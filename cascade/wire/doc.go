@@ -47,7 +47,7 @@
 //	40 Prepare 41 Prepared    42 Answered 43 PathState 44 Take 45 Taken 46 Drop
 //	50 Seek    51 Sought      52 Keep     53 Wipe    54 Amend 55 Kept
 //	60 ChannelOpen 61 ChannelOpened 62 ChannelText 63 ChannelClosed
-//	70 History 71 Remembered 72 Lost 73 Speaking 74 Departed
+//	70 History 71 Remembered 72 Lost 73 Speaking 74 Departed 75 Done 76 Lobby 77 Attendance
 //
 // These encodings differ from the plain order of their struct:
 //
@@ -63,8 +63,8 @@
 // A Term is encoded as its time and its node, a Dot as its term and its sequence number, and a ShardVersion as its
 // incarnation and its sequence number. None of the three is a record.
 //
-// A Digest ends with its Sum unless that is 0. Nodes that predate the field omit it when writing and skip it when
-// reading.
+// A Digest ends with its Sum, and Holders with Stored, unless that is 0. Nodes that predate such a field omit it when
+// writing and skip it when reading.
 //
 // The addresses in a Prepared are strings in the format of net/netip.
 //
@@ -95,6 +95,7 @@
 //	           Subscribe.Role, Backup, Routed, LinkRow.MinRTT and LinkRow.Media, transit headers
 //	version 6  no new frames. The node enforces the fields of room modules that name this version (signaling/module)
 //	version 7  no new frames. The node accepts omitted spatial layers also in a source with several encodings (node/sfu)
+//	version 8  Done, Lobby, Attendance, and the fields of room modules that name this version
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.
@@ -121,13 +122,13 @@
 // measurement has changed by a tenth (see cascade/route). Only these frames have a response:
 //
 //	Claim                         one ClaimAnswer with the same ID
-//	Command                       Deliver, or one Refused with the same ID
+//	Command                       Deliver, or one Done or Refused with the same ID
 //	Subscribe                     one Subscribed with the same Sub
 //	Seek                          the parts of one Sought with the same ID
 //	ChannelOpen                   one ChannelOpened with the same ID
 //	Amend, last part of Keep      one Kept with the same token
 //	Recall                        one Recalled for each message to deliver
-//	History                       one Remembered
+//	History                       one Remembered, and from version 8 on one Attendance
 //	Prepare, Take                 Prepared, Taken (see Hand-over)
 //
 // The requester chooses its own timeout, and may always repeat a request.

@@ -180,7 +180,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case Holders:
 		f.Room += "r"
-		f.Nodes = ascending(f.Nodes)
+		f.Nodes, f.Stored = ascending(f.Nodes), max(f.Stored, 1)
 		return f
 	case Command:
 		f.Room += "r"
@@ -219,6 +219,15 @@ func mend(t *rapid.T, f Frame) Frame {
 		f.Room += "r"
 		return f
 	case Departed:
+		f.Room += "r"
+		return f
+	case Done:
+		f.Room += "r"
+		return f
+	case Lobby:
+		f.Room += "r"
+		return f
+	case Attendance:
 		f.Room += "r"
 		return f
 	case Lost:

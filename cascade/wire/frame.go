@@ -65,6 +65,9 @@ const (
 	typeLost       = 72
 	typeSpeaking   = 73
 	typeDeparted   = 74
+	typeDone       = 75
+	typeLobby      = 76
+	typeAttendance = 77
 )
 
 // blank has an empty frame of every type.
@@ -118,6 +121,9 @@ var blank = func() map[uint64]Frame {
 		Lost{},
 		Speaking{},
 		Departed{},
+		Done{},
+		Lobby{},
+		Attendance{},
 	} {
 		all[f.frame()] = f
 	}
@@ -256,6 +262,15 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Departed:
+		f.fields(c)
+		return f
+	case Done:
+		f.fields(c)
+		return f
+	case Lobby:
+		f.fields(c)
+		return f
+	case Attendance:
 		f.fields(c)
 		return f
 	case Lost:

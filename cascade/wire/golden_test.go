@@ -31,12 +31,22 @@ func samplesOf(version uint16) []Frame {
 	if version < 5 {
 		return firstSamples()
 	}
-	return append(firstSamples(),
+	all := append(firstSamples(),
 		Speaking{Room: "demo@conference.example.org", Sources: []room.SourceName{"478dfae7-a0"}},
 		Backup{Room: "r", Sub: 5, Via: "cccccccccc"},
 		Routed{Room: "r", Sub: 5, Path: []identity.Name{"aaaaaaaaaa", "bbbbbbbbbb", "cccccccccc", "dddddddddd"}},
 		Bindings{Rules: []Binding{{Pattern: "clinic/*", Regions: []string{"ch", "eu"}}}},
 		Departed{Room: "r", Endpoint: "478dfae7", Epoch: 257, Joined: 1 << 50, Expires: 1 << 51},
+	)
+	if version < ModulesVersion {
+		return all
+	}
+	guest := room.Guest{Nick: "478dfae7", JID: "0123abcd-x@example.org/r", Name: "Ada", Email: "ada@example.org", Since: 1 << 50}
+	return append(all,
+		Done{Room: "r", ID: 7},
+		Lobby{Room: "r", Guests: []room.Guest{guest}, Denied: []room.Guest{guest}},
+		Attendance{Room: "r", Attendees: []room.Attendee{{ID: "478dfae7", Name: "Ada", Joined: 1 << 50, Left: 1 << 51, Attended: time.Minute, Spoke: time.Second}}},
+		Holders{Room: "r", Nodes: []identity.Name{"aaaaaaaaaa"}, Stored: HeaderSum([]byte("state"))},
 	)
 }
 

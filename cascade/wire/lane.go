@@ -67,6 +67,12 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Departed:
 		return f.Room
+	case Done:
+		return f.Room
+	case Lobby:
+		return f.Room
+	case Attendance:
+		return f.Room
 	case Lost:
 		return f.Room
 	case Subscribe:

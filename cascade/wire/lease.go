@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"hash/crc32"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -40,7 +41,12 @@ type Release struct {
 type Holders struct {
 	Room  string
 	Nodes []identity.Name // in order
+	// Stored is the [HeaderSum] of the copy that the sender has, in the answer to a Lease that brought one. Otherwise it is 0.
+	Stored uint32
 }
+
+// HeaderSum identifies a copy of a room's state. It is never 0.
+func HeaderSum(header []byte) uint32 { return max(1, crc32.ChecksumIEEE(header)) }
 
 func (Claim) frame() uint64       { return typeClaim }
 func (ClaimAnswer) frame() uint64 { return typeClaimAnswer }
@@ -84,6 +90,9 @@ func (f *Release) fields(c *coder) {
 func (f *Holders) fields(c *coder) {
 	c.room(&f.Room)
 	nodes(c, &f.Nodes)
+	if c.reading && len(c.buf) > 0 || !c.reading && f.Stored != 0 { // older nodes omit and skip it
+		number(c, &f.Stored, 1, 1<<32-1)
+	}
 }
 
 // nodes are names in ascending order, none twice.

@@ -51,6 +51,7 @@ const (
 	maxHeights    = 32
 	maxCandidates = 32
 	maxPast       = 64
+	maxGuests     = 1024
 )
 
 const maxHeight = 1<<16 - 1

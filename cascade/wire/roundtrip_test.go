@@ -74,8 +74,12 @@ func TestTruncatedIsRefused(t *testing.T) {
 	})
 }
 
-// withoutSum is a digest as nodes write it that know no sums.
+// withoutSum is a digest or a list of holders as nodes write it that know no sums.
 func withoutSum(f Frame) Frame {
+	if h, ok := f.(Holders); ok {
+		h.Stored = 0
+		return h
+	}
 	if r, ok := f.(Replica); ok {
 		if d, ok := r.Message.(room.Digest); ok {
 			d.Sum = 0

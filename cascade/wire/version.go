@@ -6,9 +6,12 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 7
+	Version       = 8
 	OldestVersion = 1
 )
+
+// ModulesVersion is the first version with the lobby, moderation, polls and breakout rooms.
+const ModulesVersion = 8
 
 // Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
 func Negotiate(ours, theirs Hello) (uint16, error) {

@@ -84,6 +84,9 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 	}
 	now := time.Now()
 	if name := wire.RoomOf(f); name != "" {
+		if h, ok := f.(wire.Holders); ok && h.Stored != 0 {
+			m.deliver(from, name, f)
+		}
 		switch f.(type) {
 		case wire.Claim, wire.Lease, wire.Release:
 			return m.handle(now, from, f, m.service.Handle)

@@ -1,0 +1,30 @@
+package wire
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// maxAttended exceeds the length of any meeting.
+const maxAttended = 100 * 365 * 24 * time.Hour
+
+// Attendance follows Remembered, and lists who is or was in the room.
+type Attendance struct {
+	Room      string
+	Attendees []room.Attendee
+}
+
+func (Attendance) frame() uint64 { return typeAttendance }
+
+func (f *Attendance) fields(c *coder) {
+	c.room(&f.Room)
+	list(c, &f.Attendees, maxOps, func(c *coder, a *room.Attendee) {
+		endpoint(c, &a.ID)
+		text(c, &a.Name, maxID)
+		number(c, &a.Joined, 0, anything)
+		number(c, &a.Left, 0, anything)
+		duration(c, &a.Attended, time.Millisecond, 0, maxAttended)
+		duration(c, &a.Spoke, time.Millisecond, 0, maxAttended)
+	})
+}
