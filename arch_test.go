@@ -48,6 +48,7 @@ var engines = map[string]string{
 	"node/sfu/...":               "who gets what is decided by arguments alone, so that every decision can be replayed",
 	"signaling/domain":           "answers depend on the question alone",
 	"signaling/focus":            "a Jingle session is tested with the time as an argument",
+	"signaling/lobby":            "who waits and who is shown to whom is tested with the time as an argument",
 	"signaling/mapper":           "which room an address means depends on the address alone",
 	"signaling/module":           "a module is a set of pure functions, so its state is the room's and survives any node",
 	"signaling/muc":              "the conference's loop orders what a room does; a room that had its own would order it again",

@@ -57,7 +57,8 @@ var (
 	enginePackages = []string{
 		"cascade/room.", "cascade/route.", "cascade/session.", "cascade/wire.",
 		"node/internal/binding.", "node/internal/replay.", "node/internal/shed.", "node/internal/ticket.",
-		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
+		"signaling/bridge.", "signaling/domain.", "signaling/focus.", "signaling/lobby.",
+		"signaling/mapper.", "signaling/module.", "signaling/muc.", "signaling/stanza.",
 		"node/internal/systest/", // injects panics through callbacks
 	}
 )

@@ -37,10 +37,11 @@ type absentees struct {
 
 // await records that p's client lists an occupant who may resume until a deadline.
 func (as *absentees) await(now time.Time, p *participant, id room.EndpointID, deadline time.Time) {
-	if _, present := as.muc.Occupant(string(id)); present {
+	o, known := as.muc.Occupant(string(id))
+	if known && o.Place == "" {
 		return
 	}
-	if as.replica.Departed(id) {
+	if known || as.replica.Departed(id) {
 		as.effects.applyMUC(now, as.muc.AnnounceDepartures(now, string(p.endpoint), []string{string(id)}))
 		return
 	}

@@ -89,6 +89,13 @@ type arrivals struct {
 		unlist(room.EndpointID)
 		addIfMoved(time.Time, room.EndpointID)
 	}
+	lobby interface {
+		Import(jid string, nicks []room.EndpointID)
+	}
+	visitors interface {
+		expect(Arrival)
+		adopted(Session)
+	}
 	exchange interface {
 		linger(time.Time, room.EndpointID)
 		importSubscriptions(time.Time, identity.Name, []wire.Pull)
@@ -132,6 +139,8 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 		}
 		as.catchUp.start(now, a)
 		if p := as.roster.local[id]; p != nil {
+			as.lobby.Import(p.jid, a.Participant.Occupancy.Lobby)
+			as.effects.applyMUC(now, as.muc.Greet(now, string(id)))
 			as.standby.pushRecords(now, p)
 		}
 	}
@@ -144,6 +153,11 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 	if err := as.checkEpoch(a); err != nil {
 		return err
 	}
+	if as.isBreakout() != (state.Main != nil) {
+		return errors.New("a breakout room needs the participant's place in the main room")
+	}
+	as.visitors.expect(a)
+	defer as.visitors.adopted(a.Session)
 	epoch, claim := as.initialEpoch(a)
 	var presence *stanza.Element
 	for _, e := range as.muc.Admit(now, a.Session.JID(), state.Occupancy) {

@@ -41,11 +41,14 @@ func (b *backlog) mayHaveCrashed(node identity.Name) bool {
 // catchUp replays to an arrival the presence and messages that it missed during its hand-over.
 type catchUp struct {
 	*env
-	muc       *muc.Room
-	replica   *room.Replica
-	roster    *roster
-	effects   effectSink
-	peers     *peers
+	muc     *muc.Room
+	replica *room.Replica
+	roster  *roster
+	effects effectSink
+	peers   *peers
+	lobby   interface {
+		Export(jid string) []room.EndpointID
+	}
 	absentees interface {
 		await(now time.Time, p *participant, id room.EndpointID, deadline time.Time)
 		listedBy(*participant) []session.Absentee
@@ -92,6 +95,7 @@ func (c *catchUp) hasOwnView(p *participant) bool {
 func (c *catchUp) exportOccupancy(p *participant, view roomView) (session.Occupancy, bool) {
 	o, present := c.muc.Export(p.jid)
 	o.Node, o.Absent, o.Passed = string(c.self), c.absentees.listedBy(p), c.replica.PassedRestrictions(p.endpoint)
+	o.Lobby = c.lobby.Export(p.jid)
 	if p.backlog != nil || len(o.Absent) > 0 { // what it missed on its way here is still missing at the next node
 		others, seen := c.muc.VisibleNicks(), c.replica.ShardVersions()
 		for _, a := range o.Absent {

@@ -16,7 +16,7 @@ const (
 	commandTimeout       = 5 * time.Second
 	commandRetryDelay    = 200 * time.Millisecond // after a refusal by a node whose view is about to change
 	maxCommandAttempts   = 8
-	maxCommandsPerClient = 32 // pending at once
+	maxCommandsPerClient = 256 // pending at once: more than the burst of a stream
 )
 
 // command is a client's stanza that waits for the sequencer's reply.
@@ -152,6 +152,13 @@ func (c *commands) handleRefused(now time.Time, from identity.Name, f wire.Refus
 	}
 }
 
+// handleDone ends a command that has no reply.
+func (c *commands) handleDone(from identity.Name, f wire.Done) {
+	if cmd := c.pending[f.ID]; cmd != nil && slices.Contains(cmd.sentTo, from) {
+		delete(c.pending, f.ID)
+	}
+}
+
 // handleReply passes the sequencer's reply to the waiting client.
 func (c *commands) handleReply(from identity.Name, f wire.Deliver) error {
 	p := c.roster.local[f.To]
@@ -193,6 +200,9 @@ func (c *commands) handleCommand(now time.Time, from identity.Name, f wire.Comma
 		return nil // the MUC hides this occupant: its JID may belong to somebody else
 	}
 	c.effects.applyMUCFor(now, requester, c.muc.Handle(now, requester.occupant.JID, st))
+	if st.Local == "message" && c.peers.version(from) >= wire.ModulesVersion {
+		c.peers.send(from, wire.Done{Room: c.jid, ID: f.ID})
+	}
 	return nil
 }
 

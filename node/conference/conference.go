@@ -10,6 +10,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -34,12 +35,17 @@ type task = func(now time.Time)
 
 // env is what stays constant during the life of a conference.
 type env struct {
-	jid  string // bare JID of the room
-	id   string // stands for the room in bridge channel URLs
-	self identity.Name
-	cfg  *Config
-	log  *slog.Logger
+	jid string // bare JID of the room
+	id  string // stands for the room in bridge channel URLs
+	// main is the JID of the meeting's main room, and breakout the id of this room if it is another one.
+	main, breakout string
+	self           identity.Name
+	cfg            *Config
+	log            *slog.Logger
 }
+
+func (e *env) isBreakout() bool     { return e.breakout != "" }
+func (e *env) names() mapper.Mapper { return mapper.Mapper{Domain: e.cfg.Domain} }
 
 // Conference is one room at this node.
 type Conference struct {
@@ -158,6 +164,7 @@ func (c *Conference) shutdown(now time.Time) {
 	if c.replication.opening.hold(c.shutdown) {
 		return
 	}
+	c.replication.tickets.catchUp()
 	c.replication.tickets.Tick(now)
 	c.replication.tickets.issueFinal(now)
 	c.participants.sessions.stop(now)
@@ -166,6 +173,7 @@ func (c *Conference) shutdown(now time.Time) {
 // withdraw tells the other nodes that this node no longer holds the room.
 func (c *Conference) withdraw(now time.Time) {
 	c.exchange.close(now)
+	c.participants.lobby.withdraw()
 	c.applyReplica(now, c.replica.Leave(now))
 	c.cfg.Mesh.Leave(c.jid, meshRoom{c})
 }

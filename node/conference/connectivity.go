@@ -43,8 +43,17 @@ type connectivity struct {
 }
 
 func (c *connectivity) isLost(id room.EndpointID) bool { return c.lost[id] }
-func (c *connectivity) lostCount() int                 { return len(c.lost) }
 func (c *connectivity) hasOrphans() bool               { return len(c.orphans) > 0 }
+
+// lostCount returns how many of those who are in this room have lost their connection.
+func (c *connectivity) lostCount() (n int) {
+	for id := range c.lost {
+		if !c.roster.isAway(id) {
+			n++
+		}
+	}
+	return n
+}
 
 // hasUnserved reports whether unservedSince can return a time for anybody.
 func (c *connectivity) hasUnserved() bool { return len(c.unreachableSince)+len(c.orphans) > 0 }

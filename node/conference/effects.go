@@ -24,7 +24,7 @@ func (c *Conference) applyMUC(now time.Time, effects []muc.Effect) { c.applyMUCF
 func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc.Effect) {
 	sessions, r := &c.participants.sessions, &c.replication
 	var left []*participant
-	writeFailed := false // another node has become the sequencer
+	emptied, writeFailed := false, false
 	for _, e := range effects {
 		switch e := e.(type) {
 		case muc.Deliver:
@@ -37,11 +37,17 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			sessions.joined(now, e)
 		case muc.Updated:
 			sessions.presenceUpdated(now, e)
+		case muc.Relocated:
+			c.participants.breakouts.relocated(now, e)
+		case muc.RoleChanged:
+			c.participants.breakouts.roleChanges++
+		case muc.AfterConfirmation:
+			r.confirmations.hold(now, e)
 		case muc.Left:
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.
 			if p := c.roster.byJID[e.Occupant.JID]; p != nil {
-				sessions.leaving(now, p, e.Cause)
+				sessions.leaving(now, p, e)
 				left = append(left, p)
 				c.applyReplica(now, c.replica.Remove(now, removal(e)))
 			}
@@ -63,6 +69,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 			c.modules.sendersChanged = true
 		case muc.Empty:
 			sessions.markEmpty()
+			emptied = true
 		}
 	}
 	for _, p := range left {
@@ -72,8 +79,11 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 	if len(left) > 0 {
 		c.participants.headcount.update(now)
 	}
-	if writeFailed {
+	if writeFailed { // another node has become the sequencer
 		r.state.updateSequencer()
+	}
+	// An empty MUC resets its room state, which still applies while guests wait.
+	if writeFailed || emptied && c.participants.lobby.Waiting() > 0 {
 		r.state.syncMUC(now)
 	}
 }
@@ -143,6 +153,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 		case sfu.Dominant:
 			c.replication.speakers.announceDominant(e)
 			c.exchange.setSpeaker(e.Endpoint)
+			c.muc.SetSpeaker(now, string(e.Endpoint))
 			c.roster.broadcast(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
 		case sfu.Announce:
 			updates.add(e.To, signalled(e.Source, e.SSRC, e.RTX))

@@ -44,6 +44,7 @@ func (c *Conference) holdersChanged(now time.Time, nodes []identity.Name) {
 	c.replication.peers.holders = nodes
 	c.replication.history.request()
 	c.participants.connectivity.holdersChanged()
+	c.participants.lobby.Republish()
 	c.applyReplica(now, c.replica.SetPeers(now, nodes))
 	c.exchange.reroute(now)
 }
@@ -78,6 +79,8 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		return c.handleReplica(now, from, f.Message)
 	case wire.Command:
 		return r.commands.handleCommand(now, from, f)
+	case wire.Done:
+		r.commands.handleDone(from, f)
 	case wire.Refused:
 		r.commands.handleRefused(now, from, f)
 	case wire.Deliver:
@@ -87,7 +90,13 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 	case wire.Departed:
 		r.remotes.handleTombstone(now, f)
 	case wire.History:
-		r.history.handleRequest(from)
+		r.history.handleRequest(now, from)
+	case wire.Attendance:
+		return r.history.handleAttendance(now, from, f)
+	case wire.Lobby:
+		p.lobby.handleFrame(now, from, f)
+	case wire.Holders:
+		r.confirmations.handleStored(f.Stored)
 	case wire.Remembered:
 		return r.history.handleReply(now, from, f)
 	case wire.Speaking:
@@ -124,6 +133,7 @@ func (c *Conference) handleReplica(now time.Time, from identity.Name, m room.Mes
 	if d, ok := m.(room.Digest); ok && d.Yours.Incarnation != c.replica.Version().Incarnation {
 		// One of the two nodes has reopened the room.
 		c.participants.connectivity.announce(from)
+		c.participants.lobby.Republish()
 		c.replication.remotes.sendTombstones(from, revivedTombstones(now, c.replica)...)
 	}
 	return err

@@ -29,7 +29,7 @@ func (g *gate) join(now time.Time, stream string, join task) {
 	switch {
 	case g.opening.hold(func(now time.Time) { g.join(now, stream, join) }):
 	case g.joins.Append(stream, join):
-	case g.roster.byJID[stream] == nil && g.joins.Delay(now, stream, join):
+	case (g.roster.byJID[stream] == nil || g.roster.byJID[stream].isAway()) && g.joins.Delay(now, stream, join):
 	default:
 		join(now)
 	}
@@ -37,8 +37,13 @@ func (g *gate) join(now time.Time, stream string, join task) {
 
 // sessionEvent returns an event that passes the gate and then calls f.
 func sessionEvent(s Session, f func(*sessions, time.Time)) event {
+	return streamEvent(s, func(c *Conference, now time.Time) { f(&c.participants.sessions, now) })
+}
+
+// streamEvent returns an event that passes the gate and then runs e.
+func streamEvent(s Session, e event) event {
 	return func(c *Conference, now time.Time) {
-		c.participants.gate.run(now, s.JID(), func(now time.Time) { f(&c.participants.sessions, now) })
+		c.participants.gate.run(now, s.JID(), func(now time.Time) { e(c, now) })
 	}
 }
 

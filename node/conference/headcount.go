@@ -33,7 +33,7 @@ func (h *headcount) participantJoined() { h.loneEnded = false }
 // or has only lost connections for company. Participants whose connection is lost are still invited: they do have
 // company, and no other way back.
 func (h *headcount) update(now time.Time) {
-	all := h.roster.size()
+	all := h.roster.present()
 	if all < 2 || all-h.connectivity.lostCount() == 1 {
 		if h.aloneSince.IsZero() {
 			h.aloneSince = now
@@ -63,8 +63,9 @@ func (h *headcount) Tick(now time.Time) {
 
 func (h *headcount) endLoneSession(now time.Time) {
 	h.aloneSince, h.loneEnded = time.Time{}, true
+	alone := h.roster.present() < 2
 	for id, p := range h.roster.local {
-		if h.roster.size() < 2 || !h.connectivity.isLost(id) {
+		if alone || !h.connectivity.isLost(id) {
 			h.jingle.terminate(now, p, "expired")
 		}
 	}

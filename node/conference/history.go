@@ -13,7 +13,7 @@ import (
 // maxHistoryPeers is how many other nodes are asked for the chat history.
 const maxHistoryPeers = 2
 
-// history fetches the chat messages that were sent before this node opened the room.
+// history fetches the chat messages and the attendance from before this node opened the room.
 type history struct {
 	*env
 	muc     *muc.Room
@@ -37,8 +37,19 @@ func (h *history) request() {
 	}
 }
 
-func (h *history) handleRequest(from identity.Name) {
+func (h *history) handleRequest(now time.Time, from identity.Name) {
 	h.peers.send(from, wire.Remembered{Room: h.jid, Past: h.muc.History()})
+	if h.peers.version(from) >= wire.ModulesVersion {
+		h.peers.send(from, wire.Attendance{Room: h.jid, Attendees: h.muc.Attendees(now)})
+	}
+}
+
+func (h *history) handleAttendance(now time.Time, from identity.Name, f wire.Attendance) error {
+	if !slices.Contains(h.asked, from) {
+		return fmt.Errorf("%s sent unrequested attendance", from)
+	}
+	h.muc.MergeAttendees(now, f.Attendees)
+	return nil
 }
 
 func (h *history) handleReply(now time.Time, from identity.Name, f wire.Remembered) error {

@@ -62,7 +62,9 @@ func (j *jingle) Tick(now time.Time) {
 
 // discoverFeatures learns p's features from the entity capabilities in its presence, or asks the client for them.
 func (j *jingle) discoverFeatures(now time.Time, p *participant, presence *stanza.Element) {
-	j.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
+	if !p.isAway() {
+		j.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
+	}
 }
 
 func (j *jingle) handleIQ(now time.Time, e muc.FocusIQ) {
@@ -74,8 +76,13 @@ func (j *jingle) handleIQ(now time.Time, e muc.FocusIQ) {
 // handleRemoteMute mutes a local participant for a moderator at another node.
 func (j *jingle) handleRemoteMute(now time.Time, f wire.Order) {
 	if target := j.roster.local[f.Target]; target != nil {
-		j.applyFocus(now, target, target.focus.Mute(f.Kind, f.Desktop, string(f.Actor)))
+		j.applyFocus(now, target, target.focus.Mute(f.Kind, f.Desktop, j.jid+"/"+string(f.Actor)))
 	}
+}
+
+// mute tells p's client that it may not send a source any more.
+func (j *jingle) mute(now time.Time, p *participant, s room.Source) {
+	j.applyFocus(now, p, p.focus.Mute(s.Name.Kind(), s.VideoType == room.Desktop, ""))
 }
 
 // signalSources sends source-add and source-remove to participants in plain signalling mode.
@@ -90,7 +97,7 @@ func (j *jingle) signalSources(now time.Time, updates sourceUpdates) {
 // invite offers p a media session if it is ready for one and has none.
 func (j *jingle) invite(now time.Time, p *participant) {
 	p.inviteAt = time.Time{}
-	if !p.featuresKnown || p.ended || p.transport != nil || p.isSuspended() {
+	if !p.featuresKnown || p.ended || p.transport != nil || p.isSuspended() || p.isAway() {
 		return
 	}
 	if now.Before(p.leaveDeadline) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -91,9 +92,10 @@ func (r *Rooms) RefreshRights() {
 	r.postToAll(func(c *Conference, now time.Time) { c.participants.access.refreshAll(now) })
 }
 
-// Occupied finds out whether a room has an occupant at any node. It calls answer once, from any goroutine.
+// Occupied finds out whether the meeting of a room has an occupant at any node. It calls answer once, from any goroutine.
 func (r *Rooms) Occupied(room string, answer func(bool)) {
-	err := r.post(room, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.roster.size() > 0) }))
+	main, _ := mapper.Mapper{Domain: r.cfg.Domain}.Main(room)
+	err := r.post(main, true, whenOpen(func(c *Conference, _ time.Time) { answer(c.roster.size() > 0) }))
 	if err != nil {
 		answer(false)
 	}

@@ -25,6 +25,9 @@ type modules struct {
 	sources interface {
 		set(time.Time, *participant, []room.Source)
 	}
+	jingle interface {
+		mute(time.Time, *participant, room.Source)
+	}
 
 	sendersChanged bool
 	nextTakeOver   time.Time
@@ -48,19 +51,28 @@ func (m *modules) Tick(now time.Time) {
 	if len(m.roster.remote) == 0 {
 		return
 	}
-	if required := m.muc.RequiredVersion(); required > 0 {
+	required := m.muc.RequiredVersion()
+	if slices.ContainsFunc(m.peers.holders, func(node identity.Name) bool { return m.isOlder(node, required) }) {
 		m.replaceOldSequencer(now, required)
 		m.enforceForOldNodes(now, required)
 	}
 }
 
-// applyVetoes withdraws the local sources that a module now vetoes, and restores those that it no longer does.
+// applyVetoes withdraws the local sources that a module now vetoes and asks their clients to mute them. It restores the
+// sources that are no longer vetoed.
 func (m *modules) applyVetoes(now time.Time) {
 	sameName := func(a, b room.Source) bool { return a.Name == b.Name }
 	for id, p := range m.roster.local {
 		published, _ := m.replica.Occupant(id)
-		if !slices.EqualFunc(published.Sources, m.muc.AllowedSources(string(id), p.sources), sameName) {
-			m.sources.set(now, p, p.sources)
+		allowed := m.muc.AllowedSources(string(id), p.sources)
+		if slices.EqualFunc(published.Sources, allowed, sameName) {
+			continue
+		}
+		m.sources.set(now, p, p.sources)
+		for _, s := range published.Sources {
+			if !s.Muted && !slices.ContainsFunc(allowed, func(a room.Source) bool { return sameName(a, s) }) {
+				m.jingle.mute(now, p, s)
+			}
 		}
 	}
 }

@@ -25,7 +25,9 @@ var lecture = module.Module{
 		}
 		return []room.Write{fieldLecture.Set(st.Child("*", "on") != nil)}, nil
 	},
-	Changed: func(module.Room, room.Values) *stanza.Element { return stanza.New("urn:test", "changed") },
+	Changed: func(module.Room, room.Values, []string) []module.Notice {
+		return []module.Notice{{Children: []*stanza.Element{stanza.New("urn:test", "changed")}}}
+	},
 	MaySend: func(r module.Room, o module.Occupant, _ room.Source) bool {
 		return o.Moderator || !fieldLecture.Get(r.State)
 	},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 )
@@ -27,6 +28,12 @@ type participant struct {
 	suspendedAt time.Time // zero while the socket is connected
 	epoch       room.Epoch
 	claim       claim
+
+	// Where it is in the meeting, if it is not in this room.
+	place         string              // see [muc.Occupant].Place
+	placeDeadline time.Time           // when its transit, or its visit to a removed room, is ended
+	visit         *visit              // nil unless a breakout room serves it
+	told          *session.Membership // what that room was told last
 
 	// The Jingle session and its transport.
 	focus         *focus.Participant
@@ -65,6 +72,8 @@ type participant struct {
 	recorded        *recordMark                 // of its last standby record; nil if the next round must make one
 	ticket          issuedTicket
 }
+
+func (p *participant) isAway() bool { return p.place != "" }
 
 func (p *participant) isSuspended() bool { return !p.suspendedAt.IsZero() }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference/internal/joinqueue"
 	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/signaling/lobby"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 )
 
@@ -17,6 +18,10 @@ type participants struct {
 	gate     gate
 	access   access
 	sessions sessions
+
+	lobby     waitingRoom
+	breakouts breakouts
+	visitors  visitors
 
 	jingle        jingle
 	sources       localSources
@@ -39,18 +44,19 @@ type participants struct {
 }
 
 // pending returns the number of participants that are on their way in.
-func (p *participants) pending() int { return p.expected.count() + p.joins.Len() }
+func (p *participants) pending() int { return p.expected.count() + p.joins.Len() + p.lobby.Waiting() }
 
 // replication are the parts that keep the room consistent with other nodes and across restarts.
 type replication struct {
-	peers    peers
-	opening  opening
-	state    roomState
-	remotes  remotes
-	speakers speakers
-	commands commands
-	history  history
-	tickets  tickets
+	peers         peers
+	opening       opening
+	state         roomState
+	remotes       remotes
+	speakers      speakers
+	commands      commands
+	confirmations confirmations
+	history       history
+	tickets       tickets
 }
 
 func newConference(r *Rooms, jid, id string) *Conference {
@@ -62,6 +68,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 		sfu:           sfu.NewRoom(sfu.Config{Rand: cfg.Rand, SlowStart: true}),
 		roster:        newRoster(),
 	}
+	c.main, c.breakout = c.names().Main(jid)
 	c.mailbox = mailbox.New[event](maxQueuedEvents, func() { r.changed.add(c) })
 	c.supervisor = newSupervisor(&r.panics, c.log)
 	c.replica = room.NewReplica(room.Config{Self: c.self, Room: jid, Schema: cfg.Modules.Schema, Incarnation: uint64(time.Now().UnixMicro())})
@@ -74,8 +81,10 @@ func newConference(r *Rooms, jid, id string) *Conference {
 	wireMedia(c)
 	wireHandOver(c)
 	wireReplication(c)
+	wireMeeting(c)
 	c.modules = modules{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &c.replication.peers, sources: &c.participants.sources,
+		jingle: &c.participants.jingle,
 	}
 	c.timers = listTimers(c)
 	cfg.Mesh.Enter(jid, meshRoom{c})
@@ -100,6 +109,11 @@ func listTimers(c *Conference) []timer {
 		&p.expected,
 		timerFuncs{c.exchange.nextLingerDeadline, c.exchange.expireLingering},
 		&r.commands,
+		&r.confirmations,
+		&p.lobby,
+		&p.breakouts,
+		&p.visitors,
+		timerFuncs{tick: r.speakers.resignIfDeaf},
 		&r.tickets,
 		&p.catchUp,
 		&p.absentees,
@@ -127,6 +141,9 @@ func newMUC(c *Conference) *muc.Room {
 	if c.rooms.tickets != nil {
 		config.Restarted = c.rooms.tickets.recentlyStarted
 	}
+	if c.isBreakout() {
+		config.Modules, config.Rights, config.QuietCreation = c.cfg.Modules.Breakout, c.participants.visitors.rights, true
+	}
 	m := muc.New(config)
 	m.SetCreatedHere(false)
 	return m
@@ -140,7 +157,7 @@ func wireSessions(c *Conference) {
 	p.sessions = sessions{
 		env: c.env, muc: c.muc, roster: c.roster, effects: c, caps: &c.rooms.caps, streams: streamIndex{c},
 		access: &p.access, jingle: &p.jingle, headcount: &p.headcount, departures: &p.departures, standby: &p.standby,
-		state: &r.state, tickets: &r.tickets, commands: &r.commands,
+		state: &r.state, tickets: &r.tickets, commands: &r.commands, lobby: &p.lobby, breakouts: &p.breakouts, visitors: &p.visitors,
 		empty: true,
 	}
 	p.connectivity = connectivity{
@@ -180,18 +197,19 @@ func wireHandOver(c *Conference) {
 	p.departures = departures{
 		env: c.env, muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, channelAccess: &p.channelAccess,
 		sessions: &p.sessions, jingle: &p.jingle, headcount: &p.headcount, connectivity: &p.connectivity, catchUp: &p.catchUp,
-		remotes: &r.remotes, exchange: c.exchange,
+		remotes: &r.remotes, exchange: c.exchange, visitors: &p.visitors,
 	}
 	p.expected = expectations{sfu: c.sfu, effects: c, opening: &r.opening, state: &r.state, deadlines: make(map[room.EndpointID]time.Time)}
 	p.arrivals = arrivals{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, channelAccess: &p.channelAccess,
 		sessions: &p.sessions, jingle: &p.jingle, forwarding: &p.forwarding, headcount: &p.headcount, connectivity: &p.connectivity,
 		expected: &p.expected, catchUp: &p.catchUp, standby: &p.standby, state: &r.state, remotes: &r.remotes, exchange: c.exchange,
+		lobby: &p.lobby, visitors: &p.visitors,
 	}
-	p.catchUp = catchUp{env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, absentees: &p.absentees}
+	p.catchUp = catchUp{env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, absentees: &p.absentees, lobby: &p.lobby}
 	p.absentees = absentees{muc: c.muc, replica: c.replica, roster: c.roster, effects: c, connectivity: &p.connectivity}
 	p.standby = standby{
-		env: c.env, roster: c.roster, catchUp: &p.catchUp,
+		env: c.env, roster: c.roster, catchUp: &p.catchUp, visitors: &p.visitors,
 		postReadOnly: func(t task) { c.mailbox.PutReadOnly(func(_ *Conference, now time.Time) { t(now) }) },
 	}
 }
@@ -202,7 +220,9 @@ func wireReplication(c *Conference) {
 	r.opening = opening{muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, state: &r.state, enteredAt: time.Now()}
 	r.state = roomState{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
+		lobby: &p.lobby, confirmations: &r.confirmations,
 	}
+	r.confirmations = confirmations{env: c.env, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
 		channelAccess: &p.channelAccess, headcount: &p.headcount, standby: &p.standby, speakers: &r.speakers, exchange: c.exchange,
@@ -216,4 +236,21 @@ func wireReplication(c *Conference) {
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, authority: c.rooms.tickets,
 		state: &r.state, access: &p.access, sessions: &p.sessions, expected: &p.expected,
 	}
+	if c.isBreakout() { // the tickets of the main room apply
+		r.tickets.authority = nil
+	}
+}
+
+func wireMeeting(c *Conference) {
+	p, r := &c.participants, &c.replication
+	p.lobby = waitingRoom{
+		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, peers: &r.peers, streams: streamIndex{c},
+		access: &p.access, sessions: &p.sessions, state: &r.state,
+		Lobby: lobby.New(lobby.Config{JID: c.names().Lobby(c.jid), Room: c.jid, Venue: c.names().Public(c.jid), Meeting: &p.lobby, Stamp: c.replica.Stamp}),
+	}
+	p.breakouts = breakouts{
+		env: c.env, rooms: c.rooms, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, lobby: &p.lobby,
+		headcount: &p.headcount, departures: &p.departures, sessions: &p.sessions, arrivals: &p.arrivals, jingle: &p.jingle, state: &r.state,
+	}
+	p.visitors = visitors{env: c.env, rooms: c.rooms, muc: c.muc, roster: c.roster, effects: c, sessions: &p.sessions}
 }

@@ -126,6 +126,9 @@ type departures struct {
 		currentView() roomView
 		exportOccupancy(*participant, roomView) (session.Occupancy, bool)
 	}
+	visitors interface {
+		membership(*participant) *session.Membership
+	}
 	remotes interface {
 		list(*remote)
 		syncSources(time.Time, *remote)
@@ -147,6 +150,8 @@ func (d *departures) inProgress(now time.Time) bool {
 	return now.Before(d.holdUntil) && d.connectivity.hasOrphans()
 }
 
+func (d *departures) holdRoom(now time.Time) { d.holdUntil = now.Add(leaveTimeout) }
+
 func (d *departures) Next(now time.Time) time.Time {
 	if !d.inProgress(now) {
 		return time.Time{}
@@ -160,7 +165,7 @@ func (d *departures) Tick(time.Time) {}
 func (d *departures) start(now time.Time, r *releaseRequest) {
 	for _, id := range r.endpoints {
 		p := d.roster.local[id]
-		if p == nil {
+		if p == nil || p.visit != nil {
 			r.done <- releaseResult{err: fmt.Errorf("release %s: no such participant", id)}
 			return
 		}
@@ -199,7 +204,7 @@ func (d *departures) releaseSuspended(now time.Time) {
 		var leaving []*participant
 		for _, id := range r.endpoints {
 			p := d.roster.local[id]
-			if p == nil {
+			if p == nil || p.visit != nil {
 				r.done <- releaseResult{err: fmt.Errorf("release %s: the participant has left", id)}
 				return true
 			}
@@ -249,6 +254,7 @@ func (d *departures) release(now time.Time, leaving []*participant, to identity.
 func (d *departures) export(p *participant) Released {
 	state := &session.Participant{Room: d.jid, Endpoint: p.endpoint, Epoch: p.epoch + 1, Contested: p.claim.disputed(), Jingle: p.focus.Export()}
 	state.Occupancy, _ = d.catchUp.exportOccupancy(p, d.catchUp.currentView())
+	state.Main = d.visitors.membership(p)
 	if p.transport != nil {
 		state.Forwarding = p.media.Export()
 		var err error
@@ -280,8 +286,8 @@ func (d *departures) makeRemote(now time.Time, p *participant, to identity.Name,
 	d.effects.applyMUC(now, d.muc.Remove(now, p.jid, muc.Moved))
 	d.sessions.remove(p)
 	p.media = nil
-	d.holdUntil = now.Add(leaveTimeout)
-	r := &remote{node: to, media: media, occupant: room.Occupant{
+	d.holdRoom(now)
+	r := &remote{node: to, media: media, away: p.isAway(), occupant: room.Occupant{
 		Endpoint: p.endpoint, JID: p.jid, Joined: o.Joined, Epoch: p.epoch + 1, Presence: o.Presence,
 		Sources: d.muc.AllowedSources(o.Nick, p.sources),
 	}}

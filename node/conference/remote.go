@@ -15,6 +15,7 @@ type remote struct {
 	node     identity.Name
 	occupant room.Occupant
 	media    *sfu.Remote
+	away     bool // see [roster.isAway]
 }
 
 func mucRemote(o room.Occupant) muc.Remote {
@@ -53,6 +54,7 @@ func (rs *remotes) add(now time.Time, m room.Member) {
 	r := &remote{node: m.Node, occupant: o}
 	rs.list(r)
 	rs.effects.applyMUC(now, rs.muc.Appear(now, mucRemote(o)))
+	rs.syncPlace(r)
 	r.media = rs.sfu.JoinRemote(now, o.Endpoint, rs.exchange.feedback())
 	r.media.SetRTT(rs.peers.rtt(m.Node))
 	rs.syncSources(now, r)
@@ -79,10 +81,20 @@ func (rs *remotes) update(now time.Time, m room.Member) {
 	rs.channelAccess.setNode(o.Endpoint, m.Node)
 	rs.effects.applyMUC(now, rs.muc.Change(now, mucRemote(o)))
 	rs.syncSources(now, r)
+	if rs.syncPlace(r) {
+		rs.headcount.update(now)
+	}
 	if moved { // its sequence numbers continue, and the old node's packets are accepted until the new node sends
 		r.media.SetRTT(rs.peers.rtt(m.Node))
 		rs.exchange.participantMoved(now, o.Endpoint, m.Node)
 	}
+}
+
+// syncPlace reports whether r has left for a breakout room, or has come back.
+func (rs *remotes) syncPlace(r *remote) (changed bool) {
+	o, _ := rs.muc.Occupant(string(r.occupant.Endpoint))
+	changed, r.away = r.away != (o.Place != ""), o.Place != ""
+	return changed
 }
 
 func (rs *remotes) remove(now time.Time, removal room.Removal) {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -185,6 +186,15 @@ func (r *Rooms) call(ctx context.Context, jid string, f func(*Conference, time.T
 	}
 }
 
+// postToRoom queues an event that must not be lost, if the room exists.
+func (r *Rooms) postToRoom(jid string, e event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c := r.rooms[jid]; c != nil {
+		c.mailbox.PutUnbounded(e)
+	}
+}
+
 // postToAll queues e in every room.
 func (r *Rooms) postToAll(e event) {
 	r.mu.Lock()
@@ -209,13 +219,19 @@ func (r *Rooms) RoomOf(conference string) string {
 	return ""
 }
 
-// RoomsOf returns the rooms that the client with a full JID is in or has asked to join.
+// RoomsOf returns the rooms that the client with a full JID is in or has asked to join. The main room of a
+// breakout room that it is in does not count.
 func (r *Rooms) RoomsOf(jid string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []string
 	for c := range r.streams[jid] {
 		all = append(all, c.jid)
+	}
+	for c := range r.streams[jid] {
+		if c.isBreakout() {
+			all = slices.DeleteFunc(all, func(room string) bool { return room == c.main })
+		}
 	}
 	return all
 }
@@ -321,7 +337,7 @@ func (r *Rooms) remove(c *Conference) {
 	}
 }
 
-// maxRoomsPerStream bounds the rooms that one stream can be in: a meeting, its lobby and breakout rooms.
+// maxRoomsPerStream bounds the rooms that one stream can be in: a meeting and its breakout rooms, with room to spare.
 const maxRoomsPerStream = 8
 
 // streamIndex is one conference's access to Rooms.streams.

@@ -32,6 +32,26 @@ func newRoster() *roster {
 // size returns the number of participants at all nodes.
 func (r *roster) size() int { return len(r.local) + len(r.remote) }
 
+// isAway reports whether a participant is in a breakout room or on its way.
+func (r *roster) isAway(id room.EndpointID) bool {
+	return r.local[id] != nil && r.local[id].isAway() || r.remote[id] != nil && r.remote[id].away
+}
+
+// present returns the number of participants that are not away.
+func (r *roster) present() (n int) {
+	for _, p := range r.local {
+		if !p.isAway() {
+			n++
+		}
+	}
+	for _, remote := range r.remote {
+		if !remote.away {
+			n++
+		}
+	}
+	return n
+}
+
 func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }
 
 // session returns the stream of a local participant or a caller, or nil.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -18,7 +19,7 @@ type Answerer interface {
 	Answer(iq *stanza.Element) *stanza.Element
 }
 
-// Router routes the stanzas of all client streams to the domain, the conference focus, a room or a room module.
+// Router routes the stanzas of all client streams to the domain, the conference focus, a room, its lobby or a room module.
 type Router struct {
 	rooms  *Rooms
 	domain Answerer
@@ -36,13 +37,15 @@ func (r *Router) Stanza(s Session, st *stanza.Element) {
 	to, domain := st.Attr("to"), r.rooms.cfg.Domain
 	names := mapper.Mapper{Domain: domain}
 	found, ok, err := names.Find(to)
-	switch {
+	switch main, isLobby := names.FindLobby(to); {
 	case err != nil:
 		refuse(s, st, "modify", "jid-malformed")
 	case ok:
 		s.Call(found)
 		st.Set("to", found.JID.String())
-		r.routeToRoom(s, st, found.JID.Bare().String())
+		r.routeToMeeting(s, st, found.JID.Bare().String(), names)
+	case isLobby:
+		r.post(s, st, main, func(c *Conference, now time.Time) { c.participants.lobby.handleStanza(now, s, st) })
 	case to == "focus."+domain || strings.HasPrefix(to, "focus."+domain+"/"):
 		if r.refuseRequest(s, st) {
 			return
@@ -93,20 +96,40 @@ func (r *Router) routeToModule(s Session, st *stanza.Element, names mapper.Mappe
 	case 0:
 		refuse(s, st, "cancel", "item-not-found")
 	case 1:
+		if r.rooms.cfg.Modules.At(st.Attr("to"), names.Domain).Meeting {
+			rooms[0], _ = names.Main(rooms[0])
+		}
 		r.routeToRoom(s, st, rooms[0])
 	default:
 		refuse(s, st, "modify", "bad-request")
 	}
 }
 
+// routeToMeeting passes a stanza to a room. The main room decides who enters a breakout room, and roles, kicks and the
+// configuration are those of the whole meeting.
+func (r *Router) routeToMeeting(s Session, st *stanza.Element, room string, names mapper.Mapper) {
+	switch main, place := names.Main(room); {
+	case place != "" && isJoin(st):
+		r.post(s, st, main, func(c *Conference, now time.Time) { c.participants.breakouts.enter(now, s, st, place) })
+	case place != "" && muc.IsAdministration(st):
+		r.routeToRoom(s, st, main)
+	default:
+		r.routeToRoom(s, st, room)
+	}
+}
+
 func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
-	apply := sessionEvent(s, func(all *sessions, now time.Time) { all.handleStanza(now, s, st) })
+	r.post(s, st, room, func(c *Conference, now time.Time) { c.participants.sessions.handleStanza(now, s, st) })
+}
+
+// post queues the event that handles a stanza, or refuses the stanza.
+func (r *Router) post(s Session, st *stanza.Element, room string, handle event) {
+	apply := streamEvent(s, handle)
 	var err error
-	isJoin := st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
-	if isJoin && r.rooms.refuseJoin(s, st, room) {
+	if isJoin(st) && r.rooms.refuseJoin(s, st, room) {
 		return
 	}
-	if isJoin {
+	if isJoin(st) {
 		err = r.rooms.postJoin(s, room, apply)
 	} else {
 		err = r.rooms.post(room, false, apply)
@@ -117,7 +140,7 @@ func (r *Router) routeToRoom(s Session, st *stanza.Element, room string) {
 		if st.Local == "iq" {
 			refuse(s, st, "cancel", "item-not-found")
 		}
-	case st.Local == "presence" && !isJoin: // Jitsi's client would treat an error as the end of its conference
+	case st.Local == "presence" && !isJoin(st): // Jitsi's client would treat an error as the end of its conference
 	default:
 		refuse(s, st, "wait", "resource-constraint")
 	}
@@ -145,6 +168,10 @@ func (r *Router) Resumed(s Session) {
 // Closed tells the rooms of s that it has ended for good, and whether the client asked for that.
 func (r *Router) Closed(s Session, byClient bool) {
 	r.rooms.postToRoomsOf(s.JID(), sessionEvent(s, func(all *sessions, now time.Time) { all.closed(now, s, byClient) }))
+}
+
+func isJoin(st *stanza.Element) bool {
+	return st.Local == "presence" && st.Attr("type") == "" && st.Child("http://jabber.org/protocol/muc", "x") != nil
 }
 
 func isRequest(iq *stanza.Element) bool {

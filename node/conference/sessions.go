@@ -49,6 +49,18 @@ type sessions struct {
 		spend(time.Time, *participant, muc.Cause)
 	}
 	commands interface{ cancel(jid string) }
+	lobby    interface {
+		SetSuspended(jid string, suspended bool)
+		closed(Session)
+	}
+	breakouts interface {
+		setPlace(now time.Time, p *participant, place string)
+		leaving(*participant, muc.Left)
+	}
+	visitors interface {
+		presenceUpdated(muc.Occupant)
+		left(jid string, cause muc.Cause)
+	}
 
 	empty    bool // the MUC has no local occupant
 	stopping bool // the node is shutting down
@@ -78,6 +90,7 @@ func (s *sessions) handleStanza(now time.Time, from Session, st *stanza.Element)
 }
 
 func (s *sessions) suspended(now time.Time, stream Session) {
+	s.lobby.SetSuspended(stream.JID(), true)
 	if p := s.roster.byJID[stream.JID()]; p != nil && p.session == stream {
 		p.suspendedAt = now
 		s.departures.releaseSuspended(now)
@@ -85,6 +98,7 @@ func (s *sessions) suspended(now time.Time, stream Session) {
 }
 
 func (s *sessions) resumed(now time.Time, stream Session) {
+	s.lobby.SetSuspended(stream.JID(), false)
 	p := s.roster.byJID[stream.JID()]
 	if p == nil {
 		return
@@ -98,6 +112,7 @@ func (s *sessions) resumed(now time.Time, stream Session) {
 }
 
 func (s *sessions) closed(now time.Time, stream Session, byClient bool) {
+	s.lobby.closed(stream)
 	p := s.roster.byJID[stream.JID()]
 	if p == nil || p.session != stream {
 		return
@@ -135,6 +150,7 @@ func (s *sessions) joined(now time.Time, e muc.Joined) {
 	s.jingle.discoverFeatures(now, p, e.Presence)
 	s.headcount.update(now)
 	s.standby.pushRecords(now, p)
+	s.visitors.presenceUpdated(e.Occupant)
 }
 
 func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
@@ -144,6 +160,7 @@ func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
 	}
 	s.jingle.discoverFeatures(now, p, e.Presence)
 	s.state.publish(now, p)
+	s.visitors.presenceUpdated(e.Occupant)
 	if e.Rejoined && p.transport == nil { // some clients repeat the join element in every presence
 		p.ended = false
 		s.headcount.update(now)
@@ -151,12 +168,14 @@ func (s *sessions) presenceUpdated(now time.Time, e muc.Updated) {
 }
 
 // leaving ends the media of a participant that has left the MUC. It stays in the roster until remove is called.
-func (s *sessions) leaving(now time.Time, p *participant, cause muc.Cause) {
-	if cause == muc.Moved && p.transport != nil {
+func (s *sessions) leaving(now time.Time, p *participant, e muc.Left) {
+	if e.Cause == muc.Moved && p.transport != nil {
 		p.transport.Abandon()
 	}
 	s.jingle.terminate(now, p, "gone")
-	s.tickets.spend(now, p, cause)
+	s.tickets.spend(now, p, e.Cause)
+	s.breakouts.leaving(p, e)
+	s.visitors.left(p.jid, e.Cause)
 }
 
 // readmit checks a participant against the restriction with the given key.
@@ -176,7 +195,8 @@ func (s *sessions) evict(now time.Time, removal room.Removal) {
 		return
 	}
 	s.effects.applyMUC(now, s.muc.Evict(now, removal))
-	if removal.Cause == room.Moved || removal.Cause == room.Gone {
+	// A breakout room finds out for itself which node serves its visitor.
+	if removal.Cause == room.Moved && p.visit == nil || removal.Cause == room.Gone {
 		p.session.Close("") // otherwise its client could resume the stale session here
 	}
 }
@@ -193,7 +213,7 @@ func (s *sessions) enforceBinding() {
 }
 
 func (s *sessions) newParticipant(now time.Time, stream Session, o muc.Occupant) *participant {
-	return &participant{
+	p := &participant{
 		jid:             stream.JID(),
 		endpoint:        room.EndpointID(o.Nick),
 		session:         stream,
@@ -202,6 +222,7 @@ func (s *sessions) newParticipant(now time.Time, stream Session, o muc.Occupant)
 		epoch:           1,
 		focus: focus.NewParticipant(focus.Config{
 			Room:     s.jid,
+			Domain:   s.cfg.Domain,
 			JID:      stream.JID(),
 			Endpoint: room.EndpointID(o.Nick),
 			Roster:   focusRoster{s.muc},
@@ -211,6 +232,8 @@ func (s *sessions) newParticipant(now time.Time, stream Session, o muc.Occupant)
 			ICERestart: s.cfg.Renew != nil,
 		}),
 	}
+	s.breakouts.setPlace(now, p, o.Place)
+	return p
 }
 
 func (s *sessions) add(p *participant) {
@@ -235,5 +258,5 @@ type focusRoster struct{ muc *muc.Room }
 // Standing reports whether the nick belongs to an occupant, and whether that is a moderator.
 func (r focusRoster) Standing(nick string) (present, moderator bool) {
 	o, ok := r.muc.Occupant(nick)
-	return ok, o.Moderator()
+	return ok && o.Place == "", o.Moderator()
 }

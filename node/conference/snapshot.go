@@ -80,6 +80,9 @@ type standby struct {
 		hasOwnView(*participant) bool
 		exportOccupancy(*participant, roomView) (session.Occupancy, bool)
 	}
+	visitors interface {
+		membership(*participant) *session.Membership
+	}
 	postReadOnly func(task) // runs on the loop, after the events that are queued now
 
 	debtUntil time.Time // when the records pushed so far are paid off
@@ -116,7 +119,7 @@ func (s *standby) pushRecords(now time.Time, joiner *participant) {
 func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced func(*participant) bool, each func(*session.Participant)) {
 	received := make(map[*participant]uint32, len(selected))
 	for _, p := range selected {
-		if stream, ok := p.session.Snapshot(); ok && p.claim != claimContested {
+		if stream, ok := p.session.Snapshot(); ok && p.claim != claimContested && p.visit == nil {
 			received[p] = stream.Received
 		}
 	}
@@ -136,7 +139,7 @@ func (s *standby) snapshot(selected map[room.EndpointID]*participant, forced fun
 // record returns p's record, or nil if p has left, cannot resume or needs no new record.
 func (s *standby) record(now time.Time, p *participant, received uint32, view roomView) *session.Participant {
 	stream, resumable := p.session.Snapshot()
-	if !resumable || s.roster.local[p.endpoint] != p {
+	if !resumable || s.roster.local[p.endpoint] != p || p.visit != nil { // a breakout room makes the record of its visitor
 		return nil
 	}
 	stream.Received = received
@@ -155,6 +158,7 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	}
 	record := &session.Participant{
 		Room: s.jid, Endpoint: p.endpoint, Epoch: p.epoch, Stream: stream, Occupancy: occupancy, Jingle: p.focus.Export(),
+		Main: s.visitors.membership(p),
 	}
 	if p.transport != nil && p.focus.Active() {
 		// The slots are read after the transport, so that no slot is behind the last index that its stream has used.

@@ -23,6 +23,8 @@ type speakers struct {
 	roster  *roster
 	effects effectSink
 	peers   *peers
+
+	deciding bool // this node has announced a dominant speaker
 }
 
 func (s *speakers) announceSpeaking(sources []room.SourceName) {
@@ -43,7 +45,23 @@ func (s *speakers) handleSpeaking(now time.Time, from identity.Name, f wire.Spea
 func (s *speakers) announceDominant(e sfu.Dominant) {
 	if s.replica.Sequencer() == s.self {
 		s.peers.broadcast(wire.Dominant{Room: s.jid, Endpoint: e.Endpoint, Previous: e.Previous})
+		s.deciding = true
 	}
+}
+
+// resignIfDeaf leaves the decision to the other nodes when the sequencer receives no audio, because all its clients
+// are in breakout rooms or in the lobby.
+func (s *speakers) resignIfDeaf(time.Time) {
+	if !s.deciding {
+		return
+	}
+	for _, p := range s.roster.local {
+		if !p.isAway() {
+			return
+		}
+	}
+	s.deciding = false
+	s.peers.broadcast(wire.Dominant{Room: s.jid})
 }
 
 // handleDominant ignores other senders than the sequencer without an error: they may have had the role a moment ago.

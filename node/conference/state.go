@@ -2,6 +2,7 @@ package conference
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -12,25 +13,39 @@ import (
 // roomState keeps the MUC, the replica and the directory in agreement about the room state and the local occupants.
 type roomState struct {
 	*env
-	muc      *muc.Room
-	replica  *room.Replica
-	roster   *roster
-	effects  effectSink
-	expected interface{ count() int }
-	standby  interface{ pushRecords(time.Time, *participant) }
+	muc           *muc.Room
+	replica       *room.Replica
+	roster        *roster
+	effects       effectSink
+	expected      interface{ count() int }
+	standby       interface{ pushRecords(time.Time, *participant) }
+	lobby         interface{ Waiting() int }
+	confirmations interface{ copied(sum uint32) }
 
-	changes uint64
+	changes, weightyChanges uint64
 }
 
 // version grows with every change of the room state.
 func (s *roomState) version() uint64 { return s.changes }
 
+// weightyVersion grows with every change that must reach the tickets at once: all but votes, admissions and the like.
+func (s *roomState) weightyVersion() uint64 { return s.weightyChanges }
+
+func (s *roomState) isWeighty(key string) bool {
+	if s.cfg.Modules.Owner(key) != nil {
+		return slices.Contains(s.cfg.Modules.Schema.Restricting(), key)
+	}
+	return !strings.HasPrefix(key, room.FieldAffiliation.Key) || s.replica.Value(key) != "member"
+}
+
 // register tells the directory that this node holds the room, and gives it the room state.
 func (s *roomState) register() {
-	if len(s.roster.local)+s.expected.count() == 0 {
+	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 {
 		return
 	}
-	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, wire.AppendHeader(nil, []room.State{s.replica.Snapshot()}))
+	header := wire.AppendHeader(nil, []room.State{s.replica.Snapshot()})
+	s.confirmations.copied(wire.HeaderSum(header))
+	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, header)
 }
 
 // updateSequencer tells the MUC whether this node decides about the room state.
@@ -43,17 +58,25 @@ func (s *roomState) syncMUC(now time.Time) {
 
 // write replicates the MUC's changes and reports whether the replica accepted them.
 func (s *roomState) write(now time.Time, fields []room.Write) bool {
-	effects, err := s.replica.Write(now, fields)
-	if err != nil {
-		s.log.Warn("write room state", "error", err)
+	var all []room.Effect
+	defer func() { s.effects.applyReplica(now, all) }() // the MUC must not be given half of its own writes
+	for chunk := range slices.Chunk(fields, room.MaxWrites) {
+		effects, err := s.replica.Write(now, chunk)
+		if err != nil {
+			s.log.Warn("write room state", "error", err)
+			return false
+		}
+		all = append(all, effects...)
 	}
-	s.effects.applyReplica(now, effects)
-	return err == nil
+	return true
 }
 
 // changed applies a change of the replica's room state.
 func (s *roomState) changed(now time.Time, keys []string) {
 	s.changes++
+	if slices.ContainsFunc(keys, s.isWeighty) {
+		s.weightyChanges++
+	}
 	s.syncMUC(now)
 	if slices.ContainsFunc(s.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(keys, key) }) {
 		s.standby.pushRecords(now, nil) // with an older record, occupants would face the new restriction after a crash

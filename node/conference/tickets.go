@@ -15,6 +15,13 @@ import (
 // a cluster stop one after the other, the role passes to whoever is still connected.
 const successionDelay = 30 * time.Second
 
+// Every change of the room state outdates the tickets of all holders. Changes that are not weighty, such as the votes
+// of a large room, wait while the tickets that were sent exceed this rate.
+const (
+	ticketBytesPerSecond = 256 << 10
+	maxTicketDebt        = 2 * time.Second
+)
+
 // issuedTicket describes a participant's most recent ticket.
 type issuedTicket struct {
 	ticketContent
@@ -57,6 +64,7 @@ type tickets struct {
 	authority *ticketAuthority // nil if the node issues no tickets
 	state     interface {
 		version() uint64
+		weightyVersion() uint64
 		syncMUC(time.Time)
 	}
 	access   interface{ mayEnter(jid string) bool }
@@ -64,6 +72,9 @@ type tickets struct {
 	expected interface{ count() int }
 
 	succession succession
+	// stateVersion is the version of the room state that tickets are issued for, and weightyVersion its weighty part.
+	stateVersion, weightyVersion uint64
+	debtUntil                    time.Time // when the tickets that were sent are paid off
 }
 
 // redeem returns the claim of the ticket in a join, and restores the room from the ticket if a restart has lost it. It
@@ -121,17 +132,30 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket) {
 }
 
 func (ts *tickets) Next(time.Time) time.Time {
-	return earliest(ts.succession.changeAt, ts.roster.earliestOf(func(p *participant) time.Time { return p.ticket.renewAt }))
+	next := earliest(ts.succession.changeAt, ts.roster.earliestOf(func(p *participant) time.Time { return p.ticket.renewAt }))
+	if ts.stateVersion != ts.state.version() {
+		return earliest(next, ts.debtUntil.Add(-maxTicketDebt))
+	}
+	return next
+}
+
+// catchUp makes the next tickets those of the current room state.
+func (ts *tickets) catchUp() {
+	ts.stateVersion, ts.weightyVersion = ts.state.version(), ts.state.weightyVersion()
 }
 
 // Tick sends a new ticket to every holder whose ticket is out of date.
 func (ts *tickets) Tick(now time.Time) {
 	if ts.authority == nil || ts.sessions.isStopping() || len(ts.roster.local) == 0 {
 		ts.succession = succession{}
+		ts.catchUp()
 		return
 	}
+	if ts.weightyVersion != ts.state.weightyVersion() || ts.debtUntil.Sub(now) <= maxTicketDebt {
+		ts.catchUp()
+	}
 	meeting := room.FieldMeeting.Get(ts.replica)
-	content := ticketContent{stateVersion: ts.state.version() + 1, seniority: ts.succession.follow(now, ts.muc.Seniority())}
+	content := ticketContent{stateVersion: ts.stateVersion + 1, seniority: ts.succession.follow(now, ts.muc.Seniority())}
 	var state room.State
 	for _, p := range ts.roster.local {
 		last := &p.ticket
@@ -157,7 +181,8 @@ func (ts *tickets) Tick(now time.Time) {
 			Provisional: ts.authority.recentlyStarted(now) && ts.replica.IsRestorable(now) && room.FieldRestored.Get(ts.replica) == (room.Restoration{}),
 		}
 		*last = issuedTicket{content, t, meeting, claim.Seat != bare(p.jid), now.Add(ticket.Renewal)}
-		ts.send(p, *t)
+		cost := time.Duration(ts.send(p, *t)) * time.Second / ticketBytesPerSecond
+		ts.debtUntil = now.Add(max(ts.debtUntil.Sub(now), 0) + cost)
 	}
 }
 
@@ -173,9 +198,12 @@ func (ts *tickets) issueFinal(now time.Time) {
 	}
 }
 
-func (ts *tickets) send(p *participant, t ticket.Ticket) {
+// send returns the size of the stanza.
+func (ts *tickets) send(p *participant, t ticket.Ticket) int {
 	message := stanza.Envelope{Name: "message", From: ts.jid, To: p.jid}
-	p.session.Send(message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ts.authority.key.Seal(ts.jid, t)).Bytes()))
+	b := message.Append(nil, stanza.New(ticket.Namespace, "ticket").WithText(ts.authority.key.Seal(ts.jid, t)).Bytes())
+	p.session.Send(b)
+	return len(b)
 }
 
 // spend invalidates p's tickets if it has left for a reason after which no restart should bring it back.

@@ -85,12 +85,18 @@ func (t *topology) message() bridge.Topology {
 		}
 	}
 	for _, p := range t.roster.local {
+		if p.isAway() {
+			continue
+		}
 		m.Participants = append(m.Participants, bridge.TopologyParticipant{Endpoint: p.endpoint, Node: string(t.self)})
 		for _, s := range p.sources {
 			m.Sources = append(m.Sources, bridge.TopologySource{Name: s.Name, Path: []string{string(t.self)}})
 		}
 	}
 	for _, r := range t.roster.remote {
+		if r.away {
+			continue
+		}
 		m.Participants = append(m.Participants, bridge.TopologyParticipant{Endpoint: r.occupant.Endpoint, Node: string(r.node)})
 		for _, s := range r.occupant.Sources {
 			path := paths[string(s.Name)]

@@ -43,7 +43,7 @@ type wan struct {
 	legacy        identity.Name
 	subscriptions int
 	copies        map[packetID][][]int // the nodes of each hop
-	trails        map[visit]uint32     // the set of nodes that the packet has passed
+	trails        map[passage]uint32     // the set of nodes that the packet has passed
 	revisits      int
 }
 
@@ -70,7 +70,7 @@ func inWAN(t *testing.T, regions []string, test func(t *testing.T, w *wan)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &wan{
 			cluster: &cluster{t: t, net: simnet.New(24), secret: identity.NewSecret()}, regions: regions, packets: [3]int{1, 1, 1},
-			index: make(map[identity.Name]int), copies: make(map[packetID][][]int), trails: make(map[visit]uint32),
+			index: make(map[identity.Name]int), copies: make(map[packetID][][]int), trails: make(map[passage]uint32),
 			keyframes: make(map[int]bool),
 		}
 		defer func() {
@@ -208,7 +208,7 @@ func (s tappedSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	if id, ok := idOf(packet); ok {
 		w := s.at.w
 		w.locked(func() {
-			at, from := visit{id, w.index[s.at.Name()]}, visit{id, w.index[s.peer]}
+			at, from := passage{id, w.index[s.at.Name()]}, passage{id, w.index[s.peer]}
 			if w.trails[at] == 0 {
 				w.trails[at] = w.trails[from] | 1<<from.node | 1<<w.index[s.via]
 			}
@@ -217,7 +217,7 @@ func (s tappedSink) Packet(encoding int, packet []byte, arrived time.Time) {
 	s.to.Packet(encoding, packet, arrived)
 }
 
-type visit struct {
+type passage struct {
 	packetID
 	node int
 }
@@ -233,7 +233,7 @@ func (w *wan) record(packet []byte, nodes ...identity.Name) {
 		w.t.Error("a node of version 4 takes part in a transit")
 	}
 	var hop []int
-	trail := w.trails[visit{id, w.index[nodes[0]]}]
+	trail := w.trails[passage{id, w.index[nodes[0]]}]
 	for _, name := range nodes {
 		i := w.index[name]
 		if trail&(1<<i) != 0 {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"maps"
+	"strings"
 
 	"github.com/atoll-mesh/atoll/signaling/module"
 )
@@ -11,7 +12,10 @@ func moduleSettings(modules *module.List) []setting {
 	var rows []setting
 	for _, s := range modules.Settings() {
 		set := func(c *Config, values []string) []error {
-			value, err := s.Parse(values[len(values)-1])
+			if !s.List {
+				values = values[len(values)-1:]
+			}
+			value, err := s.Parse(strings.Join(values, ","))
 			if err != nil {
 				return []error{err}
 			}
@@ -21,9 +25,14 @@ func moduleSettings(modules *module.List) []setting {
 			c.Modules = next
 			return nil
 		}
-		get := func(c *Config) []string { return []string{c.Modules.Get(s)} }
+		get := func(c *Config) []string {
+			if s.List {
+				return strings.FieldsFunc(c.Modules.Get(s), func(r rune) bool { return r == ',' })
+			}
+			return []string{c.Modules.Get(s)}
+		}
 		rows = append(rows, setting{
-			name: s.Name, placeholder: s.Placeholder, defaultValue: s.Default, help: s.Help, accessor: accessor{set: set, get: get},
+			name: s.Name, placeholder: s.Placeholder, defaultValue: s.Default, help: s.Help, isList: s.List, accessor: accessor{set: set, get: get},
 		})
 	}
 	return rows

@@ -6,6 +6,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
 	"github.com/atoll-mesh/atoll/node/login/rights"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // readRule reads one entry of login.rooms. A key that is present but empty grants nothing.
@@ -57,7 +58,7 @@ func readRoomNames(s *section) (patterns []string) {
 		if strings.Contains(name, "://") || strings.Contains(name, "#") {
 			s.warn("name", "%s looks like an address or a comment; want the name of a room, or tenant/room", quote(name))
 		}
-		pattern := rights.Pattern(plain.Value(name))
+		pattern := mapper.Pattern(plain.Value(name))
 		if pattern == "" {
 			continue
 		}

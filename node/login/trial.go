@@ -107,7 +107,7 @@ func (t *Trial) Overview() []Access {
 	room, tenant := "*", ""
 	if scope := t.Person.Scope; scope != nil {
 		if scope.Room != "" && scope.Room != "*" {
-			rooms, room = nil, rights.Pattern(strings.Replace(scope.Room, ".*", "*", 1))
+			rooms, room = nil, mapper.Pattern(strings.Replace(scope.Room, ".*", "*", 1))
 		}
 		if scope.Tenant != "*" && !strings.EqualFold(scope.Tenant, t.domain) && !strings.Contains(scope.Tenant, ".") {
 			tenant = strings.ToLower(scope.Tenant)

@@ -77,14 +77,15 @@ func (d *Domain) Answer(iq *stanza.Element) *stanza.Element {
 	case query.Is(nsPing, "ping"):
 		return stanza.Result(iq)
 	case query.Is(nsInfo, "query"):
-		if query.Attr("node") != "" {
+		node := query.Attr("node")
+		if m := d.config.Modules.At(iq.Attr("to"), d.config.Name); m != nil && (node == "" || node == m.Identity) { // Jitsi's client asks with the node
+			return stanza.Result(iq, d.componentInfo(m, node))
+		}
+		if node != "" {
 			return stanza.ErrorReply(iq, "cancel", "item-not-found", "")
 		}
 		if d.config.Rooms != nil && d.config.Rooms(iq.Attr("to")) {
 			return stanza.Result(iq, roomsInfo())
-		}
-		if m := d.config.Modules.At(iq.Attr("to"), d.config.Name); m != nil {
-			return stanza.Result(iq, stanza.New(nsInfo, "query").With(d.identity(m), stanza.New(nsInfo, "feature", "var", nsInfo)))
 		}
 		return stanza.Result(iq, d.info())
 	case query.Is(nsItems, "query"):
@@ -120,6 +121,14 @@ func (d *Domain) info() *stanza.Element {
 
 func (d *Domain) identity(m *module.Module) *stanza.Element {
 	return stanza.New(nsInfo, "identity", "category", "component", "type", m.Identity, "name", m.JID(d.config.Name))
+}
+
+func (d *Domain) componentInfo(m *module.Module, node string) *stanza.Element {
+	q := stanza.New(nsInfo, "query", "node", node).With(d.identity(m), stanza.New(nsInfo, "feature", "var", nsInfo))
+	for _, f := range m.ComponentFeatures {
+		q.With(stanza.New(nsInfo, "feature", "var", f))
+	}
+	return q
 }
 
 func roomsInfo() *stanza.Element {

@@ -117,7 +117,7 @@ func TestRooms(t *testing.T) {
 			t.Errorf("%s lists %s", rooms, items)
 		}
 	}
-	if info, items := ask("meet.test", nsInfo), ask("meet.test", nsItems); strings.Contains(info, "conference") || !strings.Contains(items, "conference.meet.test") {
+	if info, items := ask("meet.test", nsInfo), ask("meet.test", nsItems); strings.Contains(info, `category="conference"`) || !strings.Contains(items, "conference.meet.test") {
 		t.Errorf("the domain says %s and %s", info, items)
 	}
 }

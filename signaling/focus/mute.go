@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -31,7 +32,11 @@ func (p *Participant) handleMute(mute *stanza.Element) ([]Effect, *refusal) {
 	default:
 		return nil, &refusal{kind: "cancel", condition: "service-unavailable"}
 	}
-	target, ok := strings.CutPrefix(mute.Attr("jid"), p.cfg.Room+"/")
+	jid := mute.Attr("jid")
+	if found, ok, err := (mapper.Mapper{Domain: p.cfg.Domain}).Find(jid); ok && err == nil {
+		jid = found.JID.String()
+	}
+	target, ok := strings.CutPrefix(jid, p.cfg.Room+"/")
 	if !ok || mute.Text != "true" && mute.Text != "false" {
 		return nil, badRequest("want the JID of an occupant, and true or false")
 	}

@@ -21,6 +21,7 @@ type Roster interface {
 // Config is what a Participant needs. Room, JID, Endpoint and Roster must be set.
 type Config struct {
 	Room     string // bare JID of the room
+	Domain   string // the XMPP domain, by which clients' other names for the room are resolved
 	JID      string // full JID of the client
 	Endpoint room.EndpointID
 	Roster   Roster

@@ -8,6 +8,15 @@
 // tenant is a single DNS label. muc.<domain>, the default of Jitsi's Docker images, is an alias of conference.<domain>,
 // with or without a tenant: both name the same room.
 //
+// A room's lobby and its breakout rooms have addresses of their own:
+//
+//	[team]standup@lobby.example.org                the lobby
+//	3f9a1c2e.[team]standup@breakout.example.org    a breakout room as clients know it
+//	[team]standup@3f9a1c2e.breakout.example.org    the same as nodes know it
+//
+// Nodes keep the main room's local part, so that login rules and region bindings apply to a breakout room unchanged.
+// Jitsi's clients need a local part that differs.
+//
 // A client recognises its room only by the JID that it used, so every stanza from the room must come from that JID.
 // [Names] records it and restores it in outgoing stanzas. As in Jitsi, only the from attribute is rewritten.
 package mapper
@@ -95,6 +104,9 @@ func Split(local string) (tenant, name string) {
 func (m Mapper) Find(address string) (found Room, ok bool, err error) {
 	bare, resource, full := strings.Cut(address, "/")
 	local, host, at := strings.Cut(bare, "@")
+	if at && strings.EqualFold(host, breakoutPrefix+m.Domain) {
+		return m.findBreakout(local, resource)
+	}
 	tenant, ok := m.tenant(host)
 	if !at || !ok {
 		return Room{}, false, nil

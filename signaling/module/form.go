@@ -30,6 +30,3 @@ func (f Form) Bool(name string, current bool) (bool, *Refusal) {
 	}
 	return false, NotAcceptable("not a boolean")
 }
-
-// NotAcceptable refuses a form.
-func NotAcceptable(text string) *Refusal { return &Refusal{"modify", "not-acceptable", text} }

@@ -10,9 +10,17 @@ import (
 
 // All are the modules of every room, in the order in which they may veto a join.
 var All = NewList(
-	membersOnly,
+	lobby,
 	password,
 	roomSize,
+	metadata,
+	permissions,
+	avModeration,
+	polls,
+	speakerStats,
+	breakoutRooms,
+	breakoutInfo,
+	endConference,
 )
 
 // List is an immutable list of modules.
@@ -20,6 +28,8 @@ type List struct {
 	Modules []Module
 	// Schema declares the core fields and those of the modules.
 	Schema *room.Schema
+	// Breakout lists the modules of a breakout room.
+	Breakout *List
 }
 
 // NewList returns a list. It panics when two modules declare the same field.
@@ -28,7 +38,9 @@ func NewList(modules ...Module) *List {
 	for _, m := range modules {
 		rules = append(rules, m.Fields...)
 	}
-	return &List{Modules: modules, Schema: room.NewSchema(rules...)}
+	schema := room.NewSchema(rules...)
+	local := slices.DeleteFunc(slices.Clone(modules), func(m Module) bool { return m.Meeting })
+	return &List{Modules: modules, Schema: schema, Breakout: &List{Modules: local, Schema: schema}}
 }
 
 // JID returns the module's address below a domain, "" when it has none.
@@ -49,8 +61,18 @@ func (m *Module) MinVersion() int {
 }
 
 // Owns reports whether a key of the room state belongs to the module.
-func (m *Module) Owns(key string) bool {
-	return slices.ContainsFunc(m.Fields, func(f room.Rule) bool {
+func (m *Module) Owns(key string) bool { return declares(m.Fields, key) }
+
+// Watches reports whether Changed is called for a key.
+func (m *Module) Watches(key string) bool { return m.Owns(key) || declares(m.Reads, key) }
+
+// IsConfirmed reports whether the module's clients are told of writes only when a second node has them.
+func (m *Module) IsConfirmed() bool {
+	return slices.ContainsFunc(m.Fields, func(f room.Rule) bool { return f.Confirmed })
+}
+
+func declares(fields []room.Rule, key string) bool {
+	return slices.ContainsFunc(fields, func(f room.Rule) bool {
 		return key == f.Key || strings.HasSuffix(f.Key, "/") && strings.HasPrefix(key, f.Key)
 	})
 }

@@ -1,29 +1,61 @@
 package module
 
-import "github.com/atoll-mesh/atoll/cascade/room"
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
 
-// MaxEnrolled is how many occupants become members when a room turns members-only. One commit holds 256 writes.
-const MaxEnrolled = 200
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// MaxEnrolled is how many occupants become members when the lobby is switched on: all of a full room.
+const MaxEnrolled = maxRoomSize
 
 const formMembersOnly = "muc#roomconfig_membersonly"
 
-// FieldMembersOnly admits only people with an affiliation.
-var FieldMembersOnly = room.Field[bool]{Key: "membersonly", Codec: room.Bool, Rank: room.Prefer(false, true), Restricts: true}
+var (
+	// FieldMembersOnly admits only people with an affiliation. The others wait in the lobby.
+	FieldMembersOnly = room.Field[bool]{Key: "membersonly", Codec: room.Bool, Rank: room.Prefer(false, true), Restricts: true}
+	// fieldRuleApplied says that the operator's rule has switched the lobby on, so that a moderator can switch it off.
+	fieldRuleApplied = room.Field[bool]{Key: "lobbyrule", Codec: room.Bool, MinVersion: hostVersion}
+)
 
-// membersOnly is the members-only room of XEP-0045 7.2.6.
-var membersOnly = Module{
-	Fields: []room.Rule{FieldMembersOnly.Rule()},
-
-	Features: func(r Room) []string {
-		if FieldMembersOnly.Get(r.State) {
-			return []string{"muc_membersonly"}
+var settingLobby = Setting{
+	Name: "lobby", Placeholder: "ROOMS",
+	Help: "rooms that start with their lobby on, separated by commas; * is a wildcard, as in clinic/*",
+	Parse: func(value string) (string, error) {
+		if strings.TrimSpace(value) == "" {
+			return "", nil
 		}
-		return []string{"muc_open"}
+		var patterns []string
+		for typed := range strings.SplitSeq(value, ",") {
+			pattern := mapper.Pattern(typed)
+			if pattern == "" || strings.Count(pattern, "/") > 1 {
+				return "", fmt.Errorf("%q is not a room name such as standup, board-* or clinic/*", typed)
+			}
+			patterns = append(patterns, pattern)
+		}
+		return strings.Join(patterns, ","), nil
 	},
+	List: true,
+}
 
-	Form: func(r Room) []FormField {
-		return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))}
-	},
+// lobby is the members-only room of XEP-0045 7.2.6, which Jitsi's clients show as a lobby. A moderator admits a guest
+// by an invitation, which makes it a member. signaling/lobby serves the guests while they wait.
+var lobby = Module{
+	Meeting:  true,
+	Fields:   []room.Rule{FieldMembersOnly.Rule(), fieldRuleApplied.Rule()},
+	Settings: []Setting{settingLobby},
+	Address:  "lobby", Identity: "lobbyrooms",
+	// Nodes pass no messages between a waiting guest and the moderators.
+	ClientConfig: map[string]any{"lobby": object{"enableChat": false}},
+
+	Features: func(r Room) []string { return lobbyFeatures(HasLobby(r)) },
+	Info:     func(r Room) []FormField { return lobbyInfo(r, HasLobby(r)) },
+	Form:     func(r Room) []FormField { return []FormField{Checkbox(formMembersOnly, FieldMembersOnly.Get(r.State))} },
 
 	Configure: func(r Room, form Form) ([]room.Write, *Refusal) {
 		before := FieldMembersOnly.Get(r.State)
@@ -32,26 +64,71 @@ var membersOnly = Module{
 		case refusal != nil || after == before:
 			return nil, refusal
 		case after:
-			return append(enroll(r.Occupants()), FieldMembersOnly.Set(true)), nil
+			return closeLobby(r), nil
 		}
 		return []room.Write{FieldMembersOnly.Set(false)}, nil
 	},
 
 	Admit: func(r Room, a Applicant) *Refusal {
-		if FieldMembersOnly.Get(r.State) && a.Affiliation == "none" {
-			return &Refusal{Type: "auth", Condition: "registration-required"}
+		switch {
+		case !HasLobby(r), a.Affiliation != "none", a.Host:
+			return nil
+		case a.Ahead > 0, FieldMembersOnly.Get(r.State):
+			detail := stanza.New(nsJitmeet, "lobbyroom").WithText(r.Names.Lobby(r.JID))
+			return &Refusal{Type: "auth", Condition: "registration-required", Detail: detail}
+		case a.Follower:
+			return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist")}
 		}
-		return nil
+		return nil // the first to come moderates
 	},
+
+	Next: func(r Room) time.Time {
+		if isRuleDue(r) {
+			return Immediately
+		}
+		return time.Time{}
+	},
+
+	Tick: func(_ time.Time, r Room) []room.Write { return append(closeLobby(r), fieldRuleApplied.Set(true)) },
 }
 
-// enroll makes the earliest occupants members, so that they can rejoin. The others may stay, but cannot rejoin.
-func enroll(occupants []Occupant) []room.Write {
+// HasLobby reports whether guests must wait to be admitted.
+func HasLobby(r Room) bool { return FieldMembersOnly.Get(r.State) || isRuleDue(r) }
+
+func isRuleDue(r Room) bool {
+	patterns := r.Settings.Get(settingLobby)
+	if patterns == "" || fieldRuleApplied.Get(r.State) {
+		return false
+	}
+	local, _, _ := strings.Cut(r.JID, "@")
+	tenant, name := mapper.Split(local)
+	if tenant != "" {
+		name = tenant + "/" + name
+	}
+	return slices.ContainsFunc(strings.Split(patterns, ","), func(pattern string) bool { return mapper.Matches(pattern, name) })
+}
+
+// closeLobby makes the occupants members, so that they can rejoin, and then the room members-only.
+func closeLobby(r Room) []room.Write {
 	var writes []room.Write
-	for _, o := range occupants {
+	for _, o := range r.Occupants() {
 		if o.Affiliation == "none" && len(writes) < MaxEnrolled {
 			writes = append(writes, room.FieldAffiliation.Of(o.Person).Set("member"))
 		}
 	}
-	return writes
+	return append(writes, FieldMembersOnly.Set(true))
+}
+
+func lobbyFeatures(on bool) []string {
+	if on {
+		return []string{"muc_membersonly"}
+	}
+	return []string{"muc_open"}
+}
+
+func lobbyInfo(r Room, on bool) []FormField {
+	if !on {
+		return nil
+	}
+	return []FormField{{"muc#roominfo_lobbyroom", "text-single", r.Names.Lobby(r.JID)}}
 }

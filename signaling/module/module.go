@@ -1,6 +1,6 @@
 // Package module holds the features of a room that go beyond presence, chat and roles, each in one file, and the list
 // of them ([All]). The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings
-// all read that list, so a new feature is one file and one line in list.go. membersonly.go is an example of a
+// all read that list, so a new feature is one file and one line in list.go. password.go is an example of a
 // switch for a room's owner, and roomsize.go of one for the operator.
 //
 // It is an engine package. A [Module] has no state of its own: its hooks are pure functions of a [Room] that return
@@ -12,6 +12,12 @@
 // Hooks that return writes run only at the room's sequencer; the other nodes forward their clients' requests to it.
 // The other hooks run at every node, for its own clients. Admit runs at a join, and again for an occupant who joined
 // without knowing of a restriction, as happens on the other side of a partition.
+//
+// # Breakout rooms
+//
+// A breakout room is a room of its own, with its own state and the modules that are not marked Meeting. Whoever is in
+// one stays an occupant of the main room, with a Place. The Meeting modules run in the main room only, and serve its
+// occupants wherever they are.
 //
 // # Older nodes
 //
@@ -32,6 +38,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -42,20 +49,41 @@ type Module struct {
 	// Settings become flags, environment variables and keys of the settings file.
 	Settings []Setting
 
+	// Meeting says that the module applies to the whole meeting, with its breakout rooms.
+	Meeting bool
+
 	// Address makes the module an XMPP component at <Address>.<domain>. The domain's service discovery lists it with
 	// the type Identity, by which Jitsi clients find it.
 	Address, Identity string
+	// ComponentFeatures are listed in the service discovery of the component.
+	ComponentFeatures []string
 	// ClientConfig are keys for config.js.
 	ClientConfig map[string]any
 	// Handle applies a message or an IQ request that an occupant sent to the module's address. Any occupant can
 	// send one, so Handle checks from.Moderator where that matters. An IQ that is not refused gets an empty result.
 	Handle func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal)
-	// Changed returns what to tell this node's occupants, from the module's address, after one of Fields changed.
-	// A client that joins later sees the state in Features.
-	Changed func(r Room, before room.Values) *stanza.Element
+	// Query answers an IQ get at the node of its sender.
+	Query func(now time.Time, r Room, from Occupant) *stanza.Element
+
+	// Changed returns what to tell this node's occupants after the keys have changed, of which one belongs to Fields or
+	// Reads.
+	Changed func(r Room, before room.Values, keys []string) []Notice
+	Reads   []room.Rule
+	// Greet returns the messages that bring one occupant up to date. With GreetsEarly, a joiner gets them before its
+	// own presence.
+	Greet       func(r Room, to Occupant, g Greeting) []*stanza.Element
+	GreetsEarly bool
+	// Summary returns a message for all occupants that depends on the roster too, or nil. The room sends it after any
+	// change of the roster or of Fields, at a rate that suits its size, while HasSummary is true.
+	Summary    func(now time.Time, r Room) *stanza.Element
+	HasSummary func(state room.Values) bool
+	// SelfPresence returns an element for the presence that an occupant gets of itself, or nil.
+	SelfPresence func(moderator bool) *stanza.Element
 
 	// Features returns the module's features in the service discovery of the room (XEP-0045 6.4).
 	Features func(r Room) []string
+	// Info returns the module's fields in the form of that service discovery, which only occupants get.
+	Info func(r Room) []FormField
 	// Form returns the module's fields in the room configuration form (XEP-0045 10.2).
 	Form func(r Room) []FormField
 	// Configure applies the form, which only an owner can submit. Absent fields keep their values.
@@ -65,6 +93,8 @@ type Module struct {
 	Admit func(r Room, a Applicant) *Refusal
 	// MaySend may veto a source. The SFU forwards no packet of a vetoed source.
 	MaySend func(r Room, o Occupant, source room.Source) bool
+	// MaySay may veto a chat message. The recipient is nil for a message to all.
+	MaySay func(r Room, from Occupant, to *Occupant) *Refusal
 
 	// Credential returns the password that a room ticket (node/internal/ticket), issued in the given state, lets its
 	// holder join with.
@@ -84,11 +114,22 @@ var Immediately = time.Unix(0, 0)
 
 // Room is what hooks see of a room. They must not change it.
 type Room struct {
+	// JID is the room's address as nodes know it, and Names translates it.
+	JID   string
+	Names mapper.Mapper
+	// Lobby says, in a breakout room, that the main room's lobby is on.
+	Lobby bool
+
 	State    room.Values
 	Settings Settings
 	// Occupants returns the occupants of all nodes in the order of joining.
 	Occupants func() []Occupant
+	// Attendees returns who is or was in the room, in the order of joining.
+	Attendees func(now time.Time) []room.Attendee
 }
+
+// occupantJID returns the address that clients are given for an occupant.
+func (r Room) occupantJID(nick string) string { return r.Names.Public(r.JID) + "/" + nick }
 
 // Occupant is somebody who is in the room or asks to join.
 type Occupant struct {
@@ -98,7 +139,47 @@ type Occupant struct {
 	// Affiliation is the one that the room state records, "none" if it has none.
 	Affiliation string
 	Moderator   bool
+	// Host and Follower come from its login: it is a moderator in any case, or never by being the first.
+	Host, Follower bool
+
+	// ID is the nick of the person's first occupancy, which a reload does not change.
+	ID     string
+	JID    string // real full JID
+	Name   string
+	Joined room.Time
+	// Place is the id of the breakout room that it is in, [InTransit], or "" if it is in this room.
+	Place string
 }
+
+// InTransit is the Place of an occupant who has left one room of the meeting and not entered another yet.
+const InTransit = "-"
+
+// Notice is a message to occupants, from the module's address.
+type Notice struct {
+	// To selects the recipients. Nil selects all.
+	To       func(Occupant) bool
+	Children []*stanza.Element
+	// As, if set, makes it a groupchat message of the occupant with that nick, in whichever room the recipient is.
+	As string
+}
+
+// Greeting says why an occupant is brought up to date.
+type Greeting struct {
+	Occasion Occasion
+	Now      time.Time
+	// Since is the time from which the occupant may have missed events.
+	Since time.Time
+}
+
+// Occasion is the reason for a [Greeting].
+type Occasion uint8
+
+// The occasions.
+const (
+	Entered  Occasion = iota // the client knows nothing of the room
+	Resumed                  // its session has come from another node, so what it knows may be outdated
+	Promoted                 // it has become a moderator
+)
 
 // Applicant is an occupant whose join is being checked.
 type Applicant struct {
@@ -113,7 +194,10 @@ type Applicant struct {
 }
 
 // Refusal is a stanza error (RFC 6120 8.3).
-type Refusal struct{ Type, Condition, Text string }
+type Refusal struct {
+	Type, Condition, Text string
+	Detail                *stanza.Element // an application-specific condition, or nil
+}
 
 // Setting is something that the operator sets for all rooms of a node.
 type Setting struct {
@@ -121,6 +205,8 @@ type Setting struct {
 	Placeholder string // what a value looks like, for --help
 	Default     string
 	Help        string
+	// List says that the setting can be repeated. Parse gets the values separated by commas.
+	List bool
 	// Parse returns the canonical form of a value, or what is wrong with it.
 	Parse func(value string) (string, error)
 }

@@ -15,7 +15,8 @@ var FieldPassword = room.Field[string]{Key: "password", Codec: room.String, Rest
 
 // password is the password-protected room of XEP-0045 7.2.5.
 var password = Module{
-	Fields: []room.Rule{FieldPassword.Rule()},
+	Meeting: true,
+	Fields:  []room.Rule{FieldPassword.Rule()},
 
 	Features: func(r Room) []string {
 		if FieldPassword.Get(r.State) != "" {

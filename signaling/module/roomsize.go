@@ -31,13 +31,14 @@ var settingRoomSize = Setting{
 // roomSize limits the number of occupants. The sequencer writes its operator's limit into the room state, so that nodes
 // with a higher limit or none apply it too. Joins at different nodes within one round trip can exceed it.
 var roomSize = Module{
+	Meeting:  true,
 	Fields:   []room.Rule{fieldRoomSize.Rule()},
 	Settings: []Setting{settingRoomSize},
 
 	Admit: func(r Room, a Applicant) *Refusal {
 		limit := min(configuredSize(r), storedSize(r))
 		if limit < maxRoomSize && a.Ahead >= limit && !a.HasPlace {
-			return &Refusal{"wait", "service-unavailable", "the room is full"}
+			return &Refusal{Type: "wait", Condition: "service-unavailable", Text: "the room is full"}
 		}
 		return nil
 	},

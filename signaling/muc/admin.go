@@ -30,7 +30,7 @@ func (r *Room) handleAdminSet(now time.Time, o *occupant, st, q *stanza.Element)
 		if item.Space != nsAdmin || item.Local != "item" {
 			continue
 		}
-		c, refused := r.parseAdminItem(o, item, len(changes))
+		c, refused := r.parseAdminItem(o, item, changes)
 		if refused == nil && len(changes) == r.cfg.Limits.Items {
 			refused = &refusal{"modify", "policy-violation", "too many items"}
 		}
@@ -55,8 +55,8 @@ func (r *Room) handleAdminSet(now time.Time, o *occupant, st, q *stanza.Element)
 	return effects
 }
 
-// parseAdminItem parses the item at an index of a request and checks that o may apply it.
-func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, index int) (adminItem, *refusal) {
+// parseAdminItem parses an item of a request and checks that o may apply it.
+func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, earlier []adminItem) (adminItem, *refusal) {
 	c := adminItem{role: item.Attr("role"), affiliation: item.Attr("affiliation"), reason: childText(item, nsAdmin, "reason")}
 	nick, jid := item.Attr("nick"), item.Attr("jid")
 	if len(jid) > maxJID {
@@ -89,9 +89,9 @@ func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, index int) (adm
 		return c, &refusal{"cancel", "item-not-found", ""}
 	}
 	if c.role != "" {
-		return c, r.checkRoleChange(o, c, index)
+		return c, r.checkRoleChange(o, c, earlier)
 	}
-	return c, r.checkAffiliationChange(o, c, index)
+	return c, r.checkAffiliationChange(o, c, earlier)
 }
 
 // findByJID returns the first occupant with the full or bare JID.
@@ -110,10 +110,10 @@ func (r *Room) findByJID(jid string) *occupant {
 	return nil
 }
 
-func (r *Room) checkRoleChange(o *occupant, c adminItem, index int) *refusal {
+func (r *Room) checkRoleChange(o *occupant, c adminItem, earlier []adminItem) *refusal {
 	switch c.role {
 	case roleModerator:
-		if !r.state.appointed(c.target) && (len(r.state.moderators)+index >= r.cfg.Limits.Affiliations || r.stateFull(index)) {
+		if !r.state.appointed(c.target) && (len(r.state.moderators)+len(earlier) >= r.cfg.Limits.Affiliations || r.stateFull(earlier)) {
 			return &refusal{"wait", "resource-constraint", "too many moderators"}
 		}
 		return nil
@@ -126,7 +126,7 @@ func (r *Room) checkRoleChange(o *occupant, c adminItem, index int) *refusal {
 	return &refusal{"cancel", "feature-not-implemented", "no such role here"}
 }
 
-func (r *Room) checkAffiliationChange(o *occupant, c adminItem, index int) *refusal {
+func (r *Room) checkAffiliationChange(o *occupant, c adminItem, earlier []adminItem) *refusal {
 	switch c.affiliation {
 	case affOwner, affMember, affNone, affOutcast:
 	default:
@@ -142,15 +142,19 @@ func (r *Room) checkAffiliationChange(o *occupant, c adminItem, index int) *refu
 		return &refusal{"cancel", "conflict", "nobody bans himself"}
 	case c.affiliation != affOwner && r.isLastOwner(c.bare):
 		return &refusal{"cancel", "conflict", "a room has an owner"}
-	case !known && c.affiliation != affNone && (len(r.state.affiliations)+index >= r.cfg.Limits.Affiliations || r.stateFull(index)):
+	case !known && c.affiliation != affNone && (len(r.state.affiliations)+len(earlier) >= r.cfg.Limits.Affiliations || r.stateFull(earlier)):
 		return &refusal{"wait", "resource-constraint", "too many affiliations"}
 	}
 	return nil
 }
 
 // stateFull reports whether the room state has no space for one more per-person field after the pending ones.
-func (r *Room) stateFull(pending int) bool {
-	return r.state.size()+(pending+1)*(maxJID+fieldOverhead) > r.cfg.Limits.State
+func (r *Room) stateFull(pending []adminItem) bool {
+	size := r.state.size() + maxJID + fieldOverhead
+	for _, c := range pending {
+		size += len(c.bare) + 2*fieldOverhead
+	}
+	return size > r.cfg.Limits.State
 }
 
 // isLastOwner reports whether every owner in the room has the bare JID.

@@ -63,7 +63,7 @@ func TestGrantRoleAlone(t *testing.T) {
 }
 
 func TestAdminRefused(t *testing.T) {
-	many := strings.Repeat(`<item nick="bbbbbbbb" role="moderator"/>`, 33)
+	many := strings.Repeat(`<item nick="bbbbbbbb" role="moderator"/>`, 513)
 	for name, c := range map[string]struct{ from, items, want string }{
 		"kick by a participant":  {bob, `<item nick="aaaaaaaa" role="none"/>`, "forbidden"},
 		"grant to oneself":       {bob, `<item nick="bbbbbbbb" affiliation="owner"/>`, "forbidden"},

@@ -9,12 +9,11 @@ import (
 // handleRemoteCommand applies, at the sequencer, a stanza that a remote occupant's node forwarded as a [Command]. It
 // refuses every other stanza.
 func (r *Room) handleRemoteCommand(now time.Time, o *occupant, nick string, st *stanza.Element) []Effect {
-	if r.isSequencer && nick == "" && len(st.Children) > 0 {
-		q := st.Children[0]
+	if r.isSequencer && nick == "" {
 		switch kind := st.Attr("type"); {
-		case st.Local == "message" && kind == "groupchat" && st.Child(nsClient, "subject") != nil && st.Child(nsClient, "body") == nil:
+		case isInvitation(st), st.Local == "message" && kind == "groupchat" && st.Child(nsClient, "subject") != nil && st.Child(nsClient, "body") == nil:
 			return r.handleMessage(now, o.jid, o, "", st)
-		case st.Local == "iq" && kind == "set" && q.Local == "query" && (q.Space == nsAdmin || q.Space == nsOwner):
+		case kind == "set" && IsAdministration(st):
 			return r.handleIQ(now, o.jid, o, "", st)
 		}
 	}
@@ -22,6 +21,12 @@ func (r *Room) handleRemoteCommand(now time.Time, o *occupant, nick string, st *
 		return nil
 	}
 	return refuse(o.jid, st, "cancel", "conflict", "in the room at another node")
+}
+
+// IsAdministration reports whether st is a muc#admin or muc#owner request to a room.
+func IsAdministration(st *stanza.Element) bool {
+	q := st.Child("*", "*")
+	return st.Local == "iq" && resource(st.Attr("to")) == "" && q != nil && (q.Is(nsAdmin, "query") || q.Is(nsOwner, "query"))
 }
 
 // FailCommand answers a local client's [Command] that no other node accepted. A message gets no answer: its sender sees

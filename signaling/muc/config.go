@@ -50,7 +50,7 @@ type Limits struct {
 	ID             int           // bytes of a stanza id or a language: 256
 	Affiliations   int           // explicit affiliations, including bans: 2000
 	State          int           // bytes of all fields of the room state: 384 KiB
-	Items          int           // items in one muc#admin request: 32
+	Items          int           // items in one muc#admin request: 512
 	Pending        int           // IQs awaiting a response, in the whole room: 4096
 	PendingEach    int           // the same per requester: 64
 	PendingTimeout time.Duration // 30 s
@@ -69,7 +69,7 @@ func (l Limits) withDefaults() Limits {
 		{&l.ID, 256},
 		{&l.Affiliations, 2000},
 		{&l.State, 384 << 10},
-		{&l.Items, 32},
+		{&l.Items, 512},
 		{&l.Pending, 4096},
 		{&l.PendingEach, 64},
 	} {

@@ -19,11 +19,20 @@ func (r *Room) handleDiscoInfo(from string, o *occupant, st, q *stanza.Element) 
 		result.With(stanza.New(nsDiscoInfo, "feature", "var", name))
 	}
 	if o != nil {
-		result.With(form("result", nsRoomInfo,
+		info := form("result", nsRoomInfo,
 			field("muc#roominfo_meetingId", "text-single", cmp.Or(room.FieldMeeting.Get(r.state.values), r.cfg.MeetingID)),
 			field("muc#roominfo_created_timestamp", "text-single", strconv.FormatInt(r.created.UnixMilli(), 10)),
-			field("muc#roominfo_occupants", "text-single", strconv.Itoa(len(r.roster.order))),
-		))
+			field("muc#roominfo_occupants", "text-single", strconv.Itoa(len(r.VisibleNicks()))),
+		)
+		for _, m := range r.cfg.Modules.Modules {
+			if m.Info == nil {
+				continue
+			}
+			for _, f := range m.Info(r.forModules()) {
+				info.With(field(f.Name, f.Type, f.Value))
+			}
+		}
+		result.With(info)
 	}
 	return answer(from, stanza.Result(st, result))
 }
@@ -54,8 +63,8 @@ func (r *Room) handleDiscoItems(from string, o *occupant, st, q *stanza.Element)
 		if r.cfg.Focus != "" {
 			list.With(stanza.New(nsDiscoItems, "item", "jid", r.cfg.JID+"/"+FocusNick))
 		}
-		for _, other := range r.roster.order {
-			list.With(stanza.New(nsDiscoItems, "item", "jid", r.cfg.JID+"/"+other.nick))
+		for _, nick := range r.VisibleNicks() {
+			list.With(stanza.New(nsDiscoItems, "item", "jid", r.cfg.JID+"/"+nick))
 		}
 	}
 	return answer(from, stanza.Result(st, list))

@@ -6,7 +6,8 @@ import (
 )
 
 // Effect is an action that the caller must take, in list order: one of [Deliver], [Joined], [Updated], [RoleChanged],
-// [Left], [FocusIQ], [Groupchat], [DirectedToRemote], [Write], [Command], [Destroy], [SendersChanged], [Empty].
+// [Relocated], [Left], [FocusIQ], [Groupchat], [DirectedToRemote], [Write], [Command], [Destroy], [SendersChanged],
+// [AfterConfirmation], [Empty].
 type Effect interface{ effect() }
 
 // Deliver asks the caller to send a complete stanza to a full JID: a local client, or the remote occupant whose command
@@ -29,6 +30,17 @@ type Updated struct {
 	Presence *stanza.Element
 	Rejoined bool
 }
+
+// Relocated reports that a local occupant has another place in the meeting. If it has returned to this room, Presence
+// holds the children that others see.
+type Relocated struct {
+	Occupant Occupant
+	Presence *stanza.Element
+}
+
+// AfterConfirmation holds stanzas that tell of the room state as it is now. The caller delivers them, in order, once a
+// second node has that state.
+type AfterConfirmation struct{ Effects []Effect }
 
 // RoleChanged reports that the role or affiliation of a local or remote occupant has changed.
 type RoleChanged struct{ Occupant Occupant }
@@ -79,19 +91,21 @@ type SendersChanged struct{}
 // Empty reports that the last local occupant has left. If there was no remote occupant either, the room has been reset.
 type Empty struct{}
 
-func (Deliver) effect()          {}
-func (Joined) effect()           {}
-func (Updated) effect()          {}
-func (RoleChanged) effect()      {}
-func (Left) effect()             {}
-func (FocusIQ) effect()          {}
-func (Groupchat) effect()        {}
-func (DirectedToRemote) effect() {}
-func (Write) effect()            {}
-func (Command) effect()          {}
-func (Destroy) effect()          {}
-func (SendersChanged) effect()   {}
-func (Empty) effect()            {}
+func (Deliver) effect()           {}
+func (Joined) effect()            {}
+func (Updated) effect()           {}
+func (RoleChanged) effect()       {}
+func (Relocated) effect()         {}
+func (AfterConfirmation) effect() {}
+func (Left) effect()              {}
+func (FocusIQ) effect()           {}
+func (Groupchat) effect()         {}
+func (DirectedToRemote) effect()  {}
+func (Write) effect()             {}
+func (Command) effect()           {}
+func (Destroy) effect()           {}
+func (SendersChanged) effect()    {}
+func (Empty) effect()             {}
 
 // Cause says why an occupant left.
 type Cause uint8
@@ -135,15 +149,15 @@ func (c Cause) String() string {
 	return "unknown"
 }
 
-// status is the XEP-0045 status code that goes with the cause, or "".
-func (c Cause) status() string {
+// codes returns the XEP-0045 status codes that go with the cause.
+func (c Cause) codes() []string {
 	switch c {
 	case Kicked:
-		return "307"
+		return []string{"307"}
 	case Banned:
-		return "301"
+		return []string{"301"}
 	case Gone, Failed:
-		return "333"
+		return []string{"333"}
 	}
-	return ""
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -44,6 +45,9 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 		presence: serialize(kept), local: true, announced: privileges{cmp.Or(c.Role, roleParticipant), cmp.Or(c.Affiliation, affNone)},
 	}
 	o.seat = seatOf(st)
+	if placeOf(st) != "" { // a breakout room that serves it here says so
+		o.place, o.transitSince, o.presence = module.InTransit, now, awayPresence(module.InTransit, o.presence)
+	}
 	o.bare = o.person()
 	o.applyRights(r.rights(o.jid))
 	known := r.roster.nicks[o.nick]
@@ -82,7 +86,7 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 		r.vacancy = vacancy{strings.Clone(nick), now.Add(maxVacancy)}
 	}
 	delete(r.hidden, o.nick)
-	r.addOccupant(o)
+	r.addOccupant(now, o)
 	r.rolesDirtySince = now
 	if known != nil && known.local {
 		return r.finish([]Effect{Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept)}})
@@ -115,7 +119,9 @@ func (r *Room) AutomaticModerator() string { return cmp.Or(r.autoOwner, r.vacanc
 func (r *Room) VisibleNicks() []string {
 	all := make([]string, 0, len(r.roster.order))
 	for _, o := range r.roster.order {
-		all = append(all, o.nick)
+		if !o.isAway() {
+			all = append(all, o.nick)
+		}
 	}
 	return all
 }
@@ -123,13 +129,13 @@ func (r *Room) VisibleNicks() []string {
 // CatchUp sends a local occupant who moved in from another node the presence of the occupants that pick selects, and
 // the subject.
 func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []Effect {
-	to := r.roster.nicks[nick]
+	to := r.visible(nick)
 	if to == nil || !to.local {
 		return nil
 	}
 	var effects []Effect
 	for _, o := range r.roster.order {
-		if o == to || !pick(o.nick) {
+		if o == to || o.isAway() || !pick(o.nick) {
 			continue
 		}
 		v := r.envelope("presence", o.nick)
@@ -142,13 +148,13 @@ func (r *Room) CatchUp(_ time.Time, nick string, pick func(nick string) bool) []
 // AnnounceDepartures sends a local occupant unavailable presence for each nick that it saw at its previous node and
 // that has left since.
 func (r *Room) AnnounceDepartures(_ time.Time, nick string, seen []string) []Effect {
-	to := r.roster.nicks[nick]
+	to := r.visible(nick)
 	if to == nil || !to.local {
 		return nil
 	}
 	var effects []Effect
 	for _, n := range seen {
-		if r.roster.nicks[n] != nil || n == nick {
+		if r.visible(n) != nil || n == nick {
 			continue
 		}
 		v := r.envelope("presence", n)
@@ -162,16 +168,17 @@ func (r *Room) AnnounceDepartures(_ time.Time, nick string, seen []string) []Eff
 // ReplayGroupchat delivers to one local occupant a groupchat message that it missed while it moved here. The sender may
 // have left since.
 func (r *Room) ReplayGroupchat(_ time.Time, nick string, u room.Utterance) []Effect {
-	to := r.roster.nicks[nick]
+	to := r.visible(nick)
 	if to == nil || !to.local || string(u.From) == nick || max(len(u.ID), len(u.Lang)) > r.cfg.Limits.ID {
 		return nil
 	}
-	v := r.envelope("message", string(u.From))
-	v.Type, v.ID, v.Lang = "groupchat", u.ID, u.Lang
-	inner := r.sanitizeRemoteMessage(v, u.Inner)
-	if len(inner) == 0 {
+	kept := r.parseRemoteMessage(r.envelope("message", string(u.From)), u.Inner)
+	amendments := parseAmendments(kept)
+	if len(kept) == 0 || r.checkModeration(r.roster.nicks[string(u.From)], amendments) != nil {
 		return nil
 	}
+	u.Inner = serialize(kept)
+	v, inner := r.groupchatStanza(u, amendments)
 	v.To = to.jid
 	return []Effect{deliver(v, inner)}
 }
@@ -180,7 +187,7 @@ func (r *Room) ReplayGroupchat(_ time.Time, nick string, u room.Utterance) []Eff
 // when they cannot be parsed.
 func (r *Room) parsePresence(jid, nick string, presence []byte) *stanza.Element {
 	v := stanza.Envelope{Name: "presence", From: jid, To: r.cfg.JID + "/" + nick}
-	maxBytes := r.cfg.Limits.Presence + maxSeatBytes
+	maxBytes := r.cfg.Limits.Presence + maxSeatBytes + maxAwayBytes
 	if r.cfg.Rights != nil {
 		maxBytes += maxCredentialsBytes
 	}

@@ -138,7 +138,7 @@ func summarize(st *stanza.Element) string {
 	if t := st.Attr("type"); t != "" {
 		add("%s", t)
 	}
-	if id := st.Attr("id"); id != "" {
+	if id := st.Attr("id"); id != "" && !strings.HasPrefix(id, resource(st.Attr("from"))+"-") { // unless the room made it up
 		add("#%s", id)
 	}
 	for _, c := range st.Children {
@@ -164,7 +164,7 @@ func summarize(st *stanza.Element) string {
 			}
 		case c.Space == nsClient && c.Text != "":
 			add("%s=%s", c.Local, c.Text)
-		case c.Space == nsFocus: // checked where it matters
+		case c.Space == nsFocus, c.Local == "permissions" && c.Child(nsJitmeet, "p") != nil: // checked where it matters
 		default:
 			add("%s", c.Local)
 		}

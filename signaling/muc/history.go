@@ -11,9 +11,12 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// The discussion history for later joiners (XEP-0045 7.2.14) holds the last messages with a body, as in Prosody.
+// The discussion history for later joiners (XEP-0045 7.2.14) holds the last messages with a body, as in Prosody, and
+// the reactions since the first of them.
 const (
 	maxHistoryMessages = 20
+	maxHistoryEntries  = 64 // with reactions
+	maxReactionBytes   = 1 << 10
 	maxHistoryBytes    = 128 << 10
 	// duplicateWindow is how far apart two nodes' timestamps of the same message may be.
 	duplicateWindow = time.Minute
@@ -21,9 +24,9 @@ const (
 	nickStartTag, nickEndTag = `<nick xmlns="` + nsNick + `">`, "</nick>"
 )
 
-// addToHistory stores a groupchat message if it has a body.
+// addToHistory stores a groupchat message if it has a body or is a reaction.
 func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
-	if !bytes.Contains(u.Inner, []byte("<body>")) && !bytes.Contains(u.Inner, []byte("<body ")) {
+	if !containsBody(u.Inner) && !bytes.Contains(u.Inner, []byte(nsReactions)) {
 		return
 	}
 	u.Inner = bytes.Clone(u.Inner)
@@ -34,16 +37,29 @@ func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
 	r.trimHistory()
 }
 
+func containsBody(inner []byte) bool {
+	return bytes.Contains(inner, []byte("<body>")) || bytes.Contains(inner, []byte("<body "))
+}
+
+// trimHistory drops the oldest entries. Reactions displace only other reactions.
 func (r *Room) trimHistory() {
-	size, from := 0, len(r.history)
-	for from > 0 && len(r.history)-from < maxHistoryMessages {
-		size += len(r.history[from-1].Say.Inner)
+	messages, reactions, size, first := 0, 0, 0, len(r.history)
+	for i := len(r.history) - 1; i >= 0 && messages < maxHistoryMessages; i-- {
+		inner := r.history[i].Say.Inner
+		if !containsBody(inner) {
+			reactions++
+			if reactions > maxHistoryEntries-maxHistoryMessages || len(inner) > maxReactionBytes {
+				r.history, first = slices.Delete(r.history, i, i+1), first-1
+			}
+			continue
+		}
+		size += len(inner)
 		if size > maxHistoryBytes {
 			break
 		}
-		from--
+		messages, first = messages+1, i
 	}
-	r.history = slices.Delete(r.history, 0, from)
+	r.history = slices.Delete(r.history, 0, first)
 }
 
 // nickname returns the raw text of the first XEP-0172 nick element, or nil when there is none.
@@ -67,14 +83,14 @@ func (r *Room) MergeHistory(_ time.Time, past []room.Past) []Effect {
 		if max(len(p.Say.ID), len(p.Say.Lang)) > r.cfg.Limits.ID {
 			continue
 		}
-		p.Say.Inner = r.sanitizeRemoteMessage(v, p.Say.Inner)
+		p.Say.Inner = serialize(r.parseRemoteMessage(v, p.Say.Inner))
 		if len(p.Say.Inner) == 0 || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(r.history, p, func(a, b room.Past) int { return cmp.Compare(a.At, b.At) })
 		r.history = slices.Insert(r.history, at, p)
 		for _, o := range r.roster.local {
-			if o.wantsHistory {
+			if o.wantsHistory && !o.isAway() {
 				effects = append(effects, r.historyMessage(o, p))
 			}
 		}
@@ -103,7 +119,7 @@ func (r *Room) historyMessage(to *occupant, p room.Past) Deliver {
 
 // historyFor returns the history messages for a joiner, within the limits that its join requests.
 func (r *Room) historyFor(now time.Time, to *occupant, x *stanza.Element) []Effect {
-	stanzas, chars, since := maxHistoryMessages, maxHistoryBytes*2, time.Time{}
+	stanzas, chars, since := maxHistoryEntries, maxHistoryBytes*2, time.Time{}
 	if request := x.Child(nsMUC, "history"); request != nil {
 		if n, err := strconv.Atoi(request.Attr("maxstanzas")); err == nil && n >= 0 {
 			stanzas = min(n, stanzas)

@@ -22,7 +22,7 @@ func (r *Room) handleIQ(now time.Time, from string, o *occupant, nick string, st
 	if nick == "" {
 		return r.handleRoomIQ(now, from, o, st)
 	}
-	target := r.roster.nicks[nick]
+	target := r.visible(nick)
 	switch {
 	case o == nil:
 		return refuse(from, st, "cancel", "not-acceptable", "not in the room")

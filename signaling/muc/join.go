@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -18,15 +19,15 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	password := childText(x, nsMUC, "password")
 	o.setPassword(password)
 	r.applyClaim(o)
+	o.applyRights(rights)
 	if refusal := r.checkAdmission(o, st, rights); refusal != nil {
 		return refusal
 	}
 	created := len(r.roster.order) == 0
-	o.applyRights(rights)
 	if o.joined == 0 {
 		o.joined = max(r.stamp(now), r.state.kicks[nick].At+1) // the kick must not apply again when the clock is behind
 	}
-	r.addOccupant(o)
+	r.addOccupant(now, o)
 	r.chooseAutoOwner(now)
 	if created {
 		r.reopen(now, o, password)
@@ -36,17 +37,19 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	if created && r.createdHere && !r.cfg.QuietCreation {
 		codes = append(codes, "201")
 	}
-	effects := r.sendJoinBurst(nil, o, st.Attr("id"), r.historyFor(now, o, x), codes...)
+	effects := r.welcome(now, now, o, st, x, codes...)
 	effects = append(effects, Joined{Occupant: r.export(o), Presence: visiblePresence(st, kept)})
 	return r.updateAutoOwner(now, effects, o)
 }
 
 // addOccupant adds o to the roster.
-func (r *Room) addOccupant(o *occupant) {
+func (r *Room) addOccupant(now time.Time, o *occupant) {
 	if at := o.joined.Clock(); r.created.IsZero() || at.Before(r.created) && r.cfg.Created.IsZero() {
 		r.created = at
 	}
 	r.roster.add(o)
+	r.attendance.enter(now, o)
+	r.summaries.outdate()
 	if first := r.roster.nicks[r.autoOwner]; first != nil && o.isReturning() && o.joined < first.joined && !o.follower {
 		r.moderator = room.Moderator{} // the interim owner returns the role at once
 	}
@@ -79,8 +82,16 @@ func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []
 	return nil
 }
 
+// welcome sends a client that enters the room all that it needs. It may have missed what happened after since.
+func (r *Room) welcome(now, since time.Time, o *occupant, st, x *stanza.Element, codes ...string) []Effect {
+	g := module.Greeting{Occasion: module.Entered, Now: now, Since: since}
+	early := r.greet(nil, o, g, func(m *module.Module) bool { return m.GreetsEarly })
+	effects := r.sendJoinBurst(nil, o, st.Attr("id"), early, r.historyFor(now, o, x), codes...)
+	return r.greet(effects, o, g, func(m *module.Module) bool { return !m.GreetsEarly })
+}
+
 // sendJoinBurst announces o to the others, and sends o the occupants' presence, the history and the subject.
-func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, history []Effect, codes ...string) []Effect {
+func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, early, history []Effect, codes ...string) []Effect {
 	effects = slices.Grow(r.announceOthers(effects, o, id), len(r.roster.order)+2)
 	if r.cfg.Focus != "" {
 		v := r.envelope("presence", FocusNick)
@@ -88,12 +99,12 @@ func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, history [
 		effects = append(effects, deliver(v, r.focusPayload()))
 	}
 	for _, other := range r.roster.order {
-		if other == o {
+		if other == o || other.isAway() {
 			continue
 		}
 		effects = append(effects, withRecipient(o, "presence", r.presenceStanza(other)))
 	}
-	effects = append(effects, r.selfPresence(o, id, append(codes, "100")...))
+	effects = append(append(effects, early...), r.selfPresence(o, id, append(codes, "100")...))
 	effects = append(effects, history...)
 	return append(effects, r.subjectFor(o))
 }

@@ -42,33 +42,45 @@ func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) [
 		}
 		return effects
 	}
-	codes := make([]string, 0, 2)
-	if code := d.cause.status(); code != "" {
-		codes = append(codes, code)
+	if o.local && (!o.isAway() || d.cause == Kicked || d.cause == Banned) {
+		effects = append(effects, r.ownDeparture(o, d))
 	}
-	if o.local {
-		v := r.envelope("presence", o.nick)
-		v.Type, v.To, v.ID = "unavailable", o.jid, d.id
-		own := append(codes, "110")
-		if d.shutdown {
-			own = []string{"332", "110"}
-		}
-		effects = append(effects, deliver(v, r.unavailablePayload(o, d, own)))
-	}
-	r.roster.remove(o)
-	effects = r.announceDeparture(effects, now, o, d, codes)
+	r.removeOccupant(now, o)
+	effects = r.announceDeparture(effects, now, o, d)
 	if r.isSequencer && d.cause != Gone && d.cause != Failed { // the moderators of a dead node may return
 		r.releaseRights(o)
 	}
 	return effects
 }
 
-// announceDeparture broadcasts the unavailable presence of o, who is no longer in the roster, and fails the IQs that o
-// has not answered.
-func (r *Room) announceDeparture(effects []Effect, now time.Time, o *occupant, d departure, codes []string) []Effect {
+// removeOccupant takes o out of the roster for good.
+func (r *Room) removeOccupant(now time.Time, o *occupant) {
+	r.roster.remove(o)
+	if len(r.roster.bares[o.bare]) == 0 {
+		r.attendance.leave(now, o)
+	}
+	r.summaries.outdate()
+}
+
+// ownDeparture returns the unavailable presence that a local occupant gets of itself.
+func (r *Room) ownDeparture(o *occupant, d departure) Deliver {
+	v := r.envelope("presence", o.nick)
+	v.Type, v.To, v.ID = "unavailable", o.jid, d.id
+	codes := append(d.cause.codes(), "110")
+	if d.shutdown {
+		codes = []string{"332", "110"}
+	}
+	return deliver(v, r.unavailablePayload(o, d, codes))
+}
+
+// announceDeparture broadcasts the unavailable presence of o, and fails the IQs that o has not answered.
+func (r *Room) announceDeparture(effects []Effect, now time.Time, o *occupant, d departure) []Effect {
+	if o.isAway() {
+		return effects
+	}
 	v := r.envelope("presence", o.nick)
 	v.Type = "unavailable"
-	effects = r.broadcast(effects, v, r.unavailablePayload(o, d, codes))
+	effects = r.broadcast(effects, v, r.unavailablePayload(o, departure{cause: d.cause, actor: d.actor, reason: d.reason}, d.cause.codes()), o)
 	for _, lost := range r.pending.removeOccupant(now, o.nick) {
 		effects = append(effects, r.failRequest(lost)...)
 	}
@@ -82,6 +94,23 @@ func (r *Room) Evict(now time.Time, gone room.Removal) []Effect {
 		return nil
 	}
 	return r.finish(r.remove(now, o, departureOf(gone)))
+}
+
+// Dismiss removes a local occupant as if the room were destroyed. A venue tells its client where to go instead.
+func (r *Room) Dismiss(now time.Time, jid, reason, venue string) []Effect {
+	o := r.roster.jids[jid]
+	if o == nil || !o.local {
+		return nil
+	}
+	return r.finish(r.remove(now, o, departure{cause: Destroyed, extension: destroyElement(reason, venue)}))
+}
+
+func destroyElement(reason, venue string) *stanza.Element {
+	destroy := stanza.New(nsUser, "destroy", "jid", venue)
+	if reason != "" {
+		destroy.With(stanza.New(nsUser, "reason").WithText(reason))
+	}
+	return destroy
 }
 
 func departureOf(gone room.Removal) departure {

@@ -2,6 +2,7 @@ package muc
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,19 +24,24 @@ func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick strin
 		return []Effect{FocusIQ{From: r.export(o), IQ: st}}
 	case len(kind) > maxType:
 		return refuse(from, st, "modify", "bad-request", "unknown type")
+	case isInvitation(st):
+		return r.handleInvitation(now, o, st)
 	case (nick == "") != (kind == "groupchat"):
 		if nick == "" {
 			return refuse(from, st, "cancel", "feature-not-implemented", "only groupchat is sent to a room")
 		}
 		return refuse(from, st, "modify", "bad-request", "groupchat is sent to the room")
 	}
-	target := r.roster.nicks[nick]
+	target := r.visible(nick)
 	if nick != "" && target == nil {
 		return refuse(from, st, "cancel", "item-not-found", "")
 	}
 	kept := sanitize(st)
 	subject := st.Child(nsClient, "subject")
 	setsSubject := kind == "groupchat" && subject != nil && st.Child(nsClient, "body") == nil
+	if setsSubject { // nothing else is checked on this path
+		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e != subject })
+	}
 	if subject != nil && !setsSubject {
 		kept = slices.DeleteFunc(kept, func(e *stanza.Element) bool { return e.Space == nsClient && e.Local == "subject" })
 	}
@@ -59,18 +65,42 @@ func (r *Room) handleMessage(now time.Time, from string, o *occupant, nick strin
 	}
 	v := r.relayEnvelope("message", o, st)
 	if target != nil {
+		if refusal := r.vetoMessage(o, target, kept); refusal != nil {
+			return refuseWith(from, st, refusal)
+		}
 		return []Effect{r.relay(o, target, v, inner)}
 	}
 	if r.cfg.StanzaID != nil {
 		inner = stanza.New(nsStanzaID, "stanza-id", "by", r.cfg.JID, "id", r.cfg.StanzaID()).Append(inner)
 	}
-	effects := r.broadcast(nil, v, inner)
 	if setsSubject { // the other nodes learn the subject from the room state
-		return effects
+		return r.broadcast(nil, v, inner)
+	}
+	amendments := parseAmendments(kept)
+	if refusal := r.checkGroupchat(o, kept, amendments); refusal != nil {
+		return refuseWith(from, st, refusal)
 	}
 	u := room.Utterance{From: room.EndpointID(o.nick), ID: strings.Clone(v.ID), Lang: strings.Clone(v.Lang), Inner: inner}
-	r.addToHistory(now, o, u)
-	return append(effects, Groupchat{u})
+	if u.ID == "" && hasBody(kept) { // otherwise each client would make one up, and reactions could not name the message
+		u.ID = o.nick + "-" + strconv.FormatUint(uint64(r.stamp(now)), 36)
+	}
+	return append(r.publishGroupchat(now, o, u, amendments), Groupchat{u})
+}
+
+// publishGroupchat delivers a message of o to the local occupants, and updates the history.
+func (r *Room) publishGroupchat(now time.Time, o *occupant, u room.Utterance, amendments []amendment) []Effect {
+	if len(amendments) == 0 {
+		r.addToHistory(now, o, u)
+	}
+	for _, a := range amendments {
+		r.amendHistory(o, a)
+	}
+	v, inner := r.groupchatStanza(u, amendments)
+	return r.broadcast(nil, v, inner)
+}
+
+func hasBody(children []*stanza.Element) bool {
+	return slices.ContainsFunc(children, func(e *stanza.Element) bool { return e.Local == "body" })
 }
 
 // setSubject writes the subject and returns nil, or returns the error reply.
@@ -104,7 +134,7 @@ func subjectElement(text string) []byte {
 
 // nickIfPresent returns the nick, or "" (the room itself) when no occupant has it any more.
 func (r *Room) nickIfPresent(nick string) string {
-	if r.roster.nicks[nick] == nil {
+	if r.visible(nick) == nil {
 		return ""
 	}
 	return nick

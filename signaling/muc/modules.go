@@ -3,9 +3,11 @@ package muc
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -16,7 +18,10 @@ const moduleRetryInterval = time.Second
 
 // forModules returns the room as the hooks of modules see it.
 func (r *Room) forModules() module.Room {
-	return module.Room{State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants}
+	return module.Room{
+		JID: r.cfg.JID, Names: mapper.Mapper{Domain: r.cfg.Domain}, Lobby: r.mainLobby,
+		State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants, Attendees: r.listAttendees,
+	}
 }
 
 func (r *Room) moduleOccupants() []module.Occupant {
@@ -28,7 +33,10 @@ func (r *Room) moduleOccupants() []module.Occupant {
 }
 
 func (r *Room) moduleOccupant(o *occupant) module.Occupant {
-	return module.Occupant{Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator}
+	return module.Occupant{
+		Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
+		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
+	}
 }
 
 // commit applies the writes of modules and tells this node's occupants what changed.
@@ -42,33 +50,6 @@ func (r *Room) commit(effects []Effect, now time.Time, writes []room.Write) []Ef
 		r.put(w)
 	}
 	return r.notifyChanges(r.updateRoles(now, effects), before)
-}
-
-// notifyChanges sends status 104 when a field of the configuration form changed, and what the modules have to say of
-// their changed fields.
-func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
-	changed := changedKeys(before, r.state.values)
-	reconfigured := slices.Contains(changed, room.FieldOpenSubject.Key)
-	for i := range r.cfg.Modules.Modules {
-		m := &r.cfg.Modules.Modules[i]
-		if !slices.ContainsFunc(changed, m.Owns) {
-			continue
-		}
-		reconfigured = reconfigured || m.Form != nil
-		if m.Changed == nil {
-			continue
-		}
-		if payload := m.Changed(r.forModules(), before); payload != nil {
-			effects = r.broadcast(effects, stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}, payload.Bytes())
-		}
-	}
-	if reconfigured {
-		effects = r.announceConfigChange(effects)
-	}
-	if len(changed) > 0 {
-		effects = r.sendersChanged(effects)
-	}
-	return effects
 }
 
 // sendersChanged appends [SendersChanged] if any module can veto sources.
@@ -85,10 +66,16 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 	switch {
 	case st.Local == "presence", kind == "error", st.Local == "iq" && kind != "get" && kind != "set":
 		return nil
-	case m.Handle == nil:
+	case m.Handle == nil && m.Query == nil:
 		return refuse(from, st, "cancel", "service-unavailable", "")
-	case o == nil:
+	case o == nil, o.isAway() && !m.Meeting:
 		return refuse(from, st, "cancel", "not-acceptable", "not in the room")
+	case m.Query != nil && st.Local == "iq" && kind == "get":
+		return answer(from, stanza.Result(st, m.Query(now, r.forModules(), r.moduleOccupant(o))))
+	case m.Handle == nil && st.Local == "iq":
+		return refuse(from, st, "cancel", "service-unavailable", "")
+	case m.Handle == nil:
+		return nil
 	case len(st.Inner()) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID:
 		return refuse(from, st, "modify", "policy-violation", "request too large")
 	case !r.isSequencer && o.local:
@@ -97,18 +84,42 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 		return refuse(from, st, "cancel", "conflict", "in the room at another node")
 	}
 	writes, refusal := m.Handle(now, r.forModules(), r.moduleOccupant(o), st)
+	if refusal == nil && !r.hasSpaceFor(writes) {
+		refusal = module.OverLimit("the room holds too much already")
+	}
 	if refusal != nil {
 		return refuseWith(from, st, refusal)
 	}
 	var effects []Effect
 	if st.Local == "iq" {
 		effects = answer(from, stanza.Result(st))
+		if m.IsConfirmed() && o.local { // another node gets the writes before the answer
+			effects = []Effect{AfterConfirmation{effects}}
+		}
 	}
 	return r.commit(effects, now, writes)
 }
 
+// hasSpaceFor reports whether the writes leave enough of the room state for kicks, roles and restrictions. Writes that
+// add little always fit, so that a full room can still be ended or moderated.
+func (r *Room) hasSpaceFor(writes []room.Write) bool {
+	const reservedBytes, reservedFields = 16 << 10, 256
+	bytes, fields := 0, 0
+	for _, w := range writes {
+		before := r.state.values[w.Key]
+		if len(w.Value) <= len(before) || !strings.Contains(w.Key, "/") {
+			continue
+		}
+		bytes += len(w.Value) - len(before)
+		if before == "" {
+			bytes, fields = bytes+len(w.Key)+fieldOverhead, fields+1
+		}
+	}
+	return bytes == 0 || r.state.size()+bytes+reservedBytes <= r.cfg.Limits.State && len(r.state.values)+fields+reservedFields <= room.MaxFields
+}
+
 func refuseWith(from string, st *stanza.Element, refusal *module.Refusal) []Effect {
-	return refuse(from, st, refusal.Type, refusal.Condition, refusal.Text)
+	return refuse(from, st, refusal.Type, refusal.Condition, refusal.Text, refusal.Detail)
 }
 
 // vetoJoin asks all modules about a join.
@@ -155,6 +166,33 @@ func (r *Room) veto(m *module.Module, a module.Applicant) *module.Refusal {
 	}
 	return m.Admit(r.forModules(), a)
 }
+
+// vetoMessage asks all modules about a chat message. The recipient is nil for a message to all.
+func (r *Room) vetoMessage(from, to *occupant, children []*stanza.Element) *module.Refusal {
+	amendments := parseAmendments(children)
+	has := func(kind amendmentKind) bool {
+		return slices.ContainsFunc(amendments, func(a amendment) bool { return a.kind == kind })
+	}
+	if !has(edit) && (!hasBody(children) || has(retraction)) { // clients do not show the body of a retraction
+		return nil
+	}
+	var recipient *module.Occupant
+	if to != nil {
+		o := r.moduleOccupant(to)
+		recipient = &o
+	}
+	for i := range r.cfg.Modules.Modules {
+		if m := &r.cfg.Modules.Modules[i]; m.MaySay != nil {
+			if refusal := m.MaySay(r.forModules(), r.moduleOccupant(from), recipient); refusal != nil {
+				return refusal
+			}
+		}
+	}
+	return nil
+}
+
+// HasLobby reports whether guests must wait to be admitted.
+func (r *Room) HasLobby() bool { return module.HasLobby(r.forModules()) }
 
 // kickReason is what an occupant is told who is removed because of a refusal.
 func kickReason(refusal *module.Refusal) string { return cmp.Or(refusal.Text, "the room was locked") }
@@ -240,7 +278,7 @@ func (r *Room) reopen(now time.Time, o *occupant, password string) {
 // moduleDeadline returns when a module's timer is due at this node, the zero time for never.
 func (r *Room) moduleDeadline(i int) time.Time {
 	m := &r.cfg.Modules.Modules[i]
-	if m.Next == nil || !r.isSequencer || len(r.roster.local) == 0 {
+	if m.Next == nil || !r.isSequencer || len(r.roster.order) == 0 {
 		return time.Time{}
 	}
 	due := m.Next(r.forModules())

@@ -25,8 +25,8 @@ var quiet = module.Module{
 		}
 		return []room.Write{fieldQuiet.Set(true), fieldUntil.Set(int(now.Unix()) + 60)}, nil
 	},
-	Changed: func(r module.Room, _ room.Values) *stanza.Element {
-		return stanza.New("urn:test", "quiet", "on", r.State[fieldQuiet.Key])
+	Changed: func(r module.Room, _ room.Values, _ []string) []module.Notice {
+		return []module.Notice{{Children: []*stanza.Element{stanza.New("urn:test", "quiet", "on", r.State[fieldQuiet.Key])}}}
 	},
 	MaySend: func(r module.Room, o module.Occupant, s room.Source) bool {
 		return !fieldQuiet.Get(r.State) || o.Moderator || s.Name.Kind() != room.Audio

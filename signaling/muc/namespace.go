@@ -24,6 +24,11 @@ const (
 	nsOldHats    = "xmpp:prosody.im/protocol/hats:1"
 	nsNick       = "http://jabber.org/protocol/nick"
 	nsName       = "http://jitsi.org/protocol/display-name"
+	nsCorrect    = "urn:xmpp:message-correct:0"
+	nsRetract    = "urn:xmpp:message-retract:1"
+	nsModerate   = "urn:xmpp:message-moderate:1"
+	nsFasten     = "urn:xmpp:fasten:0"
+	nsReactions  = "urn:xmpp:reactions:0"
 
 	nsJitmeet = "http://jitsi.org/jitmeet"
 	nsLogin   = "urn:atoll:login" // a node's statement about its client's login

@@ -111,10 +111,7 @@ func (r *Room) Destroyed(now time.Time, at room.Time, reason string) []Effect {
 // applyDestroy removes every occupant who joined up to the time. Each of them receives only its own unavailable
 // presence (XEP-0045 10.9); later joiners receive all of them.
 func (r *Room) applyDestroy(now time.Time, at room.Time, reason string) []Effect {
-	destroy := stanza.New(nsUser, "destroy")
-	if reason != "" {
-		destroy.With(stanza.New(nsUser, "reason").WithText(reason))
-	}
+	destroy := destroyElement(reason, "")
 	ended := func(o *occupant) bool { return o.joined <= at }
 	maps.DeleteFunc(r.hidden, func(_ string, o *occupant) bool { return ended(o) })
 	localBefore := len(r.roster.local)
@@ -125,16 +122,14 @@ func (r *Room) applyDestroy(now time.Time, at room.Time, reason string) []Effect
 			continue
 		}
 		if other.local {
-			v := r.envelope("presence", other.nick)
-			v.Type, v.To = "unavailable", other.jid
 			effects = append(effects, Left{Occupant: r.export(other), Cause: Destroyed, Reason: reason},
-				deliver(v, r.unavailablePayload(other, departure{extension: destroy}, []string{"110"})))
+				r.ownDeparture(other, departure{extension: destroy}))
 		}
-		r.roster.remove(other)
+		r.removeOccupant(now, other)
 		gone = append(gone, other)
 	}
 	for _, o := range gone {
-		effects = r.announceDeparture(effects, now, o, departure{cause: Destroyed}, nil)
+		effects = r.announceDeparture(effects, now, o, departure{cause: Destroyed})
 	}
 	effects = r.updateRoles(now, r.reveal(now, effects))
 	if len(r.roster.local) < localBefore {

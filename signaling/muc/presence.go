@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -15,6 +16,9 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 	case "unavailable":
 		if o == nil {
 			return nil
+		}
+		if module.HadBreakoutRooms(r.state.values) {
+			return r.beginTransit(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.leaveStatus(st)})
 		}
 		return r.remove(now, o, departure{cause: ByItself, id: st.Attr("id"), reason: r.leaveStatus(st)})
 	default: // a room ignores probes, subscriptions and errors
@@ -41,14 +45,27 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 	if o == nil {
 		return r.join(now, from, nick, st, x, kept, payload)
 	}
-	o.presence = append(payload, o.elements...)
+	r.setPresence(o, append(payload, o.elements...))
+	if o.isAway() {
+		return r.endTransit(now, o, st, x, kept)
+	}
 	var effects []Effect
 	if x != nil { // A rejoin gets the burst without history: some clients rejoin in every presence, and show a message as often as it arrives.
-		effects = r.sendJoinBurst(effects, o, st.Attr("id"), nil)
+		effects = r.sendJoinBurst(effects, o, st.Attr("id"), nil, nil)
 	} else {
 		effects = r.announce(effects, o, st.Attr("id"))
 	}
 	return append(effects, Updated{Occupant: r.export(o), Presence: visiblePresence(st, kept), Rejoined: x != nil})
+}
+
+// setPresence replaces the presence of o, and follows a change of its name.
+func (r *Room) setPresence(o *occupant, presence []byte) {
+	renamed := !bytes.Equal(nickname(o.presence), nickname(presence))
+	o.presence = presence
+	if renamed {
+		r.attendance.rename(o)
+		r.summaries.outdate()
+	}
 }
 
 // dropLargest drops the largest elements until it has saved excess bytes. A client whose avatar is a data URL loses
@@ -73,13 +90,16 @@ func dropLargest(kept []*stanza.Element, excess int) []*stanza.Element {
 // announce sends the presence of o to the local occupants, apart from the exceptions, and to o last.
 func (r *Room) announce(effects []Effect, o *occupant, id string, except ...*occupant) []Effect {
 	effects = r.announceOthers(effects, o, id, except...)
-	if !o.local {
+	if !o.local || o.isAway() {
 		return effects
 	}
 	return append(effects, r.selfPresence(o, id))
 }
 
 func (r *Room) announceOthers(effects []Effect, o *occupant, id string, except ...*occupant) []Effect {
+	if o.isAway() {
+		return effects
+	}
 	v := r.envelope("presence", o.nick)
 	v.ID = id
 	return r.broadcast(effects, v, append(r.mucUserElement(o).Bytes(), o.presence...), append(except, o)...)
@@ -88,7 +108,7 @@ func (r *Room) announceOthers(effects []Effect, o *occupant, id string, except .
 func (r *Room) selfPresence(o *occupant, id string, codes ...string) Deliver {
 	v := r.envelope("presence", o.nick)
 	v.ID, v.To = id, o.jid
-	return deliver(v, append(r.mucUserElement(o, append(codes, "110")...).Bytes(), o.presence...))
+	return deliver(v, r.appendSelfPresence(append(r.mucUserElement(o, append(codes, "110")...).Bytes(), o.presence...), o))
 }
 
 // cachedPresence is an occupant's serialized presence as joiners receive it, without the recipient. When 200 clients

@@ -66,10 +66,18 @@ func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 	}
 	presenceChanged := x.JID != o.jid || !bytes.Equal(presence, o.presence)
 	loginChanged := login.host != o.host || login.follower != o.follower
-	o.presence, o.credentials = presence, login
 	var effects []Effect
+	if login.place != o.place {
+		r.summaries.outdate()
+		presenceChanged = true
+		if login.place != "" {
+			effects = r.announceDeparture(effects, now, o, departure{cause: ByItself, reason: statusSwitchRoom})
+		}
+	}
+	r.setPresence(o, presence)
+	o.credentials = login
 	if loginChanged {
-		effects = r.updateRoles(now, nil)
+		effects = r.updateRoles(now, effects)
 	}
 	if x.JID != o.jid || x.Joined != o.joined || o.bare != o.person() {
 		r.roster.remove(o)
@@ -89,7 +97,7 @@ func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 func (r *Room) parseRemotePresence(x Remote) ([]byte, credentials) {
 	st := r.parsePresence(x.JID, x.Nick, x.Presence)
 	b := r.parseCredentials(st)
-	b.seat = seatOf(st)
+	b.seat, b.place = seatOf(st), placeOf(st)
 	b.elements = appendSeat(b.elements, b.seat)
 	return append(serialize(sanitize(st)), b.elements...), b
 }
@@ -109,7 +117,7 @@ func (r *Room) reveal(now time.Time, effects []Effect) []Effect {
 			continue
 		}
 		delete(r.hidden, o.nick)
-		r.addOccupant(o)
+		r.addOccupant(now, o)
 		r.chooseAutoOwner(now)
 		o.announced = r.privileges(o)
 		effects = r.announceOthers(effects, o, "")
@@ -140,17 +148,17 @@ func (r *Room) DeliverGroupchat(now time.Time, u room.Utterance) []Effect {
 	}
 	v := r.envelope("message", o.nick)
 	v.Type, v.ID, v.Lang = "groupchat", u.ID, u.Lang
-	inner := r.sanitizeRemoteMessage(v, u.Inner)
-	if len(inner) == 0 {
+	kept := r.parseRemoteMessage(v, u.Inner)
+	amendments := parseAmendments(kept)
+	if len(kept) == 0 || r.checkGroupchat(o, kept, amendments) != nil { // an older node does not check
 		return nil
 	}
-	r.addToHistory(now, o, room.Utterance{From: u.From, ID: u.ID, Lang: u.Lang, Inner: inner})
-	return r.broadcast(nil, v, inner)
+	return r.publishGroupchat(now, o, room.Utterance{From: u.From, ID: u.ID, Lang: u.Lang, Inner: serialize(kept)}, amendments)
 }
 
-// sanitizeRemoteMessage returns the payload of a remote occupant's message without the elements that clients may not
-// send, or nil when it cannot be parsed. It keeps the stanza id that the other node added.
-func (r *Room) sanitizeRemoteMessage(v stanza.Envelope, inner []byte) []byte {
+// parseRemoteMessage returns the children of a remote occupant's message without those that clients may not send, or
+// nil when it cannot be parsed. It keeps the stanza id that the other node added.
+func (r *Room) parseRemoteMessage(v stanza.Envelope, inner []byte) []*stanza.Element {
 	const maxStanzaIDBytes = 1024
 	if len(inner) > r.cfg.Limits.Payload+maxStanzaIDBytes {
 		return nil
@@ -166,7 +174,7 @@ func (r *Room) sanitizeRemoteMessage(v stanza.Envelope, inner []byte) []byte {
 			kept = append(kept, c)
 		}
 	}
-	return serialize(kept)
+	return kept
 }
 
 // Directed is a stanza from a remote occupant to a local one. Name is "message" or "iq".
@@ -179,7 +187,7 @@ type Directed struct {
 // Directed delivers a remote occupant's stanza to a local one. An IQ request becomes pending; a response passes only if
 // its request is pending.
 func (r *Room) Directed(now time.Time, m Directed) []Effect {
-	from, to := r.roster.nicks[string(m.From)], r.roster.nicks[string(m.To)]
+	from, to := r.visible(string(m.From)), r.visible(string(m.To))
 	if from == nil || from.local || to == nil || !to.local || max(len(m.ID), len(m.Lang)) > r.cfg.Limits.ID {
 		return nil
 	}
@@ -187,8 +195,8 @@ func (r *Room) Directed(now time.Time, m Directed) []Effect {
 	v.Type, v.ID, v.Lang = m.Type, m.ID, m.Lang
 	switch {
 	case m.Name == "message" && m.Type != "groupchat" && m.Type != "error":
-		if inner := r.sanitizeRemoteMessage(v, m.Inner); len(inner) > 0 {
-			return []Effect{r.relay(from, to, v, inner)}
+		if kept := r.parseRemoteMessage(v, m.Inner); len(kept) > 0 && r.vetoMessage(from, to, kept) == nil {
+			return []Effect{r.relay(from, to, v, serialize(kept))}
 		}
 		return nil
 	case m.Name != "iq" || m.ID == "" || len(m.Inner) > r.cfg.Limits.Payload:

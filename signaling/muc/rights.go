@@ -25,6 +25,7 @@ type Rights struct {
 type credentials struct {
 	host, follower bool
 	seat           string // bare JID of its first occupancy, "" when it holds no ticket
+	place          string // see [Occupant].Place
 	elements       []byte
 }
 
@@ -54,7 +55,7 @@ func (r *Room) loginEnabled() bool {
 
 // applyRights sets the credentials of o from its rights, and reports whether they changed.
 func (o *occupant) applyRights(rights Rights) bool {
-	b := credentials{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat}
+	b := credentials{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat, place: o.place}
 	if rights.Identity != nil {
 		b.elements = rights.Identity.Bytes()
 		if len(b.elements) > maxCredentialsBytes/2 {

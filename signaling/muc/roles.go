@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // privileges are an occupant's role and affiliation, as its muc#user item shows them.
@@ -99,7 +100,7 @@ func (r *Room) updateAutoOwner(now time.Time, effects []Effect, except ...*occup
 	r.chooseAutoOwner(now)
 	for _, nick := range r.autoOwnerChanges {
 		if o := r.roster.nicks[nick]; o != nil {
-			effects = r.announceRole(effects, o, except...)
+			effects = r.announceRole(effects, now, o, except...)
 		}
 	}
 	r.autoOwnerChanges = r.autoOwnerChanges[:0]
@@ -112,19 +113,24 @@ func (r *Room) updateRoles(now time.Time, effects []Effect, except ...*occupant)
 	r.chooseAutoOwner(now)
 	r.autoOwnerChanges, r.rolesDirtySince = r.autoOwnerChanges[:0], time.Time{}
 	for _, o := range r.roster.order {
-		effects = r.announceRole(effects, o, except...)
+		effects = r.announceRole(effects, now, o, except...)
 	}
 	return effects
 }
 
 // announceRole announces the role and affiliation of o if they differ from the last announcement.
-func (r *Room) announceRole(effects []Effect, o *occupant, except ...*occupant) []Effect {
+func (r *Room) announceRole(effects []Effect, now time.Time, o *occupant, except ...*occupant) []Effect {
 	s := r.privileges(o)
 	if s == o.announced {
 		return effects
 	}
+	promoted := s.role == roleModerator && o.announced.role != roleModerator
 	o.announced = s
+	r.summaries.outdate()
 	effects = r.announce(effects, o, "", except...)
+	if promoted && o.local {
+		effects = r.greet(effects, o, module.Greeting{Occasion: module.Promoted, Now: now, Since: now}, nil)
+	}
 	return r.sendersChanged(append(effects, RoleChanged{Occupant: r.export(o)}))
 }
 
@@ -149,7 +155,8 @@ func (r *Room) Tick(now time.Time) []Effect {
 			effects = r.drop(effects, now, o, departure{cause: Gone})
 		}
 	}
-	return r.finish(r.tickModules(r.updateAutoOwner(now, r.reveal(now, effects)), now))
+	effects = r.tickModules(r.updateAutoOwner(now, r.reveal(now, effects)), now)
+	return r.finish(r.sendSummaries(effects, now))
 }
 
 // Next returns when [Room.Tick] is due, or the zero time for never.
@@ -158,7 +165,7 @@ func (r *Room) Next() time.Time {
 	for _, o := range r.pendingMoves() {
 		next = earlier(next, o.moveDeadline)
 	}
-	return earlier(earlier(next, r.ownerReservedUntil), r.rolesDirtySince)
+	return earlier(earlier(next, r.ownerReservedUntil), earlier(r.rolesDirtySince, r.nextSummary()))
 }
 
 func earlier(a, b time.Time) time.Time {

@@ -40,9 +40,13 @@ type Room struct {
 	claim              *Claim      // of the client whose stanza is being applied
 	ownerReservedUntil time.Time   // see filterReservedCandidates
 	history            []room.Past // oldest first
+	attendance         attendance
+	summaries          summaries
+	mainLobby          bool // in a breakout room: the main room's lobby is on
 
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
+	listAttendees func(time.Time) []room.Attendee
 }
 
 // New returns an empty room that is its own sequencer and counts as created here, which suits a single node.
@@ -50,7 +54,7 @@ func New(cfg Config) *Room {
 	cfg.Limits = cfg.Limits.withDefaults()
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
 	r := &Room{cfg: cfg, isSequencer: true, createdHere: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
-	r.listOccupants = r.moduleOccupants
+	r.listOccupants, r.listAttendees = r.moduleOccupants, r.Attendees
 	r.reset()
 	return r
 }
@@ -61,7 +65,7 @@ func (r *Room) reset() {
 	r.pending = newPendingRequests(r.cfg.Limits)
 	r.hidden = make(map[string]*occupant)
 	r.moderator, r.autoOwner, r.rolesDirtySince, r.ownerReservedUntil = room.Moderator{}, "", time.Time{}, time.Time{}
-	r.vacancy = vacancy{}
+	r.vacancy, r.attendance, r.summaries = vacancy{}, attendance{}, summaries{}
 	r.movers, r.autoOwnerChanges, r.writes, r.history = nil, nil, nil, nil
 }
 
@@ -83,6 +87,9 @@ func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 	nick := resource(st.Attr("to"))
 	if o != nil && !o.local {
 		return r.finish(r.handleRemoteCommand(now, o, nick, st))
+	}
+	if o != nil && o.isAway() && !isAboutMeeting(st) {
+		return r.finish(r.handleAway(now, o, nick, st))
 	}
 	switch st.Local {
 	case "presence":
@@ -161,7 +168,7 @@ func (r *Room) focusPayload() []byte {
 func (r *Room) export(o *occupant) Occupant {
 	return Occupant{
 		Nick: o.nick, JID: o.jid, Role: r.role(o), Affiliation: r.affiliation(o),
-		Joined: o.joined, Local: o.local, Presence: o.presence,
+		Joined: o.joined, Local: o.local, Place: o.place, Presence: o.presence,
 	}
 }
 
@@ -174,13 +181,13 @@ func (r *Room) envelope(name, nick string) stanza.Envelope {
 	return stanza.Envelope{Name: name, From: from}
 }
 
-// broadcast appends one copy of the stanza for every local occupant, apart from the exceptions. The envelope's To must
+// broadcast appends one copy of the stanza for every local occupant who is not away, apart from the exceptions. The envelope's To must
 // be empty: the stanza is serialized once, and each recipient's address is spliced in after the element name.
 func (r *Room) broadcast(effects []Effect, v stanza.Envelope, inner []byte, except ...*occupant) []Effect {
 	unaddressed := v.Append(nil, inner)
 	effects = slices.Grow(effects, len(r.roster.local))
 	for _, o := range r.roster.local {
-		if !slices.Contains(except, o) {
+		if !o.isAway() && !slices.Contains(except, o) {
 			effects = append(effects, withRecipient(o, v.Name, unaddressed))
 		}
 	}

@@ -37,7 +37,7 @@ func TestRoomSizeBecomesRoomState(t *testing.T) {
 		"default, stored": {"500", "4", nil, 6},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, limitedTo(c.setting))
+			f := newFixture(t, limitedTo(c.setting), func(c *Config) { c.Modules = module.NewList(*module.All.Owner(keyRoomSize)) })
 			f.join(alice)
 			f.setState(keyRoomSize, c.stored)
 			if got := f.room.RequiredVersion(); got != c.version {

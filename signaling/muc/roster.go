@@ -33,12 +33,17 @@ type Occupant struct {
 	Joined            room.Time
 	// Local says that this node serves the occupant.
 	Local bool
+	// Place is the id of the breakout room that it is in, [module.InTransit], or "" if it is in this room.
+	Place string
 	// Presence holds the children that others see. It must not be changed.
 	Presence []byte
 }
 
 // Moderator reports whether the occupant has the moderator role.
 func (o Occupant) Moderator() bool { return o.Role == roleModerator }
+
+// Name returns the occupant's display name.
+func (o Occupant) Name() string { return displayName(o.Presence) }
 
 // occupant is one entry of the roster.
 type occupant struct {
@@ -56,6 +61,8 @@ type occupant struct {
 	toAttr       []byte             // ` to="<jid>"`, ready to be spliced in
 	password     *[sha256.Size]byte // hash of the password that it joined with
 	wantsHistory bool               // it joined here and asked for history, so it also gets entries that arrive later
+	transitSince time.Time          // when it left its last room, while it is in transit
+	summary      summaryState
 
 	// Remote occupants only. moveDeadline is when one that moved away must have appeared at its new node.
 	moveDeadline time.Time

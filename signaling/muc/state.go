@@ -195,6 +195,11 @@ func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 	for _, nick := range o.nicks() {
 		r.put(room.FieldKick.Of(nick).Set(kick))
 	}
+	for _, bare := range []string{o.bare, bareJID(o.jid)} {
+		if r.state.affiliation(bare) == affMember { // it must pass the lobby again
+			r.putAffiliation(bare, affNone)
+		}
+	}
 	for len(r.state.kicks) > maxKicks || len(r.state.kicks) > 1 && r.state.size() > r.cfg.Limits.State {
 		oldest := ""
 		for _, nick := range slices.Sorted(maps.Keys(r.state.kicks)) {

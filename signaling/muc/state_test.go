@@ -73,7 +73,7 @@ func TestReplicatedRoles(t *testing.T) {
 	f.setState(room.FieldModerator.Key+"bbbbbbbb", "1", room.FieldAffiliation.Key+bareJID(carol), "member")
 	f.want(alice, "presence cccccccc member/participant", "presence bbbbbbbb none/moderator")
 	f.want(carol, "presence cccccccc member/participant 110", "presence bbbbbbbb none/moderator")
-	if count[RoleChanged](f.other) != 2 || len(f.other) != 2 {
+	if count[RoleChanged](f.other) != 2 || len(f.other) != 2+count[SendersChanged](f.other) {
 		t.Errorf("effects %+v", f.other)
 	}
 	f.setState(room.FieldAffiliation.Key+bareJID(bob), "owner", "unknown", "x", room.FieldAffiliation.Key+"x@y", "emperor")

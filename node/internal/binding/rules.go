@@ -8,7 +8,6 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/atoll-mesh/atoll/cascade/wire"
-	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
@@ -33,7 +32,7 @@ func (r Rules) Digest() uint32 {
 // Match returns the first rule that covers a name or a pattern in canonical spelling.
 func (r Rules) Match(name string) (wire.Binding, bool) {
 	for _, rule := range r {
-		if rights.Matches(rule.Pattern, name) {
+		if mapper.Matches(rule.Pattern, name) {
 			return rule, true
 		}
 	}

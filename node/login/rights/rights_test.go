@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/tools/tier"
 )
 
@@ -75,17 +76,17 @@ func TestPatterns(t *testing.T) {
 		{strings.Repeat("*a", 500) + "b", strings.Repeat("a", 10_000), false},
 	} {
 		began := time.Now()
-		if got := Matches(c.pattern, c.name); got != c.want {
+		if got := mapper.Matches(c.pattern, c.name); got != c.want {
 			t.Errorf("%.20q, %.20q: %v", c.pattern, c.name, got)
 		}
 		if took := time.Since(began); took > time.Second && tier.Long() {
 			t.Errorf("%.20q took %v", c.pattern, took)
 		}
 	}
-	if got := Pattern(" /Team A/Früh*/ "); got != "team%20a/fr%c3%bch*" {
+	if got := mapper.Pattern(" /Team A/Früh*/ "); got != "team%20a/fr%c3%bch*" {
 		t.Errorf("pattern %q", got)
 	}
-	rules := Rules{{Rooms: []string{Pattern("school.example/v1.*")}, Enter: []string{"staff"}}}
+	rules := Rules{{Rooms: []string{mapper.Pattern("school.example/v1.*")}, Enter: []string{"staff"}}}
 	if rules.Of(&Person{}, "[school_example]v1.0").Enter {
 		t.Error("a rule misses a tenant with a dot in its name")
 	}

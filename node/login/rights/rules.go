@@ -153,7 +153,7 @@ func (r Rules) applied(tenant, name string) iter.Seq2[int, Rule] {
 	}
 	return func(yield func(int, Rule) bool) {
 		for i, rule := range r {
-			matches := len(rule.Rooms) == 0 || slices.ContainsFunc(rule.Rooms, func(pattern string) bool { return Matches(pattern, name) })
+			matches := len(rule.Rooms) == 0 || slices.ContainsFunc(rule.Rooms, func(pattern string) bool { return mapper.Matches(pattern, name) })
 			if matches && (!yield(i, rule.withDefaults()) || !rule.Incomplete) {
 				return
 			}
@@ -172,42 +172,4 @@ func (rule Rule) withDefaults() Rule {
 		}
 	}
 	return rule
-}
-
-// Pattern converts a room pattern to the form of room names in URLs: lower case and percent-encoded.
-func Pattern(typed string) string {
-	parts := strings.Split(strings.Trim(strings.TrimSpace(typed), "/"), "/")
-	for i, part := range parts {
-		encode := mapper.Name
-		if i == 0 && len(parts) > 1 {
-			encode = mapper.Tenant
-		}
-		pieces := strings.Split(part, "*")
-		for j, piece := range pieces {
-			pieces[j] = encode(piece)
-		}
-		parts[i] = strings.Join(pieces, "*")
-	}
-	return strings.Join(parts, "/")
-}
-
-// Matches reports whether a name matches a pattern. In the worst case each * costs time linear in the length of both.
-func Matches(pattern, name string) bool {
-	pieces := strings.Split(pattern, "*")
-	if len(pieces) == 1 {
-		return pattern == name
-	}
-	first, last := pieces[0], pieces[len(pieces)-1]
-	if len(name) < len(first)+len(last) || !strings.HasPrefix(name, first) || !strings.HasSuffix(name, last) {
-		return false
-	}
-	name = name[len(first) : len(name)-len(last)]
-	for _, piece := range pieces[1 : len(pieces)-1] {
-		at := strings.Index(name, piece)
-		if at < 0 {
-			return false
-		}
-		name = name[at+len(piece):]
-	}
-	return true
 }

@@ -166,13 +166,13 @@ func (p *Participant) SignalScreen(shared bool, ssrc, rtx uint32) {
 	if shared {
 		action = "source-add"
 	}
-	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.room, p.screenJingle(action, ssrc, rtx)))
+	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.RoomJID(), p.screenJingle(action, ssrc, rtx)))
 }
 
 // Share adds the participant's screen to the conference, to be sent with these numbers, once the node has said yes.
 func (p *Participant) Share(ctx context.Context, ssrc, rtx uint32) error {
 	name := p.Endpoint() + "-v1"
-	answer, err := p.stream.Request(ctx, p.room+"/focus", "set", p.screenJingle("source-add", ssrc, rtx))
+	answer, err := p.stream.Request(ctx, p.RoomJID()+"/focus", "set", p.screenJingle("source-add", ssrc, rtx))
 	if err != nil {
 		return err
 	}

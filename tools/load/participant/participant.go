@@ -7,11 +7,13 @@
 package participant
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -27,6 +29,10 @@ type Config struct {
 	Room     string // localpart
 	Name     string
 	Password string
+	// Knock makes [Join] wait in the lobby, if the room has one, until a moderator admits the participant.
+	Knock bool
+	// FollowMoves makes the participant change rooms when a moderator asks for that.
+	FollowMoves bool
 	// Ticket asks for room tickets as the page does, and is the last one, "" at first. Nil: it does not ask.
 	Ticket *string
 	SSRCs  SSRCs
@@ -60,7 +66,7 @@ type Chat struct{ From, Body string }
 // Participant is one client in one room.
 type Participant struct {
 	cfg    Config
-	room   string
+	room   atomic.Pointer[string]
 	stream *Stream
 	life   context.Context
 	end    context.CancelFunc
@@ -75,6 +81,9 @@ type Participant struct {
 	occupants map[string]string // nick -> JID
 	chats     []Chat
 	subject   string
+	inside    bool   // it has had its own presence from the room
+	switching bool   // it is between two rooms
+	nextRoom  string // where it goes when the room has confirmed that it left
 	joined    chan struct{}
 	connected chan struct{} // of the present session; a new session has a new one
 	moved     offer         // the last restart
@@ -94,13 +103,14 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	}
 	p := &Participant{
 		cfg:       cfg,
-		room:      cfg.Room + "@conference." + cfg.Domain,
 		maps:      make(map[uint32]Mapping),
 		occupants: make(map[string]string),
 		joined:    make(chan struct{}),
 		connected: make(chan struct{}),
 		changed:   make(chan struct{}),
 	}
+	room := cfg.Room + "@conference." + cfg.Domain
+	p.room.Store(&room)
 	p.life, p.end = context.WithCancel(context.Background())
 	p.stream = NewStream(cfg.URL, cfg.Domain, p.handle, cfg.OnRaw)
 	p.stream.network = cfg.Network
@@ -123,7 +133,7 @@ func (p *Participant) enter(ctx context.Context) error {
 		p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s" type="get" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), q.to, q.payload))
 	}
 	answer, err := p.stream.Request(ctx, "focus."+p.cfg.Domain, "set",
-		`<conference machine-uid="0123456789abcdef" room="`+p.room+`" xmlns="http://jitsi.org/protocol/focus"><property name="rtcstatsEnabled" value="false"/><property name="visitors-version" value="1"/></conference>`)
+		`<conference machine-uid="0123456789abcdef" room="`+p.RoomJID()+`" xmlns="http://jitsi.org/protocol/focus"><property name="rtcstatsEnabled" value="false"/><property name="visitors-version" value="1"/></conference>`)
 	if err != nil {
 		return err
 	}
@@ -131,13 +141,13 @@ func (p *Participant) enter(ctx context.Context) error {
 	if conference == nil || conference.Attr("ready") != "true" {
 		return fmt.Errorf("conference request: answer is %s", answer.Raw)
 	}
-	p.SendPresence("{}")
+	p.sendPresence("{}", true, "")
 	select {
 	case <-p.joined:
 	case <-p.stream.Failed():
-		return fmt.Errorf("join %s: the stream ended", p.room)
+		return fmt.Errorf("join %s: the stream ended", p.RoomJID())
 	case <-ctx.Done():
-		return fmt.Errorf("join %s: %w", p.room, ctx.Err())
+		return fmt.Errorf("join %s: %w", p.RoomJID(), ctx.Err())
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -145,10 +155,13 @@ func (p *Participant) enter(ctx context.Context) error {
 }
 
 // SendPresence sends the whole presence of a stock client with the given SourceInfo JSON.
-func (p *Participant) SendPresence(sourceInfo string) {
+func (p *Participant) SendPresence(sourceInfo string) { p.sendPresence(sourceInfo, false, "") }
+
+// sendPresence with join enters the room.
+func (p *Participant) sendPresence(sourceInfo string, join bool, password string) {
 	muc, credentials := `<x xmlns="`+nsMUC+`"/>`, ""
-	if p.cfg.Password != "" {
-		credentials = `<password>` + escape(p.cfg.Password) + `</password>`
+	if password = cmp.Or(password, p.cfg.Password); password != "" {
+		credentials = `<password>` + escape(password) + `</password>`
 	}
 	if p.cfg.Ticket != nil {
 		credentials += `<ticket xmlns="urn:atoll:ticket">` + escape(*p.cfg.Ticket) + `</ticket>`
@@ -156,12 +169,10 @@ func (p *Participant) SendPresence(sourceInfo string) {
 	if credentials != "" {
 		muc = `<x xmlns="` + nsMUC + `">` + credentials + `</x>`
 	}
-	select {
-	case <-p.joined: // with it the presence would join once more (XEP-0045 7.2.1)
+	if !join { // with it the presence would join once more (XEP-0045 7.2.1)
 		muc = ""
-	default:
 	}
-	p.stream.Send(`<presence to="` + p.room + `/` + p.Endpoint() + `" xmlns="jabber:client">` + muc +
+	p.stream.Send(`<presence to="` + p.RoomJID() + `/` + p.Endpoint() + `" xmlns="jabber:client">` + muc +
 		`<stats-id>Go-load</stats-id><c hash="sha-1" node="` + capsNode + `" ver="` + capsVersion(p.cfg.Features) + `" xmlns="` + nsCaps + `"/>` +
 		`<SourceInfo>` + escape(sourceInfo) + `</SourceInfo><jitsi_participant_codecList>` + escape(p.cfg.Codecs) + `</jitsi_participant_codecList>` +
 		`<nick xmlns="http://jabber.org/protocol/nick">` + escape(p.cfg.Name) + `</nick></presence>`)
@@ -173,8 +184,8 @@ func (p *Participant) Endpoint() string { return p.stream.JID[:8] }
 // JID returns the full JID.
 func (p *Participant) JID() string { return p.stream.JID }
 
-// RoomJID returns the bare JID of the room.
-func (p *Participant) RoomJID() string { return p.room }
+// RoomJID returns the bare JID of the room that the participant is in or is entering.
+func (p *Participant) RoomJID() string { return *p.room.Load() }
 
 // Stream returns the XMPP stream, to cut it, resume it or send stanzas on it.
 func (p *Participant) Stream() *Stream { return p.stream }
@@ -214,7 +225,7 @@ func (p *Participant) Transport() *Transport {
 
 // Chat sends a groupchat message.
 func (p *Participant) Chat(body string) {
-	p.stream.Send(`<message id="` + p.stream.NewID() + `" to="` + p.room + `" type="groupchat" xmlns="jabber:client"><body>` + escape(body) + `</body></message>`)
+	p.stream.Send(`<message id="` + p.stream.NewID() + `" to="` + p.RoomJID() + `" type="groupchat" xmlns="jabber:client"><body>` + escape(body) + `</body></message>`)
 }
 
 // State is what a participant knows.
@@ -259,7 +270,7 @@ func (p *Participant) Await(ctx context.Context, what string, ok func(State) boo
 
 // Leave leaves the room and closes the stream as a client does whose user hung up.
 func (p *Participant) Leave() {
-	p.stream.Send(`<presence to="` + p.room + `/` + p.Endpoint() + `" type="unavailable" xmlns="jabber:client"/>`)
+	p.stream.Send(`<presence to="` + p.RoomJID() + `/` + p.Endpoint() + `" type="unavailable" xmlns="jabber:client"/>`)
 	p.stream.Close()
 	p.shut(true)
 }
@@ -296,13 +307,16 @@ func (p *Participant) handle(raw []byte, st *stanza.Element) {
 	if p.cfg.OnStanza != nil {
 		p.cfg.OnStanza(raw, st)
 	}
-	switch st.Local {
-	case "presence":
-		p.presence(st)
-	case "message":
-		p.message(st)
-	case "iq":
+	from, _, _ := strings.Cut(st.Attr("from"), "/")
+	switch {
+	case p.follow(st):
+	case st.Local == "iq":
 		p.iq(st)
+	case from != p.RoomJID():
+	case st.Local == "presence":
+		p.presence(st)
+	case st.Local == "message":
+		p.message(st)
 	}
 	p.tell()
 }
@@ -337,6 +351,7 @@ func (p *Participant) presence(st *stanza.Element) {
 	}
 	for _, s := range x.Children {
 		if s.Local == "status" && s.Attr("code") == "110" {
+			p.inside, p.switching = true, false
 			p.enterOnce()
 		}
 	}

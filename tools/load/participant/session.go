@@ -84,7 +84,7 @@ func (p *Participant) accept(o offer) error {
 	if err != nil {
 		return err
 	}
-	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.room, xml))
+	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.RoomJID(), xml))
 	if info := p.sourceInfo(); info != "" {
 		p.SendPresence(info)
 	}
@@ -132,7 +132,7 @@ func (p *Participant) restart(o offer) error {
 		contents += fmt.Sprintf(`<content creator="initiator" name="%s"><transport ice-generation="%s" pwd="%s" ufrag="%s" xmlns="%s"/></content>`, name, o.restart, pwd, ufrag, nsICE)
 	}
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="transport-info" initiator="%s" sid="%s" xmlns="%s">%s</jingle></iq>`,
-		p.stream.NewID(), p.room, o.initiator, o.sid, nsJingle, contents))
+		p.stream.NewID(), p.RoomJID(), o.initiator, o.sid, nsJingle, contents))
 	return nil
 }
 
@@ -142,7 +142,7 @@ func (p *Participant) Renew() {
 	o := p.moved
 	p.mu.Unlock()
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="session-info" initiator="%s" sid="%s" xmlns="%s"><bridge-session ice-restart="true" xmlns="http://jitsi.org/protocol/focus"/></jingle></iq>`,
-		p.stream.NewID(), p.room, o.initiator, o.sid, nsJingle))
+		p.stream.NewID(), p.RoomJID(), o.initiator, o.sid, nsJingle))
 }
 
 // RestartSession ends the media session, forgets its errors, and asks for a new one.
@@ -153,7 +153,7 @@ func (p *Participant) RestartSession() {
 	p.mu.Unlock()
 	p.drop()
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client"><jingle action="session-terminate" initiator="%s" sid="%s" xmlns="%s"><reason><connectivity-error/></reason><bridge-session id="%s" restart="true" xmlns="%s"/></jingle></iq>`,
-		p.stream.NewID(), p.room, o.initiator, o.sid, nsJingle, o.bridgeSession, nsFocus))
+		p.stream.NewID(), p.RoomJID(), o.initiator, o.sid, nsJingle, o.bridgeSession, nsFocus))
 }
 
 // Destination returns scheme and host of the node that the last offer moves the session to, "" when it names none.

@@ -1,0 +1,87 @@
+package conference
+
+import (
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+// confirmationTimeout is how long stanzas wait for a second node. Nodes of older releases confirm late or never.
+const confirmationTimeout = 3 * time.Second
+
+// confirmations holds back what tells clients of a write, such as a vote, until the write would survive this node.
+// Another holder of the room confirms it by a digest. If there is none, a directory server confirms its copy.
+type confirmations struct {
+	*env
+	replica *room.Replica
+	peers   *peers
+	effects effectSink
+
+	held               []heldStanzas // oldest first
+	registered, stored uint32        // checksums of the last copy for the directory, and of the last that a server has
+}
+
+type heldStanzas struct {
+	effects   []muc.Effect
+	context   room.Context
+	copies    []uint32 // checksums of the copies that were made before the next stanzas were held
+	isStored  bool
+	confirmed bool // the write came from another node
+	deadline  time.Time
+}
+
+func (c *confirmations) hold(now time.Time, e muc.AfterConfirmation) {
+	c.held = append(c.held, heldStanzas{
+		effects: e.Effects, context: c.replica.Context(), copies: []uint32{c.registered}, isStored: c.stored == c.registered,
+		confirmed: c.replica.Sequencer() != c.self, deadline: now.Add(confirmationTimeout),
+	})
+	c.Tick(now)
+}
+
+// copied records that a copy of the room state is on its way to the directory.
+func (c *confirmations) copied(sum uint32) {
+	if n := len(c.held); n > 0 && sum != c.registered {
+		c.held[n-1].copies = append(c.held[n-1].copies, sum)
+	}
+	c.registered = sum
+}
+
+// handleStored takes a directory server's confirmation of a copy, which covers all earlier ones.
+func (c *confirmations) handleStored(sum uint32) {
+	c.stored = sum
+	covered := false
+	for i := range slices.Backward(c.held) {
+		covered = covered || slices.Contains(c.held[i].copies, sum)
+		c.held[i].isStored = c.held[i].isStored || covered
+	}
+}
+
+func (c *confirmations) Next(time.Time) time.Time {
+	if len(c.held) == 0 {
+		return time.Time{}
+	}
+	return c.held[0].deadline
+}
+
+// Tick delivers the stanzas that need not wait any longer, in their order.
+func (c *confirmations) Tick(now time.Time) {
+	for len(c.held) > 0 && c.isSafe(now, &c.held[0]) {
+		effects := c.held[0].effects
+		c.held[0] = heldStanzas{}
+		c.held = c.held[1:]
+		c.effects.applyMUC(now, effects)
+	}
+}
+
+func (c *confirmations) isSafe(now time.Time, h *heldStanzas) bool {
+	if h.confirmed || !now.Before(h.deadline) {
+		return true
+	}
+	if confirmed, possible := c.replica.Confirmed(h.context); possible {
+		return confirmed
+	}
+	return h.isStored || !slices.ContainsFunc(c.peers.reachable, func(node identity.Name) bool { return node != c.self })
+}

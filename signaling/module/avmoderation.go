@@ -1,0 +1,205 @@
+package module
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+const avIdentity = "av_moderation"
+
+// moderation is the state of one media type.
+type moderation struct {
+	mediaType string
+	field     room.Field[bool]   // only moderators and approved occupants may send
+	actor     room.Field[string] // nick of whoever switched it last
+	approval  room.Field[string] // by nick: when a moderator approved it, or asked it to unmute
+}
+
+func newModeration(mediaType string) moderation {
+	return moderation{
+		mediaType: mediaType,
+		field:     room.Field[bool]{Key: "moderated-" + mediaType, Codec: room.Bool, Restricts: true, MinVersion: hostVersion},
+		actor:     room.Field[string]{Key: "moderator-" + mediaType, Codec: room.String, MinVersion: hostVersion},
+		approval:  room.Field[string]{Key: "approved-" + mediaType + "/", Codec: room.String, MinVersion: hostVersion},
+	}
+}
+
+var (
+	audioModeration, videoModeration, screenModeration = newModeration("audio"), newModeration("video"), newModeration("desktop")
+
+	moderations = []moderation{audioModeration, videoModeration, screenModeration}
+)
+
+// avModeration is Jitsi's av_moderation component.
+var avModeration = Module{
+	Fields:  slices.Concat(audioModeration.rules(), videoModeration.rules(), screenModeration.rules()),
+	Address: "avmoderation", Identity: avIdentity,
+
+	Handle: func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
+		if !from.Moderator {
+			return nil, moderatorsOnly()
+		}
+		if request := st.Child("*", avIdentity); request != nil {
+			for _, m := range moderations {
+				if m.mediaType == request.Attr("mediaType") {
+					return m.handle(now, r, from, request)
+				}
+			}
+		}
+		return nil, badRequest("want a mediaType of audio, video or desktop")
+	},
+
+	Changed: func(r Room, before room.Values, keys []string) (notices []Notice) {
+		for _, m := range moderations {
+			notices = append(notices, m.changed(r, before, keys)...)
+		}
+		return notices
+	},
+
+	Greet: func(r Room, to Occupant, g Greeting) (messages []*stanza.Element) {
+		for _, m := range moderations {
+			messages = append(messages, m.greet(r, to, g.Occasion)...)
+		}
+		return messages
+	},
+
+	// Nobody can tell a camera from a screen by its packets. So a source must pass for what its sender calls it, and
+	// every video but the first counts as a screen too.
+	MaySend: func(r Room, o Occupant, source room.Source) bool {
+		switch {
+		case source.Name.Kind() == room.Audio:
+			return audioModeration.allows(r.State, o)
+		case source.VideoType == room.Desktop:
+			return screenModeration.allows(r.State, o)
+		case strings.HasSuffix(string(source.Name), "-v0"):
+			return videoModeration.allows(r.State, o)
+		}
+		return videoModeration.allows(r.State, o) && screenModeration.allows(r.State, o)
+	},
+}
+
+func (m moderation) rules() []room.Rule {
+	return []room.Rule{m.field.Rule(), m.actor.Rule(), m.approval.Rule()}
+}
+
+func (m moderation) isOn(state room.Values) bool    { return m.field.Get(state) }
+func (m moderation) wasUsed(state room.Values) bool { return m.actor.Get(state) != "" }
+
+func (m moderation) isApproved(state room.Values, nick string) bool {
+	return m.approval.Of(nick).Get(state) != ""
+}
+
+func (m moderation) allows(state room.Values, o Occupant) bool {
+	return !m.isOn(state) || o.Moderator || m.isApproved(state, o.Nick)
+}
+
+func (m moderation) handle(now time.Time, r Room, from Occupant, request *stanza.Element) ([]room.Write, *Refusal) {
+	_, approved, approves := strings.Cut(request.Attr("jidToWhitelist"), "/")
+	_, rejected, rejects := strings.Cut(request.Attr("jidToBlacklist"), "/")
+	switch enable := request.Attr("enable"); {
+	case enable == strconv.FormatBool(m.isOn(r.State)):
+		return nil, nil
+	case enable == "true", enable == "false":
+		return append(m.forget(r.State, nil), m.actor.Set(from.Nick), m.field.Set(enable == "true")), nil
+	case approves:
+		present := make(map[string]bool)
+		for _, o := range r.Occupants() {
+			present[o.Nick] = true
+		}
+		if !present[approved] {
+			return nil, notFound("no such occupant")
+		}
+		return append(m.forget(r.State, present), m.approval.Of(approved).Set(strconv.FormatInt(now.UnixMilli(), 36))), nil
+	case rejects:
+		return []room.Write{m.approval.Of(rejected).Set("")}, nil
+	}
+	return nil, badRequest("want enable, jidToWhitelist or jidToBlacklist")
+}
+
+// forget removes the approvals of all but the given nicks.
+func (m moderation) forget(state room.Values, keep map[string]bool) (writes []room.Write) {
+	for _, nick := range m.approval.Subjects(state) {
+		if !keep[nick] {
+			writes = append(writes, m.approval.Of(nick).Set(""))
+		}
+	}
+	return writes
+}
+
+func (m moderation) changed(r Room, before room.Values, keys []string) (notices []Notice) {
+	on, switched := m.isOn(r.State), m.isOn(r.State) != m.isOn(before)
+	if switched {
+		notices = append(notices, notice(nil, m.stateMessage(r)))
+	}
+	approved, rejected := make(map[string]bool), make(map[string]bool)
+	for _, key := range keys {
+		switch nick, ok := m.approval.Subject(key); {
+		case !ok:
+		case m.isApproved(r.State, nick):
+			approved[nick] = true
+		case on && !switched:
+			rejected[nick] = true
+		}
+	}
+	moderators := func(o Occupant) bool { return o.Moderator }
+	if on && (switched || len(approved) > 0) {
+		notices = append(notices, notice(moderators, m.listMessage(r, false)))
+	}
+	if len(rejected) > 0 {
+		notices = append(notices, notice(moderators, m.listMessage(r, true)),
+			notice(func(o Occupant) bool { return rejected[o.Nick] && !o.Moderator }, m.message(object{"removed": true})))
+	}
+	if len(approved) > 0 {
+		notices = append(notices, notice(func(o Occupant) bool { return approved[o.Nick] }, m.message(object{"approved": true})))
+	}
+	return notices
+}
+
+func (m moderation) greet(r Room, to Occupant, occasion Occasion) (messages []*stanza.Element) {
+	on := m.isOn(r.State)
+	if on && occasion == Entered || m.wasUsed(r.State) && occasion == Resumed {
+		messages = append(messages, m.stateMessage(r))
+	}
+	switch {
+	case !on:
+	case to.Moderator:
+		messages = append(messages, m.listMessage(r, false))
+	case m.isApproved(r.State, to.Nick):
+		messages = append(messages, m.message(object{"approved": true}))
+	case occasion == Resumed:
+		messages = append(messages, m.message(object{"removed": true}))
+	}
+	return messages
+}
+
+func (m moderation) stateMessage(r Room) *stanza.Element {
+	return m.message(object{"enabled": m.isOn(r.State), "actor": r.occupantJID(m.actor.Get(r.State))})
+}
+
+func (m moderation) listMessage(r Room, removed bool) *stanza.Element {
+	lists := make(object)
+	for _, each := range moderations {
+		jids := []string{}
+		if each.isOn(r.State) {
+			for _, nick := range each.approval.Subjects(r.State) {
+				jids = append(jids, r.occupantJID(nick))
+			}
+		}
+		lists[each.mediaType] = jids
+	}
+	content := object{"whitelists": lists}
+	if removed {
+		content["removed"] = true
+	}
+	return m.message(content)
+}
+
+func (m moderation) message(content object) *stanza.Element {
+	content["mediaType"] = m.mediaType
+	return jsonMessage(avIdentity, content)
+}

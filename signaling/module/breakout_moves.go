@@ -1,0 +1,154 @@
+package module
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+const (
+	// moveLifetime is how long a move stays in the room state, for clients that are between two rooms or two nodes.
+	moveLifetime = 30 * time.Second
+	// maxMovedAtOnce is how many nicks fit into one field.
+	maxMovedAtOnce = 400
+	everybody      = "*"
+)
+
+var (
+	// fieldMove asks occupants to change rooms. Its subject is "<Unix milliseconds>.<number>", and its value the id of
+	// the breakout room, empty for the main room, and the nicks or [everybody], separated by spaces.
+	fieldMove = room.Field[string]{Key: "move/", Codec: room.String, MinVersion: hostVersion, Expendable: true}
+	// fieldMovesExpire is when the last move expires, in Unix seconds.
+	fieldMovesExpire = room.Field[int]{Key: "moves-expire", Codec: room.Count, Rank: func(n int) int { return n }, MinVersion: hostVersion}
+)
+
+type move struct {
+	key    string
+	at     time.Time
+	number int
+	place  string
+	nicks  []string
+}
+
+func (m move) names(o Occupant) bool {
+	return slices.Contains(m.nicks, o.Nick) || slices.Contains(m.nicks, everybody)
+}
+
+func (m move) appliesTo(o Occupant) bool { return o.Place != m.place && m.names(o) }
+
+// readMoves returns the moves among some keys, the oldest first.
+func readMoves(state room.Values, keys []string) (moves []move) {
+	for _, key := range keys {
+		if subject, ok := fieldMove.Subject(key); ok && state[key] != "" {
+			first, second, _ := strings.Cut(subject, ".")
+			at, _ := strconv.ParseInt(first, 10, 64) // a malformed move counts as expired
+			number, _ := strconv.Atoi(second)
+			words := strings.Split(state[key], " ")
+			moves = append(moves, move{key: key, at: time.UnixMilli(at), number: number, place: words[0], nicks: words[1:]})
+		}
+	}
+	slices.SortFunc(moves, func(a, b move) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.number, b.number)) })
+	return moves
+}
+
+func allMoves(state room.Values) []move { return readMoves(state, slices.Collect(maps.Keys(state))) }
+
+func expireMoves(now time.Time, state room.Values) (writes []room.Write) {
+	for _, m := range allMoves(state) {
+		if now.Sub(m.at) >= moveLifetime {
+			writes = append(writes, room.Write{Key: m.key})
+		}
+	}
+	return writes
+}
+
+// writeMoves asks the occupants with the given nicks to go to the places.
+func writeMoves(now time.Time, state room.Values, nicksByPlace map[string][]string) []room.Write {
+	writes, number := expireMoves(now, state), 0
+	for _, m := range allMoves(state) {
+		number = max(number, m.number)
+	}
+	for _, place := range slices.Sorted(maps.Keys(nicksByPlace)) {
+		for nicks := range slices.Chunk(nicksByPlace[place], maxMovedAtOnce) {
+			number++
+			subject := strconv.FormatInt(now.UnixMilli(), 10) + "." + strconv.Itoa(number)
+			writes = append(writes, fieldMove.Of(subject).Set(place+" "+strings.Join(nicks, " ")))
+		}
+	}
+	return append(writes, fieldMovesExpire.Set(int(now.Add(moveLifetime).Unix())+1))
+}
+
+// moveOne moves the occupant with a real JID, or with an address in one of the meeting's rooms.
+func moveOne(now time.Time, r Room, jid, address string) ([]room.Write, *Refusal) {
+	place, ok := findPlace(r, address)
+	if !ok {
+		return nil, notFound("no such room")
+	}
+	_, resource, _ := strings.Cut(jid, "/")
+	for _, o := range r.Occupants() {
+		if o.JID == jid || o.Nick == resource {
+			return writeMoves(now, r.State, map[string][]string{place: {o.Nick}}), nil
+		}
+	}
+	return nil, notFound("no such participant")
+}
+
+// assign sends each participant of the main room to the breakout room that has the fewest.
+func assign(now time.Time, r Room) ([]room.Write, *Refusal) {
+	ids := breakoutIDs(r.State)
+	if len(ids) == 0 {
+		return nil, notFound("there are no breakout rooms")
+	}
+	sizes, unassigned := make(map[string]int), []string(nil)
+	for _, o := range r.Occupants() {
+		switch {
+		case o.Moderator:
+		case o.Place == "":
+			unassigned = append(unassigned, o.Nick)
+		default:
+			sizes[o.Place]++
+		}
+	}
+	nicksByPlace := make(map[string][]string)
+	for _, nick := range unassigned {
+		id := slices.MinFunc(ids, func(a, b string) int { return sizes[a] - sizes[b] })
+		sizes[id]++
+		nicksByPlace[id] = append(nicksByPlace[id], nick)
+	}
+	return writeMoves(now, r.State, nicksByPlace), nil
+}
+
+func recall(now time.Time, state room.Values) []room.Write {
+	return append(writeMoves(now, state, map[string][]string{"": {everybody}}), fieldRecallAt.Set(0))
+}
+
+// repeatMove repeats the last move of an occupant if it may have missed it.
+func repeatMove(r Room, to Occupant, g Greeting) []*stanza.Element {
+	if fieldMovesExpire.Get(r.State) == 0 || !g.Since.Before(g.Now) {
+		return nil
+	}
+	for _, m := range slices.Backward(allMoves(r.State)) {
+		if !m.names(to) {
+			continue
+		}
+		if m.place != to.Place && m.at.After(g.Since) && (m.place == "" || HasBreakoutRoom(r.State, m.place)) {
+			return []*stanza.Element{moveMessage(r, m.place)}
+		}
+		break
+	}
+	return nil
+}
+
+func moveMessage(r Room, place string) *stanza.Element {
+	content := object{"roomJid": placeJID(r, place)}
+	if place != "" {
+		content["name"] = fieldBreakout.Of(place).Get(r.State).Name
+	}
+	return breakoutEvent("move-to-room", content)
+}

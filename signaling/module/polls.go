@@ -1,0 +1,196 @@
+package module
+
+import (
+	"cmp"
+	"encoding/json"
+	"hash/crc32"
+	"maps"
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+const (
+	pollsIdentity = "polls"
+
+	maxPolls          = 50
+	maxPollID         = 64 // bytes
+	maxAnswers        = 20
+	maxQuestionLength = 300 // characters
+	maxAnswerLength   = 100
+	// maxPollsBytes is the share of the room state that polls and ballots may take, with the overhead of each field.
+	maxPollsBytes, fieldOverhead = 224 << 10, 64
+)
+
+var (
+	// fieldPoll is a [poll] as JSON, by the key of its id.
+	fieldPoll = room.Field[string]{Key: "poll/", Codec: room.String, MinVersion: hostVersion, Confirmed: true}
+	// fieldPollClosed says, by the same key, that a poll takes no more votes.
+	fieldPollClosed = room.Field[bool]{Key: "poll-closed/", Codec: room.Bool, MinVersion: hostVersion, Confirmed: true}
+	fieldHadPolls   = room.Field[bool]{Key: "had-polls", Codec: room.Bool, MinVersion: hostVersion}
+)
+
+type poll struct {
+	ID         string   `json:"id"`
+	Author     string   `json:"author"`
+	AuthorName string   `json:"name"`
+	Question   string   `json:"question"`
+	Answers    []string `json:"answers"`
+	Single     bool     `json:"single,omitempty"`
+	Created    int64    `json:"created"` // Unix milliseconds
+}
+
+// pollKey shortens the id that a client chose, because every vote repeats it.
+func pollKey(id string) string { return strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(id))), 36) }
+
+func readPoll(state room.Values, key string) (poll, bool) {
+	p, ok := jsonCodec[poll]().Decode(fieldPoll.Of(key).Get(state))
+	return p, ok && len(p.Answers) <= maxAnswers
+}
+
+// readPolls returns all polls, the oldest first.
+func readPolls(state room.Values) []poll {
+	var all []poll
+	for _, key := range fieldPoll.Subjects(state) {
+		if p, ok := readPoll(state, key); ok {
+			all = append(all, p)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b poll) int { return cmp.Compare(a.Created, b.Created) })
+	return all
+}
+
+// polls is Jitsi's polls component, with the additional commands close-poll and remove-poll.
+var polls = Module{
+	Fields:  []room.Rule{fieldPoll.Rule(), fieldPollClosed.Rule(), fieldHadPolls.Rule(), fieldBallot.Rule()},
+	Address: "polls", Identity: pollsIdentity,
+	Handle: handlePolls, Changed: pollsChanged, Greet: greetWithPolls,
+}
+
+type pollRequest struct {
+	Command, PollID, Question string
+	SingleAnswer              bool
+	Answers                   json.RawMessage
+	// SentAt orders the votes of one client, in Unix milliseconds. A stalled node can apply a vote long after the client
+	// has sent it again to another node, and changed it there. Jitsi's clients do not send it.
+	SentAt uint64
+}
+
+func handlePolls(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
+	var request pollRequest
+	e := st.Child("*", "json-message")
+	if e == nil || json.Unmarshal([]byte(e.Text), &request) != nil || request.PollID == "" || len(request.PollID) > maxPollID {
+		return nil, badRequest("want a JSON object with a command and a short pollId")
+	}
+	if request.Command == "new-poll" {
+		return createPoll(now, r.State, from, request)
+	}
+	key := pollKey(request.PollID)
+	p, ok := readPoll(r.State, key)
+	switch {
+	case !ok || p.ID != request.PollID:
+		return nil, notFound("no such poll")
+	case request.Command == "answer-poll":
+		return castVote(now, r.State, from, p, request)
+	case !from.Moderator && from.ID != p.Author:
+		return nil, moderatorsOnly()
+	case request.Command == "close-poll":
+		return []room.Write{fieldPollClosed.Of(key).Set(true)}, nil
+	case request.Command == "remove-poll":
+		return removePoll(r.State, key), nil
+	}
+	return nil, badRequest("unknown command")
+}
+
+func createPoll(now time.Time, state room.Values, from Occupant, request pollRequest) ([]room.Write, *Refusal) {
+	var answers []struct{ Name string }
+	if json.Unmarshal(request.Answers, &answers) != nil || len(answers) == 0 || strings.TrimSpace(request.Question) == "" {
+		return nil, badRequest("a poll needs a question and answers")
+	}
+	p := poll{ID: request.PollID, Author: from.ID, AuthorName: from.Name, Question: request.Question, Single: request.SingleAnswer, Created: now.UnixMilli()}
+	for _, a := range answers {
+		p.Answers = append(p.Answers, a.Name)
+	}
+	key := pollKey(p.ID)
+	write := fieldPoll.Of(key).Set(encodeJSON(p))
+	existing, exists := readPoll(state, key)
+	switch {
+	case exists && existing.ID == p.ID && existing.Author == p.Author && existing.Question == p.Question:
+		return nil, nil // the request was repeated after a failover
+	case exists:
+		return nil, &Refusal{Type: "cancel", Condition: "conflict", Text: "the poll exists already"}
+	case !from.Moderator && restricted(state).Polls:
+		return nil, moderatorsOnly()
+	case len(p.Answers) > maxAnswers:
+		return nil, OverLimit("a poll has at most %d answers", maxAnswers)
+	case utf8.RuneCountInString(p.Question) > maxQuestionLength:
+		return nil, OverLimit("a question has at most %d characters", maxQuestionLength)
+	case slices.ContainsFunc(p.Answers, func(a string) bool { return utf8.RuneCountInString(a) > maxAnswerLength }):
+		return nil, OverLimit("an answer has at most %d characters", maxAnswerLength)
+	case len(write.Value) > room.MaxFieldValue:
+		return nil, OverLimit("a poll has at most %d bytes", room.MaxFieldValue)
+	case len(fieldPoll.Subjects(state)) >= maxPolls:
+		return nil, OverLimit("a room has at most %d polls: remove one", maxPolls)
+	}
+	return []room.Write{write, fieldHadPolls.Set(true)}, checkPollSpace(state, write)
+}
+
+func castVote(now time.Time, state room.Values, from Occupant, p poll, request pollRequest) ([]room.Write, *Refusal) {
+	var chosen []bool
+	if json.Unmarshal(request.Answers, &chosen) != nil || len(chosen) != len(p.Answers) {
+		return nil, badRequest("want true or false for each answer")
+	}
+	var choices uint64
+	for i, yes := range chosen {
+		if yes {
+			choices |= 1 << i
+		}
+	}
+	key, field := pollKey(p.ID), fieldBallot.Of(from.ID)
+	b := decodeBallot(field.Get(state))
+	before := b.votes[key]
+	switch {
+	case choices == before.choices && request.SentAt <= before.at:
+		return nil, nil
+	case request.SentAt != 0 && request.SentAt <= before.at:
+		return nil, &Refusal{Type: "cancel", Condition: "conflict", Text: "a later vote is counted"}
+	case fieldPollClosed.Of(key).Get(state):
+		return nil, notAllowed("the poll is closed")
+	case p.Single && bits.OnesCount64(choices) > 1:
+		return nil, badRequest("the poll takes one answer")
+	}
+	maps.DeleteFunc(b.votes, func(key string, _ vote) bool { return fieldPoll.Of(key).Get(state) == "" })
+	b.name, b.votes[key] = from.Name, vote{choices, cmp.Or(request.SentAt, max(uint64(max(now.UnixMilli(), 0)), before.at+1))}
+	write := field.Set(b.encode())
+	return []room.Write{write}, checkPollSpace(state, write)
+}
+
+func removePoll(state room.Values, key string) []room.Write {
+	writes := []room.Write{fieldPoll.Of(key).Set(""), fieldPollClosed.Of(key).Set(false)}
+	for _, v := range readVoters(state) {
+		if _, voted := v.votes[key]; voted {
+			delete(v.votes, key)
+			writes = append(writes, fieldBallot.Of(v.id).Set(v.encode()))
+		}
+	}
+	return writes
+}
+
+func checkPollSpace(state room.Values, w room.Write) *Refusal {
+	size := len(w.Key) + len(w.Value) + fieldOverhead
+	for key, value := range state {
+		if key != w.Key && (strings.HasPrefix(key, fieldPoll.Key) || strings.HasPrefix(key, fieldBallot.Key)) {
+			size += len(key) + len(value) + fieldOverhead
+		}
+	}
+	if size > maxPollsBytes {
+		return OverLimit("the room has no space for more polls and votes: remove a poll")
+	}
+	return nil
+}

@@ -1,0 +1,29 @@
+package module
+
+import "fmt"
+
+// NotAcceptable refuses a request whose content is wrong.
+func NotAcceptable(text string) *Refusal {
+	return &Refusal{Type: "modify", Condition: "not-acceptable", Text: text}
+}
+
+func badRequest(text string) *Refusal {
+	return &Refusal{Type: "modify", Condition: "bad-request", Text: text}
+}
+
+func notFound(text string) *Refusal {
+	return &Refusal{Type: "cancel", Condition: "item-not-found", Text: text}
+}
+
+func notAllowed(text string) *Refusal {
+	return &Refusal{Type: "cancel", Condition: "not-allowed", Text: text}
+}
+
+func moderatorsOnly() *Refusal {
+	return &Refusal{Type: "auth", Condition: "forbidden", Text: "only moderators may do that"}
+}
+
+// OverLimit refuses a request that exceeds a limit.
+func OverLimit(format string, args ...any) *Refusal {
+	return &Refusal{Type: "wait", Condition: "resource-constraint", Text: fmt.Sprintf(format, args...)}
+}

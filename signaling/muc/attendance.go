@@ -1,0 +1,152 @@
+package muc
+
+import (
+	"cmp"
+	"html"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+const (
+	maxAttendees = 1000
+	maxNameBytes = 100
+)
+
+// attendance records who was in the room and who spoke, for how long. Every node sees all joins, departures and changes
+// of the dominant speaker, so each keeps its own record, and copies another node's when it opens the room.
+type attendance struct {
+	people       map[string]*attendee // by [occupant.id]
+	speaker      *attendee
+	speakerSince time.Time
+}
+
+type attendee struct {
+	room.Attendee
+	since time.Time // from when Attended is still to be counted; zero while the person is absent
+}
+
+// id returns the nick of the first occupancy of o's person.
+func (o *occupant) id() string {
+	if o.seat != "" {
+		return o.seat[:8]
+	}
+	return o.nick
+}
+
+// displayName returns the name in a presence, shortened for lists.
+func displayName(presence []byte) string {
+	name := html.UnescapeString(string(nickname(presence)))
+	return strings.ToValidUTF8(name[:min(len(name), maxNameBytes)], "")
+}
+
+func (a *attendance) enter(now time.Time, o *occupant) {
+	p := a.people[o.id()]
+	switch {
+	case p == nil:
+		p = a.add(room.Attendee{ID: room.EndpointID(o.id()), Joined: o.joined})
+		if p == nil {
+			return
+		}
+		p.since = earlier(o.joined.Clock(), now)
+	case p.since.IsZero():
+		p.since, p.Left = now, 0
+	}
+	a.rename(o)
+}
+
+// add returns nil if the record is full of people who are present. Otherwise the shortest visit makes way.
+func (a *attendance) add(first room.Attendee) *attendee {
+	if len(a.people) >= maxAttendees {
+		var shortest *attendee
+		for _, p := range a.people {
+			if p.since.IsZero() && (shortest == nil || cmp.Or(cmp.Compare(p.Attended, shortest.Attended), cmp.Compare(p.ID, shortest.ID)) < 0) {
+				shortest = p
+			}
+		}
+		if shortest == nil {
+			return nil
+		}
+		delete(a.people, string(shortest.ID))
+	}
+	if a.people == nil {
+		a.people = make(map[string]*attendee)
+	}
+	p := &attendee{Attendee: first}
+	a.people[string(first.ID)] = p
+	return p
+}
+
+func (a *attendance) rename(o *occupant) {
+	if p := a.people[o.id()]; p != nil {
+		p.Name = cmp.Or(displayName(o.presence), p.Name)
+	}
+}
+
+func (a *attendance) leave(now time.Time, o *occupant) {
+	p := a.people[o.id()]
+	if p == nil || p.since.IsZero() {
+		return
+	}
+	if a.speaker == p {
+		a.setSpeaker(now, nil)
+	}
+	p.Attended, p.Left, p.since = p.Attended+now.Sub(p.since), room.At(now), time.Time{}
+}
+
+func (a *attendance) setSpeaker(now time.Time, p *attendee) {
+	if a.speaker != nil {
+		a.speaker.Spoke += now.Sub(a.speakerSince)
+	}
+	a.speaker, a.speakerSince = p, now
+}
+
+// SetSpeaker records who is the dominant speaker from now on, "" for nobody.
+func (r *Room) SetSpeaker(now time.Time, nick string) {
+	var p *attendee
+	if o := r.roster.nicks[nick]; o != nil {
+		p = r.attendance.people[o.id()]
+	}
+	r.attendance.setSpeaker(now, p)
+}
+
+// Attendees returns who is or was in the room, in the order of joining, with their times up to now.
+func (r *Room) Attendees(now time.Time) []room.Attendee {
+	a := &r.attendance
+	all := make([]room.Attendee, 0, len(a.people))
+	for _, p := range a.people {
+		current := p.Attendee
+		if !p.since.IsZero() {
+			current.Attended += now.Sub(p.since)
+		}
+		if a.speaker == p {
+			current.Spoke += now.Sub(a.speakerSince)
+		}
+		current.Attended, current.Spoke = current.Attended.Truncate(time.Millisecond), current.Spoke.Truncate(time.Millisecond)
+		all = append(all, current)
+	}
+	slices.SortFunc(all, func(a, b room.Attendee) int { return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.ID, b.ID)) })
+	return all
+}
+
+// MergeAttendees takes over the record of a node that has held the room for longer. It may come before that node's
+// occupants do.
+func (r *Room) MergeAttendees(now time.Time, all []room.Attendee) {
+	a := &r.attendance
+	a.setSpeaker(now, a.speaker)
+	for _, theirs := range all[:min(len(all), maxAttendees)] {
+		p := a.people[string(theirs.ID)]
+		if p == nil {
+			theirs.Name = strings.ToValidUTF8(theirs.Name[:min(len(theirs.Name), maxNameBytes)], "")
+			theirs.Left = cmp.Or(theirs.Left, room.At(now)) // until it appears
+			a.add(theirs)
+			continue
+		}
+		p.Joined, p.Attended, p.Spoke = min(p.Joined, theirs.Joined), theirs.Attended, max(p.Spoke, theirs.Spoke)
+		if !p.since.IsZero() {
+			p.since = now
+		}
+	}
+}

@@ -1,0 +1,185 @@
+package muc
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// maxResumeGap is how far back a client whose session came from another node may have missed events.
+const maxResumeGap = 10 * time.Second
+
+// notifyChanges sends status 104 when a field of the configuration form changed, and what the modules have to say of
+// their changed fields.
+func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
+	changed := changedKeys(before, r.state.values)
+	slices.Sort(changed)
+	reconfigured := slices.Contains(changed, room.FieldOpenSubject.Key)
+	for i := range r.cfg.Modules.Modules {
+		m := &r.cfg.Modules.Modules[i]
+		if !slices.ContainsFunc(changed, m.Watches) {
+			continue
+		}
+		reconfigured = reconfigured || m.Form != nil
+		if m.Summary != nil {
+			r.summaries.outdate()
+		}
+		if m.Changed == nil || len(r.roster.local) == 0 {
+			continue
+		}
+		var told []Effect
+		for _, n := range m.Changed(r.forModules(), before, changed) {
+			told = r.notify(told, m, n)
+		}
+		effects = appendFor(m, effects, told)
+	}
+	if reconfigured {
+		effects = r.announceConfigChange(effects)
+	}
+	if len(changed) > 0 {
+		effects = r.sendersChanged(effects)
+	}
+	return effects
+}
+
+// appendFor appends the stanzas of a module, which may have to wait for a confirmation.
+func appendFor(m *module.Module, effects, told []Effect) []Effect {
+	if m.IsConfirmed() && len(told) > 0 {
+		return append(effects, AfterConfirmation{told})
+	}
+	return append(effects, told...)
+}
+
+func (r *Room) notify(effects []Effect, m *module.Module, n module.Notice) []Effect {
+	inner := serialize(n.Children)
+	unaddressed := stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}.Append(nil, inner)
+	for _, o := range r.roster.local {
+		switch {
+		case o.isAway() && !m.Meeting, n.To != nil && !n.To(r.moduleOccupant(o)):
+		case n.As == "":
+			effects = append(effects, withRecipient(o, "message", unaddressed))
+		default:
+			effects = append(effects, deliver(stanza.Envelope{Name: "message", Type: "groupchat", From: r.roomOf(o) + "/" + n.As, To: o.jid}, inner))
+		}
+	}
+	return effects
+}
+
+// greet appends the greetings of the modules that pick selects. Nil selects all.
+func (r *Room) greet(effects []Effect, o *occupant, g module.Greeting, pick func(*module.Module) bool) []Effect {
+	for i := range r.cfg.Modules.Modules {
+		m := &r.cfg.Modules.Modules[i]
+		if m.Greet == nil || o.isAway() && !m.Meeting || pick != nil && !pick(m) {
+			continue
+		}
+		var told []Effect
+		for _, child := range m.Greet(r.forModules(), r.moduleOccupant(o), g) {
+			told = append(told, deliver(stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain), To: o.jid}, child.Bytes()))
+		}
+		effects = appendFor(m, effects, told)
+	}
+	return effects
+}
+
+// Greet sends a local occupant who moved in from another node what the modules may have told it in the meantime.
+func (r *Room) Greet(now time.Time, nick string) []Effect {
+	o := r.roster.nicks[nick]
+	if o == nil || !o.local {
+		return nil
+	}
+	return r.greet(nil, o, module.Greeting{Occasion: module.Resumed, Now: now, Since: now.Add(-maxResumeGap)}, nil)
+}
+
+func (r *Room) appendSelfPresence(b []byte, o *occupant) []byte {
+	for i := range r.cfg.Modules.Modules {
+		if m := &r.cfg.Modules.Modules[i]; m.SelfPresence != nil {
+			if e := m.SelfPresence(r.role(o) == roleModerator); e != nil {
+				b = e.Append(b)
+			}
+		}
+	}
+	return b
+}
+
+// A summary grows with the room and so does the number of its recipients, so they take turns within a budget.
+const (
+	summaryRound         = 100 * time.Millisecond
+	summaryBytesPerRound = 128 << 10
+	minSummaryInterval   = 300 * time.Millisecond // per recipient
+	moderatorHeadStart   = 5 * time.Second
+)
+
+// summaries schedules the [module.Module].Summary messages.
+type summaries struct {
+	version, served uint64 // the current one, and the one that all local occupants have
+	nextRound       time.Time
+}
+
+// summaryState is what one occupant was sent last.
+type summaryState struct {
+	version uint64
+	sentAt  time.Time
+}
+
+func (s *summaries) outdate() { s.version++ }
+
+func (r *Room) hasSummary(m *module.Module) bool {
+	return m.Summary != nil && m.HasSummary(r.state.values)
+}
+
+func (r *Room) nextSummary() time.Time {
+	if r.summaries.served != r.summaries.version {
+		for i := range r.cfg.Modules.Modules {
+			if r.hasSummary(&r.cfg.Modules.Modules[i]) {
+				return cmp.Or(r.summaries.nextRound, module.Immediately)
+			}
+		}
+	}
+	return time.Time{}
+}
+
+func (r *Room) sendSummaries(effects []Effect, now time.Time) []Effect {
+	s := &r.summaries
+	if due := r.nextSummary(); due.IsZero() || now.Before(due) {
+		return effects
+	}
+	s.nextRound = now.Add(summaryRound)
+	// Whoever is in transit gets its summary in the next room.
+	waiting := slices.DeleteFunc(slices.Clone(r.roster.local), func(o *occupant) bool { return o.summary.version == s.version || o.place == module.InTransit })
+	if len(waiting) == 0 {
+		s.served = s.version
+	}
+	waiting = slices.DeleteFunc(waiting, func(o *occupant) bool { return now.Sub(o.summary.sentAt) < minSummaryInterval })
+	if len(waiting) == 0 {
+		return effects
+	}
+	turn := func(o *occupant) time.Time {
+		if o.announced.role == roleModerator {
+			return o.summary.sentAt.Add(-moderatorHeadStart)
+		}
+		return o.summary.sentAt
+	}
+	slices.SortStableFunc(waiting, func(a, b *occupant) int { return turn(a).Compare(turn(b)) })
+	messages, size := r.summaryMessages(now)
+	for _, o := range waiting[:min(len(waiting), 1+summaryBytesPerRound/size)] {
+		o.summary = summaryState{s.version, now}
+		for _, unaddressed := range messages {
+			effects = append(effects, withRecipient(o, "message", unaddressed))
+		}
+	}
+	return effects
+}
+
+func (r *Room) summaryMessages(now time.Time) (messages [][]byte, size int) {
+	for i := range r.cfg.Modules.Modules {
+		if m := &r.cfg.Modules.Modules[i]; r.hasSummary(m) {
+			message := stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}.Append(nil, m.Summary(now, r.forModules()).Bytes())
+			messages, size = append(messages, message), size+len(message)
+		}
+	}
+	return messages, size
+}
