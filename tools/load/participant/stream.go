@@ -37,7 +37,8 @@ type Stream struct {
 	JID   string
 	token string
 
-	order sync.Mutex // held from the count of a stanza to its last byte: the server counts in the order of the wire
+	order    sync.Mutex // held from the count of a stanza to its last byte: the server counts in the order of the wire
+	resuming bool       // guarded by order: the socket takes no stanzas yet
 
 	mu       sync.Mutex
 	ws       *websocket.Conn
@@ -116,6 +117,9 @@ func (s *Stream) Resume(ctx context.Context, url string) error {
 	if strings.Contains(url, "?") {
 		sep = "&"
 	}
+	s.order.Lock()
+	s.resuming = true
+	s.order.Unlock()
 	if err := s.open(ctx, url+sep+"previd="+s.token); err != nil {
 		return err
 	}
@@ -130,10 +134,11 @@ func (s *Stream) Resume(ctx context.Context, url string) error {
 	if err := s.ack(resumed.Attr("h")); err != nil {
 		return fmt.Errorf("resume: %w", err)
 	}
+	s.order.Lock()
+	s.resuming = false
 	s.mu.Lock()
 	again := append([][]byte(nil), s.unacked...)
 	s.mu.Unlock()
-	s.order.Lock()
 	for _, m := range again {
 		s.write(ctx, string(m))
 	}
@@ -278,6 +283,9 @@ func (s *Stream) Send(xml string) {
 	s.unacked = append(s.unacked, []byte(xml))
 	ask := s.sent%5 == 0
 	s.mu.Unlock()
+	if s.resuming {
+		return
+	}
 	s.write(context.Background(), xml)
 	if ask {
 		s.write(context.Background(), `<r xmlns="`+nsSM+`"/>`)

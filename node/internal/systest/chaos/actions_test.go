@@ -40,7 +40,7 @@ var actions = slices.Concat(sourceActions, []action{
 })
 
 func (w *world) act() {
-	c, choice := w.clients[w.random.IntN(len(w.clients))], actions
+	c, choice := w.clients[w.random.IntN(len(w.clients))], w.actions
 	if w.next != nil {
 		c, choice, w.next = w.next, sourceActions, nil
 	}

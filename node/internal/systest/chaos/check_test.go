@@ -177,26 +177,42 @@ func (w *world) checkEmpty() {
 	}
 	w.running.Wait()
 	time.Sleep(5 * time.Second)
+	deadline := time.Now()
+	if w.hosted != nil { // guests who dropped their sockets wait until the room has been empty for a while
+		deadline = deadline.Add(max(time.Until(w.ghostsUntil()), 0) + calmTime)
+	}
 	for _, m := range w.machines {
 		if m.process == nil {
 			continue
 		}
-		if rooms, err := m.rooms(); err != nil || len(rooms) > 0 {
+		rooms, err := m.rooms()
+		for ; len(rooms) > 0 && time.Now().Before(deadline); rooms, err = m.rooms() {
+			time.Sleep(2 * time.Second)
+		}
+		if err != nil || len(rooms) > 0 {
 			w.errorf("%s holds %s after everybody has left (%v)", m.name, rooms, err)
 		}
 	}
 }
 
-func (m *machine) rooms() ([]json.RawMessage, error) {
+// ask reads a resource of the admin API.
+func (m *machine) ask(resource string, answer any) error {
 	client := http.Client{Transport: &http.Transport{DialContext: m.host.DialContext, DisableKeepAlives: true}}
-	response, err := client.Get(fmt.Sprintf("http://%s:9090/api/v1/rooms", m.host.Addr()))
+	response, err := client.Get(fmt.Sprintf("http://%s:9090/api/v1/%s", m.host.Addr(), resource))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { _ = response.Body.Close() }()
+	if err := json.NewDecoder(response.Body).Decode(answer); err != nil {
+		return fmt.Errorf("read %s: %w", resource, err)
+	}
+	return nil
+}
+
+func (m *machine) rooms() ([]json.RawMessage, error) {
 	var answer struct{ Rooms []json.RawMessage }
-	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
-		return nil, fmt.Errorf("read the list of rooms: %w", err)
+	if err := m.ask("rooms", &answer); err != nil {
+		return nil, err
 	}
 	for i, room := range answer.Rooms {
 		var oneLine bytes.Buffer

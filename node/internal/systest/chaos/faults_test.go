@@ -1,7 +1,9 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -14,6 +16,7 @@ type fault struct {
 	machine      int
 	kind         int
 	final        bool // the node does not come back
+	atSequencer  bool // instead, the node that is the large room's sequencer, if any is
 	restart      bool // instead, all nodes go down and start again
 }
 
@@ -63,6 +66,9 @@ func (w *world) inflict(plan []fault) {
 			continue
 		}
 		m, kind := w.machines[f.machine], faultKinds[f.kind]
+		if f.atSequencer {
+			m = cmp.Or(w.sequencer(), m)
+		}
 		w.logf("== %s %s for %v", m.name, kind.name, f.lasts.Round(time.Millisecond))
 		if down := kind.inflict(w, m, f.lasts); down && !f.final {
 			m.host.Open()
@@ -70,6 +76,27 @@ func (w *world) inflict(plan []fault) {
 		}
 		w.logf("== over")
 	}
+}
+
+// sequencer returns the machine whose node finds itself the sequencer of the large room, or nil.
+func (w *world) sequencer() *machine {
+	for _, m := range w.machines {
+		if m.process == nil {
+			continue
+		}
+		var cluster struct{ Self string }
+		rooms, err := m.rooms()
+		if err != nil || m.ask("cluster", &cluster) != nil {
+			continue
+		}
+		for _, raw := range rooms {
+			var room struct{ Name, Sequencer string }
+			if json.Unmarshal(raw, &room) == nil && room.Name == mainRoom && room.Sequencer == cluster.Self {
+				return m
+			}
+		}
+	}
+	return nil
 }
 
 // maxDrainTime allows for a client that is invited anew, and for old paths to close.
@@ -144,6 +171,16 @@ func (w *world) failedAround(at time.Time, d time.Duration) bool {
 // failedSince reports whether the node with a socket URL went out of service after a moment.
 func (w *world) failedSince(socket string, since time.Time) bool {
 	return w.anyOutage(func(o outage) bool { return o.machine != nil && o.machine.socket() == socket && !o.at.Before(since) })
+}
+
+func (w *world) outagesSince(since time.Time) (n int) {
+	w.anyOutage(func(o outage) bool {
+		if o.at.After(since) {
+			n++
+		}
+		return false
+	})
+	return n
 }
 
 func (w *world) restartedSince(since time.Time) bool {

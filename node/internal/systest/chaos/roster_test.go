@@ -24,7 +24,6 @@ func newRoster() roster {
 
 // update applies a presence, and reports whether its sender had left. No client joins twice under one endpoint id.
 func (r roster) update(endpoint string, presence *stanza.Element) (returned bool) {
-	const nsUser = "http://jabber.org/protocol/muc#user"
 	x := presence.Child(nsUser, "x")
 	if x == nil || endpoint == "focus" {
 		return false

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,10 +42,12 @@ type session struct {
 
 	channelOpened, thrownOut atomic.Bool
 
-	mu       sync.Mutex
-	presence map[string]string // SourceInfo by endpoint
-	roster   roster
-	endpoint string // known from the bind on, also when the join fails
+	mu        sync.Mutex
+	presence  map[string]string // SourceInfo by endpoint
+	roster    roster
+	lastHeard time.Time // on the XMPP socket
+	modules   moduleView
+	endpoint  string // known from the bind on, also when the join fails
 
 	// The rest belongs to attend.
 	transport                 *participant.Transport
@@ -61,7 +64,7 @@ func (c *client) enter(at string) (*session, error) {
 	ticket := c.ticket
 	c.mu.Unlock()
 	cfg := participant.Config{
-		Password: c.password, Ticket: &ticket,
+		Password: c.password, Ticket: &ticket, Knock: c.w.hosted != nil, FollowMoves: true,
 		URL: at + "/xmpp-websocket", Domain: "localhost", Room: c.room, Name: c.name, Network: clientNetwork{c.host}, SSRCs: ownSSRCs,
 		OnRTP: s.onRTP, OnStanza: s.onStanza, OnRaw: s.onRaw,
 		OnBridge:  func(raw []byte) { s.trace("reads", raw); s.sender.onBridge(raw) },
@@ -89,6 +92,11 @@ func (s *session) trace(what string, message []byte) {
 
 func (s *session) onRaw(sent bool, message []byte) {
 	s.trace(map[bool]string{true: "sends", false: "receives"}[sent], message)
+	if !sent && bytes.HasPrefix(message, []byte("<iq")) {
+		s.mu.Lock()
+		s.lastHeard = time.Now()
+		s.mu.Unlock()
+	}
 	if m := boundJID.FindSubmatch(message); m != nil && !sent {
 		s.endpoint = string(m[1])
 	}
@@ -113,7 +121,7 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 		s.c.ticket = ticket.Text
 		s.c.mu.Unlock()
 	}
-	if st.Local != "presence" {
+	if s.c.w.hosted != nil && s.onModuleStanza(st) || st.Local != "presence" {
 		return
 	}
 	_, nick, _ := strings.Cut(st.Attr("from"), "/")
@@ -122,7 +130,7 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if returned := s.roster.update(nick, st); returned {
+	if returned := s.roster.update(nick, st); returned && s.c.w.hosted == nil { // there they come back from breakout rooms
 		s.c.w.errorf("%s sees %s leave and come again", s.c.name, nick)
 	}
 	if info := st.Child("jabber:client", "SourceInfo"); info != nil {
@@ -157,6 +165,7 @@ func (s *session) attend() {
 		s.watchMedia()
 		s.watchRoster()
 		s.signal()
+		s.serveLobby()
 	}
 	s.Leave()
 	left, confirmed := time.Now(), s.thrownOut.Load()
@@ -170,12 +179,15 @@ func (s *session) attend() {
 	})
 }
 
-// lose ends a session that cannot go on. That is a fault, unless its person has left, it had no standby yet, all nodes went down, or
-// it got in without the password before the room was restored.
+// lose ends a session that cannot go on. That is a fault, unless its person has left, it had no standby yet, all nodes went down, it
+// got in without the password before the room was restored, or two nodes failed before a client without media noticed the first.
 func (s *session) lose(how string) {
 	w := s.c.w
 	intruded := s.thrownOut.Load() && s.c.password == "" && w.restartedSince(s.arrived.Add(-maxRosterDelay))
-	if s.c.wants().gone || w.failedAround(s.arrived, standbyDelay) || w.restartedSince(s.arrived) || intruded {
+	s.mu.Lock()
+	unaware := w.hosted != nil && s.transport == nil && w.outagesSince(s.lastHeard) > 1
+	s.mu.Unlock()
+	if s.c.wants().gone || w.failedAround(s.arrived, standbyDelay) || w.restartedSince(s.arrived) || intruded || unaware {
 		s.c.logf("%s", how)
 	} else {
 		s.errorf("%s", how)

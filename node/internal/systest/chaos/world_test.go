@@ -33,6 +33,8 @@ type world struct {
 	next       *client   // who acts next, nil for anybody
 	joined     int
 	founding   founding
+	actions    []action
+	hosted     *ballots // nil unless the meeting uses the room modules
 	running    sync.WaitGroup
 	faultsOver chan struct{}
 	began      time.Time
@@ -69,7 +71,7 @@ func (p *process) DialContext(ctx context.Context, network, address string) (net
 func newWorld(t *testing.T, seed uint64) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), network: simnet.New(seed), secret: identity.NewSecret().Reveal(),
-		faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
+		actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
 	}
 	w.network.SetDefault(simnet.Link{Delay: 15 * time.Millisecond})
 	for k := range nodeCount {
