@@ -38,6 +38,10 @@ func (r *Replica) admissionVector(writes []Write) Vector {
 	return v
 }
 
+func (r *Replica) isRestricted() bool {
+	return slices.ContainsFunc(r.store.schema.Restricting(), func(key string) bool { return r.store.schema.restricts(key, r.store.value(key)) })
+}
+
 // readmit emits [Readmit] for each local occupant who joined without knowing of a restriction among the added
 // registers. It records the current context as passed for the other local occupants.
 func (r *Replica) readmit(added []Register) {

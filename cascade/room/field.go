@@ -27,8 +27,8 @@ type Field[T comparable] struct {
 	MinVersion int
 	// Confirmed says that clients are told of a write only when a second node has it ([Replica.Confirmed]).
 	Confirmed bool
-	// Expendable says that [Replica.Save] drops the field first.
-	Expendable bool
+	// Expendable makes [Replica.Save] drop the field before those with a lower number.
+	Expendable int
 }
 
 // Merge says which of several concurrent writes of a field wins.

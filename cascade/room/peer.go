@@ -208,13 +208,18 @@ func (r *Replica) reply(now time.Time, p *peer) {
 		return
 	}
 	p.repliedAt = now
+	if p.needsState {
+		p.sentContext, p.sentAt = r.store.context, now
+	}
+	if p.needsState && r.isRestricted() { // the peer removes who may not be there before it shows them anybody
+		r.sendState(p)
+	}
 	if p.needsShard {
 		r.sendShard(p)
 		p.sentVersion, p.sentAt = r.local.version, now
 	}
 	if p.needsState {
 		r.sendState(p)
-		p.sentContext, p.sentAt = r.store.context, now
 	}
 	if p.needsDigest {
 		r.sendDigest(p)

@@ -97,10 +97,8 @@ func (r Register) dropPriority(schema *Schema) int {
 		return 3
 	case strings.HasPrefix(r.Key, FieldAffiliation.Key):
 		return 4
-	case !schema.Rule(r.Key).expendable:
-		return 5
 	}
-	return 6
+	return 5 + schema.Rule(r.Key).expendable
 }
 
 func (r Register) grantsModerator() bool {

@@ -13,7 +13,7 @@ type Rule struct {
 	Confirmed  bool
 
 	merge      Merge
-	expendable bool
+	expendable int
 	combine    func(earlier, later string) string
 	rank       func(text string) int
 	restricts  func(text string) bool

@@ -39,8 +39,8 @@ func Decode(b []byte) (*Participant, error) {
 	if len(b) == 0 {
 		return nil, fmt.Errorf("decode participant: %w", errTruncated)
 	}
-	if b[0] != version {
-		return nil, fmt.Errorf("decode participant: version %d, want %d", b[0], version)
+	if b[0] != version && b[0] != breakoutVersion {
+		return nil, fmt.Errorf("decode participant: version %d, want %d or %d", b[0], version, breakoutVersion)
 	}
 	p := &Participant{}
 	if err := fields(b[1:], p.field); err != nil {

@@ -8,7 +8,18 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 )
 
-const version = 1
+const (
+	version = 1
+	// breakoutVersion keeps a node that would skip Main, and so the meeting's control of the participant, from serving it.
+	breakoutVersion = 2
+)
+
+func (p *Participant) version() byte {
+	if p.Main != nil {
+		return breakoutVersion
+	}
+	return version
+}
 
 // The tags of every structure. Numbers are never given twice.
 const (
@@ -171,15 +182,15 @@ const (
 // Encode returns p in the encoding of the package comment. The result holds keys: wipe it when it was sent.
 func Encode(p *Participant) []byte {
 	w := writer{buf: make([]byte, 1, 4096)}
-	w.buf[0] = version
+	w.buf[0] = p.version()
 	w.participant(p)
 	return w.buf
 }
 
 // EncodeOthers returns the beginning of an encoding: the version byte, Others and RemoteOthers. It holds no keys, and
-// is the same for all participants that list the same occupants. [AppendRest] completes it.
-func EncodeOthers(o *Occupancy) []byte {
-	w := writer{buf: []byte{version}}
+// is the same for all participants of a room that list the same occupants. [AppendRest] completes it.
+func EncodeOthers(p *Participant) []byte {
+	o, w := &p.Occupancy, writer{buf: []byte{p.version()}}
 	w.record(tagOccupancy, func(w *writer) { w.occupancy(&Occupancy{Others: o.Others, RemoteOthers: o.RemoteOthers}) })
 	return w.buf
 }

@@ -117,7 +117,7 @@ func TestBadInputIsRefused(t *testing.T) {
 	}
 	for name, b := range map[string][]byte{
 		"empty":           nil,
-		"version":         {2},
+		"version":         {3},
 		"tag cut":         {version, 0x80},
 		"length cut":      {version, 1, 0x80},
 		"value cut":       {version, 1, 5, 'a'},
@@ -189,7 +189,7 @@ func TestSplitEncodingIsReadAsOne(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var want Participant
 		fill(t, reflect.ValueOf(&want).Elem(), "")
-		got, err := Decode(AppendRest(EncodeOthers(&want.Occupancy), &want))
+		got, err := Decode(AppendRest(EncodeOthers(&want), &want))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,7 +10,7 @@
 //
 // # Encoding
 //
-// The encoding is one version byte (1) followed by fields. A field is a tag, a length and that many bytes; tag and
+// The encoding is one version byte (1, or 2 in a breakout room) followed by fields. A field is a tag, a length and that many bytes; tag and
 // length are unsigned varints (encoding/binary). A nested structure is a field whose bytes are themselves fields, and a
 // list is a field repeated in order. Numbers are unsigned varints. A time is a big-endian 64-bit count of nanoseconds
 // since 1970 UTC, and a packet window is a sequence of big-endian words. A field with the zero value is omitted. The

@@ -118,8 +118,8 @@ func (as *arrivals) adopt(now time.Time, all []Arrival) error {
 			continue
 		}
 		if p.transport != nil {
-			allowed := as.muc.AllowedSources(string(p.endpoint), a.Participant.Jingle.Sources)
-			as.effects.applySFU(now, as.sfu.SetSources(now, p.endpoint, allowed))
+			p.forwarded = as.muc.AllowedSources(string(p.endpoint), a.Participant.Jingle.Sources)
+			as.effects.applySFU(now, as.sfu.SetSources(now, p.endpoint, p.forwarded))
 			p.sources = a.Participant.Jingle.Sources
 		}
 		as.state.publish(now, p)

@@ -20,7 +20,8 @@ const (
 // visit is one stay of a client in a breakout room. The two conferences tell it from an earlier one by its address.
 type visit struct {
 	session Session
-	place   string // the id of the breakout room
+	place   string    // the id of the breakout room
+	timeout time.Time // of the transit that led here, which goes on if the join fails
 }
 
 // standing is what the main room tells a breakout room about a visitor. It is immutable.
@@ -77,6 +78,9 @@ func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place st
 		b.endVisit(p, nil)
 	}
 	p.visit = &visit{session: s, place: place}
+	if p.place == module.InTransit {
+		p.visit.timeout = p.placeDeadline
+	}
 	b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, place, nil))
 	told := b.standingOf(p)
 	err := b.rooms.postJoin(s, b.names().Breakout(b.jid, place), func(c *Conference, now time.Time) {
@@ -177,6 +181,9 @@ func (b *breakouts) left(now time.Time, v *visit, cause muc.Cause) {
 	p.visit = nil
 	if cause != muc.Moved {
 		b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, module.InTransit, nil))
+		if cause == muc.Failed {
+			p.placeDeadline = earliest(p.placeDeadline, v.timeout)
+		}
 		return
 	}
 	b.departures.holdRoom(now)

@@ -31,6 +31,7 @@ type visitors struct {
 
 type visitor struct {
 	standing
+	seat      string
 	name      string    // as the main room knows it
 	reclaimAt time.Time // zero while the main room has it
 }
@@ -45,7 +46,7 @@ func (vs *visitors) rights(jid string) (muc.Rights, bool) {
 	if v == nil {
 		return muc.Rights{Why: "not in the meeting"}, true
 	}
-	rights := muc.Rights{Open: true, Enter: true, Host: v.isModerator(), Follower: true}
+	rights := muc.Rights{Open: true, Enter: true, Host: v.isModerator(), Follower: true, Seat: v.seat}
 	if login := vs.cfg.Login; login != nil && login.Active() {
 		rights.Identity = login.Rights(v.visit.session.Person(), localPart(vs.jid)).Identity
 	}
@@ -56,7 +57,8 @@ func (vs *visitors) add(s standing) {
 	if vs.byJID == nil {
 		vs.byJID = make(map[string]*visitor)
 	}
-	vs.byJID[s.visit.session.JID()] = &visitor{standing: s}
+	jid := s.visit.session.JID()
+	vs.byJID[jid] = &visitor{standing: s, seat: vs.muc.SeatOf(jid, s.membership.Occupancy)}
 }
 
 func (vs *visitors) find(v *visit) *visitor {

@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -17,6 +18,7 @@ const confirmationTimeout = 3 * time.Second
 type confirmations struct {
 	*env
 	replica *room.Replica
+	roster  *roster
 	peers   *peers
 	effects effectSink
 
@@ -69,11 +71,19 @@ func (c *confirmations) Next(time.Time) time.Time {
 // Tick delivers the stanzas that need not wait any longer, in their order.
 func (c *confirmations) Tick(now time.Time) {
 	for len(c.held) > 0 && c.isSafe(now, &c.held[0]) {
-		effects := c.held[0].effects
+		effects := slices.DeleteFunc(c.held[0].effects, c.isMisplaced)
 		c.held[0] = heldStanzas{}
 		c.held = c.held[1:]
 		c.effects.applyMUC(now, effects)
 	}
+}
+
+// isMisplaced reports whether e is a notice for a participant that has changed rooms since. It would take the notice
+// for one of its new room.
+func (c *confirmations) isMisplaced(e muc.Effect) bool {
+	d, _ := e.(muc.Deliver)
+	p := c.roster.byJID[d.To]
+	return p != nil && p.isAway() && bytes.HasPrefix(d.Stanza, []byte("<message"))
 }
 
 func (c *confirmations) isSafe(now time.Time, h *heldStanzas) bool {

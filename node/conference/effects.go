@@ -42,7 +42,9 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 		case muc.RoleChanged:
 			c.participants.breakouts.roleChanges++
 		case muc.AfterConfirmation:
-			r.confirmations.hold(now, e)
+			if !writeFailed { // the write is the first effect
+				r.confirmations.hold(now, e)
+			}
 		case muc.Left:
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.

@@ -175,7 +175,7 @@ func (j *jingle) closeMedia(now time.Time, p *participant) {
 	p.transport, p.media, p.earlyTypes = nil, nil, nil
 	j.effects.applySFU(now, j.sfu.Leave(now, p.endpoint))
 	if len(p.sources) > 0 {
-		p.sources = nil
+		p.sources, p.forwarded = nil, nil
 		j.state.publish(now, p)
 	}
 }

@@ -64,12 +64,12 @@ func (m *modules) applyVetoes(now time.Time) {
 	sameName := func(a, b room.Source) bool { return a.Name == b.Name }
 	for id, p := range m.roster.local {
 		published, _ := m.replica.Occupant(id)
-		allowed := m.muc.AllowedSources(string(id), p.sources)
-		if slices.EqualFunc(published.Sources, allowed, sameName) {
+		before, allowed := p.forwarded, m.muc.AllowedSources(string(id), p.sources)
+		if slices.EqualFunc(before, allowed, sameName) && slices.EqualFunc(published.Sources, allowed, sameName) {
 			continue
 		}
 		m.sources.set(now, p, p.sources)
-		for _, s := range published.Sources {
+		for _, s := range before {
 			if !s.Muted && !slices.ContainsFunc(allowed, func(a room.Source) bool { return sameName(a, s) }) {
 				m.jingle.mute(now, p, s)
 			}

@@ -50,6 +50,8 @@ type participant struct {
 
 	// What it sends.
 	sources []room.Source
+	// forwarded are those of the sources that the SFU knows of. The others are vetoed.
+	forwarded []room.Source
 	// earlyTypes are the video types of sources that it has not signalled yet. The syntax of source names allows 110.
 	earlyTypes map[room.SourceName]bridge.VideoType
 

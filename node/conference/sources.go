@@ -23,7 +23,8 @@ type localSources struct {
 // a room module vetoes.
 func (l *localSources) set(now time.Time, p *participant, signalled []room.Source) {
 	p.setSources(signalled)
-	l.effects.applySFU(now, l.sfu.SetSources(now, p.endpoint, l.muc.AllowedSources(string(p.endpoint), p.sources)))
+	p.forwarded = l.muc.AllowedSources(string(p.endpoint), p.sources)
+	l.effects.applySFU(now, l.sfu.SetSources(now, p.endpoint, p.forwarded))
 	l.state.publish(now, p)
 }
 

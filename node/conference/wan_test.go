@@ -43,7 +43,7 @@ type wan struct {
 	legacy        identity.Name
 	subscriptions int
 	copies        map[packetID][][]int // the nodes of each hop
-	trails        map[passage]uint32     // the set of nodes that the packet has passed
+	trails        map[passage]uint32   // the set of nodes that the packet has passed
 	revisits      int
 }
 

@@ -15,6 +15,9 @@ const maxTextBytes = 200
 type guest struct {
 	room.Guest
 	invited, suspended bool
+	// needsAdmission says that it was no member at some time while it waited. Whoever only returns as a member is not
+	// told the password, which may have been set to keep it out.
+	needsAdmission bool
 }
 
 // knock adds or updates a guest.
@@ -68,9 +71,12 @@ func (l *Lobby) serveGuest(effects []Effect, now time.Time, g *guest, status Sta
 	case !status.Occupied:
 	case !status.On:
 		return l.dismiss(effects, g, destroy("The lobby is off", l.cfg.Venue))
-	case standing.Member && !g.invited:
+	case standing.Member && !g.invited && g.needsAdmission:
 		effects = append(effects, l.invitation(g.JID, status.Password))
+	case standing.Member && !g.invited:
+		effects = append(effects, l.invitation(g.JID, ""))
 	}
+	g.needsAdmission = g.needsAdmission || !standing.Member
 	g.invited = standing.Member && (g.invited || status.Occupied)
 	return effects
 }

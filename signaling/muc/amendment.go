@@ -39,9 +39,11 @@ func parseAmendments(children []*stanza.Element) (all []amendment) {
 		case e.Is(nsFasten, "apply-to") && e.Child(nsModerate, "moderated") != nil:
 			all = append(all, amendment{kind: moderation, id: e.Attr("id")})
 		case e.Is(nsJitmeet, "json-message"):
-			var content struct{ Type, MessageID, Message string }
-			if json.Unmarshal([]byte(e.Text), &content) == nil && content.Type == "editChat" {
-				all = append(all, amendment{edit, content.MessageID, content.Message})
+			var content map[string]any // a struct would match its keys in any case, which clients do not
+			if json.Unmarshal([]byte(e.Text), &content) == nil && content["type"] == "editChat" {
+				id, _ := content["messageId"].(string)
+				text, _ := content["message"].(string)
+				all = append(all, amendment{edit, id, text})
 			}
 		}
 		if len(all) > maxAmendments {

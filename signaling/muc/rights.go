@@ -18,6 +18,8 @@ type Rights struct {
 	Why string
 	// Identity is the identity that others see, in the format of Jitsi's mod_presence_identity, or nil.
 	Identity *stanza.Element
+	// Seat is the client's seat in the main room, which identifies its person in a breakout room too.
+	Seat string
 }
 
 // credentials are what an occupant's login and ticket give it. They travel in its presence, in elements that only nodes

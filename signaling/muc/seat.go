@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -179,6 +180,11 @@ func appendSeat(b []byte, seat string) []byte {
 		return b
 	}
 	return stanza.New(nsOccupantID, "occupant-id", "id", seat).Append(b)
+}
+
+// SeatOf returns the seat of an exported occupancy, or "".
+func (r *Room) SeatOf(jid string, o session.Occupancy) string {
+	return seatOf(r.parsePresence(jid, o.Nick, o.Presence))
 }
 
 // seatOf returns the seat in a presence that another node relayed.

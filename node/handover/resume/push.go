@@ -105,19 +105,21 @@ type pushRound struct {
 
 // listKey identifies a list of occupants by its address, because the records of a room share one list.
 type listKey struct {
-	first  *room.EndpointID
-	length int
-	remote uint32
+	first      *room.EndpointID
+	length     int
+	remote     uint32
+	inBreakout bool
 }
 
-// prefix returns the encoding of o's list of occupants, which is made once per list.
-func (r *pushRound) prefix(o *session.Occupancy) *standby.Prefix {
-	key := listKey{length: len(o.Others), remote: o.RemoteOthers}
+// prefix returns the encoding of p's list of occupants, which is made once per list.
+func (r *pushRound) prefix(p *session.Participant) *standby.Prefix {
+	o := &p.Occupancy
+	key := listKey{length: len(o.Others), remote: o.RemoteOthers, inBreakout: p.Main != nil}
 	if len(o.Others) > 0 {
 		key.first = &o.Others[0]
 	}
 	if r.prefixes[key] == nil {
-		r.prefixes[key] = standby.NewPrefix(session.EncodeOthers(o))
+		r.prefixes[key] = standby.NewPrefix(session.EncodeOthers(p))
 	}
 	return r.prefixes[key]
 }
@@ -172,7 +174,7 @@ func (s *Service) push(now time.Time, value *session.Participant, round *pushRou
 	if linked {
 		p.standby = to
 		round.buffer = session.AppendRest(round.buffer[:0], value)
-		frames = p.copy.Push(now, round.prefix(&value.Occupancy), round.buffer)
+		frames = p.copy.Push(now, round.prefix(value), round.buffer)
 		clear(round.buffer)
 		if len(frames) > 0 {
 			p.received = value.Stream.Received

@@ -60,7 +60,7 @@ func (w *world) joinModules(home *machine) *client {
 
 // hostedMeeting starts a meeting with its lobby on, two breakout rooms and a poll. The first session is the moderator's.
 func (w *world) hostedMeeting(at ...*machine) (all []*session) {
-	w.hosted, w.actions = newBallots(), moduleActions
+	w.hosted, w.actions, w.intruder = newBallots(), moduleActions, w.network.Host("127.0.3.1")
 	for _, m := range at {
 		c := w.joinModules(m)
 		for c.current() == nil {
@@ -114,7 +114,6 @@ func playModules(w *world, seed uint64) {
 
 // intrude knocks at one node after the other, unless it must stay at the first. No moderator admits it.
 func (w *world) intrude(ctx context.Context, roams bool) {
-	host := w.network.Host("127.0.3.1")
 	for attempt := 0; ctx.Err() == nil; time.Sleep(300 * time.Millisecond) {
 		m := w.machines[attempt%nodeCount]
 		if roams {
@@ -124,7 +123,7 @@ func (w *world) intrude(ctx context.Context, roams bool) {
 		excused := func() bool { return w.restartedSince(began.Add(-restoreTime)) }
 		knocking, cancel := context.WithTimeout(ctx, 3*time.Second)
 		p, err := participant.Join(knocking, participant.Config{
-			URL: m.socket() + "/xmpp-websocket", Domain: "localhost", Room: "large", Name: "intruder", Knock: true, Network: clientNetwork{host},
+			URL: m.socket() + "/xmpp-websocket", Domain: "localhost", Room: "large", Name: "intruder", Knock: true, Network: clientNetwork{w.intruder},
 			SignallingOnly: true, OnRaw: func(sent bool, message []byte) {
 				if text := string(message); !sent && revealsMeeting(text) && !excused() {
 					w.errorf("the intruder at %s gets %.300s", m.name, text)

@@ -35,6 +35,7 @@ type world struct {
 	founding   founding
 	actions    []action
 	hosted     *ballots // nil unless the meeting uses the room modules
+	intruder   *simnet.Host
 	running    sync.WaitGroup
 	faultsOver chan struct{}
 	began      time.Time
