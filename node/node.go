@@ -20,6 +20,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -42,6 +43,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/media"
 	"github.com/atoll-mesh/atoll/node/internal/metrics"
+	"github.com/atoll-mesh/atoll/node/internal/operator"
 	"github.com/atoll-mesh/atoll/node/internal/placement"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
 	"github.com/atoll-mesh/atoll/node/internal/relay"
@@ -110,6 +112,8 @@ type Node struct {
 	drainer *drain.Drainer
 	machine *machine.Monitor
 	admin   admin.Config
+	// operator is nil until the rooms exist, and peers may call before that.
+	operator atomic.Pointer[operator.Service]
 
 	tasks    sync.WaitGroup
 	cancel   context.CancelFunc // ends the tasks

@@ -237,6 +237,11 @@ func (n *Node) joinMesh(key identity.Key) error {
 			if response, handled := n.access.Accounts().Handle(task); handled {
 				return response
 			}
+			if service := n.operator.Load(); service != nil {
+				if response, handled := service.Handle(ctx, task); handled {
+					return response
+				}
+			}
 			return reach.Handle(ctx, cluster.PeerClient{View: n.cluster}, from, task)
 		},
 	}

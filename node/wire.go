@@ -22,6 +22,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/media"
 	"github.com/atoll-mesh/atoll/node/internal/metrics"
+	"github.com/atoll-mesh/atoll/node/internal/operator"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/internal/relay"
@@ -202,6 +203,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
 	}
+	n.operator.Store(&operator.Service{Self: n.name, Domain: n.cfg.Domain, Rooms: n.rooms, Cluster: n.cluster, Log: n.log})
 	n.admin = admin.Config{
 		Host:    n.cfg.Admin.Host,
 		Version: Version,
@@ -212,6 +214,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Drain:   n.drainer.Drain,
 		Doctor:  facts.Examine,
 		Log:     n.log,
+
+		Operator: n.operator.Load(),
 	}
 }
 

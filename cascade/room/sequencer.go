@@ -24,6 +24,9 @@ func (r *Replica) isSequencer() bool {
 	return r.term.Node == r.config.Self && r.elect() == r.config.Self && r.term == r.store.context.last()
 }
 
+// MayWrite reports whether [Replica.Write] accepts writes. A node that was just elected may not have begun its term.
+func (r *Replica) MayWrite() bool { return !r.left && r.isSequencer() }
+
 func (r *Replica) elect() identity.Name {
 	if len(r.store.context) == 0 {
 		return ""

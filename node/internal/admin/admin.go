@@ -1,5 +1,5 @@
-// Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, drain
-// and doctor. [NewHandler] lists the routes.
+// Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, ending
+// meetings, drain and doctor. [NewHandler] lists the routes.
 //
 // The API has no password and listens on loopback. A page in the operator's browser could still reach it, under a name
 // that its owner resolves to 127.0.0.1 (DNS rebinding). A request must therefore name a loopback host or the address
@@ -34,6 +34,8 @@ type Config struct {
 	Health  http.Handler
 	Cluster func() Cluster
 	Rooms   func() []Room
+	// Operator serves the routes below /api/v1/cluster/rooms.
+	Operator Operator
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
 	Drain  func(ctx context.Context) DrainResult
 	Doctor func(context.Context) doctor.Report
@@ -51,6 +53,10 @@ type Config struct {
 //	POST /api/v1/drain     DrainResult, when all participants have moved or after ?deadline= (a Go duration, 60s); the node stops then
 //	GET /api/v1/doctor     doctor.Report: the node's self-check, which takes a few seconds
 //
+//	GET /api/v1/cluster/rooms           ClusterRooms, by ?after= and ?limit=
+//	POST /api/v1/cluster/rooms/end      Removal of everybody in ?room=, with an optional ?reason=
+//	POST /api/v1/cluster/rooms/remove   the same for one ?participant=
+//
 // A request must name a loopback host, the configured host, or the address that it arrived on, and must not come from
 // another origin. Otherwise the response is 403.
 func NewHandler(cfg Config) http.Handler {
@@ -67,6 +73,9 @@ func NewHandler(cfg Config) http.Handler {
 		return c
 	}))
 	mux.Handle("GET /api/v1/rooms", jsonHandler(func() any { return Rooms{Rooms: normalizeRooms(cfg.Rooms())} }))
+	mux.HandleFunc("GET /api/v1/cluster/rooms", cfg.serveClusterRooms)
+	mux.Handle("POST /api/v1/cluster/rooms/end", cfg.intervention(false))
+	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
 	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
 		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)

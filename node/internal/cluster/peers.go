@@ -22,6 +22,15 @@ func (v *View) Query(ctx context.Context, at netip.AddrPort, task []byte) (membe
 	return member.Ask(ctx, member.Sockets{}, v.cfg.Secret, at, member.Question{From: v.cfg.Name, Task: task})
 }
 
+// Ask sends a task to a member over the node's network, which may be simulated, and returns the result.
+func (v *View) Ask(ctx context.Context, peer member.Member, task []byte) ([]byte, error) {
+	answer, err := member.Ask(ctx, v.cfg.Network, v.cfg.Secret, peer.Addr, member.Question{From: v.cfg.Name, Task: task})
+	if err == nil && answer.From != peer.Name { // another node has taken its address
+		return nil, errNotMember
+	}
+	return answer.Done, err
+}
+
 // Seeds returns a client for the nodes of --join, which works before this node is a member.
 func (v *View) Seeds() member.Stranger {
 	return member.Stranger{Network: v.cfg.Network, Name: v.cfg.Name, Secret: v.cfg.Secret, Join: v.cfg.Join, Resolver: net.DefaultResolver, Log: v.cfg.Log}
