@@ -59,6 +59,10 @@ var engines = map[string]string{
 	"turn/peer":                  "what is relayed to is tested against every spelling of every range",
 	"turn/quota":                 "bounds are tested in virtual time",
 
+	"node/internal/webhook/lifecycle": "who reports a departure after a node's death is tested in virtual time",
+	"node/internal/webhook/event":     "every node gives one event the same id",
+	"node/internal/webhook/outbox":    "what is retried when is tested in virtual time",
+
 	"cascade/link/internal/congestion": "the estimate follows from feedback alone",
 	"cascade/link/internal/repair":     "what is retransmitted when is tested packet by packet",
 }

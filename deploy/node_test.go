@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -67,6 +68,8 @@ func get(t *testing.T, url string) []byte {
 	return body
 }
 
+var webhookSecret = "whsec_" + strings.Repeat("x", 32)
+
 // pair runs two nodes of one cluster and returns the admin API of the one with everything on.
 func pair(t *testing.T) (admin string) {
 	t.Helper()
@@ -74,7 +77,10 @@ func pair(t *testing.T) (admin string) {
 	if err := os.WriteFile(secret, []byte(identity.NewSecret().Reveal()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	admin = start(t, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu")
+	receiver := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(receiver.Close)
+	admin = start(t, "--secret-file", secret, "--domain", "meet.example.org", "--https", "127.0.0.1:0", "--dns", "127.0.0.1:0", "--region", "eu",
+		"--webhook-url", receiver.URL, "--webhook-secret", webhookSecret)
 	var cluster struct {
 		Members []struct{ Address string }
 	}

@@ -52,6 +52,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
 	"github.com/atoll-mesh/atoll/node/internal/tlscert"
 	"github.com/atoll-mesh/atoll/node/internal/watch"
+	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -109,9 +110,10 @@ type Node struct {
 	resume      *resume.Service // nil when the mesh is off
 
 	// Operation.
-	drainer *drain.Drainer
-	machine *machine.Monitor
-	admin   admin.Config
+	drainer  *drain.Drainer
+	machine  *machine.Monitor
+	admin    admin.Config
+	webhooks *webhook.Service // nil when webhooks are off
 	// operator is nil until the rooms exist, and peers may call before that.
 	operator atomic.Pointer[operator.Service]
 
@@ -162,6 +164,9 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 // run starts the background tasks, which end with ctx, and then the HTTP servers.
 func (n *Node) run(ctx context.Context) {
 	n.access.WatchAccounts(n.files)
+	if n.webhooks != nil {
+		n.webhooks.Start()
+	}
 	tasks := []func(context.Context){
 		n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
@@ -217,6 +222,9 @@ func (n *Node) Stop(ctx context.Context) error {
 		var sockets sync.WaitGroup // each waits a few seconds for clients that do not respond
 		sockets.Go(n.channels.Close)
 		sockets.Go(n.streams.Close)
+		if n.webhooks != nil {
+			n.webhooks.Close(ctx)
+		}
 		sockets.Wait()
 		n.tasks.Wait()
 		err = errors.Join(err, n.close())

@@ -30,6 +30,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 	"github.com/atoll-mesh/atoll/node/internal/tlscert"
+	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/node/mesh"
 )
@@ -63,6 +64,9 @@ func (n *Node) open() (hasPeers bool, err error) {
 	n.zone = &dnszone.Zone{
 		Domain: n.cfg.Domain, Server: n.dns, Alive: n.cluster.Alive, Describe: n.placement.Describe, Records: n.records, Challenges: n.acme.TXT,
 		Ready: func() bool { return n.cfg.Mesh.Off || n.cluster.Mesh() != nil },
+	}
+	if hook := n.cfg.Webhook; hook.URL != nil {
+		n.webhooks = webhook.New(webhook.Config{URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log})
 	}
 	if !n.cfg.Mesh.Off { // peers may call from here on
 		err = flagError("--mesh", n.joinMesh(key))
@@ -235,6 +239,9 @@ func (n *Node) joinMesh(key identity.Key) error {
 				return response
 			}
 			if response, handled := n.access.Accounts().Handle(task); handled {
+				return response
+			}
+			if response, handled := n.webhooks.Handle(task); handled {
 				return response
 			}
 			if service := n.operator.Load(); service != nil {

@@ -60,6 +60,9 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		rooms.Renew = func(jid string, endpoint room.EndpointID) { n.mover.RestartICE(jid, endpoint) }
 		rooms.OnHandOver = func(jid string, to identity.Name) { n.resume.NoteDeparture(jid, to) }
 	}
+	if n.webhooks != nil {
+		rooms.Observe = n.webhooks.Observe
+	}
 	n.rooms = conference.NewRooms(rooms)
 	n.SetRegions(n.cfg.Regions)
 
@@ -199,6 +202,9 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	if n.relay != nil {
 		sources.Relay = n.relay
+	}
+	if n.webhooks != nil {
+		sources.Webhooks = n.webhooks.Stats
 	}
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()

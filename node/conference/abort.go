@@ -128,6 +128,7 @@ func (r *Router) contain(s Session) {
 // for the replica's leave message.
 func (c *Conference) tearDown() {
 	c.exchange.abandon()
+	c.observer.abandon()
 	c.participants.health.report(0)
 	func() {
 		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one

@@ -68,6 +68,7 @@ type Conference struct {
 	exchange     *exchange
 	modules      modules
 	timers       []timer
+	observer     observer
 }
 
 // serve is the conference's goroutine.

@@ -34,6 +34,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				r.commands.reply(requester, e.Stanza)
 			}
 		case muc.Joined:
+			c.observer.joined(now, e.Occupant)
 			sessions.joined(now, e)
 		case muc.Updated:
 			sessions.presenceUpdated(now, e)
@@ -46,6 +47,7 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				r.confirmations.hold(now, e)
 			}
 		case muc.Left:
+			c.observer.left(e)
 			// Later stanzas of this batch still go to the participant: its Jingle session ends now, and it is removed
 			// from the roster after the batch.
 			if p := c.roster.byJID[e.Occupant.JID]; p != nil {
@@ -107,6 +109,7 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 		case room.Changed:
 			r.remotes.update(now, room.Member(e))
 		case room.Vanished:
+			c.observer.vanished(e.Removal)
 			r.remotes.remove(now, e.Removal)
 		case room.Groupchat:
 			c.applyMUC(now, p.catchUp.withhold(e.Node, c.muc.DeliverGroupchat(now, e.Utterance)))

@@ -86,6 +86,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &c.replication.peers, sources: &c.participants.sources,
 		jingle: &c.participants.jingle,
 	}
+	c.observer = newObserver(c)
 	c.timers = listTimers(c)
 	cfg.Mesh.Enter(jid, meshRoom{c})
 	return c
@@ -122,6 +123,7 @@ func listTimers(c *Conference) []timer {
 		&p.forwarding,
 		timerFuncs{tick: c.exchange.shed},
 		&p.headcount,
+		timerFuncs{tick: c.observer.Tick},
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -94,6 +95,8 @@ type Config struct {
 	// Serving reports whether another node serves clients and has not restarted since a time on its own clock. Nil
 	// means that none does.
 	Serving func(node identity.Name, since time.Time) bool
+	// Observe is told who comes and goes, on the room's loop. It must not block, and may be nil.
+	Observe func(lifecycle.Change)
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 }

@@ -6,8 +6,11 @@ import "slices"
 func (c *Config) Changed(o *Config) (names []string) {
 	for _, s := range settings {
 		changed := !slices.Equal(s.get(c), s.get(o))
-		if s.name == "secret" {
-			changed = c.Secret != o.Secret // also detects a change in --secret-file
+		switch s.name { // these also detect a change in the secret's file
+		case "secret":
+			changed = c.Secret != o.Secret
+		case "webhook-secret":
+			changed = !slices.Equal(c.Webhook.Key, o.Webhook.Key)
 		}
 		if changed {
 			names = append(names, s.name)

@@ -77,6 +77,7 @@ type Config struct {
 	File      string // the settings file; "": none
 
 	ACMEOptions ACMEOptions
+	Webhook     Webhook
 
 	// Warnings are problems that do not prevent the start.
 	Warnings []string
@@ -158,8 +159,10 @@ func (r loader) read(args, environ []string) (Config, error) {
 				file, more = readYAML(filepath.Base(name), c.fileContents)
 			}
 			problems = append(problems, more...)
-			if secret, ok := file["secret"]; ok {
-				c.warnIfWorldReadable(secret.where, name)
+			for _, s := range settings {
+				if secret, ok := file[s.name]; ok && s.isSecret {
+					c.warnIfWorldReadable(secret.where, name)
+				}
 			}
 		}
 	}

@@ -94,6 +94,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--location", "-33.9,151.2", "--secret-file", secretFile, "--handover", "drain", "--data", "d", "--log", "debug", "--acme", "off", "--records", geo, "--client", `{"title": "Reef"}`,
 		"--acme-email", "ann@example.org", "--acme-profile", "p", "--acme-eab-id", "i", "--acme-eab-key-file", write(t, "eab", "a2V5", 0o600),
 		"--acme-ca-file", write(t, "ca", string(rootCertificate(t)), 0o600),
+		"--webhook-url", "https://a.example/hook", "--webhook-secret-file", write(t, "whsec", webhookSecret, 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--login", `{"accounts": "`+geo+`"}`,
 	), nil, false)
@@ -120,7 +121,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		t.Error(diff)
 	}
 	for _, s := range settings {
-		if given := c.Given(s.name); given != (s.name != "join" && s.name != "secret") {
+		if given := c.Given(s.name); given != (s.name != "join" && !s.isSecret) {
 			t.Errorf("Given(%q) = %v", s.name, given)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 )
 
-// Print writes every setting with its effective value and its source, as a settings file. It never shows the secret.
+// Print writes every setting with its effective value and its source, as a settings file. It never shows a secret.
 func (c *Config) Print(w io.Writer) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range settings {
@@ -20,13 +20,13 @@ func (c *Config) Print(w io.Writer) error {
 			from = strings.TrimSuffix(c.where(s.name), ": "+s.name)
 		}
 		value := ""
-		if s.name != "secret" {
+		if !s.isSecret {
 			value = strings.Join(s.get(c), ",")
 		}
 		line := s.name + ": " + yamlText(value)
 		switch {
-		case s.name == "secret" && c.Given(s.name):
-			line = "# secret: (hidden)"
+		case s.isSecret && c.Given(s.name):
+			line = "# " + s.name + ": (hidden)"
 		case value == "" && s.defaultHelp == "":
 			line = "# " + s.name + ":"
 		case value == "":

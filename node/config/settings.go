@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net/url"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
@@ -18,6 +19,7 @@ type setting struct {
 	isList       bool
 	// isSection marks a setting that has nested keys in the file, and is JSON elsewhere.
 	isSection bool
+	isSecret  bool // never printed
 	reload    reloadMode
 	accessor
 }
@@ -226,7 +228,7 @@ var settings = append([]setting{
 		help:     "file with the cluster secret",
 		accessor: pathValue(func(c *Config) *string { return &c.secretFile }),
 	}, {
-		name: "secret", placeholder: "SECRET",
+		name: "secret", placeholder: "SECRET", isSecret: true,
 		help:     "the cluster secret itself; as a flag it is visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.secretText }, parseText),
 	}, {
@@ -249,6 +251,18 @@ var settings = append([]setting{
 		name: "client", placeholder: "JSON", defaultHelp: "no branding", isSection: true,
 		help:     "title, logo, colours and links of the page; keys for config.js (see deploy/branding.md)",
 		accessor: clientSetting,
+	}, {
+		name: "webhook-url", placeholder: "URL", defaultHelp: "off",
+		help:     "receiver of signed events about rooms and participants (see deploy/webhooks.md)",
+		accessor: single(func(c *Config) **url.URL { return &c.Webhook.URL }, parseWebhookURL),
+	}, {
+		name: "webhook-secret-file", placeholder: filePlaceholder,
+		help:     "file with the secret that signs webhooks",
+		accessor: pathValue(func(c *Config) *string { return &c.Webhook.secretFile }),
+	}, {
+		name: "webhook-secret", placeholder: "SECRET", isSecret: true,
+		help:     "the webhook secret itself; as a flag it is visible in the process list",
+		accessor: single(func(c *Config) *string { return &c.Webhook.secretText }, parseText),
 	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,
 		help:     "log level; logs are JSON unless standard error is a terminal",

@@ -82,8 +82,7 @@ func (c PeerClient) Ask(ctx context.Context, name identity.Name, task []byte) ([
 	if !ok {
 		return nil, errNotMember
 	}
-	answer, err := c.View.Query(ctx, m.Addr, task)
-	return answer.Done, err
+	return c.View.Ask(ctx, m, task)
 }
 
 // Addresses returns the gossip, media and link addresses that a peer advertises.

@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/stream"
@@ -62,10 +63,11 @@ type Sources struct {
 	Certificate func() *tls.Certificate
 
 	// Each of the following is nil when the node lacks that part.
-	Mesh   Mesh
-	Resume func() resume.Stats
-	Relay  Relay
-	DNS    func() dns.Stats
+	Mesh     Mesh
+	Resume   func() resume.Stats
+	Relay    Relay
+	DNS      func() dns.Stats
+	Webhooks func() webhook.Stats
 }
 
 // group is a set of related metrics, and a section of the reference.
@@ -87,6 +89,7 @@ var groups = []group{
 	{"Failover", "Not with `--mesh off`.", registerFailover},
 	{"TURN", "Not with `--turn off`.", registerTURN},
 	{"DNS", "Only with `--dns`.", registerDNS},
+	{"Webhooks", "Only with `--webhook-url`.", registerWebhooks},
 }
 
 // NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.

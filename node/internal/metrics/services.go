@@ -73,3 +73,17 @@ func registerDNS(r registry, s Sources) {
 	r.counter("atoll_dns_truncated_total", "DNS answers that were too long for UDP.", func() uint64 { return s.DNS().Truncated })
 	r.counter("atoll_dns_connections_total", "TCP connections to the DNS server.", func() uint64 { return s.DNS().Connections })
 }
+
+func registerWebhooks(r registry, s Sources) {
+	if s.Webhooks == nil {
+		return
+	}
+	r.gauge("atoll_webhooks_queued", "Events that wait for delivery or for a retry.", func() int { return s.Webhooks().Queued })
+	r.counter("atoll_webhooks_delivered_total", "Events that the receiver has accepted.", func() uint64 { return s.Webhooks().Delivered })
+	r.counter("atoll_webhooks_failures_total", "Attempts that failed or timed out.", func() uint64 { return s.Webhooks().Failures })
+	const droppedHelp = "Events dropped because the queue was full (overflow), or after the last attempt or the status 410 (undeliverable)."
+	r.counterVec("atoll_webhooks_dropped_total", droppedHelp, "reason", series{
+		"overflow":      func() uint64 { return s.Webhooks().Overflow },
+		"undeliverable": func() uint64 { return s.Webhooks().GivenUp },
+	})
+}

@@ -1,0 +1,142 @@
+package conference
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	hook "github.com/atoll-mesh/atoll/node/internal/webhook/event"
+	"github.com/atoll-mesh/atoll/node/internal/webhook/lifecycle"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+// leaveReasons are the reasons of the webhook participant.left.
+var leaveReasons = map[muc.Cause]string{
+	muc.ByItself: "left", muc.Kicked: "removed", muc.Banned: "removed", muc.Destroyed: "ended",
+	muc.Gone: lifecycle.ReasonLost, muc.Failed: lifecycle.ReasonLost,
+}
+
+// meetingKey tells the meetings of a room apart. The id in the room state is not enough: it outlives an owner's
+// destroy, and a ticket brings it back after the room has closed.
+type meetingKey struct{ id, restored, destroyed string }
+
+// observer tells [Config].Observe who comes and goes.
+type observer struct {
+	*env
+	muc     *muc.Room
+	replica *room.Replica
+	roster  *roster
+	observe func(lifecycle.Change) // nil if nobody listens
+
+	key      meetingKey
+	meeting  string
+	sessions map[room.EndpointID]string // of the local participants that were reported
+}
+
+func newObserver(c *Conference) observer {
+	return observer{env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, observe: c.cfg.Observe, sessions: make(map[room.EndpointID]string)}
+}
+
+// session identifies an occupancy. Neither value changes when the occupant moves.
+func (ob *observer) session(jid string, joined room.Time) string {
+	return hook.Digest(ob.jid, jid, strconv.FormatUint(uint64(joined), 10))
+}
+
+func (ob *observer) joined(now time.Time, o muc.Occupant) {
+	if ob.observe != nil {
+		ob.add(now, lifecycle.Joined, o)
+	}
+}
+
+func (ob *observer) add(now time.Time, kind lifecycle.Kind, o muc.Occupant) {
+	id := room.EndpointID(o.Nick)
+	ob.updateMeeting()
+	ob.sessions[id] = ob.session(o.JID, o.Joined)
+	c := ob.change(kind, id, ob.sessions[id], "")
+	c.Young = ob.replica.IsRestorable(now)
+	ob.observe(c)
+}
+
+func (ob *observer) left(e muc.Left) {
+	if ob.observe == nil || e.Cause == muc.Moved {
+		return
+	}
+	id := room.EndpointID(e.Occupant.Nick)
+	delete(ob.sessions, id)
+	ob.observe(ob.change(lifecycle.Left, id, ob.session(e.Occupant.JID, e.Occupant.Joined), leaveReasons[e.Cause]))
+}
+
+// vanished reports a remote occupant whose own node may not be able to. It must be called while the roster has it.
+func (ob *observer) vanished(removal room.Removal) {
+	if r := ob.roster.remote[removal.Endpoint]; ob.observe != nil && r != nil && removal.Cause == room.Gone {
+		ob.observe(ob.change(lifecycle.Vanished, removal.Endpoint, ob.session(r.occupant.JID, r.occupant.Joined), lifecycle.ReasonLost))
+	}
+}
+
+// Tick reports the hand-overs, which have no effects of the MUC, and a new id of the meeting.
+func (ob *observer) Tick(now time.Time) {
+	if ob.observe == nil {
+		return
+	}
+	for id := range ob.roster.local {
+		if ob.sessions[id] != "" {
+			continue
+		}
+		if o, ok := ob.muc.Occupant(string(id)); ok {
+			ob.add(now, lifecycle.MovedIn, o)
+		}
+	}
+	for id, session := range ob.sessions {
+		if ob.roster.local[id] == nil {
+			delete(ob.sessions, id)
+			ob.observe(ob.change(lifecycle.MovedOut, id, session, ""))
+		}
+	}
+	if ob.updateMeeting() {
+		ob.observe(ob.change(lifecycle.Renamed, "", "", ""))
+	}
+}
+
+// abandon reports everybody as lost after a panic. It calls none of the engines.
+func (ob *observer) abandon() {
+	for id, session := range ob.sessions {
+		data := hook.Data{Room: ob.jid, Participant: string(id), Session: session, Reason: lifecycle.ReasonLost}
+		ob.observe(lifecycle.Change{Kind: lifecycle.Left, Data: data})
+	}
+}
+
+func (ob *observer) updateMeeting() (changed bool) {
+	key := meetingKey{ob.replica.Value(room.FieldMeeting.Key), ob.replica.Value(room.FieldRestored.Key), ob.replica.Value(room.FieldDestroyed.Key)}
+	if key == ob.key || key.id == "" {
+		return false
+	}
+	ob.key, ob.meeting = key, hook.Digest(ob.jid, key.id, key.restored, key.destroyed)
+	return true
+}
+
+func (ob *observer) change(kind lifecycle.Kind, id room.EndpointID, session, reason string) lifecycle.Change {
+	c := lifecycle.Change{Kind: kind, Data: hook.Data{Room: ob.jid, Meeting: ob.meeting, Participant: string(id), Session: session, Reason: reason}}
+	if len(ob.sessions) <= 1 { // it matters only for the first and the last participant
+		c.Company = ob.company()
+	}
+	return c
+}
+
+func (ob *observer) company() (nodes []identity.Name) {
+	orphans := ob.replica.Orphans()
+	for id, r := range ob.roster.remote {
+		if _, present := ob.muc.Occupant(string(id)); !present { // the meeting has ended, and its node has not said so yet
+			continue
+		}
+		node := r.node
+		if _, unserved := orphans[id]; unserved || node == ob.self {
+			node = ""
+		}
+		if !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}

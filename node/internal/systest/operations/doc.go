@@ -1,0 +1,3 @@
+// Package operations tests what an operator sees and does in a cluster: the admin API's routes for rooms, and webhooks.
+// Three whole nodes run on tools/simnet in virtual time. It contains only tests.
+package operations

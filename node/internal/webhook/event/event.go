@@ -1,0 +1,71 @@
+// Package event is the message of a webhook, in the format of Standard Webhooks 1.0: its id, its body and its
+// signature. It is an engine.
+//
+// An id depends only on what has happened, never on the node or the time, so every report of one event has the same.
+// A new type of event needs a [Type], its fields in [Data], and a subject that tells its occurrences apart.
+package event
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// Type says what has happened.
+type Type string
+
+// The types of events.
+const (
+	RoomOpened        Type = "room.opened"
+	RoomClosed        Type = "room.closed"
+	ParticipantJoined Type = "participant.joined"
+	ParticipantLeft   Type = "participant.left"
+)
+
+// Event is one thing that has happened.
+type Event struct {
+	ID        string    `json:"-"`
+	Type      Type      `json:"type"`
+	Timestamp time.Time `json:"timestamp"`
+	Data      Data      `json:"data"`
+}
+
+// Data holds the details of an event. Each type uses some of the fields.
+type Data struct {
+	Room        string `json:"room"` // bare JID
+	Meeting     string `json:"meeting,omitempty"`
+	Participant string `json:"participant,omitempty"` // endpoint id
+	Session     string `json:"session,omitempty"`     // one stay of the participant
+	Reason      string `json:"reason,omitempty"`
+}
+
+// New returns an event. The subject is the id of what it has happened to, at most once.
+func New(t Type, subject string, at time.Time, data Data) Event {
+	return Event{ID: "msg_" + Digest(string(t), subject), Type: t, Timestamp: at.UTC().Truncate(time.Millisecond), Data: data}
+}
+
+// Digest derives an id from values. Nodes of different releases must agree on it.
+func Digest(parts ...string) string {
+	h := sha256.New()
+	for _, part := range parts {
+		h.Write(fmt.Appendf(nil, "%d:%s", len(part), part))
+	}
+	return hex.EncodeToString(h.Sum(nil)[:12])
+}
+
+// Body returns the event as JSON.
+func (e Event) Body() []byte {
+	body, _ := json.Marshal(e) // cannot fail: only strings and the local clock's time
+	return body
+}
+
+// Sign returns the value of the header webhook-signature for an attempt at a Unix time.
+func Sign(key []byte, id string, timestamp int64, body []byte) string {
+	mac := hmac.New(sha256.New, key)
+	mac.Write(fmt.Appendf(nil, "%s.%d.%s", id, timestamp, body))
+	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
