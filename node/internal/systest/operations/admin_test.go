@@ -133,6 +133,19 @@ func TestEndJustAfterTheSequencerDied(t *testing.T) {
 	})
 }
 
+func TestOnlyTheSequencerRemoves(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *cluster) {
+		w.join(w.a, "demo")
+		bob := w.join(w.b, "demo")
+		w.network.Cut(w.c.host, w.a.host)
+		w.wantAdmin(w.c, remove+"demo&participant="+bob.Endpoint(), http.StatusServiceUnavailable, "the sequencer of demo@")
+		if _, unavailable := bob.last(); unavailable != "" {
+			t.Error(unavailable)
+		}
+		w.network.Heal()
+	})
+}
+
 func TestBadRequestsRemoveNobody(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *cluster) {
 		ann := w.join(w.a, "demo")

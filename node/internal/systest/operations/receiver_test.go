@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -26,15 +27,15 @@ type receiver struct {
 	server  *http.Server
 	serving sync.WaitGroup
 
-	mu       sync.Mutex
-	ids      map[string]bool
-	requests int
-	events   []string        // since the last call of want, each "type participant reason"
-	open     map[string]bool // the meetings and sessions that have begun and not ended
+	mu      sync.Mutex
+	ids     map[string]bool
+	repeats map[string]int  // by type
+	events  []string        // since the last call of want, each "type participant reason"
+	open    map[string]bool // the meetings and sessions that have begun and not ended
 }
 
 func newReceiver(t *testing.T, host *simnet.Host) *receiver {
-	r := &receiver{t: t, host: host, ids: map[string]bool{}, open: map[string]bool{}}
+	r := &receiver{t: t, host: host, ids: map[string]bool{}, repeats: map[string]int{}, open: map[string]bool{}}
 	listener, err := simnet.Sockets{Host: host}.Listen("tcp", host.Addr().String()+":80")
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +67,8 @@ func (r *receiver) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.requests++; r.ids[id] {
+	if r.ids[id] {
+		r.repeats[e.Type]++
 		return
 	}
 	r.ids[id] = true
@@ -90,15 +92,15 @@ func (r *receiver) want(events ...string) {
 	r.events = nil
 }
 
-// wantAllEnded checks that every meeting and session has ended under the ids with which it began, and returns the number of repeats.
-func (r *receiver) wantAllEnded() (repeats int) {
+// wantAllEnded checks that every meeting and session has ended under the ids with which it began, and returns the repeats by type.
+func (r *receiver) wantAllEnded() (repeats map[string]int) {
 	r.t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.open) > 0 {
 		r.t.Errorf("without a counterpart: %v", r.open)
 	}
-	return r.requests - len(r.ids)
+	return maps.Clone(r.repeats)
 }
 
 const opened, closed = "room.opened", "room.closed"

@@ -32,9 +32,18 @@ func TestMeetingOverTwoNodes(t *testing.T) {
 		}
 		time.Sleep(lossTime)
 		w.receiver.want()
-		if repeats := w.receiver.wantAllEnded(); repeats > 2 {
-			t.Errorf("%d repeats, want at most one room.closed for each meeting", repeats)
+		if repeats := w.receiver.wantAllEnded(); len(repeats) != 1 || repeats[closed] != 2 {
+			t.Errorf("repeats %v, want one room.closed for each meeting", repeats)
 		}
+	})
+}
+
+func TestRoomStaysOpenWhileAnotherNodeServesIt(t *testing.T) {
+	inCluster(t, func(_ *testing.T, w *cluster) {
+		ann, bob := w.join(w.a, "demo"), w.join(w.b, "demo")
+		ann.Leave()
+		time.Sleep(2 * lossTime)
+		w.receiver.want(opened, joined(ann), joined(bob), left(ann, "left"))
 	})
 }
 
@@ -89,7 +98,9 @@ func TestDrainAndFailoverAreNoEvents(t *testing.T) {
 		ann.Leave()
 		time.Sleep(closeTime)
 		w.receiver.want(left(ann, "left"), closed)
-		w.receiver.wantAllEnded()
+		if repeats := w.receiver.wantAllEnded(); repeats["participant.joined"] > 0 {
+			t.Errorf("repeats %v", repeats)
+		}
 	})
 }
 
@@ -119,8 +130,10 @@ func TestParticipantsOfADeadNodeLeave(t *testing.T) {
 		leaves.Leave()
 		time.Sleep(55 * time.Second) // they may still resume
 		w.receiver.want(left(leaves, "left"))
-		time.Sleep(lossTime - 55*time.Second)
-		w.receiver.want(left(alone, "lost"), left(lost, "lost"), left(last, "lost"), closed, closed)
+		time.Sleep(9 * time.Second) // the others in the room need no witness
+		w.receiver.want(left(lost, "lost"))
+		time.Sleep(lossTime - 64*time.Second)
+		w.receiver.want(left(alone, "lost"), left(last, "lost"), closed, closed)
 
 		next := w.join(w.b, "board")
 		next.Leave()
