@@ -57,6 +57,11 @@
 //
 // A large room admits joins only as fast as the joining clients read everybody's presence (internal/joinqueue).
 //
+// # Operators
+//
+// The sequencer ends a meeting or removes a participant for the operator ([Rooms.Intervene]), and every node reports
+// who comes and goes ([Config].Observe). Both concern main rooms only.
+//
 // # Panics
 //
 // A panic in a room's loop, or in a call from the edge or a link into its SFU, ends that room at this node and nothing

@@ -28,15 +28,23 @@ type observer struct {
 	muc     *muc.Room
 	replica *room.Replica
 	roster  *roster
+	lobby   interface{ Waiting() int }
 	observe func(lifecycle.Change) // nil if nobody listens
 
 	key      meetingKey
 	meeting  string
+	awaited  string                     // the meeting for which guests were reported to wait
 	sessions map[room.EndpointID]string // of the local participants that were reported
 }
 
 func newObserver(c *Conference) observer {
-	return observer{env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, observe: c.cfg.Observe, sessions: make(map[room.EndpointID]string)}
+	if c.isBreakout() { // its visitors remain occupants of the main room
+		return observer{}
+	}
+	return observer{
+		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, lobby: &c.participants.lobby, observe: c.cfg.Observe,
+		sessions: make(map[room.EndpointID]string),
+	}
 }
 
 // session identifies an occupancy. Neither value changes when the occupant moves.
@@ -70,12 +78,15 @@ func (ob *observer) left(e muc.Left) {
 
 // vanished reports a remote occupant whose own node may not be able to. It must be called while the roster has it.
 func (ob *observer) vanished(removal room.Removal) {
-	if r := ob.roster.remote[removal.Endpoint]; ob.observe != nil && r != nil && removal.Cause == room.Gone {
+	if ob.observe == nil || removal.Cause != room.Gone {
+		return
+	}
+	if r := ob.roster.remote[removal.Endpoint]; r != nil {
 		ob.observe(ob.change(lifecycle.Vanished, removal.Endpoint, ob.session(r.occupant.JID, r.occupant.Joined), lifecycle.ReasonLost))
 	}
 }
 
-// Tick reports the hand-overs, which have no effects of the MUC, and a new id of the meeting.
+// Tick reports the hand-overs, which have no effects of the MUC, a new id of the meeting, and waiting guests.
 func (ob *observer) Tick(now time.Time) {
 	if ob.observe == nil {
 		return
@@ -97,10 +108,23 @@ func (ob *observer) Tick(now time.Time) {
 	if ob.updateMeeting() {
 		ob.observe(ob.change(lifecycle.Renamed, "", "", ""))
 	}
+	ob.setAwaited(ob.lobby.Waiting() > 0)
+}
+
+func (ob *observer) setAwaited(awaited bool) {
+	if ob.awaited != "" && (!awaited || ob.awaited != ob.meeting) {
+		ob.observe(lifecycle.Change{Kind: lifecycle.LobbyEmptied, Data: hook.Data{Meeting: ob.awaited}})
+		ob.awaited = ""
+	}
+	if awaited && ob.awaited != ob.meeting {
+		ob.awaited = ob.meeting
+		ob.observe(lifecycle.Change{Kind: lifecycle.GuestsWait, Data: hook.Data{Meeting: ob.awaited}})
+	}
 }
 
 // abandon reports everybody as lost after a panic. It calls none of the engines.
 func (ob *observer) abandon() {
+	ob.setAwaited(false)
 	for id, session := range ob.sessions {
 		data := hook.Data{Room: ob.jid, Participant: string(id), Session: session, Reason: lifecycle.ReasonLost}
 		ob.observe(lifecycle.Change{Kind: lifecycle.Left, Data: data})

@@ -3,7 +3,6 @@ package conference
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -87,10 +86,15 @@ type Share struct {
 	Others     []string `json:"others,omitempty"`
 }
 
-// Names returns the sorted bare JIDs of the rooms at this node.
-func (r *Rooms) Names() []string {
+// Names returns the sorted bare JIDs of the rooms at this node, without breakout rooms: their visitors remain
+// occupants of the main room.
+func (r *Rooms) Names() (names []string) {
 	r.mu.Lock()
-	names := slices.Collect(maps.Keys(r.rooms))
+	for jid, c := range r.rooms {
+		if !c.isBreakout() {
+			names = append(names, jid)
+		}
+	}
 	r.mu.Unlock()
 	slices.Sort(names)
 	return names

@@ -4,12 +4,14 @@ import "time"
 
 // End destroys the room for the operator, as an owner would. Only the sequencer may call it, with a reason within
 // [Limits].Reason.
-func (r *Room) End(now time.Time, reason string) []Effect {
+func (r *Room) End(now time.Time, reason string) []Effect { return r.finish(r.end(now, reason)) }
+
+func (r *Room) end(now time.Time, reason string) []Effect {
 	at := r.stamp(now)
 	for _, o := range r.roster.order {
 		at = max(at, o.joined)
 	}
-	return r.finish(append([]Effect{Destroy{At: at, Reason: reason}}, r.applyDestroy(now, at, reason)...))
+	return append([]Effect{Destroy{At: at, Reason: reason}}, r.applyDestroy(now, at, reason)...)
 }
 
 // Kick removes a local or remote occupant for the operator, as a moderator would, but names no actor and spares no

@@ -94,12 +94,7 @@ func (r *Room) destroy(now time.Time, o *occupant, st, d *stanza.Element) []Effe
 	if len(reason) > r.cfg.Limits.Reason {
 		return refuse(o.jid, st, "modify", "policy-violation", "reason too long")
 	}
-	at := r.stamp(now)
-	for _, other := range r.roster.order {
-		at = max(at, other.joined)
-	}
-	effects := append(answer(o.jid, stanza.Result(st)), Destroy{At: at, Reason: reason})
-	return append(effects, r.applyDestroy(now, at, reason)...)
+	return append(answer(o.jid, stanza.Result(st)), r.end(now, reason)...)
 }
 
 // Destroyed applies the destruction of the room by an owner at another node. It removes every local and remote occupant

@@ -166,6 +166,8 @@ func TestRoomNames(t *testing.T) {
 		"standup@MUC.example.org":              "standup",
 		"":                                     "",
 		"?":                                    "",
+		"demo@0123abcd.breakout.example.org":   "",
+		"0123abcd.demo@breakout.example.org":   "",
 		"a/b/c":                                "",
 		"demo@example.com":                     "",
 		"demo@conference.example.org/0123abcd": "",

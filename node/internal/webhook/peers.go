@@ -34,10 +34,12 @@ type frame struct {
 	Message *message `json:"lifecycle"`
 }
 
-// message carries leases, or subjects. The result lists those of the subjects that the peer serves.
+// message carries leases, or subjects. The result lists those of the subjects that the peer serves, and those
+// for which it only has waiting guests.
 type message struct {
 	Leases   []lifecycle.Lease `json:"leases,omitempty"`
 	Subjects []string          `json:"subjects,omitempty"`
+	Awaited  []string          `json:"awaited,omitempty"`
 }
 
 // Handle answers a peer's task, and reports whether the task is one of this package. The nil service knows none.
@@ -48,13 +50,20 @@ func (s *Service) Handle(request []byte) ([]byte, bool) {
 	}
 	s.mu.Lock()
 	s.tracker.Witness(time.Now(), f.Message.Leases)
-	served := slices.DeleteFunc(f.Message.Subjects, func(subject string) bool { return !s.tracker.Serves(subject) })
+	var result message
+	for _, subject := range f.Message.Subjects {
+		if s.tracker.Serves(subject) {
+			result.Subjects = append(result.Subjects, subject)
+		} else if s.tracker.IsAwaited(subject) {
+			result.Awaited = append(result.Awaited, subject)
+		}
+	}
 	s.mu.Unlock()
-	response, err := json.Marshal(frame{&message{Subjects: served}})
+	response, err := json.Marshal(frame{&result})
 	return response, err == nil
 }
 
-func (s *Service) ask(ctx context.Context, peer member.Member, m message) (served []string, err error) {
+func (s *Service) ask(ctx context.Context, peer member.Member, m message) (*message, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	request, _ := json.Marshal(frame{&m}) // cannot fail: only strings
@@ -66,7 +75,7 @@ func (s *Service) ask(ctx context.Context, peer member.Member, m message) (serve
 	if json.Unmarshal(response, &f) != nil || f.Message == nil {
 		return nil, errNoWebhooks
 	}
-	return f.Message.Subjects, nil
+	return f.Message, nil
 }
 
 // peers returns the live peers in the order of their names, beginning after this node, so that nodes have different
@@ -175,12 +184,12 @@ func (s *Service) runDueChecks(ctx context.Context, final bool) {
 }
 
 func (s *Service) poll(ctx context.Context, subjects []string) lifecycle.Poll {
-	p := lifecycle.Poll{Subjects: subjects, Served: make(map[string]bool)}
+	p := lifecycle.Poll{Subjects: subjects, Served: make(map[string]bool), Awaited: make(map[string]bool)}
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for _, peer := range s.peers() {
 		all.Go(func() {
-			served, err := s.ask(ctx, peer, message{Subjects: subjects})
+			result, err := s.ask(ctx, peer, message{Subjects: subjects})
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -188,8 +197,11 @@ func (s *Service) poll(ctx context.Context, subjects []string) lifecycle.Poll {
 				return
 			}
 			p.Answered = append(p.Answered, peer.Name)
-			for _, subject := range served {
+			for _, subject := range result.Subjects {
 				p.Served[subject] = true
+			}
+			for _, subject := range result.Awaited {
+				p.Awaited[subject] = true
 			}
 		})
 	}

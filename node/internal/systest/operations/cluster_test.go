@@ -149,6 +149,7 @@ func (w *cluster) tryJoin(at *server, room, ticket string) (*client, error) {
 	var err error
 	c.Participant, err = participant.Join(w.t.Context(), participant.Config{
 		URL: at.socket(), Domain: "localhost", Room: room, Name: "Ann Example", Ticket: &ticket, SignallingOnly: true, Network: sockets{w.outside}, OnStanza: c.record,
+		FollowMoves: true,
 	})
 	if err == nil {
 		w.clients = append(w.clients, c)

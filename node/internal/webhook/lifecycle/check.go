@@ -35,6 +35,7 @@ func (c *check) isOwn() bool { return !c.vacated.IsZero() }
 type Poll struct {
 	Subjects []string
 	Served   map[string]bool // by at least one peer
+	Awaited  map[string]bool // at a peer
 	Answered []identity.Name
 	Failed   bool // a live peer gave no answer
 	// Final says that this node stops, so it cannot ask again.
@@ -60,7 +61,7 @@ func (t *Tracker) Resolve(now time.Time, p Poll) []event.Event {
 			continue
 		}
 		served := p.Served[id] || t.Serves(id)
-		if !served && !c.isOver(now, p) {
+		if !served && !c.isOver(now, p, p.Awaited[id] || t.awaited[id]) {
 			if p.Final {
 				delete(t.checks, id) // the witness decides
 			}
@@ -96,12 +97,14 @@ func (t *Tracker) checkMeeting(now time.Time, d event.Data) {
 }
 
 // isOver takes a poll that has not found the subject, and schedules the next one if this one does not settle it.
-func (c *check) isOver(now time.Time, p Poll) bool {
+func (c *check) isOver(now time.Time, p Poll, awaited bool) bool {
 	switch {
 	case slices.ContainsFunc(c.company, func(node identity.Name) bool { return !slices.Contains(p.Answered, node) }):
 		c.company, c.missed, c.due = nil, false, now.Add(leaseTime)
 		c.vacated = time.Time{} // from now on it is like the lease of that node
 		return false
+	case awaited:
+		c.missed = false
 	case p.Final:
 		return true
 	case p.Failed && c.failures < maxFailures:

@@ -10,7 +10,8 @@
 // So when its last participant has gone, a node asks all peers whether they serve anybody in that meeting
 // ([Tracker.Due], [Tracker.Resolve]). It takes two answers of no, because a participant is at no node for a moment
 // during a hand-over. If the meeting had participants at a node that does not answer, or at none, the check waits until
-// they can no longer resume.
+// they can no longer resume. It also waits while guests are in the lobby at any node: they keep the room state, and so
+// the meeting's id, for a host who returns.
 //
 // # Leases
 //
@@ -34,12 +35,14 @@ type Kind int
 
 // The kinds of changes.
 const (
-	Joined   Kind = iota // a participant has joined at this node
-	MovedIn              // it has come from another node
-	Left                 // it has left from this node
-	MovedOut             // it is on its way to another node
-	Vanished             // a participant of another node is gone, and that node may be dead
-	Renamed              // the meeting has another id: it was merged with another, or restored
+	Joined     Kind = iota // a participant has joined at this node
+	MovedIn                // it has come from another node
+	Left                   // it has left from this node
+	MovedOut               // it is on its way to another node
+	Vanished               // a participant of another node is gone, and that node may be dead
+	Renamed                // the meeting has another id: it was merged with another, or restored
+	GuestsWait             // in the lobby at this node
+	LobbyEmptied
 )
 
 // Change is one observation of a conference.
@@ -64,6 +67,7 @@ type meeting struct {
 type Tracker struct {
 	meetings map[string]*meeting   // by room
 	served   map[string]event.Data // the local participants and their meetings, by subject
+	awaited  map[string]bool       // the meetings with guests in the lobby here
 	unsent   map[string]Lease      // by subject
 	renewAt  time.Time
 	checks   map[string]*check // by subject
@@ -73,6 +77,7 @@ type Tracker struct {
 func NewTracker() *Tracker {
 	return &Tracker{
 		meetings: make(map[string]*meeting), served: make(map[string]event.Data), unsent: make(map[string]Lease), checks: make(map[string]*check),
+		awaited: make(map[string]bool),
 	}
 }
 
@@ -89,6 +94,9 @@ func (t *Tracker) Serves(subject string) bool {
 	_, found := t.served[subject]
 	return found
 }
+
+// IsAwaited reports whether guests at this node wait in the lobby of a meeting.
+func (t *Tracker) IsAwaited(subject string) bool { return t.awaited[subject] }
 
 // Apply takes a change and returns the events to report.
 func (t *Tracker) Apply(now time.Time, c Change) (events []event.Event) {
@@ -108,6 +116,10 @@ func (t *Tracker) Apply(now time.Time, c Change) (events []event.Event) {
 		if c.Kind == Joined {
 			events = append(events, event.New(event.ParticipantJoined, c.Session, now, c.Data))
 		}
+	case GuestsWait:
+		t.awaited[c.Meeting] = true
+	case LobbyEmptied:
+		delete(t.awaited, c.Meeting)
 	case Renamed:
 		if m != nil && t.rename(now, m, c) {
 			events = append(events, opened(now, c))
