@@ -60,6 +60,8 @@ func (r *Room) checkGroupchat(o *occupant, children []*stanza.Element, amendment
 		switch {
 		case a.id == "" || len(a.id) > r.cfg.Limits.ID || len(amendments) > maxAmendments:
 			return module.NotAcceptable("name one message by its id")
+		case a.kind == edit && a.text == "":
+			return module.NotAcceptable("an edit needs a text")
 		case a.kind != moderation && r.findInHistory(a.id, o) < 0 && r.findInHistory(a.id, nil) >= 0:
 			return &module.Refusal{Type: "auth", Condition: "forbidden", Text: "only its author may change a message"}
 		}

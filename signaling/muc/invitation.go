@@ -1,6 +1,7 @@
 package muc
 
 import (
+	"maps"
 	"strings"
 	"time"
 
@@ -9,8 +10,12 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
-// maxAbsentMembers is how many members who have left are remembered. Beyond that they must pass the lobby again.
-const maxAbsentMembers = 250
+const (
+	// maxAbsentMembers is how many members who have left are remembered. Beyond that they must pass the lobby again.
+	maxAbsentMembers = 250
+	// invitationTimeout is how long an invitee does not count as absent.
+	invitationTimeout = time.Minute
+)
 
 // isInvitation reports whether st is a mediated invitation (XEP-0045 7.8.2).
 func isInvitation(st *stanza.Element) bool {
@@ -31,7 +36,8 @@ func (r *Room) handleInvitation(now time.Time, o *occupant, st *stanza.Element) 
 	case !r.HasLobby():
 		return nil // the guests are coming in already
 	}
-	writes := r.forgetAbsentMembers()
+	var writes []room.Write
+	var invitees []string
 	for _, e := range st.Child(nsUser, "x").Children {
 		bare := bareJID(e.Attr("to"))
 		switch {
@@ -40,18 +46,32 @@ func (r *Room) handleInvitation(now time.Time, o *occupant, st *stanza.Element) 
 			return refuse(o.jid, st, "modify", "jid-malformed", "")
 		case r.state.affiliation(bare) == affNone:
 			writes = append(writes, room.FieldAffiliation.Of(bare).Set(affMember))
+			fallthrough
+		default:
+			invitees = append(invitees, bare)
 		}
 	}
 	if len(r.state.affiliations)+len(writes) > r.cfg.Limits.Affiliations || !r.hasSpaceFor(writes) {
 		return refuseWith(o.jid, st, module.OverLimit("too many affiliations"))
 	}
-	return r.commit(nil, now, writes)
+	r.noteInvitees(now, invitees)
+	return r.commit(nil, now, append(writes, r.forgetAbsentMembers()...))
+}
+
+func (r *Room) noteInvitees(now time.Time, invitees []string) {
+	if r.invited == nil {
+		r.invited = make(map[string]time.Time)
+	}
+	maps.DeleteFunc(r.invited, func(_ string, at time.Time) bool { return now.Sub(at) > invitationTimeout })
+	for _, bare := range invitees { // each has an affiliation, which bounds the map
+		r.invited[strings.Clone(bare)] = now
+	}
 }
 
 // forgetAbsentMembers keeps a room that admits guests all day within its limits.
 func (r *Room) forgetAbsentMembers() (writes []room.Write) {
 	for _, bare := range r.state.withAffiliation(affMember) {
-		if len(r.roster.bares[bare]) == 0 {
+		if len(r.roster.bares[bare]) == 0 && r.invited[bare].IsZero() {
 			writes = append(writes, room.FieldAffiliation.Of(bare).Set(""))
 		}
 	}

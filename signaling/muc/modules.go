@@ -173,7 +173,7 @@ func (r *Room) vetoMessage(from, to *occupant, children []*stanza.Element) *modu
 	has := func(kind amendmentKind) bool {
 		return slices.ContainsFunc(amendments, func(a amendment) bool { return a.kind == kind })
 	}
-	if len(amendments) <= maxAmendments && !has(edit) && (!hasBody(children) || has(retraction)) { // clients do not show the body of a retraction
+	if len(amendments) <= maxAmendments && !has(edit) && (!containsBody(serialize(children)) || has(retraction)) { // clients do not show the body of a retraction
 		return nil
 	}
 	var recipient *module.Occupant

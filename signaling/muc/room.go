@@ -42,7 +42,8 @@ type Room struct {
 	history            []room.Past // oldest first
 	attendance         attendance
 	summaries          summaries
-	mainLobby          bool // in a breakout room: the main room's lobby is on
+	invited            map[string]time.Time // when this sequencer admitted the guests that may still be on their way in
+	mainLobby          bool                 // in a breakout room: the main room's lobby is on
 
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
