@@ -1,0 +1,30 @@
+package module
+
+import (
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+func TestOnlyModeratorsGetTheAttendance(t *testing.T) {
+	const (
+		speakers   = `{"users":{"b":{"displayName":"Bob","totalDominantSpeakerTime":1500}}}`
+		attendance = `{"users":{"b":{"attended":9000,"displayName":"Bob","joined":1000,"totalDominantSpeakerTime":1500},` +
+			`"c":{"attended":3000,"displayName":"Carol","joined":2000,"left":5000,"totalDominantSpeakerTime":0}}}`
+	)
+	at := func(seconds int64) room.Time { return room.At(time.Unix(seconds, 0)) }
+	attendees := []room.Attendee{{ID: "c", Name: "Carol", Joined: at(2), Left: at(5), Attended: 3 * time.Second}}
+	f := newFixture(t, speakerStats)
+	f.room.Attendees = func(time.Time) []room.Attendee { return attendees }
+	f.wantGreeting(alice, Entered)
+
+	attendees = append(attendees, room.Attendee{ID: "b", Name: "Bob", Joined: at(1), Attended: 9 * time.Second, Spoke: 1500 * time.Millisecond})
+	f.wantGreeting(alice, Entered, speakers)
+	f.wantGreeting(alice, Resumed)
+	for from, want := range map[Occupant]string{alice: attendance, bob: speakers} {
+		if got := f.content(speakerStats.Query(f.now, f.room, from)); got != want {
+			t.Errorf("%s gets %s, want %s", from.Nick, got, want)
+		}
+	}
+}
