@@ -145,3 +145,28 @@ func TestRoleChangeReviewsSenders(t *testing.T) {
 		t.Errorf("the new moderator may send %v, effects %v", allowed, f.other)
 	}
 }
+
+func TestMetadataPrecedesTheOwnPresence(t *testing.T) {
+	f := newFixture(t, withDomain)
+	f.join(alice)
+	f.setState("meta/startMuted", `{"audio":true}`)
+	f.enter(bob, nickOf(bob), "", "")
+	f.want(bob, "presence focus owner/moderator", "presence aaaaaaaa owner/moderator", "message  json-message",
+		"presence bbbbbbbb none/participant 100 110", "message room groupchat subject")
+}
+
+func TestPollIsAnsweredAndAnnouncedOnlyAfterConfirmation(t *testing.T) {
+	f := newHostedFixture(t)
+	f.send(bob, `<iq to="polls.meet.test" type="set" id="p"><json-message xmlns="%s">`+
+		`{"command":"new-poll","pollId":"p","question":"?","answers":[{"name":"x"},{"name":"y"}]}</json-message></iq>`, nsJitmeet)
+	if len(f.inbox) > 0 || count[Write](f.other) != 1 {
+		t.Errorf("delivered %v, effects %v", f.inbox, f.other)
+	}
+	for _, e := range f.other {
+		if held, ok := e.(AfterConfirmation); ok {
+			f.take(held.Effects)
+		}
+	}
+	f.want(bob, "iq  result #p", "message  json-message")
+	f.want(carol, "message  json-message")
+}
