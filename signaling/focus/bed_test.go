@@ -71,7 +71,7 @@ func (b *bed) take(effects []Effect) {
 		}
 		b.sent = append(b.sent, parse(b.t, string(s.Stanza)))
 		last := b.sent[len(b.sent)-1]
-		if last.Attr("from") != testRoom+"/focus" || last.Attr("to") != testClient {
+		if last.Attr("from") != b.p.cfg.Room+"/focus" || last.Attr("to") != testClient {
 			b.t.Fatalf("wrong addresses in %s", s.Stanza)
 		}
 	}
@@ -85,7 +85,7 @@ func (b *bed) iq(kind, id, child string) {
 func (b *bed) iqFrom(from, kind, id, child string) {
 	b.t.Helper()
 	b.take(b.p.HandleIQ(b.now, parse(b.t, fmt.Sprintf(
-		`<iq from="%s" to="%s/focus" type="%s" id="%s" xmlns="jabber:client">%s</iq>`, from, testRoom, kind, id, child))))
+		`<iq from="%s" to="%s/focus" type="%s" id="%s" xmlns="jabber:client">%s</iq>`, from, b.p.cfg.Room, kind, id, child))))
 }
 
 // jingle sends a jingle request of the current session.

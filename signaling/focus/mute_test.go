@@ -72,3 +72,30 @@ func TestMute(t *testing.T) {
 		}
 	}
 }
+
+func TestMuteNamesTheRoomAsClientsKnowIt(t *testing.T) {
+	const tenant, breakout = "[team]room1@conference.meet.test", "room1@0123abcd.breakout.meet.test"
+	for _, c := range []struct {
+		name, room, named string
+		accepted          bool
+	}{
+		{"tenant", tenant, "room1@conference.team.meet.test", true},
+		{"tenant as nodes know it", tenant, tenant, true},
+		{"another tenant", tenant, "room1@conference.other.meet.test", false},
+		{"breakout room", breakout, "0123abcd.room1@breakout.meet.test", true},
+		{"another breakout room", breakout, "ffffffff.room1@breakout.meet.test", false},
+		{"main room of the breakout room", breakout, testRoom, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := newBed(t, func(cfg *Config) {
+				cfg.Room, cfg.Domain, cfg.Roster = c.room, "meet.test", table{"05cf9031": true, "478dfae7": false}
+			})
+			b.iq("set", "q1", muteOf("audio", c.named+"/478dfae7", "true"))
+			if c.accepted {
+				b.ok(MuteRequest{Kind: room.Audio, Target: "478dfae7", Actor: c.room + "/05cf9031"})
+			} else {
+				b.refused("bad-request")
+			}
+		})
+	}
+}
