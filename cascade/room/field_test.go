@@ -3,6 +3,7 @@ package room
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 const (
@@ -10,10 +11,19 @@ const (
 	keyMembersOnly = "membersonly"
 )
 
-// testSchema has two restrictions beside the core fields.
+var (
+	fieldNote = Field[string]{Key: "note/", Codec: String}
+	fieldVote = Field[string]{
+		Key: "vote/", Codec: String, Confirmed: true, Expendable: 1,
+		Combine: func(earlier, later string) string { return earlier + "+" + later },
+	}
+)
+
+// testSchema has two restrictions and two families beside the core fields.
 var testSchema = NewSchema(
 	Field[string]{Key: keyPassword, Codec: String, Restricts: true}.Rule(),
 	Field[bool]{Key: keyMembersOnly, Codec: Bool, Rank: Prefer(false, true), Restricts: true}.Rule(),
+	fieldNote.Rule(), fieldVote.Rule(),
 )
 
 func checkEncoding[T comparable](t *testing.T, f Field[T], value T, want Write, malformed ...string) {
@@ -77,4 +87,36 @@ func TestOnlyDeclaredValuesRestrict(t *testing.T) {
 			t.Errorf("%q restricts: %v", w, got)
 		}
 	}
+}
+
+func TestCombineReplacesMergeAndRank(t *testing.T) {
+	digits := Field[int]{Codec: Count, Merge: FirstWins, Rank: Prefer(1), Combine: func(earlier, later int) int { return 10*earlier + later }}
+	if got := digits.Rule().resolve([]Register{{Value: "1"}, {Value: "malformed"}, {Value: "3"}}); got != "103" {
+		t.Errorf("resolved to %q", got)
+	}
+}
+
+func TestOnlyConcurrentWritesAreCombined(t *testing.T) {
+	b, vote := newHarness(t, alpha, bravo), fieldVote.Of("x")
+	want := func(value string) {
+		t.Helper()
+		for name, r := range b.rooms {
+			if got := vote.Get(r.Save().Read(testSchema)); got != value {
+				t.Errorf("%s has %q, want %q", name, got, value)
+			}
+		}
+	}
+	b.join(alpha, "0000000a")
+	b.join(bravo, "0000000b")
+	b.write(alpha, vote.Key, "before")
+	b.settle()
+	b.partition()
+	b.runFor(time.Minute)
+	b.write(bravo, vote.Key, "b")
+	b.write(alpha, vote.Key, "a")
+	b.heal()
+	want("a+b")
+	b.write(bravo, vote.Key, "after")
+	b.settle()
+	want("after")
 }

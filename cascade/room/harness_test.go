@@ -67,24 +67,30 @@ func (b *harness) settle() {
 	b.Helper()
 	for range 30 {
 		for _, name := range []identity.Name{alpha, bravo, delta} {
-			r := b.rooms[name]
-			for len(b.inboxes[name]) > 0 {
-				l := b.inboxes[name][0]
-				b.inboxes[name] = b.inboxes[name][1:]
-				if r == nil {
-					continue
-				}
-				effects, err := r.Receive(b.now, l.from, l.message)
-				if err != nil {
-					b.Errorf("%s rejects %+v: %v", name, l.message, err)
-				}
-				b.apply(name, effects)
-			}
-			if r != nil {
-				b.apply(name, r.Tick(b.now))
-			}
+			b.deliver(name)
 		}
 		b.now = b.now.Add(100 * time.Millisecond)
+	}
+}
+
+// deliver delivers a node's messages and runs its timers.
+func (b *harness) deliver(name identity.Name) {
+	b.Helper()
+	r := b.rooms[name]
+	for len(b.inboxes[name]) > 0 {
+		l := b.inboxes[name][0]
+		b.inboxes[name] = b.inboxes[name][1:]
+		if r == nil {
+			continue
+		}
+		effects, err := r.Receive(b.now, l.from, l.message)
+		if err != nil {
+			b.Errorf("%s rejects %+v: %v", name, l.message, err)
+		}
+		b.apply(name, effects)
+	}
+	if r != nil {
+		b.apply(name, r.Tick(b.now))
 	}
 }
 

@@ -197,3 +197,23 @@ func TestSaveLeavesOutMembersFirst(t *testing.T) {
 		t.Errorf("%d bytes with %q", size, got)
 	}
 }
+
+func TestSaveLeavesOutExpendableFieldsThenOtherFamilies(t *testing.T) {
+	member := FieldAffiliation.Of("member@x").Key
+	for flood, want := range map[string][]string{
+		fieldVote.Key: {"member", "first", ""},
+		fieldNote.Key: {"member", "", ""},
+	} {
+		b := newHarness(t, alpha)
+		b.write(alpha, member, "member")
+		b.write(alpha, fieldNote.Of("first").Key, "first")
+		b.write(alpha, fieldVote.Of("first").Key, "first")
+		for i := range 1000 {
+			b.write(alpha, fmt.Sprint(flood, i), "later")
+		}
+		saved := b.rooms[alpha].Save().Read(testSchema)
+		if got := []string{saved[member], fieldNote.Of("first").Get(saved), fieldVote.Of("first").Get(saved)}; !slices.Equal(got, want) {
+			t.Errorf("with many of %s, %q are saved, want %q", flood, got, want)
+		}
+	}
+}

@@ -233,3 +233,25 @@ func TestWritesAreBounded(t *testing.T) {
 		t.Errorf("a full room state cannot be made smaller: %v", err)
 	}
 }
+
+func TestOnlyConfirmedFieldsAreAcknowledgedBeforeTheNextDigest(t *testing.T) {
+	for key, atOnce := range map[string]bool{fieldVote.Of("x").Key: true, fieldNote.Of("x").Key: false} {
+		b := newHarness(t, alpha, bravo)
+		want := func(wantConfirmed, wantPossible bool) {
+			t.Helper()
+			if confirmed, possible := b.rooms[alpha].Confirmed(b.rooms[alpha].Context()); confirmed != wantConfirmed || possible != wantPossible {
+				t.Errorf("%s: confirmed %v and possible %v, want %v and %v", key, confirmed, possible, wantConfirmed, wantPossible)
+			}
+		}
+		b.write(alpha, key, "1")
+		want(false, true)
+		b.deliver(bravo)
+		b.deliver(alpha)
+		want(atOnce, true)
+		b.settle()
+		want(true, true)
+		b.partition()
+		b.write(alpha, key, "2")
+		want(false, false)
+	}
+}
