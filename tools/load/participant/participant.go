@@ -83,6 +83,7 @@ type Participant struct {
 	subject   string
 	inside    bool   // it has had its own presence from the room
 	switching bool   // it is between two rooms
+	declared  bool   // its join has named the sources of the next media session
 	nextRoom  string // where it goes when the room has confirmed that it left
 	joined    chan struct{}
 	connected chan struct{} // of the present session; a new session has a new one

@@ -1,6 +1,7 @@
 package participant
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -111,7 +112,7 @@ func (p *Participant) enterNext() bool {
 	next := p.nextRoom
 	enters := p.switching && next != ""
 	if enters {
-		p.nextRoom = ""
+		p.nextRoom, p.declared = "", true
 		p.room.Store(&next)
 		clear(p.occupants)
 	}
@@ -119,7 +120,7 @@ func (p *Participant) enterNext() bool {
 	if enters {
 		p.drop()
 		p.stream.Send(fmt.Sprintf(`<iq id="%s" to="focus.%s" type="set" xmlns="jabber:client"><conference room="%s" xmlns="%s"/></iq>`, p.stream.NewID(), p.cfg.Domain, next, nsFocus))
-		p.sendPresence("{}", true, "")
+		p.sendPresence(cmp.Or(p.sourceInfo(), "{}"), true, "") // as the page does
 	}
 	return enters
 }

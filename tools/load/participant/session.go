@@ -78,14 +78,15 @@ func (p *Participant) accept(o offer) error {
 	}
 	p.mu.Lock()
 	p.transport, p.moved = transport, o
-	connected := p.connected
+	connected, declared := p.connected, p.declared
+	p.declared = false
 	p.mu.Unlock()
 	xml, err := p.acceptXML(o)
 	if err != nil {
 		return err
 	}
 	p.stream.Send(fmt.Sprintf(`<iq id="%s" to="%s/focus" type="set" xmlns="jabber:client">%s</iq>`, p.stream.NewID(), p.RoomJID(), xml))
-	if info := p.sourceInfo(); info != "" {
+	if info := p.sourceInfo(); info != "" && !declared {
 		p.SendPresence(info)
 	}
 	p.done.Go(func() {
