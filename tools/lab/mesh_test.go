@@ -104,6 +104,12 @@ func (m *mesh) enter(v *visitor, node *lab.Member, room string, parameters ...st
 // enterBy is enter by any origin.
 func (m *mesh) enterBy(v *visitor, origin, room string, parameters ...string) {
 	m.Helper()
+	m.askToEnter(v, origin, room, parameters...)
+	m.inside(v)
+}
+
+func (m *mesh) askToEnter(v *visitor, origin, room string, parameters ...string) {
+	m.Helper()
 	var err error
 	link := fmt.Sprintf(`%s/%s#userInfo.displayName=%%22%s%%22`, origin, room, name(v.number))
 	v.page, err = v.browser.Open(strings.Join(append([]string{link}, parameters...), "&"))
@@ -113,7 +119,6 @@ func (m *mesh) enterBy(v *visitor, origin, room string, parameters ...string) {
 	if err := v.page.Click("[data-testid=join]"); err != nil { // a link alone starts no camera
 		m.Fatal(err)
 	}
-	m.inside(v)
 }
 
 // inside waits until a visitor who has asked to is in.
