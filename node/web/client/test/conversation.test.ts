@@ -17,7 +17,7 @@ const start = (subject = '') => {
   state.displayName.value = 'Ann';
   sent = [];
   alerted = [];
-  conversation = new Conversation(state, ROOM, subject, (stanza) => sent.push(stanza), { message: (line) => alerted.push(line.body), messagesRead: () => undefined });
+  conversation = new Conversation(state, ROOM, subject, (stanza) => sent.push(stanza), { message: (line) => alerted.push(line.body), messagesRead: () => undefined, undelivered: (condition) => alerted.push(condition) });
 };
 const comes = (inner: string, type = 'groupchat', nick = 'bbbbbbbb') =>
   conversation.take(parseXml(`<message xmlns="jabber:client" type="${type}" from="${ROOM}/${nick}">${inner}</message>`));
@@ -127,4 +127,49 @@ test('a closed chat opens with the latest private sender; an open one keeps the 
   expect(composer.to.value).toBe('cccccccc');
   comes('<body>psst</body>', 'chat');
   expect(composer.to.value).toBe('cccccccc');
+});
+
+const writes = (nick: string, id: string, inner: string, type = 'groupchat') =>
+  conversation.take(parseXml(`<message type="${type}" id="${id}" from="${ROOM}${nick && `/${nick}`}">${inner}</message>`));
+const shown = (): string[] => state.chat.value.map(({ body, changed = '' }) => `${body}|${changed}`);
+const REPLACE = '<body>new</body><replace xmlns="urn:xmpp:message-correct:0" id="1"/>';
+const EDIT_CHAT = '<json-message xmlns="http://jitsi.org/jitmeet">{"type":"editChat","messageId":"1","message":"new"}</json-message>';
+const RETRACT = '<retract xmlns="urn:xmpp:message-retract:1" id="1"/><body>fallback</body>';
+const MODERATE = '<apply-to xmlns="urn:xmpp:fasten:0" id="1"><moderated xmlns="urn:xmpp:message-moderate:1"/></apply-to>';
+
+test.each([
+  [REPLACE, 'bbbbbbbb', 'new|edit'],
+  [EDIT_CHAT, 'bbbbbbbb', 'new|edit'],
+  [RETRACT, 'bbbbbbbb', '|retract'],
+  [MODERATE, '', '|moderate'],
+])('correction %# applies only if the right sender makes it', (correction, entitled, result) => {
+  writes('bbbbbbbb', '1', '<body>old</body>');
+  writes('cccccccc', '2', correction);
+  writes(entitled === '' ? 'bbbbbbbb' : '', '3', correction);
+  writes(entitled, '4', correction, 'chat');
+  expect(shown()).toEqual(['old|']);
+  writes(entitled, '5', correction);
+  expect(shown()).toEqual([result]);
+});
+
+test('a removed message cannot be edited back, and the history brings a missed edit', () => {
+  writes('bbbbbbbb', '1', '<body>old</body>');
+  writes('bbbbbbbb', '2', '<body>old</body>');
+  writes('', '3', MODERATE);
+  writes('bbbbbbbb', '4', REPLACE);
+  writes('bbbbbbbb', '2', '<body>later</body><delay xmlns="urn:xmpp:delay" stamp="2026-01-01T00:00:00Z"/>');
+  expect(shown()).toEqual(['|moderate', 'later|edit']);
+});
+
+test("we retract our own messages, and as a moderator remove the others'", () => {
+  writes('aaaaaaaa', '1', '<body>mine</body>');
+  writes('bbbbbbbb', '2', '<body>theirs</body>');
+  const rights = () => state.chat.value.map((line) => Object.values(conversation.rights(line)));
+  expect(rights()).toEqual([[false, false], [false, false]]);
+  state.corrections.value = true;
+  expect(rights()).toEqual([[true, true], [false, false]]);
+  state.moderator.value = true;
+  expect(rights()).toEqual([[true, true], [false, true]]);
+  for (const line of state.chat.value) conversation.remove(line);
+  expect([attribute(child(sent[0]!, 'retract')!, 'id'), attribute(child(sent[1]!, 'apply-to')!, 'id')]).toEqual(['1', '2']);
 });

@@ -27,7 +27,7 @@ function browser(errors: { audio: string; video: string }, cameras = CAMERAS): v
 
 const WORKING = { audio: '', video: '' };
 const replaced = vi.fn();
-const create = (): Devices => new Devices({ height: 720, stereo: false }, { captured: () => undefined, replaced });
+const create = (): Devices => new Devices({ height: 720, stereo: false }, { permits: () => true, captured: () => undefined, replaced });
 
 afterEach(() => void vi.unstubAllGlobals());
 

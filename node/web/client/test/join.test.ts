@@ -51,7 +51,7 @@ beforeEach(() => {
   state.phase.value = 'joining';
   const config = readConfig(undefined, new Map(), new URL('https://meet.example/reef'));
   person = new Person(config, 'reef@conference.meet.example', '', { request, changed: () => void flow.enter() });
-  flow = new JoinFlow(state, person, { request, join: () => joins++, inside: () => inside, closed, failed });
+  flow = new JoinFlow(state, person, { request, join: () => joins++, inside: () => inside, lobby: () => undefined, closed, failed });
 });
 afterEach(() => {
   flow.stop();

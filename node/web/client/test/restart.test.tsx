@@ -1,56 +1,14 @@
 import { renderToString } from 'preact-render-to-string';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Meeting } from '../src/meeting/meeting';
-import { readConfig } from '../src/settings/config';
+import { expect, test, vi } from 'vitest';
+import type { Meeting } from '../src/meeting/meeting';
 import { Room } from '../src/ui/room';
-import type { StreamConfig, StreamEvents } from '../src/xmpp/stream';
 import { serialize } from '../src/xmpp/xml';
-import { joined, PAGE } from './meeting';
-import { parseXml } from './xml';
+import { streams } from './fakestream';
+import { joined } from './meeting';
+import { load, ROOM, say, useNode } from './node';
 
-const streams = vi.hoisted(() => [] as { config: StreamConfig; events: StreamEvents; sent: Element[] }[]);
-vi.mock('../src/xmpp/stream', () => ({
-  Stream: class {
-    readonly sent: Element[] = [];
-    constructor(
-      readonly config: StreamConfig,
-      readonly events: StreamEvents,
-    ) {
-      streams.push(this);
-    }
-    send = (stanza: Element) => this.sent.push(stanza);
-    request = () => new Promise(() => undefined);
-    connect() {}
-    close() {}
-  },
-}));
-
-const ROOM = 'reef@conference.meet.example';
-
-beforeEach(() => {
-  vi.useFakeTimers();
-  streams.length = 0;
-  const stored = new Map<string, string>();
-  vi.stubGlobal('sessionStorage', {
-    getItem: (key: string) => stored.get(key) ?? null,
-    setItem: (key: string, value: string) => stored.set(key, value),
-    removeItem: (key: string) => stored.delete(key),
-  });
-  joined();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
-});
-
-/** Loads the page and clicks on join. */
-function load(room = 'reef', elsewhere: string[] = []): Meeting {
-  const meeting = new Meeting({ ...readConfig(undefined, new Map(), PAGE), elsewhere }, room);
-  vi.spyOn(meeting.local.devices, 'start').mockResolvedValue();
-  meeting.join('Ann');
-  return meeting;
-}
+vi.mock('../src/xmpp/stream', () => import('./fakestream'));
+useNode();
 
 /** The latest stream comes online. @returns the ticket in its join, undefined when it does not ask for one */
 function presented(): string | undefined {
@@ -60,7 +18,6 @@ function presented(): string | undefined {
   return found ? (found[1] ?? '') : undefined;
 }
 
-const say = (xml: string): void => streams.at(-1)!.events.stanza(parseXml(xml));
 const ticket = (value: string, from = ROOM): void => say(`<message from="${from}"><ticket xmlns="urn:atoll:ticket">${value}</ticket></message>`);
 const self = (type: string, code: string): void =>
   say(`<presence from="${ROOM}/aaaaaaaa" type="${type}"><x xmlns="http://jabber.org/protocol/muc#user"><status code="${code}"/><status code="110"/></x></presence>`);

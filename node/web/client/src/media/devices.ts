@@ -13,6 +13,8 @@ import { causeOf, explainProblems, type Captured, type Cause } from './problems'
 export type Track = MediaStreamTrack | null;
 
 export interface DeviceEvents {
+  /** Asked before a device is turned on. */
+  permits(kind: Captured): boolean;
   /** The browser reveals the labels of devices only after a capture. */
   captured(): void;
   /** @param label of the device that took the place of a lost one */
@@ -84,6 +86,7 @@ export class Devices {
   }
 
   setMicrophone(on: boolean): Promise<void> {
+    if (on && !this.events.permits('microphone')) return this.#queue;
     this.#want('microphone', on);
     const track = this.microphone.peek();
     if (track) track.enabled = on;
@@ -93,6 +96,7 @@ export class Devices {
   }
 
   setCamera(on: boolean): Promise<void> {
+    if (on && !this.events.permits('camera')) return this.#queue;
     this.#want('camera', on);
     if (!on) this.#inputs.camera.release();
     return this.#run(async () => {

@@ -9,10 +9,12 @@ import { DECISION_TIME, type Notices } from '../notices/notices';
 import { t } from '../settings/language';
 import { rememberedSwitch } from '../settings/storage';
 import { pageHidden } from '../settings/visibility';
+import type { MediaType } from '../xmpp/avmoderation';
 import type { CaptureSettings } from './capture';
 import { DeviceList, type Changes, type DeviceKind } from './devicelist';
 import { Devices, type Track } from './devices';
 import { Effect } from './effect';
+import { Locks } from './locks';
 import { showMicrophoneHints } from './microphonehints';
 import { mix } from './mixer';
 import { ScreenShare } from './screen';
@@ -24,7 +26,11 @@ const RECOVERY_DELAY = 2_000;
 export class LocalMedia {
   readonly list = new DeviceList((changes) => this.#devicesChanged(changes));
   readonly speaker = new Speaker();
-  readonly screen = new ScreenShare(() => this.notices.show({ topic: 'screen', text: t('The screen could not be shared.') }));
+  readonly locks = new Locks();
+  readonly screen = new ScreenShare(
+    () => this.notices.show({ topic: 'screen', text: t('The screen could not be shared.') }),
+    () => this.locks.permits('desktop'),
+  );
   readonly devices: Devices;
   readonly blur: Effect;
   readonly noiseSuppression: Effect;
@@ -41,12 +47,15 @@ export class LocalMedia {
   /** A back camera is not mirrored, so that text in front of it is readable. */
   readonly mirrored = computed(() => this.devices.facing.value !== 'environment');
   readonly #mixed = signal<Track>(null);
+  /** A tab's audio counts as audio, whoever may share the screen. */
+  readonly #sharedAudio = computed(() => (this.locks.has('audio') ? null : this.screen.audio.value));
 
   constructor(
     settings: CaptureSettings,
     private readonly notices: Notices,
   ) {
     this.devices = new Devices(settings, {
+      permits: (kind) => this.locks.permits(kind === 'camera' ? 'video' : 'audio'),
       captured: () => void this.list.refresh(),
       replaced: (kind, device) => {
         const text = kind === 'camera' ? t('The camera was disconnected. Now using {device}.', { device }) : t('The microphone was disconnected. Now using {device}.', { device });
@@ -72,6 +81,21 @@ export class LocalMedia {
   choose(kind: DeviceKind, id: string): void {
     if (kind === 'speaker') this.speaker.choose(id);
     else void this.devices.choose(kind, id);
+  }
+
+  supports(type: MediaType): boolean {
+    return type !== 'desktop' || ScreenShare.supported;
+  }
+
+  isOn(type: MediaType): boolean {
+    return type === 'desktop' ? this.screen.video.value !== null : (type === 'audio' ? this.devices.microphoneOn : this.devices.cameraOn).value;
+  }
+
+  turn(type: MediaType, on: boolean): void {
+    if (type === 'audio') void this.devices.setMicrophone(on);
+    else if (type === 'video') void this.devices.setCamera(on);
+    else if (on) void this.screen.start();
+    else this.screen.stop();
   }
 
   stop(): void {
@@ -110,7 +134,7 @@ export class LocalMedia {
   }
 
   #mix(): (() => void) | undefined {
-    const shared = this.screen.audio.value;
+    const shared = this.#sharedAudio.value;
     const mixed = shared ? mix([shared, this.voice.value].filter((track) => track !== null)) : undefined;
     this.#mixed.value = mixed?.track ?? null;
     return mixed?.stop;

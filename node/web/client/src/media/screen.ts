@@ -7,7 +7,11 @@ export class ScreenShare {
   readonly video = signal<Track>(null);
   readonly audio = signal<Track>(null);
 
-  constructor(private readonly failed: () => void) {}
+  /** @param permitted asked before and after the user picks what to share */
+  constructor(
+    private readonly failed: () => void,
+    private readonly permitted: () => boolean,
+  ) {}
 
   /** Phones cannot share their screen. */
   static get supported(): boolean {
@@ -16,11 +20,14 @@ export class ScreenShare {
 
   /** Lets the user pick what to share. Does nothing if the user cancels. */
   async start(): Promise<void> {
-    if (this.video.value) return;
+    if (this.video.value || !this.permitted()) return;
     try {
       const stream = await navigator.mediaDevices.getDisplayMedia(options());
       const [video] = stream.getVideoTracks();
-      if (!video) return;
+      if (!video || !this.permitted()) {
+        for (const track of stream.getTracks()) track.stop();
+        return;
+      }
       video.contentHint = 'detail';
       video.onended = () => {
         if (this.video.value === video) this.stop();

@@ -33,14 +33,14 @@ export class Alerts {
     const count = this.#count('arrival');
     const text = count === 1 ? t('{name} joined.', { name: nameOrDefault(name, id) }) : t('{count} people joined.', { count });
     this.notices.show({ topic: 'arrival', text });
-    if (others < MAX_AUDIBLE_ARRIVALS) this.#sound('arrival');
+    if (others < MAX_AUDIBLE_ARRIVALS) this.sound('arrival');
   }
 
   handRaised({ id, name }: Participant): void {
     const count = Math.min(this.#count('hand'), this.state.hands.peek().length);
     const text = count === 1 ? t('{name} raised a hand.', { name: nameOrDefault(name, id) }) : t('{count} people raised their hands.', { count });
     this.notices.show({ topic: 'hand', text });
-    this.#sound('hand');
+    this.sound('hand');
   }
 
   /** The notice does not quote a private message, because the reader may be sharing this screen. */
@@ -50,7 +50,12 @@ export class Alerts {
     const preview = characters.length > PREVIEW_LENGTH ? `${characters.slice(0, PREVIEW_LENGTH).join('')}…` : line.body;
     const text = line.private ? t('{name} sent you a private message.', { name }) : t('{name} wrote: {preview}', { name, preview });
     this.notices.show({ topic: 'message', text, action: { label: t('Open chat'), run: open } });
-    this.#sound('message');
+    this.sound('message');
+  }
+
+  /** The room has returned a message of ours. */
+  undelivered(condition: string): void {
+    this.notices.show({ topic: 'undelivered', text: condition === 'not-allowed' || condition === 'forbidden' ? t('Only moderators can do that.') : t('Your message was not delivered.') });
   }
 
   /** The user is looking at the chat. */
@@ -58,16 +63,16 @@ export class Alerts {
     this.notices.dismiss('message');
   }
 
-  #count(kind: Tone): number {
-    const count = this.notices.isShown(kind) ? (this.#counts.get(kind) ?? 0) + 1 : 1;
-    this.#counts.set(kind, count);
-    return count;
-  }
-
-  #sound(tone: Tone): void {
+  sound(tone: Tone): void {
     const now = performance.now();
     if (!this.sounds.peek() || now - (this.#playedAt.get(tone) ?? -Infinity) < SOUND_INTERVAL) return;
     this.#playedAt.set(tone, now);
     this.play(tone);
+  }
+
+  #count(kind: Tone): number {
+    const count = this.notices.isShown(kind) ? (this.#counts.get(kind) ?? 0) + 1 : 1;
+    this.#counts.set(kind, count);
+    return count;
   }
 }

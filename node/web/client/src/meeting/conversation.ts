@@ -2,9 +2,12 @@
 import { effect, signal } from '@preact/signals';
 import { randomHex } from '../settings/random';
 import { pageHidden } from '../settings/visibility';
+import { editMessage, moderateMessage, readCorrection, retractMessage } from '../xmpp/corrections';
 import { chatMessage, privateMessage, readMessage, subjectMessage, type RoomMessage } from '../xmpp/muc';
+import { attribute, errorCondition } from '../xmpp/xml';
 import type { Alerts } from './alerts';
 import { Composer } from './composer';
+import { corrected } from './corrections';
 import type { ChatLine, State } from './state';
 
 /** In characters. */
@@ -14,21 +17,47 @@ export class Conversation {
   readonly composer = new Composer();
   /** counts the calls of `open`, each of which focuses the input */
   readonly opened = signal(0);
+  /** JID of the current room */
+  #room: string;
+  /** the chats of the rooms that we have left, by JID */
+  readonly #kept = new Map<string, readonly ChatLine[]>();
 
-  /** @param subject the default for a room without a subject */
+  /**
+   * @param main JID of the main room
+   * @param subject the default for a room without a subject
+   */
   constructor(
     private readonly state: State,
-    private readonly room: string,
+    private readonly main: string,
     private readonly subject: string,
     private readonly send: (stanza: Element) => void,
-    private readonly alerts: Pick<Alerts, 'message' | 'messagesRead'>,
+    private readonly alerts: Pick<Alerts, 'message' | 'messagesRead' | 'undelivered'>,
   ) {
+    this.#room = main;
     state.subject.value = subject;
     effect(() => {
       if (!this.#reading()) return;
       state.unread.value = 0;
       alerts.messagesRead();
     });
+  }
+
+  /** Each room has its own chat. */
+  enter(room: string): void {
+    if (room === this.#room) return;
+    this.#kept.set(this.#room, this.state.chat.peek());
+    this.#room = room;
+    this.state.chat.value = this.#kept.get(room) ?? [];
+    this.state.unread.value = 0;
+    this.alerts.messagesRead();
+  }
+
+  /** @param to endpoint id of a private message's recipient, '' for everyone */
+  mayWrite(to: string): boolean {
+    const { moderator, metadata, participants } = this.state;
+    const { groupChatRestricted, privateChatRestricted } = metadata.value.permissions;
+    if (moderator.value) return true;
+    return to === '' ? !groupChatRestricted : !privateChatRestricted || participants.value.some((other) => other.id === to && other.moderator);
   }
 
   /** Opens the chat. @param to endpoint id of a private message's recipient; if omitted, the recipient stays */
@@ -43,24 +72,55 @@ export class Conversation {
    * @returns whether the message was sent
    */
   sendMessage(body: string, to: string): boolean {
-    if (body.trim() === '' || body.length > MAX_MESSAGE_LENGTH) return false;
+    if (!isSendable(body) || !this.mayWrite(to)) return false;
     if (to === '') {
-      this.send(chatMessage(this.room, randomHex(8), body));
+      this.send(chatMessage(this.#room, randomHex(8), body));
       return true;
     }
     const id = randomHex(8);
-    this.send(privateMessage(this.room, to, id, body));
+    this.send(privateMessage(this.#room, to, id, body));
     // The room does not echo a private message.
     this.#add(this.state.endpoint.value, body, id, to);
     return true;
   }
 
+  /** Returns what we may do with a message. After a rejoin we are another sender, who cannot change our earlier messages. */
+  rights(line: ChatLine): { edit: boolean; remove: boolean } {
+    const { corrections, endpoint, moderator } = this.state;
+    const changeable = corrections.value && !line.private && line.id !== '' && line.body !== '';
+    const mine = line.from === endpoint.value;
+    return { edit: changeable && mine && this.mayWrite(''), remove: changeable && (mine || moderator.value) };
+  }
+
+  /** @returns whether the edit was sent */
+  edit(line: ChatLine, body: string): boolean {
+    if (!isSendable(body) || !this.state.inside.value) return false;
+    if (body !== line.body) this.send(editMessage(this.#room, randomHex(8), line.id, body));
+    return true;
+  }
+
+  remove(line: ChatLine): void {
+    this.send((line.from === this.state.endpoint.value ? retractMessage : moderateMessage)(this.#room, randomHex(8), line.id));
+  }
+
   /** Handles a message from the room. */
   take(stanza: Element): void {
+    if (attribute(stanza, 'type') === 'error') {
+      this.#returned(attribute(stanza, 'id'), errorCondition(stanza));
+      return;
+    }
+    const correction = readCorrection(stanza);
+    if (correction) {
+      const before = this.state.chat.value;
+      this.state.chat.value = corrected(before, correction);
+      // The notice may quote what has been removed.
+      if (this.state.chat.value.at(-1) !== before.at(-1)) this.alerts.messagesRead();
+      return;
+    }
     const message = readMessage(stanza);
     if (!message) return;
     if (message.kind === 'subject') {
-      this.#setSubject(message.body.slice(0, 200));
+      if (this.#room === this.main) this.#setSubject(message.body.slice(0, 200));
       return;
     }
     if (message.sent) {
@@ -70,10 +130,18 @@ export class Conversation {
     this.#add(message.nick, message.body, message.id, message.kind === 'private' ? this.state.endpoint.value : '');
   }
 
-  /** Adds a message from the room's history unless it is already known. The history is sent again after a rejoin. */
+  /** A private message is shown before the room accepts it. */
+  #returned(id: string, condition: string): void {
+    this.state.chat.value = this.state.chat.value.filter((line) => !(line.own && line.private && line.id === id));
+    this.alerts.undelivered(condition);
+  }
+
+  /** Adds a message from the room's history. The history is sent again after a rejoin, with the edits that we have missed. */
   #addFromHistory({ nick, name, id, body }: RoomMessage, time: Date): void {
     const { state } = this;
-    if (id !== '' && state.chat.value.some((line) => line.id === id)) return;
+    const known = id === '' ? undefined : state.chat.value.find((line) => line.id === id);
+    if (known && known.body !== body) state.chat.value = corrected(state.chat.value, { kind: 'edit', target: id, nick, private: false, body });
+    if (known) return;
     this.#append({ from: nick, name: state.name(nick) || name, own: nick === state.endpoint.value, private: false, to: '', reader: '', body, time, id });
   }
 
@@ -102,7 +170,11 @@ export class Conversation {
   #setSubject(subject: string): void {
     this.state.subject.value = subject || this.subject;
     if (subject === '' && this.subject !== '' && this.state.moderator.value) {
-      this.send(subjectMessage(this.room, this.subject));
+      this.send(subjectMessage(this.main, this.subject));
     }
   }
+}
+
+function isSendable(body: string): boolean {
+  return body.trim() !== '' && body.length <= MAX_MESSAGE_LENGTH;
 }

@@ -19,6 +19,8 @@ export interface JoinTransport {
   /** Sends the join presence. */
   join(): void;
   inside(): boolean;
+  /** The room admits guests only through this lobby. */
+  lobby(jid: string): void;
   /** The join has been rejected for good. */
   closed(reason: string): void;
   /** The request failed, and a new stream should be tried. */
@@ -49,7 +51,7 @@ export class JoinFlow {
     this.#ready = false;
     try {
       for (let pause = RETRY_DELAY; !this.#ready; pause = Math.min(pause * 2, RETRY_DELAY_MAX)) {
-        const asked = this.transport.request(this.person.request());
+        const asked = this.transport.request(this.person.request(session, this.state.room.peek()));
         if (!this.transport.inside()) this.transport.join();
         const answer = readConferenceIq(await asked);
         if (mine !== this.#latest) return;
@@ -64,12 +66,15 @@ export class JoinFlow {
   }
 
   /** Handles the room's rejection of the join. */
-  refused({ condition, waits, reason }: RoomPresence): void {
+  refused({ condition, waits, reason, lobby }: RoomPresence): void {
     if (condition === 'not-authorized') {
       this.#cancelRetry();
       this.state.ending.value = this.password === '' ? this.#why : explain('wrong-password');
       this.state.reconnecting.value = false;
       this.state.phase.value = 'password';
+    } else if (lobby !== '') {
+      this.stop();
+      this.transport.lobby(lobby);
     } else if (waits) {
       this.#wait(reason);
     } else if (this.#ready) {

@@ -1,5 +1,7 @@
 /** Moderator actions, and the notices for the participants whom they affect. */
+import type { AvModeration } from '../modules/avmoderation';
 import { t } from '../settings/language';
+import { mediaTypeOf } from '../xmpp/avmoderation';
 import { grantIq, kickIq, muteIq, type Muted } from '../xmpp/moderation';
 import { FOCUS } from './requests';
 import type { State } from './state';
@@ -7,13 +9,15 @@ import type { State } from './state';
 export class Moderation {
   constructor(
     private readonly state: State,
-    /** JID of the room */
-    private readonly room: string,
+    private readonly avModeration: AvModeration,
     private readonly ask: (iq: Element) => void,
   ) {}
 
+  /** Also revokes the participant's approval, or they could unmute again at once. */
   mute(endpoint: string, what: Muted): void {
-    this.ask(muteIq(`${this.room}/${FOCUS}`, endpoint, what));
+    const type = mediaTypeOf(what);
+    this.ask(muteIq(`${this.state.room.value}/${FOCUS}`, endpoint, what));
+    if (this.avModeration.isApproved(endpoint, type)) this.avModeration.approve(endpoint, type, false);
   }
 
   /** Mutes everybody but us. */
@@ -22,12 +26,12 @@ export class Moderation {
   }
 
   kick(endpoint: string): void {
-    this.ask(kickIq(this.room, endpoint));
+    this.ask(kickIq(this.state.room.value, endpoint));
   }
 
   grant(endpoint: string): void {
     const jid = this.state.participants.value.find(({ id }) => id === endpoint)?.jid ?? '';
-    this.ask(grantIq(this.room, endpoint, jid));
+    this.ask(grantIq(this.state.room.value, endpoint, jid));
   }
 }
 

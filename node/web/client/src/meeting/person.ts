@@ -49,8 +49,8 @@ export class Person {
   }
 
   /** Builds the conference request for this identity. */
-  request(session = this.session): Element {
-    return conferenceIq(this.config.hosts.focus, this.room, this.#machine, session);
+  request(session = this.session, room = this.room): Element {
+    return conferenceIq(this.config.hosts.focus, room, this.#machine, session);
   }
 
   /** Stores the identity that the node has confirmed. */

@@ -3,6 +3,7 @@ import { computed, signal } from '@preact/signals';
 import type { Reaction } from '../bridge/reactions';
 import type { Kind, Slot } from '../bridge/slots';
 import type { Topology } from '../bridge/topology';
+import { NO_METADATA } from '../xmpp/metadata';
 
 export type Phase =
   /** before the user joins */
@@ -10,6 +11,8 @@ export type Phase =
   | 'joining'
   /** waiting for a host or a login, see `waiting` */
   | 'waiting'
+  /** waiting in the lobby for a moderator's decision */
+  | 'lobby'
   /** the room requires a password, or the last one was wrong */
   | 'password'
   | 'joined'
@@ -17,6 +20,8 @@ export type Phase =
   | 'left'
   /** over for another reason, see `ending` */
   | 'ended';
+
+export type PanelName = 'chat' | 'people' | 'polls' | 'breakout' | 'host';
 
 export interface Participant {
   /** endpoint id */
@@ -51,6 +56,8 @@ export interface ChatLine {
   readonly time: Date;
   /** of the message, '' when it has none */
   readonly id: string;
+  /** what has happened to the message; a retracted or moderated one has no body */
+  readonly changed?: 'edit' | 'retract' | 'moderate';
 }
 
 /** A reaction that is shown now. */
@@ -81,9 +88,18 @@ export class State {
   readonly unreachable = signal('');
   /** The bridge channel does not open: without it the page cannot tell whose media it receives. */
   readonly channelBlocked = signal(false);
+  /** JID of the room that we are in or about to join: the main room or a breakout room */
+  readonly room = signal('');
+  /** whether we are an occupant of that room */
+  readonly inside = signal(false);
+  readonly metadata = signal(NO_METADATA);
+  /** whether the room lets messages be edited and removed */
+  readonly corrections = signal(false);
   readonly subject = signal('');
   /** own endpoint id */
   readonly endpoint = signal('');
+  /** own id in polls, which survives a reload */
+  readonly person = signal('');
   readonly displayName = signal('');
   /** own role */
   readonly moderator = signal(false);
@@ -105,7 +121,7 @@ export class State {
   readonly reactions = signal<readonly Floating[]>([]);
   readonly unread = signal(0);
   /** the side panel that is open */
-  readonly panel = signal<'chat' | 'people' | ''>('');
+  readonly panel = signal<PanelName | ''>('');
   /** A moderator has removed us. */
   readonly removed = signal(false);
   /** the nodes behind the meeting while the network dialog is open; null until the node has responded */

@@ -1,11 +1,18 @@
 /** Short messages that appear over the page and disappear by themselves. */
 import { signal } from '@preact/signals';
 
+export interface NoticeAction {
+  readonly label: string;
+  run(): void;
+}
+
 export interface Notice {
   /** A notice replaces an earlier one with the same topic. */
   readonly topic: string;
   readonly text: string;
-  readonly action?: { readonly label: string; run(): void };
+  readonly action?: NoticeAction;
+  /** a second, less prominent action */
+  readonly alternative?: NoticeAction;
   /** in ms; Infinity keeps the notice until it is dismissed */
   readonly duration?: number;
 }

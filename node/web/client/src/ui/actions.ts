@@ -2,6 +2,7 @@
 import type { Meeting } from '../meeting/meeting';
 import { nameOrDefault } from '../meeting/names';
 import type { Participant } from '../meeting/state';
+import type { MediaType } from '../xmpp/avmoderation';
 import { confirm } from './confirm';
 import type { Action } from './menu';
 import { t } from '../settings/language';
@@ -15,16 +16,33 @@ export function actionsFor(meeting: Meeting, participant: Participant): Action[]
   if (!audioMuted) actions.push({ name: 'mute', label: t('Mute'), act: () => moderation.mute(id, 'audio') });
   if (!videoMuted) actions.push({ name: 'camera-off', label: t('Turn camera off'), act: () => moderation.mute(id, 'video') });
   if (sharing) actions.push({ name: 'screen-off', label: t('End screen share'), act: () => moderation.mute(id, 'screen') });
+  actions.push(...approvals(meeting, participant));
   if (!moderator) actions.push({ name: 'grant', label: t('Make moderator'), act: () => moderation.grant(id) });
   const kick = (): void =>
     confirm({
       title: t('Remove {name}?', { name: nameOrDefault(name, id) }),
-      text: t('They can come back with the link, unless you set or change the password.'),
+      text: meeting.modules.lobby.jid.peek() === '' ? t('They can come back with the link, unless you set or change the password.') : t('They can come back only through the lobby.'),
       label: t('Remove from the meeting'),
       onConfirm: () => moderation.kick(id),
     });
   actions.push({ name: 'kick', label: t('Remove from the meeting'), act: kick, danger: true });
   return actions;
+}
+
+/** Under moderation, allows or revokes each media type. Otherwise, asks for the microphone or the camera. */
+function approvals({ modules: { components, avModeration } }: Meeting, { id, moderator, audioMuted, videoMuted }: Participant): Action[] {
+  if (!components.has('av_moderation')) return [];
+  const of = (type: MediaType, allow: string, revoke: string, ask: string): Action[] => {
+    const action = (verb: string, label: string, on: boolean): Action[] => [{ name: `${verb}-${type}`, label, act: () => avModeration.approve(id, type, on) }];
+    if (!avModeration.moderated.value.includes(type)) return ask === '' ? [] : action('ask', ask, true);
+    if (moderator) return [];
+    return avModeration.isApproved(id, type) ? action('revoke', revoke, false) : action('allow', allow, true);
+  };
+  return [
+    ...of('audio', t('Allow to unmute'), t('Do not allow to unmute'), audioMuted ? t('Ask to unmute') : ''),
+    ...of('video', t('Allow the camera'), t('Do not allow the camera'), videoMuted ? t('Ask to turn on the camera') : ''),
+    ...of('desktop', t('Allow screen sharing'), t('Do not allow screen sharing'), ''),
+  ];
 }
 
 /** @param source the video to pin or unpin */

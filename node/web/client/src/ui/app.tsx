@@ -12,6 +12,7 @@ import { remembered } from '../settings/storage';
 import { base } from '../settings/basepath';
 import { branding } from './branding';
 import { Ended } from './ended';
+import { LobbyScreen } from './lobby';
 import { NotFound } from './notfound';
 import { Password } from './password';
 import { Prejoin } from './prejoin';
@@ -91,6 +92,8 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
       return asked ? <Prejoin meeting={meeting} title={title} name={called.value || name} arrived={home.arrived} /> : null;
     case 'waiting':
       return <Waiting meeting={meeting} title={title} />;
+    case 'lobby':
+      return <LobbyScreen meeting={meeting} title={title} />;
     case 'password':
       return <Password meeting={meeting} title={title} />;
     case 'joining':

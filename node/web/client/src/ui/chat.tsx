@@ -1,12 +1,9 @@
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { MAX_MESSAGE_LENGTH } from '../meeting/conversation';
 import type { Meeting } from '../meeting/meeting';
-import type { ChatLine } from '../meeting/state';
-import { timeOfDay } from './clock';
+import { Line, submitsMessage } from './chatline';
 import { confirm } from './confirm';
 import { Icon } from './icons';
-import { Linked } from './links';
-import { Name } from './name';
 import { Panel } from './panel';
 import { nameOrDefault } from '../meeting/names';
 import { t } from '../settings/language';
@@ -25,11 +22,12 @@ export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }
   const present = (endpoint: string): boolean => others.some(({ id }) => id === endpoint);
   // A recipient who has left stays selected, so that a private message never goes to everyone.
   const gone = to !== '' && !present(to);
+  const restricted = !gone && !meeting.conversation.mayWrite(to);
   const opened = meeting.conversation.opened.value;
 
   useLayoutEffect(() => {
     if (log.current && (following.current || lines.at(-1)?.own)) log.current.scrollTop = log.current.scrollHeight;
-  }, [lines]);
+  }, [lines.at(-1)]);
   useEffect(() => input.current?.focus(), [opened]);
 
   const scrolled = (): void => {
@@ -45,7 +43,7 @@ export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }
     else send();
   };
   const key = (event: KeyboardEvent): void => {
-    if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) submit(event);
+    if (submitsMessage(event)) submit(event);
   };
 
   return (
@@ -53,7 +51,7 @@ export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }
       <div class="chat-log" role="log" aria-label={t('Messages')} tabIndex={0} ref={log} onScroll={scrolled}>
         {lines.length === 0 && <p class="hint">{t('No messages yet.')}</p>}
         {lines.map((line) => (
-          <Line key={line.key} line={line} onReply={line.private && present(line.from) ? () => meeting.conversation.open(line.from) : undefined} />
+          <Line key={`${state.room.value} ${line.key}`} conversation={meeting.conversation} line={line} reachable={line.private && present(line.from)} />
         ))}
       </div>
       <form class={`chat-form${to === '' ? '' : ' private'}`} onSubmit={submit}>
@@ -81,10 +79,13 @@ export function Chat({ meeting, onClose }: { meeting: Meeting; onClose(): void }
           onInput={({ currentTarget }) => composer.edit(currentTarget.value)}
           onKeyDown={key}
         />
-        <button type="submit" class="round small" data-testid="chat-send" aria-label={t('Send')} title={t('Send')} disabled={gone || typed.length > MAX_MESSAGE_LENGTH}>
+        <button type="submit" class="round small" data-testid="chat-send" aria-label={t('Send')} title={t('Send')} disabled={gone || restricted || typed.length > MAX_MESSAGE_LENGTH}>
           <Icon name="send" />
         </button>
         <TooLong text={typed} />
+        <p role="status" class="hint" data-testid="chat-restricted">
+          {restricted && (to === '' ? t('Only moderators can write to everyone. You can write to a moderator privately.') : t('You can write privately only to moderators.'))}
+        </p>
       </form>
     </Panel>
   );
@@ -98,35 +99,4 @@ export function TooLong({ text }: { text: string }) {
       {excess > 1 && t('Too long by {excess} characters: send it in parts.', { excess })}
     </p>
   );
-}
-
-function Line({ line, onReply }: { line: ChatLine; onReply: (() => void) | undefined }) {
-  return (
-    <div
-      class={`line${line.own ? ' own' : ''}${line.private ? ' private' : ''}`}
-      data-testid="chat-message"
-      data-from={line.from}
-      data-private={line.private ? '' : undefined}
-    >
-      <div class="line-head">
-        <span class="line-name">
-          <Name name={nameOrDefault(line.name, line.from)} mark={line.own ? t('you') : ''} />
-        </span>
-        {line.private && <span>{line.own ? <>{t('privately to')} <Name name={nameOrDefault(line.reader, line.to)} /></> : t('privately')}</span>}
-        <time dateTime={isoTime(line.time)}>{timeOfDay(line.time)}</time>
-      </div>
-      <div class="line-body" data-testid="chat-body" dir="auto">
-        <Linked text={line.body} />
-      </div>
-      {onReply && (
-        <button type="button" class="reply" data-testid="chat-reply" onClick={onReply}>
-          {t('Reply privately')}
-        </button>
-      )}
-    </div>
-  );
-}
-
-function isoTime(time: Date): string {
-  return Number.isNaN(time.getTime()) ? '' : time.toISOString();
 }

@@ -1,12 +1,30 @@
 /** The buttons of a meeting. A pressed microphone or camera button means: muted, off. */
 import { ScreenShare } from '../media/screen';
 import type { Meeting } from '../meeting/meeting';
+import { explainLocked } from '../modules/avmoderation';
+import type { MediaType } from '../xmpp/avmoderation';
 import { Icon } from './icons';
+import { LeaveButton } from './leave';
 import { More } from './more';
 import { ReactionsButton } from './reactions';
 import { t } from '../settings/language';
 
-export function MicrophoneButton({ meeting: { local: { devices } } }: { meeting: Meeting }) {
+/** A locked button stays enabled, so that using it can explain the lock. */
+function lockOf({ local: { locks } }: Meeting, type: MediaType): { title?: string; 'data-locked'?: '' } {
+  return locks.has(type) ? { title: explainLocked(type), 'data-locked': '' } : {};
+}
+
+function LockBadge({ meeting, type }: { meeting: Meeting; type: MediaType }) {
+  if (!meeting.local.locks.has(type)) return null;
+  return (
+    <span class="badge locked">
+      <Icon name="lock" />
+    </span>
+  );
+}
+
+export function MicrophoneButton({ meeting }: { meeting: Meeting }) {
+  const { devices } = meeting.local;
   const on = devices.microphoneOn.value;
   return (
     <button
@@ -17,13 +35,16 @@ export function MicrophoneButton({ meeting: { local: { devices } } }: { meeting:
       title={on ? t('Mute microphone (M)') : t('Unmute microphone (M), or hold the space bar to talk')}
       aria-pressed={!on}
       onClick={() => void devices.setMicrophone(!devices.microphoneOn.value)}
+      {...lockOf(meeting, 'audio')}
     >
       <Icon name="microphone" off={!on} />
+      <LockBadge meeting={meeting} type="audio" />
     </button>
   );
 }
 
-export function CameraButton({ meeting: { local: { devices } } }: { meeting: Meeting }) {
+export function CameraButton({ meeting }: { meeting: Meeting }) {
+  const { devices } = meeting.local;
   const on = devices.cameraOn.value;
   return (
     <button
@@ -34,8 +55,10 @@ export function CameraButton({ meeting: { local: { devices } } }: { meeting: Mee
       title={on ? t('Turn camera off (V)') : t('Turn camera on (V)')}
       aria-pressed={!on}
       onClick={() => void devices.setCamera(!devices.cameraOn.value)}
+      {...lockOf(meeting, 'video')}
     >
       <Icon name="camera" off={!on} />
+      <LockBadge meeting={meeting} type="video" />
     </button>
   );
 }
@@ -51,7 +74,8 @@ export function SwitchCameraButton({ meeting: { local: { devices, list } } }: { 
   );
 }
 
-function ScreenButton({ meeting: { local: { screen } } }: { meeting: Meeting }) {
+function ScreenButton({ meeting }: { meeting: Meeting }) {
+  const { screen } = meeting.local;
   const sharing = screen.video.value !== null;
   return (
     <button
@@ -62,8 +86,10 @@ function ScreenButton({ meeting: { local: { screen } } }: { meeting: Meeting }) 
       title={sharing ? t('Stop sharing') : t('Share screen')}
       aria-pressed={sharing}
       onClick={() => (sharing ? screen.stop() : void screen.start())}
+      {...lockOf(meeting, 'desktop')}
     >
       <Icon name="screen" />
+      <LockBadge meeting={meeting} type="desktop" />
     </button>
   );
 }
@@ -78,7 +104,7 @@ function HandButton({ meeting }: { meeting: Meeting }) {
       aria-label={t('Raise hand')}
       title={up ? t('Lower hand') : t('Raise hand')}
       aria-pressed={up}
-      onClick={() => meeting.raiseHand(!up)}
+      onClick={() => meeting.self.raiseHand(!up)}
     >
       <Icon name="hand" />
     </button>
@@ -100,16 +126,7 @@ export function Controls({ meeting, measured }: Controls) {
       <ReactionsButton meeting={meeting} />
       <HandButton meeting={meeting} />
       <More meeting={meeting} measured={measured} />
-      <button
-        type="button"
-        class="round danger"
-        data-testid="leave"
-        aria-label={t('Leave')}
-        title={t('Leave')}
-        onClick={() => void meeting.leave()}
-      >
-        <Icon name="leave" />
-      </button>
+      <LeaveButton meeting={meeting} />
     </div>
   );
 }

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { Dialog } from './dialog';
+import { Problem } from './problem';
 import { t } from '../settings/language';
 
 export function Lock({ meeting, onClose }: { meeting: Meeting; onClose(): void }) {
@@ -46,11 +47,7 @@ export function Lock({ meeting, onClose }: { meeting: Meeting; onClose(): void }
           autocomplete="off"
           required
         />
-        {problem !== '' && (
-          <p role="alert" class="problem">
-            {problem}
-          </p>
-        )}
+        <Problem text={problem} />
         <div class="row">
           <button type="submit" class="primary" data-testid="lock-set" disabled={known === null}>
             {t('Set')}

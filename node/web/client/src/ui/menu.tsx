@@ -20,11 +20,15 @@ interface Menu {
   icon?: IconName;
   /** Shows only the icons. The labels remain for screen readers. */
   bare?: boolean;
+  /** Draws the button in the colour of danger. */
+  danger?: boolean;
+  /** of the button */
+  id?: string;
 }
 
 const MARGIN = 4;
 
-export function Menu({ label, actions, name = 'menu', icon = 'more', bare = false }: Menu) {
+export function Menu({ label, actions, name = 'menu', icon = 'more', bare = false, danger: dangerous = false, id: buttonId }: Menu) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLDivElement>(null);
@@ -60,8 +64,9 @@ export function Menu({ label, actions, name = 'menu', icon = 'more', bare = fals
     <>
       <button
         ref={button}
+        id={buttonId}
         type="button"
-        class="round"
+        class={`round${dangerous ? ' danger' : ''}`}
         data-testid={name}
         popovertarget={id}
         aria-haspopup="menu"

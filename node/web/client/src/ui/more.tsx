@@ -1,6 +1,7 @@
 /** The overflow menu for rarely used functions. */
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
+import type { PanelName } from '../meeting/state';
 import { Icon, type IconName } from './icons';
 import { Lock } from './lock';
 import { canLogIn, LoggedIn, LogIn } from './login';
@@ -9,12 +10,16 @@ import { Network } from './network';
 import { PictureInPicture, usePictureInPicture } from './pictureinpicture';
 import { Rename } from './rename';
 import { Settings } from './settings';
+import { SpeakerStats } from './speakerstats';
 import { t } from '../settings/language';
 
 export function More({ meeting, measured }: { meeting: Meeting; measured: string }) {
   const [open, setOpen] = useState('');
   const close = (): void => setOpen('');
   const opening = (name: string, label: string, icon: IconName): Action => ({ name, label, sign: <Icon name={icon} />, act: () => setOpen(name) });
+  const { state, modules: { components, breakout } } = meeting;
+  const moderator = state.moderator.value;
+  const panel = (name: PanelName & IconName, label: string): Action => ({ name, label, sign: <Icon name={name} />, act: () => (state.panel.value = name) });
   const who = meeting.person.name.value;
   const floating = usePictureInPicture(meeting);
   const float: Action = meeting.gallery.pictureInPicture.value
@@ -24,18 +29,23 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
     opening('devices', t('Settings'), 'devices'),
     opening('rename', t('Change your name'), 'edit'),
     ...(PictureInPicture.supported ? [{ ...float, sign: <Icon name="floating" /> }] : []),
-    ...(meeting.state.moderator.value ? [opening('lock', t('Password'), 'lock')] : []),
+    ...(moderator && components.has('room_metadata') ? [panel('host', t('Host controls'))] : []),
+    ...(moderator ? [opening('lock', t('Password'), 'lock')] : []),
+    ...(components.has('breakout_rooms') && (moderator || breakout.rooms.value.length > 0) ? [panel('breakout', t('Breakout rooms'))] : []),
+    ...(components.has('polls') ? [panel('polls', t('Polls'))] : []),
+    ...(components.has('speakerstats') ? [opening('speaker-stats', t('Speaking time'), 'timer')] : []),
     opening('network', t('Network'), 'network'),
     ...(who !== '' ? [opening('logged-in', t('Logged in as {name}', { name: who }), 'person')] : canLogIn(meeting.config.login) ? [opening('log-in', t('Log in'), 'person')] : []),
   ];
   return (
     <>
-      <Menu label={t('More')} name="more" actions={actions} />
+      <Menu label={t('More')} name="more" id="more-button" actions={actions} />
       {open === 'devices' && <Settings meeting={meeting} onClose={close} />}
       {open === 'rename' && <Rename meeting={meeting} onClose={close} />}
       {open === 'lock' && <Lock meeting={meeting} onClose={close} />}
       {open === 'log-in' && <LogIn meeting={meeting} onClose={close} />}
       {open === 'logged-in' && <LoggedIn meeting={meeting} onClose={close} />}
+      {open === 'speaker-stats' && <SpeakerStats meeting={meeting} onClose={close} />}
       {open === 'network' && <Network meeting={meeting} measured={measured} onClose={close} />}
     </>
   );

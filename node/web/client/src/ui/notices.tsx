@@ -1,7 +1,7 @@
 /** The notices over the page. Screen readers announce each one when it appears. */
 import type { ComponentChildren } from 'preact';
 import type { Meeting } from '../meeting/meeting';
-import type { Notice, Notices } from '../notices/notices';
+import type { Notice, NoticeAction, Notices } from '../notices/notices';
 import { t } from '../settings/language';
 import { autoplayBlocked, playRefused } from './autoplay';
 import { Icon } from './icons';
@@ -18,20 +18,25 @@ export function NoticeList({ notices, children }: { notices: Notices; children?:
 }
 
 function Item({ notice, notices }: { notice: Notice; notices: Notices }) {
-  const { topic, text, action, duration } = notice;
+  const { topic, text, action, alternative, duration } = notice;
   const hold = (): void => notices.stopTimer(notice);
   const release = (): void => notices.restartTimer(notice);
   const onDismiss = (): void => notices.dismiss(topic);
-  const act = (): void => {
+  const act = ({ run }: NoticeAction): void => {
     onDismiss();
-    action?.run();
+    run();
   };
   return (
     <div class="notice" data-notice={topic} onFocusIn={hold} onFocusOut={release}>
       <span key={text}>{text}</span>
       {action && (
-        <button type="button" class="primary" data-testid="notice-action" onClick={act}>
+        <button type="button" class="primary" data-testid="notice-action" onClick={() => act(action)}>
           {action.label}
+        </button>
+      )}
+      {alternative && (
+        <button type="button" class="secondary" data-testid="notice-alternative" onClick={() => act(alternative)}>
+          {alternative.label}
         </button>
       )}
       {duration !== undefined && (

@@ -1,5 +1,6 @@
 /** A side panel, which replaces the videos on small screens. Only one is open at a time. */
 import type { ComponentChildren } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 import { Icon } from './icons';
 import { t } from '../settings/language';
 
@@ -12,14 +13,31 @@ interface Panel {
 }
 
 export function Panel({ title, name, onClose, children }: Panel) {
-  // A menu inside the panel handles Escape itself.
+  const panel = useRef<HTMLElement>(null);
+  const heading = useRef<HTMLHeadingElement>(null);
+  const focused = useRef<Element | null>(null);
+
+  useEffect(() => {
+    if (!panel.current) return undefined;
+    if (!panel.current.contains(document.activeElement)) heading.current?.focus();
+    // The focused button can disappear with its guest, poll or room. Keyboard users should stay in the panel.
+    const observer = new MutationObserver(() => {
+      if (focused.current?.isConnected === false && document.activeElement === document.body) heading.current?.focus();
+    });
+    observer.observe(panel.current, { childList: true, subtree: true });
+    return () => observer.disconnect();
+  }, []);
+
+  // A menu or a dialog inside the panel handles Escape itself.
   const key = (event: KeyboardEvent): void => {
-    if (event.key === 'Escape' && !event.defaultPrevented) onClose();
+    if (event.key === 'Escape' && !event.defaultPrevented && !(event.target as Element).closest('dialog')) onClose();
   };
   return (
-    <section class={`panel ${name}`} aria-label={title} onKeyDown={key}>
+    <section ref={panel} class={`panel ${name}`} aria-label={title} onKeyDown={key} onFocusIn={({ target }) => (focused.current = target as Element)}>
       <div class="panel-head">
-        <h2>{title}</h2>
+        <h2 ref={heading} tabIndex={-1}>
+          {title}
+        </h2>
         <button type="button" class="plain" data-testid="panel-close" aria-label={t('Close')} title={t('Close')} onClick={onClose}>
           <Icon name="close" />
         </button>

@@ -6,6 +6,7 @@ import { actionsFor } from './actions';
 import { Avatar } from './avatar';
 import { Icon } from './icons';
 import { InviteLink } from './invite';
+import { LobbyList } from './lobby';
 import { Menu } from './menu';
 import { Name } from './name';
 import { Panel } from './panel';
@@ -30,6 +31,7 @@ export function Participants({ meeting, onClose }: { meeting: Meeting; onClose()
   const place = ({ id }: { id: string }): number => hands.get(id) ?? rows.length + 1;
   return (
     <Panel title={t('People')} name="participants" onClose={onClose}>
+      <LobbyList lobby={meeting.modules.lobby} />
       {state.moderator.value && others.length > 0 && (
         <button type="button" class="secondary" data-testid="mute-others" onClick={() => moderation.muteOthers()}>
           {t('Mute everybody else')}

@@ -8,7 +8,7 @@ export function Rename({ meeting, onClose }: { meeting: Meeting; onClose(): void
   const [typed, setTyped] = useState(meeting.state.displayName.peek());
   const submit = (event: Event): void => {
     event.preventDefault();
-    meeting.rename(typed);
+    meeting.self.rename(typed);
     onClose();
   };
   return (

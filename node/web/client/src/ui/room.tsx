@@ -1,8 +1,8 @@
 /** The meeting screen: tiles, chat, controls and notices. */
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { useBack } from './back';
-import { Chat } from './chat';
+import { BreakoutBar } from './breakoutbar';
 import { Clock } from './clock';
 import { Confirm, Confirmation } from './confirm';
 import { Controls } from './controls';
@@ -11,7 +11,7 @@ import { useFullScreen } from './fullscreen';
 import { Icon } from './icons';
 import { useKeys } from './keys';
 import { RoomNotices } from './notices';
-import { Participants } from './participants';
+import { closePanel, OpenPanel, PanelButtons } from './panels';
 import { ReactionAnnouncement } from './reactions';
 import { Tiles } from './tiles';
 import { useWakeLock } from './wakelock';
@@ -21,23 +21,16 @@ import { t } from '../settings/language';
 export function Room({ meeting, title, measured }: { meeting: Meeting; title: string; measured: string }) {
   const { state, stage, gallery } = meeting;
   const panel = state.panel.value;
-  const unread = state.unread.value;
-  const present = state.participants.value.length + 1;
-  const close = (): void => {
-    state.panel.value = '';
-    document.getElementById(`${panel}-button`)?.focus();
-  };
-  const toggle = (name: 'people' | 'chat') => (): void => {
-    if (panel === name) close();
-    else state.panel.value = name;
-  };
-
   const heading = useAutofocus<HTMLHeadingElement>();
   const [leaving, setLeaving] = useState(false);
   useKeys(meeting.local.devices, { toggle: () => stage.toggle(), pinAt: (position) => gallery.pinAt(position) });
   useWakeLock();
   useBack(!leaving, () => setLeaving(true));
-  useBack(panel !== '', close);
+  useBack(panel !== '', () => closePanel(meeting));
+  const demoted = panel === 'host' && !state.moderator.value;
+  useEffect(() => {
+    if (demoted) closePanel(meeting);
+  }, [meeting, demoted]);
   const idle = useFullScreen(gallery);
 
   return (
@@ -50,25 +43,17 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
       </header>
       <RoomNotices meeting={meeting} />
       <ReactionAnnouncement meeting={meeting} />
+      <BreakoutBar meeting={meeting} />
       <Weak meeting={meeting} />
       <main>
         <Tiles meeting={meeting} />
-        {panel === 'people' && <Participants meeting={meeting} onClose={close} />}
-        {panel === 'chat' && <Chat meeting={meeting} onClose={close} />}
+        <OpenPanel meeting={meeting} />
       </main>
       <footer>
         <Controls meeting={meeting} measured={measured} />
         <div class="panels">
           <ViewButton meeting={meeting} />
-          <PanelButton name="people" label={t('People: {count}', { count: present })} count={present} counted="present" open={panel === 'people'} onClick={toggle('people')} />
-          <PanelButton
-            name="chat"
-            label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')}
-            count={unread}
-            counted="unread"
-            open={panel === 'chat'}
-            onClick={toggle('chat')}
-          />
+          <PanelButtons meeting={meeting} />
         </div>
       </footer>
       <Confirmation />
@@ -89,30 +74,6 @@ function ViewButton({ meeting: { stage } }: { meeting: Meeting }) {
       onClick={() => stage.toggle()}
     >
       <Icon name="speaker" />
-    </button>
-  );
-}
-
-interface PanelButton {
-  name: 'people' | 'chat';
-  label: string;
-  /** shown in a badge beside the icon unless it is 0 */
-  count: number;
-  /** what is counted */
-  counted: 'present' | 'unread';
-  open: boolean;
-  onClick(): void;
-}
-
-function PanelButton({ name, label, count, counted, open, onClick }: PanelButton) {
-  return (
-    <button id={`${name}-button`} type="button" class="round" data-testid={name} aria-label={label} title={label} aria-expanded={open} onClick={onClick}>
-      <Icon name={name} />
-      {count > 0 && (
-        <span class="badge" data-testid={counted}>
-          {count > 99 ? '99+' : count}
-        </span>
-      )}
     </button>
   );
 }

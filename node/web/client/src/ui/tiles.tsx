@@ -23,7 +23,7 @@ export function Tiles({ meeting }: { meeting: Meeting }) {
   const { state, gallery } = meeting;
   const box = useRef<HTMLDivElement>(null);
   useViewport(box, gallery);
-  const alone = state.phase.value === 'joined' && !state.reconnecting.value && state.participants.value.length === 0;
+  const alone = state.phase.value === 'joined' && !state.reconnecting.value && meeting.modules.breakout.rooms.value.length === 0 && state.participants.value.length === 0;
   const front = gallery.front.value;
 
   // Every participant keeps one element at one position in the DOM. Moving it would interrupt its media and drop the focus.

@@ -1,4 +1,5 @@
 /** The screen for a user who must wait for a host or log in. */
+import type { ComponentChildren } from 'preact';
 import { explainWait, NO_HOST } from '../meeting/endings';
 import type { Meeting } from '../meeting/meeting';
 import { Preview } from './preview';
@@ -9,9 +10,34 @@ import { t } from '../settings/language';
 
 export function Waiting({ meeting, title }: { meeting: Meeting; title: string }) {
   const { state, person } = meeting;
-  const heading = useAutofocus<HTMLHeadingElement>();
   const name = person.name.value;
   const why = state.waiting.value;
+  return (
+    <WaitingScreen meeting={meeting} title={title} name="waiting" text={explainWait(why)}>
+      <LogInButton meeting={meeting} label={why === NO_HOST ? t('I am the host: log in') : t('Log in')} />
+      {name !== '' && (
+        <>
+          <p>{t('Logged in as {name}', { name })}</p>
+          <button type="button" class="secondary" data-testid="log-out" onClick={() => void person.logOut()}>
+            {t('Log out')}
+          </button>
+        </>
+      )}
+    </WaitingScreen>
+  );
+}
+
+interface WaitingScreen {
+  meeting: Meeting;
+  title: string;
+  /** data-testid of the text */
+  name: string;
+  text: string;
+  children: ComponentChildren;
+}
+
+export function WaitingScreen({ meeting, title, name, text, children }: WaitingScreen) {
+  const heading = useAutofocus<HTMLHeadingElement>();
   return (
     <Preview meeting={meeting}>
       <section class="entry">
@@ -19,18 +45,10 @@ export function Waiting({ meeting, title }: { meeting: Meeting; title: string })
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
-        <p role="status" data-testid="waiting">
-          {state.reconnecting.value ? t('The connection is interrupted. Reconnecting …') : explainWait(why)}
+        <p role="status" data-testid={name}>
+          {meeting.state.reconnecting.value ? t('The connection is interrupted. Reconnecting …') : text}
         </p>
-        <LogInButton meeting={meeting} label={why === NO_HOST ? t('I am the host: log in') : t('Log in')} />
-        {name !== '' && (
-          <>
-            <p>{t('Logged in as {name}', { name })}</p>
-            <button type="button" class="secondary" data-testid="log-out" onClick={() => void person.logOut()}>
-              {t('Log out')}
-            </button>
-          </>
-        )}
+        {children}
       </section>
     </Preview>
   );

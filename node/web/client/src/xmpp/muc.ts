@@ -1,6 +1,7 @@
 /** Presence and messages of a room (XEP-0045 and Jitsi's additions): building ours, reading the others'. */
 import { capsElement } from './disco';
 import { errorText } from './iq';
+import { label } from './json';
 import { NS, resource } from './names';
 import { attribute, child, children, errorCondition, text, x } from './xml';
 
@@ -45,12 +46,12 @@ export function ownPresence(own: OwnPresence): Element {
   );
 }
 
-export function leavePresence(room: string, nick: string): Element {
-  return x('presence', { xmlns: 'jabber:client', to: `${room}/${nick}`, type: 'unavailable' });
+export function leavePresence(room: string, nick: string, status = ''): Element {
+  return x('presence', { xmlns: 'jabber:client', to: `${room}/${nick}`, type: 'unavailable' }, status === '' ? undefined : x('status', {}, status));
 }
 
-export function chatMessage(room: string, id: string, body: string): Element {
-  return x('message', { xmlns: 'jabber:client', to: room, type: 'groupchat', id }, x('body', {}, body));
+export function chatMessage(room: string, id: string, body: string, ...extensions: Element[]): Element {
+  return x('message', { xmlns: 'jabber:client', to: room, type: 'groupchat', id }, x('body', {}, body), ...extensions);
 }
 
 /** A message to one occupant, seen by nobody else. */
@@ -73,6 +74,8 @@ export interface RoomPresence {
   moderator: boolean;
   /** real JID, '' when the room hides it */
   jid: string;
+  /** the id in polls, which survives a reload; '' if the room gives none */
+  person: string;
   displayName: string;
   sources: SourceInfo;
   /** when the hand was raised, in ms since 1970; 0 when it is not up */
@@ -81,9 +84,15 @@ export interface RoomPresence {
   condition: string;
   /** The join can succeed later, once a host is present or the user has logged in. */
   waits: boolean;
+  /** JID of the lobby in which a refused guest can wait, '' for none */
+  lobby: string;
   /** reason given with an error, a kick, a ban or the room's end */
   reason: string;
   destroyed: boolean;
+  /** JID of the room that replaces a destroyed one, '' for none */
+  venue: string;
+  /** status 332: the occupant was removed because the service shuts down */
+  shutdown: boolean;
   /** The room itself removed us, because it turned out to have been locked when we joined. */
   lockedOut: boolean;
   /** A moderator removed the occupant. */
@@ -100,6 +109,7 @@ export function readPresence(stanza: Element): RoomPresence {
   const destroy = user && child(user, 'destroy');
   const error = child(stanza, 'error');
   const statuses = user ? children(user, 'status').map((status) => attribute(status, 'code')) : [];
+  const occupantId = child(stanza, 'occupant-id', NS.occupantId);
   const byRoom = item !== undefined && child(item, 'actor') === undefined;
   return {
     nick: resource(attribute(stanza, 'from')),
@@ -108,21 +118,24 @@ export function readPresence(stanza: Element): RoomPresence {
     statuses,
     moderator: item !== undefined && attribute(item, 'role') === 'moderator',
     jid: item ? attribute(item, 'jid') : '',
+    person: occupantId ? attribute(occupantId, 'id').slice(0, 8) : '',
     displayName: readName(stanza),
     sources: readSourceInfo(text(child(stanza, 'SourceInfo'))),
     hand: Math.max(0, parseInt(text(child(stanza, 'jitsi_participant_raisedHand')), 10) || 0),
     condition: type === 'error' ? errorCondition(stanza) || 'undefined-condition' : '',
     waits: error !== undefined && ['room-does-not-exist', 'authentication-required'].some((name) => child(error, name, NS.jitmeet)),
+    lobby: text(error && child(error, 'lobbyroom', NS.jitmeet)),
     reason: error ? errorText(stanza) : text((item && child(item, 'reason')) ?? (destroy && child(destroy, 'reason'))).slice(0, 200),
     destroyed: destroy !== undefined,
+    venue: destroy ? attribute(destroy, 'jid') : '',
+    shutdown: statuses.includes('332'),
     lockedOut: statuses.includes('307') && byRoom && text(child(item, 'reason')) === WAS_LOCKED,
     kicked: statuses.includes('307') && item !== undefined && !byRoom,
   };
 }
 
-/** Strips bidirectional control characters. */
 function readName(stanza: Element): string {
-  return text(child(stanza, 'nick', NS.nick)).replace(/[\u202A-\u202E\u2066-\u2069]/g, '').trim().slice(0, 80);
+  return label(text(child(stanza, 'nick', NS.nick)));
 }
 
 /** Parses another client's SourceInfo and skips malformed entries. */
@@ -160,6 +173,9 @@ export function isSharing(sources: SourceInfo): boolean {
   return Object.values(sources).some(({ muted, videoType }) => !muted && videoType === 'desktop');
 }
 
+/** Longer messages are cut off. In characters. */
+export const MAX_RECEIVED_LENGTH = 10_000;
+
 /** A chat message, private message or subject from the room. */
 export interface RoomMessage {
   nick: string;
@@ -185,7 +201,7 @@ export function readMessage(stanza: Element): RoomMessage | undefined {
   return {
     ...common,
     kind: type === 'chat' ? 'private' : 'chat',
-    body: text(body).slice(0, 10_000),
+    body: text(body).slice(0, MAX_RECEIVED_LENGTH),
     ...(stamp ? { sent: stamp } : {}),
   };
 }

@@ -1,0 +1,63 @@
+/** Our own presence in the current room: name, sources and raised hand. */
+import type { LocalMedia } from '../media/local';
+import { remember } from '../settings/storage';
+import { leavePresence, ownPresence, type OwnPresence, type SourceInfo } from '../xmpp/muc';
+import type { Link } from './link';
+import type { State } from './state';
+
+type Credentials = Pick<OwnPresence, 'password' | 'ticket'>;
+
+export class Self {
+  /** our sources as last announced */
+  #announced = '';
+
+  /** @param codecs the video codecs that we accept */
+  constructor(
+    private readonly state: State,
+    private readonly local: LocalMedia,
+    private readonly codecs: readonly string[],
+    private readonly link: Link,
+  ) {}
+
+  join(credentials: Credentials): void {
+    this.#send(true, credentials);
+  }
+
+  /** @param status the reason that the others see, '' for none */
+  leave(status = ''): void {
+    this.link.send(leavePresence(this.state.room.peek(), this.state.endpoint.peek(), status));
+  }
+
+  raiseHand(up: boolean): void {
+    this.state.hand.value = up ? Date.now() : 0;
+    if (this.state.inside.peek()) this.#send(false);
+  }
+
+  rename(name: string): void {
+    this.state.displayName.value = name.trim();
+    remember('displayName', name.trim());
+    if (this.state.inside.peek()) this.#send(false);
+  }
+
+  /** Announces our sources if they have changed. */
+  announce(): void {
+    if (JSON.stringify(this.#sources()) !== this.#announced && this.state.inside.value) this.#send(false);
+  }
+
+  #send(join: boolean, credentials: Credentials = {}): void {
+    const { room, endpoint, displayName, hand } = this.state;
+    const sources = this.#sources();
+    this.#announced = JSON.stringify(sources);
+    this.link.send(ownPresence({ room: room.peek(), nick: endpoint.peek(), displayName: displayName.peek(), sources, codecs: this.codecs, join, hand: hand.peek(), ...credentials }));
+  }
+
+  #sources(): SourceInfo {
+    const { muted, camera, screen } = this.local;
+    const endpoint = this.state.endpoint.value;
+    return {
+      [`${endpoint}-a0`]: { muted: muted.value },
+      [`${endpoint}-v0`]: { muted: camera.value === null },
+      ...(screen.video.value ? { [`${endpoint}-v1`]: { muted: false, videoType: 'desktop' } } : {}),
+    };
+  }
+}

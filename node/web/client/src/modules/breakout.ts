@@ -1,0 +1,159 @@
+/** The meeting's breakout rooms and their timer. `meeting/transfer.ts` changes between them. */
+import { batch, computed, effect, signal } from '@preact/signals';
+import { t } from '../settings/language';
+import {
+  breakoutRequest, MAX_BROADCAST_LENGTH, MAX_ROOM_NAME_LENGTH, MAX_ROOMS, MAX_TIMER_SECONDS, readBreakoutNotice,
+  type BreakoutCommand, type ListedRoom,
+} from '../xmpp/breakout';
+import type { Json } from '../xmpp/json';
+import type { Attributes } from '../xmpp/xml';
+import type { Components } from './components';
+import type { Context } from './context';
+
+const TOPIC = 'breakout';
+const BROADCAST_TIME = 30_000;
+/** People in breakout rooms are warned this long before the timer ends. */
+const WARNING_TIME = 60_000;
+const COLLATOR = new Intl.Collator(undefined, { numeric: true });
+
+export class BreakoutRooms {
+  readonly #listed = signal<readonly ListedRoom[]>([]);
+  /** the breakout rooms, by name */
+  readonly rooms = computed(() => this.#listed.value.filter(({ main }) => !main).sort((a, b) => COLLATOR.compare(a.name, b.name)));
+  readonly main = computed<ListedRoom>(() => ({
+    jid: this.context.room,
+    name: t('Main room'),
+    main: true,
+    occupants: this.#listed.value.find(({ main }) => main)?.occupants ?? [],
+  }));
+  /** whether we are in a breakout room */
+  readonly away = computed(() => this.context.state.room.value !== this.context.room);
+  /** when the timer ends, in ms since 1970; 0 for none */
+  readonly deadline = signal(0);
+  /** how many rooms there have been, which numbers the next one */
+  #created = 0;
+
+  constructor(
+    private readonly context: Pick<Context, 'state' | 'room' | 'notices' | 'alerts' | 'local' | 'transfer'>,
+    private readonly components: Components,
+  ) {
+    effect(() => {
+      const delay = this.deadline.value - WARNING_TIME - Date.now();
+      if (delay <= 0 || !this.away.value) return undefined;
+      const timer = setTimeout(() => context.notices.show({ topic: TOPIC, text: t('Everybody returns to the main room in one minute.') }), delay);
+      return () => clearTimeout(timer);
+    });
+  }
+
+  nameOf(jid: string): string {
+    return jid === this.context.room ? t('Main room') : this.rooms.value.find((room) => room.jid === jid)?.name || t('Breakout room');
+  }
+
+  take(json: Json): void {
+    const notice = readBreakoutNotice(json);
+    const { notices, alerts, transfer } = this.context;
+    switch (notice?.event) {
+      case 'update':
+        this.#created = Math.max(this.#created, notice.created);
+        batch(() => {
+          this.#listed.value = notice.rooms;
+          this.deadline.value = notice.remaining > 0 ? Date.now() + notice.remaining : 0;
+        });
+        transfer.resume(notice.rooms.map(({ jid }) => jid));
+        return;
+      case 'move-to-room':
+        this.#moved(notice.room);
+        return;
+      case 'broadcast':
+        notices.show({ topic: 'broadcast', text: t('{name} to all rooms: {text}', { name: notice.sender || t('A moderator'), text: notice.text }), duration: BROADCAST_TIME });
+        alerts.sound('message');
+    }
+  }
+
+  reset(): void {
+    this.#listed.value = [];
+    this.deadline.value = 0;
+  }
+
+  /** Takes us to a room. Our screen share ends, because it was meant for other people. */
+  join(room: string): void {
+    const { state, local, transfer } = this.context;
+    if (room !== state.room.peek()) local.screen.stop();
+    transfer.go(room);
+  }
+
+  async create(count: number): Promise<boolean> {
+    for (let made = 0; made < count; made++) {
+      if (!(await this.#command('add', { subject: t('Room {number}', { number: ++this.#created }) }, explainRoomLimit()))) return false;
+    }
+    return true;
+  }
+
+  rename(room: string, name: string): Promise<boolean> {
+    return this.#command('rename', { breakoutRoomJid: room, subject: name });
+  }
+
+  remove(room: string): Promise<boolean> {
+    return this.#command('remove', { breakoutRoomJid: room });
+  }
+
+  /** @param participant real JID */
+  move(participant: string, room: string): Promise<boolean> {
+    return this.#command('move-to-room', { participantJid: participant, roomJid: room });
+  }
+
+  assign(): Promise<boolean> {
+    return this.#command('assign');
+  }
+
+  recall(): Promise<boolean> {
+    return this.#command('recall');
+  }
+
+  /** @param seconds 0 stops the timer */
+  setTimer(seconds: number): Promise<boolean> {
+    return this.#command('timer', { seconds });
+  }
+
+  broadcast(text: string): Promise<boolean> {
+    return this.#command('broadcast', { text });
+  }
+
+  #moved(room: string): void {
+    const { state, notices, room: main } = this.context;
+    if (room !== state.room.peek()) {
+      notices.show({ topic: TOPIC, text: room === main ? t('You were brought back to the main room.') : t('You were moved to {room}.', { room: this.nameOf(room) }) });
+    }
+    this.join(room);
+  }
+
+  #command(command: BreakoutCommand, attributes: Attributes = {}, limit = ''): Promise<boolean> {
+    return this.components.command('breakout_rooms', breakoutRequest(command, attributes), limit);
+  }
+}
+
+/** These return what is wrong with the user's input, '' if nothing is. */
+export function explainRoomName(name: string): string {
+  return [...name].length > MAX_ROOM_NAME_LENGTH ? t('A name can have at most {max} characters.', { max: MAX_ROOM_NAME_LENGTH }) : '';
+}
+
+export function explainBroadcast(text: string): string {
+  return [...text].length > MAX_BROADCAST_LENGTH ? t('A message can have at most {max} characters.', { max: MAX_BROADCAST_LENGTH }) : '';
+}
+
+export function explainMinutes(typed: string): string {
+  return explainNumber(typed, MAX_TIMER_SECONDS / 60);
+}
+
+/** @param existing the number of rooms that there are */
+export function explainCount(typed: string, existing: number): string {
+  return Number(typed) + existing > MAX_ROOMS ? explainRoomLimit() : explainNumber(typed, MAX_ROOMS - existing);
+}
+
+function explainRoomLimit(): string {
+  return t('A meeting can have at most {max} breakout rooms.', { max: MAX_ROOMS });
+}
+
+function explainNumber(typed: string, max: number): string {
+  return /^\d+$/.test(typed) && Number(typed) >= 1 && Number(typed) <= max ? '' : t('Enter a whole number from 1 to {max}.', { max });
+}

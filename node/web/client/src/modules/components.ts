@@ -1,0 +1,77 @@
+/** The server's components: finds them, sends them requests and tells the user about refusals. */
+import { signal } from '@preact/signals';
+import { t } from '../settings/language';
+import { infoIq, readComponents, type Component } from '../xmpp/discovery';
+import { RequestError } from '../xmpp/iq';
+import { readJsonMessage, type Json } from '../xmpp/json';
+import { attribute, x } from '../xmpp/xml';
+import type { Context } from './context';
+
+const TOPIC = 'refused';
+const REFUSAL_TIME = 10_000;
+
+export class Components {
+  readonly #jids = signal<ReadonlyMap<Component, string>>(new Map());
+
+  constructor(private readonly context: Pick<Context, 'link' | 'notices'>) {}
+
+  /** Call this before the join, so that the answer precedes the components' first messages. */
+  discover(domain: string): void {
+    this.context.link.request(infoIq(domain)).then(
+      (iq) => (this.#jids.value = readComponents(iq)),
+      () => undefined,
+    );
+  }
+
+  has(component: Component): boolean {
+    return this.#jids.value.has(component);
+  }
+
+  /** Returns the content of a message, if it comes from the component that it names. */
+  read(message: Element): { component: Component; notice: Json } | undefined {
+    if (attribute(message, 'type') === 'error') return undefined;
+    const notice = readJsonMessage(message);
+    const component = notice['type'] as Component;
+    return this.#jids.peek().get(component) === attribute(message, 'from') ? { component, notice } : undefined;
+  }
+
+  query(component: Component, payload: Element): Promise<Element> {
+    return this.context.link.request(this.#iq(component, 'get', payload));
+  }
+
+  /** Like `attempt`, for a request to a component. */
+  command(component: Component, payload: Element, limit = ''): Promise<boolean> {
+    return this.attempt(this.#iq(component, 'set', payload), limit);
+  }
+
+  /**
+   * Sends an IQ and shows a notice if it fails.
+   * @param limit the message for a request that exceeds a limit
+   * @returns whether it succeeded
+   */
+  async attempt(iq: Element, limit = ''): Promise<boolean> {
+    this.context.notices.dismiss(TOPIC);
+    try {
+      await this.context.link.request(iq);
+      return true;
+    } catch (error) {
+      return this.refuse(explainRefusal(error instanceof RequestError ? error.condition : '', limit));
+    }
+  }
+
+  refuse(text: string): false {
+    this.context.notices.show({ topic: TOPIC, text, duration: REFUSAL_TIME });
+    return false;
+  }
+
+  #iq(component: Component, type: 'get' | 'set', payload: Element): Element {
+    return x('iq', { xmlns: 'jabber:client', to: this.#jids.peek().get(component), type }, payload);
+  }
+}
+
+function explainRefusal(condition: string, limit: string): string {
+  if (condition === 'resource-constraint' && limit !== '') return limit;
+  if (condition === 'forbidden') return t('Only moderators can do that.');
+  if (condition === 'timeout' || condition === 'closed') return t('The server is not responding. Try again.');
+  return t('That was not possible.');
+}

@@ -1,0 +1,98 @@
+/** The room's modules. This routes their messages, and resets them when we leave a room. */
+import { infoIq, isReconfigured, readRoomInfo } from '../xmpp/discovery';
+import { readPresence } from '../xmpp/muc';
+import { bare } from '../xmpp/names';
+import { readAttendees, statsQuery, type Attendee } from '../xmpp/speakerstats';
+import { attribute, x } from '../xmpp/xml';
+import { AvModeration } from './avmoderation';
+import { BreakoutRooms } from './breakout';
+import { Components } from './components';
+import type { Context } from './context';
+import { Lobby } from './lobby';
+import { RoomMetadata } from './metadata';
+import { Polls } from './polls';
+
+export class Modules {
+  readonly components: Components;
+  readonly metadata: RoomMetadata;
+  readonly avModeration: AvModeration;
+  readonly polls: Polls;
+  readonly lobby: Lobby;
+  readonly breakout: BreakoutRooms;
+  /** numbers the requests for the room's information; only the latest one matters */
+  #latest = 0;
+
+  constructor(private readonly context: Context) {
+    this.components = new Components(context);
+    this.metadata = new RoomMetadata(context, this.components);
+    this.avModeration = new AvModeration(context, this.components);
+    this.polls = new Polls(context, this.components);
+    this.lobby = new Lobby(context, this.components, () => this.#askRoomInfo());
+    this.breakout = new BreakoutRooms(context, this.components);
+  }
+
+  /** We have joined a room. */
+  entered(): void {
+    this.#askRoomInfo();
+  }
+
+  /** Our session has moved to another node, which repeats the state of the modules. */
+  moved(): void {
+    if (!this.context.state.inside.peek()) return;
+    this.lobby.rejoin();
+    this.#askRoomInfo();
+  }
+
+  /** A room does not report what is at its default, so nothing may remain of the previous one. */
+  reset(): void {
+    this.#latest++;
+    this.metadata.reset();
+    this.avModeration.reset();
+    this.polls.reset();
+    this.lobby.jid.value = '';
+  }
+
+  stop(): void {
+    this.breakout.reset();
+  }
+
+  /** Handles a presence or a message that is not from our room. */
+  take(stanza: Element): void {
+    if (stanza.nodeName === 'presence') {
+      this.lobby.take(bare(attribute(stanza, 'from')), readPresence(stanza));
+      return;
+    }
+    const { component, notice = {} } = this.components.read(stanza) ?? {};
+    if (component === 'room_metadata') this.metadata.take(notice);
+    if (component === 'av_moderation') this.avModeration.take(notice);
+    if (component === 'polls') this.polls.take(notice);
+    if (component === 'breakout_rooms') this.breakout.take(notice);
+  }
+
+  takeRoomMessage(message: Element): void {
+    if (attribute(message, 'from') === this.context.state.room.peek() && isReconfigured(message)) this.#askRoomInfo();
+  }
+
+  /** Moderators get everybody who has attended, and others those who have spoken. */
+  async attendees(): Promise<Attendee[]> {
+    return readAttendees(await this.components.query('speakerstats', statsQuery()));
+  }
+
+  endForAll(): void {
+    void this.components.command('end_conference', x('end_conference', {}));
+  }
+
+  #askRoomInfo(): void {
+    const { link, state } = this.context;
+    const mine = ++this.#latest;
+    link.request(infoIq(state.room.peek())).then(
+      (iq) => {
+        if (mine !== this.#latest) return;
+        const { lobby, corrections } = readRoomInfo(iq);
+        this.lobby.jid.value = lobby;
+        state.corrections.value = corrections;
+      },
+      () => undefined,
+    );
+  }
+}

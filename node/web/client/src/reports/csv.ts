@@ -1,0 +1,21 @@
+/** CSV (RFC 4180) that spreadsheets open without running anything that users have typed. */
+
+export type Cell = string | number;
+
+/** Without it, Excel does not read the file as UTF-8. */
+const BOM = '\uFEFF';
+const FORMULA = '[=+\\-@＝＋－＠]';
+const AT_START = new RegExp(`^(?:[\\t\\r\\n]|\\s*${FORMULA})`);
+/** Where the list separator is a semicolon, Excel ignores our quotes and can start a cell in the middle of a text. */
+const AFTER_SEPARATOR = new RegExp(`[;\\t\\r\\n](?=[ "]*${FORMULA})`, 'g');
+
+export function csv(rows: readonly (readonly Cell[])[]): string {
+  return BOM + rows.map((row) => `${row.map(field).join(',')}\r\n`).join('');
+}
+
+/** An apostrophe marks what follows as text. */
+function field(cell: Cell): string {
+  if (typeof cell === 'number') return String(cell);
+  const text = (AT_START.test(cell) ? "'" : '') + cell.replace(AFTER_SEPARATOR, "$&'");
+  return `"${text.replaceAll('"', '""')}"`;
+}

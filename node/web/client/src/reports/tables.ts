@@ -1,0 +1,29 @@
+/** The rows of the files that users download: poll results and attendance. */
+import { nameOrDefault } from '../meeting/names';
+import { tally } from '../modules/polls';
+import { t } from '../settings/language';
+import type { Poll } from '../xmpp/polls';
+import type { Attendee } from '../xmpp/speakerstats';
+import type { Cell } from './csv';
+
+export function pollResults(polls: readonly Poll[]): Cell[][] {
+  const rows = polls.flatMap((poll) => tally(poll).map((voters, index) => [poll.question, poll.answers[index]!, voters.length, voters.join(', ')]));
+  return [[t('Question'), t('Answer'), t('Votes'), t('Voters')], ...rows];
+}
+
+export function attendance(attendees: readonly Attendee[]): Cell[][] {
+  const rows = attendees
+    .toSorted((a, b) => a.joined - b.joined)
+    .map(({ id, name, joined, left, attended, spoken }) => [nameOrDefault(name, id), utc(joined), utc(left), seconds(attended), seconds(spoken)]);
+  return [[t('Name'), t('Joined (UTC)'), t('Left (UTC)'), t('Attended (seconds)'), t('Spoke (seconds)')], ...rows];
+}
+
+/** Returns a form that spreadsheets recognise as a time, or '' for none. */
+function utc(time: number): string {
+  const date = new Date(time);
+  return time === 0 || Number.isNaN(date.getTime()) ? '' : date.toISOString().slice(0, 19).replace('T', ' ');
+}
+
+function seconds(ms: number): number {
+  return Math.round(ms / 1_000);
+}

@@ -1,0 +1,66 @@
+/** The side panels and their buttons. */
+import type { Meeting } from '../meeting/meeting';
+import { t } from '../settings/language';
+import { BreakoutPanel } from './breakout';
+import { Chat } from './chat';
+import { HostControls } from './hostcontrols';
+import { Icon } from './icons';
+import { Participants } from './participants';
+import { PollsPanel } from './polls';
+
+const PANELS = { people: Participants, chat: Chat, polls: PollsPanel, breakout: BreakoutPanel, host: HostControls };
+
+export function OpenPanel({ meeting }: { meeting: Meeting }) {
+  const name = meeting.state.panel.value;
+  if (name === '') return null;
+  const Panel = PANELS[name];
+  return <Panel meeting={meeting} onClose={() => closePanel(meeting)} />;
+}
+
+/** A panel without a button of its own was opened from the overflow menu. */
+export function closePanel({ state: { panel } }: Meeting): void {
+  const button = document.getElementById(`${panel.value}-button`) ?? document.getElementById('more-button');
+  panel.value = '';
+  button?.focus();
+}
+
+export function PanelButtons({ meeting }: { meeting: Meeting }) {
+  const { state, modules: { polls, lobby } } = meeting;
+  const present = state.participants.value.length + 1;
+  const waiting = lobby.guests.value.length;
+  const people = t('People: {count}', { count: present });
+  const [unread, unseen] = [state.unread.value, polls.unread.value];
+  return (
+    <>
+      {polls.all.value.length > 0 && <PanelButton meeting={meeting} name="polls" label={unseen > 0 ? t('Polls, {count} new', { count: unseen }) : t('Polls')} badges={{ 'polls-unread': unseen }} />}
+      <PanelButton meeting={meeting} name="people" label={waiting > 0 ? `${people}. ${t('In the lobby: {count}', { count: waiting })}` : people} badges={{ present, 'lobby-count': waiting }} />
+      <PanelButton meeting={meeting} name="chat" label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')} badges={{ unread }} />
+    </>
+  );
+}
+
+interface PanelButton {
+  meeting: Meeting;
+  name: 'people' | 'chat' | 'polls';
+  label: string;
+  /** counts by data-testid, shown beside the icon unless they are 0 */
+  badges: Readonly<Record<string, number>>;
+}
+
+function PanelButton({ meeting, name, label, badges }: PanelButton) {
+  const { panel } = meeting.state;
+  const open = panel.value === name;
+  return (
+    <button id={`${name}-button`} type="button" class="round" data-testid={name} aria-label={label} title={label} aria-expanded={open} onClick={() => (open ? closePanel(meeting) : (panel.value = name))}>
+      <Icon name={name} />
+      {Object.entries(badges).map(
+        ([counted, count]) =>
+          count > 0 && (
+            <span key={counted} class={`badge ${counted}`} data-testid={counted}>
+              {count > 99 ? '99+' : count}
+            </span>
+          ),
+      )}
+    </button>
+  );
+}

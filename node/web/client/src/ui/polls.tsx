@@ -1,0 +1,41 @@
+/** The panel with the room's polls, newest first. */
+import type { Meeting } from '../meeting/meeting';
+import { EMPTY_DRAFT } from '../modules/polldraft';
+import { downloadCsv } from '../reports/download';
+import { pollResults } from '../reports/tables';
+import { t } from '../settings/language';
+import { Button } from './button';
+import { Panel } from './panel';
+import { PollCard } from './pollcard';
+import { PollForm } from './pollform';
+
+export function PollsPanel({ meeting: { state, modules: { polls } }, onClose }: { meeting: Meeting; onClose(): void }) {
+  const all = polls.all.value;
+  const draft = polls.mayCreate ? polls.draft.value : null;
+  return (
+    <Panel title={t('Polls')} name="polls" onClose={onClose}>
+      <div class="panel-body">
+        {draft ? (
+          <PollForm polls={polls} draft={draft} />
+        ) : (
+          <div class="row">
+            {polls.mayCreate && (
+              <Button name="poll-new" primary onClick={() => (polls.draft.value = EMPTY_DRAFT)}>
+                {t('New poll')}
+              </Button>
+            )}
+            {all.length > 0 && (
+              <Button name="polls-csv" onClick={() => downloadCsv('polls', pollResults(all))}>
+                {t('Download results')}
+              </Button>
+            )}
+          </div>
+        )}
+        {all.length === 0 && !draft && <p class="hint">{polls.mayCreate ? t('No polls yet.') : t('No polls yet. Only moderators can create one.')}</p>}
+        {all.toReversed().map((poll) => (
+          <PollCard key={poll.id} polls={polls} poll={poll} vote={poll.votes.get(state.person.value)} />
+        ))}
+      </div>
+    </Panel>
+  );
+}
