@@ -42,6 +42,7 @@ test('a hidden tab receives audio only, unless picture-in-picture is open', asyn
   await expect.poll(floating, SOON).toEqual({ remote: false, playing: true });
   await ann.hide(false);
   await ann.click('leave');
+  await ann.click('do-leave');
   await expect.poll(floating, SOON).toBeNull();
   await ann.page.waitForSelector('[data-locks="0"]');
 });

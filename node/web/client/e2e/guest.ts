@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { chromium, type Browser, type BrowserContext, type BrowserContextOptions, type Page, type Request } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, inject } from 'vitest';
 import { launchOptions } from './chromium';
@@ -39,6 +40,9 @@ export function useBrowser(flags?: () => string[]): void {
   });
   afterAll(() => browser.close());
 }
+
+/** The parameters of a link for a test that needs no media. */
+export const SILENT = 'config.startWithAudioMuted=true&config.startWithVideoMuted=true';
 
 /** A room that nobody is in yet. */
 export function newRoom(): string {
@@ -113,6 +117,21 @@ export class Guest {
 
   click(id: string): Promise<void> {
     return this.page.click(`[data-testid="${id}"]`);
+  }
+
+  /** Waits for an element that contains a text. */
+  shows(id: string, text: string | RegExp = ''): Promise<void> {
+    return this.page.getByTestId(id).filter({ hasText: text }).first().waitFor();
+  }
+
+  lacks(id: string): Promise<void> {
+    return this.page.getByTestId(id).first().waitFor({ state: 'detached' });
+  }
+
+  /** Returns the content of the file that an action downloads. */
+  async download(action: () => Promise<void>): Promise<string> {
+    const [download] = await Promise.all([this.page.waitForEvent('download'), action()]);
+    return (await buffer(await download.createReadStream())).toString();
   }
 
   /** The tile of somebody by name, or of their screen. */

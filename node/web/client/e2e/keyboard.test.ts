@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { tabTo } from './access';
 import { Guest, newRoom, useBrowser } from './guest';
 
 useBrowser();
@@ -9,41 +10,24 @@ test('everything goes by keyboard alone, and where it is can be seen', async () 
   const ann = await Guest.at('');
   const { keyboard } = ann.page;
 
-  /** Presses Tab until the focus is there. */
-  const tabTo = async (selector: string): Promise<void> => {
-    for (let presses = 0; presses < 40; presses++) {
-      const [there, ring] = await ann.page.evaluate((wanted) => {
-        const focused = document.activeElement;
-        if (!focused || focused === document.body) return [false, true];
-        if ((focused as HTMLElement).tabIndex < 0) return [false, true];
-        const style = getComputedStyle(focused);
-        return [focused.matches(wanted), style.outlineStyle !== 'none' && parseFloat(style.outlineWidth) >= 2];
-      }, selector);
-      expect(ring).toBe(true);
-      if (there) return;
-      await keyboard.press('Tab');
-    }
-    throw new Error(`${selector} is not reached`);
-  };
-
-  await tabTo('[data-testid=room-name]');
+  await tabTo(ann, '[data-testid=room-name]');
   await keyboard.type(room);
   await keyboard.press('Enter');
   await ann.page.waitForSelector('[data-testid=join]');
-  await tabTo('[data-testid=name]');
+  await tabTo(ann, '[data-testid=name]');
   await keyboard.type('Ann');
-  await tabTo('[data-testid=pick-microphone]');
-  await tabTo('[data-testid=join]');
+  await tabTo(ann, '[data-testid=pick-microphone]');
+  await tabTo(ann, '[data-testid=join]');
   await keyboard.press('Enter');
   await ann.joined();
   await other.page.waitForSelector(other.tile('Ann'));
   await ann.page.waitForSelector(ann.tile('Other'));
 
-  await tabTo('[data-testid=mute]');
+  await tabTo(ann, '[data-testid=mute]');
   await keyboard.press('Space');
   await other.page.waitForSelector(`${other.tile('Ann')}[data-audio-muted]`);
 
-  await tabTo('[data-testid=more]');
+  await tabTo(ann, '[data-testid=more]');
   await keyboard.press('Enter');
   await ann.page.waitForSelector('[data-testid=do-devices]:focus');
   await keyboard.press('Enter');
@@ -51,7 +35,7 @@ test('everything goes by keyboard alone, and where it is can be seen', async () 
   await keyboard.press('Escape');
   await ann.page.waitForSelector('dialog[open]', { state: 'detached' });
 
-  await tabTo('[data-testid=menu]');
+  await tabTo(ann, '[data-testid=menu]');
   await keyboard.press('Enter');
   await ann.page.waitForSelector('.menu:popover-open');
   await keyboard.press('ArrowUp');
@@ -64,9 +48,9 @@ test('everything goes by keyboard alone, and where it is can be seen', async () 
   await keyboard.press('Escape');
   await ann.page.waitForSelector('.chat', { state: 'detached' });
 
-  await tabTo('[data-testid=leave]');
+  await tabTo(ann, '[data-testid=leave]');
   await keyboard.press('Enter');
   await ann.page.waitForSelector('text=You left the meeting.');
   await expect.poll(() => other.tiles()).toBe(1);
-  await tabTo('[data-testid=rejoin]');
+  await tabTo(ann, '[data-testid=rejoin]');
 });

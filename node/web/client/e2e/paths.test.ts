@@ -51,6 +51,7 @@ test('the page works below a path of a site, and people there meet those who com
     await ann.sees('Bob', LOOKS[1]!.hue);
     await bob.sees('Ann', LOOKS[0]!.hue);
     await ann.click('leave');
+    await ann.click('do-leave');
     await ann.page.click('text=Start page');
     await ann.page.waitForURL(`${origin}/services/meet/`);
     await ann.page.waitForSelector('[data-testid=room-name]');
