@@ -43,6 +43,8 @@ test('a host runs breakout rooms, visits one and admits a guest from there', asy
   await bob.notice('Ann to all rooms: Five minutes, please');
   await bob.shows('breakout-countdown', /4:5\d/);
   await inspect(bob, 'breakout-guest');
+  await bob.reads('Five minutes, please');
+  await bob.shows('chat-message', 'Ann');
 
   await bob.page.reload();
   await bob.click('join');

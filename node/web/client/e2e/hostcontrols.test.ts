@@ -42,9 +42,11 @@ test('a guest is heard only when the host allows it and the guest unmutes; speak
   expect(file).toMatch(/^\uFEFF"Name",.*\r\n"Ann","20[\d: -]+","",\d+,0\r\n"'=Bob","20[\d: -]+","",\d+,\d+\r\n$/);
   await ann.page.keyboard.press('Escape');
 
-  await ann.act('=Bob', 'revoke-audio');
+  await openMenu(ann, 'menu');
+  await choose(ann, 'revoke-audio');
   await bob.page.waitForSelector('[data-testid=mute][data-locked][aria-pressed=true]');
-  await ann.act('=Bob', 'ask-video');
+  await openMenu(ann, 'menu');
+  await choose(ann, 'ask-video');
   await bob.notice('A moderator asks you to turn on your camera.');
   await setRules(ann, 'moderate-audio');
   await bob.page.waitForSelector('[data-testid=mute][aria-pressed=true]:not([data-locked])');

@@ -104,6 +104,14 @@ test('only the component can move us', async () => {
   expect(sent()).toEqual([]);
 });
 
+test('a message to all rooms makes one notice, and names its sender in the chat', async () => {
+  const meeting = await inOne();
+  meeting.notices.dismiss('breakout');
+  event('broadcast', { text: 'Two minutes', senderName: 'Bob' });
+  say(`<message from="${ONE}/bbbbbbbb" type="groupchat"><body>Two minutes</body><display-name xmlns="http://jitsi.org/protocol/display-name">Bob</display-name></message>`);
+  expect([notices(meeting), meeting.state.chat.value[0]!.name]).toEqual([['Bob to all rooms: Two minutes'], 'Bob']);
+});
+
 test('people in a breakout room are warned a minute before the timer ends', async () => {
   const meeting = await inOne();
   update([ONE], { remainingMs: 300_000 });
@@ -134,7 +142,7 @@ test('a malformed list yields what is usable', () => {
   const rooms = { a: null, b: { jid: 7 }, c: { jid: `${ONE}/nick` }, d: { jid: ONE, name: {}, participants: { [`${ONE}/${ME}`]: 5, '': {} } } };
   expect(readBreakoutNotice({ event: 'features/breakout-rooms/update', rooms, remainingMs: '9', roomCounter: -1 })).toEqual({
     event: 'update',
-    rooms: [{ jid: ONE, name: '', main: false, occupants: [{ id: ME, jid: '', name: '', moderator: false }] }],
+    rooms: [{ jid: ONE, name: '', number: 0, main: false, occupants: [{ id: ME, jid: '', name: '', moderator: false }] }],
     created: 0,
     remaining: 0,
   });

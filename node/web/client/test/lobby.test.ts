@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { RESTORE_TIME, RETRY_DELAY } from '../src/meeting/lobbywait';
 import type { Meeting } from '../src/meeting/meeting';
-import { admit, asked, dismiss, entered, info, load, LOBBY, ME, notices, online, presence, reconnect, reject, ROOM, say, sent, stream, tell, useNode } from './node';
+import { admit, asked, dismiss, entered, info, load, LOBBY, ME, notices, online, presence, reject, ROOM, say, sent, stream, tell, useNode } from './node';
 
 vi.mock('../src/xmpp/stream', () => import('./fakestream'));
 useNode();
@@ -48,7 +48,10 @@ test.each<[string, () => void]>([
 
 test('after a lost stream a guest gives the moderators time to restore the room', async () => {
   await waiting();
-  await reconnect();
+  stream().events.lost('connection-lost', '');
+  vi.advanceTimersByTime(500);
+  stream().events.online(`${ME}-2@meet.example/r`);
+  expect(asked(`to="${ROOM}"`)).toEqual([expect.stringContaining('disco#info')]);
   for (let waited = 0; waited < RESTORE_TIME; waited += RETRY_DELAY) {
     expect(destinations()).toEqual([`${LOBBY}/${ME}`]);
     noLobby();

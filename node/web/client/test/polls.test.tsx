@@ -52,6 +52,12 @@ test('a vote is pending until the node answers, and a refusal is explained', asy
   expect([polls.pending.value, notices(meeting)]).toEqual([[], [expect.stringContaining('cannot hold more votes')]]);
 });
 
+test('two votes in one millisecond keep their order', async () => {
+  const { polls } = (await entered()).modules;
+  for (const first of [true, false]) void polls.vote('p', [first, !first]);
+  expect(asked('answer-poll').map((iq) => Number(/sentAt\D*(\d+)/.exec(iq)![1]) - Date.now())).toEqual([0, 1]);
+});
+
 test('the 51st poll is refused', async () => {
   const meeting = await entered();
   poll('old-polls', { polls: Array.from({ length: 50 }, (_, index) => ({ ...LUNCH, pollId: `p${index}` })) });

@@ -391,4 +391,7 @@ export default {
   '{name} is waiting in the lobby.': '{name} wartet im Warteraum.',
   '{name} started a poll.': '{name} hat eine Umfrage gestartet.',
   '{name} to all rooms: {text}': '{name} an alle Räume: {text}',
+  'Answers': 'Antworten',
+  'This message is too long. Send it in parts.': 'Diese Nachricht ist zu lang. Senden Sie sie in Teilen.',
+  'All rooms': 'Alle Räume',
 } satisfies Table;

@@ -391,4 +391,7 @@ export default {
   '{name} is waiting in the lobby.': '{name} está en la sala de espera.',
   '{name} started a poll.': '{name} ha iniciado una encuesta.',
   '{name} to all rooms: {text}': '{name} a todas las salas: {text}',
+  'Answers': 'Respuestas',
+  'This message is too long. Send it in parts.': 'Este mensaje es demasiado largo. Envíelo por partes.',
+  'All rooms': 'Salas',
 } satisfies Table;

@@ -391,4 +391,7 @@ export default {
   '{name} is waiting in the lobby.': '{name} patiente en salle d’attente.',
   '{name} started a poll.': '{name} a lancé un sondage.',
   '{name} to all rooms: {text}': '{name} à toutes les salles : {text}',
+  'Answers': 'Réponses',
+  'This message is too long. Send it in parts.': 'Ce message est trop long. Envoyez-le en plusieurs parties.',
+  'All rooms': 'Salles',
 } satisfies Table;

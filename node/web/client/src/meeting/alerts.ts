@@ -14,12 +14,15 @@ const MAX_AUDIBLE_ARRIVALS = 10;
 const MAX_ANNOUNCED_ARRIVALS = 50;
 /** In characters. */
 const PREVIEW_LENGTH = 80;
+const BROADCAST_PREVIEW_LENGTH = 200;
+const BROADCAST_TIME = 30_000;
 
 export class Alerts {
   readonly sounds = rememberedSwitch('sounds', true);
   readonly #playedAt = new Map<Tone, number>();
   /** how many events the shown notice of each kind stands for */
   readonly #counts = new Map<Tone, number>();
+  #broadcast = '';
 
   constructor(
     private readonly state: State,
@@ -45,11 +48,19 @@ export class Alerts {
 
   /** The notice does not quote a private message, because the reader may be sharing this screen. */
   message(line: Pick<ChatLine, 'from' | 'name' | 'body' | 'private'>, open: () => void): void {
+    // A message to all rooms also arrives in the chat.
+    if (line.body === this.#broadcast && this.notices.isShown('broadcast')) return;
     const name = nameOrDefault(line.name, line.from);
-    const characters = [...line.body];
-    const preview = characters.length > PREVIEW_LENGTH ? `${characters.slice(0, PREVIEW_LENGTH).join('')}…` : line.body;
+    const preview = shortened(line.body, PREVIEW_LENGTH);
     const text = line.private ? t('{name} sent you a private message.', { name }) : t('{name} wrote: {preview}', { name, preview });
     this.notices.show({ topic: 'message', text, action: { label: t('Open chat'), run: open } });
+    this.sound('message');
+  }
+
+  /** A moderator has written to all rooms. */
+  broadcast(name: string, text: string): void {
+    this.#broadcast = text;
+    this.notices.show({ topic: 'broadcast', text: t('{name} to all rooms: {text}', { name: name || t('A moderator'), text: shortened(text, BROADCAST_PREVIEW_LENGTH) }), duration: BROADCAST_TIME });
     this.sound('message');
   }
 
@@ -75,4 +86,9 @@ export class Alerts {
     this.#counts.set(kind, count);
     return count;
   }
+}
+
+function shortened(text: string, length: number): string {
+  const characters = [...text];
+  return characters.length > length ? `${characters.slice(0, length).join('')}…` : text;
 }

@@ -127,7 +127,7 @@ export class Conversation {
       this.#addFromHistory(message, new Date(message.sent));
       return;
     }
-    this.#add(message.nick, message.body, message.id, message.kind === 'private' ? this.state.endpoint.value : '');
+    this.#add(message.nick, message.body, message.id, message.kind === 'private' ? this.state.endpoint.value : '', message.name);
   }
 
   /** A private message is shown before the room accepts it. */
@@ -145,12 +145,16 @@ export class Conversation {
     this.#append({ from: nick, name: state.name(nick) || name, own: nick === state.endpoint.value, private: false, to: '', reader: '', body, time, id });
   }
 
-  /** @param to endpoint id of a private message's recipient, '' for everyone */
-  #add(from: string, body: string, id: string, to: string): void {
+  /**
+   * @param to endpoint id of a private message's recipient, '' for everyone
+   * @param stated the name in the message, which counts only for a moderator who writes from another room
+   */
+  #add(from: string, body: string, id: string, to: string, stated = ''): void {
     const { state } = this;
     const own = from === state.endpoint.value;
     const reader = own ? to : '';
-    const line = { from, name: state.name(from), own, private: to !== '', to: reader, reader: state.name(reader), body, time: new Date(), id };
+    const name = own || state.participants.value.some((other) => other.id === from) ? state.name(from) : stated;
+    const line = { from, name, own, private: to !== '', to: reader, reader: state.name(reader), body, time: new Date(), id };
     this.#append(line);
     if (own) return;
     if (line.private && from !== '') this.composer.receivedPrivately(from, this.#reading());

@@ -25,6 +25,8 @@ export const MESSAGES: Readonly<Record<string, string>> = {
 export const NO_HOST = 'the host is not here yet';
 /** The node's reason for a guest when only logged-in users may join. */
 const NO_GUESTS = 'log in to enter';
+/** The node's reason when a moderator has ended the meeting, which adds nothing to our own message. */
+const TERMINATED = 'The meeting has been terminated';
 
 /** @param why the node's reason why the user cannot join yet */
 export function explainWait(why: string): string {
@@ -38,5 +40,5 @@ export function explain(condition: string, reason = ''): string {
   const known = MESSAGES[condition];
   const message = known === undefined ? t('The meeting could not be joined ({condition}).', { condition }) : t(known);
   if (reason === NO_GUESTS) return `${message} ${t('Log in to join this meeting.')}`;
-  return reason === '' ? message : `${message} (${reason})`;
+  return reason === '' || reason === TERMINATED ? message : `${message} (${reason})`;
 }

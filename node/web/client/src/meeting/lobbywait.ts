@@ -1,4 +1,5 @@
 /** A guest's wait in the lobby. */
+import { infoIq } from '../xmpp/discovery';
 import { lobbyPresence, readInvite } from '../xmpp/lobby';
 import { leavePresence, type RoomPresence } from '../xmpp/muc';
 import { explain } from './endings';
@@ -45,6 +46,8 @@ export class LobbyWait {
   /** Enters the lobby again on a new stream. */
   resume(): void {
     this.#patientUntil = Date.now() + RESTORE_TIME;
+    // The node's invitation names a tenant's room as we do only if this stream has addressed that room.
+    this.link.request(infoIq(this.state.room.value)).catch(() => undefined);
     this.#knock();
   }
 

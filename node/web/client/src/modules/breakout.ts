@@ -11,18 +11,17 @@ import type { Components } from './components';
 import type { Context } from './context';
 
 const TOPIC = 'breakout';
-const BROADCAST_TIME = 30_000;
 /** People in breakout rooms are warned this long before the timer ends. */
 const WARNING_TIME = 60_000;
-const COLLATOR = new Intl.Collator(undefined, { numeric: true });
 
 export class BreakoutRooms {
   readonly #listed = signal<readonly ListedRoom[]>([]);
-  /** the breakout rooms, by name */
-  readonly rooms = computed(() => this.#listed.value.filter(({ main }) => !main).sort((a, b) => COLLATOR.compare(a.name, b.name)));
+  /** the breakout rooms, oldest first */
+  readonly rooms = computed(() => this.#listed.value.filter(({ main }) => !main).sort((a, b) => a.number - b.number));
   readonly main = computed<ListedRoom>(() => ({
     jid: this.context.room,
     name: t('Main room'),
+    number: 0,
     main: true,
     occupants: this.#listed.value.find(({ main }) => main)?.occupants ?? [],
   }));
@@ -51,7 +50,7 @@ export class BreakoutRooms {
 
   take(json: Json): void {
     const notice = readBreakoutNotice(json);
-    const { notices, alerts, transfer } = this.context;
+    const { alerts, transfer } = this.context;
     switch (notice?.event) {
       case 'update':
         this.#created = Math.max(this.#created, notice.created);
@@ -65,8 +64,7 @@ export class BreakoutRooms {
         this.#moved(notice.room);
         return;
       case 'broadcast':
-        notices.show({ topic: 'broadcast', text: t('{name} to all rooms: {text}', { name: notice.sender || t('A moderator'), text: notice.text }), duration: BROADCAST_TIME });
-        alerts.sound('message');
+        alerts.broadcast(notice.sender, notice.text);
     }
   }
 
@@ -116,7 +114,7 @@ export class BreakoutRooms {
   }
 
   broadcast(text: string): Promise<boolean> {
-    return this.#command('broadcast', { text });
+    return this.#command('broadcast', { text }, t('This message is too long. Send it in parts.'));
   }
 
   #moved(room: string): void {

@@ -19,6 +19,7 @@ export class Polls {
   /** ids of the polls in which the node has not confirmed our vote yet */
   readonly pending = signal<readonly string[]>([]);
   readonly #seen = signal<ReadonlySet<string>>(new Set());
+  #votedAt = 0;
   /** the number of open polls that the user has neither seen nor answered */
   readonly unread = computed(() => {
     const me = this.context.state.person.value;
@@ -84,8 +85,9 @@ export class Polls {
 
   /** Choosing nothing withdraws the vote. */
   async vote(id: string, choices: readonly boolean[]): Promise<boolean> {
+    this.#votedAt = Math.max(this.#votedAt + 1, Date.now());
     this.pending.value = [...this.pending.value, id];
-    const done = await this.components.command('polls', voteRequest(id, choices), t('This room cannot hold more votes. A moderator can remove old polls.'));
+    const done = await this.components.command('polls', voteRequest(id, choices, this.#votedAt), t('This room cannot hold more votes. A moderator can remove old polls.'));
     this.pending.value = this.pending.value.filter((other) => other !== id);
     return done;
   }

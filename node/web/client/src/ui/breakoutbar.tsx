@@ -17,7 +17,7 @@ export function BreakoutBar({ meeting: { state, room, modules: { breakout } } }:
       </bdi>
       {deadline > 0 && <Countdown deadline={deadline} />}
       <Button name={away ? 'breakout-leave' : 'breakout-open'} onClick={() => (away ? breakout.join(room) : (state.panel.value = 'breakout'))}>
-        {away ? t('Leave room') : t('Breakout rooms')}
+        {away ? t('Leave room') : t('All rooms')}
       </Button>
     </aside>
   );

@@ -29,21 +29,23 @@ function Item({ notice, notices }: { notice: Notice; notices: Notices }) {
   return (
     <div class="notice" data-notice={topic} onFocusIn={hold} onFocusOut={release}>
       <span key={text}>{text}</span>
-      {action && (
-        <button type="button" class="primary" data-testid="notice-action" onClick={() => act(action)}>
-          {action.label}
-        </button>
-      )}
-      {alternative && (
-        <button type="button" class="secondary" data-testid="notice-alternative" onClick={() => act(alternative)}>
-          {alternative.label}
-        </button>
-      )}
-      {duration !== undefined && (
-        <button type="button" class="plain" data-testid="notice-close" aria-label={t('Close')} title={t('Close')} onClick={onDismiss}>
-          <Icon name="close" />
-        </button>
-      )}
+      <div class="notice-buttons">
+        {action && (
+          <button type="button" class="primary" data-testid="notice-action" onClick={() => act(action)}>
+            {action.label}
+          </button>
+        )}
+        {alternative && (
+          <button type="button" class="secondary" data-testid="notice-alternative" onClick={() => act(alternative)}>
+            {alternative.label}
+          </button>
+        )}
+        {duration !== undefined && (
+          <button type="button" class="plain" data-testid="notice-close" aria-label={t('Close')} title={t('Close')} onClick={onDismiss}>
+            <Icon name="close" />
+          </button>
+        )}
+      </div>
     </div>
   );
 }

@@ -32,9 +32,15 @@ export function PanelButtons({ meeting }: { meeting: Meeting }) {
   const [unread, unseen] = [state.unread.value, polls.unread.value];
   return (
     <>
-      {polls.all.value.length > 0 && <PanelButton meeting={meeting} name="polls" label={unseen > 0 ? t('Polls, {count} new', { count: unseen }) : t('Polls')} badges={{ 'polls-unread': unseen }} />}
-      <PanelButton meeting={meeting} name="people" label={waiting > 0 ? `${people}. ${t('In the lobby: {count}', { count: waiting })}` : people} badges={{ present, 'lobby-count': waiting }} />
-      <PanelButton meeting={meeting} name="chat" label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')} badges={{ unread }} />
+      {polls.all.value.length > 0 && <PanelButton meeting={meeting} name="polls" label={unseen > 0 ? t('Polls, {count} new', { count: unseen }) : t('Polls')} count={unseen} counted="polls-unread" />}
+      <PanelButton
+        meeting={meeting}
+        name="people"
+        label={waiting > 0 ? `${people}. ${t('In the lobby: {count}', { count: waiting })}` : people}
+        count={waiting || present}
+        counted={waiting > 0 ? 'lobby-count' : 'present'}
+      />
+      <PanelButton meeting={meeting} name="chat" label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')} count={unread} counted="unread" />
     </>
   );
 }
@@ -43,23 +49,22 @@ interface PanelButton {
   meeting: Meeting;
   name: 'people' | 'chat' | 'polls';
   label: string;
-  /** counts by data-testid, shown beside the icon unless they are 0 */
-  badges: Readonly<Record<string, number>>;
+  /** shown in a badge beside the icon unless it is 0 */
+  count: number;
+  /** what is counted */
+  counted: 'present' | 'lobby-count' | 'unread' | 'polls-unread';
 }
 
-function PanelButton({ meeting, name, label, badges }: PanelButton) {
+function PanelButton({ meeting, name, label, count, counted }: PanelButton) {
   const { panel } = meeting.state;
   const open = panel.value === name;
   return (
     <button id={`${name}-button`} type="button" class="round" data-testid={name} aria-label={label} title={label} aria-expanded={open} onClick={() => (open ? closePanel(meeting) : (panel.value = name))}>
       <Icon name={name} />
-      {Object.entries(badges).map(
-        ([counted, count]) =>
-          count > 0 && (
-            <span key={counted} class={`badge ${counted}`} data-testid={counted}>
-              {count > 99 ? '99+' : count}
-            </span>
-          ),
+      {count > 0 && (
+        <span class={`badge ${counted}`} data-testid={counted}>
+          {count > 99 ? '99+' : count}
+        </span>
       )}
     </button>
   );

@@ -39,18 +39,21 @@ export function PollForm({ polls, draft }: { polls: Polls; draft: PollDraft }) {
     <form class="box" aria-label={t('New poll')} onSubmit={(event) => void submit(event)}>
       <label for="poll-question">{t('Question')}</label>
       <input id="poll-question" data-testid="poll-question" ref={first} dir="auto" autocomplete="off" value={question} onInput={({ currentTarget }) => change({ question: currentTarget.value })} />
-      {answers.map((answer, index) => {
-        const label = t('Answer {number}', { number: index + 1 });
-        const ref = index === answers.length - 1 ? last : null;
-        return (
-          <div key={index} class="heading">
-            <input data-testid="poll-answer" ref={ref} aria-label={label} placeholder={label} dir="auto" autocomplete="off" value={answer} onInput={({ currentTarget }) => change({ answers: answers.with(index, currentTarget.value) })} />
-            {answers.length > MIN_ANSWERS && (
-              <IconButton name="poll-drop-answer" icon="close" label={t('Remove answer {number}', { number: index + 1 })} onClick={() => change({ answers: answers.toSpliced(index, 1) })} />
-            )}
-          </div>
-        );
-      })}
+      <fieldset>
+        <legend>{t('Answers')}</legend>
+        {answers.map((answer, index) => {
+          const label = t('Answer {number}', { number: index + 1 });
+          const ref = index === answers.length - 1 ? last : null;
+          return (
+            <div key={index} class="heading">
+              <input data-testid="poll-answer" ref={ref} aria-label={label} placeholder={label} dir="auto" autocomplete="off" value={answer} onInput={({ currentTarget }) => change({ answers: answers.with(index, currentTarget.value) })} />
+              {answers.length > MIN_ANSWERS && (
+                <IconButton name="poll-drop-answer" icon="close" label={t('Remove answer {number}', { number: index + 1 })} onClick={() => change({ answers: answers.toSpliced(index, 1) })} />
+              )}
+            </div>
+          );
+        })}
+      </fieldset>
       <div class="row">
         <Button name="poll-add-answer" onClick={add}>
           {t('Add an answer')}

@@ -23,6 +23,8 @@ export interface Occupant {
 export interface ListedRoom {
   readonly jid: string;
   readonly name: string;
+  /** in the order of creation */
+  readonly number: number;
   readonly main: boolean;
   readonly occupants: readonly Occupant[];
 }
@@ -57,7 +59,13 @@ function readRoom(room: Json): ListedRoom {
     const { jid, displayName, role } = record(value);
     return { id: resource(occupant), jid: string(jid), name: label(displayName), moderator: role === 'moderator' };
   });
-  return { jid: string(room['jid']), name: label(room['name'], MAX_ROOM_NAME_LENGTH), main: room['isMainRoom'] === true, occupants: occupants.filter(({ id }) => id !== '') };
+  return {
+    jid: string(room['jid']),
+    name: label(room['name'], MAX_ROOM_NAME_LENGTH),
+    number: amount(room['number']),
+    main: room['isMainRoom'] === true,
+    occupants: occupants.filter(({ id }) => id !== ''),
+  };
 }
 
 function isBare(jid: string): boolean {

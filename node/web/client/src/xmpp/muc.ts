@@ -135,7 +135,7 @@ export function readPresence(stanza: Element): RoomPresence {
 }
 
 function readName(stanza: Element): string {
-  return label(text(child(stanza, 'nick', NS.nick)));
+  return label(text(child(stanza, 'nick', NS.nick) ?? child(stanza, 'display-name', NS.displayName)));
 }
 
 /** Parses another client's SourceInfo and skips malformed entries. */

@@ -7,6 +7,7 @@ export const NS = {
   data: 'jabber:x:data',
   delay: 'urn:xmpp:delay',
   disco: 'http://jabber.org/protocol/disco#info',
+  displayName: 'http://jitsi.org/protocol/display-name',
   dtls: 'urn:xmpp:jingle:apps:dtls:0',
   extdisco: 'urn:xmpp:extdisco:2',
   fallback: 'urn:xmpp:fallback:0',

@@ -93,8 +93,9 @@ export function newPollRequest(pollId: string, { question, answers, single }: Po
   return jsonMessage({ type: 'polls', command: 'new-poll', pollId, question, answers: answers.map((name) => ({ name })), singleAnswer: single });
 }
 
-export function voteRequest(pollId: string, answers: readonly boolean[]): Element {
-  return jsonMessage({ type: 'polls', command: 'answer-poll', pollId, answers });
+/** @param sentAt in ms since 1970; the node orders a person's votes by it */
+export function voteRequest(pollId: string, answers: readonly boolean[], sentAt: number): Element {
+  return jsonMessage({ type: 'polls', command: 'answer-poll', pollId, answers, sentAt });
 }
 
 export function pollRequest(command: 'close-poll' | 'remove-poll', pollId: string): Element {
