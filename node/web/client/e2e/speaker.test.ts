@@ -55,6 +55,7 @@ test('a pinned video is shown and received large, the others small, and nobody e
   await unmoved();
   expect([await noted(cid), (await cid.asked()).length]).toEqual([[], others]);
   await cid.click('leave');
+  await cid.click('do-leave');
   await ann.page.waitForSelector('[data-pinned]', { state: 'detached' });
   await ann.page.waitForSelector('.tile.large', { state: 'detached' });
   expect((await noted(ann)).filter((note) => !note.includes('Cid'))).toEqual([]);
