@@ -36,9 +36,13 @@ func start(t *testing.T) string {
 
 // TestContract plays everything that an unmodified lib-jitsi-meet was seen to send.
 func TestContract(t *testing.T) {
-	script, err := os.ReadFile("testdata/contract.txt")
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"contract", "modules"} {
+		t.Run(name, func(t *testing.T) {
+			script, err := os.ReadFile("testdata/" + name + ".txt")
+			if err != nil {
+				t.Fatal(err)
+			}
+			play(t, start(t), string(script))
+		})
 	}
-	play(t, start(t), string(script))
 }

@@ -1,5 +1,5 @@
 // Package contract runs the exchanges that a stock Jitsi client relies on against a node, and checks every response.
-// The scripts are in testdata/contract.txt. The package contains only tests.
+// The scripts are in testdata. The package contains only tests.
 //
 // Every received message is also checked the way lib-jitsi-meet reads it (reading_test.go): URLs must be valid for a
 // browser, counters must never decrease, and no response may make that client give up. limits_test.go compares the
@@ -27,6 +27,6 @@
 //
 // An XML element matches a pattern if its name and namespace are equal, it has every attribute of the pattern with the
 // same value, its text is equal (unless the pattern has none), and each child of the pattern matches a different child.
-// A JSON object matches if every member of the pattern matches. A JSON array matches if each item of the pattern
-// matches a different item.
+// A JSON object, also as the text of an element, matches if every member of the pattern matches. A JSON array matches
+// if each item of the pattern matches a different item.
 package contract

@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"encoding/json"
 	"regexp"
 	"strings"
 
@@ -70,7 +71,7 @@ func (v vars) tree(pattern, got *stanza.Element) bool {
 			return false
 		}
 	}
-	if pattern.Text != "" && !v.text(pattern.Text, strings.TrimSpace(got.Text)) {
+	if pattern.Text != "" && !v.content(pattern.Text, strings.TrimSpace(got.Text)) {
 		return false
 	}
 	used := make(map[*stanza.Element]bool)
@@ -89,6 +90,26 @@ func (v vars) tree(pattern, got *stanza.Element) bool {
 	return true
 }
 
+// content compares the text of an element, as JSON if the pattern is a JSON object with members.
+func (v vars) content(pattern, text string) bool {
+	var want, got map[string]any
+	if json.Unmarshal([]byte(pattern), &want) != nil || len(want) == 0 {
+		return v.text(pattern, text)
+	}
+	return json.Unmarshal([]byte(text), &got) == nil && v.json(want, got)
+}
+
+// member reports whether a member of got matches. The key {*} stands for any.
+func (v vars) member(key string, pattern any, got map[string]any) bool {
+	for name, value := range got {
+		if try := v.clone(); try.text(key, name) && try.json(pattern, value) {
+			v.adopt(try)
+			return true
+		}
+	}
+	return false
+}
+
 // json compares got with the pattern: members of objects, items of lists, values.
 func (v vars) json(pattern, got any) bool {
 	switch p := pattern.(type) {
@@ -98,8 +119,7 @@ func (v vars) json(pattern, got any) bool {
 			return false
 		}
 		for k, x := range p {
-			y, ok := g[k]
-			if !ok || !v.json(x, y) {
+			if !v.member(k, x, g) {
 				return false
 			}
 		}
