@@ -18,7 +18,7 @@ const confirmationTimeout = 3 * time.Second
 type confirmations struct {
 	*env
 	replica *room.Replica
-	roster  *roster
+	muc     *muc.Room
 	peers   *peers
 	effects effectSink
 
@@ -82,8 +82,8 @@ func (c *confirmations) Tick(now time.Time) {
 // for one of its new room.
 func (c *confirmations) isMisplaced(e muc.Effect) bool {
 	d, _ := e.(muc.Deliver)
-	p := c.roster.byJID[d.To]
-	return p != nil && p.isAway() && bytes.HasPrefix(d.Stanza, []byte("<message"))
+	o, _ := c.muc.OccupantByJID(d.To)
+	return o.Place != "" && bytes.HasPrefix(d.Stanza, []byte("<message"))
 }
 
 func (c *confirmations) isSafe(now time.Time, h *heldStanzas) bool {

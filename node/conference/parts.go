@@ -224,7 +224,7 @@ func wireReplication(c *Conference) {
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
 		lobby: &p.lobby, confirmations: &r.confirmations,
 	}
-	r.confirmations = confirmations{env: c.env, replica: c.replica, roster: c.roster, peers: &r.peers, effects: c}
+	r.confirmations = confirmations{env: c.env, muc: c.muc, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
 		channelAccess: &p.channelAccess, headcount: &p.headcount, standby: &p.standby, speakers: &r.speakers, exchange: c.exchange,
