@@ -58,6 +58,8 @@ const (
 
 // List is a running member of a cluster.
 type List struct {
+	expectsPeers bool
+
 	self      identity.Name
 	cfg       Config
 	log       *slog.Logger
@@ -119,6 +121,7 @@ func Start(cfg Config) (*List, error) {
 	}
 	l.transport.clerk.Store(clerk)
 	l.memory = recall(cfg.Folder, l.log)
+	l.expectsPeers = len(seeds) > 0 || len(l.memory.places()) > 0
 	if err := l.begin(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip: %w", err), l.abandon())
 	}
@@ -159,6 +162,9 @@ func (l *List) settings(e *era) *memberlist.Config {
 
 // Addr returns the address of the node's gossip as others know it.
 func (l *List) Addr() netip.AddrPort { return l.table.addr() }
+
+// ExpectsPeers reports whether the node was started with nodes to join, or remembered some.
+func (l *List) ExpectsPeers() bool { return l.expectsPeers }
 
 // Members returns all members, sorted by name, this one among them. Those who left or died are in it for ten minutes.
 func (l *List) Members() []Member { return l.table.view(time.Now()) }

@@ -28,6 +28,7 @@ func (h handler) LinkUp(peer identity.Name, hello wire.Hello) {
 	}
 	m.reachDue = true
 	m.settle(time.Now())
+	m.finishStartup(time.Now())
 }
 
 func (h handler) LinkDown(peer identity.Name, reason error) {

@@ -142,6 +142,7 @@ type Mesh struct {
 	detours  bool        // some of them are reached over another only
 	peersSet []link.Peer // what the links were told last
 	reachDue bool
+	startup  startup
 
 	stop chan struct{}
 	done sync.WaitGroup
@@ -186,6 +187,11 @@ func Start(cfg Config) (*Mesh, error) {
 	m.list, err = member.Start(membership)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open gossip: %w", err), m.links.Close())
+	}
+	if m.list.ExpectsPeers() {
+		m.mu.Lock()
+		m.startup = startup{deadline: now.Add(startupTimeout), rooms: make(map[string]bool)}
+		m.mu.Unlock()
 	}
 	m.done.Go(m.run)
 	return m, nil
@@ -247,6 +253,7 @@ func (m *Mesh) run() {
 func (m *Mesh) tick(now time.Time) {
 	m.mu.Lock()
 	m.live(now)
+	m.finishStartup(now)
 	m.directory(m.service.Tick(now))
 	m.directory(m.client.Tick(now))
 	m.announce(now)

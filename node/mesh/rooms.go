@@ -33,7 +33,7 @@ type entry struct {
 }
 
 // Enter says that somebody at this node wants into the room. The room is asked for in the directory; the answer comes
-// within a quarter of a second.
+// within a quarter of a second, or later in the first moments after the start.
 func (m *Mesh) Enter(name string, r Room) {
 	now := time.Now()
 	m.mu.Lock()
@@ -47,7 +47,7 @@ func (m *Mesh) Enter(name string, r Room) {
 	for peer := range m.linked {
 		r.Linked(peer)
 	}
-	m.directory(m.client.Claim(now, name))
+	m.claim(now, name)
 }
 
 // Hold says that this node holds the room from now on, and what its header is.
