@@ -89,10 +89,7 @@ func (d *downlink) forgetPath() {
 // receivers too. The reference time of its TWCC feedback jumps.
 func (r *Room) Import(now time.Time, id room.EndpointID, out Egress, plain bool, f *session.Forwarding) *Participant {
 	p := r.makeLocal(now, id, out, plain)
-	p.importedLayers = f.Layers
-	if plain {
-		p.importedAt = now
-	}
+	p.importedLayers, p.importedAt = f.Layers, now
 	for _, s := range p.sources {
 		p.resumeSource(s, now)
 	}
@@ -143,16 +140,24 @@ func (r *Room) Reannounce(now time.Time, id room.EndpointID) []Effect {
 	return r.flushEffects(now, append(fx, r.assign(now, p)...))
 }
 
-// orphanTimeout is how long an imported slot in plain mode waits for its source, which this node may not know yet.
+// orphanTimeout is how long an imported slot waits for its source, which this node may not know yet.
 const orphanTimeout = 2 * time.Second
 
-// withdrawOrphans withdraws the SSRCs of sources that ended during their receiver's hand-over.
+// withdrawOrphans gives up on the sources that ended during their receiver's hand-over. In plain mode their SSRCs are
+// withdrawn. Otherwise a source that returns starts a new segment.
 func (r *Room) withdrawOrphans(fx []Effect, now time.Time) []Effect {
 	for _, p := range r.list {
 		if p.importedAt.IsZero() || now.Sub(p.importedAt) < orphanTimeout {
 			continue
 		}
 		p.importedAt = time.Time{}
+		withLock(&p.down.mu, func() {
+			for _, s := range p.down.slots {
+				if s.restored != nil {
+					s.restored.InSSRC = 0
+				}
+			}
+		})
 		for name, s := range p.plainSlots {
 			if s.source == nil {
 				fx = r.withdraw(fx, p, name)

@@ -166,6 +166,29 @@ func TestUnknownEncodingWaitsForKeyframe(t *testing.T) {
 	}
 }
 
+// A source that was vetoed during the hand-over returns from a new media session, with its old SSRC and lower sequence
+// numbers.
+func TestLateSourceStartsANewSegment(t *testing.T) {
+	r := newRig(t)
+	a, b := r.join(1, 3), r.join(2, 3)
+	mic, _ := b.ssrc(a.mic())
+	for range 500 {
+		a.sendAudio(100)
+	}
+	f := b.Export()
+	to := newRig(t)
+	to.now = r.now
+	moved := to.newClient(2)
+	moved.Participant = to.room.Import(to.now, b.id, moved.egress, false, &f)
+	moved.Connected(to.now)
+	to.wait(orphanTimeout + time.Second)
+	to.join(1, 3).sendAudio(100)
+	before, after := withSSRC(b.egress.takeRTP(t), mic), withSSRC(moved.egress.takeRTP(t), mic)
+	if len(after) != 1 || after[0].SequenceNumber != before[len(before)-1].SequenceNumber+1 {
+		t.Errorf("audio %+v after %+v", after, before[len(before)-1])
+	}
+}
+
 // The slot's previous source does not exist at the new node. Another source whose encoding has the same SSRC must start
 // with a keyframe.
 func TestRestoredSlotIsReassigned(t *testing.T) {

@@ -66,7 +66,7 @@ type Participant struct {
 	status            statusState
 	dominantAt        time.Time       // when it last became the dominant speaker
 	dominant          atomic.Bool     // read by the packet side
-	importedAt        time.Time       // in plain mode, set while slots may wait for their sources
+	importedAt        time.Time       // set while slots may wait for their sources
 	importedLayers    []session.Layer // positions of its encodings at the previous node, until its sources are set
 }
 
