@@ -184,6 +184,15 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
+// Nodes before breakout rooms accept version 1 only.
+func TestOnlyBreakoutRoomsRaiseTheVersion(t *testing.T) {
+	for want, p := range map[byte]*Participant{1: {}, 2: {Main: &Membership{Epoch: 1}}} {
+		if whole, prefix := Encode(p)[0], EncodeOthers(p)[0]; whole != want || prefix != want {
+			t.Errorf("versions %d and %d, want %d", whole, prefix, want)
+		}
+	}
+}
+
 // Each half holds a part of the occupancy, and the second does not depend on who is listed.
 func TestSplitEncodingIsReadAsOne(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -43,8 +43,11 @@ type breakouts struct {
 	lobby      *waitingRoom
 	headcount  interface{ update(time.Time) }
 	departures interface{ holdRoom(time.Time) }
-	sessions   interface{ isStopping() bool }
-	arrivals   interface {
+	sessions   interface {
+		isStopping() bool
+		confirmByStanza(now time.Time, jid string)
+	}
+	arrivals interface {
 		adopt(time.Time, []Arrival) error
 	}
 	jingle interface {
@@ -66,6 +69,7 @@ type versions struct{ state, lobby, roles uint64 }
 
 // enter handles a join of a breakout room. Whoever is in the meeting may enter, and nobody else.
 func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place string) {
+	b.sessions.confirmByStanza(now, s.JID())
 	p := b.roster.byJID[s.JID()]
 	switch {
 	case p == nil || !module.HasBreakoutRoom(b.replica, place):
@@ -194,6 +198,22 @@ func (b *breakouts) left(now time.Time, v *visit, cause muc.Cause) {
 func (b *breakouts) renamed(now time.Time, v *visit, presence []byte) {
 	if p := b.visitor(v); p != nil {
 		b.effects.applyMUC(now, b.muc.Relocate(now, p.jid, v.place, presence))
+	}
+}
+
+// raiseEpoch keeps a visitor's epoch up with the one in the breakout room, because its next visit starts from it.
+func (b *breakouts) raiseEpoch(now time.Time, v *visit, epoch room.Epoch) {
+	if p := b.visitor(v); p != nil && p.epoch < epoch {
+		p.epoch = epoch
+		b.state.publish(now, p)
+	}
+}
+
+// closeIfStale ends the session of a visitor who has gone on to another room at another node. The breakout room cannot
+// tell, and the client might resume the stale session here.
+func (b *breakouts) closeIfStale(_ time.Time, v *visit) {
+	if o, ok := b.muc.OccupantByJID(v.session.JID()); ok && !o.Local && o.Place != v.place {
+		v.session.Close("")
 	}
 }
 

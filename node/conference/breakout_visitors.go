@@ -32,8 +32,9 @@ type visitors struct {
 type visitor struct {
 	standing
 	seat      string
-	name      string    // as the main room knows it
-	reclaimAt time.Time // zero while the main room has it
+	name      string     // as the main room knows it
+	epoch     room.Epoch // likewise
+	reclaimAt time.Time  // zero while the main room has it
 }
 
 func (v *visitor) isModerator() bool {
@@ -172,13 +173,20 @@ func (vs *visitors) Next(time.Time) (next time.Time) {
 	return next
 }
 
-// Tick claims the visitors whose clients have turned out to be here after all.
+// Tick tells the main room of its visitors' epochs, and claims those whose clients have turned out to be here after all.
 func (vs *visitors) Tick(now time.Time) {
 	for jid, v := range vs.byJID {
-		switch p := vs.roster.byJID[jid]; {
+		p := vs.roster.byJID[jid]
+		if p != nil && p.epoch > max(v.epoch, v.membership.Epoch) {
+			epoch := p.epoch
+			v.epoch = epoch
+			vs.post(v.visit, func(b *breakouts, now time.Time, v *visit) { b.raiseEpoch(now, v, epoch) })
+		}
+		switch {
 		case p == nil || !isDue(v.reclaimAt, now):
 		case p.isSuspended():
 			v.reclaimAt = now.Add(reclaimDelay)
+			vs.post(v.visit, (*breakouts).closeIfStale)
 		default:
 			v.reclaimAt = time.Time{}
 			vs.adopted(p.session)

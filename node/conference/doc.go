@@ -33,7 +33,8 @@
 // A room may span several nodes, each with its own conference for its own clients. The replica carries what the other
 // nodes must know: the occupants, their sources and messages, and the room state. A conference opens once the mesh has
 // reported what the cluster knows of the room and the nodes that hold it have sent their occupants, or after a quarter
-// of a second at the latest. Client stanzas are held until then.
+// of a second at the latest. A node that has just started first waits up to 1.5 s for its links. Client stanzas are held
+// until then.
 //
 // The replica's room state is authoritative. At the sequencer's node the MUC writes to it. Other nodes forward stanzas
 // that would change it to the sequencer, and answer the client when the change has come back. A node subscribes to

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/muc"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -59,6 +60,7 @@ type sessions struct {
 	}
 	visitors interface {
 		presenceUpdated(muc.Occupant)
+		membership(*participant) *session.Membership
 		left(jid string, cause muc.Cause)
 	}
 
@@ -144,6 +146,9 @@ func (s *sessions) joined(now time.Time, e muc.Joined) {
 	}
 	s.headcount.participantJoined()
 	p := s.newParticipant(now, stream, e.Occupant)
+	if m := s.visitors.membership(p); m != nil { // it outranks what a stalled node has of an earlier visit
+		p.epoch = m.Epoch
+	}
 	s.add(p)
 	s.state.publish(now, p)
 	s.state.register()
