@@ -81,8 +81,9 @@ type Participant struct {
 	occupants map[string]string // nick -> JID
 	chats     []Chat
 	subject   string
-	inside    bool   // it has had its own presence from the room
-	switching bool   // it is between two rooms
+	inside    bool // it has had its own presence from the room
+	switching bool // it is between two rooms
+	leaving   bool
 	declared  bool   // its join has named the sources of the next media session
 	nextRoom  string // where it goes when the room has confirmed that it left
 	joined    chan struct{}
@@ -155,8 +156,12 @@ func (p *Participant) enter(ctx context.Context) error {
 	return p.failure
 }
 
-// SendPresence sends the whole presence of a stock client with the given SourceInfo JSON.
-func (p *Participant) SendPresence(sourceInfo string) { p.sendPresence(sourceInfo, false, "") }
+// SendPresence sends the whole presence of a stock client with the given SourceInfo JSON, unless it is leaving its room.
+func (p *Participant) SendPresence(sourceInfo string) {
+	if !p.isLeaving() {
+		p.sendPresence(sourceInfo, false, "")
+	}
+}
 
 // sendPresence with join enters the room.
 func (p *Participant) sendPresence(sourceInfo string, join bool, password string) {

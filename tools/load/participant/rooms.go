@@ -18,6 +18,13 @@ func (p *Participant) Inside() bool {
 	return p.inside
 }
 
+// isLeaving reports whether the participant waits for its room to confirm that it has left.
+func (p *Participant) isLeaving() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.leaving
+}
+
 // Switch changes to another room of the meeting as Jitsi Meet does: it leaves, waits for the confirmation, and joins.
 // It does not wait itself.
 func (p *Participant) Switch(room string) {
@@ -25,7 +32,7 @@ func (p *Participant) Switch(room string) {
 	p.nextRoom = room
 	leaves := p.inside && room != p.RoomJID()
 	if leaves {
-		p.inside, p.switching = false, true
+		p.inside, p.switching, p.leaving = false, true, true
 	} else if p.inside {
 		p.nextRoom = ""
 	}
@@ -54,6 +61,8 @@ func (p *Participant) follow(st *stanza.Element) bool {
 		return p.knock(st) || p.returnToMain()
 	case kind == "unavailable":
 		return p.enterNext()
+	case p.isLeaving():
+		return true
 	default:
 		p.presence(st)
 		p.mu.Lock()
@@ -112,7 +121,7 @@ func (p *Participant) enterNext() bool {
 	next := p.nextRoom
 	enters := p.switching && next != ""
 	if enters {
-		p.nextRoom, p.declared = "", true
+		p.nextRoom, p.declared, p.leaving = "", true, false
 		p.room.Store(&next)
 		clear(p.occupants)
 	}

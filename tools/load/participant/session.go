@@ -28,6 +28,9 @@ func (p *Participant) iq(st *stanza.Element) {
 		return
 	}
 	reply("result", "")
+	if room, _, _ := strings.Cut(st.Attr("from"), "/"); room != p.RoomJID() {
+		return // it concerns the session of a former room
+	}
 	switch jingle.Attr("action") {
 	case "session-initiate":
 		o, err := parseOffer(jingle)

@@ -253,6 +253,27 @@ func TestReloadGivesNoSecondVoteInABreakoutRoom(t *testing.T) {
 	})
 }
 
+func TestVoteIsAcknowledgedOnceASecondNodeHasIt(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		a, b := w.machines[0], w.machines[1]
+		w.network.Connect(a.host, b.host, simnet.Link{Delay: 100 * time.Millisecond})
+		all := w.hostedMeeting(a, b)
+		voter := all[0]
+		voter.vote(0)
+		time.Sleep(100 * time.Millisecond)
+		w.hosted.Lock()
+		if len(w.hosted.acknowledged) > 0 {
+			t.Error("the vote is acknowledged although only one node has it")
+		}
+		w.hosted.Unlock()
+		time.Sleep(500 * time.Millisecond)
+		w.kill(a)
+		voter.disappear()
+		time.Sleep(5 * time.Second)
+		all[1].checkVotes()
+	})
+}
+
 func TestPollStaysInItsRoom(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		all := w.hostedMeeting(w.machines[0], w.machines[0], w.machines[1])
@@ -314,5 +335,63 @@ func TestEndForAllReachesBreakoutRooms(t *testing.T) {
 				t.Errorf("a guest is still in %s", p.RoomJID())
 			}
 		}
+	})
+}
+
+func TestRestartedNodeKeepsTheLobbyShut(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		a := w.machines[0]
+		w.hostedMeeting(w.machines[1], w.machines[2])
+		w.kill(a)
+		for _, m := range w.machines[1:] { // links take longer to come up than a claim waits
+			w.network.Connect(a.host, m.host, simnet.Link{Delay: 60 * time.Millisecond})
+		}
+		time.Sleep(5 * time.Second)
+		w.startAgain(a)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		defer cancel()
+		w.intrude(ctx, false)
+	})
+}
+
+func TestStalledNodeForgetsAVisitorWhoHasMovedOn(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		a, b := w.machines[0], w.machines[1]
+		all := w.hostedMeeting(b, a, a)
+		toBreakoutRoom(all[1:]...)
+		a.host.Stall()
+		time.Sleep(5 * time.Second)
+		all[0].must("breakout.localhost", breakoutRequest("recall", ""))
+		time.Sleep(2 * time.Second)
+		a.host.Wake()
+		time.Sleep(4 * time.Second)
+		w.kill(b)
+		time.Sleep(10 * time.Second)
+		for _, s := range all {
+			s.wantRoom(mainRoom)
+		}
+		wantOnlyFrom(all, all...)
+	})
+}
+
+func TestStalledNodeWakesWithAnEarlierVisit(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		a, b := w.machines[0], w.machines[1]
+		all := w.hostedMeeting(b, a, a)
+		group := all[1:]
+		room := toBreakoutRoom(group...)
+		a.host.Stall()
+		time.Sleep(5 * time.Second)
+		for _, s := range group {
+			s.Switch(mainRoom)
+		}
+		time.Sleep(2 * time.Second)
+		toBreakoutRoom(group...)
+		a.host.Wake()
+		time.Sleep(5 * time.Second)
+		for _, s := range group {
+			s.wantRoom(room)
+		}
+		wantOnlyFrom(group, group...)
 	})
 }

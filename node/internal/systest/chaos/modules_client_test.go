@@ -26,6 +26,7 @@ const (
 // moduleView is what the modules have told one session. It is guarded by the session's lock.
 type moduleView struct {
 	votes     map[string]map[string]tally // by poll and voter id
+	room      string                      // the one that it has joined last
 	rooms     []string                    // JIDs, sorted
 	knocks    []*stanza.Element           // the presence of guests that wait for a decision
 	guests    map[string]bool             // nicks
@@ -182,6 +183,15 @@ func (s *session) serveLobby() {
 			s.tell(mainRoom, `<x xmlns="`+nsUser+`"><invite to="`+knock.Child(nsUser, "x").Child(nsUser, "item").Attr("jid")+`"/></x>`)
 		}
 	}
+}
+
+// isFromFormerRoom reports whether st is a late presence or IQ of a room that the client has left. A node that revives a
+// session from before the change of rooms repeats those.
+func (s *session) isFromFormerRoom(st *stanza.Element) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	room, _, _ := strings.Cut(st.Attr("from"), "/")
+	return st.Local != "message" && room != s.modules.room && (room == mainRoom || strings.Contains(room, "@breakout."))
 }
 
 // onModuleStanza reports whether st is nothing for the roster.

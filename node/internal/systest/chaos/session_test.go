@@ -56,7 +56,10 @@ type session struct {
 	arrived, pinged, reinvite time.Time
 }
 
-var boundJID = regexp.MustCompile(`<jid[^>]*>([0-9a-f]{8})`)
+var (
+	boundJID   = regexp.MustCompile(`<jid[^>]*>([0-9a-f]{8})`)
+	joinedRoom = regexp.MustCompile(`^<presence to="([^/]*@(?:conference|breakout)[^/]*)/[^>]*><x `)
+)
 
 func (c *client) enter(at string) (*session, error) {
 	s := &session{c: c, receiver: newReceiver(), sender: newSender(), presence: map[string]string{}, roster: newRoster(), at: at}
@@ -86,7 +89,7 @@ func (c *client) enter(at string) (*session, error) {
 
 func (s *session) trace(what string, message []byte) {
 	if *traceFlag {
-		s.c.w.logf("%s %s %.400s", s.c.name, what, message)
+		s.c.w.logf("%s %s %.600s", s.c.name, what, message)
 	}
 }
 
@@ -95,6 +98,11 @@ func (s *session) onRaw(sent bool, message []byte) {
 	if !sent && bytes.HasPrefix(message, []byte("<iq")) {
 		s.mu.Lock()
 		s.lastHeard = time.Now()
+		s.mu.Unlock()
+	}
+	if m := joinedRoom.FindSubmatch(message); m != nil && sent {
+		s.mu.Lock()
+		s.modules.room = string(m[1])
 		s.mu.Unlock()
 	}
 	if m := boundJID.FindSubmatch(message); m != nil && !sent {
@@ -109,6 +117,9 @@ func (s *session) onRaw(sent bool, message []byte) {
 }
 
 func (s *session) onStanza(_ []byte, st *stanza.Element) {
+	if s.isFromFormerRoom(st) {
+		return
+	}
 	if jingle := st.Child("urn:xmpp:jingle:1", "jingle"); jingle != nil {
 		s.c.w.logf("%s gets %s", s.c.name, jingle.Attr("action"))
 		s.onJingle(jingle)
