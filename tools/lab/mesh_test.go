@@ -136,10 +136,22 @@ func (m *mesh) inside(v *visitor) {
 	}
 }
 
+// hangUp clicks Leave. For a moderator that button opens a menu, which also offers to end the meeting.
+func hangUp(page *lab.Page) error {
+	var opensMenu bool
+	if err := page.Eval("!!document.querySelector('[data-testid=leave][aria-haspopup]')", &opensMenu); err != nil {
+		return err
+	}
+	if err := page.Click("[data-testid=leave]"); err != nil || !opensMenu {
+		return err
+	}
+	return page.Click("[data-testid=do-leave]")
+}
+
 // leave lets a visitor hang up. Its browser stays.
 func (m *mesh) leave(v *visitor) {
 	m.Helper()
-	if err := v.page.Click("[data-testid=leave]"); err != nil {
+	if err := hangUp(v.page); err != nil {
 		m.Fatal(err)
 	}
 	if err := v.page.Wait("document.querySelector('[data-testid=ending]')", 10*time.Second); err != nil {

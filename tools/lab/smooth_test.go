@@ -17,7 +17,7 @@ func TestMeetingOfFiles(t *testing.T) {
 	m := meet(t, make([]guest, 3))
 	m.judged(10*time.Second, m.meets(smooth))
 	m.chat("three")
-	if err := m.pages[2].Click("[data-testid=leave]"); err != nil {
+	if err := hangUp(m.pages[2]); err != nil {
 		t.Fatal(err)
 	}
 	m.guests, m.pages = m.guests[:2], m.pages[:2]
