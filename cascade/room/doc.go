@@ -34,9 +34,11 @@
 // the first protocol version that acts on it. Concurrent values are resolved when the field is read, by the field's
 // rank and then by its [Merge] rule, for which the highest dot is the latest write. The core fields are declared in
 // corefields.go. Room modules (signaling/module) declare the others, among them the password and members-only, and a
-// [Schema] collects them. A field may instead combine concurrent values, so that neither is lost. A node answers a
-// commit of a confirmed field with a digest, from which the sequencer learns that the write would survive its death.
-// A key that no field declares is replicated by [SetWins] and restricts nothing.
+// [Schema] collects them. A key that no field declares is replicated by [SetWins] and restricts nothing.
+//
+// A field with Combine makes one value of concurrent ones instead, so that neither is lost. A node answers a commit of a
+// Confirmed field with a digest, from which the sequencer learns that the write would survive its death
+// ([Replica.Confirmed]).
 //
 // # Messages
 //
@@ -91,6 +93,9 @@
 // checked for the restrictions that it has not passed there, according to the copy of that node's shard or to the list
 // that moves with the occupant ([Replica.PassedRestrictions]).
 //
+// A peer that lacks the state of a restricted room gets it before the shard, so that it removes whoever may not be
+// there before it shows them any occupant.
+//
 // # After a restart
 //
 // When all nodes of a room stop, its state survives in saved copies ([Replica.Save]). [Replica.Restore] merges such a
@@ -98,7 +103,7 @@
 // arrive in any order and at any node, and an outdated one changes nothing. Earlier writes in the new room are undone,
 // and so are later ones when a newer copy names other moderators. Every occupant who joined in the meantime is checked
 // again ([Readmit]). Between copies of two meetings the later meeting wins, unless only that one is provisional
-// ([Restoration]).
+// ([Restoration]). A copy holds 48 KiB; of a larger state, the Expendable fields are left out first.
 //
 // # Electing the sequencer
 //

@@ -20,8 +20,9 @@
 // The Conference itself only runs the loop (conference.go) and dispatches the engines' effects (effects.go) and the
 // frames of other nodes (frame.go). The state belongs to four groups of parts:
 //
-//   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over;
-//   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets;
+//   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over,
+//     the lobby and breakout rooms;
+//   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets, confirmations;
 //   - exchange: media subscriptions between nodes;
 //   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes.
 //
@@ -57,6 +58,25 @@
 // room after a restart.
 //
 // A large room admits joins only as fast as the joining clients read everybody's presence (internal/joinqueue).
+//
+// The main room's conference drives the lobby (signaling/lobby). A waiting guest keeps the conference open, but is in no
+// roster and has no media. A client whom the login rules refuse cannot wait.
+//
+// # Breakout rooms
+//
+// A breakout room is a conference of its own. Its visitor stays a participant of the main room at the same node,
+// without media. Joins, roles, kicks and the configuration go to the main room (breakout_main.go), which admits only its
+// own participants and tells the breakout room who moderates (breakout_visitors.go). The breakout room makes the
+// visitor's standby record, which includes its membership in the main room, so both move to another node together.
+//
+// A participant may be between two rooms for 15 s before it leaves the meeting, and may stay for 10 s in a breakout room
+// that was removed.
+//
+// # Confirmations
+//
+// The sequencer holds back the stanzas about a confirmed field, such as a vote, until the write would survive its death:
+// until another node of the room has it or, if there is none, a directory server has a copy. It waits for 3 s at most,
+// and not at all if it reaches no other node. Any other node is itself the second one.
 //
 // # Operators
 //

@@ -13,6 +13,9 @@
 //	the lobby was switched off   unavailable presence with a destroy element that names the room
 //	the meeting has ended        the same without the name, at once or when the room has been empty for 15 s
 //
+// A guest who is a member already when it knocks is invited without the password, which may have been set to keep it
+// out.
+//
 // Of a guest's presence only the name and the email address are kept. Messages are refused. At most [MaxGuests] wait in
 // one lobby; knocks at different nodes within one round trip can exceed that.
 //

@@ -1,7 +1,7 @@
-// Package module holds the features of a room that go beyond presence, chat and roles, each in one file, and the list
-// of them ([All]). The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings
-// all read that list, so a new feature is one file and one line in list.go. password.go is an example of a
-// switch for a room's owner, and roomsize.go of one for the operator.
+// Package module holds the features of a room that go beyond presence, chat and roles, and the list of them ([All]).
+// The room (signaling/muc), the stanza router, service discovery, config.js and the operator's settings all read that
+// list, so a new feature is a [Module] and one line in list.go. password.go is an example of a switch for a room's
+// owner, and roomsize.go of one for the operator.
 //
 // It is an engine package. A [Module] has no state of its own: its hooks are pure functions of a [Room] that return
 // writes to the replicated room state (cascade/room). So a feature survives the death of any node, a partition and a

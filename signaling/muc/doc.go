@@ -8,17 +8,26 @@
 // whole room; each of its fields is declared by a [room.Field], with its merge rule. The roster lists the occupants and
 // their presence, and with it goes the table of pending relayed IQs. The history holds the last messages: each node
 // keeps those that it received, and a node that opens the room copies another node's ([Room.History],
-// [Room.MergeHistory]). Nothing else is stored. When the last occupant of the whole room leaves from this node, the
-// room state and the history are dropped too.
+// [Room.MergeHistory]). The attendance is kept and copied in the same way ([Room.Attendees], [Room.MergeAttendees]): when
+// up to 1,000 people joined and left, and how long they were present and spoke. When the last occupant of the whole
+// room leaves from this node, the room state, the history and the attendance are dropped too.
 //
 // # Modules
 //
 // Features beyond presence, chat and roles are modules (signaling/module, [Config].Modules), among them the password
-// and members-only. The room calls their hooks (modules.go): they add fields to the room state and to the configuration
-// form, add disco features, handle stanzas to their own address, run timers, and may veto a join or a source
+// and the lobby. The room calls their hooks (modules.go): they add fields to the room state and to the configuration
+// form, add disco features, handle stanzas to their own address, run timers, and may veto a join, a message or a source
 // ([Room.AllowedSources]). They bound their own values, such as the length of a password. [Room.Readmit] checks an
 // occupant again, against the one field that it names. [Room.Enforce] applies a restriction on behalf of a node that is
 // too old to know it.
+//
+// Modules tell the local occupants of changes (notices.go). They greet an occupant with their state when it enters,
+// arrives from another node ([Room.Greet]) or becomes a moderator. The stanzas of a module with a confirmed field are
+// wrapped in [AfterConfirmation].
+//
+// While the lobby is on, a moderator's mediated invitation makes the invitees members; signaling/lobby tells them. If
+// more than 250 members are absent at an invitation, not counting those invited in the last minute, all of them lose
+// their membership.
 //
 // # Several nodes
 //
@@ -80,20 +89,40 @@
 // For 30 seconds after the room state was restored ([room.Restoration]), no participant who joined later than the
 // previous automatic owner can become the automatic owner.
 //
+// # Places
+//
+// Once a meeting has had a breakout room, an occupant who sends unavailable presence stays in the main room's roster,
+// in transit. The others see it leave. The caller then moves it to a breakout room ([Room.Relocate]) or removes it, and
+// a join brings it back without a new admission. Each change is emitted as [Relocated], and the place travels in the
+// presence. An occupant who is away keeps its role. It gets no presence or chat of this room, only the notices of the
+// modules that apply to the whole meeting, and may still administer the room and invite.
+//
+// A breakout room is another Room. It takes an occupant's role and seat from the main room, through [Rights].
+//
+// # Messages
+//
+// A groupchat message with a body and no id is given one. A message may amend an earlier one: its author may edit it
+// (XEP-0308, or Jitsi Meet's editChat) or retract it (XEP-0424), and a moderator may remove it (XEP-0425), which the
+// room announces from its bare JID. One message holds at most two amendments. The room checks authorship only for
+// messages in its history; clients check the rest. The history holds the result of an amendment, not the amendment. It
+// also holds up to 44 reactions of at most 1 KiB, which displace no message.
+//
 // # Order of stanzas
 //
 // A joiner receives this burst:
 //
 //  1. the presence of the focus;
 //  2. the presence of the other occupants, in join order;
-//  3. its own presence, with status 100 and 110, and 201 if the join created the room;
-//  4. the last 20 messages with a body, marked as delayed (XEP-0203), as far as it asks for them;
-//  5. the subject, which is empty if none was set, and comes from the room if its author has left.
+//  3. the greetings of the modules that greet early, such as the room's metadata;
+//  4. its own presence, with status 100 and 110, and 201 if the join created the room;
+//  5. the last 20 messages with a body and their reactions, marked as delayed (XEP-0203), as far as it asks for them;
+//  6. the subject, which is empty if none was set, and comes from the room if its author has left;
+//  7. the greetings of the other modules.
 //
 // The other occupants receive the joiner's presence before the joiner does. [Joined] and [Updated] follow the stanzas
 // that they describe. [Left] precedes them, so that an occupant's sources can be removed before it is seen to leave.
 // [Groupchat] follows the deliveries. A join by a current occupant is answered with the same burst, without the
-// history.
+// history and the greetings.
 //
 // # Sanitizing client stanzas
 //

@@ -23,7 +23,12 @@
 // A participant that could not leave cleanly may stay in rosters until its session expires, and the checks are then
 // repeated. Finally all participants leave, and no node may still hold a room or leak a goroutine.
 //
-// crash_test.go injects single failures at chosen moments.
+// TestModulesChaos (modules_test.go) runs the same seeds on a meeting with a lobby, breakout rooms, polls and
+// moderation, and aims most faults at the sequencer's node. It also checks that no acknowledged vote is lost or counted
+// twice, that audio moderation holds, and that a stranger who keeps knocking neither enters nor learns anything, except
+// in the 15 s after all nodes have restarted.
+//
+// crash_test.go injects single failures at chosen moments, and hosting_test.go plays single scenarios of the modules.
 //
 // A new feature adds its actions to the table in actions_test.go and its invariants to check_test.go.
 //
