@@ -22,6 +22,8 @@ type visit struct {
 	session Session
 	place   string    // the id of the breakout room
 	timeout time.Time // of the transit that led here, which goes on if the join fails
+	// isPending says that the breakout room has not answered the join yet. It belongs to the main room's loop.
+	isPending bool
 }
 
 // standing is what the main room tells a breakout room about a visitor. It is immutable.
@@ -81,7 +83,7 @@ func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place st
 	case p.place != place:
 		b.endVisit(p, nil)
 	}
-	p.visit = &visit{session: s, place: place}
+	p.visit = &visit{session: s, place: place, isPending: true}
 	if p.place == module.InTransit {
 		p.visit.timeout = p.placeDeadline
 	}
@@ -201,6 +203,9 @@ func (b *breakouts) renamed(now time.Time, v *visit, presence []byte) {
 	}
 }
 
+// entered is called when the breakout room has admitted a visitor.
+func (*breakouts) entered(_ time.Time, v *visit) { v.isPending = false }
+
 // raiseEpoch keeps a visitor's epoch up with the one in the breakout room, because its next visit starts from it.
 func (b *breakouts) raiseEpoch(now time.Time, v *visit, epoch room.Epoch) {
 	if p := b.visitor(v); p != nil && p.epoch < epoch {
@@ -217,13 +222,18 @@ func (b *breakouts) closeIfStale(_ time.Time, v *visit) {
 	}
 }
 
-// arrived takes over the occupancy of a visitor whom the breakout room has adopted from another node. The breakout room
-// has checked that this node is to serve the client, so the epoch outranks every known one.
-func (b *breakouts) arrived(now time.Time, s standing, suspended bool) {
+// arrived takes over the occupancy of a visitor whom the breakout room has adopted from another node, in an epoch. A
+// copy that is behind the known one may be a stalled node's, so it has to wait until its client connects.
+func (b *breakouts) arrived(now time.Time, s standing, epoch room.Epoch, suspended bool) {
 	v, id := s.visit, room.EndpointID(s.membership.Occupancy.Nick)
 	if b.roster.byJID[v.session.JID()] == nil {
 		known, _ := b.replica.Occupant(id)
-		state := &session.Participant{Room: b.jid, Endpoint: id, Epoch: max(s.membership.Epoch, known.Epoch) + 1, Occupancy: s.membership.Occupancy}
+		epoch = max(epoch, s.membership.Epoch+1)
+		if suspended && epoch <= known.Epoch {
+			b.post(v, (*visitors).reclaim)
+			return
+		}
+		state := &session.Participant{Room: b.jid, Endpoint: id, Epoch: max(epoch, known.Epoch+1), Occupancy: s.membership.Occupancy}
 		if err := b.arrivals.adopt(now, []Arrival{{Participant: state, Session: v.session}}); err != nil {
 			b.log.Info("cannot keep a participant of a breakout room in the meeting", "error", err)
 		}

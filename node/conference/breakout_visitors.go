@@ -31,10 +31,11 @@ type visitors struct {
 
 type visitor struct {
 	standing
-	seat      string
-	name      string     // as the main room knows it
-	epoch     room.Epoch // likewise
-	reclaimAt time.Time  // zero while the main room has it
+	seat         string
+	name         string     // as the main room knows it
+	epoch        room.Epoch // likewise
+	reclaimAt    time.Time  // zero while the main room has it
+	awaitsClient bool       // it is reclaimed as soon as its client resumes here
 }
 
 func (v *visitor) isModerator() bool {
@@ -77,7 +78,9 @@ func (vs *visitors) enter(now time.Time, s standing, join *stanza.Element) {
 	vs.sessions.handleStanza(now, s.visit.session, join)
 	if vs.roster.byJID[jid] == nil {
 		vs.left(jid, muc.Failed)
+		return
 	}
+	vs.post(s.visit, (*breakouts).entered)
 }
 
 // expect prepares the adoption of a participant from another node.
@@ -95,8 +98,8 @@ func (vs *visitors) adopted(s Session) {
 	case p == nil:
 		delete(vs.byJID, s.JID())
 	default:
-		told, suspended := v.standing, p.isSuspended()
-		err := vs.rooms.postJoin(s, vs.main, func(c *Conference, now time.Time) { c.participants.breakouts.arrived(now, told, suspended) })
+		told, epoch, suspended := v.standing, p.epoch, p.isSuspended()
+		err := vs.rooms.postJoin(s, vs.main, func(c *Conference, now time.Time) { c.participants.breakouts.arrived(now, told, epoch, suspended) })
 		if err != nil {
 			s.Close(abortCondition)
 		}
@@ -132,8 +135,13 @@ func (vs *visitors) dismiss(now time.Time, v *visit, why muc.Left, venue string)
 
 // reclaim is called when another node has taken a visitor's place in the main room.
 func (vs *visitors) reclaim(now time.Time, v *visit) {
-	if found := vs.find(v); found != nil {
-		found.reclaimAt = now.Add(reclaimDelay)
+	found, p := vs.find(v), vs.roster.byJID[v.session.JID()]
+	if found == nil || p == nil {
+		return
+	}
+	found.reclaimAt, found.awaitsClient = now.Add(reclaimDelay), p.isSuspended()
+	if found.awaitsClient {
+		vs.post(v, (*breakouts).closeIfStale)
 	}
 }
 
@@ -141,6 +149,9 @@ func (vs *visitors) reclaim(now time.Time, v *visit) {
 func (vs *visitors) left(jid string, cause muc.Cause) {
 	if v := vs.byJID[jid]; v != nil {
 		delete(vs.byJID, jid)
+		if cause != muc.Moved {
+			vs.reportEpoch(v, vs.roster.byJID[jid])
+		}
 		vs.post(v.visit, func(b *breakouts, now time.Time, v *visit) { b.left(now, v, cause) })
 	}
 }
@@ -177,19 +188,22 @@ func (vs *visitors) Next(time.Time) (next time.Time) {
 func (vs *visitors) Tick(now time.Time) {
 	for jid, v := range vs.byJID {
 		p := vs.roster.byJID[jid]
-		if p != nil && p.epoch > max(v.epoch, v.membership.Epoch) {
-			epoch := p.epoch
-			v.epoch = epoch
-			vs.post(v.visit, func(b *breakouts, now time.Time, v *visit) { b.raiseEpoch(now, v, epoch) })
-		}
-		switch {
-		case p == nil || !isDue(v.reclaimAt, now):
-		case p.isSuspended():
-			v.reclaimAt = now.Add(reclaimDelay)
-			vs.post(v.visit, (*breakouts).closeIfStale)
-		default:
-			v.reclaimAt = time.Time{}
+		vs.reportEpoch(v, p)
+		switch due := isDue(v.reclaimAt, now); {
+		case p == nil:
+		case !p.isSuspended() && (due || v.awaitsClient):
+			v.reclaimAt, v.awaitsClient = time.Time{}, false
 			vs.adopted(p.session)
+		case due:
+			vs.reclaim(now, v.visit)
 		}
+	}
+}
+
+func (vs *visitors) reportEpoch(v *visitor, p *participant) {
+	if p != nil && p.epoch > max(v.epoch, v.membership.Epoch) {
+		epoch := p.epoch
+		v.epoch = epoch
+		vs.post(v.visit, func(b *breakouts, now time.Time, v *visit) { b.raiseEpoch(now, v, epoch) })
 	}
 }
