@@ -270,6 +270,10 @@ func (b *breakouts) Tick(now time.Time) {
 	changed := current != b.told
 	b.told = current
 	for p := range b.away {
+		if b.roster.byJID[p.jid] != p { // its adoption failed, or it was handed over
+			delete(b.away, p)
+			continue
+		}
 		if p.visit == nil {
 			if isDue(p.placeDeadline, now) {
 				b.effects.applyMUC(now, b.muc.Remove(now, p.jid, muc.ByItself))
