@@ -62,12 +62,15 @@ func placeOf(st *stanza.Element) string {
 // isAboutMeeting reports whether an occupant may send st from any place.
 func isAboutMeeting(st *stanza.Element) bool { return IsAdministration(st) || isInvitation(st) }
 
-// handleAway handles a stanza of a local occupant who is away. Only a join concerns this room.
+// handleAway handles a stanza of a local occupant who is away. Only a join concerns this room, and the answer to what
+// the focus asked before the occupant left.
 func (r *Room) handleAway(now time.Time, o *occupant, nick string, st *stanza.Element) []Effect {
-	switch {
+	switch kind := st.Attr("type"); {
+	case st.Local == "iq" && nick == FocusNick && (kind == "result" || kind == "error"):
+		return r.handleIQResponse(now, o, nick, st.Attr("id"), st)
 	case st.Local != "presence":
 		return refuse(o.jid, st, "cancel", "not-acceptable", "not in the room")
-	case st.Attr("type") == "" && st.Child(nsMUC, "x") != nil:
+	case kind == "" && st.Child(nsMUC, "x") != nil:
 		return r.handlePresence(now, o.jid, o, nick, st)
 	}
 	return nil

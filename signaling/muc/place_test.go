@@ -87,6 +87,17 @@ func TestOccupantWhoIsAwayTakesNoPartInTheMainRoom(t *testing.T) {
 	}
 }
 
+// Otherwise the focus would wait for the client's features until its timeout, and then assume the fewest.
+func TestOccupantWhoIsAwayStillAnswersTheFocus(t *testing.T) {
+	f := newBreakoutFixture(t, bob)
+	for kind, want := range map[string]int{"result": 1, "error": 1, "set": 0} {
+		f.send(bob, `<iq to="%s/focus" type="%s" id="q"><query xmlns="urn:test"/></iq>`, roomJID, kind)
+		if got := count[FocusIQ](f.other); got != want {
+			t.Errorf("an IQ of type %s reaches the focus %d times, want %d", kind, got, want)
+		}
+	}
+}
+
 func TestOccupantWhoIsAwayIsRemovedUnseen(t *testing.T) {
 	f := newBreakoutFixture(t, bob)
 	f.admin(alice, `<item nick="bbbbbbbb" role="none"/>`)

@@ -220,7 +220,7 @@ func (s *session) online() bool {
 	var resumeAt string
 	s.c.change(func(i *intent) { resumeAt, i.resumeAt = i.resumeAt, "" })
 	if resumeAt != "" {
-		s.c.home = resumeAt
+		s.c.home, s.arrived = resumeAt, time.Now() // the session may move although no answer reaches the client
 		return false
 	}
 	select {
