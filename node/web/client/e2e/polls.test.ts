@@ -19,6 +19,16 @@ async function fill(guest: Guest, question: string, ...answers: string[]): Promi
 
 const counts = (guest: Guest) => expect.poll(() => guest.page.getByTestId('poll').first().getByTestId('poll-result').evaluateAll((all) => all.map(({ dataset }) => dataset['votes']).join()), { timeout: 10_000 });
 
+/** Runs in the page: opens the ballot and chooses the last answer in the next task, as on a slow device. @returns whether the choice lasts */
+async function chooseAtOnce(): Promise<boolean> {
+  document.querySelector<HTMLElement>('[data-testid=poll-change]')!.click();
+  await new Promise((resolve) => setTimeout(resolve));
+  const last = [...document.querySelectorAll<HTMLInputElement>('[data-testid=poll-choice]')].at(-1)!;
+  last.click();
+  await new Promise((resolve) => setTimeout(resolve, 200));
+  return last.checked;
+}
+
 test('polls are created, answered, closed, downloaded and removed', async () => {
   const room = newRoom();
   const visit = { viewport: PHONE, hash: SILENT };
@@ -48,9 +58,10 @@ test('polls are created, answered, closed, downloaded and removed', async () => 
   await bob.page.reload();
   await bob.click('join');
   await press(bob, 'polls');
-  await press(bob, 'poll-change');
+  await bob.shows('poll-change');
+  expect(await bob.page.evaluate(chooseAtOnce)).toBe(true);
   await tabTo(bob, '[data-testid=poll-choice]');
-  await bob.page.keyboard.press('ArrowDown');
+  for (const key of ['ArrowUp', 'ArrowDown']) await bob.page.keyboard.press(key);
   await press(bob, 'poll-vote');
   await counts(ann).toBe('0,1');
   expect(await bob.page.locator('.poll [data-testid=menu]').count()).toBe(0);

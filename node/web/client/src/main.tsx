@@ -1,4 +1,4 @@
-import { render } from 'preact';
+import { options, render } from 'preact';
 import { loadLanguage } from './settings/language';
 import { base } from './settings/basepath';
 import { explainUnsupported } from './settings/support';
@@ -14,6 +14,9 @@ declare global {
     config?: unknown;
   }
 }
+
+// Preact defers effects until after the next paint. On a slow device they would then undo what the user has chosen or focused since.
+options.requestAnimationFrame = (flush) => queueMicrotask(flush);
 
 const token = takeToken();
 document.documentElement.lang = await loadLanguage(navigator.languages);
