@@ -28,6 +28,11 @@ func (n *Node) SetOrigins(origins []config.Origin) {
 	n.public.update(func(cfg *web.Config) { cfg.Origins = origins })
 }
 
+// SetEmbed replaces the origins that may frame and command the page. Pages that are open are not affected.
+func (n *Node) SetEmbed(origins []config.Origin) {
+	n.public.update(func(cfg *web.Config) { cfg.Embed = origins })
+}
+
 // SetLogin replaces the login settings, and with them the rights of the current participants. After an error the previous ones stay in effect.
 func (n *Node) SetLogin(settings config.Login) error {
 	if err := n.access.Set(settings); err != nil {

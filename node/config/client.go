@@ -49,7 +49,7 @@ var brandingKeys = []string{"title", "logo", "colours", "colors", "imprint", "pr
 // missing endpoint.
 var reservedClientKeys = []string{
 	"hosts", "websocket", "websocketKeepAliveUrl", "enableWebsocketResume", "conferenceRequestUrl", "bosh", "p2p", "bridgeChannel", "flags",
-	"deploymentInfo", "enableIceRestart", "tenant", "nearest", "branding", "login",
+	"deploymentInfo", "enableIceRestart", "tenant", "nearest", "branding", "login", "embed",
 }
 
 // clientSetting parses the section and reads the logo.

@@ -53,6 +53,7 @@ type Config struct {
 	NodeURL   *url.URL   // this node's own address; nil: https://<node>.<domain>
 	Media     Addr       // UDP for ICE, DTLS, SRTP
 	GeoIP     string     // mmdb file; "": the embedded table
+	Embed     []Origin   // web origins that may frame and command the page
 	Origins   []Origin   // web origins that may open WebSockets; none: the domain and its nodes
 	Proxies   []Prefix   // trusted proxies, in addition to loopback
 	TURN      Addr       // TURN and STUN on UDP and TCP

@@ -89,7 +89,7 @@ func TestEverySettingIsRead(t *testing.T) {
 	c, err := load(append(ofModules,
 		"--http", "127.0.0.1:80", "--https=[::1]:443", "--tls-cert", cert, "--tls-key", key, "--domain", "Meet.Example.org.",
 		"--node-url", "https://n1.example.org:8443", "--media", ":0", "--geoip", geo, "--origins", "https://a.example,http://b.example:80",
-		"--origins", "*", "--proxies", "10.0.0.5,fd00::/8", "--turn", "off", "--turn-peers", "10.0.0.0/8", "--turn-peers", "fd00::/8", "--xmpp", "off", "--mesh", "off",
+		"--origins", "*", "--embed", "https://c.example", "--proxies", "10.0.0.5,fd00::/8", "--turn", "off", "--turn-peers", "10.0.0.0/8", "--turn-peers", "fd00::/8", "--xmpp", "off", "--mesh", "off",
 		"--dns", "off", "--admin", "localhost:9191", "--advertise", "192.0.2.1,[2001:db8::1]:9", "--region", "eu-west",
 		"--location", "-33.9,151.2", "--secret-file", secretFile, "--handover", "drain", "--data", "d", "--log", "debug", "--acme", "off", "--records", geo, "--client", `{"title": "Reef"}`,
 		"--acme-email", "ann@example.org", "--acme-profile", "p", "--acme-eab-id", "i", "--acme-eab-key-file", write(t, "eab", "a2V5", 0o600),
@@ -103,7 +103,7 @@ func TestEverySettingIsRead(t *testing.T) {
 	}
 	got := map[string]any{
 		"http": c.HTTP.String(), "https": c.HTTPS.String(), "cert": c.TLSCert, "key": c.TLSKey, "domain": c.Domain,
-		"node-url": c.NodeURL.String(), "media": c.Media.String(), "geoip": c.GeoIP, "origins": texts(c.Origins),
+		"node-url": c.NodeURL.String(), "media": c.Media.String(), "geoip": c.GeoIP, "origins": texts(c.Origins), "embed": texts(c.Embed),
 		"proxies": texts(c.Proxies), "turn": c.TURN, "peers": texts(c.TURNPeers), "admin": c.Admin.String(), "advertise": texts(c.Advertise),
 		"region": c.Region, "location": c.Location.String(), "secret": c.Secret == secret, "handover": c.Handover,
 		"data": c.Data, "log": c.Log, "client": c.Client.Title, "login": c.Login.Accounts, "regions": c.Regions.Rules[0].Pattern,
@@ -111,7 +111,7 @@ func TestEverySettingIsRead(t *testing.T) {
 	want := map[string]any{
 		"http": "127.0.0.1:80", "https": "[::1]:443", "cert": cert, "key": key, "domain": "meet.example.org",
 		"node-url": "https://n1.example.org:8443", "media": ":0", "geoip": geo,
-		"origins": []string{"https://a.example", "http://b.example", "*"},
+		"origins": []string{"https://a.example", "http://b.example", "*"}, "embed": []string{"https://c.example"},
 		"proxies": []string{"10.0.0.5/32", "fd00::/8"},
 		"turn":    Off, "peers": []string{"10.0.0.0/8", "fd00::/8"}, "admin": "localhost:9191",
 		"advertise": []string{"192.0.2.1:0", "[2001:db8::1]:9"}, "region": "eu-west", "location": "-33.9,151.2",

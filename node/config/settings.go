@@ -176,6 +176,10 @@ var settings = append([]setting{
 		help:     "web origins that may open WebSockets and make cross-origin requests (CORS)",
 		accessor: list(func(c *Config) *[]Origin { return &c.Origins }, ParseOrigin),
 	}, {
+		name: "embed", placeholder: "URL", defaultHelp: "none", isList: true, reload: reloadValue,
+		help:     "web origins that may embed meetings in a frame and control them",
+		accessor: list(func(c *Config) *[]Origin { return &c.Embed }, ParseOrigin),
+	}, {
 		name: "proxies", placeholder: "IP|CIDR", defaultHelp: "loopback only", isList: true,
 		help:     "trusted proxies for X-Forwarded-* and the PROXY protocol; loopback is always trusted",
 		accessor: list(func(c *Config) *[]Prefix { return &c.Proxies }, parseProxy),

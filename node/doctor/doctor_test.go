@@ -135,6 +135,8 @@ func TestFindings(t *testing.T) {
 		}, "proxy", Fail, "redirect loop: 10.0.0.5 requests https://meet.example.org/standup over plain HTTP", "X-Forwarded-Proto"},
 		"a proxy is not trusted":      {func(f *Facts) { f.Proxy.UntrustedForwarder = Incident{At: noon, From: private} }, "proxy", Warn, "not trusted", "--proxies 10.0.0.5"},
 		"a blocked bridge channel":    {func(f *Facts) { f.Proxy.ChannelBlocked = noon.Add(-time.Hour) }, "proxy", Fail, "bridge channel", "/colibri-ws"},
+		"a site frames the page":      {func(f *Facts) { f.Proxy.RefusedFrame = Incident{noon, private, "https://blog.example"} }, "proxy", Warn, "https://blog.example may not embed", "add https://blog.example to --embed"},
+		"a hidden site frames it":     {func(f *Facts) { f.Proxy.RefusedFrame = Incident{noon, private, ""} }, "proxy", Warn, "sends no referrer", "--embed"},
 		"another name leads here":     {func(f *Facts) { f.Proxy.RefusedOrigin = Incident{noon, private, "https://conf.example.org"} }, "proxy", Warn, "https://conf.example.org leads here", "--origins https://conf.example.org"},
 		"no domain":                   {func(f *Facts) { f.Domain = "localhost" }, "dns", OK, "no --domain", ""},
 		"own DNS is silent":           {func(f *Facts) { f.DNS.SelfTest["tcp"] = "refused" }, "dns", Fail, "over tcp: refused", "log"},

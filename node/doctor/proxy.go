@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -16,6 +17,7 @@ type Proxy struct {
 	RedirectLoop       Incident  // a page was redirected to HTTPS repeatedly
 	UntrustedForwarder Incident  // forwarding headers came from an untrusted address
 	RefusedOrigin      Incident  // a page was refused whose host name leads here but is not the domain
+	RefusedFrame       Incident  // a site that is not in --embed framed the page; its URL is empty if it sent no referrer
 	// ChannelBlocked is when a participant last asked for its bridge channel without a WebSocket upgrade.
 	ChannelBlocked time.Time
 }
@@ -90,6 +92,12 @@ func checkProxy(now time.Time, f Facts) []Check {
 		all = append(all, Check{
 			Status: Warn, Text: fmt.Sprintf("%s leads here, but its pages may not open WebSockets: last requested by %s at %s", s.URL, s.From, s.At.UTC().Format(time.TimeOnly)),
 			Remedy: fmt.Sprintf("if it is your site, set --origins %s", s.URL),
+		})
+	}
+	if s := f.Proxy.RefusedFrame; now.Sub(s.At) < incidentTTL {
+		all = append(all, Check{
+			Status: Warn, Text: fmt.Sprintf("%s may not embed meetings: it last tried at %s", cmp.Or(s.URL, "a site that sends no referrer"), s.At.UTC().Format(time.TimeOnly)),
+			Remedy: "if it is your site, add " + cmp.Or(s.URL, "its origin") + " to --embed",
 		})
 	}
 	return all

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -22,6 +23,7 @@ import (
 //	tenant    the tenant, below a tenant's path; hosts.muc then names the tenant's rooms
 //	branding  the organisation's look of the page
 //	login     the available login methods
+//	embed     the origins that may frame and command the page
 //	inviteUrl the base of invitation links, at a node's own origin
 //
 // The organisation's other client settings are merged in and take precedence. Jitsi Meet supports one OpenID Connect
@@ -36,26 +38,27 @@ type clientConfig struct {
 
 type (
 	configJS struct {
-		Hosts                 hostNames      `json:"hosts"`
-		Websocket             string         `json:"websocket"`
-		WebsocketKeepAliveURL string         `json:"websocketKeepAliveUrl"`
-		EnableWebsocketResume bool           `json:"enableWebsocketResume"`
-		EnableICERestart      bool           `json:"enableIceRestart"`
-		XMPPPing              xmppPing       `json:"xmppPing"`
-		ConferenceRequestURL  string         `json:"conferenceRequestUrl,omitempty"`
-		P2P                   p2p            `json:"p2p"`
-		BridgeChannel         bridgeChannel  `json:"bridgeChannel"`
-		VideoQuality          videoQuality   `json:"videoQuality"`
-		Flags                 flags          `json:"flags"`
-		UseTurnUDP            bool           `json:"useTurnUdp"`
-		DeploymentInfo        deploymentInfo `json:"deploymentInfo"`
-		Tenant                string         `json:"tenant,omitempty"`
-		Nearest               *Nearest       `json:"nearest,omitempty"`
-		Binding               *Placement     `json:"binding,omitempty"`
-		Branding              branding       `json:"branding,omitzero"`
-		Login                 *Login         `json:"login,omitempty"`
-		InviteURL             string         `json:"inviteUrl,omitempty"`
-		TokenAuthURL          string         `json:"tokenAuthUrl,omitempty"`
+		Hosts                 hostNames       `json:"hosts"`
+		Websocket             string          `json:"websocket"`
+		WebsocketKeepAliveURL string          `json:"websocketKeepAliveUrl"`
+		EnableWebsocketResume bool            `json:"enableWebsocketResume"`
+		EnableICERestart      bool            `json:"enableIceRestart"`
+		XMPPPing              xmppPing        `json:"xmppPing"`
+		ConferenceRequestURL  string          `json:"conferenceRequestUrl,omitempty"`
+		P2P                   p2p             `json:"p2p"`
+		BridgeChannel         bridgeChannel   `json:"bridgeChannel"`
+		VideoQuality          videoQuality    `json:"videoQuality"`
+		Flags                 flags           `json:"flags"`
+		UseTurnUDP            bool            `json:"useTurnUdp"`
+		DeploymentInfo        deploymentInfo  `json:"deploymentInfo"`
+		Tenant                string          `json:"tenant,omitempty"`
+		Nearest               *Nearest        `json:"nearest,omitempty"`
+		Binding               *Placement      `json:"binding,omitempty"`
+		Branding              branding        `json:"branding,omitzero"`
+		Login                 *Login          `json:"login,omitempty"`
+		Embed                 []config.Origin `json:"embed,omitempty"`
+		InviteURL             string          `json:"inviteUrl,omitempty"`
+		TokenAuthURL          string          `json:"tokenAuthUrl,omitempty"`
 	}
 	hostNames struct {
 		Domain string `json:"domain"`
@@ -114,6 +117,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		UseTurnUDP:            true,
 		DeploymentInfo:        deploymentInfo{Region: c.cfg.Region},
 		Tenant:                label,
+		Embed:                 c.cfg.Embed,
 		InviteURL:             inviteURL(r, c.cfg, c.homing),
 	}
 	if c.homing != nil {

@@ -11,9 +11,19 @@ import (
 	"time"
 )
 
+// fileName returns the name of the page's file at path. Jitsi's web server has the iframe API's script at several paths.
+func fileName(path string) string {
+	name := strings.TrimPrefix(path, "/")
+	switch strings.TrimPrefix(name, "libs/") {
+	case "external_api.js", "external_api.min.js":
+		return "external_api.js"
+	}
+	return name
+}
+
 // hasFile reports whether the built page has a file at path.
 func (p *page) hasFile(path string) bool {
-	name := strings.TrimPrefix(path, "/")
+	name := fileName(path)
 	if name != "" && name == p.logoPath {
 		return true
 	}
@@ -26,7 +36,7 @@ func (p *page) hasFile(path string) bool {
 
 // serveFile serves one of the page's files.
 func (p *page) serveFile(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(r.URL.Path, "/")
+	name := fileName(r.URL.Path)
 	if name == p.logoPath {
 		serveLogo(w, r, p.logo)
 		return

@@ -50,6 +50,7 @@ type page struct {
 	bindings       Bindings // may be nil
 	homing         Homing   // nil if there are no nodes to measure
 	connectSources string   // extra CSP connect-src origins, each preceded by a space
+	embed          []config.Origin
 }
 
 // withOrigins returns a copy of the page that may open WebSockets to origins.
@@ -90,7 +91,7 @@ func (p *page) serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
-	setSecurityHeaders(header, r.Host, p.connectSources+p.homingSources(r))
+	p.setSecurityHeaders(header, r.Host, p.connectSources+p.homingSources(r))
 	if p.index == nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = io.WriteString(w, "<!doctype html><title>Atoll</title><p>This binary was built without the web page. Build it with <code>make build</code>.\n")
@@ -116,7 +117,7 @@ func (p *page) serveNotFound(w http.ResponseWriter, r *http.Request) bool {
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
 	header.Set("Vary", "Accept")
-	setSecurityHeaders(header, r.Host, "")
+	p.setSecurityHeaders(header, r.Host, "")
 	w.WriteHeader(http.StatusNotFound)
 	_, _ = w.Write(p.indexAtDepth(strings.Count(r.URL.EscapedPath(), "/") - 1))
 	return true
@@ -159,10 +160,10 @@ func (n Nearest) connectSources() string {
 	return all.String()
 }
 
-// setSecurityHeaders forbids the page to load or run anything from another host, and other sites to frame it. The CSP
-// names WebSockets to the same host explicitly, because not every browser counts them as 'self'. connectSources are
-// further origins to connect to, each preceded by a space.
-func setSecurityHeaders(header http.Header, host, connectSources string) {
+// setSecurityHeaders forbids the page to load or run anything from another host, and sites other than those of p.embed
+// to frame it. The CSP names WebSockets to the same host explicitly, because not every browser counts them as 'self'.
+// connectSources are further origins to connect to, each preceded by a space.
+func (p *page) setSecurityHeaders(header http.Header, host, connectSources string) {
 	header.Set("Content-Security-Policy", strings.Join([]string{
 		"default-src 'self'",
 		"script-src 'self' 'wasm-unsafe-eval'", // for noise suppression; this does not allow eval
@@ -173,7 +174,7 @@ func setSecurityHeaders(header http.Header, host, connectSources string) {
 		"object-src 'none'",
 		"base-uri 'none'",
 		"form-action 'self'",
-		"frame-ancestors 'self'",
+		frameAncestors(p.embed),
 	}, "; "))
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "no-referrer") // room names must not leak

@@ -24,6 +24,8 @@ func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case rt.matches(r):
 		rt.serve(w, r)
 	case len(parts) > 1 && rt.serveTenant(w, r, parts[0]):
+	case strings.Contains(strings.TrimRight(r.URL.EscapedPath(), "/"), "//"):
+		redirectToCleanPath(w, r, parts)
 	case isReservedPath(parts, r.URL.Path), len(parts) > 1 && isReservedPath(parts[1:], r.URL.Path):
 		http.Error(w, "there is no "+r.URL.Path+" at this node", http.StatusNotFound)
 	case len(parts) > 2 && rt.files.serveNotFound(w, r):
@@ -32,6 +34,17 @@ func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		rt.page.ServeHTTP(w, r)
 	}
+}
+
+// redirectToCleanPath redirects to the path without its empty segments, which the page's relative URLs would count as
+// folders. The location is relative, so it keeps a proxy's prefix.
+func redirectToCleanPath(w http.ResponseWriter, r *http.Request, parts []string) {
+	location := strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-1) + strings.Join(parts, "/")
+	if r.URL.RawQuery != "" {
+		location += "?" + r.URL.RawQuery
+	}
+	w.Header().Set("Location", location) // http.Redirect would make it absolute
+	w.WriteHeader(http.StatusTemporaryRedirect)
 }
 
 // matches reports whether the request is for an endpoint or a file.

@@ -23,7 +23,7 @@ func TestRoomPathsServeThePage(t *testing.T) {
 		}
 	}
 	for _, path := range []string{
-		"/external_api.js", "/team/external_api.js", "/interface_config.js", "/libs/app.bundle.min.js", "/team/libs/x.js", "/static/close.html", "/static/",
+		"/interface_config.js", "/team/interface_config.js", "/libs/app.bundle.min.js", "/team/libs/x.js", "/static/close.html", "/static/",
 		"/http-bind", "/favicon.ico", "/.well-known/acme-challenge/x", "/assets/old.js", "/api/v1/rooms", "/a/b/c",
 	} {
 		w := request(h, "GET", path, nil)

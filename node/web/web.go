@@ -6,6 +6,7 @@
 //	GET  /, /<room>                       the page; a slash may follow the room's name
 //	GET  /<tenant>/<room>                 the page for a tenant's room; all routes below also exist under /<tenant>
 //	GET  /config.js                       configuration of the page and of Jitsi clients; with ?room=, a bound room's [Placement]
+//	GET  /external_api.js                 the script of the iframe API; also as external_api.min.js, and below /libs/
 //	GET  /xmpp-websocket                  XMPP over WebSocket (RFC 7395); a plain GET is a client's keep-alive
 //	GET  /colibri-ws/...                  a participant's bridge channel
 //	POST /conference-request/v1           conference request as JSON, at most 16 KiB
@@ -16,7 +17,7 @@
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
 // Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is
-// a room.
+// a room. A path with repeated slashes before its last name is redirected to the path without them.
 //
 // # Reverse proxies
 //
@@ -34,6 +35,11 @@
 // Config.Origins. A request without an Origin header does not come from a page and is allowed. The page's
 // Content-Security-Policy lets it open WebSockets to those origins too. The candidates known when it loads are not
 // enough, because it may be moved to a node that joins later.
+//
+// # Framing
+//
+// The page's Content-Security-Policy lets its own origin and Config.Embed frame it. The page gets the same list in
+// config.js and accepts commands only from those origins. [proxy.Diagnostics] records the last site that was refused.
 //
 // # Ownership
 //
@@ -56,6 +62,7 @@ import (
 type Config struct {
 	Domain          string          // XMPP domain
 	Origins         []config.Origin // allowed by CORS besides the node's own page; if empty, the domain and its nodes
+	Embed           []config.Origin // may frame and command the page
 	Region          string          // sent to clients if not empty
 	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
 	Client          config.Client   // the organisation's branding and client settings
@@ -108,7 +115,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	cors := corsPolicy{domain: cfg.Domain, diagnostics: cfg.Diagnostics, log: cfg.Log, origins: cfg.Origins, nodes: services.Homing}
 	page = page.withOrigins(cfg.Origins).withBranding(cfg.Client)
-	page.bindings = services.Bindings
+	page.bindings, page.embed = services.Bindings, cfg.Embed
 	mux := http.NewServeMux()
 	mux.Handle("/xmpp-websocket", cors.enforce("GET", services.XMPP))
 	mux.Handle("/colibri-ws/", cors.enforce("GET", services.Bridge))
@@ -125,7 +132,8 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors})
 		page = page.withHoming(services.Homing)
 	}
-	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: page}
+	monitored := framingMonitor{allowed: cfg.Embed, diagnostics: cfg.Diagnostics, log: cfg.Log, next: page}
+	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitored}
 	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: router{mux: mux, files: page, page: readOnly(pages)}}
 }
 

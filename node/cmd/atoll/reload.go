@@ -41,6 +41,8 @@ func (r *reloader) watch(n *node.Node, level *slog.LevelVar) {
 			level.Set(next.Log)
 		case "origins":
 			n.SetOrigins(next.Origins)
+		case "embed":
+			n.SetEmbed(next.Embed)
 		case "login":
 			return n.SetLogin(next.Login)
 		case "regions":
@@ -109,6 +111,8 @@ func (r *reloader) record(name string, next *config.Config) {
 		r.current.Log = next.Log
 	case "origins":
 		r.current.Origins = next.Origins
+	case "embed":
+		r.current.Embed = next.Embed
 	case "login":
 		r.current.Login = next.Login
 	case "regions":

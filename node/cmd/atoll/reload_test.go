@@ -67,6 +67,8 @@ func TestSettingsFileIsReloaded(t *testing.T) {
 		{"both", "region: us\nlog: warn\n", "settings=\"origins, log\"\nsettings=region", "origins log"},
 		{"a mistake", "regoin: us\n", "the node keeps its current settings", ""},
 		{"back", "region: eu\nlog: warn\n", "", ""},
+		{"a site that embeds", "region: eu\nlog: warn\nembed: https://blog.example\n", `in effect" settings=embed`, "embed"},
+		{"the same site", "embed: https://blog.example\nregion: eu\nlog: warn\n", "", ""},
 	} {
 		if got := f.change(c.text); got != c.applied {
 			t.Errorf("%s: applied %q, want %q", c.name, got, c.applied)

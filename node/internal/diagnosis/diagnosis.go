@@ -126,6 +126,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	f.Proxy.RedirectLoop = incident(c.Proxy.RedirectLoop())
 	f.Proxy.UntrustedForwarder = incident(c.Proxy.UntrustedProxy())
 	f.Proxy.RefusedOrigin = incident(c.Proxy.RejectedOrigin())
+	f.Proxy.RefusedFrame = incident(c.Proxy.RejectedFrame())
 	f.Proxy.LastTLS = c.Proxy.LastTLS()
 	f.Proxy.ChannelBlocked = c.ChannelBlocked()
 	f.Regions = Regions(c.Cluster.Policy(), c.Cluster.Members())

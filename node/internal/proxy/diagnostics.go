@@ -17,6 +17,8 @@ type Diagnostics struct {
 	redirectLoop   Observation
 	untrustedProxy Observation
 	rejectedOrigin Observation
+	rejectedFrame  Observation
+	frameLoggedAt  time.Time
 }
 
 // Observation is the latest occurrence of a symptom.
@@ -82,6 +84,28 @@ func (d *Diagnostics) RecordRejectedOrigin(now time.Time, remote, origin string)
 	last := d.rejectedOrigin
 	d.rejectedOrigin = Observation{At: now, From: from, URL: origin[:min(len(origin), maxURLLen)]}
 	return now.Sub(last.At) > time.Minute
+}
+
+// RejectedFrame returns the last site that framed the page without being listed in --embed. The URL is empty if the site
+// did not reveal its origin.
+func (d *Diagnostics) RejectedFrame() Observation {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.rejectedFrame
+}
+
+// RecordRejectedFrame records that a site framed the page without being allowed to. It reports whether to log that,
+// which is at most once in ten seconds.
+func (d *Diagnostics) RecordRejectedFrame(now time.Time, remote, origin string) bool {
+	from, _ := ParseAddr(remote)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.rejectedFrame = Observation{At: now, From: from, URL: origin}
+	if now.Sub(d.frameLoggedAt) < 10*time.Second {
+		return false
+	}
+	d.frameLoggedAt = now
+	return true
 }
 
 // RecordRedirect records a redirect to HTTPS. It returns true for the one redirect that reaches the threshold of a
