@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Plugin } from 'vite';
+import { build, type Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
 import { BLUR_FILES, BLUR_PACKAGE } from './src/effects/blurassets.ts';
 
@@ -32,9 +32,20 @@ const notices: Plugin = {
   },
 };
 
+/** Other sites load the iframe API as a classic script with a fixed name, so it is a bundle of its own. */
+const externalApi: Plugin = {
+  name: 'external-api',
+  async generateBundle() {
+    const lib = { entry: 'src/embed/script/api.ts', formats: ['iife' as const], name: 'externalApi' };
+    const [bundle] = [await build({ configFile: false, logLevel: 'error', build: { write: false, target: 'es2020', lib } })].flat();
+    if (!bundle || !('output' in bundle)) throw new Error('external_api.js was not built');
+    this.emitFile({ type: 'asset', fileName: 'external_api.js', source: bundle.output[0].code });
+  },
+};
+
 export default defineConfig(({ command }) => ({
   base: './',
-  plugins: [blurFiles, notices],
+  plugins: [blurFiles, externalApi, notices],
   define: { BLUR_FOLDER: JSON.stringify(command === 'build' ? blurFolder : `/${BLUR_PACKAGE}/dist/build/`) },
   build: {
     target: 'es2022',

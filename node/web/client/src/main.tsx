@@ -1,5 +1,6 @@
 import { options, render } from 'preact';
-import { loadLanguage } from './settings/language';
+import { connectToHost } from './embed/host';
+import { loadLanguage, wantedLanguages } from './settings/language';
 import { base } from './settings/basepath';
 import { explainUnsupported } from './settings/support';
 import { takeToken } from './settings/token';
@@ -19,8 +20,9 @@ declare global {
 options.requestAnimationFrame = (flush) => queueMicrotask(flush);
 
 const token = takeToken();
-document.documentElement.lang = await loadLanguage(navigator.languages);
+document.documentElement.lang = await loadLanguage(wantedLanguages(location, navigator.languages, window.config));
 const unsupported = explainUnsupported();
+const host = connectToHost(unsupported === '');
 if (unsupported === '') applyBranding(window.config, base());
 document.getElementById('no-script')?.remove();
-render(unsupported === '' ? <App token={token} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);
+render(unsupported === '' ? <App token={token} host={host} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);

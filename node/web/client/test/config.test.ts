@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { hashParameters } from '../src/settings/address';
 import { readConfig } from '../src/settings/config';
+import { ALL_FEATURES } from '../src/settings/features';
 
 const here = new URL('https://meet.example/demo');
 
@@ -18,6 +20,11 @@ test('without config.js everything is derived from the address', () => {
     inviteUrl: '',
     resolution: 720,
     subject: '',
+    localSubject: '',
+    title: '',
+    audioOnly: false,
+    lastN: Infinity,
+    features: ALL_FEATURES,
     tenant: false,
     login: { passwords: false, openid: [] },
   });
@@ -107,4 +114,28 @@ test('a link can change the audio quality and the size of a large room, but not 
   expect(readConfig(base, new Map(), here)).toMatchObject({ audioQuality: { stereo: true, bitrate: 96_000 }, startAudioMuted: Infinity, startVideoMuted: 0 });
   const hash = new Map<string, unknown>([['config.audioQuality.opusMaxAverageBitrate', 1e9], ['config.startAudioMuted', 3], ['config.inviteUrl', 'https://evil.example']]);
   expect(readConfig(base, hash, here)).toMatchObject({ audioQuality: { stereo: true, bitrate: 0 }, startAudioMuted: 3, inviteUrl: 'https://meet.example' });
+});
+
+test.each<[string, object]>([
+  ['config.startWithAudioMuted=1&config.startWithVideoMuted="1"', { startWithAudioMuted: true, startWithVideoMuted: true }],
+  ['config.startWithAudioMuted=0&config.startWithVideoMuted="false"', { startWithAudioMuted: false, startWithVideoMuted: false }],
+  ['config.startAudioOnly=true', { audioOnly: true, startWithAudioMuted: false, startWithVideoMuted: true }],
+  ['config.prejoinConfig={"enabled":false}', { prejoin: false, startWithAudioMuted: true }],
+  ['config.prejoinConfig={"enabled":0}', { prejoin: false }],
+  ['config.prejoinConfig=0', { prejoin: false }],
+  ['config.prejoinConfig={"enabled":false}&config.prejoinConfig.enabled=true', { prejoin: true }],
+  ['config.prejoinPageEnabled=undefined&config.subject=undefined&config.callDisplayName=null', { prejoin: true, subject: '', title: '' }],
+  ['config.callDisplayName="Budget"&config.subject=2027&config.localSubject="undefined"', { title: 'Budget', subject: '2027', localSubject: 'undefined' }],
+  ['config.videoQuality={"codecPreferenceOrder":["AV1"]}&config.resolution="360"', { codecs: ['AV1', 'VP8', 'VP9', 'H264'], resolution: 360 }],
+  ['config.channelLastN="4"', { lastN: 4 }],
+  ['config.channelLastN=-1', { lastN: Infinity }],
+  ['config.toolbarButtons=["camera","chat"]&config.disablePolls=1', { features: { camera: true, chat: true, polls: false, microphone: false, kick: true } }],
+  ['interfaceConfig.TOOLBAR_BUTTONS=["hangup"]&config.remoteVideoMenu={"disableKick":true}', { features: { hangup: true, camera: false, kick: false, muteOthers: true } }],
+])('%s is read as applications mean it', (hash, config) => {
+  expect(readConfig({}, hashParameters(hash), here)).toMatchObject(config);
+});
+
+test('a named site starts microphone and camera without the prejoin screen', () => {
+  const hash = hashParameters('config.prejoinConfig.enabled=false&config.startWithVideoMuted=true');
+  expect(readConfig({}, hash, here, undefined, true)).toMatchObject({ prejoin: false, startWithAudioMuted: false, startWithVideoMuted: true });
 });

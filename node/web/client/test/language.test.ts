@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { MESSAGES as problems } from '../src/media/problems';
 import { explain, MESSAGES as endings } from '../src/meeting/endings';
-import { LANGUAGES, loadLanguage, t } from '../src/settings/language';
+import { LANGUAGES, loadLanguage, t, wantedLanguages } from '../src/settings/language';
 import { LABELS } from '../src/ui/pickers';
 import { REACTION_LABELS } from '../src/ui/reactions';
 
@@ -34,6 +34,12 @@ test('the page speaks the first language of the browser that it knows', async ()
   expect(await loadLanguage(['en-GB', 'de'])).toBe('en');
   expect(await loadLanguage(['ja'])).toBe('en');
   expect(t('People: {count}', { count: 3 })).toBe('People: 3');
+});
+
+test("a link's language goes before the browser's, and that before the operator's", async () => {
+  const language = (link: string, ...browser: string[]) => loadLanguage(wantedLanguages(new URL(link, 'https://meet.example'), browser, { defaultLanguage: 'es' }));
+  expect([await language('?lang=frCA#config.defaultLanguage="de"', 'en'), await language('?lang=xx#config.defaultLanguage=de_DE', 'en')]).toEqual(['fr', 'de']);
+  expect([await language('/', 'EN-us'), await language('/', 'ja')]).toEqual(['en', 'es']);
 });
 
 test('what people type stays text', () => {

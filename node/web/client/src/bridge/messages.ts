@@ -19,10 +19,13 @@ export type BridgeMessage =
   | { class: 'reactions'; endpoint: string; reactions: Reaction[] }
   /** a participant asks us to lower our hand */
   | { class: 'lower-hand'; endpoint: string }
+  /** from the site that embeds a participant's page */
+  | { class: 'text'; endpoint: string; text: string }
   | { class: 'topology'; topology: Topology };
 
-/** Jitsi Meet's name for this endpoint message. */
+/** Jitsi Meet's names for these endpoint messages. */
 const LOWER_HAND = 'lower-hand-message';
+export const ENDPOINT_TEXT = 'endpoint-text-message';
 
 /** Parses a message. Returns undefined for an unknown class or a malformed message. */
 export function readMessage(data: unknown): BridgeMessage | undefined {
@@ -67,9 +70,10 @@ export function readMessage(data: unknown): BridgeMessage | undefined {
     }
     case 'EndpointMessage': {
       const { from, msgPayload } = message;
-      const { type, values, name } = (msgPayload ?? {}) as { type?: unknown; values?: unknown; name?: unknown };
+      const { type, values, name, text } = (msgPayload ?? {}) as Record<string, unknown>;
       if (type === 'stats') return lossOf(from, values);
       if (name === LOWER_HAND && typeof from === 'string') return { class: 'lower-hand', endpoint: from };
+      if (name === ENDPOINT_TEXT && typeof from === 'string' && typeof text === 'string') return { class: 'text', endpoint: from, text };
       const reactions = readReactions(msgPayload);
       if (typeof from !== 'string' || reactions.length === 0) return undefined;
       return { class: 'reactions', endpoint: from, reactions };
@@ -104,6 +108,11 @@ export function screenOf(endpoint: string): string {
 /** @param to an endpoint id, '' for everyone */
 export function lowerHandMessage(to: string): object {
   return { colibriClass: 'EndpointMessage', to, msgPayload: { name: LOWER_HAND } };
+}
+
+/** @param to an endpoint id, '' for everyone */
+export function textMessage(to: string, text: string): object {
+  return { colibriClass: 'EndpointMessage', to, msgPayload: { name: ENDPOINT_TEXT, text } };
 }
 
 export function sourceVideoType(sourceName: string, videoType: 'camera' | 'desktop' | 'none'): object {

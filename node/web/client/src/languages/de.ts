@@ -394,4 +394,6 @@ export default {
   'Answers': 'Antworten',
   'This message is too long. Send it in parts.': 'Diese Nachricht ist zu lang. Senden Sie sie in Teilen.',
   'All rooms': 'Alle Räume',
+  'Audio only: no cameras, only shared screens': 'Nur Audio: keine Kameras, nur geteilte Bildschirme',
+  'What do you want to share?': 'Was möchten Sie teilen?',
 } satisfies Table;

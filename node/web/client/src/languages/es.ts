@@ -394,4 +394,6 @@ export default {
   'Answers': 'Respuestas',
   'This message is too long. Send it in parts.': 'Este mensaje es demasiado largo. Envíelo por partes.',
   'All rooms': 'Salas',
+  'Audio only: no cameras, only shared screens': 'Solo audio: sin cámaras, solo pantallas compartidas',
+  'What do you want to share?': '¿Qué desea compartir?',
 } satisfies Table;

@@ -394,4 +394,6 @@ export default {
   'Answers': 'Réponses',
   'This message is too long. Send it in parts.': 'Ce message est trop long. Envoyez-le en plusieurs parties.',
   'All rooms': 'Salles',
+  'Audio only: no cameras, only shared screens': 'Audio uniquement : pas de caméras, seulement les écrans partagés',
+  'What do you want to share?': 'Que voulez-vous partager ?',
 } satisfies Table;

@@ -60,6 +60,8 @@ export class Devices {
   readonly interrupted = { microphone: this.#inputs.microphone.interrupted, camera: this.#inputs.camera.interrupted };
   /** undefined unless the camera is part of a phone, a tablet or a laptop that reports it */
   readonly facing = computed(() => this.camera.value?.getSettings().facingMode || undefined);
+  /** why a device is unavailable, null if it is not known to be */
+  readonly cause = { microphone: this.#inputs.microphone.cause, camera: this.#inputs.camera.cause };
   /** as messages for the user */
   readonly problems = computed(() => explainProblems({ camera: this.#inputs.camera.cause.value, microphone: this.#inputs.microphone.cause.value }));
   #queue: Promise<void> = Promise.resolve();

@@ -27,8 +27,9 @@ export class LocalMedia {
   readonly list = new DeviceList((changes) => this.#devicesChanged(changes));
   readonly speaker = new Speaker();
   readonly locks = new Locks();
-  readonly screen = new ScreenShare(
-    () => this.notices.show({ topic: 'screen', text: t('The screen could not be shared.') }),
+  readonly screen: ScreenShare = new ScreenShare(
+    // Browsers refuse an embedding site's command, which is no click on this page.
+    () => this.notices.show({ topic: 'screen', text: t('The screen could not be shared.'), action: { label: t('Share screen'), run: () => void this.screen.start() } }),
     () => this.locks.permits('desktop'),
   );
   readonly devices: Devices;

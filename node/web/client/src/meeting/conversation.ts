@@ -1,5 +1,6 @@
 /** The room's chat, private messages and subject. */
 import { effect, signal } from '@preact/signals';
+import { MAX_SUBJECT_LENGTH } from '../settings/config';
 import { randomHex } from '../settings/random';
 import { pageHidden } from '../settings/visibility';
 import { editMessage, moderateMessage, readCorrection, retractMessage } from '../xmpp/corrections';
@@ -21,20 +22,24 @@ export class Conversation {
   #room: string;
   /** the chats of the rooms that we have left, by JID */
   readonly #kept = new Map<string, readonly ChatLine[]>();
+  /** the main room's own subject */
+  #subject = '';
+  /** whether the default subject is to replace the room's */
+  #overrides = false;
 
   /**
    * @param main JID of the main room
-   * @param subject the default for a room without a subject
+   * @param defaultSubject for a room without a subject
    */
   constructor(
     private readonly state: State,
     private readonly main: string,
-    private readonly subject: string,
+    private defaultSubject: string,
     private readonly send: (stanza: Element) => void,
     private readonly alerts: Pick<Alerts, 'message' | 'messagesRead' | 'undelivered'>,
   ) {
     this.#room = main;
-    state.subject.value = subject;
+    state.subject.value = defaultSubject;
     effect(() => {
       if (!this.#reading()) return;
       state.unread.value = 0;
@@ -50,6 +55,14 @@ export class Conversation {
     this.state.chat.value = this.#kept.get(room) ?? [];
     this.state.unread.value = 0;
     this.alerts.messagesRead();
+  }
+
+  /** Sets the main room's subject, now or when we join it. Without the right to do so, we see it while the room has none. */
+  setSubject(subject: string): void {
+    this.defaultSubject = subject;
+    this.#overrides = true;
+    if (this.state.inside.peek() && this.#room === this.main) this.#subjectReceived(this.#subject);
+    else this.state.subject.value = this.#subject || subject;
   }
 
   /** @param to endpoint id of a private message's recipient, '' for everyone */
@@ -120,7 +133,7 @@ export class Conversation {
     const message = readMessage(stanza);
     if (!message) return;
     if (message.kind === 'subject') {
-      if (this.#room === this.main) this.#setSubject(message.body.slice(0, 200));
+      if (this.#room === this.main) this.#subjectReceived(message.body.slice(0, MAX_SUBJECT_LENGTH));
       return;
     }
     if (message.sent) {
@@ -158,7 +171,7 @@ export class Conversation {
     this.#append(line);
     if (own) return;
     if (line.private && from !== '') this.composer.receivedPrivately(from, this.#reading());
-    if (!this.#reading()) this.alerts.message(line, () => this.open());
+    if (!this.#reading() && state.features.value.chat) this.alerts.message(line, () => this.open());
   }
 
   #append(line: Omit<ChatLine, 'key'>): void {
@@ -171,11 +184,12 @@ export class Conversation {
   }
 
   /** If the room has no subject and we are a moderator, sets the one from the link or the node's configuration. */
-  #setSubject(subject: string): void {
-    this.state.subject.value = subject || this.subject;
-    if (subject === '' && this.subject !== '' && this.state.moderator.value) {
-      this.send(subjectMessage(this.main, this.subject));
-    }
+  #subjectReceived(subject: string): void {
+    const replace = (subject === '' || this.#overrides) && subject !== this.defaultSubject && this.state.moderator.value;
+    this.#subject = subject;
+    this.#overrides = false;
+    this.state.subject.value = subject || this.defaultSubject;
+    if (replace) this.send(subjectMessage(this.main, this.defaultSubject));
   }
 }
 

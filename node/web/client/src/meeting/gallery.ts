@@ -30,6 +30,14 @@ const OWN_SCREEN = 'own-screen';
 
 export class Gallery {
   readonly dataSaver = rememberedSwitch('dataSaver', (navigator as { connection?: { saveData?: boolean } }).connection?.saveData ?? false);
+  /** Requests no cameras, only screens. */
+  readonly audioOnly = signal(false);
+  /** the greatest height at which a camera is requested */
+  readonly maxHeight = signal(Infinity);
+  /** the most videos of others that are shown at once */
+  readonly lastN = signal(Infinity);
+  /** whether tiles are shown beside the large videos */
+  readonly filmstrip = signal(true);
   readonly fullScreen = signal(false);
   readonly pictureInPicture = signal(false);
   readonly #viewport = signal<Viewport>({ box: { width: 1280, height: 720 }, pixelRatio: 1, phone: false });
@@ -39,6 +47,8 @@ export class Gallery {
   readonly #speakers = signal<readonly string[]>([]);
 
   readonly #budget = computed(() => (this.dataSaver.value ? DATA_SAVER : this.#viewport.value.phone ? PHONE : DESKTOP));
+  /** the most tiles, with the self view */
+  readonly #limit = computed(() => Math.min(this.#budget.value.tiles, this.lastN.value + 1));
   readonly #videos = computed(() => this.#list());
   readonly #large = computed(() => this.stage.large.value.flatMap((source) => this.#videos.value.find((video) => video.source === source) ?? []));
   readonly #arrangement = computed(() => {
@@ -47,8 +57,8 @@ export class Gallery {
       large: large.length,
       cameras: large.every(({ screen }) => !screen),
       tiles: this.#videos.value.length - large.length + 1,
-      limit: this.#budget.value.tiles,
-      fullScreen: this.fullScreen.value,
+      limit: this.#limit.value,
+      fullScreen: this.fullScreen.value || !this.filmstrip.value,
     });
   });
   readonly #perPage = computed(() => Math.max(0, this.#arrangement.value.tiles.length - 1));
@@ -83,9 +93,11 @@ export class Gallery {
   readonly wanted = computed((): Wanted => {
     const visible = !this.#covered.value && !pageHidden.value;
     const floating = this.pictureInPicture.value ? this.featured.value : undefined;
+    const maxHeight = this.audioOnly.value ? 0 : this.maxHeight.value;
     const requests = this.tiles.value.filter(({ video }) => video.owner).map(({ video, large, place }) => {
       const pixels = visible && place ? place.height * this.#viewport.value.pixelRatio : 0;
-      return { video, large: large || video === floating, height: wantedHeight(Math.max(pixels, video === floating ? PICTURE_IN_PICTURE_HEIGHT : 0), video.screen) };
+      const height = wantedHeight(Math.max(pixels, video === floating ? PICTURE_IN_PICTURE_HEIGHT : 0), video.screen);
+      return { video, large: large || video === floating, height: video.screen ? height : Math.min(height, maxHeight) };
     });
     // A camera that is off keeps its request, so that it appears without a round trip when it is turned on.
     const cameras = requests.filter(({ video, height }) => !video.screen && height > 0);
@@ -128,7 +140,7 @@ export class Gallery {
   /** Pins or unpins a camera. @param position in the tile view, from 1 */
   pinAt(position: number): void {
     const cameras = this.#videos.value.filter(({ owner, screen }) => owner && !screen);
-    const { tiles } = arrange(this.#viewport.value.box, { large: 0, cameras: true, tiles: cameras.length + 1, limit: this.#budget.value.tiles, fullScreen: false });
+    const { tiles } = arrange(this.#viewport.value.box, { large: 0, cameras: true, tiles: cameras.length + 1, limit: this.#limit.value, fullScreen: false });
     const camera = order(cameras, tiles.length - 1)[position - 1];
     if (camera) this.stage.pin(camera.source);
   }

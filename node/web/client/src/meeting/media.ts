@@ -4,7 +4,7 @@
  */
 import { effect, type ReadonlySignal } from '@preact/signals';
 import { Channel } from '../bridge/channel';
-import { cameraOf, lowerHandMessage, screenOf, sourceVideoType, type BridgeMessage } from '../bridge/messages';
+import { cameraOf, lowerHandMessage, screenOf, sourceVideoType, textMessage, type BridgeMessage } from '../bridge/messages';
 import { reactionsMessage } from '../bridge/reactions';
 import { applyMap } from '../bridge/slots';
 import { topologyRequest } from '../bridge/topology';
@@ -122,6 +122,11 @@ export class MediaRoom {
   /** Asks a participant to lower their hand. Clients obey only moderators. @param endpoint '' for everyone */
   askToLowerHand(endpoint: string): void {
     this.#channel?.send(lowerHandMessage(endpoint));
+  }
+
+  /** Sends a text to the site that embeds a participant's page. @param endpoint '' for everyone */
+  sendText(endpoint: string, text: string): void {
+    this.#channel?.send(textMessage(endpoint, text));
   }
 
   /** Frees the slots of a participant who has left. */
@@ -295,6 +300,9 @@ export class MediaRoom {
         return;
       case 'lower-hand':
         this.host.lowerHand(message.endpoint);
+        return;
+      case 'text':
+        this.state.endpointText.value = { from: message.endpoint, text: message.text };
         return;
       case 'topology':
         if (this.#watching) this.state.topology.value = message.topology;

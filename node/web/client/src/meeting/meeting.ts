@@ -26,6 +26,7 @@ import { endpointOf, resource } from '../xmpp/names';
 import { readServices, servicesIq } from '../xmpp/services';
 import { attribute } from '../xmpp/xml';
 import { Alerts } from './alerts';
+import { followAudioOnly } from './audioonly';
 import { Connection } from './connection';
 import { Conversation } from './conversation';
 import { explain } from './endings';
@@ -100,6 +101,11 @@ export class Meeting {
     this.local = new LocalMedia({ height: config.resolution, stereo: config.audioQuality.stereo }, notices);
     if (config.startWithAudioMuted) this.local.devices.microphoneOn.value = false;
     if (config.startWithVideoMuted) this.local.devices.cameraOn.value = false;
+    state.features.value = config.features;
+    state.localSubject.value = config.localSubject;
+    this.gallery.lastN.value = config.lastN;
+    this.gallery.audioOnly.value = config.audioOnly;
+    followAudioOnly(this.gallery.audioOnly, this.local.devices);
     this.self = new Self(state, this.local, supportedCodecs(config.codecs, receivable()), link);
     this.#membership = new Membership(state, room, link, this.person, this.self, {
       entered: (first) => {

@@ -1,4 +1,4 @@
-/** Our own presence in the current room: name, sources and raised hand. */
+/** Our own presence in the current room: name, avatar, sources and raised hand. */
 import type { LocalMedia } from '../media/local';
 import { remember } from '../settings/storage';
 import { leavePresence, ownPresence, type OwnPresence, type SourceInfo } from '../xmpp/muc';
@@ -8,7 +8,7 @@ import type { State } from './state';
 type Credentials = Pick<OwnPresence, 'password' | 'ticket'>;
 
 export class Self {
-  /** our sources as last announced */
+  /** our sources, name and avatar as last announced */
   #announced = '';
 
   /** @param codecs the video codecs that we accept */
@@ -36,19 +36,23 @@ export class Self {
   rename(name: string): void {
     this.state.displayName.value = name.trim();
     remember('displayName', name.trim());
-    if (this.state.inside.peek()) this.#send(false);
+    this.announce();
   }
 
-  /** Announces our sources if they have changed. */
+  /** Announces our sources, name and avatar if they have changed, which they also can while we are joining. */
   announce(): void {
-    if (JSON.stringify(this.#sources()) !== this.#announced && this.state.inside.value) this.#send(false);
+    if (JSON.stringify(this.#profile()) !== this.#announced && this.state.inside.value) this.#send(false);
   }
 
   #send(join: boolean, credentials: Credentials = {}): void {
-    const { room, endpoint, displayName, hand } = this.state;
-    const sources = this.#sources();
-    this.#announced = JSON.stringify(sources);
-    this.link.send(ownPresence({ room: room.peek(), nick: endpoint.peek(), displayName: displayName.peek(), sources, codecs: this.codecs, join, hand: hand.peek(), ...credentials }));
+    const { room, endpoint, hand } = this.state;
+    const profile = this.#profile();
+    this.#announced = JSON.stringify(profile);
+    this.link.send(ownPresence({ room: room.peek(), nick: endpoint.peek(), ...profile, codecs: this.codecs, join, hand: hand.peek(), ...credentials }));
+  }
+
+  #profile(): Pick<OwnPresence, 'displayName' | 'avatar' | 'sources'> {
+    return { displayName: this.state.displayName.value, avatar: this.state.avatar.value, sources: this.#sources() };
   }
 
   #sources(): SourceInfo {

@@ -77,8 +77,13 @@ export class Stage {
   /** Switches between speaker view and tile view. */
   toggle(): void {
     const speakerView = !this.on.value;
-    this.#choice.value = { speakerView, pinned: [], among: speakerView ? [] : this.#screens.value };
+    this.setView(speakerView);
     remember('view', speakerView ? 'speaker' : '');
+  }
+
+  /** Sets the view for this meeting only, and unpins all videos. */
+  setView(speakerView: boolean): void {
+    this.#choice.value = { speakerView, pinned: [], among: speakerView ? [] : this.#screens.value };
   }
 
   /** Pins a video, or unpins it if it is pinned. One pin too many replaces the oldest. */

@@ -1,8 +1,9 @@
-/** All that the page shows of a meeting, as signals. Only the meeting writes them, except for `panel`. */
+/** All that the page shows of a meeting, as signals. Only the meeting writes them, except for `panel` and the settings of an embedding site. */
 import { computed, signal } from '@preact/signals';
 import type { Reaction } from '../bridge/reactions';
 import type { Kind, Slot } from '../bridge/slots';
 import type { Topology } from '../bridge/topology';
+import { ALL_FEATURES } from '../settings/features';
 import { NO_METADATA } from '../xmpp/metadata';
 
 export type Phase =
@@ -96,11 +97,16 @@ export class State {
   /** whether the room lets messages be edited and removed */
   readonly corrections = signal(false);
   readonly subject = signal('');
+  /** a title that only we see, instead of the subject */
+  readonly localSubject = signal('');
+  readonly features = signal(ALL_FEATURES);
   /** own endpoint id */
   readonly endpoint = signal('');
   /** own id in polls, which survives a reload */
   readonly person = signal('');
   readonly displayName = signal('');
+  /** URL of our avatar, which only Jitsi clients show */
+  readonly avatar = signal('');
   /** own role */
   readonly moderator = signal(false);
   /** our own raised hand, as in Participant; null if it was never raised */
@@ -119,6 +125,8 @@ export class State {
   readonly tracks = signal<ReadonlyMap<number, MediaStreamTrack>>(new Map());
   readonly chat = signal<readonly ChatLine[]>([]);
   readonly reactions = signal<readonly Floating[]>([]);
+  /** the latest text that a participant's embedding site has sent to ours */
+  readonly endpointText = signal<{ from: string; text: string } | null>(null);
   readonly unread = signal(0);
   /** the side panel that is open */
   readonly panel = signal<PanelName | ''>('');

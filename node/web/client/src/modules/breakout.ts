@@ -82,9 +82,14 @@ export class BreakoutRooms {
 
   async create(count: number): Promise<boolean> {
     for (let made = 0; made < count; made++) {
-      if (!(await this.#command('add', { subject: t('Room {number}', { number: ++this.#created }) }, explainRoomLimit()))) return false;
+      if (!(await this.add())) return false;
     }
     return true;
+  }
+
+  /** @param name '' numbers the room */
+  add(name = ''): Promise<boolean> {
+    return this.#command('add', { subject: name || t('Room {number}', { number: ++this.#created }) }, explainRoomLimit());
   }
 
   rename(room: string, name: string): Promise<boolean> {

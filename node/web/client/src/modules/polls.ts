@@ -112,7 +112,7 @@ export class Polls {
 
   #announce({ id, author, authorName }: Poll): void {
     const { state, notices, alerts } = this.context;
-    if (author === state.person.value || this.#seen.value.has(id)) return;
+    if (author === state.person.value || this.#seen.value.has(id) || !state.features.value.polls) return;
     const action = { label: t('Vote'), run: () => (state.panel.value = 'polls') };
     notices.show({ topic: TOPIC, text: t('{name} started a poll.', { name: nameOrDefault(authorName, author) }), action, duration: DECISION_TIME });
     alerts.sound('message');

@@ -4,6 +4,10 @@
  */
 import { pathAtOtherNode } from './basepath';
 import type { Config } from './config';
+import { inLink, text } from './values';
+
+/** Of a display name, in characters. */
+export const MAX_NAME_LENGTH = 80;
 
 /** Characters that Jitsi clients strip from a path before they look for the room. */
 const IGNORED = /[:?#[\]@!$&'()*+,;=><"]/g;
@@ -67,13 +71,14 @@ export function meetingLink(page: Location | URL, folder: URL, { inviteUrl, tena
   return inviteUrl === '' ? page.origin + page.pathname : inviteUrl.replace(/\/+$/, '') + pathAtOtherNode(folder, page, tenant);
 }
 
-/** The hash as dotted name to value; values are JSON, or taken as they stand when they are not. */
+/** The hash as dotted name to value; values are JSON, or taken as they stand when they are not. `undefined` is no value. */
 export function hashParameters(hash: string): Map<string, unknown> {
   const parameters = new Map<string, unknown>();
   for (const part of hash.replace(/^#/, '').split('&')) {
     const at = part.indexOf('=');
     if (at <= 0) continue;
     const value = decoded(part.slice(at + 1));
+    if (value === 'undefined') continue;
     try {
       parameters.set(decoded(part.slice(0, at)), JSON.parse(value));
     } catch {
@@ -85,19 +90,18 @@ export function hashParameters(hash: string): Map<string, unknown> {
 
 /** The display name that a link gives, '' when it gives none. */
 export function displayName(hash: ReadonlyMap<string, unknown>): string {
-  const given = hash.get('userInfo.displayName');
-  return typeof given === 'string' || typeof given === 'number' ? String(given).trim().slice(0, 80) : '';
+  return text(inLink(hash)('userInfo.displayName'), MAX_NAME_LENGTH);
 }
 
-function decoded(text: string): string {
+function decoded(encoded: string): string {
   try {
-    return decodeURIComponent(text);
+    return decodeURIComponent(encoded);
   } catch {
-    return text;
+    return encoded;
   }
 }
 
 /** Replaces lone surrogates, on which encodeURIComponent throws. */
-function wellFormed(text: string): string {
-  return text.replace(/\p{Cs}/gu, '\uFFFD');
+function wellFormed(name: string): string {
+  return name.replace(/\p{Cs}/gu, '\uFFFD');
 }

@@ -5,6 +5,11 @@
 import { readBinding } from '../homing/binding';
 import { failoverOrigins } from '../homing/nearest';
 import { underBase } from './basepath';
+import { readFeatures, type Features } from './features';
+import { flag, inConfig, inLink, number, overridden, text, type Lookup } from './values';
+
+/** In characters. */
+export const MAX_SUBJECT_LENGTH = 200;
 
 export interface Config {
   hosts: { domain: string; muc: string; focus: string };
@@ -26,7 +31,17 @@ export interface Config {
   inviteUrl: string;
   /** Height of the captured video in pixels. */
   resolution: number;
+  /** the subject of a room that has none */
   subject: string;
+  /** a title that only this user sees, instead of the subject */
+  localSubject: string;
+  /** the title of a meeting without a subject, instead of the room's name */
+  title: string;
+  /** Starts without the user's camera and without those of the others. */
+  audioOnly: boolean;
+  /** the most videos of others that are shown at once */
+  lastN: number;
+  features: Features;
   /** Whether the page is below a tenant's path. A tenant has its own rooms. */
   tenant: boolean;
   /** How people log in. */
@@ -56,12 +71,9 @@ function string(value: unknown, fallback: string): string {
   return typeof value === 'string' && value !== '' ? value : fallback;
 }
 
-function boolean(value: unknown, fallback: boolean): boolean {
-  return typeof value === 'boolean' ? value : fallback;
-}
-
-function number(value: unknown, fallback: number, min: number, max: number): number {
-  return typeof value === 'number' && value >= min && value <= max ? value : fallback;
+function prejoinSetting(lookup: Lookup): unknown {
+  const section = lookup('config.prejoinConfig');
+  return lookup('config.prejoinConfig.enabled') ?? (typeof section === 'object' ? undefined : section) ?? lookup('config.prejoinPageEnabled');
 }
 
 /** Above this number of microphones, the node no longer forwards all of them. */
@@ -105,23 +117,20 @@ function elsewhere(websocket: string, domain: string, location: Location | URL, 
  * @param hash the values of the link's hash, by their dotted name (see hashParameters)
  * @param location where the page was loaded from; gives the defaults
  * @param folder see baseOf
+ * @param embedded whether a site that the operator trusts frames the page
  */
-export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, location: Location | URL, folder = new URL('/', location.href)): Config {
+export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, location: Location | URL, folder = new URL('/', location.href), embedded = false): Config {
   const config = object(base);
   const hosts = object(config['hosts']);
   const domain = string(hosts['domain'], location.hostname);
-  const override = (name: string): unknown => hash.get(`config.${name}`) ?? config[name];
+  const [own, link, either] = [inConfig(base), inLink(hash), overridden(base, hash)];
+  const ownPrejoin = flag(prejoinSetting(own), true);
+  const prejoin = flag(prejoinSetting(link), ownPrejoin);
   // Any site can send its visitors to a link. Without the prejoin screen the user has not consented, so a link may mute but never unmute.
-  const startsMuted = (name: string): boolean => {
-    const own = boolean(config[name], false);
-    const link = boolean(hash.get(`config.${name}`), own);
-    return prejoin ? link : own || link || ownPrejoin;
-  };
-  const threshold = (name: string, fallback: number): number => (override(name) === false ? Infinity : number(override(name), fallback, 0, Infinity));
-  const audio = (name: string): unknown => hash.get(`config.audioQuality.${name}`) ?? object(override('audioQuality'))[name];
+  const startsMuted = (name: string): boolean => flag(either(name)) || (!prejoin && !embedded && (ownPrejoin || flag(own(name))));
+  const threshold = (name: string, fallback: number): number => (either(name) === false ? Infinity : number(either(name), fallback, 0, Infinity));
+  const audioOnly = flag(either('config.startAudioOnly') ?? either('config.startLowBandwidthMode'));
   const websocket = absolute(underBase(folder, string(config['websocket'], 'xmpp-websocket')), location);
-  const ownPrejoin = boolean(object(config['prejoinConfig'])['enabled'] ?? config['prejoinPageEnabled'], true);
-  const prejoin = boolean(hash.get('config.prejoinConfig.enabled') ?? hash.get('config.prejoinPageEnabled'), ownPrejoin);
   return {
     hosts: {
       domain,
@@ -130,18 +139,24 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     },
     websocket,
     elsewhere: elsewhere(websocket, domain, location, config),
-    codecs: codecs(
-      hash.get('config.videoQuality.codecPreferenceOrder') ?? object(config['videoQuality'])['codecPreferenceOrder'],
-    ),
+    codecs: codecs(either('config.videoQuality.codecPreferenceOrder')),
     prejoin,
-    startWithAudioMuted: startsMuted('startWithAudioMuted'),
-    startWithVideoMuted: startsMuted('startWithVideoMuted'),
-    startAudioMuted: threshold('startAudioMuted', LARGE_ROOM),
-    startVideoMuted: threshold('startVideoMuted', Infinity),
-    audioQuality: { stereo: boolean(audio('stereo'), false), bitrate: Math.round(number(audio('opusMaxAverageBitrate'), 0, 6_000, 510_000)) },
+    startWithAudioMuted: startsMuted('config.startWithAudioMuted'),
+    startWithVideoMuted: startsMuted('config.startWithVideoMuted') || audioOnly,
+    startAudioMuted: threshold('config.startAudioMuted', LARGE_ROOM),
+    startVideoMuted: threshold('config.startVideoMuted', Infinity),
+    audioQuality: {
+      stereo: flag(either('config.audioQuality.stereo')),
+      bitrate: Math.round(number(either('config.audioQuality.opusMaxAverageBitrate'), 0, 6_000, 510_000)),
+    },
     inviteUrl: string(config['inviteUrl'], ''),
-    resolution: number(override('resolution'), 720, 90, 2160),
-    subject: string(override('subject'), ''),
+    resolution: number(either('config.resolution'), 720, 90, 2160),
+    subject: text(either('config.subject'), MAX_SUBJECT_LENGTH),
+    localSubject: text(either('config.localSubject'), MAX_SUBJECT_LENGTH),
+    title: text(either('config.callDisplayName'), MAX_SUBJECT_LENGTH),
+    audioOnly,
+    lastN: Math.floor(number(either('config.channelLastN'), Infinity, 1, Infinity)),
+    features: readFeatures(either),
     tenant: string(config['tenant'], '') !== '',
     login: loginMethods(config['login'], folder),
   };

@@ -1,4 +1,6 @@
 /** Translation. The English text in the sources is the key, and the tables of other languages are loaded on demand. */
+import { hashParameters } from './address';
+import { inConfig, inLink } from './values';
 
 export type Table = Readonly<Record<string, string>>;
 
@@ -10,10 +12,16 @@ export const LANGUAGES: Readonly<Record<string, () => Promise<{ default: Table }
 
 let table: Table = {};
 
-/** @param wanted the browser's languages, preferred first, e.g. "de-AT" @returns the language in use */
+/** Returns the languages that the link, the browser and config.js ask for, in that order. */
+export function wantedLanguages({ search, hash }: Pick<URL, 'search' | 'hash'>, browser: readonly string[], config: unknown): string[] {
+  const name = 'config.defaultLanguage';
+  return [new URLSearchParams(search).get('lang'), inLink(hashParameters(hash))(name), ...browser, inConfig(config)(name)].filter((tag) => typeof tag === 'string');
+}
+
+/** @param wanted preferred first, e.g. "de-AT", "de_DE" or Jitsi's "frCA" @returns the language in use */
 export async function loadLanguage(wanted: readonly string[]): Promise<string> {
   table = {};
-  const language = wanted.map((tag) => tag.toLowerCase().split('-')[0]!).find((code) => code === 'en' || Object.hasOwn(LANGUAGES, code)) ?? 'en';
+  const language = wanted.map((tag) => tag.split(/[-_]|(?<=[a-z])(?=[A-Z])/)[0]!.toLowerCase()).find((code) => code === 'en' || Object.hasOwn(LANGUAGES, code)) ?? 'en';
   const load = LANGUAGES[language];
   if (!load) return 'en';
   try {

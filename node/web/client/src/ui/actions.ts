@@ -10,14 +10,17 @@ import { t } from '../settings/language';
 export function actionsFor(meeting: Meeting, participant: Participant): Action[] {
   const { id, name, camera, audioMuted, videoMuted, sharing, moderator, hand } = participant;
   const { moderation, state } = meeting;
-  const actions: Action[] = [{ name: 'write', label: t('Send a private message'), act: () => meeting.conversation.open(id) }, pinning(meeting, camera)];
+  const features = state.features.value;
+  const actions: Action[] = [];
+  if (features.privateChat) actions.push({ name: 'write', label: t('Send a private message'), act: () => meeting.conversation.open(id) });
+  actions.push(pinning(meeting, camera));
   if (!state.moderator.value) return actions;
   if (hand > 0) actions.push({ name: 'lower-hand', label: t('Lower hand'), act: () => meeting.media.askToLowerHand(id) });
-  if (!audioMuted) actions.push({ name: 'mute', label: t('Mute'), act: () => moderation.mute(id, 'audio') });
-  if (!videoMuted) actions.push({ name: 'camera-off', label: t('Turn camera off'), act: () => moderation.mute(id, 'video') });
-  if (sharing) actions.push({ name: 'screen-off', label: t('End screen share'), act: () => moderation.mute(id, 'screen') });
+  if (features.muteOthers && !audioMuted) actions.push({ name: 'mute', label: t('Mute'), act: () => moderation.mute(id, 'audio') });
+  if (features.muteOthers && !videoMuted) actions.push({ name: 'camera-off', label: t('Turn camera off'), act: () => moderation.mute(id, 'video') });
+  if (features.muteOthers && sharing) actions.push({ name: 'screen-off', label: t('End screen share'), act: () => moderation.mute(id, 'screen') });
   actions.push(...approvals(meeting, participant));
-  if (!moderator) actions.push({ name: 'grant', label: t('Make moderator'), act: () => moderation.grant(id) });
+  if (features.grantModerator && !moderator) actions.push({ name: 'grant', label: t('Make moderator'), act: () => moderation.grant(id) });
   const kick = (): void =>
     confirm({
       title: t('Remove {name}?', { name: nameOrDefault(name, id) }),
@@ -25,7 +28,7 @@ export function actionsFor(meeting: Meeting, participant: Participant): Action[]
       label: t('Remove from the meeting'),
       onConfirm: () => moderation.kick(id),
     });
-  actions.push({ name: 'kick', label: t('Remove from the meeting'), act: kick, danger: true });
+  if (features.kick) actions.push({ name: 'kick', label: t('Remove from the meeting'), act: kick, danger: true });
   return actions;
 }
 

@@ -1,6 +1,8 @@
 /** Which screen is shown: the start page without a room, else what the meeting's phase says. */
 import { effect } from '@preact/signals';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import type { Host } from '../embed/host';
+import { framedByNamedSite } from '../embed/trust';
 import { readBinding } from '../homing/binding';
 import { findHome, type Home } from '../homing/home';
 import { Meeting } from '../meeting/meeting';
@@ -17,27 +19,34 @@ import { NotFound } from './notfound';
 import { Password } from './password';
 import { Prejoin } from './prejoin';
 import { Room } from './room';
+import { ScreenPicker } from './screenpicker';
 import { Start } from './start';
 import { Unavailable } from './unavailable';
 import { Waiting } from './waiting';
 import { t } from '../settings/language';
 
-/** @param token of the link, '' for none */
-export function App({ token }: { token: string }) {
+interface Visit {
+  /** of the link, '' for none */
+  token: string;
+  /** the site that controls the page through the iframe API */
+  host: Host | null;
+}
+
+export function App(visit: Visit) {
   const path = location.pathname.slice(base().pathname.length);
   if (!isOneRoom(path)) return <NotFound />;
   const room = roomOfPath(path);
   const binding = readBinding(window.config);
   if (binding?.available === false) return <Unavailable title={roomTitle(room)} binding={binding} />;
-  return room === '' ? <Start /> : <AtHome room={room} token={token} />;
+  return room === '' ? <Start /> : <AtHome room={room} {...visit} />;
 }
 
 /** Chooses the node before starting the meeting, because a redirect would discard whatever had been started. */
-function AtHome({ room, token }: { room: string; token: string }) {
+function AtHome({ room, token, host }: Visit & { room: string }) {
   const found = useMemo(() => findHome(window.config, token), []);
   const [home, setHome] = useState<Home | null>(found instanceof Promise ? null : found);
   useEffect(() => void Promise.resolve(found).then(setHome), [found]);
-  if (home !== null) return <InRoom room={room} token={token} home={home} />;
+  if (home !== null) return <InRoom room={room} token={token} host={host} home={home} />;
   return (
     <main class="card">
       <h1>{roomTitle(room)}</h1>
@@ -48,10 +57,10 @@ function AtHome({ room, token }: { room: string; token: string }) {
   );
 }
 
-function InRoom({ room, token, home }: { room: string; token: string; home: Home }) {
+function InRoom({ room, token, host, home }: Visit & { room: string; home: Home }) {
   const { meeting, name, prejoin } = useMemo(() => {
     const hash = hashParameters(location.hash);
-    const config = readConfig(window.config, hash, location, base());
+    const config = readConfig(window.config, hash, location, base(), framedByNamedSite(window.config));
     return {
       meeting: new Meeting(config, room, token),
       name: displayName(hash) || home.name || remembered('displayName'),
@@ -60,9 +69,10 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
   }, [room, token, home]);
   // A rejected user returns to the prejoin screen, even if the link skipped it.
   const [asked, setAsked] = useState(prejoin);
-  const { phase, subject, displayName: called } = meeting.state;
-  const title = subject.value || roomTitle(room);
+  const { phase, subject, localSubject, displayName: called } = meeting.state;
+  const title = localSubject.value || subject.value || meeting.config.title || roomTitle(room);
 
+  useEffect(() => host?.attach(meeting, name), [host, meeting, name]);
   useEffect(() => {
     const { unread, participants } = meeting.state;
     // Somebody who is in another tab sees what they are missing.
@@ -98,9 +108,14 @@ function InRoom({ room, token, home }: { room: string; token: string; home: Home
       return <Password meeting={meeting} title={title} />;
     case 'joining':
     case 'joined':
-      return <Room meeting={meeting} title={title} measured={home.measured} />;
+      return (
+        <>
+          <Room meeting={meeting} title={title} measured={home.measured} />
+          {host && <ScreenPicker picker={host.screenPicker} />}
+        </>
+      );
     case 'left':
     case 'ended':
-      return <Ended meeting={meeting} title={title} />;
+      return <Ended meeting={meeting} title={title} host={host} />;
   }
 }

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import { nameOrDefault } from '../meeting/names';
 import type { BreakoutRooms } from '../modules/breakout';
+import type { Features } from '../settings/features';
 import { t } from '../settings/language';
 import type { ListedRoom } from '../xmpp/breakout';
 import { BreakoutDialog, type Question } from './breakoutdialogs';
@@ -20,7 +21,7 @@ export function BreakoutPanel({ meeting, onClose }: { meeting: Meeting; onClose(
     <Panel title={t('Breakout rooms')} name="breakout" onClose={onClose}>
       <div class="panel-body">
         {rooms.length === 0 && <p class="hint">{t('Breakout rooms split the meeting into smaller groups. There are none yet.')}</p>}
-        {state.moderator.value && <Tools breakout={breakout} ask={ask} />}
+        {state.moderator.value && <Tools breakout={breakout} features={state.features.value} ask={ask} />}
         {rooms.length > 0 && [breakout.main.value, ...rooms].map((room) => <RoomCard key={room.jid} meeting={meeting} room={room} ask={ask} />)}
       </div>
       {question && <BreakoutDialog breakout={breakout} question={question} onClose={() => ask(null)} />}
@@ -28,19 +29,23 @@ export function BreakoutPanel({ meeting, onClose }: { meeting: Meeting; onClose(
   );
 }
 
-function Tools({ breakout, ask }: { breakout: BreakoutRooms; ask(question: Question): void }) {
+function Tools({ breakout, features, ask }: { breakout: BreakoutRooms; features: Features; ask(question: Question): void }) {
   const some = breakout.rooms.value.length > 0;
   const timed = breakout.deadline.value > 0;
   return (
     <div class="tools">
-      <Button name="breakout-add" primary={!some} onClick={() => ask({ about: 'add' })}>
-        {t('Add rooms')}
-      </Button>
+      {features.addBreakoutRooms && (
+        <Button name="breakout-add" primary={!some} onClick={() => ask({ about: 'add' })}>
+          {t('Add rooms')}
+        </Button>
+      )}
       {some && (
         <>
-          <Button name="breakout-assign" onClick={() => breakout.assign()}>
-            {t('Assign automatically')}
-          </Button>
+          {features.assignBreakoutRooms && (
+            <Button name="breakout-assign" onClick={() => breakout.assign()}>
+              {t('Assign automatically')}
+            </Button>
+          )}
           <Button name={timed ? 'breakout-timer-stop' : 'breakout-timer'} onClick={() => (timed ? breakout.setTimer(0) : ask({ about: 'timer' }))}>
             {timed ? t('Stop timer') : t('Set timer')}
           </Button>
@@ -74,7 +79,7 @@ function RoomCard({ meeting: { state, modules: { breakout } }, room, ask }: { me
         <h3>
           <bdi>{name}</bdi> <span class="hint">({room.occupants.length})</span>
         </h3>
-        {!here && (
+        {!here && state.features.value.joinBreakoutRooms && (
           <Button name="breakout-join" label={t('Enter {room}', { room: name })} onClick={() => breakout.join(room.jid)}>
             {t('Enter')}
           </Button>

@@ -31,6 +31,7 @@ export function MicrophoneButton({ meeting }: { meeting: Meeting }) {
       type="button"
       class="round off-when-pressed"
       data-testid="mute"
+      data-feature="microphone"
       aria-label={t('Mute microphone')}
       title={on ? t('Mute microphone (M)') : t('Unmute microphone (M), or hold the space bar to talk')}
       aria-pressed={!on}
@@ -51,6 +52,7 @@ export function CameraButton({ meeting }: { meeting: Meeting }) {
       type="button"
       class="round off-when-pressed"
       data-testid="camera"
+      data-feature="camera"
       aria-label={t('Turn camera off')}
       title={on ? t('Turn camera off (V)') : t('Turn camera on (V)')}
       aria-pressed={!on}
@@ -64,11 +66,11 @@ export function CameraButton({ meeting }: { meeting: Meeting }) {
 }
 
 /** Shown if there is another camera to switch to. */
-export function SwitchCameraButton({ meeting: { local: { devices, list } } }: { meeting: Meeting }) {
+export function SwitchCameraButton({ meeting: { state, local: { devices, list } } }: { meeting: Meeting }) {
   const cameras = list.of('camera').map(({ id }) => id);
-  if (cameras.length < 2 || !devices.cameraOn.value) return null;
+  if (cameras.length < 2 || !devices.cameraOn.value || !state.features.value['toggle-camera']) return null;
   return (
-    <button type="button" class="round switch-camera" data-testid="switch-camera" aria-label={t('Switch camera')} title={t('Switch camera')} onClick={() => void devices.switchCamera(cameras)}>
+    <button type="button" class="round switch-camera" data-testid="switch-camera" data-feature="toggle-camera" aria-label={t('Switch camera')} title={t('Switch camera')} onClick={() => void devices.switchCamera(cameras)}>
       <Icon name="switch" />
     </button>
   );
@@ -82,6 +84,7 @@ function ScreenButton({ meeting }: { meeting: Meeting }) {
       type="button"
       class="round"
       data-testid="share"
+      data-feature="desktop"
       aria-label={t('Share screen')}
       title={sharing ? t('Stop sharing') : t('Share screen')}
       aria-pressed={sharing}
@@ -101,6 +104,7 @@ function HandButton({ meeting }: { meeting: Meeting }) {
       type="button"
       class="round"
       data-testid="hand"
+      data-feature="raisehand"
       aria-label={t('Raise hand')}
       title={up ? t('Lower hand') : t('Raise hand')}
       aria-pressed={up}
@@ -118,15 +122,16 @@ interface Controls {
 }
 
 export function Controls({ meeting, measured }: Controls) {
+  const features = meeting.state.features.value;
   return (
     <div class="controls">
-      <MicrophoneButton meeting={meeting} />
-      <CameraButton meeting={meeting} />
-      {ScreenShare.supported && <ScreenButton meeting={meeting} />}
-      <ReactionsButton meeting={meeting} />
-      <HandButton meeting={meeting} />
+      {features.microphone && <MicrophoneButton meeting={meeting} />}
+      {features.camera && <CameraButton meeting={meeting} />}
+      {features.desktop && ScreenShare.supported && <ScreenButton meeting={meeting} />}
+      {features.reactions && <ReactionsButton meeting={meeting} />}
+      {features.raisehand && <HandButton meeting={meeting} />}
       <More meeting={meeting} measured={measured} />
-      <LeaveButton meeting={meeting} />
+      {features.hangup && <LeaveButton meeting={meeting} />}
     </div>
   );
 }

@@ -1,13 +1,16 @@
+import type { Host } from '../embed/host';
 import type { Meeting } from '../meeting/meeting';
 import { base } from '../settings/basepath';
 import { Legal } from './branding';
 import { useAutofocus } from './focus';
 import { t } from '../settings/language';
 
-export function Ended({ meeting, title }: { meeting: Meeting; title: string }) {
+/** @param host the site that embeds the page, which is told when the user has read why the meeting ended */
+export function Ended({ meeting, title, host }: { meeting: Meeting; title: string; host: Host | null }) {
   const removed = meeting.state.removed.value;
   const first = useAutofocus<HTMLButtonElement>();
   const home = useAutofocus<HTMLAnchorElement>(removed);
+  const close = useAutofocus<HTMLButtonElement>(removed);
   const left = meeting.state.phase.value === 'left';
   return (
     <main class="card">
@@ -20,7 +23,12 @@ export function Ended({ meeting, title }: { meeting: Meeting; title: string }) {
           {t('Join again')}
         </button>
       )}
-      <a ref={home} href={new URL(meeting.config.tenant ? '..' : '.', base()).href}>{t('Start page')}</a>
+      {!host && <a ref={home} href={new URL(meeting.config.tenant ? '..' : '.', base()).href}>{t('Start page')}</a>}
+      {host && !left && (
+        <button type="button" class="secondary" data-testid="close" ref={close} onClick={() => host.emit('video-ready-to-close')}>
+          {t('Close')}
+        </button>
+      )}
       <Legal />
     </main>
   );

@@ -24,6 +24,7 @@ export function FullScreenButton({ gallery: { fullScreen }, place }: { gallery: 
       type="button"
       class="round full-screen"
       data-testid="full-screen"
+      data-feature="fullscreen"
       style={placeStyle(place)}
       aria-label={t('Full screen')}
       title={t('Full screen')}

@@ -28,7 +28,7 @@ export function InviteLink({ config }: { config: Config }) {
     <div class="invite-link">
       <label for={id}>{t('Share this link to invite others:')}</label>
       <input id={id} data-testid="invite-link" ref={link} readOnly value={meetingLink(location, base(), config)} />
-      <button type="button" class="primary" data-testid="invite-copy" onClick={() => void copy()}>
+      <button type="button" class="primary" data-testid="invite-copy" data-feature="invite" onClick={() => void copy()}>
         {t('Copy link')}
       </button>
       <p role="status">{result}</p>

@@ -3,7 +3,7 @@ import type { Meeting } from '../meeting/meeting';
 import { t } from '../settings/language';
 import { confirm } from './confirm';
 import { Icon } from './icons';
-import { Menu } from './menu';
+import { Menu, type Action } from './menu';
 
 export function LeaveButton({ meeting }: { meeting: Meeting }) {
   const { state, modules } = meeting;
@@ -11,15 +11,15 @@ export function LeaveButton({ meeting }: { meeting: Meeting }) {
   const others = state.participants.value.length + modules.lobby.guests.value.length + modules.breakout.rooms.value.length > 0;
   if (!state.moderator.value || !others || !modules.components.has('end_conference')) {
     return (
-      <button type="button" class="round danger" data-testid="leave" aria-label={t('Leave')} title={t('Leave')} onClick={leave}>
+      <button type="button" class="round danger" data-testid="leave" data-feature="hangup" aria-label={t('Leave')} title={t('Leave')} onClick={leave}>
         <Icon name="leave" />
       </button>
     );
   }
   const label = t('End meeting for all');
   const end = (): void => confirm({ title: t('End the meeting for all?'), text: t('Everybody is disconnected. The chat and the polls are lost.'), label, onConfirm: () => modules.endForAll() });
-  const actions = [
-    { name: 'leave', label: t('Leave meeting'), act: leave },
+  const actions: Action[] = [
+    { name: 'leave', label: t('Leave meeting'), act: leave, feature: 'hangup' },
     { name: 'end', label, act: end, danger: true },
   ];
   return <Menu label={t('Leave')} name="leave" icon="leave" danger actions={actions} />;

@@ -1,5 +1,6 @@
 /** Login with a password or an OpenID Connect provider, and logout. */
 import { useState } from 'preact/hooks';
+import { framed, inDesktopApp } from '../embed/trust';
 import type { Meeting } from '../meeting/meeting';
 import { explainLogin } from '../meeting/person';
 import type { LoginMethods } from '../settings/config';
@@ -30,8 +31,9 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   return (
     <Dialog title={t('Log in')} onClose={onClose}>
       {passwords && <ByPassword meeting={meeting} onDone={onClose} />}
+      {/* Providers do not let their pages be framed. */}
       {openid.map(({ name, url }) => (
-        <a key={url} class="secondary" data-testid="log-in-at" href={backTo(url, meeting.roomNode)}>
+        <a key={url} class="secondary" data-testid="log-in-at" href={backTo(url, meeting.roomNode, inDesktopApp())} target={framed() ? '_blank' : undefined}>
           {t('Log in with {name}', { name })}
         </a>
       ))}
@@ -42,10 +44,15 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   );
 }
 
-/** Returns the node's login URL for a provider, which leads back to the room with a token. @param room URL-encoded */
-export function backTo(url: string, room: string): string {
+/**
+ * Returns the node's login URL for a provider, which leads back to the room with a token.
+ * @param room URL-encoded
+ * @param app whether the user returns to Jitsi's desktop app
+ */
+export function backTo(url: string, room: string, app = false): string {
   const way = new URL(url);
   way.search += `${way.search === '' ? '' : '&'}room=${room}`;
+  if (app) way.search += `&state=${encodeURIComponent(JSON.stringify({ electron: true }))}`;
   return way.href;
 }
 

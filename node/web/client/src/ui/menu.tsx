@@ -1,6 +1,7 @@
 /** A button that opens a menu of actions. */
 import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
+import type { Feature } from '../settings/features';
 import { Icon, type IconName } from './icons';
 
 export interface Action {
@@ -10,6 +11,8 @@ export interface Action {
   danger?: boolean;
   /** drawn before the label */
   sign?: ComponentChildren;
+  /** the name by which an embedding site knows the item */
+  feature?: Feature;
 }
 
 interface Menu {
@@ -77,7 +80,7 @@ export function Menu({ label, actions, name = 'menu', icon = 'more', bare = fals
         <Icon name={icon} />
       </button>
       <div ref={list} id={id} popover="auto" class={`menu${bare ? ' bare' : ''}`} role="menu" aria-label={label} onToggle={toggled} onKeyDown={key}>
-        {actions.map(({ name, label: what, act, danger, sign }) => (
+        {actions.map(({ name, label: what, act, danger, sign, feature }) => (
           <button
             key={name}
             type="button"
@@ -85,6 +88,7 @@ export function Menu({ label, actions, name = 'menu', icon = 'more', bare = fals
             tabIndex={-1}
             class={danger ? 'danger' : ''}
             data-testid={`do-${name}`}
+            data-feature={feature}
             title={bare ? what : undefined}
             onClick={() => {
               close();

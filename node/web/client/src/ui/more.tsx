@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import type { PanelName } from '../meeting/state';
+import type { Feature } from '../settings/features';
 import { Icon, type IconName } from './icons';
 import { Lock } from './lock';
 import { canLogIn, LoggedIn, LogIn } from './login';
@@ -25,21 +26,24 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
   const float: Action = meeting.gallery.pictureInPicture.value
     ? { name: 'picture-in-picture', label: t('Close picture-in-picture'), act: () => floating.close() }
     : { name: 'picture-in-picture', label: t('Picture-in-picture'), act: () => floating.open() };
+  const features = state.features.value;
+  const item = (feature: Feature, action: Action, available = true): Action[] => (available && features[feature] ? [{ ...action, feature }] : []);
+  const account = who === '' ? opening('log-in', t('Log in'), 'person') : opening('logged-in', t('Logged in as {name}', { name: who }), 'person');
   const actions = [
-    opening('devices', t('Settings'), 'devices'),
-    opening('rename', t('Change your name'), 'edit'),
-    ...(PictureInPicture.supported ? [{ ...float, sign: <Icon name="floating" /> }] : []),
-    ...(moderator && components.has('room_metadata') ? [panel('host', t('Host controls'))] : []),
-    ...(moderator ? [opening('lock', t('Password'), 'lock')] : []),
-    ...(components.has('breakout_rooms') && (moderator || breakout.rooms.value.length > 0) ? [panel('breakout', t('Breakout rooms'))] : []),
-    ...(components.has('polls') ? [panel('polls', t('Polls'))] : []),
-    ...(components.has('speakerstats') ? [opening('speaker-stats', t('Speaking time'), 'timer')] : []),
-    opening('network', t('Network'), 'network'),
-    ...(who !== '' ? [opening('logged-in', t('Logged in as {name}', { name: who }), 'person')] : canLogIn(meeting.config.login) ? [opening('log-in', t('Log in'), 'person')] : []),
+    ...item('settings', opening('devices', t('Settings'), 'devices')),
+    ...item('profile', opening('rename', t('Change your name'), 'edit')),
+    ...item('toggle-pip', { ...float, sign: <Icon name="floating" /> }, PictureInPicture.supported),
+    ...item('security', panel('host', t('Host controls')), moderator && components.has('room_metadata')),
+    ...item('security', opening('lock', t('Password'), 'lock'), moderator),
+    ...item('participants-pane', panel('breakout', t('Breakout rooms')), components.has('breakout_rooms') && ((moderator && features.addBreakoutRooms) || breakout.rooms.value.length > 0)),
+    ...item('polls', panel('polls', t('Polls')), components.has('polls')),
+    ...item('stats', opening('speaker-stats', t('Speaking time'), 'timer'), components.has('speakerstats')),
+    ...item('settings', opening('network', t('Network'), 'network')),
+    ...item('profile', account, who !== '' || canLogIn(meeting.config.login)),
   ];
   return (
     <>
-      <Menu label={t('More')} name="more" id="more-button" actions={actions} />
+      {actions.length > 0 && <Menu label={t('More')} name="more" id="more-button" actions={actions} />}
       {open === 'devices' && <Settings meeting={meeting} onClose={close} />}
       {open === 'rename' && <Rename meeting={meeting} onClose={close} />}
       {open === 'lock' && <Lock meeting={meeting} onClose={close} />}

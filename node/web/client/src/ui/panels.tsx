@@ -30,17 +30,20 @@ export function PanelButtons({ meeting }: { meeting: Meeting }) {
   const waiting = lobby.guests.value.length;
   const people = t('People: {count}', { count: present });
   const [unread, unseen] = [state.unread.value, polls.unread.value];
+  const features = state.features.value;
   return (
     <>
-      {polls.all.value.length > 0 && <PanelButton meeting={meeting} name="polls" label={unseen > 0 ? t('Polls, {count} new', { count: unseen }) : t('Polls')} count={unseen} counted="polls-unread" />}
-      <PanelButton
-        meeting={meeting}
-        name="people"
-        label={waiting > 0 ? `${people}. ${t('In the lobby: {count}', { count: waiting })}` : people}
-        count={waiting || present}
-        counted={waiting > 0 ? 'lobby-count' : 'present'}
-      />
-      <PanelButton meeting={meeting} name="chat" label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')} count={unread} counted="unread" />
+      {features.polls && polls.all.value.length > 0 && <PanelButton meeting={meeting} name="polls" label={unseen > 0 ? t('Polls, {count} new', { count: unseen }) : t('Polls')} count={unseen} counted="polls-unread" />}
+      {features['participants-pane'] && (
+        <PanelButton
+          meeting={meeting}
+          name="people"
+          label={waiting > 0 ? `${people}. ${t('In the lobby: {count}', { count: waiting })}` : people}
+          count={waiting || present}
+          counted={waiting > 0 ? 'lobby-count' : 'present'}
+        />
+      )}
+      {features.chat && <PanelButton meeting={meeting} name="chat" label={unread > 0 ? t('Chat, {unread} unread', { unread }) : t('Chat')} count={unread} counted="unread" />}
     </>
   );
 }
@@ -59,7 +62,7 @@ function PanelButton({ meeting, name, label, count, counted }: PanelButton) {
   const { panel } = meeting.state;
   const open = panel.value === name;
   return (
-    <button id={`${name}-button`} type="button" class="round" data-testid={name} aria-label={label} title={label} aria-expanded={open} onClick={() => (open ? closePanel(meeting) : (panel.value = name))}>
+    <button id={`${name}-button`} type="button" class="round" data-testid={name} data-feature={name === 'people' ? 'participants-pane' : name} aria-label={label} title={label} aria-expanded={open} onClick={() => (open ? closePanel(meeting) : (panel.value = name))}>
       <Icon name={name} />
       {count > 0 && (
         <span class={`badge ${counted}`} data-testid={counted}>

@@ -32,7 +32,7 @@ export function Participants({ meeting, onClose }: { meeting: Meeting; onClose()
   return (
     <Panel title={t('People')} name="participants" onClose={onClose}>
       <LobbyList lobby={meeting.modules.lobby} />
-      {state.moderator.value && others.length > 0 && (
+      {state.moderator.value && state.features.value.muteOthers && others.length > 0 && (
         <button type="button" class="secondary" data-testid="mute-others" onClick={() => moderation.muteOthers()}>
           {t('Mute everybody else')}
         </button>
@@ -45,7 +45,7 @@ export function Participants({ meeting, onClose }: { meeting: Meeting; onClose()
       <ul aria-label={t('People')} tabIndex={0}>
         {rows.sort((a, b) => place(a) - place(b)).map(({ row }) => row)}
       </ul>
-      <InviteLink config={meeting.config} />
+      {state.features.value.invite && <InviteLink config={meeting.config} />}
     </Panel>
   );
 }

@@ -10,8 +10,8 @@ import { t } from '../settings/language';
 
 export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; title: string; name: string; arrived: string }) {
   const { local: { devices }, person } = meeting;
-  const [typed, setTyped] = useState<string | null>(name === '' ? null : name);
-  const shown = typed ?? person.name.value;
+  const [typed, setTyped] = useState<string | null>(null);
+  const shown = typed ?? (name || person.name.value);
   const first = useAutofocus<HTMLInputElement>(shown === '');
   const refused = person.refused.value;
   useEffect(() => {

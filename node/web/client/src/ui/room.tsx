@@ -52,7 +52,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
       <footer>
         <Controls meeting={meeting} measured={measured} />
         <div class="panels">
-          <ViewButton meeting={meeting} />
+          {state.features.value.tileview && <ViewButton meeting={meeting} />}
           <PanelButtons meeting={meeting} />
         </div>
       </footer>
@@ -68,6 +68,7 @@ function ViewButton({ meeting: { stage } }: { meeting: Meeting }) {
       type="button"
       class="round"
       data-testid="view"
+      data-feature="tileview"
       aria-label={t('Speaker view')}
       title={t('Speaker view (W)')}
       aria-pressed={stage.on.value}

@@ -15,6 +15,7 @@ export function Settings({ meeting: { local, gallery, alerts }, onClose }: { mee
         <Level local={local} />
         <DeviceOptions local={local} />
         <Checkbox name="data-saver" on={gallery.dataSaver} label={t('Data saver: fewer and smaller videos')} />
+        <Checkbox name="audio-only" on={gallery.audioOnly} label={t('Audio only: no cameras, only shared screens')} />
         <Checkbox name="sounds" on={alerts.sounds} label={t('Sounds for raised hands, messages and arrivals')} />
         <Checkbox
           name="keys"

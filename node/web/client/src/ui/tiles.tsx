@@ -24,14 +24,15 @@ export function Tiles({ meeting }: { meeting: Meeting }) {
   const box = useRef<HTMLDivElement>(null);
   useViewport(box, gallery);
   const alone = state.phase.value === 'joined' && !state.reconnecting.value && meeting.modules.breakout.rooms.value.length === 0 && state.participants.value.length === 0;
+  const features = state.features.value;
   const front = gallery.front.value;
 
   // Every participant keeps one element at one position in the DOM. Moving it would interrupt its media and drop the focus.
   return (
     <div class="stage">
-      {alone && <Invite config={meeting.config} />}
+      {alone && features.invite && <Invite config={meeting.config} />}
       <div class="tiles" ref={box}>
-        {front && <FullScreenButton gallery={gallery} place={front} />}
+        {front && features.fullscreen && <FullScreenButton gallery={gallery} place={front} />}
         {gallery.tiles.value.map(({ video, ...position }) =>
           video.owner ? (
             <Remote key={video.source} meeting={meeting} screen={video.screen} owner={video.owner} {...position} />
@@ -101,7 +102,7 @@ interface Remote {
 
 /** A tile on another page has stable props and reads only its audio track, so a change in a large room does not render it. */
 function Remote({ meeting, screen, owner, large, place }: Remote) {
-  const { state, stage, local } = meeting;
+  const { state, stage, local, gallery } = meeting;
   const { id } = owner;
   const name = nameOrDefault(owner.name, id);
   const track = screen ? null : state.trackOf(id, 'audio');
@@ -115,7 +116,7 @@ function Remote({ meeting, screen, owner, large, place }: Remote) {
     large,
     pinned: stage.pinned.value.includes(source),
     onPin: () => stage.pin(source),
-    video: screen || !owner.videoMuted ? state.trackOf(id, 'video', screen) : null,
+    video: screen || !(owner.videoMuted || gallery.audioOnly.value) ? state.trackOf(id, 'video', screen) : null,
     suspended: state.suspended.value.has(source),
   };
   if (screen) {

@@ -18,6 +18,8 @@ export interface OwnPresence {
   room: string;
   nick: string;
   displayName: string;
+  /** URL */
+  avatar?: string;
   sources: SourceInfo;
   /** video codecs that we accept, preferred first */
   codecs: readonly string[];
@@ -43,6 +45,7 @@ export function ownPresence(own: OwnPresence): Element {
     x('jitsi_participant_codecList', {}, own.codecs.join()),
     own.hand === null ? undefined : x('jitsi_participant_raisedHand', {}, String(own.hand)),
     own.displayName === '' ? undefined : x('nick', { xmlns: NS.nick }, own.displayName),
+    own.avatar ? x('avatar-url', {}, own.avatar) : undefined,
   );
 }
 

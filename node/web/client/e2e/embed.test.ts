@@ -1,0 +1,128 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { build } from 'vite';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Guest, LOOKS, newRoom, SILENT, SOON, useBrowser } from './guest';
+import { freePort, startNode } from './node';
+
+declare global {
+  interface Window {
+    /** These three are set by site/app.js. */
+    api: Record<string, (...args: unknown[]) => unknown>;
+    events: { name: string; id?: string }[];
+    messages: { method: string }[];
+  }
+}
+
+useBrowser();
+
+let node: Awaited<ReturnType<typeof startNode>>;
+let domain: string;
+let named: string;
+let unnamed: string;
+const servers: Server[] = [];
+
+async function serveSite(script: string): Promise<string> {
+  const server = createServer(({ url }, response) => {
+    response.setHeader('Content-Type', url === '/app.js' ? 'text/javascript' : 'text/html');
+    response.end(url === '/app.js' ? script : '<!doctype html><main></main><script src="/app.js"></script>');
+  }).listen(0, '127.0.0.1');
+  servers.push(server);
+  await once(server, 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+beforeAll(async () => {
+  const lib = { entry: 'e2e/site/app.js', formats: ['iife' as const], name: 'site' };
+  const [bundle] = [await build({ configFile: false, logLevel: 'error', define: { 'process.env.NODE_ENV': '"production"' }, build: { write: false, minify: false, lib } })].flat();
+  if (!bundle || !('output' in bundle)) throw new Error('the site was not built');
+  named = await serveSite(bundle.output[0].code);
+  unnamed = await serveSite(bundle.output[0].code);
+  const port = await freePort();
+  domain = `localhost:${port}`;
+  node = await startNode('--https', `127.0.0.1:${port}`, '--embed', `${named},${unnamed.replace('127.0.0.1', '*.localhost')}`);
+});
+
+afterAll(async () => {
+  for (const server of servers) server.close().closeAllConnections();
+  await node.stop();
+});
+
+async function embed(site: string, name: string, props: object) {
+  const all = { domain, userInfo: { displayName: name }, configOverwrite: { prejoinConfig: { enabled: false } }, ...props };
+  const guest = await Guest.at('', { site, room: `?props=${encodeURIComponent(JSON.stringify(all))}`, options: { ignoreHTTPSErrors: true } });
+  const { page } = guest;
+  await page.waitForFunction(() => 'api' in window);
+  const call = (method: string, ...args: unknown[]) => page.evaluate(([of, values]) => window.api[of]!(...values), [method, args] as const);
+  return {
+    guest,
+    call,
+    frame: page.frameLocator('iframe'),
+    command: (...args: unknown[]) => call('executeCommand', ...args),
+    gets: (event: string, fields: object = {}) => expect.poll(() => page.evaluate(() => window.events), SOON).toContainEqual(expect.objectContaining({ name: event, ...fields })),
+  };
+}
+
+test('a named site joins, mutes, gets events and hangs up with the React SDK', async () => {
+  const room = `team/${newRoom()}`;
+  const configOverwrite = { prejoinConfig: { enabled: 0 }, disablePolls: 1, toolbarButtons: ['microphone', 'chat', 'hangup'], buttonsWithNotifyClick: ['chat'] };
+  const ann = await embed(named, 'Ann', { roomName: room, lang: 'de', configOverwrite });
+  await ann.gets('participantRoleChanged', { role: 'moderator' });
+  await ann.gets('videoConferenceJoined', { displayName: 'Ann', breakoutRoom: false });
+  expect(ann.guest.requests.map((request) => request.url())).toContain(`https://${domain}/team/external_api.js`);
+
+  const bob = await Guest.in(room, 'Bob', { site: node.origin, hash: SILENT });
+  await Promise.all([bob.sees('Ann', LOOKS[0]!.hue), bob.hears('Ann', LOOKS[0]!.tone), bob.page.waitForSelector('h1:text-is("Budget")')]);
+  await ann.gets('participantJoined', { displayName: 'Bob' });
+  expect([await ann.call('getNumberOfParticipants'), await ann.call('isAudioMuted')]).toEqual([2, false]);
+
+  await ann.command('toggleAudio');
+  await bob.page.waitForSelector(`${bob.tile('Ann')}[data-audio-muted]`);
+  await ann.gets('audioMuteStatusChanged', { muted: true });
+  expect(await ann.call('isAudioMuted')).toBe(true);
+  await expect(ann.call('getLivestreamUrl')).rejects.toThrow('not supported');
+
+  await ann.command('sendChatMessage', 'hello');
+  await bob.reads('hello');
+  await bob.write('hi');
+  await ann.gets('incomingMessage', { nick: 'Bob', message: 'hi', privateMessage: false });
+
+  expect(await ann.frame.locator('footer > div > button').evaluateAll((all) => all.map(({ dataset }) => dataset['testid']))).toEqual(['mute', 'leave', 'chat']);
+  expect(await ann.frame.getByTestId('leave').getAttribute('aria-label')).toBe('Verlassen');
+  await ann.frame.getByTestId('chat').click();
+  await ann.gets('toolbarButtonClicked', { key: 'chat', preventExecution: true });
+  expect(await ann.frame.getByTestId('chat').getAttribute('aria-expanded')).toBe('false');
+
+  await ann.command('hangup');
+  await bob.page.waitForSelector(bob.tile('Ann'), { state: 'detached' });
+  await ann.gets('videoConferenceLeft');
+  await expect.poll(() => ann.guest.page.title(), SOON).toBe('closed');
+});
+
+test('a site that is not named cannot frame the page, and cannot command it where the browser lets it', async () => {
+  const room = newRoom();
+  const bob = await Guest.in(room, 'Bob', { site: node.origin, hash: SILENT });
+  const { guest: blocked } = await embed(unnamed, 'Eve', { roomName: room });
+  await expect.poll(() => blocked.complaints, SOON).toContainEqual(expect.stringContaining('frame-ancestors'));
+  expect(await blocked.page.evaluate(() => window.messages)).toEqual([]);
+  await blocked.page.close();
+  blocked.complaints.length = 0;
+
+  // For browsers the wildcard stands for any number of labels. Like any link, the frame joins with microphone and camera off.
+  const { guest: { page }, frame } = await embed(unnamed.replace('127.0.0.1', 'two.labels.localhost'), 'Mallory', { roomName: room });
+  await frame.locator('[data-phase=joined]').waitFor();
+  const inner = page.frames()[1]!;
+  await inner.evaluate(() => addEventListener('message', ({ data }) => data === 'last' && (document.body.dataset['received'] = '')));
+  await page.evaluate(() => {
+    for (const name of ['toggle-audio', 'toggle-video', 'video-hangup']) {
+      frames[0]!.postMessage(JSON.stringify({ postis: true, scope: 'jitsi_meet_external_api_0', method: 'message', params: { type: 'event', data: { name, data: [] } } }), '*');
+    }
+    frames[0]!.postMessage('last', '*');
+  });
+  await inner.waitForSelector('body[data-received]');
+  expect(await inner.locator(':is([data-testid=mute], [data-testid=camera])[aria-pressed=true]').count()).toBe(2);
+  await bob.page.waitForSelector(`${bob.tile('Mallory')}[data-audio-muted]`);
+  expect(await bob.tiles()).toBe(2);
+  expect(await page.evaluate(() => window.messages.filter(({ method }) => method !== '__ready__'))).toEqual([]);
+});
