@@ -63,6 +63,8 @@ var engines = map[string]string{
 	"node/internal/webhook/event":     "every node gives one event the same id",
 	"node/internal/webhook/outbox":    "what is retried when is tested in virtual time",
 
+	"signaling/stream/internal/bosh": "which response carries what is tested with the time as an argument",
+
 	"cascade/link/internal/congestion": "the estimate follows from feedback alone",
 	"cascade/link/internal/repair":     "what is retransmitted when is tested packet by packet",
 }

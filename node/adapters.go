@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
@@ -83,6 +84,17 @@ func (r remoteSessions) Fetch(ctx context.Context, token string) error {
 	}
 	return r.n.resume.Fetch(ctx, token)
 }
+
+// Locate implements [streamproxy.Sessions].
+func (r remoteSessions) Locate(ctx context.Context, sid string) (identity.Name, error) {
+	if r.n.resume == nil {
+		return "", resume.ErrUnknown
+	}
+	return r.n.resume.Locate(ctx, sid)
+}
+
+// Reachable implements [streamproxy.Sessions]. It is called only for a node that Locate has returned.
+func (r remoteSessions) Reachable(node identity.Name) bool { return r.n.resume.Reachable(node) }
 
 // Open implements [bridge.Elsewhere].
 func (r remoteSessions) Open(ctx context.Context, a bridge.Address, client bridge.End) (bridge.Way, bool) {

@@ -102,6 +102,7 @@ type Node struct {
 	public      *publicHandler
 	streams     *stream.Server
 	streamProxy *streamproxy.Proxy
+	boshProxy   *streamproxy.BOSH
 	channels    *bridge.Server
 	rooms       *conference.Rooms
 	media       media.Transports
@@ -213,7 +214,9 @@ func (n *Node) Stop(ctx context.Context) error {
 	n.stopOnce.Do(func() {
 		start := time.Now()
 		n.cancel()
+		n.streams.EndBOSH()
 		err = n.listeners.Shutdown(ctx)
+		n.boshProxy.Close()
 		if n.mesh != nil {
 			n.resume.Close()
 			n.mover.Close()

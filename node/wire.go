@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"net/http"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/member"
@@ -85,12 +86,14 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Name: n.name, ClientHeaderKey: n.cfg.Secret.Derive("client introduction"), Network: n.network, Cluster: n.cluster,
 		Site: n.sites.Own, Nearest: n.placement.NearestAllowed, Stop: ctx.Done(), Log: n.log,
 	}
+	n.boshProxy = streamproxy.NewBOSH(n.streamProxy, remoteSessions{n}, n.placement.Nodes)
 	n.streams = stream.NewServer(stream.Config{
 		Domain:    n.cfg.Domain,
 		Node:      string(n.name),
 		Handler:   streamHandler{n, router},
 		Log:       n.log,
 		Elsewhere: remoteSessions{n},
+		Holders:   n.boshProxy,
 		Origins:   []string{"*"}, // node/web has already checked the origin
 		Coming:    func() bool { return n.mover != nil && n.mover.ExpectsArrival() },
 		Instead:   n.streamProxy.Route,
@@ -169,6 +172,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Embed: n.cfg.Embed, Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
+		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),
 		Bridge:     n.channels,
 		Conference: access.ConferenceHandler{Domain: n.cfg.Domain, Login: n.login, Rooms: n.rooms},
 		Homing:     n.placement,

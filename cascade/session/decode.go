@@ -16,6 +16,7 @@ const MaxSize = 4 << 20
 const (
 	maxUnacked   = 10_000
 	maxRooms     = 64
+	maxResponses = 16
 	maxFeatures  = 512
 	maxSources   = 256
 	maxEncodings = 32
@@ -130,6 +131,29 @@ func (s *Stream) field(tag uint64, v []byte) error {
 		return number(&s.Recorded, v)
 	case tagStreamPerson:
 		return text(&s.Person, v)
+	case tagStreamBOSH:
+		s.BOSH = &BOSH{}
+		return fields(v, s.BOSH.field)
+	}
+	return nil
+}
+
+func (b *BOSH) field(tag uint64, v []byte) error {
+	switch tag {
+	case tagBOSHWait:
+		return number(&b.Wait, v)
+	case tagBOSHReceived:
+		return number(&b.Received, v)
+	case tagBOSHPartial:
+		return number(&b.Partial, v)
+	case tagBOSHAnswered:
+		return number(&b.Answered, v)
+	case tagBOSHKept:
+		var n uint32
+		if err := number(&n, v); err != nil {
+			return err
+		}
+		return add(&b.Kept, maxResponses, n)
 	}
 	return nil
 }

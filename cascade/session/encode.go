@@ -50,6 +50,15 @@ const (
 	tagStreamPerson
 	tagStreamRevived
 	tagStreamRecorded
+	tagStreamBOSH
+)
+
+const (
+	tagBOSHWait = iota + 1
+	tagBOSHReceived
+	tagBOSHPartial
+	tagBOSHAnswered
+	tagBOSHKept
 )
 
 const (
@@ -237,6 +246,19 @@ func (w *writer) stream(s *Stream) {
 	w.text(tagStreamPerson, s.Person)
 	w.flag(tagStreamRevived, s.Revived)
 	w.number(tagStreamRecorded, uint64(s.Recorded))
+	if s.BOSH != nil {
+		w.record(tagStreamBOSH, func(w *writer) { w.bosh(s.BOSH) })
+	}
+}
+
+func (w *writer) bosh(b *BOSH) {
+	w.number(tagBOSHWait, uint64(b.Wait))
+	w.number(tagBOSHReceived, b.Received)
+	w.number(tagBOSHPartial, uint64(b.Partial))
+	w.number(tagBOSHAnswered, b.Answered)
+	for _, n := range b.Kept {
+		w.item(tagBOSHKept, binary.AppendUvarint(nil, uint64(n)))
+	}
 }
 
 func (w *writer) occupancy(o *Occupancy) {

@@ -68,6 +68,17 @@ type Stream struct {
 	// first Recorded of Unacked, and none of the rest.
 	Revived  bool
 	Recorded uint32
+	// BOSH is nil unless the client uses BOSH. ResumeToken is then its session id, and Unacked begins with what the kept responses carry.
+	BOSH *BOSH
+}
+
+// BOSH is the state of a client's requests (XEP-0124), which are numbered by their rid.
+type BOSH struct {
+	Wait     uint32   // seconds for which a request may be held
+	Received uint64   // all requests up to this one have been read
+	Partial  uint32   // elements of the next one that have been read
+	Answered uint64   // all requests up to this one have a response
+	Kept     []uint32 // how many stanzas the last responses carry, oldest first
 }
 
 // Occupancy is what the room knows of the participant.

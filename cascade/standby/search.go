@@ -35,6 +35,7 @@ const (
 	Found           // it came with the answer, from its holder or from the record of a dead one
 	Refused         // the token is forged
 	Unknown         // nobody has it
+	Located         // its holder keeps it: see [Search.Holder]
 )
 
 // Search looks for one session. It ends with an answer, or when nobody is left to ask; how long the client waits is its caller's.
@@ -51,12 +52,25 @@ type Search struct {
 	// grace is until when a node may answer that seemed dead after it was asked. It keeps no copy of a record that it has sent.
 	grace time.Time
 	count int
+	// locates says that the search is only for the holder.
+	locates bool
 }
 
 // NewSearch returns a search by the node self for the session of a token.
 func NewSearch(self identity.Name, t session.Token) *Search {
 	return &Search{token: t, self: self, at: identity.Name(t.Node), asked: make(map[identity.Name]int)}
 }
+
+// NewLocator returns a search for the holder of a session. If the likely nodes do not know it, the search asks all others: the session
+// of a node that was drained and is gone may have no record that points to its new holder.
+func NewLocator(self identity.Name, t session.Token) *Search {
+	s := NewSearch(self, t)
+	s.locates = true
+	return s
+}
+
+// Holder returns the node that has the session when the state is Located.
+func (s *Search) Holder() identity.Name { return s.at }
 
 // State returns how far the search has come.
 func (s *Search) State() State { return s.state }
@@ -77,7 +91,13 @@ func (s *Search) Next(now time.Time, v View) (ask identity.Name, until time.Time
 		s.lacks(s.to)
 		s.to, s.grace = "", s.until
 	}
-	if ask = s.candidate(v); ask == "" || s.count >= asks+standbys*len(v.Regions) {
+	if ask = s.candidate(v); s.count >= asks+standbys*len(v.Regions) {
+		ask = ""
+	}
+	if ask == "" && s.locates {
+		ask = s.unasked(v)
+	}
+	if ask == "" {
 		if now.Before(s.grace) {
 			return "", s.grace
 		}
@@ -114,6 +134,16 @@ func (s *Search) candidate(v View) identity.Name {
 	return ""
 }
 
+// unasked returns a node that has not been asked yet, "" when there is none.
+func (s *Search) unasked(v View) identity.Name {
+	for _, n := range Choose(s.token.Address, v.Alive, nil) {
+		if _, asked := s.asked[n]; !asked {
+			return n
+		}
+	}
+	return ""
+}
+
 // fresh reports whether a node may have something else to say than before.
 func (s *Search) fresh(n identity.Name) bool {
 	knew, asked := s.asked[n]
@@ -145,7 +175,9 @@ func (s *Search) Answer(from identity.Name, code wire.SoughtCode, at identity.Na
 			s.state = Here
 			return
 		}
-		s.at = at
+		if s.at = at; at == from && s.locates {
+			s.state = Located
+		}
 	case wire.SoughtFailed: // it lives: nobody may go on with what is kept of it
 		s.state = Unknown
 	case wire.SoughtUnknown:

@@ -264,7 +264,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case Seek:
 		f.Token += "t"
-		f.Without = ascending(f.Without)
+		f.Without, f.Locate = ascending(f.Without), true
 		return f
 	case Sought:
 		f.Code = SoughtCode(rapid.IntRange(int(SoughtUnknown), int(SoughtWhole)).Draw(t, "code"))

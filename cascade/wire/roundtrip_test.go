@@ -74,8 +74,12 @@ func TestTruncatedIsRefused(t *testing.T) {
 	})
 }
 
-// withoutSum is a digest or a list of holders as nodes write it that know no sums.
+// withoutSum is a frame as nodes write it that do not know its optional last field, such as a sum.
 func withoutSum(f Frame) Frame {
+	if s, ok := f.(Seek); ok {
+		s.Locate = false
+		return s
+	}
 	if h, ok := f.(Holders); ok {
 		h.Stored = 0
 		return h

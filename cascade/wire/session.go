@@ -11,6 +11,8 @@ type Seek struct {
 	Token string
 	// Without are nodes that are dead or do not have the session, in order: the receiver does not point to them.
 	Without []identity.Name
+	// Locate asks the holder of a BOSH session to keep it, and to answer with SoughtAt and its own name.
+	Locate bool
 }
 
 // SoughtCode says what became of a Seek.
@@ -72,6 +74,11 @@ func (f *Seek) fields(c *coder) {
 	number(c, &f.ID, 0, anything)
 	token(c, &f.Token)
 	nodes(c, &f.Without)
+	if c.reading && len(c.buf) > 0 || !c.reading && f.Locate { // older nodes omit and skip it
+		set := uint8(1)
+		number(c, &set, 1, 1)
+		f.Locate = true
+	}
 }
 
 func (f *Sought) fields(c *coder) {

@@ -45,8 +45,7 @@ const (
 // brandingKeys are the keys of the section that the node interprets. All others go into config.js.
 var brandingKeys = []string{"title", "logo", "colours", "colors", "imprint", "privacy"}
 
-// reservedClientKeys are the keys of config.js that the node sets itself, and "bosh", which would send clients to a
-// missing endpoint.
+// reservedClientKeys are the keys of config.js that the node sets itself.
 var reservedClientKeys = []string{
 	"hosts", "websocket", "websocketKeepAliveUrl", "enableWebsocketResume", "conferenceRequestUrl", "bosh", "p2p", "bridgeChannel", "flags",
 	"deploymentInfo", "enableIceRestart", "tenant", "nearest", "branding", "login", "embed",

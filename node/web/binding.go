@@ -65,6 +65,7 @@ func (c *configJS) applyBinding(bindings Bindings, r *http.Request) {
 			base += "/" + first
 		}
 		c.WebsocketKeepAliveURL = base + "/xmpp-websocket"
+		c.BOSH = base + "/http-bind"
 		c.Websocket = strings.Replace(c.WebsocketKeepAliveURL, "http", "ws", 1)
 	}
 }

@@ -99,7 +99,7 @@ func TestGeneratedKeysCannotBeOverridden(t *testing.T) {
 	}
 	for key := range all {
 		_, err := config.Load([]string{"--client", `{"` + key + `": {}}`}, []string{"HOME=/home/op"})
-		if overridable := key == "videoQuality" || key == "useTurnUdp" || key == "xmppPing"; (err == nil) != overridable {
+		if overridable := key == "videoQuality" || key == "useTurnUdp" || key == "xmppPing" || key == "testing"; (err == nil) != overridable {
 			t.Errorf("%s: %v; list it in config.said, or here if an organisation may choose it", key, err)
 		}
 	}

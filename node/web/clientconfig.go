@@ -14,7 +14,7 @@ import (
 )
 
 // clientConfig serves /config.js, the configuration of Jitsi clients. Its URLs use the scheme and host of the client's
-// request. "bosh" is omitted because there is no BOSH. "deploymentInfo" has no shard: a client leaves its conference
+// request. Jitsi's clients prefer "websocket" to "bosh". "deploymentInfo" has no shard: a client leaves its conference
 // when the shard changes, and all nodes act as one.
 //
 // These keys go beyond what Jitsi clients know:
@@ -41,6 +41,8 @@ type (
 		Hosts                 hostNames       `json:"hosts"`
 		Websocket             string          `json:"websocket"`
 		WebsocketKeepAliveURL string          `json:"websocketKeepAliveUrl"`
+		BOSH                  string          `json:"bosh"`
+		Testing               testingKeys     `json:"testing"`
 		EnableWebsocketResume bool            `json:"enableWebsocketResume"`
 		EnableICERestart      bool            `json:"enableIceRestart"`
 		XMPPPing              xmppPing        `json:"xmppPing"`
@@ -70,6 +72,10 @@ type (
 		Interval  int `json:"interval"`
 		Timeout   int `json:"timeout"`
 		Threshold int `json:"threshold"` // number of pings that may time out
+	}
+	testingKeys struct {
+		// The percentage of the mobile apps of 2023 that use the WebSocket instead of BOSH.
+		MobileXMPPWsThreshold int `json:"mobileXmppWsThreshold"`
 	}
 	p2p struct {
 		Enabled     bool     `json:"enabled"`
@@ -107,6 +113,8 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Hosts:                 hostNames{Domain: c.cfg.Domain, MUC: rooms, Focus: "focus." + c.cfg.Domain},
 		Websocket:             socket + "/xmpp-websocket",
 		WebsocketKeepAliveURL: base + "/xmpp-websocket",
+		BOSH:                  base + "/http-bind",
+		Testing:               testingKeys{MobileXMPPWsThreshold: 100},
 		EnableWebsocketResume: true,
 		EnableICERestart:      true,
 		XMPPPing:              defaultPing,

@@ -24,7 +24,7 @@ func TestRoomPathsServeThePage(t *testing.T) {
 	}
 	for _, path := range []string{
 		"/interface_config.js", "/team/interface_config.js", "/libs/app.bundle.min.js", "/team/libs/x.js", "/static/close.html", "/static/",
-		"/http-bind", "/favicon.ico", "/.well-known/acme-challenge/x", "/assets/old.js", "/api/v1/rooms", "/a/b/c",
+		"/favicon.ico", "/.well-known/acme-challenge/x", "/assets/old.js", "/api/v1/rooms", "/a/b/c",
 	} {
 		w := request(h, "GET", path, nil)
 		if kind := w.Header().Get("Content-Type"); w.Code != http.StatusNotFound || !strings.HasPrefix(kind, "text/plain") || strings.Count(w.Body.String(), "\n") != 1 {

@@ -8,6 +8,7 @@
 //	GET  /config.js                       configuration of the page and of Jitsi clients; with ?room=, a bound room's [Placement]
 //	GET  /external_api.js                 the script of the iframe API; also as external_api.min.js, and below /libs/
 //	GET  /xmpp-websocket                  XMPP over WebSocket (RFC 7395); a plain GET is a client's keep-alive
+//	POST /http-bind                       XMPP over BOSH (XEP-0124, XEP-0206)
 //	GET  /colibri-ws/...                  a participant's bridge channel
 //	POST /conference-request/v1           conference request as JSON, at most 16 KiB
 //	GET  /about/health                    200 while the node serves, else 503; the cluster's pages measure the RTT with it
@@ -92,6 +93,7 @@ type OpenID struct {
 // Services holds the handlers behind the public routes.
 type Services struct {
 	XMPP       http.Handler // /xmpp-websocket
+	BOSH       http.Handler // /http-bind
 	Bridge     http.Handler // /colibri-ws/
 	Conference http.Handler // POST /conference-request/v1: a JSON value of at most 16 KiB in, JSON out
 	Health     func() error // returns nil while the node serves
@@ -118,6 +120,7 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	page.bindings, page.embed = services.Bindings, cfg.Embed
 	mux := http.NewServeMux()
 	mux.Handle("/xmpp-websocket", cors.enforce("GET", services.XMPP))
+	mux.Handle("/http-bind", cors.enforce("POST", services.BOSH))
 	mux.Handle("/colibri-ws/", cors.enforce("GET", services.Bridge))
 	mux.Handle("/conference-request/v1", cors.enforce("POST", requireJSON(services.Conference)))
 	mux.Handle("/config.js", readOnly(clientConfig{cfg, services.Homing, services.Bindings, brandingOf(cfg.Client, page.logoPath)}))

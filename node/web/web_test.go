@@ -212,6 +212,8 @@ func TestClientConfig(t *testing.T) {
 		"hosts":                 map[string]any{"domain": "meet.example.org", "muc": "conference.meet.example.org", "focus": "focus.meet.example.org"},
 		"websocket":             "ws://localhost:8080/xmpp-websocket",
 		"websocketKeepAliveUrl": "http://localhost:8080/xmpp-websocket",
+		"bosh":                  "http://localhost:8080/http-bind",
+		"testing":               map[string]any{"mobileXmppWsThreshold": 100.},
 		"enableWebsocketResume": true, "enableIceRestart": true,
 		"xmppPing":             map[string]any{"interval": 5000., "timeout": 3000., "threshold": 1.},
 		"conferenceRequestUrl": "http://localhost:8080/conference-request/v1",

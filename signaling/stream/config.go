@@ -26,6 +26,8 @@ type Config struct {
 	Address func(*http.Request) netip.Addr
 	// Elsewhere finds the sessions of tokens that this server does not know. Nil: there is no other server.
 	Elsewhere Elsewhere
+	// Holders passes on the BOSH requests of sessions that are not here. Nil: there is no other server.
+	Holders Holders
 	// Coming reports whether a session may be on its way here from another server: a client that is quicker waits for it.
 	// Nil stands for never.
 	Coming func() bool
@@ -47,14 +49,14 @@ type Elsewhere interface {
 
 // Limits bounds what clients can take. A field that is zero stands for its default.
 type Limits struct {
-	Sessions int // sessions, and separately sockets: 20000
+	Sessions int // sessions, and separately sockets and BOSH sessions: 20000
 
 	FirstMessage int           // bytes of a message before authentication: 10 KiB
 	Message      int           // bytes of a message after it: 256 KiB
 	Negotiation  time.Duration // until authenticated, and again until bound or resumed: 10 s
 
 	StanzaRate, StanzaBurst int // stanzas and other elements of a stream, per second: 20, 200
-	ByteRate, ByteBurst     int // bytes, per second: 64 KiB, 512 KiB
+	ByteRate, ByteBurst     int // bytes, per second: 64 KiB, 512 KiB, which is also the most that one BOSH request may have
 
 	// Connects from one IPv4 address or IPv6 /64 per second: 20, 400. Loopback is exempt.
 	ConnectRate, ConnectBurst int
@@ -70,6 +72,7 @@ type Limits struct {
 	Ping   time.Duration // between WebSocket pings: 30 s
 	Pong   time.Duration // for the answer: 20 s
 	Resume time.Duration // a suspended session waits for its client: 60 s
+	Hold   time.Duration // a BOSH request waits for something to carry: 25 s
 	Linger time.Duration // a stream that the server ends has to say so and to close: 2 s
 	Fetch  time.Duration // for a session to come from another server: 4 s
 
@@ -109,6 +112,7 @@ func (l Limits) orDefault() Limits {
 		{&l.Ping, 30 * time.Second},
 		{&l.Pong, 20 * time.Second},
 		{&l.Resume, 60 * time.Second},
+		{&l.Hold, 25 * time.Second},
 		{&l.Linger, 2 * time.Second},
 		{&l.Fetch, 4 * time.Second},
 	} {

@@ -61,6 +61,14 @@
 // ([Session.Guard]), because clients break when a counter decreases. A resumption waits for the next snapshot, for at
 // most 1.5 s.
 //
+// # BOSH
+//
+// [Server.ServeBOSH] carries the same streams over BOSH (XEP-0124, XEP-0206), without stream management. The session id
+// has the form of a resume token. internal/bosh orders the requests, and a poller drives it. A request is held for at
+// most Limits.Hold. After 5 s without one the session is suspended, and the next request resumes it. A request for a
+// session of another server is forwarded there ([Holders]); if that server cannot be reached, the session is fetched.
+// Export loses nothing. After Revive, what the client sent since the snapshot is lost.
+//
 // # Order of handler calls
 //
 // Handler calls for one session are serialized and come in this order:

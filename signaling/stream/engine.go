@@ -48,7 +48,9 @@ type step struct {
 	id     string // of the IQ that binds
 	token  string
 	h      uint32
-	resume bool // enable: resumption is wanted
+	// failed: the condition of the stream error
+	condition string
+	resume    bool // enable: resumption is wanted
 	// login: what the client says, with a mechanism when it begins anew
 	mechanism string
 	data      []byte
@@ -64,6 +66,8 @@ type engine struct {
 	phase    phase
 	opened   bool // <open/> was sent
 	attempts int
+	// unmanaged: the transport has its own acknowledgements, so stream management is not offered.
+	unmanaged bool
 	// asks: somebody finds out who clients are; talking: and has asked this one something. mechanisms are those besides ANONYMOUS.
 	asks, talking bool
 	mechanisms    []string
@@ -130,7 +134,7 @@ func (e *engine) element(now time.Time, el *stanza.Element) step {
 		return e.fail("invalid-namespace", "a stream begins with <open/> in "+nsFraming, nil)
 	case e.phase == authenticating:
 		return e.login(now, el)
-	case el.Space == nsManaging:
+	case el.Space == nsManaging && !e.unmanaged:
 		return e.management(el)
 	case el.Space != stanza.Client:
 		return e.fail("unsupported-stanza-type", "", nil)
@@ -154,7 +158,7 @@ func (e *engine) open(el *stanza.Element) step {
 	e.opened = true
 	features := mechanismsFrame(e.mechanisms)
 	if e.phase == reopening {
-		features = featuresFrame()
+		features = featuresFrame(!e.unmanaged)
 	}
 	e.phase++
 	return step{write: [][]byte{openFrame(e.domain, e.streamID), features}}
@@ -274,7 +278,12 @@ func answer(el *stanza.Element) step { return step{kind: answered, write: [][]by
 
 // fail ends the stream with an error.
 func (e *engine) fail(condition, text string, extra *stanza.Element) step {
-	return step{kind: failed, write: e.end(errorFrame(condition, text, extra))}
+	return step{kind: failed, condition: condition, write: e.end(errorFrame(condition, text, extra))}
+}
+
+// failLate ends the stream of a client that wants to bind after a late log-in (see [Verdict]).
+func (e *engine) failLate() step {
+	return e.fail("not-authorized", "what the client logged in with no longer counts", nil)
 }
 
 // timeout ends a stream that was not established before the deadline.

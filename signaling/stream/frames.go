@@ -27,6 +27,8 @@ func openFrame(domain, id string) []byte {
 	return stanza.New(nsFraming, "open", "from", domain, "id", id, "version", "1.0", "xml:lang", "en").Bytes()
 }
 
+func isOpenFrame(frame []byte) bool { return bytes.HasPrefix(frame, []byte("<open ")) }
+
 // inStream writes an element of the stream namespace. Its prefix is the one exception to the rule that nothing has one:
 // clients look for the literal names stream:features and stream:error.
 func inStream(name string, children ...*stanza.Element) []byte {
@@ -60,7 +62,10 @@ func mechanismsFrame(besides []string) []byte {
 	return inStream("features", all.With(stanza.New(nsSASL, "mechanism").WithText("ANONYMOUS")))
 }
 
-func featuresFrame() []byte {
+func featuresFrame(managed bool) []byte {
+	if !managed {
+		return inStream("features", stanza.New(nsBind, "bind"))
+	}
 	return inStream("features", stanza.New(nsBind, "bind"), stanza.New(nsManaging, "sm"))
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
+	"github.com/atoll-mesh/atoll/signaling/stream/internal/bosh"
 )
 
 // Suspend cuts the socket as if the network had. When the handler is told Suspended, all that the session has counted has been
@@ -32,6 +33,8 @@ func (s *Session) Export() session.Stream {
 	}
 	s.over = true
 	value := session.Stream{JID: s.jid, Received: s.ledger.received, Acked: s.ledger.acked, Unacked: s.ledger.unacked, Rooms: s.names.All(), Person: s.person}
+	value.BOSH = s.poller.export()
+	s.poller.wake()
 	if s.ledger.resumable {
 		value.ResumeToken = s.token.String()
 	}
@@ -60,7 +63,7 @@ func (s *Session) Snapshot() (value session.Stream, ok bool) {
 	}
 	return session.Stream{
 		JID: s.jid, ResumeToken: s.token.String(), Received: s.ledger.handled, Acked: s.ledger.acked, Unacked: slices.Clone(s.ledger.unacked),
-		Rooms: s.names.All(), Person: s.person,
+		Rooms: s.names.All(), Person: s.person, BOSH: s.poller.export(),
 	}, true
 }
 
@@ -139,6 +142,15 @@ func (s *Session) restore(value session.Stream, revived bool) error {
 	l.known = len(value.Unacked)
 	if value.Revived {
 		l.revived, l.known = true, min(l.known, int(value.Recorded))
+	}
+	if value.BOSH != nil {
+		value.Revived, value.Recorded = l.revived, uint32(l.known)
+		window, err := bosh.Import(value)
+		if err != nil {
+			return fmt.Errorf("import session of %s: %w", s.endpoint, err)
+		}
+		s.poller = newPoller(s, window)
+		s.poller.engine.establish(s.jid)
 	}
 	for _, xml := range value.Unacked {
 		l.unacked = append(l.unacked, xml)

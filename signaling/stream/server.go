@@ -20,7 +20,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/session"
 )
 
-// Server accepts client streams. It is an http.Handler for the path of the WebSocket.
+// Server accepts client streams. It is an http.Handler for the path of the WebSocket, and [Server.ServeBOSH] is that of BOSH.
 type Server struct {
 	config    Config
 	limits    Limits
@@ -40,6 +40,7 @@ type Server struct {
 	sessions map[string]*Session // by address of the resume token
 	jids     map[string]*Session // by full JID
 	ids      map[room.EndpointID]*Session
+	polled   map[string]*Session // BOSH sessions, also before they are bound, by address of the session id
 }
 
 // NewServer makes a server. It runs until Close.
@@ -52,6 +53,7 @@ func NewServer(c Config) *Server {
 		sessions:  make(map[string]*Session),
 		jids:      make(map[string]*Session),
 		ids:       make(map[room.EndpointID]*Session),
+		polled:    make(map[string]*Session),
 		fetches:   make(chan struct{}, limits.Fetches),
 	}
 	s.life, s.end = context.WithCancel(context.Background())
@@ -81,25 +83,34 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.stats.refused.Add(1)
 		http.Error(w, "pages of this origin may not connect", http.StatusForbidden)
 	case s.refusing() && !s.keeps(r.URL.Query().Get("previd")): // also for who went elsewhere: it would come back
-		if s.config.Instead != nil {
-			if other := s.config.Instead(r); other != nil {
-				other.ServeHTTP(w, r)
-				return
-			}
-		}
-		s.stats.refused.Add(1)
-		w.Header().Set("Retry-After", "1")
-		http.Error(w, "this node takes nobody new", http.StatusServiceUnavailable)
+		s.turnAway(w, r)
 	case !slices.Contains(subprotocols(r), "xmpp"):
 		s.stats.refused.Add(1)
 		http.Error(w, "the subprotocol xmpp is required (RFC 7395)", http.StatusBadRequest)
 	case !s.addresses.allow(time.Now(), s.address(r)):
-		s.stats.refused.Add(1)
-		w.Header().Set("Retry-After", "5")
-		http.Error(w, "too many connections from this address", http.StatusTooManyRequests)
+		s.tooOften(w)
 	default:
 		s.accept(w, r)
 	}
+}
+
+// turnAway answers a client that [Server.Refuse] keeps out.
+func (s *Server) turnAway(w http.ResponseWriter, r *http.Request) {
+	if s.config.Instead != nil {
+		if other := s.config.Instead(r); other != nil {
+			other.ServeHTTP(w, r)
+			return
+		}
+	}
+	s.stats.refused.Add(1)
+	retryLater(w, "this node takes nobody new")
+}
+
+// tooOften answers a client whose address exceeds the connect rate.
+func (s *Server) tooOften(w http.ResponseWriter) {
+	s.stats.refused.Add(1)
+	w.Header().Set("Retry-After", "5")
+	http.Error(w, "too many connections from this address", http.StatusTooManyRequests)
 }
 
 // Busy reports whether half of what sessions share is in use: no more of them should be sent much at once.
@@ -174,12 +185,8 @@ func (s *Server) accept(w http.ResponseWriter, r *http.Request) {
 	}
 	k := newSocket(s, conn, h.conduit, newEngine(time.Now(), s.config.Domain, uuid.NewString(), s.limits))
 	k.previd = r.URL.Query().Get("previd")
-	k.base, k.network = socketURL(r), networkOf(s.address(r))
-	if s.config.Login != nil {
-		k.token = tokenOf(r)
-		k.secure = strings.HasPrefix(k.base, "wss:") || s.address(r).IsLoopback()
-		k.engine.asks, k.engine.mechanisms = true, s.config.Login.Mechanisms(k.visitor())
-	}
+	k.origin = s.originOf(r)
+	s.prepareLogin(k, r)
 	s.mu.Lock()
 	closing := s.closing
 	s.sockets[k] = struct{}{}
@@ -196,6 +203,25 @@ func (s *Server) accept(w http.ResponseWriter, r *http.Request) {
 		delete(s.sockets, k)
 		s.mu.Unlock()
 	}()
+}
+
+// origin is how a client reaches the server.
+type origin struct {
+	base    string // beginning of the URLs by which it came
+	network netip.Prefix
+}
+
+func (s *Server) originOf(r *http.Request) origin {
+	return origin{base: socketURL(r), network: networkOf(s.address(r))}
+}
+
+// prepareLogin takes what the log-in needs from the request that opens a stream.
+func (s *Server) prepareLogin(k *socket, r *http.Request) {
+	if s.config.Login != nil {
+		k.token = tokenOf(r)
+		k.secure = strings.HasPrefix(k.base, "wss:") || s.address(r).IsLoopback()
+		k.engine.asks, k.engine.mechanisms = true, s.config.Login.Mechanisms(k.visitor())
+	}
 }
 
 // tokenOf returns the token that a client came with, "" for none.
@@ -269,10 +295,11 @@ func (s *Server) keeps(token string) bool {
 // bind makes a session for a socket.
 func (s *Server) bind(k *socket, st step) step {
 	if k.late {
-		return k.engine.fail("not-authorized", "what the client logged in with no longer counts", nil)
+		return k.engine.failLate()
 	}
 	owner, endpoint := s.newOwner()
-	t := newSession(s, owner, uuid.NewString()[:8], endpoint, newToken(s.config.Node))
+	t := newSession(s, newToken(s.config.Node))
+	t.identify(owner, newResource(), endpoint)
 	t.socket, t.base, t.network, t.person = k, k.base, k.network, k.person
 	if err := s.remember(t); err != nil {
 		s.stats.refused.Add(1)
@@ -286,6 +313,8 @@ func (s *Server) bind(k *socket, st step) step {
 	t.bound()
 	return st
 }
+
+func newResource() string { return uuid.NewString()[:8] }
 
 // newOwner makes a bare JID whose endpoint id is not in use here.
 func (s *Server) newOwner() (string, room.EndpointID) {
@@ -334,20 +363,25 @@ func (s *Server) fetch(text string) {
 	if known { // and the secret is wrong
 		return
 	}
-	select {
-	case s.fetches <- struct{}{}:
-	default:
-		s.stats.fetchesRefused.Add(1)
-		return
-	}
-	defer func() { <-s.fetches }()
-	ctx, cancel := context.WithTimeout(s.life, s.limits.Fetch)
-	defer cancel()
-	if err := s.config.Elsewhere.Fetch(ctx, text); err != nil {
+	if err := s.search(func(ctx context.Context) error { return s.config.Elsewhere.Fetch(ctx, text) }); err != nil {
 		s.log.Debug("session not found", "error", err)
 		return
 	}
 	s.stats.fetched.Add(1)
+}
+
+// search runs a search at other servers within Limits.Fetch and Limits.Fetches.
+func (s *Server) search(find func(context.Context) error) error {
+	select {
+	case s.fetches <- struct{}{}:
+	default:
+		s.stats.fetchesRefused.Add(1)
+		return errBusy
+	}
+	defer func() { <-s.fetches }()
+	ctx, cancel := context.WithTimeout(s.life, s.limits.Fetch)
+	defer cancel()
+	return find(ctx)
 }
 
 // Prove returns the session of a resume token when the token is right. known says that there is a session at its address: then a
@@ -398,7 +432,8 @@ func (s *Server) adopt(value session.Stream, revived, arriving bool) (*Session, 
 	if !ok {
 		return nil, fmt.Errorf("import session of %s: it has no resume token", endpoint)
 	}
-	imported := newSession(s, owner, resource, endpoint, t)
+	imported := newSession(s, t)
+	imported.identify(owner, resource, endpoint)
 	if arriving {
 		imported.arriving.Store(true)
 		imported.turn <- struct{}{}
@@ -432,12 +467,18 @@ func (s *Server) remember(t *Session) error {
 		return fmt.Errorf("the token, the JID or the endpoint id is in use")
 	}
 	s.sessions[t.token.Address], s.jids[t.jid], s.ids[t.endpoint] = t, t, t
+	if t.poller != nil {
+		s.polled[t.token.Address] = t
+	}
 	return nil
 }
 
 func (s *Server) forget(t *Session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.polled[t.token.Address] == t {
+		delete(s.polled, t.token.Address)
+	}
 	if s.jids[t.jid] == t {
 		delete(s.sessions, t.token.Address)
 		delete(s.jids, t.jid)
@@ -480,6 +521,7 @@ func (s *Server) Close() {
 		sockets = append(sockets, k)
 	}
 	s.mu.Unlock()
+	s.EndBOSH()
 	for _, t := range sessions {
 		t.close(Shutdown, "system-shutdown")
 		if t.suspended() {

@@ -20,6 +20,7 @@ type Session struct {
 	owner    string // bare JID
 	endpoint room.EndpointID
 	token    session.Token
+	poller   *poller // nil unless the client uses BOSH; such a session exists before it has a JID
 
 	// turn is held during calls of the handler: they come one at a time. It is a channel so that waiting for it is no
 	// waiting for a lock.
@@ -41,11 +42,12 @@ type Session struct {
 	person  string // who the client is, as the log-in has it
 }
 
-func newSession(s *Server, owner, resource string, endpoint room.EndpointID, t session.Token) *Session {
-	return &Session{
-		server: s, jid: owner + "/" + resource, owner: owner, endpoint: endpoint, token: t, turn: make(chan struct{}, 1),
-		ledger: ledger{weight: newWeight(s.limits, s.reserve)},
-	}
+func newSession(s *Server, t session.Token) *Session {
+	return &Session{server: s, token: t, turn: make(chan struct{}, 1), ledger: ledger{weight: newWeight(s.limits, s.reserve)}}
+}
+
+func (s *Session) identify(owner, resource string, endpoint room.EndpointID) {
+	s.jid, s.owner, s.endpoint = owner+"/"+resource, owner, endpoint
 }
 
 // Settle lets in who waits for a session of [Server.Arrive]. A second call does nothing.
@@ -112,7 +114,9 @@ func (s *Session) Send(xml []byte) {
 	xml = s.names.Apply(xml)
 	ask := s.ledger.give(xml)
 	fits := !s.ledger.over(s.server.limits)
-	if s.socket != nil {
+	if s.poller != nil {
+		s.poller.wake()
+	} else if s.socket != nil {
 		fits = fits && s.socket.queue.put(xml) && (!ask || s.socket.queue.put(ackRequest))
 	}
 	suspended := !fits && s.end(Overflow, "resource-constraint")
@@ -141,15 +145,16 @@ func (s *Session) end(cause Cause, condition string) (suspended bool) {
 		return false
 	}
 	s.ending = cause
-	if s.socket == nil {
-		return true
-	}
-	if condition == "" {
+	switch {
+	case s.poller != nil:
+		s.poller.end(terminalOf(condition, errorFrame(condition, "", nil)))
+	case s.socket == nil:
+	case condition == "":
 		s.socket.finish(closeFrame)
-	} else {
+	default:
 		s.socket.finish(errorFrame(condition, "", nil), closeFrame)
 	}
-	return false
+	return s.socket == nil
 }
 
 // route counts a stanza that came by k and hands it to the handler. A nil stanza is counted only. It reports false, and does
@@ -161,6 +166,9 @@ func (s *Session) route(k *socket, el *stanza.Element) (live bool) {
 	live = s.socket == k && s.ending == 0
 	if live {
 		s.ledger.take()
+	}
+	if live && s.poller != nil {
+		s.poller.window.Advance()
 	}
 	s.mu.Unlock()
 	if live && el != nil {
@@ -244,7 +252,7 @@ func (s *Session) resume(k *socket, h uint32) (ok bool, detail *stanza.Element) 
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
 	s.mu.Lock()
-	if s.over || s.ending != 0 || !s.ledger.resumable {
+	if s.over || s.ending != 0 || !s.ledger.resumable || s.poller != nil {
 		s.mu.Unlock()
 		return false, nil
 	}
@@ -296,6 +304,7 @@ func (s *Session) detach(k *socket, cause Cause) {
 	}
 	if cause == 0 {
 		s.await()
+		s.poller.wake()
 		s.mu.Unlock()
 		s.server.log.Debug("session suspended", "endpoint", s.endpoint)
 		s.server.config.Handler.Suspended(s)
@@ -309,8 +318,12 @@ func (s *Session) finish(cause Cause) {
 	s.over = true
 	s.ledger.drop()
 	s.stopExpiry()
+	s.poller.finish()
 	s.mu.Unlock()
 	s.server.forget(s)
+	if s.jid == "" { // the handler has never heard of it
+		return
+	}
 	s.server.stats.closed(cause)
 	s.server.log.Debug("session closed", "endpoint", s.endpoint, "cause", cause)
 	s.server.config.Handler.Closed(s, cause)

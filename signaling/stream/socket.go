@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/netip"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -14,16 +13,17 @@ import (
 )
 
 // socket is one WebSocket: a reader that owns the engine, and while there is something to write a writer that empties the queue.
+// The socket of a [poller] has no connection and no queue.
 type socket struct {
+	origin
+
 	server   *Server
 	conn     *websocket.Conn
 	conduit  *conduit
 	queue    *queue
-	engine   *engine  // of the reader
-	session  *Session // of the reader; nil until bound or resumed
-	previd   string   // resume token in the URL: the log-in takes its owner's identity over
-	base     string   // beginning of the URLs by which the client came
-	network  netip.Prefix
+	engine   *engine                 // of the reader
+	session  *Session                // of the reader; nil until bound or resumed
+	previd   string                  // resume token in the URL: the log-in takes its owner's identity over
 	secure   bool                    // nobody on the way reads what it says
 	token    string                  // for the log-in, in the URL or as bearer
 	person   string                  // that the log-in found

@@ -17,6 +17,12 @@
 // A node that pins its sessions ([Config].PinSessions, --handover off) gives none up: the client is told that there is
 // no such session, and starts a new one.
 //
+// # Locating a BOSH session
+//
+// The requests of a BOSH session may reach any node, so the session stays at its holder. [Service.Locate] is the same
+// search, but the holder only names itself. If the likely nodes do not know the session, all others are asked. If the
+// holder is dead, the asking node continues from the standby's record.
+//
 // # Standby records
 //
 // With standby enabled, the rooms are asked once a second for the records that are outdated, and they push records

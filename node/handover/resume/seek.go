@@ -14,12 +14,19 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/stream"
 )
 
-// flight is one search in progress, shared by all WebSockets that presented its token.
+type flightKey struct {
+	token   string
+	locates bool // the session is to stay where it is
+}
+
+// flight is one search in progress, shared by all WebSockets or requests that presented its token.
 type flight struct {
+	key    flightKey
 	token  session.Token
 	search *standby.Search
 	answer chan struct{} // signalled when an answer arrives
 	done   chan struct{} // closed when the search ends
+	holder identity.Name // when it has ended without an error
 	err    error
 
 	// The service's lock guards these fields and search.
@@ -47,40 +54,53 @@ const retryInterval = 50 * time.Millisecond
 
 // Fetch implements stream.Elsewhere.
 func (s *Service) Fetch(ctx context.Context, token string) error {
-	t, ok := session.ParseToken(token)
+	_, err := s.join(ctx, flightKey{token: token})
+	return err
+}
+
+// join waits for a search, which it starts if necessary, and returns the node that has the session then.
+func (s *Service) join(ctx context.Context, key flightKey) (identity.Name, error) {
+	t, ok := session.ParseToken(key.token)
 	if !ok {
-		return ErrUnknown
+		return "", ErrUnknown
+	}
+	newSearch := standby.NewSearch
+	if key.locates {
+		newSearch = standby.NewLocator
 	}
 	s.mu.Lock()
-	f := s.flights[token]
+	f := s.flights[key]
 	first := f == nil
 	if first {
 		s.stats.Searches++
-		f = &flight{token: t, search: standby.NewSearch(s.cfg.Self, t), answer: make(chan struct{}, 1), done: make(chan struct{}), parts: make(map[uint64][][]byte)}
-		s.flights[token] = f
+		f = &flight{
+			key: key, token: t, search: newSearch(s.cfg.Self, t), holder: s.cfg.Self,
+			answer: make(chan struct{}, 1), done: make(chan struct{}), parts: make(map[uint64][][]byte),
+		}
+		s.flights[key] = f
 	}
 	s.mu.Unlock()
 	if first {
 		// The search outlives the WebSocket that started it, because the client will reconnect.
-		if !s.spawn(func() { s.runSearch(token, f) }) {
-			return errClosed
+		if !s.spawn(func() { s.runSearch(f) }) {
+			return "", errClosed
 		}
 	}
 	select {
 	case <-f.done:
-		return f.err
+		return f.holder, f.err
 	case <-ctx.Done():
-		return fmt.Errorf("find session: %w", ctx.Err())
+		return "", fmt.Errorf("find session: %w", ctx.Err())
 	}
 }
 
-func (s *Service) runSearch(token string, f *flight) {
+func (s *Service) runSearch(f *flight) {
 	ctx, cancel := context.WithTimeout(s.ctx, searchTimeout)
 	defer cancel()
-	s.awaitTransfer(ctx, token)
+	s.awaitTransfer(ctx, f.key.token)
 	f.err = s.find(ctx, f)
 	s.mu.Lock()
-	delete(s.flights, token)
+	delete(s.flights, f.key)
 	for id, other := range s.requests {
 		if other == f {
 			delete(s.requests, id)
@@ -88,6 +108,8 @@ func (s *Service) runSearch(token string, f *flight) {
 	}
 	if f.err == nil {
 		s.stats.Found++
+	}
+	if f.err == nil && f.holder == s.cfg.Self {
 		s.trail.Back(f.token.Address)
 	}
 	for _, parts := range f.parts {
@@ -146,9 +168,12 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 		s.mu.Lock()
 		next, until := f.search.Next(now, view)
 		state, without := f.search.State(), f.search.Without()
+		if state == standby.Located {
+			f.holder = f.search.Holder()
+		}
 		if next != "" {
 			s.lastID++
-			ask, to = wire.Seek{ID: s.lastID, Token: f.token.String(), Without: without}, next
+			ask, to = wire.Seek{ID: s.lastID, Token: f.token.String(), Without: without, Locate: f.key.locates}, next
 			s.requests[ask.ID] = f
 		}
 		s.mu.Unlock()
@@ -160,6 +185,8 @@ func (s *Service) find(ctx context.Context, f *flight) error {
 			until = now.Add(retryInterval) // the session is in transit
 		case standby.Found:
 			return s.importSession(ctx, f)
+		case standby.Located:
+			return nil
 		case standby.Refused:
 			return errForged
 		case standby.Unknown:
@@ -268,7 +295,7 @@ func (s *Service) handleSought(from identity.Name, f wire.Sought) {
 func (s *Service) IsExpected(token string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.flights[token] != nil
+	return s.flights[flightKey{token: token}] != nil
 }
 
 // importSession imports a session that arrived as serialized state.
@@ -305,11 +332,17 @@ func (s *Service) importSession(ctx context.Context, f *flight) error {
 
 // handleSeek answers a node that a client has reconnected to.
 func (s *Service) handleSeek(from identity.Name, f wire.Seek) {
+	if f.Locate && s.claim(from, f) {
+		return
+	}
 	proven, known := s.cfg.Streams.Prove(f.Token)
 	s.mu.Lock()
 	inProgress := s.transferring[f.Token] // during a transfer the session is gone, and its new holder is not recorded yet
 	s.mu.Unlock()
 	switch {
+	case proven != nil && f.Locate: // it has just arrived
+		s.handleSeek(from, f)
+		return
 	case proven != nil && (s.cfg.PinSessions || len(s.allowedNodes(proven.JID(), from)) == 0):
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtFailed, Parts: 1})
 		return

@@ -34,6 +34,7 @@ type Mesh interface {
 // Streams are the XMPP streams of this node.
 type Streams interface {
 	Prove(token string) (s *stream.Session, known bool)
+	HoldsBOSH(sid string) (jid string, ok bool)
 	Session(jid string) *stream.Session
 	Import(session.Stream) (*stream.Session, error)
 }
@@ -98,7 +99,7 @@ type Service struct {
 	keeper         *standby.Keeper
 	trail          *standby.Trail // by the address part of the token
 	moved          *standby.Trail // by endpoint
-	flights        map[string]*flight
+	flights        map[flightKey]*flight
 	requests       map[uint64]*flight // by ID of the Seek
 	lastID         uint64
 	transfers      int
@@ -129,7 +130,7 @@ type Stats struct {
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, keeper: standby.NewKeeper(cfg.Limits), trail: standby.NewTrail(), moved: standby.NewTrail(),
-		flights: make(map[string]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
+		flights: make(map[flightKey]*flight), requests: make(map[uint64]*flight), records: make(map[string]*standbyRecord), recordsByToken: make(map[string]*standbyRecord),
 		transferring: make(map[string]chan struct{}),
 		outbound:     make(map[uint64]*outboundChannel), inbound: make(map[inboundKey]*inboundChannel),
 	}

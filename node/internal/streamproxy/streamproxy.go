@@ -1,8 +1,12 @@
-// Package streamproxy forwards the XMPP WebSockets that reach a draining node to a peer.
+// Package streamproxy forwards XMPP clients to a peer: new streams that reach a draining node ([Proxy]), and BOSH requests whose session is at
+// another node ([BOSH]). Both go to the peer's HTTP or HTTPS port.
 //
 // Jitsi's clients act on DNS answers that are several seconds old, and give up when they are refused. A redirect by <close see-other-uri=""/>
 // (RFC 7395 3.6.1) does not help, because Strophe drops all its handlers when it follows one. The draining node therefore acts as a reverse proxy.
 // When it stops, the client resumes wherever the domain points then.
+//
+// The holder of a BOSH session is remembered until a request to it fails. Connections to it are kept for a minute, and a request ends as soon as
+// the holder is found dead.
 //
 // Both ends apply the region bindings: the proxy when it chooses a peer, and the peer in [Proxy.Guard].
 package streamproxy
@@ -87,8 +91,11 @@ func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Req
 		},
 		Rewrite: func(req *httputil.ProxyRequest) {
 			req.Out.URL.Scheme, req.Out.URL.Host = "http", "node" // the dialer chooses the host and adds TLS
-			proxy.SignClient(req.Out.Header, r, p.ClientHeaderKey, time.Now())
-			req.Out.Header.Add("Via", "1.1 "+viaPrefix+string(p.Name))
+			p.introduce(req.Out.Header, r)
+		},
+		ModifyResponse: func(response *http.Response) error {
+			response.Header.Del("Access-Control-Allow-Origin") // this node has set it too, and browsers reject two
+			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			p.Log.Debug("cannot forward a stream to a peer", "error", err)
@@ -99,16 +106,26 @@ func (p *Proxy) Forward(upstreams []Upstream, w http.ResponseWriter, r *http.Req
 	reverse.ServeHTTP(w, r.WithContext(ctx))
 }
 
+// introduce tells the peer who forwards a request, and how the client made it.
+func (p *Proxy) introduce(outgoing http.Header, client *http.Request) {
+	proxy.SignClient(outgoing, client, p.ClientHeaderKey, time.Now())
+	outgoing.Add("Via", "1.1 "+viaPrefix+string(p.Name))
+}
+
 // Guard refuses streams that a peer forwards in violation of the region bindings, as nodes of older releases do.
 func (p *Proxy) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		via, forwarded := forwardedBy(r)
 		if peer, err := identity.ParseName(via); forwarded && err == nil && !p.allowed(r, peer, p.Name) {
-			http.Error(w, "the room is bound to regions that this connection leaves", http.StatusMisdirectedRequest)
+			misdirected(w)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+func misdirected(w http.ResponseWriter) {
+	http.Error(w, "the room is bound to regions that this connection leaves", http.StatusMisdirectedRequest)
 }
 
 // forwardedBy returns the first node in the Via header.

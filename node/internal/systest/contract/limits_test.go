@@ -50,6 +50,9 @@ var promises = []struct {
 		"the client finds a dead socket first, and resumes",
 	},
 	{
+		"signaling/stream", "Hold", "25 * time.Second", "<", "60 * time.Second", "Strophe, wait", "a BOSH request is answered before a proxy gives it up",
+	},
+	{
 		"signaling/stream", "Fetch", "4 * time.Second", "<", "5 * time.Second", "lib-jitsi-meet, PING_DEFAULT_TIMEOUT",
 		"a session that comes from another node is there before the client doubts the socket",
 	},

@@ -1,3 +1,4 @@
-// Package operations tests what an operator sees and does in a cluster: the admin API's routes for rooms, and webhooks.
+// Package operations tests what an operator sees and does in a cluster: the admin API's routes for rooms, webhooks, and
+// BOSH behind a load balancer.
 // Three whole nodes run on tools/simnet in virtual time. It contains only tests.
 package operations

@@ -1,0 +1,38 @@
+package resume
+
+import (
+	"context"
+	"slices"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+)
+
+// Locate returns the node that holds a BOSH session, and leaves the session there. If that node is dead, the session is
+// restored here, as by Fetch.
+func (s *Service) Locate(ctx context.Context, sid string) (identity.Name, error) {
+	return s.join(ctx, flightKey{token: sid, locates: true})
+}
+
+// Reachable reports whether a node is alive.
+func (s *Service) Reachable(node identity.Name) bool {
+	alive, _ := s.cfg.Mesh.Alive()
+	return slices.Contains(alive, node)
+}
+
+// claim answers a node that locates a session of this one, and reports whether it did. A session that is being
+// transferred is still claimed; the request that follows finds it gone, and its sender asks again.
+func (s *Service) claim(from identity.Name, f wire.Seek) bool {
+	jid, here := s.cfg.Streams.HoldsBOSH(f.Token)
+	answer := wire.Sought{ID: f.ID, Code: wire.SoughtAt, At: s.cfg.Self, Parts: 1}
+	if !here {
+		if other, _ := s.cfg.Streams.Prove(f.Token); other == nil {
+			return false
+		}
+	}
+	if !here || len(s.allowedNodes(jid, from)) == 0 {
+		answer.Code, answer.At = wire.SoughtFailed, ""
+	}
+	s.cfg.Mesh.Tell(from, answer)
+	return true
+}
