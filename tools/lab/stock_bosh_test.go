@@ -20,10 +20,15 @@ func TestStockClientOverBOSH(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			const room = "bosh"
 			m := newStockMesh(t)
-			a, b := m.visitor(1, "us", lab.Media{}), m.visitor(2, "ap", lab.Media{})
-			m.enterBy(b, "https://"+zoneName, room)
+			a := m.visitor(1, "us", lab.Media{})
 			m.openStockWith(a, library, url.Values{"node": {"https://" + zoneName}, "room": {room}, "bosh": {""}})
 			m.awaitStock(a)
+			elsewhere := "ap"
+			if m.homeOf(a, room).Region == elsewhere { // lib-jitsi-meet stays at whichever node the domain led to
+				elsewhere = "us"
+			}
+			b := m.visitor(2, elsewhere, lab.Media{})
+			m.enterBy(b, "https://"+zoneName, room)
 			m.talkOverBOSH(a, b, "before")
 			time.Sleep(3 * time.Second) // it is on record at another node
 			home := m.homeOf(a, room)
