@@ -120,6 +120,8 @@ var libraries = map[string]struct {
 	"github.com/mholt/acmez/v3":               {[]string{"node/cert/acme"}, "one driver asks authorities for certificates"},
 	"github.com/letsencrypt/pebble/v2":        {nil, "an authority for tests"},
 	"github.com/miekg/dns":                    {[]string{"geo/dns"}, "DNS has one driver"},
+	"github.com/pion/datachannel":             {[]string{"node/edge/..."}, "data channels run on the edge's DTLS associations"},
+	"github.com/pion/sctp":                    {[]string{"node/edge/..."}, "SCTP runs on the edge's DTLS associations"},
 	"github.com/pion/dtls/v3":                 {[]string{"node/edge/..."}, "the edge owns keys"},
 	"github.com/pion/ice/v4":                  {[]string{"node/edge/..."}, "the edge owns paths"},
 	"github.com/pion/srtp/v3":                 {[]string{"node/edge/..."}, "the edge owns counters"},

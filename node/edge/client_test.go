@@ -37,6 +37,7 @@ type client struct {
 	sending       sync.Mutex
 
 	dropRecord func(record []byte) bool // set before dial; nil drops nothing
+	keepData   bool                     // set before dial: the test reads the application data
 
 	mu        sync.Mutex
 	protected map[uint64][]byte // everything received, by SSRC and index, to detect nonce reuse
@@ -143,7 +144,7 @@ func (c *client) handshake(fingerprint string) error {
 	go func() {
 		defer close(c.closed)
 		b := make([]byte, 2000)
-		for {
+		for !c.keepData {
 			if _, err := conn.Read(b); err != nil {
 				return
 			}

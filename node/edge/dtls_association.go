@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/pion/dtls/v3"
-	"github.com/pion/logging"
 	"github.com/pion/srtp/v3"
 
 	"github.com/atoll-mesh/atoll/node/edge/socket"
@@ -37,7 +36,7 @@ func associationOptions(cert tls.Certificate) []dtls.Option {
 		dtls.WithExtendedMasterSecret(dtls.RequireExtendedMasterSecret),
 		dtls.WithFlightInterval(flightInterval),
 		dtls.WithMTU(dtlsMTU),
-		dtls.WithLoggerFactory(&logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled}),
+		dtls.WithLoggerFactory(discardLogs),
 	}
 }
 
@@ -48,9 +47,11 @@ func associationOptions(cert tls.Certificate) []dtls.Option {
 // without goroutines or buffers, until a record arrives or it is closed. If our last flight was lost, the client
 // retransmits its own and we resend the saved flight without involving pion. The saved flight is dropped once media
 // arrives, which proves that the client has it. An association that was resumed, because a record arrived or because it
-// was imported from another node, has no saved flight; it is suspended after an idle timeout.
+// was imported from another node, has no saved flight; it is suspended after an idle timeout. An association that
+// carries SCTP is never suspended.
 type association struct {
 	transport *Transport
+	sctp      atomic.Pointer[sctpConn] // takes the application data; nil for most
 
 	mu          sync.Mutex // guards the fields below
 	records     *recordConn
@@ -159,7 +160,7 @@ func (a *association) suspendIfIdle(now time.Time, mediaStarted bool) {
 func (a *association) suspend() {
 	a.mu.Lock()
 	conn := a.conn
-	if conn == nil || a.closed || !a.handshakeDone || !a.records.disconnectUnlessAlerted() {
+	if conn == nil || a.closed || !a.handshakeDone || a.sctp.Load() != nil || !a.records.disconnectUnlessAlerted() {
 		a.mu.Unlock()
 		return
 	}
@@ -297,15 +298,29 @@ func (a *association) run(conn *dtls.Conn, onHandshake func(*dtls.Conn) error) {
 	if onHandshake != nil {
 		a.suspend()
 	}
-	// Application data is of no use; reading only detects the close.
+	// Without SCTP, reading only detects the close.
 	b := make([]byte, socket.MaxDatagramSize)
 	for {
-		_, err := conn.Read(b)
+		n, err := conn.Read(b)
 		if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
 			a.fail(conn, errPeerClosed)
 			return
 		}
+		if sctp := a.sctp.Load(); sctp != nil && n > 0 {
+			sctp.put(b[:n]) // SCTP retransmits what a full queue drops
+		}
 	}
+}
+
+// write sends application data.
+func (a *association) write(b []byte) (int, error) {
+	a.mu.Lock()
+	conn := a.conn
+	a.mu.Unlock()
+	if conn == nil {
+		return 0, net.ErrClosed
+	}
+	return conn.Write(b)
 }
 
 // fail ends the transport if conn is still the current connection.

@@ -154,6 +154,12 @@ func (r *recordConn) Close() error {
 	return nil
 }
 
+func (r *recordConn) isClosed() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.closed
+}
+
 // closeAndDrain closes the conn and returns the last flight written and the unread datagrams.
 func (r *recordConn) closeAndDrain() (flight, unread [][]byte) {
 	r.mu.Lock()

@@ -66,6 +66,13 @@
 // The DTLS handshake is answered as soon as an authenticated connectivity check has arrived, even before the client's
 // credentials are known here, so signalling does not delay its first flight.
 //
+// # Data channels
+//
+// A transport drops DTLS application data unless [Transport.AcceptDataChannel] was called. It then runs pion/sctp once it
+// is connected, with a receive window of 272 KiB and one unsent message at most, and accepts one data channel. pion
+// cannot export an association, so Export and Snapshot refuse such a transport. Its keys never leave this node, and no
+// other node can repeat one of its record sequence numbers.
+//
 // # Panics
 //
 // A panic in a receiver that is a [Supervisor] aborts only that call. The edge does not recover from panics in its own
@@ -75,8 +82,8 @@
 //
 // An edge has one for the read loop, which also drives the ticks, one that calls Pace, and one for every processor but
 // the first. A transport has four (one of ours, three of pion/dtls) from its first DTLS record until the handshake is
-// complete, and for 2 to 10 s after any later record; otherwise it has none. An ICE session has none. Each goroutine
-// ends when its owner is closed.
+// complete, and for 2 to 10 s after any later record; otherwise it has none. With SCTP it keeps them, and has four more
+// (one of ours, three of pion/sctp). An ICE session has none. Each goroutine ends when its owner is closed.
 package edge
 
 import (

@@ -26,6 +26,9 @@ func (t *Transport) Hold() {
 // its receiver gets no more calls. Its ICE session stays open and buffers the client's packets until it is redirected;
 // the caller owns the session and must close it. Export must not be called from within a Receiver.
 func (t *Transport) Export() (session.Media, error) {
+	if t.CarriesSCTP() {
+		return session.Media{}, fmt.Errorf("export transport: %w", ErrNotMovable)
+	}
 	t.mu.Lock()
 	if t.phase != connected {
 		defer t.mu.Unlock()

@@ -10,6 +10,9 @@ import (
 // Snapshot returns the state of a connected transport without stopping it. Another node can continue from it if this
 // one dies, after [session.Participant.Jump]. It omits the DTLS state, so that node cannot send close_notify.
 func (t *Transport) Snapshot() (session.Media, error) {
+	if t.CarriesSCTP() {
+		return session.Media{}, fmt.Errorf("snapshot transport: %w", ErrNotMovable)
+	}
 	t.mu.Lock()
 	if t.phase != connected {
 		t.mu.Unlock()

@@ -231,6 +231,9 @@ func (t *Transport) connectIfReady(now time.Time) {
 		return
 	}
 	t.callReceiver(t.receiver.Connected)
+	if sctp := t.dtls.sctp.Load(); sctp != nil {
+		t.edge.work.Go(sctp.run)
+	}
 	t.delivering.Store(true)
 	s.deliverBuffered()
 }
@@ -391,6 +394,9 @@ func (t *Transport) end(to phase) bool {
 func (t *Transport) teardown() {
 	t.delivering.Store(false)
 	t.dtls.close()
+	if sctp := t.dtls.sctp.Load(); sctp != nil {
+		_ = sctp.Close()
+	}
 	t.removeCiphers(ErrClosed)
 	t.edge.unregister(t)
 	if s := t.session.Load(); s != nil {
