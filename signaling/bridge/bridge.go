@@ -1,6 +1,6 @@
-// Package bridge implements the bridge channel: the WebSocket on which a client exchanges JSON messages with the node
-// that serves its media. The messages are those of jitsi-videobridge's EndpointMessageTransport, as lib-jitsi-meet uses
-// them in 2026.
+// Package bridge implements the bridge channel: the WebSocket or data channel on which a client exchanges JSON messages
+// with the node that serves its media. The messages are those of jitsi-videobridge's EndpointMessageTransport, as
+// lib-jitsi-meet uses them in 2026.
 //
 // # Messages
 //
@@ -53,6 +53,12 @@
 // is closed with [StatusTryAgainLater]. If a client averages more than 250 messages or 64 KiB per second, the node
 // stops reading from it until it is within the limit again. A broadcast counts as two messages. The node sends a ping
 // every 15 s, and must receive the pong or any message within 14 s.
+//
+// # Data channels
+//
+// [Server.ServeDataChannel] runs a channel on a WebRTC data channel, with the same messages and limits. As with
+// jitsi-videobridge, the client opens it, under any label. There are no pings and no close codes, and it is never
+// proxied.
 //
 // # Proxying between nodes
 //
