@@ -258,6 +258,8 @@ func (j *Jingle) field(tag uint64, v []byte) error {
 		return add(&j.Sources, maxSources, s)
 	case tagJingleBridgePwd:
 		return text(&j.BridgePwd, v)
+	case tagJingleSCTP:
+		return flag(&j.SCTP, v)
 	}
 	return nil
 }

@@ -102,6 +102,7 @@ const (
 	tagJingleFeature
 	tagJingleSource
 	tagJingleBridgePwd
+	tagJingleSCTP
 )
 
 const (
@@ -310,6 +311,7 @@ func (w *writer) jingle(j *Jingle) {
 		w.record(tagJingleSource, func(w *writer) { w.source(&j.Sources[i]) })
 	}
 	w.text(tagJingleBridgePwd, j.BridgePwd)
+	w.flag(tagJingleSCTP, j.SCTP)
 }
 
 func (w *writer) source(s *room.Source) {

@@ -123,6 +123,7 @@ type Jingle struct {
 	Features      []string // disco features of the client
 	Sources       []room.Source
 	BridgePwd     string
+	SCTP          bool // the latest offer had the bridge channel on SCTP; also set without a session
 }
 
 // Media is the transport state of a leg: credentials, keys and every counter that must never repeat or go back.

@@ -307,6 +307,7 @@ func mend(t *rapid.T, f Frame) Frame {
 		return f
 	case Prepared:
 		f.Room += "r"
+		f.SCTP = true // a node that appends further fields writes this one too
 		f.Move = drawMove(t)
 		f.Ufrag, f.Pwd = f.Ufrag+"u", f.Pwd+"p"
 		return f

@@ -35,6 +35,7 @@ type Prepared struct {
 	Fingerprint string // of the receiver's DTLS certificate, for a client that begins anew
 	Candidates  []Candidate
 	Socket      string // where the client finds the receiver: scheme and host of its WebSockets; may be empty
+	SCTP        bool   // the node serves bridge channels over SCTP
 }
 
 // Candidate is a host candidate of the path: UDP, component 1.
@@ -139,6 +140,9 @@ func (f *Prepared) fields(c *coder) {
 		text(c, &x.Foundation, maxLabel)
 	})
 	text(c, &f.Socket, maxText)
+	if c.reading && len(c.buf) > 0 || !c.reading && f.SCTP { // older nodes omit and skip it
+		c.flag(&f.SCTP)
+	}
 	if f.Code == CodeOK && (f.Ufrag == "" || f.Pwd == "") {
 		c.fail("prepared transport has no ICE credentials")
 	}

@@ -64,7 +64,7 @@ func TestTruncatedIsRefused(t *testing.T) {
 			f := draw(t)
 			b := Append(nil, f, OldestVersion)
 			n := rapid.IntRange(0, len(b)-1).Draw(t, "cut")
-			if n == len(Append(nil, withoutSum(f), OldestVersion)) {
+			if n == len(Append(nil, withoutAppended(f), OldestVersion)) {
 				return
 			}
 			if got, err := Parse(b[:n], OldestVersion); err == nil {
@@ -74,11 +74,15 @@ func TestTruncatedIsRefused(t *testing.T) {
 	})
 }
 
-// withoutSum is a frame as nodes write it that do not know its optional last field, such as a sum.
-func withoutSum(f Frame) Frame {
+// withoutAppended is a frame as nodes write it that do not know its optional last field, such as a sum.
+func withoutAppended(f Frame) Frame {
 	if s, ok := f.(Seek); ok {
 		s.Locate = false
 		return s
+	}
+	if p, ok := f.(Prepared); ok {
+		p.SCTP = false
+		return p
 	}
 	if h, ok := f.(Holders); ok {
 		h.Stored = 0

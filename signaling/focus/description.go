@@ -68,6 +68,11 @@ func parseAnnouncement(jingle *stanza.Element, l Limits) (announcement, *refusal
 			kind = room.Audio
 		case "video":
 			kind = room.Video
+		case "application": // the data content has no sources
+			if content.Attr("name") == dataContentName {
+				continue
+			}
+			fallthrough
 		default:
 			return a, badRequest("media %.24q", d.Attr("media"))
 		}

@@ -25,6 +25,8 @@ type Accepted struct {
 	Fingerprint string // of the client's DTLS certificate: "sha-256 AB:CD:…"
 	Sources     []room.Source
 	LastN       int // what the client wants at most before it says so on the bridge channel, -1 is unlimited
+	// SCTPDeclined says that the answer lacks the data content that was offered, so the session has no bridge channel.
+	SCTPDeclined bool
 }
 
 // SourcesAdded tells that the client sends more. All is everything it sends now.

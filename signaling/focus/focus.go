@@ -38,6 +38,10 @@
 // is offered, 11 (dependency descriptor). The mid and rid extensions are not offered, because media is demultiplexed by
 // SSRC. The offer has setup=actpass, and the client must take the active DTLS role.
 //
+// The transport names the WebSocket of the bridge channel. With [Transport].SCTP, the offer has a third bundled content
+// instead, named data, whose transport has an sctpmap (XEP-0343). No offer has both, because lib-jitsi-meet would then
+// take SCTP unless it is configured otherwise, and an SCTP association does not survive a hand-over.
+//
 // The offer contains no participant's sources. A client that supports SSRC rewriting learns them on the bridge channel.
 // Any other client gets them by source-add after it has accepted the session ([Participant.Signal]).
 //

@@ -16,6 +16,7 @@ func (p *Participant) Export() session.Jingle {
 		Features:      slices.Clone(p.features),
 		Sources:       slices.Clone(p.sources),
 		BridgePwd:     p.bridgePwd,
+		SCTP:          p.sctp,
 	}
 }
 
@@ -23,7 +24,7 @@ func (p *Participant) Export() session.Jingle {
 func (p *Participant) Import(j session.Jingle) {
 	p.known = len(j.Features) > 0
 	p.features = slices.Sorted(slices.Values(j.Features))
-	p.phase = idle
+	p.phase, p.sctp = idle, j.SCTP
 	switch {
 	case j.SID == "":
 		return

@@ -46,6 +46,8 @@ func (p *Participant) accept(now time.Time, jingle *stanza.Element) ([]Effect, *
 		p.reset()
 		return []Effect{ended}, bad
 	}
+	accepted.SCTPDeclined = p.sctp && !acceptsSCTP(jingle)
+	p.sctpDeclined = p.sctpDeclined || accepted.SCTPDeclined
 	p.phase, p.acceptBy, p.sources = active, time.Time{}, accepted.Sources
 	return append([]Effect{accepted}, p.flush(now, p.signalled, nil)...), nil
 }

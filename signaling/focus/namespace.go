@@ -18,6 +18,7 @@ const (
 	nsGrouping    = "urn:xmpp:jingle:apps:grouping:0"
 	nsICE         = "urn:xmpp:jingle:transports:ice-udp:1"
 	nsDTLS        = "urn:xmpp:jingle:apps:dtls:0"
+	nsSCTP        = "urn:xmpp:jingle:transports:dtls-sctp:1"
 	nsMove        = "urn:atoll:move:0"
 )
 
@@ -28,6 +29,7 @@ const (
 	featureRewriting = "http://jitsi.org/ssrc-rewriting-1"
 	featureTCC       = "http://jitsi.org/tcc"
 	featureREMB      = "http://jitsi.org/remb"
+	featureSCTP      = nsSCTP
 	featureJSON      = "http://jitsi.org/json-encoded-sources"
 )
 

@@ -32,6 +32,10 @@ func offer(t Transport, has func(feature string) bool, codecs []Codec) []*stanza
 		}
 		add("video", videoPayload(codecs, feedback), videoExtensions(codecs), t.VideoSSRC)
 	}
+	if t.SCTP {
+		all = append(all, dataContent(t))
+		group.With(stanza.New(nsGrouping, "content", "name", dataContentName))
+	}
 	return append(all, group, stanza.New(nsFocus, "bridge-session", "id", t.BridgeSession, "region", t.Region))
 }
 

@@ -61,6 +61,8 @@ type Participant struct {
 	generation    uint32
 	acceptBy      time.Time
 
+	sctp, sctpDeclined bool // both outlast the session
+
 	waiting   pending
 	sources   announced
 	signalled []SignalledSource
@@ -146,7 +148,7 @@ func (p *Participant) Invite(now time.Time, t Transport) []Effect {
 	}
 	p.phase, p.sid = offered, p.cfg.NewID()
 	p.bridgeSession, p.bridgePwd, p.generation = t.BridgeSession, t.BridgePwd, 0
-	p.acceptBy = now.Add(acceptWithin)
+	p.acceptBy, p.sctp = now.Add(acceptWithin), t.SCTP
 	contents := offer(t, p.has, p.cfg.Codecs)
 	return append(out, p.jingle(now, "session-initiate", contents...))
 }
@@ -169,6 +171,7 @@ func (p *Participant) RestartICE(now time.Time, t Transport) []Effect {
 		return nil
 	}
 	p.generation++
+	t.SCTP = p.sctp
 	content := stanza.New(nsJingle, "content", "creator", "initiator", "name", "audio")
 	return []Effect{p.jingle(now, "transport-info", content.With(t.element(p.generation)))}
 }

@@ -17,6 +17,8 @@ type Transport struct {
 
 	// WebSocket is the URL of the participant's bridge channel, BridgePwd the password in it.
 	WebSocket, BridgePwd string
+	// SCTP offers the bridge channel as a data channel, instead of the WebSocket.
+	SCTP bool
 	// BridgeSession names the media session; the client repeats it when it ends it. Region is where the node is.
 	BridgeSession, Region string
 	// AudioSSRC and VideoSSRC are those the node reports from; no media comes on them. Zero: none are announced.
@@ -44,7 +46,7 @@ func (t Transport) element(generation uint32) *stanza.Element {
 	if generation > 0 {
 		e.Set("ice-generation", strconv.FormatUint(uint64(generation), 10))
 	}
-	if t.WebSocket != "" {
+	if t.WebSocket != "" && !t.SCTP {
 		e.With(stanza.New(nsColibri, "web-socket", "url", t.WebSocket))
 	}
 	if t.Socket != "" {
