@@ -55,6 +55,8 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Serving: n.cluster.ServingSince,
 		Standby: remoteSessions{n}.pusher,
 		Busy:    func() bool { return n.streams.Busy() },
+
+		DataChannels: media.DataChannels{Server: func() *bridge.Server { return n.channels }}, PreferSCTP: n.cfg.Client.PreferSCTP,
 	}
 	if n.mesh != nil {
 		rooms.Mesh = n.mesh

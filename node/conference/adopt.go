@@ -54,19 +54,19 @@ func (r *Rooms) Adopt(ctx context.Context, jid string, arrivals []Arrival) error
 // arrivals is the receiving side of a hand-over: it imports participants into the engines and the other parts.
 type arrivals struct {
 	*env
-	muc           *muc.Room
-	sfu           *sfu.Room
-	replica       *room.Replica
-	roster        *roster
-	effects       effectSink
-	channelAccess *channelAccess
-	sessions      interface {
+	muc      *muc.Room
+	sfu      *sfu.Room
+	replica  *room.Replica
+	roster   *roster
+	effects  effectSink
+	sessions interface {
 		newParticipant(time.Time, Session, muc.Occupant) *participant
 		add(*participant)
 	}
 	jingle interface {
 		discoverFeatures(now time.Time, p *participant, presence *stanza.Element)
 		newReceiver(*participant) *receiver
+		expectChannel(*participant)
 	}
 	forwarding interface {
 		subscribeVideo(time.Time, *participant)
@@ -199,7 +199,7 @@ func (as *arrivals) importParticipant(now time.Time, a Arrival) error {
 		return err
 	}
 	as.sessions.add(p)
-	as.channelAccess.grant(p.endpoint, p.channelPassword)
+	as.jingle.expectChannel(p)
 	as.importSignalledSources(now, p, a)
 	return nil
 }
@@ -224,6 +224,9 @@ func (as *arrivals) importMedia(now time.Time, p *participant, a Arrival) error 
 	p.transport, p.media = transport, r
 	if a.AfterCrash && len(state.Forwarding.Constraints) > 0 { // it had a bridge channel
 		p.channelDeadline = now.Add(channelReconnectTimeout)
+	}
+	if len(state.Media.LocalKey) > 0 && len(state.Forwarding.Constraints) == 0 { // its WebSocket may never have opened
+		as.awaitWebSocket(p, now.Add(channelReconnectTimeout))
 	}
 	if len(state.Media.LocalKey) > 0 && !a.AfterCrash {
 		r.Participant.Connected(now)

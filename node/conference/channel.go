@@ -84,7 +84,7 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 		ch.Close(bridge.StatusGoingAway, "no session")
 		return
 	}
-	p.channel, p.channelDeadline = ch, time.Time{}
+	p.channel, p.channelDeadline, p.webSocketDeadline = ch, time.Time{}, time.Time{}
 	c.forwarding.resendState(now, p)
 	c.connectivity.resendState(p)
 }
@@ -92,11 +92,14 @@ func (c *channels) opened(now time.Time, id room.EndpointID, ch *bridge.Channel)
 func (c *channels) closed(now time.Time, id room.EndpointID, ch *bridge.Channel) {
 	if p := c.roster.local[id]; p != nil && p.channel == ch {
 		p.channel, p.channelDeadline = nil, now.Add(channelReconnectTimeout)
+		if p.focus.UsesSCTP() { // no client reopens a data channel
+			p.channelDeadline = now.Add(reinviteDelay)
+		}
 	}
 }
 
 func (c *channels) Next(time.Time) time.Time {
-	return c.roster.earliestOf(func(p *participant) time.Time { return p.channelDeadline })
+	return c.roster.earliestOf(func(p *participant) time.Time { return earliest(p.channelDeadline, p.webSocketDeadline) })
 }
 
 // Tick restarts the media of participants whose channel has not reconnected. A client notices a closed channel, but not
@@ -104,7 +107,14 @@ func (c *channels) Next(time.Time) time.Time {
 // no new sources.
 func (c *channels) Tick(now time.Time) {
 	for _, p := range c.roster.local {
+		if isDue(p.webSocketDeadline, now) {
+			c.fallBackToSCTP(now, p)
+		}
 		if !isDue(p.channelDeadline, now) {
+			continue
+		}
+		if p.isSuspended() && p.focus.UsesSCTP() { // it is reinvited when it is back
+			p.channelDeadline = now.Add(reinviteDelay)
 			continue
 		}
 		p.channelDeadline = time.Time{}

@@ -106,6 +106,9 @@
 //     occupant may do that, and gets a new session.
 //   - A new session replaces a transport that fails while the stream is alive, and an offer that is not accepted
 //     within a minute.
+//   - The bridge channel is offered as a WebSocket. A client that supports SCTP and has not opened the WebSocket 4 s
+//     after its media connected gets a new session with SCTP instead, and so are all its later sessions, also at other
+//     nodes. A client that declines SCTP gets the WebSocket again. A new session replaces one whose data channel closed.
 //   - After four sessions in a row, a participant gets one every ten seconds, so that a client that restarts forever
 //     costs the others little.
 package conference

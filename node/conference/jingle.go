@@ -6,6 +6,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/node/conference/internal/mailbox"
 	"github.com/atoll-mesh/atoll/node/sfu"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
 	"github.com/atoll-mesh/atoll/signaling/focus"
@@ -27,6 +28,7 @@ type jingle struct {
 	channelAccess *channelAccess
 	counters      *mediaCounters
 	supervisor    *supervisor
+	mailbox       *mailbox.Mailbox[event]
 	post          func(task)
 	headcount     interface{ update(time.Time) }
 	sources       interface {
@@ -127,14 +129,23 @@ func (j *jingle) invite(now time.Time, p *participant) {
 	offer.WebSocket, offer.BridgePwd = j.channelURL(p, p.session.SocketURL(), j.self), p.channelPassword
 	offer.BridgeSession = randomHex(8)
 	offer.Region = j.cfg.Region
-	j.channelAccess.grant(p.endpoint, p.channelPassword)
-	j.applyFocus(now, p, p.focus.Invite(now, offer))
+	offer.SCTP = j.wantsSCTP(p)
+	effects := p.focus.Invite(now, offer)
+	j.expectChannel(p) // before the client has the offer
+	j.applyFocus(now, p, effects)
 	j.forwarding.subscribeAudio(now, p)
 }
 
 // newReceiver returns the receiver for a new transport of p. The caller sets its SFU participant.
 func (j *jingle) newReceiver(p *participant) *receiver {
 	r := &receiver{p: p, supervisor: j.supervisor, counters: j.counters, connectTimes: j.cfg.ConnectTimes}
+	r.onConnected = func() {
+		j.post(func(now time.Time) {
+			if p.media == r {
+				j.awaitWebSocket(p, now.Add(webSocketTimeout))
+			}
+		})
+	}
 	r.onClosed = func(reason error) { j.post(func(now time.Time) { j.transportClosed(now, r, reason) }) }
 	return r
 }
@@ -162,7 +173,7 @@ func (j *jingle) restartMedia(now time.Time, p *participant) {
 // closeMedia closes p's transport and bridge channel and removes its sources, without signalling to p.
 func (j *jingle) closeMedia(now time.Time, p *participant) {
 	p.onAnswer, p.leaveDeadline = nil, time.Time{} // both refer to the session that ends here
-	p.channelDeadline = time.Time{}
+	p.channelDeadline, p.webSocketDeadline = time.Time{}, time.Time{}
 	if p.transport == nil {
 		return
 	}
@@ -260,6 +271,11 @@ func (j *jingle) accepted(now time.Time, p *participant, e focus.Accepted) {
 	if p.transport == nil { // the offer was for a transport at another node
 		p.setSources(e.Sources)
 		p.deliverAnswer(Answer{Ufrag: e.Ufrag, Pwd: e.Pwd, Fingerprint: e.Fingerprint})
+		return
+	}
+	if e.SCTPDeclined {
+		j.log.Info("reinviting a participant that declined SCTP", "participant", p.endpoint)
+		j.restartMedia(now, p)
 		return
 	}
 	if err := p.transport.SetRemote(e.Ufrag, e.Pwd, e.Fingerprint); err != nil {

@@ -62,6 +62,10 @@ type participant struct {
 	topologyAt      time.Time // when its next topology update is due
 	preferences     receiverPreferences
 
+	// The fallback from the WebSocket to SCTP.
+	webSocketDeadline time.Time // when the session's first WebSocket must have opened
+	webSocketFailed   bool      // it has missed that deadline
+
 	// Connectivity and media health.
 	lastReceived time.Time // as of the last connectivity check
 	waitingSince time.Time // since when it should have media and has none

@@ -174,7 +174,7 @@ func wireMedia(c *Conference) {
 	p, r := &c.participants, &c.replication
 	p.jingle = jingle{
 		env: c.env, sfu: c.sfu, roster: c.roster, effects: c, peers: &r.peers, channelAccess: &p.channelAccess,
-		counters: &c.rooms.media, supervisor: c.supervisor, post: c.post,
+		counters: &c.rooms.media, supervisor: c.supervisor, mailbox: c.mailbox, post: c.post,
 		headcount: &p.headcount, sources: &p.sources, forwarding: &p.forwarding, state: &r.state,
 	}
 	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
@@ -203,7 +203,7 @@ func wireHandOver(c *Conference) {
 	}
 	p.expected = expectations{sfu: c.sfu, effects: c, opening: &r.opening, state: &r.state, deadlines: make(map[room.EndpointID]time.Time)}
 	p.arrivals = arrivals{
-		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, channelAccess: &p.channelAccess,
+		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c,
 		sessions: &p.sessions, jingle: &p.jingle, forwarding: &p.forwarding, headcount: &p.headcount, connectivity: &p.connectivity,
 		expected: &p.expected, catchUp: &p.catchUp, standby: &p.standby, state: &r.state, remotes: &r.remotes, exchange: c.exchange,
 		lobby: &p.lobby, visitors: &p.visitors,

@@ -39,8 +39,8 @@ type releaseResult struct {
 }
 
 // Release takes participants out of a room, all at the same moment: first their input stops, then their output, and
-// then their state is read. Nobody is notified. A media session that is not connected yet ends, and is restarted at the
-// participant's next node.
+// then their state is read. Nobody is notified. A media session that is not connected yet or that carries SCTP ends, and
+// is restarted at the participant's next node.
 func (r *Rooms) Release(ctx context.Context, jid string, endpoints []room.EndpointID) ([]Released, error) {
 	return r.release(ctx, jid, endpoints, "")
 }
@@ -259,7 +259,7 @@ func (d *departures) export(p *participant) Released {
 		state.Forwarding = p.media.Export()
 		var err error
 		state.Media, err = p.transport.Export()
-		if err != nil { // the DTLS handshake was in progress
+		if err != nil { // the DTLS handshake was in progress, or the transport carries SCTP
 			d.log.Info("release without media", "participant", p.endpoint, "error", err)
 			p.transport.Close()
 			p.transport = nil

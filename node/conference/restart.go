@@ -53,6 +53,7 @@ func (j *jingle) restartICE(now time.Time, endpoint room.EndpointID, at identity
 
 // Reinvite ends a participant's media here and invites it to a new session at another node. It stays in the room.
 // The room's loop calls onAnswer when it accepts. If it is still here after [leaveTimeout], it is invited here again.
+// t.SCTP says that the other node serves SCTP; whether that is offered is decided here.
 func (r *Rooms) Reinvite(ctx context.Context, jid string, endpoint room.EndpointID, at identity.Name, t focus.Transport, onAnswer func(Answer)) error {
 	return r.call(ctx, jid, func(c *Conference, now time.Time) error {
 		return c.participants.jingle.inviteTo(now, endpoint, at, t, onAnswer)
@@ -67,6 +68,7 @@ func (j *jingle) inviteTo(now time.Time, endpoint room.EndpointID, at identity.N
 	t.AudioSSRC, t.VideoSSRC = p.media.ReportSSRCs()
 	t.WebSocket, t.BridgePwd = j.channelURL(p, cmp.Or(t.Socket, p.session.SocketURL()), at), p.channelPassword
 	t.BridgeSession, t.Region = randomHex(8), j.cfg.Region
+	t.SCTP = t.SCTP && j.wantsSCTP(p)
 	j.terminate(now, p, "success")
 	j.channelAccess.grant(p.endpoint, p.channelPassword) // the other node checks here until the participant has moved
 	p.onAnswer, p.leaveDeadline = onAnswer, now.Add(leaveTimeout)

@@ -203,6 +203,9 @@ type client struct {
 	threeLayers bool // its camera has the SSRCs 2 to 4
 	plain       bool // it does not support SSRC rewriting
 
+	sctp         bool // it announces SCTP
+	declinesSCTP bool // but leaves the data content out of its answers
+
 	mu       sync.Mutex
 	received []*stanza.Element
 	sids     []string
@@ -296,6 +299,9 @@ func (c *client) react(st *stanza.Element) {
 		if c.plain {
 			rewriting = ""
 		}
+		if c.sctp {
+			rewriting += `<feature var="urn:xmpp:jingle:transports:dtls-sctp:1"/>`
+		}
 		c.send(`<iq type="result" id="` + st.Attr("id") + `" to="` + testFocus + `" xmlns="jabber:client"><query xmlns="http://jabber.org/protocol/disco#info">` +
 			rewriting + `<feature var="urn:xmpp:jingle:apps:rtp:audio"/><feature var="urn:xmpp:jingle:apps:rtp:video"/></query></iq>`)
 		return
@@ -309,11 +315,19 @@ func (c *client) react(st *stanza.Element) {
 		c.mu.Lock()
 		c.sids = append(c.sids, j.Attr("sid"))
 		c.mu.Unlock()
-		c.accept(j.Attr("sid"))
+		if hasDataContent(j) && !c.declinesSCTP {
+			c.accept(j.Attr("sid"), `<content creator="responder" name="data"/>`)
+		} else {
+			c.accept(j.Attr("sid"))
+		}
 	}
 }
 
-func (c *client) accept(sid string) {
+func hasDataContent(jingle *stanza.Element) bool {
+	return slices.ContainsFunc(jingle.Children, func(e *stanza.Element) bool { return e.Attr("name") == "data" })
+}
+
+func (c *client) accept(sid string, contents ...string) {
 	transport := `<transport ufrag="abcd" pwd="0123456789abcdef01234567" xmlns="urn:xmpp:jingle:transports:ice-udp:1"><fingerprint hash="sha-256" setup="active" xmlns="urn:xmpp:jingle:apps:dtls:0">` +
 		strings.TrimSuffix(strings.Repeat("AB:", 32), ":") + `</fingerprint></transport>`
 	source := func(name string, ssrc int) string {
@@ -326,7 +340,8 @@ func (c *client) accept(sid string) {
 	}
 	c.send(`<iq type="set" id="accept" to="` + testFocus + `" xmlns="jabber:client"><jingle action="session-accept" sid="` + sid + `" xmlns="urn:xmpp:jingle:1">` +
 		`<content creator="responder" name="audio"><description media="audio" xmlns="urn:xmpp:jingle:apps:rtp:1">` + source(string(c.id)+"-a0", 1) + `</description>` + transport + `</content>` +
-		`<content creator="responder" name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">` + camera + `</description>` + transport + `</content></jingle></iq>`)
+		`<content creator="responder" name="video"><description media="video" xmlns="urn:xmpp:jingle:apps:rtp:1">` + camera + `</description>` + transport + `</content>` +
+		strings.Join(contents, "") + `</jingle></iq>`)
 }
 
 // send passes a stanza to the router as the stream would.

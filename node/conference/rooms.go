@@ -67,6 +67,10 @@ type Config struct {
 	Mesh     Mesh // nil for a standalone node
 	Log      *slog.Logger
 	MaxRooms int // default 10,000
+	// DataChannels is nil if bridge channels use only WebSockets. PreferSCTP offers SCTP to every client that supports
+	// it, without trying the WebSocket first.
+	DataChannels DataChannels
+	PreferSCTP   bool
 	// RoundTrips takes the clients' round-trip times every two seconds, ConnectTimes the time from an offer to
 	// connected media. Either may be nil.
 	RoundTrips, ConnectTimes Histogram

@@ -162,7 +162,7 @@ func (s *standby) record(now time.Time, p *participant, received uint32, view ro
 	}
 	if p.transport != nil && p.focus.Active() {
 		// The slots are read after the transport, so that no slot is behind the last index that its stream has used.
-		if m, err := p.transport.Snapshot(); err == nil { // otherwise it is not connected yet
+		if m, err := p.transport.Snapshot(); err == nil { // otherwise it is not connected yet, or carries SCTP
 			record.Media, record.Forwarding = m, p.forwardingState()
 		}
 	}

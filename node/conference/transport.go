@@ -49,6 +49,7 @@ type receiver struct {
 	supervisor   *supervisor
 	counters     *mediaCounters
 	connectTimes Histogram // may be nil
+	onConnected  func()
 	onClosed     func(reason error)
 
 	offeredAt        time.Time // zero if the transport was handed over
@@ -65,6 +66,7 @@ func (r *receiver) Connected() {
 		r.connectTimes.Observe(now.Sub(r.offeredAt).Seconds())
 	}
 	r.Participant.Connected(now)
+	r.onConnected()
 }
 
 func (r *receiver) SocketURL() string { return r.p.session.SocketURL() }

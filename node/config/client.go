@@ -21,6 +21,7 @@ type Client struct {
 	Logo               Image
 	Accent, Background string         // colours as #rrggbb; "": the page's default
 	Imprint, Privacy   string         // URLs
+	PreferSCTP         bool           // bridgeChannel.preferSctp
 	Extra              map[string]any // keys of config.js
 
 	text string // as JSON
@@ -47,7 +48,7 @@ var brandingKeys = []string{"title", "logo", "colours", "colors", "imprint", "pr
 
 // reservedClientKeys are the keys of config.js that the node sets itself.
 var reservedClientKeys = []string{
-	"hosts", "websocket", "websocketKeepAliveUrl", "enableWebsocketResume", "conferenceRequestUrl", "bosh", "p2p", "bridgeChannel", "flags",
+	"hosts", "websocket", "websocketKeepAliveUrl", "enableWebsocketResume", "conferenceRequestUrl", "bosh", "p2p", "flags",
 	"deploymentInfo", "enableIceRestart", "tenant", "nearest", "branding", "login", "embed",
 }
 
@@ -105,6 +106,11 @@ func readClient(section map[string]any, home string) (c Client, errs []error) {
 			take(&c.Imprint, key, value, parseLink)
 		case "privacy":
 			take(&c.Privacy, key, value, parseLink)
+		case "bridgeChannel":
+			var err error
+			if c.PreferSCTP, err = readBridgeChannel(value); err != nil {
+				errs = append(errs, withKey(key, err))
+			}
 		case "colours", "colors":
 			colours, ok := value.(map[string]any)
 			if !ok {

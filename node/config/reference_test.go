@@ -207,7 +207,8 @@ func sectionDocs() []sectionDoc {
 			{"region", required, "regions whose nodes may host these rooms"},
 		}},
 		{"client", "Any other key is copied into ´config.js´; see [branding.md](branding.md). The node sets the following keys itself and\n" +
-			"refuses them here: " + codeList(reservedClientKeys) + ".", brandingKeys, []keyDoc{
+			"refuses them here: " + codeList(reservedClientKeys) + ".\n" +
+			"Of ´bridgeChannel´, only [´preferSctp´](nodes.md#bridge-channel-over-sctp) can be set.", brandingKeys, []keyDoc{
 			{"title", "the page's own", fmt.Sprintf("title of the page, at most %d characters", maxTitleRunes)},
 			{"logo", "the page's own", fmt.Sprintf("path of %s, at most %d KB", wantImage, maxImageBytes>>10)},
 			{"colours", "the page's own", "´accent´ and ´background´, each as ´'#rrggbb'´"},

@@ -83,7 +83,7 @@ func (m *Mover) prepare(from identity.Name, f wire.Prepare) {
 func (a *arrival) offer() {
 	e, local := a.m.cfg.Edge, a.session.LocalCredentials()
 	answer := wire.Prepared{
-		Room: a.jid, Move: a.move, Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: e.Fingerprint(),
+		Room: a.jid, Move: a.move, Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: e.Fingerprint(), SCTP: true,
 	}
 	if socket := a.m.cfg.SocketURL; socket != nil {
 		answer.Socket = socket()

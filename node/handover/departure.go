@@ -43,6 +43,9 @@ func (m *Mover) Move(ctx context.Context, jid string, endpoint room.EndpointID, 
 	d := &departure{m: m, to: to, jid: jid, endpoint: endpoint, events: make(chan any, 64)}
 	if t, ok := transport.(*edge.Transport); ok && t != nil {
 		d.transport.Store(t)
+		if t.CarriesSCTP() && method == plan.ICERestart {
+			method = plan.Reinvite
+		}
 	} else {
 		method = plan.NoMedia
 	}

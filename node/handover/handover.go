@@ -29,6 +29,12 @@
 // ([Mover.ClientResumed]). A participant whose node died ([Mover.Restore]) is handled in the same way, without a relay.
 // A client that does not answer within 2 s, or has no valid candidate pair after another 3 s, is reinvited.
 //
+// # SCTP
+//
+// A transport that carries SCTP cannot be exported. [Mover.Move] invites its client to a new session at the new node,
+// with SCTP if Prepared says that the node serves it. After Transfer or Restore, the participant arrives without media
+// and is invited as soon as its client has resumed.
+//
 // # Network changes
 //
 // ICE is restarted in place ([Mover.RestartICE]) when the client requests it, as Jitsi clients do, and when its
@@ -314,7 +320,7 @@ func linkClass(protected []byte) link.Class {
 
 // jingleTransport returns the transport to signal to a client for an ICE session at another node.
 func jingleTransport(f wire.Prepared) focus.Transport {
-	t := focus.Transport{Ufrag: f.Ufrag, Pwd: f.Pwd, Fingerprint: f.Fingerprint, Socket: f.Socket}
+	t := focus.Transport{Ufrag: f.Ufrag, Pwd: f.Pwd, Fingerprint: f.Fingerprint, Socket: f.Socket, SCTP: f.SCTP}
 	for _, c := range f.Candidates {
 		t.Candidates = append(t.Candidates, focus.Candidate{
 			Foundation: c.Foundation, Protocol: "udp", Priority: c.Priority, Addr: netip.AddrPort(c.Addr), Type: "host",

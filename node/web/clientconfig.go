@@ -120,6 +120,7 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		XMPPPing:              defaultPing,
 		ConferenceRequestURL:  base + "/conference-request/v1",
 		P2P:                   p2p{StunServers: []string{}},
+		BridgeChannel:         bridgeChannel{PreferSCTP: c.cfg.Client.PreferSCTP},
 		VideoQuality:          videoQuality{CodecPreferenceOrder: nonNil(c.cfg.Codecs)},
 		Flags:                 flags{SSRCRewritingEnabled: true},
 		UseTurnUDP:            true,

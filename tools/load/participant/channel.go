@@ -75,6 +75,11 @@ func (p *Participant) openChannel(ctx context.Context, url string, session *Tran
 			p.bridgeMessage(raw)
 		}
 	})
+	return p.greet(asked)
+}
+
+// greet sends what a client sends on a new channel.
+func (p *Participant) greet(asked map[string]any) error {
 	if asked == nil {
 		asked = map[string]any{
 			"colibriClass": receiverConstraints, "lastN": -1, "defaultConstraints": map[string]any{"maxHeight": 720},
@@ -111,11 +116,15 @@ func (p *Participant) Bridge(message any) error {
 		return err
 	}
 	p.mu.Lock()
-	ws := p.channel
+	ws, dataChannel := p.channel, p.dataChannel
 	if m, ok := message.(map[string]any); ok && m["colibriClass"] == receiverConstraints {
 		p.asked = m
 	}
 	p.mu.Unlock()
+	if dataChannel != nil {
+		_, err := dataChannel.WriteDataChannel(raw, true)
+		return err
+	}
 	if ws == nil {
 		return fmt.Errorf("send on the bridge channel: it is not open")
 	}

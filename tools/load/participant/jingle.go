@@ -37,6 +37,7 @@ type offer struct {
 	bridgeSession string
 	remote        Remote
 	webSocket     string
+	sctp          bool
 	socket        string                    // of the node that a restart goes to
 	restart       string                    // ice-generation, "": it is no restart
 	payloads      map[string]map[int]string // content name -> payload type -> codec name
@@ -80,6 +81,7 @@ func parseOffer(jingle *stanza.Element) (offer, error) {
 			return o, fmt.Errorf("content %s has no fingerprint", name)
 		}
 		o.remote = Remote{Ufrag: t.Attr("ufrag"), Pwd: t.Attr("pwd"), Fingerprint: strings.TrimSpace(f.Text)}
+		o.sctp = o.sctp || name == "data" && t.Child(nsSCTP, "sctpmap") != nil
 		if ws := t.Child(nsColibri, "web-socket"); ws != nil {
 			o.webSocket = ws.Attr("url")
 		}
@@ -124,7 +126,12 @@ func (p *Participant) acceptXML(o offer) (string, error) {
 		nsRTP, payloadVP8, feedback("ccm", "fir"), feedback("nack", ""), feedback("nack", "pli"), feedback("transport-cc", ""),
 		payloadRTX, payloadVP8, extension(3, extSendTime), extension(5, extTransportCC))
 	b.WriteString(p.videoSources(ep + "-v0"))
-	fmt.Fprintf(&b, `<rtcp-mux/></description>%s</content></jingle>`, transport)
+	fmt.Fprintf(&b, `<rtcp-mux/></description>%s</content>`, transport)
+	if o.sctp && p.cfg.NoWebSocket {
+		sctpmap := `<sctpmap number="5000" protocol="webrtc-datachannel" streams="0" xmlns="` + nsSCTP + `"/>`
+		fmt.Fprintf(&b, `<content creator="responder" name="data">%s</content>`, strings.Replace(transport, "<fingerprint", sctpmap+"<fingerprint", 1))
+	}
+	b.WriteString(`</jingle>`)
 	return b.String(), nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
+	"github.com/pion/datachannel"
 	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -47,8 +48,11 @@ type Config struct {
 	// when the channel opens.
 	Muted bool
 	// Old does not know of ICE restarts that the server asks for, as all clients before August 2026.
-	Old     bool
-	Network Network // nil for this machine's own
+	Old bool
+	// NoWebSocket never opens the bridge channel's WebSocket, as behind a proxy that blocks it, and accepts an offer of SCTP. Without
+	// it, the participant declines SCTP.
+	NoWebSocket bool
+	Network     Network // nil for this machine's own
 	// OnChannel is called whenever the bridge channel has opened. With it, the participant sends nothing there by itself, and reopens
 	// the channel as the page does: when it ends, and when an offer names another URL.
 	OnChannel func()
@@ -74,24 +78,25 @@ type Participant struct {
 
 	transport *Transport
 
-	mu        sync.Mutex
-	channel   *websocket.Conn
-	asked     map[string]any // what was asked for last over a channel
-	maps      map[uint32]Mapping
-	occupants map[string]string // nick -> JID
-	chats     []Chat
-	subject   string
-	inside    bool // it has had its own presence from the room
-	switching bool // it is between two rooms
-	leaving   bool
-	declared  bool   // its join has named the sources of the next media session
-	nextRoom  string // where it goes when the room has confirmed that it left
-	joined    chan struct{}
-	connected chan struct{} // of the present session; a new session has a new one
-	moved     offer         // the last restart
-	ended     string        // reason of the last session-terminate
-	failure   error
-	changed   chan struct{} // closed and replaced whenever something above changes
+	mu          sync.Mutex
+	channel     *websocket.Conn
+	dataChannel *datachannel.DataChannel // instead of channel
+	asked       map[string]any           // what was asked for last over a channel
+	maps        map[uint32]Mapping
+	occupants   map[string]string // nick -> JID
+	chats       []Chat
+	subject     string
+	inside      bool // it has had its own presence from the room
+	switching   bool // it is between two rooms
+	leaving     bool
+	declared    bool   // its join has named the sources of the next media session
+	nextRoom    string // where it goes when the room has confirmed that it left
+	joined      chan struct{}
+	connected   chan struct{} // of the present session; a new session has a new one
+	moved       offer         // the last restart
+	ended       string        // reason of the last session-terminate
+	failure     error
+	changed     chan struct{} // closed and replaced whenever something above changes
 }
 
 // Join connects, asks for the conference and enters the room. It returns once the own presence was seen; media follows

@@ -59,7 +59,7 @@ func (p *Participant) iq(st *stanza.Element) {
 func (p *Participant) drop() {
 	p.mu.Lock()
 	t, ws := p.transport, p.channel
-	p.transport, p.channel = nil, nil
+	p.transport, p.channel, p.dataChannel = nil, nil, nil
 	if t != nil {
 		p.connected = make(chan struct{})
 		clear(p.maps)
@@ -99,7 +99,7 @@ func (p *Participant) accept(o offer) error {
 		defer channel.Wait()
 		if p.cfg.OnChannel != nil {
 			p.done.Go(func() { p.keepChannel(transport) })
-		} else if o.webSocket != "" {
+		} else if o.webSocket != "" && !p.cfg.NoWebSocket {
 			channel.Go(func() { p.fail(p.openChannel(ctx, o.webSocket, transport)) })
 		}
 		if p.cfg.SignallingOnly {
@@ -110,6 +110,11 @@ func (p *Participant) accept(o offer) error {
 				p.fail(err)
 			}
 			return
+		}
+		if o.sctp && p.cfg.NoWebSocket {
+			if err := p.openDataChannel(transport); err != nil && p.Transport() == transport {
+				p.fail(err)
+			}
 		}
 		channel.Wait() // who has media can use it
 		close(connected)
@@ -189,7 +194,7 @@ func (p *Participant) Follow(ctx context.Context, url string) error {
 	if old != nil {
 		_ = old.CloseNow()
 	}
-	if at, _, _ := strings.Cut(url, "/xmpp-websocket"); !strings.HasPrefix(o.webSocket, at+"/") || t == nil {
+	if at, _, _ := strings.Cut(url, "/xmpp-websocket"); !strings.HasPrefix(o.webSocket, at+"/") || t == nil || p.cfg.NoWebSocket {
 		return nil // a new session follows, with a channel of its own
 	}
 	return p.openChannel(ctx, o.webSocket, t)
