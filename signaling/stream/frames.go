@@ -3,6 +3,7 @@ package stream
 import (
 	"bytes"
 	"encoding/xml"
+	"strings"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
@@ -74,12 +75,13 @@ func saslFailure(condition, text string) []byte {
 	if text == "" {
 		return stanza.New(nsSASL, "failure").With(stanza.New(nsSASL, condition)).Bytes()
 	}
-	var b bytes.Buffer
-	b.WriteString(`<failure xmlns="` + nsSASL + `"><` + condition + `/><text>`)
-	_ = xml.EscapeText(&b, []byte(text)) // a bytes.Buffer cannot fail
-	b.WriteString(`</text></failure>`)
-	return b.Bytes()
+	var escaped bytes.Buffer
+	_ = xml.EscapeText(&escaped, []byte(strings.Join(strings.Fields(text), " "))) // a bytes.Buffer cannot fail
+	return []byte(`<failure xmlns="` + nsSASL + `"><` + condition + `/><text>` + literalQuotes.Replace(escaped.String()) + `</text></failure>`)
 }
+
+// literalQuotes undoes the escapes that character data does not need, because Jitsi's client shows them undecoded.
+var literalQuotes = strings.NewReplacer("&#39;", "'", "&#34;", `"`)
 
 func managementFailure(condition string) []byte {
 	return stanza.New(nsManaging, "failed").With(stanza.New(stanza.Errors, condition)).Bytes()
