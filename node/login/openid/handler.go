@@ -68,6 +68,9 @@ func (p *Provider) handleLogin(w http.ResponseWriter, r *http.Request) {
 	}
 	flow := &flowState{Provider: p.settings.Path, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), ReturnPath: returnPath, Expires: time.Now().Add(flowTimeout)}
 	flow.Settings = restoredSettings(r.URL.Query().Get("state"))
+	if room != "" { // an application cannot open a link without a room
+		flow.App = appOf(r.URL.Query().Get("state"))
+	}
 	flow.Callback = p.settings.Callback
 	if flow.Callback == "" {
 		if tenant := r.PathValue("tenant"); tenant != "" {
@@ -113,7 +116,7 @@ func stateCookie(r *http.Request, callback, state string) (*http.Cookie, error) 
 	return &http.Cookie{Name: cookiePrefix + state[:1], Path: u.EscapedPath(), HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.URL.Scheme == "https"}, nil
 }
 
-// handleCallback handles the provider's authorization response and redirects to the room.
+// handleCallback handles the provider's authorization response and leads to the room.
 func (p *Provider) handleCallback(w http.ResponseWriter, r *http.Request, issue IssueFunc) {
 	query := r.URL.Query()
 	state := query.Get("state")
@@ -141,7 +144,12 @@ func (p *Provider) handleCallback(w http.ResponseWriter, r *http.Request, issue 
 		p.refuse(w, rights.ReasonOf(err, rights.ProviderResponse), err, flow.ReturnPath)
 		return
 	}
-	w.Header().Set("Location", flow.ReturnPath+"#jwt=%22"+session+"%22"+flow.Settings)
+	webLink := flow.ReturnPath + "#jwt=%22" + session + "%22" + flow.Settings
+	if appLink := flow.appLink(session); appLink != "" {
+		appPage(w, appLink, webLink)
+		return
+	}
+	w.Header().Set("Location", webLink)
 	w.WriteHeader(http.StatusSeeOther)
 }
 

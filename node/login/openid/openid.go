@@ -12,7 +12,9 @@
 // does not learn the room name. The session token is in the URL fragment, which browsers do not send to servers.
 //
 // The query may also have a state parameter as Jitsi Meet creates it. That is JSON, whose boolean page settings are
-// restored next to the session token.
+// restored next to the session token. If it has ios, android or electron set to true, one of Jitsi's applications has
+// opened the browser, and the callback answers with a page whose link opens the room there. That link's scheme is fixed,
+// and its host is that of the redirect URI.
 //
 // The room is one path segment, percent-encoded or not. Below a tenant's path the callback redirects to the tenant's
 // room. The provider needs only one redirect URI for all tenants and all nodes, because node/web starts the flow there

@@ -25,6 +25,7 @@ type flowState struct {
 	ReturnPath string    `json:"b"` // path of the room
 	Settings   string    `json:"a"` // page settings to append to the session token
 	Expires    time.Time `json:"u"`
+	App        string    `json:"app,omitempty"` // key of the application that began the flow
 }
 
 var errInvalidState = errors.New("this login began in another browser, or too long ago")
