@@ -107,6 +107,8 @@ var libraries = map[string]struct {
 	why    string
 }{
 	"github.com/alecthomas/kong":              {[]string{"node/cmd/atoll"}, "only the command reads the command line"},
+	"github.com/compose-spec/compose-go/v2":   {[]string{"node/internal/migration"}, "a .env file means what Docker Compose reads in it"},
+	"github.com/sirupsen/logrus":              {[]string{"node/internal/migration"}, "only to silence compose-go; logs are log/slog"},
 	"github.com/coder/websocket":              {[]string{"signaling/stream", "signaling/bridge"}, "sockets of clients: XMPP and the bridge channel"},
 	"github.com/go-jose/go-jose/v4":           {[]string{"node/login/token", "node/login/keys"}, "JWTs are verified in one place, and their keys are loaded in another"},
 	"github.com/xdg-go/scram":                 {[]string{"node/login/account"}, "SCRAM is implemented in one place"},

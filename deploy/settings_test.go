@@ -73,7 +73,7 @@ func TestCommentedSettingsWork(t *testing.T) {
 var (
 	codeFlag = regexp.MustCompile("`(--[a-z][a-z-]*)")
 	lineFlag = regexp.MustCompile(`(?:^|\s)(--[a-z][a-z-]*)`)
-	ours     = regexp.MustCompile(`\batoll (run|check|status|drain|doctor|secret|version|login test)\b`)
+	ours     = regexp.MustCompile(`\batoll (run|check|status|drain|doctor|secret|version|import|login test)\b`)
 	variable = regexp.MustCompile(`\bATOLL_[A-Z_]+\b`)
 )
 
@@ -86,7 +86,7 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 		known["ATOLL_"+strings.ToUpper(strings.ReplaceAll(flag[2:], "-", "_"))] = true
 	}
 	commands := map[string]string{}
-	for _, name := range []string{"run", "check", "status", "drain", "doctor", "secret", "version", "login test"} {
+	for _, name := range []string{"run", "check", "status", "drain", "doctor", "secret", "version", "import", "login test"} {
 		commands[name] = run(t, 0, append(strings.Fields(name), "--help")...)
 	}
 	texts := []string{"../README.md", "../node/README.md", "../geo/README.md", "../turn/README.md"}

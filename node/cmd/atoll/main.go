@@ -8,6 +8,7 @@
 //	atoll doctor                       diagnose why calls fail
 //	atoll user add|remove|list [NAME]  manage the accounts file
 //	atoll login test NAME|--token      show the rights of a user or token, or why it is refused
+//	atoll import [FILE] [-o FILE]      convert the .env file of docker-jitsi-meet into settings
 //	atoll version [--json|--notices]   show the version, or the notices of embedded data
 //
 // Results go to standard output; errors and logs go to standard error, one line each. The exit code is 0 on success, 1
@@ -56,6 +57,7 @@ type commands struct {
 	Doctor  doctorCommand  `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
 	User    userCommand    `cmd:"" help:"Manage the accounts file."`
 	Login   loginCommand   `cmd:"" help:"Test the login settings."`
+	Import  importCommand  `cmd:"" help:"Convert the .env file of docker-jitsi-meet into settings."`
 	Version versionCommand `cmd:"" help:"Show the version."`
 }
 
