@@ -171,7 +171,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	n.public = newPublicHandler(web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKey: n.streamProxy.ClientHeaderKey, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
-		Embed: n.cfg.Embed, Diagnostics: proxyDiagnostics, Log: n.log,
+		Embed: n.cfg.Embed, Folder: n.cfg.Web, Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
 		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),

@@ -44,6 +44,7 @@ func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	c.checkLogin(report)
 	c.checkRegions(report)
 	c.checkLogo(report)
+	c.checkWeb(report)
 	c.checkWebhook(bad, report)
 	c.readable("geoip", c.GeoIP, report)
 	c.readable("records", c.Records, report)

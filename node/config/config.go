@@ -74,6 +74,7 @@ type Config struct {
 	Regions   Regions
 	Modules   module.Settings // of room modules
 	Client    Client          // title, logo, colours and links of the page
+	Web       string          // folder of another page; "": the built-in one
 	Log       slog.Level
 	File      string // the settings file; "": none
 

@@ -96,6 +96,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--acme-ca-file", write(t, "ca", string(rootCertificate(t)), 0o600),
 		"--webhook-url", "https://a.example/hook", "--webhook-secret-file", write(t, "whsec", webhookSecret, 0o600),
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
+		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),
 		"--login", `{"accounts": "`+geo+`"}`,
 	), nil, false)
 	if err != nil {

@@ -256,6 +256,10 @@ var settings = append([]setting{
 		help:     "title, logo, colours and links of the page; keys for config.js (see deploy/branding.md)",
 		accessor: clientSetting,
 	}, {
+		name: "web", placeholder: "FOLDER", defaultHelp: "the built-in page", reload: reloadContents,
+		help:     "folder with another page, such as an unpacked jitsi-meet build (see deploy/jitsi-meet.md)",
+		accessor: pathValue(func(c *Config) *string { return &c.Web }),
+	}, {
 		name: "webhook-url", placeholder: "URL", defaultHelp: "off",
 		help:     "receiver of signed events about rooms and participants (see deploy/webhooks.md)",
 		accessor: single(func(c *Config) **url.URL { return &c.Webhook.URL }, parseWebhookURL),

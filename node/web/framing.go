@@ -30,6 +30,10 @@ type framingMonitor struct {
 	next        http.Handler
 }
 
+func monitorFraming(cfg Config, next http.Handler) http.Handler {
+	return framingMonitor{allowed: cfg.Embed, diagnostics: cfg.Diagnostics, log: cfg.Log, next: next}
+}
+
 func (m framingMonitor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if origin, refused := m.refuses(r); refused && m.diagnostics.RecordRejectedFrame(time.Now(), r.RemoteAddr, origin) {
 		if origin == "" {

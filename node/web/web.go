@@ -68,6 +68,7 @@ type Config struct {
 	Codecs          []string        // video codecs for clients, preferred first: VP8, VP9, H264, AV1
 	Client          config.Client   // the organisation's branding and client settings
 	Modules         *module.List    // add keys to config.js; if nil, [module.All]
+	Folder          string          // served in place of the built-in page, unless it is "": node/internal/webroot
 	Login           *Login          // nil if login is off
 	Proxies         proxy.Trusted
 	ClientHeaderKey []byte             // verifies the Atoll-Client header of other nodes; if empty, that header is ignored
@@ -135,9 +136,9 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors})
 		page = page.withHoming(services.Homing)
 	}
-	monitored := framingMonitor{allowed: cfg.Embed, diagnostics: cfg.Diagnostics, log: cfg.Log, next: page}
-	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitored}
-	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: router{mux: mux, files: page, page: readOnly(pages)}}
+	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitorFraming(cfg, page)}
+	routes := withFolder(cfg, router{mux: mux, files: page, page: readOnly(pages)}, pages)
+	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: routes}
 }
 
 // readOnly allows only GET and HEAD.
