@@ -63,8 +63,8 @@
 // A Term is encoded as its time and its node, a Dot as its term and its sequence number, and a ShardVersion as its
 // incarnation and its sequence number. None of the three is a record.
 //
-// A Digest ends with its Sum, and Holders with Stored, unless that is 0, and a Seek with Locate unless that is false.
-// Nodes that predate such a field omit it when writing and skip it when reading.
+// A Digest ends with its Sum, and Holders with Stored, unless that is 0. A Seek ends with Locate, and a Prepared with
+// SCTP, unless that is false. Nodes that predate such a field omit it when writing and skip it when reading.
 //
 // The addresses in a Prepared are strings in the format of net/netip.
 //
