@@ -235,7 +235,7 @@ func (s *Server) poll(w http.ResponseWriter, r *http.Request, p *poller, header 
 	if header.Restart { // its payload is ignored (XEP-0206 5)
 		elements = [][]byte{openElement(header.To)}
 	}
-	elements, terminal, err := p.serve(r.Context(), request{header, elements, s.originOf(r)})
+	elements, terminal, err := p.serve(r.Context(), request{header, elements, len(body.bytes), s.originOf(r)})
 	switch {
 	case errors.Is(err, errExported):
 		return false

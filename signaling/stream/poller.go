@@ -35,6 +35,7 @@ type poller struct {
 	// The session's lock guards the rest.
 	window   *bosh.Window
 	rate     *rate.Limiter // of requests
+	bytes    *rate.Limiter // of whole requests: the engine sees neither padding nor repetitions
 	open     int           // requests
 	reading  bool          // one of them is the reader
 	terminal []byte        // the last response, once the end has begun
@@ -46,6 +47,7 @@ type poller struct {
 type request struct {
 	bosh.Header
 	elements [][]byte
+	size     int
 	origin
 }
 
@@ -53,7 +55,11 @@ func newPoller(s *Session, window *bosh.Window) *poller {
 	limits := s.server.limits
 	e := newEngine(time.Now(), s.server.config.Domain, uuid.NewString(), limits)
 	e.unmanaged = true
-	return &poller{session: s, engine: e, window: window, rate: rate.NewLimiter(rate.Limit(limits.StanzaRate), limits.StanzaBurst)}
+	return &poller{
+		session: s, engine: e, window: window,
+		rate:  rate.NewLimiter(rate.Limit(limits.StanzaRate), limits.StanzaBurst),
+		bytes: rate.NewLimiter(rate.Limit(limits.ByteRate), limits.ByteBurst),
+	}
 }
 
 // attach gives the session a socket, with mu held.
@@ -202,7 +208,7 @@ func (p *poller) serve(ctx context.Context, r request) (elements [][]byte, termi
 		p.open--
 		p.watch()
 	}()
-	if err := p.throttle(ctx); err != nil {
+	if err := p.throttle(ctx, r.size); err != nil {
 		return nil, nil, err
 	}
 	var admitted *bosh.Request
@@ -243,10 +249,10 @@ func (p *poller) serve(ctx context.Context, r request) (elements [][]byte, termi
 	}
 }
 
-// throttle delays a request that exceeds the rate, with mu held.
-func (p *poller) throttle(ctx context.Context) error {
+// throttle delays a request that exceeds a rate, with mu held.
+func (p *poller) throttle(ctx context.Context, size int) error {
 	now := time.Now()
-	until := now.Add(charge(p.rate, now, 1))
+	until := now.Add(max(charge(p.rate, now, 1), charge(p.bytes, now, size)))
 	if until.After(now) {
 		p.session.server.stats.throttled.Add(1)
 	}
