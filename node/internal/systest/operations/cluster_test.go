@@ -8,8 +8,11 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,11 +33,26 @@ type cluster struct {
 	outside  *simnet.Host // of the operator and the clients
 	receiver *receiver
 	clients  []*client
+	flags    []string // of all nodes
 }
 
 type server struct {
 	*node.Node
-	host *simnet.Host
+	host     *simnet.Host
+	isolated atomic.Bool // it cannot connect to the HTTP ports of its peers
+}
+
+// firewall is a server's network.
+type firewall struct {
+	simnet.Sockets
+	isolated *atomic.Bool
+}
+
+func (f firewall) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	if f.isolated.Load() && strings.HasSuffix(address, ":8080") {
+		return nil, syscall.ECONNREFUSED
+	}
+	return f.Sockets.DialContext(ctx, network, address)
 }
 
 func (s *server) socket() string { return fmt.Sprintf("ws://%s:8080/xmpp-websocket", s.host.Addr()) }
@@ -47,10 +65,10 @@ func (s *server) crash() {
 	_ = s.stop()
 }
 
-func inCluster(t *testing.T, test func(*testing.T, *cluster)) {
+func inCluster(t *testing.T, test func(*testing.T, *cluster), flags ...string) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := &cluster{t: t, network: simnet.New(1)}
+		w := &cluster{t: t, network: simnet.New(1), flags: flags}
 		w.network.SetDefault(simnet.Link{Delay: 20 * time.Millisecond})
 		w.outside, w.receiver = w.network.Host("127.0.2.1"), newReceiver(t, w.network.Host("127.0.3.1"))
 		secret := identity.NewSecret().Reveal()
@@ -66,12 +84,12 @@ func (w *cluster) start(ip, region, secret string) *server {
 		"--http IP:8080 --node-url http://IP:8080 --media IP:10000 --mesh IP:7946 --admin IP:9090 --turn off --domain localhost "+
 			`--join 127.0.1.1:7946 --regions {"rooms":{"name":"board","region":"eu"}} --webhook-url http://127.0.3.1/hook`, "IP", ip))
 	environ := []string{"ATOLL_SECRET=" + secret, "ATOLL_WEBHOOK_SECRET=whsec_" + base64.StdEncoding.EncodeToString([]byte(webhookKey))}
-	cfg, err := config.Load(append(flags, "--region", region, "--data", w.t.TempDir()), environ)
+	cfg, err := config.Load(slices.Concat(flags, w.flags, []string{"--region", region, "--data", w.t.TempDir()}), environ)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	s := &server{host: w.network.Host(ip)}
-	if s.Node, err = node.StartOn(simnet.Sockets{Host: s.host}, cfg, slog.New(slog.DiscardHandler)); err != nil {
+	if s.Node, err = node.StartOn(firewall{simnet.Sockets{Host: s.host}, &s.isolated}, cfg, slog.New(slog.DiscardHandler)); err != nil {
 		w.t.Fatal(err)
 	}
 	return s
