@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 )
 
 var bundle = strings.Repeat("app();", 1000)
@@ -48,6 +49,18 @@ func testFolder(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return root
+}
+
+func TestFolderMayBeFramedByEmbedOrigins(t *testing.T) {
+	diagnostics := new(proxy.Diagnostics)
+	h := testHandler(t, Config{Folder: testFolder(t), Embed: parseOrigins(t, "https://portal.example"), Diagnostics: diagnostics})
+	w := request(h, "GET", "/room", nil, "Sec-Fetch-Dest: iframe", "Sec-Fetch-Site: cross-site", "Referer: https://blog.example/")
+	if policy := w.Header().Get("Content-Security-Policy"); policy != "frame-ancestors 'self' https://portal.example" {
+		t.Errorf("policy %q", policy)
+	}
+	if got := diagnostics.RejectedFrame(); got.URL != "https://blog.example" {
+		t.Errorf("recorded %+v", got)
+	}
 }
 
 func TestFolderPage(t *testing.T) {

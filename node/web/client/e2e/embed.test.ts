@@ -72,6 +72,17 @@ test('a named site joins, mutes, gets events and hangs up with the React SDK', a
   await ann.gets('videoConferenceJoined', { displayName: 'Ann', breakoutRoom: false });
   expect(ann.guest.requests.map((request) => request.url())).toContain(`https://${domain}/team/external_api.js`);
 
+  // Nextcloud reloads the frame, and does not repeat the subject.
+  await ann.frame.locator('h1:text-is("Budget")').waitFor();
+  await ann.guest.page.evaluate(() => {
+    const frame = document.querySelector('iframe')!;
+    const { src } = frame;
+    window.events.length = 0;
+    frame.addEventListener('load', () => (frame.src = src), { once: true });
+    frame.src = 'about:blank';
+  });
+  await ann.gets('videoConferenceJoined');
+
   const bob = await Guest.in(room, 'Bob', { site: node.origin, hash: SILENT });
   await Promise.all([bob.sees('Ann', LOOKS[0]!.hue), bob.hears('Ann', LOOKS[0]!.tone), bob.page.waitForSelector('h1:text-is("Budget")')]);
   await ann.gets('participantJoined', { displayName: 'Bob' });

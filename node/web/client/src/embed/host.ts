@@ -2,7 +2,6 @@
 import type { Meeting } from '../meeting/meeting';
 import { hashParameters } from '../settings/address';
 import { readFeatures } from '../settings/features';
-import { remember, remembered } from '../settings/storage';
 import { flag, inLink, overridden } from '../settings/values';
 import { list, record, string, type Json } from '../xmpp/json';
 import { openChannel, type Channel } from './channel';
@@ -14,6 +13,8 @@ import { answerRequest } from './requests';
 import { namesOf } from './roster';
 import { ScreenPicker } from './screenpicker';
 import { framed, mayCommand } from './trust';
+
+const SUBJECT_SEPARATOR = '\nsubject=';
 
 /** Returns null unless a site's script has framed the page. @param supported whether the browser can join a meeting */
 export function connectToHost(supported: boolean): Host | null {
@@ -51,26 +52,25 @@ export class Host {
   /** @param name the user's, as far as it is known @returns a function that detaches the meeting */
   attach(meeting: Meeting, name: string): () => void {
     const { state, conversation } = meeting;
-    // A site sends the subject once, and Nextcloud then reloads the frame.
-    const prefix = `${meeting.room} `;
-    if (remembered('subject').startsWith(prefix)) conversation.setSubject(remembered('subject').slice(prefix.length));
+    // A site sends the subject once, and Nextcloud then reloads the frame. A frame may have no storage, but its name survives.
+    const [frameName, subject] = window.name.split(SUBJECT_SEPARATOR);
+    if (subject !== undefined) conversation.setSubject(subject);
     const commands = new Commands(meeting, {
       emit: this.emit,
-      setSubject: (subject) => {
-        remember('subject', prefix + subject);
-        conversation.setSubject(subject);
+      setSubject: (given) => {
+        window.name = `${frameName}${SUBJECT_SEPARATOR}${given}`;
+        conversation.setSubject(given);
       },
       overwriteConfig: (config) => {
         for (const [key, value] of Object.entries(config)) this.settings.set(`config.${key}`, value);
         state.features.value = readFeatures(overridden(window.config, this.settings));
       },
     });
-    const joined = state.inside.subscribe((inside) => inside && remember('subject', ''));
     const clicked = (event: MouseEvent): void => this.#clicked(event);
     addEventListener('click', clicked, true);
     this.#meeting = meeting;
     this.#commands = commands;
-    const stops = [commands.stop, joined, chooseLinkedDevices(meeting.local, inLink(this.settings)), ...reportEvents(meeting, this.emit), () => removeEventListener('click', clicked, true)];
+    const stops = [commands.stop, chooseLinkedDevices(meeting.local, inLink(this.settings)), ...reportEvents(meeting, this.emit), () => removeEventListener('click', clicked, true)];
     if (meeting.config.prejoin) this.emit('prejoin-screen-loaded', namesOf({ id: 'local', name }));
     return () => stops.forEach((stop) => stop());
   }
