@@ -37,15 +37,21 @@ async function connect(accepted = SITE) {
   const jitsi = new Transport({ backend: new PostMessageTransportBackend({ postisOptions: { allowedOrigin: NODE, scope: 'jitsi_meet_external_api_3', window: frame as never } }) });
   const [commands, events]: [unknown[], unknown[]] = [[], []];
   jitsi.on('event', (event: unknown) => events.push(event) > 0);
-  const load = () =>
+  const open = () =>
     openChannel(frame as never, {
+      role: 'site',
       window: site as never,
       id: 3,
       accepts: (origin) => origin === accepted,
       event: (event) => commands.push(event),
       request: ({ name }) => (name === 'known' ? false : Promise.reject(new Error('unknown'))),
     });
-  return { jitsi, load, commands, events, frame };
+  const load = () => {
+    const channel = open();
+    channel.connect();
+    return channel;
+  };
+  return { jitsi, open, load, commands, events, frame };
 }
 
 test("the channel talks to Jitsi's transport", async () => {
@@ -69,6 +75,18 @@ test('after a reload during the handshake the channel connects and falls silent'
   const { received } = frame;
   await vi.advanceTimersByTimeAsync(1_000);
   expect([events, frame.received]).toEqual([[{ name: 'ready' }], received]);
+});
+
+test('commands wait for the next page while this one has not begun the handshake', async () => {
+  const { jitsi, open, load, commands } = await connect();
+  jitsi.sendEvent({ name: 'subject', data: ['Budget'] });
+  const replaced = open();
+  await vi.advanceTimersByTimeAsync(200);
+  replaced.close();
+  expect(commands).toEqual([]);
+  load();
+  await vi.advanceTimersByTimeAsync(200);
+  expect(commands).toEqual([{ name: 'subject', data: ['Budget'] }]);
 });
 
 test('another origin and another window get nothing and command nothing', async () => {

@@ -2,12 +2,14 @@
  * Events, requests and responses between a site and its frame, in the format of Jitsi's Postis transport. Jitsi's
  * library is not used, because it posts to every origin and accepts messages from every window.
  *
- * Each end sends a random id, and is connected when the other end has echoed it. An end that hears an id before it is
- * connected repeats its own, so neither needs a timer.
+ * Each end sends a random id, and sends what it has queued when the other end has echoed that id. The frame begins, and
+ * echoes the site's id only after its own has come back. The site has then handled all that happened before, and knows
+ * whether it wants this page.
  */
 import { record, type Json } from '../xmpp/json';
 
 export interface Peer {
+  readonly role: 'site' | 'frame';
   readonly window: Pick<Window, 'postMessage'>;
   /** the number of the frame */
   readonly id: number;
@@ -18,6 +20,9 @@ export interface Peer {
 }
 
 export interface Channel {
+  /** Begins the handshake with a site. */
+  connect(): void;
+  connected(): boolean;
   event(event: object): void;
   request(request: object): Promise<unknown>;
   close(): void;
@@ -33,7 +38,7 @@ export function openChannel(own: Pick<Window, 'addEventListener' | 'removeEventL
   const scope = `jitsi_meet_external_api_${peer.id}`;
   const ownId = `${Date.now()}-${Math.random()}`;
   /** Postis echoes every id but its own. After a reload, echoing an id twice would keep the previous page's id in flight for ever. */
-  const echoed = new Set<unknown>();
+  const heard = new Set<unknown>();
   const queued: object[] = [];
   const pending = new Map<unknown, (response: Json) => void>();
   /** '' until we are connected */
@@ -49,11 +54,12 @@ export function openChannel(own: Pick<Window, 'addEventListener' | 'removeEventL
     if (id === ownId) {
       // The origin of a file cannot be named as a target.
       target = origin.startsWith('http') ? origin : '*';
+      if (peer.role === 'site') for (const other of heard) post(HANDSHAKE, other, target);
       for (const message of queued.splice(0)) send(message);
-    } else if (!echoed.has(id)) {
-      echoed.add(id);
-      post(HANDSHAKE, id, '*');
-      if (target === '') post(HANDSHAKE, ownId, '*');
+    } else if (!heard.has(id)) {
+      heard.add(id);
+      if (peer.role === 'frame' || target !== '') post(HANDSHAKE, id, '*');
+      if (peer.role === 'frame' && target === '') post(HANDSHAKE, ownId, origin);
     }
   };
   const respond = async (id: unknown, request: Json): Promise<void> => {
@@ -78,8 +84,9 @@ export function openChannel(own: Pick<Window, 'addEventListener' | 'removeEventL
   };
 
   own.addEventListener('message', listener);
-  post(HANDSHAKE, ownId, '*');
   return {
+    connect: () => post(HANDSHAKE, ownId, '*'),
+    connected: () => target !== '',
     event: (data) => send({ type: 'event', data }),
     request: (data) =>
       new Promise((resolve, reject) => {

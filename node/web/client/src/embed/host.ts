@@ -40,6 +40,7 @@ export class Host {
     private readonly settings: Map<string, unknown>,
   ) {
     this.#channel = openChannel(window, {
+      role: 'site',
       window: parent,
       id,
       accepts: (origin) => mayCommand(window.config, origin),
@@ -47,6 +48,13 @@ export class Host {
       request: (request) => this.#request(request),
     });
     this.screenPicker = new ScreenPicker(this.#channel);
+    // Nextcloud replaces the page as soon as it has loaded. Its queued commands must wait for the next one.
+    const connect = (): unknown => setTimeout(() => this.#channel.connect());
+    if (document.readyState === 'complete') connect();
+    else addEventListener('load', connect);
+    addEventListener('beforeunload', () => {
+      if (!this.#channel.connected()) this.#channel.close();
+    });
   }
 
   /** @param name the user's, as far as it is known @returns a function that detaches the meeting */

@@ -38,6 +38,7 @@ class JitsiMeetExternalAPI extends Emitter {
     if (!this.frame.contentWindow) throw new Error('parentNode is not in the document');
     this.silence = setTimeout(() => console.warn(`${url.origin} does not answer. Is ${location.origin} in the node's --embed setting?`), READY_TIMEOUT);
     this.channel = openChannel(window, {
+      role: 'frame',
       window: this.frame.contentWindow,
       id,
       accepts: (origin) => origin === url.origin,
