@@ -63,6 +63,9 @@ func NewSearch(self identity.Name, t session.Token) *Search {
 
 // NewLocator returns a search for the holder of a session. If the likely nodes do not know it, the search asks all others: the session
 // of a node that was drained and is gone may have no record that points to its new holder.
+//
+// Only a node that is dead or silent counts as being without the session. A BOSH request is waiting whenever a session moves, so its
+// search can overtake the session, and a standby's record would then become a second copy.
 func NewLocator(self identity.Name, t session.Token) *Search {
 	s := NewSearch(self, t)
 	s.locates = true
@@ -119,7 +122,9 @@ func (s *Search) candidate(v View) identity.Name {
 		if slices.Contains(v.Alive, s.at) && !slices.Contains(s.without, s.at) && s.fresh(s.at) {
 			return s.at
 		}
-		s.lacks(s.at)
+		if !s.locates || s.at != s.self && !slices.Contains(v.Alive, s.at) {
+			s.lacks(s.at)
+		}
 		s.holders = append(s.holders, s.at)
 		s.at = ""
 	}
@@ -181,7 +186,7 @@ func (s *Search) Answer(from identity.Name, code wire.SoughtCode, at identity.Na
 	case wire.SoughtFailed: // it lives: nobody may go on with what is kept of it
 		s.state = Unknown
 	case wire.SoughtUnknown:
-		if from == s.at {
+		if from == s.at && !s.locates {
 			s.lacks(from)
 		}
 	}

@@ -149,6 +149,24 @@ func TestSearchAwaitsARecordFromANodeThatSeemsDead(t *testing.T) {
 }
 
 // TestSearchEnds: only the ends of it matter that say more than "ask somebody else".
+func TestLocatorGivesUpOnlyDeadNodes(t *testing.T) {
+	for dead, want := range map[identity.Name][]identity.Name{"": nil, nodeA: {nodeA}} {
+		w := newWorld(nodeA, nodeB, nodeC)
+		w.dead[dead] = true
+		s := NewLocator(nodeB, w.token)
+		for ask, _ := s.Next(start, w.view()); ask != ""; ask, _ = s.Next(start, w.view()) {
+			if ask == nodeA {
+				s.Answer(ask, wire.SoughtAt, nodeC) // where the session has not arrived yet
+			} else {
+				s.Answer(ask, wire.SoughtUnknown, "")
+			}
+		}
+		if s.State() != Unknown || !slices.Equal(s.Without(), want) {
+			t.Errorf("dead %q: state %d, without %v, want %v", dead, s.State(), s.Without(), want)
+		}
+	}
+}
+
 func TestSearchEnds(t *testing.T) {
 	view := View{Alive: []identity.Name{nodeA, nodeB}, Standbys: []identity.Name{nodeA, nodeB}}
 	s := NewSearch(nodeB, tokenOf(nodeA, 1))

@@ -224,7 +224,7 @@ func (s *Service) isLocal(t session.Token) bool {
 }
 
 func (s *Service) answerSelf(f *flight, ask wire.Seek) {
-	code, at, value := s.lookup(s.cfg.Self, f.token, ask.Without)
+	code, at, value := s.lookup(s.cfg.Self, f.token, ask)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if value != nil {
@@ -235,11 +235,11 @@ func (s *Service) answerSelf(f *flight, ask wire.Seek) {
 }
 
 // lookup returns what this node knows of a session that it does not hold.
-func (s *Service) lookup(asker identity.Name, t session.Token, without []identity.Name) (wire.SoughtCode, identity.Name, []byte) {
+func (s *Service) lookup(asker identity.Name, t session.Token, ask wire.Seek) (wire.SoughtCode, identity.Name, []byte) {
 	alive, _ := s.cfg.Mesh.Alive()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if to := s.trail.Where(t.Address); to != "" && !slices.Contains(without, to) {
+	if to := s.trail.Where(t.Address); to != "" && !slices.Contains(ask.Without, to) {
 		return wire.SoughtAt, to, nil
 	}
 	holder, known, proven := s.keeper.Find(t)
@@ -249,7 +249,9 @@ func (s *Service) lookup(asker identity.Name, t session.Token, without []identit
 	case !proven:
 		s.stats.Refused++
 		return wire.SoughtRefused, "", nil
-	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(without, holder):
+	case holder == asker && ask.Locate: // it has just handed the session over
+		return wire.SoughtUnknown, "", nil
+	case holder != asker && slices.Contains(alive, holder) && !slices.Contains(ask.Without, holder):
 		return wire.SoughtAt, holder, nil
 	case !s.mayRestore(asker, s.keeper.Peek(t)):
 		return wire.SoughtFailed, "", nil
@@ -363,7 +365,7 @@ func (s *Service) handleSeek(from identity.Name, f wire.Seek) {
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: wire.SoughtUnknown, Parts: 1})
 		return
 	}
-	code, at, value := s.lookup(from, t, f.Without)
+	code, at, value := s.lookup(from, t, f)
 	if value == nil {
 		s.cfg.Mesh.Tell(from, wire.Sought{ID: f.ID, Code: code, At: at, Parts: 1})
 		return

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/admin"
 )
 
 // A BOSH client sends each request to the next node, also after its holder has been drained or has crashed.
@@ -64,8 +66,17 @@ func boshAcrossNodes(t *testing.T, w *cluster, how string) {
 	occupants := len(other.State().Occupants)
 	if how == "crash" {
 		w.a.crash()
-	} else if result := w.a.Drain(t.Context()); result.Without != 1 || result.Left != 0 || w.a.stop() != nil {
-		t.Fatalf("drained %+v, want the one participant moved", result)
+	} else {
+		// A request that waits at the node looks for the session the moment it leaves, before it has arrived anywhere.
+		drained := make(chan admin.DrainResult, 1)
+		time.AfterFunc(10*time.Second, func() { drained <- w.a.Drain(t.Context()) })
+		for len(drained) == 0 {
+			rid++
+			post(w.a, "", "")
+		}
+		if result := <-drained; result.Without != 1 || result.Left != 0 || w.a.stop() != nil {
+			t.Fatalf("drained %+v, want the one participant moved once", result)
+		}
 	}
 	nodes = []*server{w.b, w.c}
 	other.Chat("meanwhile")
