@@ -42,7 +42,7 @@ dist-test: dist page-modules ## install, upgrade and run the release artifacts, 
 	sh tools/dist-test.sh
 
 run: $(BIN) ## build and run one node: http://localhost:8080, data in ./data
-	$(BIN) run --data ./data $(ARGS)
+	$(BIN) run --data ./data --recordings ./data/recordings $(ARGS)
 
 # The three test tiers are test, ci and long. tools/README.md describes them.
 test: ## run the tests that need only Go and Node.js

@@ -37,7 +37,7 @@ start() {
 		stop
 		exit 1
 	fi
-	"$atoll" run --region "$region" --data "$folder/$region" --secret-file "$folder/secret" \
+	"$atoll" run --region "$region" --data "$folder/$region" --recordings "$folder/$region/recordings" --secret-file "$folder/secret" \
 		--http ":$((8080 + number))" --media ":$((10000 + number))" --mesh "127.0.0.1:$((7946 + 10 * number))" \
 		--admin "127.0.0.1:$((9090 + number))" --turn ":$((3478 + number))" "$@" &
 	nodes="$nodes $!"

@@ -11,6 +11,10 @@ func (c *Config) Changed(o *Config) (names []string) {
 			changed = c.Secret != o.Secret
 		case "webhook-secret":
 			changed = !slices.Equal(c.Webhook.Key, o.Webhook.Key)
+		case "recordings-s3-access-key":
+			changed = !slices.Equal(c.Recordings.S3.AccessKey, o.Recordings.S3.AccessKey)
+		case "recordings-s3-secret-key":
+			changed = !slices.Equal(c.Recordings.S3.SecretKey, o.Recordings.S3.SecretKey)
 		}
 		if changed {
 			names = append(names, s.name)

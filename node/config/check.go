@@ -46,6 +46,7 @@ func (c *Config) check(bad map[string]bool, inspecting bool) Problems {
 	c.checkLogo(report)
 	c.checkWeb(report)
 	c.checkWebhook(bad, report)
+	c.checkRecordings(bad, report)
 	c.readable("geoip", c.GeoIP, report)
 	c.readable("records", c.Records, report)
 	if c.Data == "" {

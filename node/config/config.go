@@ -80,6 +80,9 @@ type Config struct {
 
 	ACMEOptions ACMEOptions
 	Webhook     Webhook
+	Recordings  Recordings
+	FFmpeg      string   // the program; "": off
+	StreamHosts []string // host or host:port of the allowed RTMP servers, lower case
 
 	// Warnings are problems that do not prevent the start.
 	Warnings []string

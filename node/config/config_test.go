@@ -95,6 +95,8 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--acme-email", "ann@example.org", "--acme-profile", "p", "--acme-eab-id", "i", "--acme-eab-key-file", write(t, "eab", "a2V5", 0o600),
 		"--acme-ca-file", write(t, "ca", string(rootCertificate(t)), 0o600),
 		"--webhook-url", "https://a.example/hook", "--webhook-secret-file", write(t, "whsec", webhookSecret, 0o600),
+		"--recordings", bucketURL, "--recordings-s3-region", "auto", "--recordings-s3-access-key", "id", "--recordings-s3-secret-key-file", write(t, "s3", "k", 0o600),
+		"--recordings-max-age", "30d", "--recordings-max-size", "1TB", "--recordings-link-lifetime", "1d", "--ffmpeg", write(t, "ffmpeg", "", 0o700), "--stream-hosts", "a.example",
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),
 		"--login", `{"accounts": "`+geo+`"}`,
@@ -122,7 +124,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		t.Error(diff)
 	}
 	for _, s := range settings {
-		if given := c.Given(s.name); given != (s.name != "join" && !s.isSecret) {
+		if given := c.Given(s.name); given != (s.name != "join" && !s.isSecret || s.name == "recordings-s3-access-key") {
 			t.Errorf("Given(%q) = %v", s.name, given)
 		}
 	}

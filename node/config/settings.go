@@ -272,6 +272,46 @@ var settings = append([]setting{
 		help:     "the webhook secret itself; as a flag it is visible in the process list",
 		accessor: single(func(c *Config) *string { return &c.Webhook.secretText }, parseText),
 	}, {
+		name: "recordings", placeholder: "FOLDER|URL", defaultHelp: "off",
+		help:     "folder, or S3 URL (https://host/bucket/prefix), for recordings (see deploy/recordings.md)",
+		accessor: storeSetting,
+	}, {
+		name: "recordings-s3-region", placeholder: "NAME", defaultHelp: "the service is asked",
+		help:     "region of the S3 bucket",
+		accessor: single(func(c *Config) *string { return &c.Recordings.S3.Region }, parseRegion),
+	}, {
+		name: "recordings-s3-access-key", placeholder: "ID", isSecret: true,
+		help:     "access key ID for S3",
+		accessor: single(func(c *Config) *string { return &c.Recordings.S3.accessText }, parseText),
+	}, {
+		name: "recordings-s3-secret-key-file", placeholder: filePlaceholder,
+		help:     "file with the secret access key for S3",
+		accessor: pathValue(func(c *Config) *string { return &c.Recordings.S3.secretFile }),
+	}, {
+		name: "recordings-s3-secret-key", placeholder: "SECRET", isSecret: true,
+		help:     "the secret access key itself; as a flag it is visible in the process list",
+		accessor: single(func(c *Config) *string { return &c.Recordings.S3.secretText }, parseText),
+	}, {
+		name: "recordings-max-age", placeholder: "PERIOD", defaultValue: "off",
+		help:     "age at which a recording is deleted, such as 30d",
+		accessor: single(func(c *Config) *Period { return &c.Recordings.MaxAge }, parsePeriod),
+	}, {
+		name: "recordings-max-size", placeholder: "SIZE", defaultValue: "off",
+		help:     "size of the store above which the oldest recordings are deleted, such as 500GB",
+		accessor: single(func(c *Config) *Size { return &c.Recordings.MaxSize }, parseSize),
+	}, {
+		name: "recordings-link-lifetime", placeholder: "PERIOD", defaultValue: "7d",
+		help:     "how long a link to a recording is valid",
+		accessor: single(func(c *Config) *Period { return &c.Recordings.LinkLifetime }, parseLinkLifetime),
+	}, {
+		name: "ffmpeg", placeholder: "PATH", defaultHelp: "off",
+		help:     "ffmpeg program with libx264, for MP4 downloads and live streams",
+		accessor: ffmpegSetting,
+	}, {
+		name: "stream-hosts", placeholder: "HOST[:PORT]", defaultHelp: "none", isList: true,
+		help:     "RTMP and RTMPS servers that meetings may be streamed to; needs --ffmpeg",
+		accessor: list(func(c *Config) *[]string { return &c.StreamHosts }, parseStreamHost),
+	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,
 		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),
