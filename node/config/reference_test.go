@@ -197,6 +197,7 @@ func sectionDocs() []sectionDoc {
 			{"open", "as ´enter´, but ´users´ if that has ´everybody´", "who may enter an empty room; they may also enter an occupied one"},
 			{"moderate", code("users"), "who is a moderator; with ´everybody´, the first participant is"},
 			{"enter", code("users"), "who may enter an occupied room"},
+			{"record", "the moderators", "who may start a recording or a live stream, moderator or not"},
 		}},
 		{"regions", "A node with this section also needs ´region´. [regions.md](regions.md) has examples.", regionsKeys, []keyDoc{
 			{"rooms", required, "one rule or a list of rules: [regions.rooms](#regionsrooms)"},

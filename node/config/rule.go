@@ -11,13 +11,16 @@ import (
 
 // readRule reads one entry of login.rooms. A key that is present but empty grants nothing.
 func readRule(s *section) rights.Rule {
-	r := rights.Rule{Open: readGrantees(s, "open"), Moderate: readGrantees(s, "moderate"), Enter: readGrantees(s, "enter"), Rooms: readRoomNames(s)}
+	r := rights.Rule{
+		Open: readGrantees(s, "open"), Moderate: readGrantees(s, "moderate"), Enter: readGrantees(s, "enter"), Record: readGrantees(s, "record"),
+		Rooms: readRoomNames(s),
+	}
 	s.rejectUnknown()
 	switch {
 	case s.has("name") && len(r.Rooms) == 0:
 		s.warnEmpty("name", "the rule restricts every room and grants nothing")
 		r.Incomplete = true
-	case len(r.Open)+len(r.Moderate)+len(r.Enter) == 0:
+	case len(r.Grantees()) == 0:
 		s.warn("", "the rule has none of open, moderate and enter, so it keeps guests out and leaves the rest to the next matching rule; write enter: users, or the groups")
 		r.Incomplete = true
 	}

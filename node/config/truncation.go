@@ -158,7 +158,7 @@ func widenedRule(before, after rights.Rules) string {
 	people := []*rights.Person{nil, {}}
 	if len(after) > 0 {
 		last := after[len(after)-1]
-		for _, group := range slices.Concat(last.Open, last.Moderate, last.Enter) {
+		for _, group := range last.Grantees() {
 			people = append(people, &rights.Person{Groups: []string{group}})
 		}
 	}
@@ -173,10 +173,13 @@ func widenedRule(before, after rights.Rules) string {
 		}
 		for _, p := range people {
 			was, now := before.Of(p, room), after.Of(p, room)
-			if now.Open && !was.Open || now.Enter && !was.Enter || now.Host && !was.Host || was.Follower && !now.Follower {
+			if now.Open && !was.Open || now.Enter && !was.Enter || now.Host && !was.Host || was.Follower && !now.Follower || mayRecord(now) && !mayRecord(was) {
 				return fmt.Sprintf("a rule for %s is missing or incomplete", quote(pattern))
 			}
 		}
 	}
 	return ""
 }
+
+// mayRecord reports whether somebody with these rights can come to record, also by being made a moderator.
+func mayRecord(r rights.Rights) bool { return r.Enter && (r.Record == nil || *r.Record) }

@@ -30,7 +30,7 @@ func (s *Service) Rights(person, room string) muc.Rights {
 	}
 	p := s.person(m, person)
 	r := m.rules.Of(p, room)
-	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Why: r.Why, Identity: identity(p)}
+	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Record: r.Record, Stream: r.Stream, Why: r.Why, Identity: identity(p)}
 }
 
 // identity returns the presence element from which Jitsi's clients read a user's identity. It omits the email address,

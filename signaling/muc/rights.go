@@ -14,6 +14,9 @@ type Rights struct {
 	Host  bool // is an owner
 	// Follower says that the client never becomes the automatic owner.
 	Follower bool
+	// Record and Stream say whether the client may start a recording, and a live stream. Nil leaves it to the role:
+	// moderators may. They differ only for a token, which has a feature for each.
+	Record, Stream *bool
 	// Why is the human-readable reason when the client may not join.
 	Why string
 	// Identity is the identity that others see, in the format of Jitsi's mod_presence_identity, or nil.

@@ -74,6 +74,7 @@ type roomRights struct {
 	Open     bool   `json:"open"`
 	Enter    bool   `json:"enter"`
 	Moderate string `json:"moderate"` // "yes", "no" or "if first"
+	Record   string `json:"record"`   // "yes", "no" or "as moderator"
 	Why      string `json:"why,omitempty"`
 }
 
@@ -199,7 +200,13 @@ func resultOf(trial *login.Trial, rooms []login.Access) loginResult {
 		} else if access.Follower {
 			moderate = "no"
 		}
-		result.Rooms = append(result.Rooms, roomRights{access.Room, access.Open, access.Enter, moderate, access.Why})
+		record := "as moderator"
+		if !access.Enter || access.Record != nil && !*access.Record {
+			record = "no"
+		} else if access.Record != nil || access.Host {
+			record = "yes"
+		}
+		result.Rooms = append(result.Rooms, roomRights{access.Room, access.Open, access.Enter, moderate, record, access.Why})
 	}
 	return result
 }
@@ -209,14 +216,14 @@ func (r loginResult) show(w io.Writer) error {
 	for _, row := range [][2]string{{"method", r.Method}, {"id", r.ID}, {"name", r.Name}, {"mail", r.Email}, {"groups", strings.Join(r.Groups, ", ")}} {
 		_, _ = fmt.Fprintf(table, "%s\t%s\n", row[0], printable(cmp.Or(row[1], "-")))
 	}
-	_, _ = fmt.Fprint(table, "\nROOM\tOPEN\tENTER\tMODERATE\n")
+	_, _ = fmt.Fprint(table, "\nROOM\tOPEN\tENTER\tMODERATE\tRECORD\n")
 	word := map[bool]string{true: "yes", false: "no"}
 	for _, room := range r.Rooms {
-		last := room.Moderate
+		last := room.Record
 		if room.Why != "" {
 			last += " (" + room.Why + ")"
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable(room.Room), word[room.Open], word[room.Enter], printable(last))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", printable(room.Room), word[room.Open], word[room.Enter], room.Moderate, printable(last))
 	}
 	return table.Flush()
 }

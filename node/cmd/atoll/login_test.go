@@ -87,17 +87,17 @@ login:
 		code        int
 		want        string // parts of the output, between |, with single spaces
 	}{
-		{"secret\r\n", "ann", 0, "method account id ann|groups teachers|lecture-* yes yes yes school/büro yes yes yes board yes yes yes * yes yes if first"},
+		{"secret\r\n", "ann", 0, "method account id ann|groups teachers|lecture-* yes yes yes yes school/büro yes yes yes yes board yes yes yes yes * yes yes if first as moderator"},
 		{"\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00", "ann", 0, "id ann"},
-		{"pw-tom", "TOM", 0, "method directory id tom name tom?[2J|groups Staff|lecture-* no yes no|board no no no ("},
-		{"", "tom --no-password --room https://meet.example.org/school/B%C3%BCro", 0, "MODERATE school/büro no yes no"},
+		{"pw-tom", "TOM", 0, "method directory id tom name tom?[2J|groups Staff|lecture-* no yes no|board no no no no ("},
+		{"", "tom --no-password --room https://meet.example.org/school/B%C3%BCro", 0, "MODERATE RECORD school/büro no yes no"},
 		{"", "tom --no-password --room board", exitFailure, "board no no no|not for this room"},
 		{"wrong", "ann", exitFailure, "refused: accounts:|another password|refused: directory: filter finds no entry"},
 		{"wrong", "tom", exitFailure, "no account of this name|has the user and refuses the password"},
 		{"pw-sue", "sue", exitFailure, "does not match filter"},
 		{"", "sue --no-password", exitFailure, "does not match filter"},
 		{"", "ann", exitFailure, "the password is empty"},
-		{standup, "--token", 0, "method token id 7|MODERATE standup yes yes no"},
+		{standup, "--token", 0, "method token id 7|MODERATE RECORD standup yes yes no"},
 		{standup, "--token --room other", exitFailure, "the token is for another room"},
 		{issue(loginTokenSecret, map[string]any{"room": "*", "exp": 1}), "--token", exitFailure, "refused: token:|expired"},
 		{issue(strings.Repeat("x", 32), map[string]any{"room": "*"}), "--token", exitFailure, "signature"},
@@ -120,7 +120,7 @@ login:
 
 	_, out := tryLogin(t, folder, "pw-tom\n", "tom", "--json", "--room", "lecture-1")
 	var got loginResult
-	if err := json.Unmarshal([]byte(out), &got); err != nil || got.ID != "tom" || len(got.Rooms) != 1 || got.Rooms[0] != (roomRights{Room: "lecture-1", Enter: true, Moderate: "no"}) {
+	if err := json.Unmarshal([]byte(out), &got); err != nil || got.ID != "tom" || len(got.Rooms) != 1 || got.Rooms[0] != (roomRights{Room: "lecture-1", Enter: true, Moderate: "no", Record: "as moderator"}) {
 		t.Errorf("%v: %s", err, out)
 	}
 }

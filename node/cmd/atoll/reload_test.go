@@ -159,6 +159,7 @@ func TestWhichEditsWaitForARestart(t *testing.T) {
 		"JSON":                   {`{"login": {"accounts": "/a", "rooms": {"enter": "staff"}}}`, `{"login": {"accounts": "/a"}}`, "login", "in effect"},
 		"inner rule removed":     {restrictive, without("    - name: school/*\n      enter: staff-board\n"), "login", "in effect"},
 		"binding removed":        {restrictive, without("    - tenant: clinic\n      region: eu\n"), "regions", "in effect"},
+		"record removed":         {restrictive + "      record: hr\n", restrictive, "", `payroll\" is missing`},
 		"guests shut out":        {restrictive + "    - enter: everybody\n", restrictive, "login", "in effect"},
 		"guests let in":          {restrictive, restrictive + "    - enter: everybody\n", "login", "in effect"},
 		"group added":            {restrictive, strings.TrimSpace(restrictive) + ", hr", "login", "in effect"},

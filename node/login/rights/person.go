@@ -7,15 +7,20 @@
 //	open      enter an empty room
 //	moderate  be an owner of the room, regardless of who joined first
 //	enter     enter an occupied room
+//	record    start a recording or a live stream
 //
 // Each is a list of "everybody", "users" (anybody who has logged in) and case-insensitive group names. A right that a
 // rule omits defaults to users. The right to open a room includes the right to enter it. With "moderate: everybody" the
 // first participant moderates, as without login; otherwise a room in which nobody may moderate has no moderator. The
 // entry teachers/* matches all groups below teachers.
 //
+// The exception is record: omitted, it belongs to whoever moderates at the time; given, it belongs to exactly those
+// whom it names, moderator or not.
+//
 // An incomplete rule grants nothing: an empty list is [Nobody], and see [Rule.Incomplete].
 //
 // A token's claims limit the rules: they name the rooms that it is valid for, and whether its holder moderates.
+// Its features grant or deny recording and streaming, but do not grant what a rule's record denies.
 package rights
 
 import (
@@ -46,6 +51,9 @@ type Person struct {
 
 	// Moderates overrides the rules on moderation. It is nil if the login method has no such claim.
 	Moderates *bool `json:"moderates,omitempty"`
+	// Records and Streams are a token's features recording and livestreaming. They are nil without a features claim.
+	Records *bool `json:"records,omitempty"`
+	Streams *bool `json:"streams,omitempty"`
 	// Scope limits the rooms that the user may enter. It is nil for no limit.
 	Scope *Scope `json:"scope,omitempty"`
 }

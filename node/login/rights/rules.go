@@ -25,9 +25,15 @@ type Rule struct {
 	// every room.
 	Rooms                 []string
 	Open, Moderate, Enter []string
+	Record                []string // none: the moderators
 	// Incomplete marks a rule whose rooms or rights were left blank. Either applying or skipping it could admit the
 	// wrong users, so it only restricts: the next matching rule must also grant the right.
 	Incomplete bool
+}
+
+// Grantees returns the groups and keywords of all of the rule's rights.
+func (rule Rule) Grantees() []string {
+	return slices.Concat(rule.Open, rule.Moderate, rule.Enter, rule.Record)
 }
 
 // Rules is an ordered list in which the first matching rule applies.
@@ -39,6 +45,8 @@ type Rights struct {
 	Host        bool // is an owner of the room while present
 	// Follower participants are never promoted to moderator while no host is present.
 	Follower bool
+	// Record and Stream are nil if only moderators may start a recording, or a live stream.
+	Record, Stream *bool
 	// Why tells the user the reason if Enter is false.
 	Why string
 }
@@ -59,12 +67,20 @@ func (r Rules) Of(p *Person, room string) Rights {
 		rights.Enter = rights.Enter && (may(rule.Open) || may(rule.Enter))
 		rights.Host = rights.Host && p.inAny(rule.Moderate)
 		rights.Follower = rights.Follower || !may(rule.Moderate)
+		if granted := may(rule.Record); len(rule.Record) > 0 && (!granted || !rule.Incomplete) {
+			rights.Record = both(rights.Record, &granted)
+		}
+	}
+	rights.Stream = rights.Record
+	if p != nil {
+		rights.Record, rights.Stream = both(rights.Record, p.Records), both(rights.Stream, p.Streams)
 	}
 	if p != nil && p.Moderates != nil {
 		rights.Host, rights.Follower = *p.Moderates, !*p.Moderates
 	}
 	if !rights.Enter {
 		rights.Host, rights.Follower = false, true
+		rights.Record, rights.Stream = nil, nil
 		rights.Why = "log in to enter"
 		if p != nil {
 			id, name := p.Public() // the whole room sees the reason for a removal
@@ -72,6 +88,14 @@ func (r Rules) Of(p *Person, room string) Rights {
 		}
 	}
 	return rights
+}
+
+// both combines two verdicts, of which nil has no say and a denial wins.
+func both(a, b *bool) *bool {
+	if a == nil || *a && b != nil {
+		return b
+	}
+	return a
 }
 
 // Explain tells the operator why a person, who must not be nil, may not open or enter a room. The text names neither
@@ -103,7 +127,7 @@ func (r Rules) Explain(p *Person, room string) (Reason, string) {
 // UseGroups reports whether a rule names a group.
 func (r Rules) UseGroups() bool {
 	return slices.ContainsFunc(r, func(one Rule) bool {
-		return slices.ContainsFunc(slices.Concat(one.Open, one.Moderate, one.Enter), func(who string) bool { return who != Everybody && who != Users && who != Nobody })
+		return slices.ContainsFunc(one.Grantees(), func(who string) bool { return who != Everybody && who != Users && who != Nobody })
 	})
 }
 
@@ -117,7 +141,7 @@ const (
 func (r Rules) Truncate(p *Person) {
 	named := func(group string) bool {
 		return slices.ContainsFunc(r, func(one Rule) bool {
-			return slices.ContainsFunc(slices.Concat(one.Open, one.Moderate, one.Enter), func(g string) bool { return p.groupMatches(group, g) })
+			return slices.ContainsFunc(one.Grantees(), func(g string) bool { return p.groupMatches(group, g) })
 		})
 	}
 	var first, rest []string

@@ -82,6 +82,7 @@ func (c *claims) person(i *Issuer) *rights.Person {
 	p := &rights.Person{
 		Method: "token", Issuer: c.Issuer, Name: string(u.Name), Email: string(u.Email), Avatar: string(u.Avatar),
 		Groups: c.Groups, PublicGroup: string(context.Group), Moderates: c.moderates(),
+		Records: c.feature("recording"), Streams: c.feature("livestreaming"),
 	}
 	for _, id := range []lenientString{u.ID, c.UserID, u.Email, u.Name} {
 		if p.ID == "" {
@@ -117,6 +118,17 @@ func (c *claims) moderates() *bool {
 	}
 	moderates := granted && !denied
 	return &moderates
+}
+
+// feature returns nil if the token has no features. As in Jitsi, a token that has them denies those that it omits.
+func (c *claims) feature(name string) *bool {
+	claim := rights.Claims(c.all).Find("context.features")
+	if claim == nil || claim == "" {
+		return nil
+	}
+	features, _ := claim.(map[string]any)
+	granted := features[name] == true || features[name] == "true"
+	return &granted
 }
 
 // untyped holds all claims of a token.
