@@ -63,6 +63,9 @@ var engines = map[string]string{
 	"node/internal/webhook/event":     "every node gives one event the same id",
 	"node/internal/webhook/outbox":    "what is retried when is tested in virtual time",
 
+	"node/internal/record/timeline": "a timeline is bytes",
+	"node/internal/record/webm":     "a file is repaired after a cut at any byte, without a disk",
+
 	"signaling/stream/internal/bosh": "which response carries what is tested with the time as an argument",
 
 	"cascade/link/internal/congestion": "the estimate follows from feedback alone",
@@ -78,6 +81,8 @@ var engineImports = map[string]string{
 	"github.com/pion/stun/v4": "packet codec",
 	"golang.org/x/text/...":   "string preparation",
 	"mellium.im/xmpp/jid":     "address codec",
+
+	"github.com/at-wat/ebml-go/...": "container codec",
 }
 
 // engineNever are the packages of the standard library that touch the world.
@@ -107,6 +112,7 @@ var libraries = map[string]struct {
 	why    string
 }{
 	"github.com/alecthomas/kong":              {[]string{"node/cmd/atoll"}, "only the command reads the command line"},
+	"github.com/at-wat/ebml-go":               {[]string{"node/internal/record/webm"}, "the file format is known in one place"},
 	"github.com/compose-spec/compose-go/v2":   {[]string{"node/internal/migration"}, "a .env file means what Docker Compose reads in it"},
 	"github.com/sirupsen/logrus":              {[]string{"node/internal/migration"}, "only to silence compose-go; logs are log/slog"},
 	"github.com/coder/websocket":              {[]string{"signaling/stream", "signaling/bridge"}, "sockets of clients: XMPP and the bridge channel"},

@@ -1,0 +1,164 @@
+package webm
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sort"
+	"time"
+)
+
+// Span says that From..To of a part stands at At in a joined file.
+type Span struct {
+	Part         int
+	From, To, At time.Duration
+}
+
+// piece is a run of a part, or the stretch of one that is used.
+type piece struct {
+	run
+	part  int
+	index *index
+}
+
+// Join writes one finished file that shows all the wall-clock time of the parts, once and in order. It stays with a part
+// as long as it can, and changes to the next at the last keyframe of that which leaves no gap. Time that no part covers
+// is left out. Parts may be joined files, and those with nothing to play are skipped. A damaged cluster becomes silence,
+// and the picture stands until the next keyframe.
+func Join(dst File, parts []*io.SectionReader) (Info, []Span, error) {
+	var pieces []piece
+	for i, part := range parts {
+		x, err := readIndex(part, part.Size())
+		if errors.Is(err, ErrEmpty) {
+			continue
+		} else if err != nil {
+			return Info{}, nil, fmt.Errorf("index part %d: %w", i, err)
+		}
+		for _, r := range x.runs() {
+			pieces = append(pieces, piece{r, i, x})
+		}
+	}
+	if pieces = choose(pieces); len(pieces) == 0 {
+		return Info{}, nil, ErrEmpty
+	}
+	if err := dst.Truncate(0); err != nil {
+		return Info{}, nil, fmt.Errorf("empty the joined file: %w", err)
+	}
+	runs := make([]run, len(pieces))
+	for i, p := range pieces {
+		runs[i] = p.run
+	}
+	j := joiner{Writer: NewWriter(pieces[0].start), dst: dst}
+	j.ready = appendRuns(j.ready, runs)
+	var spans []Span
+	for _, p := range pieces {
+		span := Span{Part: p.part, From: p.at, To: p.at + p.length, At: j.Duration()}
+		if err := j.copySpan(parts[p.part], p.index.clusters, span); err != nil {
+			return Info{}, nil, fmt.Errorf("copy part %d: %w", p.part, err)
+		}
+		spans = append(spans, span)
+	}
+	j.Flush()
+	if err := j.store(); err != nil {
+		return Info{}, nil, err
+	}
+	// Finish must not make room by dropping clusters: the caller would delete the parts that still have them.
+	info, err := Finish(dst, j.size)
+	if err == nil && info.Duration < j.Duration() {
+		return Info{}, nil, errors.New("write cues: no room in the joined file")
+	}
+	return info, spans, err
+}
+
+// choose returns the stretches of the pieces that make up the joined file.
+func choose(pieces []piece) (chosen []piece) {
+	slices.SortStableFunc(pieces, func(a, b piece) int { return a.start.Compare(b.start) })
+	var covered time.Time
+	for len(pieces) > 0 {
+		from := covered
+		if pieces[0].start.After(from) {
+			from = pieces[0].start
+		}
+		next := pieces[0]
+		for ; len(pieces) > 0 && !pieces[0].start.After(from); pieces = pieces[1:] {
+			if pieces[0].end().After(next.end()) {
+				next = pieces[0]
+			}
+		}
+		if !next.end().After(covered) {
+			continue
+		}
+		next.startAtKeyframe(from)
+		// Rounding to audio packets can leave nothing of the piece before.
+		for len(chosen) > 0 && !chosen[len(chosen)-1].start.Before(next.start) {
+			chosen = chosen[:len(chosen)-1]
+		}
+		if len(chosen) > 0 {
+			last := &chosen[len(chosen)-1]
+			if next.start.Before(last.end()) {
+				last.length = (next.start.Sub(last.start) + AudioFrame - 1).Truncate(AudioFrame)
+			}
+		}
+		chosen, covered = append(chosen, next), next.end()
+	}
+	return chosen
+}
+
+// startAtKeyframe drops what precedes the audio packet that holds the last keyframe up to limit.
+func (p *piece) startAtKeyframe(limit time.Time) {
+	var skip time.Duration
+	for _, c := range p.index.clusters {
+		if d := c.at.Truncate(AudioFrame) - p.at; c.keyframe && d > 0 && d < p.length && d <= limit.Sub(p.start) {
+			skip = d
+		}
+	}
+	p.run = run{start: p.start.Add(skip), at: p.at + skip, length: p.length - skip}
+}
+
+type joiner struct {
+	*Writer
+	dst  File
+	size int64
+}
+
+func (j *joiner) copySpan(part io.ReaderAt, clusters []cluster, span Span) error {
+	reader := clusterReader{r: part}
+	shift, decodable := span.At-span.From, false
+	first := sort.Search(len(clusters), func(i int) bool { return clusters[i].at >= span.From })
+	for _, c := range clusters[max(first-1, 0):] {
+		if c.at > span.To {
+			break
+		}
+		blocks, err := reader.read(c)
+		if err != nil {
+			return err
+		}
+		decodable = decodable && len(blocks) > 0
+		for _, k := range blocks {
+			switch {
+			case k.at < span.From || k.at >= span.To:
+			case k.track == audioTrack && k.at+shift >= j.Duration():
+				j.silenceUntil(k.at + shift)
+				j.Audio(k.data)
+			case k.track == videoTrack && (decodable || k.keyframe):
+				j.Video(k.at+shift, k.data, k.keyframe)
+				decodable = true
+			}
+		}
+		if err := j.store(); err != nil {
+			return err
+		}
+	}
+	j.silenceUntil(span.To + shift)
+	return nil
+}
+
+func (j *joiner) store() error {
+	n, err := j.dst.WriteAt(j.ready, j.size)
+	if err != nil {
+		return fmt.Errorf("write the joined file: %w", err)
+	}
+	j.size, j.ready = j.size+int64(n), j.ready[:0]
+	return nil
+}
