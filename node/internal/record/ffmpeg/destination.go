@@ -1,0 +1,89 @@
+package ffmpeg
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	youTube          = "rtmp://a.rtmp.youtube.com/live2/" // where Jibri sends a bare key
+	maxStreamIDBytes = 1024
+
+	// A path has no spaces and backslashes, with which librtmp takes options from a URL.
+	pathSigns = "-._~/?=&%+:,!*"
+	keySigns  = "-._~?=&%+"
+)
+
+var errStreamID = errors.New("want a stream key, or a URL such as rtmp://host/app/key")
+
+// Destination returns the URL for a stream ID: an RTMP or RTMPS URL, or a bare key, which means YouTube. Its errors are
+// for the participant, and never hold the key.
+func (t *Tool) Destination(streamID string) (url string, err error) {
+	id := strings.TrimSpace(streamID)
+	if id != "" && consistsOf(id, keySigns) {
+		id = youTube + id
+	}
+	if len(id) > maxStreamIDBytes {
+		return "", fmt.Errorf("the stream's URL is longer than %d characters", maxStreamIDBytes)
+	}
+	scheme, rest, _ := strings.Cut(id, "://")
+	authority, path, _ := strings.Cut(rest, "/")
+	if !consistsOf(scheme, "") || !consistsOf(authority, "-._:[]") || !consistsOf(path, pathSigns) || path == "" {
+		return "", errStreamID
+	}
+	scheme = strings.ToLower(scheme)
+	defaultPort := map[string]string{"rtmp": "1935", "rtmps": "443"}[scheme]
+	host, port, ok := splitAuthority(strings.ToLower(authority))
+	if defaultPort == "" || !ok {
+		return "", errStreamID
+	}
+	port = cmp.Or(port, defaultPort)
+	authority = host + ":" + port
+	allowed := slices.Contains(t.hosts, authority)
+	if port == defaultPort {
+		authority, allowed = host, allowed || slices.Contains(t.hosts, host)
+	}
+	if !allowed {
+		return "", fmt.Errorf("streaming to %s is not allowed on this server", authority)
+	}
+	return scheme + "://" + authority + "/" + path, nil
+}
+
+// splitAuthority returns the canonical host, with the brackets of an IPv6 address, and the port or "".
+func splitAuthority(authority string) (host, port string, ok bool) {
+	host = authority
+	if i := strings.LastIndexByte(authority, ':'); i > strings.LastIndexByte(authority, ']') {
+		number, err := strconv.ParseUint(authority[i+1:], 10, 16)
+		if err != nil || number == 0 {
+			return "", "", false
+		}
+		host, port = authority[:i], strconv.FormatUint(number, 10)
+	}
+	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
+		ip, err := netip.ParseAddr(host[1 : len(host)-1])
+		return "[" + ip.String() + "]", port, err == nil && ip.Is6()
+	}
+	return host, port, host != "" && consistsOf(host, "-._")
+}
+
+// consistsOf reports whether text has only ASCII letters, digits and the given signs.
+func consistsOf(text, signs string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune(signs, r)
+	})
+}
+
+// secretsOf returns the path of a URL and its parts, longest first, because a server's error may quote one alone. Parts
+// that are too short for a key are left out, or hiding them would garble the message.
+func secretsOf(url string) []string {
+	path := strings.SplitN(url, "/", 4)[3]
+	parts := strings.FieldsFunc(path, func(r rune) bool { return strings.ContainsRune("/?&=", r) })
+	parts = slices.DeleteFunc(parts, func(part string) bool { return len(part) < 4 })
+	slices.SortFunc(parts, func(a, b string) int { return len(b) - len(a) })
+	return append([]string{path}, parts...)
+}

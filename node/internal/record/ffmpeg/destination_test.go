@@ -1,0 +1,86 @@
+package ffmpeg
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var allowedHosts = []string{"a.rtmp.youtube.com", "live.example", "key.example:1936", "tls.example:443", "[::1]"}
+
+var destinations = map[string]string{ // "": refused
+	"abcd-hidden":                          "rtmp://a.rtmp.youtube.com/live2/abcd-hidden",
+	" -hidden\n":                           "rtmp://a.rtmp.youtube.com/live2/-hidden",
+	"RTMP://Live.Example/App/Hidden":       "rtmp://live.example/App/Hidden",
+	"rtmp://live.example:01935/a/hidden":   "rtmp://live.example/a/hidden",
+	"rtmps://live.example:443/a/k?s=1&t=2": "rtmps://live.example/a/k?s=1&t=2",
+	"rtmps://key.example:1936/a/hidden":    "rtmps://key.example:1936/a/hidden",
+	"rtmps://tls.example/a/hidden":         "rtmps://tls.example/a/hidden",
+	"rtmp://[0::1]/a/hidden":               "rtmp://[::1]/a/hidden",
+
+	"":                                               "",
+	"rtmp://live.example":                            "",
+	"rtmp://live.example:22/a/hidden":                "",
+	"rtmp://live.example:443/a/hidden":               "",
+	"rtmp://live.example:/a/hidden":                  "",
+	"rtmp://live.example:67471/a/hidden":             "",
+	"rtmp://key.example/a/hidden":                    "",
+	"rtmp://key.example:1936:1935/a/hidden":          "",
+	"rtmp://tls.example/a/hidden":                    "",
+	"rtmp://sub.live.example/a/hidden":               "",
+	"rtmp://live.example.other.example/a/hidden":     "",
+	"rtmp://live.example@other.example/a/hidden":     "",
+	"rtmp://ann:hidden@live.example/a/b":             "",
+	"rtmp://live.example?listen/a/hidden":            "",
+	"rtmp://live.example/a/hidden socks=other:1080":  "",
+	"rtmp://live.example/a/hidden\\20socks=other":    "",
+	"rtmp://live.example/a/hidden\x00":               "",
+	"rtmp://\u212aey.example:1936/a/hidden":          "", // the Kelvin sign, whose lower case is k
+	"rtmp://[live.example]/a/hidden":                 "",
+	"rtmpt://live.example/a/hidden":                  "",
+	"http://live.example/a/hidden":                   "",
+	"file:hidden":                                    "",
+	"/tmp/hidden":                                    "",
+	"live.example/a/hidden":                          "",
+	"tee:rtmp://live.example/a/hidden|out.flv":       "",
+	"hidden" + strings.Repeat("a", maxStreamIDBytes): "",
+}
+
+func TestDestination(t *testing.T) {
+	tool := New(Config{Hosts: allowedHosts})
+	for id, want := range destinations {
+		got, err := tool.Destination(id)
+		if got != want || (err != nil) != (want == "") || err != nil && strings.Contains(err.Error(), "hidden") {
+			t.Errorf("%.60q: %q, %v; want %q", id, got, err, want)
+		}
+	}
+	if got, err := New(Config{Hosts: []string{"live.example"}}).Destination("key"); err == nil {
+		t.Errorf("a bare key goes to %s, which is not allowed", got)
+	}
+}
+
+// FuzzDestination has another parser read what is accepted.
+func FuzzDestination(f *testing.F) {
+	for id := range destinations {
+		f.Add(id)
+	}
+	tool := New(Config{Hosts: allowedHosts})
+	f.Fuzz(func(t *testing.T, id string) {
+		got, err := tool.Destination(id)
+		if err != nil {
+			return
+		}
+		u, err := url.Parse(strings.ReplaceAll(got, "%", "%25"))
+		if err != nil || u.User != nil || u.Scheme != "rtmp" && u.Scheme != "rtmps" || strings.ContainsAny(got, " \\@#|") {
+			t.Fatalf("%q gives %q: %v", id, got, err)
+		}
+		if !slices.Contains(allowedHosts, u.Host) && (u.Scheme != "rtmps" || !slices.Contains(allowedHosts, u.Host+":443")) {
+			t.Errorf("%q goes to %s", id, u.Host)
+		}
+		if again, err := tool.Destination(got); again != got {
+			t.Errorf("%q gives %q, and that %q: %v", id, got, again, err)
+		}
+		secretsOf(got)
+	})
+}

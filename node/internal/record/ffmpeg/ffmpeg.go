@@ -1,0 +1,167 @@
+// Package ffmpeg converts recordings to MP4, and sends live streams by RTMP, with an ffmpeg program that the operator
+// names. The program needs libx264.
+//
+// Both read the recorder's WebM from a pipe and encode H.264 and AAC. The recorder's video changes its size and rate
+// all the time, so it is scaled and padded to 1280x720 at a constant 30 frames per second. Frames that fill a pause
+// are encoded when the pause ends.
+//
+// # Limits
+//
+// The node runs one export at a time, and one stream per processor. A process has a low priority, so meetings
+// come first. It is killed when it stops reading, and when the node dies. It gets none of the node's settings in its
+// environment, and may open nothing but its input and output.
+//
+// # Destinations
+//
+// A stream ID is what a participant typed. [Tool.Destination] accepts only rtmp and rtmps URLs whose host and port the
+// operator has allowed, and rebuilds the URL from the checked parts, so that ffmpeg cannot read another host from it.
+// The path holds the stream key, which is kept out of errors. The certificate of an RTMPS server is verified with
+// the system's roots, or with those in SSL_CERT_FILE.
+package ffmpeg
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+// ErrBusy refuses a stream while the node sends as many as it can.
+var ErrBusy = errors.New("the node sends as many live streams as it can")
+
+// Config configures a [Tool].
+type Config struct {
+	Path string
+	// Hosts are the allowed RTMP servers as host or host:port, in lower case. Without a port, the scheme's default
+	// is allowed.
+	Hosts []string
+	// MaxStreams is the number of processors if it is 0.
+	MaxStreams int
+}
+
+// Tool runs ffmpeg. Its methods are safe for concurrent use.
+type Tool struct {
+	path             string
+	hosts            []string
+	streams, exports chan struct{} // semaphores
+	stream, export   patience
+}
+
+// New returns a Tool. It starts nothing.
+func New(cfg Config) *Tool {
+	if cfg.MaxStreams == 0 {
+		cfg.MaxStreams = runtime.GOMAXPROCS(0)
+	}
+	return &Tool{
+		path: cfg.Path, hosts: cfg.Hosts,
+		streams: make(chan struct{}, cfg.MaxStreams), exports: make(chan struct{}, 1),
+		stream: patience{read: 20 * time.Second, exit: 5 * time.Second},
+		export: patience{read: 10 * time.Minute, exit: 10 * time.Minute}, // filling a long pause, or moving the index, on a busy machine
+	}
+}
+
+const (
+	// The filters follow a change of size themselves. Rebuilding them would make fps forget the last frame. The limit
+	// on pixels is there because a participant chooses the size.
+	inputOptions = "-protocol_whitelist pipe -f matroska -probesize 32 -analyzeduration 1 -reinit_filter 0 -max_pixels 16777216 -threads 1 -i pipe:0"
+
+	fit         = "min(1280/iw,720/ih)"
+	videoFilter = "scale=w='max(2,2*round(iw*" + fit + "/2))':h='max(2,2*round(ih*" + fit + "/2))':eval=frame," +
+		"pad=1280:720:-1:-1:eval=frame,setsar=1,fps=30:start_time=0"
+
+	codecOptions = "-c:v libx264 -preset veryfast -pix_fmt yuv420p -threads 2 -c:a aac -ar 48000"
+	// The bit rate is Jibri's, which is within what YouTube asks of 720p.
+	streamOptions = "-tune zerolatency -g 60 -sc_threshold 0 -maxrate 2976k -bufsize 5952k -ac 2 -b:a 128k " +
+		"-f flv -flvflags no_duration_filesize -protocol_whitelist rtmp,rtmps,tcp,tls -rw_timeout 10000000"
+	exportOptions = "-g 150 -b:a 96k -f mp4 -movflags +faststart -protocol_whitelist file -y"
+	checkOptions  = "-f lavfi -i color=size=64x64 -f lavfi -i anullsrc -t 0.1 " + codecOptions + " -f null -"
+)
+
+func convert(outputOptions string, last ...string) []string {
+	filters := []string{"-vf", videoFilter, "-af", "aresample=async=1:first_pts=0"}
+	return slices.Concat(strings.Fields(inputOptions), filters, strings.Fields(codecOptions), strings.Fields(outputOptions), last)
+}
+
+// Check encodes a few frames, to find out whether the program runs and has the encoders.
+func (t *Tool) Check(ctx context.Context) error {
+	p, err := start(ctx, job{path: t.path, args: strings.Fields(checkOptions), patience: patience{exit: 30 * time.Second}})
+	if err == nil {
+		err = p.Close()
+	}
+	if err != nil {
+		return fmt.Errorf("encode H.264 and AAC with %s: %w", t.path, err)
+	}
+	return nil
+}
+
+// MP4 converts a recording and writes it to the file dst, which is removed if that fails. It waits for earlier exports.
+func (t *Tool) MP4(ctx context.Context, webm io.Reader, dst string) error {
+	select {
+	case t.exports <- struct{}{}:
+		defer func() { <-t.exports }()
+	case <-ctx.Done():
+		return fmt.Errorf("wait for other exports: %w", ctx.Err())
+	}
+	if err := t.exportTo(ctx, webm, dst); err != nil {
+		_ = os.Remove(dst)
+		return fmt.Errorf("export MP4: %w", err)
+	}
+	return nil
+}
+
+func (t *Tool) exportTo(ctx context.Context, webm io.Reader, dst string) error {
+	if err := os.WriteFile(dst, nil, 0o600); err != nil { // ffmpeg would let everybody read it
+		return err
+	}
+	p, err := start(ctx, job{path: t.path, args: convert(exportOptions, "file:"+dst), patience: t.export})
+	if err != nil {
+		return err
+	}
+	// ffmpeg may be content before it has read the index at the end of the file.
+	if _, err := io.Copy(p, webm); err != nil && !errors.Is(err, errExited) {
+		p.kill(err)
+		return err
+	}
+	return p.Close()
+}
+
+// Stream starts to send the WebM that is written to the result to a URL from [Tool.Destination]. ffmpeg connects when it
+// has the first frames, so a server's refusal shows in a later Write. Write and Close return in bounded time, and fail
+// with ffmpeg's message once it has ended. Cancelling ctx kills it. The caller must call Close.
+func (t *Tool) Stream(ctx context.Context, url string) (io.WriteCloser, error) {
+	url, err := t.Destination(url)
+	if err != nil {
+		return nil, err
+	}
+	var last []string
+	if strings.HasPrefix(url, "rtmps:") {
+		last = []string{"-tls_verify", "1"} // off by default before ffmpeg 8
+		if roots := os.Getenv("SSL_CERT_FILE"); roots != "" {
+			last = append(last, "-ca_file", roots)
+		}
+	}
+	select {
+	case t.streams <- struct{}{}:
+	default:
+		return nil, ErrBusy
+	}
+	p, err := start(ctx, job{
+		path: t.path, args: convert(streamOptions, append(last, url)...), secrets: secretsOf(url), patience: t.stream,
+		release: func() { <-t.streams },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// CanStream reports whether the operator has allowed any host.
+func (t *Tool) CanStream() bool { return len(t.hosts) > 0 }
+
+// Streams returns the number of running streams.
+func (t *Tool) Streams() int { return len(t.streams) }

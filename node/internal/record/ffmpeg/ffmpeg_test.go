@@ -1,0 +1,204 @@
+package ffmpeg
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"time"
+)
+
+const streamURL = "rtmp://live.example/app/hidden-key?token=hidden-token"
+
+// fake returns a tool whose program is a shell script. It runs in the returned folder, with the last argument in $last.
+func fake(t *testing.T, script string) (*Tool, string) {
+	t.Helper()
+	folder := t.TempDir()
+	path := filepath.Join(folder, "ffmpeg")
+	if err := os.WriteFile(path, []byte("#!/bin/sh\ncd \"${0%/*}\"\nfor last; do :; done\n"+script+"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	tool := New(Config{Path: path, Hosts: []string{"live.example"}, MaxStreams: 1})
+	tool.stream = tool.export // for a starved machine
+	return tool, folder
+}
+
+func contents(t *testing.T, path ...string) string {
+	t.Helper()
+	b, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+func stream(ctx context.Context, t *testing.T, tool *Tool, url string) io.WriteCloser {
+	t.Helper()
+	w, err := tool.Stream(ctx, url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = w.Close() })
+	return w
+}
+
+// flood writes more than a pipe holds.
+func flood(w io.Writer) error {
+	_, err := w.Write(make([]byte, 2<<20))
+	return err
+}
+
+func TestStreamRunsAtLowPriorityWithoutTheNodesSecrets(t *testing.T) {
+	t.Setenv("ATOLL_SECRET", "hidden")
+	tool, folder := fake(t, `cat >input; echo "$last $ATOLL_SECRET$(($(nice) >= 10))" >facts`)
+	w := stream(t.Context(), t, tool, streamURL)
+	if _, err := io.WriteString(w, "webm"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := tool.Stream(t.Context(), streamURL); !errors.Is(err, ErrBusy) {
+		t.Errorf("a stream beyond the limit: %v", err)
+	}
+	if err := w.Close(); err != nil || tool.Streams() != 0 {
+		t.Errorf("close: %v, with %d streams left", err, tool.Streams())
+	}
+	if got := contents(t, folder, "input") + " " + contents(t, folder, "facts"); got != "webm "+streamURL+" 1\n" {
+		t.Errorf("the program saw %q", got)
+	}
+	if err := flood(w); err == nil {
+		t.Error("a closed stream takes input")
+	}
+}
+
+func TestStreamChecksItsURL(t *testing.T) {
+	tool, _ := fake(t, "")
+	if _, err := tool.Stream(t.Context(), "file:/out.flv"); err == nil {
+		t.Error("a stream goes to a file")
+	}
+}
+
+func TestFailureIsReportedWithoutTheKey(t *testing.T) {
+	tool, _ := fake(t, `yes "$last" | head -c 100003 >&2; printf '\nServer error: hidden-key is wrong\n%s: I/O error\n' "$last" >&2; exit 3`)
+	err := flood(stream(t.Context(), t, tool, streamURL))
+	if err == nil || !strings.HasSuffix(err.Error(), "Server error: *** is wrong; rtmp://live.example/***: I/O error") || !strings.Contains(err.Error(), "status 3") ||
+		strings.Contains(err.Error(), "token") || len(err.Error()) > maxStderrBytes {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestTailHidesASecretThatItCut(t *testing.T) {
+	var stderr tail
+	_, _ = io.WriteString(&stderr, "hidden-key\n"+strings.Repeat("x", maxStderrBytes-5))
+	if got := stderr.text([]string{"hidden-key"}); strings.Contains(got, "key") {
+		t.Errorf("got %.20s", got)
+	}
+}
+
+func TestStuckProgramIsKilled(t *testing.T) {
+	tool, _ := fake(t, "sleep 600")
+	tool.stream = patience{read: time.Millisecond, exit: time.Millisecond}
+	if err := flood(stream(t.Context(), t, tool, streamURL)); !errors.Is(err, errStalled) {
+		t.Errorf("write: %v", err)
+	}
+	if err := stream(t.Context(), t, tool, streamURL).Close(); !errors.Is(err, errHung) {
+		t.Errorf("close: %v", err)
+	}
+	tool.stream = patience{read: time.Hour, exit: time.Hour}
+	ctx, cancel := context.WithCancel(t.Context())
+	w := stream(ctx, t, tool, streamURL)
+	cancel()
+	if err := flood(w); !errors.Is(err, context.Canceled) {
+		t.Errorf("write after the context has ended: %v", err)
+	}
+}
+
+func TestMissingProgram(t *testing.T) {
+	tool := New(Config{Path: filepath.Join(t.TempDir(), "none"), Hosts: []string{"live.example"}})
+	if w, err := tool.Stream(t.Context(), streamURL); w != nil || !errors.Is(err, os.ErrNotExist) || tool.Streams() != 0 {
+		t.Errorf("%v, with %d streams", err, tool.Streams())
+	}
+}
+
+func TestCheckReportsAMissingEncoder(t *testing.T) {
+	tool, _ := fake(t, `echo "Unknown encoder 'libx264'" >&2; exit 1`)
+	if err := tool.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "Unknown encoder") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// TestProgramDiesWithTheNode runs itself as the node. The program holds a pipe open for as long as it lives.
+func TestProgramDiesWithTheNode(t *testing.T) {
+	if path := os.Getenv("TEST_FFMPEG"); path != "" {
+		stream(t.Context(), t, New(Config{Path: path, Hosts: []string{"live.example"}}), streamURL)
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		return
+	}
+	tool, _ := fake(t, "echo >&3; exec sleep 600")
+	alive, held, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = alive.Close() }()
+	node := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	node.Env, node.ExtraFiles = append(os.Environ(), "TEST_FFMPEG="+tool.path), []*os.File{held}
+	if _, err := node.StdinPipe(); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(node.Start(), held.Close(), alive.SetReadDeadline(time.Now().Add(time.Minute))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := alive.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	_, _ = node.Process.Kill(), node.Wait()
+	if _, err := io.ReadAll(alive); err != nil {
+		t.Errorf("the program lives on: %v", err)
+	}
+}
+
+func TestMP4(t *testing.T) {
+	const copies = `cat >"${last#file:}"`
+	large := make([]byte, 2<<20)
+	for name, c := range map[string]struct {
+		script string
+		input  io.Reader
+		want   string // "": it fails
+	}{
+		"whole":            {copies, strings.NewReader("webm"), "webm"},
+		"end not read":     {`printf mp4 >"${last#file:}"`, bytes.NewReader(large), "mp4"},
+		"ffmpeg fails":     {copies + "; exit 1", strings.NewReader("webm"), ""},
+		"ffmpeg gives up":  {"exit 1", bytes.NewReader(large), ""},
+		"the input breaks": {copies, io.MultiReader(strings.NewReader("we"), iotest.ErrReader(io.ErrUnexpectedEOF)), ""},
+	} {
+		tool, folder := fake(t, c.script)
+		dst := filepath.Join(folder, "a b.mp4")
+		err := tool.MP4(t.Context(), c.input, dst)
+		info, missing := os.Stat(dst)
+		if (err != nil) != (c.want == "") || (missing != nil) != (c.want == "") {
+			t.Errorf("%s: %v; the file: %v", name, err, missing)
+		} else if err == nil && (contents(t, dst) != c.want || info.Mode().Perm() != 0o600) {
+			t.Errorf("%s: %q with mode %s", name, contents(t, dst), info.Mode())
+		}
+	}
+}
+
+func TestExportsTakeTurns(t *testing.T) {
+	tool, folder := fake(t, "cat >/dev/null")
+	input, feed := io.Pipe()
+	first := make(chan error)
+	go func() { first <- tool.MP4(t.Context(), input, filepath.Join(folder, "first")) }()
+	_, _ = io.WriteString(feed, "webm") // returns when the first export runs
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+	defer cancel()
+	if err := tool.MP4(ctx, strings.NewReader(""), filepath.Join(folder, "second")); err == nil || !strings.Contains(err.Error(), "wait for other exports") {
+		t.Errorf("the second export: %v", err)
+	}
+	if err := errors.Join(feed.Close(), <-first); err != nil {
+		t.Error(err)
+	}
+}
