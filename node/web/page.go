@@ -91,7 +91,7 @@ func (p *page) serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
-	p.setSecurityHeaders(header, r.Host, p.connectSources+p.homingSources(r))
+	p.setSecurityHeaders(header, r.Host, p.connectSources+p.homingSources(r), "")
 	if p.index == nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = io.WriteString(w, "<!doctype html><title>Atoll</title><p>This binary was built without the web page. Build it with <code>make build</code>.\n")
@@ -117,7 +117,7 @@ func (p *page) serveNotFound(w http.ResponseWriter, r *http.Request) bool {
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
 	header.Set("Vary", "Accept")
-	p.setSecurityHeaders(header, r.Host, "")
+	p.setSecurityHeaders(header, r.Host, "", "")
 	w.WriteHeader(http.StatusNotFound)
 	_, _ = w.Write(p.indexAtDepth(strings.Count(r.URL.EscapedPath(), "/") - 1))
 	return true
@@ -162,14 +162,14 @@ func (n Nearest) connectSources() string {
 
 // setSecurityHeaders forbids the page to load or run anything from another host, and sites other than those of p.embed
 // to frame it. The CSP names WebSockets to the same host explicitly, because not every browser counts them as 'self'.
-// connectSources are further origins to connect to, each preceded by a space.
-func (p *page) setSecurityHeaders(header http.Header, host, connectSources string) {
+// connectSources and mediaSources are further origins, each preceded by a space.
+func (p *page) setSecurityHeaders(header http.Header, host, connectSources, mediaSources string) {
 	header.Set("Content-Security-Policy", strings.Join([]string{
 		"default-src 'self'",
 		"script-src 'self' 'wasm-unsafe-eval'", // for noise suppression; this does not allow eval
 		"connect-src 'self' ws://" + host + " wss://" + host + connectSources,
 		"img-src 'self' data: blob:",
-		"media-src 'self' blob: mediastream:",
+		"media-src 'self' blob: mediastream:" + mediaSources,
 		"worker-src 'self' blob:",
 		"object-src 'none'",
 		"base-uri 'none'",
@@ -177,6 +177,6 @@ func (p *page) setSecurityHeaders(header http.Header, host, connectSources strin
 		frameAncestors(p.embed),
 	}, "; "))
 	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Referrer-Policy", "no-referrer") // room names must not leak
+	header.Set("Referrer-Policy", "no-referrer") // room names and tokens must not leak
 	header.Set("Permissions-Policy", "camera=(self), microphone=(self), display-capture=(self), fullscreen=(self), geolocation=()")
 }

@@ -7,6 +7,7 @@
 //	GET  /<tenant>/<room>                 the page for a tenant's room; all routes below also exist under /<tenant>
 //	GET  /config.js                       configuration of the page and of Jitsi clients; with ?room=, a bound room's [Placement]
 //	GET  /external_api.js                 the script of the iframe API; also as external_api.min.js, and below /libs/
+//	GET  /static/recording.html           the player of recordings, also with Config.Folder; its files are below /static/assets/
 //	GET  /xmpp-websocket                  XMPP over WebSocket (RFC 7395); a plain GET is a client's keep-alive
 //	POST /http-bind                       XMPP over BOSH (XEP-0124, XEP-0206)
 //	GET  /colibri-ws/...                  a participant's bridge channel
@@ -137,6 +138,10 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		page = page.withHoming(services.Homing)
 	}
 	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitorFraming(cfg, page)}
+	playback, securePlayback := player{page: page, origins: cfg.Origins, nodes: services.Homing}, pages
+	securePlayback.next = playback
+	mux.Handle(playerFolder+"/"+playerFile, readOnly(securePlayback))
+	mux.Handle(playerFolder+"/assets/", readOnly(http.HandlerFunc(playback.serveAsset)))
 	routes := withFolder(cfg, router{mux: mux, files: page, page: readOnly(pages)}, pages)
 	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: routes}
 }

@@ -52,6 +52,7 @@ func (m *mesh) listen(region, room, password string) (*listener, error) {
 		URL:    fmt.Sprintf("ws://%s/xmpp-websocket?room=%s", strings.TrimPrefix(lab.Origin(m.lab.Node(region)), "http://"), room),
 		Domain: "localhost", Room: room, Name: "listener of " + region, Password: password, Network: home,
 		SSRCs: participant.SSRCs{Audio: 1}, OnRTP: l.rtp, OnStanza: l.stanza,
+		Codecs: "vp8,vp9,av1,h264", // pages send only what every occupant accepts
 	})
 	if err != nil {
 		return nil, fmt.Errorf("listener of %s: %w", region, err)

@@ -52,10 +52,12 @@ export default defineConfig(({ command }) => ({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     license: { fileName: LICENCES },
+    rolldownOptions: { input: ['index.html', 'recording.html'] },
   },
   server: {
     proxy: {
       '/config.js': NODE,
+      '/api/v1/recordings': NODE,
       '/xmpp-websocket': { target: NODE, ws: true },
       '/colibri-ws': { target: NODE, ws: true },
     },

@@ -25,6 +25,8 @@ test('without config.js everything is derived from the address', () => {
     audioOnly: false,
     lastN: Infinity,
     features: ALL_FEATURES,
+    recording: { file: false, stream: false },
+    hiddenDomain: 'recorder.meet.example',
     tenant: false,
     login: { passwords: false, openid: [] },
   });

@@ -187,7 +187,7 @@ test('a private message to somebody who has left goes to nobody', async () => {
 test('no command throws, whatever its arguments are', async () => {
   const { command } = await inside();
   vi.spyOn(console, 'warn').mockReturnValue();
-  for (const name of ['constructor', 'start-recording', ...COMMANDS]) {
+  for (const name of ['constructor', 'toggle-whiteboard', ...COMMANDS]) {
     for (const value of [undefined, null, 1, 'x', [], {}]) expect(() => command(name, value, value), name).not.toThrow();
   }
 });

@@ -80,3 +80,13 @@ test('audio has the highest priority, set once', () => {
   expect(first(set)).toEqual({ active: true, priority: 'high', networkPriority: 'high' });
   expect(audioParameters(set)).toBeUndefined();
 });
+
+test('three encodings change between simulcast and spatial layers on the first when the codec changes', () => {
+  const sent = (parameters: RTCRtpSendParameters) => parameters.encodings.filter((one) => one.active).map((one) => `${(one as { scalabilityMode?: string }).scalabilityMode}/${one.scaleResolutionDownBy}`);
+  const change = (parameters: RTCRtpSendParameters, codec: string) => sendParameters(parameters, { ...camera(720, 720, codec), layersOnFirst: true })!;
+  const layered = change(three, 'VP9');
+  expect(sent(layered)).toEqual(['L3T3_KEY/1']);
+  expect(sent(change(layered, 'VP8'))).toEqual(['L1T3/4', 'L1T3/2', 'L1T3/1']);
+  expect(sent(change(change(layered, 'VP8'), 'VP9'))).toEqual(['L3T3_KEY/1']);
+  expect(sent(change(change(current({}), 'VP9'), 'VP8'))).toEqual(['L1T3/1']);
+});

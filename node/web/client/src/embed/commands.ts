@@ -8,6 +8,7 @@ import { flag, number, text } from '../settings/values';
 import { MEDIA_TYPES, type MediaType } from '../xmpp/avmoderation';
 import { MAX_ROOM_NAME_LENGTH } from '../xmpp/breakout';
 import { list, record, string, type Json } from '../xmpp/json';
+import { MODES } from '../xmpp/recording';
 import type { CommandName, Emit } from './protocol';
 import { findParticipant, findRoom } from './rooms';
 
@@ -39,7 +40,7 @@ export class Commands {
     host: CommandHost,
   ) {
     const immediate = { ...ownCommands(meeting, host), ...viewCommands(meeting, host.emit), password: (password: unknown) => this.#setPassword(text(password, Infinity)) };
-    const inRoom = { ...participantCommands(meeting), ...moderatorCommands(meeting), ...breakoutCommands(meeting) };
+    const inRoom = { ...participantCommands(meeting), ...moderatorCommands(meeting), ...breakoutCommands(meeting), ...recordingCommands(meeting) };
     void ({ ...immediate, ...inRoom } satisfies Record<CommandName, Handler>);
     this.#immediate = new Map(Object.entries(immediate));
     this.#inRoom = new Map(Object.entries(inRoom));
@@ -99,6 +100,7 @@ function ownCommands(meeting: Meeting, host: CommandHost) {
     'set-blurred-background': (strength) => (local.blur.on.value = strength === 'blur' || strength === 'slight-blur'),
     'set-noise-suppression-enabled': (options) => (local.noiseSuppression.on.value = flag(record(options)['enabled'])),
     'toggle-noise-suppression': () => (local.noiseSuppression.on.value = !local.noiseSuppression.on.value),
+    'grant-recording-consent': () => meeting.consent(),
     'video-hangup': () => (state.phase.value === 'ended' ? host.emit('video-ready-to-close') : meeting.leave()),
   } satisfies Record<string, Handler>;
 }
@@ -176,6 +178,23 @@ function moderatorCommands({ state, local, moderation, modules }: Meeting) {
       else if (guest) lobby.deny(guest);
     },
     'end-conference': () => modules.endForAll(),
+  } satisfies Record<string, Handler>;
+}
+
+function recordingCommands({ modules: { recording } }: Meeting) {
+  return {
+    'start-recording': (options) => {
+      const { mode, dropboxToken, youtubeStreamKey, rtmpStreamKey } = record(options);
+      const destination = string(youtubeStreamKey || rtmpStreamKey, MAX_URL_LENGTH);
+      if (mode === 'file' && !dropboxToken) void recording.start(mode);
+      else if (mode === 'stream' && destination !== '') void recording.start(mode, destination);
+      else console.warn('startRecording needs the mode file without Dropbox, or stream with a key');
+    },
+    'stop-recording': (given) => {
+      const mode = MODES.find((known) => known === given);
+      if (mode) void recording.stop(mode);
+      else console.warn('stopRecording needs the mode file or stream');
+    },
   } satisfies Record<string, Handler>;
 }
 

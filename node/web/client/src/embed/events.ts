@@ -14,7 +14,7 @@ type Stop = () => void;
 
 /** @returns the functions that stop the reports */
 export function reportEvents(meeting: Meeting, emit: Emit): Stop[] {
-  return [...reportStatus(meeting, emit), ...reportModules(meeting, emit), ...reportMessages(meeting.state, emit), reportPresence(meeting, emit)];
+  return [...reportStatus(meeting, emit), ...reportModules(meeting, emit), ...reportMessages(meeting.state, emit), reportPresence(meeting, emit), ...reportRecording(meeting, emit)];
 }
 
 export function sharingParticipants({ state, local }: Meeting): string[] {
@@ -91,6 +91,15 @@ function reportModules(meeting: Meeting, emit: Emit): Stop[] {
         (id) => avModeration.moderated.value.includes(mediaType) && emit('moderation-participant-rejected', { id, mediaType }),
       ),
     ]),
+  ];
+}
+
+function reportRecording({ state, modules: { recording } }: Meeting, emit: Emit): Stop[] {
+  const { change, links } = recording;
+  return [
+    watch(emit, 'recording-consent-dialog-open', () => ({ open: state.phase.value === 'consent' })),
+    change.subscribe((changed) => changed && emit('recording-status-changed', { ...changed, transcription: false })),
+    links.added.subscribe((link) => link && emit('recording-link-available', { link: links.url(link), ttl: Math.max(0, link.expires * 1_000 - Date.now()) })),
   ];
 }
 

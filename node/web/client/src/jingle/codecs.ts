@@ -8,6 +8,15 @@ export function supportedCodecs(order: readonly string[], mimeTypes: readonly st
 }
 
 /**
+ * Moves the codecs that every occupant accepts to the front of our order.
+ * @param accepted the list of each occupant, in lower case
+ */
+export function acceptedFirst(order: readonly string[], accepted: readonly (readonly string[])[]): string[] {
+  const common = order.filter((codec) => accepted.every((list) => list.includes(codec.toLowerCase())));
+  return [...new Set([...common, ...order])];
+}
+
+/**
  * The description with its payload types in the order that the configuration prefers; codecs that it does not name
  * stay behind those, in the offer's order. The browser answers in this order and sends the first.
  */

@@ -10,10 +10,10 @@ import { sendParameters, audioParameters } from '../media/sending';
 import type { AudioQuality } from '../settings/config';
 import { restartAnswer, screenSource, sessionAccept } from './accept';
 import { preferring } from './codecs';
-import type { Offer, Transport } from './offer';
+import type { Description, Offer, Transport } from './offer';
 import { withAudioQuality, withStereoPlayback } from './opus';
 import { AUDIO, CAMERA, SCREEN, candidateLine, remoteDescription, slotOfMid } from './remote';
-import { byRids, extraSsrcs, hasStreamPerEncoding, ridLines, withEncodings } from './simulcast';
+import { byRids, extraSsrcs, hasStreamPerEncoding, layersOnFirstEncoding, ridLines, withEncodings } from './simulcast';
 
 export interface SessionEvents {
   /** A slot has its track. @param index of the slot */
@@ -31,6 +31,8 @@ export interface SessionConfig {
   iceServers: RTCIceServer[];
   /** video codecs, the preferred first */
   codecs: readonly string[];
+  /** The room may be recorded, and then needs VP8. Its encodings cannot be added later, so any codec gets their SSRCs. */
+  recordable: boolean;
   audioQuality: AudioQuality;
 }
 
@@ -43,12 +45,16 @@ export class Session {
   readonly #rids = byRids(navigator.userAgent);
   readonly #extraSsrcs = extraSsrcs();
   readonly #stereo: boolean;
+  /** whether our own description gets the SSRCs of three encodings */
+  readonly #widened: boolean;
   readonly #sizeTimer = setInterval(() => this.#checkSize(), SIZE_INTERVAL);
   #queue: Promise<void> = Promise.resolve();
   #slots: readonly Slot[] = [];
   #negotiated = 0;
   #version = 1;
   #transport: Transport;
+  /** the offer's video, in the order of the codecs that we send */
+  #video: Description;
   #maxHeight: Record<'camera' | 'screen', number | undefined> = { camera: undefined, screen: undefined };
   #cameraLimit = Infinity;
   #cameraSize = '';
@@ -56,8 +62,10 @@ export class Session {
   #layers = true;
   #closed = false;
 
-  constructor(offer: Offer, events: SessionEvents, { iceServers, codecs, audioQuality }: SessionConfig) {
-    this.offer = { ...offer, audio: withAudioQuality(offer.audio, audioQuality), video: preferring(offer.video, codecs) };
+  constructor(offer: Offer, events: SessionEvents, { iceServers, codecs, recordable, audioQuality }: SessionConfig) {
+    this.offer = { ...offer, audio: withAudioQuality(offer.audio, audioQuality) };
+    this.#video = preferring(offer.video, codecs);
+    this.#widened = !this.#rids && (recordable || hasStreamPerEncoding(this.#codec()));
     this.#stereo = audioQuality.stereo;
     this.#transport = offer.transport;
     this.#connection = new RTCPeerConnection({ bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', iceServers });
@@ -97,6 +105,17 @@ export class Session {
       await this.#applyTracks();
       await this.#applyParameters();
     }).catch(report('local tracks'));
+  }
+
+  /** Changes the codec of camera and screen. They keep their SSRCs, and the node sees the change in the packets. */
+  setCodecs(order: readonly string[]): void {
+    void this.#run(async () => {
+      const before = this.#codec();
+      this.#video = preferring(this.offer.video, order);
+      if (this.#codec() === before) return;
+      await this.#negotiate();
+      await this.#applyParameters();
+    }).catch(report('codecs'));
   }
 
   /** @returns the jingle element that adds or removes the screen's source */
@@ -183,17 +202,19 @@ export class Session {
   }
 
   async #negotiateSlots(): Promise<void> {
+    if (this.#slots.length > this.#negotiated) await this.#negotiate();
+  }
+
+  async #negotiate(): Promise<void> {
     const slots = this.#slots;
-    if (slots.length <= this.#negotiated) return;
     await this.#offer(slots);
     await this.#answer();
     this.#negotiated = slots.length;
   }
 
   #offer(slots: readonly Slot[], withCandidates = true): Promise<void> {
-    const { offer } = this;
     const sdp = remoteDescription({
-      offer,
+      offer: { ...this.offer, video: this.#video },
       transport: this.#transport,
       slots,
       version: this.#version++,
@@ -206,7 +227,7 @@ export class Session {
   async #answer(): Promise<string> {
     const { sdp: created = '' } = await this.#connection.createAnswer();
     const sdp = this.#stereo ? withStereoPlayback(created) : created;
-    const widened = this.#streamPerEncoding() ? withEncodings(sdp, CAMERA, this.#extraSsrcs) : sdp;
+    const widened = this.#widened ? withEncodings(sdp, CAMERA, this.#extraSsrcs) : sdp;
     try {
       await this.#connection.setLocalDescription({ type: 'answer', sdp: widened });
     } catch (error) {
@@ -218,14 +239,10 @@ export class Session {
     return widened;
   }
 
-  #streamPerEncoding(): boolean {
-    return !this.#rids && hasStreamPerEncoding(this.#codec());
-  }
-
   /** The first codec of the offer that the browser has: it is the one that is sent. */
   #codec(): string {
     const can = new Set((RTCRtpSender.getCapabilities('video')?.codecs ?? []).map(({ mimeType }) => mimeType.toLowerCase()));
-    const { payloads } = this.offer.video;
+    const { payloads } = this.#video;
     return (payloads.find(({ name }) => can.has(`video/${name.toLowerCase()}`)) ?? payloads[0])?.name ?? '';
   }
 
@@ -260,6 +277,7 @@ export class Session {
     const wanted = {
       kind,
       codec: this.#codec(),
+      layersOnFirst: layersOnFirstEncoding(navigator.userAgent),
       maxHeight: limit === Infinity ? this.#maxHeight[kind] : Math.min(this.#maxHeight[kind] ?? limit, limit),
       captured: { width, height },
     };

@@ -13,6 +13,11 @@ export function byRids(userAgent: string): boolean {
   return /\bFirefox\//.test(userAgent);
 }
 
+/** Whether this browser can send spatial layers on the first of three encodings, as it does for Jitsi's clients. */
+export function layersOnFirstEncoding(userAgent: string): boolean {
+  return /Chrome\//.test(userAgent);
+}
+
 /** What the remote description says in the camera's section to browsers that make encodings by rids. */
 export function ridLines(): string[] {
   const rids = SCALES.map((_, index) => String(index + 1));

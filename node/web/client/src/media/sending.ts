@@ -4,6 +4,8 @@ export interface Wanted {
   kind: 'camera' | 'screen';
   /** codec that is sent, e.g. VP8 */
   codec: string;
+  /** whether a codec with spatial layers sends them on the first of three encodings, instead of using all three */
+  layersOnFirst?: boolean;
   /** from SenderSourceConstraints: 0 if nobody is watching, undefined before the first message */
   maxHeight: number | undefined;
   /** size of the captured video, 0 x 0 if unknown */
@@ -50,9 +52,9 @@ export function sendParameters(
   const next =
     wanted.kind === 'screen'
       ? encodings.map((encoding) => ({ ...encoding, active: wanted.maxHeight !== 0, maxBitrate: SCREEN_BITRATE }))
-      : encodings.length === ENCODINGS
-        ? encodings.map((encoding, index) => ({ ...encoding, ...simulcast(index, wanted, layers) }))
-        : encodings.map((encoding) => ({ ...encoding, ...single(wanted, layers) }));
+      : encodings.length === ENCODINGS && !(layers && wanted.layersOnFirst && hasSpatialLayers(wanted.codec))
+        ? encodings.map((encoding, index) => ({ ...withoutSpatialLayers(encoding), ...simulcast(index, wanted, layers) }))
+        : encodings.map((encoding, index) => ({ ...withoutSpatialLayers(encoding), ...(index === 0 ? single(wanted, layers) : { active: false }) }));
   const preference = wanted.kind === 'screen' ? 'maintain-resolution' : undefined;
   const changed =
     next.some((encoding, index) => differs(encoding, encodings[index]!)) ||
@@ -85,14 +87,26 @@ function single({ maxHeight, captured, codec }: Wanted, layers: boolean): RTCRtp
   const height = maxHeight ? Math.min(maxHeight, full || maxHeight) : full || 720;
   const scale = full > height ? full / height : 1;
   const maxBitrate = cameraBitrate(height);
-  if (!layers || !/^(vp9|av1)$/i.test(codec)) return { active, scaleResolutionDownBy: scale, maxBitrate };
+  if (!layers || !hasSpatialLayers(codec)) return { active, scaleResolutionDownBy: scale, maxBitrate };
   const spatial = height > 360 ? 3 : height > 180 ? 2 : 1;
   const scalabilityMode = spatial === 1 ? 'L1T3' : `L${spatial}T3_KEY`;
   return { active, scaleResolutionDownBy: scale, maxBitrate, scalabilityMode } as RTCRtpEncodingParameters;
 }
 
+function hasSpatialLayers(codec: string): boolean {
+  return /^(vp9|av1)$/i.test(codec);
+}
+
+/** A browser rejects the spatial layers of an earlier codec for one that has none. */
+function withoutSpatialLayers(encoding: RTCRtpEncodingParameters): RTCRtpEncodingParameters {
+  return /^L[23]/.test(mode(encoding) ?? '') ? ({ ...encoding, scalabilityMode: 'L1T3' } as RTCRtpEncodingParameters) : encoding;
+}
+
+function mode(encoding: RTCRtpEncodingParameters): string | undefined {
+  return (encoding as { scalabilityMode?: string }).scalabilityMode;
+}
+
 function differs(next: RTCRtpEncodingParameters, now: RTCRtpEncodingParameters): boolean {
-  const mode = (encoding: RTCRtpEncodingParameters): unknown => (encoding as { scalabilityMode?: string }).scalabilityMode;
   return (
     (now.active ?? true) !== (next.active ?? true) ||
     (now.scaleResolutionDownBy ?? 1) !== (next.scaleResolutionDownBy ?? 1) ||

@@ -5,6 +5,7 @@ const MELODIES = {
   arrival: [523, 659],
   hand: [784, 1047],
   message: [880],
+  recording: [392, 523, 392],
   test: [523, 659, 784, 1047, 784, 659, 523],
 } as const;
 

@@ -1,7 +1,7 @@
 /**
- * The node offers a media session as soon as a participant is not alone. If no audio or video arrives, the page shows a
- * notice. While there is no offer it retries: first by repeating the join presence, which the others do not notice, and
- * finally with a new stream.
+ * The node offers a media session as soon as a participant is not alone, or is recorded. If no audio or video arrives,
+ * the page shows a notice. While there is no offer it retries: first by repeating the join presence, which the others do
+ * not notice, and finally with a new stream.
  */
 import { computed, effect } from '@preact/signals';
 import type { State } from './state';
@@ -27,7 +27,7 @@ export function awaitInvitation(state: State, { ask, restart }: InvitationRetry)
     () =>
       state.phase.value === 'joined' &&
       !state.reconnecting.value &&
-      state.participants.value.some(({ id }) => !state.lost.value.has(id)) &&
+      (state.recorders.value.length > 0 || state.participants.value.some(({ id }) => !state.lost.value.has(id))) &&
       state.session.value !== 'connected',
   );
   const uninvited = computed(() => waits.value && state.session.value === 'none');

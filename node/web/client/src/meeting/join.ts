@@ -29,6 +29,8 @@ export interface JoinTransport {
 
 export class JoinFlow {
   password = '';
+  /** The user has agreed to join a recorded meeting, or has been inside, where everybody is told. */
+  informed = false;
   /** the message for the password prompt if no password has been tried */
   #why = '';
   /** the focus has reported the room as ready */
@@ -66,12 +68,18 @@ export class JoinFlow {
   }
 
   /** Handles the room's rejection of the join. */
-  refused({ condition, waits, reason, lobby }: RoomPresence): void {
+  refused({ condition, waits, reason, lobby, recorded }: RoomPresence): void {
     if (condition === 'not-authorized') {
       this.#cancelRetry();
       this.state.ending.value = this.password === '' ? this.#why : explain('wrong-password');
       this.state.reconnecting.value = false;
       this.state.phase.value = 'password';
+    } else if (recorded.length > 0) {
+      if (this.informed) return; // the answer to an earlier join
+      this.stop();
+      this.state.recorded.value = recorded;
+      this.state.reconnecting.value = false;
+      this.state.phase.value = 'consent';
     } else if (lobby !== '') {
       this.stop();
       this.transport.lobby(lobby);

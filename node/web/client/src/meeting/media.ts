@@ -18,6 +18,7 @@ import type { Config } from '../settings/config';
 import { NS } from '../xmpp/names';
 import { answer, refuse } from '../xmpp/iq';
 import { attribute, child, x } from '../xmpp/xml';
+import { SendCodecs } from './codecs';
 import { ConnectionQuality } from './quality';
 import { LocalQuality } from './localquality';
 import { Reactions } from './reactions';
@@ -61,6 +62,7 @@ export interface MediaHost {
 
 export class MediaRoom {
   iceServers: RTCIceServer[] = [];
+  readonly codecs: SendCodecs;
   readonly reactions: Reactions;
   readonly sizes = new Sizes((message) => this.#channel?.send(message));
   readonly #quality: ConnectionQuality;
@@ -80,9 +82,10 @@ export class MediaRoom {
   constructor(
     private readonly state: State,
     private readonly local: LocalMedia,
-    private readonly config: Pick<Config, 'codecs' | 'audioQuality'>,
+    private readonly config: Pick<Config, 'codecs' | 'audioQuality' | 'recording'>,
     private readonly host: MediaHost,
   ) {
+    this.codecs = new SendCodecs(config.codecs);
     this.#quality = new ConnectionQuality(state);
     this.#localQuality = new LocalQuality(state, this.#quality);
     this.reactions = new Reactions(state, (reactions) => this.#channel?.send(reactionsMessage(reactions, Date.now())));
@@ -200,7 +203,7 @@ export class MediaRoom {
           if (session === this.#session) this.#connectionState(session, state);
         },
       },
-      { iceServers: this.iceServers, codecs: this.config.codecs, audioQuality: this.config.audioQuality },
+      { iceServers: this.iceServers, codecs: this.codecs.order.peek(), recordable: this.config.recording.file || this.config.recording.stream, audioQuality: this.config.audioQuality },
     );
     this.#session = session;
     this.#stop.push(watchFlow(() => session.received(), (flowing) => this.#flows(flowing)));
@@ -218,6 +221,7 @@ export class MediaRoom {
       const accept = await session.accept(context.endpoint, context.responder, first);
       if (session !== this.#session) return;
       this.#stop.push(effect(() => session.setTracks(tracks())));
+      this.#stop.push(effect(() => session.setCodecs(this.codecs.order.value)));
       this.#stop.push(effect(() => session.limitCamera(this.host.dataSaver.value ? DATA_SAVER_HEIGHT : Infinity)));
       await this.#request(context, accept);
       if (session === this.#session) this.#followScreen(session, context, first.screen !== null);

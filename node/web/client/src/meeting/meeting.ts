@@ -22,7 +22,7 @@ import { refuse } from '../xmpp/iq';
 import { configurationIq, passwordIq, readPassword } from '../xmpp/lock';
 import type { Muted } from '../xmpp/moderation';
 import type { RoomPresence } from '../xmpp/muc';
-import { endpointOf, resource } from '../xmpp/names';
+import { domainOf, endpointOf, resource } from '../xmpp/names';
 import { readServices, servicesIq } from '../xmpp/services';
 import { attribute } from '../xmpp/xml';
 import { Alerts } from './alerts';
@@ -114,6 +114,7 @@ export class Meeting {
       },
       vacated: () => this.#vacated(),
       occupant: (presence) => this.#occupant(presence),
+      recording: (status) => this.modules.recording.take(status),
       message: (stanza) => {
         this.modules.takeRoomMessage(stanza);
         this.conversation.take(stanza);
@@ -121,7 +122,7 @@ export class Meeting {
       notify: (text) => this.#notify(text),
       ended: (reason) => this.#end(reason),
     });
-    this.modules = new Modules({ state, room, link, notices, alerts, local: this.local, self: this.self, transfer: this.#membership.transfer });
+    this.modules = new Modules({ state, config, room, link, notices, alerts, local: this.local, self: this.self, transfer: this.#membership.transfer });
     this.conversation = new Conversation(state, room, config.subject, (stanza) => link.send(stanza), alerts);
     this.moderation = new Moderation(state, this.modules.avModeration, (iq) => void this.modules.components.attempt(iq));
     this.media = new MediaRoom(state, this.local, config, {
@@ -183,6 +184,14 @@ export class Meeting {
   enterPassword(password: string): void {
     if (this.state.phase.value !== 'password') return;
     this.#membership.joinFlow.password = password;
+    this.state.phase.value = 'joining';
+    this.#enter();
+  }
+
+  /** Joins although the meeting is recorded or streamed. */
+  consent(): void {
+    if (this.state.phase.value !== 'consent') return;
+    this.#membership.joinFlow.informed = true;
     this.state.phase.value = 'joining';
     this.#enter();
   }
@@ -283,7 +292,9 @@ export class Meeting {
 
   #vacated(): void {
     this.media.end();
+    this.media.codecs.reset();
     this.modules.reset();
+    this.state.recorders.value = [];
     this.state.participants.value = [];
     this.conversation.enter(this.state.room.peek());
   }
@@ -294,9 +305,15 @@ export class Meeting {
   }
 
   #occupant(presence: RoomPresence): void {
-    if (presence.type === 'unavailable') {
-      this.state.removeParticipant(presence.nick);
-      this.media.gone(presence.nick);
+    const { nick, jid } = presence;
+    const { recorders } = this.state;
+    const left = presence.type === 'unavailable';
+    this.media.codecs.set(nick, left ? [] : presence.codecs);
+    if (domainOf(jid) === this.config.hiddenDomain || recorders.value.includes(nick)) {
+      recorders.value = [...recorders.value.filter((other) => other !== nick), ...(left ? [] : [nick])];
+    } else if (left) {
+      this.state.removeParticipant(nick);
+      this.media.gone(nick);
     } else {
       updateRoster(this.state, this.alerts, presence, this.state.inside.value);
     }

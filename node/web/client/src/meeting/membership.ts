@@ -6,6 +6,7 @@ import { batch } from '@preact/signals';
 import { t } from '../settings/language';
 import { readPresence, type RoomPresence } from '../xmpp/muc';
 import { bare } from '../xmpp/names';
+import type { RecordingStatus } from '../xmpp/recording';
 import { attribute } from '../xmpp/xml';
 import type { Connection } from './connection';
 import { explain } from './endings';
@@ -27,6 +28,8 @@ export interface MembershipEvents {
   vacated(): void;
   /** The presence of another occupant of our room. */
   occupant(presence: RoomPresence): void;
+  /** The focus of our room reports on a recording or a live stream. */
+  recording(status: RecordingStatus): void;
   /** A message from our room. */
   message(stanza: Element): void;
   notify(text: string): void;
@@ -91,14 +94,15 @@ export class Membership {
   /** A new stream is bound. */
   online(): void {
     const phase = this.state.phase.value;
-    // At the password prompt, a join could create the room before its participants are back from a restart.
-    if (phase === 'password') this.#connected();
+    // At a prompt, a join could create the room before its participants are back from a restart.
+    if (phase === 'password' || phase === 'consent') this.#connected();
     else if (phase === 'lobby') this.#lobbyWait.resume();
     else if (phase !== 'ready') void this.joinFlow.enter();
   }
 
   sendJoin(): void {
-    this.self.join(this.#inBreakoutRoom() ? {} : { password: this.joinFlow.password, ticket: this.#ticket.value });
+    const { password, informed } = this.joinFlow;
+    this.self.join(this.#inBreakoutRoom() ? {} : { password, ticket: this.#ticket.value, ask: !informed });
   }
 
   /** Leaves for good, and resolves when the room has confirmed it. */
@@ -166,22 +170,25 @@ export class Membership {
     else if (this.transfer.leaving) return;
     else if (presence.type === 'error') this.#refused(presence);
     else if (own) this.#present(presence);
+    else if (presence.nick === FOCUS && presence.recording) this.events.recording(presence.recording);
     else if (presence.nick !== FOCUS && presence.nick !== '') this.events.occupant(presence);
   }
 
   #refused(presence: RoomPresence): void {
-    if (this.state.inside.value) return;
+    if (this.state.inside.value || this.state.phase.value === 'left') return;
     if (this.#inBreakoutRoom()) this.#fallBack();
     else this.joinFlow.refused(presence);
   }
 
-  #present({ moderator, person }: RoomPresence): void {
+  #present({ moderator, rights, person }: RoomPresence): void {
     const { state } = this;
     state.moderator.value = moderator;
+    state.rights.value = rights;
     if (state.inside.value || state.phase.value === 'left') return;
     this.#lobbyWait.stop();
     const first = !this.#returning;
     this.#returning = true;
+    this.joinFlow.informed = true;
     batch(() => {
       state.person.value = person || state.endpoint.value;
       state.phase.value = 'joined';

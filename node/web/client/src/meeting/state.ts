@@ -5,6 +5,7 @@ import type { Kind, Slot } from '../bridge/slots';
 import type { Topology } from '../bridge/topology';
 import { ALL_FEATURES } from '../settings/features';
 import { NO_METADATA } from '../xmpp/metadata';
+import type { Mode } from '../xmpp/recording';
 
 export type Phase =
   /** before the user joins */
@@ -16,6 +17,8 @@ export type Phase =
   | 'lobby'
   /** the room requires a password, or the last one was wrong */
   | 'password'
+  /** the user decides whether to join a meeting that is recorded or streamed, see `recorded` */
+  | 'consent'
   | 'joined'
   /** left on purpose */
   | 'left'
@@ -77,6 +80,8 @@ export class State {
   readonly ending = signal('');
   /** the node's reason why we must wait */
   readonly waiting = signal('');
+  /** what the user is asked to consent to */
+  readonly recorded = signal<readonly Mode[]>([]);
   /** signalling is interrupted and reconnecting */
   readonly reconnecting = signal(false);
   /** media was connected and is interrupted */
@@ -109,10 +114,14 @@ export class State {
   readonly avatar = signal('');
   /** own role */
   readonly moderator = signal(false);
+  /** what the room allows us, by Jitsi's names */
+  readonly rights = signal<readonly string[]>([]);
   /** our own raised hand, as in Participant; null if it was never raised */
   readonly hand = signal<number | null>(null);
   /** the others, in the order in which they joined */
   readonly participants = signal<readonly Participant[]>([]);
+  /** nicks of the hidden occupants that stand for a recording or a live stream; they are not participants */
+  readonly recorders = signal<readonly string[]>([]);
   readonly dominant = signal('');
   /** endpoint ids of participants whose connection is lost */
   readonly lost = signal<ReadonlySet<string>>(new Set());

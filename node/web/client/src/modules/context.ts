@@ -6,9 +6,11 @@ import type { Self } from '../meeting/self';
 import type { State } from '../meeting/state';
 import type { Transfer } from '../meeting/transfer';
 import type { Notices } from '../notices/notices';
+import type { Config } from '../settings/config';
 
 export interface Context {
   readonly state: State;
+  readonly config: Config;
   /** JID of the main room */
   readonly room: string;
   readonly link: Link;

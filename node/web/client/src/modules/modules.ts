@@ -2,6 +2,7 @@
 import { infoIq, isReconfigured, readRoomInfo } from '../xmpp/discovery';
 import { readPresence } from '../xmpp/muc';
 import { bare } from '../xmpp/names';
+import { readLinkMessage } from '../xmpp/recording';
 import { readAttendees, statsQuery, type Attendee } from '../xmpp/speakerstats';
 import { attribute, x } from '../xmpp/xml';
 import { AvModeration } from './avmoderation';
@@ -11,6 +12,7 @@ import type { Context } from './context';
 import { Lobby } from './lobby';
 import { RoomMetadata } from './metadata';
 import { Polls } from './polls';
+import { Recording } from './recording';
 
 export class Modules {
   readonly components: Components;
@@ -19,6 +21,7 @@ export class Modules {
   readonly polls: Polls;
   readonly lobby: Lobby;
   readonly breakout: BreakoutRooms;
+  readonly recording: Recording;
   /** numbers the requests for the room's information; only the latest one matters */
   #latest = 0;
 
@@ -29,6 +32,7 @@ export class Modules {
     this.polls = new Polls(context, this.components);
     this.lobby = new Lobby(context, this.components, () => this.#askRoomInfo());
     this.breakout = new BreakoutRooms(context, this.components);
+    this.recording = new Recording(context);
   }
 
   /** We have joined a room. */
@@ -49,11 +53,13 @@ export class Modules {
     this.metadata.reset();
     this.avModeration.reset();
     this.polls.reset();
+    this.recording.reset();
     this.lobby.jid.value = '';
   }
 
   stop(): void {
     this.breakout.reset();
+    this.recording.links.forget();
   }
 
   /** Handles a presence or a message that is not from our room. */
@@ -70,7 +76,10 @@ export class Modules {
   }
 
   takeRoomMessage(message: Element): void {
-    if (attribute(message, 'from') === this.context.state.room.peek() && isReconfigured(message)) this.#askRoomInfo();
+    if (attribute(message, 'from') !== this.context.state.room.peek() || attribute(message, 'type') === 'error') return;
+    if (isReconfigured(message)) this.#askRoomInfo();
+    const link = readLinkMessage(message);
+    if (link) this.recording.links.take(link);
   }
 
   /** Moderators get everybody who has attended, and others those who have spoken. */
@@ -91,6 +100,8 @@ export class Modules {
         const { lobby, corrections } = readRoomInfo(iq);
         this.lobby.jid.value = lobby;
         state.corrections.value = corrections;
+        // The answer follows all that the room sends on a join.
+        if (state.inside.peek()) this.recording.settle();
       },
       () => undefined,
     );

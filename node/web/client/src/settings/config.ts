@@ -42,6 +42,10 @@ export interface Config {
   /** the most videos of others that are shown at once */
   lastN: number;
   features: Features;
+  /** whether the node can record to a file, and stream */
+  recording: { file: boolean; stream: boolean };
+  /** Occupants whose real JID is at this domain are recorders. */
+  hiddenDomain: string;
   /** Whether the page is below a tenant's path. A tenant has its own rooms. */
   tenant: boolean;
   /** How people log in. */
@@ -157,6 +161,9 @@ export function readConfig(base: unknown, hash: ReadonlyMap<string, unknown>, lo
     audioOnly,
     lastN: Math.floor(number(either('config.channelLastN'), Infinity, 1, Infinity)),
     features: readFeatures(either),
+    recording: { file: flag(own('config.recordingService.enabled')), stream: flag(own('config.liveStreaming.enabled')) },
+    // A page can outlive the restart that turns recordings on.
+    hiddenDomain: string(config['hiddenDomain'], `recorder.${domain}`),
     tenant: string(config['tenant'], '') !== '',
     login: loginMethods(config['login'], folder),
   };

@@ -28,6 +28,8 @@ export function readFeatures(lookup: Lookup) {
     profile: listed('profile') && allowed('disableProfile'),
     security: listed('security'),
     stats: listed('stats'),
+    recording: listed('recording'),
+    livestreaming: listed('livestreaming'),
     addBreakoutRooms: allowed('breakoutRooms.hideAddRoomButton'),
     assignBreakoutRooms: allowed('breakoutRooms.hideAutoAssignButton'),
     joinBreakoutRooms: allowed('breakoutRooms.hideJoinRoomButton'),

@@ -18,6 +18,7 @@ import { LobbyScreen } from './lobby';
 import { NotFound } from './notfound';
 import { Password } from './password';
 import { Prejoin } from './prejoin';
+import { Consent } from './recording';
 import { Room } from './room';
 import { ScreenPicker } from './screenpicker';
 import { Start } from './start';
@@ -106,6 +107,8 @@ function InRoom({ room, token, host, home }: Visit & { room: string; home: Home 
       return <LobbyScreen meeting={meeting} title={title} />;
     case 'password':
       return <Password meeting={meeting} title={title} />;
+    case 'consent':
+      return <Consent meeting={meeting} title={title} />;
     case 'joining':
     case 'joined':
       return (

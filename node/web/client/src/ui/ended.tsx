@@ -3,6 +3,7 @@ import type { Meeting } from '../meeting/meeting';
 import { base } from '../settings/basepath';
 import { Legal } from './branding';
 import { useAutofocus } from './focus';
+import { LinkList } from './recording';
 import { t } from '../settings/language';
 
 /** @param host the site that embeds the page, which is told when the user has read why the meeting ended */
@@ -18,6 +19,7 @@ export function Ended({ meeting, title, host }: { meeting: Meeting; title: strin
       <p role="status" data-testid="ending">
         {left ? t('You left the meeting.') : meeting.state.ending.value}
       </p>
+      <LinkList links={meeting.modules.recording.links} />
       {!removed && (
         <button type="button" class="primary" data-testid="rejoin" ref={first} onClick={() => location.reload()}>
           {t('Join again')}

@@ -9,6 +9,7 @@ import { canLogIn, LoggedIn, LogIn } from './login';
 import { Menu, type Action } from './menu';
 import { Network } from './network';
 import { PictureInPicture, usePictureInPicture } from './pictureinpicture';
+import { recordingActions, StreamPrompt } from './recording';
 import { Rename } from './rename';
 import { Settings } from './settings';
 import { SpeakerStats } from './speakerstats';
@@ -18,7 +19,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
   const [open, setOpen] = useState('');
   const close = (): void => setOpen('');
   const opening = (name: string, label: string, icon: IconName): Action => ({ name, label, sign: <Icon name={icon} />, act: () => setOpen(name) });
-  const { state, modules: { components, breakout } } = meeting;
+  const { state, modules: { components, breakout, recording } } = meeting;
   const moderator = state.moderator.value;
   const panel = (name: PanelName & IconName, label: string): Action => ({ name, label, sign: <Icon name={name} />, act: () => (state.panel.value = name) });
   const who = meeting.person.name.value;
@@ -37,6 +38,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
     ...item('security', opening('lock', t('Password'), 'lock'), moderator),
     ...item('participants-pane', panel('breakout', t('Breakout rooms')), components.has('breakout_rooms') && ((moderator && features.addBreakoutRooms) || breakout.rooms.value.length > 0)),
     ...item('polls', panel('polls', t('Polls')), components.has('polls')),
+    ...recordingActions(recording, () => setOpen('stream')).filter(({ feature = 'recording' }) => features[feature]),
     ...item('stats', opening('speaker-stats', t('Speaking time'), 'timer'), components.has('speakerstats')),
     ...item('settings', opening('network', t('Network'), 'network')),
     ...item('profile', account, who !== '' || canLogIn(meeting.config.login)),
@@ -50,6 +52,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
       {open === 'log-in' && <LogIn meeting={meeting} onClose={close} />}
       {open === 'logged-in' && <LoggedIn meeting={meeting} onClose={close} />}
       {open === 'speaker-stats' && <SpeakerStats meeting={meeting} onClose={close} />}
+      {open === 'stream' && <StreamPrompt recording={recording} onClose={close} />}
       {open === 'network' && <Network meeting={meeting} measured={measured} onClose={close} />}
     </>
   );

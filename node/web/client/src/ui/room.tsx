@@ -13,6 +13,7 @@ import { useKeys } from './keys';
 import { RoomNotices } from './notices';
 import { closePanel, OpenPanel, PanelButtons } from './panels';
 import { ReactionAnnouncement } from './reactions';
+import { LinkDialog, RecordingMarks } from './recording';
 import { Tiles } from './tiles';
 import { useWakeLock } from './wakelock';
 import { Weak } from './weak';
@@ -39,6 +40,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
+        <RecordingMarks recording={meeting.modules.recording} />
         <Clock />
       </header>
       <RoomNotices meeting={meeting} />
@@ -57,6 +59,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         </div>
       </footer>
       <Confirmation />
+      <LinkDialog links={meeting.modules.recording.links} />
       {leaving && <Confirm title={t('Leave the meeting?')} label={t('Leave')} onConfirm={() => void meeting.leave()} onClose={() => setLeaving(false)} backCloses={false} />}
     </div>
   );

@@ -33,10 +33,12 @@ interface WaitingScreen {
   /** data-testid of the text */
   name: string;
   text: string;
+  /** Screen readers read the text at once. */
+  urgent?: boolean;
   children: ComponentChildren;
 }
 
-export function WaitingScreen({ meeting, title, name, text, children }: WaitingScreen) {
+export function WaitingScreen({ meeting, title, name, text, urgent = false, children }: WaitingScreen) {
   const heading = useAutofocus<HTMLHeadingElement>();
   return (
     <Preview meeting={meeting}>
@@ -45,8 +47,8 @@ export function WaitingScreen({ meeting, title, name, text, children }: WaitingS
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
-        <p role="status" data-testid={name}>
-          {meeting.state.reconnecting.value ? t('The connection is interrupted. Reconnecting …') : text}
+        <p role={urgent ? 'alert' : 'status'} data-testid={name}>
+          {meeting.state.reconnecting.value && !urgent ? t('The connection is interrupted. Reconnecting …') : text}
         </p>
         {children}
       </section>

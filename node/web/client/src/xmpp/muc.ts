@@ -3,6 +3,7 @@ import { capsElement } from './disco';
 import { errorText } from './iq';
 import { label } from './json';
 import { NS, resource } from './names';
+import { MODES, readRecordingStatus, type Mode, type RecordingStatus } from './recording';
 import { attribute, child, children, errorCondition, text, x } from './xml';
 
 /** The state of one of a participant's sources, from presence. */
@@ -28,6 +29,8 @@ export interface OwnPresence {
   password?: string;
   /** the last room ticket, '' to ask for the first */
   ticket?: string;
+  /** asks the room to refuse the join while it is recorded or streamed */
+  ask?: boolean;
   /** when the hand was raised, in ms since 1970; 0 when it was lowered, null when it never was up */
   hand: number | null;
 }
@@ -36,10 +39,11 @@ export interface OwnPresence {
 export function ownPresence(own: OwnPresence): Element {
   const password = own.password ? x('password', {}, own.password) : undefined;
   const ticket = own.ticket === undefined ? undefined : x('ticket', { xmlns: NS.ticket }, own.ticket);
+  const ask = own.ask ? x('ask', { xmlns: NS.recording }) : undefined;
   return x(
     'presence',
     { xmlns: 'jabber:client', to: `${own.room}/${own.nick}` },
-    own.join ? x('x', { xmlns: NS.muc }, password, ticket) : undefined,
+    own.join ? x('x', { xmlns: NS.muc }, password, ticket, ask) : undefined,
     capsElement(),
     x('SourceInfo', {}, JSON.stringify(own.sources)),
     x('jitsi_participant_codecList', {}, own.codecs.join()),
@@ -81,6 +85,14 @@ export interface RoomPresence {
   person: string;
   displayName: string;
   sources: SourceInfo;
+  /** the video codecs that the occupant accepts, in lower case; empty if it does not say */
+  codecs: readonly string[];
+  /** what the room allows the occupant, by Jitsi's names */
+  rights: readonly string[];
+  /** counts only if it comes from the focus */
+  recording: RecordingStatus | undefined;
+  /** what runs in a room that has refused a join with `ask`; empty for any other presence */
+  recorded: readonly Mode[];
   /** when the hand was raised, in ms since 1970; 0 when it is not up */
   hand: number;
   /** the error condition; '' unless type is error */
@@ -113,6 +125,7 @@ export function readPresence(stanza: Element): RoomPresence {
   const error = child(stanza, 'error');
   const statuses = user ? children(user, 'status').map((status) => attribute(status, 'code')) : [];
   const occupantId = child(stanza, 'occupant-id', NS.occupantId);
+  const permissions = child(stanza, 'permissions', NS.jitmeet);
   const byRoom = item !== undefined && child(item, 'actor') === undefined;
   return {
     nick: resource(attribute(stanza, 'from')),
@@ -124,6 +137,10 @@ export function readPresence(stanza: Element): RoomPresence {
     person: occupantId ? attribute(occupantId, 'id').slice(0, 8) : '',
     displayName: readName(stanza),
     sources: readSourceInfo(text(child(stanza, 'SourceInfo'))),
+    codecs: text(child(stanza, 'jitsi_participant_codecList')).toLowerCase().match(/\w+/g)?.slice(0, 16) ?? [],
+    rights: (permissions ? children(permissions, 'p') : []).filter((right) => attribute(right, 'val') === 'true').map((right) => attribute(right, 'name')),
+    recording: readRecordingStatus(stanza),
+    recorded: readRecorded(error && child(error, 'recorded', NS.recording)),
     hand: Math.max(0, parseInt(text(child(stanza, 'jitsi_participant_raisedHand')), 10) || 0),
     condition: type === 'error' ? errorCondition(stanza) || 'undefined-condition' : '',
     waits: error !== undefined && ['room-does-not-exist', 'authentication-required'].some((name) => child(error, name, NS.jitmeet)),
@@ -135,6 +152,12 @@ export function readPresence(stanza: Element): RoomPresence {
     lockedOut: statuses.includes('307') && byRoom && text(child(item, 'reason')) === WAS_LOCKED,
     kicked: statuses.includes('307') && item !== undefined && !byRoom,
   };
+}
+
+function readRecorded(recorded: Element | undefined): Mode[] {
+  if (!recorded) return [];
+  const modes = MODES.filter((mode) => attribute(recorded, mode) === 'true');
+  return modes.length > 0 ? modes : ['file'];
 }
 
 function readName(stanza: Element): string {

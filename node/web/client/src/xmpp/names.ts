@@ -16,6 +16,7 @@ export const NS = {
   framing: 'urn:ietf:params:xml:ns:xmpp-framing',
   group: 'urn:xmpp:jingle:apps:grouping:0',
   ice: 'urn:xmpp:jingle:transports:ice-udp:1',
+  jibri: 'http://jitsi.org/protocol/jibri',
   jingle: 'urn:xmpp:jingle:1',
   jitmeet: 'http://jitsi.org/jitmeet',
   jingleErrors: 'urn:xmpp:jingle:errors:1',
@@ -32,6 +33,7 @@ export const NS = {
   nick: 'http://jabber.org/protocol/nick',
   occupantId: 'urn:xmpp:occupant-id:0',
   ping: 'urn:xmpp:ping',
+  recording: 'urn:atoll:recording',
   retract: 'urn:xmpp:message-retract:1',
   rtcpFeedback: 'urn:xmpp:jingle:apps:rtp:rtcp-fb:0',
   rtp: 'urn:xmpp:jingle:apps:rtp:1',
@@ -46,6 +48,10 @@ export const NS = {
 export function bare(jid: string): string {
   const at = jid.indexOf('/');
   return at < 0 ? jid : jid.slice(0, at);
+}
+
+export function domainOf(jid: string): string {
+  return bare(jid).split('@').at(-1)!;
 }
 
 export function resource(jid: string): string {

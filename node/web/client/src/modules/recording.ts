@@ -1,0 +1,161 @@
+/**
+ * The recording and the live stream of the main room. Breakout rooms have neither.
+ *
+ * The focus reports what runs when we join, and is silent about what has ended while we were away. So what we knew is
+ * kept until the room has told us all, and a rejoin neither takes the mark away nor announces the start again.
+ */
+import { computed, signal } from '@preact/signals';
+import { nameOrDefault } from '../meeting/names';
+import { FOCUS } from '../meeting/requests';
+import { DECISION_TIME } from '../notices/notices';
+import { t } from '../settings/language';
+import { errorText, RequestError } from '../xmpp/iq';
+import { jibriIq, MODES, type Mode, type RecordingStatus } from '../xmpp/recording';
+import type { Context } from './context';
+import { RecordingLinks } from './recordinglinks';
+
+/** The names of the rights in our presence, and of Jitsi's toolbar buttons. */
+export const RIGHTS = { file: 'recording', stream: 'livestreaming' } as const;
+
+const NOTICE_TIME = 10_000;
+
+export const MESSAGES = {
+  file: {
+    running: 'This meeting is being recorded.',
+    started: '{name} started recording the meeting.',
+    stopped: '{name} stopped the recording.',
+    ended: 'The recording has stopped.',
+    failed: 'The recording has failed. The meeting is no longer being recorded.',
+    notStarted: 'The recording could not be started.',
+    notStopped: 'The recording could not be stopped.',
+  },
+  stream: {
+    running: 'This meeting is being streamed live.',
+    started: '{name} started a live stream of the meeting.',
+    stopped: '{name} stopped the live stream.',
+    ended: 'The live stream has stopped.',
+    failed: 'The live stream has failed. The meeting is no longer being streamed.',
+    notStarted: 'The live stream could not be started.',
+    notStopped: 'The live stream could not be stopped.',
+  },
+} as const;
+
+interface Run {
+  readonly id: string;
+  /** false while it is pending */
+  readonly started: boolean;
+}
+
+export interface RecordingChange {
+  readonly mode: Mode;
+  readonly on: boolean;
+  /** the reason of a failure, or the condition of a refused start */
+  readonly error?: string;
+}
+
+export class Recording {
+  readonly links: RecordingLinks;
+  /** the latest start, end or failure */
+  readonly change = signal<RecordingChange | null>(null);
+  readonly #runs = signal<Readonly<Partial<Record<Mode, Run | undefined>>>>({});
+  /** what runs, or is about to, in the room that we are in */
+  readonly active = computed(() => MODES.filter((mode) => this.#inMainRoom() && this.#runs.value[mode]));
+  /** the modes that the room has reported since we began to join; null once it has told us all */
+  #reported: Set<Mode> | null = new Set();
+  #wasInBreakoutRoom = false;
+
+  constructor(private readonly context: Pick<Context, 'state' | 'config' | 'room' | 'link' | 'notices' | 'alerts'>) {
+    this.links = new RecordingLinks(context);
+  }
+
+  mayStart(mode: Mode): boolean {
+    const { state, config } = this.context;
+    return config.recording[mode] && this.#inMainRoom() && state.rights.value.includes(RIGHTS[mode]);
+  }
+
+  mayStop(mode: Mode): boolean {
+    const { moderator, rights } = this.context.state;
+    return moderator.value || rights.value.includes(RIGHTS[mode]);
+  }
+
+  /** @param destination of a stream: an RTMP address or a stream key */
+  async start(mode: Mode, destination?: string): Promise<void> {
+    const error = await this.#request('start', mode, destination);
+    if (error !== '') this.change.value = { mode, on: false, error };
+  }
+
+  async stop(mode: Mode): Promise<void> {
+    await this.#request('stop', mode);
+  }
+
+  take({ mode, status, id, initiator, failure }: RecordingStatus): void {
+    if (!this.#inMainRoom()) return;
+    const name = this.#reported || initiator === '' ? '' : nameOrDefault(this.context.state.name(initiator), initiator);
+    this.#reported?.add(mode);
+    const known = this.#runs.peek()[mode];
+    if (status === 'off') {
+      if (known?.id === id) this.#end(mode, name, failure);
+      else if (known) this.#end(mode);
+      return;
+    }
+    if (known && known.id !== id) this.#end(mode);
+    const announced = known?.id === id && known.started;
+    this.#runs.value = { ...this.#runs.peek(), [mode]: { id, started: announced || status === 'on' } };
+    if (announced || status !== 'on') return;
+    this.#announce(mode, t(MESSAGES[mode][name === '' ? 'running' : 'started'], { name }));
+    this.change.value = { mode, on: true };
+  }
+
+  /** We have left a room. */
+  reset(): void {
+    this.#reported = new Set();
+  }
+
+  /** The room that we have joined has told us all that it tells a newcomer. */
+  settle(): void {
+    const reported = this.#reported;
+    if (!reported) return;
+    this.#reported = null;
+    for (const mode of this.active.peek()) {
+      if (!reported.has(mode)) this.#end(mode);
+      else if (this.#wasInBreakoutRoom) this.#announce(mode, t(MESSAGES[mode].running));
+    }
+    this.#wasInBreakoutRoom = !this.#inMainRoom();
+    if (this.#wasInBreakoutRoom) for (const mode of MODES) this.context.notices.dismiss(RIGHTS[mode]);
+  }
+
+  /** @param name of who stopped it */
+  #end(mode: Mode, name = '', failure = ''): void {
+    const { id, started } = this.#runs.peek()[mode]!;
+    const messages = MESSAGES[mode];
+    this.#runs.value = { ...this.#runs.peek(), [mode]: undefined };
+    if (failure === '') this.#announce(mode, t(name === '' ? messages.ended : messages.stopped, { name }));
+    else this.#announce(mode, t(started ? messages.failed : messages.notStarted), this.mayStop(mode) ? Infinity : DECISION_TIME);
+    this.change.value = { mode, on: false, ...(failure !== '' && { error: failure }) };
+    if (mode === 'file' && started) this.links.offer(id);
+  }
+
+  #announce(mode: Mode, text: string, duration = NOTICE_TIME): void {
+    this.context.notices.show({ topic: RIGHTS[mode], text, duration });
+    this.context.alerts.sound('recording');
+  }
+
+  /** Shows a notice if the request fails. @returns the error condition, '' for none */
+  async #request(action: 'start' | 'stop', mode: Mode, destination?: string): Promise<string> {
+    const { state, link, notices } = this.context;
+    notices.dismiss('refused');
+    try {
+      await link.request(jibriIq(`${state.room.peek()}/${FOCUS}`, action, mode, destination));
+      return '';
+    } catch (error) {
+      const { condition, stanza } = error instanceof RequestError ? error : new RequestError('error');
+      const reason = stanza ? `(${errorText(stanza) || condition})` : t('The server is not responding. Try again.');
+      notices.show({ topic: 'refused', text: `${t(MESSAGES[mode][action === 'start' ? 'notStarted' : 'notStopped'])} ${reason}`, duration: DECISION_TIME });
+      return condition;
+    }
+  }
+
+  #inMainRoom(): boolean {
+    return this.context.state.room.value === this.context.room;
+  }
+}

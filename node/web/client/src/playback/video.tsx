@@ -1,0 +1,54 @@
+/** The video, and its chapters: who spoke from when. */
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { t } from '../settings/language';
+import { duration } from '../ui/duration';
+import { label } from '../xmpp/json';
+import type { RecordingFiles } from './api';
+
+interface Chapter {
+  /** in seconds */
+  readonly start: number;
+  readonly end: number;
+  readonly name: string;
+}
+
+/** @param children stand between the video and the chapters */
+export function Video({ files, onError, children }: { files: RecordingFiles; onError(): void; children: ComponentChildren }) {
+  const video = useRef<HTMLVideoElement>(null);
+  const track = useRef<HTMLTrackElement>(null);
+  const [chapters, setChapters] = useState<readonly Chapter[]>([]);
+  const [current, setCurrent] = useState(-1);
+  // A browser loads no track that is disabled.
+  useLayoutEffect(() => void (track.current!.track.mode = 'hidden'), []);
+  const loaded = (): void => {
+    const cues = Array.from(track.current!.track.cues ?? []) as VTTCue[];
+    setChapters(cues.map((cue) => ({ start: cue.startTime, end: cue.endTime, name: label(cue.getCueAsHTML().textContent) })));
+  };
+  const moved = (): void => setCurrent(chapters.findLastIndex(({ start, end }) => start <= video.current!.currentTime && video.current!.currentTime < end));
+  const jump = ({ start }: Chapter): void => {
+    video.current!.currentTime = start;
+    video.current!.play().catch(() => undefined);
+  };
+  return (
+    <>
+      {/* A node outside the room's regions redirects to another origin. */}
+      <video ref={video} src={files.url('video.webm')} crossOrigin="anonymous" controls playsInline preload="metadata" aria-label={t('Recording')} onError={onError} onTimeUpdate={moved}>
+        <track ref={track} kind="chapters" label={t('Speakers')} src={files.url('speakers.vtt')} onLoad={loaded} />
+        <track kind="subtitles" label={t('Speakers')} srclang="und" src={files.url('speakers.vtt')} />
+      </video>
+      {children}
+      {chapters.length > 0 && <h2 id="chapters">{t('Speakers')}</h2>}
+      <ul class="chapters" aria-labelledby="chapters" hidden={chapters.length === 0}>
+        {chapters.map((chapter, index) => (
+          <li key={index}>
+            <button type="button" data-testid="chapter" aria-current={index === current} onClick={() => jump(chapter)}>
+              <time>{duration(Math.floor(chapter.start))}</time>
+              <bdi>{chapter.name}</bdi>
+            </button>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}

@@ -1,0 +1,46 @@
+/** A link with a button that copies it. */
+import type { ComponentChildren } from 'preact';
+import { useId, useRef, useState } from 'preact/hooks';
+import type { Feature } from '../settings/features';
+import { t } from '../settings/language';
+
+interface CopyLink {
+  /** the start of each data-testid */
+  name: string;
+  label: string;
+  url: string;
+  feature?: Feature;
+  /** further buttons */
+  children?: ComponentChildren;
+}
+
+export function CopyLink({ name, label, url, feature, children }: CopyLink) {
+  const id = useId();
+  const link = useRef<HTMLInputElement>(null);
+  const [result, setResult] = useState('');
+  const copy = async (): Promise<void> => {
+    link.current?.select();
+    setResult((await copied(url)) ? t('Copied.') : t('The browser blocked copying. The link is selected, so you can copy it yourself.'));
+  };
+  return (
+    <div class={`copy-link ${name}-link`}>
+      <label for={id}>{label}</label>
+      <input id={id} data-testid={`${name}-link`} ref={link} readOnly value={url} />
+      <button type="button" class="primary" data-testid={`${name}-copy`} data-feature={feature} onClick={() => void copy()}>
+        {t('Copy link')}
+      </button>
+      {children}
+      <p role="status">{result}</p>
+    </div>
+  );
+}
+
+/** Without TLS there is no Clipboard API, but a page may still copy the selection. */
+async function copied(text: string): Promise<boolean> {
+  try {
+    await navigator.clipboard.writeText(text);
+    return true;
+  } catch {
+    return document.execCommand('copy');
+  }
+}

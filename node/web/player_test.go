@@ -1,0 +1,62 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/atoll-mesh/atoll/node/config"
+)
+
+func TestPlayerAndAllThatItLoads(t *testing.T) {
+	references := regexp.MustCompile(`(?:src|href)="([^"]+)"`)
+	logo := config.Image{Type: "image/png", Contents: []byte("logo")}
+	for _, folder := range []string{"", testFolder(t)} {
+		h := Public(Config{Domain: "meet.example.org", Folder: folder, Client: config.Client{Logo: logo}, Log: discardLog}, services)
+		for _, prefix := range []string{"", "/meet"} {
+			page := &url.URL{Path: prefix + "/static/recording.html"}
+			w := request(h, "GET", page.Path, nil)
+			if header := w.Header(); w.Code != http.StatusOK || header.Get("Referrer-Policy") != "no-referrer" ||
+				!strings.HasPrefix(header.Get("Content-Security-Policy"), "default-src 'self'") || !strings.Contains(w.Body.String(), "assets/recording-") {
+				t.Fatalf("%s with the folder %q: %d %v %s", page, folder, w.Code, header, w.Body)
+			}
+			for _, match := range append(references.FindAllStringSubmatch(w.Body.String(), -1), []string{"", logoPath(logo)}) {
+				path := page.ResolveReference(&url.URL{Path: match[1]}).Path
+				got := request(h, "GET", path, nil)
+				if got.Code != http.StatusOK || !strings.HasPrefix(path, prefix+"/") || strings.HasPrefix(got.Header().Get("Content-Type"), "text/html") {
+					t.Errorf("%s with the folder %q: %d %v", path, folder, got.Code, got.Header())
+				}
+			}
+			for _, path := range []string{"/static/assets/", "/static/assets/missing.js", "/static/assets/%2e%2e/index.html"} {
+				if got := request(h, "GET", prefix+path, nil); got.Code == http.StatusOK {
+					t.Errorf("%s%s with the folder %q is served", prefix, path, folder)
+				}
+			}
+		}
+		if room := request(h, "GET", "/recording.html", nil); strings.Contains(room.Body.String(), "assets/recording-") {
+			t.Error("the player takes the name of a room")
+		}
+	}
+}
+
+type knownNodes struct {
+	Homing
+	urls []string
+}
+
+func (n knownNodes) URLs() []string { return n.urls }
+
+func TestPlayerMayFollowRedirectsToOtherNodes(t *testing.T) {
+	clustered := services
+	clustered.Homing = knownNodes{urls: []string{"https://n1.meet.example.org", "https://edge.example.net:8443/"}}
+	h := Public(Config{Domain: "meet.example.org", Log: discardLog}, clustered)
+	policy := request(h, "GET", "/static/recording.html", nil).Header().Get("Content-Security-Policy")
+	for _, directive := range []string{"connect-src", "media-src"} {
+		_, sources, _ := strings.Cut(policy, directive)
+		if sources, _, _ = strings.Cut(sources, ";"); !strings.HasSuffix(sources, " https://meet.example.org https://*.meet.example.org https://edge.example.net:8443") {
+			t.Errorf("%s%s", directive, sources)
+		}
+	}
+}
