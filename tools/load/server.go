@@ -17,17 +17,19 @@ const startTime = 20 * time.Second
 type Node struct {
 	URL    string // of the XMPP WebSocket
 	Domain string
+	Site   string // http://host:port of the web listener
 	Admin  string // http://host:port of the admin listener
 	Media  string // host:port of the media port
 	PID    int
 
 	child *Process
 	data  string
+	argv  []string
 }
 
-// StartNode runs the binary on free ports of loopback and returns once it is healthy.
-func StartNode(ctx context.Context, binary string) (*Node, error) {
-	return startNode(ctx, binary, "--mesh", "off")
+// StartNode runs the binary, with further flags, on free ports of loopback and returns once it is healthy.
+func StartNode(ctx context.Context, binary string, flags ...string) (*Node, error) {
+	return startNode(ctx, binary, append([]string{"--mesh", "off"}, flags...)...)
 }
 
 func startNode(ctx context.Context, binary string, more ...string) (*Node, error) {
@@ -40,19 +42,38 @@ func startNode(ctx context.Context, binary string, more ...string) (*Node, error
 		return nil, fmt.Errorf("make data folder: %w", err)
 	}
 	n := &Node{URL: "ws://" + ports[0] + "/xmpp-websocket?room=load", Domain: "localhost", Admin: "http://" + ports[2], Media: ports[1], data: data}
-	n.child, err = Spawn("node", nil, append([]string{
+	n.Site = "http://" + ports[0]
+	n.argv = append([]string{
 		binary, "run", "--http", ports[0], "--media", ports[1], "--admin", ports[2], "--mesh", "127.0.0.1:0", "--data", data, "--turn", "off", "--log", "warn",
-	}, more...)...)
-	if err != nil {
+	}, more...)
+	if err := n.Restart(ctx); err != nil {
 		_ = os.RemoveAll(data)
 		return nil, err
 	}
-	n.PID = n.child.PID()
-	if err := n.healthy(ctx); err != nil {
-		_ = n.Stop()
-		return nil, err
-	}
 	return n, nil
+}
+
+// Kill ends the node with SIGKILL and keeps its data.
+func (n *Node) Kill() {
+	_ = n.child.cmd.Process.Kill()
+	<-n.child.ended
+}
+
+// Terminate ends the node with SIGTERM and keeps its data. An error says that it did not end by itself.
+func (n *Node) Terminate() error { return n.child.Stop() }
+
+// Restart runs a node that has ended again, with the same ports and data.
+func (n *Node) Restart(ctx context.Context) error {
+	child, err := Spawn("node", nil, n.argv...)
+	if err != nil {
+		return err
+	}
+	n.child, n.PID = child, child.PID()
+	if err := n.healthy(ctx); err != nil {
+		_ = child.Stop()
+		return err
+	}
+	return nil
 }
 
 func (n *Node) healthy(ctx context.Context) error {
@@ -97,7 +118,7 @@ func (n *Node) Log() string { return n.child.tail.String() }
 
 // Stop ends the node and removes its data. An error says that it did not end by itself.
 func (n *Node) Stop() error {
-	err := n.child.Stop()
+	err := n.Terminate()
 	if remove := os.RemoveAll(n.data); err == nil {
 		err = remove
 	}

@@ -1,0 +1,123 @@
+// Package actor is a participant without a browser whose media decodes: VP8 and Opus that ffmpeg encodes once, sent in real time with
+// audio levels, sender reports and retransmissions.
+//
+// Each of the [Roles] has its own colour and tone. Once a second its picture flashes, and it beeps at the same instant if the [Script]
+// lets it speak. An actor answers a PLI by restarting picture and sound with the next frame, so the two stay together. Its wall clock is
+// wrong and the clock of its sound drifts, so only a receiver that follows the sender reports keeps lip sync.
+package actor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+	"github.com/atoll-mesh/atoll/tools/load"
+	"github.com/atoll-mesh/atoll/tools/load/participant"
+)
+
+// Config says who plays what.
+type Config struct {
+	Room     string
+	Role     int
+	Clips    *Clips
+	Script   Script
+	Loss     float64 // the share of RTP and RTCP packets that never reach the node
+	DTX      bool    // a listener sends a packet only every 400 ms
+	NoCamera bool
+	Network  participant.Network
+	OnStanza func(*stanza.Element)
+}
+
+// Actor is one participant who plays a role.
+type Actor struct {
+	*participant.Participant
+	sender *sender
+	ear    *ear
+	stop   context.CancelFunc
+	done   sync.WaitGroup
+}
+
+// Join enters the room at a node. The actor sends whenever it has a media session, until [Actor.Vanish].
+func Join(ctx context.Context, at *load.Node, cfg Config) (*Actor, error) {
+	s := newSender(cfg, time.Now())
+	a := &Actor{sender: s, ear: newEar()}
+	ssrcs := participant.SSRCs{Audio: s.audio.ssrc}
+	if !cfg.NoCamera {
+		ssrcs.Video, ssrcs.RTX = []uint32{s.camera.ssrc}, []uint32{s.camera.rtx.ssrc}
+	}
+	opened := make(chan struct{}, 1)
+	var err error
+	a.Participant, err = participant.Join(ctx, participant.Config{
+		URL: at.URL, Domain: at.Domain, Room: cfg.Room, Name: Roles[cfg.Role].Name, SSRCs: ssrcs, Network: cfg.Network,
+		OnRTP: a.ear.rtp, OnBridge: a.ear.bridge,
+		OnRTCP:    func(compound []byte) { offer(s.feedback, slices.Clone(compound)) },
+		OnChannel: func() { offer(opened, struct{}{}) },
+		OnStanza:  func(_ []byte, st *stanza.Element) { cfg.OnStanza(st) },
+	})
+	if err != nil {
+		return nil, fmt.Errorf("join as %s: %w", Roles[cfg.Role].Name, err)
+	}
+	s.wire = func() wire {
+		if t := a.Transport(); t != nil {
+			return t
+		}
+		return nil
+	}
+	life, stop := context.WithCancel(context.Background())
+	a.stop = stop
+	a.done.Go(func() { s.run(life) })
+	a.done.Go(func() {
+		for {
+			select {
+			case <-opened:
+				_ = a.Look(720, nil) // a channel that fails is opened again
+			case <-life.Done():
+				return
+			}
+		}
+	})
+	return a, nil
+}
+
+func offer[T any](queue chan<- T, v T) {
+	select {
+	case queue <- v:
+	default:
+	}
+}
+
+// Share starts to share a screen, which an actor can do once.
+func (a *Actor) Share(ctx context.Context) error {
+	screen := &a.sender.screen
+	err := a.Participant.Share(ctx, screen.ssrc, screen.rtx.ssrc)
+	screen.on.Store(err == nil)
+	return err
+}
+
+// Unshare mutes the screen, as Jitsi's clients do.
+func (a *Actor) Unshare() error {
+	a.sender.screen.on.Store(false)
+	a.SendPresence(fmt.Sprintf(`{"%s-a0":{"muted":false},"%[1]s-v0":{"muted":false},"%[1]s-v1":{"muted":true,"videoType":"desktop"}}`, a.Endpoint()))
+	return a.Bridge(map[string]any{"colibriClass": "SourceVideoTypeMessage", "sourceName": a.Endpoint() + "-v1", "videoType": "none"})
+}
+
+// Move waits until the actor's node has dropped it, and resumes at another.
+func (a *Actor) Move(ctx context.Context, to *load.Node) error {
+	select {
+	case <-a.Stream().Failed():
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the end of the socket: %w", ctx.Err())
+	}
+	a.Stream().Cut()
+	return a.Stream().Resume(ctx, to.URL)
+}
+
+// Vanish ends the actor without a word to the node.
+func (a *Actor) Vanish() {
+	a.stop()
+	a.done.Wait()
+	a.Participant.Vanish()
+}
