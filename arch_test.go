@@ -63,6 +63,12 @@ var engines = map[string]string{
 	"node/internal/webhook/event":     "every node gives one event the same id",
 	"node/internal/webhook/outbox":    "what is retried when is tested in virtual time",
 
+	"node/internal/record/compose":  "an hour of a meeting is recorded in virtual time",
+	"node/internal/record/jitter":   "order and time of capture follow from the packets alone",
+	"node/internal/record/mix":      "the mix runs by the recording's clock",
+	"node/internal/record/opus":     "a packet is bytes",
+	"node/internal/record/video":    "how long a packet is waited for is tested in virtual time",
+	"node/internal/record/vp8":      "a frame is bytes",
 	"node/internal/record/timeline": "a timeline is bytes",
 	"node/internal/record/webm":     "a file is repaired after a cut at any byte, without a disk",
 
@@ -83,6 +89,7 @@ var engineImports = map[string]string{
 	"mellium.im/xmpp/jid":     "address codec",
 
 	"github.com/at-wat/ebml-go/...": "container codec",
+	"github.com/thesyncim/gopus":    "audio codec",
 }
 
 // engineNever are the packages of the standard library that touch the world.
@@ -113,6 +120,7 @@ var libraries = map[string]struct {
 }{
 	"github.com/alecthomas/kong":              {[]string{"node/cmd/atoll"}, "only the command reads the command line"},
 	"github.com/at-wat/ebml-go":               {[]string{"node/internal/record/webm"}, "the file format is known in one place"},
+	"github.com/thesyncim/gopus":              {[]string{"node/internal/record/opus"}, "one package recovers from its panics"},
 	"github.com/compose-spec/compose-go/v2":   {[]string{"node/internal/migration"}, "a .env file means what Docker Compose reads in it"},
 	"github.com/sirupsen/logrus":              {[]string{"node/internal/migration"}, "only to silence compose-go; logs are log/slog"},
 	"github.com/coder/websocket":              {[]string{"signaling/stream", "signaling/bridge"}, "sockets of clients: XMPP and the bridge channel"},

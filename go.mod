@@ -41,6 +41,7 @@ require (
 	github.com/quic-go/quic-go v0.65.0
 	github.com/sirupsen/logrus v1.10.1
 	github.com/smallstep/pkcs7 v0.3.0
+	github.com/thesyncim/gopus v0.1.1
 	github.com/xdg-go/scram v1.4.0
 	golang.org/x/crypto/x509roots/fallback v0.0.0-20261202032733-168022f7de66
 	golang.org/x/net v0.59.0
