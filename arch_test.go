@@ -90,6 +90,7 @@ var engineImports = map[string]string{
 
 	"github.com/at-wat/ebml-go/...": "container codec",
 	"github.com/thesyncim/gopus":    "audio codec",
+	"golang.org/x/image/vp8":        "video codec",
 }
 
 // engineNever are the packages of the standard library that touch the world.
@@ -121,6 +122,7 @@ var libraries = map[string]struct {
 	"github.com/alecthomas/kong":              {[]string{"node/cmd/atoll"}, "only the command reads the command line"},
 	"github.com/at-wat/ebml-go":               {[]string{"node/internal/record/webm"}, "the file format is known in one place"},
 	"github.com/thesyncim/gopus":              {[]string{"node/internal/record/opus"}, "one package recovers from its panics"},
+	"golang.org/x/image":                      {[]string{"node/internal/record/vp8"}, "keyframes are decoded only to check them"},
 	"github.com/compose-spec/compose-go/v2":   {[]string{"node/internal/migration"}, "a .env file means what Docker Compose reads in it"},
 	"github.com/sirupsen/logrus":              {[]string{"node/internal/migration"}, "only to silence compose-go; logs are log/slog"},
 	"github.com/coder/websocket":              {[]string{"signaling/stream", "signaling/bridge"}, "sockets of clients: XMPP and the bridge channel"},

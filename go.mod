@@ -44,6 +44,7 @@ require (
 	github.com/thesyncim/gopus v0.1.1
 	github.com/xdg-go/scram v1.4.0
 	golang.org/x/crypto/x509roots/fallback v0.0.0-20261202032733-168022f7de66
+	golang.org/x/image v0.46.0
 	golang.org/x/net v0.59.0
 	golang.org/x/oauth2 v0.38.0
 	golang.org/x/sys v0.51.0

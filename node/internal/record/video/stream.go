@@ -182,7 +182,7 @@ func (s *Stream) assemble(now time.Duration) {
 		} else if s.packets.GapBefore(0) && !s.onlyPaddingMissing() {
 			return
 		}
-		if p := s.packets.Pop(); len(p.Payload) > 0 && !s.add(p) {
+		if p := s.packets.Pop(); len(p.Payload) > 0 && !s.add(now, p) {
 			s.lose(now)
 		}
 	}
@@ -194,7 +194,7 @@ func (s *Stream) onlyPaddingMissing() bool {
 }
 
 // add appends a packet to the frame that is being assembled. It reports false if a frame is lost.
-func (s *Stream) add(p jitter.Packet[fragment]) bool {
+func (s *Stream) add(now time.Duration, p jitter.Packet[fragment]) bool {
 	f := &s.partial
 	switch {
 	case p.Info.keyframe || p.Info.start && f.Data == nil: // a switch of layers may cut the frame before a keyframe short
@@ -210,7 +210,7 @@ func (s *Stream) add(p jitter.Packet[fragment]) bool {
 	if !p.Info.end {
 		return true
 	}
-	if len(s.frames) >= maxFrames || s.bytes+len(f.Data) > maxBytes || s.checker.Check(f.Data) != nil {
+	if len(s.frames) >= maxFrames || s.bytes+len(f.Data) > maxBytes || s.checker.Check(now, f.Data) != nil {
 		return false
 	}
 	s.frames, s.bytes = append(s.frames, *f), s.bytes+len(f.Data)

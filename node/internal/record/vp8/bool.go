@@ -1,48 +1,42 @@
 package vp8
 
-import "math/bits"
-
-// boolDecoder is the arithmetic decoder of RFC 6386 7. Beyond the end of its input it reads zeros.
+// boolDecoder is the arithmetic decoder of RFC 6386 7, for bits of even probability. It reads zeros beyond its input.
 type boolDecoder struct {
-	in    []byte
-	value uint64
-	span  uint32 // the range, less 1
-	bits  int    // in value, less 8
-	extra int    // bytes read beyond the end
+	in          []byte
+	value, span uint32
+	shifts      int
 }
 
-func newBoolDecoder(b []byte) boolDecoder { return boolDecoder{in: b, span: 254, bits: -8} }
-
-func (d *boolDecoder) fill() {
-	d.value <<= 8
-	d.bits += 8
-	if len(d.in) == 0 {
-		d.extra++
-		return
-	}
-	d.value |= uint64(d.in[0])
-	d.in = d.in[1:]
+func newBoolDecoder(b []byte) *boolDecoder {
+	d := &boolDecoder{in: b, span: 255}
+	d.value = d.next() << 8
+	d.value |= d.next()
+	return d
 }
 
-// read decodes a bool that is false with the probability p/256.
-func (d *boolDecoder) read(p uint8) bool {
-	if d.bits < 0 {
-		d.fill()
+func (d *boolDecoder) next() (b uint32) {
+	if len(d.in) > 0 {
+		b, d.in = uint32(d.in[0]), d.in[1:]
 	}
-	span, split := d.span, d.span*uint32(p)>>8
-	set := uint32(d.value>>(d.bits&63)) > split
+	return b
+}
+
+func (d *boolDecoder) flag() bool {
+	split := 1 + (d.span-1)/2
+	set := d.value >= split<<8
 	if set {
-		span -= split
-		d.value -= uint64(split+1) << (d.bits & 63)
+		d.value, d.span = d.value-split<<8, d.span-split
 	} else {
-		span = split + 1
+		d.span = split
 	}
-	shift := bits.LeadingZeros8(uint8(span))
-	d.span, d.bits = span<<shift-1, d.bits-shift
+	for d.span < 128 {
+		d.value, d.span = d.value<<1, d.span<<1
+		if d.shifts++; d.shifts%8 == 0 {
+			d.value |= d.next()
+		}
+	}
 	return set
 }
-
-func (d *boolDecoder) flag() bool { return d.read(128) }
 
 func (d *boolDecoder) literal(n int) (v int) {
 	for range n {
