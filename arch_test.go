@@ -72,6 +72,10 @@ var engines = map[string]string{
 	"node/internal/record/timeline": "a timeline is bytes",
 	"node/internal/record/webm":     "a file is repaired after a cut at any byte, without a disk",
 
+	"node/internal/record/catalog": "which recordings exceed a limit follows from their records and the time",
+	"node/internal/record/link":    "a link is bytes, a key and a time",
+	"node/internal/record/settle":  "that no part is lost is tested over random orders of steps and crashes",
+
 	"signaling/stream/internal/bosh": "which response carries what is tested with the time as an argument",
 
 	"cascade/link/internal/congestion": "the estimate follows from feedback alone",
@@ -137,6 +141,7 @@ var libraries = map[string]struct {
 	"github.com/hashicorp/memberlist":         {[]string{"cascade/member"}, "gossip has one driver"},
 	"github.com/mholt/acmez/v3":               {[]string{"node/cert/acme"}, "one driver asks authorities for certificates"},
 	"github.com/letsencrypt/pebble/v2":        {nil, "an authority for tests"},
+	"github.com/minio/minio-go/v7":            {[]string{"node/internal/record/storage"}, "one driver speaks S3"},
 	"github.com/miekg/dns":                    {[]string{"geo/dns"}, "DNS has one driver"},
 	"github.com/pion/datachannel":             {[]string{"node/edge/..."}, "data channels run on the edge's DTLS associations"},
 	"github.com/pion/sctp":                    {[]string{"node/edge/..."}, "SCTP runs on the edge's DTLS associations"},

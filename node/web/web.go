@@ -16,6 +16,7 @@
 //	GET  /api/v1/nearest                  the nodes nearest to the client: [Nearest]
 //	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
 //	GET  /api/v1/login/<provider>         redirects to an OpenID Connect provider and back to ?room=: node/login/openid
+//	GET  /api/v1/recordings/...           a recording's files by signed link, and transfers between nodes: node/internal/record/archive
 //	GET  /.well-known/acme-challenge/...  ACME HTTP-01 challenges (RFC 8555 section 8.3), also over plain HTTP
 //
 // Any other path that looks like a file of Jitsi's web server gets a 404 with one line of text. Every remaining name is
@@ -103,6 +104,7 @@ type Services struct {
 	Bindings   Bindings     // nil if no room is bound to regions
 	Login      http.Handler // GET /api/v1/login/; may be nil
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
+	Recordings http.Handler // /api/v1/recordings/; may be nil
 }
 
 // Public returns the handler of the public listeners.
@@ -132,6 +134,9 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	}
 	if services.Challenge != nil {
 		mux.Handle("/.well-known/acme-challenge/", readOnly(services.Challenge))
+	}
+	if services.Recordings != nil {
+		mux.Handle("/api/v1/recordings/", services.Recordings)
 	}
 	if services.Homing != nil {
 		mux.Handle("/api/v1/nearest", &nearestHandler{homing: services.Homing, cors: cors})

@@ -1,0 +1,64 @@
+package archive
+
+import (
+	"context"
+	"maps"
+	"time"
+)
+
+const (
+	findingLifetime = 2 * time.Second
+	maxFindings     = 1024
+)
+
+// finding is a survey that the requests for one recording share. A player sends many, and each survey is a task at every node.
+type finding struct {
+	done   chan struct{}
+	survey survey
+	err    error
+	until  time.Time // guarded by Archive.mu; zero while the survey runs
+}
+
+func (f *finding) expired(now time.Time) bool { return !f.until.IsZero() && !now.Before(f.until) }
+
+// locate is find for clients. The caller must not change the result.
+func (a *Archive) locate(ctx context.Context, id string) (survey, error) {
+	now := time.Now()
+	a.mu.Lock()
+	f := a.found[id]
+	if f == nil || f.expired(now) {
+		maps.DeleteFunc(a.found, func(_ string, f *finding) bool { return f.expired(now) || len(a.found) >= maxFindings })
+		f = &finding{done: make(chan struct{})}
+		a.found[id] = f
+		a.mu.Unlock()
+		a.complete(f, id)
+	} else {
+		a.mu.Unlock()
+	}
+	select {
+	case <-f.done:
+		return f.survey, f.err
+	case <-ctx.Done():
+		return survey{}, ctx.Err()
+	}
+}
+
+// complete does not end with the request that began the survey, because others wait for it.
+func (a *Archive) complete(f *finding, id string) {
+	defer close(f.done)
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	defer cancel()
+	f.survey, f.err = a.find(ctx, id)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	f.until = time.Now()
+	if playable(f.survey) {
+		f.until = f.until.Add(findingLifetime)
+	}
+}
+
+func (a *Archive) forget(id string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.found, id)
+}

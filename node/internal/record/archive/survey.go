@@ -1,0 +1,218 @@
+package archive
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/internal/record/catalog"
+	"github.com/atoll-mesh/atoll/node/internal/record/settle"
+	"github.com/atoll-mesh/atoll/node/internal/record/transfer"
+)
+
+const (
+	roundTripAllowance = time.Second
+	maxListingBytes    = 128 << 20 // from one peer, which is 300,000 recordings
+
+	// failed is the status of a live node that did not answer in full.
+	failed = "failed"
+)
+
+// Absentee is a node that may have more than the answer says.
+type Absentee struct {
+	Node   identity.Name
+	Status string // failed, or the member's state: dead, left or apart
+}
+
+// survey is the answers of some nodes to one task.
+type survey struct {
+	copies   []settle.Copy
+	deleted  map[string]bool
+	withheld map[string][]identity.Name // by ID, the nodes that withhold it
+	inside   []identity.Name            // the nodes that may carry a withheld recording
+	writing  bool
+	absent   []Absentee
+	ownError string // why this node's store is missing
+}
+
+// silent returns the live peers that did not answer.
+func (s survey) silent(self identity.Name) (names []identity.Name) {
+	for _, n := range s.absent {
+		if n.Status == failed && n.Node != self {
+			names = append(names, n.Node)
+		}
+	}
+	return names
+}
+
+func (s survey) byID() map[string][]settle.Copy {
+	recordings := make(map[string][]settle.Copy)
+	for _, c := range s.copies {
+		recordings[c.ID] = append(recordings[c.ID], c)
+	}
+	return recordings
+}
+
+// find asks all nodes for their copies of a recording.
+func (a *Archive) find(ctx context.Context, id string) (survey, error) {
+	if err := a.surveys.acquire(ctx); err != nil {
+		return survey{}, err
+	}
+	defer a.surveys.release()
+	return a.askAll(ctx, a.cfg.Cluster.Members(), task{Op: opFind, ID: id}, nil), ctx.Err()
+}
+
+// list asks the members, which include this node, for all their copies.
+func (a *Archive) list(ctx context.Context, members []member.Member) survey {
+	own := a.perform(ctx, task{Op: opList, From: a.cfg.Self})
+	t := task{Op: opList}
+	if own.Failure == "" {
+		t.Digest = own.Digest
+	}
+	return a.askAll(ctx, members, t, &own)
+}
+
+// askAll has the members perform a task at once. own is this node's reply, if it is known already.
+func (a *Archive) askAll(ctx context.Context, members []member.Member, t task, own *reply) survey {
+	t.From = a.cfg.Self
+	replies := make([]reply, len(members))
+	var all sync.WaitGroup
+	for i, m := range members {
+		switch {
+		case m.Self && own != nil:
+			replies[i] = *own
+		case m.Self:
+			all.Go(func() { replies[i] = a.perform(ctx, t) })
+		case m.State == member.Alive:
+			all.Go(func() { replies[i] = a.ask(ctx, m, t) })
+		}
+	}
+	all.Wait()
+	s := survey{deleted: make(map[string]bool), withheld: make(map[string][]identity.Name)}
+	for i, m := range members {
+		s.add(m, replies[i])
+	}
+	return s
+}
+
+func (s *survey) add(m member.Member, r reply) {
+	switch {
+	case !m.Self && m.State != member.Alive:
+		s.absent = append(s.absent, Absentee{m.Name, m.State.String()})
+	case r.Failure != "":
+		s.absent = append(s.absent, Absentee{m.Name, failed})
+	}
+	if m.Self {
+		s.ownError = r.Failure
+	}
+	for _, c := range r.Copies {
+		if c.Holder = string(m.Name); c.Valid() {
+			s.copies = append(s.copies, c)
+		}
+	}
+	for _, id := range r.Deleted {
+		s.deleted[id] = true
+	}
+	for _, id := range r.Withheld {
+		s.withheld[id] = append(s.withheld[id], m.Name)
+	}
+	s.inside, s.writing = append(s.inside, r.Inside...), s.writing || r.Writing
+}
+
+// ask returns an empty reply for a release that does not know the task.
+func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {
+	ctx, cancel := context.WithTimeout(ctx, t.timeout()+roundTripAllowance)
+	defer cancel()
+	request, _ := json.Marshal(envelope[task]{&t}) // cannot fail: only strings and numbers
+	response, err := a.cfg.Cluster.Ask(ctx, m, request)
+	var r reply
+	if err == nil && len(response) > 0 {
+		err = json.Unmarshal(response, &envelope[reply]{&r})
+	}
+	if err == nil && r.Large {
+		var body io.ReadCloser
+		if body, err = a.fetch(ctx, m, t); err == nil {
+			defer func() { _ = body.Close() }()
+			err = json.NewDecoder(io.LimitReader(body, maxListingBytes)).Decode(&r)
+		}
+	}
+	if err != nil {
+		r = reply{Failure: err.Error()}
+	}
+	if r.Failure != "" {
+		a.cfg.Log.Debug("a node did not answer a question about recordings", "node", string(m.Name), "error", r.Failure)
+	}
+	return r
+}
+
+// fetch sends a task to the ports that a peer gossips, and then to its own URL, which may be all that a reverse proxy leaves open.
+func (a *Archive) fetch(ctx context.Context, m member.Member, t task) (io.ReadCloser, error) {
+	var routes []transfer.Route
+	if m.HTTPS != 0 {
+		routes = append(routes, transfer.Route{Origin: ipOrigin("https", m, m.HTTPS), TLS: a.cfg.Cluster.ClientTLS(m.Name)})
+	}
+	if m.HTTP != 0 {
+		routes = append(routes, transfer.Route{Origin: ipOrigin("http", m, m.HTTP)})
+	}
+	if origin := a.origin(m); origin != "" {
+		routes = append(routes, transfer.Route{Origin: origin})
+	}
+	t.From = a.cfg.Self
+	request, _ := json.Marshal(t) // cannot fail: only strings and numbers
+	return a.endpoint.Fetch(ctx, string(m.Name), routes, request)
+}
+
+func ipOrigin(scheme string, m member.Member, port uint16) string {
+	return scheme + "://" + netip.AddrPortFrom(m.Addr.Addr().Unmap(), port).String()
+}
+
+func (a *Archive) origin(m member.Member) string {
+	if a.cfg.Origin != nil {
+		m.URL = a.cfg.Origin(m)
+	}
+	return strings.TrimSuffix(m.URL, "/")
+}
+
+// membersNamed returns the members with those names.
+func (a *Archive) membersNamed(names ...identity.Name) []member.Member {
+	return slices.DeleteFunc(a.cfg.Cluster.Members(), func(m member.Member) bool { return !slices.Contains(names, m.Name) })
+}
+
+// open reads a file of a copy from an offset on, from this node if it is among those that hold the copy.
+func (a *Archive) open(ctx context.Context, copies []settle.Copy, r catalog.Record, kind catalog.Kind, offset int64) (content io.ReadCloser, err error) {
+	var holders []identity.Name
+	for _, c := range copies {
+		if c.Tag == r.Tag {
+			holders = append(holders, identity.Name(c.Holder))
+		}
+	}
+	err = ErrNotFound
+	if slices.Contains(holders, a.cfg.Self) {
+		content, err = a.openOwn(ctx, r, kind, offset)
+	}
+	for _, m := range a.membersNamed(holders...) {
+		if err != nil && !m.Self && m.State == member.Alive {
+			content, err = a.fetch(ctx, m, task{Op: opRead, ID: r.ID, Tag: r.Tag, Kind: kind, Offset: offset})
+		}
+	}
+	return content, err
+}
+
+func (a *Archive) openOwn(ctx context.Context, r catalog.Record, kind catalog.Kind, offset int64) (io.ReadCloser, error) {
+	file, err := a.spool.Open(r, kind)
+	if err != nil {
+		return a.store.Open(ctx, r.ID, r.Tag, kind, offset)
+	}
+	if _, err := file.Seek(offset, io.SeekStart); err != nil {
+		_ = file.Close() // it was only read
+		return nil, err
+	}
+	return file, nil
+}

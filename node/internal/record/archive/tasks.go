@@ -1,0 +1,218 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/record/catalog"
+	"github.com/atoll-mesh/atoll/node/internal/record/settle"
+)
+
+const (
+	// maxReplyBytes leaves room for the envelope in the 16 KiB of an answer at the gossip port.
+	maxReplyBytes = 15 << 10
+
+	lookupTimeout = 2 * time.Second
+	deleteTimeout = 10 * time.Second
+	listTimeout   = 20 * time.Second
+	// quickListTimeout is how long a listing may occupy one of the few tasks that a node serves at once.
+	quickListTimeout = time.Second
+)
+
+// The operations of a task.
+const (
+	opFind   = "find"   // the copies of ID
+	opList   = "list"   // all copies
+	opSettle = "settle" // the plan for ID has a step for the peer
+	opDelete = "delete"
+	opRead   = "read" // only by transfer: the file Kind of the copy Tag of ID, from Offset on
+)
+
+// envelope sets the tasks and replies of this package apart from the others at the gossip port.
+type envelope[T any] struct {
+	Body *T `json:"recordings"`
+}
+
+type task struct {
+	Op     string        `json:"op"`
+	From   identity.Name `json:"from"`
+	ID     string        `json:"id,omitempty"`
+	Tag    string        `json:"tag,omitempty"`
+	Kind   catalog.Kind  `json:"kind,omitempty"`
+	Offset int64         `json:"offset,omitempty"`
+	// Digest is that of the asker's store. A peer with the same leaves its stored copies out of a listing.
+	Digest string `json:"digest,omitempty"`
+}
+
+// timeout is how long the node that performs the task may take.
+func (t task) timeout() time.Duration {
+	switch t.Op {
+	case opList:
+		return listTimeout
+	case opDelete:
+		return deleteTimeout
+	}
+	return lookupTimeout
+}
+
+type reply struct {
+	Copies   []settle.Copy   `json:"copies,omitempty"`
+	Deleted  []string        `json:"deleted,omitempty"`
+	Withheld []string        `json:"withheld,omitempty"` // recordings of rooms that the asker may not carry
+	Inside   []identity.Name `json:"inside,omitempty"`   // the nodes that may carry the first of those
+	Writing  bool            `json:"writing,omitempty"`  // of any copy, also a withheld one
+	Digest   string          `json:"digest,omitempty"`
+	Failure  string          `json:"failure,omitempty"` // the rest may be incomplete
+	Large    bool            `json:"large,omitempty"`   // ask again by transfer
+}
+
+// Handle answers a peer's task, and reports whether the task is one of this package.
+func (a *Archive) Handle(ctx context.Context, request []byte) ([]byte, bool) {
+	var e envelope[task]
+	if a == nil || json.Unmarshal(request, &e) != nil || e.Body == nil {
+		return nil, false
+	}
+	if e.Body.Op == opList {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, quickListTimeout)
+		defer cancel()
+	}
+	r := a.perform(ctx, *e.Body)
+	response, err := json.Marshal(envelope[reply]{&r})
+	if len(response) > maxReplyBytes || ctx.Err() != nil {
+		response, err = json.Marshal(envelope[reply]{&reply{Large: true}})
+	}
+	return response, err == nil
+}
+
+// handleTransfer answers a peer's task that came to the HTTP port.
+func (a *Archive) handleTransfer(ctx context.Context, request []byte) (io.ReadCloser, error) {
+	var t task
+	if err := json.Unmarshal(request, &t); err != nil {
+		return nil, err
+	}
+	if t.Op != opRead {
+		response, err := json.Marshal(a.perform(ctx, t))
+		return io.NopCloser(bytes.NewReader(response)), err
+	}
+	if t.Kind != catalog.Video && t.Kind != catalog.Timeline || t.Offset < 0 {
+		return nil, errors.New("invalid read")
+	}
+	isWanted := func(c settle.Copy) bool {
+		return c.Tag == t.Tag && c.State != settle.Writing && c.State != settle.Finishing
+	}
+	var held reply
+	if a.store != nil && catalog.ValidID(t.ID) {
+		held = a.disclose(t.From, reply{Copies: a.spooled(t.ID), Deleted: a.spool.Deleted(t.ID)})
+	}
+	if !slices.ContainsFunc(held.Copies, isWanted) { // only then does the store have to be up
+		held = a.perform(ctx, task{Op: opFind, From: t.From, ID: t.ID})
+	}
+	i := slices.IndexFunc(held.Copies, isWanted)
+	if i < 0 || len(held.Deleted) > 0 {
+		return nil, ErrNotFound
+	}
+	return a.openOwn(ctx, held.Copies[i].Record, t.Kind, t.Offset)
+}
+
+func (a *Archive) perform(ctx context.Context, t task) (r reply) {
+	ctx, cancel := context.WithTimeout(ctx, t.timeout())
+	defer cancel()
+	var err error
+	switch {
+	case t.Op == opList:
+		r, err = a.holdings(ctx, "", t.Digest)
+	case !catalog.ValidID(t.ID):
+		err = errors.New("invalid ID")
+	case t.Op == opFind:
+		r, err = a.holdings(ctx, t.ID, "")
+	case t.Op == opSettle:
+		a.wake(t.ID)
+	case t.Op == opDelete:
+		if err = a.purge(ctx, t.ID); err != nil || a.store != nil && len(a.spool.Copies(t.ID)) > 0 {
+			a.wake(t.ID)
+		}
+	default:
+		err = errors.New("unknown operation")
+	}
+	if err != nil {
+		r.Failure = err.Error()
+	}
+	return a.disclose(t.From, r)
+}
+
+// holdings returns what this node has of one recording, or of all for "". If the store fails, that is what the spool has.
+func (a *Archive) holdings(ctx context.Context, id, knownDigest string) (reply, error) {
+	if a.store == nil {
+		return reply{}, nil
+	}
+	// A copy enters the store before it leaves the spool, so in this order it cannot be missed.
+	spooled := a.spooled(id)
+	r, err := useStore(ctx, a, func() (reply, error) { return a.stored(ctx, id, knownDigest) })
+	r.Copies, r.Deleted = append(r.Copies, spooled...), append(r.Deleted, a.spool.Deleted(id)...)
+	return r, err
+}
+
+func (a *Archive) spooled(id string) []settle.Copy {
+	copies := a.spool.Copies(id)
+	a.countFailures(copies)
+	return copies
+}
+
+func (a *Archive) stored(ctx context.Context, id, knownDigest string) (r reply, err error) {
+	index, err := a.store.Index(ctx, id)
+	if err != nil {
+		return r, err
+	}
+	if r.Digest = index.Digest(); r.Digest == knownDigest {
+		return r, nil
+	}
+	records, err := a.store.Records(ctx, index)
+	for _, record := range records {
+		r.Copies = append(r.Copies, settle.Copy{Record: record, Holder: a.self, State: settle.Stored})
+	}
+	a.countFailures(r.Copies)
+	if err != nil || id == "" {
+		return r, err
+	}
+	deleted, err := a.store.Deleted(ctx, id)
+	if deleted {
+		r.Deleted = []string{id}
+	}
+	return r, err
+}
+
+// disclose withholds what the region bindings keep from a node. A node outside a room's regions may know of the copies that it wrote itself, before
+// the room was bound, but not of others in a store that it shares.
+func (a *Archive) disclose(to identity.Name, r reply) reply {
+	policy := a.cfg.Cluster.Policy()
+	r.Copies = slices.DeleteFunc(r.Copies, func(c settle.Copy) bool {
+		r.Writing = r.Writing || c.State == settle.Writing
+		area := policy.Area(c.Room)
+		allowed := area.Has(to) && area.Has(a.cfg.Self) || c.Node == a.self && (area.Has(to) || to == a.cfg.Self)
+		if !allowed {
+			if r.Withheld == nil {
+				r.Inside = a.namesIn(area)
+			}
+			r.Withheld = append(r.Withheld, c.ID)
+		}
+		return !allowed
+	})
+	return r
+}
+
+func (a *Archive) namesIn(area binding.Area) (names []identity.Name) {
+	for _, m := range a.cfg.Cluster.Members() {
+		if area.Has(m.Name) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,121 @@
+// Package catalog describes the finished files of recordings, and decides which recordings exceed the operator's limits. It is an engine.
+//
+// A recording has an ID and any number of copies. A copy is what one node recorded without a break (a part), or several of those joined. It has a
+// random tag, and never changes once it is finished.
+//
+// # Format
+//
+// A [Record] is stored as JSON beside its copy, and is sent between nodes in the same form. Later releases may add fields. They raise the version
+// only if this release must leave the copy alone.
+//
+//	{"version":1,"id":"20261227T004100Z-3fa94c01be27","tag":"5d1c09be","room":"[team]standup@conference.example.org","node":"k3xw7qj2ab",
+//	 "started":"2026-12-27T00:41:00.2Z","milliseconds":61500,"bytes":9120331,"timeline_bytes":2210,
+//	 "coverage":[{"from":"2026-12-27T00:41:00.2Z","to":"2026-12-27T00:42:01.7Z"}],"parts":["5d1c09be"],"generation":1}
+package catalog
+
+import (
+	"strings"
+	"time"
+)
+
+// Version is that of the records that this release reads and writes.
+const Version = 1
+
+// Kind is one of the files of a copy, and the extension of its name.
+type Kind string
+
+// The files of a copy.
+const (
+	Video       Kind = ".webm"
+	Timeline    Kind = ".jsonl"
+	Chapters    Kind = ".vtt"
+	Description Kind = ".json"
+)
+
+// ContentType returns the media type of the file.
+func (k Kind) ContentType() string {
+	switch k {
+	case Video:
+		return "video/webm"
+	case Timeline:
+		return "application/jsonl; charset=utf-8"
+	case Chapters:
+		return "text/vtt; charset=utf-8"
+	case Description:
+		return "application/json"
+	}
+	return "application/octet-stream"
+}
+
+// Interval is a stretch of the recording node's wall clock.
+type Interval struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+// Record describes one copy.
+type Record struct {
+	Version       int        `json:"version"`
+	ID            string     `json:"id"`
+	Tag           string     `json:"tag"`
+	Room          string     `json:"room"` // bare JID
+	Node          string     `json:"node"` // that wrote the copy
+	Started       time.Time  `json:"started"`
+	Milliseconds  int64      `json:"milliseconds"`
+	Bytes         int64      `json:"bytes"`
+	TimelineBytes int64      `json:"timeline_bytes"`
+	Coverage      []Interval `json:"coverage,omitempty"` // in order
+	Parts         []string   `json:"parts"`              // the tags of the parts that it was made of
+	// Generation is higher than that of the stored copies that this one replaces. It is 0 for a copy that was stored only for safe keeping.
+	Generation int `json:"generation"`
+}
+
+// Valid reports whether this release understands the record. Only then may its ID and tag become parts of a path.
+func (r Record) Valid() bool {
+	return r.Version == Version && ValidID(r.ID) && ValidTag(r.Tag) && len(r.Parts) > 0 && r.Bytes >= 0 && r.TimelineBytes >= 0
+}
+
+// Duration returns how long the copy plays.
+func (r Record) Duration() time.Duration { return time.Duration(r.Milliseconds) * time.Millisecond }
+
+// End returns when the last moment of the copy was recorded.
+func (r Record) End() time.Time {
+	if n := len(r.Coverage); n > 0 {
+		return r.Coverage[n-1].To
+	}
+	return r.Started.Add(r.Duration())
+}
+
+// Size returns the length of the video or of the timeline.
+func (r Record) Size(kind Kind) int64 {
+	if kind == Timeline {
+		return r.TimelineBytes
+	}
+	return r.Bytes
+}
+
+// ValidID reports whether id has the form 20261227T004100Z-3fa94c01be27.
+func ValidID(id string) bool { return matches(id, "99999999T999999Z-ffffffffffff") }
+
+// ValidTag reports whether tag is eight hex digits.
+func ValidTag(tag string) bool { return matches(tag, "ffffffff") }
+
+// matches compares text with a pattern in which 9 stands for a decimal digit and f for a hex digit.
+func matches(text, pattern string) bool {
+	if len(text) != len(pattern) {
+		return false
+	}
+	for i := range len(pattern) {
+		allowed := pattern[i : i+1]
+		switch allowed {
+		case "9":
+			allowed = "0123456789"
+		case "f":
+			allowed = "0123456789abcdef"
+		}
+		if strings.IndexByte(allowed, text[i]) < 0 {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,41 @@
+package catalog
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Limits are what the operator allows one store to keep. Zero means no limit.
+type Limits struct {
+	MaxAge   time.Duration // since the end of a recording
+	MaxBytes int64
+}
+
+// Exceeded returns the IDs of the recordings to delete, oldest first. The newest recording is never deleted for its size, or one that is larger
+// than the limit would vanish as soon as it ends.
+func (l Limits) Exceeded(now time.Time, stored []Record) []string {
+	// Copies of one recording exist side by side only until the best has replaced the others, so the largest counts.
+	sizes, ends := make(map[string]int64), make(map[string]time.Time)
+	for _, r := range stored {
+		sizes[r.ID] = max(sizes[r.ID], r.Bytes+r.TimelineBytes)
+		if r.End().After(ends[r.ID]) {
+			ends[r.ID] = r.End()
+		}
+	}
+	var total int64
+	for _, size := range sizes {
+		total += size
+	}
+	ids := slices.SortedFunc(maps.Keys(sizes), func(a, b string) int { return cmp.Or(ends[a].Compare(ends[b]), cmp.Compare(a, b)) })
+	for i, id := range ids {
+		old := l.MaxAge > 0 && now.Sub(ends[id]) > l.MaxAge
+		large := l.MaxBytes > 0 && total > l.MaxBytes && i < len(ids)-1
+		if !old && !large {
+			return ids[:i]
+		}
+		total -= sizes[id]
+	}
+	return ids
+}
