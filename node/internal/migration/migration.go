@@ -29,7 +29,7 @@ type Options struct {
 	Environ  []string // "NAME=value", for references in the file
 	Source   string   // folder of the .env file
 	Folder   string   // folder of the settings file and of [Result.Files]
-	Accounts string   // path of the accounts file
+	Accounts string   // path of the accounts file, in the data folder
 }
 
 // Result is a converted file.
@@ -82,6 +82,7 @@ func Convert(contents []byte, options Options) (*Result, error) {
 	c.convertACME()
 	c.convertAdvertise()
 	c.convertLimits()
+	c.convertRecordings()
 	access := c.convertLogin()
 	c.convertClient()
 	return &Result{Settings: c.settings.yaml(), Files: c.files, Entries: c.report(), Access: access}, nil

@@ -164,6 +164,9 @@ func TestSettings(t *testing.T) {
 		"ENABLE_LETSENCRYPT=1\nLETSENCRYPT_DOMAIN=a.example\nLETSENCRYPT_EMAIL=b@a.example":                `domain: "a.example" acme: "letsencrypt" acme-email: "b@a.example"`,
 		"ENABLE_LETSENCRYPT=1\nPUBLIC_URL=a.example\nLETSENCRYPT_ACME_SERVER=buypass":                      `domain: "a.example"`,
 		"MAX_PARTICIPANTS=9000\nLOG_LEVEL=warn\nJVB_OCTO_REGION=eu\nDEPLOYMENTINFO_REGION=us":              `max-room-size: "500" log: "warn" region: "eu"`,
+		"JVB_PORT=4000\nENABLE_RECORDING=1\nENABLE_LIVESTREAMING=1":                                        `media: ":4000" recordings: "/recordings"`,
+		"JVB_PORT=4000\nENABLE_RECORDING=1\nENABLE_SERVICE_RECORDING=0":                                    `media: ":4000"`,
+		"JVB_PORT=4000\nENABLE_RECORDING=no\nENABLE_SERVICE_RECORDING=1":                                   `media: ":4000"`,
 		"MAX_PARTICIPANTS=1\nLOG_LEVEL=loud\nRESOLUTION=high\nhunter2hunter2==":                            `max-room-size: "2"`,
 		"JVB_PORT=\nENABLE_PREJOIN_PAGE=0\nRESOLUTION=360\nTOOLBAR_BUTTONS=chat,hangup\nDEFAULT_LANGUAGE=no": `client: resolution: 360 prejoinConfig: enabled: false ` +
 			`defaultLanguage: "no" toolbarButtons: ["chat","hangup"]`,
