@@ -23,6 +23,7 @@ services:
     <<: *node
     environment:
       ATOLL_REGION: eu
+      ATOLL_RECORDINGS: /data/recordings
       ATOLL_SECRET_FILE: /run/secrets/secret
       ATOLL_MESH: 127.0.0.1:7946
     volumes: ["eu:/data"]
@@ -30,6 +31,7 @@ services:
     <<: *node
     environment:
       ATOLL_REGION: us
+      ATOLL_RECORDINGS: /data/recordings
       ATOLL_SECRET_FILE: /run/secrets/secret
       ATOLL_JOIN: 127.0.0.1:7946
       ATOLL_HTTP: ":8081"
@@ -42,6 +44,7 @@ services:
     <<: *node
     environment:
       ATOLL_REGION: ap
+      ATOLL_RECORDINGS: /data/recordings
       ATOLL_SECRET_FILE: /run/secrets/secret
       ATOLL_JOIN: 127.0.0.1:7946
       ATOLL_HTTP: ":8082"

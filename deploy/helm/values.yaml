@@ -33,6 +33,7 @@ extraVolumes: []
 extraVolumeMounts: []
 
 # Each node's volume. An empty class name selects the default class. Kubernetes does not allow changing either value after installation.
+# With `settings.recordings`, it also holds the running recordings, at about 1 GB per hour each, even if the store is S3.
 storageClassName: ""
 storageSize: 64Mi
 

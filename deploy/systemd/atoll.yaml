@@ -16,6 +16,10 @@
 # Branding of the page: title, logo, colours and links. The manual lists all keys.
 #client: {title: Our meetings, imprint: 'https://example.org/imprint'}
 
+# Lets moderators record. Nothing is deleted without a limit.
+#recordings: /var/lib/atoll/recordings
+#recordings-max-age: 90d
+
 # Metrics and admin API. Prometheus and Cockpit also use the default port 9090.
 # If you change it, set ATOLL_ADMIN to the same address for `atoll status` and `atoll doctor`.
 #admin: 127.0.0.1:19090
