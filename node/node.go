@@ -46,6 +46,8 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/operator"
 	"github.com/atoll-mesh/atoll/node/internal/placement"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
+	"github.com/atoll-mesh/atoll/node/internal/record/archive"
+	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/internal/relay"
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
@@ -110,6 +112,11 @@ type Node struct {
 	mover       *handover.Mover // nil when the mesh is off
 	resume      *resume.Service // nil when the mesh is off
 
+	// Recordings.
+	recordings *archive.Archive // those of the cluster
+	archive    *archive.Archive // the same if this node has a store, else nil
+	ffmpeg     *ffmpeg.Tool     // nil without --ffmpeg
+
 	// Operation.
 	drainer  *drain.Drainer
 	machine  *machine.Monitor
@@ -169,7 +176,7 @@ func (n *Node) run(ctx context.Context) {
 		n.webhooks.Start()
 	}
 	tasks := []func(context.Context){
-		n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run,
+		n.store.Run, n.acme.Run, n.records.Run, n.access.Accounts().Run, n.discovery.Run, n.recordings.Run,
 		func(ctx context.Context) { n.machine.Run(ctx.Done()) },
 		func(ctx context.Context) {
 			n.access.WatchKeys(n.files)
@@ -225,6 +232,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		var sockets sync.WaitGroup // each waits a few seconds for clients that do not respond
 		sockets.Go(n.channels.Close)
 		sockets.Go(n.streams.Close)
+		n.closeRecordings(ctx)
 		if n.webhooks != nil {
 			n.webhooks.Close(ctx)
 		}

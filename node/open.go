@@ -68,7 +68,8 @@ func (n *Node) open() (hasPeers bool, err error) {
 	if hook := n.cfg.Webhook; hook.URL != nil {
 		n.webhooks = webhook.New(webhook.Config{URL: hook.URL, Key: hook.Key, Version: Version, Dial: n.network.DialContext, Cluster: n.cluster, Log: n.log})
 	}
-	if !n.cfg.Mesh.Off { // peers may call from here on
+	err = n.openRecordings()
+	if err == nil && !n.cfg.Mesh.Off { // peers may call from here on
 		err = flagError("--mesh", n.joinMesh(key))
 	}
 	if err == nil && n.relay != nil {
@@ -242,6 +243,9 @@ func (n *Node) joinMesh(key identity.Key) error {
 				return response
 			}
 			if response, handled := n.webhooks.Handle(task); handled {
+				return response
+			}
+			if response, handled := n.recordings.Handle(ctx, task); handled {
 				return response
 			}
 			if service := n.operator.Load(); service != nil {

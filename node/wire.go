@@ -181,6 +181,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Bindings:   n.placement,
 		Login:      n.login,
 		Challenge:  n.acme,
+		Recordings: n.recordings,
 		Health: func() error {
 			if n.drainer.Started() {
 				return errDraining
@@ -201,7 +202,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		HTTPSPort: httpsPort, TURN: n.relay.Ports(), Log: n.log,
 		Cluster: n.cluster, Addresses: n.addresses, Sites: n.sites, Certificates: n.certs, Rooms: n.rooms, Proxy: proxyDiagnostics,
 		Candidates: n.media.CandidateAddresses, CheckPorts: n.ports.Check, Login: n.access.Facts, Machine: n.machine.State,
-		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked,
+		ZoneNodes: n.zone.Nodes, RecordsProblem: n.records.Problem, ChannelBlocked: n.channels.LastBlocked, Recordings: n.recordingFacts,
 	}
 	if n.mesh != nil {
 		reporter.Mesh, sources.Mesh, sources.Resume, facts.Mesh = n.mesh, n.mesh, n.resume.Stats, n.mesh
@@ -211,6 +212,12 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	}
 	if n.webhooks != nil {
 		sources.Webhooks = n.webhooks.Stats
+	}
+	if n.archive != nil {
+		sources.Recordings, sources.CanRecord = n.archive.Stats, func() bool { return n.archive.Ready() == nil }
+	}
+	if n.ffmpeg != nil {
+		sources.LiveStreams = n.ffmpeg.Streams
 	}
 	if n.dns != nil {
 		sources.DNS, facts.DNSAddrs = n.dns.Stats, n.dns.Addrs()
@@ -228,6 +235,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Log:     n.log,
 
 		Operator: n.operator.Load(),
+		Archive:  operator.Recordings{Domain: n.cfg.Domain, Archive: n.recordings},
 	}
 }
 

@@ -13,6 +13,7 @@
 //	proxy        whether a reverse proxy passes pages and WebSockets and sets the forwarding headers
 //	             (node/doctor/httpprobe); silent if there is none
 //	login        whether directories, providers and key servers work, and what is doubtful in settings and accounts
+//	recordings   whether the store, the spool and ffmpeg work; silent if they are off
 //	dns          whether the domain resolves to the cluster, through the nodes' DNS servers or external records
 package doctor
 
@@ -76,6 +77,7 @@ type Facts struct {
 	Proxy       Proxy
 	Machine     Machine
 	Regions     Regions
+	Recordings  Recordings
 
 	IgnoredSettings []IgnoredSetting
 }
@@ -129,6 +131,7 @@ func Examine(now time.Time, f Facts) Report {
 		{"machine", checkMachine},
 		{"proxy", checkProxy},
 		{"login", checkLogin},
+		{"recordings", checkRecordings},
 		{"dns", checkDNS},
 	} {
 		for _, c := range area.check(now, f) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -57,6 +58,9 @@ func (c checkCommand) Run(s streams) error {
 	}
 	if err := node.CheckData(cfg); err != nil {
 		return fmt.Errorf("--data: %w", err)
+	}
+	if err := node.CheckFFmpeg(context.Background(), cfg); err != nil {
+		return err
 	}
 	if cfg.GeoIP != "" {
 		if _, err := country.Open(cfg.GeoIP, slog.New(slog.DiscardHandler)); err != nil {

@@ -1,15 +1,16 @@
 // Command atoll runs a node of an Atoll cluster and provides the operator's tools.
 //
-//	atoll run [flags]                  run a node until SIGINT or SIGTERM
-//	atoll check [flags]                validate the configuration that run would use
-//	atoll secret                       generate a cluster secret
-//	atoll status [--admin A] [--json]  show a running node, its cluster and its rooms
-//	atoll drain [--deadline D]         move all participants to other nodes and stop
-//	atoll doctor                       diagnose why calls fail
-//	atoll user add|remove|list [NAME]  manage the accounts file
-//	atoll login test NAME|--token      show the rights of a user or token, or why it is refused
-//	atoll import [FILE] [-o FILE]      convert the .env file of docker-jitsi-meet into settings
-//	atoll version [--json|--notices]   show the version, or the notices of embedded data
+//	atoll run [flags]                      run a node until SIGINT or SIGTERM
+//	atoll check [flags]                    validate the configuration that run would use
+//	atoll secret                           generate a cluster secret
+//	atoll status [--admin A] [--json]      show a running node, its cluster and its rooms
+//	atoll drain [--deadline D]             move all participants to other nodes and stop
+//	atoll doctor                           diagnose why calls fail
+//	atoll recordings list|get|link|delete  manage the recordings of the cluster
+//	atoll user add|remove|list [NAME]      manage the accounts file
+//	atoll login test NAME|--token          show the rights of a user or token, or why it is refused
+//	atoll import [FILE] [-o FILE]          convert the .env file of docker-jitsi-meet into settings
+//	atoll version [--json|--notices]       show the version, or the notices of embedded data
 //
 // Results go to standard output; errors and logs go to standard error, one line each. The exit code is 0 on success, 1
 // on failure, and 2 for an invalid command line.
@@ -49,16 +50,17 @@ var (
 // commands lists the commands with their flags. The flags of run and check are parsed by node/config, which reports all
 // problems at once; kong parses the others.
 type commands struct {
-	Run     runCommand     `cmd:"" passthrough:"" help:"Run a node. See atoll run --help for the settings."`
-	Check   checkCommand   `cmd:"" passthrough:"" help:"Validate the settings and the files that they name."`
-	Secret  secretCommand  `cmd:"" help:"Generate a cluster secret."`
-	Status  statusCommand  `cmd:"" help:"Show a running node, its cluster and its rooms."`
-	Drain   drainCommand   `cmd:"" help:"Move all participants to other nodes and stop the node."`
-	Doctor  doctorCommand  `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
-	User    userCommand    `cmd:"" help:"Manage the accounts file."`
-	Login   loginCommand   `cmd:"" help:"Test the login settings."`
-	Import  importCommand  `cmd:"" help:"Convert the .env file of docker-jitsi-meet into settings."`
-	Version versionCommand `cmd:"" help:"Show the version."`
+	Run        runCommand        `cmd:"" passthrough:"" help:"Run a node. See atoll run --help for the settings."`
+	Check      checkCommand      `cmd:"" passthrough:"" help:"Validate the settings and the files that they name."`
+	Secret     secretCommand     `cmd:"" help:"Generate a cluster secret."`
+	Status     statusCommand     `cmd:"" help:"Show a running node, its cluster and its rooms."`
+	Drain      drainCommand      `cmd:"" help:"Move all participants to other nodes and stop the node."`
+	Doctor     doctorCommand     `cmd:"" help:"Diagnose ports, certificates, DNS, links and login of a running node."`
+	Recordings recordingsCommand `cmd:"" help:"Manage the recordings of the cluster."`
+	User       userCommand       `cmd:"" help:"Manage the accounts file."`
+	Login      loginCommand      `cmd:"" help:"Test the login settings."`
+	Import     importCommand     `cmd:"" help:"Convert the .env file of docker-jitsi-meet into settings."`
+	Version    versionCommand    `cmd:"" help:"Show the version."`
 }
 
 // streams are a command's standard output and standard error.

@@ -1,5 +1,5 @@
 // Package admin is the HTTP API for operators: health, metrics, profiles, the state of the cluster and its rooms, ending
-// meetings, drain and doctor. [NewHandler] lists the routes.
+// meetings, recordings, drain and doctor. [NewHandler] lists the routes.
 //
 // The API has no password and listens on loopback. A page in the operator's browser could still reach it, under a name
 // that its owner resolves to 127.0.0.1 (DNS rebinding). A request must therefore name a loopback host or the address
@@ -36,6 +36,8 @@ type Config struct {
 	Rooms   func() []Room
 	// Operator serves the routes below /api/v1/cluster/rooms.
 	Operator Operator
+	// Archive serves the routes below /api/v1/recordings.
+	Archive Archive
 	// Drain moves all participants to other nodes until ctx ends. The node stops afterwards.
 	Drain  func(ctx context.Context) DrainResult
 	Doctor func(context.Context) doctor.Report
@@ -57,6 +59,11 @@ type Config struct {
 //	POST /api/v1/cluster/rooms/end      Removal of everybody in ?room=, with an optional ?reason=
 //	POST /api/v1/cluster/rooms/remove   the same for one ?participant=
 //
+//	GET /api/v1/recordings              Recordings, of one ?room= or of all
+//	GET /api/v1/recordings/{id}/{file}  a file, as in the public routes
+//	POST /api/v1/recordings/{id}/link   RecordingLink
+//	DELETE /api/v1/recordings/{id}      RecordingDeletion
+//
 // A request must name a loopback host, the configured host, or the address that it arrived on, and must not come from
 // another origin. Otherwise the response is 403.
 func NewHandler(cfg Config) http.Handler {
@@ -76,6 +83,7 @@ func NewHandler(cfg Config) http.Handler {
 	mux.HandleFunc("GET /api/v1/cluster/rooms", cfg.serveClusterRooms)
 	mux.Handle("POST /api/v1/cluster/rooms/end", cfg.intervention(false))
 	mux.Handle("POST /api/v1/cluster/rooms/remove", cfg.intervention(true))
+	cfg.handleRecordings(mux)
 	mux.HandleFunc("POST /api/v1/drain", cfg.serveDrain)
 	mux.HandleFunc("GET /api/v1/doctor", func(w http.ResponseWriter, r *http.Request) {
 		jsonHandler(func() any { return cfg.Doctor(r.Context()) }).ServeHTTP(w, r)
@@ -171,6 +179,17 @@ func jsonHandler(value func() any) http.Handler {
 		encoder.SetIndent("", "  ")
 		_ = encoder.Encode(value()) // fails only when the client is gone
 	})
+}
+
+// respond sends a result as JSON, or else the error with the status of its [Refusal].
+func respond(w http.ResponseWriter, r *http.Request, result any, err error) {
+	if err != nil {
+		refusal := Refusal{Status: http.StatusInternalServerError}
+		errors.As(err, &refusal)
+		http.Error(w, err.Error(), refusal.Status)
+		return
+	}
+	jsonHandler(func() any { return result }).ServeHTTP(w, r)
 }
 
 // nonNil turns a nil slice into an empty one: JSON readers expect [], not null.

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -95,12 +94,6 @@ func (cfg Config) intervention(ofParticipant bool) http.HandlerFunc {
 			return
 		}
 		removal, err := cfg.Operator.Intervene(r.Context(), r.Form.Get("room"), participant, r.Form.Get("reason"))
-		if err != nil {
-			refusal := Refusal{Status: http.StatusInternalServerError}
-			errors.As(err, &refusal)
-			http.Error(w, err.Error(), refusal.Status)
-			return
-		}
-		jsonHandler(func() any { return removal }).ServeHTTP(w, r)
+		respond(w, r, removal, err)
 	}
 }

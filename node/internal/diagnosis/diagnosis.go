@@ -1,5 +1,5 @@
 // Package diagnosis collects the facts about a running node that node/doctor evaluates. It reads the state of the node's parts, and runs the
-// probes that need the network in parallel: ports, clocks, DNS, login servers and reverse proxies.
+// probes that need the network in parallel: ports, clocks, DNS, login servers, the store of recordings and reverse proxies.
 package diagnosis
 
 import (
@@ -99,6 +99,7 @@ type Collector struct {
 	Candidates     func() []netip.AddrPort
 	CheckPorts     func(context.Context) ([]portcheck.Report, error)
 	Login          func(context.Context) []doctor.LoginProbe
+	Recordings     func(context.Context) doctor.Recordings
 	Machine        func() machine.State
 	ZoneNodes      func() []zone.Node
 	RecordsProblem func() string
@@ -122,6 +123,7 @@ func (c *Collector) Examine(ctx context.Context) doctor.Report {
 	probes.Go(func() { f.Clocks = c.clocks(ctx) })
 	probes.Go(func() { f.DNS = c.dns(ctx) })
 	probes.Go(func() { f.Login = c.Login(ctx) })
+	probes.Go(func() { f.Recordings = c.Recordings(ctx) })
 	probes.Go(func() { f.Proxy.Probes = c.probeSites(ctx) })
 	f.Proxy.RedirectLoop = incident(c.Proxy.RedirectLoop())
 	f.Proxy.UntrustedForwarder = incident(c.Proxy.UntrustedProxy())

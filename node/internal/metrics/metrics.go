@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login/rights"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -68,6 +69,10 @@ type Sources struct {
 	Relay    Relay
 	DNS      func() dns.Stats
 	Webhooks func() webhook.Stats
+
+	Recordings  func() archive.Stats
+	CanRecord   func() bool // set with Recordings
+	LiveStreams func() int
 }
 
 // group is a set of related metrics, and a section of the reference.
@@ -90,6 +95,7 @@ var groups = []group{
 	{"TURN", "Not with `--turn off`.", registerTURN},
 	{"DNS", "Only with `--dns`.", registerDNS},
 	{"Webhooks", "Only with `--webhook-url`.", registerWebhooks},
+	{"Recordings", "Only with `--recordings`, and `atoll_live_streams` only with `--ffmpeg`. A part is what one node records without a break.", registerRecordings},
 }
 
 // NewRegistry returns the registry behind /metrics. It includes the standard metrics of the Go runtime and the process.

@@ -25,6 +25,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/shed"
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
 	"github.com/atoll-mesh/atoll/node/login/rights"
@@ -85,7 +86,7 @@ func allSources(t *testing.T) Sources {
 		Node: anyValue, Region: anyValue, Version: anyValue,
 		Rooms: idleNode{}, Listeners: idleNode{}, Mesh: idleNode{}, Relay: idleNode{}, Latencies: NewLatencies(),
 		Edge: zero[edge.Stats], Streams: zero[stream.Stats], Channels: zero[bridge.Stats], Resume: zero[resume.Stats], DNS: zero[dns.Stats], Draining: zero[bool],
-		Webhooks:      zero[webhook.Stats],
+		Webhooks: zero[webhook.Stats], Recordings: zero[archive.Stats], CanRecord: zero[bool], LiveStreams: zero[int],
 		LoginRefusals: func(rights.Reason) uint64 { return 0 },
 		Certificate:   func() *tls.Certificate { return &tls.Certificate{Leaf: &x509.Certificate{}} },
 	}

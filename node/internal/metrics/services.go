@@ -87,3 +87,23 @@ func registerWebhooks(r registry, s Sources) {
 		"undeliverable": func() uint64 { return s.Webhooks().GivenUp },
 	})
 }
+
+func registerRecordings(r registry, s Sources) {
+	if s.LiveStreams != nil {
+		r.gauge("atoll_live_streams", "Live streams that this node sends.", s.LiveStreams)
+	}
+	stats := s.Recordings
+	if stats == nil {
+		return
+	}
+	r.gauge("atoll_recordings_active", "Recordings that this node writes. Two nodes may write the same.", func() int { return stats().Writing })
+	r.gauge("atoll_recordings_waiting", "Closed parts in the spool.", func() int { return stats().Waiting })
+	const waitHelp = "How long the oldest closed part has waited for the store. The time in which its recording goes on elsewhere does not count."
+	r.gauge("atoll_recordings_oldest_waiting_seconds", waitHelp, func() int { return int(stats().OldestWaiting.Seconds()) })
+	r.gauge("atoll_recordings_spool_bytes", "Size of the parts in the spool.", func() int { return int(stats().SpoolBytes) })
+	r.gauge("atoll_recordings_ready", "1 if this node can begin a recording, 0 if its disk is full or stalled.", func() int { return boolToInt(s.CanRecord()) })
+	r.counter("atoll_recordings_stored_total", "Recordings that this node has put into the store.", func() uint64 { return stats().Stored })
+	r.counter("atoll_recordings_stored_bytes_total", "Size of those recordings.", func() uint64 { return stats().StoredBytes })
+	r.counter("atoll_recordings_deleted_total", "Recordings deleted through this node, by the operator or by a limit.", func() uint64 { return stats().Deleted })
+	r.counter("atoll_recordings_failures_total", "Failed attempts to finish, join, store or delete a recording.", func() uint64 { return stats().Failures })
+}

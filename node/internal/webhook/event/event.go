@@ -24,6 +24,9 @@ const (
 	RoomClosed        Type = "room.closed"
 	ParticipantJoined Type = "participant.joined"
 	ParticipantLeft   Type = "participant.left"
+	RecordingStored   Type = "recording.stored"
+	RecordingDeleted  Type = "recording.deleted"
+	RecordingFailed   Type = "recording.failed"
 )
 
 // Event is one thing that has happened.
@@ -41,6 +44,14 @@ type Data struct {
 	Participant string `json:"participant,omitempty"` // endpoint id
 	Session     string `json:"session,omitempty"`     // one stay of the participant
 	Reason      string `json:"reason,omitempty"`
+
+	Recording string    `json:"recording,omitempty"` // its id
+	Started   time.Time `json:"started,omitzero"`
+	Seconds   float64   `json:"seconds,omitempty"`
+	Bytes     int64     `json:"bytes,omitempty"`
+	URL       string    `json:"url,omitempty"`    // of the player page
+	Token     string    `json:"token,omitempty"`  // for the public routes
+	Expires   time.Time `json:"expires,omitzero"` // of the URL and the token
 }
 
 // New returns an event. The subject is the id of what it has happened to, at most once.
@@ -59,7 +70,7 @@ func Digest(parts ...string) string {
 
 // Body returns the event as JSON.
 func (e Event) Body() []byte {
-	body, _ := json.Marshal(e) // cannot fail: only strings and the local clock's time
+	body, _ := json.Marshal(e) // cannot fail: strings, finite numbers and times of this era
 	return body
 }
 

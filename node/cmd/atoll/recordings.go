@@ -1,0 +1,214 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/signal"
+	"path"
+	"strconv"
+	"strings"
+	"syscall"
+	"text/tabwriter"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/admin"
+)
+
+// recordingsTimeout leaves the node time to ask its peers and the store.
+const recordingsTimeout = 2 * time.Minute
+
+type recordingsCommand struct {
+	List   recordingsList   `cmd:"" help:"List the recordings of the cluster."`
+	Get    recordingsGet    `cmd:"" help:"Download a recording."`
+	Link   recordingsLink   `cmd:"" help:"Print a new link to a recording's player page."`
+	Delete recordingsDelete `cmd:"" help:"Delete a recording at every node."`
+}
+
+// recordingsFlags are common to the subcommands.
+type recordingsFlags struct {
+	Admin string `default:"${admin}" env:"ATOLL_ADMIN" help:"Address of the node's admin API."`
+	JSON  bool   `name:"json" help:"Print JSON."`
+}
+
+// request sends a request below /api/v1/recordings, and turns every status but 200 and 202 into an error.
+func (f recordingsFlags) request(ctx context.Context, method, rest string) (*http.Response, error) {
+	base, err := adminURL(f.Admin)
+	if err != nil {
+		return nil, fmt.Errorf("--admin: %w", err)
+	}
+	request, err := http.NewRequestWithContext(ctx, method, base+"/api/v1/recordings"+rest, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := (&http.Transport{DisableKeepAlives: true, ResponseHeaderTimeout: recordingsTimeout}).RoundTrip(request)
+	if err != nil {
+		return nil, fmt.Errorf("no node answers at %s: %w", f.Admin, err)
+	}
+	if response.StatusCode == http.StatusOK || response.StatusCode == http.StatusAccepted {
+		return response, nil
+	}
+	defer func() { _ = response.Body.Close() }()
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 1000))
+	return nil, fmt.Errorf("%s: %s", response.Status, printable(strings.TrimSpace(string(text))))
+}
+
+// call decodes the response to a request into result.
+func (f recordingsFlags) call(method, rest string, result any) error {
+	ctx, cancel := context.WithTimeout(context.Background(), recordingsTimeout)
+	defer cancel()
+	response, err := f.request(ctx, method, rest)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Body.Close() }()
+	if err := json.NewDecoder(io.LimitReader(response.Body, maxResponseBytes)).Decode(result); err != nil {
+		return fmt.Errorf("the response of %s is not from an Atoll node: %w", f.Admin, err)
+	}
+	return nil
+}
+
+// print writes the result as JSON, or else the text.
+func (f recordingsFlags) print(w io.Writer, result any, text string) error {
+	if !f.JSON {
+		_, err := io.WriteString(w, text)
+		return err
+	}
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(result)
+}
+
+type recordingsList struct {
+	Flags recordingsFlags `embed:""`
+	Room  *string         `help:"Only this room: a name, tenant/name or a JID."`
+}
+
+// Run prints the recordings, and warns if there may be more.
+func (c recordingsList) Run(s streams) error {
+	var list admin.Recordings
+	query := ""
+	if c.Room != nil {
+		query = "?room=" + url.QueryEscape(*c.Room)
+	}
+	if err := c.Flags.call(http.MethodGet, query, &list); err != nil {
+		return err
+	}
+	if len(list.Unreachable) > 0 {
+		_, _ = fmt.Fprintln(s.err, "atoll: warning: the list may be incomplete; no answer from "+printable(strings.Join(list.Unreachable, ", ")))
+	}
+	if list.Withheld > 0 {
+		_, _ = fmt.Fprintf(s.err, "atoll: warning: %s of rooms in other regions not shown; ask a node there\n", count(list.Withheld, "recording"))
+	}
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "ID\tROOM\tSTATE\tSTARTED (UTC)\tLENGTH\tSIZE")
+	for _, r := range list.Recordings {
+		seconds := int(r.Seconds + 0.5)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d:%02d:%02d\t%.1f MB\n", printable(r.ID), printable(truncateName(r.Room)), printable(r.State),
+			r.Started.UTC().Format("2006-01-02 15:04"), seconds/3600, seconds/60%60, seconds%60, float64(r.Bytes)/1e6)
+	}
+	_ = table.Flush() // into memory
+	return c.Flags.print(s.out, list, text.String())
+}
+
+// recordingID is the argument of the commands for one recording.
+type recordingID string
+
+// Validate implements kong's check of an argument.
+func (id recordingID) Validate() error { return admin.CheckRecordingID(string(id)) }
+
+type recordingsLink struct {
+	Flags recordingsFlags `embed:""`
+	ID    recordingID     `arg:"" help:"ID of the recording."`
+}
+
+// Run prints a link.
+func (c recordingsLink) Run(s streams) error {
+	var link admin.RecordingLink
+	if err := c.Flags.call(http.MethodPost, "/"+string(c.ID)+"/link", &link); err != nil {
+		return err
+	}
+	return c.Flags.print(s.out, link, printable(link.URL)+"\n")
+}
+
+type recordingsDelete struct {
+	Flags recordingsFlags `embed:""`
+	ID    recordingID     `arg:"" help:"ID of the recording."`
+}
+
+// Run deletes a recording.
+func (c recordingsDelete) Run(s streams) error {
+	var deletion admin.RecordingDeletion
+	if err := c.Flags.call(http.MethodDelete, "/"+string(c.ID), &deletion); err != nil {
+		return err
+	}
+	if err := c.Flags.print(s.out, deletion, "deleted "+string(c.ID)+"\n"); err != nil || len(deletion.Unreachable) == 0 {
+		return err
+	}
+	return fmt.Errorf("no answer from %s, which may keep a copy until it is back", printable(strings.Join(deletion.Unreachable, ", ")))
+}
+
+type recordingsGet struct {
+	Flags  recordingsFlags `embed:""`
+	ID     recordingID     `arg:"" help:"ID of the recording."`
+	File   string          `default:"video.webm" enum:"video.webm,video.mp4,speakers.vtt,timeline.jsonl" help:"Which file: ${enum}."`
+	Output string          `short:"o" placeholder:"FILE" help:"File to create, or - for standard output. The default is the ID with the file's extension."`
+}
+
+// Run downloads one file of a recording. It replaces no file, and leaves none behind that is incomplete.
+func (c recordingsGet) Run(s streams) error {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	if c.Output == "-" {
+		_, err := c.download(ctx, s.out, s.err)
+		return err
+	}
+	name := cmp.Or(c.Output, string(c.ID)+path.Ext(c.File))
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	size, err := c.download(ctx, file, s.err)
+	if err = errors.Join(err, file.Close()); err != nil {
+		_ = os.Remove(name)
+		return err
+	}
+	return c.Flags.print(s.out, map[string]any{"id": c.ID, "file": name, "bytes": size}, name+"\n")
+}
+
+// download waits for as long as the node converts the file.
+func (c recordingsGet) download(ctx context.Context, to, progress io.Writer) (int64, error) {
+	for first := true; ; first = false {
+		response, err := c.Flags.request(ctx, http.MethodGet, "/"+string(c.ID)+"/"+c.File)
+		if err != nil {
+			return 0, err
+		}
+		if response.StatusCode == http.StatusOK {
+			size, err := io.Copy(to, response.Body)
+			if err = errors.Join(err, response.Body.Close()); err != nil {
+				return 0, fmt.Errorf("download %s: %w", c.File, err)
+			}
+			return size, nil
+		}
+		_ = response.Body.Close()
+		if first {
+			_, _ = fmt.Fprintln(progress, "atoll: note: waiting for the node to prepare "+c.File)
+		}
+		seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 8)
+		if err != nil {
+			seconds = 5
+		}
+		select {
+		case <-time.After(time.Duration(seconds) * time.Second):
+		case <-ctx.Done():
+			return 0, errors.New("interrupted")
+		}
+	}
+}

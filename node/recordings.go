@@ -1,0 +1,115 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/member"
+	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/doctor"
+	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/record/archive"
+	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
+)
+
+const (
+	spoolFolder = "recordings-spool" // in the data folder
+	// stopReserve is the part of a stop's time that an upload leaves to the webhooks and the mesh.
+	stopReserve = 2 * time.Second
+)
+
+// CheckFFmpeg returns the reason why a node would refuse to start with its ffmpeg, or nil.
+func CheckFFmpeg(ctx context.Context, cfg config.Config) error {
+	if cfg.FFmpeg == "" {
+		return nil
+	}
+	return flagError("--ffmpeg", ffmpeg.New(ffmpeg.Config{Path: cfg.FFmpeg}).Check(ctx))
+}
+
+// openRecordings opens the archive and checks ffmpeg. A node without a store gets an archive too, because DNS may lead a link to any node.
+func (n *Node) openRecordings() (err error) {
+	settings := n.cfg.Recordings
+	cfg := archive.Config{
+		Store: storeLocation(settings), Spool: filepath.Join(n.cfg.Data, spoolFolder), Site: n.linkOrigin(),
+		MaxAge: time.Duration(settings.MaxAge), MaxBytes: int64(settings.MaxSize), LinkLifetime: time.Duration(settings.LinkLifetime),
+		Self: n.name, Secret: n.cfg.Secret, Cluster: n.cluster, Network: n.network, Log: n.log,
+		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
+	}
+	if n.cfg.FFmpeg != "" {
+		n.ffmpeg = ffmpeg.New(ffmpeg.Config{Path: n.cfg.FFmpeg, Hosts: n.cfg.StreamHosts})
+		cfg.Export = n.ffmpeg
+	}
+	if n.webhooks != nil {
+		cfg.OnStored = func(e archive.Entry) { n.webhooks.RecordingStored(e, n.recordings.Link(time.Now(), e.ID)) }
+		cfg.OnDeleted = n.webhooks.RecordingDeleted
+	}
+	n.recordings, err = archive.Open(cfg)
+	if !settings.Store.Off() {
+		n.archive = n.recordings
+	}
+	return errors.Join(flagError("--recordings", err), CheckFFmpeg(context.Background(), n.cfg))
+}
+
+func storeLocation(r config.Recordings) archive.Location {
+	if r.Store.Endpoint == "" {
+		return archive.Location{Folder: r.Store.Folder}
+	}
+	return archive.Location{S3: &archive.S3{
+		Endpoint: r.Store.Endpoint, Insecure: r.Store.Insecure, Bucket: r.Store.Bucket, Prefix: r.Store.Prefix,
+		Region: r.S3.Region, AccessKey: string(r.S3.AccessKey), SecretKey: string(r.S3.SecretKey),
+	}}
+}
+
+// linkOrigin returns the origin of links to recordings. It names the cluster if it can, because a link outlives nodes.
+func (n *Node) linkOrigin() string {
+	origin := func(scheme, host string, port, defaultPort uint16) string {
+		if port == 0 || port == defaultPort {
+			return scheme + "://" + host
+		}
+		return scheme + "://" + net.JoinHostPort(host, strconv.Itoa(int(port)))
+	}
+	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
+	switch local := n.cfg.Domain == "localhost"; {
+	case local && n.cfg.NodeURL != nil:
+		return nodeURL(&n.cfg)
+	case local && httpsPort == 0:
+		return origin("http", n.cfg.Domain, n.listeners.Addr(listeners.HTTP).Port(), 80)
+	default: // without a port, a reverse proxy terminates TLS
+		return origin("https", n.cfg.Domain, httpsPort, 443)
+	}
+}
+
+// closeRecordings stores what it can. The rest waits in the spool for the next start, so it is no failure of the stop.
+func (n *Node) closeRecordings(ctx context.Context) {
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-stopReserve))
+		defer cancel()
+	}
+	_ = n.recordings.Close(ctx) // it logs what is left
+}
+
+// recordingFacts tries the store and ffmpeg for the doctor.
+func (n *Node) recordingFacts(ctx context.Context) doctor.Recordings {
+	text := func(err error) string {
+		if err == nil {
+			return ""
+		}
+		return err.Error()
+	}
+	f := doctor.Recordings{Store: n.cfg.Recordings.Store.String(), FFmpeg: n.cfg.FFmpeg}
+	if n.ffmpeg != nil { // first, because a store that is away uses up the time
+		f.FFmpegErr = text(n.ffmpeg.Check(ctx))
+	}
+	if n.archive != nil {
+		f.SpoolErr, f.Waiting = text(n.archive.Ready()), n.archive.Stats().Waiting
+		if err := text(n.archive.Check(ctx)); err != f.SpoolErr { // it includes the spool
+			f.StoreErr = err
+		}
+	}
+	return f
+}
