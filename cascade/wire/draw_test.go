@@ -70,6 +70,9 @@ func fill(t *rapid.T, v reflect.Value, path string) {
 	case room.Cause:
 		v.SetUint(rapid.Uint64Range(uint64(room.ByItself), uint64(room.Moved)).Draw(t, path))
 		return
+	case RecorderStatus:
+		v.SetUint(rapid.Uint64Range(uint64(RecorderReady), uint64(RecorderFailed)).Draw(t, path))
+		return
 	case room.Kind:
 		v.SetUint(rapid.Uint64Range(uint64(room.Audio), uint64(room.Video)).Draw(t, path))
 		return
@@ -225,6 +228,12 @@ func mend(t *rapid.T, f Frame) Frame {
 		f.Room += "r"
 		return f
 	case Lobby:
+		f.Room += "r"
+		return f
+	case Record:
+		f.Room += "r"
+		return f
+	case Recorder:
 		f.Room += "r"
 		return f
 	case Attendance:

@@ -68,6 +68,8 @@ const (
 	typeDone       = 75
 	typeLobby      = 76
 	typeAttendance = 77
+	typeRecord     = 78
+	typeRecorder   = 79
 )
 
 // blank has an empty frame of every type.
@@ -124,6 +126,8 @@ var blank = func() map[uint64]Frame {
 		Done{},
 		Lobby{},
 		Attendance{},
+		Record{},
+		Recorder{},
 	} {
 		all[f.frame()] = f
 	}
@@ -268,6 +272,12 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Lobby:
+		f.fields(c)
+		return f
+	case Record:
+		f.fields(c)
+		return f
+	case Recorder:
 		f.fields(c)
 		return f
 	case Attendance:

@@ -42,11 +42,18 @@ func samplesOf(version uint16) []Frame {
 		return all
 	}
 	guest := room.Guest{Nick: "478dfae7", JID: "0123abcd-x@example.org/r", Name: "Ada", Email: "ada@example.org", Since: 1 << 50}
-	return append(all,
+	all = append(all,
 		Done{Room: "r", ID: 7},
 		Lobby{Room: "r", Guests: []room.Guest{guest}, Denied: []room.Guest{guest}},
 		Attendance{Room: "r", Attendees: []room.Attendee{{ID: "478dfae7", Name: "Ada", Joined: 1 << 50, Left: 1 << 51, Attended: time.Minute, Spoke: time.Second}}},
 		Holders{Room: "r", Nodes: []identity.Name{"aaaaaaaaaa"}, Stored: HeaderSum([]byte("state"))},
+	)
+	if version < RecordingVersion {
+		return all
+	}
+	return append(all,
+		Record{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Stream: true},
+		Recorder{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Status: RecorderBusy},
 	)
 }
 

@@ -71,6 +71,10 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Lobby:
 		return f.Room
+	case Record:
+		return f.Room
+	case Recorder:
+		return f.Room
 	case Attendance:
 		return f.Room
 	case Lost:

@@ -6,12 +6,15 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 8
+	Version       = 9
 	OldestVersion = 1
 )
 
 // ModulesVersion is the first version with the lobby, moderation, polls and breakout rooms.
 const ModulesVersion = 8
+
+// RecordingVersion is the first version with recordings.
+const RecordingVersion = 9
 
 // Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
 func Negotiate(ours, theirs Hello) (uint16, error) {

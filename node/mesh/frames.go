@@ -88,7 +88,12 @@ func (m *Mesh) frame(from identity.Name, f wire.Frame, relayed bool) error {
 		if h, ok := f.(wire.Holders); ok && h.Stored != 0 {
 			m.deliver(from, name, f)
 		}
-		switch f.(type) {
+		switch f := f.(type) {
+		case wire.Record:
+			if r := m.recorder.Load(); r != nil {
+				(*r).Record(from, f)
+			}
+			return nil
 		case wire.Claim, wire.Lease, wire.Release:
 			return m.handle(now, from, f, m.service.Handle)
 		case wire.ClaimAnswer, wire.Holders:

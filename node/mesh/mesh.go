@@ -111,6 +111,7 @@ type Mesh struct {
 	region  string
 
 	mover    atomic.Pointer[Mover]
+	recorder atomic.Pointer[Recorder]
 	sessions atomic.Pointer[Sessions]
 	tunnels  tunnels
 	shedding shedding

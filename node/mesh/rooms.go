@@ -24,6 +24,14 @@ type Room interface {
 	Frame(from identity.Name, f wire.Frame)
 }
 
+// Recorder takes the requests to record a room, which this node need not hold yet. It must not block.
+type Recorder interface {
+	Record(from identity.Name, f wire.Record)
+}
+
+// SetRecorder says who takes these requests. Without one they are dropped.
+func (m *Mesh) SetRecorder(r Recorder) { m.recorder.Store(&r) }
+
 // entry is a room that this node holds.
 type entry struct {
 	room    Room
