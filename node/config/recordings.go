@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/node/config/plain"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // Recordings says where recordings are stored, and for how long.
@@ -144,6 +145,9 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 	}
 	if r.Store.Off() && !bad["recordings"] {
 		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime")
+		if c.Modules.Get(module.SettingRecord) != "" {
+			report(module.SettingRecord.Name, "recordings need a store", "--recordings FOLDER as well")
+		}
 	}
 	switch {
 	case bad["ffmpeg"]:

@@ -53,6 +53,8 @@ type (
 		Flags                 flags           `json:"flags"`
 		UseTurnUDP            bool            `json:"useTurnUdp"`
 		DeploymentInfo        deploymentInfo  `json:"deploymentInfo"`
+		RecordingService      enabled         `json:"recordingService,omitzero"`
+		LiveStreaming         enabled         `json:"liveStreaming,omitzero"`
 		Tenant                string          `json:"tenant,omitempty"`
 		Nearest               *Nearest        `json:"nearest,omitempty"`
 		Binding               *Placement      `json:"binding,omitempty"`
@@ -80,6 +82,9 @@ type (
 	p2p struct {
 		Enabled     bool     `json:"enabled"`
 		StunServers []string `json:"stunServers"` // set to empty because the client's default is a jitsi.net server
+	}
+	enabled struct {
+		Enabled bool `json:"enabled"`
 	}
 	bridgeChannel struct {
 		PreferSCTP bool `json:"preferSctp"`
@@ -125,6 +130,8 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Flags:                 flags{SSRCRewritingEnabled: true},
 		UseTurnUDP:            true,
 		DeploymentInfo:        deploymentInfo{Region: c.cfg.Region},
+		RecordingService:      enabled{c.cfg.Recorder.Offers(module.File)},
+		LiveStreaming:         enabled{c.cfg.Recorder.Offers(module.Stream)},
 		Tenant:                label,
 		Embed:                 c.cfg.Embed,
 		InviteURL:             inviteURL(r, c.cfg, c.homing),
@@ -143,7 +150,9 @@ func (c clientConfig) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if js.Login != nil && len(js.Login.OpenID) > 0 {
 		js.TokenAuthURL = js.Login.OpenID[0].URL + "?room={room}&state={state}"
 	}
-	text, err := marshalWithOverrides(js, cmp.Or(c.cfg.Modules, module.All).ClientConfig(), c.cfg.Client.Extra)
+	// Another node may record, even if this one does not. A value that was copied from Jitsi would show the recorder as a person.
+	recorder := map[string]any{"hiddenDomain": module.HiddenDomain(c.cfg.Domain)}
+	text, err := marshalWithOverrides(js, cmp.Or(c.cfg.Modules, module.All).ClientConfig(), c.cfg.Client.Extra, recorder)
 	if err != nil {
 		http.Error(w, "cannot generate config.js", http.StatusInternalServerError)
 		c.cfg.Log.Error("cannot generate config.js", "error", err)

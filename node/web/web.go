@@ -72,6 +72,7 @@ type Config struct {
 	Modules         *module.List    // add keys to config.js; if nil, [module.All]
 	Folder          string          // served in place of the built-in page, unless it is "": node/internal/webroot
 	Login           *Login          // nil if login is off
+	Recorder        module.Recorder // what clients are offered
 	Proxies         proxy.Trusted
 	ClientHeaderKey []byte             // verifies the Atoll-Client header of other nodes; if empty, that header is ignored
 	HTTPPort        uint16             // port of the plain HTTP listener

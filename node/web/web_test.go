@@ -222,6 +222,7 @@ func TestClientConfig(t *testing.T) {
 		"videoQuality":         map[string]any{"codecPreferenceOrder": []any{"VP8", "VP9", "H264", "AV1"}},
 		"flags":                map[string]any{"ssrcRewritingEnabled": true},
 		"useTurnUdp":           true,
+		"hiddenDomain":         "recorder.meet.example.org",
 		"lobby":                map[string]any{"enableChat": false},
 		"deploymentInfo":       map[string]any{"region": "eu"},
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
 // All are the modules of every room, in the order in which they may veto a join.
@@ -21,6 +22,7 @@ var All = NewList(
 	breakoutRooms,
 	breakoutInfo,
 	endConference,
+	recording, // last, so that only those who may enter learn of it
 )
 
 // List is an immutable list of modules.
@@ -82,6 +84,19 @@ func (l *List) At(jid, domain string) *Module {
 	label, host, _ := strings.Cut(jid, ".")
 	for i := range l.Modules {
 		if m := &l.Modules[i]; m.Address != "" && strings.EqualFold(label, m.Address) && strings.EqualFold(host, domain) {
+			return m
+		}
+	}
+	return nil
+}
+
+// ForFocus returns the module that takes a stanza to the focus, nil when there is none.
+func (l *List) ForFocus(st *stanza.Element) *Module {
+	if st.Local != "iq" || st.Attr("type") != "set" {
+		return nil
+	}
+	for i := range l.Modules {
+		if m := &l.Modules[i]; m.FocusRequest != "" && st.Child(m.FocusRequest, "*") != nil {
 			return m
 		}
 	}

@@ -1,13 +1,9 @@
 package module
 
 import (
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/signaling/mapper"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -23,25 +19,7 @@ var (
 	fieldRuleApplied = room.Field[bool]{Key: "lobbyrule", Codec: room.Bool, MinVersion: hostVersion}
 )
 
-var settingLobby = Setting{
-	Name: "lobby", Placeholder: "ROOMS",
-	Help: "rooms that start with their lobby on, separated by commas; * is a wildcard, as in clinic/*",
-	Parse: func(value string) (string, error) {
-		if strings.TrimSpace(value) == "" {
-			return "", nil
-		}
-		var patterns []string
-		for typed := range strings.SplitSeq(value, ",") {
-			pattern := mapper.Pattern(typed)
-			if pattern == "" || strings.Count(pattern, "/") > 1 {
-				return "", fmt.Errorf("%q is not a room name such as standup, board-* or clinic/*", typed)
-			}
-			patterns = append(patterns, pattern)
-		}
-		return strings.Join(patterns, ","), nil
-	},
-	List: true,
-}
+var settingLobby = roomsSetting("lobby", "rooms that start with their lobby on")
 
 // lobby is the members-only room of XEP-0045 7.2.6, which Jitsi's clients show as a lobby. A moderator admits a guest
 // by an invitation, which makes it a member. signaling/lobby serves the guests while they wait.
@@ -95,18 +73,7 @@ var lobby = Module{
 // HasLobby reports whether guests must wait to be admitted.
 func HasLobby(r Room) bool { return FieldMembersOnly.Get(r.State) || isRuleDue(r) }
 
-func isRuleDue(r Room) bool {
-	patterns := r.Settings.Get(settingLobby)
-	if patterns == "" || fieldRuleApplied.Get(r.State) {
-		return false
-	}
-	local, _, _ := strings.Cut(r.JID, "@")
-	tenant, name := mapper.Split(local)
-	if tenant != "" {
-		name = tenant + "/" + name
-	}
-	return slices.ContainsFunc(strings.Split(patterns, ","), func(pattern string) bool { return mapper.Matches(pattern, name) })
-}
+func isRuleDue(r Room) bool { return !fieldRuleApplied.Get(r.State) && r.isListed(settingLobby) }
 
 // closeLobby makes the occupants members, so that they can rejoin, and then the room members-only.
 func closeLobby(r Room) []room.Write {

@@ -105,10 +105,10 @@ func TestPermissionsRestrictChat(t *testing.T) {
 }
 
 func TestOnlyModeratorsAreToldOfTheirPermissions(t *testing.T) {
-	if e := permissions.SelfPresence(false); e != nil {
+	if e := permissions.SelfPresence(Room{}, Occupant{}); e != nil {
 		t.Errorf("a participant gets %s", e.Bytes())
 	}
-	if got := string(permissions.SelfPresence(true).Bytes()); !strings.Contains(got, `name="send-groupchat" val="true"`) {
+	if got := string(permissions.SelfPresence(Room{}, Occupant{Moderator: true}).Bytes()); !strings.Contains(got, `name="send-groupchat" val="true"`) {
 		t.Errorf("a moderator gets %s", got)
 	}
 }

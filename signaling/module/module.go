@@ -19,6 +19,13 @@
 // one stays an occupant of the main room, with a Place. The Meeting modules run in the main room only, and serve its
 // occupants wherever they are.
 //
+// # Recordings
+//
+// recording.go holds the state of a room's recordings, and jibri.go the protocol of Jitsi's clients for them. Only
+// those who may record get the link. A client that wants to ask its user first joins with
+// <ask xmlns="urn:atoll:recording"/> in its MUC element, and is refused with <recorded file="true" stream="false"/> in
+// that namespace while the room is recorded.
+//
 // # Older nodes
 //
 // A node replicates fields that it does not know, but does not enforce them. Each field therefore names the first
@@ -46,6 +53,8 @@ import (
 type Module struct {
 	// Fields are the parts of the room state that belong to the module.
 	Fields []room.Rule
+	// Weighty says that changes of Fields must reach the clients' room tickets at once, as restrictions do.
+	Weighty bool
 	// Settings become flags, environment variables and keys of the settings file.
 	Settings []Setting
 
@@ -55,6 +64,8 @@ type Module struct {
 	// Address makes the module an XMPP component at <Address>.<domain>. The domain's service discovery lists it with
 	// the type Identity, by which Jitsi clients find it.
 	Address, Identity string
+	// FocusRequest gives the module the IQs to the room's focus whose payload has this namespace.
+	FocusRequest string
 	// ComponentFeatures are listed in the service discovery of the component.
 	ComponentFeatures []string
 	// ClientConfig are keys for config.js.
@@ -62,6 +73,10 @@ type Module struct {
 	// Handle applies a message or an IQ request that an occupant sent to the module's address. Any occupant can
 	// send one, so Handle checks from.Moderator where that matters. An IQ that is not refused gets an empty result.
 	Handle func(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal)
+	// Check may refuse such a request before Handle sees it, at the node of its sender.
+	Check func(r Room, from Occupant, st *stanza.Element) *Refusal
+	// Result returns the payload of the IQ result for the writes of Handle, or nil.
+	Result func(writes []room.Write) *stanza.Element
 	// Query answers an IQ get at the node of its sender.
 	Query func(now time.Time, r Room, from Occupant) *stanza.Element
 
@@ -73,12 +88,14 @@ type Module struct {
 	// own presence.
 	Greet       func(r Room, to Occupant, g Greeting) []*stanza.Element
 	GreetsEarly bool
+	// Presences returns those that bring an occupant up to date. A joiner gets them before its own presence.
+	Presences func(r Room, g Greeting) []Presence
 	// Summary returns a message for all occupants that depends on the roster too, or nil. The room sends it after any
 	// change of the roster or of Fields, at a rate that suits its size, while HasSummary is true.
 	Summary    func(now time.Time, r Room) *stanza.Element
 	HasSummary func(state room.Values) bool
 	// SelfPresence returns an element for the presence that an occupant gets of itself, or nil.
-	SelfPresence func(moderator bool) *stanza.Element
+	SelfPresence func(r Room, o Occupant) *stanza.Element
 
 	// Features returns the module's features in the service discovery of the room (XEP-0045 6.4).
 	Features func(r Room) []string
@@ -126,6 +143,10 @@ type Room struct {
 	Occupants func() []Occupant
 	// Attendees returns who is or was in the room, in the order of joining.
 	Attendees func(now time.Time) []room.Attendee
+
+	Recorder Recorder
+	// RecordRight returns what the login of a local client says about recording, nil if nothing. It may be nil.
+	RecordRight func(jid string, mode RecordingMode) *bool
 }
 
 // occupantJID returns the address that clients are given for an occupant.
@@ -141,6 +162,8 @@ type Occupant struct {
 	Moderator   bool
 	// Host and Follower come from its login: it is a moderator in any case, or never by being the first.
 	Host, Follower bool
+	// Encrypts says that its media is encrypted end to end.
+	Encrypts bool
 
 	// ID is the nick of the person's first occupancy, which a reload does not change.
 	ID     string
@@ -154,13 +177,22 @@ type Occupant struct {
 // InTransit is the Place of an occupant who has left one room of the meeting and not entered another yet.
 const InTransit = "-"
 
-// Notice is a message to occupants, from the module's address.
+// Notice is a message to occupants, from the module's address or else from the room.
 type Notice struct {
 	// To selects the recipients. Nil selects all.
 	To       func(Occupant) bool
 	Children []*stanza.Element
 	// As, if set, makes it a groupchat message of the occupant with that nick, in whichever room the recipient is.
 	As string
+	// Presence, if set, is sent instead of a message, to all who are in this room.
+	Presence *Presence
+}
+
+// Presence is that of an occupant whom no client stands for.
+type Presence struct {
+	Nick, JID string // both empty for the focus
+	Gone      bool
+	Children  []*stanza.Element
 }
 
 // Greeting says why an occupant is brought up to date.
@@ -191,6 +223,8 @@ type Applicant struct {
 	HasPlace bool
 	// Knows reports whether the applicant joined with a password. The comparison takes constant time.
 	Knows func(password string) bool
+	// Asks reports whether the join has an element <ask> in a namespace. It is false when the applicant is checked again.
+	Asks func(namespace string) bool
 }
 
 // Refusal is a stanza error (RFC 6120 8.3).

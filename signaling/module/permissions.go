@@ -16,7 +16,7 @@ func restricted(state room.Values) restrictions {
 	return readMetadata[restrictions](state, "permissions")
 }
 
-// permissions enforces the restrictions on chat, and tells Jitsi's clients that moderators are exempt.
+// permissions enforces the restrictions on chat, and tells Jitsi's clients that moderators are exempt, and who may record.
 var permissions = Module{
 	MaySay: func(r Room, from Occupant, to *Occupant) *Refusal {
 		switch {
@@ -29,12 +29,22 @@ var permissions = Module{
 		return nil
 	},
 
-	SelfPresence: func(moderator bool) *stanza.Element {
-		if !moderator {
+	SelfPresence: func(r Room, o Occupant) *stanza.Element {
+		var names []string
+		if o.Moderator {
+			names = []string{"create-polls", "send-groupchat", "send-private-message", "share-video"}
+		}
+		if r.Recorder.Offers(File) && r.MayRecord(o, File) {
+			names = append(names, "recording")
+		}
+		if r.Recorder.Offers(Stream) && r.MayRecord(o, Stream) {
+			names = append(names, "livestreaming")
+		}
+		if len(names) == 0 {
 			return nil
 		}
 		all := stanza.New(nsJitmeet, "permissions")
-		for _, name := range [...]string{"create-polls", "send-groupchat", "send-private-message", "share-video"} {
+		for _, name := range names {
 			all.With(stanza.New(nsJitmeet, "p", "name", name, "val", "true"))
 		}
 		return all

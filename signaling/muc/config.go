@@ -17,6 +17,8 @@ type Config struct {
 	Modules *module.List
 	// Settings are what the operator set for the modules.
 	Settings module.Settings
+	// Recorder is what this node offers for recordings.
+	Recorder module.Recorder
 	// Focus is the real full JID that the focus occupant shows. Empty: the room has no focus.
 	Focus string
 	// MeetingID appears in the room's disco form until the room state names the meeting.

@@ -71,7 +71,7 @@ func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []
 	case !rights.Open && len(r.roster.order) == 0 && !o.isReturning():
 		return refuse(from, st, "cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"))
 	}
-	if refusal := r.vetoJoin(o); refusal != nil {
+	if refusal := r.vetoJoin(o, st); refusal != nil {
 		return refuseWith(from, st, refusal)
 	}
 	switch {
@@ -99,6 +99,7 @@ func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, early, hi
 		v.To = o.jid
 		effects = append(effects, deliver(v, r.focusPayload()))
 	}
+	effects = r.greetWithPresences(effects, o, module.Greeting{Occasion: module.Entered})
 	for _, other := range r.roster.order {
 		if other == o || other.isAway() {
 			continue

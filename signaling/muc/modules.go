@@ -21,6 +21,7 @@ func (r *Room) forModules() module.Room {
 	return module.Room{
 		JID: r.cfg.JID, Names: mapper.Mapper{Domain: r.cfg.Domain}, Lobby: r.mainLobby,
 		State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants, Attendees: r.listAttendees,
+		Recorder: r.cfg.Recorder, RecordRight: r.recordRight,
 	}
 }
 
@@ -35,7 +36,7 @@ func (r *Room) moduleOccupants() []module.Occupant {
 func (r *Room) moduleOccupant(o *occupant) module.Occupant {
 	return module.Occupant{
 		Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
-		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
+		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place, Encrypts: Encrypts(o.presence),
 	}
 }
 
@@ -50,6 +51,14 @@ func (r *Room) commit(effects []Effect, now time.Time, writes []room.Write) []Ef
 		r.put(w)
 	}
 	return r.notifyChanges(r.updateRoles(now, effects), before)
+}
+
+// Write changes the room state on behalf of the node, if this one is the sequencer.
+func (r *Room) Write(now time.Time, writes ...room.Write) []Effect {
+	if !r.isSequencer {
+		return nil
+	}
+	return r.finish(r.commit(nil, now, writes))
 }
 
 // sendersChanged appends [SendersChanged] if any module can veto sources.
@@ -78,6 +87,13 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 		return nil
 	case len(st.Inner()) > r.cfg.Limits.Payload || len(st.Attr("id")) > r.cfg.Limits.ID:
 		return refuse(from, st, "modify", "policy-violation", "request too large")
+	}
+	if m.Check != nil && o.local {
+		if refusal := m.Check(r.forModules(), r.moduleOccupant(o), st); refusal != nil {
+			return refuseWith(from, st, refusal)
+		}
+	}
+	switch {
 	case !r.isSequencer && o.local:
 		return []Effect{Command{From: r.export(o), Stanza: st}}
 	case !r.isSequencer:
@@ -92,7 +108,11 @@ func (r *Room) handleModule(now time.Time, m *module.Module, from string, o *occ
 	}
 	var effects []Effect
 	if st.Local == "iq" {
-		effects = answer(from, stanza.Result(st))
+		result := stanza.Result(st)
+		if m.Result != nil {
+			result.With(m.Result(writes))
+		}
+		effects = answer(from, result)
 		if m.IsConfirmed() && o.local { // another node gets the writes before the answer
 			effects = []Effect{AfterConfirmation{effects}}
 		}
@@ -123,8 +143,11 @@ func refuseWith(from string, st *stanza.Element, refusal *module.Refusal) []Effe
 }
 
 // vetoJoin asks all modules about a join.
-func (r *Room) vetoJoin(o *occupant) *module.Refusal {
+func (r *Room) vetoJoin(o *occupant, join *stanza.Element) *module.Refusal {
 	a := r.applicant(o)
+	if x := join.Child(nsMUC, "x"); x != nil {
+		a.Asks = func(namespace string) bool { return x.Child(namespace, "ask") != nil }
+	}
 	a.Ahead = r.countPlaces(r.roster.order)
 	a.HasPlace = o.isReturning() && len(r.roster.bares[o.bare]) == 1
 	for i := range r.cfg.Modules.Modules {
@@ -157,7 +180,7 @@ func (r *Room) countPlaces(occupants []*occupant) int {
 }
 
 func (r *Room) applicant(o *occupant) module.Applicant {
-	return module.Applicant{Occupant: r.moduleOccupant(o), Knows: o.knowsPassword}
+	return module.Applicant{Occupant: r.moduleOccupant(o), Knows: o.knowsPassword, Asks: func(string) bool { return false }}
 }
 
 func (r *Room) veto(m *module.Module, a module.Applicant) *module.Refusal {

@@ -55,8 +55,12 @@ func appendFor(m *module.Module, effects, told []Effect) []Effect {
 }
 
 func (r *Room) notify(effects []Effect, m *module.Module, n module.Notice) []Effect {
+	if n.Presence != nil {
+		v, inner := r.modulePresence(*n.Presence)
+		return r.broadcast(effects, v, inner)
+	}
 	inner := serialize(n.Children)
-	unaddressed := stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain)}.Append(nil, inner)
+	unaddressed := stanza.Envelope{Name: "message", From: r.sender(m)}.Append(nil, inner)
 	for _, o := range r.roster.local {
 		switch {
 		case o.isAway() && !m.Meeting, n.To != nil && !n.To(r.moduleOccupant(o)):
@@ -64,6 +68,37 @@ func (r *Room) notify(effects []Effect, m *module.Module, n module.Notice) []Eff
 			effects = append(effects, withRecipient(o, "message", unaddressed))
 		default:
 			effects = append(effects, deliver(stanza.Envelope{Name: "message", Type: "groupchat", From: r.roomOf(o) + "/" + n.As, To: o.jid}, inner))
+		}
+	}
+	return effects
+}
+
+// sender returns the address that a module's messages come from.
+func (r *Room) sender(m *module.Module) string { return cmp.Or(m.JID(r.cfg.Domain), r.cfg.JID) }
+
+func (r *Room) modulePresence(p module.Presence) (stanza.Envelope, []byte) {
+	children := serialize(p.Children)
+	if p.Nick == "" {
+		return r.envelope("presence", FocusNick), append(r.focusPayload(), children...)
+	}
+	v, role := r.envelope("presence", p.Nick), roleParticipant
+	if p.Gone {
+		v.Type, role = "unavailable", roleNone
+	}
+	x := stanza.New(nsUser, "x").With(stanza.New(nsUser, "item", "affiliation", affNone, "role", role, "jid", p.JID))
+	return v, append(x.Bytes(), children...)
+}
+
+func (r *Room) greetWithPresences(effects []Effect, o *occupant, g module.Greeting) []Effect {
+	for i := range r.cfg.Modules.Modules {
+		m := &r.cfg.Modules.Modules[i]
+		if m.Presences == nil || o.isAway() {
+			continue
+		}
+		for _, p := range m.Presences(r.forModules(), g) {
+			v, inner := r.modulePresence(p)
+			v.To = o.jid
+			effects = append(effects, deliver(v, inner))
 		}
 	}
 	return effects
@@ -78,7 +113,7 @@ func (r *Room) greet(effects []Effect, o *occupant, g module.Greeting, pick func
 		}
 		var told []Effect
 		for _, child := range m.Greet(r.forModules(), r.moduleOccupant(o), g) {
-			told = append(told, deliver(stanza.Envelope{Name: "message", From: m.JID(r.cfg.Domain), To: o.jid}, child.Bytes()))
+			told = append(told, deliver(stanza.Envelope{Name: "message", From: r.sender(m), To: o.jid}, child.Bytes()))
 		}
 		effects = appendFor(m, effects, told)
 	}
@@ -91,13 +126,14 @@ func (r *Room) Greet(now time.Time, nick string) []Effect {
 	if o == nil || !o.local {
 		return nil
 	}
-	return r.greet(nil, o, module.Greeting{Occasion: module.Resumed, Now: now, Since: now.Add(-maxResumeGap)}, nil)
+	g := module.Greeting{Occasion: module.Resumed, Now: now, Since: now.Add(-maxResumeGap)}
+	return r.greet(r.greetWithPresences(nil, o, g), o, g, nil)
 }
 
 func (r *Room) appendSelfPresence(b []byte, o *occupant) []byte {
 	for i := range r.cfg.Modules.Modules {
 		if m := &r.cfg.Modules.Modules[i]; m.SelfPresence != nil {
-			if e := m.SelfPresence(r.role(o) == roleModerator); e != nil {
+			if e := m.SelfPresence(r.forModules(), r.moduleOccupant(o)); e != nil {
 				b = e.Append(b)
 			}
 		}

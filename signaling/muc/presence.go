@@ -68,6 +68,12 @@ func (r *Room) setPresence(o *occupant, presence []byte) {
 	}
 }
 
+// Encrypts reports whether the children of a presence say that the occupant encrypts its media end to end, as Jitsi's
+// clients do.
+func Encrypts(presence []byte) bool {
+	return bytes.Contains(presence, []byte(">true</jitsi_participant_e2ee.enabled>"))
+}
+
 // dropLargest drops the largest elements until it has saved excess bytes. A client whose avatar is a data URL loses
 // only the avatar. An error would cost it the conference, which Jitsi's client ends on any error in reply to presence.
 func dropLargest(kept []*stanza.Element, excess int) []*stanza.Element {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/atoll-mesh/atoll/signaling/module"
 	"github.com/atoll-mesh/atoll/signaling/stanza"
 )
 
@@ -48,6 +49,13 @@ func (r *Room) rights(jid string) Rights {
 	}
 	rights, _ := r.cfg.Rights(jid)
 	return rights
+}
+
+func (r *Room) loginRecordRight(jid string, mode module.RecordingMode) *bool {
+	if mode == module.Stream {
+		return r.rights(jid).Stream
+	}
+	return r.rights(jid).Record
 }
 
 func (r *Room) loginEnabled() bool {

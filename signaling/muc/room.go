@@ -48,6 +48,7 @@ type Room struct {
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
 	listAttendees func(time.Time) []room.Attendee
+	recordRight   func(string, module.RecordingMode) *bool
 }
 
 // New returns an empty room that is its own sequencer and counts as created here, which suits a single node.
@@ -56,6 +57,7 @@ func New(cfg Config) *Room {
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
 	r := &Room{cfg: cfg, isSequencer: true, createdHere: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
 	r.listOccupants, r.listAttendees = r.moduleOccupants, r.Attendees
+	r.recordRight = r.loginRecordRight
 	r.reset()
 	return r
 }
@@ -86,6 +88,11 @@ func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 		return r.finish(r.handleModule(now, m, from, o, st))
 	}
 	nick := resource(st.Attr("to"))
+	if nick == FocusNick && o != nil && !o.isAway() {
+		if m := r.cfg.Modules.ForFocus(st); m != nil {
+			return r.finish(r.handleModule(now, m, from, o, st))
+		}
+	}
 	if o != nil && !o.local {
 		return r.finish(r.handleRemoteCommand(now, o, nick, st))
 	}

@@ -1,0 +1,162 @@
+package module
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+const (
+	nsJibri     = "http://jitsi.org/protocol/jibri"
+	nsRecording = "urn:atoll:recording"
+	nsClient    = "jabber:client"
+
+	maxStreamID = 1024 // bytes
+)
+
+// HiddenDomain returns the domain of the occupants that Jitsi's clients take for recorders and do not show.
+func HiddenDomain(domain string) string { return "recorder." + domain }
+
+// jibriRequest is the IQ by which a client starts or stops a recording. A stop without a mode ends all.
+type jibriRequest struct {
+	start    bool
+	mode     RecordingMode
+	streamID string
+}
+
+func parseJibri(st *stanza.Element) (jibriRequest, *Refusal) {
+	e := st.Child(nsJibri, "*")
+	q := jibriRequest{start: e.Attr("action") == "start", mode: RecordingMode(e.Attr("recording_mode")), streamID: e.Attr("streamid")}
+	switch {
+	case e.Local != "jibri" || !q.start && e.Attr("action") != "stop":
+		return q, badRequest("want the action start or stop")
+	case q.mode != File && q.mode != Stream && (q.start || q.mode != ""):
+		return q, badRequest("want the recording_mode file or stream")
+	case q.start && (q.mode == Stream) != (q.streamID != ""):
+		return q, badRequest("a stream needs a streamid, and a file has none")
+	case len(q.streamID) > maxStreamID:
+		return q, OverLimit("a streamid has at most %d bytes", maxStreamID)
+	}
+	return q, nil
+}
+
+// checkJibri applies what only the sender's node knows: its login, and the operator's settings.
+func checkJibri(r Room, from Occupant, st *stanza.Element) *Refusal {
+	q, refusal := parseJibri(st)
+	switch {
+	case refusal != nil:
+		return refusal
+	case !r.MayRecord(from, q.mode) && (q.start || !from.Moderator):
+		return notAllowed("you may not record this meeting")
+	case !q.start:
+		return nil
+	case !r.Recorder.Offers(q.mode):
+		return &Refusal{Type: "cancel", Condition: "service-unavailable", Text: "the server is not set up for that"}
+	case q.mode == Stream:
+		if err := r.Recorder.CheckStream(q.streamID); err != nil {
+			return notAllowed(err.Error())
+		}
+	}
+	return nil
+}
+
+func handleJibri(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {
+	q, refusal := parseJibri(st)
+	switch {
+	case refusal != nil:
+		return nil, refusal
+	case !q.start:
+		return stopRecordings(now, r, from, q.mode)
+	case CurrentRecording(r.State, q.mode).IsActive():
+		return nil, &Refusal{Type: "cancel", Condition: "unexpected-request", Text: "it is running already"}
+	case isEncrypted(r):
+		return nil, notAllowed("the meeting is encrypted end to end")
+	}
+	return []room.Write{beginRecording(now, r, q.mode, from.Nick, q.streamID)}, nil
+}
+
+func stopRecordings(now time.Time, r Room, from Occupant, only RecordingMode) (writes []room.Write, _ *Refusal) {
+	for _, mode := range RecordingModes {
+		if current := CurrentRecording(r.State, mode); current.IsActive() && (only == "" || only == mode) {
+			writes = append(writes, FieldRecording.Of(string(mode)).Set(current.Ended(now, from.Nick, "")))
+		}
+	}
+	if len(writes) == 0 {
+		return nil, notFound("nothing is being recorded")
+	}
+	return writes, nil
+}
+
+func jibriResult(writes []room.Write) *stanza.Element {
+	if started := FieldRecording.Decode(writes[0].Value); started.IsActive() {
+		return stanza.New(nsJibri, "jibri", "session_id", started.ID)
+	}
+	return nil
+}
+
+// recordingPresences shows a joiner the active recordings. A client that has moved may also have missed an end.
+func recordingPresences(r Room, g Greeting) (all []Presence) {
+	for _, mode := range RecordingModes {
+		if current := CurrentRecording(r.State, mode); current.IsActive() || current.ID != "" && g.Occasion == Resumed {
+			all = append(all, statusPresences(r, mode, current)...)
+		}
+	}
+	return all
+}
+
+func recordingChanged(r Room, before room.Values, _ []string) (notices []Notice) {
+	for _, mode := range RecordingModes {
+		old, current := CurrentRecording(before, mode), CurrentRecording(r.State, mode)
+		if old.ID == current.ID && old.Status == current.Status {
+			continue
+		}
+		var presences []Presence
+		if old.IsActive() && old.ID != current.ID { // a partition has healed
+			presences = statusPresences(r, mode, old.Ended(time.Time{}, "", ""))
+		}
+		if current.ID != "" {
+			presences = append(presences, statusPresences(r, mode, current)...)
+		}
+		for i := range presences {
+			notices = append(notices, Notice{Presence: &presences[i]})
+		}
+		if mode == File && current.Began && r.Recorder.Link != nil {
+			link := linkMessage(current.ID, r.Recorder.Link(time.UnixMilli(current.Since), current.ID))
+			notices = append(notices, notice(func(o Occupant) bool { return r.MayRecord(o, File) }, link))
+		}
+	}
+	return notices
+}
+
+// statusPresences returns the hidden occupant and the focus's status. lib-jitsi-meet needs both: it leaves the status
+// pending only when that occupant joins, and on only when it leaves. Its codec list makes clients send VP8.
+func statusPresences(r Room, mode RecordingMode, rec Recording) []Presence {
+	status := stanza.New(nsJibri, "jibri-recording-status",
+		"status", rec.Status, "session_id", rec.ID, "recording_mode", string(mode), "failure_reason", rec.Failure)
+	if rec.By != "" {
+		status.Set("initiator", r.occupantJID(rec.By))
+	}
+	focus := Presence{Children: []*stanza.Element{status}}
+	nick := "recorder-" + string(mode)
+	hidden := Presence{Nick: nick, JID: "recorder@" + HiddenDomain(r.Names.Domain) + "/" + nick, Children: []*stanza.Element{
+		stanza.New(nsClient, "session_id").WithText(rec.ID),
+		stanza.New(nsClient, "mode").WithText(string(mode)),
+		stanza.New(nsClient, "jitsi_participant_codecList").WithText("vp8"),
+	}}
+	switch {
+	case rec.Status == RecordingOn:
+		return []Presence{hidden, focus}
+	case rec.Began:
+		return []Presence{{Nick: hidden.Nick, JID: hidden.JID, Gone: true}, focus}
+	}
+	return []Presence{focus}
+}
+
+// linkMessage returns a link in the form that Jitsi Meet shows in its chat.
+func linkMessage(id string, link RecordingLink) *stanza.Element {
+	return jsonMessage("system_chat_message", object{
+		"displayName": "Recording", "message": link.URL,
+		"recording": object{"id": id, "token": link.Token, "expires": link.Expires.Unix()},
+	})
+}

@@ -1,0 +1,198 @@
+package module
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// RecordingVersion is the first protocol version whose nodes tell their clients of recordings (wire.RecordingVersion).
+const RecordingVersion = 9
+
+// RecordingMode says where a recording goes. A room has at most one recording of each mode at a time.
+type RecordingMode string
+
+// The modes, by their names in Jibri's protocol.
+const (
+	File   RecordingMode = "file"
+	Stream RecordingMode = "stream"
+)
+
+// RecordingModes lists all modes.
+var RecordingModes = [...]RecordingMode{File, Stream}
+
+// The statuses of a [Recording], by their names in Jibri's protocol.
+const (
+	RecordingPending = "pending"
+	RecordingOn      = "on"
+	RecordingOff     = "off"
+)
+
+// Recording is the running recording of one mode, or the last one. The module starts and stops it; the sequencer's
+// conference finds its nodes, and turns it on or fails it.
+type Recording struct {
+	ID     string `json:"id"`
+	Status string `json:"status"`
+	// Nodes are the names of the nodes that record, separated by spaces.
+	Nodes string `json:"nodes,omitempty"`
+	// By is the nick of who started or stopped it, and Since when, in Unix milliseconds.
+	By    string `json:"by,omitempty"`
+	Since int64  `json:"since"`
+	// Failure is Jibri's failure_reason, and Began says that there is something to play.
+	Failure string `json:"failure,omitempty"`
+	Began   bool   `json:"began,omitempty"`
+	// StreamID is the destination of a stream. It is a secret that no client is told.
+	StreamID string `json:"streamId,omitempty"`
+}
+
+// IsActive reports whether the recording is pending or on.
+func (r Recording) IsActive() bool { return r.Status == RecordingPending || r.Status == RecordingOn }
+
+// Ended returns the recording after its end.
+func (r Recording) Ended(now time.Time, by, failure string) Recording {
+	return Recording{ID: r.ID, Status: RecordingOff, By: by, Since: now.UnixMilli(), Failure: failure, Began: r.Began}
+}
+
+// FieldRecording holds the recording of each mode.
+var FieldRecording = room.Field[Recording]{Key: "recording/", Codec: jsonCodec[Recording](), Combine: mergeRecordings, MinVersion: RecordingVersion}
+
+// fieldRecordRule is when the operator's rule started a recording, in Unix milliseconds. Once stopped, that stays stopped.
+var fieldRecordRule = room.Field[int64]{Key: "recordrule", Codec: jsonCodec[int64](), MinVersion: RecordingVersion}
+
+// mergeRecordings lets a stop win over the recording that it stopped, and any active recording over a failure: a node
+// that was cut off fails because it finds no recorder.
+func mergeRecordings(earlier, later Recording) Recording {
+	rank := func(r, other Recording) int {
+		switch {
+		case r.IsActive():
+			return 1
+		case r.ID == other.ID && r.Failure == "":
+			return 2
+		}
+		return 0
+	}
+	if rank(earlier, later) > rank(later, earlier) {
+		return earlier
+	}
+	return later
+}
+
+// CurrentRecording returns the recording of a mode. One from before the meeting was ended for all does not count.
+func CurrentRecording(state room.Reader, mode RecordingMode) Recording {
+	r := FieldRecording.Of(string(mode)).Get(state)
+	if r.ID != "" && endedSince(state, time.UnixMilli(r.Since)) {
+		return Recording{}
+	}
+	return r
+}
+
+func endedSince(state room.Reader, t time.Time) bool {
+	at := room.FieldDestroyed.Get(state).At
+	return at != 0 && !at.Clock().Before(t)
+}
+
+// Recorder is what a node offers its clients. The zero value offers nothing.
+type Recorder struct {
+	// Link returns the link to a file. It is nil if the node has no store.
+	Link func(now time.Time, id string) RecordingLink
+	// CheckStream returns why a destination is not allowed. It is nil if the node does not stream.
+	CheckStream func(streamID string) error
+}
+
+// Offers reports whether the node is set up for a mode.
+func (r Recorder) Offers(mode RecordingMode) bool {
+	return mode == File && r.Link != nil || mode == Stream && r.CheckStream != nil
+}
+
+// RecordingLink gives access to one file until it expires.
+type RecordingLink struct {
+	Token, URL string
+	Expires    time.Time
+}
+
+// SettingRecord is the operator's rule.
+var SettingRecord = roomsSetting("record", "rooms that are always recorded")
+
+// recording is Jitsi's recording and live streaming, as Jicofo and Jibri show them to clients (jibri.go).
+var recording = Module{
+	Meeting:  true, // a breakout room does not have it
+	Fields:   []room.Rule{FieldRecording.Rule(), fieldRecordRule.Rule()},
+	Weighty:  true, // an outdated ticket would resume a recording that was stopped
+	Settings: []Setting{SettingRecord},
+
+	FocusRequest: nsJibri,
+	Check:        checkJibri,
+	Handle:       handleJibri,
+	Result:       jibriResult,
+
+	Presences: recordingPresences,
+	Changed:   recordingChanged,
+	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
+		if file := CurrentRecording(r.State, File); file.Began && r.Recorder.Link != nil && r.MayRecord(to, File) && to.Place == "" {
+			return []*stanza.Element{linkMessage(file.ID, r.Recorder.Link(g.Now, file.ID))}
+		}
+		return nil
+	},
+
+	Admit: func(r Room, a Applicant) *Refusal {
+		if !a.Asks(nsRecording) {
+			return nil
+		}
+		file, stream := CurrentRecording(r.State, File).IsActive() || isRecordRuleDue(r), CurrentRecording(r.State, Stream).IsActive()
+		if !file && !stream {
+			return nil
+		}
+		detail := stanza.New(nsRecording, "recorded", "file", strconv.FormatBool(file), "stream", strconv.FormatBool(stream))
+		return &Refusal{Type: "cancel", Condition: "not-acceptable", Text: "the meeting is being recorded", Detail: detail}
+	},
+
+	Next: func(r Room) time.Time {
+		if isRecordRuleDue(r) {
+			return Immediately
+		}
+		return time.Time{}
+	},
+
+	Tick: func(now time.Time, r Room) []room.Write {
+		writes := []room.Write{fieldRecordRule.Set(now.UnixMilli())}
+		if !CurrentRecording(r.State, File).IsActive() {
+			writes = append(writes, beginRecording(now, r, File, "", ""))
+		}
+		return writes
+	},
+}
+
+func isRecordRuleDue(r Room) bool {
+	if !r.isListed(SettingRecord) {
+		return false
+	}
+	applied := fieldRecordRule.Get(r.State)
+	return applied == 0 || endedSince(r.State, time.UnixMilli(applied))
+}
+
+// beginRecording returns the write of a new recording. Its ID sorts by time and does not reveal the room.
+func beginRecording(now time.Time, r Room, mode RecordingMode, by, streamID string) room.Write {
+	field := FieldRecording.Of(string(mode))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s %s %d", r.JID, room.FieldMeeting.Get(r.State), mode, field.Get(r.State).ID, now.UnixNano()))
+	id := fmt.Sprintf("%s-%x", now.UTC().Format("20060102T150405Z"), sum[:6])
+	return field.Set(Recording{ID: id, Status: RecordingPending, By: by, Since: now.UnixMilli(), StreamID: streamID})
+}
+
+// MayRecord reports whether an occupant of this node may start a recording, and get its link.
+func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
+	if r.RecordRight != nil {
+		if right := r.RecordRight(o.JID, mode); right != nil {
+			return *right
+		}
+	}
+	return o.Moderator
+}
+
+func isEncrypted(r Room) bool {
+	return slices.ContainsFunc(r.Occupants(), func(o Occupant) bool { return o.Encrypts })
+}

@@ -1,0 +1,241 @@
+package muc
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+const (
+	nsJibri     = "http://jitsi.org/protocol/jibri"
+	startFile   = `action="start" recording_mode="file"`
+	startStream = `action="start" recording_mode="stream" streamid="secret-key"`
+
+	focusStatus = "presence focus owner/moderator jibri-recording-status"
+	linkNotice  = "message room json-message"
+)
+
+func withRecorder(c *Config) {
+	c.Domain = "meet.test"
+	c.Recorder = module.Recorder{
+		Link: func(now time.Time, id string) module.RecordingLink {
+			return module.RecordingLink{Token: "token-" + id, URL: "https://meet.test/#token-" + id, Expires: now.Add(time.Hour)}
+		},
+		CheckStream: func(id string) error {
+			if id != "secret-key" {
+				return errors.New("that host is not allowed")
+			}
+			return nil
+		},
+	}
+}
+
+func (f *fixture) jibri(from, attrs string) {
+	f.t.Helper()
+	f.send(from, `<iq type="set" id="j" to="%s/focus"><jibri xmlns="%s" %s/></iq>`, roomJID, nsJibri, attrs)
+}
+
+func (f *fixture) recording(mode module.RecordingMode) module.Recording {
+	return module.CurrentRecording(f.room.state.values, mode)
+}
+
+// turnOn does what the conference does when it has found the nodes.
+func (f *fixture) turnOn(mode module.RecordingMode) {
+	r := f.recording(mode)
+	r.Status, r.Began, r.Nodes = module.RecordingOn, true, "a b"
+	f.clear()
+	f.take(f.room.Write(f.now, module.FieldRecording.Of(string(mode)).Set(r)))
+}
+
+func (f *fixture) hiddenOccupant(mode module.RecordingMode) string {
+	return "presence recorder-" + string(mode) + " none/participant session_id=" + f.recording(mode).ID + " mode=" + string(mode) + " jitsi_participant_codecList=vp8"
+}
+
+func (f *fixture) wantStatus(jid, want string) {
+	f.t.Helper()
+	s := f.last[jid].Child(nsJibri, "jibri-recording-status")
+	if got := strings.TrimSpace(s.Attr("recording_mode") + " " + s.Attr("status") + " " + resource(s.Attr("initiator"))); got != want {
+		f.t.Errorf("status %q, want %q", got, want)
+	}
+}
+
+func TestRecordingFromStartToStop(t *testing.T) {
+	f := newFixture(t, withRecorder)
+	f.join(alice, bob)
+	f.jibri(alice, startFile)
+	f.want(alice, "iq focus result #j jibri", focusStatus)
+	f.wantStatus(bob, "file pending aaaaaaaa")
+
+	f.turnOn(module.File)
+	f.want(alice, f.hiddenOccupant(module.File), focusStatus, linkNotice)
+	f.want(bob, f.hiddenOccupant(module.File), focusStatus)
+	f.wantStatus(bob, "file on aaaaaaaa")
+	if link := f.last[alice].Child("*", "json-message").Text; !strings.Contains(link, `"token":"token-`+f.recording(module.File).ID) {
+		t.Errorf("the link is %s", link)
+	}
+
+	f.enter(carol, nickOf(carol), "", "")
+	burst := f.inbox[carol]
+	own := slices.IndexFunc(burst, func(s string) bool { return strings.Contains(s, " 110") })
+	if !slices.Contains(burst[:own], focusStatus) || !slices.Contains(burst[:own], f.hiddenOccupant(module.File)) || slices.Contains(burst, linkNotice) {
+		t.Errorf("a latecomer got %q", burst)
+	}
+
+	f.jibri(alice, `action="stop"`)
+	const gone = "presence recorder-file unavailable none/none"
+	f.want(alice, "iq focus result #j", gone, focusStatus, linkNotice)
+	f.wantStatus(carol, "file off aaaaaaaa")
+
+	f.clear()
+	f.take(f.room.Greet(f.now, nickOf(bob))) // it may have missed the end while it moved
+	if got := f.inbox[bob]; !slices.Equal(got[:2], []string{gone, focusStatus}) {
+		t.Errorf("after a move: %q", got)
+	}
+	f.enter(mallory, nickOf(mallory), "", "")
+	if slices.Contains(f.inbox[mallory], focusStatus) {
+		t.Errorf("after the end a joiner got %q", f.inbox[mallory])
+	}
+}
+
+func TestRecordingRefusals(t *testing.T) {
+	f := newFixture(t, withRecorder)
+	f.join(alice, bob)
+	for _, c := range []struct{ from, attrs, want string }{
+		{bob, startFile, "not-allowed"},
+		{carol, startFile, "not-acceptable"},
+		{alice, `action="stop"`, "item-not-found"},
+		{alice, `action="pause"`, "bad-request"},
+		{alice, `action="start"`, "bad-request"},
+		{alice, startFile + ` streamid="key"`, "bad-request"},
+		{alice, `action="start" recording_mode="stream"`, "bad-request"},
+		{alice, `action="start" recording_mode="stream" streamid="rtmp://elsewhere/key"`, "not-allowed"},
+		{alice, `action="start" recording_mode="stream" streamid="` + strings.Repeat("k", 1025) + `"`, "resource-constraint"},
+	} {
+		f.jibri(c.from, c.attrs)
+		f.want(c.from, "iq focus error #j "+c.want)
+	}
+	f.jibri(alice, startFile)
+	f.jibri(alice, startFile)
+	f.want(alice, "iq focus error #j unexpected-request")
+	f.jibri(bob, `action="stop"`)
+	f.want(bob, "iq focus error #j not-allowed")
+
+	f.send(bob, `<presence to="%s/bbbbbbbb"><jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled></presence>`, roomJID)
+	f.jibri(alice, startStream)
+	f.want(alice, "iq focus error #j not-allowed")
+
+	off := newFixture(t)
+	off.join(alice)
+	off.jibri(alice, startFile)
+	off.want(alice, "iq focus error #j service-unavailable")
+}
+
+func TestFileAndStreamAtOnce(t *testing.T) {
+	f := newFixture(t, withRecorder)
+	f.join(alice, bob)
+	f.jibri(alice, startFile)
+	f.jibri(alice, startStream)
+	f.turnOn(module.Stream)
+	f.want(alice, f.hiddenOccupant(module.Stream), focusStatus)
+	if raw := string(f.last[bob].Bytes()); strings.Contains(raw, "secret-key") {
+		t.Errorf("the stream key is in %s", raw)
+	}
+	f.jibri(alice, `action="stop" recording_mode="stream"`)
+	if stream := f.recording(module.Stream); stream.IsActive() || stream.StreamID != "" || !f.recording(module.File).IsActive() {
+		t.Errorf("stream %+v, file %+v", stream, f.recording(module.File))
+	}
+}
+
+func TestRecordRightOverridesTheRole(t *testing.T) {
+	f := newFixture(t, withRecorder, func(c *Config) {
+		c.Rights = func(jid string) (Rights, bool) {
+			return Rights{Open: true, Enter: true, Host: jid == alice, Record: new(jid == bob)}, true
+		}
+	})
+	f.join(alice)
+	f.enter(bob, nickOf(bob), "", "")
+	f.send(bob, `<presence to="%s/bbbbbbbb"/>`, roomJID)
+	if p := f.last[bob].Child("*", "permissions"); p == nil || len(p.Children) != 1 || p.Children[0].Attr("name") != "recording" {
+		t.Errorf("bob's own presence is %s", f.last[bob].Bytes())
+	}
+	f.jibri(alice, startFile)
+	f.want(alice, "iq focus error #j not-allowed")
+	f.jibri(bob, startStream)
+	f.want(bob, "iq focus error #j not-allowed")
+
+	f.room.SetSequencer(false) // only the sender's node knows its login
+	f.jibri(alice, startFile)
+	f.want(alice, "iq focus error #j not-allowed")
+	f.jibri(bob, startFile)
+	if count[Command](f.other) != 1 {
+		t.Errorf("effects %v", f.other)
+	}
+
+	f.room.SetSequencer(true)
+	f.jibri(bob, startFile)
+	f.turnOn(module.File)
+	if slices.Contains(f.inbox[alice], linkNotice) || !slices.Contains(f.inbox[bob], linkNotice) {
+		t.Errorf("alice got %q, bob %q", f.inbox[alice], f.inbox[bob])
+	}
+	f.jibri(alice, `action="stop"`)
+	if f.recording(module.File).IsActive() {
+		t.Error("a moderator could not stop the recording")
+	}
+}
+
+func (f *fixture) enterAsking(jid string) {
+	f.t.Helper()
+	f.send(jid, `<presence to="%s/%s"><x xmlns="%s"><ask xmlns="urn:atoll:recording"/></x></presence>`, roomJID, nickOf(jid), nsMUC)
+}
+
+func TestJoinerIsAskedBeforeItIsRecorded(t *testing.T) {
+	f := newFixture(t, withRecorder)
+	f.enterAsking(alice)
+	f.jibri(alice, startStream)
+	f.enterAsking(bob)
+	f.want(alice)
+	if e := f.last[bob].Child("*", "error").Child("urn:atoll:recording", "recorded"); e == nil || e.Attr("file") != "false" || e.Attr("stream") != "true" {
+		t.Errorf("bob got %s", f.last[bob].Bytes())
+	}
+	f.join(bob)
+
+	f.take(f.room.Write(f.now, module.FieldPassword.Set("secret")))
+	f.enterAsking(carol)
+	if raw := string(f.last[carol].Bytes()); strings.Contains(raw, "<recorded") {
+		t.Errorf("a stranger learns of the recording: %s", raw)
+	}
+}
+
+func TestRuleRecordsEachMeetingOnce(t *testing.T) {
+	f := newFixture(t, withRecorder, func(c *Config) { c.Settings = module.Settings{"record": "de*"} })
+	f.enterAsking(alice)
+	f.wantPresent("")
+	f.join(alice)
+	f.take(f.room.Tick(f.now))
+	f.wantStatus(alice, "file pending")
+	first := f.recording(module.File).ID
+
+	f.jibri(alice, `action="stop"`)
+	f.now = f.now.Add(time.Minute)
+	f.take(f.room.Tick(f.now))
+	if f.recording(module.File).IsActive() {
+		t.Fatal("the rule has undone a moderator's stop")
+	}
+
+	f.jibri(alice, startFile)
+	f.now = f.now.Add(time.Minute)
+	f.take(f.room.Write(f.now, room.FieldDestroyed.Set(room.Destruction{At: room.At(f.now)})))
+	if f.recording(module.File).IsActive() {
+		t.Fatal("the recording has outlived its meeting")
+	}
+	f.now = f.now.Add(time.Minute)
+	f.take(f.room.Tick(f.now))
+	if next := f.recording(module.File); !next.IsActive() || next.ID == first {
+		t.Errorf("the next meeting has %+v", next)
+	}
+}
