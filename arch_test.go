@@ -59,6 +59,9 @@ var engines = map[string]string{
 	"turn/peer":                  "what is relayed to is tested against every spelling of every range",
 	"turn/quota":                 "bounds are tested in virtual time",
 
+	"node/internal/record/crew":  "who is replaced when is tested with the time as an argument",
+	"node/internal/record/stage": "what a recording shows follows from the occupants and the speaker",
+
 	"node/internal/webhook/lifecycle": "who reports a departure after a node's death is tested in virtual time",
 	"node/internal/webhook/event":     "every node gives one event the same id",
 	"node/internal/webhook/outbox":    "what is retried when is tested in virtual time",
