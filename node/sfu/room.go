@@ -76,6 +76,15 @@ func (r *Room) JoinPlain(now time.Time, id room.EndpointID, out Egress) *Partici
 	return r.join(now, id, out, true)
 }
 
+// JoinLocal is Join for a receiver in this process, such as a recorder. It is connected at once and never paced.
+func (r *Room) JoinLocal(now time.Time, id room.EndpointID, out Egress) *Participant {
+	p := r.add(now, id, out, false)
+	p.down.connected = true
+	p.down.updatePacer(now)
+	r.pending = append(r.pending, r.assign(now, p)...)
+	return p
+}
+
 func (r *Room) join(now time.Time, id room.EndpointID, out Egress, plain bool) *Participant {
 	p := r.add(now, id, out, plain)
 	r.pending = append(r.pending, r.assign(now, p)...)

@@ -1,0 +1,20 @@
+// Package record runs the recordings and live streams of one node. It is the driver of the engine compose, which turns
+// what the SFU forwards into WebM.
+//
+//	sfu ──▶ Recorder's queue ──▶ compose ──▶ output's queue ──▶ archive (a file) or ffmpeg (a stream)
+//	        composing goroutine              writing goroutine
+//
+// Nothing on the right ever blocks what is on its left. Packets that do not fit into the first queue are dropped, and
+// compose asks for a keyframe. A write that fails, or that blocks for 3 s, fails this node's part of the recording; the
+// room's sequencer then looks for another node (crew). A file is synced every 5 s, beside the writes.
+//
+// The packages below:
+//
+//	crew      which nodes record
+//	stage     whose video is shown
+//	compose   orders packets, mixes audio and writes WebM
+//	webm      the file format, its repair after a crash, and the joining of parts
+//	timeline  who came, spoke and was shown
+//	archive   keeps, stores and serves the files
+//	ffmpeg    MP4 export and RTMP
+package record
