@@ -129,6 +129,7 @@ func (r *Router) contain(s Session) {
 func (c *Conference) tearDown() {
 	c.exchange.abandon()
 	c.observer.abandon()
+	c.recordings.abandon()
 	c.participants.health.report(0)
 	func() {
 		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one

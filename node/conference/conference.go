@@ -69,6 +69,7 @@ type Conference struct {
 	modules      modules
 	timers       []timer
 	observer     observer
+	recordings   recordings
 }
 
 // serve is the conference's goroutine.
@@ -141,7 +142,7 @@ func (c *Conference) sleepTime(now time.Time) time.Duration {
 	if deadline, waiting := c.replication.opening.waitingForPeers(); waiting {
 		return max(deadline.Sub(now), time.Millisecond)
 	}
-	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.exchange.receiving()
+	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.recordings.isHolding() && !c.exchange.receiving()
 	if idle && !c.participants.departures.inProgress(now) {
 		return time.Hour
 	}
@@ -156,7 +157,7 @@ func (c *Conference) sleepTime(now time.Time) time.Duration {
 func (c *Conference) mayClose(now time.Time) bool {
 	p := &c.participants
 	empty := p.sessions.isEmpty() && c.replication.opening.isOpen() && p.pending() == 0
-	needed := c.exchange.handingOff(now, empty) || p.departures.inProgress(now)
+	needed := c.exchange.handingOff(now, empty && !c.recordings.isHolding()) || p.departures.inProgress(now) || c.recordings.isHolding()
 	return empty && (!needed || p.sessions.isStopping())
 }
 
@@ -168,6 +169,7 @@ func (c *Conference) shutdown(now time.Time) {
 	c.replication.tickets.catchUp()
 	c.replication.tickets.Tick(now)
 	c.replication.tickets.issueFinal(now)
+	c.recordings.shutdown(now)
 	c.participants.sessions.stop(now)
 }
 

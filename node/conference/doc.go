@@ -18,13 +18,14 @@
 // # Structure
 //
 // The Conference itself only runs the loop (conference.go) and dispatches the engines' effects (effects.go) and the
-// frames of other nodes (frame.go). The state belongs to four groups of parts:
+// frames of other nodes (frame.go). The state belongs to five groups of parts:
 //
 //   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over,
 //     the lobby and breakout rooms;
 //   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets, confirmations;
 //   - exchange: media subscriptions between nodes;
-//   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes.
+//   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes;
+//   - recordings: the choice of their nodes, and this node's receivers for them.
 //
 // Each part declares what it needs of the others in its fields. parts.go connects them and lists their timers. Effects
 // are applied depth first: whatever an effect causes is applied before the next effect of its batch.
@@ -77,6 +78,17 @@
 // The sequencer holds back the stanzas about a confirmed field, such as a vote, until the write would survive its death:
 // until another node of the room has it or, if there is none, a directory server has a copy. It waits for 3 s at most,
 // and not at all if it reaches no other node. Any other node is itself the second one.
+//
+// # Recordings
+//
+// The room state says what is recorded and by which nodes (signaling/module). The sequencer chooses and replaces these
+// nodes (node/internal/record/crew). Each of them joins the room, even without a participant of its own, and adds a
+// receiver to its SFU that gets the stage and the microphones. A recording counts as company for a lone participant,
+// but does not keep an empty room open. A node that has been cut off from all participants for five seconds ends its
+// part.
+//
+// Occupants of a node that is too old to tell them of the recording are left out, and so are those who encrypt their
+// media end to end. Breakout rooms are not recorded.
 //
 // # Operators
 //

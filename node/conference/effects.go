@@ -86,8 +86,8 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 	if writeFailed { // another node has become the sequencer
 		r.state.updateSequencer()
 	}
-	// An empty MUC resets its room state, which still applies while guests wait.
-	if writeFailed || emptied && c.participants.lobby.Waiting() > 0 {
+	// An empty MUC resets its room state, which still applies while guests wait or a recording is active.
+	if writeFailed || emptied && (c.participants.lobby.Waiting() > 0 || c.recordings.isActive()) {
 		r.state.syncMUC(now)
 	}
 }
@@ -105,10 +105,13 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 		case room.Send:
 			r.peers.send(e.To, wire.Replica{Room: c.jid, Message: e.Message})
 		case room.Appeared:
+			c.recordings.rosterChanged()
 			r.remotes.add(now, room.Member(e))
 		case room.Changed:
+			c.recordings.rosterChanged()
 			r.remotes.update(now, room.Member(e))
 		case room.Vanished:
+			c.recordings.rosterChanged()
 			c.observer.vanished(e.Removal)
 			r.remotes.remove(now, e.Removal)
 		case room.Groupchat:
@@ -142,8 +145,10 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case sfu.VideoMap:
+			c.recordings.mapped(e.To, e.Mapped)
 			c.roster.send(e.To, videoMap(e))
 		case sfu.AudioMap:
+			c.recordings.mapped(e.To, e.Mapped)
 			c.roster.send(e.To, audioMap(e))
 		case sfu.Forwarded:
 			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})
@@ -158,6 +163,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 		case sfu.Dominant:
 			c.replication.speakers.announceDominant(e)
 			c.exchange.setSpeaker(e.Endpoint)
+			c.recordings.setSpeaker(e.Endpoint)
 			c.muc.SetSpeaker(now, string(e.Endpoint))
 			c.roster.broadcast(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
 		case sfu.Announce:

@@ -183,11 +183,12 @@ func (x *exchange) notifySubscribers(now time.Time, sends []route.Send, changes 
 	x.applyServing(now, changes)
 }
 
-// AwaitHandOff returns when no other node uses this one as its relay or ingress, after five seconds at the latest.
+// AwaitHandOff returns when no other node uses this one as its relay or ingress and others have taken over its
+// recordings, after five seconds at the latest.
 func (r *Rooms) AwaitHandOff(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handOffTimeout)
 	defer cancel()
-	for slices.ContainsFunc(r.Reports(ctx), func(room Report) bool { return room.Relaying }) {
+	for slices.ContainsFunc(r.Reports(ctx), func(room Report) bool { return room.Relaying || room.Recording }) {
 		select {
 		case <-time.After(tickInterval):
 		case <-ctx.Done():

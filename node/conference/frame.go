@@ -117,6 +117,8 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		p.catchUp.handleRecall(from, f)
 	case wire.Recalled:
 		return p.catchUp.handleRecalled(now, from, f)
+	case wire.Recorder:
+		c.recordings.handleAnswer(now, from, f)
 	case wire.Lost:
 		p.connectivity.handleReport(from, f.Endpoints)
 	default:

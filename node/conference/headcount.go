@@ -20,6 +20,7 @@ type headcount struct {
 		invite(time.Time, *participant)
 		terminate(now time.Time, p *participant, reason string)
 	}
+	recordings interface{ isActive() bool }
 
 	aloneSince time.Time
 	loneEnded  bool // media has ended because nobody was left to talk to
@@ -29,11 +30,19 @@ func (h *headcount) hasCompany() bool { return h.aloneSince.IsZero() && !h.loneE
 
 func (h *headcount) participantJoined() { h.loneEnded = false }
 
+// count returns the number of those who are in this room. A recording counts as one of them.
+func (h *headcount) count() int {
+	if h.recordings.isActive() {
+		return h.roster.present() + 1
+	}
+	return h.roster.present()
+}
+
 // update invites the participants that were waiting for company, and starts the timeout of a participant who is alone
 // or has only lost connections for company. Participants whose connection is lost are still invited: they do have
 // company, and no other way back.
 func (h *headcount) update(now time.Time) {
-	all := h.roster.present()
+	all := h.count()
 	if all < 2 || all-h.connectivity.lostCount() == 1 {
 		if h.aloneSince.IsZero() {
 			h.aloneSince = now
@@ -63,7 +72,7 @@ func (h *headcount) Tick(now time.Time) {
 
 func (h *headcount) endLoneSession(now time.Time) {
 	h.aloneSince, h.loneEnded = time.Time{}, true
-	alone := h.roster.present() < 2
+	alone := h.count() < 2
 	for id, p := range h.roster.local {
 		if alone || !h.connectivity.isLost(id) {
 			h.jingle.terminate(now, p, "expired")

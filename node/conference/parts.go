@@ -87,6 +87,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 		jingle: &c.participants.jingle,
 	}
 	c.observer = newObserver(c)
+	wireRecordings(c)
 	c.timers = listTimers(c)
 	cfg.Mesh.Enter(jid, meshRoom{c})
 	return c
@@ -119,6 +120,7 @@ func listTimers(c *Conference) []timer {
 		&p.catchUp,
 		&p.absentees,
 		&p.topology,
+		&c.recordings,
 		timerFuncs{tick: p.stats.collect},
 		&p.forwarding,
 		timerFuncs{tick: c.exchange.shed},
@@ -134,6 +136,7 @@ func newMUC(c *Conference) *muc.Room {
 		Domain:   c.cfg.Domain,
 		Modules:  c.cfg.Modules,
 		Settings: c.cfg.Settings,
+		Recorder: c.cfg.Recorder.Offer(),
 		Stamp:    c.replica.Stamp,
 		Lost:     func(nick string) bool { return c.participants.connectivity.isLost(room.EndpointID(nick)) },
 	}
@@ -178,7 +181,7 @@ func wireMedia(c *Conference) {
 		headcount: &p.headcount, sources: &p.sources, forwarding: &p.forwarding, state: &r.state,
 	}
 	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
-	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle}
+	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle, recordings: &c.recordings}
 	p.forwarding = forwarding{sfu: c.sfu, roster: c.roster, effects: c}
 	p.channels = channels{
 		env: c.env, roster: c.roster, peers: &r.peers,
@@ -222,14 +225,14 @@ func wireReplication(c *Conference) {
 	r.opening = opening{muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, state: &r.state, enteredAt: time.Now()}
 	r.state = roomState{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
-		lobby: &p.lobby, confirmations: &r.confirmations,
+		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings,
 	}
 	r.confirmations = confirmations{env: c.env, muc: c.muc, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
 		channelAccess: &p.channelAccess, headcount: &p.headcount, standby: &p.standby, speakers: &r.speakers, exchange: c.exchange,
 	}
-	r.speakers = speakers{env: c.env, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers}
+	r.speakers = speakers{env: c.env, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, recordings: &c.recordings}
 	r.commands = commands{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, pending: make(map[uint64]*command),
 	}
@@ -240,6 +243,14 @@ func wireReplication(c *Conference) {
 	}
 	if c.isBreakout() { // the tickets of the main room apply
 		r.tickets.authority = nil
+	}
+}
+
+func wireRecordings(c *Conference) {
+	p, r := &c.participants, &c.replication
+	c.recordings = recordings{
+		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
+		opening: &r.opening, state: &r.state, headcount: &p.headcount, connectivity: &p.connectivity, supervisor: c.supervisor,
 	}
 }
 

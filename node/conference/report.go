@@ -18,6 +18,7 @@ type Report struct {
 	Nodes        []string // the holders, this node first
 	Sequencer    string
 	Relaying     bool // this node is another's relay or ingress
+	Recording    bool // this node records it
 	Participants []ParticipantReport
 	Sources      []SourceReport
 }
@@ -72,7 +73,7 @@ func (r *Rooms) Reports(ctx context.Context) []Report {
 func (c *Conference) report(now time.Time) Report {
 	rep := Report{
 		Room: c.jid, Nodes: []string{string(c.self)}, Sequencer: string(c.replica.Sequencer()),
-		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.relaying(),
+		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.relaying(), Recording: c.recordings.isCapturing(),
 	}
 	for _, n := range c.replication.peers.holders {
 		rep.Nodes = append(rep.Nodes, string(n))

@@ -18,6 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/cascade/session"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
+	"github.com/atoll-mesh/atoll/node/internal/record"
 	"github.com/atoll-mesh/atoll/node/internal/webhook/lifecycle"
 	"github.com/atoll-mesh/atoll/signaling/focus"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -101,6 +102,8 @@ type Config struct {
 	Serving func(node identity.Name, since time.Time) bool
 	// Observe is told who comes and goes, on the room's loop. It must not block, and may be nil.
 	Observe func(lifecycle.Change)
+	// Recorder runs this node's recordings. Nil means that it has neither a store nor streams.
+	Recorder *record.Service
 	// Rand is the source of SSRCs and initial sequence numbers. Nil means crypto/rand.
 	Rand func() uint32
 }
@@ -141,6 +144,9 @@ func NewRooms(cfg Config) *Rooms {
 	}
 	if cfg.Mesh == nil {
 		cfg.Mesh = &noMesh{}
+	}
+	if cfg.Recorder == nil {
+		cfg.Recorder = new(record.Service)
 	}
 	if cfg.Policy == nil {
 		cfg.Policy = func() *binding.Policy { return nil }

@@ -18,11 +18,12 @@ const speakingVersion = 5
 // speakers exchanges the active speakers and the dominant speaker with the other nodes.
 type speakers struct {
 	*env
-	sfu     *sfu.Room
-	replica interface{ Sequencer() identity.Name }
-	roster  *roster
-	effects effectSink
-	peers   *peers
+	sfu        *sfu.Room
+	replica    interface{ Sequencer() identity.Name }
+	roster     *roster
+	effects    effectSink
+	peers      *peers
+	recordings interface{ isCapturing() bool }
 
 	deciding bool // this node has announced a dominant speaker
 }
@@ -52,7 +53,7 @@ func (s *speakers) announceDominant(e sfu.Dominant) {
 // resignIfDeaf leaves the decision to the other nodes when the sequencer receives no audio, because all its clients
 // are in breakout rooms or in the lobby.
 func (s *speakers) resignIfDeaf(time.Time) {
-	if !s.deciding {
+	if !s.deciding || s.recordings.isCapturing() {
 		return
 	}
 	for _, p := range s.roster.local {

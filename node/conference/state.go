@@ -21,6 +21,10 @@ type roomState struct {
 	standby       interface{ pushRecords(time.Time, *participant) }
 	lobby         interface{ Waiting() int }
 	confirmations interface{ copied(sum uint32) }
+	recordings    interface {
+		stateChanged(time.Time)
+		isHolding() bool
+	}
 
 	changes, weightyChanges uint64
 }
@@ -32,15 +36,15 @@ func (s *roomState) version() uint64 { return s.changes }
 func (s *roomState) weightyVersion() uint64 { return s.weightyChanges }
 
 func (s *roomState) isWeighty(key string) bool {
-	if s.cfg.Modules.Owner(key) != nil {
-		return slices.Contains(s.cfg.Modules.Schema.Restricting(), key)
+	if m := s.cfg.Modules.Owner(key); m != nil {
+		return m.Weighty || slices.Contains(s.cfg.Modules.Schema.Restricting(), key)
 	}
 	return !strings.HasPrefix(key, room.FieldAffiliation.Key) || s.replica.Value(key) != "member"
 }
 
 // register tells the directory that this node holds the room, and gives it the room state.
 func (s *roomState) register() {
-	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 {
+	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.recordings.isHolding() {
 		return
 	}
 	header := wire.AppendHeader(nil, []room.State{s.replica.Snapshot()})
@@ -78,6 +82,7 @@ func (s *roomState) changed(now time.Time, keys []string) {
 		s.weightyChanges++
 	}
 	s.syncMUC(now)
+	s.recordings.stateChanged(now)
 	if slices.ContainsFunc(s.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(keys, key) }) {
 		s.standby.pushRecords(now, nil) // with an older record, occupants would face the new restriction after a crash
 	}
