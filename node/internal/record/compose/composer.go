@@ -13,13 +13,14 @@
 //   - when the source has for 2 s been gone, sent another codec or nothing that decodes;
 //   - when a camera has sent nothing for 2 s. A screen may be quiet for any time.
 //
-// Every source has buffers of its own, of at most 256 KB for audio and 10 MB for video. What does not fit is lost to
-// that source alone.
+// Every source has buffers of its own, for 256 KB of audio, or 4 MB each of video packets and frames. What does not
+// fit is lost to that source alone.
 package compose
 
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -48,7 +49,7 @@ const (
 
 // Config configures a [Composer].
 type Config struct {
-	// Start is the time of the file's timestamp 0.
+	// Start is the time of the file's timestamp 0. With a monotonic reading, steps of the system clock do no harm.
 	Start time.Time
 	// KeyframeInterval is how long the video may go without a keyframe before one is requested. The default is 10 s.
 	KeyframeInterval time.Duration
@@ -120,6 +121,9 @@ func New(config Config) (*Composer, error) {
 func (c *Composer) SetSource(now time.Time, ssrc uint32, source Source) {
 	s := c.slots[ssrc]
 	if s == nil {
+		if len(c.slots) >= maxSlots {
+			maps.DeleteFunc(c.slots, func(_ uint32, s *slot) bool { return s.stream == nil })
+		}
 		if len(c.slots) >= maxSlots {
 			return
 		}

@@ -1,7 +1,8 @@
 // Package opus decodes and encodes mono Opus at 48 kHz. It is an engine, and the only user of gopus. That library is
 // young and reads what strangers send, so a panic in it becomes an error here, and its output is checked.
 //
-// The library's assembly stays on: the tag purego would have to be given to every build.
+// The library's assembly stays on: the tag purego would have to be given to every build, and makes encoding about a
+// third dearer.
 package opus
 
 import (

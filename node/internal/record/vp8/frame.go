@@ -41,7 +41,7 @@ type Checker struct {
 }
 
 // Check returns an error for a frame that must not be played, and for a keyframe beyond the stream's budget, which is
-// about three per second at 720 lines.
+// about four per second at 720 lines.
 func (c *Checker) Check(now time.Duration, frame []byte) error {
 	area, err := checkHeader(frame)
 	if err != nil || area == 0 {
