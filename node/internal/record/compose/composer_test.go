@@ -236,6 +236,23 @@ func TestKeyframeInterval(t *testing.T) {
 	}
 }
 
+// The SFU asks for the keyframe with which a camera resumes. A second one would cost everybody who watches.
+func TestIdleCameraIsNotAskedForKeyframes(t *testing.T) {
+	for _, screen := range []bool{false, true} {
+		r := newRig(t)
+		a, b := r.join(0), r.join(0)
+		a.microphone.on, b.microphone.on = false, false
+		r.show(a, screen)
+		r.at(second, func() { r.show(b, false) })
+		r.at(6*second, func() { r.show(a, screen) })
+		rec := r.finish(7 * second)
+		rec.wantShown(t, map[time.Duration]int{6100 * milli: 1})
+		if asked := len(r.requests) > 0; asked != screen {
+			t.Errorf("screen %v: requests at %v", screen, r.requests)
+		}
+	}
+}
+
 func TestCard(t *testing.T) {
 	for name, c := range map[string]struct {
 		screen bool

@@ -144,7 +144,7 @@ func (c *Composer) keyframeRequests(now time.Duration) (ssrcs []uint32) {
 		if p != c.stage.shown {
 			since = max(since, c.file.Duration()-maxKeyframeLead) // an older one has been passed over
 		}
-		if p.Name == wanted.name && now >= p.nextRequest && p.WantsKeyframe(now, since) {
+		if p.Name == wanted.name && now >= p.nextRequest && p.WantsKeyframe(now, since, p.Screen) {
 			ssrcs, p.nextRequest = append(ssrcs, p.ssrc), now+requestInterval
 		}
 	}

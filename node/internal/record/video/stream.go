@@ -24,6 +24,7 @@ const (
 	maxRepair   = 2500 * time.Millisecond
 	minPatience = 250 * time.Millisecond
 	maxPatience = time.Second
+	idleTimeout = 1500 * time.Millisecond
 
 	// Packets and frames are each limited to 3 s of about 10 Mbit/s.
 	maxBytes   = 4 << 20
@@ -244,9 +245,9 @@ func (s *Stream) Stalled(screen bool) (since time.Duration, ok bool) {
 }
 
 // WantsKeyframe reports whether the sender should be asked for a keyframe: none has arrived after since, or what follows
-// the last is not going to decode.
-func (s *Stream) WantsKeyframe(now, since time.Duration) bool {
-	if !s.receiving || s.closed {
+// the last is not going to decode. A camera that is idle resumes with a keyframe anyway.
+func (s *Stream) WantsKeyframe(now, since time.Duration, screen bool) bool {
+	if !s.receiving || s.closed || !screen && now-s.lastPacket > idleTimeout {
 		return false
 	}
 	if !s.synced || s.lastKeyframe < since {
