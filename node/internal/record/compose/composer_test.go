@@ -191,6 +191,53 @@ func TestMalformedFrameIsLeftOut(t *testing.T) {
 	}
 }
 
+func TestLastPacketOfAStaticScreenIsLost(t *testing.T) {
+	r := newRig(t)
+	s := r.join(0)
+	s.microphone.on = false
+	r.show(s, true)
+	r.tamper = func(_ *sender, p *rtp.Packet) (time.Duration, bool) {
+		s.camera.on = !p.Marker || r.now < second
+		return 0, !s.camera.on
+	}
+	r.finish(2 * second)
+	if !cmp.Equal(r.requests, []time.Duration{1500 * milli}) {
+		t.Errorf("requests at %v", r.requests)
+	}
+}
+
+func TestOversizedFrameIsLeftOut(t *testing.T) {
+	r := newRig(t)
+	s := r.join(0)
+	s.microphone.on = false
+	r.show(s, false)
+	normal := s.frame
+	s.frame = func(n int, key bool) ([]byte, bool) {
+		if n == 25 {
+			return plainFrame(false, 3<<20), false
+		}
+		return normal(n, key)
+	}
+	rec := r.finish(3 * second)
+	rec.wantShown(t, map[time.Duration]int{2 * second: 1})
+	if len(r.file) > 1<<20 {
+		t.Errorf("the file has %d bytes", len(r.file))
+	}
+}
+
+func TestKeyframeOvertakesTheStage(t *testing.T) {
+	r := newRig(t)
+	s := r.join(0)
+	r.SetSource(r.clock(), s.camera.ssrc, Source{Name: s.name("v")})
+	r.at(second, func() { s.camera.on, s.needsKeyframe = true, true })
+	r.at(1300*milli, func() { r.SetStage(r.clock(), s.name("v")) })
+	rec := r.finish(2 * second)
+	rec.wantShown(t, map[time.Duration]int{1250 * milli: 1})
+	if len(r.requests) > 0 {
+		t.Errorf("requests at %v", r.requests)
+	}
+}
+
 func TestPadding(t *testing.T) {
 	r := newRig(t)
 	s := r.join(0)

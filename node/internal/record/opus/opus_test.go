@@ -14,8 +14,9 @@ import (
 type faulty func(pcm []float32)
 
 func (f faulty) DecodeWithFEC(_ []byte, pcm []float32, _ bool) (int, error) { f(pcm); return 2, nil }
-func (f faulty) Encode(pcm []float32, _ []byte) (int, error)                { f(pcm); return 2, nil }
-func (faulty) Reset()                                                       {}
+
+func (f faulty) Encode(pcm []float32, _ []byte) (int, error) { f(pcm); return 2, nil }
+func (faulty) Reset()                                        {}
 
 func tone(n int) []float32 {
 	pcm := make([]float32, 960)

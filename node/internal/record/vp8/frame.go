@@ -2,8 +2,11 @@
 //
 // Firefox and ffmpeg skip a bad frame, but Chromium ends the playback when libvpx rejects one. libvpx does that for a bad
 // header or partition size, and for a keyframe whose data runs out if it is the first after a seek or a change of size.
-// So every header is checked and every keyframe is decoded. Other damage only spoils the picture, with one exception
-// that is too dear to find: an interframe with several token partitions whose data runs out. Browsers send one partition.
+// So every header is checked and every keyframe is decoded. Other damage only spoils the picture.
+//
+// Two faults, which take a forged stream, are missed and can stop Chromium at that place: a keyframe that runs out within
+// its very last symbol, and an interframe that runs out in one of several token partitions. Finding the second would mean
+// parsing every frame. libwebrtc's software encoder sends one partition; more are allowed for the sake of other encoders.
 package vp8
 
 import (

@@ -381,6 +381,12 @@ func FuzzFinish(f *testing.F) {
 	f.Add(a)
 	f.Add(m.b)
 	f.Fuzz(func(t *testing.T, b []byte) {
+		// Valid checksums let the damage reach the parser of blocks.
+		b = bytes.Clone(b)
+		clusters, _ := scanClusters(section(b), headSize, int64(len(b)))
+		for _, c := range clusters {
+			sealCluster(b[c.offset : c.end()-checksumSize])
+		}
 		_, _ = Coverage(section(b))
 		_, _, _ = Join(newMemory(nil), []*io.SectionReader{section(b), section(a)})
 		m := newMemory(b)
