@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -93,14 +94,16 @@ type Archive struct {
 	stop, abort    context.CancelFunc
 	workers        sync.WaitGroup
 	limitsDue      chan struct{}
+	slowUntil      atomic.Int64 // Unix nanoseconds; see slowPeriod
 
-	surveys, lookups, finishes, uploads, joins, downloads semaphore
+	surveys, lookups, finishes, uploads, joins semaphore
 
-	mu     sync.Mutex
-	jobs   map[string]*job
-	found  map[string]*finding
-	swept  map[identity.Name]sweep
-	totals Stats
+	mu        sync.Mutex
+	jobs      map[string]*job
+	found     map[string]*finding
+	swept     map[identity.Name]sweep
+	downloads map[string]int // by ID, and for "" of all
+	totals    Stats
 }
 
 // Open prepares the spool and the store. It contacts nobody.
@@ -108,10 +111,9 @@ func Open(cfg Config) (*Archive, error) {
 	a := &Archive{
 		cfg: cfg, self: string(cfg.Self), links: cfg.Secret.Derive("recording link"), opened: time.Now(), limitsDue: make(chan struct{}, 1),
 		endpoint: transfer.Endpoint{Self: string(cfg.Self), Key: cfg.Secret.Derive("recording transfer"), Dial: cfg.Network.DialContext},
-		jobs:     make(map[string]*job), found: make(map[string]*finding), swept: make(map[identity.Name]sweep),
+		jobs:     make(map[string]*job), found: make(map[string]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
-		downloads: make(semaphore, 256),
 	}
 	var err error
 	switch {

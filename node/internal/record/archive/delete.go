@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
@@ -29,10 +30,15 @@ func (a *Archive) Delete(ctx context.Context, id string) (Deletion, error) {
 		return Deletion{}, ErrNotFound
 	}
 	s, err := a.find(ctx, id)
+	if err != nil {
+		return Deletion{}, err
+	}
+	return a.delete(ctx, id, s)
+}
+
+func (a *Archive) delete(ctx context.Context, id string, s survey) (Deletion, error) {
 	found := len(s.copies)+len(s.withheld) > 0
 	switch {
-	case err != nil:
-		return Deletion{}, err
 	case s.writing:
 		return Deletion{}, ErrRecording
 	case !found && len(s.absent) == 0:
@@ -65,9 +71,7 @@ func (a *Archive) purge(ctx context.Context, id string) error {
 	}
 	// The files go even if there is no room for a tombstone, because deleting is how an operator makes room. The job tries the tombstones again.
 	errs := []error{a.spool.MarkDeleted(id)}
-	if a.exports != nil {
-		a.exports.remove(id)
-	}
+	a.exports.remove(id)
 	copies := a.spool.Copies(id)
 	for _, c := range copies {
 		if c.State != settle.Writing {
@@ -86,15 +90,15 @@ func (a *Archive) purge(ctx context.Context, id string) error {
 
 // completeDeletion removes the copies of a deleted recording, here and at the peers that have missed the deletion.
 func (a *Archive) completeDeletion(id string, s survey) error {
-	ctx, cancel := context.WithTimeout(a.alive, deleteTimeout+roundTripAllowance)
-	defer cancel()
 	holders := s.withheld[id]
 	for _, c := range s.copies {
 		if c.Holder != a.self {
 			holders = append(holders, identity.Name(c.Holder))
 		}
 	}
-	a.resweep(a.askAll(ctx, a.membersNamed(holders...), task{Op: opDelete, ID: id}, nil).silent(a.cfg.Self))
+	a.resweep(a.askAll(a.alive, a.membersNamed(holders...), task{Op: opDelete, ID: id}, nil).silent(a.cfg.Self))
+	ctx, cancel := context.WithTimeout(a.alive, patientTimeout)
+	defer cancel()
 	if err := a.purge(ctx, id); err != nil {
 		return fmt.Errorf("delete a recording: %w", err)
 	}
@@ -126,8 +130,16 @@ func (a *Archive) applyLimits(ctx context.Context) {
 		records[i] = c.Record
 	}
 	for _, id := range (catalog.Limits{MaxAge: a.cfg.MaxAge, MaxBytes: a.cfg.MaxBytes}).Exceeded(time.Now(), records) {
-		if _, err := a.Delete(ctx, id); err != nil && ctx.Err() != nil {
-			return // other errors mean that it still goes on, or that another node was quicker
+		s, err := a.find(ctx, id)
+		if err != nil {
+			return
 		}
+		// A fragment or a duplicate in this store is no reason to delete the whole recording from another.
+		best, _, ok := settle.Best(s.copies)
+		if ok && !slices.ContainsFunc(records, func(r catalog.Record) bool { return r.Tag == best.Tag }) {
+			a.wake(id)
+			continue
+		}
+		_, _ = a.delete(ctx, id, s) // fails if it still goes on, or if another node was quicker
 	}
 }

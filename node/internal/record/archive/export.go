@@ -133,7 +133,7 @@ func (x *exports) convert(ctx context.Context, name string, copies []settle.Copy
 		return 0, err
 	}
 	defer func() { _ = video.Close() }()
-	if err := a.cfg.Export.MP4(ctx, video, name); err != nil {
+	if err := a.cfg.Export.MP4(ctx, io.NewSectionReader(video, 0, r.Bytes), name); err != nil {
 		return 0, err
 	}
 	info, err := os.Stat(name)
@@ -168,6 +168,9 @@ func (x *exports) trim() {
 }
 
 func (x *exports) remove(id string) {
+	if x == nil {
+		return
+	}
 	x.mu.Lock()
 	e := x.files[id]
 	delete(x.files, id)

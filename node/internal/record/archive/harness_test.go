@@ -27,6 +27,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/internal/record/timeline"
 	"github.com/atoll-mesh/atoll/node/internal/record/webm"
+	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/tools/simnet"
 )
 
@@ -56,7 +57,7 @@ type node struct {
 	cluster *cluster
 	host    *simnet.Host
 	cfg     Config
-	server  *http.Server
+	server  *web.Server
 	running sync.WaitGroup
 
 	// Guarded by cluster.mu.
@@ -130,7 +131,7 @@ func (n *node) start() {
 	if err != nil {
 		n.cluster.t.Fatal(err)
 	}
-	server := &http.Server{Handler: a, WriteTimeout: 2 * time.Minute}
+	server := web.NewServer(web.Public(web.Config{Log: n.cfg.Log}, web.Services{Recordings: a}), nil, false, n.cfg.Log)
 	n.Archive, n.server = a, server
 	n.update(func() { n.member.State, n.handle = member.Alive, a.Handle; n.member.Started++ })
 	n.running.Go(func() { _ = server.Serve(tappedListener{l, n.cluster}) })
@@ -144,7 +145,7 @@ func (n *node) kill() {
 	n.abort()
 	n.mu.Unlock()
 	n.host.Kill()
-	_ = n.server.Close()
+	_ = n.server.Shutdown(n.alive)
 	n.running.Wait()
 	n.workers.Wait()
 }

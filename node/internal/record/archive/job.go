@@ -164,7 +164,7 @@ func (a *Archive) round(j *job, leaving bool) (outcome, error) {
 			finishErr = errors.Join(finishErr, a.finishes.do(a.alive, func() error { return a.spool.Finish(c.Record) }))
 		}
 	}
-	s, err := a.find(a.alive, j.id)
+	s, err := a.findToSettle(a.alive, j.id)
 	if err != nil {
 		return waiting, err
 	}

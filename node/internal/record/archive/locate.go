@@ -46,7 +46,7 @@ func (a *Archive) locate(ctx context.Context, id string) (survey, error) {
 // complete does not end with the request that began the survey, because others wait for it.
 func (a *Archive) complete(f *finding, id string) {
 	defer close(f.done)
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*patientTimeout)
 	defer cancel()
 	f.survey, f.err = a.find(ctx, id)
 	a.mu.Lock()

@@ -23,7 +23,11 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/record/transfer"
 )
 
-const routePrefix = "/api/v1/recordings/"
+const (
+	routePrefix = "/api/v1/recordings/"
+	// maxDownloads is for all links together. One recording may take half, so that one link cannot block the others.
+	maxDownloads = 512
+)
 
 // The files of a recording.
 const (
@@ -44,6 +48,11 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("Access-Control-Allow-Origin", "*") // the player follows a redirect to another node
 	header.Set("Access-Control-Expose-Headers", "Retry-After, Content-Range")
 	header.Set("Cache-Control", "no-store")
+	if r.Method == http.MethodOptions {
+		header.Set("Access-Control-Allow-Headers", "Range, If-Range, Cache-Control, Pragma")
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		header.Set("Allow", "GET, HEAD")
 		http.Error(w, "want GET", http.StatusMethodNotAllowed)
@@ -55,8 +64,31 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusGone)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusForbidden)
+	case !a.admit(id):
+		retryLater(w, http.StatusServiceUnavailable, "too many downloads at this node")
 	default:
+		defer a.dismiss(id)
 		a.serve(w, r, request{id: id, name: name, token: token, expires: expires})
+	}
+}
+
+func (a *Archive) admit(id string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.downloads[""] >= maxDownloads || a.downloads[id] >= maxDownloads/2 {
+		return false
+	}
+	a.downloads[""]++
+	a.downloads[id]++
+	return true
+}
+
+func (a *Archive) dismiss(id string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.downloads[""]--
+	if a.downloads[id]--; a.downloads[id] == 0 {
+		delete(a.downloads, id)
 	}
 }
 
@@ -78,13 +110,6 @@ func (a *Archive) serve(w http.ResponseWriter, r *http.Request, q request) {
 	header.Set("X-Robots-Tag", "noindex")
 	if !catalog.ValidID(q.id) || !slices.Contains([]string{fileInfo, fileWebM, fileMP4, fileChapters, fileTimeline}, q.name) {
 		http.Error(w, "there is no such file", http.StatusNotFound)
-		return
-	}
-	select {
-	case a.downloads <- struct{}{}:
-		defer a.downloads.release()
-	default:
-		retryLater(w, http.StatusServiceUnavailable, "too many downloads at this node")
 		return
 	}
 	// A copy may be replaced between finding and opening it.

@@ -42,7 +42,7 @@ func (a *Archive) take(step settle.Step, copies []settle.Copy) error {
 	// An attempt to store this spare may have left files without a record.
 	ctx, cancel := context.WithTimeout(a.alive, lookupTimeout)
 	defer cancel()
-	_, _ = useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store.Remove(ctx, c.ID, c.Tag) }) // else they go with the recording
+	_, _ = useStore(ctx, a, func() (struct{}, error) { return struct{}{}, a.store.Abandon(ctx, c.ID, c.Tag) }) // else they go with the recording
 	return nil
 }
 

@@ -60,13 +60,27 @@ func (s survey) byID() map[string][]settle.Copy {
 	return recordings
 }
 
-// find asks all nodes for their copies of a recording.
+// find asks all nodes for their copies of a recording. If none has any and a store has failed, it asks again with more patience.
 func (a *Archive) find(ctx context.Context, id string) (survey, error) {
+	s, err := a.survey(ctx, task{Op: opFind, ID: id}, nil)
+	if err == nil && len(s.copies)+len(s.withheld)+len(s.deleted) == 0 && (s.ownError != "" || len(s.silent(a.cfg.Self)) > 0) {
+		return a.askAll(ctx, a.cfg.Cluster.Members(), task{Op: opFind, ID: id, Patient: true}, nil), ctx.Err()
+	}
+	return s, err
+}
+
+// findToSettle always waits for this node's store, which a job cannot do without.
+func (a *Archive) findToSettle(ctx context.Context, id string) (survey, error) {
+	own := a.perform(ctx, task{Op: opFind, From: a.cfg.Self, ID: id, Patient: true})
+	return a.survey(ctx, task{Op: opFind, ID: id}, &own)
+}
+
+func (a *Archive) survey(ctx context.Context, t task, own *reply) (survey, error) {
 	if err := a.surveys.acquire(ctx); err != nil {
 		return survey{}, err
 	}
 	defer a.surveys.release()
-	return a.askAll(ctx, a.cfg.Cluster.Members(), task{Op: opFind, ID: id}, nil), ctx.Err()
+	return a.askAll(ctx, a.cfg.Cluster.Members(), t, own), ctx.Err()
 }
 
 // list asks the members, which include this node, for all their copies.
@@ -128,15 +142,17 @@ func (s *survey) add(m member.Member, r reply) {
 
 // ask returns an empty reply for a release that does not know the task.
 func (a *Archive) ask(ctx context.Context, m member.Member, t task) reply {
-	ctx, cancel := context.WithTimeout(ctx, t.timeout()+roundTripAllowance)
+	gossip, cancel := context.WithTimeout(ctx, t.gossipTimeout()+roundTripAllowance)
 	defer cancel()
 	request, _ := json.Marshal(envelope[task]{&t}) // cannot fail: only strings and numbers
-	response, err := a.cfg.Cluster.Ask(ctx, m, request)
+	response, err := a.cfg.Cluster.Ask(gossip, m, request)
 	var r reply
 	if err == nil && len(response) > 0 {
 		err = json.Unmarshal(response, &envelope[reply]{&r})
 	}
 	if err == nil && r.Large {
+		ctx, cancel := context.WithTimeout(ctx, t.timeout()+listTimeout/2)
+		defer cancel()
 		var body io.ReadCloser
 		if body, err = a.fetch(ctx, m, t); err == nil {
 			defer func() { _ = body.Close() }()

@@ -36,6 +36,9 @@ func (a *Archive) sweep(ctx context.Context) {
 			complete = a.wake(id) && complete
 		}
 	}
+	for id := range s.deleted {
+		a.exports.remove(id)
+	}
 	if complete {
 		due = s.silent(a.cfg.Self)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -19,11 +20,12 @@ const (
 	// maxReplyBytes leaves room for the envelope in the 16 KiB of an answer at the gossip port.
 	maxReplyBytes = 15 << 10
 
-	lookupTimeout = 2 * time.Second
-	deleteTimeout = 10 * time.Second
-	listTimeout   = 20 * time.Second
-	// quickListTimeout is how long a listing may occupy one of the few tasks that a node serves at once.
-	quickListTimeout = time.Second
+	// lookupTimeout is short, so that a store that hangs delays little that the spools can serve.
+	lookupTimeout  = 2 * time.Second
+	patientTimeout = 10 * time.Second
+	// slowPeriod is how long lookups that are not patient leave a store alone after it has timed out.
+	slowPeriod  = 5 * time.Second
+	listTimeout = 20 * time.Second
 )
 
 // The operations of a task.
@@ -49,17 +51,27 @@ type task struct {
 	Offset int64         `json:"offset,omitempty"`
 	// Digest is that of the asker's store. A peer with the same leaves its stored copies out of a listing.
 	Digest string `json:"digest,omitempty"`
+	// Patient waits for a slow store.
+	Patient bool `json:"patient,omitempty"`
 }
 
 // timeout is how long the node that performs the task may take.
 func (t task) timeout() time.Duration {
-	switch t.Op {
-	case opList:
+	switch {
+	case t.Op == opList:
 		return listTimeout
-	case opDelete:
-		return deleteTimeout
+	case t.Op == opDelete, t.Patient:
+		return patientTimeout
 	}
 	return lookupTimeout
+}
+
+// gossipTimeout is timeout for a task at the gossip port, which serves only a few at once. A slower listing is repeated by transfer.
+func (t task) gossipTimeout() time.Duration {
+	if t.Op == opList {
+		return lookupTimeout
+	}
+	return t.timeout()
 }
 
 type reply struct {
@@ -79,14 +91,11 @@ func (a *Archive) Handle(ctx context.Context, request []byte) ([]byte, bool) {
 	if a == nil || json.Unmarshal(request, &e) != nil || e.Body == nil {
 		return nil, false
 	}
-	if e.Body.Op == opList {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, quickListTimeout)
-		defer cancel()
-	}
+	ctx, cancel := context.WithTimeout(ctx, e.Body.gossipTimeout())
+	defer cancel()
 	r := a.perform(ctx, *e.Body)
 	response, err := json.Marshal(envelope[reply]{&r})
-	if len(response) > maxReplyBytes || ctx.Err() != nil {
+	if len(response) > maxReplyBytes || e.Body.Op == opList && ctx.Err() != nil {
 		response, err = json.Marshal(envelope[reply]{&reply{Large: true}})
 	}
 	return response, err == nil
@@ -113,7 +122,7 @@ func (a *Archive) handleTransfer(ctx context.Context, request []byte) (io.ReadCl
 		held = a.disclose(t.From, reply{Copies: a.spooled(t.ID), Deleted: a.spool.Deleted(t.ID)})
 	}
 	if !slices.ContainsFunc(held.Copies, isWanted) { // only then does the store have to be up
-		held = a.perform(ctx, task{Op: opFind, From: t.From, ID: t.ID})
+		held = a.perform(ctx, task{Op: opFind, From: t.From, ID: t.ID, Patient: true})
 	}
 	i := slices.IndexFunc(held.Copies, isWanted)
 	if i < 0 || len(held.Deleted) > 0 {
@@ -128,15 +137,15 @@ func (a *Archive) perform(ctx context.Context, t task) (r reply) {
 	var err error
 	switch {
 	case t.Op == opList:
-		r, err = a.holdings(ctx, "", t.Digest)
+		r, err = a.holdings(ctx, task{Digest: t.Digest, Patient: true})
 	case !catalog.ValidID(t.ID):
 		err = errors.New("invalid ID")
 	case t.Op == opFind:
-		r, err = a.holdings(ctx, t.ID, "")
+		r, err = a.holdings(ctx, task{ID: t.ID, Patient: t.Patient})
 	case t.Op == opSettle:
 		a.wake(t.ID)
 	case t.Op == opDelete:
-		if err = a.purge(ctx, t.ID); err != nil || a.store != nil && len(a.spool.Copies(t.ID)) > 0 {
+		if err = a.purge(ctx, t.ID); err != nil {
 			a.wake(t.ID)
 		}
 	default:
@@ -148,15 +157,21 @@ func (a *Archive) perform(ctx context.Context, t task) (r reply) {
 	return a.disclose(t.From, r)
 }
 
-// holdings returns what this node has of one recording, or of all for "". If the store fails, that is what the spool has.
-func (a *Archive) holdings(ctx context.Context, id, knownDigest string) (reply, error) {
+// holdings returns what this node has of the task's recording, or of all. If the store fails, that is what the spool has.
+func (a *Archive) holdings(ctx context.Context, t task) (r reply, err error) {
 	if a.store == nil {
 		return reply{}, nil
 	}
 	// A copy enters the store before it leaves the spool, so in this order it cannot be missed.
-	spooled := a.spooled(id)
-	r, err := useStore(ctx, a, func() (reply, error) { return a.stored(ctx, id, knownDigest) })
-	r.Copies, r.Deleted = append(r.Copies, spooled...), append(r.Deleted, a.spool.Deleted(id)...)
+	spooled := a.spooled(t.ID)
+	if !t.Patient && time.Now().UnixNano() < a.slowUntil.Load() {
+		err = fmt.Errorf("%s does not answer", a.store)
+	} else if r, err = useStore(ctx, a, func() (reply, error) { return a.stored(ctx, t.ID, t.Digest) }); err == nil {
+		a.slowUntil.Store(0)
+	} else if t.ID != "" && errors.Is(err, context.DeadlineExceeded) {
+		a.slowUntil.Store(time.Now().Add(slowPeriod).UnixNano())
+	}
+	r.Copies, r.Deleted = append(r.Copies, spooled...), append(r.Deleted, a.spool.Deleted(t.ID)...)
 	return r, err
 }
 

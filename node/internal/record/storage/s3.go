@@ -25,6 +25,8 @@ const (
 	// requestAttempts saves a long upload from a single failed request. The caller repeats whole operations.
 	requestAttempts = 2
 	abortTimeout    = 5 * time.Second
+	// stallTimeout lets a server assemble the parts of a large file.
+	stallTimeout = 2 * time.Minute
 )
 
 // S3 names a bucket. No other endpoint or source of credentials is ever used, and no proxy.
@@ -41,7 +43,7 @@ func OpenS3(cfg S3, dial func(ctx context.Context, network, address string) (net
 	if cfg.Endpoint == "" || cfg.Bucket == "" {
 		return nil, errors.New("open the bucket for recordings: want an endpoint and a bucket")
 	}
-	transport := transfer.NewTransport(dial)
+	transport := transfer.NewTransport(dial, stallTimeout)
 	transport.MaxIdleConnsPerHost = parallelReads
 	core, err := minio.NewCore(cfg.Endpoint, &minio.Options{
 		Creds: credentials.NewStaticV4(cfg.AccessKey, cfg.SecretKey, ""), Secure: !cfg.Insecure, Region: cfg.Region,

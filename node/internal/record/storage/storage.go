@@ -150,15 +150,19 @@ func (s *Store) Records(ctx context.Context, index Index) ([]catalog.Record, err
 	known := s.known
 	s.mu.Unlock()
 	records := make([]catalog.Record, len(index.keys))
+	var missing []int
+	for i, name := range index.keys {
+		var cached bool
+		if records[i], cached = known[name]; !cached {
+			missing = append(missing, i)
+		}
+	}
 	var errs [parallelReads]error
 	var readers sync.WaitGroup
-	for worker := range min(parallelReads, len(records)) {
+	for worker := range min(parallelReads, len(missing)) {
 		readers.Go(func() {
-			for i := worker; i < len(records) && errs[worker] == nil; i += parallelReads {
-				var cached bool
-				if records[i], cached = known[index.keys[i]]; !cached {
-					records[i], errs[worker] = s.record(ctx, index.keys[i])
-				}
+			for n := worker; n < len(missing) && errs[worker] == nil; n += parallelReads {
+				records[missing[n]], errs[worker] = s.record(ctx, index.keys[missing[n]])
 			}
 		})
 	}
@@ -209,6 +213,22 @@ func (s *Store) Remove(ctx context.Context, id, tag string) error {
 	if err != nil {
 		return fmt.Errorf("list %s: %w", s, err)
 	}
+	return s.remove(ctx, keys, id, tag)
+}
+
+// Abandon deletes what an interrupted Put has left. It keeps a copy that has its record, because other nodes may rely on that.
+func (s *Store) Abandon(ctx context.Context, id, tag string) error {
+	keys, err := s.backend.keys(ctx, id)
+	if err != nil {
+		return fmt.Errorf("list %s: %w", s, err)
+	}
+	if slices.Contains(keys, key(id, tag, catalog.Description)) {
+		return nil
+	}
+	return s.remove(ctx, keys, id, tag)
+}
+
+func (s *Store) remove(ctx context.Context, keys []string, id, tag string) error {
 	// The video goes before the record, so that an interruption leaves no large file that nothing lists.
 	slices.Sort(keys)
 	slices.Reverse(keys)

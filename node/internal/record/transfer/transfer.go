@@ -39,10 +39,11 @@ import (
 const Path = "/api/v1/recordings/peer"
 
 const (
-	keySize    = 32
-	maxRequest = 16 << 10
-	maxFrame   = 64 << 10
-	maxSkew    = 5 * time.Minute
+	keySize      = 32
+	maxRequest   = 16 << 10
+	maxFrame     = 64 << 10
+	maxSkew      = 5 * time.Minute
+	stallTimeout = 30 * time.Second
 )
 
 type request struct {
@@ -99,7 +100,7 @@ func (e Endpoint) post(ctx context.Context, route Route, body []byte) (io.ReadCl
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/octet-stream")
-	transport := NewTransport(e.Dial)
+	transport := NewTransport(e.Dial, stallTimeout)
 	transport.DisableKeepAlives, transport.TLSClientConfig = true, route.TLS
 	response, err := transport.RoundTrip(r)
 	if err != nil {

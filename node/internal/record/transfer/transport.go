@@ -7,16 +7,12 @@ import (
 	"time"
 )
 
-const (
-	dialTimeout = 5 * time.Second
-	// StallTimeout ends a transfer in which no byte moves. A whole transfer has no limit, because a recording may be of any size.
-	StallTimeout = 30 * time.Second
-)
+const dialTimeout = 5 * time.Second
 
-// NewTransport returns an HTTP transport for large files. It uses no proxy.
-func NewTransport(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Transport {
+// NewTransport returns an HTTP transport for files of any size. It gives up only when no byte has moved for the time stall. It uses no proxy.
+func NewTransport(dial func(ctx context.Context, network, address string) (net.Conn, error), stall time.Duration) *http.Transport {
 	return &http.Transport{
-		DisableCompression: true, IdleConnTimeout: StallTimeout / 2,
+		DisableCompression: true, IdleConnTimeout: stall / 2,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 			defer cancel()
@@ -24,20 +20,23 @@ func NewTransport(dial func(ctx context.Context, network, address string) (net.C
 			if err != nil {
 				return nil, err
 			}
-			return watchedConn{conn}, nil
+			return watchedConn{conn, stall}, nil
 		},
 	}
 }
 
 // watchedConn moves both deadlines with every call, because net/http waits for the response while it still writes the request.
-type watchedConn struct{ net.Conn }
+type watchedConn struct {
+	net.Conn
+	stall time.Duration
+}
 
 func (c watchedConn) Read(p []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(StallTimeout)) // the read reports a closed connection
+	_ = c.SetDeadline(time.Now().Add(c.stall)) // the read reports a closed connection
 	return c.Conn.Read(p)
 }
 
 func (c watchedConn) Write(p []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(StallTimeout)) // the write reports a closed connection
+	_ = c.SetDeadline(time.Now().Add(c.stall)) // the write reports a closed connection
 	return c.Conn.Write(p)
 }
