@@ -46,6 +46,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/operator"
 	"github.com/atoll-mesh/atoll/node/internal/placement"
 	"github.com/atoll-mesh/atoll/node/internal/portcheck"
+	"github.com/atoll-mesh/atoll/node/internal/record"
 	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/internal/relay"
@@ -116,6 +117,7 @@ type Node struct {
 	recordings *archive.Archive // those of the cluster
 	archive    *archive.Archive // the same if this node has a store, else nil
 	ffmpeg     *ffmpeg.Tool     // nil without --ffmpeg
+	recorder   record.Service
 
 	// Operation.
 	drainer  *drain.Drainer

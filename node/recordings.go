@@ -12,8 +12,10 @@ import (
 	"github.com/atoll-mesh/atoll/node/config"
 	"github.com/atoll-mesh/atoll/node/doctor"
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
+	"github.com/atoll-mesh/atoll/node/internal/record"
 	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 const (
@@ -54,6 +56,37 @@ func (n *Node) openRecordings() (err error) {
 	return errors.Join(flagError("--recordings", err), CheckFFmpeg(context.Background(), n.cfg))
 }
 
+// wireRecorder connects the rooms' recorders to the archive and to ffmpeg.
+func (n *Node) wireRecorder() *record.Service {
+	s := &n.recorder
+	s.Draining = func() bool { return n.drainer.Started() }
+	if n.archive != nil {
+		s.Store = recordingStore{n.archive}
+	}
+	if n.ffmpeg != nil && n.ffmpeg.CanStream() {
+		s.Streamer = n.ffmpeg
+	}
+	if n.webhooks != nil {
+		s.OnFailure = n.webhooks.RecordingFailed
+	}
+	return s
+}
+
+// recordingStore is the archive as a [record.Store].
+type recordingStore struct{ *archive.Archive }
+
+func (s recordingStore) Create(id, room string) (record.Part, error) {
+	part, err := s.Archive.Create(id, room)
+	if err != nil {
+		return nil, err
+	}
+	return part, nil
+}
+
+func (s recordingStore) Link(now time.Time, id string) module.RecordingLink {
+	return module.RecordingLink(s.Archive.Link(now, id))
+}
+
 func storeLocation(r config.Recordings) archive.Location {
 	if r.Store.Endpoint == "" {
 		return archive.Location{Folder: r.Store.Folder}
@@ -89,6 +122,9 @@ func (n *Node) closeRecordings(ctx context.Context) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-stopReserve))
 		defer cancel()
+	}
+	if err := n.recorder.Wait(ctx); err != nil {
+		n.log.Warn("recordings are left unfinished until the next start", "error", err)
 	}
 	_ = n.recordings.Close(ctx) // it logs what is left
 }

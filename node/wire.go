@@ -49,12 +49,13 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Key: n.cfg.Secret.Derive("conference id"), TicketKey: n.cfg.Secret.Derive("room ticket"),
 		RoundTrips: latencies.RoundTrips, ConnectTimes: latencies.ConnectTimes,
 
-		Media:   n.media,
-		Login:   n.login,
-		Policy:  n.cluster.Policy,
-		Serving: n.cluster.ServingSince,
-		Standby: remoteSessions{n}.pusher,
-		Busy:    func() bool { return n.streams.Busy() },
+		Media:    n.media,
+		Login:    n.login,
+		Policy:   n.cluster.Policy,
+		Recorder: n.wireRecorder(),
+		Serving:  n.cluster.ServingSince,
+		Standby:  remoteSessions{n}.pusher,
+		Busy:     func() bool { return n.streams.Busy() },
 
 		DataChannels: media.DataChannels{Server: func() *bridge.Server { return n.channels }}, PreferSCTP: n.cfg.Client.PreferSCTP,
 	}
@@ -133,6 +134,7 @@ func (n *Node) wireHandover() {
 	// The mover and the resume service know each other now, so peers may call them.
 	n.mesh.SetMover(n.mover)
 	n.mesh.SetSessions(n.resume)
+	n.mesh.SetRecorder(n.rooms)
 }
 
 // wireDiscovery creates the parts that check the node's ports and follow its addresses.
@@ -171,7 +173,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	n.public = newPublicHandler(web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKey: n.streamProxy.ClientHeaderKey, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
-		Embed: n.cfg.Embed, Folder: n.cfg.Web, Diagnostics: proxyDiagnostics, Log: n.log,
+		Embed: n.cfg.Embed, Folder: n.cfg.Web, Recorder: n.recorder.Offer(), Diagnostics: proxyDiagnostics, Log: n.log,
 	}, web.Services{
 		XMPP:       n.streamProxy.Guard(n.streams),
 		BOSH:       n.streamProxy.Guard(http.HandlerFunc(n.streams.ServeBOSH)),

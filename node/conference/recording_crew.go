@@ -46,7 +46,7 @@ func (rs *recordings) leadCrew(now time.Time, r *recording) {
 	case d.Failure != 0:
 		reason := failureReasons[d.Failure]
 		rs.log.Warn("no node can record the room", "recording", r.ID, "mode", r.mode, "reason", reason)
-		rs.cfg.Recorder.ReportFailure(rs.jid, r.ID, reason)
+		rs.cfg.Recorder.ReportFailure(r.ID, rs.jid, reason)
 		next = r.Ended(now, "", reason)
 	case slices.Equal(d.Members, r.members):
 		return

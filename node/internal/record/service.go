@@ -46,7 +46,7 @@ type Service struct {
 	Streamer Streamer // nil without live streams
 	Draining func() bool
 	// OnFailure, if set, is told of a recording that has ended because no node could record it. It must not block.
-	OnFailure func(room, id, reason string)
+	OnFailure func(id, room, reason string)
 
 	running    atomic.Int32 // including those that have stopped and still wait for their output
 	stalled    atomic.Int32 // files whose disk has not answered since they failed
@@ -89,9 +89,9 @@ func (s *Service) Status(mode module.RecordingMode) wire.RecorderStatus {
 }
 
 // ReportFailure passes a failed recording on to OnFailure.
-func (s *Service) ReportFailure(room, id, reason string) {
+func (s *Service) ReportFailure(id, room, reason string) {
 	if s.OnFailure != nil {
-		s.OnFailure(room, id, reason)
+		s.OnFailure(id, room, reason)
 	}
 }
 
