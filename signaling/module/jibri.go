@@ -143,6 +143,7 @@ func statusPresences(r Room, mode RecordingMode, rec Recording) []Presence {
 		stanza.New(nsClient, "session_id").WithText(rec.ID),
 		stanza.New(nsClient, "mode").WithText(string(mode)),
 		stanza.New(nsClient, "jitsi_participant_codecList").WithText("vp8"),
+		stanza.New(nsClient, "jitsi_participant_codecType").WithText("vp8"), // lib-jitsi-meet reads no list of an occupant without sources
 	}}
 	switch {
 	case rec.Status == RecordingOn:

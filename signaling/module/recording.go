@@ -115,6 +115,10 @@ type RecordingLink struct {
 	Expires    time.Time
 }
 
+// recordRuleDelay lets the nodes that have opened a room at the same moment find each other. Each would start a
+// recording of its own.
+const recordRuleDelay = time.Second
+
 // SettingRecord is the operator's rule.
 var SettingRecord = roomsSetting("record", "rooms that are always recorded")
 
@@ -153,7 +157,9 @@ var recording = Module{
 
 	Next: func(r Room) time.Time {
 		if isRecordRuleDue(r) {
-			return Immediately
+			if all := r.Occupants(); len(all) > 0 {
+				return all[0].Joined.Clock().Add(recordRuleDelay)
+			}
 		}
 		return time.Time{}
 	},

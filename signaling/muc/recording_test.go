@@ -53,7 +53,8 @@ func (f *fixture) turnOn(mode module.RecordingMode) {
 }
 
 func (f *fixture) hiddenOccupant(mode module.RecordingMode) string {
-	return "presence recorder-" + string(mode) + " none/participant session_id=" + f.recording(mode).ID + " mode=" + string(mode) + " jitsi_participant_codecList=vp8"
+	return "presence recorder-" + string(mode) + " none/participant session_id=" + f.recording(mode).ID + " mode=" + string(mode) +
+		" jitsi_participant_codecList=vp8 jitsi_participant_codecType=vp8"
 }
 
 func (f *fixture) wantStatus(jid, want string) {
@@ -216,6 +217,8 @@ func TestRuleRecordsEachMeetingOnce(t *testing.T) {
 	f.enterAsking(alice)
 	f.wantPresent("")
 	f.join(alice)
+	f.take(f.room.Tick(f.now.Add(-time.Millisecond)))
+	f.want(alice) // another node may have opened the room at the same moment
 	f.take(f.room.Tick(f.now))
 	f.wantStatus(alice, "file pending")
 	first := f.recording(module.File).ID
