@@ -84,8 +84,8 @@
 // The room state says what is recorded and by which nodes (signaling/module). The sequencer chooses and replaces these
 // nodes (node/internal/record/crew). Each of them joins the room, even without a participant of its own, and adds a
 // receiver to its SFU that gets the stage and the microphones. A recording counts as company for a lone participant,
-// but does not keep an empty room open. A node that has been cut off from all participants for five seconds ends its
-// part.
+// but does not keep an empty room open. A node that has been cut off from all participants for a second ends its
+// part of a file.
 //
 // Occupants of a node that is too old to tell them of the recording are left out, and so are those who encrypt their
 // media end to end. Breakout rooms are not recorded.

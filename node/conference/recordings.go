@@ -17,6 +17,8 @@ import (
 const (
 	// candidateTimeout is how long a node that has agreed to record holds the room without being chosen.
 	candidateTimeout = 3 * time.Second
+	// isolationTimeout is how long a node records while it reaches no participant.
+	isolationTimeout = time.Second
 	// failureMemory is how long a node refuses a recording that has failed there.
 	failureMemory = 10 * time.Second
 )
@@ -38,7 +40,9 @@ type recordings struct {
 	}
 	state        interface{ register() }
 	headcount    interface{ update(time.Time) }
-	connectivity interface{ isLost(room.EndpointID) bool }
+	connectivity interface {
+		unservedSince(room.EndpointID, identity.Name) time.Time
+	}
 
 	modes          [len(module.RecordingModes)]recording
 	speaker        room.EndpointID
@@ -127,8 +131,9 @@ func (rs *recordings) checkCapture(now time.Time, r *recording) {
 }
 
 func (rs *recordings) followAssignment(now time.Time, r *recording) {
+	hasMedia := rs.reachesParticipants(now) || r.mode == module.Stream && rs.roster.size() > 0 // a stream waits for their return
 	wanted := r.Status == module.RecordingOn && slices.Contains(r.members, rs.self) && !r.hasFailed(now) &&
-		rs.opening.isOpen() && !rs.stopping && rs.reachesParticipants() && rs.cfg.refusal(rs.jid) == ""
+		rs.opening.isOpen() && !rs.stopping && hasMedia && rs.cfg.refusal(rs.jid) == ""
 	if r.capture != nil && (!wanted || r.capture.id != r.ID) {
 		rs.stopCapture(now, r, r.capture.id != r.ID || !r.IsActive() || rs.roster.size() == 0)
 	}
@@ -147,9 +152,9 @@ func (r *recording) hasFailed(now time.Time) bool {
 }
 
 // reachesParticipants is false at a node that is cut off. Its silent file would pass for the whole recording.
-func (rs *recordings) reachesParticipants() bool {
+func (rs *recordings) reachesParticipants(now time.Time) bool {
 	for id, r := range rs.roster.remote {
-		if rs.peers.isReachable(r.node) || !rs.connectivity.isLost(id) {
+		if since := rs.connectivity.unservedSince(id, r.node); since.IsZero() || now.Sub(since) < isolationTimeout {
 			return true
 		}
 	}
