@@ -99,13 +99,13 @@ func (r *Room) sendJoinBurst(effects []Effect, o *occupant, id string, early, hi
 		v.To = o.jid
 		effects = append(effects, deliver(v, r.focusPayload()))
 	}
-	effects = r.greetWithPresences(effects, o, module.Greeting{Occasion: module.Entered})
 	for _, other := range r.roster.order {
 		if other == o || other.isAway() {
 			continue
 		}
 		effects = append(effects, withRecipient(o, "presence", r.presenceStanza(other)))
 	}
+	effects = r.greetWithPresences(effects, o, module.Greeting{Occasion: module.Entered}) // they may name an occupant
 	effects = append(append(effects, early...), r.selfPresence(o, id, append(codes, "100")...))
 	effects = append(effects, history...)
 	return append(effects, r.subjectFor(o))
