@@ -35,15 +35,15 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// inWorld runs f on a new cluster, in virtual time.
-func inWorld(t *testing.T, seed uint64, f func(*world)) {
+// inWorld runs f on a new cluster, in virtual time. The nodes have further flags.
+func inWorld(t *testing.T, seed uint64, f func(*world), flags ...string) {
 	t.Helper()
 	// Virtual time runs one instant after the other: a second processor only adds wake-ups.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	cryptotest.SetGlobalRandom(t, seed) // node names decide who is standby and sequencer
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, seed)
+		w := newWorld(t, seed, flags)
 		defer w.close()
 		f(w)
 	})

@@ -77,6 +77,7 @@ func (s *session) undecrypted() int64 {
 func (s *session) checkRoster(all []*session) {
 	listed, presences := s.State().Occupants, s.presences()
 	delete(listed, "focus")
+	delete(listed, hiddenOccupant)
 	for _, other := range all {
 		endpoint := other.Endpoint()
 		if _, ok := listed[endpoint]; !ok {

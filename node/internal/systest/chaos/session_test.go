@@ -47,6 +47,7 @@ type session struct {
 	roster    roster
 	lastHeard time.Time // on the XMPP socket
 	modules   moduleView
+	recording recordingView
 	endpoint  string // known from the bind on, also when the join fails
 
 	// The rest belongs to attend.
@@ -141,6 +142,10 @@ func (s *session) onStanza(_ []byte, st *stanza.Element) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.recording.update(nick, st) {
+		s.c.w.logf("%s knows the recording %+v", s.c.name, s.recording)
+		return
+	}
 	if returned := s.roster.update(nick, st); returned && s.c.w.hosted == nil { // there they come back from breakout rooms
 		s.c.w.errorf("%s sees %s leave and come again", s.c.name, nick)
 	}

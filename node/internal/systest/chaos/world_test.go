@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -28,6 +29,7 @@ type world struct {
 	random     *rand.Rand // of the test's own goroutine
 	network    *simnet.Network
 	secret     string
+	flags      []string
 	machines   []*machine
 	clients    []*client // who has not left
 	next       *client   // who acts next, nil for anybody
@@ -69,10 +71,10 @@ func (p *process) DialContext(ctx context.Context, network, address string) (net
 	return p.Sockets.DialContext(ctx, network, address)
 }
 
-func newWorld(t *testing.T, seed uint64) *world {
+func newWorld(t *testing.T, seed uint64, flags []string) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), network: simnet.New(seed), secret: identity.NewSecret().Reveal(),
-		actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
+		flags: flags, actions: actions, faultsOver: make(chan struct{}), began: time.Now(), ghosts: map[string]time.Time{}, goodbyes: map[string]time.Time{},
 	}
 	w.network.SetDefault(simnet.Link{Delay: 15 * time.Millisecond})
 	for k := range nodeCount {
@@ -97,7 +99,9 @@ func (w *world) boot(m *machine) {
 	flags := []string{
 		"--http", ip + ":8080", "--node-url", "http://" + ip + ":8080", "--media", ip + ":10000", "--mesh", ip + ":7946", "--admin", ip + ":9090",
 		"--turn", "off", "--domain", "localhost", "--https", "off", "--region", "r" + ip[len(ip)-1:], "--data", m.data,
+		"--recordings", filepath.Join(m.data, "recordings"),
 	}
+	flags = append(flags, w.flags...)
 	for _, other := range w.machines {
 		if other != m {
 			flags = append(flags, "--join", other.host.Addr().String()+":7946")
