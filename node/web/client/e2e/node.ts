@@ -5,14 +5,14 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Starts a node of the binary that ATOLL_BIN names, on free ports and with a data folder of its own. In flags, {origin} stands for its own. */
+/** Starts a node of the binary that ATOLL_BIN names, on free ports and with a data folder of its own. In flags, {origin} and {data} stand for its own. */
 export async function startNode(...flags: string[]): Promise<{ origin: string; restart: () => Promise<void>; stop: () => Promise<void> }> {
   const binary = process.env['ATOLL_BIN'];
   if (!binary) throw new Error('ATOLL_BIN must name the binary of a node');
   const data = await mkdtemp(join(tmpdir(), 'atoll-e2e-'));
   const [http, media] = await Promise.all([freePort(), freePort()]);
   const origin = `http://localhost:${http}`;
-  const own = flags.map((flag) => flag.replace('{origin}', origin));
+  const own = flags.map((flag) => flag.replace('{origin}', origin).replace('{data}', data));
   const start = async () => {
     const started = spawn(
       binary,
