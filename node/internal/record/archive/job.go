@@ -88,6 +88,8 @@ func (a *Archive) work(j *job) {
 		leaving := a.running.Err() != nil
 		next, err := a.round(j, leaving)
 		switch {
+		case a.alive.Err() != nil:
+			return
 		case err != nil:
 			pause := a.fail(j, err)
 			if leaving {

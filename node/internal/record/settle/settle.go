@@ -78,7 +78,7 @@ type Step struct {
 func Plan(copies []Copy) []Step {
 	var steps []Step
 	for _, c := range copies {
-		if slices.ContainsFunc(copies, func(other Copy) bool { return replaces(other, c) }) {
+		if slices.ContainsFunc(copies, func(other Copy) bool { return replaces(other, c, copies) }) {
 			steps = append(steps, Step{Action: Drop, Copy: c})
 		}
 	}
@@ -151,14 +151,19 @@ func distinct(copies []Copy) (kept []Copy) {
 }
 
 // replaces reports whether c is no longer needed because of other.
-func replaces(other, c Copy) bool {
+func replaces(other, c Copy, copies []Copy) bool {
 	switch {
 	case other.State != Stored || !c.finished():
 		return false
 	case other.Tag == c.Tag:
 		return c.State == Spooled
+	case !other.final() || !covers(other.Record, c.Record):
+		return false
+	case c.State == Stored:
+		return order(other, c) > 0
 	}
-	return other.final() && covers(other.Record, c.Record) && (c.State == Spooled || order(other, c) > 0)
+	// If other cannot replace all stored copies, c may be the join that will.
+	return !slices.ContainsFunc(copies, func(rival Copy) bool { return rival.State == Stored && order(rival, other) > 0 })
 }
 
 func order(a, b Copy) int {
