@@ -268,9 +268,11 @@ func (n *node) recordRoom(id, room string) *recorder {
 }
 
 // flush writes everything up to now.
-func (r *recorder) flush() {
+func (r *recorder) flush() { r.flushTo(time.Since(r.start)) }
+
+func (r *recorder) flushTo(length time.Duration) {
 	r.t.Helper()
-	for r.writer.Duration() < time.Since(r.start) {
+	for r.writer.Duration() < length {
 		if at := r.writer.Duration(); at%time.Second == 0 {
 			r.writer.Video(at, r.frame, true)
 		}
