@@ -142,3 +142,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has been draining for 10 minutes and has not exited"
           description: A drain normally ends within a minute. Check the log of the node, then restart it.
+      - alert: AtollRecordingsNotStored
+        expr: atoll_recordings_oldest_waiting_seconds{job="atoll"} > 900
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has a recording that it cannot store"
+          description: The file is in the node's data folder, and the node keeps trying. Do not remove the node. atoll doctor on it checks the store.
+      - alert: AtollCannotRecord
+        expr: atoll_recordings_ready{job="atoll"} == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot record"
+          description: The disk of its data folder is nearly full or does not answer. Meetings are not affected.

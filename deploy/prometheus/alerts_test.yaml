@@ -248,3 +248,28 @@ tests:
             exp_annotations:
               summary: The certificate of eu expires in 4h 0m 0s
               description: Replace the certificate, or check the log to see why it was not renewed. atoll doctor on the node checks the certificate.
+
+  - name: the store of recordings is away, and then a disk is full
+    interval: 1m
+    input_series:
+      - {series: 'atoll_recordings_oldest_waiting_seconds{job="atoll",instance="eu"}', values: 0+60x30}
+      - {series: 'atoll_recordings_oldest_waiting_seconds{job="atoll",instance="us"}', values: 20x30}
+      - {series: 'atoll_recordings_ready{job="atoll",instance="eu"}', values: 1x15 0x15}
+      - {series: 'atoll_recordings_ready{job="atoll",instance="us"}', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 18m, alertname: AtollRecordingsNotStored}
+      - {eval_time: 18m, alertname: AtollCannotRecord}
+      - eval_time: 25m
+        alertname: AtollRecordingsNotStored
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu has a recording that it cannot store
+              description: The file is in the node's data folder, and the node keeps trying. Do not remove the node. atoll doctor on it checks the store.
+      - eval_time: 25m
+        alertname: AtollCannotRecord
+        exp_alerts:
+          - exp_labels: {severity: page, job: atoll, instance: eu}
+            exp_annotations:
+              summary: eu cannot record
+              description: The disk of its data folder is nearly full or does not answer. Meetings are not affected.
