@@ -435,6 +435,7 @@ func (s *Server) adopt(value session.Stream, revived, arriving bool) (*Session, 
 	imported := newSession(s, t)
 	imported.identify(owner, resource, endpoint)
 	if arriving {
+		imported.settled = make(chan struct{})
 		imported.arriving.Store(true)
 		imported.turn <- struct{}{}
 	}

@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"context"
+	"fmt"
 	"net/netip"
 	"strconv"
 	"sync"
@@ -25,8 +27,9 @@ type Session struct {
 	// turn is held during calls of the handler: they come one at a time. It is a channel so that waiting for it is no
 	// waiting for a lock.
 	turn     chan struct{}
-	arriving atomic.Bool // the turn is held until Settle
-	leaving  atomic.Bool // suspended for an export, and not resumed since
+	arriving atomic.Bool   // the turn is held until Settle
+	settled  chan struct{} // closed by Settle; nil unless the session came by Arrive
+	leaving  atomic.Bool   // suspended for an export, and not resumed since
 
 	mu      sync.Mutex
 	ledger  ledger
@@ -54,6 +57,20 @@ func (s *Session) identify(owner, resource string, endpoint room.EndpointID) {
 func (s *Session) Settle() {
 	if s.arriving.CompareAndSwap(true, false) {
 		<-s.turn
+		close(s.settled)
+	}
+}
+
+// AwaitSettled returns at once, unless the session has come by [Server.Arrive] and waits for [Session.Settle].
+func (s *Session) AwaitSettled(ctx context.Context) error {
+	if !s.arriving.Load() {
+		return nil
+	}
+	select {
+	case <-s.settled:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("wait for an arriving session: %w", ctx.Err())
 	}
 }
 

@@ -432,10 +432,10 @@ func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) 
 	ctx, cancel := context.WithTimeout(s.ctx, transferTimeout)
 	defer cancel()
 	t, _ := session.ParseToken(f.Token)
-	rooms := s.cfg.Rooms.RoomsOf(sess.JID())
-	var err error
-	switch len(rooms) {
-	case 0:
+	err := sess.AwaitSettled(ctx) // before that, no room knows the session
+	switch rooms := s.cfg.Rooms.RoomsOf(sess.JID()); {
+	case err != nil:
+	case len(rooms) == 0:
 		value := &session.Participant{Endpoint: sess.Endpoint(), Stream: sess.Export()}
 		if value.Stream.ResumeToken == "" {
 			err = errors.New("the session has just ended")
@@ -450,7 +450,7 @@ func (s *Service) transfer(to identity.Name, f wire.Seek, sess *stream.Session) 
 		clear(b)
 		s.noteTransfer(t.Address, sess, to)
 		return
-	case 1:
+	case len(rooms) == 1:
 		s.spawn(func() { s.cancelIfDead(ctx, cancel, to) })
 		err = s.cfg.Mover.Transfer(ctx, rooms[0], sess.Endpoint(), to)
 	default:

@@ -417,3 +417,29 @@ func TestSeekOvertakesADrainedSession(t *testing.T) {
 		})
 	}
 }
+
+// A drain sends a session to one node while DNS leads its client to another, which asks for it before its room has
+// adopted it. The stream must not travel on without its place in the room.
+func TestSeekMeetsAnArrivingSession(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		const in = "room@conference.meet.test"
+		from, target, asking := c.nodes[0], c.nodes[1], c.nodes[2]
+		jid, token := from.session(1, in)
+		wait(2 * time.Second)
+		from.service.NoteDeparture(jid, target.name)
+		arriving, err := target.streams.Arrive(from.streams.Session(jid).Export(), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := make(chan error)
+		go func() { found <- asking.fetch(token) }()
+		wait(500 * time.Millisecond)
+		c.mu.Lock()
+		target.rooms[jid] = in
+		c.mu.Unlock()
+		arriving.Settle()
+		if err := <-found; err != nil || len(asking.RoomsOf(jid)) != 1 || len(target.RoomsOf(jid)) != 0 {
+			t.Errorf("the client's node has it in %v and the drain's target in %v: %v", asking.RoomsOf(jid), target.RoomsOf(jid), err)
+		}
+	})
+}
