@@ -114,8 +114,7 @@ type Node struct {
 	resume      *resume.Service // nil when the mesh is off
 
 	// Recordings.
-	recordings *archive.Archive // those of the cluster
-	archive    *archive.Archive // the same if this node has a store, else nil
+	recordings *archive.Archive // those of the cluster, also if this node has no store
 	ffmpeg     *ffmpeg.Tool     // nil without --ffmpeg
 	recorder   record.Service
 

@@ -36,7 +36,8 @@ func CheckFFmpeg(ctx context.Context, cfg config.Config) error {
 func (n *Node) openRecordings() (err error) {
 	settings := n.cfg.Recordings
 	cfg := archive.Config{
-		Store: storeLocation(settings), Spool: filepath.Join(n.cfg.Data, spoolFolder), Site: n.linkOrigin(),
+		Store: storeLocation(settings), Spool: filepath.Join(n.cfg.Data, spoolFolder),
+		Site:   linkOrigin(&n.cfg, n.listeners.Addr(listeners.HTTP).Port(), n.listeners.Addr(listeners.HTTPS).Port()),
 		MaxAge: time.Duration(settings.MaxAge), MaxBytes: int64(settings.MaxSize), LinkLifetime: time.Duration(settings.LinkLifetime),
 		Self: n.name, Secret: n.cfg.Secret, Cluster: n.cluster, Network: n.network, Log: n.log,
 		Origin: func(m member.Member) string { return n.sites.Site(m).Page() },
@@ -50,18 +51,17 @@ func (n *Node) openRecordings() (err error) {
 		cfg.OnDeleted = n.webhooks.RecordingDeleted
 	}
 	n.recordings, err = archive.Open(cfg)
-	if !settings.Store.Off() {
-		n.archive = n.recordings
-	}
 	return errors.Join(flagError("--recordings", err), CheckFFmpeg(context.Background(), n.cfg))
 }
+
+func (n *Node) hasStore() bool { return !n.cfg.Recordings.Store.Off() }
 
 // wireRecorder connects the rooms' recorders to the archive and to ffmpeg.
 func (n *Node) wireRecorder() *record.Service {
 	s := &n.recorder
 	s.Draining = func() bool { return n.drainer.Started() }
-	if n.archive != nil {
-		s.Store = recordingStore{n.archive}
+	if n.hasStore() {
+		s.Store = recordingStore{n.recordings}
 	}
 	if n.ffmpeg != nil && n.ffmpeg.CanStream() {
 		s.Streamer = n.ffmpeg
@@ -98,21 +98,21 @@ func storeLocation(r config.Recordings) archive.Location {
 }
 
 // linkOrigin returns the origin of links to recordings. It names the cluster if it can, because a link outlives nodes.
-func (n *Node) linkOrigin() string {
+func linkOrigin(cfg *config.Config, httpPort, httpsPort uint16) string {
 	origin := func(scheme, host string, port, defaultPort uint16) string {
 		if port == 0 || port == defaultPort {
 			return scheme + "://" + host
 		}
 		return scheme + "://" + net.JoinHostPort(host, strconv.Itoa(int(port)))
 	}
-	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
-	switch local := n.cfg.Domain == "localhost"; {
-	case local && n.cfg.NodeURL != nil:
-		return nodeURL(&n.cfg)
+	httpsPort = publicHTTPSPort(cfg, httpsPort)
+	switch local := cfg.Domain == "localhost"; {
+	case local && cfg.NodeURL != nil:
+		return nodeURL(cfg)
 	case local && httpsPort == 0:
-		return origin("http", n.cfg.Domain, n.listeners.Addr(listeners.HTTP).Port(), 80)
+		return origin("http", cfg.Domain, httpPort, 80)
 	default: // without a port, a reverse proxy terminates TLS
-		return origin("https", n.cfg.Domain, httpsPort, 443)
+		return origin("https", cfg.Domain, httpsPort, 443)
 	}
 }
 
@@ -141,9 +141,9 @@ func (n *Node) recordingFacts(ctx context.Context) doctor.Recordings {
 	if n.ffmpeg != nil { // first, because a store that is away uses up the time
 		f.FFmpegErr = text(n.ffmpeg.Check(ctx))
 	}
-	if n.archive != nil {
-		f.SpoolErr, f.Waiting = text(n.archive.Ready()), n.archive.Stats().Waiting
-		if err := text(n.archive.Check(ctx)); err != f.SpoolErr { // it includes the spool
+	if n.hasStore() {
+		f.SpoolErr, f.Waiting = text(n.recordings.Ready()), n.recordings.Stats().Waiting
+		if err := text(n.recordings.Check(ctx)); err != f.SpoolErr { // it includes the spool
 			f.StoreErr = err
 		}
 	}

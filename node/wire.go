@@ -215,8 +215,8 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	if n.webhooks != nil {
 		sources.Webhooks = n.webhooks.Stats
 	}
-	if n.archive != nil {
-		sources.Recordings, sources.CanRecord = n.archive.Stats, func() bool { return n.archive.Ready() == nil }
+	if n.hasStore() {
+		sources.Recordings, sources.CanRecord = n.recordings.Stats, func() bool { return n.recordings.Ready() == nil }
 	}
 	if n.ffmpeg != nil {
 		sources.LiveStreams = n.ffmpeg.Streams

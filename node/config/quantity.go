@@ -27,12 +27,25 @@ type unit struct {
 // Largest first. As in Kubernetes, G is decimal and Gi is binary.
 var (
 	sizeUnits = []unit{
-		{1 << 50, "PiB Pi"}, {1e15, "PB P"}, {1 << 40, "TiB Ti"}, {1e12, "TB T"}, {1 << 30, "GiB Gi"}, {1e9, "GB G"},
-		{1 << 20, "MiB Mi"}, {1e6, "MB M"}, {1 << 10, "KiB Ki"}, {1e3, "kB k"}, {1, "B byte bytes"},
+		{1 << 50, "PiB Pi"},
+		{1e15, "PB P"},
+		{1 << 40, "TiB Ti"},
+		{1e12, "TB T"},
+		{1 << 30, "GiB Gi"},
+		{1e9, "GB G"},
+		{1 << 20, "MiB Mi"},
+		{1e6, "MB M"},
+		{1 << 10, "KiB Ki"},
+		{1e3, "kB k"},
+		{1, "B byte bytes"},
 	}
 	periodUnits = []unit{
-		{int64(365 * day), "y year years"}, {int64(7 * day), "w week weeks"}, {int64(day), "d day days"}, {int64(time.Hour), "h hour hours"},
-		{int64(time.Minute), "min m mins minute minutes"}, {int64(time.Second), "s sec second seconds"},
+		{int64(365 * day), "y year years"},
+		{int64(7 * day), "w week weeks"},
+		{int64(day), "d day days"},
+		{int64(time.Hour), "h hour hours"},
+		{int64(time.Minute), "min m mins minute minutes"},
+		{int64(time.Second), "s sec second seconds"},
 	}
 )
 

@@ -23,7 +23,7 @@ func checkRecordings(_ time.Time, f Facts) (all []Check) {
 	case r.StoreErr != "":
 		all = append(all, Check{
 			Status: Fail, Text: fmt.Sprintf("%s does not work, and %d files wait for it in the data folder: %s", r.Store, r.Waiting, r.StoreErr),
-			Remedy: "check the bucket and its credentials, or the folder's owner and free space; the node keeps the files and tries again",
+			Remedy: "check the bucket and its credentials, or the folder's owner, free space and ReadWritePaths in the unit; the node keeps the files and tries again",
 		})
 	default:
 		all = append(all, Check{Status: OK, Text: r.Store + " works"})

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -27,15 +28,25 @@ type receiver struct {
 	server  *http.Server
 	serving sync.WaitGroup
 
-	mu      sync.Mutex
-	ids     map[string]bool
-	repeats map[string]int  // by type
-	events  []string        // since the last call of want, each "type participant reason"
-	open    map[string]bool // the meetings and sessions that have begun and not ended
+	mu         sync.Mutex
+	ids        map[string]bool
+	repeats    map[string]int       // by type
+	events     []string             // since the last call of want, each "type participant reason"
+	open       map[string]bool      // the meetings and sessions that have begun and not ended
+	recordings map[string]eventData // the last event of each
+}
+
+type eventData struct {
+	Room, Meeting, Participant, Session, Reason string
+
+	Recording, URL, Token string
+	Seconds               float64
+	Bytes                 int64
+	Expires               time.Time
 }
 
 func newReceiver(t *testing.T, host *simnet.Host) *receiver {
-	r := &receiver{t: t, host: host, ids: map[string]bool{}, repeats: map[string]int{}, open: map[string]bool{}}
+	r := &receiver{t: t, host: host, ids: map[string]bool{}, repeats: map[string]int{}, open: map[string]bool{}, recordings: map[string]eventData{}}
 	listener, err := simnet.Sockets{Host: host}.Listen("tcp", host.Addr().String()+":80")
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +71,7 @@ func (r *receiver) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
 	mac.Write([]byte(id + "." + request.Header.Get("Webhook-Timestamp") + "." + string(body)))
 	var e struct {
 		Type string
-		Data struct{ Room, Meeting, Participant, Session, Reason string }
+		Data eventData
 	}
 	if json.Unmarshal(body, &e) != nil || request.Header.Get("Webhook-Signature") != "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)) {
 		r.t.Errorf("invalid webhook: %v %s", request.Header, body)
@@ -73,12 +84,22 @@ func (r *receiver) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
 	}
 	r.ids[id] = true
 	r.events = append(r.events, strings.TrimSpace(strings.Join([]string{e.Type, e.Data.Participant, e.Data.Reason}, " ")))
+	if e.Data.Recording != "" {
+		r.recordings[e.Data.Recording] = e.Data
+		return
+	}
 	subject := e.Data.Room + " " + e.Data.Meeting + " " + e.Data.Session
 	if r.open[subject] {
 		delete(r.open, subject)
 	} else {
 		r.open[subject] = true
 	}
+}
+
+func (r *receiver) recording(id string) eventData {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.recordings[id]
 }
 
 // want checks the new events since its last call, in any order.
