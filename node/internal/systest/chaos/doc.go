@@ -31,8 +31,7 @@
 // TestRecordingChaos (recording_test.go) runs them on a recorded meeting. Everybody must know of the recording, and it
 // must end as one file of about the meeting's length, without spares.
 //
-// crash_test.go injects single failures at chosen moments. hosting_test.go and recorded_test.go play single scenarios of
-// the modules and of recordings.
+// crash_test.go injects single failures at chosen moments. hosting_test.go plays single scenarios of the modules.
 //
 // A new feature adds its actions to the table in actions_test.go and its invariants to check_test.go.
 //
