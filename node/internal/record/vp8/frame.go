@@ -6,7 +6,8 @@
 //
 // Two faults, which take a forged stream, are missed and can stop Chromium at that place: a keyframe that runs out within
 // its very last symbol, and an interframe that runs out in one of several token partitions. Finding the second would mean
-// parsing every frame. libwebrtc's software encoder sends one partition; more are allowed for the sake of other encoders.
+// parsing every frame, so the node's player skips such a place instead. libwebrtc's software encoder sends one partition;
+// more are allowed for the sake of other encoders.
 package vp8
 
 import (

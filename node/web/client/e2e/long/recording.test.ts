@@ -1,4 +1,7 @@
 import { execFileSync } from 'node:child_process';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { enter, inspect, open, PHONE } from '../access';
 import { Guest, LOOKS, newRoom, SILENT, SOON, useBrowser } from '../guest';
@@ -154,4 +157,34 @@ test.skipIf(ffmpeg === '')('a stream that is refused or fails says so, and the p
   expect((await viewer.download(() => viewer.click('download-webm'))).slice(0, 64)).toContain('webm');
   expect((await viewer.download(() => viewer.click('download-mp4'))).slice(4, 8)).toBe('ftyp');
   expect(viewer.requests.map((request) => request.headers()['referer'] ?? '').join('')).toBe('');
+});
+
+test('the player skips a frame at which the browser stops', async () => {
+  const store = await mkdtemp(join(tmpdir(), 'atoll-store-'));
+  onTestFinished(() => rm(store, { recursive: true, force: true }));
+  const node = await startNode('--recordings', store);
+  onTestFinished(node.stop);
+  const ann = await Guest.in(newRoom(), 'Ann', { site: node.origin });
+  await choose(ann, 'start-recording');
+  await ann.page.waitForFunction(async () => [...((await window.connection?.getStats())?.values() ?? [])].some(({ keyFramesEncoded }) => keyFramesEncoded > 0));
+  await ann.page.waitForTimeout(30_000); // the length of the recording, which has a keyframe every 10 s
+  await choose(ann, 'stop-recording');
+  await ann.more('recordings');
+  const link = await ann.page.getByTestId('recording-link').inputValue();
+  const stored = async (): Promise<string | undefined> => (await readdir(store, { recursive: true })).find((name) => name.endsWith('.webm'));
+  await expect.poll(stored, SOON).toBeDefined();
+
+  const path = join(store, (await stored())!);
+  const file = await readFile(path);
+  const startCode = file.indexOf(Buffer.from([0x9d, 0x01, 0x2a]), Math.floor(file.length / 5));
+  await writeFile(path, file.fill(0, startCode, startCode + 3));
+
+  await ann.page.goto(link);
+  await ann.page.locator('video').evaluate((video: HTMLVideoElement) => {
+    video.addEventListener('error', () => video.setAttribute('data-failed', ''));
+    video.defaultPlaybackRate = video.playbackRate = 4;
+    return video.play();
+  });
+  await ann.page.waitForFunction(() => document.querySelector('video[data-failed]') !== null && document.querySelector('video')!.ended);
+  expect(await ann.page.getByText('The video cannot be played').count()).toBe(0);
 });

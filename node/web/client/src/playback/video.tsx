@@ -13,6 +13,19 @@ interface Chapter {
   readonly name: string;
 }
 
+/** Where playback resumed after a decode error, and how many seconds it skipped. */
+interface Skip {
+  readonly to: number;
+  readonly length: number;
+}
+
+/** The decoder starts at the keyframe before the target, so skips grow until they are past the next keyframe. */
+function nextSkip(failedAt: number, last: Skip | null): Skip {
+  const again = last !== null && Math.abs(failedAt - last.to) < 2;
+  const length = again ? Math.min(2 * last.length, 16) : 1;
+  return { to: (again ? Math.max(failedAt, last.to) : failedAt) + length, length };
+}
+
 /** @param children stand between the video and the chapters */
 export function Video({ files, onError, children }: { files: RecordingFiles; onError(): void; children: ComponentChildren }) {
   const video = useRef<HTMLVideoElement>(null);
@@ -26,6 +39,17 @@ export function Video({ files, onError, children }: { files: RecordingFiles; onE
     setChapters(cues.map((cue) => ({ start: cue.startTime, end: cue.endTime, name: label(cue.getCueAsHTML().textContent) })));
   };
   const moved = (): void => setCurrent(chapters.findLastIndex(({ start, end }) => start <= video.current!.currentTime && video.current!.currentTime < end));
+  const skip = useRef<Skip | null>(null);
+  /** Chromium ends the playback at a frame that its decoder rejects, which one sender must not be able to cause. */
+  const failed = (): void => {
+    const element = video.current!;
+    const { to } = (skip.current = nextSkip(element.currentTime, skip.current));
+    if (element.error?.code !== MediaError.MEDIA_ERR_DECODE || !(to < element.duration)) return onError();
+    const { playbackRate } = element;
+    element.load();
+    Object.assign(element, { currentTime: to, playbackRate });
+    element.play().catch(() => undefined);
+  };
   const jump = ({ start }: Chapter): void => {
     video.current!.currentTime = start;
     video.current!.play().catch(() => undefined);
@@ -33,7 +57,7 @@ export function Video({ files, onError, children }: { files: RecordingFiles; onE
   return (
     <>
       {/* A node outside the room's regions redirects to another origin. */}
-      <video ref={video} src={files.url('video.webm')} crossOrigin="anonymous" controls playsInline preload="metadata" aria-label={t('Recording')} onError={onError} onTimeUpdate={moved}>
+      <video ref={video} src={files.url('video.webm')} crossOrigin="anonymous" controls playsInline preload="metadata" aria-label={t('Recording')} onError={failed} onTimeUpdate={moved}>
         <track ref={track} kind="chapters" label={t('Speakers')} src={files.url('speakers.vtt')} onLoad={loaded} />
         <track kind="subtitles" label={t('Speakers')} srclang="und" src={files.url('speakers.vtt')} />
       </video>
