@@ -25,7 +25,7 @@ export MAKE
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 .PHONY: help build page dist dist-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install install-long
-.PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test e2e e2e-long mesh clean
+.PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test recording-test recording-hour e2e e2e-long mesh clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -51,7 +51,7 @@ test: ## run the tests that need only Go and Node.js
 ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
 
-PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test e2e-long lab-test dist-test bench
+PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test recording-test e2e-long lab-test dist-test bench
 
 long: ## run all other tests, or a selection with PARTS="fuzz lab-test"; needs root and an idle machine
 	+@sh tools/steps.sh --no-skips $(PARTS)
@@ -138,6 +138,14 @@ soak-test: $(BIN)
 # Checks that certificates are renewed while nodes fail. It takes six minutes.
 renewal-test: $(BIN)
 	$(GO) test -tags load -count=1 -timeout 20m -run '^TestRenewal' -v ./tools/load
+
+# Records meetings while nodes, disks and S3 fail, and judges the files with ffmpeg and browsers.
+recording-test: $(BIN)
+	$(GO) test -tags load -count=1 -p 1 -parallel 4 -timeout 30m -skip '^TestLongRecording' -v ./tools/load/recording/...
+
+# Records one meeting for an hour, and checks lip sync and memory.
+recording-hour: $(BIN)
+	$(GO) test -tags load -count=1 -timeout 90m -run '^TestLongRecording' -v ./tools/load/recording -recording.length 1h
 
 # The files with tests that need the lab. The other tests of their packages run with the unit tests.
 LABS = $(shell grep -rl --include=*_test.go '^//go:build.*\blab\b' node cascade signaling turn geo tools 2>/dev/null)

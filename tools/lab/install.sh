@@ -14,9 +14,9 @@ needed='
 	janus:janus
 	systemd-analyze:systemd
 '
-# make long logs in at real directories, and has flite speak into a microphone.
+# make long logs in at real directories, has flite speak into a microphone, and judges recordings with ffmpeg.
 if [ "${1-}" = long ]; then
-	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite"
+	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite ffmpeg:ffmpeg mkfs.ext4:e2fsprogs"
 fi
 
 missing=
@@ -50,16 +50,21 @@ alone() { # program, package, its folder there
 alone promtool prometheus usr/bin
 alone nginx nginx usr/sbin
 
-# Helm is no package of Debian: conda-forge has it, and where that is not at hand it is built.
-if ! command -v helm >/dev/null; then
-	[ "$(id -u)" = 0 ] || fail "helm is missing; installing needs root"
+# conda-forge has what Debian lacks, and where that is not at hand it is built.
+foreign() { # program, its package at conda-forge, its Go package
+	[ "$(id -u)" = 0 ] || fail "$1 is missing; installing needs root"
 	folder=$(mktemp -d)
 	if command -v micromamba >/dev/null; then
-		micromamba create -y -q -p "$folder" -c conda-forge kubernetes-helm >/dev/null
+		micromamba create -y -q -p "$folder" -c conda-forge "$2" >/dev/null
 	else
-		GOBIN=$folder/bin CGO_ENABLED=0 go install helm.sh/helm/v4/cmd/helm@v4.3.2
-	fi && install -m 755 "$folder/bin/helm" /usr/local/bin/helm || fail "installing helm failed"
+		GOBIN=$folder/bin CGO_ENABLED=0 go install "$3"
+	fi && install -m 755 "$folder/bin/$1" "/usr/local/bin/$1" || fail "installing $1 failed"
 	rm -rf "$folder"
+}
+command -v helm >/dev/null || foreign helm kubernetes-helm helm.sh/helm/v4/cmd/helm@v4.3.2
+# Debian's rclone is older than its S3 server.
+if [ "${1-}" = long ] && ! rclone serve --help 2>/dev/null | grep -q '^ *s3 '; then
+	foreign rclone rclone github.com/rclone/rclone@v1.73.3
 fi
 
 command -v node >/dev/null || fail "node is missing: install Node.js 20 or newer"

@@ -112,7 +112,10 @@ func (a *Actor) Move(ctx context.Context, to *load.Node) error {
 		return fmt.Errorf("wait for the end of the socket: %w", ctx.Err())
 	}
 	a.Stream().Cut()
-	return a.Stream().Resume(ctx, to.URL)
+	if err := a.Stream().Resume(ctx, to.URL); err != nil {
+		return err
+	}
+	return a.MoveChannel(to.URL)
 }
 
 // Vanish ends the actor without a word to the node.

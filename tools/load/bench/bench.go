@@ -39,7 +39,8 @@ type Report struct {
 	Outcomes []Outcome `json:"scenarios"`
 	Weights  []Weight  `json:"memory,omitempty"`
 
-	Standby *StandbyCost `json:"standby,omitempty"`
+	Standby   *StandbyCost   `json:"standby,omitempty"`
+	Recording *RecordingCost `json:"recording,omitempty"`
 }
 
 // Outcome is what came out of one scenario.
@@ -91,6 +92,14 @@ func (b Bench) Run(ctx context.Context) (Report, error) {
 				return report, fmt.Errorf("%s: %w", s.Name, err)
 			}
 			report.Standby = &cost
+			continue
+		}
+		if s.Recordings > 0 {
+			cost, err := b.measureRecording(ctx, s)
+			if err != nil {
+				return report, fmt.Errorf("%s: %w", s.Name, err)
+			}
+			report.Recording = &cost
 			continue
 		}
 		o, err := b.play(ctx, s)
@@ -296,6 +305,9 @@ func (r Report) Err() error {
 	}
 	if r.Standby != nil {
 		all = append(all, r.Standby.Err())
+	}
+	if r.Recording != nil {
+		add("MISSED", r.Recording.Name, r.Recording.Missed())
 	}
 	return errors.Join(all...)
 }

@@ -43,6 +43,8 @@
 //   - Memory: see [Weigh].
 //   - Standby records: under 5 % of the nodes' CPU time in a room of 450 on three nodes. The share is read from CPU profiles, so
 //     it leaves out what the links spend on the records' frames, and the background work of the garbage collector.
+//   - Recordings: 0.6 of a core for 20 at once, and 15 MB for each. That is the node's CPU time and memory while it records 20 meetings,
+//     less what the same meetings take without. The actors' media needs ffmpeg.
 //
 // With fewer than three windows that count, a scenario is inconclusive. That fails the run as a missed bar does ([Report.Err]).
 package bench

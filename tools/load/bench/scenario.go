@@ -29,6 +29,8 @@ type Scenario struct {
 	RelayBar float64 `json:"relay_bar,omitempty"`
 	// StandbyBar is the share of the nodes' CPU time that standby records may take. With it, nothing else is measured.
 	StandbyBar float64 `json:"standby_bar,omitempty"`
+	// Recordings is how many rooms like this one are recorded at once. With it, only their cost is measured.
+	Recordings int `json:"recordings,omitempty"`
 	// TotalBar is what the whole scenario may cost, as a multiple of its cost in [Bench.Release].
 	TotalBar float64 `json:"total_bar,omitempty"`
 }
@@ -138,7 +140,7 @@ func long() []Scenario {
 
 // Choose returns the scenarios and loads of those names, of the short run or of the long one. Without names it returns all.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []Load, err error) {
-	all, weighed := append(long(), standbyScenario()), Loads
+	all, weighed := append(long(), standbyScenario(), recordingScenario()), Loads
 	if short {
 		all, weighed = quick(), nil
 	}

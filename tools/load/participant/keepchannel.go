@@ -2,6 +2,9 @@ package participant
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	neturl "net/url"
 	"time"
 
 	"github.com/coder/websocket"
@@ -37,6 +40,20 @@ func (p *Participant) keepChannel(session *Transport) {
 		}
 		cancel()
 	}
+}
+
+// MoveChannel has a kept bridge channel reconnect at the host of a URL, as DNS would for nodes without names of their own.
+func (p *Participant) MoveChannel(to string) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	node, nodeErr := neturl.Parse(to)
+	channel, err := neturl.Parse(p.moved.webSocket)
+	if err = errors.Join(nodeErr, err); err != nil {
+		return fmt.Errorf("move the bridge channel: %w", err)
+	}
+	channel.Host = node.Host
+	p.moved.webSocket = channel.String()
+	return nil
 }
 
 // channelURL returns "" when the session has ended.

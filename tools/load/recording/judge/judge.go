@@ -223,14 +223,16 @@ func (f *Film) judgeMotion(v *Verdict, truth Truth) {
 }
 
 // mayShow reports whether a role had the stage at any time of the last stageDelay, which an election and a keyframe may take.
+// Speakers are also elected during a screen share, so its end may show one whose turn has just passed.
 func (t Truth) mayShow(role int, at time.Time) bool {
+	var screen, camera, spoke bool
 	for ago := -toneSlack; ago <= stageDelay; ago += 50 * time.Millisecond {
 		then := at.Add(-ago)
-		if shared := t.Shared.Contains(then); shared && role == actor.Screen || !shared && role == t.Script.Speaker(then) {
-			return true
-		}
+		shared := t.Shared.Contains(then)
+		screen, camera = screen || shared, camera || !shared
+		spoke = spoke || role == t.Script.Speaker(then)
 	}
-	return false
+	return screen && role == actor.Screen || camera && spoke
 }
 
 func (t Truth) disturbed(at time.Time) bool {
