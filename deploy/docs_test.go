@@ -95,6 +95,7 @@ func TestExamplesAreRight(t *testing.T) {
 				for name, text := range map[string]string{
 					"logo.svg": `<svg xmlns="http://www.w3.org/2000/svg"/>`, "atoll.yaml": strings.NewReplacer("/etc/atoll", folder, "/var/lib/atoll", folder).Replace(b[2]),
 					"accounts": "", "token-secret": strings.Repeat("x", 32), "directory-password": "x", "openid-secret": "x", "webhook-secret": webhookSecret,
+					"s3-secret-key": "x",
 				} {
 					if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
 						t.Fatal(err)

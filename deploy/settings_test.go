@@ -71,22 +71,25 @@ func TestCommentedSettingsWork(t *testing.T) {
 }
 
 var (
-	codeFlag = regexp.MustCompile("`(--[a-z][a-z-]*)")
-	lineFlag = regexp.MustCompile(`(?:^|\s)(--[a-z][a-z-]*)`)
-	ours     = regexp.MustCompile(`\batoll (run|check|status|drain|doctor|secret|version|import|login test)\b`)
-	variable = regexp.MustCompile(`\bATOLL_[A-Z_]+\b`)
+	codeFlag = regexp.MustCompile("`(--[a-z][a-z0-9-]*)")
+	lineFlag = regexp.MustCompile(`(?:^|\s)(--[a-z][a-z0-9-]*)`)
+	ours     = regexp.MustCompile(`\batoll (run|check|status|drain|doctor|secret|version|import|login test|recordings (?:list|get|link|delete))\b`)
+	variable = regexp.MustCompile(`\bATOLL_[A-Z0-9_]+\b`)
 )
 
 // TestDocumentsNameWhatExists: every flag, variable and command in these texts is one of the program.
 func TestDocumentsNameWhatExists(t *testing.T) {
 	usage := run(t, 0, "run", "--help")
 	known := map[string]bool{"ATOLL_ROOMS": true} // of a test
-	for _, flag := range regexp.MustCompile(`--[a-z-]+`).FindAllString(usage, -1) {
+	for _, flag := range regexp.MustCompile(`--[a-z0-9-]+`).FindAllString(usage, -1) {
 		known[flag] = true
 		known["ATOLL_"+strings.ToUpper(strings.ReplaceAll(flag[2:], "-", "_"))] = true
 	}
 	commands := map[string]string{}
-	for _, name := range []string{"run", "check", "status", "drain", "doctor", "secret", "version", "import", "login test"} {
+	for _, name := range []string{
+		"run", "check", "status", "drain", "doctor", "secret", "version", "import", "login test",
+		"recordings list", "recordings get", "recordings link", "recordings delete",
+	} {
 		commands[name] = run(t, 0, append(strings.Fields(name), "--help")...)
 	}
 	texts := []string{"../README.md", "../node/README.md", "../geo/README.md", "../turn/README.md"}
