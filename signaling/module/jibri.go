@@ -1,6 +1,7 @@
 package module
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -47,7 +48,7 @@ func checkJibri(r Room, from Occupant, st *stanza.Element) *Refusal {
 	switch {
 	case refusal != nil:
 		return refusal
-	case !r.MayRecord(from, q.mode) && (q.start || !from.Moderator):
+	case q.start && !r.MayRecord(from, q.mode), !q.start && !mayStop(r, from, q.mode):
 		return notAllowed("you may not record this meeting")
 	case !q.start:
 		return nil
@@ -59,6 +60,16 @@ func checkJibri(r Room, from Occupant, st *stanza.Element) *Refusal {
 		}
 	}
 	return nil
+}
+
+// mayStop wants the right to everything that the stop would end.
+func mayStop(r Room, from Occupant, only RecordingMode) bool {
+	may := func(mode RecordingMode) bool { return from.Moderator || r.MayRecord(from, mode) }
+	if only != "" {
+		return may(only)
+	}
+	forbidden := func(mode RecordingMode) bool { return CurrentRecording(r.State, mode).IsActive() && !may(mode) }
+	return slices.ContainsFunc(RecordingModes[:], may) && !slices.ContainsFunc(RecordingModes[:], forbidden)
 }
 
 func handleJibri(now time.Time, r Room, from Occupant, st *stanza.Element) ([]room.Write, *Refusal) {

@@ -242,3 +242,21 @@ func TestRuleRecordsEachMeetingOnce(t *testing.T) {
 		t.Errorf("the next meeting has %+v", next)
 	}
 }
+
+func TestStopWithoutModeNeedsTheRightToAllThatRuns(t *testing.T) {
+	f := newFixture(t, withRecorder, func(c *Config) {
+		c.Rights = func(jid string) (Rights, bool) {
+			return Rights{Open: true, Enter: true, Host: jid == alice, Record: new(jid == bob), Stream: new(jid == carol)}, true
+		}
+	})
+	f.join(alice, bob, carol)
+	f.jibri(carol, startStream)
+	f.jibri(bob, `action="stop"`)
+	if !f.recording(module.Stream).IsActive() {
+		t.Fatal("the right to record has stopped a stream")
+	}
+	f.jibri(carol, `action="stop"`)
+	if f.recording(module.Stream).IsActive() {
+		t.Error("the right to stream has not stopped the stream")
+	}
+}
