@@ -50,8 +50,9 @@ var (
 )
 
 var (
-	term       = regexp.MustCompile(`^(\d+(?:\.\d+)?)[\s\p{Zs}]*([a-zA-Z]+)[\s\p{Zs}]*`)
-	onlyLetter = regexp.MustCompile(`^[\d.\s\p{Zs}]+[mM]$`)
+	term = regexp.MustCompile(`^(\d+(?:\.\d+)?)[\s\p{Zs}]*([a-zA-Z]+)[\s\p{Zs}]*`)
+	// An m means minutes only after hours.
+	letterM = regexp.MustCompile(`(?i)^[^h]*\d[\s\p{Zs}]*m([^a-z]|$)`)
 )
 
 // parseQuantity adds up terms such as "1d 12h", and rounds to a multiple of the smallest unit.
@@ -110,7 +111,7 @@ func parseSize(text string) (Size, error) {
 }
 
 func parsePeriod(text string) (Period, error) {
-	if onlyLetter.MatchString(text) { // who means months would lose every recording
+	if letterM.MatchString(text) { // who means months would lose every recording
 		return 0, invalid(quote(text)+" may mean minutes or months", "min for minutes, or days, such as 180d")
 	}
 	n, ok := parseQuantity(text, periodUnits)

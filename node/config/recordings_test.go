@@ -50,7 +50,7 @@ func TestQuantities(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"30d": 30 * day, "30 Days": 30 * day, "1.5h": 90 * time.Minute, "1h30m": 90 * time.Minute, "1d 12h": 36 * time.Hour, "2w": 14 * day, "10y": 3650 * day,
 		"5min": 5 * time.Minute, "2s": 2 * time.Second, "off": 0,
-		"6m": -1, "6 M": -1, "6 months": -1, "30": -1, "0d": -1, "-1d": -1, "500ms": -1, "1000y": -1,
+		"6m": -1, "6 M": -1, "6 months": -1, "1y6m": -1, "1 year 6 M": -1, "6m 2w": -1, "30": -1, "0d": -1, "-1d": -1, "500ms": -1, "1000y": -1,
 	} {
 		got, err := parsePeriod(text)
 		again, _ := parsePeriod(got.String())
