@@ -96,7 +96,7 @@ type Archive struct {
 	limitsDue      chan struct{}
 	slowUntil      atomic.Int64 // Unix nanoseconds; see slowPeriod
 
-	surveys, lookups, finishes, uploads, joins semaphore
+	surveys, lookups, finishes, uploads, joins, timelines semaphore
 
 	mu        sync.Mutex
 	jobs      map[string]*job
@@ -114,6 +114,7 @@ func Open(cfg Config) (*Archive, error) {
 		jobs:     make(map[string]*job), found: make(map[string]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
+		timelines: make(semaphore, 2),
 	}
 	var err error
 	switch {

@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -165,11 +166,10 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 	case q.name == fileMP4:
 		return a.serveMP4(w, r, f, s.copies, best.Record)
 	case q.name == fileChapters:
-		events, err := a.events(r.Context(), s.copies, best.Record)
+		text, err := a.chapters(r.Context(), s.copies, best.Record)
 		if err != nil {
 			return err
 		}
-		text := timeline.Chapters(events, best.Duration())
 		f.contentType, f.size = catalog.Chapters.ContentType(), int64(len(text))
 		f.open = func(offset int64) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text[offset:])), nil }
 	default:
@@ -180,6 +180,16 @@ func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) err
 		}
 	}
 	return f.serve(w, r)
+}
+
+// chapters takes turns, because it holds a whole timeline in memory, whose length the participants decide.
+func (a *Archive) chapters(ctx context.Context, copies []settle.Copy, r catalog.Record) (text []byte, err error) {
+	err = a.timelines.do(ctx, func() error {
+		events, err := a.events(ctx, copies, r)
+		text = timeline.Chapters(events, r.Duration())
+		return err
+	})
+	return text, err
 }
 
 // playable reports whether one finished copy has all of the recording.
