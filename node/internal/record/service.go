@@ -38,6 +38,8 @@ type Streamer interface {
 	// Destination returns the URL of a client's stream ID, or why that is not allowed.
 	Destination(streamID string) (string, error)
 	Stream(ctx context.Context, url string) (io.WriteCloser, error)
+	// Busy reports whether no further stream can begin.
+	Busy() bool
 }
 
 // Service starts the recorders of a node. The zero value offers nothing.
@@ -82,7 +84,7 @@ func (s *Service) Status(mode module.RecordingMode) wire.RecorderStatus {
 		return wire.RecorderLeaving
 	case mode == module.File && (s.stalled.Load() > 0 || s.Store.Ready() != nil):
 		return wire.RecorderFailed
-	case int(s.running.Load()) >= recordersPerCore*runtime.GOMAXPROCS(0):
+	case int(s.running.Load()) >= recordersPerCore*runtime.GOMAXPROCS(0), mode == module.Stream && s.Streamer.Busy():
 		return wire.RecorderBusy
 	}
 	return wire.RecorderReady

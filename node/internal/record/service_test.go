@@ -121,3 +121,14 @@ func TestStalledDiskFailsThePartAndRefusesMore(t *testing.T) {
 		})
 	}
 }
+
+type fullStreamer struct{ Streamer }
+
+func (fullStreamer) Busy() bool { return true }
+
+func TestNodeWithoutRoomForAStreamIsBusy(t *testing.T) {
+	s := &Service{Store: new(disk), Streamer: fullStreamer{}}
+	if stream, file := s.Status(module.Stream), s.Status(module.File); stream != wire.RecorderBusy || file != wire.RecorderReady {
+		t.Errorf("the status is %v for a stream and %v for a file", stream, file)
+	}
+}

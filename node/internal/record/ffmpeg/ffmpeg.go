@@ -163,5 +163,8 @@ func (t *Tool) Stream(ctx context.Context, url string) (io.WriteCloser, error) {
 // CanStream reports whether the operator has allowed any host.
 func (t *Tool) CanStream() bool { return len(t.hosts) > 0 }
 
+// Busy reports whether [Tool.Stream] would fail with [ErrBusy].
+func (t *Tool) Busy() bool { return len(t.streams) == cap(t.streams) }
+
 // Streams returns the number of running streams.
 func (t *Tool) Streams() int { return len(t.streams) }

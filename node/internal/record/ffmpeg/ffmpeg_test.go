@@ -61,10 +61,10 @@ func TestStreamRunsAtLowPriorityWithoutTheNodesSecrets(t *testing.T) {
 	if _, err := io.WriteString(w, "webm"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tool.Stream(t.Context(), streamURL); !errors.Is(err, ErrBusy) {
+	if _, err := tool.Stream(t.Context(), streamURL); !errors.Is(err, ErrBusy) || !tool.Busy() {
 		t.Errorf("a stream beyond the limit: %v", err)
 	}
-	if err := w.Close(); err != nil || tool.Streams() != 0 {
+	if err := w.Close(); err != nil || tool.Streams() != 0 || tool.Busy() {
 		t.Errorf("close: %v, with %d streams left", err, tool.Streams())
 	}
 	if got := contents(t, folder, "input") + " " + contents(t, folder, "facts"); got != "webm "+streamURL+" 1\n" {
