@@ -5,8 +5,8 @@
 // until another one has recorded beside it for long enough that their files can be joined. A node that has refused or
 // been silent is not asked again for 30 s.
 //
-// The recording fails when it has no member and no candidate is left, or when three members in a row have failed
-// within those 30 s: a destination that rejects one node's stream rejects those of all others too.
+// The recording fails when it has no member and no candidate is left, or when three members have failed and none has
+// lasted a minute meanwhile: a destination that rejects one node's stream rejects those of all others too.
 //
 // A new sequencer needs only the members, which are in the room state.
 package crew
@@ -26,6 +26,7 @@ const (
 	candidateTimeout = 1500 * time.Millisecond
 	retryDelay       = 30 * time.Second
 	maxFailures      = 3
+	stableAfter      = time.Minute
 )
 
 // Config is the kind of crew that a recording needs.
@@ -41,6 +42,7 @@ type Crew struct {
 	contacts   map[identity.Name]*contact // members, and candidates that were asked
 	refusals   map[identity.Name]refusal
 	nextSearch time.Time
+	failures   int // of members, since one was last stable
 }
 
 type contact struct {
@@ -50,9 +52,8 @@ type contact struct {
 }
 
 type refusal struct {
-	status    wire.RecorderStatus
-	at        time.Time
-	wasMember bool
+	status wire.RecorderStatus
+	at     time.Time
 }
 
 // Decision is the result of [Crew.Tick].
@@ -136,24 +137,23 @@ func (c *Crew) expire(now time.Time) {
 			c.dismiss(now, node, k.status)
 		case isMember && silence >= memberTimeout, !isMember && silence >= candidateTimeout:
 			c.dismiss(now, node, 0)
+		case isMember && now.Sub(k.memberSince) >= stableAfter:
+			c.failures = 0
 		}
 	}
 }
 
 func (c *Crew) dismiss(now time.Time, node identity.Name, status wire.RecorderStatus) {
-	c.refusals[node] = refusal{status: status, at: now, wasMember: !c.contacts[node].memberSince.IsZero()}
+	if status == wire.RecorderFailed && !c.contacts[node].memberSince.IsZero() {
+		c.failures++
+	}
+	c.refusals[node] = refusal{status: status, at: now}
 	delete(c.contacts, node)
 }
 
 func (c *Crew) recruit(now time.Time, candidates func() []identity.Name) {
-	failures := 0
-	for _, r := range c.refusals {
-		if r.wasMember && r.status == wire.RecorderFailed {
-			failures++
-		}
-	}
 	missing := c.cfg.Size - c.count(func(k *contact) bool { return k.status != wire.RecorderLeaving })
-	if missing <= 0 || failures >= maxFailures || len(c.contacts) > 0 && now.Before(c.nextSearch) {
+	if missing <= 0 || c.failures >= maxFailures || len(c.contacts) > 0 && now.Before(c.nextSearch) {
 		return
 	}
 	for _, node := range candidates() {

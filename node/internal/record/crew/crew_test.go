@@ -123,3 +123,19 @@ func TestRejectedStreamIsNotTriedEverywhere(t *testing.T) {
 	}
 	c.after(1500*time.Millisecond, "failed")
 }
+
+// A server that accepts the connection and then stays silent fails each node only after a while, by when the first
+// may be asked again.
+func TestSlowFailuresEndAStream(t *testing.T) {
+	for lasts, outcomes := range map[time.Duration][]string{20 * time.Second: {"[b]", "[c]", "failed"}, 2 * time.Minute: {"[b]", "[a]", "[b]", "[a]"}} {
+		c := newCluster(t, stream, ready, ready, ready)
+		current := "[a]"
+		for _, next := range outcomes {
+			c.after(lasts, current)
+			member := c.members[0]
+			c.nodes[member] = failed
+			c.after(2*time.Second, next)
+			c.nodes[member], current = ready, next
+		}
+	}
+}
