@@ -110,16 +110,19 @@ func (c *client) askJibri(action string) {
 	wait(3 * time.Second)
 }
 
-// recordingStatus returns the last status that the client was told, with the reason of a failure.
-func (c *client) recordingStatus() (status string) {
+// lastOfRecording returns an attribute of the last status that the client was told.
+func (c *client) lastOfRecording(attribute string) (value string) {
 	c.count(func(st *stanza.Element) bool {
 		if e := st.Child("*", "jibri-recording-status"); e != nil {
-			status = strings.TrimSpace(e.Attr("status") + " " + e.Attr("failure_reason"))
+			value = e.Attr(attribute)
 		}
 		return false
 	})
-	return status
+	return value
 }
+
+func (c *client) recordingStatus() string { return c.lastOfRecording("status") }
+func (c *client) recordingID() string     { return c.lastOfRecording("session_id") }
 
 func TestLoneParticipantIsRecordedAtTwoNodes(t *testing.T) {
 	inCluster(t, 1, 3, func(t *testing.T, c *cluster) {
@@ -205,4 +208,43 @@ func TestBoundRoomIsRecordedOnlyInItsRegion(t *testing.T) {
 			t.Errorf("the node outside has recorded, or the status is %q", host.recordingStatus())
 		}
 	})
+}
+
+// A ticket shows the room as it was when its holder lost the connection, and the recording may have been stopped since.
+func TestReopenedRoomIsRecordedOnlyForItsHost(t *testing.T) {
+	for name, test := range map[string]struct {
+		hostReturns bool
+		rule        string
+		want        string
+	}{
+		"the host":                {true, "", "the same"},
+		"a guest":                 {false, "", "none"},
+		"a guest, under the rule": {false, "*", "another"},
+	} {
+		inCluster(t, 1, 1, func(t *testing.T, c *cluster) {
+			n, store := c.nodes[0], c.giveStores(0)[0]
+			n.rooms.tickets = newTicketAuthority(Config{Node: n.rooms.cfg.Node, TicketKey: make([]byte, 32)})
+			n.rooms.cfg.Settings = module.Settings{module.SettingRecord.Name: test.rule}
+			wait(3 * time.Minute) // a node that has just started takes every ticket for an interrupted meeting's
+			host := n.client().joinWithTicket(nil)
+			wait(time.Second)
+			guest := n.client().joinWithTicket(nil)
+			host.askJibri("start")
+			first := host.recordingID()
+			n.router.Closed(guest, false)
+			wait(5 * time.Second)
+			n.router.Closed(host, false)
+			wait(5 * time.Minute)
+
+			back := n.client().joinWithTicket(map[bool]*client{true: host, false: guest}[test.hostReturns])
+			wait(5 * time.Second)
+			got := "none"
+			if store.has(1, true) && back.recordingStatus() == "on" {
+				got = map[bool]string{true: "the same", false: "another"}[back.recordingID() == first]
+			}
+			if got != test.want || back.wasTold(first) != test.hostReturns {
+				t.Errorf("%s: the recording is %s, want %s; told of the first: %t", name, got, test.want, back.wasTold(first))
+			}
+		})
+	}
 }

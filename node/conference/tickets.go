@@ -117,8 +117,10 @@ func (ts *tickets) mayRestore(now time.Time, jid string, t ticket.Ticket) bool {
 
 func (ts *tickets) restore(now time.Time, t ticket.Ticket) {
 	before := room.FieldMeeting.Get(ts.replica)
-	if room.FieldMeeting.Get(t.Header.Read(nil)) != before && !ts.authority.interrupted(now, t) {
-		t.Seniority = math.MaxUint64 // the holder reopens an empty room, which waits for no moderator
+	reopens := room.FieldMeeting.Get(t.Header.Read(nil)) != before && !ts.authority.interrupted(now, t)
+	wasOwner := t.Joined <= t.Seniority
+	if reopens {
+		t.Seniority = math.MaxUint64 // an empty room waits for no moderator
 	}
 	effects := ts.replica.Restore(now, t.Header, t.Seniority, t.Provisional)
 	if len(effects) == 0 {
@@ -126,6 +128,11 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket) {
 	}
 	ts.effects.applyReplica(now, effects)
 	ts.state.syncMUC(now) // the MUC has reset its room state if everybody had to leave
+	if reopens && !wasOwner { // a recording may have been stopped since; a host who reloads while alone keeps it
+		if writes := module.ForgetRecordings(now, ts.replica); len(writes) > 0 {
+			ts.effects.applyMUC(now, ts.muc.Write(now, writes...))
+		}
+	}
 	if room.FieldMeeting.Get(ts.replica) != before {
 		ts.log.Info("a meeting is restored from a ticket", "locked", module.FieldPassword.Get(ts.replica) != "")
 	}

@@ -189,6 +189,21 @@ func beginRecording(now time.Time, r Room, mode RecordingMode, by, streamID stri
 	return field.Set(Recording{ID: id, Status: RecordingPending, By: by, Since: now.UnixMilli(), StreamID: streamID})
 }
 
+// ForgetRecordings returns the writes for a state that may be outdated: no recording goes on or is offered as a link, and
+// the operator's rule applies anew.
+func ForgetRecordings(now time.Time, state room.Reader) (writes []room.Write) {
+	for _, mode := range RecordingModes {
+		if r := CurrentRecording(state, mode); r.ID != "" {
+			r.Began = false
+			writes = append(writes, FieldRecording.Of(string(mode)).Set(r.Ended(now, "", "error")))
+		}
+	}
+	if fieldRecordRule.Get(state) != 0 {
+		writes = append(writes, fieldRecordRule.Set(0))
+	}
+	return writes
+}
+
 // MayRecord reports whether an occupant of this node may start a recording, and get its link.
 func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
 	if r.RecordRight != nil {
