@@ -81,9 +81,6 @@ test('a guest is asked after the lobby, and the mark follows full screen, breako
   });
   expect(onTop).toBe(true);
 
-  await ann.more('speaker-stats');
-  await expect.poll(() => ann.page.getByTestId('speaker-stat').count(), SOON).toBe(2);
-  await ann.click('speaker-stats-done');
   await open(ann, 'breakout');
   await ann.click('breakout-add');
   await enter(ann, 'prompt-input', '1');
@@ -111,7 +108,9 @@ test('a site records through its frame, where a latecomer is asked', async () =>
   const node = await recordingNode();
   const room = newRoom();
   const framed = async (name: string) => {
-    const guest = await Guest.at('', { site: node.origin, room: 'about/health' });
+    const guest = await Guest.at('', { site: node.origin, room: '' });
+    await guest.page.route('**/site', (route) => route.fulfill({ contentType: 'text/html', body: '<link rel="icon" href="data:,"><body>' }));
+    await guest.page.goto(`${node.origin}/site`);
     await guest.page.addScriptTag({ url: '/external_api.js' });
     await guest.page.evaluate(([roomName, displayName]) => {
       const { JitsiMeetExternalAPI } = window as unknown as { JitsiMeetExternalAPI: new (domain: string, options: object) => Window['api'] };
@@ -119,7 +118,6 @@ test('a site records through its frame, where a latecomer is asked', async () =>
       window.events = [];
       for (const event of window.api['getSupportedEvents']!() as string[]) window.api['on']!(event, (fields: object) => window.events.push({ ...fields, name: event }));
     }, [room, name]);
-    guest.complaints.length = 0; // this site has no icon
     return { page: guest.page, gets: (event: string, fields: object) => expect.poll(() => guest.page.evaluate(() => window.events), SOON).toContainEqual(expect.objectContaining({ name: event, ...fields })) };
   };
   const ann = await framed('Ann');

@@ -22,6 +22,8 @@ export interface LobbyOutcomes {
 
 export class LobbyWait {
   #lobby = '';
+  /** The lobby still lists a guest whom it has admitted, until the guest enters the room. */
+  #admittedFrom = '';
   #patientUntil = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -52,7 +54,8 @@ export class LobbyWait {
   }
 
   leave(): void {
-    if (this.#lobby !== '') this.link.send(leavePresence(this.#lobby, this.state.endpoint.value));
+    const lobby = this.#lobby || this.#admittedFrom;
+    if (lobby !== '') this.link.send(leavePresence(lobby, this.state.endpoint.value));
     this.stop();
   }
 
@@ -62,7 +65,7 @@ export class LobbyWait {
 
   stop(): void {
     this.pause();
-    this.#lobby = '';
+    this.#lobby = this.#admittedFrom = '';
   }
 
   /** Handles a message from the main room itself. */
@@ -103,7 +106,9 @@ export class LobbyWait {
   }
 
   #admit(password: string): void {
+    const lobby = this.#lobby;
     this.stop();
+    this.#admittedFrom = lobby;
     this.state.phase.value = 'joining';
     this.outcomes.admitted(password);
   }

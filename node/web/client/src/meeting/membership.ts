@@ -178,6 +178,8 @@ export class Membership {
     if (this.state.inside.value || this.state.phase.value === 'left') return;
     if (this.#inBreakoutRoom()) this.#fallBack();
     else this.joinFlow.refused(presence);
+    // Moderators would go on seeing an admitted guest knock.
+    if (this.state.phase.value === 'consent') this.#lobbyWait.leave();
   }
 
   #present({ moderator, rights, person }: RoomPresence): void {
