@@ -6,7 +6,7 @@ set -u
 out=$(mktemp)
 trap 'rm -f "$out"' EXIT
 echo "$1 $2"
-if go test -run '^$' -fuzz "^$2\$" -fuzztime "$3" -parallel 1 "$1" >"$out" 2>&1 </dev/null; then
+if go test -run '^$' -fuzz "^$2\$" -fuzztime "$3" -fuzzminimizetime 20x -parallel 1 "$1" >"$out" 2>&1 </dev/null; then
 	exit 0
 fi
 if grep -q 'context deadline exceeded' "$out" && ! grep -q 'Failing input' "$out"; then
