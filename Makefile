@@ -87,7 +87,7 @@ race: ## run the Go tests with the race detector and shortened simulations
 	CGO_ENABLED=1 sh tools/race.sh $(GO) test -race -short -p 3 -timeout 40m ./...
 
 # The packages whose goroutines share the state of a meeting.
-SHARED := node node/edge node/edge/socket node/internal/store node/handover node/internal/store/mirror node/handover/resume node/internal/proxy node/internal/relay node/internal/sites node/web signaling/bridge signaling/stream turn
+SHARED := node node/edge node/edge/socket node/internal/store node/handover node/internal/store/mirror node/handover/resume node/internal/proxy node/internal/record node/internal/relay node/internal/sites node/web signaling/bridge signaling/stream turn
 # With the race detector, the simulations in these packages take 15 minutes. CI runs one test for each way in which their goroutines
 # interact, and `make race` runs them all.
 SIMULATED := node/conference cascade/link node/sfu node/mesh
