@@ -46,7 +46,11 @@ func (s *Spool) finish(r *catalog.Record) error {
 	if err != nil {
 		return err
 	}
-	info, err := webm.Finish(video, stat.Size())
+	s.mu.Lock()
+	scan := s.scans[video.Name()]
+	delete(s.scans, video.Name())
+	s.mu.Unlock()
+	info, err := scan.Finish(video, stat.Size())
 	if err != nil {
 		return err
 	}

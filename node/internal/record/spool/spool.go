@@ -35,6 +35,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/internal/record/catalog"
 	"github.com/atoll-mesh/atoll/node/internal/record/settle"
+	"github.com/atoll-mesh/atoll/node/internal/record/webm"
 )
 
 const (
@@ -56,6 +57,7 @@ type Spool struct {
 
 	mu       sync.Mutex // never held while the disk is used
 	copies   map[string][]*settle.Copy
+	scans    map[string]webm.Scan // by path; of the parts that were closed and wait for Finish
 	deleted  map[string]bool
 	busy     map[*time.Time]bool // when the writes in progress began
 	spaceErr error
@@ -67,6 +69,7 @@ func Open(dir, node string, log *slog.Logger) (*Spool, error) {
 	s := &Spool{
 		dir: dir, node: node, space: diskSpace,
 		copies: make(map[string][]*settle.Copy), deleted: make(map[string]bool), busy: make(map[*time.Time]bool),
+		scans: make(map[string]webm.Scan),
 	}
 	if err := errors.Join(os.MkdirAll(dir, 0o700), os.RemoveAll(s.TempDir())); err != nil {
 		return nil, fmt.Errorf("open the spool: %w", err)
@@ -208,6 +211,7 @@ func (s *Spool) Remove(r catalog.Record) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	delete(s.scans, s.path(r.ID, r.Tag, catalog.Video))
 	s.copies[r.ID] = slices.DeleteFunc(s.copies[r.ID], func(c *settle.Copy) bool { return c.Tag == r.Tag })
 	if len(s.copies[r.ID]) == 0 {
 		delete(s.copies, r.ID)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/internal/record/catalog"
 	"github.com/atoll-mesh/atoll/node/internal/record/settle"
+	"github.com/atoll-mesh/atoll/node/internal/record/webm"
 )
 
 // Writer appends to a part. Only Sync may run beside another method.
@@ -14,6 +15,8 @@ type Writer struct {
 	spool           *Spool
 	copy            *settle.Copy
 	video, timeline *os.File
+	size            int64
+	scan            webm.Scan
 	err             error
 }
 
@@ -58,9 +61,11 @@ func (w *Writer) Write(video, timeline []byte) error {
 		w.err = fmt.Errorf("write a recording: %w", err)
 		return w.err
 	}
+	w.size += int64(len(video))
+	_ = w.scan.Advance(w.video, w.size) // Finish reads what the scan lacks
 	w.spool.mu.Lock()
 	defer w.spool.mu.Unlock()
-	w.copy.Bytes += int64(len(video))
+	w.copy.Bytes = w.size
 	return nil
 }
 
@@ -99,6 +104,7 @@ func (w *Writer) Close(ended bool) error {
 	w.spool.mu.Lock()
 	defer w.spool.mu.Unlock()
 	w.copy.State, w.copy.Ended = settle.Finishing, ended
+	w.spool.scans[w.video.Name()] = w.scan
 	if err != nil {
 		return fmt.Errorf("close a recording: %w", err)
 	}

@@ -67,13 +67,14 @@ func sealCluster(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(append(b, idVoid, 0x84), crc32.ChecksumIEEE(b))
 }
 
-// scanClusters reads the first bytes of each cluster from offset on, up to the first that is torn or no cluster.
-func scanClusters(r io.ReaderAt, offset, size int64) ([]cluster, error) {
-	var (
-		clusters []cluster
-		previous time.Duration
-		b        = make([]byte, clusterHeaderSize+blockHeaderSize)
-	)
+// scanClusters reads the first bytes of each cluster from offset on, up to the first that is torn or no cluster. It
+// resumes after the clusters that are known.
+func scanClusters(r io.ReaderAt, clusters []cluster, offset, size int64) ([]cluster, error) {
+	var previous time.Duration
+	if n := len(clusters); n > 0 {
+		offset, previous = clusters[n-1].end(), clusters[n-1].at
+	}
+	b := make([]byte, clusterHeaderSize+blockHeaderSize)
 	for offset+int64(len(b)) <= size {
 		if err := readAt(r, b, offset); err != nil {
 			return nil, err

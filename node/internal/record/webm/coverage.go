@@ -46,7 +46,7 @@ func Coverage(file *io.SectionReader) ([]Interval, error) {
 	}
 	x := &index{Info: info}
 	if info.Duration == 0 {
-		x, err = readIndex(file, file.Size())
+		x, err = Scan{}.readIndex(file, file.Size())
 	} else {
 		x.tagged, _, err = readRuns(file, file.Size())
 	}

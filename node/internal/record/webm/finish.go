@@ -40,8 +40,21 @@ type Info struct {
 //
 // Finish can be repeated after it was interrupted at any point, and writes nothing to a finished file. If the file
 // cannot grow, the cues replace its last clusters. The caller syncs the file.
-func Finish(f File, size int64) (Info, error) {
-	x, err := readIndex(f, size)
+func Finish(f File, size int64) (Info, error) { return Scan{}.Finish(f, size) }
+
+// Scan follows the file of a [Writer] as it grows, while each cluster is still in the page cache. Without it, finishing
+// takes a disk access for every second of the file. The zero value has seen nothing.
+type Scan struct{ clusters []cluster }
+
+// Advance reads the start of each new cluster. After an error, the next call begins anew.
+func (s *Scan) Advance(r io.ReaderAt, size int64) (err error) {
+	s.clusters, err = scanClusters(r, s.clusters, headSize, size)
+	return err
+}
+
+// Finish is [Finish] for the file that s has followed, which must only have grown since. It is good for one attempt.
+func (s Scan) Finish(f File, size int64) (Info, error) {
+	x, err := s.readIndex(f, size)
 	if err != nil {
 		return Info{}, err
 	}
@@ -90,7 +103,7 @@ type index struct {
 	clusters []cluster
 }
 
-func readIndex(r io.ReaderAt, size int64) (*index, error) {
+func (s Scan) readIndex(r io.ReaderAt, size int64) (*index, error) {
 	info, err := readHead(r, size)
 	if err != nil {
 		return nil, err
@@ -99,7 +112,7 @@ func readIndex(r io.ReaderAt, size int64) (*index, error) {
 	if err != nil {
 		return nil, err
 	}
-	clusters, err := scanClusters(r, offset, size)
+	clusters, err := scanClusters(r, s.clusters, offset, size)
 	if err != nil {
 		return nil, err
 	}

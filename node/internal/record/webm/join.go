@@ -29,7 +29,7 @@ type piece struct {
 func Join(dst File, parts []*io.SectionReader) (Info, []Span, error) {
 	var pieces []piece
 	for i, part := range parts {
-		x, err := readIndex(part, part.Size())
+		x, err := Scan{}.readIndex(part, part.Size())
 		if errors.Is(err, ErrEmpty) {
 			continue
 		} else if err != nil {

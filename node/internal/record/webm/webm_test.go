@@ -190,7 +190,7 @@ func TestWriterKeepsTheFormatWhateverTheFrames(t *testing.T) {
 
 func TestFinishAfterACutAtAnyByte(t *testing.T) {
 	whole := record("a", 0, 2700*milli)
-	clusters, _ := scanClusters(section(whole), headSize, int64(len(whole)))
+	clusters, _ := scanClusters(section(whole), nil, headSize, int64(len(whole)))
 	ends := []time.Duration{second, 2 * second, 2540 * milli, 2700 * milli}
 	for cut := range len(whole) + 1 {
 		for _, zeros := range []int{0, 4096} {
@@ -383,7 +383,7 @@ func FuzzFinish(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		// Valid checksums let the damage reach the parser of blocks.
 		b = bytes.Clone(b)
-		clusters, _ := scanClusters(section(b), headSize, int64(len(b)))
+		clusters, _ := scanClusters(section(b), nil, headSize, int64(len(b)))
 		for _, c := range clusters {
 			sealCluster(b[c.offset : c.end()-checksumSize])
 		}
@@ -399,4 +399,31 @@ func FuzzFinish(f *testing.F) {
 			t.Errorf("%v, %v, and then %v, %v", info, err, again, errAgain)
 		}
 	})
+}
+
+// tailOnly is a file whose clusters cannot be read before an offset.
+type tailOnly struct {
+	*memory
+	from int64
+}
+
+func (f tailOnly) ReadAt(b []byte, offset int64) (int, error) {
+	if offset > headSize && offset < f.from {
+		return 0, errDisk
+	}
+	return f.memory.ReadAt(b, offset)
+}
+
+func TestScannedFileIsFinishedFromItsTail(t *testing.T) {
+	b := record("a", 0, 100*second)
+	var scan Scan
+	for size := 0; size < len(b)*9/10; size += 777 { // mostly in the middle of a cluster
+		if err := scan.Advance(section(b), int64(size)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f := tailOnly{newMemory(b), int64(len(b) / 2)}
+	if _, err := scan.Finish(f, int64(len(b))); err != nil || !bytes.Equal(f.b, finished(t, b)) {
+		t.Errorf("the file differs from one that was finished without a scan: %v", err)
+	}
 }
