@@ -441,4 +441,7 @@ export default {
   'The MP4 is being made, which can take as long as the meeting did. Keep this page open.': 'Die MP4-Datei wird erstellt. Das kann so lange dauern wie die Besprechung. Lassen Sie diese Seite geöffnet.',
   'This link works until {time}.': 'Dieser Link gilt bis {time}.',
   'Speakers': 'Wortbeiträge',
+  'Waiting for the key …': 'Warten auf den Schlüssel …',
+  'Cannot be decrypted': 'Nicht entschlüsselbar',
+  "Some participants use Jitsi's end-to-end encryption, which this page cannot decrypt. You can neither hear nor see them until they turn it off.": 'Einige Teilnehmende nutzen die Ende-zu-Ende-Verschlüsselung von Jitsi, die diese Seite nicht entschlüsseln kann. Sie können sie weder hören noch sehen, bis sie diese ausschalten.',
 } satisfies Table;

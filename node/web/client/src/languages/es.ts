@@ -441,4 +441,7 @@ export default {
   'The MP4 is being made, which can take as long as the meeting did. Keep this page open.': 'Se está creando el MP4, lo que puede tardar tanto como duró la reunión. Mantenga esta página abierta.',
   'This link works until {time}.': 'Este enlace funciona hasta el {time}.',
   'Speakers': 'Intervenciones',
+  'Waiting for the key …': 'Esperando la clave …',
+  'Cannot be decrypted': 'No se puede descifrar',
+  "Some participants use Jitsi's end-to-end encryption, which this page cannot decrypt. You can neither hear nor see them until they turn it off.": 'Algunos participantes usan el cifrado de extremo a extremo de Jitsi, que esta página no puede descifrar. No podrá oírlos ni verlos hasta que lo desactiven.',
 } satisfies Table;

@@ -441,4 +441,7 @@ export default {
   'The MP4 is being made, which can take as long as the meeting did. Keep this page open.': 'Le MP4 est en cours de création, ce qui peut durer aussi longtemps que la réunion. Gardez cette page ouverte.',
   'This link works until {time}.': 'Ce lien fonctionne jusqu’au {time}.',
   'Speakers': 'Prises de parole',
+  'Waiting for the key …': 'En attente de la clé …',
+  'Cannot be decrypted': 'Déchiffrement impossible',
+  "Some participants use Jitsi's end-to-end encryption, which this page cannot decrypt. You can neither hear nor see them until they turn it off.": 'Des participants utilisent le chiffrement de bout en bout de Jitsi, que cette page ne peut pas déchiffrer. Vous ne pourrez ni les entendre ni les voir tant qu’il restera activé.',
 } satisfies Table;

@@ -97,7 +97,9 @@ export class Gallery {
     const requests = this.tiles.value.filter(({ video }) => video.owner).map(({ video, large, place }) => {
       const pixels = visible && place ? place.height * this.#viewport.value.pixelRatio : 0;
       const height = wantedHeight(Math.max(pixels, video === floating ? PICTURE_IN_PICTURE_HEIGHT : 0), video.screen);
-      return { video, large: large || video === floating, height: video.screen ? height : Math.min(height, maxHeight) };
+      // A receiver that cannot decode asks for keyframes all the time, which costs everybody bandwidth.
+      const limit = this.state.unreadable.value.has(video.owner!.id) ? 0 : video.screen ? Infinity : maxHeight;
+      return { video, large: large || video === floating, height: Math.min(height, limit) };
     });
     // A camera that is off keeps its request, so that it appears without a round trip when it is turned on.
     const cameras = requests.filter(({ video, height }) => !video.screen && height > 0);

@@ -296,6 +296,7 @@ export class Meeting {
     this.modules.reset();
     this.state.recorders.value = [];
     this.state.participants.value = [];
+    this.state.unreadable.value = new Map();
     this.conversation.enter(this.state.room.peek());
   }
 
@@ -315,6 +316,7 @@ export class Meeting {
       this.state.removeParticipant(nick);
       this.media.gone(nick);
     } else {
+      this.state.setUnreadable(nick, presence.jitsiEncrypted ? 'jitsi' : undefined);
       updateRoster(this.state, this.alerts, presence, this.state.inside.value);
     }
   }

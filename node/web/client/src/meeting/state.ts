@@ -45,6 +45,15 @@ export interface Participant {
   readonly hand: number;
 }
 
+/** Why a participant's audio and video cannot be played. */
+export type Unreadable =
+  /** They use the end-to-end encryption of Jitsi's clients. */
+  | 'jitsi'
+  /** Their key has not arrived yet. */
+  | 'pending'
+  /** They have not proved that they have our link's secret. */
+  | 'foreign';
+
 export interface ChatLine {
   readonly key: number;
   /** endpoint id of the sender, '' for the room itself */
@@ -129,6 +138,8 @@ export class State {
   readonly weak = signal<ReadonlySet<string>>(new Set());
   /** video sources that the node has suspended because our downlink is congested */
   readonly suspended = signal<ReadonlySet<string>>(new Set());
+  /** by endpoint id; the media of these participants is neither requested nor played */
+  readonly unreadable = signal<ReadonlyMap<string, Unreadable>>(new Map());
   readonly slots = signal<readonly Slot[]>([]);
   /** index of a slot to its track */
   readonly tracks = signal<ReadonlyMap<number, MediaStreamTrack>>(new Map());
@@ -162,8 +173,9 @@ export class State {
       .map(({ id }) => id),
   );
 
-  /** Returns the first track of a participant's camera, screen or microphone, or null if the node sends none. */
+  /** Returns the first track of a participant's camera, screen or microphone, or null if there is none to play. */
   trackOf(owner: string, kind: Kind, screen = false): MediaStreamTrack | null {
+    if (this.unreadable.value.has(owner)) return null;
     for (const { slot, track } of this.media.value.values()) {
       if (slot.owner === owner && slot.kind === kind && isScreen(slot) === screen) return track;
     }
@@ -186,9 +198,18 @@ export class State {
     this.lost.value = new Set(lost ? [...rest, endpoint] : rest);
   }
 
+  /** @param why undefined if the participant's media can be played */
+  setUnreadable(endpoint: string, why: Unreadable | undefined): void {
+    const before = this.unreadable.peek();
+    if (before.get(endpoint) === why) return;
+    const rest = [...before].filter(([id]) => id !== endpoint);
+    this.unreadable.value = new Map(why ? [...rest, [endpoint, why]] : rest);
+  }
+
   removeParticipant(endpoint: string): void {
     this.setLost(endpoint, false);
     this.participants.value = this.participants.value.filter(({ id }) => id !== endpoint);
+    this.setUnreadable(endpoint, undefined);
     if (this.dominant.value === endpoint) this.dominant.value = '';
   }
 

@@ -53,11 +53,13 @@ function Item({ notice, notices }: { notice: Notice; notices: Notices }) {
 /** Adds the conditions of the meeting, which are shown for as long as they last. */
 export function RoomNotices({ meeting: { state, notices, local: { devices } } }: { meeting: Meeting }) {
   const reconnecting = state.reconnecting.value;
+  const unreadable = new Set(state.unreadable.value.values());
   const conditions = [
     state.unreachable.value,
     state.channelBlocked.value && !reconnecting ? t('No audio or video: the connection to /colibri-ws does not open. A proxy may be blocking WebSockets. Please tell the operator.') : '',
     state.mediaLost.value && !reconnecting && state.unreachable.value === '' ? t('Audio and video are interrupted …') : '',
     state.late.value && state.unreachable.value === '' ? t('No audio or video yet. Reconnecting …') : '',
+    unreadable.has('jitsi') ? t("Some participants use Jitsi's end-to-end encryption, which this page cannot decrypt. You can neither hear nor see them until they turn it off.") : '',
     state.phase.value === 'joining' && !reconnecting ? t('Joining …') : '',
   ].filter((condition) => condition !== '');
   return (

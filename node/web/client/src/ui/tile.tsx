@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { Avatar } from './avatar';
 import type { Place } from '../layout/grid';
-import type { Floating } from '../meeting/state';
+import type { Floating, Unreadable } from '../meeting/state';
 import { Icon } from './icons';
 import { Name } from './name';
 import { placeStyle } from './place';
@@ -33,6 +33,7 @@ interface Tile {
   weak?: boolean;
   /** the node has suspended the video because our downlink is congested */
   suspended?: boolean;
+  unreadable?: Unreadable | undefined;
   moderator?: boolean;
   /** position among the raised hands, 0 if not raised */
   hand?: number;
@@ -82,6 +83,7 @@ function Contents({
   lost = false,
   weak = false,
   suspended = false,
+  unreadable,
   moderator = false,
   hand = 0,
   reactions = [],
@@ -118,6 +120,11 @@ function Contents({
         <Name name={name} mark={[local ? t('you') : '', screen ? t('screen') : ''].filter(Boolean).join(', ')} />
         {lost && <span class="lost">{t('Connection lost')}</span>}
         {suspended && !lost && <span class="lost">{t('Video paused')}</span>}
+        {unreadable && !lost && (
+          <span class="lost" data-testid="unreadable" data-why={unreadable}>
+            {unreadable === 'pending' ? t('Waiting for the key …') : t('Cannot be decrypted')}
+          </span>
+        )}
         {weak && !lost && (
           <span class="weak">
             <Icon name="weak" off />

@@ -118,6 +118,7 @@ function Remote({ meeting, screen, owner, large, place }: Remote) {
     onPin: () => stage.pin(source),
     video: screen || !(owner.videoMuted || gallery.audioOnly.value) ? state.trackOf(id, 'video', screen) : null,
     suspended: state.suspended.value.has(source),
+    unreadable: state.unreadable.value.get(id),
   };
   if (screen) {
     return (

@@ -87,6 +87,8 @@ export interface RoomPresence {
   sources: SourceInfo;
   /** the video codecs that the occupant accepts, in lower case; empty if it does not say */
   codecs: readonly string[];
+  /** The occupant's media is under Jitsi's end-to-end encryption, which this page cannot read. */
+  jitsiEncrypted: boolean;
   /** what the room allows the occupant, by Jitsi's names */
   rights: readonly string[];
   /** counts only if it comes from the focus */
@@ -138,6 +140,7 @@ export function readPresence(stanza: Element): RoomPresence {
     displayName: readName(stanza),
     sources: readSourceInfo(text(child(stanza, 'SourceInfo'))),
     codecs: text(child(stanza, 'jitsi_participant_codecList')).toLowerCase().match(/\w+/g)?.slice(0, 16) ?? [],
+    jitsiEncrypted: text(child(stanza, 'jitsi_participant_e2ee.enabled')) === 'true',
     rights: (permissions ? children(permissions, 'p') : []).filter((right) => attribute(right, 'val') === 'true').map((right) => attribute(right, 'name')),
     recording: readRecordingStatus(stanza),
     recorded: readRecorded(error && child(error, 'recorded', NS.recording)),
