@@ -72,10 +72,13 @@ type versions struct{ state, lobby, roles uint64 }
 // enter handles a join of a breakout room. Whoever is in the meeting may enter, and nobody else.
 func (b *breakouts) enter(now time.Time, s Session, st *stanza.Element, place string) {
 	b.sessions.confirmByStanza(now, s.JID())
-	p := b.roster.byJID[s.JID()]
+	p, refusal := b.roster.byJID[s.JID()], b.muc.RefuseStranger(st)
 	switch {
 	case p == nil || !module.HasBreakoutRoom(b.replica, place):
 		s.Send(stanza.ErrorReply(st, "cancel", "not-allowed", "a breakout room is entered from its meeting").Bytes())
+		return
+	case refusal != nil:
+		s.Send(refusal.Bytes())
 		return
 	case p.place == "":
 		s.Send(stanza.ErrorReply(st, "cancel", "conflict", "leave the main room first").Bytes())

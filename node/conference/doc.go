@@ -55,6 +55,9 @@
 // Where users log in ([Login]), a conference request is answered like the join that follows it: a user who may not
 // open the room waits until it is occupied.
 //
+// The lobby and the breakout rooms of a meeting refuse a client whose link has another key than the meeting's, as the
+// main room does. A ticket counts only with the key of its meeting.
+//
 // Clients that ask for tickets (node/internal/ticket) get them. A ticket returns a client to its seat and restores the
 // room after a restart.
 //

@@ -51,6 +51,12 @@ func (w *waitingRoom) handleStanza(now time.Time, from Session, st *stanza.Eleme
 			refuse(from, st, "auth", "forbidden")
 			return
 		}
+		if isJoin(st) && w.roster.byJID[from.JID()] == nil && w.guests[from.JID()] == nil {
+			if refusal := w.muc.RefuseStranger(st); refusal != nil {
+				from.Send(refusal.Bytes())
+				return
+			}
+		}
 		w.apply(w.Handle(now, from.JID(), st))
 	})
 }

@@ -82,6 +82,7 @@ func (c *Conference) intervene(now time.Time, i Intervention) Verdict {
 // Share lists the occupants of a room that one node serves.
 type Share struct {
 	Room       string   `json:"room"`
+	Encrypted  bool     `json:"encrypted,omitempty"`
 	Moderators []string `json:"moderators,omitempty"` // endpoint ids
 	Others     []string `json:"others,omitempty"`
 }
@@ -133,7 +134,7 @@ func (r *Rooms) Shares(ctx context.Context, jids []string) (shares []Share, comp
 }
 
 func (c *Conference) share() Share {
-	s := Share{Room: c.jid}
+	s := Share{Room: c.jid, Encrypted: c.muc.IsEncrypted()}
 	for _, o := range c.muc.Occupants() {
 		switch {
 		case !o.Local:

@@ -19,6 +19,7 @@ type Report struct {
 	Sequencer    string
 	Relaying     bool // this node is another's relay or ingress
 	Recording    bool // this node records it
+	Encrypted    bool // by the web client, end to end
 	Participants []ParticipantReport
 	Sources      []SourceReport
 }
@@ -72,7 +73,7 @@ func (r *Rooms) Reports(ctx context.Context) []Report {
 
 func (c *Conference) report(now time.Time) Report {
 	rep := Report{
-		Room: c.jid, Nodes: []string{string(c.self)}, Sequencer: string(c.replica.Sequencer()),
+		Room: c.jid, Nodes: []string{string(c.self)}, Sequencer: string(c.replica.Sequencer()), Encrypted: c.muc.IsEncrypted(),
 		Participants: []ParticipantReport{}, Sources: []SourceReport{}, Relaying: c.exchange.relaying(), Recording: c.recordings.isCapturing(),
 	}
 	for _, n := range c.replication.peers.holders {

@@ -96,6 +96,9 @@ func (ts *tickets) redeem(now time.Time, jid string, st *stanza.Element) (muc.Cl
 		ts.log.Debug("invalid room ticket", "error", err)
 		return muc.Claim{}, true
 	}
+	if check := module.StoredCheck(t.Header.Read(ts.cfg.Modules.Schema)); check != "" && check != module.CheckOf(st) {
+		return muc.Claim{}, true // its holder has another link now, which the old meeting would refuse
+	}
 	if ts.mayRestore(now, jid, t) {
 		ts.restore(now, t)
 	}

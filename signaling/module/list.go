@@ -11,6 +11,7 @@ import (
 
 // All are the modules of every room, in the order in which they may veto a join.
 var All = NewList(
+	encryption, // first, so that nobody waits in the lobby or types a password in vain
 	lobby,
 	password,
 	roomSize,

@@ -26,6 +26,12 @@
 // <ask xmlns="urn:atoll:recording"/> in its MUC element, and is refused with <recorded file="true" stream="false"/> in
 // that namespace while the room is recorded.
 //
+// # Encrypted meetings
+//
+// The web client's presence has <e2ee xmlns="urn:atoll:e2ee" check="..."/> if its link has a key. The first occupant
+// gives the meeting its check value, or none (encryption.go). A join that differs is refused with
+// <encryption reason="required|mismatch|clear"/> in that namespace. Such a meeting is never recorded or streamed.
+//
 // # Older nodes
 //
 // A node replicates fields that it does not know, but does not enforce them. Each field therefore names the first
@@ -42,6 +48,7 @@
 package module
 
 import (
+	"iter"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -124,7 +131,12 @@ type Module struct {
 	// a second.
 	Next func(r Room) time.Time
 	Tick func(now time.Time, r Room) []room.Write
+	// Expel runs after Tick. The occupants that it returns are kicked, whichever node serves them.
+	Expel func(r Room) []Expulsion
 }
+
+// Expulsion is an occupant whom a module removes, and what it is told.
+type Expulsion struct{ Nick, Reason string }
 
 // Immediately is a time for [Module].Next that has always passed.
 var Immediately = time.Unix(0, 0)
@@ -141,6 +153,8 @@ type Room struct {
 	Settings Settings
 	// Occupants returns the occupants of all nodes in the order of joining.
 	Occupants func() []Occupant
+	// KeyHolders yields the same occupants without allocating. It may be nil.
+	KeyHolders iter.Seq[KeyHolder]
 	// Attendees returns who is or was in the room, in the order of joining.
 	Attendees func(now time.Time) []room.Attendee
 
@@ -164,6 +178,8 @@ type Occupant struct {
 	Host, Follower bool
 	// Encrypts says that its media is encrypted end to end.
 	Encrypts bool
+	// Check is the check value in its presence ([CheckOf]).
+	Check string
 
 	// ID is the nick of the person's first occupancy, which a reload does not change.
 	ID     string

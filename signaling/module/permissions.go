@@ -34,10 +34,10 @@ var permissions = Module{
 		if o.Moderator {
 			names = []string{"create-polls", "send-groupchat", "send-private-message", "share-video"}
 		}
-		if r.Recorder.Offers(File) && r.MayRecord(o, File) {
+		if r.Recorder.Offers(File) && r.MayRecord(o, File) && o.Check == "" {
 			names = append(names, "recording")
 		}
-		if r.Recorder.Offers(Stream) && r.MayRecord(o, Stream) {
+		if r.Recorder.Offers(Stream) && r.MayRecord(o, Stream) && o.Check == "" {
 			names = append(names, "livestreaming")
 		}
 		if len(names) == 0 {

@@ -144,7 +144,7 @@ var recording = Module{
 	},
 
 	Admit: func(r Room, a Applicant) *Refusal {
-		if !a.Asks(nsRecording) {
+		if !a.Asks(nsRecording) || a.Check != "" {
 			return nil
 		}
 		file, stream := CurrentRecording(r.State, File).IsActive() || isRecordRuleDue(r), CurrentRecording(r.State, Stream).IsActive()
@@ -156,6 +156,9 @@ var recording = Module{
 	},
 
 	Next: func(r Room) time.Time {
+		if r.IsEncrypted() && isRecorded(r.State) { // it has merged with a meeting in clear
+			return Immediately
+		}
 		if isRecordRuleDue(r) {
 			if all := r.Occupants(); len(all) > 0 {
 				return all[0].Joined.Clock().Add(recordRuleDelay)
@@ -165,6 +168,10 @@ var recording = Module{
 	},
 
 	Tick: func(now time.Time, r Room) []room.Write {
+		if r.IsEncrypted() {
+			writes, _ := stopRecordings(now, r, Occupant{}, "")
+			return writes
+		}
 		writes := []room.Write{fieldRecordRule.Set(now.UnixMilli())}
 		if !CurrentRecording(r.State, File).IsActive() {
 			writes = append(writes, beginRecording(now, r, File, "", ""))
@@ -173,8 +180,12 @@ var recording = Module{
 	},
 }
 
+func isRecorded(state room.Reader) bool {
+	return CurrentRecording(state, File).IsActive() || CurrentRecording(state, Stream).IsActive()
+}
+
 func isRecordRuleDue(r Room) bool {
-	if !r.isListed(SettingRecord) {
+	if !r.isListed(SettingRecord) || r.IsEncrypted() {
 		return false
 	}
 	applied := fieldRecordRule.Get(r.State)
@@ -215,5 +226,5 @@ func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
 }
 
 func isEncrypted(r Room) bool {
-	return slices.ContainsFunc(r.Occupants(), func(o Occupant) bool { return o.Encrypts })
+	return r.IsEncrypted() || slices.ContainsFunc(r.Occupants(), func(o Occupant) bool { return o.Encrypts })
 }

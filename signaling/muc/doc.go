@@ -105,7 +105,8 @@
 // (XEP-0308, or Jitsi Meet's editChat) or retract it (XEP-0424), and a moderator may remove it (XEP-0425), which the
 // room announces from its bare JID. One message holds at most two amendments. The room checks authorship only for
 // messages in its history; clients check the rest. The history holds the result of an amendment, not the amendment. It
-// also holds up to 44 reactions of at most 1 KiB, which displace no message.
+// also holds up to 44 reactions of at most 1 KiB, which displace no message. Encrypted chat is left out, because no later
+// joiner has its key.
 //
 // # Order of stanzas
 //

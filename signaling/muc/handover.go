@@ -48,7 +48,7 @@ func (r *Room) Admit(now time.Time, jid string, c session.Occupancy) []Effect {
 	if placeOf(st) != "" { // a breakout room that serves it here says so
 		o.place, o.transitSince, o.presence = module.InTransit, now, awayPresence(module.InTransit, o.presence)
 	}
-	o.bare = o.person()
+	o.bare, o.check = o.person(), checkOf(o.presence)
 	o.applyRights(r.rights(o.jid))
 	known := r.roster.nicks[o.nick]
 	if known != nil && known.joined.Clock().Equal(o.joined.Clock()) { // older nodes export no counter

@@ -24,9 +24,9 @@ const (
 	nickStartTag, nickEndTag = `<nick xmlns="` + nsNick + `">`, "</nick>"
 )
 
-// addToHistory stores a groupchat message if it has a body or is a reaction.
+// addToHistory stores a groupchat message if it has a readable body or is a reaction.
 func (r *Room) addToHistory(now time.Time, o *occupant, u room.Utterance) {
-	if !containsBody(u.Inner) && !bytes.Contains(u.Inner, []byte(nsReactions)) {
+	if !containsBody(u.Inner) && !bytes.Contains(u.Inner, []byte(nsReactions)) || isSealed(u.Inner) {
 		return
 	}
 	u.Inner = bytes.Clone(u.Inner)
@@ -84,7 +84,7 @@ func (r *Room) MergeHistory(_ time.Time, past []room.Past) []Effect {
 			continue
 		}
 		p.Say.Inner = serialize(r.parseRemoteMessage(v, p.Say.Inner))
-		if len(p.Say.Inner) == 0 || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
+		if len(p.Say.Inner) == 0 || isSealed(p.Say.Inner) || slices.ContainsFunc(r.history, func(q room.Past) bool { return sameMessage(p, q) }) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(r.history, p, func(a, b room.Past) int { return cmp.Compare(a.At, b.At) })

@@ -18,7 +18,7 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	o := &occupant{jid: strings.Clone(from), nick: strings.Clone(nick), toAttr: toAttribute(from), presence: payload, local: true}
 	password := childText(x, nsMUC, "password")
 	o.setPassword(password)
-	o.seat = rights.Seat
+	o.seat, o.check = rights.Seat, checkOf(payload)
 	r.applyClaim(o)
 	o.applyRights(rights)
 	if refusal := r.checkAdmission(o, st, rights); refusal != nil {

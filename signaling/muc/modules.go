@@ -21,7 +21,7 @@ func (r *Room) forModules() module.Room {
 	return module.Room{
 		JID: r.cfg.JID, Names: mapper.Mapper{Domain: r.cfg.Domain}, Lobby: r.mainLobby,
 		State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants, Attendees: r.listAttendees,
-		Recorder: r.cfg.Recorder, RecordRight: r.recordRight,
+		Recorder: r.cfg.Recorder, RecordRight: r.recordRight, KeyHolders: r.keyHolders,
 	}
 }
 
@@ -36,7 +36,8 @@ func (r *Room) moduleOccupants() []module.Occupant {
 func (r *Room) moduleOccupant(o *occupant) module.Occupant {
 	return module.Occupant{
 		Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
-		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place, Encrypts: Encrypts(o.presence),
+		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
+		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check,
 	}
 }
 
@@ -272,13 +273,23 @@ func (r *Room) Enforce(now time.Time, u Unchecked) []Effect {
 	if reason == "" {
 		return nil
 	}
-	r.putKick(now, o, "", reason)
-	effects, left := r.removeExpelled(nil, now)
+	return r.finish(r.expel(nil, now, module.Expulsion{Nick: o.nick, Reason: reason}))
+}
+
+// expel kicks occupants on behalf of a module. It leaves those for later whose kicks would displace each other.
+func (r *Room) expel(effects []Effect, now time.Time, all ...module.Expulsion) []Effect {
+	if len(all) == 0 {
+		return effects
+	}
+	for _, e := range all[:min(len(all), maxKicks/2)] { // an occupant can have two nicks
+		r.putKick(now, r.roster.nicks[e.Nick], "", e.Reason)
+	}
+	effects, left := r.removeExpelled(effects, now)
 	effects = r.updateRoles(now, effects)
 	if left {
 		effects = r.closeIfEmpty(effects)
 	}
-	return r.finish(effects)
+	return effects
 }
 
 // reopen lets the modules restore what an owner's join tells of the meeting that a restart interrupted.
@@ -323,6 +334,9 @@ func (r *Room) tickModules(effects []Effect, now time.Time) []Effect {
 		if due := r.moduleDeadline(i); !due.IsZero() && !now.Before(due) {
 			r.ticked[i] = now
 			effects = r.commit(effects, now, m.Tick(now, r.forModules()))
+			if m.Expel != nil {
+				effects = r.expel(effects, now, m.Expel(r.forModules())...)
+			}
 		}
 	}
 	return effects

@@ -45,6 +45,11 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 	if o == nil {
 		return r.join(now, from, nick, st, x, kept, payload)
 	}
+	if o.isAway() {
+		if refusal := r.RefuseStranger(st); refusal != nil {
+			return answer(from, refusal)
+		}
+	}
 	r.setPresence(o, append(payload, o.elements...))
 	if o.isAway() {
 		return r.endTransit(now, o, st, x, kept)
@@ -61,17 +66,11 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 // setPresence replaces the presence of o, and follows a change of its name.
 func (r *Room) setPresence(o *occupant, presence []byte) {
 	renamed := !bytes.Equal(nickname(o.presence), nickname(presence))
-	o.presence = presence
+	o.presence, o.check = presence, checkOf(presence)
 	if renamed {
 		r.attendance.rename(o)
 		r.summaries.outdate()
 	}
-}
-
-// Encrypts reports whether the children of a presence say that the occupant encrypts its media end to end, as Jitsi's
-// clients do.
-func Encrypts(presence []byte) bool {
-	return bytes.Contains(presence, []byte(">true</jitsi_participant_e2ee.enabled>"))
 }
 
 // dropLargest drops the largest elements until it has saved excess bytes. A client whose avatar is a data URL loses

@@ -41,7 +41,7 @@ func (r *Room) Appear(now time.Time, x Remote) []Effect {
 	}
 	o := &occupant{nick: strings.Clone(x.Nick), jid: strings.Clone(x.JID), joined: x.Joined}
 	o.presence, o.credentials = r.parseRemotePresence(x)
-	o.bare = o.person()
+	o.bare, o.check = o.person(), checkOf(o.presence)
 	r.hidden[o.nick] = o
 	return r.finish(r.updateAutoOwner(now, r.reveal(now, nil)))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/xml"
+	"iter"
 	"slices"
 	"time"
 
@@ -47,6 +48,7 @@ type Room struct {
 
 	ticked        []time.Time              // when the timer of each module last ran
 	listOccupants func() []module.Occupant // moduleOccupants, bound once
+	keyHolders    iter.Seq[module.KeyHolder]
 	listAttendees func(time.Time) []room.Attendee
 	recordRight   func(string, module.RecordingMode) *bool
 }
@@ -57,7 +59,7 @@ func New(cfg Config) *Room {
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
 	r := &Room{cfg: cfg, isSequencer: true, createdHere: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
 	r.listOccupants, r.listAttendees = r.moduleOccupants, r.Attendees
-	r.recordRight = r.loginRecordRight
+	r.recordRight, r.keyHolders = r.loginRecordRight, r.eachKeyHolder
 	r.reset()
 	return r
 }

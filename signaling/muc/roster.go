@@ -52,6 +52,7 @@ type occupant struct {
 	bare     string // its key in the room state; see person
 	joined   room.Time
 	presence []byte // children that others see, without the muc#user element
+	check    string // the check value in presence
 	credentials
 	announced privileges
 	local     bool

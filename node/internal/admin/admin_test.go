@@ -40,7 +40,7 @@ func testHandler(host string) http.Handler {
 		},
 		Rooms: func() []Room {
 			return []Room{{
-				Name: "demo@conference.localhost", Nodes: []string{"ubiig7mfa4", "aaaaaaaaaa"}, Sequencer: "aaaaaaaaaa",
+				Name: "demo@conference.localhost", Nodes: []string{"ubiig7mfa4", "aaaaaaaaaa"}, Sequencer: "aaaaaaaaaa", Encrypted: true,
 				Participants: []Participant{
 					{ID: "478dfae7", Node: "ubiig7mfa4"}, {ID: "12345678", Node: "ubiig7mfa4"}, {ID: "9abcdef0", Node: "aaaaaaaaaa"},
 				},
@@ -101,7 +101,7 @@ func TestAdminJSON(t *testing.T) {
 				"dropped":{"audio":5,"speaker":6,"video":7,"discardable":8}}],
 			"here":{"participants":3,"without_media":1}}`,
 		"/colibri/stats": `{"conferences":2,"participants":2,"largest_conference":2,"endpoints_sending_audio":1,"endpoints_sending_video":1,"version":"v1"}`,
-		"/api/v1/rooms": `{"rooms":[{"name":"demo@conference.localhost","nodes":["ubiig7mfa4","aaaaaaaaaa"],"sequencer":"aaaaaaaaaa",
+		"/api/v1/rooms": `{"rooms":[{"name":"demo@conference.localhost","nodes":["ubiig7mfa4","aaaaaaaaaa"],"sequencer":"aaaaaaaaaa","encrypted":true,
 			"participants":[{"id":"478dfae7","node":"ubiig7mfa4"},{"id":"12345678","node":"ubiig7mfa4"},{"id":"9abcdef0","node":"aaaaaaaaaa"}],
 			"sources":[
 				{"name":"478dfae7-a0","kind":"audio","node":"ubiig7mfa4","from":"ubiig7mfa4","upstream":"","path":[],"height":0,"relayed_to":[],"layers":[]},

@@ -81,6 +81,7 @@ type Room struct {
 	Name         string        `json:"name"`  // bare JID
 	Nodes        []string      `json:"nodes"` // nodes with a participant in the room
 	Sequencer    string        `json:"sequencer"`
+	Encrypted    bool          `json:"encrypted,omitempty"` // end to end, by the web client
 	Participants []Participant `json:"participants"`
 	Sources      []Source      `json:"sources"`
 }

@@ -39,7 +39,8 @@ type ClusterRooms struct {
 
 // ClusterRoom is a room with the participants of all nodes that answered.
 type ClusterRoom struct {
-	Name         string     `json:"name"` // bare JID
+	Name         string     `json:"name"`                // bare JID
+	Encrypted    bool       `json:"encrypted,omitempty"` // as in [Room]
 	Participants []Occupant `json:"participants"`
 }
 

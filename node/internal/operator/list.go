@@ -49,7 +49,7 @@ func (s *Service) page(ctx context.Context, q pageRequest) *page {
 		shares, complete := s.Rooms.Shares(ctx, chunk)
 		p.Partial = p.Partial || !complete
 		for _, share := range shares {
-			encoded, _ := json.Marshal(share) // cannot fail: only strings
+			encoded, _ := json.Marshal(share) // cannot fail: only strings and a bool
 			switch n := len(encoded) + 1; {
 			case n > maxPageBytes:
 				p.Partial = true
@@ -101,7 +101,7 @@ func (s *Service) List(ctx context.Context, after string, limit int) admin.Clust
 	defer cancel()
 	nodes := s.members()
 	list := admin.ClusterRooms{Complete: true, Rooms: []admin.ClusterRoom{}}
-	rooms := make(map[string][]admin.Occupant)
+	rooms, encrypted := make(map[string][]admin.Occupant), make(map[string]bool)
 	for i, h := range each(nodes, func(m member.Member) holding { return s.fetch(ctx, m, after, limit) }) {
 		node := string(nodes[i].Name)
 		list.Nodes = append(list.Nodes, admin.NodeAnswer{Name: node, Status: h.status, Withheld: h.Withheld})
@@ -110,6 +110,7 @@ func (s *Service) List(ctx context.Context, after string, limit int) admin.Clust
 			list.Next = min(cmp.Or(list.Next, h.last()), h.last())
 		}
 		for _, share := range h.Shares {
+			encrypted[share.Room] = encrypted[share.Room] || share.Encrypted
 			for j, id := range slices.Concat(share.Moderators, share.Others) {
 				rooms[share.Room] = append(rooms[share.Room], admin.Occupant{ID: id, Node: node, Moderator: j < len(share.Moderators)})
 			}
@@ -126,7 +127,7 @@ func (s *Service) List(ctx context.Context, after string, limit int) admin.Clust
 		all := rooms[name]
 		slices.SortStableFunc(all, func(a, b admin.Occupant) int { return cmp.Compare(a.ID, b.ID) })
 		all = slices.CompactFunc(all, func(a, b admin.Occupant) bool { return a.ID == b.ID }) // it has moved between two answers
-		list.Rooms = append(list.Rooms, admin.ClusterRoom{Name: name, Participants: all})
+		list.Rooms = append(list.Rooms, admin.ClusterRoom{Name: name, Encrypted: encrypted[name], Participants: all})
 	}
 	return list
 }

@@ -191,3 +191,13 @@ func TestMalformedTasksDoNothing(t *testing.T) {
 		n.service().Handle(t.Context(), []byte(task))
 	}
 }
+
+func TestListSaysWhichRoomsAreEncrypted(t *testing.T) {
+	nodes := newCluster("a", "b")
+	nodes[0].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000001"}, Encrypted: true}
+	nodes[1].shares["secret"] = conference.Share{Room: "secret", Others: []string{"00000002"}} // as an older node says it
+	nodes[1].shares["open"] = conference.Share{Room: "open", Others: []string{"00000003"}}
+	if rooms := nodes[1].service().List(t.Context(), "", 10).Rooms; len(rooms) != 2 || rooms[0].Encrypted || !rooms[1].Encrypted {
+		t.Errorf("the rooms are %+v", rooms)
+	}
+}

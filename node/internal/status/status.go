@@ -86,7 +86,10 @@ func (r Reporter) RoomList() []admin.Room {
 	defer cancel()
 	rooms := []admin.Room{}
 	for _, report := range r.Rooms.Reports(ctx) {
-		room := admin.Room{Name: report.Room, Nodes: report.Nodes, Sequencer: report.Sequencer, Participants: []admin.Participant{}, Sources: []admin.Source{}}
+		room := admin.Room{
+			Name: report.Room, Nodes: report.Nodes, Sequencer: report.Sequencer, Encrypted: report.Encrypted,
+			Participants: []admin.Participant{}, Sources: []admin.Source{},
+		}
 		for _, p := range report.Participants {
 			room.Participants = append(room.Participants, admin.Participant{ID: p.Endpoint, Node: p.Node})
 		}
