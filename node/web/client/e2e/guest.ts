@@ -1,4 +1,5 @@
 /** A person at a page, and what they can see and hear. */
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -39,6 +40,11 @@ export function useBrowser(flags?: () => string[]): void {
     expect(complaints).toEqual([]);
   });
   afterAll(() => browser.close());
+}
+
+/** The parameter of a link to a new encrypted meeting. */
+export function newKey(): string {
+  return `key=${randomBytes(32).toString('base64url')}`;
 }
 
 /** The parameters of a link for a test that needs no media. */

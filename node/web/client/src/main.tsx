@@ -2,6 +2,8 @@ import { options, render } from 'preact';
 import { connectToHost } from './embed/host';
 import { loadLanguage, wantedLanguages } from './settings/language';
 import { base } from './settings/basepath';
+import { followLoginLink } from './settings/login';
+import { secretIn, takeSecret } from './settings/secret';
 import { explainUnsupported } from './settings/support';
 import { takeToken } from './settings/token';
 import { App } from './ui/app';
@@ -20,9 +22,13 @@ declare global {
 options.requestAnimationFrame = (flush) => queueMicrotask(flush);
 
 const token = takeToken();
+const secret = takeSecret();
+if (followLoginLink(window.config, secret)) await new Promise(() => undefined);
+// A link that differs only in its fragment does not load the page again, and the secret cannot change during a meeting.
+addEventListener('hashchange', () => (followLoginLink(window.config, secretIn(location.hash)) || secretIn(location.hash) === secret ? undefined : location.reload()));
 document.documentElement.lang = await loadLanguage(wantedLanguages(location, navigator.languages, window.config));
 const unsupported = explainUnsupported();
 const host = connectToHost(unsupported === '');
 if (unsupported === '') applyBranding(window.config, base());
 document.getElementById('no-script')?.remove();
-render(unsupported === '' ? <App token={token} host={host} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);
+render(unsupported === '' ? <App token={token} secret={secret} host={host} /> : <Unsupported reason={unsupported} />, document.getElementById('app')!);

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { explainLogin } from '../src/meeting/person';
 import { conferenceIq, readConferenceIq } from '../src/xmpp/conference';
 import type { RequestError } from '../src/xmpp/iq';
-import { backTo } from '../src/ui/login';
+import { backTo } from '../src/settings/login';
 import { logIn } from '../src/xmpp/login';
 import { parseXml } from './xml';
 

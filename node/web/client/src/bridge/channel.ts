@@ -4,6 +4,8 @@ import { readMessage, type BridgeMessage } from './messages';
 export interface ChannelEvents {
   /** The channel has opened or reopened. The node has forgotten everything sent before. */
   open(): void;
+  /** The socket is lost, or an attempt has failed. Another one follows. */
+  interrupted?(): void;
   message(message: BridgeMessage): void;
   /** The channel has never opened, after several attempts. The attempts continue. */
   blocked(): void;
@@ -95,6 +97,7 @@ export class Channel {
     this.#retry = setTimeout(() => this.#dial(), this.#delay);
     this.#delay = Math.min(this.#delay * 2, RETRY_MAX);
     socket?.close();
+    this.events.interrupted?.();
     if (!this.#wasOpen && ++this.#failures === BLOCKED_AFTER) this.events.blocked();
   }
 }

@@ -10,6 +10,8 @@ export interface Wanted {
   readonly heights: Readonly<Record<string, number>>;
   /** sources shown large, the most important first */
   readonly onStage: readonly string[];
+  /** A source that is not listed must not be sent, because its key is still missing. */
+  readonly listedOnly?: boolean;
 }
 
 /** Time in ms within which a new layout has been measured. */
@@ -33,9 +35,9 @@ export function wantedHeight(pixels: number, screen = false): number {
 }
 
 /** Sources that are not listed get the default, so a newcomer is received like the smallest tile, or not at all. */
-export function receiverVideoConstraints({ heights, onStage }: Wanted): object {
+export function receiverVideoConstraints({ heights, onStage, listedOnly }: Wanted): object {
   const all = Object.entries(heights);
-  const fallback = all.length === 0 ? CAMERA_HEIGHT : Math.min(...all.map(([, height]) => height));
+  const fallback = listedOnly ? 0 : all.length === 0 ? CAMERA_HEIGHT : Math.min(...all.map(([, height]) => height));
   const named = all.filter(([, height]) => height !== fallback).map(([source, maxHeight]) => [source, { maxHeight }]);
   return {
     colibriClass: 'ReceiverVideoConstraints',
@@ -75,7 +77,7 @@ export class Constraints {
     this.due = Infinity;
     const requested = Object.entries(this.#wanted.heights).map(([source, height]) => [source, height || this.#retainedHeight(source, now)] as const);
     this.#requested = Object.fromEntries(requested);
-    const message = receiverVideoConstraints({ heights: this.#requested, onStage: this.#wanted.onStage });
+    const message = receiverVideoConstraints({ ...this.#wanted, heights: this.#requested });
     const serialized = JSON.stringify(message);
     if (serialized === this.#lastSent) return undefined;
     this.#lastSent = serialized;

@@ -21,6 +21,8 @@ export type BridgeMessage =
   | { class: 'lower-hand'; endpoint: string }
   /** from the site that embeds a participant's page */
   | { class: 'text'; endpoint: string; text: string }
+  /** a key message of an encrypted meeting */
+  | { class: 'keys'; endpoint: string; payload: unknown }
   | { class: 'topology'; topology: Topology };
 
 /** Jitsi Meet's names for these endpoint messages. */
@@ -72,6 +74,7 @@ export function readMessage(data: unknown): BridgeMessage | undefined {
       const { from, msgPayload } = message;
       const { type, values, name, text } = (msgPayload ?? {}) as Record<string, unknown>;
       if (type === 'stats') return lossOf(from, values);
+      if (type === 'atoll-e2ee' && typeof from === 'string') return { class: 'keys', endpoint: from, payload: msgPayload };
       if (name === LOWER_HAND && typeof from === 'string') return { class: 'lower-hand', endpoint: from };
       if (name === ENDPOINT_TEXT && typeof from === 'string' && typeof text === 'string') return { class: 'text', endpoint: from, text };
       const reactions = readReactions(msgPayload);
@@ -106,13 +109,16 @@ export function screenOf(endpoint: string): string {
 }
 
 /** @param to an endpoint id, '' for everyone */
-export function lowerHandMessage(to: string): object {
-  return { colibriClass: 'EndpointMessage', to, msgPayload: { name: LOWER_HAND } };
+export function endpointMessage(to: string, msgPayload: object): object {
+  return { colibriClass: 'EndpointMessage', to, msgPayload };
 }
 
-/** @param to an endpoint id, '' for everyone */
+export function lowerHandMessage(to: string): object {
+  return endpointMessage(to, { name: LOWER_HAND });
+}
+
 export function textMessage(to: string, text: string): object {
-  return { colibriClass: 'EndpointMessage', to, msgPayload: { name: ENDPOINT_TEXT, text } };
+  return endpointMessage(to, { name: ENDPOINT_TEXT, text });
 }
 
 export function sourceVideoType(sourceName: string, videoType: 'camera' | 'desktop' | 'none'): object {

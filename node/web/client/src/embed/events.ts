@@ -21,6 +21,11 @@ export function sharingParticipants({ state, local }: Meeting): string[] {
   return [...(local.isOn('desktop') ? [state.endpoint.value] : []), ...state.participants.value.filter(({ sharing }) => sharing).map(({ id }) => id)];
 }
 
+/** Returns the fields of the event for a meeting that cannot be joined. */
+export function fatalError(message: string): object {
+  return { error: { name: 'conference.connectionError', type: 'CONFERENCE', message, isFatal: true } };
+}
+
 /** Emits an event when its fields change. @param fields returns undefined while there is nothing to report */
 function watch(emit: Emit, name: EventName, fields: () => object | undefined, initially = false): Stop {
   let last = initially ? undefined : JSON.stringify(fields());
@@ -142,7 +147,7 @@ function reportPresence({ state, local, room }: Meeting, emit: Emit): Stop {
       emit('avatar-changed', { id: self.id, avatarURL: avatar });
     }
     if (phase === 'left') emit('video-ready-to-close');
-    if (phase === 'ended' && !before) emit('error-occurred', { error: { name: 'conference.connectionError', type: 'CONFERENCE', message: state.ending.peek(), isFatal: true } });
+    if (phase === 'ended' && !before) emit('error-occurred', fatalError(state.ending.peek()));
     over = ending;
   });
 }

@@ -14,14 +14,17 @@ export interface Home {
   readonly measured: string;
   /** a display name that came with the redirect */
   readonly name: string;
+  /** origin of a nearer node for the sockets of a page that stays */
+  readonly node?: string;
 }
 
 /**
  * @param config window.config
  * @param token the link's token, which a redirect keeps
+ * @param stay keeps this page, because a redirect would hand an encrypted meeting's secret to another node's page
  * @returns the result, or a promise while measuring; the promise never settles if the page redirects
  */
-export function findHome(config: unknown, token: string): Home | Promise<Home> {
+export function findHome(config: unknown, token: string, stay = false): Home | Promise<Home> {
   const { hash, arrival } = takeArrival(location.hash);
   if (arrival !== null) history.replaceState(history.state, '', `${location.pathname}${location.search}${hash}`);
   if (arrival?.session) remember('session', arrival.session);
@@ -48,6 +51,7 @@ export function findHome(config: unknown, token: string): Home | Promise<Home> {
     const to = choose(nearest, trips);
     const there = { pathname: pathAtOtherNode(folder, location, tenant), search: location.search, hash: withToken(location.hash, token) };
     if (to === null) return { arrived: bound, measured: describeRtts(nearest, trips), name: '' };
+    if (stay) return { arrived: bound, measured: describeRtts({ ...nearest, ...to, candidates: [{ ...nearest, url: own }, ...nearest.candidates.filter((other) => other !== to)] }, trips), name: '', node: to.url };
     location.replace(destination(to, nearest, trips, there, { name: remembered('displayName'), session: remembered('session') }));
     return new Promise<Home>(() => undefined);
   });

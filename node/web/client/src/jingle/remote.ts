@@ -8,6 +8,9 @@
  *   mid 3+i slot i, sendonly, with its SSRCs
  *
  * All in one BUNDLE. No mid header extension is offered, so the browser sorts packets by SSRC.
+ *
+ * While only one m-line receives a payload type, Chromium also decodes packets with unknown SSRCs, and those bypass the
+ * receiver's transform. An encrypted session therefore has two idle m-lines for audio, or a node could play audio to us.
  */
 import type { Slot } from '../bridge/slots';
 import type { Candidate, Description, Offer, PayloadType, Transport } from './offer';
@@ -18,6 +21,7 @@ export const CAMERA = '1';
 export const SCREEN = '2';
 
 const FIRST_SLOT = 3;
+const IDLE = ['idle0', 'idle1'];
 
 /** Initial bitrate in kbit/s. The browser's default of 300 gives blurred video for the first seconds. */
 const START_BITRATE = 800;
@@ -42,6 +46,7 @@ export interface Remote {
   withCandidates?: boolean;
   /** extra SDP lines for our camera's section */
   camera?: readonly string[];
+  encrypted?: boolean;
 }
 
 export function remoteDescription({
@@ -51,8 +56,10 @@ export function remoteDescription({
   version,
   withCandidates = true,
   camera = [],
+  encrypted = false,
 }: Remote): string {
-  const mids = [AUDIO, CAMERA, SCREEN, ...slots.map((_, index) => midOfSlot(index))];
+  const idle = encrypted ? IDLE : [];
+  const mids = [AUDIO, CAMERA, SCREEN, ...idle, ...slots.map((_, index) => midOfSlot(index))];
   const lines = [
     'v=0',
     `o=- ${sessionId(offer.sid)} ${version} IN IP4 0.0.0.0`,
@@ -64,6 +71,7 @@ export function remoteDescription({
     ...section('video', CAMERA, 'recvonly', withStartBitrate(offer.video), transport, false),
     ...camera,
     ...section('video', SCREEN, 'recvonly', withStartBitrate(offer.video), transport, false),
+    ...idle.flatMap((mid) => section('audio', mid, 'sendonly', offer.audio, transport, false)),
   ];
   slots.forEach((slot, index) => {
     const mid = midOfSlot(index);

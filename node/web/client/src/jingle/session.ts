@@ -27,6 +27,14 @@ export interface LocalTracks {
   screen: MediaStreamTrack | null;
 }
 
+/** Sets the transforms of an encrypted meeting. Each method throws if it cannot. */
+export interface FrameEncryption {
+  encrypt(sender: RTCRtpSender, track: keyof LocalTracks): void;
+  /** The receiver drops all frames until `assign`. */
+  decrypt(receiver: RTCRtpReceiver): void;
+  assign(receiver: RTCRtpReceiver, owner: string, source: string): void;
+}
+
 export interface SessionConfig {
   iceServers: RTCIceServer[];
   /** video codecs, the preferred first */
@@ -34,7 +42,10 @@ export interface SessionConfig {
   /** The room may be recorded, and then needs VP8. Its encodings cannot be added later, so any codec gets their SSRCs. */
   recordable: boolean;
   audioQuality: AudioQuality;
+  encryption?: FrameEncryption | undefined;
 }
+
+const SENDERS = [['audio', AUDIO], ['camera', CAMERA], ['screen', SCREEN]] as const;
 
 /** No event says that a track's size has changed, so it is read at this interval, in ms. */
 const SIZE_INTERVAL = 1_000;
@@ -45,6 +56,9 @@ export class Session {
   readonly #rids = byRids(navigator.userAgent);
   readonly #extraSsrcs = extraSsrcs();
   readonly #stereo: boolean;
+  readonly #encryption: FrameEncryption | undefined;
+  /** by the index of their slot */
+  readonly #receivers = new Map<number, RTCRtpReceiver>();
   /** whether our own description gets the SSRCs of three encodings */
   readonly #widened: boolean;
   readonly #sizeTimer = setInterval(() => this.#checkSize(), SIZE_INTERVAL);
@@ -62,16 +76,29 @@ export class Session {
   #layers = true;
   #closed = false;
 
-  constructor(offer: Offer, events: SessionEvents, { iceServers, codecs, recordable, audioQuality }: SessionConfig) {
+  constructor(offer: Offer, events: SessionEvents, { iceServers, codecs, recordable, audioQuality, encryption }: SessionConfig) {
+    this.#encryption = encryption;
     this.offer = { ...offer, audio: withAudioQuality(offer.audio, audioQuality) };
     this.#video = preferring(offer.video, codecs);
     this.#widened = !this.#rids && (recordable || hasStreamPerEncoding(this.#codec()));
     this.#stereo = audioQuality.stereo;
     this.#transport = offer.transport;
     this.#connection = new RTCPeerConnection({ bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', iceServers });
-    this.#connection.ontrack = ({ track, transceiver }) => {
+    this.#connection.ontrack = ({ track, receiver, transceiver }) => {
       const index = slotOfMid(transceiver.mid ?? '');
-      if (index >= 0) events.track(index, track);
+      try {
+        encryption?.decrypt(receiver);
+      } catch (error) {
+        console.error('receiver not decrypted', error);
+        // Chromium mixes the audio of all receivers, also of those whose track is not played.
+        this.close();
+        events.connection('failed');
+        return;
+      }
+      if (index < 0) return;
+      this.#receivers.set(index, receiver);
+      this.#assign(index);
+      events.track(index, track);
     };
     this.#connection.onconnectionstatechange = () => {
       if (!this.#closed) events.connection(this.#connection.connectionState);
@@ -84,7 +111,11 @@ export class Session {
     return this.#run(async () => {
       await this.#offer([]);
       // All senders always send, with or without a track: their SSRCs never change.
-      for (const transceiver of this.#connection.getTransceivers()) transceiver.direction = 'sendonly';
+      for (const [track, mid] of SENDERS) {
+        const transceiver = this.#transceiver(mid)!;
+        this.#encryption?.encrypt(transceiver.sender, track);
+        transceiver.direction = 'sendonly';
+      }
       await this.#applyTracks();
       const sdp = await this.#answer();
       await this.#applyParameters();
@@ -94,7 +125,9 @@ export class Session {
 
   /** Sets the current slots and negotiates m-lines for new ones. */
   setSlots(slots: readonly Slot[]): void {
+    const before = this.#slots;
     this.#slots = slots;
+    slots.forEach((slot, index) => slot !== before[index] && this.#assign(index));
     if (slots.length > this.#negotiated) void this.#run(() => this.#negotiateSlots()).catch(report('source map'));
   }
 
@@ -190,6 +223,11 @@ export class Session {
     this.#connection.close();
   }
 
+  #assign(index: number): void {
+    const [receiver, slot] = [this.#receivers.get(index), this.#slots[index]];
+    if (receiver && slot) this.#encryption?.assign(receiver, slot.owner, slot.source);
+  }
+
   #checkSize(): void {
     const { width, height } = this.#tracks.camera?.getSettings() ?? {};
     const size = `${width}x${height}`;
@@ -220,6 +258,7 @@ export class Session {
       version: this.#version++,
       withCandidates,
       camera: this.#rids ? ridLines() : [],
+      encrypted: this.#encryption !== undefined,
     });
     return this.#connection.setRemoteDescription({ type: 'offer', sdp });
   }
@@ -246,19 +285,21 @@ export class Session {
     return (payloads.find(({ name }) => can.has(`video/${name.toLowerCase()}`)) ?? payloads[0])?.name ?? '';
   }
 
+  #transceiver(mid: string): RTCRtpTransceiver | undefined {
+    return this.#connection.getTransceivers().find((transceiver) => transceiver.mid === mid);
+  }
+
   #sender(mid: string): RTCRtpSender | undefined {
-    return this.#connection.getTransceivers().find((transceiver) => transceiver.mid === mid)?.sender;
+    return this.#transceiver(mid)?.sender;
   }
 
   async #applyTracks(): Promise<void> {
-    const { audio, camera, screen } = this.#tracks;
-    const replace = async (mid: string, track: MediaStreamTrack | null): Promise<void> => {
+    const noVideo = this.#encryption !== undefined && this.#codec().toLowerCase() !== 'vp8';
+    const tracks = noVideo ? { ...this.#tracks, camera: null, screen: null } : this.#tracks;
+    for (const [name, mid] of SENDERS) {
       const sender = this.#sender(mid);
-      if (sender && sender.track !== track) await sender.replaceTrack(track);
-    };
-    await replace(AUDIO, audio);
-    await replace(CAMERA, camera);
-    await replace(SCREEN, screen);
+      if (sender && sender.track !== tracks[name]) await sender.replaceTrack(tracks[name]);
+    }
   }
 
   async #applyParameters(): Promise<void> {

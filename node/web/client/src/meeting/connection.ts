@@ -3,6 +3,7 @@ import { roomTitle } from '../settings/address';
 import type { Config } from '../settings/config';
 import { RequestError } from '../xmpp/iq';
 import { Stream, type StreamEvents } from '../xmpp/stream';
+import type { MeetingEncryption } from './encryption';
 import type { Link } from './link';
 
 /** Well below the 30 s for which a restored room waits for its moderator. */
@@ -20,6 +21,7 @@ export class Connection implements Link {
     private readonly roomNode: string,
     private readonly token: () => string,
     private readonly events: StreamEvents,
+    private readonly encryption?: Pick<MeetingEncryption, 'sign'>,
   ) {}
 
   get stream(): Stream | undefined {
@@ -73,7 +75,9 @@ export class Connection implements Link {
   }
 
   send(stanza: Element): void {
-    this.#stream?.send(stanza);
+    const send = (outgoing: Element): void => this.#stream?.send(outgoing);
+    if (this.encryption && stanza.nodeName === 'presence' && !stanza.hasAttribute('type')) this.encryption.sign(stanza, send);
+    else send(stanza);
   }
 
   request(iq: Element): Promise<Element> {

@@ -107,7 +107,8 @@ export class Gallery {
     for (const counted of [sending, ...cameras.filter(({ video }) => !video.video).map((camera) => [camera])]) {
       fit(counted, this.#budget.value, this.state.participants.value.length).forEach((height, index) => (counted[index]!.height = height));
     }
-    return { heights: Object.fromEntries(requests.map(({ video, height }) => [video.source, height])), onStage: this.stage.large.value };
+    const heights = Object.fromEntries(requests.map(({ video, height }) => [video.source, height]));
+    return { heights, onStage: this.stage.large.value, ...(this.state.encrypted.value && { listedOnly: true }) };
   });
 
   /** @param sharing returns whether we share our screen */

@@ -68,8 +68,10 @@ export class JoinFlow {
   }
 
   /** Handles the room's rejection of the join. */
-  refused({ condition, waits, reason, lobby, recorded }: RoomPresence): void {
-    if (condition === 'not-authorized') {
+  refused({ condition, waits, reason, lobby, recorded, encryption }: RoomPresence): void {
+    if (encryption) {
+      this.transport.closed(explain(`encryption-${encryption}`));
+    } else if (condition === 'not-authorized') {
       this.#cancelRetry();
       this.state.ending.value = this.password === '' ? this.#why : explain('wrong-password');
       this.state.reconnecting.value = false;

@@ -90,9 +90,9 @@ export class LobbyWait {
     this.link.send(lobbyPresence(this.#lobby, this.state.endpoint.value, this.state.displayName.value));
   }
 
-  #refused({ condition, waits }: RoomPresence): void {
+  #refused({ condition, waits, encryption }: RoomPresence): void {
     if (!waits) {
-      this.outcomes.closed(explain(condition === 'service-unavailable' ? 'lobby-full' : condition));
+      this.outcomes.closed(explain(encryption ? `encryption-${encryption}` : condition === 'service-unavailable' ? 'lobby-full' : condition));
       return;
     }
     this.pause();

@@ -4,13 +4,14 @@
  */
 import { effect, type ReadonlySignal } from '@preact/signals';
 import { Channel } from '../bridge/channel';
-import { cameraOf, lowerHandMessage, screenOf, sourceVideoType, textMessage, type BridgeMessage } from '../bridge/messages';
+import { cameraOf, endpointMessage, lowerHandMessage, screenOf, sourceVideoType, textMessage, type BridgeMessage } from '../bridge/messages';
 import { reactionsMessage } from '../bridge/reactions';
 import { applyMap } from '../bridge/slots';
 import { topologyRequest } from '../bridge/topology';
 import { iceRestart, sessionTerminate } from '../jingle/accept';
+import { encryptable } from '../jingle/encryptable';
 import { readOffer, readTransport, type Offer, type Transport } from '../jingle/offer';
-import { Closed, Session, type LocalTracks } from '../jingle/session';
+import { Closed, Session, type FrameEncryption, type LocalTracks } from '../jingle/session';
 import { watchFlow } from '../media/flow';
 import type { LocalMedia } from '../media/local';
 import { base, underBase } from '../settings/basepath';
@@ -19,6 +20,7 @@ import { NS } from '../xmpp/names';
 import { answer, refuse } from '../xmpp/iq';
 import { attribute, child, x } from '../xmpp/xml';
 import { SendCodecs } from './codecs';
+import type { MeetingEncryption } from './encryption';
 import { ConnectionQuality } from './quality';
 import { LocalQuality } from './localquality';
 import { Reactions } from './reactions';
@@ -44,6 +46,8 @@ const STABLE_AFTER = 30_000;
 const ICE_RESTART_TIMEOUT = 3_000;
 /** The greatest height that the camera sends while the data saver is on. */
 const DATA_SAVER_HEIGHT = 360;
+/** Keeps the encrypted texts of embedding sites apart from chat messages. */
+const TEXT_CONTEXT = 'endpoint text';
 
 /** What the media session needs from the meeting. */
 export interface MediaHost {
@@ -58,6 +62,7 @@ export interface MediaHost {
   /** A participant asks us to lower our hand. */
   lowerHand(by: string): void;
   readonly dataSaver: ReadonlySignal<boolean>;
+  readonly encryption?: MeetingEncryption | undefined;
 }
 
 export class MediaRoom {
@@ -129,7 +134,14 @@ export class MediaRoom {
 
   /** Sends a text to the site that embeds a participant's page. @param endpoint '' for everyone */
   sendText(endpoint: string, text: string): void {
-    this.#channel?.send(textMessage(endpoint, text));
+    const { encryption } = this.host;
+    const send = (content: string | undefined): unknown => content !== undefined && this.#channel?.send(textMessage(endpoint, content));
+    if (encryption) void encryption.seal(text, endpoint, TEXT_CONTEXT).then(send);
+    else send(text);
+  }
+
+  sendKeys(endpoint: string, payload: object): void {
+    this.#channel?.send(endpointMessage(endpoint, payload));
   }
 
   /** Frees the slots of a participant who has left. */
@@ -166,6 +178,7 @@ export class MediaRoom {
     this.sizes.end();
     this.#quality.end();
     this.#channel?.close();
+    this.host.encryption?.setBridge(false);
     this.#session?.close();
     this.#channel = undefined;
     this.#session = undefined;
@@ -181,8 +194,10 @@ export class MediaRoom {
 
   #initiate(iq: Element, jingle: Element, context: Context): Element {
     let offer: Offer;
+    let encryption: FrameEncryption | undefined;
     try {
-      offer = readOffer(jingle);
+      encryption = this.host.encryption?.frames;
+      offer = encryption ? encryptable(readOffer(jingle)) : readOffer(jingle);
     } catch (error) {
       console.error('offer refused', error);
       return refuse(iq, 'modify', 'bad-request');
@@ -203,7 +218,7 @@ export class MediaRoom {
           if (session === this.#session) this.#connectionState(session, state);
         },
       },
-      { iceServers: this.iceServers, codecs: this.codecs.order.peek(), recordable: this.config.recording.file || this.config.recording.stream, audioQuality: this.config.audioQuality },
+      { iceServers: this.iceServers, codecs: this.codecs.order.peek(), recordable: this.config.recording.file || this.config.recording.stream, audioQuality: this.config.audioQuality, encryption },
     );
     this.#session = session;
     this.#stop.push(watchFlow(() => session.received(), (flowing) => this.#flows(flowing)));
@@ -267,11 +282,13 @@ export class MediaRoom {
       blocked: () => (this.state.channelBlocked.value = true),
       open: () => {
         this.state.channelBlocked.value = false;
+        this.host.encryption?.setBridge(true);
         this.sizes.begin();
         announceCamera();
         announceScreen();
         if (this.#watching) channel.send(topologyRequest(true));
       },
+      interrupted: () => this.host.encryption?.setBridge(false),
       message: (message) => {
         if (session === this.#session) this.#message(session, context, message);
       },
@@ -306,7 +323,10 @@ export class MediaRoom {
         this.host.lowerHand(message.endpoint);
         return;
       case 'text':
-        this.state.endpointText.value = { from: message.endpoint, text: message.text };
+        void this.#text(message.endpoint, message.text);
+        return;
+      case 'keys':
+        this.host.encryption?.takeFromBridge(message.endpoint, message.payload);
         return;
       case 'topology':
         if (this.#watching) this.state.topology.value = message.topology;
@@ -324,6 +344,13 @@ export class MediaRoom {
       case 'forwarded':
         return;
     }
+  }
+
+  async #text(from: string, content: string): Promise<void> {
+    const { encryption } = this.host;
+    // The node does not say whether the message was for us alone.
+    const text = encryption ? ((await encryption.open(from, content, true, TEXT_CONTEXT)) ?? (await encryption.open(from, content, false, TEXT_CONTEXT))) : content;
+    if (text !== undefined) this.state.endpointText.value = { from, text };
   }
 
   #request(context: Context, jingle: Element): Promise<Element> {

@@ -24,11 +24,13 @@ import type { Muted } from '../xmpp/moderation';
 import type { RoomPresence } from '../xmpp/muc';
 import { domainOf, endpointOf, resource } from '../xmpp/names';
 import { readServices, servicesIq } from '../xmpp/services';
+import type { StreamEvents } from '../xmpp/stream';
 import { attribute } from '../xmpp/xml';
 import { Alerts } from './alerts';
 import { followAudioOnly } from './audioonly';
 import { Connection } from './connection';
 import { Conversation } from './conversation';
+import { MeetingEncryption } from './encryption';
 import { explain } from './endings';
 import { Gallery } from './gallery';
 import { awaitInvitation } from './invitation';
@@ -39,6 +41,7 @@ import { markTabJoined } from './othertabs';
 import { Person } from './person';
 import { answerTo } from './requests';
 import { updateRoster } from './roster';
+import { SealedChat } from './sealedchat';
 import { Self } from './self';
 import { Stage } from './stage';
 import { startMuted } from './startmuted';
@@ -55,6 +58,8 @@ export class Meeting {
   readonly alerts = new Alerts(this.state, this.notices, (tone) => this.local.speaker.play(tone));
   readonly local: LocalMedia;
   readonly conversation: Conversation;
+  /** undefined for a meeting in clear */
+  readonly encryption: MeetingEncryption | undefined;
   readonly media: MediaRoom;
   readonly moderation: Moderation;
   readonly modules: Modules;
@@ -64,6 +69,7 @@ export class Meeting {
   readonly room: string;
   readonly #connection: Connection;
   readonly #membership: Membership;
+  readonly #sealedChat: SealedChat | undefined;
   #prepared: ReturnType<typeof setTimeout> | undefined;
   #stop: (() => void)[] = [];
 
@@ -72,10 +78,25 @@ export class Meeting {
     readonly roomNode: string,
     /** the link's token, '' for none */
     token = '',
+    /** the link's secret, null for a meeting in clear */
+    secret: string | null = null,
   ) {
     const { state, notices, alerts } = this;
     const room = `${roomNode}@${config.hosts.muc}`;
-    const link = new Connection(config, roomNode, () => this.person.token, {
+    if (secret !== null) {
+      state.encrypted.value = true;
+      this.encryption = new MeetingEncryption(secret, state, {
+        send: (stanza) => link.send(stanza),
+        sendByBridge: (to, payload) => this.media.sendKeys(to, payload),
+        failed: () => this.#end(explain('encryption-failed')),
+      });
+      this.#sealedChat = new SealedChat(this.encryption, {
+        send: (stanza) => link.send(stanza),
+        deliver: (stanza) => this.conversation.take(stanza),
+        name: (endpoint) => state.name(endpoint),
+      });
+    }
+    const events: StreamEvents = {
       online: (jid) => this.#online(jid),
       offline: () => {
         state.ending.value = '';
@@ -88,7 +109,8 @@ export class Meeting {
       },
       lost: (reason, why) => this.#lost(reason, why),
       stanza: (stanza) => this.#stanza(stanza),
-    });
+    };
+    const link: Connection = new Connection(config, roomNode, () => this.person.token, events, this.encryption);
     this.room = room;
     this.#connection = link;
     this.person = new Person(config, room, token, {
@@ -106,7 +128,7 @@ export class Meeting {
     this.gallery.lastN.value = config.lastN;
     this.gallery.audioOnly.value = config.audioOnly;
     followAudioOnly(this.gallery.audioOnly, this.local.devices);
-    this.self = new Self(state, this.local, supportedCodecs(config.codecs, receivable()), link);
+    this.self = new Self(state, this.local, supportedCodecs(this.encryption ? ['VP8'] : config.codecs, receivable()), link);
     this.#membership = new Membership(state, room, link, this.person, this.self, {
       entered: (first) => {
         this.modules.entered();
@@ -116,17 +138,19 @@ export class Meeting {
       occupant: (presence) => this.#occupant(presence),
       recording: (status) => this.modules.recording.take(status),
       message: (stanza) => {
+        if (this.encryption?.take(stanza)) return;
         this.modules.takeRoomMessage(stanza);
-        this.conversation.take(stanza);
+        (this.#sealedChat ?? this.conversation).take(stanza);
       },
       notify: (text) => this.#notify(text),
       ended: (reason) => this.#end(reason),
     });
     this.modules = new Modules({ state, config, room, link, notices, alerts, local: this.local, self: this.self, transfer: this.#membership.transfer });
-    this.conversation = new Conversation(state, room, config.subject, (stanza) => link.send(stanza), alerts);
+    this.conversation = new Conversation(state, room, config.subject, (stanza) => (this.#sealedChat ?? link).send(stanza), alerts);
     this.moderation = new Moderation(state, this.modules.avModeration, (iq) => void this.modules.components.attempt(iq));
     this.media = new MediaRoom(state, this.local, config, {
       dataSaver: this.gallery.dataSaver,
+      encryption: this.encryption,
       lowerHand: (by) => this.#handLowered(by),
       request: (iq) => link.request(iq),
       moves: (base) => link.stream?.move(base),
@@ -293,6 +317,7 @@ export class Meeting {
   #vacated(): void {
     this.media.end();
     this.media.codecs.reset();
+    this.encryption?.leave();
     this.modules.reset();
     this.state.recorders.value = [];
     this.state.participants.value = [];
@@ -315,8 +340,10 @@ export class Meeting {
     } else if (left) {
       this.state.removeParticipant(nick);
       this.media.gone(nick);
+      this.encryption?.remove(nick);
     } else {
-      this.state.setUnreadable(nick, presence.jitsiEncrypted ? 'jitsi' : undefined);
+      if (this.encryption) this.encryption.add(nick, presence.proof);
+      else this.state.setUnreadable(nick, presence.jitsiEncrypted ? 'jitsi' : undefined);
       updateRoster(this.state, this.alerts, presence, this.state.inside.value);
     }
   }

@@ -84,6 +84,8 @@ export interface Floating {
 const CHAT_LINES = 500;
 
 export class State {
+  /** The link has a secret. This never changes during a meeting. */
+  readonly encrypted = signal(false);
   readonly phase = signal<Phase>('ready');
   /** why the meeting ended, or why joining keeps failing */
   readonly ending = signal('');

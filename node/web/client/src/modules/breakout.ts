@@ -64,7 +64,8 @@ export class BreakoutRooms {
         this.#moved(notice.room);
         return;
       case 'broadcast':
-        alerts.broadcast(notice.sender, notice.text);
+        // The node relays these in clear, so in an encrypted meeting it could have written them.
+        if (!this.context.state.encrypted.peek()) alerts.broadcast(notice.sender, notice.text);
     }
   }
 

@@ -70,7 +70,7 @@ export class Recording {
 
   mayStart(mode: Mode): boolean {
     const { state, config } = this.context;
-    return config.recording[mode] && this.#inMainRoom() && state.rights.value.includes(RIGHTS[mode]);
+    return config.recording[mode] && !state.encrypted.value && this.#inMainRoom() && state.rights.value.includes(RIGHTS[mode]);
   }
 
   mayStop(mode: Mode): boolean {

@@ -48,10 +48,17 @@ export function resolveInput(typed: string, folder: URL): string | null {
     if (url.hostname === folder.hostname && url.port === folder.port) url.protocol = folder.protocol;
     return url.href;
   }
-  const name = typed.split('/').map((part) => part.trim()).filter((part) => part !== '').join('-');
+  const [plain, fragment] = splitSecret(typed.trim());
+  const name = plain.split('/').map((part) => part.trim()).filter((part) => part !== '').join('-');
   const node = roomNode(name).replace(IGNORED, '');
   if (node === '' || /^\.+$/.test(node)) return '';
-  return node.length > MAX_ROOM_BYTES ? null : new URL(`./${node}`, folder).href;
+  return node.length > MAX_ROOM_BYTES ? null : new URL(`./${node}${fragment}`, folder).href;
+}
+
+/** Splits `room#key=…` before the hash sign. As a part of the room's name, the secret would be sent to the node. */
+export function splitSecret(name: string): [room: string, fragment: string] {
+  const at = name.search(/#(.*&)?key=/i);
+  return at < 0 ? [name, ''] : [name.slice(0, at), name.slice(at)];
 }
 
 function ownHost(typed: string, folder: URL): boolean {

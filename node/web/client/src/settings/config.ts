@@ -116,6 +116,12 @@ function elsewhere(websocket: string, domain: string, location: Location | URL, 
   return origins.map((origin) => absolute(`${origin}${pathname}`, location));
 }
 
+/** Returns the configuration with its stream at another node, and this one as the first to fall back on. */
+export function atNode(config: Config, origin: string): Config {
+  const websocket = absolute(new URL(config.websocket).pathname, new URL(origin));
+  return { ...config, websocket, elsewhere: [...new Set([config.websocket, ...config.elsewhere])].filter((url) => url !== websocket) };
+}
+
 /**
  * @param base window.config, whatever it is
  * @param hash the values of the link's hash, by their dotted name (see hashParameters)

@@ -9,10 +9,11 @@ import { Meeting } from '../meeting/meeting';
 import { joinedInOtherTab } from '../meeting/othertabs';
 import { DECISION_TIME } from '../notices/notices';
 import { displayName, hashParameters, isOneRoom, roomOfPath, roomTitle } from '../settings/address';
-import { readConfig } from '../settings/config';
+import { atNode, readConfig } from '../settings/config';
 import { remembered } from '../settings/storage';
 import { base } from '../settings/basepath';
 import { branding } from './branding';
+import { CannotEncrypt, explainUnusable } from './encryption';
 import { Ended } from './ended';
 import { LobbyScreen } from './lobby';
 import { NotFound } from './notfound';
@@ -29,6 +30,8 @@ import { t } from '../settings/language';
 interface Visit {
   /** of the link, '' for none */
   token: string;
+  /** of the link, null for a meeting in clear */
+  secret: string | null;
   /** the site that controls the page through the iframe API */
   host: Host | null;
 }
@@ -39,15 +42,17 @@ export function App(visit: Visit) {
   const room = roomOfPath(path);
   const binding = readBinding(window.config);
   if (binding?.available === false) return <Unavailable title={roomTitle(room)} binding={binding} />;
-  return room === '' ? <Start /> : <AtHome room={room} {...visit} />;
+  if (room === '') return <Start />;
+  const unusable = visit.secret === null ? '' : explainUnusable(visit.secret);
+  return unusable === '' ? <AtHome room={room} {...visit} /> : <CannotEncrypt title={roomTitle(room)} reason={unusable} host={visit.host} />;
 }
 
 /** Chooses the node before starting the meeting, because a redirect would discard whatever had been started. */
-function AtHome({ room, token, host }: Visit & { room: string }) {
-  const found = useMemo(() => findHome(window.config, token), []);
+function AtHome({ room, token, secret, host }: Visit & { room: string }) {
+  const found = useMemo(() => findHome(window.config, token, secret !== null), []);
   const [home, setHome] = useState<Home | null>(found instanceof Promise ? null : found);
   useEffect(() => void Promise.resolve(found).then(setHome), [found]);
-  if (home !== null) return <InRoom room={room} token={token} host={host} home={home} />;
+  if (home !== null) return <InRoom room={room} token={token} secret={secret} host={host} home={home} />;
   return (
     <main class="card">
       <h1>{roomTitle(room)}</h1>
@@ -58,16 +63,16 @@ function AtHome({ room, token, host }: Visit & { room: string }) {
   );
 }
 
-function InRoom({ room, token, host, home }: Visit & { room: string; home: Home }) {
+function InRoom({ room, token, secret, host, home }: Visit & { room: string; home: Home }) {
   const { meeting, name, prejoin } = useMemo(() => {
     const hash = hashParameters(location.hash);
     const config = readConfig(window.config, hash, location, base(), framedByNamedSite(window.config));
     return {
-      meeting: new Meeting(config, room, token),
+      meeting: new Meeting(home.node ? atNode(config, home.node) : config, room, token, secret),
       name: displayName(hash) || home.name || remembered('displayName'),
       prejoin: config.prejoin,
     };
-  }, [room, token, home]);
+  }, [room, token, secret, home]);
   // A rejected user returns to the prejoin screen, even if the link skipped it.
   const [asked, setAsked] = useState(prejoin);
   const { phase, subject, localSubject, displayName: called } = meeting.state;

@@ -21,7 +21,7 @@ export function BreakoutPanel({ meeting, onClose }: { meeting: Meeting; onClose(
     <Panel title={t('Breakout rooms')} name="breakout" onClose={onClose}>
       <div class="panel-body">
         {rooms.length === 0 && <p class="hint">{t('Breakout rooms split the meeting into smaller groups. There are none yet.')}</p>}
-        {state.moderator.value && <Tools breakout={breakout} features={state.features.value} ask={ask} />}
+        {state.moderator.value && <Tools breakout={breakout} features={state.features.value} encrypted={state.encrypted.value} ask={ask} />}
         {rooms.length > 0 && [breakout.main.value, ...rooms].map((room) => <RoomCard key={room.jid} meeting={meeting} room={room} ask={ask} />)}
       </div>
       {question && <BreakoutDialog breakout={breakout} question={question} onClose={() => ask(null)} />}
@@ -29,7 +29,7 @@ export function BreakoutPanel({ meeting, onClose }: { meeting: Meeting; onClose(
   );
 }
 
-function Tools({ breakout, features, ask }: { breakout: BreakoutRooms; features: Features; ask(question: Question): void }) {
+function Tools({ breakout, features, encrypted, ask }: { breakout: BreakoutRooms; features: Features; encrypted: boolean; ask(question: Question): void }) {
   const some = breakout.rooms.value.length > 0;
   const timed = breakout.deadline.value > 0;
   return (
@@ -49,9 +49,11 @@ function Tools({ breakout, features, ask }: { breakout: BreakoutRooms; features:
           <Button name={timed ? 'breakout-timer-stop' : 'breakout-timer'} onClick={() => (timed ? breakout.setTimer(0) : ask({ about: 'timer' }))}>
             {timed ? t('Stop timer') : t('Set timer')}
           </Button>
-          <Button name="breakout-broadcast" onClick={() => ask({ about: 'broadcast' })}>
-            {t('Message to all')}
-          </Button>
+          {!encrypted && (
+            <Button name="breakout-broadcast" onClick={() => ask({ about: 'broadcast' })}>
+              {t('Message to all')}
+            </Button>
+          )}
           <Button name="breakout-recall" onClick={() => breakout.recall()}>
             {t('Bring everybody back')}
           </Button>

@@ -1,20 +1,22 @@
 /** The invitation link. */
+import type { Meeting } from '../meeting/meeting';
 import { meetingLink } from '../settings/address';
 import { base } from '../settings/basepath';
-import type { Config } from '../settings/config';
 import { t } from '../settings/language';
+import { withSecret } from '../settings/secret';
 import { CopyLink } from './copylink';
 
 /** Shown while the user is alone. */
-export function Invite({ config }: { config: Config }) {
+export function Invite({ meeting }: { meeting: Meeting }) {
   return (
     <section class="invite" aria-labelledby="invite-title">
       <h2 id="invite-title">{t('You are the only one here')}</h2>
-      <InviteLink config={config} />
+      <InviteLink meeting={meeting} />
     </section>
   );
 }
 
-export function InviteLink({ config }: { config: Config }) {
-  return <CopyLink name="invite" feature="invite" label={t('Share this link to invite others:')} url={meetingLink(location, base(), config)} />;
+export function InviteLink({ meeting: { config, encryption } }: { meeting: Meeting }) {
+  const link = meetingLink(location, base(), config);
+  return <CopyLink name="invite" feature="invite" label={t('Share this link to invite others:')} url={encryption ? withSecret(link, encryption.secret) : link} />;
 }

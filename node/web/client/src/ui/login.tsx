@@ -3,7 +3,10 @@ import { useState } from 'preact/hooks';
 import { framed, inDesktopApp } from '../embed/trust';
 import type { Meeting } from '../meeting/meeting';
 import { explainLogin } from '../meeting/person';
+import { base } from '../settings/basepath';
 import type { LoginMethods } from '../settings/config';
+import { backTo, loginLink } from '../settings/login';
+import { keepSecret } from '../settings/secret';
 import type { RequestError } from '../xmpp/iq';
 import { Dialog } from './dialog';
 import { t } from '../settings/language';
@@ -31,11 +34,8 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   return (
     <Dialog title={t('Log in')} onClose={onClose}>
       {passwords && <ByPassword meeting={meeting} onDone={onClose} />}
-      {/* Providers do not let their pages be framed. */}
-      {openid.map(({ name, url }) => (
-        <a key={url} class="secondary" data-testid="log-in-at" href={backTo(url, meeting.roomNode, inDesktopApp())} target={framed() ? '_blank' : undefined}>
-          {t('Log in with {name}', { name })}
-        </a>
+      {openid.map(({ url }, index) => (
+        <Provider key={url} meeting={meeting} index={index} />
       ))}
       <button type="button" class="secondary" data-testid="log-in-cancel" onClick={onClose}>
         {t('Cancel')}
@@ -44,16 +44,17 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   );
 }
 
-/**
- * Returns the node's login URL for a provider, which leads back to the room with a token.
- * @param room URL-encoded
- * @param app whether the user returns to Jitsi's desktop app
- */
-export function backTo(url: string, room: string, app = false): string {
-  const way = new URL(url);
-  way.search += `${way.search === '' ? '' : '&'}room=${room}`;
-  if (app) way.search += `&state=${encodeURIComponent(JSON.stringify({ electron: true }))}`;
-  return way.href;
+function Provider({ meeting: { config, roomNode, encryption }, index }: { meeting: Meeting; index: number }) {
+  const { name, url } = config.login.openid[index]!;
+  const app = inDesktopApp();
+  const returnsElsewhere = !app && (framed() || config.inviteUrl !== '');
+  const href = encryption && returnsElsewhere ? loginLink(location, base(), config, encryption.secret, index) : backTo(url, roomNode, { app, encrypted: encryption !== undefined });
+  // Providers do not let their pages be framed.
+  return (
+    <a class="secondary" data-testid="log-in-at" href={href} target={framed() ? '_blank' : undefined} onClick={() => encryption && !framed() && keepSecret(encryption.secret)}>
+      {t('Log in with {name}', { name })}
+    </a>
+  );
 }
 
 function ByPassword({ meeting, onDone }: { meeting: Meeting; onDone(): void }) {

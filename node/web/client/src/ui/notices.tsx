@@ -60,6 +60,7 @@ export function RoomNotices({ meeting: { state, notices, local: { devices } } }:
     state.mediaLost.value && !reconnecting && state.unreachable.value === '' ? t('Audio and video are interrupted …') : '',
     state.late.value && state.unreachable.value === '' ? t('No audio or video yet. Reconnecting …') : '',
     unreadable.has('jitsi') ? t("Some participants use Jitsi's end-to-end encryption, which this page cannot decrypt. You can neither hear nor see them until they turn it off.") : '',
+    unreadable.has('foreign') ? t('Some participants do not have the key of your link. You cannot hear or see each other, and they cannot read the chat.') : '',
     state.phase.value === 'joining' && !reconnecting ? t('Joining …') : '',
   ].filter((condition) => condition !== '');
   return (

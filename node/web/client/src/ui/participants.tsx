@@ -45,7 +45,7 @@ export function Participants({ meeting, onClose }: { meeting: Meeting; onClose()
       <ul aria-label={t('People')} tabIndex={0}>
         {rows.sort((a, b) => place(a) - place(b)).map(({ row }) => row)}
       </ul>
-      {state.features.value.invite && <InviteLink config={meeting.config} />}
+      {state.features.value.invite && <InviteLink meeting={meeting} />}
     </Panel>
   );
 }

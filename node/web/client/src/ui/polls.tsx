@@ -15,6 +15,11 @@ export function PollsPanel({ meeting: { state, modules: { polls } }, onClose }: 
   return (
     <Panel title={t('Polls')} name="polls" onClose={onClose}>
       <div class="panel-body">
+        {state.encrypted.value && (
+          <p class="hint" data-testid="polls-clear">
+            {t('Polls are not end-to-end encrypted. The server can read questions and votes.')}
+          </p>
+        )}
         {draft ? (
           <PollForm polls={polls} draft={draft} />
         ) : (

@@ -4,6 +4,7 @@ import type { Meeting } from '../meeting/meeting';
 import { remember } from '../settings/storage';
 import { Preview } from './preview';
 import { Legal, Logo } from './branding';
+import { EncryptionNote } from './encryption';
 import { useAutofocus } from './focus';
 import { LogInButton } from './login';
 import { t } from '../settings/language';
@@ -28,6 +29,7 @@ export function Prejoin({ meeting, title, name, arrived }: { meeting: Meeting; t
       <section class="entry">
         <Logo />
         <h1>{title}</h1>
+        <EncryptionNote meeting={meeting} />
         {arrived !== '' && <p data-testid="arrived">{arrived}</p>}
         {refused !== '' && (
           <p role="alert" class="problem" data-testid="refused">

@@ -6,6 +6,7 @@ import { BreakoutBar } from './breakoutbar';
 import { Clock } from './clock';
 import { Confirm, Confirmation } from './confirm';
 import { Controls } from './controls';
+import { EncryptionMark } from './encryption';
 import { useAutofocus } from './focus';
 import { useFullScreen } from './fullscreen';
 import { Icon } from './icons';
@@ -40,6 +41,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
+        <EncryptionMark meeting={meeting} />
         <RecordingMarks recording={meeting.modules.recording} />
         <Clock />
       </header>

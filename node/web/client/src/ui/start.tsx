@@ -1,19 +1,25 @@
 import { useState } from 'preact/hooks';
 import { Legal, Logo, branding } from './branding';
 import { useAutofocus } from './focus';
-import { resolveInput } from '../settings/address';
+import { makeSecret } from '../e2ee/secret';
+import { resolveInput, roomOfPath } from '../settings/address';
 import { base } from '../settings/basepath';
 import { t } from '../settings/language';
+import { secretIn, withSecret } from '../settings/secret';
 
 export function Start() {
   const [typed, setTyped] = useState('');
-  const [long, setLong] = useState(false);
+  const [problem, setProblem] = useState('');
   const first = useAutofocus<HTMLInputElement>();
-  const open = (event: Event): void => {
+  const open = (event: SubmitEvent): void => {
     event.preventDefault();
     const url = resolveInput(typed, base());
-    setLong(url === null);
-    if (url) location.assign(url);
+    setProblem(url === null ? t('This name is too long.') : '');
+    if (!url) return;
+    if (event.submitter?.id !== 'encrypt' || secretIn(new URL(url).hash) !== null) location.assign(url);
+    // Another site's page would ignore the secret, and a link to a start page names no meeting.
+    else if (!url.startsWith(base().href) || roomOfPath(url.slice(base().href.length).split(/[?#]/)[0]!) === '') setProblem(t('Enter a name for the encrypted meeting, not a link.'));
+    else location.assign(withSecret(url, makeSecret()));
   };
   return (
     <main class="card">
@@ -34,8 +40,11 @@ export function Start() {
         <button type="submit" class="primary" data-testid="open">
           {t('Open')}
         </button>
+        <button type="submit" id="encrypt" class="secondary" data-testid="open-encrypted">
+          {t('Encrypted meeting')}
+        </button>
       </form>
-      {long && <p role="alert">{t('This name is too long.')}</p>}
+      {problem !== '' && <p role="alert">{problem}</p>}
       <Legal />
     </main>
   );

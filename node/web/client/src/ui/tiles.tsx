@@ -30,7 +30,7 @@ export function Tiles({ meeting }: { meeting: Meeting }) {
   // Every participant keeps one element at one position in the DOM. Moving it would interrupt its media and drop the focus.
   return (
     <div class="stage">
-      {alone && features.invite && <Invite config={meeting.config} />}
+      {alone && features.invite && <Invite meeting={meeting} />}
       <div class="tiles" ref={box}>
         {front && features.fullscreen && <FullScreenButton gallery={gallery} place={front} />}
         {gallery.tiles.value.map(({ video, ...position }) =>

@@ -1,5 +1,7 @@
 /** Presence and messages of a room (XEP-0045 and Jitsi's additions): building ours, reading the others'. */
+import type { Proof } from '../e2ee/encryption';
 import { capsElement } from './disco';
+import { readProof, readRefusal, type Refusal } from './e2ee';
 import { errorText } from './iq';
 import { label } from './json';
 import { NS, resource } from './names';
@@ -89,6 +91,10 @@ export interface RoomPresence {
   codecs: readonly string[];
   /** The occupant's media is under Jitsi's end-to-end encryption, which this page cannot read. */
   jitsiEncrypted: boolean;
+  /** that the occupant has the secret of an encrypted meeting; not yet verified */
+  proof: Proof | undefined;
+  /** why the room has refused a join whose encryption differs from its own */
+  encryption: Refusal | undefined;
   /** what the room allows the occupant, by Jitsi's names */
   rights: readonly string[];
   /** counts only if it comes from the focus */
@@ -141,6 +147,8 @@ export function readPresence(stanza: Element): RoomPresence {
     sources: readSourceInfo(text(child(stanza, 'SourceInfo'))),
     codecs: text(child(stanza, 'jitsi_participant_codecList')).toLowerCase().match(/\w+/g)?.slice(0, 16) ?? [],
     jitsiEncrypted: text(child(stanza, 'jitsi_participant_e2ee.enabled')) === 'true',
+    proof: readProof(stanza),
+    encryption: error && readRefusal(error),
     rights: (permissions ? children(permissions, 'p') : []).filter((right) => attribute(right, 'val') === 'true').map((right) => attribute(right, 'name')),
     recording: readRecordingStatus(stanza),
     recorded: readRecorded(error && child(error, 'recorded', NS.recording)),

@@ -10,6 +10,7 @@ export const NS = {
   displayName: 'http://jitsi.org/protocol/display-name',
   dtls: 'urn:xmpp:jingle:apps:dtls:0',
   extdisco: 'urn:xmpp:extdisco:2',
+  e2ee: 'urn:atoll:e2ee',
   fallback: 'urn:xmpp:fallback:0',
   fasten: 'urn:xmpp:fasten:0',
   focus: 'http://jitsi.org/protocol/focus',

@@ -1,4 +1,5 @@
 /** The options of JitsiMeetExternalAPI, and the link that they give the frame. */
+import { splitSecret } from '../../settings/address';
 import { ID_PARAMETER } from '../protocol';
 
 export interface Options {
@@ -32,14 +33,16 @@ export function frameURL(domain: string, options: Options, id: number, script: s
   const host = domain.replace(/^https?:\/\//, '');
   const plain = options.noSSL || domain.startsWith('http://') || script.startsWith(`http://${host.split('/')[0]}/`);
   const url = new URL(`${plain ? 'http' : 'https'}://${host}`);
+  const [room, fragment] = splitSecret(String(options.roomName ?? ''));
   // Jitsi's script does not encode the name either, and both must lead to the same room.
-  url.pathname = `${url.pathname}/${options.roomName ?? ''}`.replace(/\/+/g, '/');
+  url.pathname = `${url.pathname}/${room}`.replace(/\/+/g, '/');
   if (options.lang) url.searchParams.set('lang', options.lang);
   const sections = { config: options.configOverwrite, interfaceConfig: options.interfaceConfigOverwrite, devices: options.devices, userInfo: options.userInfo };
   const values = Object.entries(sections).flatMap(([prefix, section]) => Object.entries(section ?? {}).map(([key, value]): [string, unknown] => [`${prefix}.${key}`, value]));
   url.hash = [[ID_PARAMETER, id] as const, ['jwt', options.jwt || undefined] as const, ...values]
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(JSON.stringify(value))}`)
+    .concat(fragment.slice(1) || [])
     .join('&');
   return url;
 }

@@ -1,0 +1,38 @@
+/** The way to an OpenID Connect provider and back to the meeting. */
+import { hashParameters, meetingLink, roomOfPath } from './address';
+import { base } from './basepath';
+import { readConfig, type Config } from './config';
+import { keepSecret, REQUIRED, withSecret } from './secret';
+
+/** Its value is the index of a provider. */
+const PROVIDER = 'atoll.login';
+
+/**
+ * Returns the node's login URL for a provider, which leads back to the room with a token.
+ * @param room URL-encoded
+ * @param app whether the user returns to Jitsi's desktop app
+ */
+export function backTo(url: string, room: string, { app = false, encrypted = false } = {}): string {
+  const way = new URL(url);
+  way.search += `${way.search === '' ? '' : '&'}room=${room}`;
+  if (app || encrypted) way.search += `&state=${encodeURIComponent(JSON.stringify({ electron: app || undefined, [REQUIRED]: encrypted || undefined }))}`;
+  return way.href;
+}
+
+/**
+ * Returns a link to an encrypted meeting that goes on to a provider at once. A login ends at the cluster's domain and,
+ * from a frame, in another tab. Only a page that is loaded there can keep the secret for the way back.
+ */
+export function loginLink(page: Location | URL, folder: URL, config: Config, secret: string, provider: number): string {
+  return withSecret(`${meetingLink(page, folder, config)}#${PROVIDER}=${provider}`, secret);
+}
+
+/** Goes on to the provider if the page's address is a loginLink. @param config window.config @returns whether it does */
+export function followLoginLink(config: unknown, secret: string | null): boolean {
+  const index = hashParameters(location.hash).get(PROVIDER);
+  const provider = typeof index === 'number' ? readConfig(config, new Map(), location, base()).login.openid[index] : undefined;
+  if (!provider || secret === null) return false;
+  keepSecret(secret);
+  location.replace(backTo(provider.url, roomOfPath(location.pathname), { encrypted: true }));
+  return true;
+}
