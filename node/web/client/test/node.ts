@@ -56,8 +56,8 @@ export function info(content: string): Promise<void> {
 }
 
 /** Loads the page and clicks on join. */
-export function load(room = 'reef', elsewhere: string[] = [], config?: object): Meeting {
-  const meeting = new Meeting({ ...readConfig(config, new Map(), PAGE), elsewhere }, room);
+export function load(room = 'reef', elsewhere: string[] = [], config?: object, secret: string | null = null): Meeting {
+  const meeting = new Meeting({ ...readConfig(config, new Map(), PAGE), elsewhere }, room, '', secret);
   vi.spyOn(meeting.local.devices, 'start').mockResolvedValue();
   vi.spyOn(meeting.local.speaker, 'play').mockReturnValue();
   meeting.join('Ann');

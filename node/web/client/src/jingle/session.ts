@@ -90,7 +90,6 @@ export class Session {
         encryption?.decrypt(receiver);
       } catch (error) {
         console.error('receiver not decrypted', error);
-        // Chromium mixes the audio of all receivers, also of those whose track is not played.
         this.close();
         events.connection('failed');
         return;
@@ -221,6 +220,7 @@ export class Session {
     this.#connection.ontrack = null;
     this.#connection.onconnectionstatechange = null;
     this.#connection.close();
+    for (const receiver of this.#receivers.values()) this.#encryption?.assign(receiver, '', '');
   }
 
   #assign(index: number): void {

@@ -35,6 +35,8 @@ export function keepSecret(secret: string): void {
 
 /** Returns secretIn for this page. A kept secret goes before the link's, because a node writes the way back from a login. */
 export function takeSecret(): string | null {
+  // A mail program has encoded the hash sign. The node has seen this secret, and the room's name is wrong.
+  if (/%23key(=|%3D)/i.test(location.pathname)) return '';
   const [kept = '', room] = remembered('secret').split('/');
   if (room === roomOfPath(location.pathname)) {
     remember('secret', '');
