@@ -35,8 +35,10 @@ export class Keyring<Secret> {
     if (this.#held.some((held) => compare(held.key, key) === 0)) return;
     const older = this.#held.filter((held) => compare(held.key, key) < 0);
     const newer = this.#held.slice(older.length);
+    // A ratchet step must not outlive its generation, which somebody who has left may hold.
+    const base = older.findLast((held) => held.key.generation === key.generation);
+    const expires = newer.length > 0 ? Math.min(base?.expires ?? Infinity, now + KEY_RETENTION) : Infinity;
     for (const held of older) held.expires = Math.min(held.expires, now + KEY_RETENTION);
-    const expires = newer[0] ? Math.min(newer[0].expires, now + KEY_RETENTION) : Infinity;
     this.#held = [...older, { key, expires }, ...newer].slice(-MAX_KEYS);
   }
 

@@ -10,7 +10,7 @@ import { decrypting, encrypting, type Source, type Transform } from './transform
 /** The options of an RTCRtpScriptTransform: a sender's track, or the number of a receiver. */
 export type TransformOptions = { track: Track } | { receiver: number };
 
-export type Command = Exclude<keyof Service, 'transform'>;
+export type Command = Exclude<keyof Service, 'handle' | 'transform'>;
 
 export type Call = { [Name in Command]: { call: number; name: Name; args: Parameters<Service[Name]> } }[Command];
 
@@ -28,6 +28,17 @@ export class Service {
   readonly #sources = new Map<number, Source>();
 
   constructor(private readonly report: (report: Report) => void) {}
+
+  /** Every call is answered, one that fails with undefined. */
+  async handle({ call, name, args }: Call): Promise<void> {
+    let result: unknown;
+    try {
+      result = await Reflect.apply(this[name], this, args);
+    } catch (error) {
+      console.error(`encryption: ${name}`, error);
+    }
+    this.report({ call, result });
+  }
 
   start(secret: Bytes): Promise<string> {
     this.#secret = secret;

@@ -12,15 +12,7 @@ interface Transformer {
 
 const service = new Service((report) => postMessage(report));
 
-addEventListener('message', async ({ data: { call, name, args } }: MessageEvent<Call>) => {
-  let result: unknown;
-  try {
-    result = await Reflect.apply(service[name], service, args);
-  } catch (error) {
-    console.error(`encryption: ${name}`, error);
-  }
-  postMessage({ call, result });
-});
+addEventListener('message', ({ data }: MessageEvent<Call>) => void service.handle(data));
 
 addEventListener('rtctransform', (event) => {
   const { transformer } = event as Event & { transformer: Transformer };
