@@ -25,7 +25,10 @@ const token = takeToken();
 const secret = takeSecret();
 if (followLoginLink(window.config, secret)) await new Promise(() => undefined);
 // A link that differs only in its fragment does not load the page again, and the secret cannot change during a meeting.
-addEventListener('hashchange', () => (followLoginLink(window.config, secretIn(location.hash)) || secretIn(location.hash) === secret ? undefined : location.reload()));
+addEventListener('hashchange', () => {
+  const linked = secretIn(location.hash);
+  if (!followLoginLink(window.config, linked) && linked !== secret) location.reload();
+});
 document.documentElement.lang = await loadLanguage(wantedLanguages(location, navigator.languages, window.config));
 const unsupported = explainUnsupported();
 const host = connectToHost(unsupported === '');

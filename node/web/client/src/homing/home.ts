@@ -1,4 +1,4 @@
-/** Decides before a meeting whether to stay at this node or redirect to a closer one. */
+/** Decides before a meeting whether to stay at this node or go to a closer one. */
 import { destination, explain, settle, takeArrival } from './arrival';
 import { explainBinding, readBinding } from './binding';
 import { measure, report } from './measure';
@@ -51,7 +51,10 @@ export function findHome(config: unknown, token: string, stay = false): Home | P
     const to = choose(nearest, trips);
     const there = { pathname: pathAtOtherNode(folder, location, tenant), search: location.search, hash: withToken(location.hash, token) };
     if (to === null) return { arrived: bound, measured: describeRtts(nearest, trips), name: '' };
-    if (stay) return { arrived: bound, measured: describeRtts({ ...nearest, ...to, candidates: [{ ...nearest, url: own }, ...nearest.candidates.filter((other) => other !== to)] }, trips), name: '', node: to.url };
+    if (stay) {
+      const others = [{ node: nearest.node, label: nearest.label, url: own }, ...nearest.candidates.filter((other) => other !== to)];
+      return { arrived: bound, measured: describeRtts({ ...nearest, ...to, candidates: others }, trips), name: '', node: to.url };
+    }
     location.replace(destination(to, nearest, trips, there, { name: remembered('displayName'), session: remembered('session') }));
     return new Promise<Home>(() => undefined);
   });

@@ -140,7 +140,7 @@ export class State {
   readonly weak = signal<ReadonlySet<string>>(new Set());
   /** video sources that the node has suspended because our downlink is congested */
   readonly suspended = signal<ReadonlySet<string>>(new Set());
-  /** by endpoint id; the media of these participants is neither requested nor played */
+  /** by endpoint id; their audio is not played, and their video is not requested */
   readonly unreadable = signal<ReadonlyMap<string, Unreadable>>(new Map());
   readonly slots = signal<readonly Slot[]>([]);
   /** index of a slot to its track */

@@ -33,6 +33,8 @@ export function followLoginLink(config: unknown, secret: string | null): boolean
   const provider = typeof index === 'number' ? readConfig(config, new Map(), location, base()).login.openid[index] : undefined;
   if (!provider || secret === null) return false;
   keepSecret(secret);
+  // The secret is then not even in the referrer before the browser strips it.
+  history.replaceState(history.state, '', location.pathname);
   location.replace(backTo(provider.url, roomOfPath(location.pathname), { encrypted: true }));
   return true;
 }
