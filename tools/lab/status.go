@@ -43,6 +43,7 @@ type RoomStatus struct {
 	Name         string   `json:"name"`
 	Nodes        []string `json:"nodes"`
 	Sequencer    string   `json:"sequencer"`
+	Encrypted    bool     `json:"encrypted"`
 	Participants []struct {
 		ID   string `json:"id"`
 		Node string `json:"node"`
