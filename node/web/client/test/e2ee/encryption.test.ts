@@ -231,11 +231,20 @@ describe('a frame', () => {
     const carol = await room.join();
     expect(room.sent.filter(({ from, to }) => from !== carol.id && to !== carol.id)).toEqual([]);
     expect([await hears(carol, alice, before), await hears(carol, alice), await hears(bob, alice)]).toEqual([false, true, true]);
-    const late = await speak(alice);
     expect(await hears(bob, alice, before)).toBe(true);
+  });
+
+  it('is refused 10 s after its key was ratcheted or replaced', async () => {
+    const [room, alice, bob] = await meet();
+    const beforeJoin = await speak(alice);
+    const carol = await room.join();
+    expect(await hears(bob, alice)).toBe(true);
+    await room.run(10_000);
+    expect(await hears(bob, alice, beforeJoin)).toBe(false);
+    const beforeLeave = await speak(alice);
     await room.remove(carol);
     await room.run(10_000);
-    expect([await hears(bob, alice, late), await hears(bob, alice)]).toEqual([false, true]);
+    expect([await hears(bob, alice, beforeLeave), await hears(bob, alice)]).toEqual([false, true]);
   });
 
   it('is of no use to somebody who was removed 1 s ago, even if no acknowledgement comes', async () => {

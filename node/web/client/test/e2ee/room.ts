@@ -70,7 +70,7 @@ export class Room {
   readonly nonces: string[] = [];
   /** What the node does with a key message. */
   relay = (sent: Sent): void => this.deliver(sent);
-  #pending = 0;
+  readonly #pending = new Set<Promise<unknown>>();
   #count = 0;
 
   constructor() {
@@ -127,8 +127,10 @@ export class Room {
   /** Lets so many ms pass. Cryptography takes no virtual time. */
   async run(duration = 0): Promise<void> {
     for (let left = duration; ; left -= 50) {
-      do await new Promise((resolve) => setImmediate(resolve));
-      while (this.#pending > 0);
+      do {
+        await Promise.allSettled(this.#pending);
+        await new Promise((resolve) => setImmediate(resolve));
+      } while (this.#pending.size > 0);
       if (left <= 0) return;
       vi.advanceTimersByTime(Math.min(left, 50));
     }
@@ -141,13 +143,14 @@ export class Room {
         const [{ iv }, key] = args as [{ iv: Bytes }, CryptoKey];
         this.nonces.push(createHash('sha256').update(raw.get(key)!).update(iv).digest('base64'));
       }
-      this.#pending++;
+      const operation = Reflect.apply(subtle[name], subtle, args) as Promise<object>;
+      this.#pending.add(operation);
       try {
-        const result = (await Reflect.apply(subtle[name], subtle, args)) as object;
+        const result = await operation;
         if (name === 'importKey') raw.set(result, args[1] as Bytes);
         return result;
       } finally {
-        this.#pending--;
+        this.#pending.delete(operation);
       }
     };
     return new Proxy(subtle, { get: (_, name: keyof SubtleCrypto) => (...args: unknown[]) => call(name, args) });
