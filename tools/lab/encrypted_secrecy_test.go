@@ -156,30 +156,31 @@ func TestEncryptedRemoval(t *testing.T) {
 	}
 }
 
+func (p *duo) setMedia(mode string) {
+	for _, tap := range p.taps {
+		tap.setMedia(mode)
+	}
+}
+
 // TestEncryptedReplay has the nodes forward earlier frames in place of new ones: frames in clear from a meeting before,
 // and encrypted ones of this meeting.
 func TestEncryptedReplay(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
-	setMedia := func(mode string) {
-		for _, tap := range p.taps {
-			tap.setMedia(mode)
-		}
-	}
 	record := func() {
-		setMedia("record")
+		p.setMedia("record")
 		time.Sleep(2 * time.Second)
-		setMedia("forward")
+		p.setMedia("forward")
 	}
 	play := func(what string, isForged func(v *visitor, f frameRecord) bool) {
 		from := time.Now()
-		setMedia("play")
+		p.setMedia("play")
 		time.Sleep(1500 * ms) // jitter buffers and concealment run out
 		for k, r := range p.judge(3*time.Second, p.people) {
 			if v := p.people[k]; slices.ContainsFunc(r.Sounds, func(s lab.Sound) bool { return s.Remote && s.Hears(p.other(v).number) }) {
 				t.Errorf("%v hears %s", v, what)
 			}
 		}
-		setMedia("forward")
+		p.setMedia("forward")
 		to := time.Now()
 		for _, v := range p.people {
 			_, received := p.frames(v, from, to)
@@ -210,6 +211,50 @@ func TestEncryptedReplay(t *testing.T) {
 		}
 	}
 	play("replayed frames", func(_ *visitor, f frameRecord) bool { return seen[[2]string{f.KID, f.Counter}] })
+}
+
+var mappedSSRC = regexp.MustCompile(`"(ssrc|rtx)":\d+`)
+
+// TestEncryptedUnannouncedStreams has the nodes send frames in clear on other SSRCs than they announce. A browser may
+// decode such a stream without a receiver's transform, and play it without an element.
+func TestEncryptedUnannouncedStreams(t *testing.T) {
+	p := newDuo(t, true, smallCamera)
+	p.setMedia("record") // from the first keyframe on
+	p.gather("clear", nil, nil)
+	p.converse()
+	p.setMedia("play")
+	for _, tap := range p.taps {
+		next := 1000
+		tap.setEditor(func(_ *tappedSocket, toPage bool, message string) string {
+			if !toPage || !strings.Contains(message, "SourcesMap") {
+				return message
+			}
+			return mappedSSRC.ReplaceAllStringFunc(message, func(field string) string {
+				next++
+				return fmt.Sprint(field[:strings.Index(field, ":")+1], next)
+			})
+		})
+	}
+	p.gather("unannounced", p.secret, p.secret)
+	const totals = `(async () => {
+		const total = { energy: 0, frames: 0, bytes: 0 };
+		for (const s of (await atollLab.connections[0].getStats()).values()) {
+			if (s.type === 'candidate-pair') total.bytes += s.bytesReceived ?? 0;
+			if (s.type === 'inbound-rtp') { total.energy += s.totalAudioEnergy ?? 0; total.frames += s.framesDecoded ?? 0; }
+		}
+		return total;
+	})()`
+	for _, v := range p.people {
+		p.must(v.page.Wait("atollLab.keysAt.length && atollLab.connections[0]?.connectionState === 'connected'", 20*time.Second))
+		p.wantNothingPlayed(v)
+		p.wantNothingPlayed(v) // a browser takes its time before it adopts a stream
+		var total struct{ Energy, Frames, Bytes float64 }
+		p.must(v.page.Eval(totals, &total))
+		t.Logf("RESULT %v receives %.0f bytes, and decodes %.0f pictures and audio with an energy of %g", v, total.Bytes, total.Frames, total.Energy)
+		if total.Bytes < 30_000 || total.Frames > 0 || total.Energy > 0 {
+			t.Errorf("%v has %+v, want packets that it does not decode", v, total)
+		}
+	}
 }
 
 var (
