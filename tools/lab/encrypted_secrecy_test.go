@@ -221,7 +221,8 @@ func TestEncryptedUnannouncedStreams(t *testing.T) {
 	p := newDuo(t, true, smallCamera)
 	p.setMedia("record") // from the first keyframe on
 	p.gather("clear", nil, nil)
-	p.converse()
+	p.met(p.people...)
+	time.Sleep(time.Second) // a short loop repeats its keyframe often
 	p.setMedia("play")
 	for _, tap := range p.taps {
 		next := 1000
