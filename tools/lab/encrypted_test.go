@@ -202,7 +202,10 @@ func (p *duo) leaveAmongFifty() (wrong complaints) {
 	for k := range 49 {
 		p.tellBoth(p.secret.arrival(p.room, fmt.Sprintf("d%07x", k)))
 	}
-	time.Sleep(3 * time.Second)
+	for _, v := range p.people { // a page that is still drawing the arrivals would learn of the leave late
+		p.must(v.page.Wait("document.querySelector('[data-testid=present]').innerText === '51'", 30*time.Second))
+	}
+	time.Sleep(2 * time.Second)
 	left := time.Now()
 	p.tellBoth(removal(p.room, "d0000000"))
 	for _, v := range p.people {
