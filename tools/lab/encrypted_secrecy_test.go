@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/tools/lab"
+	"github.com/atoll-mesh/atoll/tools/lab/wan"
 	"github.com/atoll-mesh/atoll/tools/provider"
 )
 
@@ -37,6 +38,8 @@ func TestEncryptedMarkers(t *testing.T) {
 	p.room = "markers"
 	for _, v := range p.people {
 		far := p.other(v).home
+		// A browser that has just started measures too coarsely for 40 ms.
+		p.must(p.lab.ChangeBoth(lab.Home(v.home), far, func(i *wan.Impairment) { i.Delay = 75 * ms }))
 		p.knock(v, far, p.secret)
 		p.inside(v)
 		var origin string
