@@ -62,11 +62,18 @@ test('a secret in the path counts as damaged', () => {
 test.each(['', '#config.e2ee.required=true', '#key=fromTheNode'])('the secret survives a login that comes back with "%s", once', (hash) => {
   visit(`/Reef#key=${SECRET}`);
   keepSecret(SECRET);
-  visit('/other');
-  expect(takeSecret()).toBeNull();
   visit(`/reef${hash}`);
   expect([takeSecret(), address.href]).toEqual([SECRET, `https://meet.example/reef#key=${SECRET}`]);
   visit('/reef');
+  expect(takeSecret()).toBeNull();
+});
+
+test.each(['/other', '/other#key=fromTheNode'])('a login that comes back to %s joins nothing, once', (link) => {
+  visit(`/reef#key=${SECRET}`);
+  keepSecret(SECRET);
+  visit(link);
+  expect(takeSecret()).toBe('');
+  visit('/other');
   expect(takeSecret()).toBeNull();
 });
 

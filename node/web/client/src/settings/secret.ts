@@ -38,8 +38,9 @@ export function takeSecret(): string | null {
   // A mail program has encoded the hash sign. The node has seen this secret, and the room's name is wrong.
   if (/%23key(=|%3D)/i.test(location.pathname)) return '';
   const [kept = '', room] = remembered('secret').split('/');
-  if (room === roomOfPath(location.pathname)) {
+  if (room !== undefined) {
     remember('secret', '');
+    if (room !== roomOfPath(location.pathname)) return ''; // the way back leads to another meeting
     history.replaceState(history.state, '', withSecret(location.href, kept));
   }
   return secretIn(location.hash);
