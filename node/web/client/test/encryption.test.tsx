@@ -193,3 +193,10 @@ test('an encrypted session never has exactly one m-line that receives audio', ()
   const sdp = remoteDescription({ offer, transport: offer.transport, slots: [], version: 1, encrypted: true });
   expect(sdp.split('\r\nm=').filter((section) => section.startsWith('audio') && section.includes('a=sendonly'))).toHaveLength(2);
 });
+
+test('a participant who claims to be a recorder later on still leaves', async () => {
+  const { state } = await withBob({ hiddenDomain: 'recorder.meet.example' });
+  presence(`${ROOM}/${BOB}`, '<item jid="recorder@recorder.meet.example/r"/>', '', PROOF);
+  presence(`${ROOM}/${BOB}`, '<item jid="recorder@recorder.meet.example/r"/>', 'unavailable');
+  expect([keys().members.size, state.participants.value]).toEqual([0, []]);
+});

@@ -335,7 +335,9 @@ export class Meeting {
     const { recorders } = this.state;
     const left = presence.type === 'unavailable';
     this.media.codecs.set(nick, left ? [] : presence.codecs);
-    if (domainOf(jid) === this.config.hiddenDomain || recorders.value.includes(nick)) {
+    // A participant never turns into a recorder: its leave must renew the keys.
+    const listed = this.state.participants.value.some(({ id }) => id === nick);
+    if ((domainOf(jid) === this.config.hiddenDomain && !listed) || recorders.value.includes(nick)) {
       recorders.value = [...recorders.value.filter((other) => other !== nick), ...(left ? [] : [nick])];
     } else if (left) {
       this.state.removeParticipant(nick);
