@@ -130,7 +130,7 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket) {
 		return
 	}
 	ts.effects.applyReplica(now, effects)
-	ts.state.syncMUC(now) // the MUC has reset its room state if everybody had to leave
+	ts.state.syncMUC(now)     // the MUC has reset its room state if everybody had to leave
 	if reopens && !wasOwner { // a recording may have been stopped since; a host who reloads while alone keeps it
 		if writes := module.ForgetRecordings(now, ts.replica); len(writes) > 0 {
 			ts.effects.applyMUC(now, ts.muc.Write(now, writes...))

@@ -51,7 +51,7 @@ func TestListFromAnyNode(t *testing.T) {
 		want := []admin.Occupant{{ID: ann.Endpoint(), Node: a, Moderator: true}, {ID: bob.Endpoint(), Node: b}}
 		slices.SortFunc(want, func(x, y admin.Occupant) int { return strings.Compare(x.ID, y.ID) })
 		for _, at := range []*server{w.a, w.b, w.c} {
-			if got := w.list(at); !got.Complete || len(got.Nodes) != 3 || fmt.Sprint(got.Rooms) != fmt.Sprintf("[{demo@conference.localhost %v}]", want) {
+			if got := w.list(at); !got.Complete || len(got.Nodes) != 3 || fmt.Sprint(got.Rooms) != fmt.Sprint([]admin.ClusterRoom{{Name: "demo@conference.localhost", Participants: want}}) {
 				t.Errorf("got %+v, want %v", got, want)
 			}
 		}
