@@ -126,7 +126,8 @@ func (j *joiner) copySpan(part io.ReaderAt, clusters []cluster, span Span) error
 	reader := clusterReader{r: part}
 	shift, decodable := span.At-span.From, false
 	first := sort.Search(len(clusters), func(i int) bool { return clusters[i].at >= span.From })
-	for _, c := range clusters[max(first-1, 0):] {
+	for i := max(first-1, 0); i < len(clusters); i++ {
+		c := clusters[i]
 		if c.at > span.To {
 			break
 		}
@@ -135,13 +136,15 @@ func (j *joiner) copySpan(part io.ReaderAt, clusters []cluster, span Span) error
 			return err
 		}
 		decodable = decodable && len(blocks) > 0
+		// The card with which a part begins would flash between two pictures.
+		flashes := i == 0 && span.At > 0 && isLoneKeyframe(blocks, clusters[1:])
 		for _, k := range blocks {
 			switch {
 			case k.at < span.From || k.at >= span.To:
 			case k.track == audioTrack && k.at+shift >= j.Duration():
 				j.silenceUntil(k.at + shift)
 				j.Audio(k.data)
-			case k.track == videoTrack && (decodable || k.keyframe):
+			case k.track == videoTrack && (decodable || k.keyframe && !flashes):
 				j.Video(k.at+shift, k.data, k.keyframe)
 				decodable = true
 			}
@@ -152,6 +155,12 @@ func (j *joiner) copySpan(part io.ReaderAt, clusters []cluster, span Span) error
 	}
 	j.silenceUntil(span.To + shift)
 	return nil
+}
+
+// isLoneKeyframe reports whether a part's first cluster has one frame, and was cut short by the next keyframe.
+func isLoneKeyframe(blocks []block, later []cluster) bool {
+	return len(blocks) > 0 && len(later) > 0 && later[0].keyframe && later[0].at < clusterDuration &&
+		!slices.ContainsFunc(blocks[1:], func(k block) bool { return k.track == videoTrack })
 }
 
 func (j *joiner) store() error {

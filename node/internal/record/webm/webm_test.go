@@ -427,3 +427,21 @@ func TestScannedFileIsFinishedFromItsTail(t *testing.T) {
 		t.Errorf("the file differs from one that was finished without a scan: %v", err)
 	}
 }
+
+// A part begins with the card until its first keyframe has arrived.
+func TestJoinDoesNotFlashTheCard(t *testing.T) {
+	w := NewWriter(epoch.Add(5 * second))
+	for w.Duration() < 2*second {
+		if frame := map[time.Duration]string{0: "card", 40 * milli: "face", 80 * milli: "moves"}[w.Duration()]; frame != "" {
+			w.Video(w.Duration(), []byte(frame), frame != "moves")
+		}
+		w.Audio([]byte(Silence))
+	}
+	w.Flush()
+	b := w.Take()
+	alone, _ := join(t, b)
+	joined, _ := join(t, record("a", 0, 5*second), b)
+	if !bytes.Contains(alone, []byte("card")) || bytes.Contains(joined, []byte("card")) || !bytes.Contains(joined, []byte("moves")) {
+		t.Error("the card is not left out exactly where a picture precedes it")
+	}
+}
