@@ -59,17 +59,17 @@ var engines = map[string]string{
 	"turn/peer":                  "what is relayed to is tested against every spelling of every range",
 	"turn/quota":                 "bounds are tested in virtual time",
 
-	"node/internal/record/crew":  "who is replaced when is tested with the time as an argument",
-	"node/internal/record/stage": "what a recording shows follows from the occupants and the speaker",
+	"node/internal/record/crew": "who is replaced when is tested with the time as an argument",
+	"node/internal/stage":       "what a recording shows follows from the occupants and the speaker",
 
 	"node/internal/webhook/lifecycle": "who reports a departure after a node's death is tested in virtual time",
 	"node/internal/webhook/event":     "every node gives one event the same id",
 	"node/internal/webhook/outbox":    "what is retried when is tested in virtual time",
 
 	"node/internal/record/compose":  "an hour of a meeting is recorded in virtual time",
-	"node/internal/record/jitter":   "order and time of capture follow from the packets alone",
-	"node/internal/record/mix":      "the mix runs by the recording's clock",
-	"node/internal/record/opus":     "a packet is bytes",
+	"node/internal/jitter":          "order and time of capture follow from the packets alone",
+	"node/internal/mix":             "the mix runs by its caller's clock",
+	"node/internal/opus":            "a packet is bytes",
 	"node/internal/record/video":    "how long a packet is waited for is tested in virtual time",
 	"node/internal/record/vp8":      "a frame is bytes",
 	"node/internal/record/timeline": "a timeline is bytes",
@@ -128,7 +128,7 @@ var libraries = map[string]struct {
 }{
 	"github.com/alecthomas/kong":              {[]string{"node/cmd/atoll"}, "only the command reads the command line"},
 	"github.com/at-wat/ebml-go":               {[]string{"node/internal/record/webm"}, "the file format is known in one place"},
-	"github.com/thesyncim/gopus":              {[]string{"node/internal/record/opus"}, "one package recovers from its panics"},
+	"github.com/thesyncim/gopus":              {[]string{"node/internal/opus"}, "one package recovers from its panics"},
 	"golang.org/x/image":                      {[]string{"node/internal/record/vp8"}, "keyframes are decoded only to check them"},
 	"github.com/compose-spec/compose-go/v2":   {[]string{"node/internal/migration"}, "a .env file means what Docker Compose reads in it"},
 	"github.com/sirupsen/logrus":              {[]string{"node/internal/migration"}, "only to silence compose-go; logs are log/slog"},

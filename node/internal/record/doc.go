@@ -11,7 +11,6 @@
 // The packages below:
 //
 //	crew      which nodes record
-//	stage     whose video is shown
 //	compose   orders packets, mixes audio and writes WebM
 //	webm      the file format, its repair after a crash, and the joining of parts
 //	timeline  who came, spoke and was shown

@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/record/mix"
+	"github.com/atoll-mesh/atoll/node/internal/mix"
 	"github.com/atoll-mesh/atoll/node/internal/record/timeline"
 	"github.com/atoll-mesh/atoll/node/internal/record/video"
 	"github.com/atoll-mesh/atoll/node/internal/record/webm"

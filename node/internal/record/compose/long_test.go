@@ -21,7 +21,7 @@ import (
 	"github.com/at-wat/ebml-go"
 	ebmlwebm "github.com/at-wat/ebml-go/webm"
 
-	"github.com/atoll-mesh/atoll/node/internal/record/opus"
+	"github.com/atoll-mesh/atoll/node/internal/opus"
 	"github.com/atoll-mesh/atoll/node/internal/record/webm"
 )
 

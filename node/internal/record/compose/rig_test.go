@@ -17,7 +17,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
-	"github.com/atoll-mesh/atoll/node/internal/record/opus"
+	"github.com/atoll-mesh/atoll/node/internal/opus"
 	"github.com/atoll-mesh/atoll/node/internal/record/timeline"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )

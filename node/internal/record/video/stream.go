@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/record/jitter"
+	"github.com/atoll-mesh/atoll/node/internal/jitter"
 	"github.com/atoll-mesh/atoll/node/internal/record/vp8"
 	"github.com/atoll-mesh/atoll/node/internal/record/webm"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"

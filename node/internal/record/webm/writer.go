@@ -1,6 +1,10 @@
 package webm
 
-import "time"
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/opus"
+)
 
 const (
 	// AudioFrame is the duration of every Opus packet.
@@ -8,7 +12,7 @@ const (
 	// MaxFrameSize is the size of the largest frame that a file takes.
 	MaxFrameSize = 2 << 20
 	// Silence is an Opus packet with one silent frame.
-	Silence = "\xf8\xff\xfe"
+	Silence = opus.Silence
 )
 
 // Writer produces the bytes of a growing file. Audio is its clock: the caller writes a video frame after the audio

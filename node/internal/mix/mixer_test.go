@@ -10,8 +10,7 @@ import (
 
 	"github.com/thesyncim/gopus"
 
-	"github.com/atoll-mesh/atoll/node/internal/record/opus"
-	"github.com/atoll-mesh/atoll/node/internal/record/webm"
+	"github.com/atoll-mesh/atoll/node/internal/opus"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
@@ -144,7 +143,7 @@ func TestLoudestAreMixedAndLimited(t *testing.T) {
 	for range 40 {
 		m.Next()
 	}
-	if len(m.voices) != 0 || len(m.spare) != maxDecoders || string(m.Next()) != webm.Silence {
+	if len(m.voices) != 0 || len(m.spare) != maxDecoders || string(m.Next()) != opus.Silence {
 		t.Errorf("%d voices and %d decoders are left", len(m.voices), len(m.spare))
 	}
 }

@@ -1,4 +1,4 @@
-// Package stage decides what a recording shows. It is an engine.
+// Package stage decides what a recording or a broadcast shows. It is an engine.
 //
 // The latest shared screen comes first. Otherwise the stage has the dominant speaker's camera, and nothing if that is
 // off: another face would be taken for the speaker's. Until somebody has spoken, and when the speaker has left, it has
@@ -17,14 +17,14 @@ import (
 
 const transition = 2 * time.Second
 
-// Stage is the stage of one recording. The zero value is empty.
+// Stage is the stage of one recording or audience. The zero value is empty.
 type Stage struct {
 	current, former room.SourceName
 	formerUntil     time.Time
 	screens         []room.SourceName // in the order in which they were shared
 }
 
-// Update chooses among the sources of all who are recorded, which are in the order of joining.
+// Update chooses among the sources of all who may be shown, which are in the order of joining.
 func (s *Stage) Update(now time.Time, occupants []room.Occupant, speaker room.EndpointID) {
 	var screens, cameras []room.SourceName
 	speakerPresent := false
@@ -64,7 +64,7 @@ func (s *Stage) Update(now time.Time, occupants []room.Occupant, speaker room.En
 // Current returns the source on stage, "" for none.
 func (s *Stage) Current() room.SourceName { return s.current }
 
-// Received returns the sources that the recording needs, the one on stage first.
+// Received returns the sources that are needed, the one on stage first.
 func (s *Stage) Received() []room.SourceName {
 	return slices.DeleteFunc([]room.SourceName{s.current, s.former}, func(name room.SourceName) bool { return name == "" })
 }

@@ -1,5 +1,5 @@
 // Package jitter puts the packets of one RTP stream in order and says when their media was captured. It is an engine.
-// All times count from the start of the recording.
+// All times count from the start of the recording or mix.
 package jitter
 
 import (

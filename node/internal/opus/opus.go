@@ -19,6 +19,8 @@ const (
 	MaxSamples = Rate * 120 / 1000
 	// Granule divides the length of every packet.
 	Granule = Rate / 400
+	// Silence is a packet with one silent frame of 20 ms.
+	Silence = "\xf8\xff\xfe"
 
 	bitrate    = 64000
 	complexity = 5

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/record/jitter"
-	"github.com/atoll-mesh/atoll/node/internal/record/opus"
+	"github.com/atoll-mesh/atoll/node/internal/jitter"
+	"github.com/atoll-mesh/atoll/node/internal/opus"
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 

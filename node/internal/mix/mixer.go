@@ -1,6 +1,6 @@
 // Package mix turns the microphones of a room into one Opus stream. It is an engine.
 //
-// The mix runs by the recording's clock, 20 ms at a time, and a microphone that sends nothing is silent. Packets are
+// The mix runs by its caller's clock, 20 ms at a time, and a microphone that sends nothing is silent. Packets are
 // placed by their time of capture. Within a talkspurt they follow each other without a seam: a sample is dropped or
 // repeated where the sender's clock drifts, and only an error of more than 40 ms makes the audio jump. Lost and
 // malformed packets are restored by forward error correction or concealed, for up to 100 ms.
@@ -12,8 +12,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/atoll-mesh/atoll/node/internal/record/opus"
-	"github.com/atoll-mesh/atoll/node/internal/record/webm"
+	"github.com/atoll-mesh/atoll/node/internal/opus"
 )
 
 const (
@@ -57,7 +56,7 @@ func (m *Mixer) Next() []byte {
 			return packet
 		}
 	}
-	return []byte(webm.Silence)
+	return []byte(opus.Silence)
 }
 
 // mix fills m.sum with the next frame, and reports whether anybody is heard in it.
