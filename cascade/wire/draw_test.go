@@ -236,6 +236,10 @@ func mend(t *rapid.T, f Frame) Frame {
 	case Recorder:
 		f.Room += "r"
 		return f
+	case Audience:
+		f.Room += "r"
+		f.Viewers %= MaxViewers + 1
+		return f
 	case Attendance:
 		f.Room += "r"
 		return f

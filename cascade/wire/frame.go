@@ -70,6 +70,7 @@ const (
 	typeAttendance = 77
 	typeRecord     = 78
 	typeRecorder   = 79
+	typeAudience   = 80
 )
 
 // blank has an empty frame of every type.
@@ -128,6 +129,7 @@ var blank = func() map[uint64]Frame {
 		Attendance{},
 		Record{},
 		Recorder{},
+		Audience{},
 	} {
 		all[f.frame()] = f
 	}
@@ -278,6 +280,9 @@ func (c *coder) body(f Frame) Frame {
 		f.fields(c)
 		return f
 	case Recorder:
+		f.fields(c)
+		return f
+	case Audience:
 		f.fields(c)
 		return f
 	case Attendance:

@@ -51,10 +51,14 @@ func samplesOf(version uint16) []Frame {
 	if version < RecordingVersion {
 		return all
 	}
-	return append(all,
+	all = append(all,
 		Record{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Stream: true},
 		Recorder{Room: "r", ID: "20261227T004100Z-3fa94c01be27", Status: RecorderBusy},
 	)
+	if version < BroadcastVersion {
+		return all
+	}
+	return append(all, Audience{Room: "r", Viewers: 1000})
 }
 
 func firstSamples() []Frame {

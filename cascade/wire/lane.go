@@ -75,6 +75,8 @@ func RoomOf(f Frame) string {
 		return f.Room
 	case Recorder:
 		return f.Room
+	case Audience:
+		return f.Room
 	case Attendance:
 		return f.Room
 	case Lost:

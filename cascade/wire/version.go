@@ -6,7 +6,7 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 9
+	Version       = 10
 	OldestVersion = 1
 )
 
@@ -15,6 +15,9 @@ const ModulesVersion = 8
 
 // RecordingVersion is the first version with recordings.
 const RecordingVersion = 9
+
+// BroadcastVersion is the first version with broadcasts.
+const BroadcastVersion = 10
 
 // Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
 func Negotiate(ours, theirs Hello) (uint16, error) {

@@ -70,6 +70,7 @@ type Conference struct {
 	timers       []timer
 	observer     observer
 	recordings   recordings
+	viewerCount  viewerCount
 }
 
 // serve is the conference's goroutine.

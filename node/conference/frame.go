@@ -119,6 +119,8 @@ func (c *Conference) handleFrame(now time.Time, from identity.Name, f wire.Frame
 		return p.catchUp.handleRecalled(now, from, f)
 	case wire.Recorder:
 		c.recordings.handleAnswer(now, from, f)
+	case wire.Audience:
+		c.viewerCount.handleReport(now, from, f)
 	case wire.Lost:
 		p.connectivity.handleReport(from, f.Endpoints)
 	default:

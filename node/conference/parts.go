@@ -88,6 +88,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 	}
 	c.observer = newObserver(c)
 	wireRecordings(c)
+	c.viewerCount = viewerCount{env: c.env, muc: c.muc, replica: c.replica, effects: c, peers: &c.replication.peers}
 	c.timers = listTimers(c)
 	cfg.Mesh.Enter(jid, meshRoom{c})
 	return c
@@ -121,6 +122,7 @@ func listTimers(c *Conference) []timer {
 		&p.absentees,
 		&p.topology,
 		&c.recordings,
+		&c.viewerCount,
 		timerFuncs{tick: p.stats.collect},
 		&p.forwarding,
 		timerFuncs{tick: c.exchange.shed},
@@ -225,7 +227,7 @@ func wireReplication(c *Conference) {
 	r.opening = opening{muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, state: &r.state, enteredAt: time.Now()}
 	r.state = roomState{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
-		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings,
+		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings, viewerCount: &c.viewerCount,
 	}
 	r.confirmations = confirmations{env: c.env, muc: c.muc, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{

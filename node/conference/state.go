@@ -25,6 +25,7 @@ type roomState struct {
 		stateChanged(time.Time)
 		isHolding() bool
 	}
+	viewerCount interface{ stateChanged(time.Time) }
 
 	changes, weightyChanges uint64
 }
@@ -83,6 +84,7 @@ func (s *roomState) changed(now time.Time, keys []string) {
 	}
 	s.syncMUC(now)
 	s.recordings.stateChanged(now)
+	s.viewerCount.stateChanged(now)
 	if slices.ContainsFunc(s.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(keys, key) }) {
 		s.standby.pushRecords(now, nil) // with an older record, occupants would face the new restriction after a crash
 	}

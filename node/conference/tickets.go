@@ -131,8 +131,8 @@ func (ts *tickets) restore(now time.Time, t ticket.Ticket) {
 	}
 	ts.effects.applyReplica(now, effects)
 	ts.state.syncMUC(now)     // the MUC has reset its room state if everybody had to leave
-	if reopens && !wasOwner { // a recording may have been stopped since; a host who reloads while alone keeps it
-		if writes := module.ForgetRecordings(now, ts.replica); len(writes) > 0 {
+	if reopens && !wasOwner { // a recording or a broadcast may have been stopped since; a host who reloads while alone keeps it
+		if writes := append(module.ForgetRecordings(now, ts.replica), module.ForgetBroadcast(ts.replica)...); len(writes) > 0 {
 			ts.effects.applyMUC(now, ts.muc.Write(now, writes...))
 		}
 	}

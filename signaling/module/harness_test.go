@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +42,11 @@ type fixture struct {
 func newFixture(t *testing.T, m Module) *fixture {
 	f := &fixture{T: t, module: m, now: time.Unix(1_800_000_000, 0), occupants: []Occupant{alice, bob, carol}}
 	f.room = Room{JID: roomJID, Names: mapper.Mapper{Domain: "meet.test"}, State: room.Values{}, Occupants: func() []Occupant { return f.occupants }}
+	secrets := 0
+	f.room.NewSecret = func() string {
+		secrets++
+		return "secret" + strconv.Itoa(secrets)
+	}
 	return f
 }
 
@@ -85,6 +91,9 @@ func (f *fixture) commit(writes ...room.Write) {
 	}
 	slices.Sort(keys)
 	for _, n := range f.module.Changed(f.room, before, keys) {
+		if n.Presence != nil {
+			continue
+		}
 		text := "chat of " + n.As + ": " + n.Children[0].Text
 		if n.As == "" {
 			text = f.content(n.Children[0])

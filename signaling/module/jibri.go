@@ -78,7 +78,11 @@ func handleJibri(now time.Time, r Room, from Occupant, st *stanza.Element) ([]ro
 	case refusal != nil:
 		return nil, refusal
 	case !q.start:
-		return stopRecordings(now, r, from, q.mode)
+		writes, refusal := stopRecordings(now, r, from, q.mode)
+		if refusal != nil && q.mode != File && from.Moderator && CurrentBroadcast(r.State).On { // the live stream that it was shown
+			return stopBroadcast(r.State, from.Nick), nil
+		}
+		return writes, refusal
 	case CurrentRecording(r.State, q.mode).IsActive():
 		return nil, &Refusal{Type: "cancel", Condition: "unexpected-request", Text: "it is running already"}
 	case isEncrypted(r):
@@ -140,16 +144,19 @@ func recordingChanged(r Room, before room.Values, _ []string) (notices []Notice)
 	return notices
 }
 
-// statusPresences returns the hidden occupant and the focus's status. lib-jitsi-meet needs both: it leaves the status
-// pending only when that occupant joins, and on only when it leaves. Its codec list makes clients send VP8.
 func statusPresences(r Room, mode RecordingMode, rec Recording) []Presence {
+	return jibriPresences(r, "recorder-"+string(mode), mode, rec)
+}
+
+// jibriPresences returns the hidden occupant and the focus's status. lib-jitsi-meet needs both: it leaves the status
+// pending only when that occupant joins, and on only when it leaves. Its codec list makes clients send VP8.
+func jibriPresences(r Room, nick string, mode RecordingMode, rec Recording) []Presence {
 	status := stanza.New(nsJibri, "jibri-recording-status",
 		"status", rec.Status, "session_id", rec.ID, "recording_mode", string(mode), "failure_reason", rec.Failure)
 	if rec.By != "" {
 		status.Set("initiator", r.occupantJID(rec.By))
 	}
 	focus := Presence{Children: []*stanza.Element{status}}
-	nick := "recorder-" + string(mode)
 	hidden := Presence{Nick: nick, JID: "recorder@" + HiddenDomain(r.Names.Domain) + "/" + nick, Children: []*stanza.Element{
 		stanza.New(nsClient, "session_id").WithText(rec.ID),
 		stanza.New(nsClient, "mode").WithText(string(mode)),

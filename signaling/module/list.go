@@ -23,6 +23,7 @@ var All = NewList(
 	breakoutRooms,
 	breakoutInfo,
 	endConference,
+	broadcasts,
 	recording, // last, so that only those who may enter learn of it
 )
 

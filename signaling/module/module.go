@@ -26,11 +26,19 @@
 // <ask xmlns="urn:atoll:recording"/> in its MUC element, and is refused with <recorded file="true" stream="false"/> in
 // that namespace while the room is recorded.
 //
+// # Broadcasts
+//
+// broadcast.go holds the switch that lets viewers watch, and broadcast_keys.go the stream key and the viewer key. A
+// moderator sends <broadcast xmlns="urn:atoll:broadcast" action="..."/> to the module, with the action start, stop,
+// create-keys, replace-stream-key or replace-viewer-key. Everybody gets {"on", "viewers"} as a JSON message, and
+// moderators also "streamKey" and "viewerKey". Jitsi's clients see a live stream, which their moderators can stop. A
+// join that asks about recordings is refused with broadcast="true" too.
+//
 // # Encrypted meetings
 //
 // The web client's presence has <e2ee xmlns="urn:atoll:e2ee" check="..."/> if its link has a key. The first occupant
 // gives the meeting its check value, or none (encryption.go). A join that differs is refused with
-// <encryption reason="required|mismatch|clear"/> in that namespace. Such a meeting is never recorded or streamed.
+// <encryption reason="required|mismatch|clear"/> in that namespace. Such a meeting is never recorded or broadcast.
 //
 // # Older nodes
 //
@@ -157,6 +165,11 @@ type Room struct {
 	KeyHolders iter.Seq[KeyHolder]
 	// Attendees returns who is or was in the room, in the order of joining.
 	Attendees func(now time.Time) []room.Attendee
+
+	// NewSecret returns an unguessable text of letters and digits.
+	NewSecret func() string
+	// Viewers is the size of the audience at all nodes, as last counted.
+	Viewers int
 
 	Recorder Recorder
 	// RecordRight returns what the login of a local client says about recording, nil if nothing. It may be nil.

@@ -148,10 +148,14 @@ var recording = Module{
 			return nil
 		}
 		file, stream := CurrentRecording(r.State, File).IsActive() || isRecordRuleDue(r), CurrentRecording(r.State, Stream).IsActive()
-		if !file && !stream {
+		broadcast := CurrentBroadcast(r.State).On
+		if !file && !stream && !broadcast {
 			return nil
 		}
-		detail := stanza.New(nsRecording, "recorded", "file", strconv.FormatBool(file), "stream", strconv.FormatBool(stream))
+		detail := stanza.New(nsRecording, "recorded", "file", strconv.FormatBool(file), "stream", strconv.FormatBool(stream || broadcast))
+		if broadcast {
+			detail.Set("broadcast", "true")
+		}
 		return &Refusal{Type: "cancel", Condition: "not-acceptable", Text: "the meeting is being recorded", Detail: detail}
 	},
 

@@ -19,6 +19,8 @@ type Config struct {
 	Settings module.Settings
 	// Recorder is what this node offers for recordings.
 	Recorder module.Recorder
+	// NewSecret makes the keys of a broadcast. Nil means crypto/rand.
+	NewSecret func() string
 	// Focus is the real full JID that the focus occupant shows. Empty: the room has no focus.
 	Focus string
 	// MeetingID appears in the room's disco form until the room state names the meeting.

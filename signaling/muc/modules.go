@@ -21,7 +21,7 @@ func (r *Room) forModules() module.Room {
 	return module.Room{
 		JID: r.cfg.JID, Names: mapper.Mapper{Domain: r.cfg.Domain}, Lobby: r.mainLobby,
 		State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants, Attendees: r.listAttendees,
-		Recorder: r.cfg.Recorder, RecordRight: r.recordRight, KeyHolders: r.keyHolders,
+		Recorder: r.cfg.Recorder, RecordRight: r.recordRight, KeyHolders: r.keyHolders, NewSecret: r.cfg.NewSecret, Viewers: r.viewers,
 	}
 }
 

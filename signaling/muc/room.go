@@ -3,6 +3,7 @@ package muc
 import (
 	"bytes"
 	"cmp"
+	"crypto/rand"
 	"encoding/xml"
 	"iter"
 	"slices"
@@ -43,6 +44,7 @@ type Room struct {
 	history            []room.Past // oldest first
 	attendance         attendance
 	summaries          summaries
+	viewers            int
 	invited            map[string]time.Time // when this sequencer admitted the guests that may still be on their way in
 	mainLobby          bool                 // in a breakout room: the main room's lobby is on
 
@@ -57,6 +59,9 @@ type Room struct {
 func New(cfg Config) *Room {
 	cfg.Limits = cfg.Limits.withDefaults()
 	cfg.Modules = cmp.Or(cfg.Modules, module.All)
+	if cfg.NewSecret == nil {
+		cfg.NewSecret = rand.Text
+	}
 	r := &Room{cfg: cfg, isSequencer: true, createdHere: true, ticked: make([]time.Time, len(cfg.Modules.Modules))}
 	r.listOccupants, r.listAttendees = r.moduleOccupants, r.Attendees
 	r.recordRight, r.keyHolders = r.loginRecordRight, r.eachKeyHolder

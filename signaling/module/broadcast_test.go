@@ -1,0 +1,141 @@
+package module
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/cascade/wire"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+func broadcastRequest(action string) *stanza.Element {
+	return stanza.New(NSBroadcast, "broadcast", "action", action)
+}
+
+func TestBroadcastVersion(t *testing.T) {
+	if BroadcastVersion != wire.BroadcastVersion {
+		t.Errorf("%d here, %d in wire", BroadcastVersion, wire.BroadcastVersion)
+	}
+}
+
+func TestOnlyModeratorsSwitchAndSeeKeys(t *testing.T) {
+	f := newFixture(t, broadcasts)
+	for _, action := range []string{"start", "stop", "create-keys", "replace-stream-key", "replace-viewer-key"} {
+		f.request(bob, broadcastRequest(action), forbidden)
+	}
+	f.request(alice, broadcastRequest("pause"), "bad-request: want the action start, stop, create-keys, replace-stream-key or replace-viewer-key")
+	f.wantGreeting(alice, Entered)
+
+	f.request(alice, broadcastRequest("create-keys"), accepted)
+	f.wantNotices(alice, `{"on":false,"streamKey":"secret1","viewerKey":"secret2"}`)
+	f.wantNotices(bob)
+	f.wantGreeting(bob, Entered)
+	f.wantGreeting(alice, Promoted, `{"on":false,"streamKey":"secret1","viewerKey":"secret2"}`)
+
+	f.request(alice, broadcastRequest("start"), accepted)
+	f.wantNotices(alice, `{"on":true,"streamKey":"secret1","viewerKey":"secret2","viewers":0}`)
+	f.wantNotices(bob, `{"on":true,"viewers":0}`)
+	f.request(alice, broadcastRequest("start"), accepted)
+	f.wantNotices(alice)
+	f.room.Viewers = 7
+	f.wantGreeting(bob, Entered, `{"on":true,"viewers":7}`)
+
+	f.request(alice, broadcastRequest("stop"), accepted)
+	f.wantNotices(bob, `{"on":false}`)
+	f.wantGreeting(bob, Entered)
+	f.wantGreeting(bob, Resumed, `{"on":false}`)
+}
+
+func TestStreamKey(t *testing.T) {
+	f := newFixture(t, broadcasts)
+	want := func(valid string) {
+		t.Helper()
+		for _, token := range []string{"", "secret", "secret1", "secret2", "secret3", "secret4"} {
+			if got := IsStreamKey(f.room.State, token); got != (token == valid) {
+				t.Errorf("IsStreamKey(%q) = %v while the key is %q", token, got, valid)
+			}
+		}
+	}
+	want("none")
+	f.request(alice, broadcastRequest("create-keys"), accepted)
+	f.request(alice, broadcastRequest("create-keys"), accepted)
+	want("secret1")
+	f.request(alice, broadcastRequest("replace-stream-key"), accepted)
+	want("secret3")
+
+	// The node that ends the meeting has a clock that is ahead.
+	f.commit(room.FieldDestroyed.Set(room.Destruction{At: room.At(f.now.Add(time.Second))}))
+	want("none")
+	f.request(alice, broadcastRequest("create-keys"), accepted)
+	want("secret4")
+	f.commit(ForgetBroadcast(f.room.State)...)
+	want("none")
+}
+
+func TestAdmitViewer(t *testing.T) {
+	f := newFixture(t, broadcasts)
+	want := func(secret string, want error) {
+		t.Helper()
+		if got := AdmitViewer(f.room, secret); !errors.Is(got, want) {
+			t.Errorf("a viewer with %q gets %v, want %v", secret, got, want)
+		}
+	}
+	f.request(alice, broadcastRequest("create-keys"), accepted)
+	want("secret2", ErrNoBroadcast)
+	f.request(alice, broadcastRequest("start"), accepted)
+	want("", nil)
+	want("outdated", nil)
+
+	f.commit(FieldPassword.Set("sesame"))
+	want("", ErrViewerKey)
+	want("secret1", ErrViewerKey)
+	want("secret2", nil)
+	want("sesame", nil)
+
+	f.commit(FieldMembersOnly.Set(true))
+	want("sesame", ErrViewerKey)
+	f.commit(FieldPassword.Set(""))
+	want("", ErrViewerKey)
+	want("secret2", nil)
+	f.request(alice, broadcastRequest("replace-viewer-key"), accepted)
+	want("secret2", ErrViewerKey)
+	want("secret3", nil)
+
+	f.commit(room.FieldDestroyed.Set(room.Destruction{At: room.At(f.now)}))
+	want("secret3", ErrNoBroadcast)
+}
+
+func TestEncryptedMeetingsHaveNoBroadcast(t *testing.T) {
+	f := newFixture(t, broadcasts)
+	f.request(alice, broadcastRequest("start"), accepted)
+	f.commit(FieldEncryption.Set(Encryption{Check: "AAAAAAAAAAAAAAAAAAAAAA", Since: f.now.UnixMilli()})) // as after a partition
+	if err := AdmitViewer(f.room, "secret2"); !errors.Is(err, ErrNoBroadcast) || IsStreamKey(f.room.State, "secret1") {
+		t.Errorf("a viewer gets %v, or the stream key is valid", err)
+	}
+	f.tick()
+	f.wantNotices(bob, `{"on":false}`)
+	f.request(alice, broadcastRequest("start"), "not-allowed: the meeting is encrypted end to end")
+	f.request(alice, broadcastRequest("create-keys"), "not-allowed: the meeting is encrypted end to end")
+}
+
+func TestLoginMayForbidBroadcasts(t *testing.T) {
+	f := newFixture(t, broadcasts)
+	f.room.RecordRight = func(_ string, mode RecordingMode) *bool { return new(mode != Stream) }
+	for action, want := range map[string]string{"start": "not-allowed: your login does not allow live streaming", "stop": accepted} {
+		if got := describe(broadcasts.Check(f.room, alice, stanza.New(stanza.Client, "iq").With(broadcastRequest(action)))); got != want {
+			t.Errorf("%s is answered with %q, want %q", action, got, want)
+		}
+	}
+}
+
+func TestBroadcastsAfterAPartition(t *testing.T) {
+	on, off := FieldBroadcast.Set(Broadcast{On: true, Since: 2}), FieldBroadcast.Set(Broadcast{Since: 1})
+	if CurrentBroadcast(merge(on, off)).On || CurrentBroadcast(merge(off, on)).On {
+		t.Error("a broadcast survives being switched off on the other side")
+	}
+	if got := StreamKey(merge(fieldStreamKey.Set(key{"first", 1}), fieldStreamKey.Set(key{"second", 2}))); got != "first" {
+		t.Errorf("the stream key is %q, want the first", got)
+	}
+}
