@@ -36,8 +36,6 @@ linters:
           deny:
             - pkg: log$
               desc: use log/slog, passed in
-            - pkg: github.com/pion/webrtc
-              desc: clients are signalled by SSRC, without SDP; webrtc is the client in tests and tools
     govet:
       enable-all: true
       disable: [fieldalignment, shadow]

@@ -50,6 +50,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/record/ffmpeg"
 	"github.com/atoll-mesh/atoll/node/internal/relay"
+	"github.com/atoll-mesh/atoll/node/internal/rtc"
 	"github.com/atoll-mesh/atoll/node/internal/sites"
 	"github.com/atoll-mesh/atoll/node/internal/store"
 	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
@@ -110,8 +111,9 @@ type Node struct {
 	rooms       *conference.Rooms
 	media       media.Transports
 	offers      *relay.Offers
-	mover       *handover.Mover // nil when the mesh is off
-	resume      *resume.Service // nil when the mesh is off
+	sdp         atomic.Pointer[rtc.Server] // nil until the rooms exist, and peers may call before that
+	mover       *handover.Mover            // nil when the mesh is off
+	resume      *resume.Service            // nil when the mesh is off
 
 	// Recordings.
 	recordings *archive.Archive // those of the cluster, also if this node has no store
@@ -161,6 +163,7 @@ func start(network member.Network, cfg config.Config, log *slog.Logger, rand fun
 	n.wireConferences(ctx, latencies, rand)
 	n.wireHandover()
 	n.wireDiscovery(hasPeers)
+	n.wireSDP()
 	n.wireHTTP(latencies)
 	n.run(ctx)
 	log.Info("node is up", "node", string(n.name), "domain", n.cfg.Domain, "version", Version, "media", n.edge.Addr().String())
@@ -225,6 +228,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.streams.EndBOSH()
 		err = n.listeners.Shutdown(ctx)
 		n.boshProxy.Close()
+		n.sdp.Load().Close()
 		if n.mesh != nil {
 			n.resume.Close()
 			n.mover.Close()

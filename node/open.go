@@ -253,6 +253,11 @@ func (n *Node) joinMesh(key identity.Key) error {
 					return response
 				}
 			}
+			if server := n.sdp.Load(); server != nil {
+				if response, handled := server.Handle(task); handled {
+					return response
+				}
+			}
 			return reach.Handle(ctx, cluster.PeerClient{View: n.cluster}, from, task)
 		},
 	}

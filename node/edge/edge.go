@@ -73,6 +73,11 @@
 // cannot export an association, so Export and Snapshot refuse such a transport. Its keys never leave this node, and no
 // other node can repeat one of its record sequence numbers.
 //
+// # Sharing the port
+//
+// [Edge.Share] gives another ICE stack the datagrams that no session here owns, but only from addresses that have passed
+// a check with the credentials it has claimed. The edge's own packets do not pay for that.
+//
 // # Panics
 //
 // A panic in a receiver that is a [Supervisor] aborts only that call. The edge does not recover from panics in its own
@@ -89,7 +94,6 @@ package edge
 import (
 	"crypto/rand"
 	"crypto/tls"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -162,6 +166,7 @@ type Edge struct {
 	frames      frameTracker
 	joinBurst   joinBurst
 	candidates  atomic.Pointer[[]Candidate]
+	shared      atomic.Pointer[SharedConn] // nil until Share
 	fingerprint string
 	dtlsOptions []dtls.Option
 	stats       counters
@@ -417,9 +422,11 @@ func (e *Edge) demux(data []byte, at ice.CandidatePair, now time.Time) {
 	case first >= 20 && first < 64, first >= 128 && first < 192:
 		pair := e.findPair(at)
 		if pair == nil {
-			if first < 64 {
+			switch {
+			case e.shared.Load().deliver(data, at):
+			case first < 64:
 				e.stats.dtlsRefused.Add(1)
-			} else {
+			default:
 				e.stats.mediaRefused.Add(1)
 			}
 			return
@@ -439,7 +446,7 @@ func (e *Edge) demux(data []byte, at ice.CandidatePair, now time.Time) {
 
 func (e *Edge) demuxSTUN(data []byte, at ice.CandidatePair, now time.Time) {
 	var s *ICESession
-	if len(data) >= 20 && binary.BigEndian.Uint16(data) == 1 {
+	if isBindingRequest(data) {
 		ufrag := ice.LocalUfrag(data)
 		e.mu.RLock()
 		s = e.sessions[string(ufrag)]
@@ -448,7 +455,9 @@ func (e *Edge) demuxSTUN(data []byte, at ice.CandidatePair, now time.Time) {
 		s = pair.session
 	}
 	if s == nil {
-		e.stats.stunUnknown.Add(1)
+		if !e.shared.Load().deliver(data, at) {
+			e.stats.stunUnknown.Add(1)
+		}
 		return
 	}
 	s.handleSTUN(now, at, data)

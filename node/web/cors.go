@@ -31,16 +31,10 @@ type corsPolicy struct {
 // enforce passes requests of one method to next and rejects those from origins that are not allowed.
 func (p corsPolicy) enforce(method string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		header := w.Header()
-		header.Add("Vary", "Origin")
-		header.Set("Cache-Control", "no-store")
-		if origins := r.Header.Values("Origin"); len(origins) > 0 {
-			if len(origins) > 1 || !p.allows(r, origins[0]) {
-				http.Error(w, "this origin is not allowed (--origins)", http.StatusForbidden)
-				return
-			}
-			header.Set("Access-Control-Allow-Origin", origins[0])
+		if !p.admit(w, r) {
+			return
 		}
+		header := w.Header()
 		switch r.Method {
 		case method:
 			next.ServeHTTP(w, r)
@@ -54,6 +48,21 @@ func (p corsPolicy) enforce(method string, next http.Handler) http.Handler {
 			http.Error(w, "want "+method, http.StatusMethodNotAllowed)
 		}
 	})
+}
+
+// admit reports whether the request's origin is allowed, and answers the request if it is not.
+func (p corsPolicy) admit(w http.ResponseWriter, r *http.Request) bool {
+	header := w.Header()
+	header.Add("Vary", "Origin")
+	header.Set("Cache-Control", "no-store")
+	if origins := r.Header.Values("Origin"); len(origins) > 0 {
+		if len(origins) > 1 || !p.allows(r, origins[0]) {
+			http.Error(w, "this origin is not allowed (--origins)", http.StatusForbidden)
+			return false
+		}
+		header.Set("Access-Control-Allow-Origin", origins[0])
+	}
+	return true
 }
 
 // allows reports whether origin is allowed. A same-origin request is allowed only under a host name that is safe from

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"net/netip"
@@ -124,6 +125,14 @@ func (n Nearest) withPorts(r *http.Request) Nearest {
 		}
 	}
 	return n
+}
+
+// FirstOrigin returns the origin of the best candidate that the request's client can reach, or "".
+func (n Nearest) FirstOrigin(r *http.Request) (origin string) {
+	for _, c := range n.withPorts(r).sanitized().Candidates {
+		origin = cmp.Or(origin, c.URL, c.Address)
+	}
+	return origin
 }
 
 func (n Nearest) sanitized() Nearest {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/netip"
 	"sync"
 	"time"
@@ -17,6 +18,9 @@ const (
 
 // clientLimiter limits the request rate of each IPv4 address and each IPv6 /64. Loopback is exempt.
 type clientLimiter struct {
+	rate  rate.Limit // if 0, clientRate
+	burst int        // if 0, clientBurst
+
 	mu        sync.Mutex
 	clients   map[netip.Prefix]*rate.Limiter
 	lastSweep time.Time
@@ -40,7 +44,7 @@ func (l *clientLimiter) allow(now time.Time, from netip.Addr) bool {
 		key = netip.Prefix{}
 	}
 	if l.clients[key] == nil {
-		l.clients[key] = rate.NewLimiter(clientRate, clientBurst)
+		l.clients[key] = rate.NewLimiter(cmp.Or(l.rate, clientRate), cmp.Or(l.burst, clientBurst))
 	}
 	return l.clients[key].AllowN(now, 1)
 }
@@ -52,7 +56,7 @@ func (l *clientLimiter) sweep(now time.Time) {
 		l.clients = make(map[netip.Prefix]*rate.Limiter)
 	}
 	for key, bucket := range l.clients {
-		if bucket.TokensAt(now) >= clientBurst {
+		if bucket.TokensAt(now) >= float64(bucket.Burst()) {
 			delete(l.clients, key)
 		}
 	}

@@ -12,6 +12,7 @@
 //	POST /http-bind                       XMPP over BOSH (XEP-0124, XEP-0206)
 //	GET  /colibri-ws/...                  a participant's bridge channel
 //	POST /conference-request/v1           conference request as JSON, at most 16 KiB
+//	POST /whip/<room>, /whep/<room>       WHIP and WHEP, with their sessions below: node/internal/rtc; a browser's GET is for a tenant's room
 //	GET  /about/health                    200 while the node serves, else 503; the cluster's pages measure the RTT with it
 //	GET  /api/v1/nearest                  the nodes nearest to the client: [Nearest]
 //	POST /api/v1/nearest                  RTTs that a page has measured: [RTTReport]; 204
@@ -106,6 +107,8 @@ type Services struct {
 	Login      http.Handler // GET /api/v1/login/; may be nil
 	Challenge  http.Handler // GET /.well-known/acme-challenge/<token>; may be nil
 	Recordings http.Handler // /api/v1/recordings/; may be nil
+	WHIP       http.Handler // /whip/<room>: an endpoint of node/internal/rtc; may be nil
+	WHEP       http.Handler // /whep/<room>, likewise
 }
 
 // Public returns the handler of the public listeners.
@@ -148,7 +151,10 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 	securePlayback.next = playback
 	mux.Handle(playerFolder+"/"+playerFile, readOnly(securePlayback))
 	mux.Handle(playerFolder+"/assets/", readOnly(http.HandlerFunc(playback.serveAsset)))
-	routes := withFolder(cfg, router{mux: mux, files: page, page: readOnly(pages)}, pages)
+	sdp := sdpRoutes{
+		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: &clientLimiter{rate: sdpRate, burst: sdpBurst},
+	}
+	routes := withFolder(cfg, router{mux: mux, sdp: sdp, files: page, page: readOnly(pages)}, pages)
 	return proxy.Middleware{Trusted: cfg.Proxies, Key: cfg.ClientHeaderKey, Diagnostics: cfg.Diagnostics, Next: routes}
 }
 

@@ -53,6 +53,15 @@ func LocalUfrag(raw []byte) []byte {
 	return nil
 }
 
+// Authentic reports whether a STUN message was sent by somebody who knows the password.
+func Authentic(raw []byte, pwd string) bool {
+	var m stun.Message
+	if _, err := m.Write(raw); err != nil {
+		return false
+	}
+	return stun.NewShortTermIntegrity(pwd).Check(&m) == nil
+}
+
 // HandleSTUN processes a STUN message that arrived on a candidate pair. A message that is not from the peer is dropped;
 // the error only says why, and needs no action.
 func (a *Agent) HandleSTUN(now time.Time, at CandidatePair, raw []byte) error {

@@ -32,7 +32,7 @@ func (t Transports) Open(r conference.TransportReceiver) (conference.Transport, 
 	}
 	local := transport.LocalCredentials()
 	offer := focus.Transport{Ufrag: local.Ufrag, Pwd: local.Pwd, Fingerprint: t.Edge.Fingerprint()}
-	for i, c := range t.withDialed(t.Edge.Candidates(), r.SocketURL(), t.Edge.Addr().Port()) {
+	for i, c := range t.Candidates(r.SocketURL()) {
 		foundation := c.Foundation
 		if foundation == "" {
 			foundation = strconv.Itoa(i + 1)
@@ -40,6 +40,11 @@ func (t Transports) Open(r conference.TransportReceiver) (conference.Transport, 
 		offer.Candidates = append(offer.Candidates, focus.Candidate{Foundation: foundation, Protocol: "udp", Priority: c.Priority, Addr: c.Addr, Type: "host"})
 	}
 	return transport, offer, nil
+}
+
+// Candidates returns the candidates for a client that has connected to a URL.
+func (t Transports) Candidates(url string) []edge.Candidate {
+	return t.withDialed(t.Edge.Candidates(), url, t.Edge.Addr().Port())
 }
 
 // withDialed appends a candidate at the address of the client's WebSocket, because its media may have to take the same route.

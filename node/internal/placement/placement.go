@@ -4,6 +4,7 @@
 package placement
 
 import (
+	"net/http"
 	"net/netip"
 	"slices"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/address"
 	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/node/web"
 )
 
@@ -115,6 +117,20 @@ func (s *Service) Place(room string, client netip.Addr, scheme string) *web.Plac
 		return nil
 	}
 	return &web.Placement{Regions: area.Regions, Here: area.Has(s.cfg.Name) && !s.cfg.Draining(), Nearest: s.offer(s.NearestAllowed(client, area.Has), scheme)}
+}
+
+// Redirect reports whether this node takes new clients for a room. If not, origin is the nearest node that does, or "".
+func (s *Service) Redirect(r *http.Request, room string) (origin string, here bool) {
+	area := s.cfg.Cluster.Policy().Area(room)
+	if area.Has(s.cfg.Name) && !s.cfg.Draining() {
+		return "", true
+	}
+	client, _ := proxy.ParseAddr(r.RemoteAddr)
+	others := s.homing.NearestOf(client, maxCandidates, func(node place.Node) bool {
+		name := identity.Name(node.Name)
+		return name != s.cfg.Name && !node.Draining && area.Has(name)
+	})
+	return s.offer(others, r.URL.Scheme).FirstOrigin(r), false
 }
 
 func (s *Service) offer(nodes []place.Node, scheme string) web.Nearest {

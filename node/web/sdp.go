@@ -1,0 +1,69 @@
+package web
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/proxy"
+)
+
+// An office behind one address may start to watch a broadcast all at once.
+const sdpRate, sdpBurst = 50, 2000
+
+// sessionID matches the last segment of a session's URL. No tenant's room is likely to have such a name.
+var sessionID = regexp.MustCompile(`^[\w-]{1,64}\.[A-Z2-7]{26}$`)
+
+// sdpRoutes dispatches /[tenant/]<protocol>/<room>[/<session>] to the endpoints of WHIP and WHEP.
+type sdpRoutes struct {
+	endpoints map[string]http.Handler // by protocol; a value may be nil
+	cors      corsPolicy
+	limiter   *clientLimiter
+}
+
+// serve reports whether the request is for an endpoint or a session, and if so answers it.
+func (s sdpRoutes) serve(w http.ResponseWriter, r *http.Request, parts []string) bool {
+	var tenant, session string
+	if n := len(parts); n > 2 && sessionID.MatchString(parts[n-1]) {
+		session, parts = parts[n-1], parts[:n-1]
+	}
+	if len(parts) == 3 {
+		tenant, parts = parts[0], parts[1:]
+	}
+	if len(parts) != 2 || s.endpoints[parts[0]] == nil || tenant == "" && session == "" && wantsPage(r) {
+		return false
+	}
+	if !s.cors.admit(w, r) {
+		return true
+	}
+	header := w.Header()
+	header.Set("Access-Control-Expose-Headers", "Location, ETag, Link, Accept-Post, Accept-Patch, Retry-After, WWW-Authenticate")
+	if r.Method == http.MethodOptions {
+		header.Set("Access-Control-Allow-Methods", "POST, PATCH, DELETE, GET, HEAD")
+		header.Set("Access-Control-Allow-Headers", "Content-Type, Authorization, If-Match")
+		header.Set("Access-Control-Max-Age", "86400")
+	}
+	if client, _ := proxy.ParseAddr(r.RemoteAddr); !s.limiter.allow(time.Now(), client) {
+		header.Set("Retry-After", "1")
+		http.Error(w, "too many requests", http.StatusTooManyRequests)
+		return true
+	}
+	r.SetPathValue(tenantParam, tenant)
+	r.SetPathValue("room", parts[1])
+	r.SetPathValue("session", session)
+	s.endpoints[parts[0]].ServeHTTP(w, r)
+	return true
+}
+
+// wantsPage reports whether a request for /whip/<room> or /whep/<room> means a room of the tenant with that name.
+func wantsPage(r *http.Request) bool {
+	accept := r.Header.Get("Accept")
+	switch {
+	case r.Method != http.MethodGet && r.Method != http.MethodHead:
+		return false
+	case strings.Contains(accept, "text/html"):
+		return true
+	}
+	return r.Method == http.MethodGet && r.Header.Get("Authorization") == "" && !strings.Contains(accept, "application/sdp")
+}
