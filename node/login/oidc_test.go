@@ -161,6 +161,18 @@ func TestOIDCRestoresPageSettings(t *testing.T) {
 }
 
 // DNS may direct a browser to any node of the cluster.
+func TestOIDCReturnsToTheWatchPage(t *testing.T) {
+	s := newSite(t)
+	_, to, text := open(t, browser(t, 2), s.url+"/team/api/v1/login/school?room=a%20%26%23b&watch=1")
+	if to == nil || to.RequestURI() != "/team/static/watch.html?room=a%20%26%23b" {
+		t.Fatalf("redirected to %v: %s", to, text)
+	}
+	to.RawQuery = ""
+	if _, err := s.service.Identify(t.Context(), sessionTokenIn(t, to)); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestOIDCCallbackAtAnotherNode(t *testing.T) {
 	first, second, b := newSite(t), newSite(t), browser(t, 0)
 	second.settings.OpenID[0].Issuer = first.provider.URL

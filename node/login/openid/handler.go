@@ -27,6 +27,7 @@ const (
 	// Root is the path prefix of all login URLs.
 	Root         = "/api/v1/login/"
 	callbackPath = "/callback"
+	watchPath    = "/static/watch.html"
 	// cookiePrefix is followed by the first character of the state parameter. That allows logins in several tabs, and
 	// limits a browser to 32 cookies.
 	cookiePrefix = "atoll-login-"
@@ -61,6 +62,9 @@ func (p *Provider) handleLogin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	returnPath := prefix + "/" + url.PathEscape(room)
+	if r.URL.Query().Has("watch") {
+		returnPath = prefix + watchPath + "?room=" + strings.ReplaceAll(url.QueryEscape(room), "+", "%20")
+	}
 	metadata, err := p.discover(time.Now())
 	if err != nil {
 		p.refuse(w, rights.ReasonOf(err, rights.ProviderUnavailable), err, returnPath)

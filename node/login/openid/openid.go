@@ -11,6 +11,8 @@
 // it is valid for ten minutes in one browser. The provider's URL carries only a random value from it, so the provider
 // does not learn the room name. The session token is in the URL fragment, which browsers do not send to servers.
 //
+// With &watch=1 the callback redirects to the room's watch page instead.
+//
 // The query may also have a state parameter as Jitsi Meet creates it. That is JSON, whose boolean page settings are
 // restored next to the session token. If it has ios, android or electron set to true, one of Jitsi's applications has
 // opened the browser, and the callback answers with a page whose link opens the room there. That link's scheme is fixed,
