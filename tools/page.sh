@@ -4,7 +4,7 @@
 set -eu
 cd "$(dirname "$0")/../node/web/client"
 
-source=$(find index.html recording.html NOTICES.txt package.json package-lock.json tsconfig.json vite.config.ts src -type f -print0 | LC_ALL=C sort -z |
+source=$(find index.html recording.html watch.html NOTICES.txt package.json package-lock.json tsconfig.json vite.config.ts src -type f -print0 | LC_ALL=C sort -z |
 	xargs -0 sha256sum | sha256sum | cut -c 1-64)
 [ "$source" != "$(cat dist.sha256)" ] || exit 0
 if [ "${1-}" = check ]; then

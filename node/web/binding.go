@@ -83,9 +83,14 @@ func (p *page) forRoom(r *http.Request) *page {
 		return p
 	}
 	bound := *p
-	bound.index = bytes.Replace(p.index, []byte(`/config.js"`), []byte(`/config.js?room=`+url.QueryEscape(binding.Room("", name))+`"`), 1)
+	bound.index = withRoomInConfig(p.index, binding.Room("", name))
 	bound.etag = computeETag(bound.index)
 	bound.homing = nil
 	bound.connectSources += place.Nearest.connectSources()
 	return &bound
+}
+
+// withRoomInConfig makes a document load the config.js of a room.
+func withRoomInConfig(document []byte, room string) []byte {
+	return bytes.Replace(document, []byte(`/config.js"`), []byte(`/config.js?room=`+url.QueryEscape(room)+`"`), 1)
 }

@@ -27,7 +27,7 @@ func (p *page) hasFile(path string) bool {
 	if name != "" && name == p.logoPath {
 		return true
 	}
-	if !fs.ValidPath(name) || name == "." || name == "index.html" || name == playerFile {
+	if !fs.ValidPath(name) || name == "." || name == "index.html" || name == playerFile || name == watchFile {
 		return false
 	}
 	info, err := fs.Stat(p.files, name)

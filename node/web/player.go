@@ -4,38 +4,67 @@ import (
 	"bytes"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/node/config"
+	"github.com/atoll-mesh/atoll/node/internal/binding"
 )
 
-// The player of recordings is the second document of the built page. It gets its own path to the page's assets, because
-// Config.Folder replaces /assets.
+// The player of recordings and the watch page of broadcasts are further documents of the built page. They get their own
+// path to the page's assets, because Config.Folder replaces /assets.
 const (
 	playerFile   = "recording.html"
+	watchFile    = "watch.html"
 	playerFolder = "/static"
 )
 
-// player serves the player's document. The link's token is in the fragment, so the document is the same for all.
+// player serves these documents. A link's token or key is in the fragment, which the node never sees.
 type player struct {
 	page    *page
 	origins []config.Origin
 	nodes   Homing // may be nil
 }
 
-func (p player) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	text, err := fs.ReadFile(p.page.files, playerFile)
+func (p player) serveRecording(w http.ResponseWriter, r *http.Request) {
+	holders := p.holderSources()
+	p.serveDocument(w, r, playerFile, "", holders, holders)
+}
+
+// serveWatch lets the watch page send its offer to any node, and log in at those that config.js names.
+func (p player) serveWatch(w http.ResponseWriter, r *http.Request) {
+	room := binding.Room("", url.PathEscape(r.URL.Query().Get("room")))
+	var nearest Nearest
+	if place := findPlacement(p.page.bindings, r, r.PathValue(tenantParam), room); place != nil {
+		nearest = place.Nearest
+	} else if p.nodes != nil {
+		nearest = nearestFor(p.nodes, r)
+	}
+	sources := p.holderSources() + nearest.connectSources()
+	for _, c := range nearest.Candidates {
+		if c.Address != "" {
+			sources += " " + c.Address
+		}
+	}
+	p.serveDocument(w, r, watchFile, room, sources, "")
+}
+
+// serveDocument passes the room, if there is one, on to config.js.
+func (p player) serveDocument(w http.ResponseWriter, r *http.Request, name, room, connectSources, mediaSources string) {
+	text, err := fs.ReadFile(p.page.files, name)
 	if err != nil {
 		http.Error(w, "this binary was built without the web page", http.StatusServiceUnavailable)
 		return
 	}
+	if room != "" {
+		text = withRoomInConfig(text, room)
+	}
 	header := w.Header()
 	header.Set("Content-Type", "text/html; charset=utf-8")
 	header.Set("Cache-Control", "no-cache")
-	holders := p.holderSources()
-	p.page.setSecurityHeaders(header, r.Host, holders, holders)
+	p.page.setSecurityHeaders(header, r.Host, connectSources, mediaSources)
 	dropMultiRange(r)
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(text))
 }

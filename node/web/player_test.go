@@ -2,10 +2,13 @@ package web
 
 import (
 	"net/http"
+	"net/netip"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/atoll-mesh/atoll/node/config"
 )
@@ -48,6 +51,10 @@ type knownNodes struct {
 
 func (n knownNodes) URLs() []string { return n.urls }
 
+func (knownNodes) Nearest(netip.Addr, string) Nearest {
+	return Nearest{Node: "a", Candidates: []Candidate{{Node: "b", Address: "http://192.0.2.7:8080"}}}
+}
+
 func TestPlayerMayFollowRedirectsToOtherNodes(t *testing.T) {
 	clustered := services
 	clustered.Homing = knownNodes{urls: []string{"https://n1.meet.example.org", "https://edge.example.net:8443/"}}
@@ -57,6 +64,31 @@ func TestPlayerMayFollowRedirectsToOtherNodes(t *testing.T) {
 		_, sources, _ := strings.Cut(policy, directive)
 		if sources, _, _ = strings.Cut(sources, ";"); !strings.HasSuffix(sources, " https://meet.example.org https://*.meet.example.org https://edge.example.net:8443") {
 			t.Errorf("%s%s", directive, sources)
+		}
+	}
+}
+
+func TestWatchPage(t *testing.T) {
+	clustered := services
+	clustered.Homing = knownNodes{urls: []string{"https://edge.example.net:8443/"}}
+	built := newPage(fstest.MapFS{"index.html": {Data: []byte("meeting")}, watchFile: {Data: []byte(`<script src="../config.js"></script>`)}})
+	h := newPublicHandler(Config{Domain: "meet.example.org", Log: discardLog}, clustered, built)
+	for _, prefix := range []string{"", "/team"} {
+		w := request(h, "GET", prefix+"/static/watch.html?room=%22%3E%3CCaf%C3%A9", nil)
+		if got, want := w.Body.String(), `<script src="../config.js?room=caf%25c3%25a9"></script>`; got != want {
+			t.Errorf("%s: got %s, want %s", prefix, got, want)
+		}
+		_, sources, _ := strings.Cut(w.Header().Get("Content-Security-Policy"), "connect-src")
+		sources, _, _ = strings.Cut(sources, ";")
+		for _, origin := range []string{"https://*.meet.example.org", "https://edge.example.net:8443", "http://192.0.2.7:8080"} {
+			if !slices.Contains(strings.Fields(sources), origin) {
+				t.Errorf("%s: connect-src%s lacks %s", prefix, sources, origin)
+			}
+		}
+		for _, room := range []string{"/watch", "/watch.html"} {
+			if got := request(h, "GET", prefix+room, nil).Body.String(); got != "meeting" {
+				t.Errorf("the room %s%s is %q", prefix, room, got)
+			}
 		}
 	}
 }

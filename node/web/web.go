@@ -8,6 +8,7 @@
 //	GET  /config.js                       configuration of the page and of Jitsi clients; with ?room=, a bound room's [Placement]
 //	GET  /external_api.js                 the script of the iframe API; also as external_api.min.js, and below /libs/
 //	GET  /static/recording.html           the player of recordings, also with Config.Folder; its files are below /static/assets/
+//	GET  /static/watch.html?room=<room>   the watch page of a broadcast, likewise
 //	GET  /xmpp-websocket                  XMPP over WebSocket (RFC 7395); a plain GET is a client's keep-alive
 //	POST /http-bind                       XMPP over BOSH (XEP-0124, XEP-0206)
 //	GET  /colibri-ws/...                  a participant's bridge channel
@@ -147,9 +148,12 @@ func newPublicHandler(cfg Config, services Services, page *page) http.Handler {
 		page = page.withHoming(services.Homing)
 	}
 	pages := httpsRedirect{httpPort: cfg.HTTPPort, httpsPort: cfg.HTTPSPort, diagnostics: cfg.Diagnostics, log: cfg.Log, next: monitorFraming(cfg, page)}
-	playback, securePlayback := player{page: page, origins: cfg.Origins, nodes: services.Homing}, pages
-	securePlayback.next = playback
-	mux.Handle(playerFolder+"/"+playerFile, readOnly(securePlayback))
+	playback := player{page: page, origins: cfg.Origins, nodes: services.Homing}
+	for file, serve := range map[string]http.HandlerFunc{playerFile: playback.serveRecording, watchFile: playback.serveWatch} {
+		secure := pages
+		secure.next = serve
+		mux.Handle(playerFolder+"/"+file, readOnly(secure))
+	}
 	mux.Handle(playerFolder+"/assets/", readOnly(http.HandlerFunc(playback.serveAsset)))
 	sdp := sdpRoutes{
 		endpoints: map[string]http.Handler{"whip": services.WHIP, "whep": services.WHEP}, cors: cors, limiter: &clientLimiter{rate: sdpRate, burst: sdpBurst},

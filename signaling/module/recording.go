@@ -152,7 +152,7 @@ var recording = Module{
 		if !file && !stream && !broadcast {
 			return nil
 		}
-		detail := stanza.New(nsRecording, "recorded", "file", strconv.FormatBool(file), "stream", strconv.FormatBool(stream || broadcast))
+		detail := stanza.New(nsRecording, "recorded", "file", strconv.FormatBool(file), "stream", strconv.FormatBool(stream))
 		if broadcast {
 			detail.Set("broadcast", "true")
 		}

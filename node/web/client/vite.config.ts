@@ -52,7 +52,7 @@ export default defineConfig(({ command }) => ({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     license: { fileName: LICENCES },
-    rolldownOptions: { input: ['index.html', 'recording.html'] },
+    rolldownOptions: { input: ['index.html', 'recording.html', 'watch.html'] },
   },
   server: {
     proxy: {

@@ -8,12 +8,13 @@ import { OBSTACLES } from '../src/playback/page';
 import { LANGUAGES, loadLanguage, t, wantedLanguages } from '../src/settings/language';
 import { LABELS } from '../src/ui/pickers';
 import { REACTION_LABELS } from '../src/ui/reactions';
+import { PHASES } from '../src/watch/page';
 
 afterEach(() => loadLanguage(['en']));
 
 /** Every text that the page shows, as it stands in the sources. */
 function texts(): string[] {
-  const found = new Set([problems, endings, recording.file, recording.stream, OBSTACLES, LABELS, REACTION_LABELS].flatMap((table) => Object.values(table)));
+  const found = new Set([problems, endings, recording.file, recording.stream, recording.broadcast, OBSTACLES, PHASES, LABELS, REACTION_LABELS].flatMap((table) => Object.values(table)));
   for (const file of readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => /\.tsx?$/.test(name))) {
     for (const [, single, double] of readFileSync(join('src', file), 'utf8').matchAll(/\bt\(\s*(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)")/g)) {
       found.add((single ?? double!).replace(/\\(.)/g, '$1'));

@@ -5,7 +5,7 @@ import type { Kind, Slot } from '../bridge/slots';
 import type { Topology } from '../bridge/topology';
 import { ALL_FEATURES } from '../settings/features';
 import { NO_METADATA } from '../xmpp/metadata';
-import type { Mode } from '../xmpp/recording';
+import type { Output } from '../xmpp/recording';
 
 export type Phase =
   /** before the user joins */
@@ -92,7 +92,7 @@ export class State {
   /** the node's reason why we must wait */
   readonly waiting = signal('');
   /** what the user is asked to consent to */
-  readonly recorded = signal<readonly Mode[]>([]);
+  readonly recorded = signal<readonly Output[]>([]);
   /** signalling is interrupted and reconnecting */
   readonly reconnecting = signal(false);
   /** media was connected and is interrupted */

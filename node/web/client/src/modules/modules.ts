@@ -7,6 +7,7 @@ import { readAttendees, statsQuery, type Attendee } from '../xmpp/speakerstats';
 import { attribute, x } from '../xmpp/xml';
 import { AvModeration } from './avmoderation';
 import { BreakoutRooms } from './breakout';
+import { Broadcast } from './broadcast';
 import { Components } from './components';
 import type { Context } from './context';
 import { Lobby } from './lobby';
@@ -22,6 +23,7 @@ export class Modules {
   readonly lobby: Lobby;
   readonly breakout: BreakoutRooms;
   readonly recording: Recording;
+  readonly broadcast: Broadcast;
   /** numbers the requests for the room's information; only the latest one matters */
   #latest = 0;
 
@@ -33,6 +35,7 @@ export class Modules {
     this.lobby = new Lobby(context, this.components, () => this.#askRoomInfo());
     this.breakout = new BreakoutRooms(context, this.components);
     this.recording = new Recording(context);
+    this.broadcast = new Broadcast(this.components);
   }
 
   /** We have joined a room. */
@@ -54,6 +57,7 @@ export class Modules {
     this.avModeration.reset();
     this.polls.reset();
     this.recording.reset();
+    this.broadcast.reset();
     this.lobby.jid.value = '';
   }
 
@@ -73,6 +77,7 @@ export class Modules {
     if (component === 'av_moderation') this.avModeration.take(notice);
     if (component === 'polls') this.polls.take(notice);
     if (component === 'breakout_rooms') this.breakout.take(notice);
+    if (component === 'broadcast') this.broadcast.take(notice);
   }
 
   takeRoomMessage(message: Element): void {

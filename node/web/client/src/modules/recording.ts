@@ -1,5 +1,5 @@
 /**
- * The recording and the live stream of the main room. Breakout rooms have neither.
+ * The recording, the live stream and the broadcast of the main room. Breakout rooms have none of them.
  *
  * The focus reports what runs when we join, and is silent about what has ended while we were away. So what we knew is
  * kept until the room has told us all, and a rejoin neither takes the mark away nor announces the start again.
@@ -10,12 +10,14 @@ import { FOCUS } from '../meeting/requests';
 import { DECISION_TIME } from '../notices/notices';
 import { t } from '../settings/language';
 import { errorText, RequestError } from '../xmpp/iq';
-import { jibriIq, MODES, type Mode, type RecordingStatus } from '../xmpp/recording';
+import { jibriIq, OUTPUTS, type Mode, type Output, type RecordingStatus } from '../xmpp/recording';
 import type { Context } from './context';
 import { RecordingLinks } from './recordinglinks';
 
 /** The names of the rights in our presence, and of Jitsi's toolbar buttons. */
 export const RIGHTS = { file: 'recording', stream: 'livestreaming' } as const;
+
+const TOPICS = { ...RIGHTS, broadcast: 'broadcasting' } as const;
 
 const NOTICE_TIME = 10_000;
 
@@ -38,6 +40,12 @@ export const MESSAGES = {
     notStarted: 'The live stream could not be started.',
     notStopped: 'The live stream could not be stopped.',
   },
+  broadcast: {
+    running: 'This meeting is being broadcast to viewers.',
+    started: '{name} started broadcasting the meeting to viewers.',
+    stopped: '{name} stopped the broadcast.',
+    ended: 'The broadcast has ended.',
+  },
 } as const;
 
 interface Run {
@@ -57,11 +65,11 @@ export class Recording {
   readonly links: RecordingLinks;
   /** the latest start, end or failure */
   readonly change = signal<RecordingChange | null>(null);
-  readonly #runs = signal<Readonly<Partial<Record<Mode, Run | undefined>>>>({});
+  readonly #runs = signal<Readonly<Partial<Record<Output, Run | undefined>>>>({});
   /** what runs, or is about to, in the room that we are in */
-  readonly active = computed(() => MODES.filter((mode) => this.#inMainRoom() && this.#runs.value[mode]));
+  readonly active = computed(() => OUTPUTS.filter((mode) => this.#inMainRoom() && this.#runs.value[mode]));
   /** the modes that the room has reported since we began to join; null once it has told us all */
-  #reported: Set<Mode> | null = new Set();
+  #reported: Set<Output> | null = new Set();
   #wasInBreakoutRoom = false;
 
   constructor(private readonly context: Pick<Context, 'state' | 'config' | 'room' | 'link' | 'notices' | 'alerts'>) {
@@ -103,7 +111,7 @@ export class Recording {
     this.#runs.value = { ...this.#runs.peek(), [mode]: { id, started: announced || status === 'on' } };
     if (announced || status !== 'on') return;
     this.#announce(mode, t(MESSAGES[mode][name === '' ? 'running' : 'started'], { name }));
-    this.change.value = { mode, on: true };
+    if (mode !== 'broadcast') this.change.value = { mode, on: true };
   }
 
   /** We have left a room. */
@@ -121,22 +129,21 @@ export class Recording {
       else if (this.#wasInBreakoutRoom) this.#announce(mode, t(MESSAGES[mode].running));
     }
     this.#wasInBreakoutRoom = !this.#inMainRoom();
-    if (this.#wasInBreakoutRoom) for (const mode of MODES) this.context.notices.dismiss(RIGHTS[mode]);
+    if (this.#wasInBreakoutRoom) for (const mode of OUTPUTS) this.context.notices.dismiss(TOPICS[mode]);
   }
 
   /** @param name of who stopped it */
-  #end(mode: Mode, name = '', failure = ''): void {
+  #end(mode: Output, name = '', failure = ''): void {
     const { id, started } = this.#runs.peek()[mode]!;
-    const messages = MESSAGES[mode];
     this.#runs.value = { ...this.#runs.peek(), [mode]: undefined };
-    if (failure === '') this.#announce(mode, t(name === '' ? messages.ended : messages.stopped, { name }));
-    else this.#announce(mode, t(started ? messages.failed : messages.notStarted), this.mayStop(mode) ? Infinity : DECISION_TIME);
-    this.change.value = { mode, on: false, ...(failure !== '' && { error: failure }) };
+    if (failure === '' || mode === 'broadcast') this.#announce(mode, t(MESSAGES[mode][name === '' ? 'ended' : 'stopped'], { name }));
+    else this.#announce(mode, t(MESSAGES[mode][started ? 'failed' : 'notStarted']), this.mayStop(mode) ? Infinity : DECISION_TIME);
+    if (mode !== 'broadcast') this.change.value = { mode, on: false, ...(failure !== '' && { error: failure }) };
     if (mode === 'file' && started) this.links.offer(id);
   }
 
-  #announce(mode: Mode, text: string, duration = NOTICE_TIME): void {
-    this.context.notices.show({ topic: RIGHTS[mode], text, duration });
+  #announce(mode: Output, text: string, duration = NOTICE_TIME): void {
+    this.context.notices.show({ topic: TOPICS[mode], text, duration });
     this.context.alerts.sound('recording');
   }
 

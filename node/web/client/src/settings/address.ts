@@ -35,6 +35,11 @@ export function roomNode(name: string): string {
   return encodeURIComponent(wellFormed(trimmed)).toLowerCase();
 }
 
+/** Returns a MUC node as it must stand in a URL for roomOfPath to return it. */
+export function roomInUrl(node: string): string {
+  return node.replace(IGNORED, (character) => `%${character.charCodeAt(0).toString(16)}`);
+}
+
 /**
  * Resolves what the user typed or pasted on the start page. A link is followed, even amid other words. Anything else is
  * the name of one room, in which a slash becomes a hyphen because many proxies reject an encoded slash.
@@ -76,6 +81,11 @@ export function roomTitle(node: string): string {
  */
 export function meetingLink(page: Location | URL, folder: URL, { inviteUrl, tenant }: Pick<Config, 'inviteUrl' | 'tenant'>): string {
   return inviteUrl === '' ? page.origin + page.pathname : inviteUrl.replace(/\/+$/, '') + pathAtOtherNode(folder, page, tenant);
+}
+
+/** Returns the folder of the node's routes as others should reach it, with a trailing slash. */
+export function linkBase(folder: URL, config: Pick<Config, 'inviteUrl' | 'tenant'>): string {
+  return meetingLink(folder, folder, config);
 }
 
 /** The hash as dotted name to value; values are JSON, or taken as they stand when they are not. `undefined` is no value. */

@@ -2,10 +2,10 @@
 import { signal, type Signal } from '@preact/signals';
 
 type Switch = 'blur' | 'noiseSuppression' | 'sounds' | 'dataSaver';
-export type Remembered = Switch | 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'recordings' | 'secret';
+export type Remembered = Switch | 'displayName' | 'microphone' | 'camera' | 'speaker' | 'keys' | 'view' | 'session' | 'microphoneOff' | 'cameraOff' | 'breakoutRoom' | 'recordings' | 'secret' | 'viewerKey';
 
 /** These survive a reload, but not the tab. */
-const PER_TAB: readonly Remembered[] = ['microphoneOff', 'cameraOff', 'breakoutRoom', 'recordings', 'secret'];
+const PER_TAB: readonly Remembered[] = ['microphoneOff', 'cameraOff', 'breakoutRoom', 'recordings', 'secret', 'viewerKey'];
 
 function storageOf(what: Remembered): Storage {
   return PER_TAB.includes(what) ? sessionStorage : localStorage;

@@ -10,11 +10,15 @@ interface CopyLink {
   label: string;
   url: string;
   feature?: Feature;
+  /** the text of the button */
+  action?: string;
+  /** hides the text until it has the focus, since the screen may be shared */
+  secret?: boolean;
   /** further buttons */
   children?: ComponentChildren;
 }
 
-export function CopyLink({ name, label, url, feature, children }: CopyLink) {
+export function CopyLink({ name, label, url, feature, action = t('Copy link'), secret = false, children }: CopyLink) {
   const id = useId();
   const link = useRef<HTMLInputElement>(null);
   const [result, setResult] = useState('');
@@ -25,9 +29,9 @@ export function CopyLink({ name, label, url, feature, children }: CopyLink) {
   return (
     <div class={`copy-link ${name}-link`}>
       <label for={id}>{label}</label>
-      <input id={id} data-testid={`${name}-link`} ref={link} readOnly value={url} />
+      <input id={id} data-testid={`${name}-link`} class={secret ? 'secret' : undefined} ref={link} readOnly value={url} />
       <button type="button" class="primary" data-testid={`${name}-copy`} data-feature={feature} onClick={() => void copy()}>
-        {t('Copy link')}
+        {action}
       </button>
       {children}
       <p role="status">{result}</p>

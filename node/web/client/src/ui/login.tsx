@@ -2,13 +2,12 @@
 import { useState } from 'preact/hooks';
 import { framed, inDesktopApp } from '../embed/trust';
 import type { Meeting } from '../meeting/meeting';
-import { explainLogin } from '../meeting/person';
 import { base } from '../settings/basepath';
 import type { LoginMethods } from '../settings/config';
 import { backTo, loginLink } from '../settings/login';
 import { keepSecret } from '../settings/secret';
-import type { RequestError } from '../xmpp/iq';
 import { Dialog } from './dialog';
+import { PasswordLogin } from './passwordlogin';
 import { t } from '../settings/language';
 
 export function canLogIn({ passwords, openid }: LoginMethods): boolean {
@@ -33,7 +32,7 @@ export function LogIn({ meeting, onClose }: { meeting: Meeting; onClose(): void 
   const { passwords, openid } = meeting.config.login;
   return (
     <Dialog title={t('Log in')} onClose={onClose}>
-      {passwords && <ByPassword meeting={meeting} onDone={onClose} />}
+      {passwords && <PasswordLogin person={meeting.person} onDone={onClose} />}
       {openid.map(({ url }, index) => (
         <Provider key={url} meeting={meeting} index={index} />
       ))}
@@ -54,59 +53,6 @@ function Provider({ meeting: { config, roomNode, encryption }, index }: { meetin
     <a class="secondary" data-testid="log-in-at" href={href} target={framed() ? '_blank' : undefined} onClick={() => encryption && !framed() && keepSecret(encryption.secret)}>
       {t('Log in with {name}', { name })}
     </a>
-  );
-}
-
-function ByPassword({ meeting, onDone }: { meeting: Meeting; onDone(): void }) {
-  const [name, setName] = useState('');
-  const [password, setPassword] = useState('');
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (busy) return;
-    setBusy(true);
-    setProblem('');
-    try {
-      await meeting.person.logIn(name, password);
-      onDone();
-    } catch (error) {
-      setProblem(explainLogin(error as RequestError));
-    } finally {
-      setBusy(false);
-    }
-  };
-  return (
-    <form onSubmit={(event) => void submit(event)}>
-      <label for="log-in-name">{t('Username')}</label>
-      <input
-        id="log-in-name"
-        data-testid="log-in-name"
-        value={name}
-        onInput={({ currentTarget }) => setName(currentTarget.value)}
-        autocomplete="username"
-        autocapitalize="none"
-        required
-      />
-      <label for="log-in-password">{t('Password')}</label>
-      <input
-        id="log-in-password"
-        data-testid="log-in-password"
-        type="password"
-        value={password}
-        onInput={({ currentTarget }) => setPassword(currentTarget.value)}
-        autocomplete="current-password"
-        required
-      />
-      {problem !== '' && (
-        <p role="alert" class="problem">
-          {problem}
-        </p>
-      )}
-      <button type="submit" class="primary" data-testid="log-in-send" aria-busy={busy}>
-        {t('Log in')}
-      </button>
-    </form>
   );
 }
 

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Meeting } from '../meeting/meeting';
 import type { PanelName } from '../meeting/state';
 import type { Feature } from '../settings/features';
+import { BroadcastDialog } from './broadcast';
 import { Icon, type IconName } from './icons';
 import { Lock } from './lock';
 import { canLogIn, LoggedIn, LogIn } from './login';
@@ -22,6 +23,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
   const { state, modules: { components, breakout, recording } } = meeting;
   const moderator = state.moderator.value;
   const panel = (name: PanelName & IconName, label: string): Action => ({ name, label, sign: <Icon name={name} />, act: () => (state.panel.value = name) });
+  const mayBroadcast = moderator && components.has('broadcast') && !state.encrypted.value && !breakout.away.value;
   const who = meeting.person.name.value;
   const floating = usePictureInPicture(meeting);
   const float: Action = meeting.gallery.pictureInPicture.value
@@ -39,6 +41,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
     ...item('participants-pane', panel('breakout', t('Breakout rooms')), components.has('breakout_rooms') && ((moderator && features.addBreakoutRooms) || breakout.rooms.value.length > 0)),
     ...item('polls', panel('polls', t('Polls')), components.has('polls')),
     ...recordingActions(recording, () => setOpen('stream')).filter(({ feature = 'recording' }) => features[feature]),
+    ...item('livestreaming', opening('broadcast', t('Broadcast'), 'livestreaming'), mayBroadcast),
     ...item('stats', opening('speaker-stats', t('Speaking time'), 'timer'), components.has('speakerstats')),
     ...item('settings', opening('network', t('Network'), 'network')),
     ...item('profile', account, who !== '' || canLogIn(meeting.config.login)),
@@ -53,6 +56,7 @@ export function More({ meeting, measured }: { meeting: Meeting; measured: string
       {open === 'logged-in' && <LoggedIn meeting={meeting} onClose={close} />}
       {open === 'speaker-stats' && <SpeakerStats meeting={meeting} onClose={close} />}
       {open === 'stream' && <StreamPrompt recording={recording} onClose={close} />}
+      {open === 'broadcast' && mayBroadcast && <BroadcastDialog meeting={meeting} onClose={close} />}
       {open === 'network' && <Network meeting={meeting} measured={measured} onClose={close} />}
     </>
   );

@@ -15,14 +15,19 @@ import { WaitingScreen } from './waiting';
 
 const MARKS = { file: 'REC', stream: 'LIVE' } as const;
 
-export function RecordingMarks({ recording }: { recording: Recording }) {
+export function RecordingMarks({ modules: { recording, broadcast } }: Pick<Meeting, 'modules'>) {
+  const mark = (name: string, label: string, text: string) => (
+    <span key={name} class="recording-mark" data-testid={`${name}-mark`} role="img" aria-label={label} title={label}>
+      {text}
+    </span>
+  );
+  const count = broadcast.viewers.value;
   return (
     <>
-      {recording.active.value.map((mode) => (
-        <span key={mode} class="recording-mark" data-testid={`${RIGHTS[mode]}-mark`} role="img" aria-label={t(MESSAGES[mode].running)} title={t(MESSAGES[mode].running)}>
-          {MARKS[mode]}
-        </span>
-      ))}
+      {recording.active.value.map((mode) => {
+        const running = t(MESSAGES[mode].running);
+        return mode === 'broadcast' ? mark(mode, `${running} ${t('Viewers: {count}', { count })}`, `LIVE · ${count}`) : mark(RIGHTS[mode], running, MARKS[mode]);
+      })}
     </>
   );
 }

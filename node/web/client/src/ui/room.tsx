@@ -42,7 +42,7 @@ export function Room({ meeting, title, measured }: { meeting: Meeting; title: st
           {title}
         </h1>
         <EncryptionMark meeting={meeting} />
-        <RecordingMarks recording={meeting.modules.recording} />
+        <RecordingMarks modules={meeting.modules} />
         <Clock />
       </header>
       <RoomNotices meeting={meeting} />

@@ -5,7 +5,7 @@ import { readProof, readRefusal, type Refusal } from './e2ee';
 import { errorText } from './iq';
 import { label } from './json';
 import { NS, resource } from './names';
-import { MODES, readRecordingStatus, type Mode, type RecordingStatus } from './recording';
+import { OUTPUTS, readRecordingStatus, type Output, type RecordingStatus } from './recording';
 import { attribute, child, children, errorCondition, text, x } from './xml';
 
 /** The state of one of a participant's sources, from presence. */
@@ -100,7 +100,7 @@ export interface RoomPresence {
   /** counts only if it comes from the focus */
   recording: RecordingStatus | undefined;
   /** what runs in a room that has refused a join with `ask`; empty for any other presence */
-  recorded: readonly Mode[];
+  recorded: readonly Output[];
   /** when the hand was raised, in ms since 1970; 0 when it is not up */
   hand: number;
   /** the error condition; '' unless type is error */
@@ -165,9 +165,9 @@ export function readPresence(stanza: Element): RoomPresence {
   };
 }
 
-function readRecorded(recorded: Element | undefined): Mode[] {
+function readRecorded(recorded: Element | undefined): Output[] {
   if (!recorded) return [];
-  const modes = MODES.filter((mode) => attribute(recorded, mode) === 'true');
+  const modes = OUTPUTS.filter((mode) => attribute(recorded, mode) === 'true');
   return modes.length > 0 ? modes : ['file'];
 }
 

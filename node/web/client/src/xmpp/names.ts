@@ -1,6 +1,7 @@
 /** Namespaces, and the parts of a JID. */
 export const NS = {
   bind: 'urn:ietf:params:xml:ns:xmpp-bind',
+  broadcast: 'urn:atoll:broadcast',
   caps: 'http://jabber.org/protocol/caps',
   colibri: 'http://jitsi.org/protocol/colibri',
   correct: 'urn:xmpp:message-correct:0',

@@ -5,9 +5,12 @@ import { attribute, child, x } from './xml';
 
 export const MODES = ['file', 'stream'] as const;
 export type Mode = (typeof MODES)[number];
+/** Where a meeting's media can go besides its participants. Jibri's protocol shows a broadcast as a stream. */
+export const OUTPUTS = [...MODES, 'broadcast'] as const;
+export type Output = (typeof OUTPUTS)[number];
 
 export interface RecordingStatus {
-  readonly mode: Mode;
+  readonly mode: Output;
   readonly status: 'pending' | 'on' | 'off';
   readonly id: string;
   /** endpoint id of who started or stopped it, '' for the node */
@@ -32,7 +35,7 @@ export function jibriIq(focus: string, action: 'start' | 'stop', mode: Mode, des
 export function readRecordingStatus(presence: Element): RecordingStatus | undefined {
   const element = child(presence, 'jibri-recording-status');
   if (!element) return undefined;
-  const mode = MODES.find((known) => known === attribute(element, 'recording_mode'));
+  const mode = attribute(element, 'broadcast') === 'true' ? 'broadcast' : MODES.find((known) => known === attribute(element, 'recording_mode'));
   const status = (['pending', 'on', 'off'] as const).find((known) => known === attribute(element, 'status'));
   if (!mode || !status) return undefined;
   return { mode, status, id: attribute(element, 'session_id'), initiator: resource(attribute(element, 'initiator')), failure: attribute(element, 'failure_reason') };

@@ -1,0 +1,53 @@
+/** The moderator's dialog for viewers (WHEP) and encoders (WHIP). */
+import { useEffect, useState } from 'preact/hooks';
+import type { Meeting } from '../meeting/meeting';
+import type { BroadcastAction } from '../modules/broadcast';
+import { linkBase, roomInUrl } from '../settings/address';
+import { base } from '../settings/basepath';
+import { t } from '../settings/language';
+import { confirm } from './confirm';
+import { CopyLink } from './copylink';
+import { Dialog } from './dialog';
+import { Problem } from './problem';
+
+export function BroadcastDialog({ meeting: { config, roomNode, modules, state }, onClose }: { meeting: Meeting; onClose(): void }) {
+  const { broadcast, recording } = modules;
+  const [failed, setFailed] = useState(false);
+  const request = async (action: BroadcastAction): Promise<void> => setFailed(!(await broadcast.request(action)));
+  const keys = broadcast.keys.value;
+  const missing = keys === null && state.inside.value;
+  useEffect(() => {
+    if (missing) void request('create-keys');
+  }, [missing]);
+  const on = recording.active.value.includes('broadcast');
+  const [root, room] = [linkBase(base(), config), roomInUrl(roomNode)];
+  const replace = (action: BroadcastAction, title: string, text: string) => (
+    <button type="button" class="secondary" data-testid={action} aria-label={title} onClick={() => confirm({ title, text, label: t('Replace'), onConfirm: () => void request(action) })}>
+      {t('Replace')}
+    </button>
+  );
+  return (
+    <Dialog title={t('Broadcast')} name="broadcast" onClose={onClose}>
+      <Problem text={failed ? t('That was not possible.') : ''} />
+      <p>{on ? t('Viewers: {count}', { count: broadcast.viewers.value }) : t('Viewers see the stage and hear everybody, without joining. Everybody in the meeting is told.')}</p>
+      <button type="button" class="primary" data-testid="broadcast-switch" onClick={() => void request(on ? 'stop' : 'start')}>
+        {on ? t('Stop broadcast') : t('Start broadcast')}
+      </button>
+      {keys && (
+        <>
+          <CopyLink name="watch" label={t('Link for viewers. It needs no password and skips the lobby.')} url={`${root}static/watch.html?room=${room}#viewer=${keys.viewer}`}>
+            {replace('replace-viewer-key', t('Replace the link for viewers'), t('While the meeting has a password or a lobby, viewers with the old link are disconnected.'))}
+          </CopyLink>
+          <h3>{t('Send from an encoder, such as OBS')}</h3>
+          <CopyLink name="whip" label={t('WHIP address')} url={`${root}whip/${room}`} />
+          <CopyLink name="stream-key" label={t('Stream key (bearer token)')} url={keys.stream} action={t('Copy key')} secret>
+            {replace('replace-stream-key', t('Replace the stream key'), t('Encoders with the old key are disconnected.'))}
+          </CopyLink>
+        </>
+      )}
+      <button type="button" class="secondary" data-testid="broadcast-done" onClick={onClose}>
+        {t('Close')}
+      </button>
+    </Dialog>
+  );
+}

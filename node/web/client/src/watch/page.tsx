@@ -1,0 +1,124 @@
+/** Shows the broadcast, or what stands in its way. */
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Person } from '../meeting/person';
+import { roomTitle } from '../settings/address';
+import type { LoginMethods } from '../settings/config';
+import { t } from '../settings/language';
+import { autoplayBlocked, play, playRefused } from '../ui/autoplay';
+import { branding, Legal, Logo } from '../ui/branding';
+import { PasswordLogin } from '../ui/passwordlogin';
+import { useWakeLock } from '../ui/wakelock';
+import type { Phase, Viewer } from './viewer';
+
+export const PHASES: Readonly<Record<Exclude<Phase, 'playing'>, string>> = {
+  connecting: 'Loading …',
+  waiting: 'The broadcast has not begun. It appears here by itself.',
+  reconnecting: 'The server cannot be reached. Trying again …',
+  ended: 'The broadcast has ended.',
+  busy: 'The servers have no room for more viewers. Trying again …',
+  blocked: 'Your network does not let audio and video through. Trying again …',
+  locked: "This broadcast needs the host's current link for viewers, or the meeting's password if it has no lobby.",
+  login: 'Log in to watch this broadcast.',
+  forbidden: 'You are not allowed to watch this broadcast.',
+};
+
+export function Watch({ viewer, person, room, login }: { viewer: Viewer; person: Person; room: string; login: LoginMethods }) {
+  const phase = viewer.phase.value;
+  const title = room === '' ? t('Broadcast') : roomTitle(room);
+  useEffect(() => void (document.title = `${title} · ${branding.title}`), [title]);
+  if (room === '') return <Card title={title} text={t('This link is not valid. Check that you have copied all of it.')} />;
+  if (phase === 'locked') {
+    return (
+      <Card title={title} text={t(PHASES.locked)}>
+        <PasswordForm viewer={viewer} />
+      </Card>
+    );
+  }
+  if (phase === 'login' || phase === 'forbidden') {
+    return (
+      <Card title={title} text={t(PHASES[phase])}>
+        {login.passwords && <PasswordLogin person={person} onDone={() => undefined} />}
+        {login.openid.map(({ name, url }) => (
+          <a key={url} class="secondary" data-testid="log-in-at" href={`${url}?room=${room}&watch=1`}>
+            {t('Log in with {name}', { name })}
+          </a>
+        ))}
+      </Card>
+    );
+  }
+  return <Player tracks={viewer.tracks.value} title={title} status={phase === 'playing' ? '' : t(PHASES[phase])} />;
+}
+
+function Card({ title, text, children }: { title: string; text: string; children?: ComponentChildren }) {
+  return (
+    <main class="card">
+      <Logo />
+      <h1>{title}</h1>
+      <p role="alert" data-testid="watch-status">
+        {text}
+      </p>
+      {children}
+      <Legal />
+    </main>
+  );
+}
+
+function PasswordForm({ viewer }: { viewer: Viewer }) {
+  const input = useRef<HTMLInputElement>(null);
+  useEffect(() => input.current?.focus(), []);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    viewer.enterPassword(input.current!.value);
+  };
+  return (
+    <form onSubmit={submit}>
+      <label for="password">{t('Password')}</label>
+      <input id="password" ref={input} data-testid="password" type="password" autocomplete="off" required />
+      {viewer.typed && (
+        <p role="alert" class="problem" data-testid="problem">
+          {t('The password is incorrect.')}
+        </p>
+      )}
+      <button type="submit" class="primary" data-testid="enter">
+        {t('Watch')}
+      </button>
+    </form>
+  );
+}
+
+/** Audio has an element of its own: it plays before there is a frame, and the video plays where audio needs a click. */
+function Player({ tracks, title, status }: { tracks: Viewer['tracks']['value']; title: string; status: string }) {
+  const [screen, video, audio] = [useRef<HTMLElement>(null), useRef<HTMLVideoElement>(null), useRef<HTMLAudioElement>(null)];
+  const [muted, setMuted] = useState(false);
+  useEffect(() => (tracks ? play(video.current!, tracks.video) : undefined), [tracks]);
+  useEffect(() => (tracks ? play(audio.current!, tracks.audio) : undefined), [tracks]);
+  useWakeLock();
+  const silent = muted || autoplayBlocked.value;
+  const toggleAudio = (): void => {
+    setMuted(!silent);
+    playRefused();
+  };
+  const toggleFullScreen = (): void => void (document.fullscreenElement ? document.exitFullscreen() : screen.current!.requestFullscreen()).catch(() => undefined);
+  return (
+    <main ref={screen} class="watch">
+      <video ref={video} muted playsInline aria-label={t('Broadcast')} onDblClick={toggleFullScreen} />
+      <audio ref={audio} muted={muted} />
+      <p role="status" class="watch-status" data-testid="watch-status">
+        {status}
+      </p>
+      <div class="row">
+        <h1>{title}</h1>
+        <button type="button" class={`${silent ? 'primary' : 'secondary'} compact`} data-testid="watch-audio" onClick={toggleAudio}>
+          {silent ? t('Turn audio on') : t('Turn audio off')}
+        </button>
+        {document.fullscreenEnabled && (
+          <button type="button" class="secondary compact" data-testid="full-screen" onClick={toggleFullScreen}>
+            {t('Full screen')}
+          </button>
+        )}
+        <Legal />
+      </div>
+    </main>
+  );
+}

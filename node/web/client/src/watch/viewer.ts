@@ -1,0 +1,123 @@
+/** Keeps a viewer connected: waits for the broadcast, asks for what the node wants, and moves on when a node is gone. */
+import { signal } from '@preact/signals';
+import type { Person } from '../meeting/person';
+import { WhepSession, type Refusal } from './whep';
+
+export type Phase = 'connecting' | 'waiting' | 'playing' | 'reconnecting' | 'ended' | 'busy' | 'blocked' | 'locked' | 'login' | 'forbidden';
+
+const RETRY_INTERVAL = 3_000;
+const MAX_RETRY_INTERVAL = 60_000;
+/** The viewers of a node that has died spread their requests over this time. */
+const FAILOVER_SPREAD = 500;
+/** A login and a key are refused with the same status, so the node's text tells them apart. */
+const NAMES_LOGIN = /\blogin\b/;
+
+export class Viewer {
+  readonly phase = signal<Phase>('connecting');
+  readonly tracks = signal<WhepSession['tracks'] | null>(null);
+  /** whether the secret was typed and not taken from the link */
+  typed = false;
+  #session: WhepSession | null = null;
+  #hasPlayed = false;
+  #stopped = false;
+  #wake = (): void => undefined;
+
+  /** @param secret the viewer key, or '' */
+  constructor(
+    private secret: string,
+    private readonly person: Pick<Person, 'token' | 'session' | 'refuse' | 'forget'>,
+  ) {}
+
+  enterPassword(password: string): void {
+    [this.secret, this.typed] = [password, true];
+    this.phase.value = 'connecting';
+    this.retry();
+  }
+
+  /** Ends the pause before the next attempt. */
+  retry(): void {
+    this.#wake();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#session?.close();
+    this.#wake();
+  }
+
+  /** @param endpoints of WHEP at several nodes, the preferred one first */
+  async watch(endpoints: readonly string[]): Promise<void> {
+    let at = 0;
+    let failures = 0;
+    while (!this.#stopped) {
+      // A browser allows only so many peer connections, so a refused offer is used again.
+      const session = (this.#session ??= new WhepSession());
+      const token = this.person.token || this.person.session;
+      const refusal = await session.offer(endpoints[at]!, bearer(token, this.secret));
+      if (refusal && this.#dropToken(refusal, token)) continue;
+      const phase = refusal ? this.#explain(refusal) : await this.#play(session);
+      if (phase === 'closed') {
+        failures = 0;
+        await this.#pause(FAILOVER_SPREAD);
+      } else if (phase === 'lost') {
+        [at, failures] = [(at + 1) % endpoints.length, 0];
+        await this.#pause(FAILOVER_SPREAD);
+      } else if (phase === 'unreachable' || phase === 'busy' || phase === 'blocked') {
+        at = (at + 1) % endpoints.length;
+        if (++failures % endpoints.length !== 0) continue;
+        this.phase.value = phase === 'unreachable' ? 'reconnecting' : phase;
+        await this.#pause(retryInterval(refusal));
+      } else {
+        failures = 0;
+        this.phase.value = phase;
+        await this.#pause(phase === 'waiting' || phase === 'ended' ? retryInterval(refusal) : Infinity);
+      }
+    }
+    this.#session?.close();
+  }
+
+  async #play(session: WhepSession): Promise<'closed' | 'lost' | 'blocked'> {
+    const ending = await session.run(() => {
+      this.#hasPlayed = true;
+      this.tracks.value = session.tracks;
+      this.phase.value = 'playing';
+    });
+    session.close();
+    this.#session = this.tracks.value = null;
+    if (this.phase.peek() === 'playing') this.phase.value = 'reconnecting';
+    return ending === 'failed' ? 'blocked' : ending;
+  }
+
+  /** An expired login must not keep a viewer from a broadcast that guests may watch. @returns whether it was refused */
+  #dropToken({ status, reason }: Refusal, token: string): boolean {
+    if (token === '' || status !== 401 || !NAMES_LOGIN.test(reason)) return false;
+    if (token === this.person.token) this.person.refuse(reason);
+    else this.person.forget();
+    return true;
+  }
+
+  #explain({ status, reason }: Refusal): Exclude<Phase, 'connecting' | 'playing' | 'reconnecting'> | 'unreachable' {
+    if (status === 401) return NAMES_LOGIN.test(reason) ? 'login' : 'locked';
+    if (status === 403 && NAMES_LOGIN.test(reason)) return 'forbidden';
+    if (status === 403 || status === 409) return this.#hasPlayed ? 'ended' : 'waiting';
+    return status === 429 || status === 503 ? 'busy' : 'unreachable';
+  }
+
+  /** Waits for between a half and the whole of a time, so that an audience does not ask all at once. */
+  #pause(time: number): Promise<void> {
+    if (this.#stopped) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+      if (time < Infinity) setTimeout(resolve, time * (0.5 + Math.random() / 2));
+    });
+  }
+}
+
+/** The pause that follows is at least as long as the node has asked for. */
+function retryInterval(refusal: Refusal | null): number {
+  return Math.min(2 * (refusal?.retryAfter || RETRY_INTERVAL), MAX_RETRY_INTERVAL);
+}
+
+function bearer(token: string, secret: string): string {
+  return [token, encodeURIComponent(secret)].filter((part) => part !== '').join('~');
+}

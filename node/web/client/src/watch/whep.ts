@@ -1,0 +1,102 @@
+/** A WHEP session: one offer, which may be sent to several endpoints until one answers it. */
+
+const REQUEST_TIMEOUT = 5_000;
+const CONNECT_TIMEOUT = 10_000;
+/** A node sends audio without pause, so this much silence means that it or the path is gone. */
+const SILENCE_TIMEOUT = 2_500;
+const STATS_INTERVAL = 500;
+
+export interface Refusal {
+  /** 0 if there was no response */
+  readonly status: number;
+  /** the body of the response */
+  readonly reason: string;
+  /** in ms, 0 if the node does not say */
+  readonly retryAfter: number;
+}
+
+/** `closed` by the node or by us, `lost` after it had connected, or `failed` to connect. */
+export type Ending = 'closed' | 'lost' | 'failed';
+
+export class WhepSession {
+  readonly #connection = new RTCPeerConnection({ bundlePolicy: 'max-bundle' });
+  readonly #audio = this.#connection.addTransceiver('audio', { direction: 'recvonly' }).receiver;
+  readonly #video = this.#connection.addTransceiver('video', { direction: 'recvonly' }).receiver;
+  readonly #offer = this.#connection.createOffer();
+  #location = '';
+  #answer = '';
+
+  get tracks(): { audio: MediaStreamTrack; video: MediaStreamTrack } {
+    return { audio: this.#audio.track, video: this.#video.track };
+  }
+
+  /** @returns null if the endpoint has answered */
+  async offer(endpoint: string, bearer: string): Promise<Refusal | null> {
+    try {
+      const body = (await this.#offer).sdp!;
+      const headers = { 'Content-Type': 'application/sdp', ...(bearer !== '' && { Authorization: `Bearer ${bearer}` }) };
+      const post = (url: string): Promise<Response> => fetch(url, { method: 'POST', headers, body, signal: AbortSignal.timeout(REQUEST_TIMEOUT) });
+      let response = await post(endpoint);
+      // Browsers drop the Authorization header at a redirect to another node.
+      if (response.redirected && response.status === 401 && bearer !== '') response = await post(response.url);
+      const header = (name: string): string => response.headers.get(name) ?? '';
+      const text = await response.text();
+      if (response.status !== 201) return { status: response.status, reason: text, retryAfter: 1_000 * Number(header('Retry-After')) || 0 };
+      this.#answer = text;
+      this.#location = new URL(header('Location'), response.url).href;
+      this.#connection.setConfiguration({ ...this.#connection.getConfiguration(), iceServers: readIceServers(header('Link')) });
+      return null;
+    } catch {
+      return { status: 0, reason: '', retryAfter: 0 };
+    }
+  }
+
+  /** Connects after an answer, and resolves when the session has ended. The node learns our addresses from the ICE checks. */
+  async run(onConnected: () => void): Promise<Ending> {
+    const connection = this.#connection;
+    try {
+      await connection.setLocalDescription(await this.#offer);
+      await connection.setRemoteDescription({ type: 'answer', sdp: this.#answer });
+    } catch (error) {
+      console.warn('WHEP answer not applied', error);
+      return 'failed';
+    }
+    let connected = false;
+    let received = 0;
+    let deadline = performance.now() + CONNECT_TIMEOUT;
+    connection.onconnectionstatechange = () => {
+      if (connected || connection.connectionState !== 'connected') return;
+      connected = true;
+      onConnected();
+    };
+    for (;;) {
+      await new Promise((resolve) => setTimeout(resolve, STATS_INTERVAL));
+      if (connection.connectionState === 'closed' || this.#audio.transport?.state === 'closed') return 'closed';
+      const now = performance.now();
+      const bytes = connected ? await this.#bytesReceived() : 0;
+      if (bytes !== received) [received, deadline] = [bytes, now + SILENCE_TIMEOUT];
+      if (now >= deadline || connection.connectionState === 'failed') return connected ? 'lost' : 'failed';
+    }
+  }
+
+  close(): void {
+    if (this.#location !== '') fetch(this.#location, { method: 'DELETE', keepalive: true }).catch(() => undefined);
+    this.#location = '';
+    this.#connection.close();
+  }
+
+  async #bytesReceived(): Promise<number> {
+    let bytes = 0;
+    const report = await this.#connection.getStats().catch(() => undefined);
+    report?.forEach((stats: RTCIceCandidatePairStats) => (bytes += stats.type === 'candidate-pair' ? (stats.bytesReceived ?? 0) : 0));
+    return bytes;
+  }
+}
+
+/** Reads the Link headers of a response (RFC 9725 4.6), which a browser has joined with commas. */
+export function readIceServers(links: string): RTCIceServer[] {
+  return [...links.matchAll(/<((?:stun|turns?):[^>]*)>((?:\s*;\s*[\w-]+="[^"]*")*)/g)].map(([, urls, parameters]) => {
+    const [username, credential] = ['username', 'credential'].map((name) => new RegExp(`;\\s*${name}="([^"]*)"`).exec(parameters!)?.[1]);
+    return username && credential ? { urls: urls!, username, credential } : { urls: urls! };
+  });
+}
