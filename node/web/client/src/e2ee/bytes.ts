@@ -10,12 +10,16 @@ export function concat(...parts: ArrayLike<number>[]): Bytes {
   return all;
 }
 
+const encoder = new TextEncoder();
+
 export function utf8(text: string): Bytes {
-  return new TextEncoder().encode(text);
+  return encoder.encode(text);
 }
 
 export function toBigEndian(value: bigint, length: number): Bytes {
-  return Uint8Array.from({ length }, (_, at) => Number((value >> BigInt(8 * (length - 1 - at))) & 0xffn));
+  const bytes = new Uint8Array(length);
+  for (let at = length - 1; value > 0 && at >= 0; at--, value >>= 8n) bytes[at] = Number(value & 0xffn);
+  return bytes;
 }
 
 export function fromBigEndian(bytes: Uint8Array): bigint {

@@ -15,17 +15,15 @@ const service = new Service((report) => postMessage(report));
 addEventListener('message', ({ data }: MessageEvent<Call>) => void service.handle(data));
 
 addEventListener('rtctransform', (event) => {
-  const { transformer } = event as Event & { transformer: Transformer };
-  const { options, readable, writable } = transformer;
-  const apply = service.transform(options, () => void transformer.sendKeyFrameRequest?.().catch(() => undefined));
-  const frames = new TransformStream<Frame, Frame>({
-    async transform(frame, controller) {
-      if (await apply(frame).catch(() => false)) controller.enqueue(frame);
-    },
-  });
-  readable
-    .pipeThrough(frames)
-    .pipeTo(writable)
-    // The streams fail when the peer connection closes.
-    .catch(() => undefined);
+  // The streams fail when the peer connection closes.
+  pump((event as Event & { transformer: Transformer }).transformer).catch(() => undefined);
 });
+
+/** A TransformStream between the two would cost several more promises per frame. */
+async function pump(transformer: Transformer): Promise<void> {
+  const apply = service.transform(transformer.options, () => void transformer.sendKeyFrameRequest?.().catch(() => undefined));
+  const [reader, writer] = [transformer.readable.getReader(), transformer.writable.getWriter()];
+  for (let frame; (frame = (await reader.read()).value); ) {
+    if (await apply(frame).catch(() => false)) await writer.write(frame);
+  }
+}
