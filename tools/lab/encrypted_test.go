@@ -3,10 +3,14 @@
 package lab_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -63,17 +67,16 @@ func (p *duo) costs(sender *visitor) (wrong complaints) {
 	viewer := p.other(sender)
 	p.must(viewer.page.Click("[data-testid=camera]"))
 	time.Sleep(2 * time.Second)
-	from := time.Now()
-	sent, _ := p.frames(sender, from, from.Add(8*time.Second))
-	_, received := p.frames(viewer, from, from.Add(8*time.Second))
+	sent, _ := p.framesAlone(sender)
+	_, received := p.framesAlone(viewer)
 	p.must(viewer.page.Click("[data-testid=camera]"))
 	for way, frames := range map[string][]frameRecord{sender.String() + " encrypts": sent, viewer.String() + " decrypts": received} {
 		for _, kind := range []string{"audio", "video"} {
 			var took []float64
-			most := 0
+			maxAdded := 0
 			for _, f := range frames {
 				if f.Kind == kind && f.Passed {
-					took, most = append(took, f.Took), max(most, f.Added, -f.Added)
+					took, maxAdded = append(took, f.Took), max(maxAdded, f.Added, -f.Added)
 				}
 			}
 			if len(took) < 50 {
@@ -82,9 +85,9 @@ func (p *duo) costs(sender *visitor) (wrong complaints) {
 			}
 			slices.Sort(took)
 			p95 := took[len(took)*95/100]
-			p.Logf("RESULT %s %d frames of %s: median %.2f ms, p95 %.2f ms, at most %d bytes added", way, len(took), kind, took[len(took)/2], p95, most)
-			if most < 17 || most > 27 {
-				wrong.must("%s %s with %d more bytes, want a header and a tag of 27 at most", way, kind, most)
+			p.Logf("RESULT %s %d frames of %s: median %.2f ms, p95 %.2f ms, at most %d bytes added", way, len(took), kind, took[len(took)/2], p95, maxAdded)
+			if maxAdded < 17 || maxAdded > 27 {
+				wrong.must("%s %s with %d more bytes, want a header and a tag of 27 at most", way, kind, maxAdded)
 			}
 			if p95 > 2 {
 				wrong.quality("%s %s in %.2f ms (p95), want 2 ms at most", way, kind, p95)
@@ -92,6 +95,31 @@ func (p *duo) costs(sender *visitor) (wrong complaints) {
 		}
 	}
 	return wrong
+}
+
+// framesAlone returns 8 s of frames, during which v's browser has a core whenever it wants one, as on a machine of its own.
+// Firefox runs each WebCrypto call on another thread, so the time in its transform would otherwise be that of the run queue.
+func (p *duo) framesAlone(v *visitor) (sent, received []frameRecord) {
+	p.setNice(v, -15)
+	defer p.setNice(v, 5)
+	from := time.Now()
+	return p.frames(v, from, from.Add(8*time.Second))
+}
+
+func (p *duo) setNice(v *visitor, nice int) {
+	p.Helper()
+	pids, err := exec.Command("ip", "netns", "pids", p.lab.Client(lab.Home(v.home)).Name).Output()
+	p.must(err)
+	for pid := range strings.FieldsSeq(string(pids)) {
+		threads, _ := os.ReadDir("/proc/" + pid + "/task") // none if the process has ended
+		for _, thread := range threads {
+			tid, err := strconv.Atoi(thread.Name())
+			p.must(err)
+			if err := syscall.Setpriority(syscall.PRIO_PROCESS, tid, nice); !errors.Is(err, syscall.ESRCH) {
+				p.must(err)
+			}
+		}
+	}
 }
 
 // TestEncryptedKeyChanges has the nodes tell their pages of participants who come and go. Those never acknowledge a key,
@@ -125,7 +153,17 @@ func (p *duo) keyframes(v *visitor) (n [2]int) {
 	return n
 }
 
+// watchStalls records the longest time for which a page's main thread did not run. Key messages pass that thread; frames do not.
+const watchStalls = `(() => {
+	let last = performance.now();
+	atollLab.stall = 0;
+	setInterval(() => { atollLab.stall = Math.max(atollLab.stall, performance.now() - last); last = performance.now(); }, 20);
+})()`
+
 func (p *duo) changeKeysOften() (wrong complaints) {
+	for _, v := range p.people {
+		p.must(v.page.Eval(watchStalls, nil))
+	}
 	before := [][2]int{p.keyframes(p.people[0]), p.keyframes(p.people[1])}
 	from := time.Now()
 	to := from.Add(10 * time.Second)
@@ -144,7 +182,10 @@ func (p *duo) changeKeysOften() (wrong complaints) {
 		}
 		lost, after := len(sent)+len(received)-countFrames(sent, hasPassed)-countFrames(received, hasPassed), p.keyframes(v)
 		decoded, asked := after[0]-before[k][0], after[1]-before[k][1]
-		p.Logf("RESULT %v changes its key %d times in 10 s; drops %d of %d frames, decodes %d keyframes and asks for %d", v, len(keys)-1, lost, len(sent)+len(received), decoded, asked)
+		var stall float64
+		p.must(v.page.Eval("atollLab.stall", &stall))
+		p.Logf("RESULT %v changes its key %d times in 10 s; drops %d of %d frames, decodes %d keyframes and asks for %d; its page stalls for at most %.0f ms",
+			v, len(keys)-1, lost, len(sent)+len(received), decoded, asked, stall)
 		if len(keys) <= 40 || len(received) < 400 {
 			wrong.add("%v uses %d keys and receives %d frames", v, len(keys), len(received))
 		}

@@ -18,6 +18,8 @@ const prefs = {
   // Timers and painting at full speed, whatever the window.
   'dom.min_background_timeout_value': 4,
   'widget.windows.window_occlusion_tracking.enabled': false,
+  // Firefox otherwise rounds performance.now() to 1 ms, with jitter, which is too coarse for the time in a transform.
+  'privacy.reduceTimerPrecision': false,
 };
 
 export async function firefox({ executable, args, profile, scripts, secure, viewport }) {

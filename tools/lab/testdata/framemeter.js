@@ -4,10 +4,10 @@
   const channel = new BroadcastChannel('framemeter');
   const marker = (kind) => new TextEncoder().encode(`lab-marker-in-${kind}-frame`);
   /** How long a frame may take before it counts as dropped, in ms. */
-  const PATIENCE = 1000;
+  const DROP_TIMEOUT = 1000;
   let records = [];
   setInterval(() => {
-    const isDone = ({ passed, at }) => passed || Date.now() - at > PATIENCE;
+    const isDone = ({ passed, at }) => passed || Date.now() - at > DROP_TIMEOUT;
     channel.postMessage({ frames: records.filter(isDone) });
     records = records.filter((record) => !isDone(record));
   }, 200);
