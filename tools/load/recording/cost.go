@@ -125,7 +125,7 @@ func recordAll(ctx context.Context, node *load.Node, meetings []*Meeting, camera
 	}
 	for i, token := range tokens {
 		var info Info
-		if err := Await(ctx, patience, func() (err error) { info, err = Link{node, token}.Ready(ctx); return err }); err != nil {
+		if err := Await(ctx, stepTimeout, func() (err error) { info, err = Link{node, token}.Ready(ctx); return err }); err != nil {
 			return 0, err
 		}
 		if share := float64(info.Bytes) / (camera * recorded[i].Length().Seconds()); i == 0 || share < stored {

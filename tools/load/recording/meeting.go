@@ -20,8 +20,8 @@ const (
 	nsJibri   = "http://jitsi.org/protocol/jibri"
 	nsJitmeet = "http://jitsi.org/jitmeet"
 
-	patience = 30 * time.Second
-	poll     = 20 * time.Millisecond
+	stepTimeout = 30 * time.Second
+	poll        = 20 * time.Millisecond
 )
 
 // Seat is where an actor joins, and how it plays. The meeting sets the room, the role and the script.
@@ -48,7 +48,7 @@ type Status struct {
 
 // Meet returns once all actors have media.
 func Meet(ctx context.Context, room string, turn time.Duration, seats ...Seat) (*Meeting, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	// A speaker can be elected only after the node has heard its noise floor.
 	m := &Meeting{Script: actor.Script{Origin: time.Now().Add(time.Second), Turn: turn, People: len(seats)}}
@@ -102,7 +102,7 @@ func (m *Meeting) Statuses(role int) []Status {
 
 // Told waits until every actor's status has a value, and returns that of the last to learn it.
 func (m *Meeting) Told(ctx context.Context, value string) (last Status, err error) {
-	err = Await(ctx, patience, func() error {
+	err = Await(ctx, stepTimeout, func() error {
 		for role := range m.Actors {
 			seen := m.Statuses(role)
 			if len(seen) == 0 || seen[len(seen)-1].Value != value {
@@ -122,7 +122,7 @@ var ErrRefused = errors.New("refused")
 
 // Request sends the moderator's Jibri request with the given attributes.
 func (m *Meeting) Request(ctx context.Context, attributes string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	host := m.Actors[0]
 	answer, err := host.Stream().Request(ctx, host.RoomJID()+"/focus", "set", `<jibri xmlns="`+nsJibri+`" `+attributes+`/>`)
@@ -141,7 +141,7 @@ func (m *Meeting) Record(ctx context.Context) (token string, on time.Time, err e
 	if err != nil {
 		return "", on, err
 	}
-	err = Await(ctx, patience, func() error {
+	err = Await(ctx, stepTimeout, func() error {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if token = m.token; token == "" {

@@ -11,8 +11,8 @@ import (
 
 const (
 	grace = 10 * time.Second
-	// patience is how long a job waits for a live peer that does not answer. Going on without it can store a second copy, but loses none.
-	patience = 3 * time.Second
+	// peerTimeout is how long a job waits for a live peer that does not answer. Going on without it can store a second copy, but loses none.
+	peerTimeout = 3 * time.Second
 	// minPause keeps nodes that disagree about whose turn it is from waking each other without end.
 	minPause       = 100 * time.Millisecond
 	maxPause       = 30 * time.Second
@@ -234,5 +234,5 @@ func (a *Archive) early(j *job, s survey) bool {
 		j.due = now
 	}
 	ended := slices.ContainsFunc(s.copies, func(c settle.Copy) bool { return c.Ended || c.Generation > 0 })
-	return now.Sub(j.silentSince) < patience || !ended && now.Sub(j.due) < grace || j.closed.IsZero() && now.Sub(a.opened) < grace
+	return now.Sub(j.silentSince) < peerTimeout || !ended && now.Sub(j.due) < grace || j.closed.IsZero() && now.Sub(a.opened) < grace
 }

@@ -60,7 +60,7 @@ func (s survey) byID() map[string][]settle.Copy {
 	return recordings
 }
 
-// find asks all nodes for their copies of a recording. If none has any and a store has failed, it asks again with more patience.
+// find asks all nodes for their copies of a recording. If none has any and a store has failed, it asks again with a longer timeout.
 func (a *Archive) find(ctx context.Context, id string) (survey, error) {
 	s, err := a.survey(ctx, task{Op: opFind, ID: id}, nil)
 	if err == nil && len(s.copies)+len(s.withheld)+len(s.deleted) == 0 && (s.ownError != "" || len(s.silent(a.cfg.Self)) > 0) {

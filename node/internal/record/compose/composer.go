@@ -71,7 +71,7 @@ type Output struct {
 	Keyframes []uint32
 }
 
-// stream is a source in a slot: a *mix.Voice or a *picture.
+// stream is a source in a slot: a *mix.Voice or a *videoSource.
 type stream interface {
 	Push(now time.Duration, h *packet.Header, b []byte)
 	Report(at time.Duration, timestamp uint32)
@@ -91,13 +91,13 @@ type Composer struct {
 	start            time.Time
 	keyframeInterval time.Duration
 
-	slots    map[uint32]*slot
-	mixer    mix.Mixer
-	pictures []*picture
-	stage    stage
-	events   []timeline.Event // that wait for their turn
-	header   packet.Header
-	closed   bool
+	slots  map[uint32]*slot
+	mixer  mix.Mixer
+	videos []*videoSource
+	stage  stage
+	events []timeline.Event // that wait for their turn
+	header packet.Header
+	closed bool
 
 	file     *webm.Writer
 	timeline []byte
@@ -131,7 +131,7 @@ func (c *Composer) SetSource(now time.Time, ssrc uint32, source Source) {
 		c.slots[ssrc] = s
 	}
 	if s.name == source.Name {
-		if p, ok := s.stream.(*picture); ok {
+		if p, ok := s.stream.(*videoSource); ok {
 			p.Screen = source.Screen
 		}
 		return
@@ -143,8 +143,8 @@ func (c *Composer) SetSource(now time.Time, ssrc uint32, source Source) {
 	case source.Name.Kind() == room.Audio:
 		s.stream = c.mixer.Add()
 	default:
-		p := &picture{Stream: video.NewStream(), Source: source, ssrc: ssrc}
-		s.stream, c.pictures = p, append(c.pictures, p)
+		p := &videoSource{Stream: video.NewStream(), Source: source, ssrc: ssrc}
+		s.stream, c.videos = p, append(c.videos, p)
 	}
 }
 
@@ -209,7 +209,7 @@ func (c *Composer) Tick(now time.Time) Output {
 		return Output{}
 	}
 	t := now.Sub(c.start)
-	for _, p := range c.pictures {
+	for _, p := range c.videos {
 		p.Expire(t)
 	}
 	c.writeUntil(t - delay)
@@ -224,7 +224,7 @@ func (c *Composer) Close(now time.Time) Output {
 		return Output{}
 	}
 	t := now.Sub(c.start)
-	for _, p := range c.pictures {
+	for _, p := range c.videos {
 		p.Expire(t + delay)
 	}
 	c.writeUntil(max(t, webm.AudioFrame))
@@ -240,7 +240,7 @@ func (c *Composer) writeUntil(end time.Duration) {
 		c.writeVideo(t)
 		c.file.Audio(c.mixer.Next())
 	}
-	c.pictures = slices.DeleteFunc(c.pictures, (*picture).Done)
+	c.videos = slices.DeleteFunc(c.videos, (*videoSource).Done)
 }
 
 func (c *Composer) writeEvents(until time.Duration) {

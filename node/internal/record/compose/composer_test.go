@@ -17,7 +17,7 @@ func (rec *recording) wantShown(t *testing.T, want map[time.Duration]int) {
 	t.Helper()
 	for at, id := range want {
 		if got := rec.shownAt(at); got != id {
-			t.Errorf("at %v the picture is %d, want %d", at, got, id)
+			t.Errorf("at %v the video shows %d, want %d", at, got, id)
 		}
 	}
 	if n := rec.skips(); n > 0 {
@@ -57,7 +57,7 @@ func TestMeeting(t *testing.T) {
 		}
 	}
 	if still := rec.longestStill(0); still > 2*frameInterval {
-		t.Errorf("the picture stands for %v", still)
+		t.Errorf("the video freezes for %v", still)
 	}
 }
 
@@ -159,12 +159,12 @@ func TestVideoRepair(t *testing.T) {
 		for late, requests := range map[time.Duration]int{150 * milli: 0, 2 * second: 1} {
 			r, rec := withVideoPacket(t, nth, func(*rtp.Packet) (time.Duration, bool) { return late, false })
 			if still := rec.longestStill(0); still > frameInterval+milli || len(r.requests) != requests {
-				t.Errorf("packet %d is %v late: the picture stands for %v, requests at %v", nth, late, still, r.requests)
+				t.Errorf("packet %d is %v late: the video freezes for %v, requests at %v", nth, late, still, r.requests)
 			}
 		}
 		r, rec := withVideoPacket(t, nth, func(*rtp.Packet) (time.Duration, bool) { return 0, true })
 		if still := rec.longestStill(0); still > 700*milli || len(r.requests) != 1 {
-			t.Errorf("packet %d is lost: the picture stands for %v, requests at %v", nth, still, r.requests)
+			t.Errorf("packet %d is lost: the video freezes for %v, requests at %v", nth, still, r.requests)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestSlowRepairsCostFewKeyframes(t *testing.T) {
 	r.show(s, false)
 	rec := r.finish(time.Minute)
 	if still := rec.longestStill(0); len(r.requests) > 10 || still > 700*milli {
-		t.Errorf("the picture stands for %v, requests at %v", still, r.requests)
+		t.Errorf("the video freezes for %v, requests at %v", still, r.requests)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestMalformedFrameIsLeftOut(t *testing.T) {
 		return 0, false
 	})
 	if still := rec.longestStill(0); still < 2*frameInterval || still > 400*milli || len(r.requests) != 1 {
-		t.Errorf("the picture stands for %v, requests at %v", still, r.requests)
+		t.Errorf("the video freezes for %v, requests at %v", still, r.requests)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestPadding(t *testing.T) {
 	r.at(6*second, func() { s.camera.seq++ }) // lost padding, once picture IDs are long
 	rec := r.finish(9 * second)
 	if still := rec.longestStill(0); still > frameInterval+milli || len(r.requests) > 0 || len(rec.tones(s)) != 9 {
-		t.Errorf("the picture stands for %v, requests at %v, tones at %v", still, r.requests, rec.tones(s))
+		t.Errorf("the video freezes for %v, requests at %v, tones at %v", still, r.requests, rec.tones(s))
 	}
 }
 
@@ -268,7 +268,7 @@ func TestLayerSwitchCutsAFrameShort(t *testing.T) {
 	}
 	rec := r.finish(3 * second)
 	if still := rec.longestStill(0); still > 2*frameInterval+milli || len(r.requests) > 0 || rec.skips() > 0 {
-		t.Errorf("the picture stands for %v, requests at %v", still, r.requests)
+		t.Errorf("the video freezes for %v, requests at %v", still, r.requests)
 	}
 }
 
@@ -401,7 +401,7 @@ func TestHostileSenderCostsOnlyItsOwnPart(t *testing.T) {
 	rec := r.finish(8 * second)
 	rec.wantShown(t, map[time.Duration]int{4100 * milli: 1, 8 * second: 1})
 	if still := rec.longestStill(4100 * milli); still > frameInterval+milli {
-		t.Errorf("the picture stands for %v", still)
+		t.Errorf("the video freezes for %v", still)
 	}
 	for at := 0; at < len(rec.audio); at += 50 {
 		if !slices.ContainsFunc(rec.audio[at:at+10], func(heard byte) bool { return heard>>good.id&1 != 0 }) {
@@ -414,7 +414,7 @@ func TestClose(t *testing.T) {
 	r := newRig(t)
 	r.collect(r.Close(epoch))
 	if !bytes.Contains(r.file, card) {
-		t.Error("a recording that ends at once has no picture")
+		t.Error("a recording that ends at once has no video")
 	}
 	for _, out := range []Output{r.Tick(epoch.Add(time.Minute)), r.Close(epoch.Add(time.Minute))} {
 		if !cmp.Equal(out, Output{}) {

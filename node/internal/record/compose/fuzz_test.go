@@ -22,7 +22,7 @@ func FuzzRTP(f *testing.F) {
 	for n := range uint16(6) {
 		audio, _ := rtp.Packet{
 			Header:  rtp.Header{Version: 2, PayloadType: 111, SequenceNumber: n + n/3, Timestamp: uint32(n+n/3) * 960, SSRC: 1},
-			Payload: sound(f, 1)[20+n],
+			Payload: audio(f, 1)[20+n],
 		}.Marshal()
 		video, _ := rtp.Packet{
 			Header:  rtp.Header{Version: 2, PayloadType: 100, SequenceNumber: n, Timestamp: uint32(n) * 1800, SSRC: 2, Marker: true},
@@ -79,7 +79,7 @@ func TestSlotsAreBounded(t *testing.T) {
 		c.SetSource(epoch, 9999, Source{Name: []room.SourceName{"00000001-v0", "00000001-v1"}[n%2]})
 		c.RTP(epoch, append(b, plainFrame(true, 100)...))
 	}
-	if c.Tick(epoch); len(c.pictures) != maxFormerSources+1 {
-		t.Errorf("one slot holds %d sources", len(c.pictures))
+	if c.Tick(epoch); len(c.videos) != maxFormerSources+1 {
+		t.Errorf("one slot holds %d sources", len(c.videos))
 	}
 }

@@ -56,7 +56,7 @@ func TestOneHour(t *testing.T) {
 		rec.wantLipSync(t, s, 58*time.Minute)
 	}
 	growth := slices.Max(heaps[50:]) - slices.Max(heaps[1:11])
-	t.Logf("the heap grows by %d KB; the picture stands for at most %v; %d keyframe requests", growth>>10, rec.longestStill(0), len(r.requests))
+	t.Logf("the heap grows by %d KB; the video freezes for at most %v; %d keyframe requests", growth>>10, rec.longestStill(0), len(r.requests))
 	if growth > 200<<10 || rec.skips() > 0 || rec.longestStill(0) > 300*milli {
 		t.Errorf("too much, or %d frames lack the one before", rec.skips())
 	}
@@ -122,9 +122,9 @@ func create(t *testing.T, name string, b []byte) *os.File {
 func wantPlayable(t *testing.T, f *os.File, info webm.Info, colors map[time.Duration]int) {
 	t.Helper()
 	length, _ := strconv.ParseFloat(strings.TrimSpace(string(run(t, "ffprobe", "-show_entries", "format=duration", "-of", "csv=p=0", f.Name()))), 64)
-	sound := run(t, "ffmpeg", "-i", f.Name(), "-map", "0:v", "-enc_time_base", "0.001", "-f", "null", os.DevNull, "-map", "0:a", "-f", "u8", "-")
-	if heard := time.Duration(len(sound)) * second / opus.Rate; length != info.Duration.Seconds() || (heard-info.Duration).Abs() > 40*milli {
-		t.Errorf("length %v s with %v of sound, want %v", length, heard, info.Duration)
+	audio := run(t, "ffmpeg", "-i", f.Name(), "-map", "0:v", "-enc_time_base", "0.001", "-f", "null", os.DevNull, "-map", "0:a", "-f", "u8", "-")
+	if heard := time.Duration(len(audio)) * second / opus.Rate; length != info.Duration.Seconds() || (heard-info.Duration).Abs() > 40*milli {
+		t.Errorf("length %v s with %v of audio, want %v", length, heard, info.Duration)
 	}
 	for at, want := range colors {
 		if at > info.Duration-second {

@@ -111,7 +111,7 @@ type sender struct {
 	start         time.Duration // of its first second
 	microphone    outgoing
 	camera        outgoing
-	sound         [][]byte // a second of packets
+	audio         [][]byte // a second of packets
 	frame         func(n int, key bool) (data []byte, isKey bool)
 	needsKeyframe bool
 	deaf          bool // to keyframe requests
@@ -134,7 +134,7 @@ func pitch(id int) float64 { return 400 + 300*float64(id) }
 
 var sounds = map[int][][]byte{}
 
-func sound(t testing.TB, id int) [][]byte {
+func audio(t testing.TB, id int) [][]byte {
 	if sounds[id] != nil {
 		return sounds[id]
 	}
@@ -169,7 +169,7 @@ func plainFrame(key bool, size int) []byte {
 // join adds a sender whose microphone is on. Its numbers wrap within seconds.
 func (r *rig) join(ppm float64) *sender {
 	id := len(r.senders) + 1
-	s := &sender{id: id, speed: 1 + ppm/1e6, start: r.now + time.Duration(id)*7*milli, sound: sound(r.t, id)}
+	s := &sender{id: id, speed: 1 + ppm/1e6, start: r.now + time.Duration(id)*7*milli, audio: audio(r.t, id)}
 	s.microphone = outgoing{ssrc: uint32(id), seq: 65400, base: math.MaxUint32 - 200_000, on: true, latency: 20 * milli}
 	s.camera = outgoing{ssrc: uint32(100 + id), seq: 65400, base: math.MaxUint32 - 500_000, latency: 150 * milli}
 	s.frame = func(n int, key bool) ([]byte, bool) {
@@ -179,7 +179,7 @@ func (r *rig) join(ppm float64) *sender {
 	r.SetSource(r.clock(), s.microphone.ssrc, Source{Name: s.name("a")})
 	r.every(s.start, s.real(20*milli), func(n int) {
 		if s.microphone.on {
-			r.send(s, &s.microphone, rtp.Header{PayloadType: 111, Timestamp: uint32(n * 960)}, s.sound[n%50])
+			r.send(s, &s.microphone, rtp.Header{PayloadType: 111, Timestamp: uint32(n * 960)}, s.audio[n%50])
 		}
 	})
 	payloader := codecs.VP8Payloader{EnablePictureID: true}
@@ -343,7 +343,7 @@ func (rec *recording) lipSync(s *sender, from time.Duration) (errs []time.Durati
 	return errs
 }
 
-// shownAt returns whose picture is shown at t.
+// shownAt returns whose video is shown at t.
 func (rec *recording) shownAt(t time.Duration) int {
 	return rec.frames[sort.Search(len(rec.frames), func(i int) bool { return rec.frames[i].at > t })-1].sender
 }

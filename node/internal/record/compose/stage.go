@@ -32,8 +32,8 @@ const (
 //go:embed card.vp8
 var card []byte
 
-// picture is a video source in a slot.
-type picture struct {
+// videoSource is a camera or a screen in a slot.
+type videoSource struct {
 	*video.Stream
 	Source
 	ssrc        uint32
@@ -49,7 +49,7 @@ type stageChange struct {
 type stage struct {
 	// changes[0] holds at the position that is being written, and the last one now.
 	changes  []stageChange
-	shown    *picture // nil for the card
+	shown    *videoSource // nil for the card
 	noted    timeline.Event
 	rightAt  time.Duration // when shown was last the source on stage
 	nextCard time.Duration
@@ -72,7 +72,7 @@ func (s *stage) indexAt(t time.Duration) (i int) {
 }
 
 // admits reports whether the video can switch to p with the keyframe f, and if so moves the stage on to p.
-func (s *stage) admits(p *picture, f video.Frame) bool {
+func (s *stage) admits(p *videoSource, f video.Frame) bool {
 	for i := s.indexAt(f.Arrival); i <= s.indexAt(f.Arrival+keyframeSlack); i++ {
 		if s.changes[i].name == p.Name {
 			s.changes = s.changes[i:]
@@ -87,7 +87,7 @@ func (c *Composer) writeVideo(t time.Duration) {
 	s := &c.stage
 	s.changes = s.changes[s.indexAt(t):]
 	written := 0
-	for _, p := range c.pictures {
+	for _, p := range c.videos {
 		for p != s.shown || written < maxFramesPerStep {
 			f, at, ok := p.Pop(t)
 			if !ok {
@@ -139,7 +139,7 @@ func (c *Composer) noteShown(t time.Duration, participant string, screen bool) {
 // keyframeRequests returns the slots that should be asked for a keyframe.
 func (c *Composer) keyframeRequests(now time.Duration) (ssrcs []uint32) {
 	wanted := c.stage.latest()
-	for _, p := range c.pictures {
+	for _, p := range c.videos {
 		since := max(wanted.at-keyframeSlack, now-c.keyframeInterval)
 		if p != c.stage.shown {
 			since = max(since, c.file.Duration()-maxKeyframeLead) // an older one has been passed over

@@ -49,7 +49,7 @@ type Tool struct {
 	path             string
 	hosts            []string
 	streams, exports chan struct{} // semaphores
-	stream, export   patience
+	stream, export   timeouts
 }
 
 // New returns a Tool. It starts nothing.
@@ -60,8 +60,8 @@ func New(cfg Config) *Tool {
 	return &Tool{
 		path: cfg.Path, hosts: cfg.Hosts,
 		streams: make(chan struct{}, cfg.MaxStreams), exports: make(chan struct{}, 1),
-		stream: patience{read: 20 * time.Second, exit: 5 * time.Second},
-		export: patience{read: 10 * time.Minute, exit: 10 * time.Minute}, // filling a long pause, or moving the index, on a busy machine
+		stream: timeouts{read: 20 * time.Second, exit: 5 * time.Second},
+		export: timeouts{read: 10 * time.Minute, exit: 10 * time.Minute}, // filling a long pause, or moving the index, on a busy machine
 	}
 }
 
@@ -89,7 +89,7 @@ func convert(outputOptions string, last ...string) []string {
 
 // Check encodes a few frames, to find out whether the program runs and has the encoders.
 func (t *Tool) Check(ctx context.Context) error {
-	p, err := start(ctx, job{path: t.path, args: strings.Fields(checkOptions), patience: patience{exit: 30 * time.Second}})
+	p, err := start(ctx, job{path: t.path, args: strings.Fields(checkOptions), timeouts: timeouts{exit: 30 * time.Second}})
 	if err == nil {
 		err = p.Close()
 	}
@@ -118,7 +118,7 @@ func (t *Tool) exportTo(ctx context.Context, webm io.Reader, dst string) error {
 	if err := os.WriteFile(dst, nil, 0o600); err != nil { // ffmpeg would let everybody read it
 		return err
 	}
-	p, err := start(ctx, job{path: t.path, args: convert(exportOptions, "file:"+dst), patience: t.export})
+	p, err := start(ctx, job{path: t.path, args: convert(exportOptions, "file:"+dst), timeouts: t.export})
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (t *Tool) Stream(ctx context.Context, url string) (io.WriteCloser, error) {
 		return nil, ErrBusy
 	}
 	p, err := start(ctx, job{
-		path: t.path, args: convert(streamOptions, append(last, url)...), secrets: secretsOf(url), patience: t.stream,
+		path: t.path, args: convert(streamOptions, append(last, url)...), secrets: secretsOf(url), timeouts: t.stream,
 		release: func() { <-t.streams },
 	})
 	if err != nil {

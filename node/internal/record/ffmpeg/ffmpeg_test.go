@@ -101,14 +101,14 @@ func TestTailHidesASecretThatItCut(t *testing.T) {
 
 func TestStuckProgramIsKilled(t *testing.T) {
 	tool, _ := fake(t, "sleep 600")
-	tool.stream = patience{read: time.Millisecond, exit: time.Millisecond}
+	tool.stream = timeouts{read: time.Millisecond, exit: time.Millisecond}
 	if err := flood(stream(t.Context(), t, tool, streamURL)); !errors.Is(err, errStalled) {
 		t.Errorf("write: %v", err)
 	}
 	if err := stream(t.Context(), t, tool, streamURL).Close(); !errors.Is(err, errHung) {
 		t.Errorf("close: %v", err)
 	}
-	tool.stream = patience{read: time.Hour, exit: time.Hour}
+	tool.stream = timeouts{read: time.Hour, exit: time.Hour}
 	ctx, cancel := context.WithCancel(t.Context())
 	w := stream(ctx, t, tool, streamURL)
 	cancel()

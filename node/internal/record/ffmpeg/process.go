@@ -29,21 +29,21 @@ var (
 // inherited are the variables that ffmpeg gets. The node's others may hold secrets, or name a proxy.
 var inherited = []string{"PATH", "LD_LIBRARY_PATH", "HOME", "TMPDIR", "SSL_CERT_DIR"}
 
-// patience is how long a process may take to read what one Write gives it, and to exit after the end of its input.
-type patience struct{ read, exit time.Duration }
+// timeouts says how long a process may take to read what one Write gives it, and to exit after the end of its input.
+type timeouts struct{ read, exit time.Duration }
 
 // job describes one run of ffmpeg.
 type job struct {
 	path     string
 	args     []string
 	secrets  []string // hidden in its messages
-	patience patience
+	timeouts timeouts
 	release  func() // may be nil; called once, when the process has ended or could not start
 }
 
 // process is a running ffmpeg, and the writer of its input.
 type process struct {
-	patience patience
+	timeouts timeouts
 	stdin    *os.File
 	cancel   context.CancelCauseFunc
 	done     chan struct{}
@@ -52,7 +52,7 @@ type process struct {
 
 func start(ctx context.Context, j job) (*process, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	p := &process{patience: j.patience, cancel: cancel, done: make(chan struct{})}
+	p := &process{timeouts: j.timeouts, cancel: cancel, done: make(chan struct{})}
 	started := make(chan struct{})
 	go func() {
 		defer close(p.done)
@@ -116,7 +116,7 @@ func (p *process) run(ctx context.Context, j job, started chan<- struct{}) error
 
 // Write passes input on. If that fails, the process has ended.
 func (p *process) Write(b []byte) (int, error) {
-	_ = p.stdin.SetWriteDeadline(time.Now().Add(p.patience.read)) // fails only if the write does
+	_ = p.stdin.SetWriteDeadline(time.Now().Add(p.timeouts.read)) // fails only if the write does
 	n, err := p.stdin.Write(b)
 	if err == nil {
 		return n, nil
@@ -132,7 +132,7 @@ func (p *process) Close() error {
 	_ = p.stdin.Close()
 	select {
 	case <-p.done:
-	case <-time.After(p.patience.exit):
+	case <-time.After(p.timeouts.exit):
 		p.kill(errHung)
 	}
 	return p.err

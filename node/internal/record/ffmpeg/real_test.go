@@ -177,7 +177,7 @@ func receive(t *testing.T, front net.Listener, file string) (<-chan struct{}, fu
 func streamTo(t *testing.T, scheme string, front net.Listener) io.WriteCloser {
 	t.Helper()
 	tool := New(Config{Path: "ffmpeg", Hosts: []string{front.Addr().String()}})
-	tool.stream = patience{read: time.Minute, exit: time.Minute} // the input comes faster than in real time
+	tool.stream = timeouts{read: time.Minute, exit: time.Minute} // the input comes faster than in real time
 	return stream(t.Context(), t, tool, scheme+"://"+front.Addr().String()+"/app/hidden-key")
 }
 

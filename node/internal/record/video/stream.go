@@ -21,10 +21,10 @@ const (
 	payloadTypeVP8 = 100
 	clockRate      = 90000
 
-	maxRepair   = 2500 * time.Millisecond
-	minPatience = 250 * time.Millisecond
-	maxPatience = time.Second
-	idleTimeout = 1500 * time.Millisecond
+	maxRepair        = 2500 * time.Millisecond
+	minRepairTimeout = 250 * time.Millisecond
+	maxRepairTimeout = time.Second
+	idleTimeout      = 1500 * time.Millisecond
 
 	// Packets and frames are each limited to 3 s of about 10 Mbit/s.
 	maxBytes   = 4 << 20
@@ -59,20 +59,20 @@ type Stream struct {
 	frames []Frame
 	bytes  int
 
-	receiving    bool // the last packet was VP8
-	closed       bool
-	lastPacket   time.Duration
-	lastKeyframe time.Duration // the arrival of its first packet
-	brokenAt     time.Duration // when playing ended
-	patience     time.Duration
+	receiving     bool // the last packet was VP8
+	closed        bool
+	lastPacket    time.Duration
+	lastKeyframe  time.Duration // the arrival of its first packet
+	brokenAt      time.Duration // when playing ended
+	repairTimeout time.Duration
 }
 
 // NewStream returns a stream that waits for its first keyframe.
 func NewStream() *Stream {
 	return &Stream{
-		packets:  jitter.Buffer[fragment]{MaxPackets: maxPackets, MaxBytes: maxBytes},
-		clock:    jitter.Clock{Rate: clockRate},
-		patience: minPatience,
+		packets:       jitter.Buffer[fragment]{MaxPackets: maxPackets, MaxBytes: maxBytes},
+		clock:         jitter.Clock{Rate: clockRate},
+		repairTimeout: minRepairTimeout,
 	}
 }
 
@@ -105,7 +105,7 @@ func (s *Stream) Push(now time.Duration, h *packet.Header, b []byte) {
 		s.lastKeyframe = now
 	}
 	if blocked && !s.packets.GapBefore(0) {
-		s.patience = min(max(minPatience, s.patience*15/16, (now-blockedSince)*5/4), maxPatience)
+		s.repairTimeout = min(max(minRepairTimeout, s.repairTimeout*15/16, (now-blockedSince)*5/4), maxRepairTimeout)
 	}
 	if s.synced || p.Info.keyframe {
 		s.assemble(now)
@@ -264,5 +264,5 @@ func (s *Stream) WantsKeyframe(now, since time.Duration, screen bool) bool {
 	if len(waiting) == 0 && s.partial.Data != nil {
 		missedSince = s.lastPacket
 	}
-	return now-missedSince >= s.patience
+	return now-missedSince >= s.repairTimeout
 }

@@ -25,7 +25,7 @@ type piece struct {
 // Join writes one finished file that shows all the wall-clock time of the parts, once and in order. It stays with a part
 // as long as it can, and changes to the next at the last keyframe of that which leaves no gap. Time that no part covers
 // is left out. Parts may be joined files, and those with nothing to play are skipped. A damaged cluster becomes silence,
-// and the picture stands until the next keyframe.
+// and the video freezes until the next keyframe.
 func Join(dst File, parts []*io.SectionReader) (Info, []Span, error) {
 	var pieces []piece
 	for i, part := range parts {
@@ -136,7 +136,7 @@ func (j *joiner) copySpan(part io.ReaderAt, clusters []cluster, span Span) error
 			return err
 		}
 		decodable = decodable && len(blocks) > 0
-		// The card with which a part begins would flash between two pictures.
+		// The card with which a part begins would flash between two frames.
 		flashes := i == 0 && span.At > 0 && isLoneKeyframe(blocks, clusters[1:])
 		for _, k := range blocks {
 			switch {

@@ -442,6 +442,6 @@ func TestJoinDoesNotFlashTheCard(t *testing.T) {
 	alone, _ := join(t, b)
 	joined, _ := join(t, record("a", 0, 5*second), b)
 	if !bytes.Contains(alone, []byte("card")) || bytes.Contains(joined, []byte("card")) || !bytes.Contains(joined, []byte("moves")) {
-		t.Error("the card is not left out exactly where a picture precedes it")
+		t.Error("the card is not left out exactly where video precedes it")
 	}
 }
