@@ -210,6 +210,36 @@ func TestBoundRoomIsRecordedOnlyInItsRegion(t *testing.T) {
 	})
 }
 
+func TestRecorderStopsWhenItsRoomIsBoundElsewhere(t *testing.T) {
+	inCluster(t, 1, 0, func(t *testing.T, c *cluster) {
+		c.net.SetDefault(simnet.Link{Delay: 5 * time.Millisecond})
+		for i, region := range []string{"eu", "us"} {
+			c.start(&clusterNode{host: c.net.Host(fmt.Sprint("10.0.0.", i+1)), key: c.newKey(), region: region})
+		}
+		stores := c.giveStores(0, 1)
+		wait(10 * time.Second)
+		host := c.at(0)
+		host.askJibri("start")
+		if !stores[1].has(1) {
+			t.Fatalf("the second node does not record; the status is %q", host.recordingStatus())
+		}
+
+		// The sequencer has not learnt of the binding yet, so it still names the node outside.
+		if err := c.nodes[1].mesh.SetBindings(bindToEU("test")); err != nil {
+			t.Fatal(err)
+		}
+		c.nodes[1].rooms.EnforceBindings()
+		wait(time.Millisecond)
+		if !stores[1].has(0, false) {
+			t.Error("the node outside still records")
+		}
+		wait(time.Minute)
+		if !stores[0].has(1) || !stores[1].has(0, false) || !stores[0].hears(host) {
+			t.Errorf("the recording does not go on in the region alone; the status is %q", host.recordingStatus())
+		}
+	})
+}
+
 // A ticket shows the room as it was when its holder lost the connection, and the recording may have been stopped since.
 func TestReopenedRoomIsRecordedOnlyForItsHost(t *testing.T) {
 	for name, test := range map[string]struct {
