@@ -64,6 +64,7 @@ func (m *mesh) serveStock(home, library string) {
 	files := http.NewServeMux()
 	files.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(stockPage) })
 	files.HandleFunc("GET /lib-jitsi-meet.js", func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, library) })
+	files.Handle("GET /lib-jitsi-meet.e2ee-worker.js", http.FileServer(http.Dir(filepath.Dir(library))))
 	go func() { _ = http.Serve(listener, files) }()
 	m.Cleanup(func() { _ = listener.Close() })
 }
