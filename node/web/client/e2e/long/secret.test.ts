@@ -1,5 +1,6 @@
 /** The secret of an encrypted meeting on its way through homing, logins and frames. */
 import { execFileSync } from 'node:child_process';
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -100,6 +101,41 @@ test('the founder is still encrypted after a login at a provider', async () => {
   const other = await Guest.at('', { site, beside: ann });
   await other.page.goto(way);
   await other.shows('cannot-encrypt', 'Open the whole link.');
+});
+
+test('logins by password and by token keep the meeting encrypted', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'atoll-login-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const [accounts, secretFile, tokenSecret] = [join(folder, 'accounts'), join(folder, 'secret'), 'a secret of the school, long enough'];
+  execFileSync(process.env['ATOLL_BIN']!, ['user', 'add', '--file', accounts, '--shown', 'Ann', 'ann'], { input: 'coral & sand\n' });
+  await writeFile(secretFile, tokenSecret, { mode: 0o600 });
+  const { origin: site } = await start('--login', JSON.stringify({ accounts, tokens: { issuer: 'school', 'secret-file': secretFile } }));
+  const [room, key] = [newRoom(), newKey()];
+
+  const ann = await Guest.at('', { site, room, hash: key, look: { ...LOOKS[0]!, lines: 180 } });
+  const heard = overhear(ann);
+  await ann.page.reload(); // its socket was open before anybody listened
+  await ann.click('join');
+  await ann.click('log-in');
+  await ann.page.keyboard.type('ann');
+  await ann.page.fill('[data-testid=log-in-password]', 'coral & sand');
+  await ann.page.keyboard.press('Enter');
+  await ann.joined();
+
+  const signed = [{ alg: 'HS256' }, { iss: 'school', room: '*', context: { user: { name: 'Bob' } } }].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  const bob = await Guest.at('', { site, room: `${room}?jwt=${signed}.${createHmac('sha256', tokenSecret).update(signed).digest('base64url')}`, hash: key });
+  const heardOfBob = overhear(bob);
+  await bob.page.reload();
+  await bob.click('join');
+  await bob.sees('Ann', LOOKS[0]!.hue);
+  for (const guest of [ann, bob]) {
+    await guest.shows('encrypted');
+    expect(guest.page.url()).toBe(`${site}/${room}#${key}`);
+  }
+  for (const sent of [heard, heardOfBob]) {
+    expect(sent.join('\n')).toContain('urn:atoll:e2ee');
+    expect(sent.join('\n')).not.toContain(secretOf(key));
+  }
 });
 
 test('sites pass the secret to their frames, and their texts are encrypted', async () => {
