@@ -48,7 +48,7 @@ func (c *connectivity) hasOrphans() bool               { return len(c.orphans) >
 // lostCount returns how many of those who are in this room have lost their connection.
 func (c *connectivity) lostCount() (n int) {
 	for id := range c.lost {
-		if !c.roster.isAway(id) {
+		if !c.roster.isAway(id) && !c.roster.isChatOnly(id) {
 			n++
 		}
 	}

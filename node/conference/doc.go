@@ -117,6 +117,7 @@
 // These choices are made where the design is silent:
 //
 //   - A participant is invited once its features are known and somebody else is in the room.
+//   - A client that only chats (node/internal/c2s) is never invited, and is no company for others.
 //   - A session that the client terminated without requesting a restart stays ended until the client joins again. An
 //     occupant may do that, and gets a new session.
 //   - A new session replaces a transport that fails while the stream is alive, and an offer that is not accepted

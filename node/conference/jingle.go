@@ -64,7 +64,7 @@ func (j *jingle) Tick(now time.Time) {
 
 // discoverFeatures learns p's features from the entity capabilities in its presence, or asks the client for them.
 func (j *jingle) discoverFeatures(now time.Time, p *participant, presence *stanza.Element) {
-	if !p.isAway() {
+	if !p.isAway() && !isChatOnly(p.session) {
 		j.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
 	}
 }

@@ -39,14 +39,16 @@ type access struct {
 
 // rights returns what a client may do in the room, and whether login is enabled.
 func (a *access) rights(jid string) (muc.Rights, bool) {
-	if !a.cfg.Login.Active() {
-		return muc.Rights{Open: true, Enter: true}, false
-	}
 	s := a.roster.session(jid)
+	if !a.cfg.Login.Active() {
+		return muc.Rights{Open: true, Enter: true, ChatOnly: isChatOnly(s)}, false
+	}
 	if s == nil {
 		return muc.Rights{}, true
 	}
-	return a.cfg.Login.Rights(s.Person(), localPart(a.jid)), true
+	rights := a.cfg.Login.Rights(s.Person(), localPart(a.jid))
+	rights.ChatOnly = isChatOnly(s)
+	return rights, true
 }
 
 func (a *access) mayEnter(jid string) bool {

@@ -79,6 +79,12 @@ type participant struct {
 	ticket          issuedTicket
 }
 
+// isChatOnly reports whether the client of a session has no media. Such a session cannot move to another node.
+func isChatOnly(s Session) bool {
+	_, ok := s.(interface{ ChatOnly() })
+	return ok
+}
+
 func (p *participant) isAway() bool { return p.place != "" }
 
 func (p *participant) isSuspended() bool { return !p.suspendedAt.IsZero() }

@@ -16,6 +16,7 @@ type remote struct {
 	occupant room.Occupant
 	media    *sfu.Remote
 	away     bool // see [roster.isAway]
+	chatOnly bool
 }
 
 func mucRemote(o room.Occupant) muc.Remote {
@@ -94,6 +95,7 @@ func (rs *remotes) update(now time.Time, m room.Member) {
 func (rs *remotes) syncPlace(r *remote) (changed bool) {
 	o, _ := rs.muc.Occupant(string(r.occupant.Endpoint))
 	changed, r.away = r.away != (o.Place != ""), o.Place != ""
+	r.chatOnly = o.ChatOnly
 	return changed
 }
 

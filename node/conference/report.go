@@ -127,6 +127,9 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var local []ParticipantStatus
 			for _, p := range c.roster.local {
+				if isChatOnly(p.session) {
+					continue
+				}
 				if p.visit == nil || p.visit.isPending { // otherwise its breakout room lists it
 					local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Media: p.hasMedia(), Suspended: p.isSuspended()})
 				}

@@ -37,15 +37,20 @@ func (r *roster) isAway(id room.EndpointID) bool {
 	return r.local[id] != nil && r.local[id].isAway() || r.remote[id] != nil && r.remote[id].away
 }
 
-// present returns the number of participants that are not away.
+// isChatOnly reports whether a participant has no media.
+func (r *roster) isChatOnly(id room.EndpointID) bool {
+	return r.local[id] != nil && isChatOnly(r.local[id].session) || r.remote[id] != nil && r.remote[id].chatOnly
+}
+
+// present returns the number of participants that are not away and can have media.
 func (r *roster) present() (n int) {
 	for _, p := range r.local {
-		if !p.isAway() {
+		if !p.isAway() && !isChatOnly(p.session) {
 			n++
 		}
 	}
 	for _, remote := range r.remote {
-		if !remote.away {
+		if !remote.away && !remote.chatOnly {
 			n++
 		}
 	}

@@ -99,7 +99,7 @@ var broadcasts = Module{
 	},
 
 	Next: func(r Room) time.Time {
-		if CurrentBroadcast(r.State).On && r.IsEncrypted() { // it has merged with an encrypted meeting
+		if CurrentBroadcast(r.State).On && (r.IsEncrypted() || r.OnlyChat) { // it has merged with an encrypted meeting, or is over
 			return Immediately
 		}
 		return time.Time{}

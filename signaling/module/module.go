@@ -163,6 +163,8 @@ type Room struct {
 	Occupants func() []Occupant
 	// KeyHolders yields the same occupants without allocating. It may be nil.
 	KeyHolders iter.Seq[KeyHolder]
+	// OnlyChat says that there are occupants, and that none of them has media: bots have stayed after a meeting.
+	OnlyChat bool
 	// Attendees returns who is or was in the room, in the order of joining.
 	Attendees func(now time.Time) []room.Attendee
 
@@ -189,6 +191,8 @@ type Occupant struct {
 	Moderator   bool
 	// Host and Follower come from its login: it is a moderator in any case, or never by being the first.
 	Host, Follower bool
+	// ChatOnly says that it has no media.
+	ChatOnly bool
 	// Encrypts says that its media is encrypted end to end.
 	Encrypts bool
 	// Check is the check value in its presence ([CheckOf]).

@@ -163,9 +163,14 @@ var recording = Module{
 		if r.IsEncrypted() && isRecorded(r.State) { // it has merged with a meeting in clear
 			return Immediately
 		}
+		if (isRecorded(r.State) || fieldRecordRule.Get(r.State) != 0) && r.OnlyChat {
+			return Immediately
+		}
 		if isRecordRuleDue(r) {
-			if all := r.Occupants(); len(all) > 0 {
-				return all[0].Joined.Clock().Add(recordRuleDelay)
+			for _, o := range r.Occupants() {
+				if !o.ChatOnly {
+					return o.Joined.Clock().Add(recordRuleDelay)
+				}
 			}
 		}
 		return time.Time{}
@@ -175,6 +180,10 @@ var recording = Module{
 		if r.IsEncrypted() {
 			writes, _ := stopRecordings(now, r, Occupant{}, "")
 			return writes
+		}
+		if r.OnlyChat { // the meeting is over, although a bot keeps the room open for the next one
+			writes, _ := stopRecordings(now, r, Occupant{}, "")
+			return append(writes, fieldRecordRule.Set(0))
 		}
 		writes := []room.Write{fieldRecordRule.Set(now.UnixMilli())}
 		if !CurrentRecording(r.State, File).IsActive() {

@@ -70,6 +70,9 @@
 // When login is enabled ([Config].Rights), hosts own the room while they are present, and followers never become its
 // automatic owner. A node describes its client's login in the presence (urn:atoll:login, and Jitsi's identity element).
 //
+// An occupant without media ([Rights].ChatOnly) is marked in its presence, with or without login, and is a follower. It
+// is refused a name (XEP-0172) that another occupant has, with conflict.
+//
 // Rooms are non-anonymous: items carry the real full JID. Owners are affiliations in the room state, by bare JID, and
 // survive a rejoin. A grant of the moderator role alone is a field by nick; it ends when the occupant leaves or is
 // removed, but not when its connection is lost. While no owner is present, one occupant is the automatic owner, without

@@ -75,7 +75,7 @@ func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []
 		return refuseWith(from, st, refusal)
 	}
 	switch {
-	case r.roster.nicks[nick] != nil || r.roster.jids[from] != nil:
+	case r.roster.nicks[nick] != nil || r.roster.jids[from] != nil || r.isNameTaken(o, o.presence):
 		return refuse(from, st, "cancel", "conflict", "")
 	case len(r.roster.order) >= r.cfg.Limits.Occupants:
 		return refuse(from, st, "wait", "service-unavailable", "the room is full")

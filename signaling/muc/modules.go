@@ -21,7 +21,7 @@ func (r *Room) forModules() module.Room {
 	return module.Room{
 		JID: r.cfg.JID, Names: mapper.Mapper{Domain: r.cfg.Domain}, Lobby: r.mainLobby,
 		State: r.state.values, Settings: r.cfg.Settings, Occupants: r.listOccupants, Attendees: r.listAttendees,
-		Recorder: r.cfg.Recorder, RecordRight: r.recordRight, KeyHolders: r.keyHolders, NewSecret: r.cfg.NewSecret, Viewers: r.viewers,
+		Recorder: r.cfg.Recorder, RecordRight: r.recordRight, KeyHolders: r.keyHolders, OnlyChat: r.hasOnlyChat(), NewSecret: r.cfg.NewSecret, Viewers: r.viewers,
 	}
 }
 
@@ -37,7 +37,7 @@ func (r *Room) moduleOccupant(o *occupant) module.Occupant {
 	return module.Occupant{
 		Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
 		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
-		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check,
+		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly,
 	}
 }
 

@@ -45,6 +45,9 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 	if o == nil {
 		return r.join(now, from, nick, st, x, kept, payload)
 	}
+	if o.chatOnly && !bytes.Equal(nickname(payload), nickname(o.presence)) && r.isNameTaken(o, payload) {
+		return refuse(from, st, "cancel", "conflict", "")
+	}
 	if o.isAway() {
 		if refusal := r.RefuseStranger(st); refusal != nil {
 			return answer(from, refusal)

@@ -97,6 +97,7 @@ func (r *Room) updateRemote(now time.Time, o *occupant, x Remote) []Effect {
 func (r *Room) parseRemotePresence(x Remote) ([]byte, credentials) {
 	st := r.parsePresence(x.JID, x.Nick, x.Presence)
 	b := r.parseCredentials(st)
+	b.setChatOnly(st.Child(nsLogin, chatOnlyElement) != nil)
 	b.seat, b.place = seatOf(st), placeOf(st)
 	b.elements = appendSeat(b.elements, b.seat)
 	return append(serialize(sanitize(st)), b.elements...), b

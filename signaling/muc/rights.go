@@ -15,6 +15,8 @@ type Rights struct {
 	Host  bool // is an owner
 	// Follower says that the client never becomes the automatic owner.
 	Follower bool
+	// ChatOnly says that the client has no media. It is a follower too, so that a bot does not keep the role from people.
+	ChatOnly bool
 	// Record and Stream say whether the client may start a recording, and a live stream. Nil leaves it to the role:
 	// moderators may. They differ only for a token, which has a feature for each.
 	Record, Stream *bool
@@ -30,6 +32,7 @@ type Rights struct {
 // may add.
 type credentials struct {
 	host, follower bool
+	chatOnly       bool
 	seat           string // bare JID of its first occupancy, "" when it holds no ticket
 	place          string // see [Occupant].Place
 	elements       []byte
@@ -81,6 +84,7 @@ func (o *occupant) applyRights(rights Rights) bool {
 	case b.follower:
 		b.elements = stanza.New(nsLogin, "login", "as", asFollower).Append(b.elements)
 	}
+	b.setChatOnly(rights.ChatOnly)
 	b.elements = appendSeat(b.elements, b.seat)
 	if slices.Equal(b.elements, o.elements) {
 		return false

@@ -183,7 +183,7 @@ func (r *Room) focusPayload() []byte {
 func (r *Room) export(o *occupant) Occupant {
 	return Occupant{
 		Nick: o.nick, JID: o.jid, Role: r.role(o), Affiliation: r.affiliation(o),
-		Joined: o.joined, Local: o.local, Place: o.place, Presence: o.presence,
+		Joined: o.joined, Local: o.local, Place: o.place, ChatOnly: o.chatOnly, Presence: o.presence,
 	}
 }
 

@@ -33,6 +33,8 @@ type Occupant struct {
 	Joined            room.Time
 	// Local says that this node serves the occupant.
 	Local bool
+	// ChatOnly says that it has no media.
+	ChatOnly bool
 	// Place is the id of the breakout room that it is in, [module.InTransit], or "" if it is in this room.
 	Place string
 	// Presence holds the children that others see. It must not be changed.

@@ -23,7 +23,7 @@ func isServerOnly(c *stanza.Element) bool {
 	switch c.Local {
 	case "identity", "permissions":
 		return true
-	case "login":
+	case "login", chatOnlyElement:
 		return c.Space == nsLogin
 	case "region", "features":
 		return strings.HasPrefix(c.Space, "http://jitsi.org/") || strings.HasPrefix(c.Space, "jitsi:")
