@@ -42,6 +42,7 @@ var engines = map[string]string{
 	"node/login/throttle":        "login rate limits are tested in virtual time",
 	"node/login/rights":          "authorization depends only on the user and the rules",
 	"node/login/token":           "a token is bytes, a key and a time",
+	"node/internal/c2s/gateway":  "which nick a client sees follows from the stanzas alone",
 	"node/internal/replay":       "what a backup path replays follows from the send times alone",
 	"node/internal/shed":         "what a congested link sheds follows from budget and demand alone",
 	"node/internal/ticket":       "a ticket is bytes, a key and a time",

@@ -36,6 +36,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/internal/access"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/internal/c2s"
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/node/internal/dnszone"
@@ -108,6 +109,7 @@ type Node struct {
 	streamProxy *streamproxy.Proxy
 	boshProxy   *streamproxy.BOSH
 	channels    *bridge.Server
+	chat        *c2s.Server // nil without --xmpp
 	rooms       *conference.Rooms
 	media       media.Transports
 	offers      *relay.Offers
@@ -186,6 +188,9 @@ func (n *Node) run(ctx context.Context) {
 			n.access.WatchKeys(n.files)
 			n.files.Run(ctx.Done())
 		},
+	}
+	if n.chat != nil {
+		tasks = append(tasks, n.chat.Run)
 	}
 	if n.dns != nil {
 		tasks = append(tasks, n.zone.Run)

@@ -179,16 +179,16 @@ func (n *Node) openGeoIP() error {
 	return nil
 }
 
-// openListeners opens the HTTP and TURN ports and loads the certificate.
+// openListeners opens the HTTP, XMPP and TURN ports and loads the certificate.
 func (n *Node) openListeners() error {
 	var httpErr, turnErr, certErr error
 	n.listeners, httpErr = listeners.Open(listeners.Config{
-		Network: n.network, HTTP: n.cfg.HTTP, HTTPS: n.cfg.HTTPS, Admin: n.cfg.Admin, Proxies: n.cfg.Proxies, Log: n.log,
+		Network: n.network, HTTP: n.cfg.HTTP, HTTPS: n.cfg.HTTPS, Admin: n.cfg.Admin, XMPP: n.cfg.XMPP, Proxies: n.cfg.Proxies, Log: n.log,
 	})
 	if !n.cfg.TURN.Off {
 		n.relay, turnErr = relay.Listen(n.cfg.TURN.Host, n.cfg.TURN.Port, n.listeners.Addr(listeners.HTTPS).Port())
 	}
-	if !n.cfg.HTTPS.Off && n.certs != nil {
+	if (!n.cfg.HTTPS.Off || !n.cfg.XMPP.Off) && n.certs != nil {
 		var ips []netip.Addr
 		for _, a := range n.cfg.Advertise {
 			ips = append(ips, a.Addr())

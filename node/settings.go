@@ -21,7 +21,7 @@ func CheckData(cfg config.Config) error {
 	if cfg.Secret.IsZero() {
 		needed = append(needed, "secret")
 	}
-	if !cfg.HTTPS.Off && cfg.TLSCert == "" {
+	if (!cfg.HTTPS.Off || !cfg.XMPP.Off) && cfg.TLSCert == "" {
 		needed = append(needed, "selfsigned.pem")
 	}
 	return data.Check(cfg.Data, needed...)

@@ -17,6 +17,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/handover/resume"
 	"github.com/atoll-mesh/atoll/node/internal/access"
 	"github.com/atoll-mesh/atoll/node/internal/admin"
+	"github.com/atoll-mesh/atoll/node/internal/c2s"
 	"github.com/atoll-mesh/atoll/node/internal/diagnosis"
 	"github.com/atoll-mesh/atoll/node/internal/discovery"
 	"github.com/atoll-mesh/atoll/node/internal/drain"
@@ -102,13 +103,18 @@ func (n *Node) wireConferences(ctx context.Context, latencies metrics.Latencies,
 		Instead:   n.streamProxy.Route,
 		Login:     n.login,
 	})
+	if l := n.listeners.XMPP(); l != nil {
+		n.chat = c2s.NewServer(l, c2s.Config{
+			Domain: n.cfg.Domain, TLS: n.certs.STARTTLS(), Login: n.login, Router: router, Limits: n.streams.Limits(), Admit: n.streams.Admit, Log: n.log,
+		})
+	}
 	n.channels = bridge.NewServer(bridge.Config{Lookup: n.rooms.Lookup, Elsewhere: remoteSessions{n}, Version: Version, Log: n.log})
 }
 
 // wireHandover creates the parts that move sessions between nodes: the mover, the resume service and the drainer.
 func (n *Node) wireHandover() {
 	if n.mesh == nil {
-		n.drainer = drain.New(drain.Config{Rooms: n.rooms, RefuseStreams: n.streams.Refuse, Log: n.log})
+		n.drainer = drain.New(drain.Config{Rooms: n.rooms, RefuseStreams: n.refuseStreams, Log: n.log})
 		return
 	}
 	pinSessions := n.cfg.Handover == config.HandoverOff
@@ -128,13 +134,21 @@ func (n *Node) wireHandover() {
 		Mesh: n.mesh, Streams: n.streams, Rooms: n.rooms, Channels: n.channels, Mover: n.mover, Log: n.log,
 	})
 	n.drainer = drain.New(drain.Config{
-		Rooms: n.rooms, RefuseStreams: n.streams.Refuse, Log: n.log,
+		Rooms: n.rooms, RefuseStreams: n.refuseStreams, Log: n.log,
 		Cluster: n.cluster, Mover: n.mover, Announce: n.mesh.SetDraining, PinSessions: pinSessions,
 	})
 	// The mover and the resume service know each other now, so peers may call them.
 	n.mesh.SetMover(n.mover)
 	n.mesh.SetSessions(n.resume)
 	n.mesh.SetRecorder(n.rooms)
+}
+
+// refuseStreams turns new XMPP clients away, and ends the streams that cannot move to another node.
+func (n *Node) refuseStreams() {
+	n.streams.Refuse()
+	if n.chat != nil {
+		n.chat.Drain()
+	}
 }
 
 // wireDiscovery creates the parts that check the node's ports and follow its addresses.
@@ -144,6 +158,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 		HTTPS: portcheck.Listener{Host: n.cfg.HTTPS.Host, Port: n.listeners.Addr(listeners.HTTPS).Port()},
 		Media: portcheck.Listener{Host: n.cfg.Media.Host, Port: publicMediaPort(&n.cfg, n.edge.Addr().Port())},
 		TURN:  portcheck.Listener{Host: n.cfg.TURN.Host, Port: n.relay.Ports().Plain},
+		XMPP:  portcheck.Listener{Host: n.cfg.XMPP.Host, Port: n.listeners.Addr(listeners.XMPP).Port()},
 	}
 	if n.mesh != nil {
 		ports.Gossip = portcheck.Listener{Host: n.cfg.Mesh.Host, Port: n.mesh.Addr().Port()}
@@ -197,7 +212,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	sources := metrics.Sources{
 		Node: string(n.name), Region: n.cfg.Region, Version: Version,
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Streams: n.streams.Stats, Channels: n.channels.Stats,
-		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current,
+		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, Settings: n.cfg.Modules,

@@ -64,14 +64,6 @@ type listener struct {
 }
 
 func (c *Config) checkListeners(bad map[string]bool, report report) {
-	for _, part := range []struct {
-		name string
-		addr Addr
-	}{{"xmpp", c.XMPP}} {
-		if c.Given(part.name) && !part.addr.Off {
-			report(part.name, "not implemented", "off")
-		}
-	}
 	if len(c.DNS) > 0 && c.Domain == localhost && len(c.Join) == 0 && !bad["domain"] {
 		report("dns", "the DNS server needs a domain", "--domain NAME as well")
 	}
@@ -90,7 +82,7 @@ func (c *Config) checkListeners(bad map[string]bool, report report) {
 	if c.Media.Off {
 		report("media", "the media port cannot be off", "host:port or :port")
 	}
-	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}}
+	tcp := []listener{{"http", c.HTTP}, {"https", c.HTTPS}, {"admin", c.Admin}, {"mesh", c.Mesh}, {"turn", c.TURN}, {"xmpp", c.XMPP}}
 	udp := []listener{{"media", c.Media}, {"mesh", c.Mesh}, {"turn", c.TURN}}
 	for _, a := range c.DNS {
 		tcp, udp = append(tcp, listener{"dns", a}), append(udp, listener{"dns", a})
@@ -122,7 +114,7 @@ func (c *Config) checkTLS(report report) {
 	c.readable("tls-cert", c.TLSCert, report)
 	c.readable("tls-key", c.TLSKey, report)
 	c.warnIfWorldReadable(c.where("tls-key"), c.TLSKey)
-	if c.TLSCert != "" && c.HTTPS.Off {
+	if c.TLSCert != "" && c.HTTPS.Off && c.XMPP.Off {
 		c.Warnings = append(c.Warnings, c.where("tls-cert")+": not used, --https is off")
 	}
 }

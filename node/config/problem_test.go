@@ -124,15 +124,13 @@ func TestLongValuesAreCutInMessages(t *testing.T) {
 	}
 }
 
-func TestUnimplementedListeners(t *testing.T) {
-	for flag, value := range map[string]string{"xmpp": ":5222"} {
-		got := problems(t, []string{"--" + flag, value}, home)
-		if diff := cmp.Diff([]string{"--" + flag + ": not implemented; want off"}, got); diff != "" {
-			t.Error(diff)
-		}
-		if got := problems(t, []string{"--" + flag, "off"}, home); got != nil {
-			t.Errorf("--%s off: %q", flag, got)
-		}
+func TestXMPPListener(t *testing.T) {
+	if got := problems(t, []string{"--xmpp", ":5222"}, home); got != nil {
+		t.Errorf("--xmpp :5222: %q", got)
+	}
+	got := problems(t, []string{"--xmpp", ":8080"}, home)
+	if diff := cmp.Diff([]string{"--xmpp: :8080 is already used by --http; want another port"}, got); diff != "" {
+		t.Error(diff)
 	}
 }
 

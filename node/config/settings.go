@@ -193,7 +193,7 @@ var settings = append([]setting{
 		accessor: list(func(c *Config) *[]Prefix { return &c.TURNPeers }, parsePrefix),
 	}, {
 		name: "xmpp", placeholder: addrPlaceholder, defaultValue: "off",
-		help:     "XMPP over TCP with STARTTLS; not implemented, must be off",
+		help:     "listener for ordinary XMPP clients and bots, on TCP with STARTTLS, such as :5222",
 		accessor: single(func(c *Config) *Addr { return &c.XMPP }, ParseAddr),
 	}, {
 		name: "mesh", placeholder: addrPlaceholder, defaultValue: ":7946",

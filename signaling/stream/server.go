@@ -116,6 +116,17 @@ func (s *Server) tooOften(w http.ResponseWriter) {
 // Busy reports whether half of what sessions share is in use: no more of them should be sent much at once.
 func (s *Server) Busy() bool { return s.reserve.free.Load() < int64(s.limits.ReserveBytes)/2 }
 
+// Limits returns the server's limits, with the defaults filled in.
+func (s *Server) Limits() Limits { return s.limits }
+
+// Admit counts a connection to another port against the connect rate of its address, and returns what counts as that address.
+func (s *Server) Admit(from netip.Addr) (network netip.Prefix, ok bool) {
+	if ok = s.addresses.allow(time.Now(), from); !ok {
+		s.stats.refused.Add(1)
+	}
+	return networkOf(from), ok
+}
+
 // Refuse has the server open no streams any more but for those who resume a session.
 func (s *Server) Refuse() {
 	s.mu.Lock()

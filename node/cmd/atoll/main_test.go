@@ -111,7 +111,7 @@ func TestCommandLine(t *testing.T) {
 		"check warns":        {[]string{"check", "--admin", ":9090"}, 0, "see the warnings", "atoll: warning: --admin: :9090 can be reached"},
 		"check of bad flags": {[]string{"check", "--http", "x", "--nope"}, exitUsage, "", "atoll: --nope: unknown flag; want one of `atoll run --help`\natoll: --http: \"x\" is not a valid address; want host:port, :port or off\n"},
 		"run with bad flags": {[]string{"run", "--http", "x", "--log=loud"}, exitUsage, "", "atoll: --http: \"x\" is not a valid address; want host:port, :port or off\natoll: --log: \"loud\" is not a log level; want debug, info, warn or error\n"},
-		"run, not built":     {[]string{"run", "--xmpp=:5222"}, exitUsage, "", "atoll: --xmpp: not implemented; want off\n"},
+		"run, port twice":    {[]string{"run", "--xmpp=:8080"}, exitUsage, "", "atoll: --xmpp: :8080 is already used by --http; want another port\n"},
 		"status of nobody":   {[]string{"status", "--admin", "127.0.0.1:1"}, exitFailure, "", "atoll: no node answers at 127.0.0.1:1: "},
 		"status of nowhere":  {[]string{"status", "--admin", "off"}, exitFailure, "", "not an address to connect to"},
 	}

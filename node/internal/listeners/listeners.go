@@ -1,5 +1,5 @@
-// Package listeners owns the HTTP, HTTPS and admin ports of a node and the servers on them. It limits the number of connections, applies the
-// PROXY protocol, and resets connections to addresses that the machine has lost.
+// Package listeners owns the HTTP, HTTPS, admin and XMPP ports of a node, and the HTTP servers on them. It limits the number of connections, applies
+// the PROXY protocol, and resets connections to addresses that the machine has lost.
 package listeners
 
 import (
@@ -37,12 +37,14 @@ const (
 	HTTP  Name = "http"
 	HTTPS Name = "https"
 	Admin Name = "admin"
+	XMPP  Name = "xmpp"
 )
 
 // Config holds the addresses to listen on.
 type Config struct {
 	Network            member.Network
 	HTTP, HTTPS, Admin config.Addr
+	XMPP               config.Addr
 	Proxies            []netip.Prefix // trusted to send a PROXY header
 	Log                *slog.Logger
 }
@@ -50,7 +52,8 @@ type Config struct {
 // Set is the open listeners of a node. It is set up by one goroutine, and is safe for concurrent use from [Set.Serve] on.
 type Set struct {
 	cfg      Config
-	ports    []*port
+	ports    []*port // those with an HTTP server
+	xmpp     *port
 	limited  []*web.LimitedListener
 	rejected atomic.Uint64
 	serving  sync.WaitGroup
@@ -67,7 +70,7 @@ type port struct {
 // Open opens every listener that is not off. The error names each that failed; the set then holds the others and must be closed.
 func Open(cfg Config) (*Set, error) {
 	s := &Set{cfg: cfg}
-	return s, errors.Join(s.open(HTTP, cfg.HTTP), s.open(HTTPS, cfg.HTTPS), s.open(Admin, cfg.Admin))
+	return s, errors.Join(s.open(HTTP, cfg.HTTP), s.open(HTTPS, cfg.HTTPS), s.open(Admin, cfg.Admin), s.open(XMPP, cfg.XMPP))
 }
 
 func (s *Set) open(name Name, addr config.Addr) error {
@@ -85,8 +88,20 @@ func (s *Set) open(name Name, addr config.Addr) error {
 	} else {
 		p.listener = s.WrapPublic(l)
 	}
-	s.ports = append(s.ports, p)
+	if name == XMPP {
+		s.xmpp = p
+	} else {
+		s.ports = append(s.ports, p)
+	}
 	return nil
+}
+
+// XMPP returns the listener for XMPP over TCP, or nil if it is off. Whoever serves it closes it.
+func (s *Set) XMPP() net.Listener {
+	if s.xmpp == nil {
+		return nil
+	}
+	return s.xmpp.listener
 }
 
 // WrapPublic gives a listener the connection limit, the PROXY protocol and the resets of the public listeners.
@@ -101,6 +116,9 @@ func (s *Set) limit(l net.Listener, maxConns int) net.Listener {
 }
 
 func (s *Set) find(name Name) *port {
+	if name == XMPP {
+		return s.xmpp
+	}
 	for _, p := range s.ports {
 		if p.name == name {
 			return p
@@ -109,7 +127,7 @@ func (s *Set) find(name Name) *port {
 	return nil
 }
 
-// Names returns the listeners that are open.
+// Names returns the HTTP listeners that are open.
 func (s *Set) Names() (names []Name) {
 	for _, p := range s.ports {
 		names = append(names, p.name)
@@ -197,5 +215,8 @@ func (s *Set) Shutdown(ctx context.Context) error {
 func (s *Set) Close() {
 	for _, p := range s.ports {
 		_ = p.listener.Close() // the error that aborted the start is the one to report
+	}
+	if s.xmpp != nil {
+		_ = s.xmpp.listener.Close()
 	}
 }

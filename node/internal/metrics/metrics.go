@@ -73,6 +73,8 @@ type Sources struct {
 	Recordings  func() archive.Stats
 	CanRecord   func() bool // set with Recordings
 	LiveStreams func() int
+	// TCPSessions counts the clients of --xmpp.
+	TCPSessions func() int
 }
 
 // group is a set of related metrics, and a section of the reference.

@@ -99,6 +99,7 @@ func registerMedia(r registry, s Sources) {
 func registerSignalling(r registry, s Sources) {
 	r.gauge("atoll_sockets", "Open XMPP WebSockets.", func() int { return s.Streams().Sockets })
 	r.gauge("atoll_streams", "XMPP sessions, including suspended ones.", func() int { return s.Streams().Sessions })
+	r.gauge("atoll_xmpp_tcp_sessions", "Clients that are logged in at the port of --xmpp.", s.TCPSessions)
 	r.gauge("atoll_streams_suspended", "XMPP sessions that have lost their WebSocket and can be resumed.", func() int { return s.Streams().Suspended })
 	r.counter("atoll_stream_messages_received_total", "WebSocket messages received from XMPP clients.", func() uint64 { return s.Streams().MessagesIn })
 	r.counter("atoll_stream_messages_sent_total", "WebSocket messages sent to XMPP clients.", func() uint64 { return s.Streams().MessagesOut })

@@ -15,8 +15,8 @@ type Listener struct {
 
 // Listeners are all public listeners of a node.
 type Listeners struct {
-	HTTP, HTTPS, Media, TURN, Gossip, Links Listener
-	DNS                                     []Listener
+	HTTP, HTTPS, Media, TURN, XMPP, Gossip, Links Listener
+	DNS                                           []Listener
 }
 
 // Port is one port of this node and the probe that checks it.
@@ -49,6 +49,7 @@ func (c *Checker) ports() (all []Port) {
 	add("media", "UDP", "--media", l.Media, forClients, reach.ICE, "")
 	add("turn", "UDP", "--turn", l.TURN, forClients, reach.STUN, "")
 	add("turn", "TCP", "--turn", l.TURN, forClients, reach.TCP, "")
+	add("xmpp", "TCP", "--xmpp", l.XMPP, forClients, reach.TCP, "")
 	for _, dns := range l.DNS {
 		add("dns", "UDP", "--dns", dns, forClients, reach.DNS, "")
 		add("dns", "TCP", "--dns", dns, forClients, reach.TCP, "")

@@ -33,7 +33,7 @@ type Config struct {
 // Service holds the certificates of a node. After [Service.Open] has returned, it is safe for concurrent use.
 type Service struct {
 	cfg   Config
-	store *cert.Store // nil without HTTPS
+	store *cert.Store // nil without HTTPS and XMPP
 }
 
 // New returns a service without a certificate, as a node without HTTPS needs it.
@@ -68,7 +68,14 @@ func (s *Service) Open(addresses []netip.Addr) (*tls.Config, error) {
 	return config, nil
 }
 
-// Current returns the certificate for browsers, or nil without HTTPS.
+// STARTTLS returns the configuration for XMPP over TCP, which presents the certificate for browsers. It needs [Service.Open] first.
+func (s *Service) STARTTLS() *tls.Config {
+	config := s.store.TLS()
+	config.NextProtos = nil
+	return config
+}
+
+// Current returns the certificate for browsers, or nil without HTTPS and XMPP.
 func (s *Service) Current() *tls.Certificate {
 	if s.store == nil {
 		return nil
