@@ -1,12 +1,12 @@
 package compose
 
 import (
-	_ "embed"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
 	"github.com/atoll-mesh/atoll/node/internal/record/timeline"
 	"github.com/atoll-mesh/atoll/node/internal/record/video"
+	stagecard "github.com/atoll-mesh/atoll/node/internal/stage"
 )
 
 const (
@@ -25,12 +25,7 @@ const (
 	maxStageChanges  = 64
 )
 
-// card is a plain dark keyframe, made by
-//
-//	ffmpeg -f lavfi -i color=c=0x16181d:s=1280x720 -frames:v 1 -c:v libvpx -crf 10 -qmin 10 -qmax 10 -f rawvideo card.vp8
-//
-//go:embed card.vp8
-var card []byte
+var card = stagecard.Card
 
 // videoSource is a camera or a screen in a slot.
 type videoSource struct {

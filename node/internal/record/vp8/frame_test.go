@@ -11,7 +11,7 @@ import (
 )
 
 func card(t testing.TB) []byte {
-	b, err := os.ReadFile("../compose/card.vp8")
+	b, err := os.ReadFile("../../stage/card.vp8")
 	if err != nil {
 		t.Fatal(err)
 	}
