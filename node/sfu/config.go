@@ -74,8 +74,14 @@ type payloadTypes struct {
 	audio   uint8 // Opus payload type
 }
 
-// defaultPayloadTypes is the offer to Jitsi clients. All rooms that use it share this table.
-var defaultPayloadTypes = newPayloadTypes([]Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}})
+// The offer to Jitsi clients.
+var (
+	DefaultFormats    = []Format{{111, Opus, 0}, {100, VP8, 96}, {101, VP9, 97}, {107, H264, 99}, {41, AV1, 42}}
+	DefaultExtensions = packet.Extensions{AudioLevel: 1, SendTime: 3, TransportSeq: 5, Dependency: 11}
+)
+
+// defaultPayloadTypes is shared by all rooms that use it.
+var defaultPayloadTypes = newPayloadTypes(DefaultFormats)
 
 func newPayloadTypes(offered []Format) *payloadTypes {
 	all := new(payloadTypes)
@@ -102,7 +108,7 @@ func (c *Config) settings() *settings {
 		s.payloadTypes = newPayloadTypes(c.Formats)
 	}
 	if s.extensions == (packet.Extensions{}) {
-		s.extensions = packet.Extensions{AudioLevel: 1, SendTime: 3, TransportSeq: 5, Dependency: 11}
+		s.extensions = DefaultExtensions
 	}
 	if s.rand == nil {
 		s.rand = secureRand

@@ -85,6 +85,18 @@ func (r *Room) JoinLocal(now time.Time, id room.EndpointID, out Egress) *Partici
 	return p
 }
 
+// JoinSignaled is Join for a receiver that has been told the SSRCs of its first audio and video slot beforehand, as in
+// an SDP answer. Those that are 0 are drawn.
+func (r *Room) JoinSignaled(now time.Time, id room.EndpointID, out Egress, audio, video room.Encoding) *Participant {
+	p := r.add(now, id, out, false)
+	p.usedSSRCs[audio.SSRC], p.usedSSRCs[video.SSRC], p.usedSSRCs[video.RTX] = true, true, true
+	p.audio.assignment.Add("")
+	p.video.assignment.Add("")
+	p.audio.slots, p.video.slots = []*slot{p.newSlotOn(room.Audio, audio)}, []*slot{p.newSlotOn(room.Video, video)}
+	r.pending = append(r.pending, r.assign(now, p)...)
+	return p
+}
+
 func (r *Room) join(now time.Time, id room.EndpointID, out Egress, plain bool) *Participant {
 	p := r.add(now, id, out, plain)
 	r.pending = append(r.pending, r.assign(now, p)...)

@@ -27,8 +27,16 @@ func (b *slotTable) slot(name room.SourceName) *slot {
 
 // newSlot creates a slot and registers it with the packet side.
 func (p *Participant) newSlot(k room.Kind) *slot {
-	s := &slot{down: &p.down, kind: k, ssrc: p.newSSRC(), rtxSeq: p.settings.firstSeq()}
-	if k == room.Video {
+	return p.newSlotOn(k, room.Encoding{})
+}
+
+// newSlotOn is newSlot with given SSRCs. Those that are 0 are drawn.
+func (p *Participant) newSlotOn(k room.Kind, e room.Encoding) *slot {
+	if e.SSRC == 0 {
+		e.SSRC = p.newSSRC()
+	}
+	s := &slot{down: &p.down, kind: k, ssrc: e.SSRC, rtx: e.RTX, rtxSeq: p.settings.firstSeq()}
+	if k == room.Video && e.RTX == 0 {
 		s.rtx = p.newSSRC()
 	}
 	s.currentLayer.Store(none)
