@@ -3,6 +3,7 @@ package node
 import (
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/rtc"
+	"github.com/atoll-mesh/atoll/node/internal/whep"
 )
 
 // wireSDP creates the server behind WHIP and WHEP.
@@ -11,4 +12,10 @@ func (n *Node) wireSDP() {
 		Name: n.name, Domain: n.cfg.Domain, Edge: n.edge, Peers: cluster.PeerClient{View: n.cluster}, Log: n.log,
 		Candidates: n.media.Candidates, ICEServers: n.offers.Services, Place: n.placement.Redirect,
 	}))
+}
+
+// newWHEP creates the endpoint for viewers.
+func (n *Node) newWHEP() *rtc.Endpoint {
+	service := whep.Service{Rooms: n.rooms, Login: n.login, Drained: n.drainer.Done()}
+	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Egress, MaxSessions: n.cfg.MaxViewers, Accept: service.Accept})
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/status"
 	"github.com/atoll-mesh/atoll/node/internal/streamproxy"
 	"github.com/atoll-mesh/atoll/node/internal/tlscert"
+	"github.com/atoll-mesh/atoll/node/internal/whep"
 	"github.com/atoll-mesh/atoll/node/mesh"
 	"github.com/atoll-mesh/atoll/node/web"
 	"github.com/atoll-mesh/atoll/signaling/bridge"
@@ -185,6 +186,7 @@ func (n *Node) wireDiscovery(hasPeers bool) {
 func (n *Node) wireHTTP(latencies metrics.Latencies) {
 	proxyDiagnostics := new(proxy.Diagnostics)
 	httpsPort := publicHTTPSPort(&n.cfg, n.listeners.Addr(listeners.HTTPS).Port())
+	viewers := n.newWHEP()
 	n.public = newPublicHandler(web.Config{
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Origins: n.cfg.Origins, Login: n.access.Methods(), Codecs: codecNames(), Client: n.cfg.Client,
 		Proxies: n.cfg.Proxies, ClientHeaderKey: n.streamProxy.ClientHeaderKey, HTTPPort: n.cfg.HTTP.Port, HTTPSPort: httpsPort,
@@ -199,6 +201,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Login:      n.login,
 		Challenge:  n.acme,
 		Recordings: n.recordings,
+		WHEP:       whep.WithScopes(viewers),
 		Health: func() error {
 			if n.drainer.Started() {
 				return errDraining
@@ -213,6 +216,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Node: string(n.name), Region: n.cfg.Region, Version: Version,
 		Rooms: n.rooms, Latencies: latencies, Listeners: n.listeners, Edge: n.edge.Stats, Streams: n.streams.Stats, Channels: n.channels.Stats,
 		LoginRefusals: n.login.Refusals, Draining: n.cluster.Draining, Certificate: n.certs.Current, TCPSessions: n.chat.Sessions,
+		Viewers: viewers.Len, Audiences: n.rooms.AudienceCounters(),
 	}
 	facts := &diagnosis.Collector{
 		Name: n.name, Domain: n.cfg.Domain, Join: n.cfg.Join, Origins: n.cfg.Origins, Settings: n.cfg.Modules,

@@ -130,6 +130,7 @@ func (c *Conference) tearDown() {
 	c.exchange.abandon()
 	c.observer.abandon()
 	c.recordings.abandon()
+	c.viewers.abandon()
 	c.participants.health.report(0)
 	func() {
 		defer c.supervisor.contain() // without this message, the mesh answers the other nodes' next digest with one

@@ -68,7 +68,7 @@ func (c *capture) tick(now time.Time) {
 // update follows the occupants and the speaker.
 func (c *capture) update(now time.Time) {
 	rs := c.room
-	recorded, excluded := c.splitOccupants()
+	recorded, excluded := splitOccupants(rs.replica, rs.roster, rs.peers, wire.RecordingVersion)
 	if !slices.Equal(excluded, c.excluded) || c.names == nil {
 		c.excluded = excluded
 		rs.effects.applySFU(now, rs.sfu.SetAudioSubscription(now, c.endpoint, sfu.AudioSubscription{Exclude: excluded}))
@@ -86,17 +86,16 @@ func (c *capture) update(now time.Time) {
 	}
 }
 
-// splitOccupants leaves out whose node is too old to tell them of the recording, and whose media is encrypted end to
-// end, which would be loud noise.
-func (c *capture) splitOccupants() (recorded []room.Occupant, excluded []room.SourceName) {
-	rs := c.room
-	for _, m := range rs.replica.Occupants() {
-		switch isTold := m.Node == rs.self || rs.peers.version(m.Node) >= wire.RecordingVersion; {
+// splitOccupants leaves out whose node is too old to tell them of a recording or broadcast, and whose media is
+// encrypted end to end, which would be loud noise.
+func splitOccupants(replica *room.Replica, roster *roster, peers *peers, minVersion int) (recorded []room.Occupant, excluded []room.SourceName) {
+	for _, m := range replica.Occupants() {
+		switch isTold := roster.local[m.Endpoint] != nil || peers.version(m.Node) >= minVersion; {
 		case !isTold || muc.Encrypts(m.Presence):
 			for _, s := range m.Sources {
 				excluded = append(excluded, s.Name)
 			}
-		case !rs.roster.isAway(m.Endpoint):
+		case !roster.isAway(m.Endpoint):
 			recorded = append(recorded, m.Occupant)
 		}
 	}

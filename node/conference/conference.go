@@ -70,6 +70,7 @@ type Conference struct {
 	timers       []timer
 	observer     observer
 	recordings   recordings
+	viewers      viewers
 	viewerCount  viewerCount
 }
 
@@ -143,7 +144,7 @@ func (c *Conference) sleepTime(now time.Time) time.Duration {
 	if deadline, waiting := c.replication.opening.waitingForPeers(); waiting {
 		return max(deadline.Sub(now), time.Millisecond)
 	}
-	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.recordings.isHolding() && !c.exchange.receiving()
+	idle := len(c.roster.local) == 0 && c.participants.pending() == 0 && !c.isHolding() && !c.exchange.receiving()
 	if idle && !c.participants.departures.inProgress(now) {
 		return time.Hour
 	}
@@ -154,11 +155,14 @@ func (c *Conference) sleepTime(now time.Time) time.Duration {
 	return max(next.Sub(now), time.Millisecond)
 }
 
+// isHolding reports whether a recording or viewers keep this node in the room.
+func (c *Conference) isHolding() bool { return c.recordings.isHolding() || c.viewers.isHolding() }
+
 // mayClose reports whether the room is empty and no other node depends on it.
 func (c *Conference) mayClose(now time.Time) bool {
 	p := &c.participants
 	empty := p.sessions.isEmpty() && c.replication.opening.isOpen() && p.pending() == 0
-	needed := c.exchange.handingOff(now, empty && !c.recordings.isHolding()) || p.departures.inProgress(now) || c.recordings.isHolding()
+	needed := c.exchange.handingOff(now, empty && !c.isHolding()) || p.departures.inProgress(now) || c.isHolding()
 	return empty && (!needed || p.sessions.isStopping())
 }
 
@@ -171,6 +175,7 @@ func (c *Conference) shutdown(now time.Time) {
 	c.replication.tickets.Tick(now)
 	c.replication.tickets.issueFinal(now)
 	c.recordings.shutdown(now)
+	c.viewers.shutdown(now)
 	c.participants.sessions.stop(now)
 }
 

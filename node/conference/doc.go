@@ -18,14 +18,15 @@
 // # Structure
 //
 // The Conference itself only runs the loop (conference.go) and dispatches the engines' effects (effects.go) and the
-// frames of other nodes (frame.go). The state belongs to five groups of parts:
+// frames of other nodes (frame.go). The state belongs to six groups of parts:
 //
 //   - participants: local XMPP sessions, Jingle sessions and transports, bridge channels, connectivity, hand-over,
 //     the lobby and breakout rooms;
 //   - replication: room state, remote occupants, commands to the sequencer, chat history, tickets, confirmations;
 //   - exchange: media subscriptions between nodes;
 //   - modules: the vetoes of room modules (signaling/module) on media, and their enforcement for older nodes;
-//   - recordings: the choice of their nodes, and this node's receivers for them.
+//   - recordings: the choice of their nodes, and this node's receivers for them;
+//   - viewers: their admission and count, and the feed of their audience.
 //
 // Each part declares what it needs of the others in its fields. parts.go connects them and lists their timers. Effects
 // are applied depth first: whatever an effect causes is applied before the next effect of its batch.
@@ -92,6 +93,17 @@
 //
 // Occupants of a node that is too old to tell them of the recording are left out, and so are those who encrypt their
 // media end to end. Breakout rooms are not recorded.
+//
+// # Broadcasts
+//
+// Viewers are no occupants. [Rooms.Watch] admits one by the login's rules and the room state, and the admission is
+// revoked when either would refuse it, when the room is empty, and when the node has reached no participant for 10 s.
+// A node with viewers joins the room as a recorder does. Its SFU sends the stage and the microphones once to their
+// audience (node/internal/audience), which serves them outside the loop. A broadcast counts as company, with or without
+// viewers, and leaves out the same occupants as a recording.
+//
+// A viewer must not be told that a far room is empty. If the directory or the room's nodes have not answered when the
+// conference opens, viewers wait for them until it is 3 s old.
 //
 // # Operators
 //

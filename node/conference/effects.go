@@ -105,13 +105,13 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 		case room.Send:
 			r.peers.send(e.To, wire.Replica{Room: c.jid, Message: e.Message})
 		case room.Appeared:
-			c.recordings.rosterChanged()
+			c.rosterChanged()
 			r.remotes.add(now, room.Member(e))
 		case room.Changed:
-			c.recordings.rosterChanged()
+			c.rosterChanged()
 			r.remotes.update(now, room.Member(e))
 		case room.Vanished:
-			c.recordings.rosterChanged()
+			c.rosterChanged()
 			c.observer.vanished(e.Removal)
 			r.remotes.remove(now, e.Removal)
 		case room.Groupchat:
@@ -135,6 +135,11 @@ func (c *Conference) applyReplica(now time.Time, effects []room.Effect) {
 	}
 }
 
+func (c *Conference) rosterChanged() {
+	c.recordings.rosterChanged()
+	c.viewers.rosterChanged()
+}
+
 // applySFU signals the SFU's decisions to the participants, and only then lets the signalled media flow.
 func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 	if len(effects) == 0 {
@@ -149,6 +154,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 			c.roster.send(e.To, videoMap(e))
 		case sfu.AudioMap:
 			c.recordings.mapped(e.To, e.Mapped)
+			c.viewers.audioMapped(e.To, e.Mapped)
 			c.roster.send(e.To, audioMap(e))
 		case sfu.Forwarded:
 			c.roster.send(e.To, bridge.ForwardedSources{Sources: e.Sources})
@@ -164,6 +170,7 @@ func (c *Conference) applySFU(now time.Time, effects []sfu.Effect) {
 			c.replication.speakers.announceDominant(e)
 			c.exchange.setSpeaker(e.Endpoint)
 			c.recordings.setSpeaker(e.Endpoint)
+			c.viewers.setSpeaker(e.Endpoint)
 			c.muc.SetSpeaker(now, string(e.Endpoint))
 			c.roster.broadcast(nil, bridge.DominantSpeakerEndpointChangeEvent{Dominant: e.Endpoint, Previous: e.Previous})
 		case sfu.Announce:

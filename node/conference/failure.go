@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
+
+	"github.com/atoll-mesh/atoll/node/internal/audience"
 )
 
 // mediaConnectTimeout is how long media may take to connect before a participant counts as being without media.
@@ -35,6 +37,7 @@ type mediaCounters struct {
 	failed            [numFailures]atomic.Uint64
 	unreachableStreak atomic.Int64 // Unreachable failures since a session last connected
 	packets           packetCounters
+	audiences         audience.Counters
 }
 
 func (m *mediaCounters) addFailure(f Failure) {

@@ -21,6 +21,7 @@ type headcount struct {
 		terminate(now time.Time, p *participant, reason string)
 	}
 	recordings interface{ isActive() bool }
+	viewers    interface{ isBroadcasting() bool }
 
 	aloneSince time.Time
 	loneEnded  bool // media has ended because nobody was left to talk to
@@ -30,9 +31,9 @@ func (h *headcount) hasCompany() bool { return h.aloneSince.IsZero() && !h.loneE
 
 func (h *headcount) participantJoined() { h.loneEnded = false }
 
-// count returns the number of those who are in this room. A recording counts as one of them.
+// count returns the number of those who are in this room. A recording or a broadcast counts as one of them.
 func (h *headcount) count() int {
-	if h.recordings.isActive() {
+	if h.recordings.isActive() || h.viewers.isBroadcasting() {
 		return h.roster.present() + 1
 	}
 	return h.roster.present()

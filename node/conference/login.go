@@ -91,7 +91,10 @@ func (a *access) refreshAll(now time.Time) {
 
 // RefreshRights re-evaluates everybody's rights after the rules have changed.
 func (r *Rooms) RefreshRights() {
-	r.postToAll(func(c *Conference, now time.Time) { c.participants.access.refreshAll(now) })
+	r.postToAll(func(c *Conference, now time.Time) {
+		c.participants.access.refreshAll(now)
+		c.viewers.refreshRights()
+	})
 }
 
 // Occupied finds out whether the meeting of a room has an occupant at any node. It calls answer once, from any goroutine.

@@ -24,12 +24,13 @@ type opening struct {
 	peers   *peers
 	state   interface{ updateSequencer() }
 
-	open      bool
-	held      []task
-	enteredAt time.Time                     // when the directory was asked; zero after stateTimeout
-	deadline  time.Time                     // when the room opens regardless; zero until the directory has answered
-	awaited   map[identity.Name]bool        // holders that have not sent their occupants yet
-	digests   map[identity.Name]room.Digest // the room state that each holder has
+	open       bool
+	unanswered bool // the directory has not answered in time, so the room may exist elsewhere
+	held       []task
+	enteredAt  time.Time                     // when the directory was asked; zero after stateTimeout
+	deadline   time.Time                     // when the room opens regardless; zero until the directory has answered
+	awaited    map[identity.Name]bool        // holders that have not sent their occupants yet
+	digests    map[identity.Name]room.Digest // the room state that each holder has
 }
 
 func (o *opening) isOpen() bool { return o.open }
@@ -63,6 +64,7 @@ func (o *opening) claimed(now time.Time, known bool, state []byte) {
 	case len(state) > 0 && err == nil:
 		o.effects.applyReplica(now, o.replica.Adopt(now, states))
 	case !known:
+		o.unanswered = now.Sub(o.enteredAt) >= openTimeout
 		o.muc.SetCreatedHere(true)
 		o.effects.applyReplica(now, o.replica.Create(now, randomHex(16)))
 	}

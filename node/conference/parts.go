@@ -88,6 +88,7 @@ func newConference(r *Rooms, jid, id string) *Conference {
 	}
 	c.observer = newObserver(c)
 	wireRecordings(c)
+	wireViewers(c)
 	c.viewerCount = viewerCount{env: c.env, muc: c.muc, replica: c.replica, effects: c, peers: &c.replication.peers}
 	c.timers = listTimers(c)
 	cfg.Mesh.Enter(jid, meshRoom{c})
@@ -122,6 +123,7 @@ func listTimers(c *Conference) []timer {
 		&p.absentees,
 		&p.topology,
 		&c.recordings,
+		&c.viewers,
 		&c.viewerCount,
 		timerFuncs{tick: p.stats.collect},
 		&p.forwarding,
@@ -183,7 +185,7 @@ func wireMedia(c *Conference) {
 		headcount: &p.headcount, sources: &p.sources, forwarding: &p.forwarding, state: &r.state,
 	}
 	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
-	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle, recordings: &c.recordings}
+	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle, recordings: &c.recordings, viewers: &c.viewers}
 	p.forwarding = forwarding{sfu: c.sfu, roster: c.roster, effects: c}
 	p.channels = channels{
 		env: c.env, roster: c.roster, peers: &r.peers,
@@ -227,14 +229,14 @@ func wireReplication(c *Conference) {
 	r.opening = opening{muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, state: &r.state, enteredAt: time.Now()}
 	r.state = roomState{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
-		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings, viewerCount: &c.viewerCount,
+		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings, viewers: &c.viewers, viewerCount: &c.viewerCount,
 	}
 	r.confirmations = confirmations{env: c.env, muc: c.muc, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
 		channelAccess: &p.channelAccess, headcount: &p.headcount, standby: &p.standby, speakers: &r.speakers, exchange: c.exchange,
 	}
-	r.speakers = speakers{env: c.env, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, recordings: &c.recordings}
+	r.speakers = speakers{env: c.env, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, recordings: &c.recordings, viewers: &c.viewers}
 	r.commands = commands{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers, pending: make(map[uint64]*command),
 	}
@@ -253,6 +255,15 @@ func wireRecordings(c *Conference) {
 	c.recordings = recordings{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
 		opening: &r.opening, state: &r.state, headcount: &p.headcount, connectivity: &p.connectivity, supervisor: c.supervisor,
+	}
+}
+
+func wireViewers(c *Conference) {
+	p, r := &c.participants, &c.replication
+	c.viewers = viewers{
+		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c, peers: &r.peers,
+		opening: &r.opening, state: &r.state, headcount: &p.headcount, connectivity: &p.connectivity, supervisor: c.supervisor,
+		counters: &c.rooms.media.audiences, count: &c.viewerCount, admitted: make(map[*Admission]struct{}),
 	}
 }
 

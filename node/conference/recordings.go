@@ -153,12 +153,7 @@ func (r *recording) hasFailed(now time.Time) bool {
 
 // reachesParticipants is false at a node that is cut off. Its silent file would pass for the whole recording.
 func (rs *recordings) reachesParticipants(now time.Time) bool {
-	for id, r := range rs.roster.remote {
-		if since := rs.connectivity.unservedSince(id, r.node); since.IsZero() || now.Sub(since) < isolationTimeout {
-			return true
-		}
-	}
-	return len(rs.roster.local) > 0
+	return rs.roster.isReached(now, rs.connectivity.unservedSince, isolationTimeout)
 }
 
 // shutdown ends the captures because the node stops. The recording may go on at other nodes, or after a restart.

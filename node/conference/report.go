@@ -93,6 +93,7 @@ func (c *Conference) report(now time.Time) Report {
 		upstreams[u.Source] = u
 	}
 	for _, s := range c.sfu.Report(now) {
+		s.Relays = slices.DeleteFunc(s.Relays, func(node string) bool { return node == feedRelay })
 		entry := SourceReport{SourceReport: s}
 		if node, ok := c.exchange.origin(s.Name); ok {
 			entry.Node = string(node)

@@ -57,6 +57,16 @@ func (r *roster) present() (n int) {
 	return n
 }
 
+// isReached reports whether any participant is here, or has been served by its node within the timeout.
+func (r *roster) isReached(now time.Time, unservedSince func(room.EndpointID, identity.Name) time.Time, timeout time.Duration) bool {
+	for id, remote := range r.remote {
+		if since := unservedSince(id, remote.node); since.IsZero() || now.Sub(since) < timeout {
+			return true
+		}
+	}
+	return len(r.local) > 0
+}
+
 func (r *roster) has(id room.EndpointID) bool { return r.local[id] != nil || r.remote[id] != nil }
 
 // session returns the stream of a local participant or a caller, or nil.

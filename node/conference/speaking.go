@@ -24,6 +24,7 @@ type speakers struct {
 	effects    effectSink
 	peers      *peers
 	recordings interface{ isCapturing() bool }
+	viewers    interface{ isFeeding() bool }
 
 	deciding bool // this node has announced a dominant speaker
 }
@@ -53,7 +54,7 @@ func (s *speakers) announceDominant(e sfu.Dominant) {
 // resignIfDeaf leaves the decision to the other nodes when the sequencer receives no audio, because all its clients
 // are in breakout rooms or in the lobby.
 func (s *speakers) resignIfDeaf(time.Time) {
-	if !s.deciding || s.recordings.isCapturing() {
+	if !s.deciding || s.recordings.isCapturing() || s.viewers.isFeeding() {
 		return
 	}
 	for _, p := range s.roster.local {

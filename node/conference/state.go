@@ -13,15 +13,15 @@ import (
 // roomState keeps the MUC, the replica and the directory in agreement about the room state and the local occupants.
 type roomState struct {
 	*env
-	muc           *muc.Room
-	replica       *room.Replica
-	roster        *roster
-	effects       effectSink
-	expected      interface{ count() int }
-	standby       interface{ pushRecords(time.Time, *participant) }
-	lobby         interface{ Waiting() int }
-	confirmations interface{ copied(sum uint32) }
-	recordings    interface {
+	muc                 *muc.Room
+	replica             *room.Replica
+	roster              *roster
+	effects             effectSink
+	expected            interface{ count() int }
+	standby             interface{ pushRecords(time.Time, *participant) }
+	lobby               interface{ Waiting() int }
+	confirmations       interface{ copied(sum uint32) }
+	recordings, viewers interface {
 		stateChanged(time.Time)
 		isHolding() bool
 	}
@@ -45,7 +45,7 @@ func (s *roomState) isWeighty(key string) bool {
 
 // register tells the directory that this node holds the room, and gives it the room state.
 func (s *roomState) register() {
-	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.recordings.isHolding() {
+	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.recordings.isHolding() && !s.viewers.isHolding() {
 		return
 	}
 	header := wire.AppendHeader(nil, []room.State{s.replica.Snapshot()})
@@ -84,6 +84,7 @@ func (s *roomState) changed(now time.Time, keys []string) {
 	}
 	s.syncMUC(now)
 	s.recordings.stateChanged(now)
+	s.viewers.stateChanged(now)
 	s.viewerCount.stateChanged(now)
 	if slices.ContainsFunc(s.cfg.Modules.Schema.Restricting(), func(key string) bool { return slices.Contains(keys, key) }) {
 		s.standby.pushRecords(now, nil) // with an older record, occupants would face the new restriction after a crash

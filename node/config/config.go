@@ -83,6 +83,7 @@ type Config struct {
 	Recordings  Recordings
 	FFmpeg      string   // the program; "": off
 	StreamHosts []string // host or host:port of the allowed RTMP servers, lower case
+	MaxViewers  int
 
 	// Warnings are problems that do not prevent the start.
 	Warnings []string

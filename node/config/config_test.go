@@ -97,6 +97,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		"--webhook-url", "https://a.example/hook", "--webhook-secret-file", write(t, "whsec", webhookSecret, 0o600),
 		"--recordings", bucketURL, "--recordings-s3-region", "auto", "--recordings-s3-access-key", "id", "--recordings-s3-secret-key-file", write(t, "s3", "k", 0o600),
 		"--recordings-max-age", "30d", "--recordings-max-size", "1TB", "--recordings-link-lifetime", "1d", "--ffmpeg", write(t, "ffmpeg", "", 0o700), "--stream-hosts", "a.example",
+		"--max-viewers", "50",
 		"--regions", `{"rooms": {"name": "board", "region": "eu"}}`,
 		"--web", filepath.Dir(write(t, "index.html", "", 0o600)),
 		"--login", `{"accounts": "`+geo+`"}`,

@@ -312,6 +312,10 @@ var settings = append([]setting{
 		help:     "RTMP and RTMPS servers that meetings may be streamed to; needs --ffmpeg",
 		accessor: list(func(c *Config) *[]string { return &c.StreamHosts }, parseStreamHost),
 	}, {
+		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000",
+		help:     "viewers of all broadcasts that this node serves at once (see deploy/broadcasts.md)",
+		accessor: single(func(c *Config) *int { return &c.MaxViewers }, parseViewers),
+	}, {
 		name: "log", placeholder: "debug|info|warn|error", defaultValue: "info", reload: reloadValue,
 		help:     "log level; logs are JSON unless standard error is a terminal",
 		accessor: single(level, parseLevel),

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"net/url"
+	"strconv"
 	"strings"
 )
 
@@ -46,6 +47,14 @@ func parseLevel(text string) (slog.Level, error) {
 		return slog.LevelError, nil
 	}
 	return 0, invalid(fmt.Sprintf("%q is not a log level", text), "debug, info, warn or error")
+}
+
+func parseViewers(text string) (int, error) {
+	n, err := strconv.ParseUint(text, 10, 32)
+	if err != nil || n > 1_000_000 {
+		return 0, invalid(fmt.Sprintf("%q is not a number of viewers", text), "0 to 1000000, such as 2000")
+	}
+	return int(n), nil
 }
 
 func parseText(text string) (string, error) { return text, nil }

@@ -16,6 +16,7 @@ import (
 	"github.com/atoll-mesh/atoll/node/conference"
 	"github.com/atoll-mesh/atoll/node/edge"
 	"github.com/atoll-mesh/atoll/node/handover/resume"
+	"github.com/atoll-mesh/atoll/node/internal/audience"
 	"github.com/atoll-mesh/atoll/node/internal/listeners"
 	"github.com/atoll-mesh/atoll/node/internal/record/archive"
 	"github.com/atoll-mesh/atoll/node/internal/webhook"
@@ -60,6 +61,8 @@ type Sources struct {
 	Channels      func() bridge.Stats
 	LoginRefusals func(rights.Reason) uint64
 	Draining      func() bool
+	Viewers       func() int
+	Audiences     *audience.Counters
 	// Certificate returns the certificate of the HTTPS listener, or nil without one.
 	Certificate func() *tls.Certificate
 
@@ -88,6 +91,7 @@ var groups = []group{
 	{"Node", "", registerNode},
 	{"Rooms and participants", "", registerRooms},
 	{"Media", "`direction` is seen from the node.", registerMedia},
+	{"Broadcasts", "", registerBroadcasts},
 	{"Signalling", "", registerSignalling},
 	{"Login", "The counters stay at 0 without a `login` section. [Login](login.md) explains the reasons.", registerLogin},
 	{"Certificate", "Only with an HTTPS listener.", registerCertificate},

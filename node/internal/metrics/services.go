@@ -88,6 +88,17 @@ func registerWebhooks(r registry, s Sources) {
 	})
 }
 
+func registerBroadcasts(r registry, s Sources) {
+	if s.Viewers == nil {
+		return
+	}
+	r.gauge("atoll_viewers", "Viewers at this node, including those that are connecting. `--max-viewers` limits them.", s.Viewers)
+	r.counter("atoll_viewer_packets_total", "RTP packets sent to viewers.", s.Audiences.Packets.Load)
+	r.counter("atoll_viewer_bytes_total", "Bytes of RTP sent to viewers.", s.Audiences.Bytes.Load)
+	r.counter("atoll_viewer_keyframe_requests_total", "Keyframes requested for viewers, after merging.", s.Audiences.KeyframeRequests.Load)
+	r.counter("atoll_viewer_dropped_packets_total", "Packets that a group of viewers missed because the node is overloaded.", s.Audiences.Dropped.Load)
+}
+
 func registerRecordings(r registry, s Sources) {
 	if s.LiveStreams != nil {
 		r.gauge("atoll_live_streams", "Live streams that this node sends.", s.LiveStreams)

@@ -1,0 +1,286 @@
+package conference
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/identity"
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/internal/audience"
+	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+)
+
+const (
+	// distantRoomTimeout is how long after a conference has started its viewers wait for the occupants of far nodes.
+	distantRoomTimeout = 3 * time.Second
+	// viewerIsolationTimeout is how long viewers stay at a node that reaches no participant. It outlasts a failover.
+	viewerIsolationTimeout = 10 * time.Second
+)
+
+// The reasons why [Rooms.Watch] refuses, besides those of [module.AdmitViewer].
+var (
+	ErrViewerLogin = errors.New("the login does not allow watching this room")
+	ErrEncrypted   = errors.New("the meeting is encrypted end to end")
+)
+
+// Viewer is who asks to watch a broadcast.
+type Viewer struct {
+	Person string // the logged-in user, or "" for a guest
+	Secret string // the viewer key, the room's password, or ""
+}
+
+// Admission is a viewer's right to watch. It keeps the room open at this node until it is released.
+type Admission struct {
+	viewer   Viewer
+	rooms    *Rooms
+	jid      string
+	verdict  chan error
+	audience *audience.Audience
+	revoked  context.Context
+	revoke   context.CancelFunc
+	released atomic.Bool
+}
+
+// Audience returns where the viewer gets the broadcast.
+func (a *Admission) Audience() *audience.Audience { return a.audience }
+
+// Revoked is done when the viewer has to be disconnected.
+func (a *Admission) Revoked() context.Context { return a.revoked }
+
+// Release says that the viewer has left.
+func (a *Admission) Release() {
+	if !a.released.Swap(true) {
+		a.revoke()
+		a.rooms.postToRoom(a.jid, func(c *Conference, _ time.Time) { delete(c.viewers.admitted, a) })
+	}
+}
+
+// Watch admits a viewer to the broadcast of a room, which is given by its bare JID.
+func (r *Rooms) Watch(ctx context.Context, jid string, v Viewer) (*Admission, error) {
+	if !r.cfg.mayWatch(v, jid) {
+		r.cfg.Login.Denied(v.Person, localPart(jid))
+		return nil, ErrViewerLogin
+	}
+	a := &Admission{viewer: v, rooms: r, jid: jid, verdict: make(chan error, 1)}
+	a.revoked, a.revoke = context.WithCancel(context.WithoutCancel(ctx))
+	aborted, err := r.request(jid, true, whenOpen(func(c *Conference, now time.Time) { c.viewers.request(now, a) }))
+	if err == nil {
+		select {
+		case err = <-a.verdict:
+		case <-aborted:
+			err = errAborted
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+	}
+	if err != nil {
+		a.Release()
+		return nil, fmt.Errorf("admit a viewer: %w", err)
+	}
+	return a, nil
+}
+
+// AudienceCounters returns what this node has sent to viewers.
+func (r *Rooms) AudienceCounters() *audience.Counters { return &r.media.audiences }
+
+func (cfg *Config) mayWatch(v Viewer, jid string) bool {
+	return cfg.Login == nil || !cfg.Login.Active() || cfg.Login.Rights(v.Person, localPart(jid)).Enter
+}
+
+// viewers admits the viewers of this node, and runs the feed of their audience (feed.go) while there are any.
+type viewers struct {
+	*env
+	muc        *muc.Room
+	sfu        *sfu.Room
+	replica    *room.Replica
+	roster     *roster
+	effects    effectSink
+	peers      *peers
+	supervisor *supervisor
+	opening    *opening
+	counters   *audience.Counters
+	count      *viewerCount
+	state      interface {
+		register()
+		version() uint64
+	}
+	headcount    interface{ update(time.Time) }
+	connectivity interface {
+		unservedSince(room.EndpointID, identity.Name) time.Time
+	}
+
+	broadcast module.Broadcast
+	waiting   []*Admission // for the occupants of far nodes
+	admitted  map[*Admission]struct{}
+	checked   uint64 // the version of the room state that they have passed
+	feed      *feed
+	speaker   room.EndpointID
+	stopping  bool
+}
+
+func (vs *viewers) isBroadcasting() bool { return vs.broadcast.On }
+
+// isHolding reports whether this node stays in the room without participants of its own.
+func (vs *viewers) isHolding() bool { return len(vs.admitted)+len(vs.waiting) > 0 }
+
+func (vs *viewers) isFeeding() bool { return vs.feed != nil }
+
+func (vs *viewers) stateChanged(now time.Time) {
+	before := vs.broadcast
+	vs.broadcast = module.CurrentBroadcast(vs.replica)
+	if vs.broadcast.On != before.On {
+		vs.headcount.update(now)
+	}
+}
+
+func (vs *viewers) request(now time.Time, a *Admission) {
+	if !vs.awaitsOccupants(now) {
+		vs.decide(now, a)
+		return
+	}
+	vs.waiting = append(vs.waiting, a)
+	if vs.opening.unanswered && len(vs.waiting) == 1 {
+		vs.state.register() // the directory tells a holder of the others, however late
+	}
+}
+
+// awaitsOccupants reports whether the room may only seem empty, because it has opened before far nodes have answered.
+func (vs *viewers) awaitsOccupants(now time.Time) bool {
+	o := vs.opening
+	isYoung := o.isRecent() && now.Sub(o.enteredAt) < distantRoomTimeout
+	isIncomplete := o.unanswered && !vs.broadcast.On || vs.roster.size() == 0 && (o.unanswered || len(vs.peers.holders) > 0)
+	return isYoung && isIncomplete && !vs.stopping
+}
+
+func (vs *viewers) decide(now time.Time, a *Admission) {
+	err := vs.refusal(now)
+	if err == nil {
+		err = vs.muc.AdmitViewer(a.viewer.Secret)
+	}
+	if err == nil && !vs.cfg.mayWatch(a.viewer, vs.jid) { // the rules may have changed while it waited
+		err = ErrViewerLogin
+	}
+	if err == nil && !a.released.Load() {
+		vs.admitted[a] = struct{}{}
+		if vs.feed == nil {
+			vs.feed = vs.startFeed(now)
+			vs.state.register()
+		}
+		a.audience = vs.feed.audience
+	}
+	a.verdict <- err
+}
+
+// refusal returns why nobody may watch at this node.
+func (vs *viewers) refusal(now time.Time) error {
+	switch {
+	case vs.stopping:
+		return errNoRoom
+	case vs.cfg.refusal(vs.jid) != "":
+		return errWrongRegion
+	case vs.isBreakout() || !vs.roster.isReached(now, vs.connectivity.unservedSince, viewerIsolationTimeout):
+		return module.ErrNoBroadcast
+	case vs.muc.IsEncrypted():
+		return ErrEncrypted
+	case !vs.broadcast.On:
+		return module.ErrNoBroadcast
+	}
+	return nil
+}
+
+func (vs *viewers) Next(now time.Time) time.Time {
+	if vs.isHolding() {
+		return now.Add(tickInterval)
+	}
+	return time.Time{}
+}
+
+func (vs *viewers) Tick(now time.Time) {
+	if len(vs.waiting) > 0 && !vs.awaitsOccupants(now) {
+		for _, a := range vs.waiting {
+			vs.decide(now, a)
+		}
+		vs.waiting = nil
+	}
+	vs.waiting = slices.DeleteFunc(vs.waiting, func(a *Admission) bool { return a.released.Load() })
+	if vs.feed == nil {
+		return
+	}
+	vs.readmit(now)
+	if len(vs.admitted) == 0 {
+		vs.feed.stop(now)
+		vs.feed, vs.count.local = nil, 0
+		return
+	}
+	vs.feed.tick(now)
+	vs.count.local = vs.feed.audience.Size()
+}
+
+// readmit revokes the admissions that would not be given any more.
+func (vs *viewers) readmit(now time.Time) {
+	if vs.refusal(now) != nil || vs.feed.audience.IsClosed() {
+		vs.revoke(func(Viewer) bool { return true })
+	}
+	if version := vs.state.version(); version != vs.checked {
+		vs.checked = version
+		refused := make(map[string]bool) // thousands share a secret
+		vs.revoke(func(v Viewer) bool {
+			if _, known := refused[v.Secret]; !known {
+				refused[v.Secret] = vs.muc.AdmitViewer(v.Secret) != nil
+			}
+			return refused[v.Secret]
+		})
+	}
+}
+
+func (vs *viewers) refreshRights() {
+	vs.revoke(func(v Viewer) bool { return !vs.cfg.mayWatch(v, vs.jid) })
+}
+
+func (vs *viewers) revoke(matches func(Viewer) bool) {
+	for a := range vs.admitted {
+		if matches(a.viewer) {
+			a.revoke()
+			delete(vs.admitted, a)
+		}
+	}
+}
+
+// shutdown disconnects the viewers because the node stops.
+func (vs *viewers) shutdown(now time.Time) {
+	vs.stopping = true
+	vs.Tick(now)
+}
+
+// abandon is shutdown after a panic. It calls none of the engines.
+func (vs *viewers) abandon() {
+	vs.revoke(func(Viewer) bool { return true })
+	if vs.feed != nil {
+		vs.feed.audience.Close()
+	}
+}
+
+// rosterChanged is called for the occupants of other nodes. The replica's version shows the changes of local ones.
+func (vs *viewers) rosterChanged() {
+	if vs.feed != nil {
+		vs.feed.outdated = true
+	}
+}
+
+func (vs *viewers) setSpeaker(id room.EndpointID) {
+	vs.speaker = id
+	vs.rosterChanged()
+}
+
+// audioMapped passes on the slots of a receiver that is the feed.
+func (vs *viewers) audioMapped(to room.EndpointID, slots []sfu.Mapping) {
+	if to == feedEndpoint && vs.feed != nil {
+		vs.feed.audience.SetMicrophones(slots)
+	}
+}
