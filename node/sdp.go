@@ -4,7 +4,14 @@ import (
 	"github.com/atoll-mesh/atoll/node/internal/cluster"
 	"github.com/atoll-mesh/atoll/node/internal/rtc"
 	"github.com/atoll-mesh/atoll/node/internal/whep"
+	"github.com/atoll-mesh/atoll/node/internal/whip"
 )
+
+// newWHIP creates the endpoint for encoders.
+func (n *Node) newWHIP() *rtc.Endpoint {
+	service := whip.Service{Rooms: n.rooms, Draining: n.drainer.Begun()}
+	return n.sdp.Load().NewEndpoint(rtc.EndpointConfig{Direction: rtc.Ingest, MaxSessions: whip.MaxEncoders, Accept: service.Accept})
+}
 
 // wireSDP creates the server behind WHIP and WHEP.
 func (n *Node) wireSDP() {

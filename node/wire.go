@@ -199,6 +199,7 @@ func (n *Node) wireHTTP(latencies metrics.Latencies) {
 		Homing:     n.placement,
 		Bindings:   n.placement,
 		Login:      n.login,
+		WHIP:       n.newWHIP(),
 		Challenge:  n.acme,
 		Recordings: n.recordings,
 		WHEP:       whep.WithScopes(viewers),

@@ -105,6 +105,12 @@
 // A viewer must not be told that a far room is empty. If the directory or the room's nodes have not answered when the
 // conference opens, viewers wait for them until it is 3 s old.
 //
+// # Encoders
+//
+// An encoder ([Rooms.JoinEncoder]) is a participant with a transport but without a stream or a Jingle session. The
+// conference writes its presence, applies a moderator's mute to its sources, and removes it when its stream key is
+// replaced. It receives nothing, has no standby and cannot be handed over.
+//
 // # Operators
 //
 // The sequencer ends a meeting or removes a participant for the operator ([Rooms.Intervene]), and every node reports

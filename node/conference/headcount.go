@@ -75,7 +75,7 @@ func (h *headcount) endLoneSession(now time.Time) {
 	h.aloneSince, h.loneEnded = time.Time{}, true
 	alone := h.count() < 2
 	for id, p := range h.roster.local {
-		if alone || !h.connectivity.isLost(id) {
+		if p.encoder() == nil && (alone || !h.connectivity.isLost(id)) { // an encoder cannot be invited again
 			h.jingle.terminate(now, p, "expired")
 		}
 	}

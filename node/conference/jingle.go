@@ -35,6 +35,7 @@ type jingle struct {
 		set(now time.Time, p *participant, signalled []room.Source)
 	}
 	forwarding interface{ subscribeAudio(time.Time, *participant) }
+	encoders   interface{ mute(*Encoder, room.Kind) }
 	state      interface{ publish(time.Time, *participant) }
 }
 
@@ -64,7 +65,7 @@ func (j *jingle) Tick(now time.Time) {
 
 // discoverFeatures learns p's features from the entity capabilities in its presence, or asks the client for them.
 func (j *jingle) discoverFeatures(now time.Time, p *participant, presence *stanza.Element) {
-	if !p.isAway() && !isChatOnly(p.session) {
+	if !p.isAway() && !isChatOnly(p.session) && p.encoder() == nil {
 		j.applyFocus(now, p, p.focus.Joined(now, focus.ParseCaps(presence)))
 	}
 }
@@ -78,13 +79,24 @@ func (j *jingle) handleIQ(now time.Time, e muc.FocusIQ) {
 // handleRemoteMute mutes a local participant for a moderator at another node.
 func (j *jingle) handleRemoteMute(now time.Time, f wire.Order) {
 	if target := j.roster.local[f.Target]; target != nil {
-		j.applyFocus(now, target, target.focus.Mute(f.Kind, f.Desktop, j.jid+"/"+string(f.Actor)))
+		j.muteFor(now, j.jid+"/"+string(f.Actor), target, f.Kind, f.Desktop)
 	}
+}
+
+// muteFor mutes p for a moderator.
+func (j *jingle) muteFor(now time.Time, actor string, p *participant, kind room.Kind, desktop bool) {
+	if e := p.encoder(); e != nil {
+		j.encoders.mute(e, kind)
+		return
+	}
+	j.applyFocus(now, p, p.focus.Mute(kind, desktop, actor))
 }
 
 // mute tells p's client that it may not send a source any more.
 func (j *jingle) mute(now time.Time, p *participant, s room.Source) {
-	j.applyFocus(now, p, p.focus.Mute(s.Name.Kind(), s.VideoType == room.Desktop, ""))
+	if p.encoder() == nil {
+		j.applyFocus(now, p, p.focus.Mute(s.Name.Kind(), s.VideoType == room.Desktop, ""))
+	}
 }
 
 // signalSources sends source-add and source-remove to participants in plain signalling mode.
@@ -234,7 +246,7 @@ func (j *jingle) applyFocus(now time.Time, p *participant, effects []focus.Effec
 			j.headcount.update(now)
 		case focus.MuteRequest:
 			if target := j.roster.local[room.EndpointID(e.Target)]; target != nil {
-				j.applyFocus(now, target, target.focus.Mute(e.Kind, e.Desktop, e.Actor))
+				j.muteFor(now, e.Actor, target, e.Kind, e.Desktop)
 			} else if r := j.roster.remote[room.EndpointID(e.Target)]; r != nil {
 				j.peers.send(r.node, wire.Order{
 					Room: j.jid, Actor: p.endpoint, Target: r.occupant.Endpoint, Kind: e.Kind, Desktop: e.Desktop,

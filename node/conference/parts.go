@@ -25,6 +25,7 @@ type participants struct {
 
 	jingle        jingle
 	sources       localSources
+	encoders      encoders
 	headcount     headcount
 	forwarding    forwarding
 	channelAccess channelAccess
@@ -107,6 +108,7 @@ func listTimers(c *Conference) []timer {
 		&p.channels,
 		&c.modules,
 		timerFuncs{c.muc.Next, func(now time.Time) { c.applyMUC(now, c.muc.Tick(now)) }},
+		&p.encoders,
 		timerFuncs{c.replica.Next, func(now time.Time) { c.applyReplica(now, c.replica.Tick(now)) }},
 		c.exchange,
 		&p.departures,
@@ -182,7 +184,11 @@ func wireMedia(c *Conference) {
 	p.jingle = jingle{
 		env: c.env, sfu: c.sfu, roster: c.roster, effects: c, peers: &r.peers, channelAccess: &p.channelAccess,
 		counters: &c.rooms.media, supervisor: c.supervisor, mailbox: c.mailbox, post: c.post,
-		headcount: &p.headcount, sources: &p.sources, forwarding: &p.forwarding, state: &r.state,
+		headcount: &p.headcount, sources: &p.sources, forwarding: &p.forwarding, state: &r.state, encoders: &p.encoders,
+	}
+	p.encoders = encoders{
+		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c,
+		sessions: &p.sessions, jingle: &p.jingle, sources: &p.sources, state: &r.state, recordings: &c.recordings,
 	}
 	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
 	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle, recordings: &c.recordings, viewers: &c.viewers}

@@ -128,7 +128,7 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var local []ParticipantStatus
 			for _, p := range c.roster.local {
-				if isChatOnly(p.session) {
+				if isChatOnly(p.session) || p.encoder() != nil { // they cannot be moved
 					continue
 				}
 				if p.visit == nil || p.visit.isPending { // otherwise its breakout room lists it

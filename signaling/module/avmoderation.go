@@ -83,6 +83,18 @@ var avModeration = Module{
 	},
 }
 
+// Approval returns a value that changes whenever a moderator approves the sender of a source for its media type, or
+// asks it to unmute. It is "" without an approval.
+func Approval(state room.Reader, source room.Source) string {
+	m := videoModeration
+	if source.Name.Kind() == room.Audio {
+		m = audioModeration
+	} else if source.VideoType == room.Desktop {
+		m = screenModeration
+	}
+	return m.approval.Of(string(source.Name.Endpoint())).Get(state)
+}
+
 func (m moderation) rules() []room.Rule {
 	return []room.Rule{m.field.Rule(), m.actor.Rule(), m.approval.Rule()}
 }

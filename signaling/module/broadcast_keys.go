@@ -33,6 +33,11 @@ func IsStreamKey(state room.Reader, token string) bool {
 	return matches(StreamKey(state), token) && StoredCheck(state) == ""
 }
 
+// ReplaceStreamKey returns the writes that disconnect all encoders.
+func ReplaceStreamKey(now time.Time, r Room) []room.Write {
+	return ensureKeys(now, r, fieldStreamKey.Key)
+}
+
 func currentKey(state room.Reader, field room.Field[key]) string {
 	k := field.Get(state)
 	if endedSince(state, time.UnixMilli(k.Since)) {

@@ -88,6 +88,9 @@ func (r *Room) parseAdminItem(o *occupant, item *stanza.Element, earlier []admin
 	} else if c.bare == "" || c.role != "" {
 		return c, &refusal{"cancel", "item-not-found", ""}
 	}
+	if (c.role == roleModerator || c.affiliation == affOwner) && r.isEncoder(c.bare) {
+		return c, &refusal{"cancel", "not-allowed", "an encoder cannot moderate"}
+	}
 	if c.role != "" {
 		return c, r.checkRoleChange(o, c, earlier)
 	}

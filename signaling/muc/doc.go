@@ -73,6 +73,9 @@
 // An occupant without media ([Rights].ChatOnly) is marked in its presence, with or without login, and is a follower. It
 // is refused a name (XEP-0172) that another occupant has, with conflict.
 //
+// An encoder ([EncoderJID]) passes login, password and lobby, because its node has checked the stream key. It cannot open
+// a room or moderate one. Its kick replaces the stream key.
+//
 // Rooms are non-anonymous: items carry the real full JID. Owners are affiliations in the room state, by bare JID, and
 // survive a rejoin. A grant of the moderator role alone is a field by nick; it ends when the occupant leaves or is
 // removed, but not when its connection is lost. While no owner is present, one occupant is the automatic owner, without

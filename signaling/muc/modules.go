@@ -181,7 +181,11 @@ func (r *Room) countPlaces(occupants []*occupant) int {
 }
 
 func (r *Room) applicant(o *occupant) module.Applicant {
-	return module.Applicant{Occupant: r.moduleOccupant(o), Knows: o.knowsPassword, Asks: func(string) bool { return false }}
+	a := module.Applicant{Occupant: r.moduleOccupant(o), Knows: o.knowsPassword, Asks: func(string) bool { return false }}
+	if r.isEncoder(o.jid) { // its stream key is a moderator's invitation
+		a.Affiliation, a.Knows = affMember, func(string) bool { return true }
+	}
+	return a
 }
 
 func (r *Room) veto(m *module.Module, a module.Applicant) *module.Refusal {

@@ -100,6 +100,7 @@ func (r *Room) parseRemotePresence(x Remote) ([]byte, credentials) {
 	b.setChatOnly(st.Child(nsLogin, chatOnlyElement) != nil)
 	b.seat, b.place = seatOf(st), placeOf(st)
 	b.elements = appendSeat(b.elements, b.seat)
+	b.follower = b.follower || r.isEncoder(x.JID)
 	return append(serialize(sanitize(st)), b.elements...), b
 }
 

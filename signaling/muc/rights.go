@@ -47,6 +47,9 @@ const (
 )
 
 func (r *Room) rights(jid string) Rights {
+	if r.isEncoder(jid) {
+		return Rights{Enter: true, Follower: true}
+	}
 	if r.cfg.Rights == nil {
 		return Rights{Open: true, Enter: true}
 	}

@@ -155,6 +155,7 @@ func (r *Room) Tick(now time.Time) []Effect {
 			effects = r.drop(effects, now, o, departure{cause: Gone})
 		}
 	}
+	effects = r.replaceStreamKey(effects, now)
 	effects = r.tickModules(r.updateAutoOwner(now, r.reveal(now, effects)), now)
 	return r.finish(r.sendSummaries(effects, now))
 }
@@ -162,6 +163,7 @@ func (r *Room) Tick(now time.Time) []Effect {
 // Next returns when [Room.Tick] is due, or the zero time for never.
 func (r *Room) Next() time.Time {
 	next := earlier(earlier(r.moderator.Next(), r.vacancy.until), r.nextModuleDeadline())
+	next = earlier(next, r.encoderKickedAt)
 	for _, o := range r.pendingMoves() {
 		next = earlier(next, o.moveDeadline)
 	}

@@ -37,6 +37,7 @@ type Room struct {
 	autoOwnerChanges   []string // nicks that gained or lost that role since the last announcement
 	vacancy            vacancy
 	rolesDirtySince    time.Time // since when the role of an occupant who moved here awaits its check
+	encoderKickedAt    time.Time // zero unless the stream key is due to be replaced
 	lastStamp          room.Time // used when [Config].Stamp is nil
 	writes             []room.Write
 	claim              *Claim      // of the client whose stanza is being applied

@@ -192,6 +192,9 @@ func (r *Room) appoint(nick string, moderator bool) {
 // putKick ends an occupancy at every node. It deletes the oldest kicks when there are too many.
 func (r *Room) putKick(now time.Time, o *occupant, actor, reason string) {
 	kick := room.Kick{At: max(r.stamp(now), o.joined), Actor: room.EndpointID(actor), Reason: reason}
+	if r.isEncoder(o.jid) {
+		r.encoderKickedAt = now
+	}
 	for _, nick := range o.nicks() {
 		r.put(room.FieldKick.Of(nick).Set(kick))
 	}

@@ -60,14 +60,20 @@ type Drainer struct {
 	once    sync.Once
 	started atomic.Bool
 	result  admin.DrainResult
+	begun   chan struct{}
 	done    chan struct{}
 }
 
 // New returns the drainer of a node that is in service.
-func New(cfg Config) *Drainer { return &Drainer{cfg: cfg, done: make(chan struct{})} }
+func New(cfg Config) *Drainer {
+	return &Drainer{cfg: cfg, begun: make(chan struct{}), done: make(chan struct{})}
+}
 
 // Started reports whether the drain has begun.
 func (d *Drainer) Started() bool { return d.started.Load() }
+
+// Begun is closed when the drain has begun.
+func (d *Drainer) Begun() <-chan struct{} { return d.begun }
 
 // Done is closed when the drain has ended.
 func (d *Drainer) Done() <-chan struct{} { return d.done }
@@ -77,6 +83,7 @@ func (d *Drainer) Drain(ctx context.Context) admin.DrainResult {
 	d.once.Do(func() {
 		cfg, start := d.cfg, time.Now()
 		d.started.Store(true)
+		close(d.begun)
 		cfg.Log.Info("draining the node", "participants", cfg.Rooms.Counts().Participants)
 		cfg.RefuseStreams()
 		if cfg.Mover != nil {

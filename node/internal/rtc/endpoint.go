@@ -118,7 +118,7 @@ func (e *Endpoint) create(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	s := &Session{
-		Room: room, Token: bearerToken(r), Client: client, Offer: offer,
+		Room: room, Token: bearerToken(r), Client: client, Query: r.URL.Query(), Offer: offer,
 		endpoint: e, id: string(cfg.Name) + "." + rand.Text(), etag: `"` + rand.Text() + `"`, connected: make(chan struct{}),
 	}
 	s.ended, s.end = context.WithCancel(context.Background())

@@ -18,11 +18,13 @@ type Media struct {
 	Extensions []string
 	// RIDs are the simulcast encodings that the client sends, in its order.
 	RIDs []string
+
+	extensionIDs map[string]uint8 // of the offer, by URI
 }
 
 // Select returns the given codecs with their RTX formats, and those of the given extensions that m has.
 func (m Media) Select(codecs []webrtc.RTPCodecParameters, extensions ...string) Media {
-	selected := Media{Codecs: slices.Clone(codecs), RIDs: m.RIDs}
+	selected := Media{Codecs: slices.Clone(codecs), RIDs: m.RIDs, extensionIDs: m.extensionIDs}
 	for _, c := range codecs {
 		if rtx, ok := m.RTX(c.PayloadType); ok {
 			selected.Codecs = append(selected.Codecs, rtx)
@@ -34,6 +36,14 @@ func (m Media) Select(codecs []webrtc.RTPCodecParameters, extensions ...string) 
 		}
 	}
 	return selected
+}
+
+// ExtensionID returns the ID of one of the Extensions, or 0 for any other URI.
+func (m Media) ExtensionID(uri string) uint8 {
+	if !slices.Contains(m.Extensions, uri) {
+		return 0
+	}
+	return m.extensionIDs[uri]
 }
 
 // RTX returns the retransmission format of a payload type.
@@ -80,7 +90,7 @@ var formats = map[string]webrtc.RTPCodecCapability{
 }
 
 func parseMedia(section *sdp.MediaDescription) Media {
-	var offered Media
+	offered := Media{extensionIDs: make(map[string]uint8)}
 	var primary []webrtc.RTPCodecParameters
 	const payloadTypes = 128
 	for _, format := range section.MediaName.Formats[:min(len(section.MediaName.Formats), payloadTypes)] {
@@ -97,7 +107,10 @@ func parseMedia(section *sdp.MediaDescription) Media {
 		switch fields := strings.Fields(a.Value); {
 		case len(fields) < 2:
 		case a.Key == sdp.AttrKeyExtMap:
-			offered.Extensions = append(offered.Extensions, fields[1])
+			number, _, _ := strings.Cut(fields[0], "/")
+			if id, err := strconv.ParseUint(number, 10, 8); err == nil {
+				offered.Extensions, offered.extensionIDs[fields[1]] = append(offered.Extensions, fields[1]), uint8(id)
+			}
 		case a.Key == "rid" && fields[1] == "send":
 			offered.RIDs = append(offered.RIDs, fields[0])
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"net/url"
 	"sync"
 	"time"
 
@@ -25,11 +26,13 @@ type Session struct {
 	Room   string // bare JID, as nodes know it
 	Token  string // bearer token, or ""
 	Client netip.Addr
+	Query  url.Values
 	Offer  *Offer
 
 	endpoint *Endpoint
 	id, etag string
 
+	tap       Tap
 	pc        *webrtc.PeerConnection
 	release   func() // ends the claim on the media port
 	connected chan struct{}
@@ -65,6 +68,7 @@ func (s *Session) NewPeerConnection(audio, video Media, interceptors *intercepto
 	}
 	local := edge.Credentials{Ufrag: rand.Text()[:16], Pwd: rand.Text()}
 	settings := stack.settings
+	settings.BufferFactory = s.bufferFactory()
 	settings.SetICECredentials(local.Ufrag, local.Pwd)
 	api := webrtc.NewAPI(webrtc.WithSettingEngine(settings), webrtc.WithMediaEngine(engine), webrtc.WithInterceptorRegistry(interceptors))
 	s.pc, err = api.NewPeerConnection(webrtc.Configuration{Certificates: []webrtc.Certificate{stack.certificate}})

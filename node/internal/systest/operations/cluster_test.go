@@ -33,6 +33,7 @@ type cluster struct {
 	outside  *simnet.Host // of the operator and the clients
 	receiver *receiver
 	clients  []*client
+	encoders int
 	flags    []string // of all nodes
 	secret   string
 }

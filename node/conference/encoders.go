@@ -1,0 +1,172 @@
+package conference
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+	"github.com/atoll-mesh/atoll/node/sfu"
+	"github.com/atoll-mesh/atoll/signaling/module"
+	"github.com/atoll-mesh/atoll/signaling/muc"
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
+
+// encoderSilence is how long an encoder must have been silent for another with its name to be its reconnection.
+const encoderSilence = 2 * time.Second
+
+// encoderSource is a source that an encoder sends, whether or not it is forwarded.
+type encoderSource struct {
+	room.Source
+	muted    bool   // by a moderator
+	approval string // as of the mute; the next one unmutes
+}
+
+// encoders does for the local encoders what other participants' clients do themselves.
+type encoders struct {
+	*env
+	muc      *muc.Room
+	sfu      *sfu.Room
+	replica  *room.Replica
+	roster   *roster
+	effects  effectSink
+	sessions interface {
+		handleStanza(time.Time, Session, *stanza.Element)
+	}
+	jingle  interface{ newReceiver(*participant) *receiver }
+	sources interface {
+		set(time.Time, *participant, []room.Source)
+	}
+	state      interface{ version() uint64 }
+	recordings interface{ isActive() bool }
+
+	all      []*participant
+	version  uint64 // of the room state at the last update
+	outdated bool
+}
+
+func (es *encoders) join(now time.Time, e *Encoder) error {
+	if !module.IsStreamKey(es.replica, e.cfg.StreamKey) {
+		return ErrStreamKey
+	}
+	e.addSource("-a0", "", e.cfg.Audio)
+	e.addSource("-v0", e.cfg.VideoType, e.cfg.Video)
+	former := es.formerSessions(now, e)
+	enter := func() *participant {
+		e.announced = e.sourceInfo(nil)
+		es.sessions.handleStanza(now, encoderSession{e}, es.presence(e).With(stanza.New("http://jabber.org/protocol/muc", "x")))
+		return es.roster.byJID[e.jid]
+	}
+	p := enter() // first, because a room without an occupant would end
+	for _, old := range former {
+		es.effects.applyMUC(now, es.muc.Remove(now, old.jid, muc.Gone))
+	}
+	if p == nil && len(former) > 0 { // it may have taken the last place
+		p = enter()
+	}
+	if p == nil {
+		return e.refusal
+	}
+	r := es.jingle.newReceiver(p)
+	r.onConnected = func() { e.conference.post(func(time.Time) { es.outdated = true }) }
+	r.Participant = es.sfu.Join(now, p.endpoint, e.cfg.Transport)
+	p.transport, p.media = e.cfg.Transport, r
+	es.effects.applySFU(now, es.sfu.SetAudioSubscription(now, p.endpoint, sfu.AudioSubscription{IncludeOnly: true}))
+	es.effects.applySFU(now, es.sfu.SetConstraints(now, p.endpoint, sfu.Constraints{}))
+	e.Receiver, e.Recorded = r, es.recordings.isActive()
+	es.all = append(es.all, p)
+	return nil
+}
+
+// formerSessions returns the encoders that e replaces.
+func (es *encoders) formerSessions(now time.Time, e *Encoder) (former []*participant) {
+	for _, p := range es.all {
+		if p.transport != nil && p.encoder().cfg.Name == e.cfg.Name && now.Sub(p.transport.LastReceived()) >= encoderSilence {
+			former = append(former, p)
+		}
+	}
+	return former
+}
+
+// mute stops forwarding a source until a moderator approves it or asks the encoder to unmute.
+func (es *encoders) mute(e *Encoder, kind room.Kind) {
+	for i := range e.sources {
+		if s := &e.sources[i]; s.Name.Kind() == kind {
+			s.muted, s.approval = true, module.Approval(es.replica, s.Source)
+		}
+	}
+	es.outdated = true
+}
+
+// Next implements timer. Events trigger all the work.
+func (*encoders) Next(time.Time) time.Time { return time.Time{} }
+
+// Tick implements timer.
+func (es *encoders) Tick(now time.Time) {
+	es.all = slices.DeleteFunc(es.all, func(p *participant) bool { return p.transport == nil })
+	if !es.outdated && es.version == es.state.version() {
+		return
+	}
+	es.outdated, es.version = false, es.state.version()
+	for _, p := range es.all {
+		switch e := p.encoder(); {
+		case !module.IsStreamKey(es.replica, e.cfg.StreamKey):
+			es.effects.applyMUC(now, es.muc.Remove(now, p.jid, muc.ByItself))
+		case p.isConnected():
+			es.update(now, p, e)
+		}
+	}
+}
+
+// update publishes the sources that are not muted, and a presence that says which of them are forwarded.
+func (es *encoders) update(now time.Time, p *participant, e *Encoder) {
+	var sent []room.Source
+	for i := range e.sources {
+		s := &e.sources[i]
+		if approval := module.Approval(es.replica, s.Source); approval != s.approval {
+			s.muted, s.approval = s.muted && approval == "", approval
+		}
+		if !s.muted {
+			sent = append(sent, s.Source)
+		}
+	}
+	if info := e.sourceInfo(es.muc.AllowedSources(string(p.endpoint), sent)); info != e.announced {
+		e.announced = info
+		es.sessions.handleStanza(now, p.session, es.presence(e))
+	}
+	if !slices.EqualFunc(sent, p.sources, func(a, b room.Source) bool { return a.Name == b.Name }) {
+		es.sources.set(now, p, sent)
+	}
+}
+
+func (es *encoders) presence(e *Encoder) *stanza.Element {
+	const nsClient = "jabber:client"
+	return stanza.New(nsClient, "presence", "from", e.jid, "to", es.jid+"/"+string(e.endpoint)).With(
+		stanza.New("http://jabber.org/protocol/nick", "nick").WithText(e.cfg.Name),
+		stanza.New(nsClient, "SourceInfo").WithText(e.announced),
+	)
+}
+
+func (e *Encoder) addSource(suffix string, videoType room.VideoType, encodings []room.Encoding) {
+	if len(encodings) == 0 {
+		return
+	}
+	name := string(e.endpoint) + suffix
+	e.sources = append(e.sources, encoderSource{Source: room.Source{
+		Name: room.SourceName(name), VideoType: videoType, MSID: name + " " + name + "-track", Encodings: encodings,
+	}})
+}
+
+// sourceInfo returns the text of the presence's SourceInfo, in which all but the forwarded sources are muted.
+func (e *Encoder) sourceInfo(forwarded []room.Source) string {
+	type state struct {
+		Muted     bool           `json:"muted"`
+		VideoType room.VideoType `json:"videoType,omitempty"`
+	}
+	info := make(map[room.SourceName]state)
+	for _, s := range e.sources {
+		info[s.Name] = state{!slices.ContainsFunc(forwarded, func(f room.Source) bool { return f.Name == s.Name }), s.VideoType}
+	}
+	text, _ := json.Marshal(info) // cannot fail: only strings and booleans
+	return string(text)
+}
