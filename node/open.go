@@ -233,6 +233,7 @@ func (n *Node) joinMesh(key identity.Key) error {
 		Domain: n.cfg.Domain, Region: n.cfg.Region, Build: Version, URL: nodeURL(&n.cfg),
 		Advertise: place.Advertise, Media: place.Media, DNS: n.dns != nil, DNSAt: place.DNSAt, TURN: turnPorts.Plain, TURNS: turnPorts.TLS,
 		HTTP: n.listeners.PortAt(listeners.HTTP, place.Advertise[0]), HTTPS: n.listeners.PortAt(listeners.HTTPS, place.Advertise[0]),
+		XMPP:      n.listeners.PortAt(listeners.XMPP, place.Advertise[0]),
 		Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), Login: n.cfg.Login.On, Bindings: n.cfg.Regions.Rules,
 
 		Do: func(ctx context.Context, from netip.Addr, task []byte) []byte {

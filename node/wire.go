@@ -301,7 +301,7 @@ func (n *Node) meshPlace() (mesh.Place, error) {
 func (n *Node) standaloneMeta() member.Meta {
 	meta := member.Meta{
 		Region: n.cfg.Region, Build: Version, Started: uint64(n.started.UnixMilli()), Authority: tlscert.DirectoryHash(n.cfg.Domain, n.cfg.ACME), URL: nodeURL(&n.cfg),
-		Media: n.media.CandidateAddresses(),
+		Media: n.media.CandidateAddresses(), XMPP: n.listeners.Addr(listeners.XMPP).Port(),
 	}
 	if l := n.cfg.Location; l != nil {
 		meta.Located, meta.Lat, meta.Lon = true, int16(math.Round(100*l.Lat)), int16(math.Round(100*l.Lon))

@@ -58,6 +58,7 @@
 //	    * HTTPS port (2), HTTP port (2)
 //	    * certificate authority (4)
 //	    * digest of the region bindings (4); omitted when it is 0 and nothing follows
+//	    * port of XMPP over TCP (2); likewise
 //	address: length of the IP (1 byte: 4 or 16), IP, port (2)
 //	text: length (1), printable UTF-8 of at most 48 bytes, or 90 for the URL
 //

@@ -18,6 +18,8 @@ type Meta struct {
 	TURN, TURNS uint16
 	// HTTPS and HTTP are the ports at the gossip address's IP by which other nodes reach what clients use; 0: there is none.
 	HTTPS, HTTP uint16
+	// XMPP is the port for XMPP clients over TCP at the addresses of Media; 0: there is none.
+	XMPP uint16
 	// URL is the node's own address for pages, at most 90 bytes; "" for the usual one, its name below the domain.
 	URL string
 	// Region and Build are at most 48 bytes.
@@ -46,7 +48,7 @@ type Meta struct {
 
 func (m Meta) equal(o Meta) bool {
 	return slices.Equal(m.Link, o.Link) && slices.Equal(m.Media, o.Media) && m.TURN == o.TURN && m.TURNS == o.TURNS && m.Region == o.Region && m.Build == o.Build && m.Lat == o.Lat && m.Lon == o.Lon && m.Load == o.Load &&
-		m.HTTPS == o.HTTPS && m.HTTP == o.HTTP && m.URL == o.URL && m.Located == o.Located && m.DNS == o.DNS && slices.Equal(m.DNSAt, o.DNSAt) &&
+		m.HTTPS == o.HTTPS && m.HTTP == o.HTTP && m.XMPP == o.XMPP && m.URL == o.URL && m.Located == o.Located && m.DNS == o.DNS && slices.Equal(m.DNSAt, o.DNSAt) &&
 		m.Authority == o.Authority && m.Bindings == o.Bindings && m.Drain == o.Drain && m.Login == o.Login && m.Oldest == o.Oldest && m.Newest == o.Newest && m.Started == o.Started
 }
 

@@ -97,8 +97,11 @@ func (r record) encode(key identity.Key) []byte {
 		b = binary.BigEndian.AppendUint16(b, port)
 	}
 	b = binary.BigEndian.AppendUint32(b, r.meta.Authority)
-	if r.meta.Bindings != 0 {
+	if r.meta.Bindings != 0 || r.meta.XMPP != 0 {
 		b = binary.BigEndian.AppendUint32(b, r.meta.Bindings)
+	}
+	if r.meta.XMPP != 0 {
+		b = binary.BigEndian.AppendUint16(b, r.meta.XMPP)
 	}
 	return append(b, key.Sign(signed(b))...)
 }
@@ -216,6 +219,9 @@ func parseRecord(b []byte) (record, error) {
 	}
 	if len(d.b) > 0 {
 		r.meta.Bindings = d.uint32()
+	}
+	if len(d.b) > 0 {
+		r.meta.XMPP = d.uint16()
 	}
 	if d.short {
 		return record{}, errors.New("metadata is truncated")

@@ -33,6 +33,7 @@ func drawRecord(t *rapid.T, name identity.Name) record {
 			Media: rapid.SliceOfN(rapid.Custom(drawAddr), 0, maxMedia).Draw(t, "media"),
 			TURN:  rapid.Uint16().Draw(t, "turn"), TURNS: rapid.Uint16().Draw(t, "turns"),
 			HTTPS: rapid.Uint16().Draw(t, "https"), HTTP: rapid.Uint16().Draw(t, "http"), Authority: rapid.Uint32().Draw(t, "authority"),
+			XMPP:   rapid.Uint16().Draw(t, "xmpp"),
 			URL:    rapid.StringOfN(rapid.RuneFrom([]rune("htps:/.[]0")), 0, maxURL, maxURL).Draw(t, "url"),
 			Region: text.Draw(t, "region"), Build: text.Draw(t, "build"), Bindings: rapid.Uint32().Draw(t, "bindings"),
 			Lat: rapid.Int16Range(-9000, 9000).Draw(t, "lat"), Lon: rapid.Int16Range(-18000, 18000).Draw(t, "lon"),
@@ -80,7 +81,7 @@ func TestLargestRecordFits(t *testing.T) {
 	r := sample()
 	r.addr = addrPort("[2001:db8::1]:7946")
 	r.meta.Link = []netip.AddrPort{r.addr, r.addr, r.addr, r.addr}
-	r.meta.Media = r.meta.Link
+	r.meta.Media, r.meta.Bindings, r.meta.XMPP = r.meta.Link, 7, 5222
 	r.meta.Region, r.meta.Build, r.meta.URL = strings.Repeat("x", maxText), strings.Repeat("x", maxText), strings.Repeat("x", maxURL)
 	sealed, err := r.seal(key)
 	if err != nil || len(sealed) > maxRecord {
@@ -112,7 +113,7 @@ func TestEveryByteIsSigned(t *testing.T) {
 func TestLaterVersionsMayAppend(t *testing.T) {
 	key := identity.NewKey()
 	want := sample()
-	want.meta.Bindings = 7 // today's last field
+	want.meta.XMPP = 5222 // today's last field
 	sealed := must(want.seal(key))
 	b := append(sealed[:len(sealed)-64:len(sealed)-64], "what is not known yet"...)
 	b = append(b, key.Sign(signed(b))...)

@@ -22,7 +22,7 @@ func (m *Mesh) membership(cfg Config) member.Config {
 	meta := member.Meta{
 		Region: cfg.Region, Lat: degrees(cfg.Location[0]), Lon: degrees(cfg.Location[1]), Located: cfg.Located, URL: cfg.URL, DNS: cfg.DNS,
 		Oldest: wire.OldestVersion, Newest: wire.Version, Build: cfg.Build, Started: m.started,
-		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, Authority: cfg.Authority, Login: cfg.Login, Bindings: cfg.Bindings.Digest(),
+		TURN: cfg.TURN, TURNS: cfg.TURNS, HTTPS: cfg.HTTPS, HTTP: cfg.HTTP, XMPP: cfg.XMPP, Authority: cfg.Authority, Login: cfg.Login, Bindings: cfg.Bindings.Digest(),
 	}
 	m.place(&meta, Place{cfg.Advertise, cfg.Media, cfg.DNSAt})
 	var advertise netip.AddrPort

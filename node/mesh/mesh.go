@@ -76,6 +76,7 @@ type Config struct {
 	DNS         bool
 	DNSAt       []netip.Addr
 	TURN, TURNS uint16 // ports of TURN at the addresses of Media, 0 for none
+	XMPP        uint16 // port of XMPP over TCP, 0 for none
 	HTTPS, HTTP uint16 // ports at the first address of Advertise, 0 for none that others reach
 	Authority   uint32 // where the node orders certificates ([member.Meta])
 	Login       bool   // people log in at this node

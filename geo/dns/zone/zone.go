@@ -7,6 +7,7 @@
 //
 //	meet.example.org                     SOA, NS, A, AAAA, TXT
 //	_atoll._udp.meet.example.org         SRV
+//	_xmpp-client._tcp.meet.example.org   SRV, if a node has --xmpp
 //	<node>.meet.example.org              A, AAAA, TXT
 //	names that the operator adds         see "Custom records"
 //
@@ -17,7 +18,9 @@
 //     first.
 //   - NS lists up to four nodes that serve DNS. Those with the longest uptime are chosen, so that the set changes
 //     slowly.
-//   - SRV lists up to eight nodes with their gossip port, for nodes that join the cluster.
+//   - SRV of _atoll lists up to eight nodes with their gossip port, for nodes that join the cluster.
+//   - SRV of _xmpp-client lists up to three nodes that serve XMPP over TCP, the nearest first (RFC 6120 3.2.1). The
+//     operator's records of that name replace it.
 //   - TXT is for human readers. That of the domain gives the number of live nodes, and that of a node gives its region.
 //
 // NS and SRV answers carry the addresses of their targets as additional records. For NS these are only the addresses
@@ -47,8 +50,9 @@
 //
 // # EDNS Client Subnet
 //
-// The A and AAAA answers for the domain depend on the client's network, and their scope gives the number of address
-// bits that they depend on (RFC 7871 7.2.1). All other answers are valid for every client and have scope 0.
+// The A and AAAA answers for the domain and the SRV answer for XMPP depend on the client's network, and their scope
+// gives the number of address bits that they depend on (RFC 7871 7.2.1). All other answers are valid for every client
+// and have scope 0.
 package zone
 
 import (
@@ -94,10 +98,13 @@ const (
 	services    = 8
 )
 
+const xmppService = "_xmpp-client._tcp"
+
 // Node is one node of the cluster.
 type Node struct {
 	place.Node
 	Mesh       uint16       // port of its gossip
+	XMPP       uint16       // port for XMPP clients, 0 for none
 	NameServer []netip.Addr // those of its addresses at which it serves DNS
 	Since      uint64       // when it started, in unix milliseconds
 	// Internal keeps the node out of the address records of the domain: it answers to its own name alone.
@@ -155,6 +162,7 @@ type Zone struct {
 	chosen []Node              // who is given to those who ask for the domain
 	count  int                 // nodes that are alive
 	family [2][]place.Node     // of those, who has an address of IPv4, of IPv6
+	xmpp   []place.Node        // of those, who serves XMPP over TCP
 	added  map[string][]Record // by the name in front of the domain; those that are only above one have none
 }
 
@@ -199,6 +207,9 @@ func New(domain string, serial uint32, nodes []Node, added ...Record) *Zone {
 		if len(n.IPv6) > 0 && !n.Internal {
 			z.family[1] = append(z.family[1], n.Node)
 		}
+		if n.XMPP != 0 && !n.Internal && len(z.added[xmppService]) == 0 {
+			z.xmpp = append(z.xmpp, n.Node)
+		}
 	}
 	return z
 }
@@ -225,6 +236,10 @@ func (z *Zone) Answer(q Question, locate Locate) Answer {
 	case len(below) == 2 && below[0] == "_atoll" && below[1] == "_udp":
 		if q.Type == TypeSRV {
 			z.srv(&a)
+		}
+	case len(z.xmpp) > 0 && strings.Join(below, ".") == xmppService:
+		if q.Type == TypeSRV {
+			z.xmppServers(&a, locate)
 		}
 	default:
 		var n Node
@@ -264,7 +279,7 @@ func (z *Zone) exists(below []string) bool {
 	case "", "_udp", "_atoll._udp":
 		return true
 	}
-	if _, there := z.added[name]; there {
+	if _, there := z.added[name]; there || len(z.xmpp) > 0 && (name == xmppService || name == "_tcp") {
 		return true
 	}
 	_, there := z.node(below)
@@ -342,6 +357,21 @@ func (z *Zone) srv(a *Answer) {
 			continue
 		}
 		a.Answer = append(a.Answer, Record{Type: TypeSRV, TTL: addressTTL, Target: z.nameOf(n), Port: n.Mesh, Order: uint16(i)})
+		a.Additional = append(a.Additional, z.addresses(n)...)
+	}
+}
+
+// xmppServers answers with the nodes that an XMPP client should try, in that order.
+func (z *Zone) xmppServers(a *Answer, locate Locate) {
+	client, scope := locate()
+	ranked := place.Rank(z.xmpp, client, nearest)
+	if len(ranked) == 0 {
+		ranked = z.xmpp[:min(nearest, len(z.xmpp))]
+	}
+	a.Scope = scope
+	for i, near := range ranked {
+		n := z.byName[near.Name]
+		a.Answer = append(a.Answer, Record{Type: TypeSRV, TTL: addressTTL, Target: z.nameOf(n), Port: n.XMPP, Order: uint16(i)})
 		a.Additional = append(a.Additional, z.addresses(n)...)
 	}
 }

@@ -174,6 +174,27 @@ func TestSRVNamesLiveNodesWithTheirMeshPort(t *testing.T) {
 	}
 }
 
+func TestSRVNamesTheNearestXMPPPorts(t *testing.T) {
+	const name = "_xmpp-client._tcp." + domain
+	nodes := four()
+	if a := ask(New(domain, 7, nodes), name, TypeSRV); a.Code != NotThere {
+		t.Errorf("without a port: %q", show(a))
+	}
+	nodes[0].XMPP, nodes[2].XMPP, nodes[3].XMPP, nodes[3].Draining = 5222, 5223, 5222, true
+	z := New(domain, 7, nodes)
+	want := []string{"0/16", "SRV 0 5222 eu.meet.example.org", "SRV 1 5223 us.meet.example.org", "additional eu.meet.example.org A 192.0.2.1"}
+	if diff := cmp.Diff(want, show(ask(z, name, TypeSRV))[:4]); diff != "" {
+		t.Error(diff)
+	}
+	if a := ask(z, "_tcp."+domain, TypeA); a.Code != NoError {
+		t.Errorf("the name above it: %q", show(a))
+	}
+	own := Record{Name: name, Type: TypeSRV, Target: "chat.example.org", Port: 5222}
+	if diff := cmp.Diff([]string{"0/0", "SRV 0 5222 chat.example.org"}, show(ask(New(domain, 7, nodes, own), name, TypeSRV))); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestTheDrainingKeepTheirOwnNameOnly(t *testing.T) {
 	nodes := four()
 	nodes[0].Draining = true
