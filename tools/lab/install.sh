@@ -17,12 +17,16 @@ needed='
 # make long logs in at real directories, has flite speak into a microphone, and judges recordings with ffmpeg.
 if [ "${1-}" = long ]; then
 	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite ffmpeg:ffmpeg mkfs.ext4:e2fsprogs"
+	needed="$needed go-sendxmpp:go-sendxmpp"
 fi
 
 missing=
 for pair in $needed; do
 	command -v "${pair%%:*}" >/dev/null || missing="$missing ${pair##*:}"
 done
+if [ "${1-}" = long ] && ! /usr/bin/python3 -c 'import slixmpp' 2>/dev/null; then
+	missing="$missing python3-slixmpp"
+fi
 if [ -n "$missing" ]; then
 	[ "$(id -u)" = 0 ] || fail "missing$missing; installing needs root"
 	command -v apt-get >/dev/null || fail "missing$missing; only Debian's apt-get is known here"
