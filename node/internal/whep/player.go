@@ -1,10 +1,10 @@
 package whep
 
 import (
+	"bytes"
 	"fmt"
-	"sync"
+	"sync/atomic"
 
-	"github.com/pion/interceptor"
 	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
@@ -15,32 +15,33 @@ import (
 	"github.com/atoll-mesh/atoll/node/sfu/packet"
 )
 
-const maxRTCPSize = 1500
-
 // player is the connection to one viewer. It implements audience.Transport.
 type player struct {
 	session *rtc.Session
 	pc      *webrtc.PeerConnection
 	tracks  []*track
-	senders []*webrtc.RTPSender // of the tracks
 	writer  webrtc.TrackLocalWriter
+
+	viewer   atomic.Pointer[audience.Viewer] // nil until the handshake has ended
+	lastRTCP []byte
 }
 
 func newPlayer(session *rtc.Session, audio, video rtc.Media) (*player, error) {
+	p := &player{session: session}
+	session.SetTap(p)
 	pc, err := session.NewPeerConnection(audio, video, nil)
 	if err != nil {
 		return nil, err
 	}
-	p := &player{session: session, pc: pc}
+	p.pc = pc
 	for _, t := range []*track{{kind: webrtc.RTPCodecTypeAudio, media: audio}, {kind: webrtc.RTPCodecTypeVideo, media: video}} {
 		if len(t.media.Codecs) == 0 {
 			continue
 		}
-		sender, err := pc.AddTrack(t)
-		if err != nil {
+		if _, err := pc.AddTrack(t); err != nil {
 			return nil, fmt.Errorf("add the %s track: %w", t.kind, err)
 		}
-		p.tracks, p.senders = append(p.tracks, t), append(p.senders, sender)
+		p.tracks = append(p.tracks, t)
 	}
 	return p, nil
 }
@@ -71,17 +72,7 @@ func (p *player) serve(admission *conference.Admission, drained <-chan struct{})
 		return
 	}
 	defer viewer.Leave()
-	for i, sender := range p.senders {
-		go readRTCP(sender, p.tracks[i].binding.Load().stream.SSRC, viewer)
-	}
-	if formats.Video.RTX != 0 {
-		sender, err := p.openRTX(formats.Video.RTX)
-		if err != nil {
-			return
-		}
-		defer sender.Stop() //nolint:errcheck // the session has ended
-		go readRTCP(sender, formats.Video.RTX, viewer)
-	}
+	p.viewer.Store(viewer)
 	await(nil)
 }
 
@@ -101,49 +92,18 @@ func (p *player) formats() (f audience.Formats, ok bool) {
 	return f, true
 }
 
-// bareAPI creates senders that no SDP describes.
-var bareAPI = sync.OnceValue(func() *webrtc.API {
-	return webrtc.NewAPI(webrtc.WithMediaEngine(new(webrtc.MediaEngine)), webrtc.WithInterceptorRegistry(new(interceptor.Registry)))
-})
+// RTP implements rtc.Tap. A viewer has nothing to send.
+func (*player) RTP([]byte) {}
 
-// openRTX returns a sender that reads the feedback for the RTX stream, which pion would discard. Browsers address
-// transport-wide feedback to the SSRC of the last packet, and so to this one during a probe.
-func (p *player) openRTX(ssrc uint32) (*webrtc.RTPSender, error) {
-	video := p.tracks[len(p.tracks)-1]
-	sender, err := bareAPI().NewRTPSender(&track{kind: video.kind, media: video.media}, p.senders[0].Transport())
-	if err == nil {
-		err = sender.Send(webrtc.RTPSendParameters{Encodings: []webrtc.RTPEncodingParameters{
-			{RTPCodingParameters: webrtc.RTPCodingParameters{SSRC: webrtc.SSRC(ssrc)}},
-		}})
+// RTCP implements rtc.Tap, which also gets the feedback for the RTX stream that pion's senders discard. pion delivers a
+// packet once for each SSRC that it names, and a report must count only once.
+func (p *player) RTCP(b []byte) {
+	viewer := p.viewer.Load()
+	if viewer == nil || len(b) < 2 || b[1] != packet.TypeTransport && bytes.Equal(b, p.lastRTCP) {
+		return
 	}
-	if err != nil {
-		return nil, fmt.Errorf("open the RTX stream: %w", err)
-	}
-	return sender, nil
-}
-
-// readRTCP returns when the sender is stopped.
-func readRTCP(sender *webrtc.RTPSender, ssrc uint32, viewer *audience.Viewer) {
-	b := make([]byte, maxRTCPSize)
-	for {
-		n, _, err := sender.Read(b)
-		if err != nil {
-			return
-		}
-		if !isCopy(b[:n], ssrc) {
-			viewer.RTCP(b[:n])
-		}
-	}
-}
-
-// isCopy reports whether another stream passes on an RTCP packet. pion gives a report to all streams that it names.
-func isCopy(b []byte, ssrc uint32) bool {
-	p, _, err := packet.NextRTCP(b)
-	if err != nil || p.Type != packet.TypeRR && p.Type != packet.TypeSR {
-		return false
-	}
-	block, ok := p.Block(0)
-	return ok && block.SSRC != ssrc
+	p.lastRTCP = append(p.lastRTCP[:0], b...)
+	viewer.RTCP(b)
 }
 
 func (p *player) WriteRTP(h *rtp.Header, payload []byte) error {
