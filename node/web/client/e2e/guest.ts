@@ -35,7 +35,7 @@ export function useBrowser(flags?: () => string[]): void {
   });
   afterEach(async () => {
     const all = present.splice(0);
-    const complaints = all.flatMap(({ name, complaints: of }) => of.map((complaint) => `${name}: ${complaint}`));
+    const complaints = all.flatMap(({ name, complaints: of, expected }) => of.filter((complaint) => !expected?.test(complaint)).map((complaint) => `${name}: ${complaint}`));
     await Promise.all(all.map(({ page }) => page.context().close()));
     expect(complaints).toEqual([]);
   });
@@ -81,6 +81,8 @@ export class Guest {
   readonly requests: Request[] = [];
   /** errors of the page */
   readonly complaints: string[] = [];
+  /** matches the errors that do not fail a test */
+  expected?: RegExp;
 
   private constructor(
     readonly name: string,
@@ -182,18 +184,27 @@ export class Guest {
   }
 
   /** Waits until a tile's video has a hue at a position; undefined for white. */
-  async sees(label: string, hue: number | undefined, at: { x: number; y: number } = { x: 0.5, y: 0.93 }): Promise<void> {
+  sees(label: string, hue: number | undefined, at?: { x: number; y: number }): Promise<void> {
+    return this.seesIn(this.tile(label), hue, at);
+  }
+
+  /** @param within selects the element that contains the video */
+  async seesIn(within: string, hue: number | undefined, at = { x: 0.5, y: 0.93 }): Promise<void> {
     await expect
-      .poll(() => this.page.evaluate(hueAt, { selector: `${this.tile(label)} video`, at }), { timeout: PATIENCE })
+      .poll(() => this.page.evaluate(hueAt, { selector: `${within} video`, at }), { timeout: PATIENCE })
       .toSatisfy((seen: number | null | undefined) =>
         hue === undefined ? seen === null : typeof seen === 'number' && Math.abs(((seen - hue + 540) % 360) - 180) < 15,
       );
   }
 
   /** Waits until somebody's tone comes out of their tile. */
-  async hears(label: string, tone: number): Promise<void> {
+  hears(label: string, tone: number): Promise<void> {
+    return this.hearsIn(this.tile(label), tone);
+  }
+
+  async hearsIn(within: string, tone: number): Promise<void> {
     await expect
-      .poll(() => this.page.evaluate(loudest, `${this.tile(label)} audio`), { timeout: PATIENCE, interval: 300 })
+      .poll(() => this.page.evaluate(loudest, `${within} audio`), { timeout: PATIENCE, interval: 300 })
       .toSatisfy((heard: number) => Math.abs(heard - tone) < 30);
   }
 

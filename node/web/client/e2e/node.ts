@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** Starts a node of the binary that ATOLL_BIN names, on free ports and with a data folder of its own. In flags, {origin} and {data} stand for its own. */
-export async function startNode(...flags: string[]): Promise<{ origin: string; restart: () => Promise<void>; stop: () => Promise<void> }> {
+export async function startNode(...flags: string[]): Promise<{ origin: string; restart: () => Promise<void>; stop: () => Promise<void>; kill: () => void }> {
   const binary = process.env['ATOLL_BIN'];
   if (!binary) throw new Error('ATOLL_BIN must name the binary of a node');
   const data = await mkdtemp(join(tmpdir(), 'atoll-e2e-'));
@@ -25,10 +25,11 @@ export async function startNode(...flags: string[]): Promise<{ origin: string; r
   let node = await start();
   const terminate = async () => {
     node.kill();
-    if (node.exitCode === null) await once(node, 'exit');
+    if (node.exitCode === null && node.signalCode === null) await once(node, 'exit');
   };
   return {
     origin,
+    kill: () => void node.kill('SIGKILL'),
     restart: async () => {
       await terminate();
       node = await start();
