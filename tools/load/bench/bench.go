@@ -41,6 +41,7 @@ type Report struct {
 
 	Standby   *StandbyCost   `json:"standby,omitempty"`
 	Recording *RecordingCost `json:"recording,omitempty"`
+	Broadcast *BroadcastCost `json:"broadcast,omitempty"`
 }
 
 // Outcome is what came out of one scenario.
@@ -100,6 +101,14 @@ func (b Bench) Run(ctx context.Context) (Report, error) {
 				return report, fmt.Errorf("%s: %w", s.Name, err)
 			}
 			report.Recording = &cost
+			continue
+		}
+		if s.Viewers > 0 {
+			cost, err := b.measureBroadcast(ctx, s)
+			if err != nil {
+				return report, fmt.Errorf("%s: %w", s.Name, err)
+			}
+			report.Broadcast = &cost
 			continue
 		}
 		o, err := b.play(ctx, s)
@@ -305,6 +314,9 @@ func (r Report) Err() error {
 	}
 	if r.Standby != nil {
 		all = append(all, r.Standby.Err())
+	}
+	if r.Broadcast != nil {
+		all = append(all, r.Broadcast.Err())
 	}
 	if r.Recording != nil {
 		add("MISSED", r.Recording.Name, r.Recording.Missed())

@@ -45,6 +45,9 @@
 //     it leaves out what the links spend on the records' frames, and the background work of the garbage collector.
 //   - Recordings: 0.6 of a core for 20 at once, and 15 MB for each. That is the node's CPU time and memory while it records 20 meetings,
 //     less what the same meetings take without. The actors' media needs ffmpeg.
+//   - Viewers: 1,000 arrive at three nodes at 100 a second, and get a whole keyframe of the stage within 3 s of their request (p95).
+//     Traffic between nodes and signalling to participants are then within 10 % of what they were with 10 viewers. Both windows begin
+//     after the arrivals, whose keyframe requests are therefore not in them.
 //
 // With fewer than three windows that count, a scenario is inconclusive. That fails the run as a missed bar does ([Report.Err]).
 package bench

@@ -31,6 +31,8 @@ type Scenario struct {
 	StandbyBar float64 `json:"standby_bar,omitempty"`
 	// Recordings is how many rooms like this one are recorded at once. With it, only their cost is measured.
 	Recordings int `json:"recordings,omitempty"`
+	// Viewers is how many watch a broadcast of the room. With it, only their cost is measured.
+	Viewers int `json:"viewers,omitempty"`
 	// TotalBar is what the whole scenario may cost, as a multiple of its cost in [Bench.Release].
 	TotalBar float64 `json:"total_bar,omitempty"`
 }
@@ -140,7 +142,7 @@ func long() []Scenario {
 
 // Choose returns the scenarios and loads of those names, of the short run or of the long one. Without names it returns all.
 func Choose(short bool, names []string) (scenarios []Scenario, loads []Load, err error) {
-	all, weighed := append(long(), standbyScenario(), recordingScenario()), Loads
+	all, weighed := append(long(), standbyScenario(), recordingScenario(), broadcastScenario()), Loads
 	if short {
 		all, weighed = quick(), nil
 	}

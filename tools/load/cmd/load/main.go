@@ -74,7 +74,7 @@ func (c *benchCommand) Run(ctx context.Context) error {
 		return err
 	}
 	report, err := b.Run(ctx)
-	if len(report.Outcomes)+len(report.Weights) > 0 || report.Standby != nil || report.Recording != nil {
+	if len(report.Outcomes)+len(report.Weights) > 0 || report.Standby != nil || report.Recording != nil || report.Broadcast != nil {
 		err = errors.Join(err, c.keep(report))
 	}
 	if bars := report.Err(); bars != nil {
