@@ -109,7 +109,7 @@
 //
 // An encoder ([Rooms.JoinEncoder]) is a participant with a transport but without a stream or a Jingle session. The
 // conference writes its presence, applies a moderator's mute to its sources, and removes it when its stream key is
-// replaced. It receives nothing, has no standby and cannot be handed over.
+// replaced. It receives nothing, has no standby and cannot be handed over. It waits for a far room as a viewer does.
 //
 // # Operators
 //

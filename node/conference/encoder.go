@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -49,6 +50,7 @@ type Encoder struct {
 	endpoint room.EndpointID
 	jid      string
 	result   chan error // of the join
+	left     atomic.Bool
 
 	// The rest belongs to the conference's loop.
 	conference *Conference
@@ -66,7 +68,7 @@ func (r *Rooms) JoinEncoder(ctx context.Context, cfg EncoderConfig) (*Encoder, e
 	e := &Encoder{rooms: r, cfg: cfg, endpoint: room.EndpointID(nick), jid: muc.EncoderJID(r.cfg.Domain, cfg.StreamKey, nick), result: make(chan error, 1)}
 	err := r.postJoin(encoderSession{e}, cfg.Room, func(c *Conference, now time.Time) {
 		e.conference = c
-		e.answer(c.participants.encoders.join(now, e))
+		c.participants.encoders.request(now, e)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("join as an encoder: %w", err)
@@ -85,6 +87,7 @@ func (r *Rooms) JoinEncoder(ctx context.Context, cfg EncoderConfig) (*Encoder, e
 
 // Leave takes the encoder out of the room, if it is still there.
 func (e *Encoder) Leave() {
+	e.left.Store(true)
 	s := encoderSession{e}
 	e.rooms.postToRoomsOf(e.jid, sessionEvent(s, func(all *sessions, now time.Time) { all.closed(now, s, true) }))
 }

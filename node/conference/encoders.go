@@ -32,17 +32,66 @@ type encoders struct {
 	effects  effectSink
 	sessions interface {
 		handleStanza(time.Time, Session, *stanza.Element)
+		isStopping() bool
 	}
 	jingle  interface{ newReceiver(*participant) *receiver }
 	sources interface {
 		set(time.Time, *participant, []room.Source)
 	}
-	state      interface{ version() uint64 }
+	state interface {
+		version() uint64
+		register()
+	}
+	opening    *opening
+	peers      *peers
+	streams    streamIndex
 	recordings interface{ isActive() bool }
 
+	waiting  []*Encoder // for the state and the occupants of far nodes
 	all      []*participant
 	version  uint64 // of the room state at the last update
 	outdated bool
+}
+
+func (es *encoders) request(now time.Time, e *Encoder) {
+	if !es.mustWait(now, e) {
+		e.answer(es.join(now, e))
+		return
+	}
+	es.waiting = append(es.waiting, e)
+	es.streams.add(e.jid)
+	if es.opening.unanswered && len(es.waiting) == 1 {
+		es.state.register() // the directory tells a holder of the others, however late
+	}
+}
+
+// mustWait reports whether e would be refused only because the room has opened before far nodes have answered. An
+// encoder takes a refusal as final.
+func (es *encoders) mustWait(now time.Time, e *Encoder) bool {
+	o := es.opening
+	isYoung := o.isRecent() && now.Sub(o.enteredAt) < distantRoomTimeout
+	isKnown := es.roster.size() > 0 && module.IsStreamKey(es.replica, e.cfg.StreamKey)
+	return isYoung && !isKnown && (o.unanswered || len(es.peers.holders) > 0) && !es.sessions.isStopping()
+}
+
+func (es *encoders) isWaiting() bool { return len(es.waiting) > 0 }
+
+func (es *encoders) admitWaiting(now time.Time) {
+	waiting := es.waiting
+	es.waiting = nil
+	for _, e := range waiting {
+		switch {
+		case e.left.Load():
+		case es.mustWait(now, e):
+			es.waiting = append(es.waiting, e)
+			continue
+		case es.sessions.isStopping():
+			e.answer(errNoRoom)
+		default:
+			e.answer(es.join(now, e))
+		}
+		es.streams.remove(e.jid)
+	}
 }
 
 func (es *encoders) join(now time.Time, e *Encoder) error {
@@ -98,11 +147,17 @@ func (es *encoders) mute(e *Encoder, kind room.Kind) {
 	es.outdated = true
 }
 
-// Next implements timer. Events trigger all the work.
-func (*encoders) Next(time.Time) time.Time { return time.Time{} }
+// Next implements timer. Events trigger the rest of the work.
+func (es *encoders) Next(time.Time) time.Time {
+	if !es.isWaiting() {
+		return time.Time{}
+	}
+	return es.opening.enteredAt.Add(distantRoomTimeout)
+}
 
 // Tick implements timer.
 func (es *encoders) Tick(now time.Time) {
+	es.admitWaiting(now)
 	es.all = slices.DeleteFunc(es.all, func(p *participant) bool { return p.transport == nil })
 	if !es.outdated && es.version == es.state.version() {
 		return

@@ -45,7 +45,9 @@ type participants struct {
 }
 
 // pending returns the number of participants that are on their way in.
-func (p *participants) pending() int { return p.expected.count() + p.joins.Len() + p.lobby.Waiting() }
+func (p *participants) pending() int {
+	return p.expected.count() + p.joins.Len() + p.lobby.Waiting() + len(p.encoders.waiting)
+}
 
 // replication are the parts that keep the room consistent with other nodes and across restarts.
 type replication struct {
@@ -189,6 +191,7 @@ func wireMedia(c *Conference) {
 	p.encoders = encoders{
 		env: c.env, muc: c.muc, sfu: c.sfu, replica: c.replica, roster: c.roster, effects: c,
 		sessions: &p.sessions, jingle: &p.jingle, sources: &p.sources, state: &r.state, recordings: &c.recordings,
+		opening: &r.opening, peers: &r.peers, streams: streamIndex{c},
 	}
 	p.sources = localSources{muc: c.muc, sfu: c.sfu, roster: c.roster, effects: c, state: &r.state}
 	p.headcount = headcount{roster: c.roster, connectivity: &p.connectivity, jingle: &p.jingle, recordings: &c.recordings, viewers: &c.viewers}
@@ -235,7 +238,7 @@ func wireReplication(c *Conference) {
 	r.opening = opening{muc: c.muc, replica: c.replica, effects: c, peers: &r.peers, state: &r.state, enteredAt: time.Now()}
 	r.state = roomState{
 		env: c.env, muc: c.muc, replica: c.replica, roster: c.roster, effects: c, expected: &p.expected, standby: &p.standby,
-		lobby: &p.lobby, confirmations: &r.confirmations, recordings: &c.recordings, viewers: &c.viewers, viewerCount: &c.viewerCount,
+		lobby: &p.lobby, encoders: &p.encoders, confirmations: &r.confirmations, recordings: &c.recordings, viewers: &c.viewers, viewerCount: &c.viewerCount,
 	}
 	r.confirmations = confirmations{env: c.env, muc: c.muc, replica: c.replica, peers: &r.peers, effects: c}
 	r.remotes = remotes{

@@ -20,6 +20,7 @@ type roomState struct {
 	expected            interface{ count() int }
 	standby             interface{ pushRecords(time.Time, *participant) }
 	lobby               interface{ Waiting() int }
+	encoders            interface{ isWaiting() bool }
 	confirmations       interface{ copied(sum uint32) }
 	recordings, viewers interface {
 		stateChanged(time.Time)
@@ -45,7 +46,7 @@ func (s *roomState) isWeighty(key string) bool {
 
 // register tells the directory that this node holds the room, and gives it the room state.
 func (s *roomState) register() {
-	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.recordings.isHolding() && !s.viewers.isHolding() {
+	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.encoders.isWaiting() && !s.recordings.isHolding() && !s.viewers.isHolding() {
 		return
 	}
 	header := wire.AppendHeader(nil, []room.State{s.replica.Snapshot()})

@@ -3,12 +3,16 @@ package operations
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
 	"github.com/pion/rtp"
 
 	"github.com/atoll-mesh/atoll/signaling/stanza"
@@ -38,10 +42,15 @@ var streamKeyPattern = regexp.MustCompile(`"streamKey":"([^"]+)"`)
 
 func (w *cluster) joinAsProducer(at *server, room string) *producer {
 	w.t.Helper()
+	return w.joinAsProducerAt(at.socket(), room)
+}
+
+func (w *cluster) joinAsProducerAt(url, room string) *producer {
+	w.t.Helper()
 	p := &producer{w: w, encoders: make(map[string]string), received: reception{frames: make(map[uint16]bool)}}
 	var err error
 	p.Participant, err = participant.Join(w.t.Context(), participant.Config{
-		URL: at.socket(), Domain: "localhost", Room: room, Name: "Ann", Network: sockets{w.outside}, OnStanza: p.onStanza, OnRTP: p.onRTP, OnBridge: p.onBridge,
+		URL: url, Domain: "localhost", Room: room, Name: "Ann", Network: sockets{w.outside}, OnStanza: p.onStanza, OnRTP: p.onRTP, OnBridge: p.onBridge,
 	})
 	w.must(err)
 	w.clients = append(w.clients, &client{Participant: p.Participant})
@@ -338,4 +347,41 @@ func TestEncoderIsRedirectedByBindingAndDrain(t *testing.T) {
 			t.Errorf("from a draining node to %s, still connected: %v", to, e.isConnected())
 		}
 	})
+}
+
+func TestEncoderWaitsForADistantMeeting(t *testing.T) {
+	inCluster(t, func(_ *testing.T, w *cluster) {
+		for _, near := range []*server{w.a, w.b} {
+			w.network.Connect(near.host, w.c.host, simnet.Link{Delay: 300 * time.Millisecond})
+		}
+		time.Sleep(5 * time.Second)
+		host := w.joinAsProducer(w.a, "demo")
+		key := host.streamKey("create-keys")
+		w.publish(w.c, "/whip/demo", "guess", encoding{}).want(http.StatusUnauthorized)
+		time.Sleep(5 * time.Second)
+		w.publish(w.c, "/whip/demo", key, encoding{}).want(http.StatusCreated)
+		host.wantEncoders(1)
+		host.look(720)
+		time.Sleep(2 * time.Second)
+		host.wantMedia(true, 720)
+	})
+}
+
+func TestEncoderNeedsNoLogin(t *testing.T) {
+	const secret = "0123456789abcdef0123456789abcdef"
+	file := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(file, []byte(secret), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	inCluster(t, func(_ *testing.T, w *cluster) {
+		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, nil)
+		w.must(err)
+		token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "app", "room": "demo", "exp": time.Now().Add(time.Hour).Unix()}).Serialize()
+		w.must(err)
+		host := w.joinAsProducerAt(w.a.socket()+"?token="+token, "demo")
+		key := host.streamKey("create-keys")
+		w.publish(w.b, "/whip/demo", token, encoding{}).want(http.StatusUnauthorized)
+		w.publish(w.b, "/whip/demo", key, encoding{}).want(http.StatusCreated)
+		host.wantEncoders(1, `role="participant"`)
+	}, "--login", fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q}}`, file))
 }
