@@ -20,7 +20,7 @@
 //	GET     either     204
 //
 // A session's URL is its only credential. It names the session's node, and any other node forwards PATCH and DELETE
-// there. A session that does not exist is 404.
+// there. A session that does not exist is 404, except for the first DELETE within 10 s of its end.
 //
 // # ICE
 //

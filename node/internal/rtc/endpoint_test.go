@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pion/rtcp"
 	"github.com/pion/webrtc/v4"
 
 	"github.com/atoll-mesh/atoll/node/edge"
@@ -159,6 +160,61 @@ func TestCloseTellsTheClient(t *testing.T) {
 		if state := pc.ConnectionState(); state != webrtc.PeerConnectionStateClosed {
 			t.Errorf("the client is %v", state)
 		}
+	})
+}
+
+func TestDeleteMayFollowTheEndOfDTLS(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		pc, _ := r.connect()
+		r.must(pc.Close())
+		time.Sleep(time.Second)
+		if r.endpoint.Len() != 0 {
+			t.Error("the session has outlived its close_notify")
+		}
+		for _, want := range []int{http.StatusOK, http.StatusNotFound} {
+			if got := send(r.endpoint, http.MethodDelete, endpointURL+"/"+r.last.id, "").Code; got != want {
+				t.Errorf("got %d, want %d", got, want)
+			}
+		}
+	})
+}
+
+func TestSessionWithTooManySSRCsEnds(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		pc, _ := r.connect()
+		for ssrc := range uint32(maxStreams + 1) {
+			r.must(pc.WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: ssrc}}))
+		}
+		time.Sleep(time.Second)
+		if r.endpoint.Len() != 0 {
+			t.Error("the session goes on")
+		}
+	})
+}
+
+func TestHandshakesPerAddressAreBounded(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		r.endpoint.cfg.MaxSessions = maxHandshakes
+		for range maxHandshakesPerAddress {
+			if response := r.post(offer); response.Code != http.StatusCreated {
+				t.Fatalf("got %d", response.Code)
+			}
+		}
+		if response := r.post(offer); response.Code != http.StatusServiceUnavailable {
+			t.Errorf("got %d above the limit", response.Code)
+		}
+	})
+}
+
+func FuzzOffer(f *testing.F) {
+	f.Add(offer)
+	f.Add(offer + "a=rid:h send\r\na=rid:l send\r\na=simulcast:send h;l\r\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:2\r\n")
+	f.Fuzz(func(t *testing.T, body string) {
+		withRig(t, func(t *testing.T, r *rig) {
+			if response := r.post(body); !slices.Contains([]int{201, 400, 413, 422}, response.Code) {
+				t.Errorf("got %d %s", response.Code, response.Body)
+			}
+		})
 	})
 }
 

@@ -3,6 +3,7 @@ package rtc
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -53,6 +54,9 @@ func (s *Server) serveSession(w http.ResponseWriter, r *http.Request, id string)
 		return &result
 	}
 	w.WriteHeader(result.Status)
+	if r.Method == http.MethodDelete {
+		_, _ = io.WriteString(w, "the session has ended\n") // ffmpeg reports an empty body as an error
+	}
 	return nil
 }
 
@@ -84,15 +88,12 @@ func (s *Server) Handle(request []byte) ([]byte, bool) {
 }
 
 func (s *Server) perform(op operation) Error {
-	session := s.find(op.Session)
-	if session == nil || session.ended.Err() != nil {
-		return noSession
-	}
-	switch op.Method {
-	case http.MethodDelete:
-		session.Close()
+	switch session := s.find(op.Session); {
+	case op.Method == http.MethodDelete && s.delete(op.Session):
 		return Error{Status: http.StatusOK}
-	case http.MethodPatch:
+	case session == nil || session.ended.Err() != nil:
+		return noSession
+	case op.Method == http.MethodPatch:
 		return session.patch(op)
 	}
 	return Error{Status: http.StatusNoContent}

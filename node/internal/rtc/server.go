@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/identity"
 	"github.com/atoll-mesh/atoll/node/edge"
@@ -19,6 +20,10 @@ const (
 	maxHandshakes = 1024
 	// maxHandshakesPerAddress leaves room for an office behind one address. Loopback is exempt.
 	maxHandshakesPerAddress = 256
+
+	// Many clients close DTLS just before their DELETE, which should still succeed.
+	deleteGrace = 10 * time.Second
+	maxEnded    = 1024
 )
 
 // Peers reaches the other nodes.
@@ -50,13 +55,14 @@ type Server struct {
 	stack      *stack     // nil until the first PeerConnection
 	sessions   map[string]*Session
 	handshakes int
-	byAddress  map[netip.Addr]int // handshakes
+	byAddress  map[netip.Prefix]int // handshakes
+	ended      map[string]time.Time // when each session ended without a DELETE
 	closed     bool
 }
 
 // NewServer returns a server without endpoints.
 func NewServer(cfg Config) *Server {
-	return &Server{cfg: cfg, sessions: make(map[string]*Session), byAddress: make(map[netip.Addr]int)}
+	return &Server{cfg: cfg, sessions: make(map[string]*Session), byAddress: make(map[netip.Prefix]int), ended: make(map[string]time.Time)}
 }
 
 // Close ends all sessions and waits for them. It must be called before the edge is closed.
@@ -78,8 +84,8 @@ func (s *Server) Close() {
 func (s *Server) add(session *Session) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e, from := session.endpoint, session.Client
-	crowded := s.handshakes >= maxHandshakes || !from.IsLoopback() && s.byAddress[from] >= maxHandshakesPerAddress
+	e, from := session.endpoint, session.Network()
+	crowded := s.handshakes >= maxHandshakes || from.IsValid() && s.byAddress[from] >= maxHandshakesPerAddress
 	if s.closed || crowded || e.sessions >= e.cfg.MaxSessions {
 		return false
 	}
@@ -95,9 +101,10 @@ func (s *Server) endHandshake(session *Session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.handshakes--
-	s.byAddress[session.Client]--
-	if s.byAddress[session.Client] == 0 {
-		delete(s.byAddress, session.Client)
+	from := session.Network()
+	s.byAddress[from]--
+	if s.byAddress[from] == 0 {
+		delete(s.byAddress, from)
 	}
 }
 
@@ -106,6 +113,30 @@ func (s *Server) remove(session *Session) {
 	defer s.mu.Unlock()
 	delete(s.sessions, session.id)
 	session.endpoint.sessions--
+	if session.pc == nil || session.deleted {
+		return
+	}
+	now := time.Now()
+	if len(s.ended) >= maxEnded {
+		maps.DeleteFunc(s.ended, func(_ string, at time.Time) bool { return now.Sub(at) > deleteGrace })
+	}
+	if len(s.ended) < maxEnded {
+		s.ended[session.id] = now
+	}
+}
+
+// delete ends a session and reports whether it was there, or had only just ended.
+func (s *Server) delete(id string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if session := s.sessions[id]; session != nil && !session.deleted {
+		session.deleted = true
+		session.Close()
+		return true
+	}
+	at, ok := s.ended[id]
+	delete(s.ended, id)
+	return ok && time.Since(at) <= deleteGrace
 }
 
 func (s *Server) find(id string) *Session {

@@ -31,6 +31,7 @@ type Session struct {
 
 	endpoint *Endpoint
 	id, etag string
+	deleted  bool // guarded by the server's lock
 
 	tap       Tap
 	pc        *webrtc.PeerConnection
@@ -38,6 +39,15 @@ type Session struct {
 	connected chan struct{}
 	ended     context.Context //nolint:containedctx // it is the session's lifetime
 	end       context.CancelFunc
+}
+
+// Network returns the prefix that counts as the client's address for limits. It is invalid for loopback, which may be
+// a proxy that does not name its clients.
+func (s *Session) Network() (network netip.Prefix) {
+	if !s.Client.IsLoopback() {
+		network, _ = s.Client.Prefix(min(s.Client.BitLen(), 64))
+	}
+	return network
 }
 
 // Connected is closed once ICE and DTLS are complete.

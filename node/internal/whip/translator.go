@@ -66,7 +66,7 @@ func newTranslator(audio, video rtc.Media) *translator {
 		add(room.Audio, "", false)
 	}
 	rids := video.RIDs
-	if len(rids) < 2 {
+	if len(rids) < 2 || video.ExtensionID(sdp.SDESRTPStreamIDURI) == 0 {
 		rids = make([]string, min(1, len(video.Codecs)))
 	}
 	for _, rid := range rids {

@@ -21,7 +21,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strings"
 	"unicode"
@@ -87,7 +86,7 @@ func (sv Service) Accept(ctx context.Context, s *rtc.Session) error {
 // describe returns what the request says of the encoder.
 func describe(s *rtc.Session) (conference.EncoderConfig, error) {
 	name := cmp.Or(strings.TrimSpace(s.Query.Get("name")), defaultName)
-	cfg := conference.EncoderConfig{Room: s.Room, StreamKey: s.Token, Name: name, Network: networkOf(s.Client), VideoType: room.Camera}
+	cfg := conference.EncoderConfig{Room: s.Room, StreamKey: s.Token, Name: name, Network: s.Network(), VideoType: room.Camera}
 	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > maxNameLength || strings.ContainsFunc(name, isUnprintable) {
 		return cfg, rtc.Refuse(http.StatusBadRequest, "name: want at most 50 printable characters")
 	}
@@ -105,15 +104,6 @@ func describe(s *rtc.Session) (conference.EncoderConfig, error) {
 
 // isUnprintable lets joiners pass, which some scripts and emoji need.
 func isUnprintable(r rune) bool { return !unicode.IsGraphic(r) && !unicode.Is(unicode.Join_Control, r) }
-
-// networkOf returns the prefix that counts as one address for limits.
-func networkOf(client netip.Addr) netip.Prefix {
-	if client.IsLoopback() { // a proxy that does not name its clients
-		return netip.Prefix{}
-	}
-	network, _ := client.Prefix(min(client.BitLen(), 64))
-	return network
-}
 
 func refusal(err error) error {
 	switch {
