@@ -71,16 +71,25 @@ if [ "${1-}" = long ] && ! rclone serve --help 2>/dev/null | grep -q '^ *s3 '; t
 	foreign rclone rclone github.com/rclone/rclone@v1.73.3
 fi
 
+# Debian's ffmpeg is older than the WHIP muxer.
+whip=/opt/atoll-lab/ffmpeg
+if [ "${1-}" = long ] && [ -z "${ATOLL_WHIP_FFMPEG-}" ] && ! [ -x $whip/bin/ffmpeg ]; then
+	command -v micromamba >/dev/null || fail "ffmpeg 9 is missing: install micromamba, or name one with libx264 and WHIP in ATOLL_WHIP_FFMPEG"
+	micromamba create -y -q -p $whip -c conda-forge 'ffmpeg=9.*=gpl*' >/dev/null || fail "installing ffmpeg from conda-forge failed"
+fi
+
 command -v node >/dev/null || fail "node is missing: install Node.js 20 or newer"
 command -v npm >/dev/null || fail "npm is missing: install Node.js 20 or newer with npm"
 node -e 'const [major, minor] = process.versions.node.split(".").map(Number); process.exit(major > 20 || (major == 20 && minor >= 19) ? 0 : 1)' ||
 	fail "Node.js $(node --version) is too old: 20.19 or newer"
 
 # npm leaves a copy of the lock file that says what is installed.
-for folder in browser interop; do
-	if ! [ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]; then
-		(cd $folder && npm ci --no-audit --no-fund --loglevel=error) || fail "npm ci in $folder failed"
-		touch $folder/node_modules/.package-lock.json
+folders='browser interop'
+[ "${1-}" != long ] || folders="$folders player"
+for folder in $folders; do
+	if ! [ "$folder/node_modules/.package-lock.json" -nt "$folder/package-lock.json" ]; then
+		(cd "$folder" && npm ci --no-audit --no-fund --loglevel=error) || fail "npm ci in $folder failed"
+		touch "$folder/node_modules/.package-lock.json"
 	fi
 done
 
