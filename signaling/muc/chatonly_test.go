@@ -1,0 +1,26 @@
+package muc
+
+import (
+	"testing"
+	"time"
+
+	"github.com/atoll-mesh/atoll/signaling/module"
+)
+
+func TestRecordingEndsWhenOnlyChatIsLeft(t *testing.T) {
+	f := newFixture(t, withRecorder, func(c *Config) {
+		c.Rights = func(jid string) (Rights, bool) { return Rights{Open: true, Enter: true, ChatOnly: jid == bob}, false }
+	})
+	f.join(bob, alice)
+	f.jibri(alice, startFile)
+	f.turnOn(module.File)
+	f.take(f.room.Tick(f.now.Add(time.Second)))
+	if !f.recording(module.File).IsActive() {
+		t.Fatal("the first participant with media cannot record beside a bot")
+	}
+	f.take(f.room.Remove(f.now, alice, ByItself))
+	f.take(f.room.Tick(f.now.Add(time.Minute)))
+	if f.recording(module.File).IsActive() {
+		t.Error("a bot keeps the recording going")
+	}
+}
