@@ -36,7 +36,7 @@ class FakeConnection {
   }
 }
 
-type Reply = { status: number; text?: string; headers?: Record<string, string>; via?: string } | 'down';
+type Reply = { status: number; headers?: Record<string, string>; via?: string } | 'down';
 let reply: (url: string, bearer: string) => Reply;
 let requests: string[];
 const connection = (): FakeConnection => FakeConnection.all.at(-1)!;
@@ -53,7 +53,7 @@ beforeEach(() => {
     requests.push(`${method} ${url} ${bearer}`.trim());
     const answer = reply(url, bearer);
     if (answer === 'down') throw new TypeError('Failed to fetch');
-    return { status: answer.status, url: answer.via ?? url, redirected: 'via' in answer, headers: new Map(Object.entries(answer.headers ?? {})), text: async () => answer.text ?? '' };
+    return { status: answer.status, url: answer.via ?? url, redirected: 'via' in answer, headers: new Map(Object.entries(answer.headers ?? {})), text: async () => 'answer' };
   });
 });
 afterEach(() => {
@@ -74,7 +74,7 @@ test('a viewer waits for hours with one peer connection, as seldom as the node a
   reply = () => ({ status: 409, headers: { 'Retry-After': '5' } });
   const viewer = await watch();
   await pass(7_200_000);
-  expect([viewer.phase.value, FakeConnection.all.length, requests.length]).toEqual(['waiting', 1, 1_441]);
+  expect([viewer.phase.value, FakeConnection.all.length, ...NODES.map((node) => requests.filter((request) => request.includes(node)).length)]).toEqual(['waiting', 1, 1_441, 241]);
   reply = () => CREATED;
   await pass(60_000);
   expect([viewer.phase.value, connection().configuration.iceServers]).toEqual(['playing', [{ urls: 'stun:a.example:3478' }]]);
@@ -83,7 +83,18 @@ test('a viewer waits for hours with one peer connection, as seldom as the node a
   requests = [];
   connection().transport.state = 'closed';
   await pass(1_000);
-  expect([viewer.phase.value, viewer.tracks.value, requests]).toEqual(['ended', null, [`DELETE ${A}/id`, `POST ${A}`]]);
+  expect([viewer.phase.value, viewer.tracks.value, requests]).toEqual(['ended', null, [`DELETE ${A}/id`, `POST ${A}`, `POST ${B}`]]);
+});
+
+test('a node that has lost the meeting is left for one that has it', async () => {
+  reply = () => CREATED;
+  const viewer = await watch();
+  const phases: string[] = [];
+  viewer.phase.subscribe((phase) => phases.push(phase));
+  reply = (url) => (url === A ? { status: 409 } : CREATED);
+  connection().transport.state = 'closed';
+  await pass(1_000);
+  expect([phases, requests.at(-1)]).toEqual([['playing', 'reconnecting', 'playing'], `POST ${B}`]);
 });
 
 test('a node that falls silent is left for the next one', async () => {
@@ -129,8 +140,8 @@ test('the key is sent again after a redirect to another node', async () => {
 test('expired logins are dropped, and a login and a password are each asked for once', async () => {
   const login = { token: 'old', session: 'older' };
   reply = (_, bearer) => {
-    if (!bearer.startsWith('fresh')) return { status: 401, text: 'the broadcast needs a login' };
-    return bearer === 'fresh~s%C3%A9same%20~' ? CREATED : { status: 401, text: 'the broadcast needs the viewer key' };
+    if (!bearer.startsWith('fresh')) return { status: 401, headers: { 'WWW-Authenticate': 'Bearer realm="atoll", scope="login"' } };
+    return bearer === 'fresh~s%C3%A9same%20~' ? CREATED : { status: 401, headers: { 'WWW-Authenticate': 'Bearer realm="atoll"' } };
   };
   const viewer = await watch('', login);
   await pass(600_000);

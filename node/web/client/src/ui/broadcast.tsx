@@ -29,7 +29,10 @@ export function BroadcastDialog({ meeting: { config, roomNode, modules, state },
   return (
     <Dialog title={t('Broadcast')} name="broadcast" onClose={onClose}>
       <Problem text={failed ? t('That was not possible.') : ''} />
-      <p>{on ? t('Viewers: {count}', { count: broadcast.viewers.value }) : t('Viewers see the stage and hear everybody, without joining. Everybody in the meeting is told.')}</p>
+      {/* With the focus on the switch, a second Enter would start a broadcast. */}
+      <p tabIndex={-1} autofocus>
+        {on ? t('Viewers: {count}', { count: broadcast.viewers.value }) : t('Viewers see the stage and hear everybody, without joining. Everybody in the meeting is told.')}
+      </p>
       <button type="button" class="primary" data-testid="broadcast-switch" onClick={() => void request(on ? 'stop' : 'start')}>
         {on ? t('Stop broadcast') : t('Start broadcast')}
       </button>

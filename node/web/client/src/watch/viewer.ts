@@ -9,8 +9,8 @@ const RETRY_INTERVAL = 3_000;
 const MAX_RETRY_INTERVAL = 60_000;
 /** The viewers of a node that has died spread their requests over this time. */
 const FAILOVER_SPREAD = 500;
-/** A login and a key are refused with the same status, so the node's text tells them apart. */
-const NAMES_LOGIN = /\blogin\b/;
+/** A node that is cut off from the meeting knows of no broadcast, so another one is asked now and then. */
+const POLLS_PER_SECOND_OPINION = 6;
 
 export class Viewer {
   readonly phase = signal<Phase>('connecting');
@@ -47,30 +47,40 @@ export class Viewer {
 
   /** @param endpoints of WHEP at several nodes, the preferred one first */
   async watch(endpoints: readonly string[]): Promise<void> {
-    let at = 0;
-    let failures = 0;
+    const nodes = [...endpoints];
+    const moveOn = (): void => void nodes.push(nodes.shift()!);
+    let [failures, polls] = [0, 0];
     while (!this.#stopped) {
       // A browser allows only so many peer connections, so a refused offer is used again.
       const session = (this.#session ??= new WhepSession());
       const token = this.person.token || this.person.session;
-      const refusal = await session.offer(endpoints[at]!, bearer(token, this.secret));
-      if (refusal && this.#dropToken(refusal, token)) continue;
-      const phase = refusal ? this.#explain(refusal) : await this.#play(session);
-      if (phase === 'closed') {
-        failures = 0;
-        await this.#pause(FAILOVER_SPREAD);
-      } else if (phase === 'lost') {
-        [at, failures] = [(at + 1) % endpoints.length, 0];
-        await this.#pause(FAILOVER_SPREAD);
-      } else if (phase === 'unreachable' || phase === 'busy' || phase === 'blocked') {
-        at = (at + 1) % endpoints.length;
-        if (++failures % endpoints.length !== 0) continue;
-        this.phase.value = phase === 'unreachable' ? 'reconnecting' : phase;
+      const offer = (endpoint: string): Promise<Refusal | null> => session.offer(endpoint, bearer(token, this.secret));
+      let refusal = await offer(nodes[0]!);
+      if (refusal?.wantsLogin && token !== '') {
+        // An expired login must not keep a viewer from a broadcast that guests may watch.
+        if (token === this.person.token) this.person.refuse('');
+        else this.person.forget();
+        continue;
+      }
+      if (refusal?.status === 409 && nodes.length > 1 && polls++ % POLLS_PER_SECOND_OPINION === 0) {
+        const other = nodes.splice(1, 1)[0]!;
+        if ((await offer(other)) === null) refusal = null;
+        nodes.splice(refusal ? nodes.length : 0, 0, other);
+      }
+      const outcome = refusal ? this.#explain(refusal) : await this.#play(session);
+      if (outcome === 'unreachable' || outcome === 'busy' || outcome === 'blocked') {
+        moveOn();
+        if (++failures % nodes.length !== 0) continue;
+        this.phase.value = outcome === 'unreachable' ? 'reconnecting' : outcome;
         await this.#pause(retryInterval(refusal));
+      } else if (outcome === 'closed' || outcome === 'lost') {
+        if (outcome === 'lost') moveOn();
+        [failures, polls] = [0, 0];
+        await this.#pause(FAILOVER_SPREAD);
       } else {
         failures = 0;
-        this.phase.value = phase;
-        await this.#pause(phase === 'waiting' || phase === 'ended' ? retryInterval(refusal) : Infinity);
+        this.phase.value = outcome;
+        await this.#pause(outcome === 'waiting' || outcome === 'ended' ? retryInterval(refusal) : Infinity);
       }
     }
     this.#session?.close();
@@ -88,18 +98,10 @@ export class Viewer {
     return ending === 'failed' ? 'blocked' : ending;
   }
 
-  /** An expired login must not keep a viewer from a broadcast that guests may watch. @returns whether it was refused */
-  #dropToken({ status, reason }: Refusal, token: string): boolean {
-    if (token === '' || status !== 401 || !NAMES_LOGIN.test(reason)) return false;
-    if (token === this.person.token) this.person.refuse(reason);
-    else this.person.forget();
-    return true;
-  }
-
-  #explain({ status, reason }: Refusal): Exclude<Phase, 'connecting' | 'playing' | 'reconnecting'> | 'unreachable' {
-    if (status === 401) return NAMES_LOGIN.test(reason) ? 'login' : 'locked';
-    if (status === 403 && NAMES_LOGIN.test(reason)) return 'forbidden';
-    if (status === 403 || status === 409) return this.#hasPlayed ? 'ended' : 'waiting';
+  #explain({ status, wantsLogin }: Refusal): Exclude<Phase, 'connecting' | 'playing' | 'reconnecting'> | 'unreachable' {
+    if (status === 401) return wantsLogin ? 'login' : 'locked';
+    if (status === 403) return 'forbidden';
+    if (status === 409) return this.#hasPlayed ? 'ended' : 'waiting';
     return status === 429 || status === 503 ? 'busy' : 'unreachable';
   }
 

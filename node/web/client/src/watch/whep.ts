@@ -9,8 +9,8 @@ const STATS_INTERVAL = 500;
 export interface Refusal {
   /** 0 if there was no response */
   readonly status: number;
-  /** the body of the response */
-  readonly reason: string;
+  /** whether a 401 is about the login and not about the key */
+  readonly wantsLogin: boolean;
   /** in ms, 0 if the node does not say */
   readonly retryAfter: number;
 }
@@ -41,13 +41,15 @@ export class WhepSession {
       if (response.redirected && response.status === 401 && bearer !== '') response = await post(response.url);
       const header = (name: string): string => response.headers.get(name) ?? '';
       const text = await response.text();
-      if (response.status !== 201) return { status: response.status, reason: text, retryAfter: 1_000 * Number(header('Retry-After')) || 0 };
+      if (response.status !== 201) {
+        return { status: response.status, wantsLogin: header('WWW-Authenticate').includes('scope="login"'), retryAfter: 1_000 * Number(header('Retry-After')) || 0 };
+      }
       this.#answer = text;
       this.#location = new URL(header('Location'), response.url).href;
       this.#connection.setConfiguration({ ...this.#connection.getConfiguration(), iceServers: readIceServers(header('Link')) });
       return null;
     } catch {
-      return { status: 0, reason: '', retryAfter: 0 };
+      return { status: 0, wantsLogin: false, retryAfter: 0 };
     }
   }
 
