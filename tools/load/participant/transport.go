@@ -107,6 +107,7 @@ func (t *Transport) gather() (*ice.Agent, error) {
 		ice.WithMulticastDNSMode(ice.MulticastDNSModeDisabled),
 		ice.WithIncludeLoopback(),
 		ice.WithCheckInterval(20 * time.Millisecond),
+		ice.WithMaxBindingRequests(500), // the default of 7 would give up after 140 ms at a busy node
 		ice.WithHostAcceptanceMinWait(0),
 		ice.WithPrflxAcceptanceMinWait(0),
 	}
