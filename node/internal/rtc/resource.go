@@ -3,7 +3,6 @@ package rtc
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -54,9 +53,6 @@ func (s *Server) serveSession(w http.ResponseWriter, r *http.Request, id string)
 		return &result
 	}
 	w.WriteHeader(result.Status)
-	if r.Method == http.MethodDelete {
-		_, _ = io.WriteString(w, "the session has ended\n") // ffmpeg reports an empty body as an error
-	}
 	return nil
 }
 
