@@ -28,7 +28,7 @@ func (o *Offer) completeAnswer(answer string, candidates []edge.Candidate) (stri
 			continue
 		}
 		for _, c := range candidates {
-			m.WithCandidate(fmt.Sprintf("%s 1 udp %d %s %d typ host", c.Foundation, c.Priority, c.Addr.Addr(), c.Addr.Port()))
+			m.WithValueAttribute(sdp.AttrKeyCandidate, fmt.Sprintf("%s 1 udp %d %s %d typ host", c.Foundation, c.Priority, c.Addr.Addr(), c.Addr.Port()))
 		}
 		m.WithPropertyAttribute(sdp.AttrKeyEndOfCandidates)
 	}

@@ -124,4 +124,5 @@ func (*transport) WakeAt(time.Time)                                         {}
 func (*transport) SetRemote(_, _, _ string) error                           { return errSendOnly }
 func (*transport) Hold()                                                    {}
 func (*transport) Export() (session.Media, error)                           { return session.Media{}, errSendOnly }
-func (*transport) Snapshot() (session.Media, error)                         { return session.Media{}, errSendOnly }
+
+func (*transport) Snapshot() (session.Media, error) { return session.Media{}, errSendOnly }
