@@ -385,3 +385,21 @@ func TestEncoderNeedsNoLogin(t *testing.T) {
 		host.wantEncoders(1, `role="participant"`)
 	}, "--login", fmt.Sprintf(`{"tokens": {"issuer": "app", "secret-file": %q}}`, file))
 }
+
+func TestEncoderIsRefusedByAnEncryptedMeeting(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *cluster) {
+		host := w.joinAsProducer(w.a, "demo")
+		key := host.streamKey("create-keys")
+		host.Leave()
+		time.Sleep(time.Second)
+		next := w.joinAsProducer(w.a, "other")
+		next.Stream().Send(`<presence xmlns="jabber:client" to="demo@conference.localhost/` + next.Endpoint() + `"><x xmlns="http://jabber.org/protocol/muc"/>` +
+			`<e2ee xmlns="urn:atoll:e2ee" check="AAAAAAAAAAAAAAAAAAAAAA"/></presence>`)
+		time.Sleep(time.Second)
+		err := next.request("broadcast.localhost", `<broadcast xmlns="urn:atoll:broadcast" action="create-keys" room="demo@conference.localhost"/>`)
+		if err == nil || !strings.Contains(err.Error(), "encrypted") {
+			t.Errorf("asking for a key: %v", err)
+		}
+		w.publish(w.b, "/whip/demo", key, encoding{}).want(http.StatusUnauthorized)
+	})
+}
