@@ -15,7 +15,7 @@ import (
 // No participant and no node can have these names.
 const (
 	feedEndpoint room.EndpointID = "audience-mix"
-	feedRelay                    = "audience"
+	feedRelay    string          = "audience"
 )
 
 // feedHeights select every layer of the usual simulcast ladders.
