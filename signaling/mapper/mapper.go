@@ -79,6 +79,25 @@ func Tenant(part string) string { return name(part, ".", "_") }
 // the script.
 func Name(part string) string { return name(part) }
 
+// Reserved are the characters that clients remove from a link before they read the room in it.
+const Reserved = `:?#[]@!$&'()*+,;=><"`
+
+// InLink returns the local part of the room that the page opens at a part of a URL's path. A reserved character counts
+// only if it is percent-encoded, and is then spelled as JavaScript's encodeURIComponent does.
+func InLink(part string) string {
+	part = strings.Map(func(r rune) rune {
+		if strings.ContainsRune(Reserved, r) {
+			return -1
+		}
+		return r
+	}, part)
+	if text, err := url.PathUnescape(part); err == nil {
+		part = text
+	}
+	part = strings.TrimSpace(strings.ReplaceAll(part, "'", ""))
+	return strings.NewReplacer("%21", "!", "%28", "(", "%29", ")", "%2a", "*").Replace(Name(url.PathEscape(part)))
+}
+
 func name(part string, replace ...string) string {
 	text, err := url.PathUnescape(part)
 	if err != nil {

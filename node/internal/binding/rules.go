@@ -11,12 +11,8 @@ import (
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
-const (
-	// dropped is what Jitsi's clients and the page remove from a link before they read the room in it.
-	dropped = `:?#[]@!$&'()*+,;=><"`
-	// maxDecodings bounds the layers of percent-encoding that are removed from a name.
-	maxDecodings = 4
-)
+// maxDecodings bounds the layers of percent-encoding that are removed from a name.
+const maxDecodings = 4
 
 // Rules are the bindings in one node's settings. The first that matches counts.
 type Rules []wire.Binding
@@ -85,7 +81,7 @@ func decode(part string) string {
 		part = text
 	}
 	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune(dropped, r) {
+		if strings.ContainsRune(mapper.Reserved, r) {
 			return -1
 		}
 		return r

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/node/internal/proxy"
 	"github.com/atoll-mesh/atoll/signaling/domain"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -172,7 +171,7 @@ func (e *Endpoint) open(ctx context.Context, s *Session) (answer string, err err
 // roomJID returns the room of a link, as the page spells it.
 func roomJID(xmppDomain, tenant, name string) (string, error) {
 	m := mapper.Mapper{Domain: xmppDomain}
-	local := binding.Room("", name)
+	local := mapper.InLink(name)
 	if local != "" && tenant != "" {
 		local = "[" + mapper.Tenant(tenant) + "]" + local
 	}

@@ -234,3 +234,20 @@ func TestLikeliestCandidateIsFirst(t *testing.T) {
 		}
 	}
 }
+
+// The values are those of roomOfPath in the web client.
+func TestRoomIsSpelledAsInThePage(t *testing.T) {
+	for path, want := range map[string]string{
+		"All-Hands":         "all-hands",
+		"Q%26A":             "q%26a",
+		"Q&A":               "qa",
+		"C%2B%2B%20%282%29": "c%2b%2b%20(2)",
+		"%20Ann%27s":        "anns",
+		"B%C3%9CRO":         "b%c3%bcro",
+		"100%2528":          "100%2528",
+	} {
+		if got, err := roomJID("example.org", "", path); err != nil || got != want+"@conference.example.org" {
+			t.Errorf("%s is the room %s, %v; want %s", path, got, err, want)
+		}
+	}
+}

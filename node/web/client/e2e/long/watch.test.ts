@@ -48,7 +48,7 @@ function blockAutoplay(): void {
 }
 
 test('a viewer waits for the broadcast, everybody is told, and a password keeps out those without the link', async () => {
-  const room = `team/Caf%C3%A9%20${newRoom()}`;
+  const room = `team/Caf%C3%A9%20Q%26A%20${newRoom()}`;
   const ann = await Guest.in(room, 'Ann', { look: HOST, viewport: PHONE });
   await open(ann, 'broadcast');
   const link = new URL(await ann.page.getByTestId('watch-link').inputValue());
