@@ -37,10 +37,16 @@ type negotiation struct {
 	bound  string // by which the client knows itself
 }
 
-func (n *negotiation) run(ctx context.Context) (*xmpp.Session, error) {
+func (n *negotiation) run(ctx context.Context) (s *xmpp.Session, err error) {
+	defer func() { // the library panics on a stream error in place of a stream header
+		if value := recover(); value != nil {
+			n.cfg.Log.Debug("a panic has ended an XMPP negotiation", "panic", value)
+			s, err = nil, fmt.Errorf("negotiate: %v", value)
+		}
+	}()
 	n.transport.allow(n.cfg.Limits.Negotiation)
 	// The transport has the deadlines. The library would clear them when its context ends.
-	s, err := xmpp.ReceiveSession(context.WithoutCancel(ctx), n.transport, 0, xmpp.NewNegotiator(n.configure))
+	s, err = xmpp.ReceiveSession(context.WithoutCancel(ctx), n.transport, 0, xmpp.NewNegotiator(n.configure))
 	switch {
 	case !errors.Is(err, xmppstream.PolicyViolation): // the library's answer to any element that it has not offered
 		return s, err

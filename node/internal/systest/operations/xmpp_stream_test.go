@@ -68,6 +68,29 @@ func TestXMPPStreamErrors(t *testing.T) {
 	})
 }
 
+// A client may end its stream with an error of its own at any time (RFC 6120 4.9.1.1).
+func TestXMPPClientSendsAStreamError(t *testing.T) {
+	const streamError = `<stream:error xmlns:stream='http://etherx.jabber.org/streams'><reset xmlns='urn:ietf:params:xml:ns:xmpp-streams'/></stream:error>`
+	inXMPPCluster(t, func(t *testing.T, w *cluster) {
+		for i, c := range []struct {
+			begin  func(*server) *tcpClient
+			before string
+		}{
+			{w.dialXMPP, ""},
+			{w.dialXMPP, streamHeader},
+			{w.dialXMPP, streamHeader + `<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'>`},
+			{w.secure, ""},
+			{w.secure, `<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='X'/>`},
+			{w.guest, ""},
+			{w.guest, "<message>"},
+		} {
+			if got := c.begin(w.a).send(c.before + streamError).during(time.Second); !strings.HasSuffix(got, "</stream:stream>") {
+				t.Errorf("case %d: the stream has not ended: %s", i, got)
+			}
+		}
+	})
+}
+
 func TestXMPPAccountAndLimits(t *testing.T) {
 	inXMPPCluster(t, func(t *testing.T, w *cluster) {
 		c := w.secure(w.a).logIn(plainXML("bot", "any password, because the node has no login"))
