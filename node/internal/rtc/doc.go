@@ -10,7 +10,8 @@
 //	POST    endpoint   201 with the answer, Location, ETag, and a Link for each ICE server
 //	                   400 not SDP, or without ICE credentials, a fingerprint or mids
 //	                   413 above 64 KiB; 415 not application/sdp
-//	                   422 wrong direction, no supported codec, two sections of a kind, no BUNDLE or rtcp-mux
+//	                   422 wrong direction, no supported codec, two sections of a kind, no BUNDLE or rtcp-mux,
+//	                       a section with more than 128 formats or 1024 attributes
 //	                   307 to another node, if this one drains or is outside the room's regions
 //	                   503 with Retry-After, if there is no such node, or at a limit
 //	                   what Accept returns as an [Error]; 401 has WWW-Authenticate

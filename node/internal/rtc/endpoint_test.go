@@ -61,6 +61,9 @@ func TestBadOffers(t *testing.T) {
 			"unsupported audio": {with("opus/48000/2", "PCMU/8000"), 422},
 			"no BUNDLE":         {with("a=group:BUNDLE", "a=group:LS"), 422},
 			"no rtcp-mux":       {with("a=rtcp-mux", "a=x"), 422},
+			"many formats":      {with("106 105", strings.Repeat("106 ", 200)+"105"), 422},
+			"much feedback":     {offer + strings.Repeat("a=rtcp-fb:* nack\r\n", 100), 422},
+			"many attributes":   {offer + strings.Repeat("a=x\r\n", 2000), 422},
 			"two videos":        {offer + "m=video 9 UDP/TLS/RTP/SAVPF 96\r\na=mid:2\r\na=rtpmap:96 VP8/90000\r\n", 422},
 		} {
 			if response := r.post(c.body); response.Code != c.status {
@@ -71,6 +74,13 @@ func TestBadOffers(t *testing.T) {
 			t.Error("refused offers have left something behind")
 		}
 	})
+}
+
+func TestRepeatedFormatCountsOnce(t *testing.T) {
+	o, err := ParseOffer(strings.Replace(offer, "106 105", "106 106 105 106", 1), Ingest)
+	if err != nil || len(o.Video.Codecs) != 2 {
+		t.Errorf("got %+v, %v", o, err)
+	}
 }
 
 func TestRefusals(t *testing.T) {

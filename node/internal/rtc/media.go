@@ -92,8 +92,10 @@ var formats = map[string]webrtc.RTPCodecCapability{
 func parseMedia(section *sdp.MediaDescription) Media {
 	offered := Media{extensionIDs: make(map[string]uint8)}
 	var primary []webrtc.RTPCodecParameters
-	const payloadTypes = 128
-	for _, format := range section.MediaName.Formats[:min(len(section.MediaName.Formats), payloadTypes)] {
+	for i, format := range section.MediaName.Formats {
+		if slices.Contains(section.MediaName.Formats[:i], format) {
+			continue
+		}
 		c, ok := parseCodec(section, format)
 		if !ok {
 			continue

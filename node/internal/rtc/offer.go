@@ -7,7 +7,13 @@ import (
 	"github.com/pion/sdp/v3"
 )
 
-const maxSections = 8
+const (
+	maxSections = 8
+	// The cost of a section, here and in pion, is the product of its formats and its attributes.
+	maxFormats          = 128
+	maxAttributes       = 1024
+	maxWildcardFeedback = 16 // each is copied to every format
+)
 
 // Offer is a valid offer with at most one section of audio and one of video. Other sections, such as a data channel,
 // are rejected in the answer.
@@ -81,11 +87,24 @@ func (o *Offer) addSection(d *sdp.SessionDescription, m *sdp.MediaDescription, d
 	if got := directionOf(d, m); got != direction.offered() && got != sdp.AttrKeySendRecv {
 		return unprocessable("the " + kind + " must be " + direction.offered())
 	}
+	if isOversized(m) {
+		return unprocessable("the " + kind + " has too many formats or attributes")
+	}
 	*media = parseMedia(m)
 	if len(media.Codecs) == 0 {
 		return unprocessable("the " + kind + " has no supported codec: want Opus, and VP8 or H.264")
 	}
 	return nil
+}
+
+func isOversized(m *sdp.MediaDescription) bool {
+	wildcards := 0
+	for _, a := range m.Attributes {
+		if a.Key == "rtcp-fb" && strings.HasPrefix(a.Value, "*") {
+			wildcards++
+		}
+	}
+	return len(m.MediaName.Formats) > maxFormats || len(m.Attributes) > maxAttributes || wildcards > maxWildcardFeedback
 }
 
 // offered returns the direction attribute of a client.
