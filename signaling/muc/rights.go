@@ -74,7 +74,7 @@ func (r *Room) loginEnabled() bool {
 
 // applyRights sets the credentials of o from its rights, and reports whether they changed.
 func (o *occupant) applyRights(rights Rights) bool {
-	b := credentials{host: rights.Host, follower: rights.Follower && !rights.Host, seat: o.seat, place: o.place}
+	b := credentials{host: rights.Host, follower: (rights.Follower || rights.ChatOnly) && !rights.Host, seat: o.seat, place: o.place}
 	if rights.Identity != nil {
 		b.elements = rights.Identity.Bytes()
 		if len(b.elements) > maxCredentialsBytes/2 {
