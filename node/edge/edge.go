@@ -76,7 +76,7 @@
 // # Sharing the port
 //
 // [Edge.Share] gives another ICE stack the datagrams that no session here owns, but only from addresses that have passed
-// a check with the credentials it has claimed. The edge's own packets do not pay for that.
+// a check with the credentials it has claimed, and at a limited rate. The edge's own packets do not pay for that.
 //
 // # Panics
 //
@@ -423,7 +423,7 @@ func (e *Edge) demux(data []byte, at ice.CandidatePair, now time.Time) {
 		pair := e.findPair(at)
 		if pair == nil {
 			switch {
-			case e.shared.Load().deliver(data, at):
+			case e.shared.Load().deliver(data, at, now):
 			case first < 64:
 				e.stats.dtlsRefused.Add(1)
 			default:
@@ -455,7 +455,7 @@ func (e *Edge) demuxSTUN(data []byte, at ice.CandidatePair, now time.Time) {
 		s = pair.session
 	}
 	if s == nil {
-		if !e.shared.Load().deliver(data, at) {
+		if !e.shared.Load().deliver(data, at, now) {
 			e.stats.stunUnknown.Add(1)
 		}
 		return

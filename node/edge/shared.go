@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/atoll-mesh/atoll/node/edge/ice"
 )
 
@@ -16,6 +18,10 @@ const (
 	maxSharedQueue = 4096
 	// maxClaimedAddresses bounds the remote addresses of one claim.
 	maxClaimedAddresses = 32
+
+	// pion/ice queues without bound what an agent has yet to handle, at 8 KiB per datagram, and it is slow with STUN.
+	claimSTUNRate, claimSTUNBurst   = 200, 100     // ICE paces its checks at 5 ms or more (RFC 8445 14.2)
+	claimMediaRate, claimMediaBurst = 10_000, 2000 // about 100 Mbit/s
 )
 
 // SharedConn is the media port as a [net.PacketConn], for an ICE-lite stack other than the edge's. It exchanges
@@ -36,8 +42,16 @@ type sharedDatagram struct {
 }
 
 type claim struct {
-	pwd   string
-	peers []netip.AddrPort
+	pwd         string
+	peers       []netip.AddrPort
+	stun, media *rate.Limiter
+}
+
+func (cl *claim) allow(data []byte, now time.Time) bool {
+	if data[0] < 4 { // RFC 7983
+		return cl.stun.AllowN(now, 1)
+	}
+	return cl.media.AllowN(now, 1)
 }
 
 // sharedPeer is a remote address. A PacketConn cannot name the local address to reply from, so a peer is bound to the
@@ -63,7 +77,7 @@ func (e *Edge) Share() *SharedConn {
 
 // Claim admits the clients that know the credentials, until release is called.
 func (c *SharedConn) Claim(local Credentials) (release func()) {
-	cl := &claim{pwd: local.Pwd}
+	cl := &claim{pwd: local.Pwd, stun: rate.NewLimiter(claimSTUNRate, claimSTUNBurst), media: rate.NewLimiter(claimMediaRate, claimMediaBurst)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.claims[local.Ufrag] = cl
@@ -80,21 +94,15 @@ func (c *SharedConn) Claim(local Credentials) (release func()) {
 }
 
 // deliver queues a datagram that no ICE session of the edge owns, and reports whether it did. c may be nil.
-func (c *SharedConn) deliver(data []byte, at ice.CandidatePair) bool {
-	if c == nil {
+func (c *SharedConn) deliver(data []byte, at ice.CandidatePair, now time.Time) bool {
+	if c == nil || isBindingRequest(data) && !c.admit(data, at) {
 		return false
 	}
-	if isBindingRequest(data) {
-		if !c.admit(data, at) {
-			return false
-		}
-	} else {
-		c.mu.RLock()
-		known := c.peers[at.Remote] != nil
-		c.mu.RUnlock()
-		if !known {
-			return false
-		}
+	c.mu.RLock()
+	p := c.peers[at.Remote]
+	c.mu.RUnlock()
+	if p == nil || !p.claim.allow(data, now) {
+		return false
 	}
 	d := sharedDatagram{append(newBuffer(), data...), at.Remote}
 	select {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/pion/stun/v4"
 
@@ -50,4 +51,36 @@ func TestSharedConnAdmitsOnlyCheckedAddresses(t *testing.T) {
 	release()
 	want("media after the release", false, media, from(1))
 	want("a check after the release", false, valid, from(1))
+}
+
+func TestSharedConnLimitsTheRateOfAClaim(t *testing.T) {
+	e := listen(t)
+	c := e.Share()
+	defer func() { _ = c.Close() }()
+	c.Claim(Credentials{Ufrag: "ours", Pwd: "password"})
+	loopback := netip.MustParseAddr("127.0.0.1")
+	from := ice.CandidatePair{Remote: netip.AddrPortFrom(loopback, 1), Local: loopback}
+	now := e.started
+	for _, kind := range []struct {
+		name     string
+		data     []byte
+		min, max int // per second
+	}{
+		{"checks", stun.MustBuild(stun.BindingRequest, stun.TransactionID, stun.NewUsername("ours:theirs"), stun.NewShortTermIntegrity("password")).Raw, 100, 500},
+		{"responses", stun.MustBuild(stun.BindingSuccess, stun.TransactionID).Raw, 100, 500},
+		{"media", packet(nil, 1, 1), 10_000, 15_000},
+	} {
+		passed := 0
+		for range 20_000 {
+			now = now.Add(50 * time.Microsecond)
+			e.demux(kind.data, from, now)
+			if len(c.queue) > 0 {
+				recycle((<-c.queue).data)
+				passed++
+			}
+		}
+		if passed < kind.min || passed > kind.max {
+			t.Errorf("%d %s have passed in a second", passed, kind.name)
+		}
+	}
 }
