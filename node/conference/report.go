@@ -115,6 +115,7 @@ type ParticipantStatus struct {
 	Endpoint  room.EndpointID
 	Media     bool // it has a connected media session
 	Suspended bool // its socket is lost
+	Immovable bool // an encoder or a chat client, which a drain disconnects
 }
 
 // Participants returns the local participants of the rooms that answer before ctx ends.
@@ -128,7 +129,8 @@ func (r *Rooms) Participants(ctx context.Context) []ParticipantStatus {
 		err := r.call(ctx, jid, func(c *Conference, _ time.Time) error {
 			var local []ParticipantStatus
 			for _, p := range c.roster.local {
-				if isChatOnly(p.session) || p.encoder() != nil { // they cannot be moved
+				if isChatOnly(p.session) || p.encoder() != nil {
+					local = append(local, ParticipantStatus{Room: jid, Endpoint: p.endpoint, Immovable: true})
 					continue
 				}
 				if p.visit == nil || p.visit.isPending { // otherwise its breakout room lists it

@@ -76,6 +76,9 @@ func (e *evacuation) startMoves(ctx context.Context, remaining []conference.Part
 	movable := make([]plan.Participant[participantID], 0, len(remaining))
 	allowedByRoom := make(map[string][]identity.Name)
 	for _, p := range remaining {
+		if p.Immovable {
+			continue
+		}
 		if _, known := allowedByRoom[p.Room]; !known {
 			allowedByRoom[p.Room] = e.cfg.Cluster.Policy().Area(p.Room).Filter(targets)
 		}
