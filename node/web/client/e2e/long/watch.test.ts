@@ -97,8 +97,9 @@ test('a viewer moves on when its node is killed or stopped', async () => {
   const mesh = `127.0.0.1:${await freePort()}`;
   const cluster = ['--secret', atoll(['secret']), '--node-url', '{origin}'];
   const first = await start(...cluster, '--mesh', mesh);
-  const others = await Promise.all([0, 1].map(() => start(...cluster, '--mesh', '127.0.0.1:0', '--join', mesh)));
   const ann = await Guest.in(newRoom(), 'Ann', { site: first.origin, look: HOST });
+  // They start after the host has joined, or homing could take her to a node that is about to die.
+  const others = await Promise.all([0, 1].map(() => start(...cluster, '--mesh', '127.0.0.1:0', '--join', mesh)));
   const link = await watchLink(ann);
   await ann.click('broadcast-switch');
   const viewers: Guest[] = [];
