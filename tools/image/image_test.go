@@ -43,7 +43,7 @@ func TestImageRunsAsTheContainerfileSays(t *testing.T) {
 		c := file.Config
 		if file.Architecture != "arm64" || c.User != "65532:65532" || !slices.Equal(c.Env, []string{"ATOLL_DATA=/data"}) || c.StopSignal != "SIGTERM" ||
 			!slices.Equal(append(c.Entrypoint, c.Cmd...), []string{"/atoll", "run"}) || strings.Join(c.Healthcheck.Test, " ") != "CMD /atoll status --json" ||
-			c.Healthcheck.Interval.Seconds() != 10 || len(c.ExposedPorts) != 10 || len(c.Volumes) != 1 {
+			c.Healthcheck.Interval.Seconds() != 10 || len(c.ExposedPorts) != 11 || len(c.Volumes) != 1 {
 			t.Errorf("%+v", file)
 		}
 	}
