@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/atoll-mesh/atoll/cascade/identity"
 	geodns "github.com/atoll-mesh/atoll/geo/dns"
 )
 
@@ -90,18 +92,7 @@ func TestExamplesAreRight(t *testing.T) {
 			found[b[1]]++
 			switch b[1] {
 			case "yaml":
-				folder := etc(t, "")
-				file := filepath.Join(folder, "atoll.yaml")
-				for name, text := range map[string]string{
-					"logo.svg": `<svg xmlns="http://www.w3.org/2000/svg"/>`, "atoll.yaml": strings.NewReplacer("/etc/atoll", folder, "/var/lib/atoll", folder).Replace(b[2]),
-					"accounts": "", "token-secret": strings.Repeat("x", 32), "directory-password": "x", "openid-secret": "x", "webhook-secret": webhookSecret,
-					"s3-secret-key": "x",
-				} {
-					if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-						t.Fatal(err)
-					}
-				}
-				load(t, path, []string{"--config", file, "--secret-file", filepath.Join(folder, "secret")}, nil)
+				loadExample(t, path, b[2])
 			case "zone":
 				zone := dns.NewZoneParser(strings.NewReader(b[2]), "", path)
 				for _, ok := zone.Next(); ok; _, ok = zone.Next() {
@@ -119,6 +110,36 @@ func TestExamplesAreRight(t *testing.T) {
 	if found["yaml"] < 3 || found["zone"] < 2 || found["records"] < 1 {
 		t.Errorf("only %v", found)
 	}
+}
+
+// absolutePath matches the start of an absolute path that is a YAML value or an item of a list.
+var absolutePath = regexp.MustCompile(`((?:[:,-] +|\[ *)["']?)/`)
+
+// loadExample loads settings with a temporary folder as their root, so that the result does not depend on what is installed.
+func loadExample(t *testing.T, page, settings string) {
+	t.Helper()
+	root := t.TempDir()
+	for name, text := range map[string]string{
+		"etc/atoll/atoll.yaml":         absolutePath.ReplaceAllString(settings, "${1}"+root+"/"),
+		"etc/atoll/directory-password": "x",
+		"etc/atoll/logo.svg":           `<svg xmlns="http://www.w3.org/2000/svg"/>`,
+		"etc/atoll/openid-secret":      "x",
+		"etc/atoll/s3-secret-key":      "x",
+		"etc/atoll/secret":             identity.NewSecret().Reveal(),
+		"etc/atoll/token-secret":       strings.Repeat("x", 32),
+		"etc/atoll/webhook-secret":     webhookSecret,
+		"usr/bin/ffmpeg":               "",
+		"var/lib/atoll/accounts":       "",
+	} {
+		path, mode := filepath.Join(root, name), fs.FileMode(0o600)
+		if filepath.Dir(name) == "usr/bin" {
+			mode = 0o700
+		}
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), mode)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	load(t, page, []string{"--config", root + "/etc/atoll/atoll.yaml", "--secret-file", root + "/etc/atoll/secret"}, nil)
 }
 
 var (
