@@ -27,20 +27,21 @@ func TestCompletion(t *testing.T) {
 		{"fish", "source completion/atoll.fish; complete -C 'atoll d'", nil, "doctor drain"},
 		{"fish", "source completion/atoll.fish; complete -C 'atoll run --tls'", nil, "--tls-cert --tls-key"},
 	} {
-		shell, err := exec.LookPath(c.shell)
-		if err != nil {
-			t.Logf("no %s here", c.shell)
-			continue
-		}
-		args := []string{"-c", c.script}
-		if c.typed != nil {
-			args = append(append(args, c.shell), c.typed...)
-		}
-		command := exec.CommandContext(t.Context(), shell, args...)
-		command.Env = []string{"HOME=" + t.TempDir(), "PATH=" + filepath.Dir(built) + ":" + os.Getenv("PATH")}
-		out, err := command.CombinedOutput()
-		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
-			t.Errorf("%s, %q %q: %v, %q, want %q", c.shell, c.script, c.typed, err, got, c.want)
-		}
+		t.Run(c.shell, func(t *testing.T) {
+			shell, err := exec.LookPath(c.shell)
+			if err != nil {
+				t.Skip(err)
+			}
+			args := []string{"-c", c.script}
+			if c.typed != nil {
+				args = append(append(args, c.shell), c.typed...)
+			}
+			command := exec.CommandContext(t.Context(), shell, args...)
+			command.Env = []string{"HOME=" + t.TempDir(), "PATH=" + filepath.Dir(built) + ":" + os.Getenv("PATH")}
+			out, err := command.CombinedOutput()
+			if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
+				t.Errorf("%q %q: %v, %q, want %q", c.script, c.typed, err, got, c.want)
+			}
+		})
 	}
 }
