@@ -1,12 +1,13 @@
 #!/bin/sh
-# install.sh [long]: installs what the network lab and the benchmark need on Debian: run as root, as often as you like. Node.js 20.19 or newer has to be there.
+# install.sh [long]: installs what make ci and the benchmark need on Debian: run as root, as often as you like. Node.js 20.19 or newer has to be there.
 set -eu
 cd "$(dirname "$0")"
 
 fail() { echo "tools/lab/install.sh: $*" >&2; exit 1; }
 
-# program:package
+# program:package, or file:package
 needed='
+	gcc:gcc /usr/include/stdlib.h:libc6-dev git:git
 	ip:iproute2 nft:nftables ping:iputils-ping pgrep:procps
 	chromium:chromium firefox-esr:firefox-esr pulseaudio:pulseaudio
 	kdig:knot-dnsutils
@@ -17,12 +18,14 @@ needed='
 # make long logs in at real directories, has flite speak into a microphone, and judges recordings with ffmpeg.
 if [ "${1-}" = long ]; then
 	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite ffmpeg:ffmpeg mkfs.ext4:e2fsprogs"
-	needed="$needed go-sendxmpp:go-sendxmpp"
+	needed="$needed go-sendxmpp:go-sendxmpp fish:fish mmdebstrap:mmdebstrap"
 fi
+
+installed() { case $1 in /*) [ -e "$1" ] ;; *) command -v "$1" >/dev/null ;; esac; }
 
 missing=
 for pair in $needed; do
-	command -v "${pair%%:*}" >/dev/null || missing="$missing ${pair##*:}"
+	installed "${pair%%:*}" || missing="$missing ${pair##*:}"
 done
 if [ "${1-}" = long ] && ! /usr/bin/python3 -c 'import slixmpp' 2>/dev/null; then
 	missing="$missing python3-slixmpp"
@@ -36,7 +39,7 @@ if [ -n "$missing" ]; then
 	# shellcheck disable=SC2086 # a list
 	apt-get install -y -qq --no-remove --no-install-recommends $missing || fail "apt-get install$missing failed"
 	for pair in $needed; do
-		command -v "${pair%%:*}" >/dev/null || fail "${pair%%:*} is still missing after installing ${pair##*:}"
+		installed "${pair%%:*}" || fail "${pair%%:*} is still missing after installing ${pair##*:}"
 	done
 fi
 
