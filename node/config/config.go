@@ -130,11 +130,11 @@ func load(args, environ []string, root bool) (Config, error) {
 }
 
 // Inspect is Load for a tool that examines a service's settings file. The secret may be missing, because the systemd
-// unit passes it only to the service.
-func Inspect(args, environ []string) (Config, error) {
+// unit passes it only to the service. If serviceUser exists, root is warned of files that this user cannot read.
+func Inspect(args, environ []string, serviceUser string) (Config, error) {
 	r := loader{root: os.Geteuid() == 0, inspecting: true}
 	if r.root {
-		r.service = installedService()
+		r.service = installedService(serviceUser)
 	}
 	return r.read(args, environ)
 }

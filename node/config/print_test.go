@@ -74,7 +74,7 @@ func TestPrintShowsSourcesAndHidesSecret(t *testing.T) {
 
 func TestInspectDoesNotAskForTheSecretOfAService(t *testing.T) {
 	file := write(t, "atoll.yaml", "join: 192.0.2.7\n", 0o600)
-	c, err := Inspect([]string{"--config", file}, home)
+	c, err := Inspect([]string{"--config", file}, home, "")
 	if err != nil || len(c.Notes) != 1 || !strings.HasPrefix(c.Notes[0], "atoll.yaml:1: join: no secret is given here") {
 		t.Errorf("%v, notes %q", err, c.Notes)
 	}
@@ -82,8 +82,8 @@ func TestInspectDoesNotAskForTheSecretOfAService(t *testing.T) {
 		t.Error("a node joins without a secret")
 	}
 	for name, load := range map[string]func() (Config, error){
-		"a flag":     func() (Config, error) { return Inspect([]string{"--join", "192.0.2.7"}, home) },
-		"a variable": func() (Config, error) { return Inspect(nil, append(home, "ATOLL_JOIN=192.0.2.7")) },
+		"a flag":     func() (Config, error) { return Inspect([]string{"--join", "192.0.2.7"}, home, "") },
+		"a variable": func() (Config, error) { return Inspect(nil, append(home, "ATOLL_JOIN=192.0.2.7"), "") },
 	} {
 		if _, err := load(); err == nil {
 			t.Errorf("%s that run would refuse is accepted", name)

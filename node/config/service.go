@@ -15,9 +15,9 @@ type service struct {
 	uid, gid uint32
 }
 
-// installedService returns the user of the Debian package and the systemd unit, or nil if it does not exist.
-func installedService() *service {
-	found, err := user.Lookup("atoll")
+// installedService returns the user of that name, or nil if it does not exist.
+func installedService(name string) *service {
+	found, err := user.Lookup(name)
 	if err != nil {
 		return nil
 	}

@@ -38,7 +38,7 @@ func (c checkCommand) Run(s streams) error {
 		args = []string{"--config", unitSettingsFile}
 		_, _ = fmt.Fprintln(s.err, "atoll: note: checking "+unitSettingsFile)
 	}
-	cfg, err := config.Inspect(args, os.Environ())
+	cfg, err := config.Inspect(args, os.Environ(), serviceUser)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func (c importCommand) Run(s streams) error {
 	if err := writeImportReport(s.out, result, files); err != nil {
 		return err
 	}
-	cfg, err := config.Inspect([]string{"--config", output}, environ)
+	cfg, err := config.Inspect([]string{"--config", output}, environ, serviceUser)
 	for _, warning := range cfg.Warnings {
 		_, _ = fmt.Fprintln(s.err, "atoll: warning: "+warning)
 	}

@@ -117,7 +117,7 @@ func (c loginTest) service(s streams) (*login.Service, error) {
 			args = append(args, flag[0], flag[1])
 		}
 	}
-	cfg, err := config.Inspect(args, os.Environ())
+	cfg, err := config.Inspect(args, os.Environ(), serviceUser)
 	if err != nil {
 		return nil, err
 	}

@@ -41,8 +41,9 @@ const (
 	exitUsage   = 2
 )
 
-// The files of the packaged service, which commands fall back to. Tests replace them.
+// The user and the files of the packaged service, which commands fall back to. Tests replace them.
 var (
+	serviceUser      = "atoll"
 	unitSettingsFile = "/etc/atoll/atoll.yaml"
 	defaultAccounts  = "/var/lib/atoll/accounts"
 )

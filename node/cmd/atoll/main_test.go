@@ -30,7 +30,7 @@ import (
 func TestMain(m *testing.M) {
 	if os.Getenv("TEST_AS_COMMAND") != "" {
 		// The working directory replaces the root, so that no test touches an installed service.
-		unitSettingsFile, defaultAccounts = "."+unitSettingsFile, "."+defaultAccounts
+		serviceUser, unitSettingsFile, defaultAccounts = "", "."+unitSettingsFile, "."+defaultAccounts
 		main()
 	}
 	os.Exit(m.Run())

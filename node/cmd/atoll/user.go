@@ -189,7 +189,7 @@ func (f accountsFile) edit(change func(text string, all map[string]account.Accou
 
 // serviceOwner returns the service's user if it exists and root runs the command.
 func serviceOwner() *data.Owner {
-	service, err := user.Lookup("atoll")
+	service, err := user.Lookup(serviceUser)
 	if err != nil || os.Geteuid() != 0 {
 		return nil
 	}
