@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
@@ -31,6 +32,10 @@ func TestMain(m *testing.M) {
 	if os.Getenv("TEST_AS_COMMAND") != "" {
 		// The working directory replaces the root, so that no test touches an installed service.
 		serviceUser, unitSettingsFile, defaultAccounts = "", "."+unitSettingsFile, "."+defaultAccounts
+		// Names resolve only by /etc/hosts, so that no test queries this machine's DNS server.
+		net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+			return nil, errors.New("no dns server in tests")
+		}}
 		main()
 	}
 	os.Exit(m.Run())
