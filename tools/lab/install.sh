@@ -1,5 +1,5 @@
 #!/bin/sh
-# install.sh [long]: installs what make ci and the benchmark need on Debian: run as root, as often as you like. Node.js 20.19 or newer has to be there.
+# install.sh [long]: installs what make ci or make long needs on Debian: run as root, as often as you like. Node.js 20.19 or newer has to be there.
 set -eu
 cd "$(dirname "$0")"
 
@@ -12,13 +12,12 @@ needed='
 	chromium:chromium firefox-esr:firefox-esr pulseaudio:pulseaudio
 	kdig:knot-dnsutils
 	turnutils_uclient:coturn
-	janus:janus
 	systemd-analyze:systemd
 '
 # make long logs in at real directories, has flite speak into a microphone, and judges recordings with ffmpeg.
 if [ "${1-}" = long ]; then
 	needed="$needed slapd:slapd ldapadd:ldap-utils samba:samba-ad-dc samba-tool:samba-ad-provision flite:flite ffmpeg:ffmpeg mkfs.ext4:e2fsprogs"
-	needed="$needed go-sendxmpp:go-sendxmpp fish:fish mmdebstrap:mmdebstrap"
+	needed="$needed go-sendxmpp:go-sendxmpp fish:fish mmdebstrap:mmdebstrap janus:janus"
 fi
 
 installed() { case $1 in /*) [ -e "$1" ] ;; *) command -v "$1" >/dev/null ;; esac; }

@@ -42,7 +42,7 @@ func Start(ctx context.Context) (*Server, error) {
 		}
 	}
 	if modules == "" {
-		return nil, fmt.Errorf("start janus: there are no plugins at %s; tools/lab/install.sh installs it", strings.Join(libraries, ", "))
+		return nil, fmt.Errorf("start janus: there are no plugins at %s; tools/lab/install.sh long installs it", strings.Join(libraries, ", "))
 	}
 	folder, err := os.MkdirTemp("", "atoll-janus-")
 	if err != nil {
