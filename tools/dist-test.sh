@@ -47,7 +47,7 @@ packages() {
 }
 
 containers() {
-	needs podman:podman runc:runc
+	needs podman:podman runc:runc ps:procps
 	if ! compose=$(command -v docker-compose); then
 		micromamba create -y -q -p "$work/compose" -c conda-forge docker-compose >/dev/null || fail "needs docker-compose"
 		compose=$work/compose/bin/docker-compose
@@ -103,6 +103,7 @@ install() {
 }
 
 answers() {
+	needs curl:curl
 	for url; do
 		curl -sf --retry 60 --retry-delay 1 --retry-all-errors "$url/about/health" >/dev/null || fail "no node answers at $url"
 	done
