@@ -24,7 +24,7 @@ export MAKE
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-.PHONY: help build page dist dist-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install install-long
+.PHONY: help build page dist dist-test fresh-test run test ci long check lint vet unit unit-long race race-shared page-modules page-test install install-long
 .PHONY: lab lab-short lab-test lab-clean fuzz fuzz-mesh bench bench-quick soak code-test load-test vanish-test soak-test renewal-test recording-test recording-hour e2e e2e-long mesh clean
 
 help: ## list the targets
@@ -51,10 +51,13 @@ test: ## run the tests that need only Go and Node.js
 ci: ## run make test, linters, race detector, browser tests and a short lab; needs root and installs missing tools
 	+@sh tools/steps.sh page-modules 'install build' 'test lint' race-shared e2e lab-short
 
-PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test recording-test e2e-long lab-test dist-test bench
+PARTS ?= install-long unit-long race fuzz load-test vanish-test soak-test renewal-test recording-test e2e-long lab-test dist-test fresh-test bench
 
 long: ## run all other tests, or a selection with PARTS="fuzz lab-test"; needs root and an idle machine
 	+@sh tools/steps.sh --no-skips $(PARTS)
+
+fresh-test: ## run make test and .ci/run of HEAD in a minimal Debian, or one of them with TIERS=test or TIERS=ci; needs root
+	sh tools/fresh-test.sh $(TIERS)
 
 # The checks that need neither a node nor the tools from `make install`. They run in sequence because each keeps the machine busy.
 code-test:
