@@ -105,8 +105,8 @@ type SSRCs struct {
 	RTX   []uint32 // one per entry of Video
 }
 
-func (p *Participant) acceptXML(o offer) (string, error) {
-	ufrag, pwd, fingerprint, err := p.transport.Local()
+func (p *Participant) acceptXML(o offer, t *Transport) (string, error) {
+	ufrag, pwd, fingerprint, err := t.Local()
 	if err != nil {
 		return "", err
 	}

@@ -84,7 +84,7 @@ func (p *Participant) accept(o offer) error {
 	connected, declared := p.connected, p.declared
 	p.declared = false
 	p.mu.Unlock()
-	xml, err := p.acceptXML(o)
+	xml, err := p.acceptXML(o, transport)
 	if err != nil {
 		return err
 	}
