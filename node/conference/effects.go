@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -25,9 +26,14 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 	sessions, r := &c.participants.sessions, &c.replication
 	var left []*participant
 	emptied, writeFailed := false, false
+	firstJoin := len(c.roster.local) == 0 && slices.ContainsFunc(effects, isJoined)
 	for _, e := range effects {
 		switch e := e.(type) {
 		case muc.Deliver:
+			if firstJoin { // once the joiner is welcomed, others may look the room up
+				firstJoin = false
+				r.state.hold()
+			}
 			if s := c.roster.session(e.To); s != nil {
 				s.Send(e.Stanza)
 			} else if requester != nil && requester.occupant.JID == e.To {
@@ -90,6 +96,11 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 	if writeFailed || emptied && (c.participants.lobby.Waiting() > 0 || c.recordings.isActive()) {
 		r.state.syncMUC(now)
 	}
+}
+
+func isJoined(e muc.Effect) bool {
+	_, ok := e.(muc.Joined)
+	return ok
 }
 
 // removal converts a local occupant's departure to its replicated form.

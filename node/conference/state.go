@@ -49,6 +49,11 @@ func (s *roomState) register() {
 	if len(s.roster.local)+s.expected.count()+s.lobby.Waiting() == 0 && !s.encoders.isWaiting() && !s.recordings.isHolding() && !s.viewers.isHolding() {
 		return
 	}
+	s.hold()
+}
+
+// hold registers the room although nobody may be in it yet.
+func (s *roomState) hold() {
 	header := wire.AppendHeader(nil, []room.State{s.replica.Snapshot()})
 	s.confirmations.copied(wire.HeaderSum(header))
 	s.cfg.Mesh.Hold(s.jid, s.replica.Version().Incarnation, header)
