@@ -43,18 +43,22 @@ if [ -n "$missing" ]; then
 fi
 
 # Two programs alone: the packages that they are in start servers that would take ports of ours.
-alone() { # program, package, its folder there
+alone() { # program, its folder, its package if none has the program's name
 	command -v "$1" >/dev/null && return
 	[ "$(id -u)" = 0 ] || fail "$1 is missing; installing needs root"
 	folder=$(mktemp -d)
-	fetch() { apt-get download -qq -o APT::Sandbox::User=root "$2"; }
+	fetch() {
+		package=$1
+		apt-cache show "$1" 2>/dev/null | grep -q ^Filename: || package=${3:-$1}
+		apt-get download -qq -o APT::Sandbox::User=root "$package"
+	}
 	(cd "$folder" && { fetch "$@" || { apt-get update -qq && fetch "$@"; }; } &&
-		dpkg-deb --fsys-tarfile "$2"_*.deb | tar -x "./$3/$1" &&
-		install -m 755 "$3/$1" "/usr/local/bin/$1") || fail "taking $1 from the package $2 failed"
+		dpkg-deb --fsys-tarfile ./*.deb | tar -x "./$2/$1" &&
+		install -m 755 "$2/$1" "/usr/local/bin/$1") || fail "taking $1 from its Debian package failed"
 	rm -rf "$folder"
 }
-alone promtool prometheus usr/bin
-alone nginx nginx usr/sbin
+alone promtool usr/bin prometheus
+alone nginx usr/sbin
 
 # conda-forge has what Debian lacks, and where that is not at hand it is built.
 foreign() { # program, its package at conda-forge, its Go package
