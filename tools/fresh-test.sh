@@ -45,7 +45,7 @@ run() {
 	user=$1 path=/usr/local/go/bin:$2
 	shift 2
 	home=$(chroot "$root" getent passwd "$user" | cut -d : -f 6)
-	git clone --quiet --no-hardlinks . "$root$home/atoll"
+	git clone --quiet --no-local . "$root$home/atoll"
 	chroot "$root" chown -R "$user:" "$home"
 	# shellcheck disable=SC2016,SC2046 # the inner shell expands its arguments; the settings are a list
 	unshare --mount --pid --fork --kill-child sh -ec '
