@@ -31,7 +31,8 @@ func TestKdigUnderstandsEveryAnswer(t *testing.T) {
 	}{
 		"A":           {[]string{domain, "A"}, []string{"status: NOERROR", "Flags: qr aa rd;", "ANSWER: 3;", "meet.example.org."}},
 		"AAAA by TCP": {[]string{"+tcp", domain, "AAAA"}, []string{"status: NOERROR", "ANSWER: 3;", "(TCP)"}},
-		"NS":          {[]string{domain, "NS"}, []string{"ANSWER: 3;", "eu.meet.example.org.", "ADDITIONAL: 6"}},
+		"NS":          {[]string{"+noedns", domain, "NS"}, []string{"ANSWER: 3;", "eu.meet.example.org.", "ADDITIONAL: 6"}},
+		"NS and OPT":  {[]string{"+edns", domain, "NS"}, []string{"ANSWER: 3;", "eu.meet.example.org.", "ADDITIONAL: 7"}},
 		"SOA":         {[]string{domain, "SOA"}, []string{"hostmaster.meet.example.org."}},
 		"SRV":         {[]string{"_atoll._udp." + domain, "SRV"}, []string{"0 0 7946 eu.meet.example.org.", "2 0 7946 ap.meet.example.org."}},
 		"TXT":         {[]string{domain, "TXT"}, []string{`"atoll nodes=3"`}},
