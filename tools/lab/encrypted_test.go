@@ -3,14 +3,10 @@
 package lab_test
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -101,25 +97,9 @@ func (p *duo) costs(sender *visitor) (wrong complaints) {
 // Firefox runs each WebCrypto call on another thread, so the time in its transform would otherwise be that of the run queue.
 func (p *duo) framesAlone(v *visitor) (sent, received []frameRecord) {
 	p.setNice(v, -15)
-	defer p.setNice(v, 5)
+	defer p.setNice(v, browserNice)
 	from := time.Now()
 	return p.frames(v, from, from.Add(8*time.Second))
-}
-
-func (p *duo) setNice(v *visitor, nice int) {
-	p.Helper()
-	pids, err := exec.Command("ip", "netns", "pids", p.lab.Client(lab.Home(v.home)).Name).Output()
-	p.must(err)
-	for pid := range strings.FieldsSeq(string(pids)) {
-		threads, _ := os.ReadDir("/proc/" + pid + "/task") // none if the process has ended
-		for _, thread := range threads {
-			tid, err := strconv.Atoi(thread.Name())
-			p.must(err)
-			if err := syscall.Setpriority(syscall.PRIO_PROCESS, tid, nice); !errors.Is(err, syscall.ESRCH) {
-				p.must(err)
-			}
-		}
-	}
 }
 
 // TestEncryptedKeyChanges has the nodes tell their pages of participants who come and go. Those never acknowledge a key,

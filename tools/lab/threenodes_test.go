@@ -310,6 +310,9 @@ func (m *mesh) fourth(v *visitor, room string) {
 	m.met(m.people...)
 	m.Logf("the fourth participant sees and is seen after %.1f s", time.Since(begun).Seconds())
 	// Four browsers and four nodes are more than two cores carry at full rate.
+	if !tier.Long() { // the long tier has a threshold on the frame rate
+		defer m.preferAudio()()
+	}
 	m.judged(8*time.Second, m.people, m.meet(m.people, 10))
 	m.chat("welcome", m.people...)
 	for _, other := range before {
