@@ -60,6 +60,7 @@ func (n *Node) hasStore() bool { return !n.cfg.Recordings.Store.Off() }
 func (n *Node) wireRecorder() *record.Service {
 	s := &n.recorder
 	s.Draining = func() bool { return n.drainer.Started() }
+	s.Revoke = n.recordings.Revoke
 	if n.hasStore() {
 		s.Store = recordingStore{n.recordings}
 	}
@@ -83,8 +84,8 @@ func (s recordingStore) Create(id, room string) (record.Part, error) {
 	return part, nil
 }
 
-func (s recordingStore) Link(now time.Time, id string) module.RecordingLink {
-	return module.RecordingLink(s.Archive.Link(now, id))
+func (s recordingStore) Link(now time.Time, id, holder string) module.RecordingLink {
+	return module.RecordingLink(s.PersonalLink(now, id, holder))
 }
 
 func storeLocation(r config.Recordings) archive.Location {

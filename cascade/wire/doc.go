@@ -99,6 +99,7 @@
 //	version 8  Done, Lobby, Attendance, and the fields of room modules that name this version
 //	version 9  Record, Recorder. The node tells its clients of recordings
 //	version 10 Audience. The node tells its clients of broadcasts
+//	version 11 The node bans users, revokes links to recordings and can require a recording
 //
 // Hello is sent before a version is negotiated. It is written in the sender's newest version and parsed according to
 // its length: missing trailing fields are empty. Its layout never changes in any other way.

@@ -6,7 +6,7 @@ import (
 
 // Version is the newest version of the protocol that this build speaks, OldestVersion the oldest.
 const (
-	Version       = 10
+	Version       = 11
 	OldestVersion = 1
 )
 
@@ -18,6 +18,9 @@ const RecordingVersion = 9
 
 // BroadcastVersion is the first version with broadcasts.
 const BroadcastVersion = 10
+
+// RemovalVersion is the first version whose nodes ban users, revoke links to recordings and can require a recording.
+const RemovalVersion = 11
 
 // Negotiate returns the version that two nodes speak with each other: the newest that both know. Both come to the same.
 func Negotiate(ours, theirs Hello) (uint16, error) {

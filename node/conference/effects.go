@@ -61,6 +61,8 @@ func (c *Conference) applyMUCFor(now time.Time, requester *remote, effects []muc
 				left = append(left, p)
 				c.applyReplica(now, c.replica.Remove(now, removal(e)))
 			}
+		case muc.LinksRevoked:
+			c.cfg.Recorder.RevokeLinks(e.Holder)
 		case muc.FocusIQ:
 			c.participants.jingle.handleIQ(now, e)
 		case muc.Groupchat:

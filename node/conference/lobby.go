@@ -26,6 +26,7 @@ type waitingRoom struct {
 	state    interface{ register() }
 
 	guests map[string]Session // by full JID
+	users  map[string]string  // their [muc.Rights].User
 }
 
 // Status implements [lobby.Meeting].
@@ -41,6 +42,7 @@ func (w *waitingRoom) Standing(jid string) (s lobby.Standing) {
 	o, present := w.muc.OccupantByJID(jid)
 	s.Occupant, s.Moderator = present && o.Local, o.Local && o.Moderator()
 	s.Member, s.Banned = w.muc.Admission(jid)
+	s.Banned = s.Banned || w.muc.IsBanned(w.users[jid])
 	return s
 }
 
@@ -110,13 +112,15 @@ func (w *waitingRoom) apply(effects []lobby.Effect) {
 			}
 		case lobby.Knocked:
 			if w.guests == nil {
-				w.guests = make(map[string]Session)
+				w.guests, w.users = make(map[string]Session), make(map[string]string)
 			}
 			w.guests[e.JID] = w.roster.callers[e.JID]
+			w.users[e.JID] = w.cfg.rightsOf(w.guests[e.JID].Person(), w.jid).User
 			w.streams.add(e.JID)
 			w.state.register()
 		case lobby.Left:
 			delete(w.guests, e.JID)
+			delete(w.users, e.JID)
 			w.streams.remove(e.JID)
 		case lobby.Publish:
 			w.publish(e)

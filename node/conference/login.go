@@ -1,6 +1,7 @@
 package conference
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -23,6 +24,14 @@ type Login interface {
 	VerifySessionToken(token string) (person string, ok bool)
 	// Denied records that a user lacked the rights to enter a room.
 	Denied(person, room string)
+}
+
+// rightsOf returns what a user may do in a room, which is given by its JID.
+func (cfg *Config) rightsOf(person, jid string) muc.Rights {
+	if cfg.Login == nil || !cfg.Login.Active() {
+		return muc.Rights{Open: true, Enter: true}
+	}
+	return cfg.Login.Rights(person, localPart(jid))
 }
 
 // access applies the login's rules to one room.
@@ -56,7 +65,7 @@ func (a *access) mayEnter(jid string) bool {
 		return true
 	}
 	rights, _ := a.rights(jid)
-	return rights.Enter
+	return muc.Decide(rights, muc.Meeting{Open: true, Banned: a.muc.IsBanned(rights.User)}) == nil
 }
 
 // reportDenied tells the login if st is a join that the MUC has just refused for lack of rights.
@@ -64,7 +73,7 @@ func (a *access) reportDenied(s Session, st *stanza.Element) {
 	if a.cfg.Login == nil || st.Local != "presence" || st.Attr("type") != "" || a.roster.byJID[s.JID()] != nil {
 		return
 	}
-	if rights, active := a.rights(s.JID()); active && (!rights.Enter || !rights.Open && a.roster.size() == 0) {
+	if rights, active := a.rights(s.JID()); active && muc.Decide(rights, muc.Meeting{Open: a.roster.size() > 0}) != nil {
 		a.cfg.Login.Denied(s.Person(), localPart(a.jid))
 	}
 }
@@ -106,6 +115,26 @@ func (r *Rooms) Occupied(room string, answer func(bool)) {
 	}
 }
 
+// Preflight answers a conference request: it calls answer once, from any goroutine, with why a user's login would not
+// let them join a room now, or with "". It looks the room up only if the answer depends on that.
+func (r *Rooms) Preflight(person, jid string, answer func(denial string)) {
+	rights := r.cfg.rightsOf(person, jid)
+	decide := func(open bool) {
+		refusal := muc.Decide(rights, muc.Meeting{Open: open})
+		if refusal == nil {
+			answer("")
+			return
+		}
+		r.cfg.Login.Denied(person, localPart(jid))
+		answer(cmp.Or(refusal.Text, refusal.Condition))
+	}
+	if muc.Decide(rights, muc.Meeting{}) != nil && muc.Decide(rights, muc.Meeting{Open: true}) == nil {
+		r.Occupied(jid, decide)
+	} else {
+		decide(false)
+	}
+}
+
 // handleLogin answers a conference request or a logout where login is enabled, and reports whether st was one. A user
 // who may not open the room is told to log in, or to wait, until the room is occupied.
 func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
@@ -135,19 +164,7 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 			r.refreshRights(s)
 		}
 	}
-	room := localPart(request.Room)
-	rights := login.Rights(person, room)
-	answer := func(occupied bool) {
-		denial := ""
-		switch {
-		case !rights.Enter:
-			denial = rights.Why
-		case !rights.Open && !occupied:
-			denial = "the host is not here yet"
-		}
-		if denial != "" {
-			login.Denied(person, room)
-		}
+	r.rooms.Preflight(person, request.Room, func(denial string) {
 		name, token := login.SessionToken(person)
 		// A user who has just given a password gets a session token in any case, and an error reply cannot carry one.
 		if denial != "" && (token == "" || request.Session != "") {
@@ -155,12 +172,7 @@ func (r *Router) handleLogin(s Session, st *stanza.Element) bool {
 			return
 		}
 		s.Send(r.desk.Ready(st, request.Room, &focus.LoggedIn{Identity: name, Session: token, Early: denial != ""}).Bytes())
-	}
-	if rights.Open || !rights.Enter {
-		answer(true)
-	} else {
-		r.rooms.Occupied(request.Room, answer)
-	}
+	})
 	return true
 }
 

@@ -148,6 +148,9 @@ func newMUC(c *Conference) *muc.Room {
 		Stamp:    c.replica.Stamp,
 		Lost:     func(nick string) bool { return c.participants.connectivity.isLost(room.EndpointID(nick)) },
 	}
+	config.Throttle = func(now time.Time, jid string) muc.Throttle {
+		return c.rooms.guesses.at(now, c.jid, c.roster.session(jid).Network())
+	}
 	if c.cfg.Login != nil {
 		config.Rights = c.participants.access.rights
 	}

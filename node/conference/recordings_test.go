@@ -27,7 +27,9 @@ type memoryStore struct {
 func (s *memoryStore) Ready() error { return nil }
 func (s *memoryStore) Sync() error  { return nil }
 
-func (s *memoryStore) Link(time.Time, string) module.RecordingLink { return module.RecordingLink{} }
+func (s *memoryStore) Link(time.Time, string, string) module.RecordingLink {
+	return module.RecordingLink{}
+}
 
 func (s *memoryStore) Create(string, string) (record.Part, error) {
 	s.mu.Lock()

@@ -115,6 +115,8 @@ type Rooms struct {
 	media  mediaCounters
 	panics panics
 
+	guesses guesses
+
 	tickets *ticketAuthority // nil if tickets are disabled
 
 	mu    sync.Mutex

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -23,9 +24,10 @@ const (
 	viewerIsolationTimeout = 10 * time.Second
 )
 
-// The reasons why [Rooms.Watch] refuses, besides those of [module.AdmitViewer].
+// The reasons why [Rooms.Watch] refuses, besides [module.ErrNoBroadcast] and [module.ErrViewerKey].
 var (
 	ErrViewerLogin = errors.New("the login does not allow watching this room")
+	ErrThrottled   = errors.New("too many wrong passwords; try again later")
 	ErrEncrypted   = errors.New("the meeting is encrypted end to end")
 )
 
@@ -33,11 +35,14 @@ var (
 type Viewer struct {
 	Person string // the logged-in user, or "" for a guest
 	Secret string // the viewer key, the room's password, or ""
+	// Network is what counts as its address for limits.
+	Network netip.Prefix
 }
 
 // Admission is a viewer's right to watch. It keeps the room open at this node until it is released.
 type Admission struct {
 	viewer   Viewer
+	rights   muc.Rights
 	rooms    *Rooms
 	jid      string
 	verdict  chan error
@@ -63,7 +68,7 @@ func (a *Admission) Release() {
 
 // Watch admits a viewer to the broadcast of a room, which is given by its bare JID.
 func (r *Rooms) Watch(ctx context.Context, jid string, v Viewer) (*Admission, error) {
-	if !r.cfg.mayWatch(v, jid) {
+	if muc.Decide(r.cfg.rightsOf(v.Person, jid), muc.Meeting{Open: true}) != nil { // before the room is looked up
 		r.cfg.Login.Denied(v.Person, localPart(jid))
 		return nil, ErrViewerLogin
 	}
@@ -89,8 +94,16 @@ func (r *Rooms) Watch(ctx context.Context, jid string, v Viewer) (*Admission, er
 // AudienceCounters returns what this node has sent to viewers.
 func (r *Rooms) AudienceCounters() *audience.Counters { return &r.media.audiences }
 
-func (cfg *Config) mayWatch(v Viewer, jid string) bool {
-	return cfg.Login == nil || !cfg.Login.Active() || cfg.Login.Rights(v.Person, localPart(jid)).Enter
+func viewerError(refusal *module.Refusal) error {
+	switch {
+	case refusal == nil:
+		return nil
+	case refusal.Type == "wait":
+		return ErrThrottled
+	case refusal.Condition == "not-authorized", refusal.Condition == "registration-required":
+		return module.ErrViewerKey
+	}
+	return ErrViewerLogin
 }
 
 // viewers admits the viewers of this node, and runs the feed of their audience (feed.go) while there are any.
@@ -161,10 +174,8 @@ func (vs *viewers) awaitsOccupants(now time.Time) bool {
 func (vs *viewers) decide(now time.Time, a *Admission) {
 	err := vs.refusal(now)
 	if err == nil {
-		err = vs.muc.AdmitViewer(a.viewer.Secret)
-	}
-	if err == nil && !vs.cfg.mayWatch(a.viewer, vs.jid) { // the rules may have changed while it waited
-		err = ErrViewerLogin
+		a.rights = vs.cfg.rightsOf(a.viewer.Person, vs.jid)
+		err = viewerError(vs.muc.AdmitViewer(a.rights, a.viewer.Secret, a.rooms.guesses.at(now, vs.jid, a.viewer.Network)))
 	}
 	if err == nil && !a.released.Load() {
 		vs.admitted[a] = struct{}{}
@@ -225,27 +236,35 @@ func (vs *viewers) Tick(now time.Time) {
 // readmit revokes the admissions that would not be given any more.
 func (vs *viewers) readmit(now time.Time) {
 	if vs.refusal(now) != nil || vs.feed.audience.IsClosed() {
-		vs.revoke(func(Viewer) bool { return true })
+		vs.revoke(func(*Admission) bool { return true })
 	}
 	if version := vs.state.version(); version != vs.checked {
 		vs.checked = version
-		refused := make(map[string]bool) // thousands share a secret
-		vs.revoke(func(v Viewer) bool {
-			if _, known := refused[v.Secret]; !known {
-				refused[v.Secret] = vs.muc.AdmitViewer(v.Secret) != nil
+		refused := make(map[Viewer]bool) // thousands share a secret
+		vs.revoke(func(a *Admission) bool {
+			v := Viewer{Person: a.viewer.Person, Secret: a.viewer.Secret}
+			if _, known := refused[v]; !known {
+				refused[v] = vs.isRefused(a)
 			}
-			return refused[v.Secret]
+			return refused[v]
 		})
 	}
 }
 
-func (vs *viewers) refreshRights() {
-	vs.revoke(func(v Viewer) bool { return !vs.cfg.mayWatch(v, vs.jid) })
+func (vs *viewers) isRefused(a *Admission) bool {
+	return vs.muc.AdmitViewer(a.rights, a.viewer.Secret, nil) != nil
 }
 
-func (vs *viewers) revoke(matches func(Viewer) bool) {
+func (vs *viewers) refreshRights() {
 	for a := range vs.admitted {
-		if matches(a.viewer) {
+		a.rights = vs.cfg.rightsOf(a.viewer.Person, vs.jid)
+	}
+	vs.revoke(vs.isRefused)
+}
+
+func (vs *viewers) revoke(matches func(*Admission) bool) {
+	for a := range vs.admitted {
+		if matches(a) {
 			a.revoke()
 			delete(vs.admitted, a)
 		}
@@ -260,7 +279,7 @@ func (vs *viewers) shutdown(now time.Time) {
 
 // abandon is shutdown after a panic. It calls none of the engines.
 func (vs *viewers) abandon() {
-	vs.revoke(func(Viewer) bool { return true })
+	vs.revoke(func(*Admission) bool { return true })
 	if vs.feed != nil {
 		vs.feed.audience.Close()
 	}

@@ -3,6 +3,10 @@ package login
 import (
 	"cmp"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"strings"
 	"time"
 
@@ -30,7 +34,21 @@ func (s *Service) Rights(person, room string) muc.Rights {
 	}
 	p := s.person(m, person)
 	r := m.rules.Of(p, room)
-	return muc.Rights{Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Record: r.Record, Stream: r.Stream, Why: r.Why, Identity: identity(p)}
+	return muc.Rights{
+		Open: r.Open, Enter: r.Enter, Host: r.Host, Follower: r.Follower, Record: r.Record, Stream: r.Stream, Why: r.Why,
+		Identity: identity(p), User: s.pseudonym(p, room),
+	}
+}
+
+// pseudonym is the same for all logins of a user, at every node. Other occupants see it, so it is keyed and differs
+// between rooms. A token that names nobody has none.
+func (s *Service) pseudonym(p *rights.Person, room string) string {
+	if p == nil || p.ID == "" {
+		return ""
+	}
+	mac := hmac.New(sha256.New, s.key)
+	mac.Write(fmt.Appendf(nil, "pseudonym %q %q %q %q", room, p.Method, p.Issuer, p.ID))
+	return hex.EncodeToString(mac.Sum(nil)[:12])
 }
 
 // identity returns the presence element from which Jitsi's clients read a user's identity. It omits the email address,

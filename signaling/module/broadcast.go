@@ -47,25 +47,30 @@ func CurrentBroadcast(state room.Reader) Broadcast {
 	return b
 }
 
-// The reasons why [AdmitViewer] refuses.
+// The reasons why a viewer is refused.
 var (
 	ErrNoBroadcast = errors.New("the meeting is not being broadcast")
 	ErrViewerKey   = errors.New("the broadcast needs the viewer key or the room's password")
 )
 
-// AdmitViewer returns why a viewer who presents a secret, which may be empty, may not watch. The answer can change
-// with every change of the room state. An encrypted meeting has no broadcast. The login rules are not checked here.
-func AdmitViewer(r Room, secret string) error {
-	password := FieldPassword.Get(r.State)
-	switch {
-	case !CurrentBroadcast(r.State).On || r.IsEncrypted():
-		return ErrNoBroadcast
-	case password == "" && !HasLobby(r), matches(ViewerKey(r.State), secret):
-		return nil
-	case !HasLobby(r) && matches(password, secret): // the password does not lead past a lobby
+// VetoViewer asks the locks about a viewer who presents a secret, which may be empty. The viewer key is a moderator's
+// invitation; any other secret is a stranger's guess of the password.
+func (l *List) VetoViewer(r Room, secret string, throttle func(right bool) time.Duration) *Refusal {
+	if matches(ViewerKey(r.State), secret) {
 		return nil
 	}
-	return ErrViewerKey
+	a := Applicant{Occupant: Occupant{Affiliation: "none", Follower: true}, Ahead: 1, Knows: func(password string) bool { return matches(password, secret) }}
+	if secret != "" {
+		a.Throttle = throttle
+	}
+	for i := range l.Modules {
+		if m := &l.Modules[i]; m.Lock {
+			if refusal := m.Admit(r, a); refusal != nil {
+				return refusal
+			}
+		}
+	}
+	return nil
 }
 
 // broadcasts lets moderators open the meeting to viewers (WHEP), and gives them the keys for viewers and encoders (WHIP).
@@ -126,14 +131,14 @@ func handleBroadcast(now time.Time, r Room, from Occupant, st *stanza.Element) (
 	}
 	switch action {
 	case "start":
-		writes := ensureKeys(now, r, "")
+		writes := ensureKeys(now, r)
 		if last := CurrentBroadcast(r.State); !last.On {
 			since := max(afterLastEnd(now, r.State), last.Since+1)
 			writes = append(writes, FieldBroadcast.Set(Broadcast{On: true, Since: since, By: from.Nick}))
 		}
 		return writes, nil
 	case "create-keys":
-		return ensureKeys(now, r, ""), nil
+		return ensureKeys(now, r), nil
 	case "replace-stream-key":
 		return ensureKeys(now, r, fieldStreamKey.Key), nil
 	case "replace-viewer-key":

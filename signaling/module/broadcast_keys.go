@@ -3,6 +3,7 @@ package module
 import (
 	"crypto/sha256"
 	"crypto/subtle"
+	"slices"
 	"time"
 
 	"github.com/atoll-mesh/atoll/cascade/room"
@@ -52,10 +53,10 @@ func matches(secret, presented string) bool {
 	return subtle.ConstantTimeCompare(a[:], b[:]) == 1 && secret != ""
 }
 
-// ensureKeys returns the writes of the missing keys, and of the one whose field is named by replace.
-func ensureKeys(now time.Time, r Room, replace string) (writes []room.Write) {
+// ensureKeys returns the writes of the missing keys, and of those whose fields are named by replace.
+func ensureKeys(now time.Time, r Room, replace ...string) (writes []room.Write) {
 	for _, field := range keyFields {
-		if field.Key == replace || currentKey(r.State, field) == "" {
+		if slices.Contains(replace, field.Key) || currentKey(r.State, field) == "" {
 			writes = append(writes, field.Set(key{r.NewSecret(), afterLastEnd(now, r.State)}))
 		}
 	}

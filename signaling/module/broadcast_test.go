@@ -1,7 +1,6 @@
 package module
 
 import (
-	"errors"
 	"testing"
 	"time"
 
@@ -74,45 +73,47 @@ func TestStreamKey(t *testing.T) {
 	want("none")
 }
 
-func TestAdmitViewer(t *testing.T) {
+func TestVetoViewer(t *testing.T) {
 	f := newFixture(t, broadcasts)
-	want := func(secret string, want error) {
+	want := func(secret string, admitted bool) {
 		t.Helper()
-		if got := AdmitViewer(f.room, secret); !errors.Is(got, want) {
-			t.Errorf("a viewer with %q gets %v, want %v", secret, got, want)
+		if got := All.VetoViewer(f.room, secret, nil); (got == nil) != admitted {
+			t.Errorf("a viewer with %q gets %v", secret, got)
 		}
 	}
 	f.request(alice, broadcastRequest("create-keys"), accepted)
-	want("secret2", ErrNoBroadcast)
 	f.request(alice, broadcastRequest("start"), accepted)
-	want("", nil)
-	want("outdated", nil)
+	want("", true)
+	want("outdated", true)
 
 	f.commit(FieldPassword.Set("sesame"))
-	want("", ErrViewerKey)
-	want("secret1", ErrViewerKey)
-	want("secret2", nil)
-	want("sesame", nil)
+	want("", false)
+	want("secret1", false)
+	want("secret2", true)
+	want("sesame", true)
 
 	f.commit(FieldMembersOnly.Set(true))
-	want("sesame", ErrViewerKey)
+	want("sesame", false)
 	f.commit(FieldPassword.Set(""))
-	want("", ErrViewerKey)
-	want("secret2", nil)
+	want("", false)
+	want("secret2", true)
 	f.request(alice, broadcastRequest("replace-viewer-key"), accepted)
-	want("secret2", ErrViewerKey)
-	want("secret3", nil)
+	want("secret2", false)
+	want("secret3", true)
 
 	f.commit(room.FieldDestroyed.Set(room.Destruction{At: room.At(f.now)}))
-	want("secret3", ErrNoBroadcast)
+	want("secret3", false)
+	if CurrentBroadcast(f.room.State).On {
+		t.Error("the broadcast outlives its meeting")
+	}
 }
 
 func TestEncryptedMeetingsHaveNoBroadcast(t *testing.T) {
 	f := newFixture(t, broadcasts)
 	f.request(alice, broadcastRequest("start"), accepted)
 	f.commit(FieldEncryption.Set(Encryption{Check: "AAAAAAAAAAAAAAAAAAAAAA", Since: f.now.UnixMilli()})) // as after a partition
-	if err := AdmitViewer(f.room, "secret2"); !errors.Is(err, ErrNoBroadcast) || IsStreamKey(f.room.State, "secret1") {
-		t.Errorf("a viewer gets %v, or the stream key is valid", err)
+	if IsStreamKey(f.room.State, "secret1") {
+		t.Error("the stream key is valid")
 	}
 	f.tick()
 	f.wantNotices(bob, `{"on":false}`)

@@ -1,6 +1,7 @@
 package module
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -137,8 +138,10 @@ func recordingChanged(r Room, before room.Values, _ []string) (notices []Notice)
 			notices = append(notices, Notice{Presence: &presences[i]})
 		}
 		if mode == File && current.Began && r.Recorder.Link != nil {
-			link := linkMessage(current.ID, r.Recorder.Link(time.UnixMilli(current.Since), current.ID))
-			notices = append(notices, notice(func(o Occupant) bool { return r.MayRecord(o, File) }, link))
+			notices = append(notices, Notice{
+				To:       func(o Occupant) bool { return r.MayRecord(o, File) },
+				Personal: func(o Occupant) *stanza.Element { return linkMessage(time.UnixMilli(current.Since), r, current.ID, o) },
+			})
 		}
 	}
 	return notices
@@ -172,8 +175,9 @@ func jibriPresences(r Room, nick string, mode RecordingMode, rec Recording) []Pr
 	return []Presence{focus}
 }
 
-// linkMessage returns a link in the form that Jitsi Meet shows in its chat.
-func linkMessage(id string, link RecordingLink) *stanza.Element {
+// linkMessage returns an occupant's link in the form that Jitsi Meet shows in its chat.
+func linkMessage(now time.Time, r Room, id string, to Occupant) *stanza.Element {
+	link := r.Recorder.Link(now, id, linkHolder(r, cmp.Or(to.User, to.Person)))
 	return jsonMessage("system_chat_message", object{
 		"displayName": "Recording", "message": link.URL,
 		"recording": object{"id": id, "token": link.Token, "expires": link.Expires.Unix()},

@@ -23,6 +23,7 @@ var All = NewList(
 	breakoutRooms,
 	breakoutInfo,
 	endConference,
+	removals,
 	broadcasts,
 	recording, // last, so that only those who may enter learn of it
 )
@@ -143,7 +144,7 @@ func (l *List) RequiredVersion(r Room) int {
 			continue
 		}
 		isSet := func(f room.Rule) bool { return r.State[f.Key] != "" }
-		if m.Handle != nil || m.Configure != nil || m.Next != nil && !m.Next(r).IsZero() || slices.ContainsFunc(m.Fields, isSet) {
+		if m.Administered || m.Handle != nil || m.Configure != nil || m.Next != nil && !m.Next(r).IsZero() || slices.ContainsFunc(m.Fields, isSet) {
 			version = m.MinVersion()
 		}
 	}

@@ -47,15 +47,16 @@ var lobby = Module{
 		return []room.Write{FieldMembersOnly.Set(false)}, nil
 	},
 
+	Lock: true,
 	Admit: func(r Room, a Applicant) *Refusal {
 		switch {
-		case !HasLobby(r), a.Affiliation != "none", a.Host:
+		case !HasLobby(r), a.Affiliation != "none", a.Host && lastRemoval(r.State, a.User).At == 0:
 			return nil
 		case a.Ahead > 0, FieldMembersOnly.Get(r.State):
 			detail := stanza.New(nsJitmeet, "lobbyroom").WithText(r.Names.Lobby(r.JID))
 			return &Refusal{Type: "auth", Condition: "registration-required", Detail: detail}
 		case a.Follower:
-			return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist")}
+			return NoHost()
 		}
 		return nil // the first to come moderates
 	},

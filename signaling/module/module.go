@@ -34,6 +34,12 @@
 // moderators also "streamKey" and "viewerKey". Jitsi's clients see a live stream, which their moderators can stop. A
 // join that asks about recordings is refused with broadcast="true" too.
 //
+// # Removals
+//
+// removal.go remembers who was kicked or banned. A ban holds for the logged-in user, and a kicked user's login no longer
+// leads past the lobby. Both keys are replaced if the person has moderated since they were made. Links to recordings
+// name their holder, and the removal revokes that name; whoever returns gets another.
+//
 // # Encrypted meetings
 //
 // The web client's presence has <e2ee xmlns="urn:atoll:e2ee" check="..."/> if its link has a key. The first occupant
@@ -70,6 +76,8 @@ type Module struct {
 	Fields []room.Rule
 	// Weighty says that changes of Fields must reach the clients' room tickets at once, as restrictions do.
 	Weighty bool
+	// Administered says that kicks and bans write Fields, so every room needs a sequencer that knows them.
+	Administered bool
 	// Settings become flags, environment variables and keys of the settings file.
 	Settings []Setting
 
@@ -123,6 +131,8 @@ type Module struct {
 
 	// Admit may veto a join.
 	Admit func(r Room, a Applicant) *Refusal
+	// Lock says that Admit applies to the viewers of a broadcast too.
+	Lock bool
 	// MaySend may veto a source. The SFU forwards no packet of a vetoed source.
 	MaySend func(r Room, o Occupant, source room.Source) bool
 	// MaySay may veto a chat message. The recipient is nil for a message to all.
@@ -186,6 +196,8 @@ type Occupant struct {
 	Nick string // the endpoint id
 	// Person is the bare JID by which the room state knows the occupant.
 	Person string
+	// User stands for its login in this room, on all of its devices. It is "" for a guest.
+	User string
 	// Affiliation is the one that the room state records, "none" if it has none.
 	Affiliation string
 	Moderator   bool
@@ -215,6 +227,8 @@ type Notice struct {
 	// To selects the recipients. Nil selects all.
 	To       func(Occupant) bool
 	Children []*stanza.Element
+	// Personal, if set, returns the child for each recipient, instead of Children.
+	Personal func(Occupant) *stanza.Element
 	// As, if set, makes it a groupchat message of the occupant with that nick, in whichever room the recipient is.
 	As string
 	// Presence, if set, is sent instead of a message, to all who are in this room.
@@ -256,6 +270,9 @@ type Applicant struct {
 	HasPlace bool
 	// Knows reports whether the applicant joined with a password. The comparison takes constant time.
 	Knows func(password string) bool
+	// Throttle counts a guess of the password, and returns how long the applicant must wait before one is judged. It is
+	// nil if the applicant makes no guess.
+	Throttle func(right bool) time.Duration
 	// Asks reports whether the join has an element <ask> in a namespace. It is false when the applicant is checked again.
 	Asks func(namespace string) bool
 }

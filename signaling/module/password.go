@@ -1,6 +1,11 @@
 package module
 
-import "github.com/atoll-mesh/atoll/cascade/room"
+import (
+	"fmt"
+	"math"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
 
 // MaxPassword is the longest room password, in bytes.
 const MaxPassword = 256
@@ -49,8 +54,20 @@ var password = Module{
 		return []room.Write{FieldPassword.Set(secret)}, nil
 	},
 
+	Lock: true,
 	Admit: func(r Room, a Applicant) *Refusal {
-		if secret := FieldPassword.Get(r.State); secret != "" && !a.Knows(secret) {
+		secret := FieldPassword.Get(r.State)
+		if secret == "" {
+			return nil
+		}
+		right := a.Knows(secret)
+		if a.Throttle != nil {
+			if wait := a.Throttle(right); wait > 0 { // Jitsi's clients would give up on any other condition
+				text := fmt.Sprintf("too many wrong passwords; try again in %.0f s", math.Ceil(wait.Seconds()))
+				return &Refusal{Type: "wait", Condition: "not-authorized", Text: text}
+			}
+		}
+		if !right {
 			return &Refusal{Type: "auth", Condition: "not-authorized"}
 		}
 		return nil

@@ -98,8 +98,8 @@ func endedSince(state room.Reader, t time.Time) bool {
 
 // Recorder is what a node offers its clients. The zero value offers nothing.
 type Recorder struct {
-	// Link returns the link to a file. It is nil if the node has no store.
-	Link func(now time.Time, id string) RecordingLink
+	// Link returns a holder's link to a file. It is nil if the node has no store.
+	Link func(now time.Time, id, holder string) RecordingLink
 	// CheckStream returns why a destination is not allowed. It is nil if the node does not stream.
 	CheckStream func(streamID string) error
 }
@@ -138,7 +138,7 @@ var recording = Module{
 	Changed:   recordingChanged,
 	Greet: func(r Room, to Occupant, g Greeting) []*stanza.Element {
 		if file := CurrentRecording(r.State, File); file.Began && r.Recorder.Link != nil && r.MayRecord(to, File) && to.Place == "" {
-			return []*stanza.Element{linkMessage(file.ID, r.Recorder.Link(g.Now, file.ID))}
+			return []*stanza.Element{linkMessage(g.Now, r, file.ID, to)}
 		}
 		return nil
 	},

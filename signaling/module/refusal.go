@@ -1,6 +1,10 @@
 package module
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/atoll-mesh/atoll/signaling/stanza"
+)
 
 // NotAcceptable refuses a request whose content is wrong.
 func NotAcceptable(text string) *Refusal {
@@ -26,4 +30,9 @@ func moderatorsOnly() *Refusal {
 // OverLimit refuses a request that exceeds a limit.
 func OverLimit(format string, args ...any) *Refusal {
 	return &Refusal{Type: "wait", Condition: "resource-constraint", Text: fmt.Sprintf(format, args...)}
+}
+
+// NoHost is the refusal for somebody who must wait until another has opened the meeting.
+func NoHost() *Refusal {
+	return &Refusal{"cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist")}
 }

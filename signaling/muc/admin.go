@@ -170,9 +170,9 @@ func (r *Room) isLastOwner(bare string) bool {
 	return true
 }
 
-// applyAdminItem applies one item, whose target an earlier item may have removed. It also returns whether a local
+// changePrivileges applies one item, whose target an earlier item may have removed. It also returns whether a local
 // occupant has left.
-func (r *Room) applyAdminItem(effects []Effect, now time.Time, actor string, c adminItem, left bool) ([]Effect, bool) {
+func (r *Room) changePrivileges(effects []Effect, now time.Time, actor string, c adminItem, left bool) ([]Effect, bool) {
 	expel := func(o *occupant, cause Cause) {
 		left = left || o.local
 		effects = r.drop(effects, now, o, departure{cause: cause, actor: actor, reason: c.reason})

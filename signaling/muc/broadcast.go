@@ -2,9 +2,6 @@ package muc
 
 import "github.com/atoll-mesh/atoll/signaling/module"
 
-// AdmitViewer returns why a viewer with a secret may not watch the room ([module.AdmitViewer]).
-func (r *Room) AdmitViewer(secret string) error { return module.AdmitViewer(r.forModules(), secret) }
-
 // SetViewers sets the size of the audience at all nodes, which joiners are told.
 func (r *Room) SetViewers(n int) { r.viewers = n }
 

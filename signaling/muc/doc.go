@@ -84,6 +84,12 @@
 // passes between two present occupants only after two seconds. The first grant that anybody makes turns the automatic
 // owner into an explicit one, because the grant would otherwise displace it.
 //
+// # Admission
+//
+// [Decide] is the one decision on who may enter or open a meeting. A ban names a JID, and holds for the user who was
+// logged in with it until that JID's ban is lifted. A kick or a ban also withdraws the keys and links that the person
+// was given, unless a user removes another of their own devices.
+//
 // # Seats
 //
 // Every stream has a new JID, so the room state does not recognize a client that reloads or rejoins. A client that

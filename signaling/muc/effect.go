@@ -85,6 +85,9 @@ type Destroy struct {
 	Reason string
 }
 
+// LinksRevoked says that the links to recordings that name a holder must stop working.
+type LinksRevoked struct{ Holder string }
+
 // SendersChanged reports that the result of [Room.AllowedSources] may have changed for any occupant.
 type SendersChanged struct{}
 
@@ -105,6 +108,7 @@ func (Write) effect()             {}
 func (Command) effect()           {}
 func (Destroy) effect()           {}
 func (SendersChanged) effect()    {}
+func (LinksRevoked) effect()      {}
 func (Empty) effect()             {}
 
 // Cause says why an occupant left.

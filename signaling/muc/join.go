@@ -21,7 +21,7 @@ func (r *Room) join(now time.Time, from, nick string, st, x *stanza.Element, kep
 	o.seat, o.check = rights.Seat, checkOf(payload)
 	r.applyClaim(o)
 	o.applyRights(rights)
-	if refusal := r.checkAdmission(o, st, rights); refusal != nil {
+	if refusal := r.checkAdmission(now, o, st, rights); refusal != nil {
 		return refusal
 	}
 	created := len(r.roster.order) == 0
@@ -57,21 +57,15 @@ func (r *Room) addOccupant(now time.Time, o *occupant) {
 }
 
 // checkAdmission returns the error reply for a join, or nil when the join is allowed.
-func (r *Room) checkAdmission(o *occupant, st *stanza.Element, rights Rights) []Effect {
-	from, nick, affiliation := o.jid, o.nick, r.state.affiliationOf(o)
+func (r *Room) checkAdmission(now time.Time, o *occupant, st *stanza.Element, rights Rights) []Effect {
+	from, nick := o.jid, o.nick
 	switch {
 	case nick == FocusNick || !nickAllowed(from, nick):
 		return refuse(from, st, "modify", "not-acceptable", "the nick is the endpoint id")
 	case r.cfg.Focus != "" && bareJID(from) == bareJID(r.cfg.Focus):
 		return refuse(from, st, "cancel", "not-allowed", "the focus is here already")
-	case affiliation == affOutcast, r.isClaimRevoked(o):
-		return refuse(from, st, "auth", "forbidden", "")
-	case !rights.Enter:
-		return refuse(from, st, "cancel", "not-allowed", rights.Why, stanza.New(nsJitmeet, "authentication-required"))
-	case !rights.Open && len(r.roster.order) == 0 && !o.isReturning():
-		return refuse(from, st, "cancel", "not-allowed", "the host is not here yet", stanza.New(nsJitmeet, "room-does-not-exist"))
 	}
-	if refusal := r.vetoJoin(o, st); refusal != nil {
+	if refusal := r.decideJoin(now, o, st, rights); refusal != nil {
 		return refuseWith(from, st, refusal)
 	}
 	switch {
@@ -118,7 +112,7 @@ func (r *Room) Readmit(now time.Time, nick, key string) []Effect {
 	if o == nil || !o.local {
 		return nil
 	}
-	if r.state.affiliationOf(o) == affOutcast {
+	if r.state.isBanned(o) {
 		return r.finish(r.remove(now, o, departure{cause: Banned}))
 	}
 	if refusal := r.vetoStay(o, key, true); refusal != nil {

@@ -56,6 +56,7 @@ func (r *Room) drop(effects []Effect, now time.Time, o *occupant, d departure) [
 // removeOccupant takes o out of the roster for good.
 func (r *Room) removeOccupant(now time.Time, o *occupant) {
 	r.roster.remove(o)
+	r.removals.noteDeparture(o)
 	if len(r.roster.bares[o.bare]) == 0 {
 		r.attendance.leave(now, o)
 	}

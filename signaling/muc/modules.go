@@ -37,7 +37,7 @@ func (r *Room) moduleOccupant(o *occupant) module.Occupant {
 	return module.Occupant{
 		Nick: o.nick, Person: o.bare, Affiliation: r.state.affiliationOf(o), Moderator: r.role(o) == roleModerator, Host: o.host, Follower: o.follower,
 		ID: o.id(), JID: o.jid, Name: displayName(o.presence), Joined: o.joined, Place: o.place,
-		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly,
+		Encrypts: o.check != "" || Encrypts(o.presence), Check: o.check, ChatOnly: o.chatOnly, User: o.user,
 	}
 }
 
@@ -144,8 +144,9 @@ func refuseWith(from string, st *stanza.Element, refusal *module.Refusal) []Effe
 }
 
 // vetoJoin asks all modules about a join.
-func (r *Room) vetoJoin(o *occupant, join *stanza.Element) *module.Refusal {
+func (r *Room) vetoJoin(o *occupant, join *stanza.Element, throttle Throttle) *module.Refusal {
 	a := r.applicant(o)
+	a.Throttle = throttle
 	if x := join.Child(nsMUC, "x"); x != nil {
 		a.Asks = func(namespace string) bool { return x.Child(namespace, "ask") != nil }
 	}

@@ -18,6 +18,11 @@ const maxResumeGap = 10 * time.Second
 func (r *Room) notifyChanges(effects []Effect, before room.Values) []Effect {
 	changed := changedKeys(before, r.state.values)
 	slices.Sort(changed)
+	for _, key := range changed {
+		if holder := module.RevokedHolder(r.state.values, key); holder != "" {
+			effects = append(effects, LinksRevoked{holder})
+		}
+	}
 	reconfigured := slices.Contains(changed, room.FieldOpenSubject.Key)
 	for i := range r.cfg.Modules.Modules {
 		m := &r.cfg.Modules.Modules[i]
@@ -64,6 +69,8 @@ func (r *Room) notify(effects []Effect, m *module.Module, n module.Notice) []Eff
 	for _, o := range r.roster.local {
 		switch {
 		case o.isAway() && !m.Meeting, n.To != nil && !n.To(r.moduleOccupant(o)):
+		case n.Personal != nil:
+			effects = append(effects, deliver(stanza.Envelope{Name: "message", From: r.sender(m), To: o.jid}, n.Personal(r.moduleOccupant(o)).Bytes()))
 		case n.As == "":
 			effects = append(effects, withRecipient(o, "message", unaddressed))
 		default:

@@ -23,7 +23,7 @@ const (
 func withRecorder(c *Config) {
 	c.Domain = "meet.test"
 	c.Recorder = module.Recorder{
-		Link: func(now time.Time, id string) module.RecordingLink {
+		Link: func(now time.Time, id, _ string) module.RecordingLink {
 			return module.RecordingLink{Token: "token-" + id, URL: "https://meet.test/#token-" + id, Expires: now.Add(time.Hour)}
 		},
 		CheckStream: func(id string) error {

@@ -1,7 +1,9 @@
 package muc
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/atoll-mesh/atoll/signaling/module"
@@ -24,6 +26,8 @@ type Rights struct {
 	Why string
 	// Identity is the identity that others see, in the format of Jitsi's mod_presence_identity, or nil.
 	Identity *stanza.Element
+	// User stands for the login in this room, and reveals nothing of it. It is "" for a guest.
+	User string
 	// Seat is the client's seat in the main room, which identifies its person in a breakout room too.
 	Seat string
 }
@@ -35,6 +39,7 @@ type credentials struct {
 	chatOnly       bool
 	seat           string // bare JID of its first occupancy, "" when it holds no ticket
 	place          string // see [Occupant].Place
+	user           string // see [Rights].User
 	elements       []byte
 }
 
@@ -81,11 +86,14 @@ func (o *occupant) applyRights(rights Rights) bool {
 			b.elements = nil
 		}
 	}
+	b.user = cmp.Or(rights.User, o.user) // logging out does not dodge a ban
 	switch {
 	case b.host:
-		b.elements = stanza.New(nsLogin, "login", "as", asHost).Append(b.elements)
+		b.elements = stanza.New(nsLogin, "login", "as", asHost, "user", b.user).Append(b.elements)
 	case b.follower:
-		b.elements = stanza.New(nsLogin, "login", "as", asFollower).Append(b.elements)
+		b.elements = stanza.New(nsLogin, "login", "as", asFollower, "user", b.user).Append(b.elements)
+	case b.user != "":
+		b.elements = stanza.New(nsLogin, "login", "user", b.user).Append(b.elements)
 	}
 	b.setChatOnly(rights.ChatOnly)
 	b.elements = appendSeat(b.elements, b.seat)
@@ -108,6 +116,7 @@ func (r *Room) parseCredentials(st *stanza.Element) (b credentials) {
 	}
 	if l := st.Child(nsLogin, "login"); l != nil {
 		b.host, b.follower = l.Attr("as") == asHost, l.Attr("as") == asFollower
+		b.user = strings.Clone(l.Attr("user"))
 		b.elements = l.Append(b.elements)
 	}
 	return b
@@ -120,8 +129,8 @@ func (r *Room) RefreshRights(now time.Time, jid string) []Effect {
 		return nil
 	}
 	rights := r.rights(jid)
-	if !rights.Enter {
-		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: rights.Why}))
+	if refusal := Decide(rights, Meeting{Open: true, Banned: r.IsBanned(rights.User)}); refusal != nil {
+		return r.finish(r.remove(now, o, departure{cause: Kicked, reason: refusal.Text}))
 	}
 	if !o.applyRights(rights) {
 		return nil

@@ -45,6 +45,7 @@ type Room struct {
 	history            []room.Past // oldest first
 	attendance         attendance
 	summaries          summaries
+	removals           removals
 	viewers            int
 	invited            map[string]time.Time // when this sequencer admitted the guests that may still be on their way in
 	mainLobby          bool                 // in a breakout room: the main room's lobby is on
@@ -74,6 +75,7 @@ func (r *Room) reset() {
 	r.state, r.created = newState(), r.cfg.Created
 	r.roster = newRoster()
 	r.pending = newPendingRequests(r.cfg.Limits)
+	r.removals = removals{}
 	r.hidden = make(map[string]*occupant)
 	r.moderator, r.autoOwner, r.rolesDirtySince, r.ownerReservedUntil = room.Moderator{}, "", time.Time{}, time.Time{}
 	r.vacancy, r.attendance, r.summaries = vacancy{}, attendance{}, summaries{}
@@ -120,6 +122,7 @@ func (r *Room) Handle(now time.Time, from string, st *stanza.Element) []Effect {
 
 // finish prepends the pending writes to the effects of a call.
 func (r *Room) finish(effects []Effect) []Effect {
+	r.noteKeyHolders()
 	if len(r.writes) == 0 {
 		return effects
 	}

@@ -62,7 +62,7 @@ func (r *Room) Seniority() room.Time {
 // WouldOwn reports whether a client that joined now would create the room and become its owner.
 func (r *Room) WouldOwn(jid string) bool {
 	rights := r.rights(jid)
-	return r.createdHere && len(r.roster.order) == 0 && rights.Enter && rights.Open && (rights.Host || !rights.Follower)
+	return r.createdHere && len(r.roster.order) == 0 && Decide(rights, Meeting{}) == nil && (rights.Host || !rights.Follower)
 }
 
 // applyClaim gives a joining occupant what its ticket claims.

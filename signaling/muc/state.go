@@ -145,7 +145,7 @@ func (r *Room) removeExpelled(effects []Effect, now time.Time) (_ []Effect, left
 
 // expulsion returns the departure of o if the room state bans or kicks it.
 func (r *Room) expulsion(o *occupant) (departure, bool) {
-	if r.state.affiliationOf(o) == affOutcast {
+	if r.state.isBanned(o) {
 		return departure{cause: Banned}, true
 	}
 	for _, nick := range o.nicks() {

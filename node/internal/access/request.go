@@ -9,6 +9,7 @@ import (
 
 	"github.com/atoll-mesh/atoll/node/login"
 	"github.com/atoll-mesh/atoll/signaling/focus"
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 // occupancyTimeout bounds the wait for the cluster to report whether a room is occupied.
@@ -18,8 +19,8 @@ const occupancyTimeout = 2 * time.Second
 type Rooms interface {
 	// Refusal returns why this node may not hold a room, or "".
 	Refusal(jid string) string
-	// Occupied calls answer once with whether anybody is in a room, at any node.
-	Occupied(jid string, answer func(bool))
+	// Preflight calls answer once with why a user may not join a room now, or with "".
+	Preflight(person, jid string, answer func(denial string))
 }
 
 // ConferenceHandler serves the HTTP conference request. Its answer is advisory: admission is enforced when the client joins over XMPP.
@@ -62,29 +63,14 @@ func (h ConferenceHandler) denial(r *http.Request, jid string) string {
 	if err != nil {
 		return err.Error()
 	}
-	room, _, _ := strings.Cut(jid, "@")
-	switch rights := h.Login.Rights(person, room); {
-	case rights.Open:
-		return ""
-	case !rights.Enter:
-		h.Login.Denied(person, room)
-		return rights.Why
-	case !h.occupied(r.Context(), jid):
-		h.Login.Denied(person, room)
-		return "the host is not here yet"
-	}
-	return ""
-}
-
-func (h ConferenceHandler) occupied(ctx context.Context, jid string) bool {
-	ctx, cancel := context.WithTimeout(ctx, occupancyTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), occupancyTimeout)
 	defer cancel()
-	answer := make(chan bool, 1)
-	h.Rooms.Occupied(jid, func(occupied bool) { answer <- occupied })
+	answer := make(chan string, 1)
+	h.Rooms.Preflight(person, jid, func(denial string) { answer <- denial })
 	select {
-	case occupied := <-answer:
-		return occupied
+	case denial := <-answer:
+		return denial
 	case <-ctx.Done():
-		return false
+		return module.NoHost().Text
 	}
 }

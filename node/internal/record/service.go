@@ -30,7 +30,7 @@ type Store interface {
 	// Ready returns why no part can begin. It does not block.
 	Ready() error
 	Create(id, room string) (Part, error)
-	Link(now time.Time, id string) module.RecordingLink
+	Link(now time.Time, id, holder string) module.RecordingLink
 }
 
 // Streamer sends live streams.
@@ -49,6 +49,8 @@ type Service struct {
 	Draining func() bool
 	// OnFailure, if set, is told of a recording that has ended because no node could record it. It must not block.
 	OnFailure func(id, room, reason string)
+	// Revoke, if set, ends the links of a holder. It must not block.
+	Revoke func(holder string)
 
 	running    atomic.Int32 // including those that have stopped and still wait for their output
 	stalled    atomic.Int32 // files whose disk has not answered since they failed
@@ -94,6 +96,13 @@ func (s *Service) Status(mode module.RecordingMode) wire.RecorderStatus {
 func (s *Service) ReportFailure(id, room, reason string) {
 	if s.OnFailure != nil {
 		s.OnFailure(id, room, reason)
+	}
+}
+
+// RevokeLinks passes a holder on to Revoke.
+func (s *Service) RevokeLinks(holder string) {
+	if s.Revoke != nil {
+		s.Revoke(holder)
 	}
 }
 

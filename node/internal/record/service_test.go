@@ -28,9 +28,9 @@ func call(f func() error) error {
 	return f()
 }
 
-func (d *disk) Ready() error                                { return nil }
-func (d *disk) Link(time.Time, string) module.RecordingLink { return module.RecordingLink{} }
-func (d *disk) Create(string, string) (Part, error)         { return d, call(d.create) }
+func (d *disk) Ready() error                                        { return nil }
+func (d *disk) Link(time.Time, string, string) module.RecordingLink { return module.RecordingLink{} }
+func (d *disk) Create(string, string) (Part, error)                 { return d, call(d.create) }
 
 func (d *disk) Write(_, _ []byte) error {
 	d.writes.Add(1)

@@ -6,9 +6,10 @@
 //
 //	401  without the key of a locked room
 //	401  and scope="login" in the challenge: without a login where guests may not enter, or with an invalid one
-//	403  for a user whom the login rules keep out, and for an encrypted meeting
+//	403  for a user whom the login rules or a ban keep out, and for an encrypted meeting
 //	409  and Retry-After while there is no broadcast; a room that does not exist gets the same answer
 //	422  for video in neither VP8 nor H.264 with packetization mode 1
+//	429  and Retry-After after too many wrong passwords
 //
 // The answer has Opus, and both video codecs if the offer has them, since the stage may change from one to the other.
 // There are no counter-offers. A session ends when its admission is revoked, and when the node has been drained.
@@ -55,7 +56,7 @@ func (s Service) Accept(ctx context.Context, session *rtc.Session) error {
 	if err != nil {
 		return askForLogin(ctx, "the login token is not valid")
 	}
-	admission, err := s.Rooms.Watch(ctx, session.Room, conference.Viewer{Person: person, Secret: secret})
+	admission, err := s.Rooms.Watch(ctx, session.Room, conference.Viewer{Person: person, Secret: secret, Network: session.Network()})
 	if err != nil {
 		return refusalOf(ctx, err, person)
 	}
@@ -90,6 +91,8 @@ func refusalOf(ctx context.Context, err error, person string) error {
 		return rtc.Refuse(http.StatusForbidden, conference.ErrViewerLogin.Error())
 	case errors.Is(err, conference.ErrEncrypted):
 		return rtc.Refuse(http.StatusForbidden, conference.ErrEncrypted.Error())
+	case errors.Is(err, conference.ErrThrottled):
+		return rtc.Refuse(http.StatusTooManyRequests, conference.ErrThrottled.Error())
 	case errors.Is(err, module.ErrViewerKey):
 		return rtc.Refuse(http.StatusUnauthorized, module.ErrViewerKey.Error())
 	case errors.Is(err, module.ErrNoBroadcast):

@@ -94,16 +94,19 @@ type Archive struct {
 	stop, abort    context.CancelFunc
 	workers        sync.WaitGroup
 	limitsDue      chan struct{}
+	revocationDue  chan struct{}
 	slowUntil      atomic.Int64 // Unix nanoseconds; see slowPeriod
 
 	surveys, lookups, finishes, uploads, joins, timelines semaphore
 
 	mu        sync.Mutex
 	jobs      map[string]*job
-	found     map[string]*finding
+	found     map[query]*finding
 	swept     map[identity.Name]sweep
 	downloads map[string]int // by ID, and for "" of all
 	totals    Stats
+
+	revocations []*revocation // oldest first
 }
 
 // Open prepares the spool and the store. It contacts nobody.
@@ -111,10 +114,10 @@ func Open(cfg Config) (*Archive, error) {
 	a := &Archive{
 		cfg: cfg, self: string(cfg.Self), links: cfg.Secret.Derive("recording link"), opened: time.Now(), limitsDue: make(chan struct{}, 1),
 		endpoint: transfer.Endpoint{Self: string(cfg.Self), Key: cfg.Secret.Derive("recording transfer"), Dial: cfg.Network.DialContext},
-		jobs:     make(map[string]*job), found: make(map[string]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
+		jobs:     make(map[string]*job), found: make(map[query]*finding), swept: make(map[identity.Name]sweep), downloads: make(map[string]int),
 
 		surveys: make(semaphore, 4), lookups: make(semaphore, 16), finishes: make(semaphore, 4), uploads: make(semaphore, 2), joins: make(semaphore, 1),
-		timelines: make(semaphore, 2),
+		timelines: make(semaphore, 2), revocationDue: make(chan struct{}, 1),
 	}
 	var err error
 	switch {
@@ -279,9 +282,11 @@ type Link struct {
 }
 
 // Link returns a link to the player, also for a recording that does not exist yet.
-func (a *Archive) Link(now time.Time, id string) Link {
+func (a *Archive) Link(now time.Time, id string) Link { return a.link(now, id, "") }
+
+func (a *Archive) link(now time.Time, id, holder string) Link {
 	expires := now.Add(cmp.Or(a.cfg.LinkLifetime, defaultLinkLifetime)).Truncate(time.Second).UTC()
-	token := a.links.Sign(id, expires)
+	token := a.links.Sign(link.Grant{ID: id, Holder: holder, Expires: expires})
 	return Link{Token: token, URL: a.cfg.Site + "/static/recording.html#" + token, Expires: expires}
 }
 

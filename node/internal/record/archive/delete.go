@@ -118,7 +118,7 @@ func (a *Archive) limitsInterval() time.Duration {
 func (a *Archive) applyLimits(ctx context.Context) {
 	listing, cancel := context.WithTimeout(ctx, 10*listTimeout)
 	defer cancel()
-	held, err := useStore(listing, a, func() (reply, error) { return a.stored(listing, "", "") })
+	held, err := useStore(listing, a, func() (reply, error) { return a.stored(listing, task{}) })
 	if err != nil {
 		if ctx.Err() == nil {
 			a.cfg.Log.Warn("cannot apply the limits on recordings", "error", err)

@@ -16,7 +16,7 @@
 //	GET /api/v1/recordings/<token>/timeline.jsonl
 //
 // Files are served with single ranges, and as attachments with ?download. The state is "recording", "storing" while parts are finished or joined,
-// and "ready" as soon as one file has it all, even if that is still in a spool. The status is 403 for a bad token (package link), 410 for an
+// and "ready" as soon as one file has it all, even if that is still in a spool. The status is 403 for a bad or revoked token (package link), 410 for an
 // expired one, 404 for an unknown or deleted recording, 409 for a file of one that goes on, and 503 if its holder may be unreachable. The token is
 // the only credential, so every origin may read.
 //
@@ -25,11 +25,14 @@
 // No node knows all recordings, and no node knows whether its store is shared, so each question goes to every live node, as a task at its gossip
 // port. Files, and answers that are too large for a task, travel by package transfer. An older release counts as a node without recordings.
 //
-// A node without a store may open an archive with an empty [Location]. It records nothing, starts no goroutine and does not touch its disk, but
+// A node without a store may open an archive with an empty [Location]. It records nothing and does not touch its disk, but
 // serves links and the operator's requests from its peers. It exports no MP4.
 //
 // Deleting leaves a tombstone at every node that answers, and in the stores that had the recording. A node that was away deletes its copies as soon
 // as it finds one.
+//
+// Revoking a holder's links leaves a mark in every spool and store, and is repeated for the members that miss it. One node that knows of it is enough
+// to refuse a link.
 //
 // # Region bindings
 //

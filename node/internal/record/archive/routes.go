@@ -60,16 +60,16 @@ func (a *Archive) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	token, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, routePrefix), "/")
-	switch id, expires, err := a.links.Verify(time.Now(), token); {
+	switch g, err := a.links.Verify(time.Now(), token); {
 	case errors.Is(err, link.ErrExpired):
 		http.Error(w, err.Error(), http.StatusGone)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusForbidden)
-	case !a.admit(id):
+	case !a.admit(g.ID):
 		retryLater(w, http.StatusServiceUnavailable, "too many downloads at this node")
 	default:
-		defer a.dismiss(id)
-		a.serve(w, r, request{id: id, name: name, token: token, expires: expires})
+		defer a.dismiss(g.ID)
+		a.serve(w, r, request{id: g.ID, name: name, token: token, holder: g.Holder, expires: g.Expires})
 	}
 }
 
@@ -101,6 +101,7 @@ func (a *Archive) ServeFile(w http.ResponseWriter, r *http.Request, id, name str
 type request struct {
 	id, name string
 	token    string // empty for the operator
+	holder   string
 	expires  time.Time
 }
 
@@ -132,10 +133,13 @@ func retryLater(w http.ResponseWriter, status int, text string) {
 
 // respond has written nothing if it fails.
 func (a *Archive) respond(w http.ResponseWriter, r *http.Request, q request) error {
-	s, err := a.locate(r.Context(), q.id)
+	s, err := a.locate(r.Context(), query{q.id, q.holder})
 	switch {
 	case err != nil:
 		return err
+	case s.revoked:
+		http.Error(w, "the link was revoked", http.StatusForbidden)
+		return nil
 	case s.deleted[q.id], len(s.copies)+len(s.withheld)+len(s.absent) == 0:
 		http.Error(w, ErrNotFound.Error(), http.StatusNotFound)
 		return nil

@@ -38,6 +38,7 @@ type survey struct {
 	withheld map[string][]identity.Name // by ID, the nodes that withhold it
 	inside   []identity.Name            // the nodes that may carry a withheld recording
 	writing  bool
+	revoked  bool
 	absent   []Absentee
 	ownError string // why this node's store is missing
 }
@@ -62,9 +63,13 @@ func (s survey) byID() map[string][]settle.Copy {
 
 // find asks all nodes for their copies of a recording. If none has any and a store has failed, it asks again with a longer timeout.
 func (a *Archive) find(ctx context.Context, id string) (survey, error) {
-	s, err := a.survey(ctx, task{Op: opFind, ID: id}, nil)
+	return a.findFor(ctx, query{id: id})
+}
+
+func (a *Archive) findFor(ctx context.Context, q query) (survey, error) {
+	s, err := a.survey(ctx, task{Op: opFind, ID: q.id, Holder: q.holder}, nil)
 	if err == nil && len(s.copies)+len(s.withheld)+len(s.deleted) == 0 && (s.ownError != "" || len(s.silent(a.cfg.Self)) > 0) {
-		return a.askAll(ctx, a.cfg.Cluster.Members(), task{Op: opFind, ID: id, Patient: true}, nil), ctx.Err()
+		return a.askAll(ctx, a.cfg.Cluster.Members(), task{Op: opFind, ID: q.id, Holder: q.holder, Patient: true}, nil), ctx.Err()
 	}
 	return s, err
 }
@@ -138,6 +143,7 @@ func (s *survey) add(m member.Member, r reply) {
 		s.withheld[id] = append(s.withheld[id], m.Name)
 	}
 	s.inside, s.writing = append(s.inside, r.Inside...), s.writing || r.Writing
+	s.revoked = s.revoked || r.Revoked
 }
 
 // ask returns an empty reply for a release that does not know the task.

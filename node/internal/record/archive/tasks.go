@@ -30,11 +30,12 @@ const (
 
 // The operations of a task.
 const (
-	opFind   = "find"   // the copies of ID
+	opFind   = "find"   // the copies of ID, and whether the links of Holder are revoked
 	opList   = "list"   // all copies
 	opSettle = "settle" // the plan for ID has a step for the peer
 	opDelete = "delete"
-	opRead   = "read" // only by transfer: the file Kind of the copy Tag of ID, from Offset on
+	opRevoke = "revoke" // the links of Holder
+	opRead   = "read"   // only by transfer: the file Kind of the copy Tag of ID, from Offset on
 )
 
 // envelope sets the tasks and replies of this package apart from the others at the gossip port.
@@ -47,6 +48,7 @@ type task struct {
 	From   identity.Name `json:"from"`
 	ID     string        `json:"id,omitempty"`
 	Tag    string        `json:"tag,omitempty"`
+	Holder string        `json:"holder,omitempty"`
 	Kind   catalog.Kind  `json:"kind,omitempty"`
 	Offset int64         `json:"offset,omitempty"`
 	// Digest is that of the asker's store. A peer with the same leaves its stored copies out of a listing.
@@ -80,6 +82,7 @@ type reply struct {
 	Withheld []string        `json:"withheld,omitempty"` // recordings of rooms that the asker may not carry
 	Inside   []identity.Name `json:"inside,omitempty"`   // the nodes that may carry the first of those
 	Writing  bool            `json:"writing,omitempty"`  // of any copy, also a withheld one
+	Revoked  bool            `json:"revoked,omitempty"`
 	Digest   string          `json:"digest,omitempty"`
 	Failure  string          `json:"failure,omitempty"` // the rest may be incomplete
 	Large    bool            `json:"large,omitempty"`   // ask again by transfer
@@ -138,10 +141,15 @@ func (a *Archive) perform(ctx context.Context, t task) (r reply) {
 	switch {
 	case t.Op == opList:
 		r, err = a.holdings(ctx, task{Digest: t.Digest, Patient: true})
+	case (t.Holder != "" || t.Op == opRevoke) && !catalog.ValidHolder(t.Holder):
+		err = errors.New("invalid holder")
+	case t.Op == opRevoke:
+		err = a.markRevoked(ctx, t.Holder)
 	case !catalog.ValidID(t.ID):
 		err = errors.New("invalid ID")
 	case t.Op == opFind:
-		r, err = a.holdings(ctx, task{ID: t.ID, Patient: t.Patient})
+		r, err = a.holdings(ctx, task{ID: t.ID, Holder: t.Holder, Patient: t.Patient})
+		r.Revoked = r.Revoked || a.knowsRevoked(t.Holder)
 	case t.Op == opSettle:
 		a.wake(t.ID)
 	case t.Op == opDelete:
@@ -166,7 +174,7 @@ func (a *Archive) holdings(ctx context.Context, t task) (r reply, err error) {
 	spooled := a.spooled(t.ID)
 	if !t.Patient && time.Now().UnixNano() < a.slowUntil.Load() {
 		err = fmt.Errorf("%s does not answer", a.store)
-	} else if r, err = useStore(ctx, a, func() (reply, error) { return a.stored(ctx, t.ID, t.Digest) }); err == nil {
+	} else if r, err = useStore(ctx, a, func() (reply, error) { return a.stored(ctx, t) }); err == nil {
 		a.slowUntil.Store(0)
 	} else if t.ID != "" && errors.Is(err, context.DeadlineExceeded) {
 		a.slowUntil.Store(time.Now().Add(slowPeriod).UnixNano())
@@ -181,12 +189,18 @@ func (a *Archive) spooled(id string) []settle.Copy {
 	return copies
 }
 
-func (a *Archive) stored(ctx context.Context, id, knownDigest string) (r reply, err error) {
+func (a *Archive) stored(ctx context.Context, t task) (r reply, err error) {
+	if t.Holder != "" { // first, so that no copy is reported without the answer
+		if r.Revoked, err = a.store.Revoked(ctx, t.Holder); err != nil {
+			return r, err
+		}
+	}
+	id := t.ID
 	index, err := a.store.Index(ctx, id)
 	if err != nil {
 		return r, err
 	}
-	if r.Digest = index.Digest(); r.Digest == knownDigest {
+	if r.Digest = index.Digest(); r.Digest == t.Digest {
 		return r, nil
 	}
 	records, err := a.store.Records(ctx, index)

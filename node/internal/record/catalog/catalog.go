@@ -100,6 +100,9 @@ func ValidID(id string) bool { return matches(id, "99999999T999999Z-ffffffffffff
 // ValidTag reports whether tag is eight hex digits.
 func ValidTag(tag string) bool { return matches(tag, "ffffffff") }
 
+// ValidHolder reports whether the holder of a link is 16 hex digits.
+func ValidHolder(holder string) bool { return matches(holder, "ffffffffffffffff") }
+
 // matches compares text with a pattern in which 9 stands for a decimal digit and f for a hex digit.
 func matches(text, pattern string) bool {
 	if len(text) != len(pattern) {

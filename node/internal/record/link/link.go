@@ -3,9 +3,12 @@
 // A token is
 //
 //	<id>.<expiry>.<signature>
+//	<id>.<expiry>-<holder>.<signature>
 //
 // The expiry is in Unix seconds. The signature is the first 16 bytes of HMAC-SHA-256 over what precedes its dot, in unpadded base64url. Every node
 // derives the key from the cluster secret, so any of them verifies a link, and a new secret ends all links.
+//
+// The holder stands for the participant who was given the link, and is what a revocation names.
 package link
 
 import (
@@ -29,25 +32,36 @@ var (
 // Key signs tokens.
 type Key []byte
 
-// Sign returns a token that is valid before expires, in whole seconds.
-func (k Key) Sign(id string, expires time.Time) string {
-	claim := id + "." + strconv.FormatInt(expires.Unix(), 10)
+// Grant is what a token says.
+type Grant struct {
+	ID      string    // of the recording
+	Holder  string    // "" for a link that cannot be revoked
+	Expires time.Time // in whole seconds
+}
+
+// Sign returns a token.
+func (k Key) Sign(g Grant) string {
+	claim := g.ID + "." + strconv.FormatInt(g.Expires.Unix(), 10)
+	if g.Holder != "" {
+		claim += "-" + g.Holder
+	}
 	mac := hmac.New(sha256.New, k)
 	mac.Write([]byte(claim))
 	return claim + "." + base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:16])
 }
 
-// Verify returns the recording that a token grants, and until when.
-func (k Key) Verify(now time.Time, token string) (id string, expires time.Time, err error) {
+// Verify returns what a token grants.
+func (k Key) Verify(now time.Time, token string) (Grant, error) {
 	id, rest, _ := strings.Cut(token, ".")
-	digits, _, _ := strings.Cut(rest, ".")
+	terms, _, _ := strings.Cut(rest, ".")
+	digits, holder, _ := strings.Cut(terms, "-")
 	seconds, err := strconv.ParseInt(digits, 10, 64)
-	expires = time.Unix(seconds, 0).UTC()
+	g := Grant{ID: id, Holder: holder, Expires: time.Unix(seconds, 0).UTC()}
 	switch {
-	case err != nil || !catalog.ValidID(id) || !hmac.Equal([]byte(token), []byte(k.Sign(id, expires))):
-		return "", time.Time{}, ErrInvalid
-	case !now.Before(expires):
-		return "", time.Time{}, ErrExpired
+	case err != nil || !catalog.ValidID(id) || !hmac.Equal([]byte(token), []byte(k.Sign(g))):
+		return Grant{}, ErrInvalid
+	case !now.Before(g.Expires):
+		return Grant{}, ErrExpired
 	}
-	return id, expires, nil
+	return g, nil
 }

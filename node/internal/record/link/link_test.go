@@ -19,29 +19,42 @@ var (
 )
 
 func TestToken(t *testing.T) {
-	if token := key.Sign(id, expiry); token != golden {
+	if token := key.Sign(Grant{ID: id, Expires: expiry}); token != golden {
 		t.Errorf("signed %s, want %s", token, golden)
 	}
-	if got, expires, err := key.Verify(expiry.Add(-time.Nanosecond), golden); got != id || !expires.Equal(expiry) || err != nil {
-		t.Errorf("verified %q until %v: %v", got, expires, err)
+	if got, err := key.Verify(expiry.Add(-time.Nanosecond), golden); got != (Grant{ID: id, Expires: expiry.UTC()}) || err != nil {
+		t.Errorf("verified %+v: %v", got, err)
 	}
-	if _, _, err := key.Verify(expiry, golden); !errors.Is(err, ErrExpired) {
+	if _, err := key.Verify(expiry, golden); !errors.Is(err, ErrExpired) {
 		t.Errorf("at the expiry: %v", err)
 	}
-	if _, _, err := Key("another").Verify(expiry, golden); !errors.Is(err, ErrInvalid) {
+	if _, err := Key("another").Verify(expiry, golden); !errors.Is(err, ErrInvalid) {
 		t.Errorf("with another key: %v", err)
+	}
+}
+
+func TestHolderIsSigned(t *testing.T) {
+	want := Grant{ID: id, Holder: "0123456789abcdef", Expires: expiry.UTC()}
+	token := key.Sign(want)
+	if got, err := key.Verify(time.Unix(0, 0), token); got != want || err != nil {
+		t.Errorf("verified %+v: %v", got, err)
+	}
+	for _, other := range []string{"", "-1123456789abcdef"} {
+		if _, err := key.Verify(time.Unix(0, 0), strings.Replace(token, "-"+want.Holder, other, 1)); !errors.Is(err, ErrInvalid) {
+			t.Errorf("with the holder %q: %v", other, err)
+		}
 	}
 }
 
 func FuzzVerify(f *testing.F) {
 	for _, token := range []string{
 		"", id, id + "..", golden + ".", golden[:len(golden)-1], strings.Replace(golden, ".17", ".18", 1), strings.Replace(golden, ".17", ".+17", 1),
-		strings.Replace(golden, "be27", "be28", 1), key.Sign("../x", expiry),
+		strings.Replace(golden, "be27", "be28", 1), key.Sign(Grant{ID: "../x", Expires: expiry}), strings.Replace(golden, "860.", "860-.", 1),
 	} {
 		f.Add(token)
 	}
 	f.Fuzz(func(t *testing.T, token string) {
-		if _, _, err := key.Verify(time.Unix(0, 0), token); token != golden && !errors.Is(err, ErrInvalid) {
+		if _, err := key.Verify(time.Unix(0, 0), token); token != golden && !errors.Is(err, ErrInvalid) {
 			t.Errorf("%q: %v", token, err)
 		}
 	})

@@ -8,6 +8,7 @@
 //	<id>.<tag>.webm    the video, which only grows until it is finished
 //	<id>.<tag>.jsonl   its timeline
 //	<id>.deleted       empty; the recording was deleted. It is kept for a year
+//	<holder>.revoked   empty; the links of that holder were revoked. It is kept for a year
 //	tmp/               emptied at every start
 //
 // "parts" are the tags of the parts that a joined copy was made of, or the part's own. "ended" says that the recording was over when the part was
@@ -40,6 +41,7 @@ import (
 
 const (
 	tombstone         = ".deleted"
+	revocation        = ".revoked"
 	tombstoneLifetime = 365 * 24 * time.Hour
 )
 
@@ -59,6 +61,7 @@ type Spool struct {
 	copies   map[string][]*settle.Copy
 	scans    map[string]webm.Scan // by path; of the parts that were closed and wait for Finish
 	deleted  map[string]bool
+	revoked  map[string]bool
 	busy     map[*time.Time]bool // when the writes in progress began
 	spaceErr error
 	writeErr error
@@ -69,7 +72,7 @@ func Open(dir, node string, log *slog.Logger) (*Spool, error) {
 	s := &Spool{
 		dir: dir, node: node, space: diskSpace,
 		copies: make(map[string][]*settle.Copy), deleted: make(map[string]bool), busy: make(map[*time.Time]bool),
-		scans: make(map[string]webm.Scan),
+		scans: make(map[string]webm.Scan), revoked: make(map[string]bool),
 	}
 	if err := errors.Join(os.MkdirAll(dir, 0o700), os.RemoveAll(s.TempDir())); err != nil {
 		return nil, fmt.Errorf("open the spool: %w", err)
@@ -91,11 +94,15 @@ func (s *Spool) recover(entry fs.DirEntry) error {
 	name, kind := filepath.Join(s.dir, entry.Name()), catalog.Kind(filepath.Ext(entry.Name()))
 	id, tag, _ := strings.Cut(strings.TrimSuffix(entry.Name(), string(kind)), ".")
 	switch {
-	case catalog.ValidID(id) && kind == tombstone:
+	case catalog.ValidID(id) && kind == tombstone, catalog.ValidHolder(id) && kind == revocation:
 		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > tombstoneLifetime {
 			return os.Remove(name)
 		}
-		s.deleted[id] = true
+		if kind == tombstone {
+			s.deleted[id] = true
+		} else {
+			s.revoked[id] = true
+		}
 		return nil
 	case !catalog.ValidID(id) || !catalog.ValidTag(tag):
 		return nil
@@ -220,11 +227,23 @@ func (s *Spool) Remove(r catalog.Record) error {
 }
 
 // MarkDeleted leaves a tombstone for a recording. If the disk fails, the tombstone lasts only as long as the process.
-func (s *Spool) MarkDeleted(id string) error {
+func (s *Spool) MarkDeleted(id string) error { return s.mark(s.deleted, id, tombstone) }
+
+// MarkRevoked is MarkDeleted for the holder of links.
+func (s *Spool) MarkRevoked(holder string) error { return s.mark(s.revoked, holder, revocation) }
+
+// Revoked reports whether the links of a holder were revoked.
+func (s *Spool) Revoked(holder string) bool {
 	s.mu.Lock()
-	s.deleted[id] = true
+	defer s.mu.Unlock()
+	return s.revoked[holder]
+}
+
+func (s *Spool) mark(set map[string]bool, name, extension string) error {
+	s.mu.Lock()
+	set[name] = true
 	s.mu.Unlock()
-	if err := s.writeFile(filepath.Join(s.dir, id+tombstone), nil); err != nil {
+	if err := s.writeFile(filepath.Join(s.dir, name+extension), nil); err != nil {
 		return fmt.Errorf("write to the spool: %w", err)
 	}
 	return nil

@@ -9,6 +9,7 @@
 //	<id>/<tag>.vtt     the speakers, as WebVTT chapters
 //	<id>/<tag>.json    its catalog.Record, written last
 //	.deleted/<id>      empty; the recording was deleted and must not be stored again
+//	.revoked/<holder>  empty; the links of that holder were revoked
 //
 // A copy exists once both its record and its video do. Files are never changed: a better copy gets a new tag, and the old one is removed afterwards,
 // so nodes need no locks. Anything with another name is neither listed nor deleted, and a copy whose record this release cannot read is not listed.
@@ -36,6 +37,7 @@ import (
 
 const (
 	tombstones     = ".deleted/"
+	revocations    = ".revoked/"
 	maxRecordBytes = 1 << 20
 	parallelReads  = 16
 )
@@ -243,8 +245,15 @@ func (s *Store) remove(ctx context.Context, keys []string, id, tag string) error
 }
 
 // MarkDeleted leaves a tombstone for a recording.
-func (s *Store) MarkDeleted(ctx context.Context, id string) error {
-	if err := s.backend.put(ctx, tombstones+id, bytes.NewReader(nil), 0); err != nil {
+func (s *Store) MarkDeleted(ctx context.Context, id string) error { return s.mark(ctx, tombstones+id) }
+
+// MarkRevoked notes that the links of a holder were revoked.
+func (s *Store) MarkRevoked(ctx context.Context, holder string) error {
+	return s.mark(ctx, revocations+holder)
+}
+
+func (s *Store) mark(ctx context.Context, key string) error {
+	if err := s.backend.put(ctx, key, bytes.NewReader(nil), 0); err != nil {
 		return fmt.Errorf("write to %s: %w", s, err)
 	}
 	return nil
@@ -252,7 +261,16 @@ func (s *Store) MarkDeleted(ctx context.Context, id string) error {
 
 // Deleted reports whether a recording has a tombstone.
 func (s *Store) Deleted(ctx context.Context, id string) (bool, error) {
-	switch _, err := s.read(ctx, tombstones+id); {
+	return s.has(ctx, tombstones+id)
+}
+
+// Revoked reports whether the links of a holder were revoked.
+func (s *Store) Revoked(ctx context.Context, holder string) (bool, error) {
+	return s.has(ctx, revocations+holder)
+}
+
+func (s *Store) has(ctx context.Context, key string) (bool, error) {
+	switch _, err := s.read(ctx, key); {
 	case errors.Is(err, fs.ErrNotExist):
 		return false, nil
 	case err != nil:

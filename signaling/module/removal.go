@@ -1,0 +1,164 @@
+package module
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// RemovalVersion is the first protocol version whose nodes ban users and revoke links (wire.RemovalVersion).
+const RemovalVersion = 11
+
+const (
+	// maxRemovals is how many removals are remembered besides the bans, which the limit on affiliations bounds.
+	maxRemovals = 128
+	// maxKeyHolders is how many names fieldKeyHolders lists. Beyond that, everybody counts as one.
+	maxKeyHolders = 128
+	anyHolder     = "*"
+)
+
+// removal is the last kick or ban of somebody.
+type removal struct {
+	At int64 `json:"at"` // Unix milliseconds
+	// Outcast is the bare JID that a ban named. The user is banned for as long as that JID is.
+	Outcast string `json:"outcast,omitempty"`
+	// Holder is the holder of the links to recordings that were revoked.
+	Holder string `json:"holder,omitempty"`
+}
+
+var (
+	// fieldRemoval is kept by [Occupant].User, and by [Occupant].Person for links that were given without a login.
+	fieldRemoval = room.Field[removal]{
+		Key: "removed/", Codec: jsonCodec[removal](), MinVersion: RemovalVersion,
+		Rank: func(r removal) int { return min(len(r.Outcast), 1) },
+	}
+	// fieldKeyHolders lists digests of those who have moderated since the keys were made, separated by spaces.
+	fieldKeyHolders = room.Field[string]{
+		Key: "keyholders", Codec: room.String, MinVersion: RemovalVersion,
+		Combine: func(earlier, later string) string { return joinKeyHolders(strings.Fields(earlier + " " + later)) },
+	}
+)
+
+// removals has the state that makes a kick or a ban hold. signaling/muc calls [Withdraw] and [NoteKeyHolders].
+var removals = Module{Meeting: true, Weighty: true, Administered: true, Fields: []room.Rule{fieldRemoval.Rule(), fieldKeyHolders.Rule()}}
+
+// lastRemoval returns the zero value for somebody who was not removed from this meeting.
+func lastRemoval(state room.Reader, name string) removal {
+	if name == "" {
+		return removal{}
+	}
+	r := fieldRemoval.Of(name).Get(state)
+	if r.At != 0 && endedSince(state, time.UnixMilli(r.At)) {
+		return removal{}
+	}
+	return r
+}
+
+// IsBanned reports whether an [Occupant].User is banned from the meeting.
+func IsBanned(state room.Reader, user string) bool {
+	outcast := lastRemoval(state, user).Outcast
+	return outcast != "" && room.FieldAffiliation.Of(outcast).Get(state) == "outcast"
+}
+
+// Withdraw returns the writes that go with the removal of o: new keys if o has been sent them, the revocation of its
+// links, and a mark on its user. outcast is the banned JID, or "" for a kick.
+func Withdraw(now time.Time, r Room, o Occupant, outcast string) []room.Write {
+	writes := forgetOldRemovals(r.State)
+	hasLinks := CurrentRecording(r.State, File).ID != ""
+	mark := func(name, outcast string) {
+		next := removal{At: max(afterLastEnd(now, r.State), lastRemoval(r.State, name).At+1), Outcast: outcast}
+		if hasLinks {
+			next.Holder = linkHolder(r, name)
+		}
+		writes = append(writes, fieldRemoval.Of(name).Set(next))
+	}
+	if o.User != "" {
+		mark(o.User, outcast)
+	}
+	if hasLinks {
+		mark(o.Person, "")
+	}
+	if StreamKey(r.State) != "" && holdsKeys(r.State, o) {
+		writes = append(append(writes, ensureKeys(now, r, fieldStreamKey.Key, fieldViewerKey.Key)...), fieldKeyHolders.Set(""))
+	}
+	return writes
+}
+
+func forgetOldRemovals(state room.Values) (writes []room.Write) {
+	at := make(map[string]int64)
+	names := slices.DeleteFunc(fieldRemoval.Subjects(state), func(name string) bool {
+		at[name] = lastRemoval(state, name).At
+		return IsBanned(state, name)
+	})
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(at[a], at[b]) })
+	for _, name := range names[:max(0, len(names)-maxRemovals)] {
+		writes = append(writes, fieldRemoval.Of(name).Set(removal{}))
+	}
+	return writes
+}
+
+// linkHolder names the links that somebody gets in this meeting until their next removal.
+func linkHolder(r Room, name string) string {
+	meeting, ended := room.FieldMeeting.Get(r.State), room.FieldDestroyed.Get(r.State).At
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d %s %d", r.JID, meeting, ended, name, lastRemoval(r.State, name).At))
+	return hex.EncodeToString(sum[:8])
+}
+
+// RevokedHolder returns the holder of the links that a key of the room state revokes, or "".
+func RevokedHolder(state room.Reader, key string) string {
+	if name, ok := fieldRemoval.Subject(key); ok {
+		return fieldRemoval.Of(name).Get(state).Holder
+	}
+	return ""
+}
+
+// KeysVersion changes when the keys are made or withdrawn. It is "" until then.
+func KeysVersion(state room.Values) string { return state[fieldStreamKey.Key] }
+
+// NoteKeyHolders returns the write that adds the present moderators to those who know the keys, if any is missing.
+func NoteKeyHolders(r Room) []room.Write {
+	before := fieldKeyHolders.Get(r.State)
+	if before == anyHolder || StreamKey(r.State) == "" {
+		return nil
+	}
+	all := strings.Fields(before)
+	for _, o := range r.Occupants() {
+		if o.Moderator {
+			all = append(all, o.digests()...)
+		}
+	}
+	if after := joinKeyHolders(all); after != before {
+		return []room.Write{fieldKeyHolders.Set(after)}
+	}
+	return nil
+}
+
+func joinKeyHolders(all []string) string {
+	slices.Sort(all)
+	if all = slices.Compact(all); len(all) > maxKeyHolders || slices.Contains(all, anyHolder) {
+		return anyHolder
+	}
+	return strings.Join(all, " ")
+}
+
+func holdsKeys(state room.Reader, o Occupant) bool {
+	holders := fieldKeyHolders.Get(state)
+	return o.Moderator || holders == anyHolder || slices.ContainsFunc(o.digests(), func(d string) bool { return strings.Contains(holders, d) })
+}
+
+// digests are short, because every ticket carries them. A collision costs a needless replacement of the keys.
+func (o Occupant) digests() (all []string) {
+	for _, name := range [...]string{o.Person, o.User} {
+		if name != "" {
+			sum := sha256.Sum256([]byte(name))
+			all = append(all, hex.EncodeToString(sum[:4]))
+		}
+	}
+	return all
+}
