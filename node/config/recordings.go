@@ -145,8 +145,10 @@ func (c *Config) checkRecordings(bad map[string]bool, report report) {
 	}
 	if r.Store.Off() && !bad["recordings"] {
 		c.warnUnused("--recordings is off", "recordings-max-age", "recordings-max-size", "recordings-link-lifetime")
-		if c.Modules.Get(module.SettingRecord) != "" {
-			report(module.SettingRecord.Name, "recordings need a store", "--recordings FOLDER as well")
+		for _, rule := range []module.Setting{module.SettingRecord, module.SettingRecordRequired} {
+			if c.Modules.Get(rule) != "" {
+				report(rule.Name, "recordings need a store", "--recordings FOLDER as well")
+			}
 		}
 	}
 	switch {

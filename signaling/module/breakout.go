@@ -111,6 +111,9 @@ func handleBreakout(now time.Time, r Room, from Occupant, st *stanza.Element) ([
 	}
 	switch action := strings.TrimPrefix(request.Attr("type"), breakoutPrefix); action {
 	case "add":
+		if r.mustRecord() {
+			return nil, notAllowed("this meeting must be recorded, and breakout rooms are not")
+		}
 		return addBreakoutRoom(now, r.State, request.Attr("subject"))
 	case "rename", "remove":
 		id, ok := findPlace(r, request.Attr("breakoutRoomJid"))

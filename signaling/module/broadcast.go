@@ -126,8 +126,9 @@ func handleBroadcast(now time.Time, r Room, from Occupant, st *stanza.Element) (
 		return nil, moderatorsOnly()
 	case action == "stop":
 		return stopBroadcast(r.State, from.Nick), nil
-	case isEncrypted(r):
-		return nil, notAllowed("the meeting is encrypted end to end")
+	}
+	if refusal := refuseEncrypted(r); refusal != nil {
+		return nil, refusal
 	}
 	switch action {
 	case "start":

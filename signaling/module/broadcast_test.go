@@ -13,6 +13,12 @@ func broadcastRequest(action string) *stanza.Element {
 	return stanza.New(NSBroadcast, "broadcast", "action", action)
 }
 
+func TestRemovalVersion(t *testing.T) {
+	if RemovalVersion != wire.RemovalVersion {
+		t.Errorf("%d here, %d in wire", RemovalVersion, wire.RemovalVersion)
+	}
+}
+
 func TestBroadcastVersion(t *testing.T) {
 	if BroadcastVersion != wire.BroadcastVersion {
 		t.Errorf("%d here, %d in wire", BroadcastVersion, wire.BroadcastVersion)

@@ -113,8 +113,11 @@ func (r Room) IsEncrypted() bool {
 
 // meetingCheck returns the meeting's check value, "" for a meeting in clear. Until the sequencer has stored one, the
 // occupants decide who joined before a time (0: all of them): any of them in clear, or else the first. Without such
-// occupants the meeting is undecided.
+// occupants the meeting is undecided. One that must be recorded is in clear.
 func (r Room) meetingCheck(before room.Time) (check string, decided bool) {
+	if r.mustRecord() {
+		return "", true
+	}
 	if stored := StoredCheck(r.State); stored != "" {
 		return stored, true
 	}
@@ -137,6 +140,9 @@ func (r Room) meetingCheck(before room.Time) (check string, decided bool) {
 // newcomer. Whoever returns to a meeting in clear with a ticket is not locked out by a stranger with a key who came
 // first after a restart.
 func (r Room) CompareCheck(check string, joined room.Time) *Refusal {
+	if check != "" && r.mustRecord() {
+		return &Refusal{Type: "auth", Condition: "forbidden", Text: "this meeting must be recorded, so it cannot be encrypted"}
+	}
 	if check != "" {
 		joined = 0
 	}

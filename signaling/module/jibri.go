@@ -79,17 +79,28 @@ func handleJibri(now time.Time, r Room, from Occupant, st *stanza.Element) ([]ro
 	case refusal != nil:
 		return nil, refusal
 	case !q.start:
-		writes, refusal := stopRecordings(now, r, from, q.mode)
-		if refusal != nil && q.mode != File && from.Moderator && CurrentBroadcast(r.State).On { // the live stream that it was shown
-			return stopBroadcast(r.State, from.Nick), nil
-		}
-		return writes, refusal
+		return handleStop(now, r, from, q.mode)
 	case CurrentRecording(r.State, q.mode).IsActive():
 		return nil, &Refusal{Type: "cancel", Condition: "unexpected-request", Text: "it is running already"}
-	case isEncrypted(r):
-		return nil, notAllowed("the meeting is encrypted end to end")
+	}
+	if refusal := refuseEncrypted(r); refusal != nil {
+		return nil, refusal
 	}
 	return []room.Write{beginRecording(now, r, q.mode, from.Nick, q.streamID)}, nil
+}
+
+func handleStop(now time.Time, r Room, from Occupant, mode RecordingMode) ([]room.Write, *Refusal) {
+	if mode != Stream && r.mustRecord() {
+		if mode == File || !CurrentRecording(r.State, Stream).IsActive() && !CurrentBroadcast(r.State).On {
+			return nil, notAllowed("this meeting must be recorded")
+		}
+		mode = Stream
+	}
+	writes, refusal := stopRecordings(now, r, from, mode)
+	if refusal != nil && mode != File && from.Moderator && CurrentBroadcast(r.State).On { // the live stream that it was shown
+		return stopBroadcast(r.State, from.Nick), nil
+	}
+	return writes, refusal
 }
 
 func stopRecordings(now time.Time, r Room, from Occupant, only RecordingMode) (writes []room.Write, _ *Refusal) {

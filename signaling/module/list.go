@@ -24,6 +24,7 @@ var All = NewList(
 	breakoutInfo,
 	endConference,
 	removals,
+	obligation,
 	broadcasts,
 	recording, // last, so that only those who may enter learn of it
 )

@@ -24,7 +24,7 @@
 // recording.go holds the state of a room's recordings, and jibri.go the protocol of Jitsi's clients for them. Only
 // those who may record get the link. A client that wants to ask its user first joins with
 // <ask xmlns="urn:atoll:recording"/> in its MUC element, and is refused with <recorded file="true" stream="false"/> in
-// that namespace while the room is recorded.
+// that namespace while the room is recorded. obligation.go lets the operator require the recording.
 //
 // # Broadcasts
 //

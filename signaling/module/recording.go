@@ -1,9 +1,9 @@
 package module
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -120,7 +120,7 @@ type RecordingLink struct {
 const recordRuleDelay = time.Second
 
 // SettingRecord is the operator's rule.
-var SettingRecord = roomsSetting("record", "rooms that are always recorded")
+var SettingRecord = roomsSetting("record", "rooms whose recording starts by itself")
 
 // recording is Jitsi's recording and live streaming, as Jicofo and Jibri show them to clients (jibri.go).
 var recording = Module{
@@ -198,7 +198,7 @@ func isRecorded(state room.Reader) bool {
 }
 
 func isRecordRuleDue(r Room) bool {
-	if !r.isListed(SettingRecord) || r.IsEncrypted() {
+	if !r.isListed(SettingRecord) && !r.mustRecord() || r.IsEncrypted() {
 		return false
 	}
 	applied := fieldRecordRule.Get(r.State)
@@ -238,6 +238,16 @@ func (r Room) MayRecord(o Occupant, mode RecordingMode) bool {
 	return o.Moderator
 }
 
-func isEncrypted(r Room) bool {
-	return r.IsEncrypted() || slices.ContainsFunc(r.Occupants(), func(o Occupant) bool { return o.Encrypts })
+// refuseEncrypted returns why no recording or broadcast can start, or nil. In Jitsi's clients a moderator turns
+// encryption on for all. Anybody else who announces it is only left out, and cannot prevent a recording.
+func refuseEncrypted(r Room) *Refusal {
+	if r.IsEncrypted() {
+		return notAllowed("the meeting is encrypted end to end")
+	}
+	for _, o := range r.Occupants() {
+		if o.Encrypts && o.Moderator {
+			return notAllowed(cmp.Or(o.Name, o.Nick) + " has turned on end-to-end encryption")
+		}
+	}
+	return nil
 }

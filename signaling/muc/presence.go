@@ -53,11 +53,15 @@ func (r *Room) handlePresence(now time.Time, from string, o *occupant, nick stri
 			return answer(from, refusal)
 		}
 	}
+	encrypted := Encrypts(o.presence)
 	r.setPresence(o, append(payload, o.elements...))
 	if o.isAway() {
 		return r.endTransit(now, o, st, x, kept)
 	}
 	var effects []Effect
+	if encrypted != Encrypts(o.presence) {
+		effects = r.sendersChanged(effects)
+	}
 	if x != nil { // A rejoin gets the burst without history: some clients rejoin in every presence, and show a message as often as it arrives.
 		effects = r.sendJoinBurst(effects, o, st.Attr("id"), nil, nil)
 	} else {

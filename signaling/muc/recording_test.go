@@ -126,7 +126,7 @@ func TestRecordingRefusals(t *testing.T) {
 	f.jibri(bob, `action="stop"`)
 	f.want(bob, "iq focus error #j not-allowed")
 
-	f.send(bob, `<presence to="%s/bbbbbbbb"><jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled></presence>`, roomJID)
+	f.send(alice, `<presence to="%s/aaaaaaaa"><jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled></presence>`, roomJID)
 	f.jibri(alice, startStream)
 	f.want(alice, "iq focus error #j not-allowed")
 
@@ -259,4 +259,65 @@ func TestStopWithoutModeNeedsTheRightToAllThatRuns(t *testing.T) {
 	if f.recording(module.Stream).IsActive() {
 		t.Error("the right to stream has not stopped the stream")
 	}
+}
+
+const jitsiEncryption = `<presence to="%s/%s"><jitsi_participant_e2ee.enabled>true</jitsi_participant_e2ee.enabled></presence>`
+
+func TestEncryptingGuestDoesNotPreventARecording(t *testing.T) {
+	f := newFixture(t, withRecorder)
+	f.join(alice, bob)
+	f.send(bob, jitsiEncryption, roomJID, nickOf(bob))
+	f.jibri(alice, startFile)
+	f.want(alice, "iq focus result #j jibri", focusStatus)
+
+	f.send(alice, jitsiEncryption, roomJID, nickOf(alice))
+	f.jibri(alice, startStream)
+	if got := string(f.last[alice].Bytes()); !strings.Contains(got, "aaaaaaaa has turned on") {
+		t.Errorf("the refusal does not name who encrypts: %s", got)
+	}
+}
+
+func TestRequiredRecording(t *testing.T) {
+	f := newFixture(t, withRecorder, func(c *Config) { c.Settings = module.Settings{"record-required": "*"} })
+	pass := func(d time.Duration) {
+		f.now = f.now.Add(d)
+		f.take(f.room.Tick(f.now))
+	}
+	wantHeard := func(when string, want bool) {
+		t.Helper()
+		if got := len(f.room.AllowedSources(nickOf(bob), []room.Source{{Name: "bbbbbbbb-a0"}})) > 0; got != want {
+			t.Errorf("%s, a participant is heard: %t", when, got)
+		}
+	}
+	f.enter(alice, nickOf(alice), "", proof(ourCheck))
+	f.wantPresent("")
+	f.join(alice, bob)
+	pass(2 * time.Second)
+	wantHeard("before the recording", false)
+	f.turnOn(module.File)
+	wantHeard("during the recording", true)
+
+	f.room.cfg.Settings = nil // as at a sequencer that lacks the setting
+	f.jibri(alice, startStream)
+	f.jibri(alice, `action="stop"`)
+	for _, stop := range []string{`action="stop"`, `action="stop" recording_mode="file"`} {
+		f.jibri(alice, stop)
+		f.want(alice, "iq focus error #j not-allowed")
+	}
+	wantHeard("after the end of a stream", true)
+
+	f.take(f.room.Write(f.now, module.FieldRecording.Of("file").Set(f.recording(module.File).Ended(f.now, "", "error"))))
+	wantHeard("after a failure", false)
+	for _, retried := range []bool{false, true} {
+		if pass(10 * time.Second); f.recording(module.File).IsActive() != retried {
+			t.Errorf("want retried %t, got %+v", retried, f.recording(module.File))
+		}
+	}
+	f.turnOn(module.File)
+	wantHeard("after the retry", true)
+
+	if f.send(bob, jitsiEncryption, roomJID, nickOf(bob)); count[SendersChanged](f.other) == 0 {
+		t.Error("the sources of who encrypts are not checked again")
+	}
+	wantHeard("with encryption", false)
 }

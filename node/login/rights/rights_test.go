@@ -102,6 +102,10 @@ func TestScopes(t *testing.T) {
 	}{
 		{Scope{Room: "*"}, "", "a", true},
 		{Scope{Room: "*"}, "team", "a", true},
+		{Scope{Room: "*", Tenant: "Team"}, "team", "a", true},
+		{Scope{Room: "*", Tenant: "other"}, "team", "a", false},
+		{Scope{Room: "*", Tenant: "meet.test"}, "team", "a", true},
+		{Scope{Room: "*", Tenant: "localhost"}, "team", "a", true},
 		{Scope{Room: "A"}, "", "a", true},
 		{Scope{Room: "a"}, "", "b", false},
 		{Scope{Room: "a", Tenant: "meet.test"}, "team", "a", false},

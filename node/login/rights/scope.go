@@ -13,7 +13,7 @@ type Scope struct {
 	Pattern bool `json:"pattern,omitempty"`
 	// Tenant owns the rooms: a tenant's name, "*", or the domain for rooms without a tenant.
 	Tenant string `json:"tenant,omitempty"`
-	// Domain is set if Tenant is checked for every room. If it is "", Tenant is checked only when Room names a room.
+	// Domain is set if Tenant is checked for every room. If it is "", Tenant is checked only for the rooms of tenants.
 	Domain string `json:"domain,omitempty"`
 }
 
@@ -43,8 +43,13 @@ func (s *Scope) denial(tenant, name string) string {
 	case room != "" && room != "*" && name != room && name != mapper.Name(s.Room):
 		return other
 	}
-	if tenant != "" && room != "" && room != "*" && sub != "*" && sub != tenant {
+	if tenant != "" && room != "" && (room != "*" || namesTenant(sub)) && sub != "*" && sub != tenant {
 		return "the token is for a room of another tenant (sub)"
 	}
 	return ""
+}
+
+// namesTenant tells a tenant from the server's host name, which many applications put into sub.
+func namesTenant(sub string) bool {
+	return sub != "" && sub != "localhost" && !strings.ContainsAny(sub, ".:")
 }

@@ -21,6 +21,7 @@ export const MESSAGES: Readonly<Record<string, string>> = {
   removed: 'You are no longer in the meeting.',
   restart: 'The server is restarting. The meeting continues in a moment …',
   'service-unavailable': 'The meeting is full.',
+  throttled: 'Too many attempts. Try again later.',
   'wrong-password': 'The password is incorrect.',
   'wrong-region': 'This meeting may not be held on this server. Join again to be taken to one in its region.',
 };

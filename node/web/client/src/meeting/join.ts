@@ -73,7 +73,7 @@ export class JoinFlow {
       this.transport.closed(explain(`encryption-${encryption}`));
     } else if (condition === 'not-authorized') {
       this.#cancelRetry();
-      this.state.ending.value = this.password === '' ? this.#why : explain('wrong-password');
+      this.state.ending.value = this.password === '' ? this.#why : explain(reason === '' ? 'wrong-password' : 'throttled');
       this.state.reconnecting.value = false;
       this.state.phase.value = 'password';
     } else if (recorded.length > 0) {
@@ -88,7 +88,7 @@ export class JoinFlow {
     } else if (waits) {
       this.#wait(reason);
     } else if (this.#ready) {
-      this.transport.closed(explain(condition));
+      this.transport.closed(explain(condition, condition === 'forbidden' ? reason : ''));
     }
   }
 

@@ -1,0 +1,52 @@
+package module
+
+import (
+	"time"
+
+	"github.com/atoll-mesh/atoll/cascade/room"
+)
+
+// recordRetryDelay is the pause before a required recording that has failed is started again.
+const recordRetryDelay = 15 * time.Second
+
+// SettingRecordRequired is [SettingRecord] without a way out.
+var SettingRecordRequired = roomsSetting("record-required", "rooms that must be recorded")
+
+// fieldRecordRequired makes the obligation hold at nodes that lack the setting.
+var fieldRecordRequired = room.Field[bool]{Key: "recordrequired", Codec: room.Bool, Restricts: true, MinVersion: RemovalVersion}
+
+// obligation forwards only media that is being recorded. The modules that offer a way around a recording ask
+// [Room.mustRecord]: its stop, encrypted links and breakout rooms.
+var obligation = Module{
+	Meeting:  true,
+	Fields:   []room.Rule{fieldRecordRequired.Rule()},
+	Settings: []Setting{SettingRecordRequired},
+
+	MaySend: func(r Room, o Occupant, _ room.Source) bool {
+		return !r.mustRecord() || CurrentRecording(r.State, File).Status == RecordingOn && !o.Encrypts
+	},
+
+	Next: func(r Room) time.Time {
+		switch {
+		case !r.mustRecord() || r.OnlyChat:
+			return time.Time{}
+		case !fieldRecordRequired.Get(r.State):
+			return Immediately
+		}
+		if last := CurrentRecording(r.State, File); !last.IsActive() && !isRecordRuleDue(r) {
+			return time.UnixMilli(last.Since).Add(recordRetryDelay)
+		}
+		return time.Time{}
+	},
+
+	Tick: func(now time.Time, r Room) []room.Write {
+		if !fieldRecordRequired.Get(r.State) {
+			return []room.Write{fieldRecordRequired.Set(true)}
+		}
+		return []room.Write{beginRecording(now, r, File, "", "")}
+	},
+}
+
+func (r Room) mustRecord() bool {
+	return fieldRecordRequired.Get(r.State) || r.isListed(SettingRecordRequired)
+}
