@@ -120,3 +120,12 @@ test('after logout the user is a guest, also in the next meeting', async () => {
   await done;
   expect([person.name.value, stored.get('atoll.session'), asked[2]!.session]).toEqual(['', '', '']);
 });
+
+test('a password that was not checked is not called incorrect', () => {
+  flow.password = 'sesame';
+  for (const [text, said] of [['', 'The password is incorrect.'], ['too many wrong passwords', 'Too many attempts. Try again later.']]) {
+    const ns = 'xmlns="urn:ietf:params:xml:ns:xmpp-stanzas"';
+    flow.refused(readPresence(parseXml(`<presence xmlns="jabber:client" type="error"><error><not-authorized ${ns}/><text ${ns}>${text}</text></error></presence>`)));
+    expect([state.phase.value, state.ending.value]).toEqual(['password', said]);
+  }
+});
