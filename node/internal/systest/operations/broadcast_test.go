@@ -149,3 +149,26 @@ func TestViewersAndTheirNode(t *testing.T) {
 		w.wantConnected("at another node", true, next.watch(w.a.whep("board"), ""))
 	}, "--max-viewers", "1")
 }
+
+func TestBanReachesTheUserAtEveryNode(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *cluster) {
+		v := (&visit{w: w, at: w.c, room: "demo"}).meet()
+		v.inside = func(c *caller) string { v.guest = c; return in }
+		v.expect(v.enterBreakoutRoom(), in)
+		hers, others := w.watch(w.c.whep("demo"), v.token), w.watch(w.c.whep("demo"), v.logIn("ned"))
+		w.wantConnected("before the ban", true, hers, others)
+
+		v.administer(v.host, v.eve, `affiliation="outcast"`)
+		w.wantConnected("with her login", false, hers)
+		w.wantConnected("with another login", true, others)
+		if v.guest.latest(`code="(301)"`) == "" {
+			t.Error("her other tab stays in its breakout room")
+		}
+
+		v.configure("membersonly", "true")
+		for user, want := range map[string]string{"eve": forbidden, "ned": in} {
+			c := v.dial(w.c, v.logIn(user))
+			v.expect(c.try(`<presence xmlns="jabber:client" to="demo@lobby.localhost/`+c.nick+`">`+mucX+`</presence>`, `"110"`), want)
+		}
+	}, "--login", staffLogin(t))
+}
