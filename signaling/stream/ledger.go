@@ -12,6 +12,7 @@ type ledger struct {
 	enabled, resumable bool
 	received           uint32   // stanzas taken from the client
 	handled            uint32   // of these, the handler has had
+	told               uint32   // of these, the client was told of; it never decreases
 	acked              uint32   // of ours, the client has
 	unacked            [][]byte // stanzas sent after acked, oldest first
 	weight             weight   // of unacked
@@ -103,11 +104,12 @@ func (l *ledger) drop() {
 
 // ackFrame answers a request for our counter.
 func (l *ledger) ackFrame() []byte {
-	h := l.received
-	if l.owed = l.behind(); l.owed {
-		h = l.kept
+	if l.owed = l.behind(); !l.owed {
+		l.told = l.received
+	} else if int32(l.kept-l.told) > 0 {
+		l.told = l.kept
 	}
-	return stanza.New(nsManaging, "a", "h", strconv.FormatUint(uint64(h), 10)).Bytes()
+	return stanza.New(nsManaging, "a", "h", strconv.FormatUint(uint64(l.told), 10)).Bytes()
 }
 
 // behind reports whether a server that would go on lacks stanzas of the client.
@@ -120,6 +122,7 @@ func (l *ledger) guard(received uint32) (tell bool) {
 }
 
 func (l *ledger) resumedFrame(token string) []byte {
+	l.told = l.received
 	return stanza.New(nsManaging, "resumed", "previd", token, "h", strconv.FormatUint(uint64(l.received), 10)).Bytes()
 }
 

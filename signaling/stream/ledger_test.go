@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -85,4 +87,23 @@ func TestTheRestIsAcknowledged(t *testing.T) {
 		}
 		c.cut()
 	})
+}
+
+// A snapshot can be older than what the client has been told by the time that it guards the session.
+func TestCounterNeverDecreases(t *testing.T) {
+	for name, tell := range map[string]func(*ledger) []byte{
+		"a":       (*ledger).ackFrame,
+		"resumed": func(l *ledger) []byte { return l.resumedFrame("token") },
+	} {
+		for _, snapshot := range []uint32{4, 1<<32 - 1} {
+			l := ledger{enabled: true, received: snapshot}
+			l.take()
+			tell(&l)
+			l.guard(snapshot)
+			l.take()
+			if got, want := string(l.ackFrame()), fmt.Sprintf(`h="%d"`, snapshot+1); !strings.Contains(got, want) || !l.owed {
+				t.Errorf("after <%s %s/>: %s, owed: %t", name, want, got, l.owed)
+			}
+		}
+	}
 }
