@@ -22,6 +22,7 @@ type mesh struct {
 	origins []string // of the nodes that there are and that there may be
 	people  []*visitor
 	stocked []string // homes that have the page of the stock client
+	detours []string // the links whose avoidance mayDetour has excused
 }
 
 // visitor is a person with a browser, at home near a node.

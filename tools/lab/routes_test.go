@@ -36,18 +36,37 @@ func source(ctx context.Context, node *lab.Member, room, name string) (lab.Sourc
 	return status.Source(name)
 }
 
+// detourBudget is how many of the six directed links between three nodes a test may find avoided. The nodes count outages
+// themselves, so without a budget false outages would excuse any number of detours.
+const detourBudget = 2
+
 // mayDetour reports whether a subscriber has a reason to avoid its link to an origin. A machine that stalls for 100 ms stalls the
 // emulated links too, and nodes must treat that as an outage. The long tier has a quiet machine and accepts no detour.
 func (m *mesh) mayDetour(subscriber, origin *lab.Member) bool {
 	l, err := subscriber.Link(m.Context(), origin)
-	return err == nil && l.Outages > 0 && !tier.Long()
+	if err != nil || l.Outages == 0 || tier.Long() {
+		return false
+	}
+	if link := origin.Region + ">" + subscriber.Region; !slices.Contains(m.detours, link) {
+		m.detours = append(m.detours, link)
+	}
+	return true
+}
+
+func (m *mesh) checkDetourBudget() error {
+	if len(m.detours) > detourBudget {
+		return fmt.Errorf("outages excuse detours around %v, and the budget is %d links", m.detours, detourBudget)
+	}
+	return nil
 }
 
 // checkRoutes checks that all nodes agree on a room, and that each receives every source once: directly, unless
 // [mesh.mayDetour] excuses a detour.
 func (m *mesh) checkRoutes(room string) {
 	m.Helper()
+	excused := len(m.detours)
 	if err := lab.Eventually(m.Context(), 10*time.Second, func(ctx context.Context) error {
+		m.detours = m.detours[:excused] // only the last poll counts
 		rooms, err := m.rooms(ctx, room)
 		if err != nil {
 			return err
@@ -58,7 +77,7 @@ func (m *mesh) checkRoutes(room string) {
 				errs = append(errs, m.checkSource(rooms, m.cluster.Member(v.home), v.endpoint+"-"+kind))
 			}
 		}
-		return errors.Join(errs...)
+		return errors.Join(append(errs, m.checkDetourBudget())...)
 	}); err != nil {
 		m.Error(err)
 	}

@@ -49,6 +49,10 @@ func TestThreeNodes(t *testing.T) {
 		m.carriedOnce(room)
 	}
 	m.unwanted(m.people[2], room)
+	t.Logf("excused detours: %d of at most %d %v", len(m.detours), detourBudget, m.detours)
+	if err := m.checkDetourBudget(); err != nil {
+		t.Error(err)
+	}
 	m.fourth(late, room)
 	if !tier.Long() {
 		return
