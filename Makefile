@@ -3,9 +3,11 @@
 GO      ?= go
 PAGE    := node/web/client
 BIN     := bin/atoll
-# The commits of the releases that current nodes must share a cluster with: the latest and older ones. TestReleases lists them too.
-RELEASE := 7d28bdc
-OLDER   := 522d914
+# The commits of the releases that current nodes must share a cluster with: the latest and older ones. Tests in tools/lab and tools/load name them too.
+RELEASE := e9af3c33
+OLDER   := 7d28bdc 522d914
+# The release that the thresholds of the benchmark refer to.
+BASELINE := 7d28bdc
 LINTER  := .bin/golangci-lint-v2.15.0
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # ARGS holds extra flags for `make run` and for every node of `make mesh`: make run ARGS="--http :9000".
@@ -126,7 +128,7 @@ e2e-long: $(BIN) page-modules
 	cd $(PAGE) && ATOLL_BIN=$(CURDIR)/$(BIN) npm run e2e -- --mode long
 
 # Measures the resource usage of the real binary.
-load-test: $(BIN) bin/atoll-$(RELEASE)
+load-test: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
 	$(GO) test -tags load -count=1 -p 1 -timeout 20m -skip '^Test(Vanished|IdleRooms|Churn|Renewal)' -v ./tools/load ./tools/load/bench
 
 # Checks that a node releases the resources of vanished clients, and measures the cost of idle rooms. It waits for five minutes and uses
@@ -156,7 +158,7 @@ LAB_PACKAGES = $(sort $(dir $(addprefix ./,$(LABS))))
 # RUN selects lab tests: make lab-test RUN=TestPartition.
 RUN = ^($(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(LABS) | sort -u | paste -sd '|'))$$
 
-lab-short: $(BIN) bin/atoll-$(RELEASE)
+lab-short: $(BIN) bin/atoll-$(RELEASE) bin/atoll-7d28bdc
 	@$(GO) test -tags lab -vet=off -count=1 -p 1 -timeout 20m -v -run '$(RUN)' $(LAB_PACKAGES)
 
 lab-test: $(BIN) $(addprefix bin/atoll-,$(RELEASE) $(OLDER))
@@ -185,8 +187,8 @@ fuzz-mesh:
 	xargs -P 6 -L 1 sh -c 'exec sh tools/fuzz.sh "$$0" "$$1" 12s'
 
 # `go doc ./tools/load/bench` describes the measurements. ARGS holds extra flags: make bench ARGS="-v --only 1-to-50".
-bench: $(BIN) bin/atoll-$(RELEASE) ## run the benchmark and check its targets: CPU per packet against other servers and the last release, memory per participant; needs Debian's janus
-	$(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(RELEASE) --json bench.json --svg bench.svg $(ARGS)
+bench: $(BIN) bin/atoll-$(BASELINE) ## run the benchmark and check its targets: CPU per packet against other servers and an earlier release, memory per participant; needs Debian's janus
+	$(GO) run ./tools/load/cmd/load bench --release bin/atoll-$(BASELINE) --json bench.json --svg bench.svg $(ARGS)
 
 bench-quick: $(BIN) ## compare CPU per packet with plain pion only; takes two minutes
 	$(GO) run ./tools/load/cmd/load bench --quick --window 2s $(ARGS)

@@ -16,9 +16,9 @@ import (
 // TestReleases has a node of a release and one of today share a room, as while a cluster is upgraded. Then the old one is drained,
 // and its participant goes on at the new one.
 func TestReleases(t *testing.T) {
-	releases := []string{"7d28bdc"}
+	releases := []string{"e9af3c33"}
 	if tier.Long() {
-		releases = append(releases, "522d914")
+		releases = append(releases, "7d28bdc", "522d914")
 	}
 	for _, release := range releases {
 		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })

@@ -18,7 +18,7 @@ import (
 	"github.com/atoll-mesh/atoll/tools/load/participant"
 )
 
-// mixedCluster is a node of the last release, which knows no room size, and one of today that limits rooms to three.
+// mixedCluster is a node of release 7d28bdc, which knows no room size, and one of today that limits rooms to three.
 type mixedCluster struct {
 	*testing.T
 	ctx      context.Context
@@ -82,8 +82,8 @@ func (c mixedCluster) wantRemoved(room string) {
 	c.await(extra, "the removal from a full room", func(participant.State) bool { return extra.removed.Load() })
 }
 
-// TestRestrictionWithTheLastRelease checks that a restriction which a node is too old for holds at that node too.
-func TestRestrictionWithTheLastRelease(t *testing.T) {
+// TestRestrictionWithAnOlderRelease checks that a restriction which a node is too old for holds at that node too.
+func TestRestrictionWithAnOlderRelease(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cluster, err := load.StartCluster(ctx, "../../bin/atoll-7d28bdc", 1)
@@ -92,7 +92,7 @@ func TestRestrictionWithTheLastRelease(t *testing.T) {
 	}
 	released := cluster.Nodes[0]
 	t.Cleanup(func() {
-		// The last release is slow to stop after a session has resumed elsewhere.
+		// That release is slow to stop after a session has resumed elsewhere.
 		_ = syscall.Kill(released.PID, syscall.SIGKILL)
 		_ = cluster.Stop()
 	})
