@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Cluster is nodes that share a secret, each the first node of a region.
+// Cluster is nodes that share a secret, each with a region of its own.
 type Cluster struct {
 	Members []*Member // in the order of their first start
 	IPv6    bool      // nodes reach each other by IPv6 alone
@@ -55,7 +55,12 @@ func (l *Lab) Cluster(program string) (*Cluster, error) {
 // Start runs a node in a region and returns once it serves. The first one founds the cluster, the others are told its address and
 // the secret, and nothing else.
 func (c *Cluster) Start(region string, flags ...string) (*Member, error) {
-	m := &Member{Region: region, host: c.lab.Node(region)}
+	return c.StartOn(c.lab.Node(region), region, flags...)
+}
+
+// StartOn is Start on any host. The node's region need not be one of the topology.
+func (c *Cluster) StartOn(host *Namespace, region string, flags ...string) (*Member, error) {
+	m := &Member{Region: region, host: host}
 	mesh, advertise := fmt.Sprintf(":%d", meshPort), m.host.Addr().String()
 	if c.IPv6 {
 		mesh, advertise = c.gossip(m.host), m.host.Addr6().String()+","+advertise
@@ -118,6 +123,12 @@ func (m *Member) Restart() error {
 		return fmt.Errorf("start the node in %s again: %w", m.Region, err)
 	}
 	return nil
+}
+
+// RestartAs is Restart with another program, as in an upgrade.
+func (m *Member) RestartAs(program string) error {
+	m.argv[0] = program
+	return m.Restart()
 }
 
 // Origin is where a node's page is.

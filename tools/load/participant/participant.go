@@ -49,6 +49,8 @@ type Config struct {
 	Muted bool
 	// Old does not know of ICE restarts that the server asks for, as all clients before August 2026.
 	Old bool
+	// IgnoreStaleAcks keeps the socket open when the node's XEP-0198 counter decreases, as that of release e9af3c33 can after a join.
+	IgnoreStaleAcks bool
 	// NoWebSocket never opens the bridge channel's WebSocket, as behind a proxy that blocks it, and accepts an offer of SCTP. Without
 	// it, the participant declines SCTP.
 	NoWebSocket bool
@@ -120,7 +122,7 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	p.room.Store(&room)
 	p.life, p.end = context.WithCancel(context.Background())
 	p.stream = NewStream(cfg.URL, cfg.Domain, p.handle, cfg.OnRaw)
-	p.stream.network = cfg.Network
+	p.stream.network, p.stream.ignoreStaleAcks = cfg.Network, cfg.IgnoreStaleAcks
 	if err := p.enter(ctx); err != nil {
 		p.Vanish()
 		return nil, err
