@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+
+	"github.com/atoll-mesh/atoll/signaling/module"
 )
 
 const (
@@ -36,6 +38,9 @@ func ParseDomain(text string) (string, error) {
 	name := strings.ToLower(strings.TrimSuffix(text, "."))
 	if _, err := netip.ParseAddr(name); err == nil {
 		return "", invalid(fmt.Sprintf("%q is an IP address", text), "a DNS name; a node without one needs no --domain and is still reachable by its address")
+	}
+	if module.MeansAll(text) || module.MeansOff(text) {
+		return "", invalid("it is not a switch", "a DNS name such as meet.example.org, or no --domain")
 	}
 	if strings.Contains(name, "://") {
 		return "", invalid(fmt.Sprintf("%q is a URL", text), "a DNS name such as meet.example.org")

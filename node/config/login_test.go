@@ -37,7 +37,7 @@ func TestLoginSection(t *testing.T) {
 			{Issuers: []string{"*"}, Keys: "https://id.example.org/jwks", Roomless: true},
 		},
 		Rules: rights.Rules{
-			{Rooms: []string{"lecture-*", "school/%c3%bcberblick"}, Open: []string{"teachers"}, Enter: []string{"everybody"}},
+			{Rooms: []string{"lecture-*", "school/%c3%bcberblick"}, Aliases: []string{"school-%c3%bcberblick"}, Open: []string{"teachers"}, Enter: []string{"everybody"}},
 			{Open: []string{"users", "staff"}},
 		},
 	}

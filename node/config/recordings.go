@@ -73,10 +73,10 @@ var (
 // parseStore does not repeat a URL in its error, because it may hold credentials.
 func parseStore(text, home string) (Store, error) {
 	const want = "a folder, or a URL with the endpoint, such as https://s3.example.org/bucket/prefix"
-	switch word := strings.ToLower(text); {
-	case isOff(text):
+	switch {
+	case module.MeansOff(text):
 		return Store{}, nil
-	case word == "on" || word == "true" || word == "yes":
+	case module.MeansAll(text):
 		return Store{}, invalid(quote(text)+" names no store", want)
 	case !urlLike.MatchString(text):
 		folder, err := parsePath(text, home)
@@ -112,8 +112,11 @@ func parseLinkLifetime(text string) (Period, error) {
 
 var ffmpegSetting = accessor{
 	set: func(c *Config, values []string) []error {
-		if isOff(values[len(values)-1]) {
+		switch text := values[len(values)-1]; {
+		case module.MeansOff(text):
 			return nil
+		case module.MeansAll(text): // true and yes are programs too
+			return []error{invalid("it is not a switch", "ffmpeg, or its path")}
 		}
 		return pathValue(func(c *Config) *string { return &c.FFmpeg }).set(c, values)
 	},

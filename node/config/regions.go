@@ -54,7 +54,7 @@ func readBindings(s *section) binding.Rules {
 }
 
 func readPatterns(s *section) []string {
-	names, tenants := s.texts("name"), s.texts("tenant")
+	names, tenants := s.roomNames("name"), s.roomNames("tenant")
 	switch {
 	case len(names) == 0 && len(tenants) == 0:
 		s.fail("name", invalid("it is missing", `name or tenant; name: "*" for every room`))
@@ -70,7 +70,8 @@ func readPatterns(s *section) []string {
 		switch pattern := binding.Pattern(tenant, name); {
 		case len(pattern) > wire.MaxRoom:
 			s.fail(key, invalid("it is too long", fmt.Sprintf("at most %d bytes when percent-encoded", wire.MaxRoom)))
-		case strings.Contains(name, "/"), strings.ContainsAny(path, "@[]?^$"), found && tenant == "", slices.Contains(strings.Split(pattern, "/"), ""):
+		case strings.Contains(name, "/"), strings.ContainsAny(path, "@[]?^$"), found && strings.TrimSpace(tenant) == "", strings.TrimSpace(name) == "",
+			slices.Contains(strings.Split(pattern, "/"), ""):
 			s.fail(key, invalid(quote(typed)+" matches no room", want))
 		default:
 			patterns = append(patterns, pattern)

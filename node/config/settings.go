@@ -84,6 +84,22 @@ func list[T any](field func(*Config) *[]T, parse func(string) (T, error)) access
 	return accessor{set: set, get: get}
 }
 
+// hostList returns the accessor of a list of hosts, in which words such as all and off would be valid names.
+func hostList(field func(*Config) *[]string, parse func(string) (string, error)) accessor {
+	hosts := list(field, func(text string) (string, error) {
+		if module.MeansAll(text) {
+			return "", invalid(quote(text)+" would be read as the name of a host", "each host by its name, or host:port if that is the name")
+		}
+		return parse(text)
+	})
+	return accessor{get: hosts.get, set: func(c *Config, values []string) []error {
+		if len(values) == 1 && module.MeansOff(values[0]) {
+			values = nil
+		}
+		return hosts.set(c, values)
+	}}
+}
+
 // split splits a list at commas, and trims spaces and quotes from each value.
 func (s setting) split(values []string) []string {
 	var all []string
@@ -226,7 +242,7 @@ var settings = append([]setting{
 	}, {
 		name: "join", placeholder: "HOST[:PORT]", isList: true, defaultHelp: "none",
 		help:     "address or host name of any node of the cluster to join",
-		accessor: list(func(c *Config) *[]string { return &c.Join }, parsePeer),
+		accessor: hostList(func(c *Config) *[]string { return &c.Join }, parsePeer),
 	}, {
 		name: "secret-file", placeholder: filePlaceholder, defaultHelp: "generated at the first start, kept in the data folder",
 		help:     "file with the cluster secret",
@@ -310,7 +326,7 @@ var settings = append([]setting{
 	}, {
 		name: "stream-hosts", placeholder: "HOST[:PORT]", defaultHelp: "none", isList: true,
 		help:     "RTMP and RTMPS servers that meetings may be streamed to; needs --ffmpeg",
-		accessor: list(func(c *Config) *[]string { return &c.StreamHosts }, parseStreamHost),
+		accessor: hostList(func(c *Config) *[]string { return &c.StreamHosts }, parseStreamHost),
 	}, {
 		name: "max-viewers", placeholder: "NUMBER", defaultValue: "2000",
 		help:     "viewers of all broadcasts that this node serves at once (see deploy/broadcasts.md)",

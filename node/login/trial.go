@@ -93,9 +93,9 @@ func (s *Service) TryToken(ctx context.Context, text string) (*Trial, error) {
 func (t *Trial) In(room string) Access {
 	tenant, name, ok := strings.Cut(room, "/")
 	if !ok {
-		return t.access(mapper.Name(room))
+		return t.access(mapper.Typed(room))
 	}
-	return t.access(mapper.Tenant(tenant) + "/" + mapper.Name(name))
+	return t.access(mapper.Tenant(tenant) + "/" + mapper.Typed(name))
 }
 
 // Overview returns the user's rights in the rooms of each rule and in all others; for a token that names a room, in that room.

@@ -19,16 +19,21 @@
 //
 // A client recognises its room only by the JID that it used, so every stanza from the room must come from that JID.
 // [Names] records it and restores it in outgoing stanzas. As in Jitsi, only the from attribute is rewritten.
+//
+// # Names and rules
+//
+// [Name] turns a name into a local part. Clients of WebSocket and BOSH do that themselves, and the node does it for all
+// others. Before that, a link and the start page each drop some punctuation, so one text can open several rooms, its
+// [Spellings]. A rule covers them all, by its [Pattern] and its [Aliases]. It is matched with the room's [Path], which
+// does not depend on how a client has encoded the name. testdata/names.json holds the web client to the same results.
 package mapper
 
 import (
 	"bytes"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
-	"golang.org/x/text/unicode/norm"
 	"mellium.im/xmpp/jid"
 )
 
@@ -69,43 +74,6 @@ func (m Mapper) tenant(host string) (tenant string, ok bool) {
 		}
 	}
 	return "", false
-}
-
-// Tenant returns the label of a tenant whose part of a URL's path is given. It is a [Name], but for a dot, which would end the label and becomes
-// "_" as in Jitsi.
-func Tenant(part string) string { return name(part, ".", "_") }
-
-// Name returns the local part of a room whose part of a URL's path is given, as clients make it: in lower case and percent-encoded, whatever
-// the script.
-func Name(part string) string { return name(part) }
-
-// Reserved are the characters that clients remove from a link before they read the room in it.
-const Reserved = `:?#[]@!$&'()*+,;=><"`
-
-// InLink returns the local part of the room that the page opens at a part of a URL's path. A reserved character counts
-// only if it is percent-encoded, and is then spelled as JavaScript's encodeURIComponent does.
-func InLink(part string) string {
-	part = strings.Map(func(r rune) rune {
-		if strings.ContainsRune(Reserved, r) {
-			return -1
-		}
-		return r
-	}, part)
-	if text, err := url.PathUnescape(part); err == nil {
-		part = text
-	}
-	part = strings.TrimSpace(strings.ReplaceAll(part, "'", ""))
-	return strings.NewReplacer("%21", "!", "%28", "(", "%29", ")", "%2a", "*").Replace(Name(url.PathEscape(part)))
-}
-
-func name(part string, replace ...string) string {
-	text, err := url.PathUnescape(part)
-	if err != nil {
-		text = part
-	}
-	text = strings.ToLower(norm.NFKC.String(strings.ToValidUTF8(text, "\uFFFD")))
-	text = strings.ReplaceAll(url.QueryEscape(strings.NewReplacer(replace...).Replace(text)), "+", "%20")
-	return strings.ToLower(text)
 }
 
 // Split returns the tenant, "" for none, and the name in the local part of a room's JID as nodes know it.

@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/atoll-mesh/atoll/node/internal/binding"
 	"github.com/atoll-mesh/atoll/signaling/mapper"
 )
 
 // resolve returns the JIDs that an operator may mean by "room", "tenant/room" or a JID, the most literal first. A name
-// is spelled as clients spell it in a link. A JID is also tried in that spelling, because a URL's query decodes the
+// stands for every room that it opens. A JID is also tried as a name, because a URL's query decodes the
 // percent signs of a JID that was copied from the list.
 func resolve(domain, text string) ([]string, error) {
 	m := mapper.Mapper{Domain: domain}
@@ -33,14 +32,29 @@ func resolve(domain, text string) ([]string, error) {
 	if !hasTenant {
 		tenant, name = mapper.Split(text)
 	}
-	local := binding.Room(strings.ReplaceAll(tenant, ".", "_"), name)
-	if _, spelled := mapper.Split(local); spelled != "" && !strings.Contains(name, "/") {
-		if found, _, err := m.Find(local + "@" + m.Rooms()); err == nil {
-			jids = append(jids, found.JID.Bare().String())
+	if !strings.Contains(name, "/") && mapper.Unpunctuated(name) != "" {
+		for _, local := range localParts(tenant, name) {
+			if found, _, err := m.Find(local + "@" + m.Rooms()); err == nil && !slices.Contains(jids, found.JID.String()) {
+				jids = append(jids, found.JID.String())
+			}
 		}
 	}
 	if len(jids) == 0 {
 		return nil, invalid
 	}
-	return slices.Compact(jids), nil
+	return jids, nil
+}
+
+func localParts(tenant, name string) []string {
+	names := mapper.Spellings(name)
+	if tenant == "" {
+		return names
+	}
+	var all []string
+	for _, segment := range []string{tenant, mapper.Unpunctuated(tenant)} {
+		for _, spelled := range names {
+			all = append(all, "["+mapper.Tenant(segment)+"]"+spelled)
+		}
+	}
+	return all
 }

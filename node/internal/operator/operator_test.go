@@ -165,6 +165,7 @@ func TestRoomNames(t *testing.T) {
 		"standup@conference.team.example.org":  "[team]standup",
 		"standup@MUC.example.org":              "standup",
 		"":                                     "",
+		"Q&A (1)":                              "q%26a%20(1) q%26a%201 qa%201",
 		"?":                                    "",
 		"demo@0123abcd.breakout.example.org":   "",
 		"0123abcd.demo@breakout.example.org":   "",

@@ -23,7 +23,9 @@ const (
 type Rule struct {
 	// Rooms are names as they appear in URLs, such as standup or school/lesson; * is a wildcard. An empty list matches
 	// every room.
-	Rooms                 []string
+	Rooms []string
+	// Aliases are the other rooms that the same names open. They yield to a rule that names such a room exactly.
+	Aliases               []string
 	Open, Moderate, Enter []string
 	Record                []string // none: the moderators
 	// Incomplete marks a rule whose rooms or rights were left blank. Either applying or skipping it could admit the
@@ -172,12 +174,11 @@ func (r Rules) Truncate(p *Person) {
 
 // applied yields the rules that decide about a room with their indexes, defaults filled in. The rule for rooms that no rule names has the index len(r).
 func (r Rules) applied(tenant, name string) iter.Seq2[int, Rule] {
-	if tenant != "" {
-		name = tenant + "/" + name
-	}
+	path := mapper.Path(tenant, name)
+	named := slices.ContainsFunc(r, func(rule Rule) bool { return !rule.Incomplete && slices.Contains(rule.Rooms, path) })
 	return func(yield func(int, Rule) bool) {
 		for i, rule := range r {
-			matches := len(rule.Rooms) == 0 || slices.ContainsFunc(rule.Rooms, func(pattern string) bool { return mapper.Matches(pattern, name) })
+			matches := len(rule.Rooms) == 0 || mapper.MatchesAny(rule.Rooms, path) || !named && mapper.MatchesAny(rule.Aliases, path)
 			if matches && (!yield(i, rule.withDefaults()) || !rule.Incomplete) {
 				return
 			}

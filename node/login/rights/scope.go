@@ -1,6 +1,7 @@
 package rights
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/atoll-mesh/atoll/signaling/mapper"
@@ -24,6 +25,9 @@ const patternSpecials = "^$()%.[]*+-?"
 func (s *Scope) denial(tenant, name string) string {
 	const other = "the token is for another room"
 	room, sub := strings.ToLower(s.Room), strings.ToLower(s.Tenant)
+	if namesTenant(sub) && sub != "*" && mapper.Tenant(sub) == tenant {
+		sub = tenant
+	}
 	owner := tenant
 	if tenant == "" {
 		owner = s.Domain
@@ -40,7 +44,7 @@ func (s *Scope) denial(tenant, name string) string {
 		if !wildcard && name != room || len(name) < len(prefix)+len(suffix) || !strings.HasPrefix(name, prefix) || !strings.HasSuffix(name, suffix) {
 			return other
 		}
-	case room != "" && room != "*" && name != room && name != mapper.Name(s.Room):
+	case room != "" && room != "*" && name != room && !slices.Contains(mapper.Spellings(s.Room), mapper.Name(name)):
 		return other
 	}
 	if tenant != "" && room != "" && (room != "*" || namesTenant(sub)) && sub != "*" && sub != tenant {

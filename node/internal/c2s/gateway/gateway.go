@@ -24,6 +24,7 @@
 package gateway
 
 import (
+	"regexp"
 	"strings"
 
 	"mellium.im/xmpp/jid"
@@ -137,6 +138,9 @@ func (g *Gateway) FromRoom(st *stanza.Element) Output {
 	return g.out
 }
 
+// jidEscape matches the escapes of XEP-0106. jid.Unescape panics on some of them.
+var jidEscape = regexp.MustCompile(`\\(2[0267f]|3[ace]|40|5c)`)
+
 // findRoom returns the main room that an address names, with its name normalized as the page does it, and the nick.
 func (g *Gateway) findRoom(address string) (found mapper.Room, nick string, ok bool, err error) {
 	if address == "" {
@@ -146,7 +150,7 @@ func (g *Gateway) findRoom(address string) (found mapper.Room, nick string, ok b
 	if err != nil || to.Localpart() == "" || !g.mapper.Serves(to.Domainpart()) {
 		return found, "", false, err
 	}
-	name := mapper.Name(strings.ReplaceAll(to.Localpart(), `\20`, " ")) // XEP-0106
+	name := mapper.Name(jidEscape.ReplaceAllString(to.Localpart(), "%$1"))
 	found, ok, err = g.mapper.Find(name + "@" + to.Domainpart())
 	found.As = to.Bare().String()
 	return found, to.Resourcepart(), ok, err

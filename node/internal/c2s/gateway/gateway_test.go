@@ -59,3 +59,12 @@ func FuzzGateway(f *testing.F) {
 		}
 	})
 }
+
+func TestRoomIsSpelledAsInThePage(t *testing.T) {
+	g := New(Config{Domain: "x"})
+	for local, want := range map[string]string{"X(1)": "x(1)", "x%281%29": "x(1)", `Q\26A\201`: "q%26a%201", `Ann\27s`: "anns", "Büro": "b%c3%bcro"} {
+		if found, _, _, err := g.findRoom(local + "@conference.x/bot"); err != nil || found.JID.Localpart() != want {
+			t.Errorf("%s is the room %s, %v; want %s", local, found.JID, err, want)
+		}
+	}
+}

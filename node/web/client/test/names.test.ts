@@ -1,13 +1,17 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { bare, endpointOf, resource } from '../src/xmpp/names';
+import { resolveInput, roomInUrl, roomNode, roomOfPath } from '../src/settings/address';
 
-test('the endpoint id is the head of a JID, or random', () => {
-  expect(endpointOf('05cf9031-583b-4d@meet.example/r')).toBe('05cf9031');
-  expect(endpointOf('ann@meet.example/r', () => 0.5)).toBe('80000000');
-  expect(endpointOf('ann@meet.example/r', () => 0)).toBe('00000000');
-});
+// The node's tests read the same table.
+const table = readFileSync(new URL('../../../../signaling/mapper/testdata/names.json', import.meta.url), 'utf8');
+const names = JSON.parse(table) as Record<'text' | 'encoded' | 'typed' | 'link' | 'browser', string>[];
+const folder = new URL('https://meet.example/');
 
-test('parts of a JID', () => {
-  expect([bare('a@b/c/d'), resource('a@b/c/d')]).toEqual(['a@b', 'c/d']);
-  expect([bare('a@b'), resource('a@b')]).toEqual(['a@b', '']);
+test.each(names)('$text opens the rooms that the node expects', ({ text, ...rooms }) => {
+  expect({
+    encoded: roomOfPath(roomInUrl(roomNode(text))),
+    typed: roomOfPath(new URL(resolveInput(text, folder)!).pathname),
+    link: roomOfPath(text),
+    browser: roomOfPath(new URL(folder.href + text).pathname),
+  }).toEqual(rooms);
 });
