@@ -29,7 +29,7 @@ var catalog = []struct {
 	{"ENABLE_P2P P2P_*", Unsupported, "media always goes through a node"},
 	{"TOKEN_AUTH_URL", Unsupported, "use login.openid in place of an adapter"},
 	{"CSP_HEADER CORS_*", Unsupported, "a node sets these headers itself, and other sites need its permission"},
-	{"ENABLE_AUTO_OWNER WAIT_FOR_HOST_*", Unsupported, "login.rooms says who moderates; without login, the first participant does"},
+	{"WAIT_FOR_HOST_*", Unsupported, "login.rooms says who moderates; without login, the first participant does"},
 	{"*BRANDING_*", Unsupported, "the client section has the title, logo and colours"},
 	{"*_AUTH_PASSWORD *_AUTH_USER JICOFO_COMPONENT_SECRET *_BREWERY_MUC", Unneeded, "a node has no separate components"},
 	{"XMPP_*DOMAIN XMPP_SERVER XMPP_PORT XMPP_BOSH_URL_BASE ENABLE_AUTH_DOMAIN", Unneeded, "the XMPP names follow from domain"},
@@ -65,7 +65,7 @@ func classify(name string, v variable) Entry {
 	for _, row := range catalog {
 		switch {
 		case !matches(row.patterns, name):
-		case strings.HasPrefix(name, "ENABLE_") && name != "ENABLE_AUTO_OWNER" && !enabled(v.value):
+		case strings.HasPrefix(name, "ENABLE_") && !enabled(v.value):
 			return Entry{Name: name, Outcome: Unneeded, Note: "it is off"}
 		default:
 			return Entry{Name: name, Outcome: row.outcome, Note: row.note}

@@ -3,6 +3,7 @@ package migration
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 )
 
 // clientKeys are the variables that become keys of config.js.
@@ -30,11 +31,20 @@ var clientKeys = []struct {
 	{"DISABLE_PROFILE", "disableProfile", asSwitch},
 	{"DISABLE_REACTIONS", "disableReactions", asSwitch},
 	{"DISABLE_POLLS", "disablePolls", asSwitch},
+	{"DISABLE_REMOTE_VIDEO_MENU", "remoteVideoMenu.disabled", asSwitch},
+	{"DISABLE_KICKOUT", "remoteVideoMenu.disableKick", asSwitch},
+	{"DISABLE_GRANT_MODERATOR", "remoteVideoMenu.disableGrantModerator", asSwitch},
+	{"DISABLE_PRIVATE_CHAT", "remoteVideoMenu.disablePrivateChat", asSwitch},
+	{"DISABLE_LOCAL_RECORDING", "localRecording.disable", asSwitch},
 }
 
 func (c *converter) convertClient() {
 	for _, k := range clientKeys {
 		text := c.value(k.name)
+		if text == "" && strings.HasPrefix(k.name, "DISABLE_") && c.mayBeOn(k.name) {
+			c.block(k.name, unsetReference+", so it is taken as on")
+			text = "1"
+		}
 		if text == "" {
 			continue
 		}

@@ -15,8 +15,7 @@ func (c *converter) convertLogin() (access string) {
 	prosody, jicofo := c.requiresLogin("ENABLE_AUTH"), c.requiresLogin("JICOFO_ENABLE_AUTH")
 	locked := c.findRestrictions(prosody)
 	if !prosody && !jicofo && !locked {
-		c.dismissLogin("Jitsi required no login, because ENABLE_AUTH is off")
-		return "Anyone who knows the address may open rooms, as on the Jitsi server."
+		return c.convertOpenServer()
 	}
 	var who string
 	tokens := false
@@ -28,9 +27,7 @@ func (c *converter) convertLogin() (access string) {
 		who = "users with an account (create them with `atoll user add`)"
 	}
 	guests := prosody && c.admitsGuests(tokens)
-	if tokens && c.usesModule("token_affiliation") {
-		c.settings.set("login.rooms.moderate", "moderators") // a group that tokens need not have: their claims take precedence
-	}
+	moderators := c.convertModerators(tokens)
 	switch {
 	case locked:
 		c.settings.set("login.rooms.open", []string{})
@@ -38,9 +35,9 @@ func (c *converter) convertLogin() (access string) {
 		access = "NOBODY may open or enter rooms. Check the restrictions that could not be converted, then edit the login section."
 	case guests:
 		c.settings.set("login.rooms.enter", rights.Everybody)
-		access = "Only " + who + " may open rooms. Guests may enter a room once it is open."
+		access = "Only " + who + " may open rooms. Guests may enter a room once it is open. " + moderators
 	default:
-		access = "Only " + who + " may open and enter rooms."
+		access = "Only " + who + " may open and enter rooms. " + moderators
 	}
 	if prosody {
 		c.mapped("ENABLE_AUTH", "login", switchNote(c.value("ENABLE_AUTH")))

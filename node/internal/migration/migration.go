@@ -9,7 +9,7 @@
 // The settings never admit somebody whom the Jitsi server refused. A login method that cannot be converted is replaced
 // by an accounts file, which is empty at first. A variable that may restrict access in a way that has no counterpart,
 // such as an unknown Prosody module, adds a rule that admits nobody. Where a value is ambiguous, the stricter reading
-// applies.
+// applies. The same holds for who moderates. Other limits that a node cannot apply are named in [Result.Access].
 package migration
 
 import (
@@ -37,7 +37,7 @@ type Result struct {
 	Settings []byte  // YAML
 	Files    []File  // that the settings name
 	Entries  []Entry // in the order of the .env file
-	Access   string  // who may use the node, as a sentence
+	Access   string  // who may use the node and who moderates, in sentences
 }
 
 // File is a secret or a certificate. Only the node may read it.
@@ -83,7 +83,7 @@ func Convert(contents []byte, options Options) (*Result, error) {
 	c.convertAdvertise()
 	c.convertLimits()
 	c.convertRecordings()
-	access := c.convertLogin()
+	access := c.convertLogin() + c.lostLimits()
 	c.convertClient()
 	return &Result{Settings: c.settings.yaml(), Files: c.files, Entries: c.report(), Access: access}, nil
 }

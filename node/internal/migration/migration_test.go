@@ -68,7 +68,9 @@ func access(l config.Login) string {
 	add("tokens", len(l.Tokens) > 0)
 	add("directory", l.Directory != nil)
 	add("locked", !user.Enter)
-	add("by-claim", user.Enter && !user.Host)
+	add("by-claim", user.Enter && user.Follower)
+	add("first-moderates", !user.Host && !user.Follower)
+	add("guests-moderate", guest.Enter && !guest.Follower)
 	add("guests", guest.Enter)
 	add("guests-open", guest.Open)
 	return strings.Join(words, " ")
@@ -122,6 +124,18 @@ func TestAccess(t *testing.T) {
 		{`XMPP_CONFIGURATION=app_secret="hunter2"`, "accounts locked", "XMPP_CONFIGURATION"},
 		{"PROSODY_RESERVATION_ENABLED=1", "accounts locked", "PROSODY_RESERVATION_ENABLED"},
 		{"PROSODY_MODE=visitors", "accounts locked", "PROSODY_MODE"},
+		{withTokens + "ENABLE_AUTO_OWNER=0", "tokens by-claim", ""},
+		{withTokens + "ENABLE_AUTO_OWNER=$OWNER", "tokens by-claim", ""},
+		{withTokens + "WAIT_FOR_HOST_DISABLE_AUTO_OWNERS=1", "tokens by-claim", ""},
+		{withTokens + "JWT_ACCEPTED_ALLOWNER_ISSUERS=other", "tokens by-claim", ""},
+		{withTokens + "JICOFO_ENABLE_AUTH=0", "tokens first-moderates", ""},
+		{withDirectory + "ENABLE_AUTO_OWNER=0", "directory", ""},
+		{withDirectory + "ENABLE_AUTO_OWNER=0\nJICOFO_ENABLE_AUTH=0", "directory by-claim", ""},
+		{withDirectory + "ENABLE_GUESTS=1\nJICOFO_ENABLE_AUTH=0", "directory first-moderates guests-moderate guests", ""},
+		{withDirectory + "ENABLE_GUESTS=1\nJICOFO_ENABLE_AUTH=no", "directory by-claim guests", ""},
+		{"HTTP_PORT=80\nENABLE_AUTO_OWNER=0", "accounts guests guests-open", ""},
+		{"MAX_PARTICIPANTS=5\nXMPP_MUC_MODULES=muc_max_occupants", "open", ""},
+		{"MAX_PARTICIPANTS=$MAX\nDISABLE_KICKOUT=$KICK", "open", "DISABLE_KICKOUT MAX_PARTICIPANTS"},
 		{withDirectory, "directory", ""},
 		{withDirectory + "ENABLE_GUESTS=1", "directory guests", ""},
 		{withDirectory + "LDAP_FILTER=(&(uid=%u)(o=%d))", "accounts", "AUTH_TYPE LDAP_FILTER"},
@@ -167,6 +181,7 @@ func TestSettings(t *testing.T) {
 		"JVB_PORT=4000\nENABLE_RECORDING=1\nENABLE_LIVESTREAMING=1":                                        `media: ":4000" recordings: "/recordings"`,
 		"JVB_PORT=4000\nENABLE_RECORDING=1\nENABLE_SERVICE_RECORDING=0":                                    `media: ":4000"`,
 		"JVB_PORT=4000\nENABLE_RECORDING=no\nENABLE_SERVICE_RECORDING=1":                                   `media: ":4000"`,
+		"MAX_PARTICIPANTS=$MAX\nDISABLE_PRIVATE_CHAT=1\nENABLE_RECORDING=1\nENABLE_SERVICE_RECORDING=$ON":  `max-room-size: "2" client: remoteVideoMenu: disablePrivateChat: true`,
 		"MAX_PARTICIPANTS=1\nLOG_LEVEL=loud\nRESOLUTION=high\nhunter2hunter2==":                            `max-room-size: "2"`,
 		"JVB_PORT=\nENABLE_PREJOIN_PAGE=0\nRESOLUTION=360\nTOOLBAR_BUTTONS=chat,hangup\nDEFAULT_LANGUAGE=no": `client: resolution: 360 prejoinConfig: enabled: false ` +
 			`defaultLanguage: "no" toolbarButtons: ["chat","hangup"]`,
@@ -185,6 +200,16 @@ func TestSettings(t *testing.T) {
 		if d := cmp.Diff(want, strings.Join(strings.Fields(settings), " ")); d != "" {
 			t.Errorf("%q: %s", text, d)
 		}
+	}
+}
+
+func TestConclusionNamesModeratorsAndLostLimits(t *testing.T) {
+	result, cfg := load(t, t.TempDir(), withTokens+"ENABLE_AUTO_OWNER=0\nENABLE_LOBBY=1\nENABLE_BREAKOUT_ROOMS=0\nJICOFO_CONF_MAX_VIDEO_SENDERS=0")
+	if !strings.Contains(result.Access, "claim it moderate") || !strings.HasSuffix(result.Access, ": ENABLE_BREAKOUT_ROOMS, JICOFO_CONF_MAX_VIDEO_SENDERS.") {
+		t.Error(result.Access)
+	}
+	if warnings := strings.Join(cfg.Warnings, "\n"); strings.Contains(warnings, "moderate") {
+		t.Errorf("a node warns of the imported rule: %s", warnings)
 	}
 }
 

@@ -12,7 +12,7 @@ func (c *converter) convertRecordings() {
 		c.unneeded("ENABLE_LIVESTREAMING", name+" is off")
 	case !clearlyEnabled(c.value(name)):
 		c.unsupported(name, "Jitsi reads this value as on, which may not be meant; set recordings to turn recording on")
-	case c.value(service) != "" && !clearlyEnabled(c.value(service)):
+	case c.mayBeOff(service):
 		c.unneeded(name, service+" is off")
 	case c.set(name, "recordings", filepath.Join(filepath.Dir(c.Accounts), "recordings"), "the node records without Jibri; Jibri's files are not copied"):
 		c.mapped(service, "recordings", "")

@@ -31,7 +31,7 @@ func (c *converter) findRestrictions(login bool) (found bool) {
 		found = true
 	}
 	for _, name := range moduleLists {
-		if unknown := unknownModules(c.value(name), login); unknown != nil {
+		if unknown := c.unknownModules(c.value(name), login); unknown != nil {
 			block(name, "may restrict access: "+strings.Join(unknown, ", "))
 		}
 		c.unsupported(name, "a node loads no Prosody modules; login.rooms says who may open, enter and moderate")
@@ -63,10 +63,11 @@ func (c *converter) findRestrictions(login bool) (found bool) {
 	return !c.resolved(names...) || found
 }
 
-func unknownModules(list string, login bool) (unknown []string) {
+func (c *converter) unknownModules(list string, login bool) (unknown []string) {
 	for _, module := range items(list) {
 		switch {
 		case slices.Contains(harmlessModules, module), login && slices.Contains(loginModules, module):
+		case module == "muc_max_occupants" && c.value("MAX_PARTICIPANTS") != "":
 		case moduleName.MatchString(module):
 			unknown = append(unknown, module)
 		default:
@@ -78,4 +79,41 @@ func unknownModules(list string, login bool) (unknown []string) {
 
 func (c *converter) usesModule(module string) bool {
 	return slices.ContainsFunc(moduleLists, func(name string) bool { return slices.Contains(items(c.value(name)), module) })
+}
+
+// mayBeOn reads a switch that is off by default, and restricts when it is on.
+func (c *converter) mayBeOn(name string) bool {
+	return enabled(c.value(name)) || c.variables[name].doubt == unresolved
+}
+
+// mayBeOff reads a switch that is on by default, and restricts when it is off.
+func (c *converter) mayBeOff(name string) bool {
+	return c.value(name) != "" && !clearlyEnabled(c.value(name)) || c.variables[name].doubt == unresolved
+}
+
+// lostLimits names the limits that decide neither who enters nor who moderates, and that a node has no setting for.
+func (c *converter) lostLimits() string {
+	var lost []string
+	for _, name := range []string{"ENABLE_AV_MODERATION", "ENABLE_BREAKOUT_ROOMS", "ENABLE_END_CONFERENCE", "ENABLE_IPV6", "ENABLE_LOBBY", "ENABLE_SUBDOMAINS"} {
+		if c.mayBeOff(name) {
+			lost = append(lost, name)
+		}
+	}
+	for _, name := range []string{"PROSODY_ENABLE_FILTER_MESSAGES", "PROSODY_ENABLE_RATE_LIMITS"} {
+		if c.mayBeOn(name) {
+			lost = append(lost, name)
+		}
+	}
+	for _, name := range []string{"JICOFO_AUTH_LIFETIME", "JICOFO_CONF_MAX_AUDIO_SENDERS", "JICOFO_CONF_MAX_VIDEO_SENDERS", "VISITORS_MAX_PARTICIPANTS"} {
+		if c.value(name) != "" || c.mayBeOn(name) {
+			lost = append(lost, name)
+		}
+	}
+	if c.usesModule("frozen_nick") {
+		lost = append(lost, "frozen_nick")
+	}
+	if lost == nil {
+		return ""
+	}
+	return "\nA node does NOT apply these limits: " + strings.Join(lost, ", ") + "."
 }

@@ -141,14 +141,16 @@ func (c *converter) convertAdvertise() {
 const minRoomSize, maxRoomSize = 2, 500
 
 func (c *converter) convertLimits() {
-	if size, err := strconv.Atoi(c.value("MAX_PARTICIPANTS")); err == nil {
+	if size, err := strconv.Atoi(strings.TrimSpace(c.value("MAX_PARTICIPANTS"))); err == nil {
 		limited, note := min(max(size, minRoomSize), maxRoomSize), ""
 		if limited != size {
 			note = fmt.Sprintf("changed to %d, the nearest size that a node allows", limited)
 		}
 		c.set("MAX_PARTICIPANTS", "max-room-size", strconv.Itoa(limited), note)
+	} else if c.mayBeOn("MAX_PARTICIPANTS") {
+		c.settings.set("max-room-size", strconv.Itoa(minRoomSize))
+		c.block("MAX_PARTICIPANTS", fmt.Sprintf("it is not a number, so max-room-size is %d", minRoomSize))
 	}
-	c.unsupported("MAX_PARTICIPANTS", "it is not a number")
 	if level := c.value("LOG_LEVEL"); level != "" {
 		c.set("LOG_LEVEL", "log", level, "")
 	}
